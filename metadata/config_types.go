@@ -98,6 +98,15 @@ type BrokerConfig struct {
 	OffsetsRetentionCheck    time.Duration
 	OffsetMetadataMaxBytes   int
 
+	TransactionsPartitions        int
+	TransactionsReplicationFactor int
+	TransactionsMinISR            int
+	TransactionMaxTimeout         time.Duration
+	TransactionTimeoutCheck       time.Duration
+	TransactionalIDExpiration     time.Duration
+	TransactionalIDCheck          time.Duration
+	TransactionVerification       bool // whether a leader asks before it takes a transaction's first batch, with TV1
+
 	Likeness
 
 	values map[string]string // every config's value as text, without what is set at run time

@@ -34,6 +34,31 @@ var (
 	// ErrInvalidProducerEpoch: a newer incarnation of the producer has already written.
 	ErrInvalidProducerEpoch = errors.New("invalid producer epoch")
 
+	// Errors of a transaction.
+
+	// ErrProducerFenced: another producer has taken the transactional id, or the transaction timed out.
+	ErrProducerFenced = errors.New("producer fenced")
+	// ErrInvalidTxnState: the transaction is in no state in which that can be done.
+	ErrInvalidTxnState = errors.New("invalid transaction state")
+	// ErrInvalidProducerIDMapping: the transactional id is unknown, has expired, or has another producer id.
+	ErrInvalidProducerIDMapping = errors.New("invalid producer id mapping")
+	// ErrInvalidTransactionTimeout: it is not positive, or above transaction.max.timeout.ms.
+	ErrInvalidTransactionTimeout = errors.New("invalid transaction timeout")
+	// ErrConcurrentTransactions: the id's last step is not finished; ask again.
+	ErrConcurrentTransactions = errors.New("concurrent transactions")
+	// ErrTransactionCoordinatorFenced: the marker comes from a broker that another one has replaced.
+	ErrTransactionCoordinatorFenced = errors.New("transaction coordinator fenced")
+	// ErrTransactionAbortable: the transaction cannot go on, but after an abort its producer can.
+	ErrTransactionAbortable = errors.New("transaction abortable")
+	// ErrTransactionalIDNotFound: there is no such transactional id to describe.
+	ErrTransactionalIDNotFound = errors.New("transactional id not found")
+	// ErrTransactionalIDAuthorizationFailed: a transactional batch comes without its transactional id.
+	ErrTransactionalIDAuthorizationFailed = errors.New("transactional id authorization failed")
+	// ErrOperationNotAttempted: another item of the request was refused, so this one was left alone.
+	ErrOperationNotAttempted = errors.New("operation not attempted")
+	// ErrUnstableOffsetCommit: an open transaction may replace the committed offset; ask again.
+	ErrUnstableOffsetCommit = errors.New("unstable offset commit")
+
 	// Errors of a partition's leadership.
 
 	// ErrNotLeaderOrFollower: this broker does not lead the partition, or no longer does.
@@ -97,9 +122,6 @@ var (
 	ErrPreferredLeaderNotAvailable = errors.New("preferred leader not available")
 	// ErrEligibleLeadersNotAvailable: no replica may lead at the moment.
 	ErrEligibleLeadersNotAvailable = errors.New("eligible leaders not available")
-	// ErrTransactionalIDAuthorizationFailed: the answer to all transactional requests while
-	// transactions are not implemented.
-	ErrTransactionalIDAuthorizationFailed = errors.New("transactional id authorization failed")
 	// ErrClusterAuthorizationFailed: a client sent a request that only the
 	// cluster's own nodes may send.
 	ErrClusterAuthorizationFailed = errors.New("cluster authorization failed")

@@ -35,4 +35,4 @@ func CollisionKey(name string) string { return strings.ReplaceAll(name, ".", "_"
 
 // InternalTopic reports whether a topic is one of Kafka's own, in which brokers keep what they know
 // on behalf of clients.
-func InternalTopic(name string) bool { return name == OffsetsTopic || name == "__transaction_state" }
+func InternalTopic(name string) bool { return name == OffsetsTopic || name == TransactionsTopic }

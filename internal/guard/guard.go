@@ -130,6 +130,41 @@ const (
 	OwnSession Guard = 41
 )
 
+// The guards of transactions.
+const (
+	// ReadStable: a read_committed consumer only reads below the first transaction that is not decided.
+	ReadStable Guard = 42
+	// MarkerCommitted: a transaction holds the last stable offset until its marker is below the high
+	// watermark.
+	MarkerCommitted Guard = 43
+	// AbortedInLaterSegments: the search for aborted transactions goes on behind the segment that is
+	// fetched, since a marker may be in a later one than its records.
+	AbortedInLaterSegments Guard = 44
+	// Ticket: a transaction's first batch is appended only if no marker has come since the id's broker
+	// was asked (KIP-890).
+	Ticket Guard = 45
+	// TicketUnique: the ticket of one attempt does not serve for an earlier one.
+	TicketUnique Guard = 46
+	// MarkerEpoch: a marker of TV2 does not end an open transaction of its own epoch, which is the
+	// next one (KIP-1228).
+	MarkerEpoch Guard = 47
+	// CoordinatorEpoch: a marker is refused if a later broker of the id has written one.
+	CoordinatorEpoch Guard = 48
+	// AnswerAfterPrepare: a step of a transaction takes effect only when its record is committed.
+	AnswerAfterPrepare Guard = 49
+	// FenceAborts: whoever takes over a transactional id has its open transaction aborted first.
+	FenceAborts Guard = 50
+	// MarkLeaderless: a partition without a leader gets its marker when it has one again.
+	MarkLeaderless Guard = 51
+	// MarkAgain: the next broker of an id sends the markers of a transaction that is decided.
+	MarkAgain Guard = 52
+	// OffsetsPending: offsets that are committed in a transaction count from its commit marker on.
+	OffsetsPending Guard = 53
+	// StableOffsets: whoever asks for stable offsets is told none that an open transaction may replace
+	// (KIP-447).
+	StableOffsets Guard = 54
+)
+
 var names = [...]string{
 	TruncateByEpoch:       "truncate by epoch",
 	StepBack:              "step back by epoch",
@@ -168,6 +203,20 @@ var names = [...]string{
 	RelayedByLeader:       "relayed by the leader",
 	PromiseKept:           "a promise to a member is kept",
 	OwnSession:            "no promises after the own session",
+
+	ReadStable:             "read below the last stable offset",
+	MarkerCommitted:        "stable after the marker is committed",
+	AbortedInLaterSegments: "aborted transactions of later segments",
+	Ticket:                 "a ticket for the first batch",
+	TicketUnique:           "a ticket of the own attempt",
+	MarkerEpoch:            "a marker is newer than its transaction",
+	CoordinatorEpoch:       "coordinator epoch of a marker",
+	AnswerAfterPrepare:     "answer after the decision is committed",
+	FenceAborts:            "fencing aborts",
+	MarkLeaderless:         "a marker waits for a leader",
+	MarkAgain:              "markers again after a failover",
+	OffsetsPending:         "offsets wait for their marker",
+	StableOffsets:          "no offset that is about to be replaced",
 }
 
 // removed has the bits of the guards that do not hold.
