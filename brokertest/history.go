@@ -7,10 +7,12 @@ import (
 	"github.com/brokersim/brokersim/history"
 )
 
-// histories are the histories of groups whose members tell them.
+// histories are the histories that a test's clients tell.
 type histories struct {
 	mu     sync.Mutex
 	groups map[string]*history.Group
+
+	records history.Records
 }
 
 // History returns the history of a group, empty at first, for the group's
@@ -29,6 +31,10 @@ func (c *C) History(group string) *history.Group {
 	}
 	return h
 }
+
+// Records returns the history of the cluster's records, empty at first, for producers and readers
+// to tell; see package history. CheckInvariants and the end of the test check it.
+func (c *C) Records() *history.Records { return &c.histories.records }
 
 // kept tells a history which sessions have ended, and returns the rules that it breaks.
 func kept(h *history.Group, ended []sessionEnd) []error {

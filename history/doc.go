@@ -1,6 +1,37 @@
 // Package history records what clients were told, what they did and what they believed, and checks
-// whether all of that is possible. So far it covers the clients of consumer groups; the promises to
-// producers and to readers of partitions are checked in package simulation.
+// whether all of that is possible. It knows no client and no cluster: programs report to it
+// themselves. [Records] is for producers, transactions and readers, [Group] for members of groups.
+//
+// # Records
+//
+// What a program is about to do is reported before it (Sending, Committing), and what it was told
+// after it (Acked, Committed, Aborted, Read). What got no answer is not reported, and may have
+// happened or not. With franz-go, and keys that tell records apart:
+//
+//	var h history.Records
+//	pricer := h.Producer("pricer")
+//
+//	tx := pricer.Begin()
+//	tx.Consumed("pricing", in.Topic, in.Partition, in.Offset)
+//	s := tx.Sending(out.Topic, string(out.Key)) // without a transaction: pricer.Sending
+//	if session.ProduceSync(ctx, out).FirstErr() == nil {
+//		s.Acked(out.Partition, out.Offset)
+//	}
+//	tx.Committing()
+//	if committed, _ := session.End(ctx, kgo.TryCommit); committed {
+//		tx.Committed()
+//	}
+//
+//	audit := h.Reader("audit")
+//	... audit.Read(r.Topic, r.Partition, r.Offset, string(r.Key)) for each record, and at the end
+//	audit.Finished("priced")
+//
+// [Records.Broken] names what is lost, doubled or reordered, dirty reads, half transactions, and
+// inputs that were skipped or repeated; see [ErrLost] and its neighbours. [Records.Count] gives the
+// figures. Both take about a second for a million reports. In tests, brokertest's C.Records returns
+// a history that is judged when the test is over.
+//
+// # Groups
 //
 // The members of a [Group] report to it themselves, each through its [Member], what happens to
 // them: a partition is assigned, a record delivered, a commit acknowledged, a partition revoked.
@@ -37,5 +68,6 @@
 // In tests, brokertest's C.History returns the history of a group. The cluster tells it which
 // sessions have ended, and it is judged when the test is over.
 //
-// Start reading at group.go (what is reported), then judge.go (what must hold).
+// Start reading at records.go or group.go (what is reported). What must hold is in the files whose
+// names end in _judge.go.
 package history

@@ -1,0 +1,136 @@
+package history
+
+import (
+	"fmt"
+	"sync"
+)
+
+// Records is the history of the records of some topics: who sent them, in which transaction, and
+// who read them. The zero value is empty. Its methods, and those of all that it hands out, are safe
+// for concurrent use.
+//
+// A record is known by its topic and an id that both its producer and its readers can tell, such as
+// the number of an order. What is sent again, after an abort or a crash, has the same id, and must
+// still be there only once.
+type Records struct {
+	mu           sync.Mutex
+	clock        int // counts the reports
+	topics       map[string]*topic
+	sends        []*Send // like all lists here, in the order in which they were reported
+	acks         []*Send
+	sightings    []*sighting
+	transactions []*Transaction
+	allowed      []error
+}
+
+type topic struct {
+	name     string
+	records  map[string]*record // by id
+	log      map[place]*sighting
+	sent     bool // some producer reports what it sends here
+	finishes []finish
+}
+
+// A place is where a record is in its topic.
+type place struct {
+	partition int32
+	offset    int64
+}
+
+func (t *topic) where(at place) string {
+	return fmt.Sprintf("offset %d of %v", at.offset, topicPartition{t.name, at.partition})
+}
+
+// A record is all that was reported under one id.
+type record struct {
+	topic     *topic
+	id        string
+	sends     []*Send
+	sightings []*sighting
+}
+
+// A Producer sends one record after another, and expects each partition to keep that order.
+// Goroutines that share a client without taking turns are a Producer each.
+type Producer struct {
+	history *Records
+	name    string
+	begun   int // transactions
+}
+
+// A Send is one attempt of a program to write a record. Until it is acknowledged the record may be
+// in the log or not, so a failure needs no report.
+type Send struct {
+	record       *record
+	by           *Producer
+	in           *Transaction // nil outside of one
+	began, acked int          // on the history's clock; acked is 0 if it was not
+	at           place        // the offset is negative if it is not known
+	expendable   bool
+}
+
+// Producer begins the history of a producer. The name is used in messages.
+func (h *Records) Producer(name string) *Producer { return &Producer{history: h, name: name} }
+
+// Sending reports that a record is about to be handed to the client, outside of any transaction.
+func (p *Producer) Sending(topic, id string) *Send { return p.sending(topic, id, nil) }
+
+func (p *Producer) sending(topic, id string, in *Transaction) *Send {
+	h := p.history
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	r := h.record(topic, id)
+	s := &Send{record: r, by: p, in: in, began: h.tick(), at: place{offset: -1}}
+	h.sends, r.sends, r.topic.sent = append(h.sends, s), append(r.sends, s), true
+	if in != nil {
+		in.sends = append(in.sends, s)
+	}
+	return s
+}
+
+// Acked reports that the record was acknowledged. The offset is -1 if the client does not tell it.
+// The first report counts.
+func (s *Send) Acked(partition int32, offset int64) {
+	h := s.by.history
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if s.acked == 0 {
+		s.acked, s.at = h.tick(), place{partition, offset}
+		h.acks = append(h.acks, s)
+	}
+}
+
+// Expendable reports that the record may vanish without being lost, because compaction, retention
+// or DeleteRecords may take it.
+func (s *Send) Expendable() {
+	h := s.by.history
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s.expendable = true
+}
+
+func (h *Records) topic(name string) *topic {
+	if h.topics == nil {
+		h.topics = map[string]*topic{}
+	}
+	t := h.topics[name]
+	if t == nil {
+		t = &topic{name: name, records: map[string]*record{}, log: map[place]*sighting{}}
+		h.topics[name] = t
+	}
+	return t
+}
+
+func (h *Records) record(topic, id string) *record {
+	t := h.topic(topic)
+	r := t.records[id]
+	if r == nil {
+		r = &record{topic: t, id: id}
+		t.records[id] = r
+	}
+	return r
+}
+
+func (h *Records) tick() int {
+	h.clock++
+	return h.clock
+}
