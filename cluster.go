@@ -141,8 +141,8 @@ func (c *Cluster) start(ctx context.Context) error {
 	return err
 }
 
-// becomeReady starts every node, creates the topics that are missing, waits until every ISR is full,
-// and then lets clients in.
+// becomeReady starts every node, creates the topics that are missing, sets the features, waits until
+// every ISR is full, and then lets clients in.
 func (c *Cluster) becomeReady(ctx context.Context) error {
 	for _, w := range c.cfg.trace {
 		all := c.events.Follow()
@@ -175,6 +175,11 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	}
 	if err := c.createTopics(ctx, missing); err != nil {
 		return err
+	}
+	for _, f := range c.cfg.features {
+		if err := c.SetFeature(ctx, f.name, f.level); err != nil {
+			return err
+		}
 	}
 	if err := c.Wait(ctx, All(FullISR(), everybodyKnows())); err != nil {
 		return err

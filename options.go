@@ -22,6 +22,7 @@ type Option interface{ apply(*config) }
 type config struct {
 	brokers, coordinators int
 	topics                []topic
+	features              []feature
 	kafkaTimings          bool
 	strict                bool
 	given                 []string // key=value, a later one wins
@@ -167,7 +168,7 @@ func SnapshotEvery(entries int) Option {
 // resolve checks everything that the options say, in one place, and returns the
 // configuration of the nodes. The error names the mistakes, each with its remedy.
 func (c *config) resolve() (*metadata.BrokerConfig, error) {
-	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics())
+	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics(), c.checkFeatures())
 	kv, kvErrs := c.brokerConfigs()
 	errs = append(errs, kvErrs...)
 	if len(errs) > 0 {

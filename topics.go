@@ -2,11 +2,8 @@ package brokersim
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"math"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/wire"
 )
 
 // CreateTopic creates a topic, as a client would, and returns once every partition
@@ -93,10 +89,6 @@ func (c *Cluster) sameConfigs(t topic) error {
 	return nil
 }
 
-// firstPatience is how long createTogether waits for a broker's answer at first. It waits twice as
-// long after each round.
-const firstPatience = 2 * time.Second
-
 // createTopics creates topics, with as many requests as their partitions need.
 func (c *Cluster) createTopics(ctx context.Context, topics []topic) error {
 	for len(topics) > 0 {
@@ -119,37 +111,12 @@ func forOneRequest(topics []topic) (n int) {
 	return n
 }
 
-// createTogether asks one running broker after another, until one gives a final answer or ctx ends.
+// createTogether creates topics with one request.
 func (c *Cluster) createTogether(ctx context.Context, topics []topic) error {
-	req := createRequest(topics)
 	before := c.decided()
-	unsure := false // whether an earlier attempt may have had its effect
-	for patience := firstPatience; ; patience = min(2*patience, c.patience()) {
-		var err error = errors.New("no broker runs")
-		for _, b := range c.brokers {
-			if b.Process() != Running {
-				continue
-			}
-			var resp *kmsg.CreateTopicsResponse
-			if resp, err = c.ask(ctx, patience, b.internal(), req); err == nil {
-				err = createResult(resp, func(topic string) bool { return unsure && before.TopicByName(topic) == nil })
-			}
-			if err == nil || errors.As(err, new(*kerr.Error)) && !kerr.IsRetriable(err) {
-				return err
-			}
-			unsure = true
-		}
-		select {
-		case <-ctx.Done():
-		case <-c.life.Done():
-		case <-time.After(lookAgain):
-			continue
-		}
-		if c.isClosing() {
-			err = ErrClosed
-		}
-		return fmt.Errorf("create topics: %w", err)
-	}
+	return c.administer(ctx, "create topics", createRequest(topics), func(resp kmsg.Response, unsure bool) error {
+		return createResult(resp.(*kmsg.CreateTopicsResponse), func(topic string) bool { return unsure && before.TopicByName(topic) == nil })
+	})
 }
 
 func createRequest(topics []topic) *kmsg.CreateTopicsRequest {
@@ -174,33 +141,12 @@ func createRequest(topics []topic) *kmsg.CreateTopicsRequest {
 // createResult returns the first error in resp. That a topic exists is none if it may be ours.
 func createResult(resp *kmsg.CreateTopicsResponse, ours func(topic string) bool) error {
 	for _, t := range resp.Topics {
-		err := kerr.ErrorForCode(t.ErrorCode)
-		if err == nil || errors.Is(err, kerr.TopicAlreadyExists) && ours(t.Topic) {
+		if t.ErrorCode == 0 || t.ErrorCode == kerr.TopicAlreadyExists.Code && ours(t.Topic) {
 			continue
 		}
-		if t.ErrorMessage != nil {
-			return fmt.Errorf("create topic %q: %w: %s", t.Topic, err, *t.ErrorMessage)
-		}
-		return fmt.Errorf("create topic %q: %w", t.Topic, err)
+		return answered(fmt.Sprintf("create topic %q", t.Topic), t.ErrorCode, t.ErrorMessage)
 	}
 	return nil
-}
-
-// ask sends a request to the broker at addr, which has to answer within patience, and a second for the way.
-func (c *Cluster) ask(ctx context.Context, patience time.Duration, addr string, req *kmsg.CreateTopicsRequest) (*kmsg.CreateTopicsResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience+time.Second)
-	defer cancel()
-	req.TimeoutMillis = int32(min(patience.Milliseconds(), math.MaxInt32))
-	client := wire.NewClient(wire.ClientConfig{
-		ClientID: "brokersim", OneAtATime: true,
-		Dial: func(ctx context.Context) (net.Conn, error) { return c.clients.DialContext(ctx, "tcp", addr) },
-	})
-	defer client.Close()
-	resp, err := client.Do(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	return resp.(*kmsg.CreateTopicsResponse), nil
 }
 
 // led holds when every partition of the topic has a leader that knows that it leads.

@@ -4,8 +4,8 @@ package broker
 // that is answered before the broker has caught up with the cluster, and the only one that may come
 // in an unknown version: package wire then answers in version 0 (KIP-511).
 //
-// Only features that are implemented are listed. Those of transactions and of groups are left out,
-// so that clients keep to the older protocols.
+// Only features that are implemented are listed. That of groups is left out, so that clients keep to
+// the classic protocol.
 //
 // Versions: 3 flexible, with the client's name and features; 4 features whose lowest version is 0,
 // which 3 leaves out; 5 the cluster and node that the client believes it talks to (KIP-1242).
@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -40,7 +41,7 @@ func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVe
 		resp.ApiKeys = append(resp.ApiKeys, k)
 	}
 	if resp.ErrorCode == 0 && req.Version >= 3 {
-		b.addFeatures(resp)
+		addFeatures(resp, b.Image())
 	}
 	return wire.Reply{Response: resp}
 }
@@ -62,17 +63,18 @@ func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
 	return 0
 }
 
-// elrFeature is the feature that says that eligible leader replicas are kept (KIP-966).
-const elrFeature = "eligible.leader.replicas.version"
-
-func (b *Broker) addFeatures(resp *kmsg.ApiVersionsResponse) {
-	if resp.Version >= 4 {
-		f := kmsg.NewApiVersionsResponseSupportedFeature()
-		f.Name, f.MinVersion, f.MaxVersion = elrFeature, 0, 1
-		resp.SupportedFeatures = append(resp.SupportedFeatures, f)
+// addFeatures adds the levels that are implemented, and those that are finalized in im. Of what two
+// brokers tell it, a client believes the one with the higher epoch.
+func addFeatures(resp *kmsg.ApiVersionsResponse, im *metadata.Image) {
+	resp.FinalizedFeaturesEpoch = im.Offset()
+	for _, f := range metadata.Features() {
+		if f.High > 0 && (f.Low > 0 || resp.Version >= 4) {
+			resp.SupportedFeatures = append(resp.SupportedFeatures,
+				kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name, MinVersion: f.Low, MaxVersion: f.High})
+		}
+		if level := im.FeatureLevel(f.Name); level > 0 {
+			resp.FinalizedFeatures = append(resp.FinalizedFeatures,
+				kmsg.ApiVersionsResponseFinalizedFeature{Name: f.Name, MinVersionLevel: level, MaxVersionLevel: level})
+		}
 	}
-	f := kmsg.NewApiVersionsResponseFinalizedFeature()
-	f.Name, f.MinVersionLevel, f.MaxVersionLevel = elrFeature, 1, 1
-	resp.FinalizedFeatures = append(resp.FinalizedFeatures, f)
-	resp.FinalizedFeaturesEpoch = b.Image().Offset()
 }

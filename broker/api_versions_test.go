@@ -53,7 +53,7 @@ func TestServedVersionsExist(t *testing.T) {
 		require.NotNil(t, req)
 		require.LessOrEqual(t, a.high, req.MaxVersion(), kmsg.NameForKey(a.key.Int16()))
 	}
-	_, _, ok := served.versions(kmsg.AddPartitionsToTxn.Int16())
+	_, _, ok := served.versions(kmsg.LeaderAndISR.Int16())
 	require.False(t, ok)
 }
 
@@ -83,10 +83,10 @@ func TestG6_ApiVersions(t *testing.T) {
 				require.Equal(t, kerr.InvalidRequest.Code, ask[*kmsg.ApiVersionsResponse](t, client, req).ErrorCode, "%q", bad)
 			}
 		}
-		for version, features := range map[int16]int{2: 0, 3: 0, 4: 1, 5: 1} {
+		for version, features := range map[int16]int{2: 0, 3: 1, 4: 2, 5: 2} {
 			resp := ask[*kmsg.ApiVersionsResponse](t, client, askVersions(version))
 			require.Len(t, resp.SupportedFeatures, features, "version %d: a feature from 0 on is left out of 3", version)
-			require.Equal(t, version >= 3, len(resp.FinalizedFeatures) == 1 && resp.FinalizedFeaturesEpoch > 0)
+			require.Equal(t, version >= 3, len(resp.FinalizedFeatures) == 2 && resp.FinalizedFeaturesEpoch > 0)
 		}
 	})
 }

@@ -30,9 +30,12 @@ func (a *active) createPartitions(req *kmsg.CreatePartitionsRequest, propose pro
 		resp.Topics = append(resp.Topics, t)
 	}
 	for _, t := range req.Topics {
-		if n := named[t.Topic]; n == 1 {
+		switch n, err := named[t.Topic], fixed(a.n.Image(), state.TopicRef{Name: t.Topic}); {
+		case n == 1 && err != nil:
+			answer(t.Topic, err)
+		case n == 1:
 			cmd.Topics = append(cmd.Topics, state.MorePartitions{Topic: t.Topic, Count: t.Count, Assignment: assignment(t)})
-		} else if n > 1 {
+		case n > 1:
 			answer(t.Topic, fmt.Errorf("%w: topic %s is there more than once", metadata.ErrInvalidRequest, t.Topic))
 			named[t.Topic] = 0
 		}

@@ -29,8 +29,8 @@ func (a *active) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (
 	}
 	for i, t := range req.Topics {
 		topic, err := newTopic(t, ids[i])
-		if t.Topic == metadata.OffsetsTopic {
-			topic, err = a.offsetsTopic(topic, err)
+		if err == nil {
+			topic, err = a.completed(topic)
 		}
 		if named[t.Topic] > 1 {
 			err = fmt.Errorf("%w: topic %s is there more than once", metadata.ErrInvalidRequest, t.Topic)

@@ -19,7 +19,7 @@ func (a *active) deleteTopics(req *kmsg.DeleteTopicsRequest, propose proposer) (
 	refs, refused := topicRefs(req)
 	cmd := state.DeleteTopics{}
 	for i, ref := range refs {
-		if refused[i] == nil {
+		if refused[i] = cmp.Or(refused[i], fixed(a.n.Image(), ref)); refused[i] == nil {
 			cmd.Topics = append(cmd.Topics, ref)
 		}
 	}

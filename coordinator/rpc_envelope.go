@@ -64,6 +64,8 @@ func (a *active) admin(body kmsg.Request, from int32, propose proposer) (kmsg.Re
 		return a.deleteGroup(req, propose)
 	case *kmsg.AlterConfigsRequest, *kmsg.IncrementalAlterConfigsRequest:
 		return a.alterConfigs(req, from, propose)
+	case *kmsg.UpdateFeaturesRequest:
+		return a.updateFeatures(req, propose)
 	case *kmsg.DescribeQuorumRequest:
 		return a.describeQuorum(req)
 	}

@@ -105,6 +105,15 @@ func (d *Decoder) Int32() int32 {
 	return int32(v)
 }
 
+// Int16 reads a number that fits 16 bits.
+func (d *Decoder) Int16() int16 {
+	v := d.Int()
+	if int64(int16(v)) != v {
+		d.Fail("%d needs more than 16 bits", v)
+	}
+	return int16(v)
+}
+
 // Len reads the length of a list whose elements take at least size bytes each. A length that cannot
 // fit into the remaining bytes is an error, so the caller may safely allocate that many elements.
 func (d *Decoder) Len(size int) int {

@@ -14,7 +14,7 @@ import (
 // noneEmpty returns an error if a flag is given without a value, as --data-dir "$DIR" is if DIR is
 // not set. Taken for the default, that would be another cluster than the one that was asked for.
 func noneEmpty(cmd *cobra.Command) error {
-	for _, name := range []string{"advertise", "config", "data-dir", "listen", "listener", "topic"} { // numbers refuse it themselves
+	for _, name := range []string{"advertise", "config", "data-dir", "feature", "listen", "listener", "topic"} { // numbers refuse it themselves
 		f := cmd.Flags().Lookup(name)
 		empty := f.Value.String() == ""
 		if list, ok := f.Value.(interface{ GetSlice() []string }); ok {
@@ -42,6 +42,16 @@ func parseTopic(text string) (brokersim.Option, error) {
 		return nil, fmt.Errorf("--topic %q: %q is no number of replicas", text, parts[2])
 	}
 	return brokersim.Topic(parts[0], partitions, replicas), nil
+}
+
+// parseFeature parses name=level.
+func parseFeature(text string) (brokersim.Option, error) {
+	name, number, _ := strings.Cut(text, "=")
+	level, err := strconv.Atoi(number)
+	if err != nil {
+		return nil, fmt.Errorf("--feature %q: want name=level, such as transaction.version=1", text)
+	}
+	return brokersim.Feature(name, level), nil
 }
 
 // parseListener parses name=host:port@address,address. The port and the addresses may be left out.

@@ -27,6 +27,7 @@ type up struct {
 	listeners             []string
 	topics                []string
 	configs               []string
+	features              []string
 	kafkaTimings          bool
 	strict                bool
 	timescale             float64
@@ -69,6 +70,7 @@ command's standard input. The line "help" lists what there is.`,
 	f.StringArrayVar(&u.listeners, "listener", nil, "further address of each broker, as name=host[:port][@address,...]; repeatable")
 	f.StringArrayVarP(&u.topics, "topic", "t", nil, "topic to create, as name:partitions:replicas; repeatable")
 	f.StringArrayVarP(&u.configs, "config", "c", nil, "broker config, as key=value; repeatable")
+	f.StringArrayVar(&u.features, "feature", nil, "level of a feature, as name=level, such as transaction.version=1; repeatable")
 	f.StringVar(&u.dataDir, "data-dir", "", "directory that the cluster lives in, made if it is missing (default: memory)")
 	f.BoolVar(&u.kafkaTimings, "kafka-timings", false, "Kafka's own timeouts (session 9 s, lag 30 s); a killed broker is noticed when its session ends")
 	f.BoolVar(&u.strict, "strict", false, "as unkind to clients as Kafka, wherever this cluster is kinder; includes --kafka-timings")
@@ -174,6 +176,13 @@ func (u up) options() ([]brokersim.Option, error) {
 			return nil, err
 		}
 		opts = append(opts, topic)
+	}
+	for _, text := range u.features {
+		feature, err := parseFeature(text)
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, feature)
 	}
 	return opts, nil
 }

@@ -25,6 +25,7 @@ const (
 	tagAlterConfigs
 	tagCreateTopicsWithin
 	tagCreatePartitions
+	tagUpdateFeatures
 )
 
 // EncodeCommand encodes a command as one entry of the Raft log, in the encoding
@@ -92,6 +93,8 @@ func decodeTagged(d *metadata.Decoder, tag byte) Command {
 		return decodeCreatePartitions(d)
 	case tagAlterConfigs:
 		return decodeAlterConfigs(d)
+	case tagUpdateFeatures:
+		return decodeUpdateFeatures(d)
 	default:
 		d.Fail("no command has tag %d", tag)
 		return nil
@@ -149,11 +152,7 @@ func (c CreateTopics) encode(e *metadata.Encoder) {
 }
 
 func decodeNewTopic(d *metadata.Decoder) NewTopic {
-	t := NewTopic{Name: d.String(), ID: d.UUID(), Partitions: d.Int32()}
-	rf := d.Int32()
-	if t.ReplicationFactor = int16(rf); int32(t.ReplicationFactor) != rf {
-		d.Fail("%d needs more than 16 bits", rf)
-	}
+	t := NewTopic{Name: d.String(), ID: d.UUID(), Partitions: d.Int32(), ReplicationFactor: d.Int16()}
 	t.Assignment = metadata.List(d, 1, (*metadata.Decoder).Int32s)
 	t.Configs = d.StringMap()
 	return t

@@ -49,6 +49,7 @@ func sampleCommands() []Command {
 		}}}, true},
 		CreateTopics{Topics: []NewTopic{{Name: "orders", ID: id, Partitions: 3, ReplicationFactor: 2}}, Seed: 1, Limit: MaxClusterPartitions},
 		CreatePartitions{Topics: []MorePartitions{{"orders", 4, nil}, {"bills", 2, [][]int32{{1, 2}}}}, Seed: 1, Limit: MaxClusterPartitions},
+		UpdateFeatures{[]FeatureUpdate{{"transaction.version", 1, true}}, true},
 	}
 }
 

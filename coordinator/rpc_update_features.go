@@ -1,0 +1,54 @@
+package coordinator
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
+)
+
+// UpdateFeatures (57), in an Envelope: finalizes levels of features, all or none. Every node runs the
+// same code, so no registration has to be asked what its broker supports. No downgrade loses anything,
+// so a safe one and an unsafe one are the same.
+
+func (a *active) updateFeatures(req *kmsg.UpdateFeaturesRequest, propose proposer) (kmsg.Response, error) {
+	updates, err := featureUpdates(req)
+	if len(updates) > 0 {
+		_, err = propose(state.UpdateFeatures{Updates: updates, ValidateOnly: req.ValidateOnly})
+		if err != nil && !errors.Is(err, metadata.ErrInvalidUpdateVersion) {
+			return nil, err
+		}
+	}
+	resp := req.ResponseKind().(*kmsg.UpdateFeaturesResponse)
+	resp.ErrorCode, resp.ErrorMessage = wire.Code(err), wire.Message(err)
+	if err == nil {
+		for _, u := range updates {
+			resp.Results = append(resp.Results, kmsg.UpdateFeaturesResponseResult{Feature: u.Name})
+		}
+	}
+	return resp, nil
+}
+
+// featureUpdates converts the updates of the request, or returns why one of them can never be made.
+func featureUpdates(req *kmsg.UpdateFeaturesRequest) (updates []state.FeatureUpdate, _ error) {
+	for _, u := range req.FeatureUpdates {
+		if err := metadata.ValidateFeature(u.Feature, int(u.MaxVersionLevel)); err != nil {
+			return nil, err
+		}
+		if req.Version >= 1 && (u.UpgradeType < metadata.Upgrade || u.UpgradeType > metadata.UnsafeDowngrade) {
+			return nil, fmt.Errorf("%w: %s: type %d is neither an upgrade (1) nor a downgrade (2, 3)", metadata.ErrInvalidUpdateVersion, u.Feature, u.UpgradeType)
+		}
+		if slices.ContainsFunc(updates, func(other state.FeatureUpdate) bool { return other.Name == u.Feature }) {
+			return nil, fmt.Errorf("%w: feature %s is there more than once", metadata.ErrInvalidRequest, u.Feature)
+		}
+		updates = append(updates, state.FeatureUpdate{
+			Name: u.Feature, Level: u.MaxVersionLevel, Downgrade: u.AllowDowngrade || u.UpgradeType > metadata.Upgrade,
+		})
+	}
+	return updates, nil
+}

@@ -1,0 +1,70 @@
+package state
+
+import (
+	"fmt"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// UpdateFeatures finalizes levels of features, all of them or none. Whether a level is implemented is
+// for the proposer to check: a version that implements more must not decide an old entry otherwise.
+type UpdateFeatures struct {
+	Updates      []FeatureUpdate
+	ValidateOnly bool // answer as usual, but change nothing
+}
+
+// A FeatureUpdate names a feature's next level, and on which side of the present one it is meant to be.
+type FeatureUpdate struct {
+	Name      string
+	Level     int16
+	Downgrade bool
+}
+
+func (c UpdateFeatures) apply(w *work) {
+	for _, u := range c.Updates {
+		if w.result.Err = u.check(w.image.FeatureLevel(u.Name)); w.result.Err != nil {
+			return
+		}
+	}
+	for _, u := range c.Updates {
+		if im := w.after(); !c.ValidateOnly && im.FeatureLevel(u.Name) != u.Level {
+			w.result.Deltas = append(w.result.Deltas, im.Finalize(u.Name, u.Level))
+		}
+	}
+}
+
+func (u FeatureUpdate) check(now int16) error {
+	switch {
+	case u.Level < now && !u.Downgrade:
+		return fmt.Errorf("%w: %s=%d is below the present level %d: ask for a downgrade", metadata.ErrInvalidUpdateVersion, u.Name, u.Level, now)
+	case u.Level > now && u.Downgrade:
+		return fmt.Errorf("%w: %s=%d is above the present level %d: ask for an upgrade", metadata.ErrInvalidUpdateVersion, u.Name, u.Level, now)
+	}
+	return nil
+}
+
+func (c UpdateFeatures) encode(e *metadata.Encoder) {
+	e.Byte(tagUpdateFeatures)
+	e.Len(len(c.Updates))
+	for _, u := range c.Updates {
+		e.String(u.Name)
+		e.Int(int64(u.Level))
+		e.Bool(u.Downgrade)
+	}
+	e.Bool(c.ValidateOnly)
+}
+
+func decodeUpdateFeatures(d *metadata.Decoder) UpdateFeatures {
+	return UpdateFeatures{
+		Updates: metadata.List(d, 3, func(d *metadata.Decoder) FeatureUpdate {
+			return FeatureUpdate{Name: d.String(), Level: d.Int16(), Downgrade: d.Bool()}
+		}),
+		ValidateOnly: d.Bool(),
+	}
+}
+
+func (c UpdateFeatures) encodeResult(e *metadata.Encoder, r Result) { encodeError(e, r.Err) }
+
+func (c UpdateFeatures) decodeResult(d *metadata.Decoder) Result {
+	return Result{Err: decodeError(d)}
+}
