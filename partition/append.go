@@ -150,13 +150,15 @@ func (l *Log) write(batches slab.Span, cfg *settings, now time.Time) error {
 	t, active := &l.logEnd, l.view.active()
 	w, at, follows := t.newest, t.newest.behind.Position(), true
 	position := at
+	t.mu.Lock()
 	for b := range record.Batches(batches.Bytes()) {
 		follows = follows && active.Follows(b)
 		active.Note(b, position, cfg.IndexIntervalBytes)
-		l.producers.record(b)
+		l.recordLocked(offer{Batch: b}, active)
 		position += int64(len(b))
 		w.next = b.NextOffset()
 	}
+	t.mu.Unlock()
 	w.behind = active.MilestoneAt(position)
 	if !follows {
 		if err := l.logEnd.writeMilestone(active, position, l.gaps.allowed.Load()); err != nil {

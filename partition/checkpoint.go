@@ -25,7 +25,7 @@ func (l *Log) Checkpoint(now time.Time) error {
 	if err := l.dir.usable(); err != nil {
 		return err
 	}
-	l.producers.expire(now, l.cfg.Load().ProducerIDExpiration)
+	l.withProducers(func(s *producers) { s.expire(now, l.cfg.Load().ProducerIDExpiration) })
 	if err := l.logEnd.flush(); err != nil {
 		return err
 	}
@@ -81,27 +81,35 @@ func (l *Log) prove(at int64) error {
 	if !news {
 		return nil
 	}
-	err := l.snapshots.write(at, snapshot{producers: l.producers.byID, proof: true, epochs: epochs, seals: seals})
-	if err != nil {
+	proof := snapshot{proof: true, epochs: epochs, seals: seals}
+	l.withProducers(func(s *producers) {
+		proof.producers, proof.held, proof.marked = s.byID, s.stability.held, s.stability.marked
+	})
+	if err := l.snapshots.write(at, proof); err != nil {
 		return l.dir.fail("write a snapshot", err)
 	}
 	return l.snapshots.removeOld()
 }
 
 // learnProducers finds out what the log knows of its producers, from the newest snapshot and from
-// the headers after it.
+// the headers and markers after it.
 func (l *Log) learnProducers() (p producers, err error) {
 	from := l.view.list()[0].Base
 	newest, at, err := l.snapshots.newest(from, l.view.end.Load())
 	if err != nil {
 		return p, err
 	}
-	p.byID, from = newest.producers, max(from, at)
+	p, from = newest.restore(), max(from, at)
 	window := make([]byte, 64<<10)
 	for _, s := range l.view.from(from) {
 		sc := s.ScanFrom(from, window, false)
 		for b := range sc.Headers() {
-			p.record(b)
+			if b.Control() {
+				if b, err = sc.Whole(b); err != nil {
+					return p, err
+				}
+			}
+			p.record(offer{Batch: b})
 		}
 		if err := sc.CheckSeen(); err != nil {
 			return p, err

@@ -42,7 +42,7 @@ func (c *cleaning) end() {
 	<-c.slot
 }
 
-// Compact rewrites the segments below the high watermark, except the active one, without the
+// Compact rewrites the segments below the last stable offset, except the active one, without the
 // records that a later one with the same key makes obsolete. It reads the keys from FirstDirty
 // on, as many as the Cleaner can remember, and drops what they make obsolete in the whole log.
 // Offsets stay as they are. The log may be used by others meanwhile.
@@ -92,7 +92,8 @@ func (c *compacting) begin(now time.Time, how Compaction) (job compaction.Job, e
 	return compaction.Job{
 		Segments: segments, Dirty: d.FirstDirty, End: max(d.FirstDirty, d.End),
 		Now: now, DeleteRetention: how.DeleteRetention, Stay: l.producers.lastBatches(how.Committed),
-		Limits: &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
+		Aborted: segment.AbortedWithin(l.view.list(), 0, d.End),
+		Limits:  &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
 		Replace: c.replace, Check: c.goOn,
 		Contradict: func(b record.Batch) string { return l.epochs.load().contradict(b) },
 	}, nil

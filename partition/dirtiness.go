@@ -10,7 +10,7 @@ import (
 // Compaction says how a log is to be compacted (KIP-58).
 type Compaction struct {
 	FirstDirty int64 // where the last compaction ended; an impossible value stands for the log start
-	Committed  int64 // the high watermark: nothing at or above is looked at
+	Committed  int64 // the high watermark: nothing at or above its last stable offset is looked at
 
 	DeleteRetention time.Duration // delete.retention.ms: how long tombstones stay once older values are gone
 	MinLag          time.Duration // min.compaction.lag.ms: how old the newest record of a segment must be
@@ -60,8 +60,8 @@ func (l *Log) dirtiness(now time.Time, how Compaction) (Dirtiness, []*segment.Se
 	}
 	sealed := segments[:len(segments)-1] // the active one is never compacted
 	first := len(segments) - len(segment.From(segments, d.FirstDirty))
-	n := first
-	for n < len(sealed) && segments[n+1].Base <= how.Committed && !sealed[n].HasYounger(now, how.MinLag) {
+	n, stable := first, l.LastStableOffset(how.Committed)
+	for n < len(sealed) && segments[n+1].Base <= stable && !sealed[n].HasYounger(now, how.MinLag) {
 		n++
 	}
 	for i, s := range sealed {

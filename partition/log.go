@@ -25,7 +25,9 @@ type Log struct {
 	epochs    leaderEpochs // changed with the writer's lock held
 	snapshots snapshots
 	gaps      offsetGaps
-	producers producers // used when staging: under logEnd.mu, or with the writer's lock closed
+	producers producers // changed under logEnd.mu; byID may also be read with the writer's lock closed
+
+	transactional atomic.Bool // it has seen a transaction; until then readers need not ask the producers
 
 	closed     bool      // only for the holder of the writer's lock
 	cleaning   cleaning  // lets one compaction run at a time
@@ -98,7 +100,14 @@ func (l *Log) StartEpoch(epoch int32) error {
 // calls ExpireProducers now and then.
 func (l *Log) ExpireProducers(now time.Time) {
 	defer l.logEnd.lockWriter()()
-	l.producers.sweep(now, l.cfg.Load().ProducerIDExpiration)
+	l.withProducers(func(s *producers) { s.sweep(now, l.cfg.Load().ProducerIDExpiration) })
+}
+
+// withProducers calls use, which must not wait, under the mutex that guards the producers.
+func (l *Log) withProducers(use func(*producers)) {
+	l.logEnd.mu.Lock()
+	defer l.logEnd.mu.Unlock()
+	use(&l.producers)
 }
 
 // Close closes the files. It syncs nothing: what was written stays written unless the machine

@@ -1,13 +1,10 @@
 package partition
 
 import (
-	"maps"
 	"math"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/partition/record"
 )
 
 // remembered is how many batches of a producer a log remembers. An idempotent client has no more
@@ -18,19 +15,27 @@ const remembered = 5
 const sweepEvery = 10 * time.Minute
 
 // producers is what a log knows of the idempotent producers that wrote to it (KIP-98): enough to
-// recognise a batch that is sent again, and to notice that one is missing. It is a function of
-// the batches in the log, so followers and a restarted broker know the same. It is pure; its
-// owner serialises access.
+// recognise a batch that is sent again, to notice that one is missing, and to tell whose
+// transaction is open. But for the tickets it is a function of the batches in the log, so followers
+// and a restarted broker know the same. It is pure; its owner serialises access.
 type producers struct {
-	byID  map[int64]*producer
-	swept time.Time
+	byID      map[int64]*producer
+	stability stability
+	tickets   tickets
+	swept     time.Time
 }
 
+// none stands for an offset, an epoch or a sequence number that a producer does not have.
+const none = -1
+
 type producer struct {
-	epoch int16
-	last  int64 // newest timestamp, in ms: what its expiry is counted from
-	n     int   // batches recorded in this epoch
-	ring  [remembered]sent
+	epoch            int16
+	coordinatorEpoch int32 // of its newest marker
+	marker           int64 // offset of that marker
+	first            int64 // offset at which its open transaction begins
+	last             int64 // newest timestamp, in ms: what its expiry is counted from
+	n                int   // batches recorded in this epoch
+	ring             [remembered]sent
 }
 
 // sent is one batch of a producer.
@@ -43,63 +48,65 @@ type sent struct {
 // newest returns the batch recorded last.
 func (p *producer) newest() *sent { return &p.ring[(p.n-1)%remembered] }
 
-// check reports whether a client's batch may be appended. duplicate is the batch that it repeats,
-// if any. A batch without a producer id comes from no idempotent producer.
-func (s *producers) check(b record.Batch) (duplicate *sent, err error) {
-	p := s.byID[b.ProducerID()]
-	if b.ProducerID() < 0 || p == nil || !guard.Dedupe.Holds() {
-		return nil, nil // what was known of an unknown producer may have expired
-	}
-	switch epoch := b.ProducerEpoch(); {
-	case epoch < p.epoch:
-		return nil, metadata.ErrInvalidProducerEpoch
-	case epoch > p.epoch:
-		if b.BaseSequence() != 0 {
-			return nil, metadata.ErrOutOfOrderSequenceNumber
-		}
-		return nil, nil
-	}
-	for i := range min(p.n, remembered) {
-		if x := &p.ring[i]; x.first == b.BaseSequence() && x.last == b.LastSequence() {
-			return x, nil
-		}
-	}
-	next := int32(0)
-	if p.n > 0 {
-		next = record.AddSequence(p.newest().last, 1)
-	}
-	if b.BaseSequence() != next {
-		return nil, metadata.ErrOutOfOrderSequenceNumber
-	}
-	return nil, nil
-}
-
-// record takes note of a batch that is in the log now.
-func (s *producers) record(b record.Batch) {
+// record takes note of a batch that is in the log now: the header of one with data, or a whole control
+// batch. If the batch aborts a transaction, record returns that.
+func (s *producers) record(b offer) (a Aborted, aborts bool) {
 	id, epoch := b.ProducerID(), b.ProducerEpoch()
 	if id < 0 || epoch < 0 {
-		return
+		return a, false
 	}
 	p := s.byID[id]
 	if p == nil {
-		if s.byID == nil {
-			s.byID = map[int64]*producer{}
-		}
-		p = &producer{epoch: epoch, last: math.MinInt64}
-		s.byID[id] = p
+		p = &producer{epoch: epoch, last: math.MinInt64, coordinatorEpoch: none, first: none, marker: none}
+		s.put(id, p)
 	}
 	if p.epoch != epoch {
-		*p = producer{epoch: epoch, last: p.last}
+		p.epoch, p.n = epoch, 0
 	}
 	p.last = max(p.last, b.MaxTimestamp())
-	if b.Control() || b.BaseSequence() < 0 {
-		return // it has no place in the sequence
+	if b.Control() {
+		return s.recordMarker(p, b)
 	}
-	x := sent{b.BaseSequence(), b.LastSequence(), b.BaseOffset(), b.LastOffset(), -1}
-	if b.LogAppendTime() {
-		x.stamp = b.MaxTimestamp()
+	if b.Transactional() && !p.inTransaction() {
+		p.first = b.BaseOffset()
+		s.stability.begin(p.first)
+		s.tickets.void(id, epoch)
 	}
-	p.add(x)
+	if b.BaseSequence() >= 0 {
+		x := sent{b.BaseSequence(), b.LastSequence(), b.BaseOffset(), b.LastOffset(), -1}
+		if b.LogAppendTime() {
+			x.stamp = b.MaxTimestamp()
+		}
+		p.add(x)
+	}
+	return a, false
+}
+
+// recordMarker ends the producer's transaction, whether it is open here or only has a ticket.
+func (s *producers) recordMarker(p *producer, b offer) (a Aborted, aborts bool) {
+	m, ok := b.Marker()
+	if !ok {
+		return a, false
+	}
+	ended := m.Epoch
+	if b.version >= metadata.TV2 {
+		ended-- // the marker's epoch is that of the next transaction, which may be asking already
+	}
+	s.tickets.void(m.ID, ended)
+	p.coordinatorEpoch, p.marker, s.stability.marked = m.CoordinatorEpoch, b.BaseOffset(), b.NextOffset()
+	if !p.inTransaction() {
+		return a, false
+	}
+	a = Aborted{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: s.stability.end(p.first, p.marker)}
+	p.first = none
+	return a, !m.Commit
+}
+
+func (s *producers) put(id int64, p *producer) {
+	if s.byID == nil {
+		s.byID = map[int64]*producer{}
+	}
+	s.byID[id] = p
 }
 
 // add makes x the newest batch.
@@ -108,35 +115,57 @@ func (p *producer) add(x sent) {
 	p.n++
 }
 
-// reaching returns the producers that may have written at or above offset. After a truncation to
-// there, what is known of them has to be learned again. The others are as they were.
-func (s *producers) reaching(offset int64) (ids []int64) {
+// reaches reports whether the producer may have written at or above offset.
+func (p *producer) reaches(offset int64) bool {
+	return p.n == 0 || max(p.newest().endOffset, p.first, p.marker) >= offset
+}
+
+// reach reports whether a truncation to offset changes what is known of any producer, also of one that
+// has expired since its marker.
+func (s *producers) reach(offset int64) bool {
+	for _, p := range s.byID {
+		if p.reaches(offset) {
+			return true
+		}
+	}
+	return s.stability.marked > offset
+}
+
+// truncate replaces what is known of the producers that reach end by what was learned from the log below
+// it. The others are as they were. A transaction that has lost its marker is open again.
+func (s *producers) truncate(end int64, learned producers) {
 	for id, p := range s.byID {
-		if p.n == 0 || p.newest().endOffset >= offset {
-			ids = append(ids, id)
+		if !p.reaches(end) {
+			continue
+		}
+		if before := learned.byID[id]; before != nil {
+			s.byID[id] = before
+		} else {
+			delete(s.byID, id)
 		}
 	}
-	return ids
-}
-
-// relearn replaces what is known of some producers by what `from` knows.
-func (s *producers) relearn(ids []int64, from producers) {
-	for _, id := range ids {
-		delete(s.byID, id)
-		if p := from.byID[id]; p != nil {
-			s.byID[id] = p
+	for id, p := range learned.byID {
+		if p.inTransaction() {
+			s.put(id, p)
 		}
 	}
+	was := s.stability
+	s.stability = stability{open: firstOffsets(s.byID), held: was.held[:was.heldBelow(end)], marked: min(was.marked, end)}
 }
 
-// adopt adds the producers that are not known. They wrote records that the log no longer has.
+// adopt adds the producers that are not known. They wrote records that the log no longer has, so no
+// reader has to wait for their transactions.
 func (s *producers) adopt(others map[int64]*producer) {
-	maps.Copy(others, s.byID)
-	s.byID = others
+	for id, p := range others {
+		if s.byID[id] == nil {
+			p.first = none
+			s.put(id, p)
+		}
+	}
 }
 
 // sweep now and then forgets producers that were silent for longer than expiration. It goes by
-// the records' timestamps, as Kafka does.
+// the records' timestamps, as Kafka does. One whose transaction is open stays.
 func (s *producers) sweep(now time.Time, expiration time.Duration) {
 	if now.Sub(s.swept) >= min(sweepEvery, expiration) {
 		s.expire(now, expiration)
@@ -146,9 +175,10 @@ func (s *producers) sweep(now time.Time, expiration time.Duration) {
 // expire does the work of sweep at once.
 func (s *producers) expire(now time.Time, expiration time.Duration) {
 	s.swept = now
+	s.tickets.expire(now)
 	deadline := now.UnixMilli() - expiration.Milliseconds()
 	for id, p := range s.byID {
-		if p.last <= deadline {
+		if p.last <= deadline && !p.inTransaction() {
 			delete(s.byID, id)
 		}
 	}
@@ -156,10 +186,13 @@ func (s *producers) expire(now time.Time, expiration time.Duration) {
 
 // lastBatches returns the last offsets of the batches that must stay for their producers' sake:
 // each producer's newest batch, and its newest one below committed, which becomes its newest if
-// what is not committed gets lost.
+// what is not committed gets lost; and its newest marker, which has its epochs.
 func (s *producers) lastBatches(committed int64) map[int64]bool {
 	stay := make(map[int64]bool, len(s.byID))
 	for _, p := range s.byID {
+		if p.marker != none {
+			stay[p.marker] = true
+		}
 		for i := p.n - 1; i >= max(0, p.n-remembered); i-- {
 			end := p.ring[i%remembered].endOffset
 			if i == p.n-1 || end < committed {

@@ -45,6 +45,7 @@ type recovery struct {
 	indexInterval int
 	gaps          bool        // offsets may be missing between batches
 	bases         []int64     // of the segments that there are
+	aborted       []int64     // of those that have a .txnindex file
 	checkpoint    epochStarts // as the file has them
 	stream        segment.Reader
 
@@ -95,7 +96,7 @@ func (l *Log) recover() (Recovery, error) {
 	l.snapshots.offsets = files.Snapshots
 	r := &recovery{
 		dir: &l.dir, snapshots: &l.snapshots, indexInterval: l.cfg.Load().IndexIntervalBytes, gaps: l.gaps.allowed.Load(),
-		bases: files.Segments, checkpoint: l.epochs.saved, hole: segment.NoOffset,
+		bases: files.Segments, aborted: files.Aborted, checkpoint: l.epochs.saved, hole: segment.NoOffset,
 	}
 	a, claimed, err := r.readLog()
 	if err == nil {
@@ -109,6 +110,7 @@ func (l *Log) recover() (Recovery, error) {
 	l.view.end.Store(a.found.LogEndOffset)
 	l.dir.newNames.Store(a.point == 0 || a.point < a.next)
 	l.producers = a.producers
+	l.transactional.Store(a.producers.stability.used())
 	return a.found, l.epochs.restore(a.reconciledEpochs(l.gaps.own))
 }
 
@@ -178,6 +180,9 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 	r.segments = append(r.segments, s.Segment)
 	size := s.Size()
 	from, known, err := r.compareWithSnapshot(s)
+	if err == nil {
+		err = r.loadAborted(s)
+	}
 	if err != nil {
 		return false, err
 	}

@@ -32,7 +32,8 @@ func (r *attempt) readBatches(s segment.Found, from, size int64, known []segment
 	return good, "", t.End(size)
 }
 
-// good returns the header of the batch at a position, or why it is not good.
+// good returns the header of the batch at a position, or why it is not good. A control batch is
+// returned whole.
 func (r *attempt) good(s *segment.Segment, at, size int64) (h record.Batch, why string, err error) {
 	if r.altered != nil && r.altered.Base == s.Base && r.altered.At == at {
 		return nil, r.altered.Why, nil
@@ -49,6 +50,9 @@ func (r *attempt) good(s *segment.Segment, at, size int64) (h record.Batch, why 
 	if err == nil && !ok {
 		why = "its checksum is wrong"
 	}
+	if ok && h.Control() {
+		h, err = r.stream.Window(at, h.Size(), size)
+	}
 	return h, why, err
 }
 
@@ -57,7 +61,9 @@ func (r *attempt) good(s *segment.Segment, at, size int64) (h record.Batch, why 
 func (r *attempt) take(s *segment.Segment, h record.Batch, position int64, interval int) {
 	s.Note(h, position, interval)
 	if h.BaseOffset() >= r.point {
-		r.producers.record(h)
+		if a, aborts := r.producers.record(offer{Batch: h}); aborts {
+			s.NoteAborted(a)
+		}
 		r.epochs = r.epochs.assign(h.LeaderEpoch(), h.BaseOffset())
 	}
 	r.next = h.NextOffset()

@@ -21,7 +21,7 @@ func (r *recovery) begin() (*attempt, error) {
 	}
 	s, at, err := r.snapshots.newest(first, math.MaxInt64)
 	s.seals = slices.DeleteFunc(s.seals, func(x segment.Seal) bool { return x.Base < first })
-	return &attempt{recovery: r, point: at, proof: s, epochs: s.epochs, producers: producers{byID: s.producers}}, err
+	return &attempt{recovery: r, point: at, proof: s, epochs: s.epochs, producers: s.restore()}, err
 }
 
 // finishSnapshots removes the snapshots that do not describe the log as it was found, and takes over
@@ -79,6 +79,24 @@ func (r *attempt) compareWithSeal(s segment.Found, known segment.Seal, last bool
 	}
 	r.next = next
 	return known.Size, nil
+}
+
+// loadAborted loads a segment's aborted transactions, as far as the snapshot vouches for them. Unlike the
+// other indexes, this one cannot be rebuilt from its segment alone, since a transaction may begin in an
+// earlier one: if it has changed, the whole log is read.
+func (r *attempt) loadAborted(s segment.Found) error {
+	var known segment.Checksum
+	if i, found := slices.BinarySearchFunc(r.proof.seals, s.Base, compareSeal); found {
+		known = r.proof.seals[i].Aborted
+	}
+	if _, there := slices.BinarySearch(r.aborted, s.Base); !there && known.Entries == 0 {
+		return nil
+	}
+	ok, err := s.LoadAborted(known, r.point)
+	if err == nil && !ok {
+		return errDisproved
+	}
+	return err
 }
 
 // disproved notes the first segment that is not what the snapshot says. In a log with gaps,

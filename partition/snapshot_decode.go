@@ -19,7 +19,11 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 		return snapshot{}, false
 	}
 	producers := takeList[producerEntry](&r)
-	s.producers, s.proof = map[int64]*producer{}, len(r.b) > 0 && take[int16](&r) == proofVersion
+	var ours int16
+	if len(r.b) > 0 {
+		ours = take[int16](&r)
+	}
+	s.producers, s.proof = map[int64]*producer{}, ours == proofVersion || ours == markersVersion
 	for _, e := range producers {
 		p, ok := e.producer(at)
 		if !ok || s.producers[e.ID] != nil || s.proof && !p.readRemembered(&r) {
@@ -30,19 +34,47 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 	if !s.proof {
 		return s, !r.short
 	}
-	s.epochs, s.seals = takeList[EpochStart](&r), takeList[segment.Seal](&r)
+	s.epochs = takeList[EpochStart](&r)
+	for _, x := range takeList[segment.Outline](&r) {
+		s.seals = append(s.seals, segment.Seal{Outline: x})
+	}
+	if ours == markersVersion && !s.readMarkers(&r, producers, at) {
+		return snapshot{}, false
+	}
 	return s, s.possible(at) && !r.short && len(r.b) == 0
+}
+
+// readMarkers decodes what version 3 adds. ok is false if that is impossible.
+func (s *snapshot) readMarkers(r *fields, producers []producerEntry, at int64) (ok bool) {
+	s.marked = take[int64](r)
+	ok = s.marked > 0 && s.marked <= at
+	for _, e := range producers {
+		p := s.producers[e.ID]
+		p.marker = take[int64](r)
+		ok = ok && p.marker >= none && p.marker < s.marked
+	}
+	for i := range s.seals {
+		s.seals[i].Aborted = take[segment.Checksum](r)
+		ok = ok && s.seals[i].Aborted.Entries >= 0
+	}
+	s.held = takeList[hold](r)
+	var before hold
+	for _, h := range s.held {
+		ok = ok && 0 <= h.First && h.First < h.Marker && before.Marker < h.Marker && h.Marker < s.marked
+		before = h
+	}
+	return ok
 }
 
 // producer returns what Kafka's entry says, in a log that reaches up to an offset. ok is false if it is
 // impossible.
 func (e producerEntry) producer(at int64) (p *producer, ok bool) {
-	p = &producer{epoch: e.Epoch, last: e.Newest.Timestamp}
+	p = &producer{epoch: e.Epoch, last: e.Newest.Timestamp, coordinatorEpoch: e.CoordinatorEpoch, marker: none, first: e.TransactionStart}
 	newest, ok := e.Newest.sent()
 	if newest.stamp = -1; newest.endOffset >= 0 {
 		p.add(newest)
 	}
-	return p, ok && e.ID >= 0 && e.Epoch >= 0 && newest.endOffset < at
+	return p, ok && e.ID >= 0 && e.Epoch >= 0 && newest.endOffset < at && p.first >= none && p.first < at
 }
 
 // sent returns the batch of an entry. ok is false if it is impossible.

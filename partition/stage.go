@@ -15,6 +15,12 @@ import (
 // Stage itself waits for the disk only where an epoch or a segment begins, or where a milestone
 // has to vouch for the batch.
 func (l *Log) Stage(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
+	return l.StageWithTicket(batch, Ticket{}, leaderEpoch, now)
+}
+
+// StageWithTicket is Stage for a batch that may begin a transaction. If it does, and the ticket does not
+// stand, the error is ErrInvalidTxnState.
+func (l *Log) StageWithTicket(batch []byte, ticket Ticket, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	cfg := l.cfg.Load()
 	v := l.validators.Get().(*record.Validator)
 	defer l.validators.Put(v)
@@ -22,6 +28,11 @@ func (l *Log) Stage(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo,
 	if err != nil {
 		return AppendInfo{}, fmt.Errorf("%s: refuse a batch: %w", l.dir.path, err)
 	}
+	return l.stage(offer{Batch: b, ticket: ticket}, leaderEpoch, cfg, now)
+}
+
+// stage stages a batch that is valid.
+func (l *Log) stage(b offer, leaderEpoch int32, cfg *settings, now time.Time) (AppendInfo, error) {
 	t := &l.logEnd
 	t.mu.Lock()
 	for t.writer.closed || t.writer.wanted > 0 {
@@ -45,7 +56,7 @@ const (
 )
 
 // stageHeld stages a batch with the writer's lock held, after making room for it if necessary.
-func (l *Log) stageHeld(b record.Batch, leaderEpoch int32, cfg *settings, now time.Time) (AppendInfo, error) {
+func (l *Log) stageHeld(b offer, leaderEpoch int32, cfg *settings, now time.Time) (AppendInfo, error) {
 	defer l.logEnd.lockWriter()()
 	for {
 		t := &l.logEnd
@@ -59,7 +70,7 @@ func (l *Log) stageHeld(b record.Batch, leaderEpoch int32, cfg *settings, now ti
 		if how != notStaged || err != nil {
 			return info, err
 		}
-		if err := l.makeRoom(b, cfg, now); err != nil {
+		if err := l.makeRoom(b.Batch, cfg, now); err != nil {
 			return AppendInfo{}, err
 		}
 	}
@@ -77,7 +88,7 @@ func (l *Log) makeRoom(b record.Batch, cfg *settings, now time.Time) error {
 // stageLocked gives the batch its place in the log, or returns where its original is. A batch
 // that does not follow from the one before it is only staged if held is true, which says that the
 // caller has the writer's lock closed.
-func (l *Log) stageLocked(b record.Batch, leaderEpoch int32, cfg *settings, now time.Time, held bool) (info AppendInfo, how stagedHow, err error) {
+func (l *Log) stageLocked(o offer, leaderEpoch int32, cfg *settings, now time.Time, held bool) (info AppendInfo, how stagedHow, err error) {
 	if err := l.dir.usable(); err != nil {
 		return AppendInfo{}, notStaged, err
 	}
@@ -85,7 +96,8 @@ func (l *Log) stageLocked(b record.Batch, leaderEpoch int32, cfg *settings, now 
 		return AppendInfo{}, notStaged, l.dir.refuse(metadata.ErrFencedLeaderEpoch, "append in epoch %d after %d", leaderEpoch, latest)
 	}
 	l.producers.sweep(now, cfg.ProducerIDExpiration)
-	original, err := l.producers.check(b)
+	b := o.Batch
+	original, err := l.producers.check(o)
 	if err != nil {
 		return AppendInfo{}, notStaged, l.dir.refuse(err, "producer %d, epoch %d, sequence %d", b.ProducerID(), b.ProducerEpoch(), b.BaseSequence())
 	}
@@ -121,7 +133,7 @@ func (l *Log) stageLocked(b record.Batch, leaderEpoch int32, cfg *settings, now 
 		t.tail.add(b, t.staged, t.newest, cfg.Tails)
 	}
 	active.Observe(now, position)
-	l.producers.record(b)
+	l.recordLocked(o, active)
 	if !follows {
 		return info, stagedNews, nil
 	}

@@ -54,7 +54,7 @@ func (l *Log) truncate(to int64) error {
 	if err := last.FindNewest(&cut); err != nil {
 		return l.dir.readError(err)
 	}
-	relearn, removed := l.producers.reaching(end), l.snapshots.recoveryPoint.Load() > end
+	relearn, removed := l.producers.reach(end), l.snapshots.recoveryPoint.Load() > end
 	l.view.publish(func() {
 		l.view.end.Store(end)
 		l.view.start.Store(min(l.view.start.Load(), end))
@@ -82,12 +82,12 @@ func (l *Log) truncate(to int64) error {
 	if err := l.cutEpochs(end); err != nil {
 		return err
 	}
-	if len(relearn) > 0 {
+	if relearn {
 		learned, err := l.learnProducers()
 		if err != nil {
 			return l.dir.fail("read the producers", err)
 		}
-		l.producers.relearn(relearn, learned)
+		l.withProducers(func(s *producers) { s.truncate(end, learned) })
 	}
 	if removed {
 		return l.prove(end)
@@ -138,7 +138,7 @@ func (l *Log) reset(offset int64) error {
 	if err := l.epochs.set(nil); err != nil {
 		return err
 	}
-	l.producers = producers{}
+	l.withProducers(func(s *producers) { *s = producers{} })
 	return l.beginAnew(segments, offset, offset)
 }
 

@@ -95,6 +95,7 @@ func (r *Replica) appendCopy(req FetchPartition, ans FetchedPartition) error {
 	hw := r.follower.HighWatermark()
 	r.mu.Unlock()
 
+	log.Settle(hw)
 	if err := r.moveLogStart(min(ans.LogStartOffset, hw), req.CurrentLeaderEpoch, startsLater); err != nil {
 		return fmt.Errorf("%s: %w", r, err)
 	}

@@ -30,20 +30,26 @@ const acksAll = -1
 //   - ErrRequestTimedOut: ctx ended while others wrote; nothing was written.
 //   - the errors of partition.Log.AppendAsLeader, as they are: they name the partition already.
 func (r *Replica) Append(ctx context.Context, batch []byte, acks int16, now time.Time) (Appended, error) {
-	return r.append(ctx, batch, acks, anyEpoch, now)
+	return r.AppendIn(ctx, AnyEpoch, batch, acks, now)
 }
 
 // AppendIn is Append for a caller whose decision to write depends on what the log holds in one
 // leadership, so that it must not write in another. It fails with ErrNotLeaderOrFollower if this
 // broker does not lead in that leader epoch any more, or not yet.
 func (r *Replica) AppendIn(ctx context.Context, epoch int32, batch []byte, acks int16, now time.Time) (Appended, error) {
-	return r.append(ctx, batch, acks, epoch, now)
+	return r.append(ctx, acks, epoch, func(epoch int32) (partition.AppendInfo, error) {
+		return r.cfg.Log.Stage(batch, epoch, now)
+	})
 }
 
-const anyEpoch = -1
+// AnyEpoch, in the place of a leader epoch, stands for the one in which this broker leads.
+const AnyEpoch = -1
 
-func (r *Replica) append(ctx context.Context, batch []byte, acks int16, in int32, now time.Time) (Appended, error) {
-	a, err := r.stage(ctx, batch, acks, in, now)
+// A staging stages a batch in the log, in a leader epoch. The slot is held meanwhile.
+type staging func(epoch int32) (partition.AppendInfo, error)
+
+func (r *Replica) append(ctx context.Context, acks int16, in int32, put staging) (Appended, error) {
+	a, err := r.stage(ctx, acks, in, put)
 	if err != nil {
 		return Appended{}, err
 	}
@@ -65,7 +71,7 @@ func (r *Replica) append(ctx context.Context, batch []byte, acks int16, in int32
 
 // stage gives the batch its place in the log, in the present leader epoch. Other batches can be
 // staged while this one is being written, so that they share a write.
-func (r *Replica) stage(ctx context.Context, batch []byte, acks int16, in int32, now time.Time) (Appended, error) {
+func (r *Replica) stage(ctx context.Context, acks int16, in int32, put staging) (Appended, error) {
 	if err := r.slot.take(ctx); err != nil {
 		return Appended{}, fmt.Errorf("%s: waiting for the log: %w", r, metadata.ErrRequestTimedOut)
 	}
@@ -81,7 +87,7 @@ func (r *Replica) stage(ctx context.Context, batch []byte, acks int16, in int32,
 	if err != nil {
 		return Appended{}, fmt.Errorf("%s: %w", r, err)
 	}
-	info, err := r.cfg.Log.Stage(batch, epoch, now)
+	info, err := put(epoch)
 	if err != nil {
 		if diskBroke(err) {
 			r.failed(err)

@@ -8,6 +8,7 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
+	"github.com/brokersim/brokersim/partition/record"
 )
 
 // Consumer is the value of ReadRequest.Follower for every reader that is not a replica.
@@ -24,6 +25,9 @@ type ReadRequest struct {
 	FollowerEpoch      int64 // the follower's broker epoch
 	FollowerSession    int64 // FollowerFetch.Session
 	FollowerLogStart   int64
+	// Committed says that a consumer reads with read_committed: below the last stable offset, and
+	// with the aborted transactions.
+	Committed bool
 	// Again says that Read was called for the same request before, without an error, and that the
 	// request then waited. What it says about the follower was noted then, and may be out of date.
 	Again bool
@@ -35,13 +39,15 @@ type ReadRequest struct {
 // A ReadResult is the answer to a ReadRequest. If Err is set, the offsets are -1, except for the
 // log start offset with ErrOffsetOutOfRange.
 type ReadResult struct {
-	Records        []byte      // the buffer given to Read, with records appended
-	Lent           []slab.Span // ReadRequest.LendTo with records appended; nil if they were not lent
-	HighWatermark  int64
-	LogStartOffset int64
-	LogEndOffset   int64
-	Diverging      *partition.EpochEnd // instead of records
-	Err            error
+	Records          []byte              // the buffer given to Read, with records appended
+	Lent             []slab.Span         // ReadRequest.LendTo with records appended; nil if they were not lent
+	Aborted          []partition.Aborted // that overlap with the records, if ReadRequest.Committed is set
+	HighWatermark    int64
+	LastStableOffset int64
+	LogStartOffset   int64
+	LogEndOffset     int64
+	Diverging        *partition.EpochEnd // instead of records
+	Err              error
 }
 
 // Read appends to buf whole batches from an offset on: for a consumer those below the high
@@ -58,6 +64,7 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 	}
 	log := r.cfg.Log
 	res := ReadResult{Records: buf, HighWatermark: hw, LogStartOffset: log.LogStartOffset(), LogEndOffset: log.LogEndOffset()}
+	res.LastStableOffset = log.LastStableOffset(hw)
 	if res.Diverging = r.divergence(req); res.Diverging != nil {
 		if req.Follower != Consumer && !guard.DivergingIsNoProgress.Holds() {
 			_, _ = r.trackFollower(req, epoch, now)
@@ -77,15 +84,23 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 			if res.HighWatermark, err = r.trackFollower(req, epoch, now); err != nil {
 				return refused(buf, err)
 			}
+			res.LastStableOffset = log.LastStableOffset(res.HighWatermark)
 		}
 		limit = res.LogEndOffset
 	} else if !guard.ReadCommitted.Holds() {
 		limit = res.LogEndOffset
+	} else if req.Committed && guard.ReadStable.Holds() {
+		limit = res.LastStableOffset
 	}
 	if req.Offset >= limit {
 		return res
 	}
-	if err := res.read(log, buf, req, limit); err != nil {
+	if req.Committed {
+		err = res.readCommitted(log, buf, req, limit)
+	} else {
+		err = res.read(log, buf, req, limit)
+	}
+	if err != nil {
 		return refused(buf, r.readFailed(err, epoch))
 	}
 	// While this replica leads, its log only grows. So if it still leads, everything that was read
@@ -109,8 +124,25 @@ func (res *ReadResult) read(log *partition.Log, buf []byte, req ReadRequest, lim
 	return err
 }
 
+// readCommitted is read, with the aborted transactions among the records.
+func (res *ReadResult) readCommitted(log *partition.Log, buf []byte, req ReadRequest, limit int64) (err error) {
+	res.Aborted = log.WithAborted(req.Offset, func() (next int64) {
+		res.Records, res.Lent = buf, nil
+		err = res.read(log, buf, req, limit)
+		last := res.Records[len(buf):]
+		if n := len(res.Lent); n > 0 {
+			last = res.Lent[n-1].Bytes()
+		}
+		for b := range record.Batches(last) {
+			next = b.NextOffset()
+		}
+		return next
+	})
+	return err
+}
+
 func refused(buf []byte, err error) ReadResult {
-	return ReadResult{Records: buf, HighWatermark: -1, LogStartOffset: -1, LogEndOffset: -1, Err: err}
+	return ReadResult{Records: buf, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1, LogEndOffset: -1, Err: err}
 }
 
 // divergence returns where the reader's log diverges from this one, or nil if it does not. A

@@ -79,7 +79,7 @@ func (r *roleState) mayAppend(acks int16, in int32) (epoch int32, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.role != Leading, in != anyEpoch && in != r.leader.state.LeaderEpoch && guard.AppendInEpoch.Holds():
+	case r.role != Leading, in != AnyEpoch && in != r.leader.state.LeaderEpoch && guard.AppendInEpoch.Holds():
 		return 0, metadata.ErrNotLeaderOrFollower
 	case acks == acksAll && r.leader.UnderMinISR():
 		return 0, metadata.ErrNotEnoughReplicas

@@ -23,6 +23,9 @@ type Status struct {
 	Gaps           bool    // compaction may have left out offsets
 	ISR            []int32 // committed, as this replica knows it
 
+	LastStableOffset int64
+	Open             []partition.OpenTransaction // at the log's end, oldest first
+
 	// Only a leader knows these.
 	EpochStartOffset int64            // where its leader epoch began
 	LowWatermark     int64            // see Replica.LowWatermark; -1 for a follower, or if not known
@@ -67,5 +70,6 @@ func (r *Replica) Status() Status {
 	if s.Role != Leading { // a log that is just being reset has its new start already
 		s.HighWatermark = max(s.HighWatermark, s.LogStartOffset)
 	}
+	s.LastStableOffset, s.Open = log.LastStableOffset(s.HighWatermark), log.OpenTransactions()
 	return s
 }

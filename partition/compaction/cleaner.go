@@ -41,7 +41,8 @@ const (
 type Job struct {
 	Segments []*segment.Segment // sealed, oldest first
 	Dirty    int64              // the offset from which on they have not been compacted
-	End      int64              // where they end
+	End      int64              // where they end; every transaction that begins below is decided
+	Aborted  []segment.Aborted  // those of these transactions that were aborted, in the order of their markers
 
 	Now             time.Time
 	DeleteRetention time.Duration  // how long tombstones stay once older values are gone
@@ -71,13 +72,14 @@ func (c *Cleaner) Run(job *Job) (Result, error) {
 	defer c.release()
 	c.keys.clear()
 	c.filter = filter{
-		keys:    c.keys,
-		now:     job.Now.UnixMilli(),
-		horizon: record.AddMillis(job.Now.UnixMilli(), job.DeleteRetention.Milliseconds()),
-		epoch:   -1,
-		stay:    job.Stay,
-		unpack:  c.filter.unpack,
-		records: c.filter.records,
+		keys:         c.keys,
+		now:          job.Now.UnixMilli(),
+		horizon:      record.AddMillis(job.Now.UnixMilli(), job.DeleteRetention.Milliseconds()),
+		epoch:        -1,
+		stay:         job.Stay,
+		transactions: newTransactions(job.Aborted),
+		unpack:       c.filter.unpack,
+		records:      c.filter.records,
 	}
 	r := run{Cleaner: c, job: job, done: Result{From: job.Dirty, To: job.Dirty}}
 	if err := r.rewriteAll(); err != nil {
@@ -90,7 +92,7 @@ func (c *Cleaner) Run(job *Job) (Result, error) {
 // release gives large buffers back.
 func (c *Cleaner) release() {
 	c.keys.clear()
-	c.filter.stay = nil
+	c.filter.stay, c.filter.transactions = nil, transactions{}
 	c.in.Begin(nil)
 	for _, b := range []*[]byte{&c.out, &c.filter.records} {
 		if cap(*b) > keepBytes {

@@ -20,9 +20,10 @@ import (
 // that every replica knows where the epoch began; and the last one of a segment, which tells
 // followers and recovery how far the segment goes.
 //
-// Nothing is known of transactions, since it is written elsewhere which ones were aborted. So the
-// records of a transaction make no others obsolete, its tombstones are never dropped for their
-// age, and control batches stay.
+// The records of a committed transaction are like any others. Those of an aborted one are dropped, and
+// make nothing obsolete. A marker stays while a batch of its transaction does, if only as a header.
+// After that it goes like a tombstone, so that whoever has read such a batch still learns how the
+// transaction ended. Where a header would stay of it, all of it does.
 type filter struct {
 	keys    *keyMap
 	mapped  int64          // keys below this offset are in the map, unless compacted before
@@ -30,6 +31,8 @@ type filter struct {
 	horizon int64          // what a delete horizon is set to, in ms
 	stay    map[int64]bool // last offsets of the batches that producers need
 	epoch   int32          // of the batch before; -1: none
+
+	transactions transactions
 
 	unpack     codec.Decoder
 	records    []byte // of the batch in the making, unpacked
@@ -49,7 +52,7 @@ func (f *filter) unpacked(b record.Batch) ([]byte, error) {
 // mapBatch puts the keys of a batch's records at or above from into the map. It
 // returns end, or the offset of the record for which there was no room.
 func (f *filter) mapBatch(b record.Batch, from, end int64) (mapped int64, err error) {
-	if b.Control() || b.Transactional() {
+	if b.Control() || f.transactions.aborted(b) {
 		return end, nil
 	}
 	unpacked, err := f.unpacked(b)
@@ -70,7 +73,15 @@ func (f *filter) clean(out []byte, b record.Batch, last bool) ([]byte, error) {
 	must := last || b.LeaderEpoch() > f.epoch || b.ProducerID() >= 0 && f.stay[b.LastOffset()]
 	f.epoch = max(f.epoch, b.LeaderEpoch())
 	f.read += int64(b.Count())
-	if b.Control() || b.BaseOffset() >= f.mapped {
+	filled := len(out)
+	out, err := f.remains(out, b, must)
+	f.transactions.pass(b, len(out) > filled)
+	return out, err
+}
+
+// remains appends to out what remains of b: at least its header if it must stay.
+func (f *filter) remains(out []byte, b record.Batch, must bool) ([]byte, error) {
+	if b.BaseOffset() >= f.mapped || b.Control() && (must || !f.transactions.spent(b)) {
 		f.kept += int64(b.Count())
 		return append(out, b...), nil
 	}
@@ -100,11 +111,14 @@ type retained struct {
 
 // retain finds the records that stay. They are copied only if one does not.
 func (f *filter) retain(b record.Batch) (s retained, err error) {
+	if f.transactions.aborted(b) {
+		return s, nil
+	}
 	if s.records, err = f.unpacked(b); err != nil {
 		return s, err
 	}
 	s.newest = math.MinInt64
-	expires := b.NextOffset() <= f.mapped && !b.Transactional() && !b.HasHorizon()
+	expires := b.NextOffset() <= f.mapped && !b.HasHorizon()
 	w := b.Iterate(s.records)
 	whole := true // so far
 	for w.Next() {
@@ -116,7 +130,7 @@ func (f *filter) retain(b record.Batch) (s retained, err error) {
 		}
 		s.count++
 		s.newest = max(s.newest, w.Timestamp)
-		s.horizon = s.horizon || expires && w.Tombstone
+		s.horizon = s.horizon || expires && (w.Tombstone || b.Control())
 		if !whole {
 			f.records = append(f.records, w.Raw...)
 		}
@@ -133,11 +147,13 @@ func (f *filter) stays(b record.Batch, r *record.Record) bool {
 	switch {
 	case offset >= f.mapped:
 		return true
+	case b.Control():
+		return !b.HasHorizon() || f.now < b.BaseTimestamp()
 	case r.Key == nil:
 		return false // from before the topic was compacted
 	case f.keys.last(r.Key) > offset:
 		return false
-	case r.Tombstone && b.HasHorizon() && !b.Transactional():
+	case r.Tombstone && b.HasHorizon():
 		return f.now < b.BaseTimestamp()
 	}
 	return true

@@ -48,6 +48,11 @@ func (c *run) rewrite(group []*segment.Segment) (fresh segment.Replacement, err 
 func (c *run) refill(fresh segment.Replacement, s *segment.Segment, last bool) error {
 	size := s.Size()
 	return c.batches(s, 0, func(b record.Batch, at int64) (err error) {
+		if b.Control() && !c.filter.transactions.spent(b) {
+			if a, ok := s.AbortedBy(b.BaseOffset()); ok {
+				fresh.NoteAborted(a)
+			}
+		}
 		filled := len(c.out)
 		if c.out, err = c.filter.clean(c.out, b, last && at+int64(len(b)) == size); err != nil {
 			return s.WithPosition(err, at)

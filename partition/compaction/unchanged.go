@@ -3,6 +3,7 @@ package compaction
 import (
 	"bytes"
 	"errors"
+	"maps"
 
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/partition/segment"
@@ -19,7 +20,7 @@ func (c *run) unchanged(group []*segment.Segment) (bool, error) {
 	if len(group) > 1 {
 		return false, nil
 	}
-	s, epoch := group[0], c.filter.epoch
+	s, epoch, open := group[0], c.filter.epoch, maps.Clone(c.filter.transactions.open)
 	size := s.Size()
 	err := c.batches(s, 0, func(b record.Batch, at int64) (err error) {
 		if c.out, err = c.filter.clean(c.out[:0], b, at+int64(len(b)) == size); err != nil {
@@ -31,7 +32,7 @@ func (c *run) unchanged(group []*segment.Segment) (bool, error) {
 		return nil
 	})
 	if errors.Is(err, errDiffers) {
-		c.filter.epoch = epoch // the segment will be gone through once more
+		c.filter.epoch, c.filter.transactions.open = epoch, open // the segment will be gone through once more
 		return false, nil
 	}
 	return err == nil, err

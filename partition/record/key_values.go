@@ -58,16 +58,19 @@ func (r *Record) value() []byte {
 
 // BatchOf returns an uncompressed batch of records without a producer, as a client would send it.
 // All timestamps are ms; the log will give the records their offsets.
-func BatchOf(records []KeyValue, ms int64) Batch {
+func BatchOf(records []KeyValue, ms int64) Batch { return batchOf(records, ms, metadata.NoProducer, 0) }
+
+func batchOf(records []KeyValue, ms int64, p metadata.Producer, attributes uint16) Batch {
 	b := make(Batch, HeaderSize, HeaderSize+64*len(records))
 	b[atMagic] = 2
 	be := binary.BigEndian
 	be.PutUint32(b[atLeaderEpoch:], ^uint32(0))
+	be.PutUint16(b[atAttributes:], attributes)
 	be.PutUint32(b[atLastOffsetDelta:], uint32(len(records)-1))
 	be.PutUint64(b[atBaseTimestamp:], uint64(ms))
 	be.PutUint64(b[atMaxTimestamp:], uint64(ms))
-	be.PutUint64(b[atProducerID:], ^uint64(0))
-	be.PutUint16(b[atProducerEpoch:], ^uint16(0))
+	be.PutUint64(b[atProducerID:], uint64(p.ID))
+	be.PutUint16(b[atProducerEpoch:], uint16(p.Epoch))
 	be.PutUint32(b[atBaseSequence:], ^uint32(0))
 	be.PutUint32(b[atCount:], uint32(len(records)))
 	var body []byte

@@ -155,11 +155,11 @@ func checkHeader(b Batch, cfg *Rules) error {
 		why = "its number of records contradicts its offsets"
 	case b.Control():
 		why = "clients may not write control batches"
-	case b.Transactional():
-		why = "there are no transactions"
+	case b.Transactional() && b.ProducerID() < 0:
+		why = "it is transactional and has no producer id"
 	case b.Attributes()&^knownBits != 0:
 		why = "its attributes are unknown"
-	case b.ProducerID() >= 0 && (b.BaseSequence() < 0 || b.ProducerEpoch() < 0):
+	case b.ProducerID() >= 0 && (b.BaseSequence() < 0 && !b.Transactional() || b.ProducerEpoch() < 0):
 		why = "its producer has an id and no sequence number or epoch"
 	case !b.Codec().Known():
 		why, err = "it is compressed in an unknown way", metadata.ErrUnknownServer

@@ -31,6 +31,7 @@ func (s *Segment) Cut(c *Cut) {
 	s.size.Store(c.At)
 	s.index.truncate(c.At.Position())
 	s.times.truncate(c.End-s.Base, c.newest)
+	s.aborted.truncate(c.End)
 	s.sealed = nil
 	c.fewerMilestones = s.milestones.cut(c.At)
 }

@@ -12,12 +12,12 @@ func inOrder(steps ...func() error) error {
 
 // FlushIndexes brings the files of the indexes up to date.
 func (s *Segment) FlushIndexes() error {
-	return inOrder(s.index.flush, s.times.flush, s.milestones.flush)
+	return inOrder(s.index.flush, s.times.flush, s.aborted.flush, s.milestones.flush)
 }
 
 // syncIndexes brings the index files up to date and makes them durable.
 func (s *Segment) syncIndexes() error {
-	return inOrder(s.index.sync, s.times.sync, s.milestones.save)
+	return inOrder(s.index.sync, s.times.sync, s.aborted.sync, s.milestones.save)
 }
 
 // Sync makes everything that is written durable, as far as it has to be.

@@ -13,7 +13,10 @@ const SnapshotSuffix = ".snapshot"
 
 // Files is what recovery finds in a log's directory: the offsets in the files' names,
 // ascending.
-type Files struct{ Segments, Snapshots []int64 }
+type Files struct {
+	Segments, Snapshots []int64
+	Aborted             []int64 // the segments that have a .txnindex file
+}
 
 // List returns which of the files with these names, which are sorted, the log has, after it has
 // finished or swept up what an interrupted change has left behind.
@@ -35,6 +38,9 @@ func List(disk vfs.FS, dir string, names []string) (found Files, err error) {
 		}
 		if base, ok := segmentBase(name, BatchesSuffix); ok {
 			found.Segments = append(found.Segments, base)
+		}
+		if base, ok := segmentBase(name, abortedFormat.suffix); ok {
+			found.Aborted = append(found.Aborted, base)
 		}
 		if at, ok := segmentBase(name, SnapshotSuffix); ok {
 			found.Snapshots = append(found.Snapshots, at)

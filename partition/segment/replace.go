@@ -20,7 +20,7 @@ import (
 // where it does or within it. Its last batch ends where the last of them did.
 
 // replaced are the suffixes of the files that a new segment brings along, the batches last.
-var replaced = []string{indexFormat.suffix, timeFormat.suffix, milestoneFormat.suffix, BatchesSuffix}
+var replaced = []string{indexFormat.suffix, timeFormat.suffix, milestoneFormat.suffix, abortedFormat.suffix, BatchesSuffix}
 
 // These are appended to the names of a segment's files while it is being made: .cleaned until it
 // is whole and synced, .swap while it takes the place of the segments that it was made from.
@@ -73,6 +73,9 @@ func (s Replacement) Discard() {
 // Announce does the first step: from here on the replacement counts.
 func (s Replacement) Announce() error {
 	for _, suffix := range replaced {
+		if suffix == abortedFormat.suffix && s.aborted.file == nil {
+			continue
+		}
 		if err := s.disk.Rename(s.name(suffix), FileName(s.dir, s.Base, suffix)+swapSuffix); err != nil {
 			return err
 		}
@@ -87,6 +90,11 @@ func (s Replacement) TakePlace(group []*Segment) error {
 	for i, old := range group {
 		old.Close()
 		bases[i] = old.Base
+	}
+	if first := group[0]; first.aborted.file != nil { // the replacement may bring none to take over its name
+		if err := removeThere(s.disk, first.name(abortedFormat.suffix)); err != nil {
+			return err
+		}
 	}
 	return finishSwap(s.disk, s.dir, s.Base, bases)
 }

@@ -67,6 +67,20 @@ func (sc *Scanner) Headers() iter.Seq[record.Batch] {
 	}
 }
 
+// Whole returns the batch whose header Headers has just yielded, valid as long as that. Its checksum is
+// right.
+func (sc *Scanner) Whole(h record.Batch) (b record.Batch, err error) {
+	if i := sc.Pos - sc.at; i+h.Size() <= int64(sc.have) {
+		b = sc.window[i : i+h.Size()]
+	} else if b, err = sc.s.Read(nil, sc.Pos, h.Size()); err != nil {
+		return nil, err
+	}
+	if b.Checksum() != b.CRC() {
+		return nil, sc.Corrupt("its checksum is wrong")
+	}
+	return b, nil
+}
+
 // next returns the next header. There must be one.
 func (sc *Scanner) next() (record.Batch, error) {
 	if sc.window == nil {

@@ -3,6 +3,12 @@ package segment
 // A Seal describes a segment at a time when all of it was durable. A segment that was appended to
 // afterwards still begins with that.
 type Seal struct {
+	Outline
+	Aborted Checksum // of its .txnindex
+}
+
+// An Outline is the part of a seal that every snapshot has.
+type Outline struct {
 	Base, Size   int64
 	Index, Times Checksum
 	Newest       int64  // the largest timestamp, record.NoTimestamp if there is none
@@ -36,11 +42,11 @@ func (s *Segment) Seal(batches bool) (known Seal, fresh bool, err error) {
 	if err != nil {
 		return known, false, err
 	}
-	s.sealed = &Seal{
+	s.sealed = &Seal{Aborted: s.aborted.sum(), Outline: Outline{
 		Base: s.Base, Size: s.Size(),
 		Index: s.index.sum(), Times: s.times.sum(),
 		Newest: s.times.newest.Load(), NewestAt: s.times.newestAt, Headers: s.milestones.sum,
-	}
+	}}
 	s.milestones.next = NoOffset // the next batch has to be vouched for
 	return *s.sealed, true, nil
 }

@@ -18,7 +18,7 @@ const BatchesSuffix = ".log"
 
 // suffixes are those of all files of a segment. The batches come first: when they are removed,
 // recovery sweeps up indexes without them.
-var suffixes = []string{BatchesSuffix, indexFormat.suffix, timeFormat.suffix, milestoneFormat.suffix}
+var suffixes = []string{BatchesSuffix, indexFormat.suffix, timeFormat.suffix, milestoneFormat.suffix, abortedFormat.suffix}
 
 // A place says where the files of a segment are.
 type place struct {
@@ -41,6 +41,7 @@ type Segment struct {
 	times timeIndex
 
 	milestones milestones
+	aborted    abortedIndex
 
 	// For the writer only.
 	seen   seen  // its age
@@ -85,6 +86,7 @@ func newSegment(at place) *Segment {
 	s := &Segment{place: at, Name: FileName(at.dir, at.Base, BatchesSuffix)}
 	s.index.format, s.times.format, s.milestones.format = &indexFormat, &timeFormat, &milestoneFormat
 	s.index.in, s.times.in, s.milestones.in = &s.place, &s.place, &s.place
+	s.aborted.format, s.aborted.in = &abortedFormat, &s.place
 	s.times.newest.Store(record.NoTimestamp)
 	s.seen.first = record.NoTimestamp
 	s.milestones.begin()
@@ -95,7 +97,7 @@ func newSegment(at place) *Segment {
 // Close closes the files. Errors are of no consequence: everything that had to be durable has
 // been synced.
 func (s *Segment) Close() {
-	for _, f := range []vfs.File{s.File, s.index.file, s.times.file, s.milestones.file} {
+	for _, f := range []vfs.File{s.File, s.index.file, s.times.file, s.milestones.file, s.aborted.file} {
 		if f != nil {
 			_ = f.Close()
 		}

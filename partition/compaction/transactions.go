@@ -1,0 +1,49 @@
+package compaction
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/brokersim/brokersim/partition/record"
+	"github.com/brokersim/brokersim/partition/segment"
+)
+
+// transactions is what a filter knows of a log's transactions, by producer id.
+type transactions struct {
+	aborts map[int64][]segment.Aborted // oldest first
+	open   map[int64]bool              // a batch has stayed since the producer's last marker
+}
+
+func newTransactions(aborted []segment.Aborted) transactions {
+	t := transactions{aborts: map[int64][]segment.Aborted{}, open: map[int64]bool{}}
+	for _, a := range aborted {
+		t.aborts[a.ProducerID] = append(t.aborts[a.ProducerID], a)
+	}
+	return t
+}
+
+// aborted reports whether b has the records of an aborted transaction.
+func (t transactions) aborted(b record.Batch) bool {
+	if !b.Transactional() || b.Control() {
+		return false
+	}
+	list := t.aborts[b.ProducerID()]
+	i, _ := slices.BinarySearchFunc(list, b.BaseOffset(), func(a segment.Aborted, offset int64) int { return cmp.Compare(a.Marker, offset) })
+	return i < len(list) && list[i].FirstOffset <= b.BaseOffset()
+}
+
+// spent reports whether the next batch is a marker, or the header of one, of whose transaction nothing
+// has stayed. Segments are replaced in their order, so no crash brings back a batch without its marker.
+func (t transactions) spent(control record.Batch) bool {
+	_, marker := control.Marker()
+	return (marker || control.Count() == 0) && !t.open[control.ProducerID()]
+}
+
+// pass takes note of the next batch, and of whether anything of it stays.
+func (t transactions) pass(b record.Batch, stays bool) {
+	if _, marker := b.Marker(); marker {
+		delete(t.open, b.ProducerID())
+	} else if stays && b.Transactional() && !b.Control() {
+		t.open[b.ProducerID()] = true
+	}
+}
