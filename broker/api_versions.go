@@ -41,7 +41,7 @@ func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVe
 		resp.ApiKeys = append(resp.ApiKeys, k)
 	}
 	if resp.ErrorCode == 0 && req.Version >= 3 {
-		addFeatures(resp, b.Image())
+		b.addFeatures(resp)
 	}
 	return wire.Reply{Response: resp}
 }
@@ -63,16 +63,21 @@ func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
 	return 0
 }
 
-// addFeatures adds the levels that are implemented, and those that are finalized in im. Of what two
-// brokers tell it, a client believes the one with the higher epoch.
-func addFeatures(resp *kmsg.ApiVersionsResponse, im *metadata.Image) {
-	resp.FinalizedFeaturesEpoch = im.Offset()
+// addFeatures adds the levels that are implemented, and those that are finalized. A broker that has not
+// caught up names none of these: its image may have a level that was given up long ago.
+func (b *Broker) addFeatures(resp *kmsg.ApiVersionsResponse) {
+	ready, im := b.ready.Load(), b.Image()
+	me, registered := im.Broker(b.cfg.ID)
+	known := ready || registered && me.Epoch == b.Epoch()
+	if known {
+		resp.FinalizedFeaturesEpoch = im.Offset()
+	}
 	for _, f := range metadata.Features() {
 		if f.High > 0 && (f.Low > 0 || resp.Version >= 4) {
 			resp.SupportedFeatures = append(resp.SupportedFeatures,
 				kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name, MinVersion: f.Low, MaxVersion: f.High})
 		}
-		if level := im.FeatureLevel(f.Name); level > 0 {
+		if level := im.FeatureLevel(f.Name); level > 0 && known {
 			resp.FinalizedFeatures = append(resp.FinalizedFeatures,
 				kmsg.ApiVersionsResponseFinalizedFeature{Name: f.Name, MinVersionLevel: level, MaxVersionLevel: level})
 		}

@@ -35,7 +35,7 @@ func (c *C) broken() (wrong []error) {
 			wrong = append(wrong, fmt.Errorf("group %s: %w", group, err))
 		}
 	}
-	return wrong
+	return append(wrong, c.Records().Broken()...)
 }
 
 // views returns a view of every partition. The replicas of a snapshot are asked one

@@ -18,6 +18,7 @@
 //     watermarks), the cluster is closed, and no goroutine of it may be left.
 //   - The clients of a group may tell their history ([C.History]), which is checked with the
 //     rest: no two live members own a partition, no commit is forgotten, no record is skipped.
+//     So may producers and readers ([C.Records]): no record is lost, no transaction is read in part.
 //   - A test that failed prints the state of the cluster and its last 200 events.
 //     Under go test -artifacts the whole trace and the dump are kept as files.
 //

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokersim/brokersim"
@@ -34,6 +35,8 @@ type C struct {
 	virtual bool
 	first   map[string]bool // topics that were there when the test began
 	unruly  sync.Map        // set by Unruly: groups, by id
+
+	unrulyTransactions atomic.Bool
 
 	chronicle *chronicle
 	histories histories

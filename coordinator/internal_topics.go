@@ -2,8 +2,10 @@ package coordinator
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/brokersim/brokersim/coordinator/state"
@@ -59,6 +61,22 @@ func transactionsConfigs(c *metadata.BrokerConfig, replicas int, chosen map[stri
 	}
 	maps.Copy(configs, chosen)
 	return configs
+}
+
+// adoptTransactionsTopic gives __transaction_state its configs if a client has created it when it was a
+// topic like any other, except that nobody could write to it. Left as it is, it would forget ids by age.
+func (n *Node) adoptTransactionsTopic(turn context.Context) error {
+	t := n.Image().TopicByName(metadata.TransactionsTopic)
+	if t == nil || t.Configs["cleanup.policy"] != "" {
+		return nil
+	}
+	change := metadata.ResourceChange{ConfigResource: metadata.ConfigResource{Type: metadata.TopicScope, Name: t.Name}}
+	configs := transactionsConfigs(n.cfg.Broker, len(t.Partitions[0].Replicas), t.Configs)
+	for _, name := range slices.Sorted(maps.Keys(configs)) {
+		change.Changes = append(change.Changes, metadata.ConfigChange{Name: name, Op: metadata.SetConfig, Value: configs[name]})
+	}
+	_, err := n.submit(turn, state.EncodeCommand(state.AlterConfigs{Resources: []metadata.ResourceChange{change}}))
+	return err
 }
 
 // fixed returns an error if a request to delete a topic or to add partitions means __transaction_state.

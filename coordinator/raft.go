@@ -165,6 +165,9 @@ func (n *Node) takeOver(turn context.Context) *active {
 	if _, err := n.submit(turn, state.EncodeCommand(options)); err != nil {
 		return nil
 	}
+	if err := n.adoptTransactionsTopic(turn); err != nil {
+		return nil
+	}
 	term := n.raft.Load().CurrentTerm()
 	if n.cfg.Gate.Pass() != nil || turn.Err() != nil {
 		return nil

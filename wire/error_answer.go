@@ -69,8 +69,9 @@ func mirror(resp, req reflect.Value, code int16) {
 // namedBy has the lists of answers whose items are named in a list of another name in the request,
 // in some versions or in all.
 var namedBy = map[string]string{
-	"Topics":       "TopicNames",      // DeleteTopics before version 6
-	"Coordinators": "CoordinatorKeys", // FindCoordinator
+	"Topics":            "TopicNames",       // DeleteTopics before version 6
+	"Coordinators":      "CoordinatorKeys",  // FindCoordinator
+	"TransactionStates": "TransactionalIDs", // DescribeTransactions
 }
 
 // topicsOf returns the topics of all directories in one list.

@@ -35,6 +35,16 @@ func placeError(resp kmsg.Response, code int16) {
 		} else {
 			r.Topics = []kmsg.OffsetDeleteResponseTopic{}
 		}
+	case *kmsg.InitProducerIDResponse:
+		r.ProducerID, r.ProducerEpoch = -1, -1
+	case *kmsg.EndTxnResponse:
+		r.ProducerID, r.ProducerEpoch = -1, -1
+	case *kmsg.AddPartitionsToTxnResponse: // only from version 4 on is there room for an error of the whole
+		if isOneOf(code, kerr.ClusterAuthorizationFailed, kerr.UnsupportedVersion, kerr.UnknownServerError) {
+			r.Transactions = []kmsg.AddPartitionsToTxnResponseTransaction{}
+		} else {
+			r.ErrorCode = 0
+		}
 	case *kmsg.ElectLeadersResponse: // an error of the whole request is in each partition, too
 		if isOneOf(code, kerr.PreferredLeaderNotAvailable, kerr.EligibleLeadersNotAvailable, kerr.ElectionNotNeeded, kerr.UnknownTopicOrPartition) {
 			r.ErrorCode = 0

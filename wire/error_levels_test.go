@@ -43,6 +43,19 @@ func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 		{kmsg.NewPtrOffsetDeleteRequest(), 0, kerr.NonEmptyGroup, ""},
 		{kmsg.NewPtrAlterPartitionRequest(), 3, kerr.NotController, ""},
 		{kmsg.NewPtrAlterPartitionRequest(), 3, kerr.FencedLeaderEpoch, partition},
+		{kmsg.NewPtrInitProducerIDRequest(), 5, kerr.ConcurrentTransactions, ""},
+		{kmsg.NewPtrAddPartitionsToTxnRequest(), 3, kerr.ProducerFenced, partition},
+		{kmsg.NewPtrAddPartitionsToTxnRequest(), 5, kerr.ProducerFenced, "Transactions." + partition},
+		{kmsg.NewPtrAddPartitionsToTxnRequest(), 5, kerr.ClusterAuthorizationFailed, ""},
+		{kmsg.NewPtrAddOffsetsToTxnRequest(), 4, kerr.NotCoordinator, ""},
+		{kmsg.NewPtrTxnOffsetCommitRequest(), 3, kerr.IllegalGeneration, partition},
+		{kmsg.NewPtrTxnOffsetCommitRequest(), 6, kerr.IllegalGeneration, partition},
+		{kmsg.NewPtrEndTxnRequest(), 5, kerr.InvalidTxnState, ""},
+		{kmsg.NewPtrWriteTxnMarkersRequest(), 2, kerr.NotLeaderForPartition, "Markers." + partition},
+		{kmsg.NewPtrDescribeProducersRequest(), 0, kerr.NotLeaderForPartition, partition},
+		{kmsg.NewPtrDescribeTransactionsRequest(), 0, kerr.NotCoordinator, "TransactionStates"},
+		{kmsg.NewPtrListTransactionsRequest(), 2, kerr.CoordinatorLoadInProgress, ""},
+		{kmsg.NewPtrUpdateFeaturesRequest(), 1, kerr.InvalidUpdateVersion, ""},
 	} {
 		nameOne(reflect.ValueOf(x.req).Elem())
 		x.req.SetVersion(x.version)

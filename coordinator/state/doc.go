@@ -77,7 +77,8 @@
 // and so never before the ELR is gone.
 //
 // [AlterConfigs] sets and deletes configs at run time, for topics, for one broker or for all.
-// [metadata.BrokerConfig.In] lays all these layers over each other.
+// [metadata.BrokerConfig.In] lays all these layers over each other. [UpdateFeatures] finalizes the level
+// of a feature, on which no decision here depends: brokers and their clients go by it.
 //
 // # What else it keeps
 //

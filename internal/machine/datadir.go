@@ -48,8 +48,10 @@ type identity struct {
 // dataVersion is the format of what New writes. It opens older formats too, and from then on the
 // directory has this one. In format 1 Raft's log and snapshots hold no answers to forwarded requests,
 // and __consumer_offsets has a min.insync.replicas of its own. Up to format 2 they do not say what the
-// options were, which therefore had to stay as they were when the cluster was made.
-const dataVersion = 3
+// options were, which therefore had to stay as they were when the cluster was made. Format 4 adds
+// transactions: markers and .txnindex files in logs, open transactions in their snapshots,
+// __transaction_state, and levels of features in Raft's log.
+const dataVersion = 4
 
 // MaxBrokers is the size of the largest cluster.
 const MaxBrokers = 100
