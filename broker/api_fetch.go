@@ -13,9 +13,11 @@ package broker
 // read in the order of its queue: one that gave records goes to the end of the queue, and one whose
 // records did not fit comes first the next time, so that none starves.
 //
+// A consumer with read_committed gets, and waits for, only what lies below the last stable offset. The
+// batches of aborted transactions are among that: the answer lists these, and the consumer drops them.
+//
 // Left out: reading from followers (KIP-392), so PreferredReadReplica is always -1 and only leaders
-// answer; transactions, so read_committed reads the same as read_uncommitted and nothing is ever
-// aborted; quotas; the high watermark that KIP-1166 lets a fetcher send, which is ignored.
+// answer; quotas; the high watermark that KIP-1166 lets a fetcher send, which is ignored.
 //
 // Versions: 7 sessions; 9 the leader epoch that the fetcher knows; 10 zstd, for which earlier
 // versions get UNSUPPORTED_COMPRESSION_TYPE (KIP-110); 12 flexible, the epoch of the last record
@@ -25,13 +27,11 @@ package broker
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/slab"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -41,6 +41,9 @@ const (
 	maxFetchBytes = 55 << 20 // Kafka's fetch.max.bytes
 	maxFetchWait  = 5 * time.Minute
 )
+
+// readCommitted is the isolation level, in Fetch and ListOffsets, that hides undecided transactions.
+const readCommitted = 1
 
 // errFetchSessionTopicID is the error of a request that uses topic ids in a session that uses
 // names, or the reverse.
@@ -145,6 +148,12 @@ func (server *fetchServer) mayHaveSession(follower int32) bool {
 // update applies what a request says about the session's partitions, and queues those that it
 // names.
 func (s *fetchSession) update(req *kmsg.FetchRequest) {
+	if committed := s.follower < 0 && req.IsolationLevel == readCommitted; committed != s.committed {
+		s.committed = committed
+		for _, p := range s.parts {
+			s.push(p) // there may be more to read, without any news
+		}
+	}
 	for _, t := range req.ForgottenTopics {
 		for _, n := range t.Partitions {
 			s.forget(s.key(t.Topic, t.TopicID, n))
@@ -171,95 +180,6 @@ func (s *fetchSession) key(name string, id [16]byte, partition int32) fetchKey {
 		return fetchKey{id: id, partition: partition}
 	}
 	return fetchKey{name: name, partition: partition}
-}
-
-// response returns the answer, and the records of its partitions in the order of the answer; nil if
-// nothing was read.
-func (f *fetch) response(r *wire.Request, req *kmsg.FetchRequest) (kmsg.Response, [][]slab.Span) {
-	resp := req.ResponseKind().(*kmsg.FetchResponse)
-	resp.SessionID = f.session.id
-	resp.Topics = []kmsg.FetchResponseTopic{}
-	hints := f.server.lookup.leaderHints(r)
-	for _, p := range f.answered() {
-		if n := len(resp.Topics); n == 0 || p.key.topic() != (fetchKey{name: resp.Topics[n-1].Topic, id: resp.Topics[n-1].TopicID}) {
-			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{Topic: p.key.name, TopicID: p.key.id})
-		}
-		t := &resp.Topics[len(resp.Topics)-1]
-		t.Partitions = append(t.Partitions, p.answer(&hints, req.Version))
-		if f.buffer != nil {
-			f.buffer.records = append(f.buffer.records, p.look.records)
-		}
-	}
-	for _, n := range hints.nodes {
-		node := kmsg.NewFetchResponseBroker()
-		node.NodeID, node.Host, node.Port, node.Rack = n.id, n.endpoint.Host, n.endpoint.Port, n.rack
-		resp.Brokers = append(resp.Brokers, node)
-	}
-	if f.buffer == nil {
-		return resp, nil
-	}
-	return resp, f.buffer.records
-}
-
-// answered returns the partitions that the answer names, grouped by topic and otherwise in the order in
-// which they were looked at.
-func (f *fetch) answered() []*fetchPartition {
-	answered, topics := f.session.answered[:0], 0
-	for _, p := range f.looked {
-		if f.full || p.news() {
-			if len(answered) == 0 || answered[len(answered)-1].key.topic() != p.key.topic() {
-				topics++
-			}
-			answered = append(answered, p)
-		}
-	}
-	f.session.answered = answered
-	if topics > 2 { // a topic may come twice
-		first := map[fetchKey]int{} // index of each topic's first partition
-		for i, p := range slices.Backward(answered) {
-			first[p.key.topic()] = i
-		}
-		if len(first) < topics {
-			slices.SortStableFunc(answered, func(a, b *fetchPartition) int { return first[a.key.topic()] - first[b.key.topic()] })
-		}
-	}
-	return answered
-}
-
-// news reports whether the fetcher has to hear of the partition.
-func (p *fetchPartition) news() bool {
-	l := &p.look
-	return l.err != nil || l.diverging != nil || len(l.records) > 0 ||
-		l.highWatermark != p.toldHW || l.logStart != p.toldLogStart
-}
-
-// Empty instead of null, since some clients fail on null.
-var (
-	noRecords = []byte{}
-	noAborted = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
-)
-
-// answer returns the partition's part of the response, and remembers what the fetcher was told.
-func (p *fetchPartition) answer(hints *leaderHints, version int16) kmsg.FetchResponseTopicPartition {
-	l := &p.look
-	a := kmsg.NewFetchResponseTopicPartition()
-	a.Partition = p.key.partition
-	a.HighWatermark, a.LastStableOffset, a.LogStartOffset = l.highWatermark, l.highWatermark, l.logStart
-	a.AbortedTransactions, a.RecordBatches = noAborted, noRecords
-	p.toldHW, p.toldLogStart = l.highWatermark, l.logStart
-	switch {
-	case l.err != nil:
-		a.ErrorCode = fetchCode(l.err)
-		a.HighWatermark, a.LastStableOffset = -1, -1
-		p.toldHW, p.toldLogStart = -1, -1
-		if version >= 16 && hints.wanted(a.ErrorCode) {
-			a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.leader(l.tp)
-		}
-	case l.diverging != nil:
-		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = l.diverging.Epoch, l.diverging.Offset
-		p.toldHW, p.toldLogStart = -1, -1 // a follower that has to truncate ignores the rest
-	}
-	return a
 }
 
 // finish queues the partitions that the next request must look at even without news, and gives the

@@ -56,7 +56,7 @@ func TestFetchInEveryVersion(t *testing.T) {
 			require.Zero(t, a.ErrorCode, "version %d", version)
 			require.Equal(t, []int64{3, 3}, []int64{a.HighWatermark, a.LastStableOffset})
 			require.EqualValues(t, -1, a.PreferredReadReplica)
-			require.NotNil(t, a.AbortedTransactions)
+			require.Nil(t, a.AbortedTransactions, "as in Kafka, without read_committed")
 			require.Zero(t, resp.SessionID, "no session was asked for")
 			values, next := valuesOf(t, a.RecordBatches)
 			require.Equal(t, []string{"b", "c"}, values)
@@ -67,7 +67,7 @@ func TestFetchInEveryVersion(t *testing.T) {
 				require.Equal(t, "orders", resp.Topics[0].Topic)
 			}
 
-			req.Topics[0].Partitions[0].FetchOffset = 3
+			req.Topics[0].Partitions[0].FetchOffset, req.IsolationLevel = 3, readCommitted
 			a = fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
 			require.Empty(t, a.RecordBatches)
 			require.NotNil(t, a.RecordBatches, "null would fail some clients")

@@ -4,9 +4,10 @@ package broker
 // that is not older than a timestamp, and the first record with the largest timestamp (-3). Only
 // committed records are found.
 //
-// The end is the high watermark, for read_committed too. A leader that does not know yet how far
-// its predecessor had committed answers OFFSET_NOT_AVAILABLE (KIP-207; LEADER_NOT_AVAILABLE before
-// version 5), so that the end never goes back. Followers are answered like clients.
+// The end is the high watermark. For read_committed it is the last stable offset, and a search that
+// leads there or beyond finds nothing. A leader that does not know yet how far its predecessor had
+// committed answers OFFSET_NOT_AVAILABLE (KIP-207; LEADER_NOT_AVAILABLE before version 5), so that the
+// end never goes back. Followers are answered like clients.
 //
 // There is no tiered storage: the earliest local offset (-4) is the earliest offset, and the newest
 // tiered one (-5) and the earliest pending upload (-6) do not exist and are -1. Other negative
@@ -60,7 +61,7 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 				a.ErrorCode = kerr.InvalidRequest.Code // as in Kafka: it is not clear which of them is meant
 				answered[id] = true
 			default:
-				a = b.listOffset(im, t.Topic, p, req.Version)
+				a = b.listOffset(im, t.Topic, p, req)
 			}
 			a.Partition = p.Partition
 			topic.Partitions = append(topic.Partitions, a)
@@ -72,17 +73,20 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 	return resp
 }
 
-func (b *Broker) listOffset(im *metadata.Image, topic string, p kmsg.ListOffsetsRequestTopicPartition, version int16) kmsg.ListOffsetsResponseTopicPartition {
+func (b *Broker) listOffset(im *metadata.Image, topic string, p kmsg.ListOffsetsRequestTopicPartition, req *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
 	a := kmsg.NewListOffsetsResponseTopicPartition()
 	r, _, err := b.lookup.replica(im, byName(topic), p.Partition)
 	if err == nil {
 		var at partition.TimedOffset
-		at, err = offsetAt(r, p.Timestamp, p.CurrentLeaderEpoch, version)
+		at, err = offsetAt(r, p.Timestamp, p.CurrentLeaderEpoch, req.Version)
+		if err == nil && req.IsolationLevel == readCommitted {
+			at, err = stableOnly(r, p, at)
+		}
 		a.Offset, a.Timestamp, a.LeaderEpoch = at.Offset, at.Timestamp, at.LeaderEpoch
 	}
 	if err != nil {
 		a.Offset, a.Timestamp, a.LeaderEpoch = -1, -1, -1
-		if a.ErrorCode = wire.Code(err); a.ErrorCode == kerr.OffsetNotAvailable.Code && version < 5 {
+		if a.ErrorCode = wire.Code(err); a.ErrorCode == kerr.OffsetNotAvailable.Code && req.Version < 5 {
 			a.ErrorCode = kerr.LeaderNotAvailable.Code
 		}
 	}
@@ -112,6 +116,18 @@ func offsetAt(r *replication.Replica, timestamp int64, currentEpoch int32, versi
 		return r.OffsetForTime(currentEpoch, timestamp)
 	}
 	return at, err
+}
+
+// stableOnly turns what offsetAt has found into the answer for read_committed.
+func stableOnly(r *replication.Replica, p kmsg.ListOffsetsRequestTopicPartition, at partition.TimedOffset) (partition.TimedOffset, error) {
+	switch searched := p.Timestamp >= 0 || p.Timestamp == maxTimestamp; {
+	case p.Timestamp == latestTimestamp:
+		at.Offset = r.Log().LastStableOffset(at.Offset)
+	case searched && at.Offset >= r.LastStableOffset():
+		_, _, err := r.EndOffset(p.CurrentLeaderEpoch) // the record may have been stable for the leader before
+		return partition.NoTimedOffset, err
+	}
+	return at, nil
 }
 
 // lowestVersion returns the first version of ListOffsets that has a special timestamp.

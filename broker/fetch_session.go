@@ -36,9 +36,10 @@ type fetchSession struct {
 	timer            *time.Timer
 	looked, answered []*fetchPartition
 
-	parts    map[fetchKey]*fetchPartition
-	watching bool          // the replicas report their news
-	wake     chan struct{} // one slot: something was queued
+	parts     map[fetchKey]*fetchPartition
+	committed bool          // the newest request was a consumer's with read_committed
+	watching  bool          // the replicas report their news
+	wake      chan struct{} // one slot: something was queued
 
 	mu    sync.Mutex
 	queue []*fetchPartition

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/internal/slab"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -41,8 +42,10 @@ type look struct {
 	heard         bool // the replica has taken in what the request says of the follower
 	tp            metadata.TopicIDPartition
 	records       []slab.Span
-	highWatermark int64 // -1: not known
-	logStart      int64 // -1: not known
+	aborted       []partition.Aborted // among the records, for read_committed
+	highWatermark int64               // -1: not known
+	lastStable    int64               // -1: not known
+	logStart      int64               // -1: not known
 	diverging     *partition.EpochEnd
 	err           error
 	starved       bool // records are there, but none fitted
@@ -139,7 +142,7 @@ func (f *fetch) lookAgain() {
 		f.bytes = 0
 		for i := len(f.looked) - 1; i >= 0; i-- {
 			if p := f.looked[i]; len(p.look.records) > 0 {
-				p.look.records = nil
+				p.look.records, p.look.aborted = nil, nil
 				f.session.pushFront(p)
 			}
 		}
@@ -150,7 +153,7 @@ func (f *fetch) lookAgain() {
 // lookAtAll looks again at every partition of the session, in the same order as before.
 func (f *fetch) lookAtAll() {
 	for _, p := range f.looked {
-		p.look.records = nil
+		p.look.records, p.look.aborted = nil, nil
 		f.session.push(p)
 	}
 	if f.buffer != nil {
@@ -183,7 +186,7 @@ func (f *fetch) read(p *fetchPartition) {
 	if !p.look.taken {
 		f.looked = append(f.looked, p)
 	}
-	p.look = look{taken: true, heard: p.look.heard, highWatermark: -1, logStart: -1}
+	p.look = look{taken: true, heard: p.look.heard, highWatermark: -1, lastStable: -1, logStart: -1}
 	r, err := f.find(p)
 	if f.session.watching {
 		p.watch(r) // before the read, so that nothing is missed after it
@@ -204,7 +207,7 @@ func (f *fetch) read(p *fetchPartition) {
 		Offset: p.offset, MaxBytes: min(p.maxBytes, left), AtLeastOne: f.bytes == 0,
 		CurrentLeaderEpoch: p.currentEpoch, LastFetchedEpoch: p.lastEpoch,
 		Follower: f.session.follower, FollowerEpoch: f.followerEpoch, FollowerLogStart: p.logStart, Again: p.look.heard,
-		FollowerSession: f.session.number, LendTo: f.buffer.spans,
+		FollowerSession: f.session.number, Committed: f.session.committed, LendTo: f.buffer.spans,
 	}
 	if f.server.cfg.config().Strict && f.session.follower < 0 {
 		f.include(p, readCut(r, f.buffer.bytes, req, time.Now()), left)
@@ -216,20 +219,20 @@ func (f *fetch) read(p *fetchPartition) {
 // include takes the result of a read into the answer. left is how many bytes of records still fitted.
 func (f *fetch) include(p *fetchPartition, res replication.ReadResult, left int) {
 	l := &p.look
-	l.highWatermark, l.logStart = res.HighWatermark, res.LogStartOffset
+	l.highWatermark, l.lastStable, l.logStart = res.HighWatermark, res.LastStableOffset, res.LogStartOffset
 	l.diverging, l.err = res.Diverging, res.Err
 	if l.err != nil || l.diverging != nil {
 		f.ready = true
 		return
 	}
 	p.named, l.heard = false, true
-	l.records = f.buffer.add(res)
+	l.records, l.aborted = f.buffer.add(res), res.Aborted
 	if f.noZstd && !f.beforeZstd(l) {
 		return
 	}
 	f.bytes += slab.Size(l.records)
 	f.ready = f.ready || f.startIsNews(p)
-	end := f.readable(res.HighWatermark, res.LogEndOffset)
+	end := f.readable(l, res.LogEndOffset)
 	l.starved = len(l.records) == 0 && p.offset < end
 	if left < p.maxBytes && !f.done() { // the answer may be as full as it gets
 		f.ready = f.ready || following(l.records, p.offset) < end
@@ -277,11 +280,14 @@ func following(records []slab.Span, offset int64) int64 {
 }
 
 // readable returns the end of what this fetcher may read.
-func (f *fetch) readable(highWatermark, logEnd int64) int64 {
-	if f.session.follower >= 0 {
+func (f *fetch) readable(l *look, logEnd int64) int64 {
+	switch {
+	case f.session.follower >= 0:
 		return logEnd
+	case f.session.committed && guard.ReadStable.Holds():
+		return l.lastStable
 	}
-	return highWatermark
+	return l.highWatermark
 }
 
 // nothingNew reports, without a read, whether there are no new records: at most the high watermark
@@ -293,9 +299,10 @@ func (f *fetch) nothingNew(p *fetchPartition, r *replication.Replica) bool {
 		return false
 	}
 	p.look.highWatermark, p.look.logStart = r.HighWatermark(), r.Log().LogStartOffset()
+	p.look.lastStable = r.Log().LastStableOffset(p.look.highWatermark)
 	f.ready = f.ready || f.startIsNews(p)
 	end := r.Log().LogEndOffset()
-	return p.offset >= f.readable(p.look.highWatermark, end) && p.offset <= end // else a read says what is wrong
+	return p.offset >= f.readable(&p.look, end) && p.offset <= end // else a read says what is wrong
 }
 
 // startIsNews reports whether a follower must hear at once that the log starts later than its own:

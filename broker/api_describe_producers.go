@@ -1,0 +1,51 @@
+package broker
+
+// DescribeProducers (key 61), version 0: the idempotent and transactional producers that a partition's
+// log knows, and where their open transactions begin (KIP-664). As in Kafka, every replica answers for
+// its own log, whether it leads or not. A partition that is named twice is answered once, so that a
+// small request cannot ask for a huge answer.
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
+)
+
+func (b *Broker) describeProducers(req *kmsg.DescribeProducersRequest) kmsg.Response {
+	resp := req.ResponseKind().(*kmsg.DescribeProducersResponse)
+	im, answered := b.Image(), map[metadata.TopicPartition]bool{}
+	for _, t := range req.Topics {
+		topic := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
+		for _, n := range t.Partitions {
+			if tp := (metadata.TopicPartition{Topic: t.Topic, Partition: n}); !answered[tp] {
+				answered[tp] = true
+				producers, err := b.producersOf(im, tp)
+				topic.Partitions = append(topic.Partitions, kmsg.DescribeProducersResponseTopicPartition{
+					Partition: n, ErrorCode: wire.Code(err), ActiveProducers: producers,
+				})
+			}
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+type activeProducer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
+
+func (b *Broker) producersOf(im *metadata.Image, tp metadata.TopicPartition) (active []activeProducer, err error) {
+	if err := metadata.ValidateTopicName(tp.Topic); err != nil {
+		return nil, err
+	}
+	r, _, err := b.lookup.replica(im, byName(tp.Topic), tp.Partition)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range r.Log().Producers() {
+		active = append(active, activeProducer{
+			ProducerID: p.Producer.ID, ProducerEpoch: int32(p.Producer.Epoch), LastSequence: p.LastSequence,
+			LastTimestamp: p.LastTimestamp, CoordinatorEpoch: p.CoordinatorEpoch, CurrentTxnStartOffset: p.FirstOffset,
+		})
+	}
+	return active, nil
+}
