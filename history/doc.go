@@ -28,7 +28,7 @@
 //
 // [Records.Broken] names what is lost, doubled or reordered, dirty reads, half transactions, and
 // inputs that were skipped or repeated; see [ErrLost] and its neighbours. [Records.Count] gives the
-// figures. Both take about a second for a million reports. In tests, brokertest's C.Records returns
+// figures. A million reports are judged in a second or two. In tests, brokertest's C.Records returns
 // a history that is judged when the test is over.
 //
 // # Groups

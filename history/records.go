@@ -38,6 +38,9 @@ type place struct {
 }
 
 func (t *topic) where(at place) string {
+	if at.offset < 0 {
+		return fmt.Sprint("some offset of ", topicPartition{t.name, at.partition})
+	}
 	return fmt.Sprintf("offset %d of %v", at.offset, topicPartition{t.name, at.partition})
 }
 
@@ -47,6 +50,8 @@ type record struct {
 	id        string
 	sends     []*Send
 	sightings []*sighting
+
+	expendable bool // one of its sends is
 }
 
 // A Producer sends one record after another, and expects each partition to keep that order.
@@ -105,7 +110,7 @@ func (s *Send) Expendable() {
 	h := s.by.history
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s.expendable = true
+	s.expendable, s.record.expendable = true, true
 }
 
 func (h *Records) topic(name string) *topic {

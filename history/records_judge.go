@@ -133,7 +133,7 @@ func (j *judge) losses() {
 		}
 		r := s.record
 		for _, f := range r.topic.finishes {
-			if s.first < f.told && j.stands(s) && !s.readBy(f.reader) && !j.hasCopy(f.reader, r) && r.lasts() {
+			if s.first < f.told && j.stands(s) && !r.expendable && !s.readBy(f.reader) && !j.hasCopy(f.reader, r) {
 				j.lose(r, "%s read %q at %s, and %s has read to the end without it", s.readers[0].name, r.id, s.where(), f.reader.name)
 			}
 		}
@@ -157,11 +157,6 @@ func (j *judge) given(to *Reader, s *Send) bool {
 
 func (j *judge) hasCopy(reader *Reader, r *record) bool {
 	return slices.ContainsFunc(r.sightings, func(s *sighting) bool { return s.readBy(reader) && j.stands(s) })
-}
-
-// lasts reports whether a record must stay once it is there.
-func (r *record) lasts() bool {
-	return !slices.ContainsFunc(r.sends, func(s *Send) bool { return s.expendable })
 }
 
 func (s *Send) sender() string {

@@ -106,7 +106,7 @@ func (j *judge) consume(p *progress, offset int64, t *Transaction) {
 func (j *judge) skipped(all []*progress) {
 	known := map[topicPartition][]int64{}
 	note := func(r *record, at place) {
-		if in := (topicPartition{r.topic.name, at.partition}); r.lasts() && !j.lost[r] {
+		if in := (topicPartition{r.topic.name, at.partition}); !r.expendable && !j.lost[r] {
 			known[in] = append(known[in], at.offset)
 		}
 	}
