@@ -20,9 +20,9 @@ test: ## all tests, under two minutes
 race: ## all tests under the race detector
 	.ci/race
 
-.PHONY: disks
-disks: ## the cluster's tests with real files in every case that has a disk
-	BROKERSIM_FILES=1 $(GO) test -tags $(TAGS) -count=1 -timeout 30m . ./scenarios/...
+.PHONY: whole
+whole: ## all tests with all their cases, where `make test` runs a sample: long tables, seeds, real files
+	BROKERSIM_WHOLE=1 $(GO) test -tags $(TAGS) -count=1 -timeout 30m ./...
 
 .PHONY: often
 often: ## what depends on timing, a hundred times over

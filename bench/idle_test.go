@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // One simulated hour of an idle cluster, of three brokers and three coordinator nodes with a
@@ -17,9 +18,7 @@ import (
 // simulate hours. A machine that is slow at waking goroutines may take longer in proportion. A cluster
 // that is left alone also decides nothing.
 func TestAnIdleHourIsCheap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes some seconds of real time, which -short asks to save")
-	}
+	testmain.OnlyWhole(t)
 	began := busy()
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic(topic, 3, 3))

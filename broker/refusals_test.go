@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // refusals returns what clients were refused, in order.
@@ -59,7 +60,7 @@ func TestStrictClosesIdleConnections(t *testing.T) {
 			conn, err := c.net.Host("clients").DialContext(context.Background(), "tcp", "broker-1:9092")
 			require.NoError(t, err)
 			defer conn.Close()
-			for range 4 {
+			for range testmain.Amount(1, 4) {
 				time.Sleep(9 * time.Minute)
 				_, err = conn.Write(appendFrame(1, askVersions(0)))
 				require.NoError(t, err)

@@ -1,7 +1,6 @@
 package partition_test
 
 import (
-	"flag"
 	"fmt"
 	"math"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -167,7 +167,7 @@ func TestEveryBitBelowAnOpenLog(t *testing.T) {
 		t.Run(shape, func(t *testing.T) {
 			w := made(t)
 			rest(w.log) // what is in memory does not rot
-			eachBit(t, w.disk, 1, isLog, func(_, what string) {
+			eachBit(t, w.disk, testmain.Amount(3, 1), isLog, func(_, what string) {
 				require.False(t, w.serves(t, w.log, what), what)
 			})
 			require.True(t, w.serves(t, w.log, "as it was"))
@@ -177,13 +177,9 @@ func TestEveryBitBelowAnOpenLog(t *testing.T) {
 
 // A bit flips while the log is closed, in any of its files. Open reports it, or a read does, or
 // it does no harm. It makes no difference how the log was closed, or whether a snapshot is left.
-// The test flips every third bit, or all of them if rapid draws more cases than usual, too (make
-// models).
+// The sample is every nineteenth bit.
 func TestEveryBitOfAClosedLog(t *testing.T) {
-	step := 3
-	if flag.Lookup("rapid.checks").Value.String() != "100" {
-		step = 1
-	}
+	step := testmain.Amount(19, 1)
 	ends := map[string]func(t *testing.T, w *rotting){
 		"killed":       func(*testing.T, *rotting) {},
 		"synced":       func(t *testing.T, w *rotting) { require.NoError(t, w.log.Sync()) },

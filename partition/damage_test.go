@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -121,7 +122,7 @@ func TestDamageToAnyFile(t *testing.T) {
 			})
 		}
 		b := w.older[name][len(w.older[name])-1]
-		for at := range b {
+		for at := 0; at < len(b); at += testmain.Amount(7, 1) {
 			w.opens(t, name, fmt.Sprintf("cut off at %d", at), func(disk vfs.FS) {
 				edit(t, disk, dir+"/"+name, func(b []byte) []byte { return b[:at] })
 			})

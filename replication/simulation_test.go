@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // TestSimulation lets random things happen to a partition and checks everything after each of them.
@@ -22,9 +23,9 @@ import (
 //	REPLICATION_SEED=17 go test ./replication -run TestSimulation -v
 //
 // prints that run step by step. REPLICATION_SEEDS=10000 makes 10000 runs, from a random seed on,
-// instead of the 100 that every test run makes.
+// instead of the first 100, or the sample of them.
 func TestSimulation(t *testing.T) {
-	first, n := uint64(1), uint64(100)
+	first, n := uint64(1), testmain.Amount[uint64](25, 100)
 	if s := os.Getenv("REPLICATION_SEED"); s != "" {
 		first, n = parseSeed(t, s), 1
 	} else if s := os.Getenv("REPLICATION_SEEDS"); s != "" {
@@ -69,6 +70,7 @@ var simulationKills = map[guard.Guard]uint64{
 // TestSimulationKillsMutants shows that the simulation can fail: without one of these guards it
 // does, sooner or later.
 func TestSimulationKillsMutants(t *testing.T) {
+	testmain.OnlyWhole(t)
 	for _, g := range slices.Sorted(maps.Keys(simulationKills)) {
 		t.Run(fmt.Sprintf("m%d %s", g, g), func(t *testing.T) {
 			defer g.Remove()()

@@ -1,22 +1,18 @@
 package clustertest
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
 // DiskKinds are the disks that a cluster can have.
 var DiskKinds = []string{"memory", "files"}
-
-// FilesInEveryCase reports whether BROKERSIM_FILES asks for real files in every case. Without it
-// only a few cases of each sort have them: a broker decides the same on both kinds of disk.
-func FilesInEveryCase() bool { return os.Getenv("BROKERSIM_FILES") != "" }
 
 // OnDisks runs f in virtual time on a cluster with disks in memory, and on one whose
 // disks are real files.
@@ -29,10 +25,12 @@ func OnDisks(t *testing.T, f func(t *testing.T, c *brokertest.C), opts ...broker
 
 // OnDisk runs f in virtual time on a cluster with disks of one kind, in parallel
 // with the other cases of its test: cases with real files mostly wait for the disk.
+// Of those a sample is run, since a broker decides the same on both kinds of disk.
 func OnDisk(t *testing.T, kind string, f func(t *testing.T, c *brokertest.C), opts ...brokersim.Option) {
 	t.Helper()
 	t.Parallel()
 	if kind == "files" {
+		testmain.OneIn(t, 6)
 		opts = append(opts, brokersim.DataDir(t.TempDir()))
 	}
 	brokertest.Virtual(t, func(t *testing.T) { f(t, brokertest.Start(t, opts...)) })

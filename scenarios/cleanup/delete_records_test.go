@@ -18,6 +18,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // deleteBefore deletes the records of orders-0 below an offset, as a client would.
@@ -228,7 +229,7 @@ func TestDeletedRecordsDoNotComeBack(t *testing.T) {
 // Random faults happen while a client keeps deleting records. The partition
 // never starts below an offset that a broker reported.
 func TestDeletionsInAStorm(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range testmain.Amount[uint64](1, 4) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) { deletionStorm(t, seed) })
 		})

@@ -2,7 +2,6 @@ package damage
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
@@ -80,24 +80,16 @@ var brokerFiles = map[string]func(t *testing.T, disk vfs.FS) string{
 	"the whole log":   named("orders-0"),
 }
 
-// eachDamage runs f for every damage to every kind of file if all cases are to have real files. Otherwise
-// it runs half of them, mostly with disks in memory. Which ones differs from run to run.
+// eachDamage runs f for every damage to every kind of file, or for a sample of them.
 func eachDamage(t *testing.T, f func(t *testing.T, c *brokertest.C, what damage)) {
-	i := 0
 	for file, find := range brokerFiles {
 		for how, hurt := range damages {
 			if file == "the whole log" && how != "removed" {
 				continue
 			}
-			kind := "memory"
-			if clustertest.FilesInEveryCase() || i%16 == 3 {
-				kind = "files"
-			}
-			if i++; !clustertest.FilesInEveryCase() && i%2 > 0 || testing.Short() && i%4 > 0 {
-				continue
-			}
-			t.Run(fmt.Sprintf("%s %s/%s", file, how, kind), func(t *testing.T) {
-				clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
+			t.Run(file+" "+how, func(t *testing.T) {
+				testmain.OneIn(t, 7)
+				clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 					f(t, c, damage{file, how, find, hurt})
 				}, clustertest.SmallSegments())
 			})

@@ -25,6 +25,7 @@ func once(t *testing.T, dir string, f func(t *testing.T, c *brokertest.C), opts 
 }
 
 func TestADirectoryIsContinued(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data [12 %s") // a name is a name, whatever it would mean as a pattern
 	var want []string
 	var before brokersim.Snapshot
@@ -56,6 +57,7 @@ func TestADirectoryIsContinued(t *testing.T) {
 
 // A topic that exists must be as the option says.
 func TestTopicsOfAContinuedCluster(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	once(t, dir, func(*testing.T, *brokertest.C) {}, clustertest.Orders())
 	once(t, dir, func(t *testing.T, c *brokertest.C) {
@@ -80,6 +82,7 @@ func TestTopicsOfAContinuedCluster(t *testing.T) {
 // All nodes are killed and started again: nothing that was acknowledged is lost,
 // and no election is unclean.
 func TestWholeClusterKilledOnDisk(t *testing.T) {
+	t.Parallel()
 	c := brokertest.Start(t, brokersim.DataDir(t.TempDir()), clustertest.Orders())
 	p := clustertest.Producer(t, c)
 	want := clustertest.Values("before", 20)
@@ -94,6 +97,7 @@ func TestWholeClusterKilledOnDisk(t *testing.T) {
 
 // All nodes lose power at once: what was synced is there, and nothing else was promised.
 func TestWholeClusterLosesPowerOnDisk(t *testing.T) {
+	t.Parallel()
 	for name, synced := range map[string]bool{"flush.messages=1": true, "flush.messages=9223372036854775807": false} {
 		t.Run(name, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.DataDir(t.TempDir()), clustertest.Orders(name))
@@ -115,6 +119,7 @@ func TestWholeClusterLosesPowerOnDisk(t *testing.T) {
 // Every way to lose one broker, on real files. A wipe is also tried across a
 // restart of the whole cluster.
 func TestWaysToLoseABrokerOnDisk(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var want []string
 	brokertest.Virtual(t, func(t *testing.T) { // a client waits long for a broker without power
@@ -145,6 +150,7 @@ func TestWaysToLoseABrokerOnDisk(t *testing.T) {
 
 // A coordinator node that loses power loses no data: its database syncs by itself.
 func TestCoordinatorNodesOnDisk(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.DataDir(dir), clustertest.Orders(), brokersim.SnapshotEvery(16))
@@ -167,6 +173,7 @@ func TestCoordinatorNodesOnDisk(t *testing.T) {
 
 // A disk of real files can have the same faults as one in memory.
 func TestIllDisksOnDisk(t *testing.T) {
+	t.Parallel()
 	c := brokertest.Start(t, brokersim.DataDir(t.TempDir()), clustertest.Orders())
 	p := clustertest.Producer(t, c)
 	clustertest.Produce(t, p, "a")
@@ -195,6 +202,7 @@ func TestIllDisksOnDisk(t *testing.T) {
 
 // Real files work in virtual time, too.
 func TestVirtualTimeOnDisk(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.DataDir(dir), clustertest.Orders())

@@ -20,13 +20,14 @@ import (
 
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // Wherever a start is cut off, the next one completes the cluster, with all that was acknowledged
 // before. Each start is filmed, and each copy of the directory is what a kill would have left just then.
 func TestEveryMomentOfAStartCanBeKilled(t *testing.T) {
 	pause, tried := 20*time.Millisecond, 1
-	if clustertest.FilesInEveryCase() {
+	if testmain.Whole() {
 		pause, tried = 0, 10
 	}
 	dir := t.TempDir()

@@ -94,6 +94,7 @@ func TestDirectoriesThatAreRefused(t *testing.T) {
 		"another coordinator node": {exchange("coordinator-3", "coordinator-2", nil), nil, "coordinator-3: it belongs to node 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			dir := made(t)
 			if c.spoil != nil {
 				c.spoil(t, dir)

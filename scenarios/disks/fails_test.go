@@ -31,7 +31,7 @@ func TestDiskFailsAtTheNthOperation(t *testing.T) {
 	}
 	for _, kind := range clustertest.DiskKinds {
 		for name, o := range ops {
-			for seed := range max(1, seeds(kind)/6) {
+			for seed := range seeds() / 6 {
 				t.Run(fmt.Sprintf("%s/%s/seed=%d", kind, name, seed), func(t *testing.T) {
 					clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
 						rng := rand.New(rand.NewPCG(seed, uint64(o.op)))

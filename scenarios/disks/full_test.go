@@ -14,6 +14,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
@@ -24,22 +25,14 @@ func fillUp(b *brokersim.Broker, n, keep int) (heal func()) {
 }
 
 // seeds returns how many random runs there are on each kind of disk.
-func seeds(kind string) uint64 {
-	switch {
-	case testing.Short():
-		return 2
-	case kind == "files" && !clustertest.FilesInEveryCase():
-		return 3
-	}
-	return 18
-}
+func seeds() uint64 { return testmain.Amount[uint64](6, 18) }
 
 // A disk becomes full in the middle of whatever its broker writes. The broker stops and says
 // why, another broker leads, and nothing that was acked is lost. While there is no room, the
 // broker cannot start, or stops again. Once there is room, it comes back and has everything.
 func TestDiskFullAtTheNthWrite(t *testing.T) {
 	for _, kind := range clustertest.DiskKinds {
-		for seed := range seeds(kind) {
+		for seed := range seeds() {
 			t.Run(fmt.Sprintf("%s/seed=%d", kind, seed), func(t *testing.T) {
 				clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
 					rng := rand.New(rand.NewPCG(seed, 1))

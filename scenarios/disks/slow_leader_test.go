@@ -8,12 +8,13 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // A leader with a slow disk begins its role some time after its followers have begun to ask, and
 // refuses them until then. They all get back into the ISR, even if nobody writes.
 func TestFollowersOfASlowLeaderJoinAgain(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range testmain.Amount[uint64](4, 20) {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.Seed(seed), brokersim.Topic("orders", 30, 3, "min.insync.replicas=2"))
 			brokers := []*brokersim.Broker{c.Broker(1), c.Broker(2), c.Broker(3)}

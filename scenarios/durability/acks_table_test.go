@@ -90,9 +90,6 @@ func TestWhatAnAckSurvives(t *testing.T) {
 				if kind == "memory" && !promised {
 					continue // by luck it may keep everything
 				}
-				if kind == "files" && promised && !strings.HasPrefix(column, "power") && !clustertest.FilesInEveryCase() {
-					continue // real files differ in what they lose without power
-				}
 				t.Run(fmt.Sprintf("%s/%s/%s", p.name, crash, kind), func(t *testing.T) {
 					configs := append(p.configs, fmt.Sprint("min.insync.replicas=", p.minISR))
 					clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {

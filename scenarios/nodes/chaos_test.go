@@ -11,12 +11,13 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // Whatever happens to one broker and one coordinator node at a time, in any
 // order, every acknowledged record is there, once, in every replica.
 func TestOneMisfortuneAfterAnother(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range testmain.Amount[uint64](3, 8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) { misfortunes(t, seed) })
 		})

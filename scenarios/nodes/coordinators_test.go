@@ -10,6 +10,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // The data path goes on while a minority of the coordinator nodes is down, and
@@ -102,7 +103,7 @@ func TestPausedActiveCoordinatorUnderLoad(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 		l := clustertest.StartLoad(t, c)
-		for range 3 {
+		for range testmain.Amount(1, 3) {
 			active := c.Coordinator().Active()
 			active.Pause()
 			c.Must(newActive(active.ID()))

@@ -14,13 +14,14 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // While a client is at work, anything can happen to any node, and to several at
 // once, as long as no two replicas lose what they had not synced. Every acked
 // record is there, once. BROKERSIM_STORMS asks for more seeds than the first few.
 func TestStorms(t *testing.T) {
-	seeds := uint64(4)
+	seeds := testmain.Amount[uint64](1, 4)
 	if n, err := strconv.ParseUint(os.Getenv("BROKERSIM_STORMS"), 10, 64); err == nil {
 		seeds = n
 	}

@@ -1,0 +1,37 @@
+package testmain
+
+import (
+	"hash/fnv"
+	"os"
+	"testing"
+)
+
+// Whole reports whether BROKERSIM_WHOLE asks for every case of every test, as `make whole` does.
+func Whole() bool { return os.Getenv("BROKERSIM_WHOLE") != "" }
+
+// Amount returns whole in a run that is Whole, and else sample.
+func Amount[T any](sample, whole T) T {
+	if Whole() {
+		return whole
+	}
+	return sample
+}
+
+// OneIn skips all but about one in n of the cases that call it; their names decide which. None is
+// skipped in a run that is Whole, or whose tests are chosen with -run.
+func OneIn(t *testing.T, n uint32) {
+	t.Helper()
+	name := fnv.New32a()
+	name.Write([]byte(t.Name()))
+	if name.Sum32()>>8%n != 0 { // the lowest bits of FNV are badly mixed
+		OnlyWhole(t)
+	}
+}
+
+// OnlyWhole skips a test, unless the run is Whole or its tests are chosen with -run.
+func OnlyWhole(t *testing.T) {
+	t.Helper()
+	if !Whole() && !given("test.run") {
+		t.Skip("not in the sample: `make whole` runs it")
+	}
+}
