@@ -45,6 +45,9 @@ func requireReplicas(tb testing.TB, c *brokertest.C, rf int, records int64) {
 	c.Must(func(s brokersim.Snapshot) (bool, string) {
 		logs, copies = 0, 0
 		for _, p := range s.Partitions {
+			if p.Topic != topic {
+				continue
+			}
 			logs += p.HighWatermark
 			for _, r := range p.Replicas {
 				copies += r.LEO

@@ -33,6 +33,7 @@ var steps = []step{
 	{"bench/peers", "Partitions/partitions=(10|10000)$/system=nothing", "1x"},
 	{"bench/peers", "Ack/on=.*/net=tcp", "1x"},
 	{"bench/peers", "EndToEnd/on=memory", "1x"},
+	{"bench/peers", "Transactions", "1x"},
 	{"bench/peers", "Failover/client=tuned", "1x"},
 }
 

@@ -36,6 +36,7 @@ const (
 	crashes  = "After a crash"
 	growth   = "Ten thousand partitions, replication factor 3, in memory"
 	reading  = "Reading"
+	commits  = "Transactions of 100 records, one producer, RF 3"
 	produce  = "Produce/record=1KiB/on=memory/net=tcp/heap="
 	small    = "Produce/record=100B/on=memory/net=tcp/heap=used/system="
 	inMemory = "Produce/record=1KiB/on=memory/net=memory/heap="
@@ -44,6 +45,8 @@ const (
 	acksDisk = "Ack/on=disk/net=tcp/system="
 	rivals   = "ProduceReplicated/record=1KiB/on="
 	failover = "Failover/client=tuned/system="
+	txnSmall = "Transactions/record=100B/on="
+	txnLarge = "Transactions/record=1KiB/on="
 	many     = "ManyPartitions/partitions="
 )
 
@@ -74,6 +77,11 @@ var targets = []target{
 	atMost(others, "one record at a time, memory: p50 beside NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 1./3).within(acks + "nothing-rf3"),
 	atMost(others, "one record at a time, disk: p50 beside NATS JetStream", "p50-us", acksDisk+"brokersim-rf3", acksDisk+"nats-r3", 1./3).within(acksDisk + "nothing-rf3"),
 	atMost(others, "one record at a time, disk: p99 beside Apache Kafka", "p99-us", acksDisk+"brokersim-rf3", acksDisk+"kafka-rf3", 1./3),
+
+	ratio(commits, "a second, 100-byte records, memory, beside kfake", "txns/s", txnSmall+"memory/system=brokersim-rf3", txnSmall+"memory/system=kfake", 0.5),
+	ratio(commits, "the same, 1 KiB records", "txns/s", txnLarge+"memory/system=brokersim-rf3", txnLarge+"memory/system=kfake", 0.5),
+	ratio(commits, "a second, 100-byte records, disk, beside Apache Kafka", "txns/s", txnSmall+"disk/system=brokersim-rf3", txnSmall+"disk/system=kafka-rf3", 3),
+	ratio(commits, "the same, 1 KiB records", "txns/s", txnLarge+"disk/system=brokersim-rf3", txnLarge+"disk/system=kafka-rf3", 3),
 
 	ratio(crashes, "crash to ack, NATS JetStream beside us", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3", 10),
 	ratio(crashes, "crash to ack, Apache Kafka beside us", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3", 10),
