@@ -3,7 +3,6 @@ package answers
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 func admin() []Case {
-	asked := func(reqs ...kmsg.Request) []kmsg.Request { return reqs }
 	const onTopic, onBroker = kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBroker
 	as := func(req *kmsg.IncrementalAlterConfigsRequest, ops ...kmsg.IncrementalAlterConfigOp) *kmsg.IncrementalAlterConfigsRequest {
 		for i, op := range ops {

@@ -18,7 +18,7 @@ func TestAnswersAreKafkas(t *testing.T) {
 	var ours Answers
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Strict(), brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig(Config...))
-		c.Unruly("", "noted") // offsets are committed that nobody has read
+		c.Unruly("", "noted", offsetsGroup, membersGroup) // offsets are committed that nobody has read
 		var err error
 		ours, err = Run(t.Context(), func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", c.Addrs()[0]) })
 		require.NoError(t, err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"strings"
 	"time"
 
@@ -22,6 +23,15 @@ type Case struct {
 	Timed bool           // whether an answer comes at once is compared, too
 }
 
+// An awaited request stands among the given ones. It is repeated until its answer has these words.
+type awaited struct {
+	kmsg.Request
+	words string
+}
+
+// asked lists requests of different types.
+func asked(reqs ...kmsg.Request) []kmsg.Request { return reqs }
+
 // A Subject is a file of cases.
 type Subject struct {
 	Name  string
@@ -33,11 +43,16 @@ type Subject struct {
 func subjects() []Subject {
 	return []Subject{
 		{"groups", groups()}, {"offsets", offsets()}, {"topics", topics()}, {"produce", produce()}, {"fetch", fetch()}, {"admin", admin()},
+		{"transactions", transactions()}, {"isolation", isolation()}, {"transaction_admin", transactionAdmin()},
 	}
 }
 
 // Config is what brokers must be told, under Kafka's names, before they are asked.
-var Config = []string{"group.initial.rebalance.delay.ms=0", "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1"}
+var Config = []string{
+	"group.initial.rebalance.delay.ms=0", "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1",
+	"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1",
+	"transaction.abort.timed.out.transaction.cleanup.interval.ms=200",
+}
 
 // patience bounds a request. An answer that takes longer than prompt has waited for something.
 const (
@@ -65,13 +80,17 @@ func Run(ctx context.Context, dial func(context.Context) (net.Conn, error)) (Ans
 
 // An asker sends requests to a broker, one at a time.
 type asker struct {
-	cl     *wire.Client
-	member string // the id that the last JoinGroup was given
+	cl       *wire.Client
+	member   string // the id that the last JoinGroup was given
+	producer int64  // and the last InitProducerID
 }
 
 func (a *asker) answer(ctx context.Context, c Case) (string, error) {
 	for _, req := range c.Given {
 		if err := a.prepare(ctx, req); err != nil {
+			return "", err
+		}
+		if err := a.settle(ctx, req); err != nil {
 			return "", err
 		}
 	}
@@ -94,19 +113,26 @@ func (a *asker) answer(ctx context.Context, c Case) (string, error) {
 		case err != nil:
 			text.WriteString("  the connection is closed\n")
 		default:
-			render(&text, resp)
+			text.WriteString(rendered(resp))
+		}
+		if err := a.settle(ctx, req); err != nil {
+			return "", err
 		}
 	}
 	return text.String(), nil
 }
 
-// do sends a request, in the name of the last member that joined if it says thisMember.
+// do sends a request, with the latest ids where it says thisMember or thisProducer.
 func (a *asker) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	signAsProducer(reflect.ValueOf(req).Elem(), a.producer)
 	resp, err := a.cl.Do(ctx, signed(req, a.member))
 	if joined, ok := resp.(*kmsg.JoinGroupResponse); ok && joined.MemberID != "" {
 		a.member = joined.MemberID
+	}
+	if given, ok := resp.(*kmsg.InitProducerIDResponse); ok && given.ErrorCode == 0 {
+		a.producer = given.ProducerID
 	}
 	return resp, err
 }
@@ -114,19 +140,38 @@ func (a *asker) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
 // prepare sends a request until the answer has no error: a broker needs a moment to learn of a
 // topic that was created, or to find the group's coordinator.
 func (a *asker) prepare(ctx context.Context, req kmsg.Request) error {
-	var failed error
-	for end := time.Now().Add(patience); time.Now().Before(end); {
+	words := ""
+	if w, ok := req.(awaited); ok {
+		req, words = w.Request, w.words
+	}
+	return a.repeat(ctx, req, func(resp kmsg.Response) bool { return strings.Contains(rendered(resp), words) })
+}
+
+// settle waits for the markers of a transaction that req may have ended. They are written after
+// the answer, and would race with the next request.
+func (a *asker) settle(ctx context.Context, req kmsg.Request) error {
+	if key := kmsg.Key(req.Key()); key != kmsg.EndTxn && key != kmsg.InitProducerID {
+		return nil
+	}
+	return a.repeat(ctx, listTransactions(".*", "PrepareCommit", "PrepareAbort"), func(resp kmsg.Response) bool {
+		return len(resp.(*kmsg.ListTransactionsResponse).TransactionStates) == 0
+	})
+}
+
+// repeat sends a request until the answer has no error and is good. It gives up at an error that
+// will not pass.
+func (a *asker) repeat(ctx context.Context, req kmsg.Request, good func(kmsg.Response) bool) error {
+	for end := time.Now().Add(patience); ; {
 		resp, err := a.do(ctx, req)
 		if err != nil {
 			return err
 		}
-		code := firstError(resp)
-		if code == 0 {
+		failed := kerr.ErrorForCode(firstError(resp))
+		if failed == nil && good(resp) {
 			return nil
 		}
-		failed = kerr.ErrorForCode(code)
-		if !kerr.IsRetriable(failed) {
-			break
+		if failed != nil && !kerr.IsRetriable(failed) || time.Now().After(end) {
+			return fmt.Errorf("%s is answered:\n%s", kmsg.NameForKey(req.Key()), rendered(resp))
 		}
 		select {
 		case <-time.After(20 * time.Millisecond):
@@ -134,5 +179,4 @@ func (a *asker) prepare(ctx context.Context, req kmsg.Request) error {
 			return ctx.Err()
 		}
 	}
-	return fmt.Errorf("%s: %w", kmsg.NameForKey(req.Key()), failed)
 }

@@ -12,5 +12,6 @@
 //	cd compat && go test -count=1 -run TestAnswers ./kafka -rewrite   # after a change to the cases
 //
 // Start reading at case.go. The cases are in the files that are named after their subjects:
-// topics.go, produce.go, fetch.go, offsets.go, groups.go, admin.go.
+// topics.go, produce.go, fetch.go, offsets.go, groups.go, admin.go, transactions.go, isolation.go,
+// transaction_admin.go.
 package answers

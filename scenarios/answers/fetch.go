@@ -7,7 +7,6 @@ import (
 )
 
 func fetch() []Case {
-	asked := func(reqs ...kmsg.Request) []kmsg.Request { return reqs }
 	inSession := func(id, epoch int32, req *kmsg.FetchRequest) *kmsg.FetchRequest {
 		req.SessionID, req.SessionEpoch = id, epoch
 		return req

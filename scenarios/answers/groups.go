@@ -3,7 +3,6 @@ package answers
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 func groups() []Case {
-	asked := func(reqs ...kmsg.Request) []kmsg.Request { return reqs }
 	// member joins a group of its own and takes its assignment: generation 1.
 	member := func(group string) []kmsg.Request {
 		return asked(findCoordinator(0, group), join(group, "", func(r *kmsg.JoinGroupRequest) { r.Version = 3 }), syncGroup(group, thisMember, 1))

@@ -7,7 +7,6 @@ import (
 )
 
 func offsets() []Case {
-	asked := func(reqs ...kmsg.Request) []kmsg.Request { return reqs }
 	return []Case{
 		{Name: "OffsetFetch of a group that does not exist", Ask: asked(committed("nothing", "orders"), committed("nothing"), version(1, oneGroup("nothing")))},
 		{Name: "OffsetFetch of a topic that does not exist", Given: append(topic("notes"), commit("noted", "notes", "", nil)), Ask: asked(committed("noted", "nothing"))},

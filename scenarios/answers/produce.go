@@ -11,7 +11,6 @@ import (
 )
 
 func produce() []Case {
-	asked := func(reqs ...kmsg.Request) []kmsg.Request { return reqs }
 	pizza := batchtest.NewBatch("one pizza")
 	changed := func(change func(b []byte)) []byte {
 		b := batchtest.NewBatch("one pizza", "another pizza")
@@ -24,7 +23,7 @@ func produce() []Case {
 		{Name: "produce to an unknown topic", Ask: asked(write("nothing", pizza))},
 		{Name: "produce to an unknown partition", Ask: asked(toPartition(7, write("menu", pizza)))},
 		{Name: "produce with acks=7", Ask: asked(withAcks(7, write("menu", pizza)))},
-		{Name: "produce with a transactional id, without a transaction", Ask: asked(withAcks(1, write("menu", pizza)))},
+		{Name: "produce with a transactional id, without a transaction", Ask: asked(transactor("nobody").sends(10, "menu", pizza))},
 
 		{Name: "a batch with a wrong checksum", Ask: asked(write("menu", changed(func(b []byte) { b[17]++ })))},
 		{Name: "a batch whose first offset is not 0", Ask: asked(write("menu", batchtest.Spec{BaseOffset: 5, Records: batchtest.Values("a")}.Bytes()))},

@@ -14,19 +14,21 @@ import (
 // hidden are the fields that are not compared: the clusters' names, and how errors are worded.
 var hidden = []string{"Version", "ThrottleMillis", "UnknownTags", "Host", "Port", "ClusterID", "ErrorMessage", "Documentation"}
 
-// masked are the fields of which only is compared whether they are set.
-var masked = []string{"TopicID", "MemberID", "LeaderID"}
+// masked are the fields of which only is compared whether they are set. A number is not if it is -1.
+var masked = []string{"TopicID", "MemberID", "LeaderID", "ProducerID", "StartTimestamp", "LastTimestamp"}
 
 // shown are the fields that are written even if they have their default.
-var shown = []string{"Partition", "RelativeOffset", "BaseOffset", "Offset", "HighWatermark", "ErrorCode"}
+var shown = []string{"Partition", "RelativeOffset", "BaseOffset", "Offset", "HighWatermark", "ErrorCode", "ProducerEpoch", "FirstOffset", "CurrentTxnStartOffset"}
 
 // naming are the fields that are written beside an error. The others mean nothing then.
 var naming = []string{"ErrorCode", "Topic", "TopicID", "Partition", "Name", "Group", "Key", "MemberID", "InstanceID", "ResourceType", "ResourceName", "State"}
 
-// render writes a response with a line for each structure in it. Most fields are left out if they
+// rendered returns a response with a line for each structure in it. Most fields are left out if they
 // have their default, and what stands beside an error.
-func render(w *strings.Builder, resp kmsg.Response) {
-	renderStruct(w, reflect.ValueOf(resp).Elem(), "", "  ")
+func rendered(resp kmsg.Response) string {
+	var w strings.Builder
+	renderStruct(&w, reflect.ValueOf(resp).Elem(), "", "  ")
+	return w.String()
 }
 
 func renderStruct(w *strings.Builder, v reflect.Value, name, indent string) {
@@ -53,7 +55,7 @@ func renderStruct(w *strings.Builder, v reflect.Value, name, indent string) {
 		case failed && !slices.Contains(naming, field):
 		case strings.HasSuffix(field, "ErrorCode"):
 			words = append(words, errorName(int16(value.Int())))
-		case slices.Contains(masked, field):
+		case slices.Contains(masked, field) && word(value) != "-1":
 			words = append(words, field+"=...")
 		default:
 			words = append(words, field+"="+word(value))
@@ -109,7 +111,7 @@ func sorted(v reflect.Value) (items []reflect.Value) {
 }
 
 func key(v reflect.Value) string {
-	for _, name := range []string{"Name", "Topic", "Partition", "ResourceName"} {
+	for _, name := range []string{"Name", "Topic", "Partition", "ResourceName", "TransactionalID"} {
 		if f := v.FieldByName(name); f.IsValid() {
 			if f.CanInt() {
 				return fmt.Sprintf("%010d", f.Int())

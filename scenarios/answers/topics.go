@@ -7,7 +7,6 @@ import (
 )
 
 func topics() []Case {
-	asked := func(reqs ...kmsg.Request) []kmsg.Request { return reqs }
 	long := strings.Repeat("x", 250)
 	return []Case{
 		{Name: "Metadata of an unknown topic, which creates it", Ask: asked(askMetadata(true, "made"))},

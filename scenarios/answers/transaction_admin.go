@@ -1,0 +1,91 @@
+package answers
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// transactionAdmin are the cases about what kafka-transactions and kafka-features send.
+func transactionAdmin() []Case { return slices.Concat(listing(), marking(), features()) }
+
+func listing() []Case {
+	const idle, open transactor = "listed-idle", "listed-open"
+	const both = "listed-.*"
+	ofProducer, forAnHour := listTransactions(both), listTransactions(string(open))
+	ofProducer.ProducerIDFilters, forAnHour.DurationFilterMillis = []int64{thisProducer}, 3_600_000
+	return []Case{
+		{Name: "ListTransactions", Given: idle.starts(open.starts(open.write(tv2, 0, 0))...), Ask: asked(listTransactions(both))},
+		{Name: "ListTransactions by state", Ask: asked(listTransactions(both, "Ongoing"), listTransactions(both, "Dead", "PrepareEpochFence"))},
+		{Name: "ListTransactions by a state that does not exist", Ask: asked(listTransactions(both, "ongoing"), listTransactions(both, "Empty", "Asleep"))},
+		{Name: "ListTransactions by producer id", Ask: asked(ofProducer)},
+		{Name: "ListTransactions by duration", Ask: asked(forAnHour)},
+		{Name: "ListTransactions by a pattern that matches a part", Ask: asked(listTransactions("listed"))},
+		{Name: "ListTransactions by a pattern that is none", Ask: asked(listTransactions("("))},
+		{Name: "DescribeTransactions of an id that nobody knows, and of an empty one", Given: asked(open.abort(tv2, 0)), Ask: asked(unknown.describe(), transactor("").describe())},
+		{Name: "DescribeProducers where there are none", Ask: asked(idle.producers())},
+		{Name: "DescribeProducers of what does not exist", Ask: asked(describeProducers("nothing", 0), describeProducers(string(idle), 7))},
+		{Name: "DescribeProducers of a name that no topic can have", Ask: asked(describeProducers("no/thing", 0))},
+		{Name: "DescribeProducers of an idempotent producer", Given: asked(write(string(idle), numbered(otherProducer, 3, 0))), Ask: asked(idle.producers())},
+	}
+}
+
+func marking() []Case {
+	const x transactor = "marked"
+	abort := func(topic transactor, epoch int16, coordinatorEpoch int32) kmsg.Request {
+		return &kmsg.WriteTxnMarkersRequest{Version: 1, Markers: []kmsg.WriteTxnMarkersRequestMarker{{
+			ProducerID: thisProducer, ProducerEpoch: epoch, CoordinatorEpoch: coordinatorEpoch,
+			Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: string(topic), Partitions: []int32{0}}},
+		}}}
+	}
+	return []Case{
+		{Name: "WriteTxnMarkers with an old epoch", Given: x.starts(x.init(), x.write(tv2, 1, 0)), Ask: asked(abort(x, 0, 0))},
+		{Name: "WriteTxnMarkers to a topic that does not exist", Ask: asked(abort("nothing", 1, 0))},
+		{Name: "WriteTxnMarkers aborts a transaction", Ask: asked(abort(x, 1, 0), x.producers(), readCommitted(x, 0))},
+		{Name: "WriteTxnMarkers of a later coordinator, and of an earlier one", Given: asked(x.abort(tv2, 1)), Ask: asked(abort(x, 2, 5), abort(x, 2, 4), x.producers())},
+	}
+}
+
+func features() []Case {
+	const name = "transaction.version"
+	const up, down = 1, 2
+	const x, slow transactor = "level-1", "slow-level-1"
+	update := func(feature string, level int16, way int8) *kmsg.UpdateFeaturesRequest {
+		return &kmsg.UpdateFeaturesRequest{Version: 2, TimeoutMillis: 10_000,
+			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level, UpgradeType: way}}}
+	}
+	finalized := func(level int) kmsg.Request {
+		return awaited{&kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: "answers", ClientSoftwareVersion: "1"}, fmt.Sprintf("Name=%q MaxVersionLevel=%d", name, level)}
+	}
+	checked := update(name, 0, down)
+	checked.ValidateOnly = true
+	return []Case{
+		{Name: "UpdateFeatures to the level that there is", Given: asked(finalized(2)), Ask: asked(update(name, 2, up), version(1, update(name, 2, up)))},
+		{Name: "UpdateFeatures to levels that do not exist", Ask: asked(update(name, 9, up), version(1, update(name, 9, up)), update(name, -1, down))},
+		{Name: "UpdateFeatures of a feature that does not exist", Ask: asked(update("no.such.version", 1, up))},
+		{Name: "UpdateFeatures of an unknown type", Ask: asked(update(name, 2, 7))},
+		{Name: "UpdateFeatures, to be checked only", Ask: asked(checked)},
+		{Name: "UpdateFeatures up to a lower level", Ask: asked(update(name, 1, up), version(0, update(name, 1, up)))},
+		{Name: "UpdateFeatures down", Ask: asked(update(name, 1, down))},
+		{Name: "level 1: a second instance aborts the transaction of the first", Given: x.starts(finalized(1), x.add(0), x.write(tv1, 0, 0)),
+			Ask: asked(x.init(), x.describe(), x.init(), x.producers(), x.commit(tv1, 0))},
+		{Name: "level 1: requests of TV2", Ask: asked(x.write(tv2, 2, 0), x.commit(tv2, 2))},
+		{Name: "level 1: after the timeout", Given: slow.starts(slow.initWithTimeout(1), slow.add(1), awaited{slow.describe(), "CompleteAbort"}),
+			Ask: asked(slow.describe(), slow.write(tv1, 1, 0), slow.abort(tv1, 1))},
+		{Name: "level 1: InitProducerID with its epoch, after the timeout", Ask: asked(slow.initAs(thisProducer, 1))},
+		{Name: "UpdateFeatures down to a higher level", Ask: asked(update(name, 2, down))},
+		{Name: "UpdateFeatures up", Ask: asked(update(name, 2, up))},
+	}
+}
+
+// listTransactions lists the ids that match a pattern, in any state if none is named.
+func listTransactions(pattern string, states ...string) *kmsg.ListTransactionsRequest {
+	req := kmsg.NewPtrListTransactionsRequest()
+	req.Version, req.TransactionalIDPattern, req.StateFilters = 2, &pattern, states
+	return req
+}
+
+func describeProducers(topic string, partition int32) *kmsg.DescribeProducersRequest {
+	return &kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: topic, Partitions: []int32{partition}}}}
+}

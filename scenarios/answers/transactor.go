@@ -1,0 +1,144 @@
+package answers
+
+import (
+	"encoding/binary"
+	"reflect"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/partition/batchtest"
+)
+
+const (
+	thisProducer  = 1 << 40 // stands for the id that the last InitProducerID was given
+	otherProducer = 1 << 41 // an id that nobody was given
+)
+
+// signAsProducer puts a producer's id into a request, and into its batches, where they say thisProducer.
+func signAsProducer(v reflect.Value, id int64) {
+	const idInBatch = 43
+	switch {
+	case v.Kind() == reflect.Int64 && v.Int() == thisProducer:
+		v.SetInt(id)
+	case v.Type() == reflect.TypeFor[[]byte]():
+		if b := v.Bytes(); len(b) >= idInBatch+8 && binary.BigEndian.Uint64(b[idInBatch:]) == thisProducer {
+			binary.BigEndian.PutUint64(b[idInBatch:], uint64(id))
+			batchtest.Seal(b)
+		}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			signAsProducer(v.Index(i), id)
+		}
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			signAsProducer(v.Field(i), id)
+		}
+	}
+}
+
+// byAnother gives a request a producer id that does not belong to its transactional id.
+func byAnother(req kmsg.Request) kmsg.Request {
+	signAsProducer(reflect.ValueOf(req).Elem(), otherProducer)
+	return req
+}
+
+// A protocol is the versions of requests by which a broker knows TV1 from TV2.
+type protocol struct{ produce, offsets, end int16 }
+
+var (
+	tv1 = protocol{produce: 11, offsets: 4, end: 4}
+	tv2 = protocol{produce: 12, offsets: 5, end: 5}
+)
+
+// A transactor is a transactional id that writes to partition 0 of the topic with the same name.
+// The cases spell out its epochs.
+type transactor string
+
+// starts creates the topic and gets epoch 0, and then does what follows.
+func (x transactor) starts(then ...kmsg.Request) []kmsg.Request {
+	// The records are from the year 2000 and Kafka's markers from today: each would begin a segment.
+	return append(append(topic(string(x), "segment.ms=9000000000000"), x.init()), then...)
+}
+
+func (x transactor) init() *kmsg.InitProducerIDRequest { return x.initWithTimeout(600_000) }
+
+func (x transactor) initWithTimeout(ms int32) *kmsg.InitProducerIDRequest {
+	req := kmsg.NewPtrInitProducerIDRequest()
+	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 5, new(string(x)), ms
+	return req
+}
+
+// initAs asks for the epoch after the one that the producer has (KIP-360).
+func (x transactor) initAs(id int64, epoch int16) *kmsg.InitProducerIDRequest {
+	req := x.init()
+	req.ProducerID, req.ProducerEpoch = id, epoch
+	return req
+}
+
+// add adds its own partition, and partition 0 of further topics.
+func (x transactor) add(epoch int16, further ...string) *kmsg.AddPartitionsToTxnRequest {
+	req := kmsg.NewPtrAddPartitionsToTxnRequest()
+	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 3, string(x), thisProducer, epoch
+	for _, name := range append(further, string(x)) {
+		req.Topics = append(req.Topics, kmsg.AddPartitionsToTxnRequestTopic{Topic: name, Partitions: []int32{0}})
+	}
+	return req
+}
+
+// verify asks whether its partition has been added, as the partition's leader does.
+func (x transactor) verify(epoch int16) *kmsg.AddPartitionsToTxnRequest {
+	return &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{{
+		TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch, VerifyOnly: true,
+		Topics: []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: string(x), Partitions: []int32{0}}},
+	}}}
+}
+
+// write produces one record in a transaction.
+func (x transactor) write(p protocol, epoch int16, sequence int32) *kmsg.ProduceRequest {
+	return x.sends(p.produce, string(x), inTransaction(epoch, sequence).Bytes())
+}
+
+// sends produces any batch under the transactional id.
+func (x transactor) sends(v int16, topic string, batch []byte) *kmsg.ProduceRequest {
+	req := version(v, write(topic, batch))
+	req.TransactionID = new(string(x))
+	return req
+}
+
+func inTransaction(epoch int16, sequence int32) batchtest.Spec {
+	return batchtest.Spec{Transactional: true, Producer: &batchtest.Producer{ID: thisProducer, Epoch: epoch, Sequence: sequence}, Records: batchtest.Values("a")}
+}
+
+func (x transactor) addOffsets(epoch int16, group string) *kmsg.AddOffsetsToTxnRequest {
+	return &kmsg.AddOffsetsToTxnRequest{Version: 4, TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch, Group: group}
+}
+
+// offset commits an offset of its partition for offsetsGroup.
+func (x transactor) offset(p protocol, epoch int16, offset int64, with ...func(*kmsg.TxnOffsetCommitRequest)) *kmsg.TxnOffsetCommitRequest {
+	req := kmsg.NewPtrTxnOffsetCommitRequest()
+	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = p.offsets, string(x), thisProducer, epoch, offsetsGroup
+	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: string(x), Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
+	for _, change := range with {
+		change(req)
+	}
+	return req
+}
+
+func (x transactor) abort(p protocol, epoch int16) *kmsg.EndTxnRequest {
+	return &kmsg.EndTxnRequest{Version: p.end, TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch}
+}
+
+func (x transactor) commit(p protocol, epoch int16) *kmsg.EndTxnRequest {
+	req := x.abort(p, epoch)
+	req.Commit = true
+	return req
+}
+
+func (x transactor) describe() *kmsg.DescribeTransactionsRequest {
+	return &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{string(x)}}
+}
+
+// producers describes the producers of its partition.
+func (x transactor) producers() *kmsg.DescribeProducersRequest {
+	return describeProducers(string(x), 0)
+}
