@@ -60,6 +60,12 @@ func (c *Cleaner) Compact(l *Log, now time.Time, how Compaction) (Compacted, err
 	if err != nil || job.Dirty == job.End {
 		return done, err
 	}
+	if l.transactional.Load() {
+		// A marker in the active segment decides what is dropped, so no power loss may take it back.
+		if err := l.Sync(); err != nil {
+			return done, err
+		}
+	}
 	done, err = c.cleaner.Run(&job)
 	if err := errors.Join(err, w.renewSnapshot()); err != nil {
 		done.To = done.From
@@ -73,6 +79,7 @@ type compacting struct {
 	log      *Log
 	check    func() error
 	cuts     uint64   // what view.cuts is unless somebody else changes the log
+	end      int64    // of what is compacted
 	snapshot snapshot // the newest before the first segment was replaced
 	at       int64    // the offset of that snapshot; 0: there was none, or it is still there
 }
@@ -88,12 +95,12 @@ func (c *compacting) begin(now time.Time, how Compaction) (job compaction.Job, e
 	}
 	d, segments := l.dirtiness(now, how)
 	cfg := l.cfg.Load()
-	c.cuts = l.view.cuts.Load()
+	c.cuts, c.end = l.view.cuts.Load(), d.End
 	return compaction.Job{
 		Segments: segments, Dirty: d.FirstDirty, End: max(d.FirstDirty, d.End),
 		Now: now, DeleteRetention: how.DeleteRetention, Stay: l.producers.lastBatches(how.Committed),
-		Aborted: segment.AbortedWithin(l.view.list(), 0, d.End),
-		Limits:  &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
+		Aborted: segment.AbortedWithin(l.view.list(), 0, d.End), KeepMarkers: how.KeepMarkers,
+		Limits: &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
 		Replace: c.replace, Check: c.goOn,
 		Contradict: func(b record.Batch) string { return l.epochs.load().contradict(b) },
 	}, nil

@@ -43,7 +43,8 @@ func (c *compacting) removeSnapshots() error {
 		return nil
 	}
 	var err error
-	if c.snapshot, c.at, err = l.snapshots.newest(0, l.view.active().Base); err != nil {
+	// One from below c.end may know a transaction as open whose marker is dropped.
+	if c.snapshot, c.at, err = l.snapshots.newest(c.end, l.view.active().Base); err != nil {
 		return l.dir.fail("read a snapshot", err)
 	}
 	return l.dir.fail("remove a snapshot", l.snapshots.removeFrom(0))

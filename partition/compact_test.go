@@ -169,20 +169,6 @@ func TestATombstoneBeyondTheMapHasNoHorizon(t *testing.T) {
 	require.Zero(t, record.Batch(raw).Attributes()&(1<<6))
 }
 
-// It is not known whether a transaction was aborted.
-func TestTransactionsMakeNothingObsolete(t *testing.T) {
-	marker := batchtest.Spec{Control: true, Transactional: true, Producer: &batchtest.Producer{ID: 1, Sequence: -1}, Records: keyed("k=commit")}
-	txn := func(words ...string) batchtest.Spec {
-		return batchtest.Spec{Transactional: true, Producer: &batchtest.Producer{ID: 1}, Records: keyed(words...)}
-	}
-	l := segments(t, vfs.NewMem(0), list(batch("a=1", "b=1"), txn("a=2", "c!", "b=2"), marker, batch("b=3")), list(batch("z=1")))
-	want := []string{"0:a=1", "2:a=2", "3:c!", "5:k=commit", "6:b=3", "7:z=1"}
-	for range 2 {
-		compact(t, l, now, partition.Compaction{})
-		require.Equal(t, want, words(t, l))
-	}
-}
-
 // Compaction allocates nothing for each record.
 func TestCompactionAllocatesLittle(t *testing.T) {
 	if !countAllocations {

@@ -16,6 +16,10 @@ type Compaction struct {
 	MinLag          time.Duration // min.compaction.lag.ms: how old the newest record of a segment must be
 	MaxLag          time.Duration // max.compaction.lag.ms: the age at which a segment is due at any ratio (KIP-354)
 
+	// KeepMarkers says that another replica may have records of a transaction and lack its marker. If the
+	// marker went here, that replica would never learn how the transaction ended.
+	KeepMarkers bool
+
 	// Check is called now and then during the work, unless it is nil. If it returns an error, the
 	// work ends.
 	Check func() error

@@ -31,3 +31,10 @@ func RecodeSnapshot(b []byte, at int64, kafka bool) []byte {
 	s.proof = s.proof && !kafka
 	return encodeSnapshot(s)
 }
+
+// SnapshotWithoutMarkers encodes a snapshot again in version 2 of our part.
+func SnapshotWithoutMarkers(b []byte, at int64) []byte {
+	s, _ := decodeSnapshot(b, at)
+	s.marked = 0
+	return encodeSnapshot(s)
+}

@@ -211,7 +211,7 @@ func TestKafkasProducersGoOn(t *testing.T) {
 			told++
 			send := func(epoch int16, sequence int32) error {
 				spec := batchtest.Spec{Producer: &batchtest.Producer{ID: p.ID, Epoch: epoch, Sequence: sequence}, Records: batchtest.Values("v")}
-				spec.Records[0].Key = []byte("k")
+				spec.Records[0].Key, spec.Transactional = []byte("k"), p.Transaction >= 0
 				_, err := l.AppendAsLeader(spec.Bytes(), l.LatestEpoch(), now)
 				return err
 			}

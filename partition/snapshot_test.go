@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -187,6 +188,11 @@ func FuzzSnapshot(f *testing.F) {
 	f.Add([]byte{0x7f, 0xff, 0xff, 0xff}, true)
 	f.Add([]byte{0, 0, 0, 0, 0, 1, 0x7f, 0xff, 0xff, 0xff}, true)
 	f.Add([]byte{}, true)
+	marked := vfs.NewMem(0)
+	require.NoError(f, told(f, marked, "1:a=1 2:a=2 1:abort | 3:a=3 2:commit 1:a=4 1:abort").Checkpoint(now))
+	good, err = vfs.ReadFile(marked, dir+"/00000000000000000007.snapshot")
+	require.NoError(f, err)
+	f.Add(good[6:], true)
 	f.Fuzz(func(t *testing.T, body []byte, sealed bool) {
 		b := append([]byte{0, 1, 0, 0, 0, 0}, body...)
 		if sealed {
@@ -233,8 +239,8 @@ func TestProducersOutliveATruncation(t *testing.T) {
 	require.False(t, sendAs(t, l, 2, 1).Duplicate)
 }
 
-// Snapshots that Apache Kafka wrote are read, and written again as they were, except for what
-// they say of transactions.
+// Snapshots that Apache Kafka wrote are read, and written again as they were, but for the order
+// of their producers.
 func TestSnapshotsThatKafkaWrote(t *testing.T) {
 	files, err := filepath.Glob("testdata/kafka-4.1/clean/*/*.snapshot")
 	require.NoError(t, err)
@@ -250,6 +256,8 @@ func TestSnapshotsThatKafkaWrote(t *testing.T) {
 		require.False(t, proof, name)
 		again := partition.RecodeSnapshot(b, at, true)
 		require.Len(t, again, len(b), name)
+		const header, entry = 10, 46
+		require.ElementsMatch(t, slices.Collect(slices.Chunk(b[header:], entry)), slices.Collect(slices.Chunk(again[header:], entry)), name)
 		if string(again) == string(b) && len(b) > 10 {
 			same++
 		}

@@ -81,7 +81,7 @@ func TestRefusedBatches(t *testing.T) {
 		"more records than said":   {patch(newBatch(), func(b []byte) { put32(b, 23, 0); put32(b, 57, 1) }), partition.Config{}, metadata.ErrInvalidRecord},
 		"a huge count":             {patch(newBatch(), func(b []byte) { put32(b, 23, 1<<31-2); put32(b, 57, 1<<31-1) }), partition.Config{}, metadata.ErrInvalidRecord},
 		"a control batch":          {with(func(s *batchtest.Spec) { s.Control = true }), partition.Config{}, metadata.ErrInvalidRecord},
-		"a transaction":            {with(func(s *batchtest.Spec) { s.Transactional = true }), partition.Config{}, metadata.ErrInvalidRecord},
+		"nobody's transaction":     {with(func(s *batchtest.Spec) { s.Transactional = true }), partition.Config{}, metadata.ErrInvalidRecord},
 		"unknown attributes":       {with(func(s *batchtest.Spec) { s.Attributes = 1 << 9 }), partition.Config{}, metadata.ErrInvalidRecord},
 		"producer, no sequence":    {with(func(s *batchtest.Spec) { s.Producer = &batchtest.Producer{ID: 1, Sequence: -1} }), partition.Config{}, metadata.ErrInvalidRecord},
 		"producer, no epoch":       {with(func(s *batchtest.Spec) { s.Producer = &batchtest.Producer{ID: 1, Epoch: -1} }), partition.Config{}, metadata.ErrInvalidRecord},

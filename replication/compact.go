@@ -40,8 +40,11 @@ func (r *Replica) Compact(cleaner *partition.Cleaner, now time.Time, firstDirty 
 
 func (r *Replica) compaction(firstDirty int64) partition.Compaction {
 	config := r.cfg.Config()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	return partition.Compaction{
-		FirstDirty: firstDirty, Committed: r.HighWatermark(),
+		FirstDirty: firstDirty, Committed: r.highWatermarkLocked(),
+		KeepMarkers:     !r.applied || len(r.state.ISR) < len(r.state.Replicas),
 		DeleteRetention: config.DeleteRetention, MinLag: config.MinCompactionLag, MaxLag: config.MaxCompactionLag,
 	}
 }

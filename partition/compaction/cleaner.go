@@ -47,6 +47,7 @@ type Job struct {
 	Now             time.Time
 	DeleteRetention time.Duration  // how long tombstones stay once older values are gone
 	Stay            map[int64]bool // last offsets of the batches that have to stay for their producers
+	KeepMarkers     bool           // all markers stay as they are
 	Limits          *segment.Limits
 	IndexInterval   int // index.interval.bytes
 
@@ -77,6 +78,7 @@ func (c *Cleaner) Run(job *Job) (Result, error) {
 		horizon:      record.AddMillis(job.Now.UnixMilli(), job.DeleteRetention.Milliseconds()),
 		epoch:        -1,
 		stay:         job.Stay,
+		keepMarkers:  job.KeepMarkers,
 		transactions: newTransactions(job.Aborted),
 		unpack:       c.filter.unpack,
 		records:      c.filter.records,

@@ -33,6 +33,7 @@ type filter struct {
 	epoch   int32          // of the batch before; -1: none
 
 	transactions transactions
+	keepMarkers  bool
 
 	unpack     codec.Decoder
 	records    []byte // of the batch in the making, unpacked
@@ -81,7 +82,7 @@ func (f *filter) clean(out []byte, b record.Batch, last bool) ([]byte, error) {
 
 // remains appends to out what remains of b: at least its header if it must stay.
 func (f *filter) remains(out []byte, b record.Batch, must bool) ([]byte, error) {
-	if b.BaseOffset() >= f.mapped || b.Control() && (must || !f.transactions.spent(b)) {
+	if b.BaseOffset() >= f.mapped || b.Control() && (must || f.keepMarkers || !f.transactions.spent(b)) {
 		f.kept += int64(b.Count())
 		return append(out, b...), nil
 	}
