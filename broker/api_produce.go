@@ -9,12 +9,13 @@ package broker
 // that one sync can serve later appends too. With acks=0 there is no answer. An error then closes
 // the connection, which is all that such a producer can notice.
 //
-// Left out: transactions (a transactional id or a transactional batch is refused with
-// TRANSACTIONAL_ID_AUTHORIZATION_FAILED), quotas.
+// The first batch of a transaction waits for the broker of its id (produce_transactional.go).
+//
+// Left out: quotas.
 //
 // Versions: 3 record batches of format 2 only, exactly one for each partition; 7 zstd; 8 error
 // messages, and which records were bad; 9 flexible; 10 the leader's address beside
-// NOT_LEADER_OR_FOLLOWER (KIP-951); 12 the transactions of KIP-890, which are left out; 13 topics
+// NOT_LEADER_OR_FOLLOWER (KIP-951); 11 TRANSACTION_ABORTABLE; 12 TV2 (KIP-890); 13 topics
 // by id instead of by name.
 
 import (
@@ -51,8 +52,8 @@ type produced struct {
 // produce appends each batch, and answers when the replicas that the producer asked for have it.
 // The batches alias the request, and none is used after produce returns.
 func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.ProduceRequest) wire.Reply {
-	if code := checkProduce(req); code != 0 {
-		return refusal(r, code)
+	if req.Acks < -1 || req.Acks > 1 {
+		return refusal(r, kerr.InvalidRequiredAcks.Code)
 	}
 	deadline := time.Now().Add(min(max(0, time.Duration(req.TimeoutMillis)*time.Millisecond), maxProduceWait))
 	results, appended, failed := b.appendAll(ctx, req)
@@ -133,21 +134,11 @@ func awaitCommitted(ctx context.Context, results []produced, deadline time.Time)
 	}
 }
 
-// checkProduce returns the error code for a request that is refused as a whole, 0 for any other.
-func checkProduce(req *kmsg.ProduceRequest) int16 {
-	switch {
-	case req.TransactionID != nil:
-		return kerr.TransactionalIDAuthorizationFailed.Code
-	case req.Acks < -1 || req.Acks > 1:
-		return kerr.InvalidRequiredAcks.Code
-	}
-	return 0
-}
-
 // appendAll appends every batch of req. It reports whether any was appended, so that there is
 // something to wait for, and whether any failed.
 func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produced, appended, failed bool) {
 	im, now, named := b.Image(), time.Now(), maxNamedRecords
+	var waiting []transactionalBatch
 	for _, t := range req.Topics {
 		ref := topicRef{t.TopicID, t.Topic, req.Version >= 13}
 		for _, p := range t.Partitions {
@@ -159,16 +150,23 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 			if one.err == nil {
 				one.err = checkBatch(p.Records, req.Version)
 			}
-			if one.err == nil {
+			switch {
+			case one.err != nil:
+			case transactional(p.Records):
+				waiting = append(waiting, transactionalBatch{p.Records, len(results)})
+			default:
 				one.appended, one.err = one.replica.Append(ctx, p.Records, req.Acks, now)
-			}
-			if one.err != nil {
 				named = nameFewer(one.err, named)
 			}
-			appended = appended || one.err == nil
-			failed = failed || one.err != nil
 			results = append(results, one)
 		}
+	}
+	if waiting != nil {
+		b.appendTransactional(ctx, req, waiting, results)
+	}
+	for i := range results {
+		appended = appended || results[i].err == nil
+		failed = failed || results[i].err != nil
 	}
 	return results, appended, failed
 }
@@ -191,16 +189,14 @@ func nameFewer(err error, room int) int {
 // The positions of the format and the attributes in a record batch, and the meaning of some of the
 // latter's bits.
 const (
-	magicAt            = 16
-	attributesAt       = 21
-	codecMask          = 0x07
-	zstdCodec          = 4
-	transactionalBatch = 0x10
+	magicAt      = 16
+	attributesAt = 21
+	codecMask    = 0x07
+	zstdCodec    = 4
 )
 
 // checkBatch checks what only clients have to respect: what depends on the version of the request,
-// that offsets are the leader's business, and that there are no transactions. The log checks
-// everything else.
+// and that offsets are the leader's business. The log checks everything else.
 func checkBatch(batch []byte, version int16) error {
 	if len(batch) == 0 {
 		return fmt.Errorf("%w: no record batch", metadata.ErrInvalidRecord)
@@ -212,8 +208,6 @@ func checkBatch(batch []byte, version int16) error {
 	switch {
 	case binary.BigEndian.Uint64(batch) != 0:
 		return fmt.Errorf("%w: the base offset is not 0", metadata.ErrInvalidRecord)
-	case attributes&transactionalBatch != 0:
-		return fmt.Errorf("%w: there are no transactions here", metadata.ErrTransactionalIDAuthorizationFailed)
 	case attributes&codecMask == zstdCodec && version < 7:
 		return fmt.Errorf("%w: zstd needs version 7 of Produce", metadata.ErrUnsupportedCompressionType)
 	}

@@ -87,7 +87,7 @@ func TestProduceBadInput(t *testing.T) {
 			"unknown codec":   {batchOf([]string{"x"}, codec(7)), kerr.UnknownServerError.Code},
 			"not as packed":   {batchOf([]string{"x"}, codec(4)), kerr.UnknownServerError.Code},
 			"as it was read":  {batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.FirstOffset = 2 }), kerr.InvalidRecord.Code},
-			"transactional":   {batchOf([]string{"x"}, codec(transactionalBatch)), kerr.TransactionalIDAuthorizationFailed.Code},
+			"transactional":   {batchOf([]string{"x"}, codec(0x10)), kerr.TransactionalIDAuthorizationFailed.Code},
 			"no sequence":     {batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.ProducerID, b.ProducerEpoch = 1, 0 }), kerr.InvalidRecord.Code},
 		} {
 			req := produceRequest(9, "orders", [16]byte{}, 0, -1, x.records)

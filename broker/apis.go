@@ -25,9 +25,6 @@ import (
 // switched off (group.coordinator.rebalance.protocols), and refused with UNSUPPORTED_VERSION.
 // Clients built on librdkafka wait for ever if they are not listed; the others then fail at once, or
 // take the classic protocol.
-//
-// The requests of transactions are absent on purpose: since ApiVersions does not list them, clients
-// report at once that the broker does not support them.
 func (b *Broker) table() apis {
 	return apis{
 		serve(kmsg.Produce, 3, 13, b.produce, prompt),
@@ -48,8 +45,13 @@ func (b *Broker) table() apis {
 		serve(kmsg.CreateTopics, 2, 7, forwarded(b, b.createTopics), decided),
 		serve(kmsg.DeleteTopics, 1, 6, forwarded(b, b.deleteTopics), decided),
 		serve(kmsg.DeleteRecords, 0, 2, replying(b.deleteRecords)),
-		serve(kmsg.InitProducerID, 0, 5, waiting(b.initProducerID)),
+		serve(kmsg.InitProducerID, 0, 5, waiting(b.transactions.InitProducerID)),
 		serve(kmsg.OffsetForLeaderEpoch, 2, 4, simple(b.offsetForLeaderEpoch)),
+		serve(kmsg.AddPartitionsToTxn, 0, 5, b.transactions.AddPartitionsToTxn),
+		serve(kmsg.AddOffsetsToTxn, 0, 4, waiting(b.transactions.AddOffsetsToTxn)),
+		serve(kmsg.EndTxn, 0, 5, waiting(b.transactions.EndTxn)),
+		serve(kmsg.WriteTxnMarkers, 1, 2, b.writeTxnMarkers, prompt),
+		serve(kmsg.TxnOffsetCommit, 0, 6, waiting(b.groups.TxnOffsetCommit)),
 		serve(kmsg.DescribeConfigs, 0, 4, simple(b.describeConfigs)),
 		serve(kmsg.AlterReplicaLogDirs, 1, 2, simple(b.alterReplicaLogDirs)),
 		serve(kmsg.DescribeLogDirs, 1, 5, simple(b.describeLogDirs)),
@@ -62,6 +64,8 @@ func (b *Broker) table() apis {
 		serve(kmsg.OffsetDelete, 0, 0, replying(b.groups.OffsetDelete)),
 		serve(kmsg.DescribeQuorum, 0, 2, forwarded(b, b.passOn)),
 		serve(kmsg.DescribeCluster, 0, 2, b.describeCluster),
+		serve(kmsg.DescribeTransactions, 0, 0, waiting(b.transactions.DescribeTransactions)),
+		serve(kmsg.ListTransactions, 0, 2, simple(b.transactions.ListTransactions)),
 		serve(kmsg.ConsumerGroupHeartbeat, 0, 1, refused(kerr.UnsupportedVersion)),
 		serve(kmsg.DescribeTopicPartitions, 0, 0, b.describeTopicPartitions),
 		serve(kmsg.ListConfigResources, 0, 1, simple(b.listConfigResources)),
@@ -74,7 +78,7 @@ type mark uint8
 
 const (
 	early    mark = 1 << iota // answered before this broker has caught up with the cluster
-	prompt                    // handled by the goroutine that reads the connection: it waits for this node's disk alone
+	prompt                    // handled by the goroutine that reads the connection: it waits for little but this node's disk
 	internal                  // served on the INTERNAL listener alone
 	decided                   // becomes an entry of the metadata log, so it may not be larger than maxDecided
 )

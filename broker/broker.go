@@ -8,10 +8,9 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/brokersim/brokersim/broker/groups"
-	"github.com/brokersim/brokersim/broker/shards"
+	"github.com/brokersim/brokersim/broker/transactions"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/gate"
 	"github.com/brokersim/brokersim/internal/vfs"
@@ -68,6 +67,7 @@ type Config struct {
 //     cleaner;
 //   - for groups, one for each partition of __consumer_offsets that is being loaded, one for each
 //     request that is being relayed, the expirer of offsets, and the one that keeps members alive;
+//   - those of transactions.Transactions;
 //   - those of a wire.Client for each connection to another node.
 type Broker struct {
 	cfg  Config
@@ -95,13 +95,13 @@ type Broker struct {
 	loops       []loop
 
 	// What handlers need.
-	apis     apis // what the listeners serve
-	fetches  *fetchServer
-	groups   *groups.Groups
-	ids      *producerIDs
-	creation autoCreation
-	ready    atomic.Bool  // the image has caught up with this broker's registration
-	panics   atomic.Int64 // handlers that panicked; see Panics
+	apis         apis // what the listeners serve
+	fetches      *fetchServer
+	groups       *groups.Groups
+	transactions *transactions.Transactions
+	creation     autoCreation
+	ready        atomic.Bool  // the image has caught up with this broker's registration
+	panics       atomic.Int64 // handlers that panicked; see Panics
 }
 
 // A loop runs in a goroutine of its own until its context ends. If it fails before that, the broker
@@ -156,86 +156,6 @@ func newBroker(cfg Config) *Broker {
 	b.images = newImages(metadata.NewImage(cfg.ClusterID))
 	b.connectParts()
 	return b
-}
-
-// connectParts makes the parts of the broker, each from those before it.
-func (b *Broker) connectParts() {
-	cfg, nodes := b.cfg, newCoordinators(b.cfg.Coordinators)
-	session := cfg.config().SessionTimeout
-	channel := func(limit time.Duration) *coordinatorChannel {
-		c := newCoordinatorChannel(cfg, nodes, uint64(len(b.channels)+1), limit)
-		b.channels = append(b.channels, c)
-		return c
-	}
-	heartbeats, following, altering := channel(session/2), channel(cfg.config().ReplicaFetchWaitMax+session/2), channel(session)
-	b.requests = channel(session)
-	relays, beats := channel(0), channel(session)
-
-	manager := b.connectReplicas(altering)
-	b.lookup = &lookup{self: cfg.ID, images: b.images, replicas: b.replicas}
-	b.fetches = newFetchServer(cfg, b.lookup)
-	b.ids = newProducerIDs(cfg.ID, b.epoch.Load, b.requests.Do)
-	b.groups = groups.New(b.ctx, groups.Config{
-		Broker: shards.Broker{
-			ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg, Replica: b.replicas.replica,
-		},
-		Image: b.Image, Until: b.until, Relays: relays, Beats: beats, LastSeenAlive: nodes.lastSeenAlive,
-		Forward: b.forward, CreateTopic: b.createTopic, Guarded: b.guarded,
-	})
-	b.apis = b.table()
-
-	b.session = newSession(cfg, heartbeats, &b.epoch, b.images, b.disk.rememberEpoch)
-	follower := &metadataFollower{
-		self: cfg.ID, cluster: cfg.ClusterID, channel: following, wait: cfg.config().ReplicaFetchWaitMax,
-		epoch: b.epoch.Load, logger: cfg.Logger, images: b.images, next: b.images.learned.Load(),
-		registered: b.session.registered, changed: func(c change) { b.changed(manager, c) }, shown: b.session.advanced,
-	}
-	b.loops = append(b.loops,
-		loop{"the session", b.session.run},
-		loop{"following the metadata log", follower.run},
-		loop{"forgetting offsets", b.groups.Expire},
-		loop{"keeping members alive", b.groups.KeepAlive},
-	)
-}
-
-// changed takes over a change of the cluster: first the configs, by which everything else is done.
-func (b *Broker) changed(manager *replicaManager, c change) {
-	b.configs.Store(b.cfg.config().In(c.after, b.cfg.ID))
-	manager.changed(c)
-	b.groups.Follow(c.after, c.losesTopics())
-}
-
-// connectReplicas makes what looks after the replicas, their logs and their files.
-func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
-	cfg := b.cfg
-	b.replicas = new(replicaTable)
-	b.checkpoints = newCheckpoints(cfg.FS, b.replicas, b.fail)
-	b.logs = newLogManager(cfg, b.replicas, b.checkpoints, b.fail)
-	b.disk = &brokerDisk{cfg: cfg, logs: b.logs, checkpoints: b.checkpoints}
-	b.ticker = newTicker(cfg, b.replicas)
-	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
-	m := &replicaManager{
-		cfg: cfg, node: b.node, epoch: b.epoch.Load, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints,
-		alterer: newAlterer(cfg, b.epoch.Load, altering.Do, b.images.learned.Load, b.replicas.replica), ticker: b.ticker,
-		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: newWorkQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
-		fetchers: &fetchers{
-			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
-			image: b.images.learned.Load, starts: b.checkpoints, running: map[int32]*fetching{},
-		},
-	}
-	b.loops = append(b.loops,
-		loop{"changing ISRs", m.alterer.run},
-		loop{"ticking", b.ticker.run},
-		loop{"deleting old segments", retention.run},
-		loop{"compacting", m.cleaner.run},
-		loop{"writing checkpoints", func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
-		loop{"expiring producers", retention.expireProducers},
-		loop{"removing logs", b.logs.removals.run},
-		loop{"beginning roles", m.beginRoles},
-		loop{"scrubbing logs", m.scrubs.run},
-		loop{"flushing", m.flusher.run},
-	)
-	return m
 }
 
 // serve begins to accept connections on every listener.
@@ -304,6 +224,7 @@ func (b *Broker) end() {
 	for _, c := range b.channels {
 		c.Close()
 	}
+	b.transactions.Close()
 	b.wg.Wait()
 	b.replicas.close() // those that were made meanwhile
 }
@@ -348,6 +269,10 @@ func (b *Broker) Replica(tp metadata.TopicIDPartition) (replication.Status, bool
 // whose groups this broker serves now. It is for those who look at a broker from outside its
 // protocol, and does not wait, even if the broker is paused.
 func (b *Broker) CommittedOffsets() []groups.OffsetsStatus { return b.groups.Committed() }
+
+// Transactions returns what is committed about the transactional ids that this broker serves. Like
+// CommittedOffsets it does not wait.
+func (b *Broker) Transactions() []transactions.Status { return b.transactions.Committed() }
 
 // until waits until the image that this broker has applied satisfies cond. It fails if ctx or the
 // broker ends first.

@@ -44,17 +44,20 @@ type peer struct {
 // was asked for: Kafka's replica.socket.timeout.ms.
 const fetchPatience = 30 * time.Second
 
+// dialBroker connects to a broker's listener for other brokers.
+func (cfg Config) dialBroker(ctx context.Context, im *metadata.Image, id int32) (net.Conn, error) {
+	b, _ := im.Broker(id)
+	e, ok := b.Endpoint(metadata.InternalListener)
+	if !ok {
+		return nil, fmt.Errorf("broker %d: %w: no address is known", id, metadata.ErrBrokerNotAvailable)
+	}
+	return cfg.Dial(ctx, "tcp", net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
+}
+
 // newPeer returns the endpoint for the broker leader. The broker's address is looked up for each
 // connection, since it may have changed when the broker comes back.
 func newPeer(cfg Config, leader int32, epoch func() int64, image func() *metadata.Image) *peer {
-	dial := func(ctx context.Context) (net.Conn, error) {
-		b, _ := image().Broker(leader)
-		e, ok := b.Endpoint(metadata.InternalListener)
-		if !ok {
-			return nil, fmt.Errorf("broker %d: %w: no address is known", leader, metadata.ErrBrokerNotAvailable)
-		}
-		return cfg.Dial(ctx, "tcp", net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
-	}
+	dial := func(ctx context.Context) (net.Conn, error) { return cfg.dialBroker(ctx, image(), leader) }
 	// A fetcher has one request under way at a time, and reads the answer itself.
 	client := wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: event.BrokerNode(cfg.ID), OneAtATime: true})
 	return &peer{self: cfg.ID, epoch: epoch, client: client}

@@ -89,27 +89,14 @@ const shareKey = 2
 // belongs to none.
 func missing(req kmsg.Request) (what, why string) {
 	const (
-		transactions = "transactions"
-		noID         = "there are none here; leave the transactional id out"
-		shareGroups  = "share groups"
-		noShares     = "there are only consumer groups here"
+		shareGroups = "share groups"
+		noShares    = "there are only consumer groups here"
 	)
 	switch req := req.(type) {
 	case *kmsg.SASLHandshakeRequest, *kmsg.SASLAuthenticateRequest:
 		return "SASL", "nobody has to authenticate here; set security.protocol=PLAINTEXT"
-	case *kmsg.InitProducerIDRequest:
-		if req.TransactionalID != nil {
-			return transactions, noID
-		}
-	case *kmsg.ProduceRequest:
-		if req.TransactionID != nil {
-			return transactions, noID
-		}
 	case *kmsg.FindCoordinatorRequest:
-		switch req.CoordinatorType {
-		case transactionKey:
-			return transactions, noID
-		case shareKey:
+		if req.CoordinatorType == shareKey {
 			return shareGroups, noShares
 		}
 	case *kmsg.ConsumerGroupHeartbeatRequest:

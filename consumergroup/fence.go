@@ -13,6 +13,9 @@ type Commit struct {
 	// Generation is -1 for a client that takes no part in the group: an
 	// administrator, or a simple consumer.
 	Generation int32
+	// Transactional says that the commit is part of a transaction. Then it need not name a member, as
+	// producers before KIP-447 could not, and is accepted while a generation waits for its assignment.
+	Transactional bool
 }
 
 // CheckCommit is the fence: it decides whether a commit may be appended, by the facts that the
@@ -29,6 +32,9 @@ func CheckCommit(f *Facts, c Commit) error {
 	case f == nil:
 		return fmt.Errorf("commit of %q: %w", c.MemberID, metadata.ErrGroupIDNotFound)
 	case c.Generation < 0 && c.MemberID == "" && c.Instance == "":
+		if c.Transactional {
+			return nil
+		}
 		return fmt.Errorf("a commit without a member id, and the group is %v: %w", f.State, metadata.ErrUnknownMemberID)
 	}
 	if err := checkMember(f, c.MemberID, c.Instance); err != nil && guard.MembersOnly.Holds() {
@@ -37,7 +43,7 @@ func CheckCommit(f *Facts, c Commit) error {
 	if c.Generation != f.Generation && guard.Generation.Holds() {
 		return illegalGeneration(c.MemberID, c.Generation, f.Generation)
 	}
-	if f.State == CompletingRebalance {
+	if f.State == CompletingRebalance && !c.Transactional {
 		return fmt.Errorf("generation %d is not assigned yet: %w", f.Generation, metadata.ErrRebalanceInProgress)
 	}
 	return nil

@@ -44,6 +44,9 @@ func GenerationKey(group string, generation int32) Key {
 	return Key(fmt.Sprintf("generation/%s/%d", group, generation))
 }
 
+// TransactionKey identifies the newest thing that happened to a transactional id.
+func TransactionKey(id string) Key { return Key("transaction/" + id) }
+
 // RefusalKey identifies what a client on a host is refused.
 func RefusalKey(host, client, what string) Key {
 	return Key(fmt.Sprintf("refusal/%q/%q/%s", host, client, what))

@@ -55,6 +55,23 @@ const (
 	GroupDeleted        Kind = "group.deleted"         //
 )
 
+// What is committed about a transactional id. The id's broker emits these, with its partition of
+// __transaction_state. All have "id", and the "producer" and "epoch" that the id had before.
+const (
+	TransactionBegun       Kind = "transaction.begun"      // its first partition is added
+	TransactionPrepared    Kind = "transaction.prepared"   // it is decided: "commit" (bool), "partitions" (how many), "resumed" (bool: an earlier broker of the id decided it)
+	TransactionEnded       Kind = "transaction.ended"      // every partition has its marker: "commit", "partitions"
+	TransactionTimedOut    Kind = "transaction.timed-out"  // "timeout" (time.Duration)
+	ProducerFenced         Kind = "producer.fenced"        // another producer has taken the id
+	TransactionalIDExpired Kind = "transaction.id-expired" //
+)
+
+// What happens to all transactional ids of a partition of __transaction_state.
+const (
+	TransactionsLoaded Kind = "transactions.loaded" // this broker serves them: "ids", "open" (how many), "epoch"
+	TransactionsWait   Kind = "transactions.wait"   // they cannot go on: "why"; once per outage
+)
+
 // What brokers tell of their clients. Who asks for more than a limit allows is refused, too, and told by
 // the active coordinator if that is a limit of groups.
 const (

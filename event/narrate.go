@@ -94,12 +94,16 @@ var words = map[Kind]func(Event) string{
 		return fmt.Sprintf("client %v is refused %v: %v", e.get("client"), e.get("what"), e.get("why"))
 	},
 	ClientsWait: func(e Event) string { return fmt.Sprintf("clients that connect have to wait: %v", e.get("why")) },
-	GroupsWait: func(e Event) string {
-		if e.Part < 0 {
-			return fmt.Sprintf("all groups wait for %s: %v", e.Topic, e.get("why"))
-		}
-		return fmt.Sprintf("the groups of %s wait: %v", e.partition(), e.get("why"))
-	},
+	GroupsWait:  waiting("groups"),
+
+	TransactionBegun:       transactionBegun,
+	TransactionPrepared:    transactionPrepared,
+	TransactionEnded:       transactionEnded,
+	TransactionTimedOut:    transactionTimedOut,
+	ProducerFenced:         producerFenced,
+	TransactionalIDExpired: transactionalIDExpired,
+	TransactionsLoaded:     transactionsLoaded,
+	TransactionsWait:       waiting("transactions"),
 
 	LogRecovered: logRecovered,
 	LogDamaged:   logDamaged,
@@ -215,6 +219,16 @@ func groupGeneration(e Event) string {
 	}
 	return fmt.Sprintf("%s: generation %v is formed of %v members, protocol %v, %v leads the group",
 		e.group(), e.get("generation"), e.get("members"), e.get("protocol"), e.get("leader"))
+}
+
+// waiting describes that those who need an internal topic cannot go on.
+func waiting(who string) func(Event) string {
+	return func(e Event) string {
+		if e.Part < 0 {
+			return fmt.Sprintf("all %s wait for %s: %v", who, e.Topic, e.get("why"))
+		}
+		return fmt.Sprintf("the %s of %s wait: %v", who, e.partition(), e.get("why"))
+	}
 }
 
 func logRecovered(e Event) string {

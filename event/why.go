@@ -72,6 +72,15 @@ var rules = map[Kind]func(Event) string{
 	GroupStable:         always("Each partition belongs to one member. Only members of this generation may commit offsets."),
 	GroupDeleted:        always("Its committed offsets are gone with it."),
 
+	TransactionBegun:       always("Its records go into the logs at once. But whoever reads only what is committed stops before the first of them."),
+	TransactionPrepared:    always("The decision is in a replicated log before any partition hears of it. So it is carried out, whoever dies."),
+	TransactionEnded:       always("Readers go on past its records. By the marker they know whether to take them or to leave them out."),
+	TransactionTimedOut:    always("An open transaction holds up the readers of its partitions, so it may not wait for ever for a dead producer."),
+	ProducerFenced:         always("One producer at a time has a transactional id. What the one before still sends is known by its epoch, and refused."),
+	TransactionalIDExpired: always("It has had no transaction for transactional.id.expiration.ms. Its producer has to begin anew."),
+	TransactionsLoaded:     always("Whoever leads this partition decides these transactions, and finishes those that are decided."),
+	TransactionsWait:       always("The state of transactions is in a partition like any other. Unless that can be written, none begins or ends."),
+
 	ClientRefused: always("The client asks for something that this cluster does not have."),
 	ClientsWait:   always("Every connection is an open file to the system, and so is every log that is in use."),
 	GroupsWait:    always("Committed offsets are in a partition like any other. Without its leader nobody can read or write them."),

@@ -52,9 +52,9 @@ func (g *Groups) deleteGroup(ctx context.Context, id string) error {
 	pending, err := s.write(ctx, id, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
 		exists = f != nil
 		if !exists && t.Has(id) {
-			return tombstones(id, offsets.Places(t.Of(id))), nil
+			return tombstones(id, offsets.Places(t.Taken(id))), nil
 		}
-		return tombstones(id, offsets.Places(t.Of(id))), consumergroup.CheckDelete(f)
+		return tombstones(id, offsets.Places(t.Taken(id))), consumergroup.CheckDelete(f)
 	})
 	if err == nil {
 		err = pending.Await(ctx)
@@ -100,7 +100,7 @@ func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.Offse
 		}
 	}
 	var places []metadata.TopicPartition
-	im := g.image()
+	im, taken := g.image(), t.Taken(req.Group)
 	for _, topic := range req.Topics {
 		a := kmsg.NewOffsetDeleteResponseTopic()
 		a.Topic = topic.Topic
@@ -108,7 +108,7 @@ func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.Offse
 			one := kmsg.NewOffsetDeleteResponseTopicPartition()
 			place := metadata.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
 			one.Partition, one.ErrorCode = p.Partition, wire.Code(mayDelete(im, f, place))
-			if _, ok := t.Get(req.Group, place); ok && one.ErrorCode == 0 {
+			if taken[place] && one.ErrorCode == 0 {
 				places = append(places, place)
 			}
 			a.Partitions = append(a.Partitions, one)

@@ -97,10 +97,7 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 	if err != nil {
 		return nil, err
 	}
-	who := consumergroup.Commit{MemberID: req.MemberID, Generation: req.Generation}
-	if req.InstanceID != nil {
-		who.Instance = *req.InstanceID
-	}
+	who := committer(req)
 	m := member{req.Group, req.MemberID}
 	var session time.Duration
 	pending, err := s.write(ctx, req.Group, func(f *consumergroup.Facts, _ *offsets.Table) ([]offsets.Record, error) {
@@ -120,6 +117,14 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 		err = fmt.Errorf("%w: %w", metadata.ErrIllegalGeneration, err)
 	}
 	return pending, err
+}
+
+func committer(req *kmsg.OffsetCommitRequest) consumergroup.Commit {
+	who := consumergroup.Commit{MemberID: req.MemberID, Generation: req.Generation}
+	if req.InstanceID != nil {
+		who.Instance = *req.InstanceID
+	}
+	return who
 }
 
 // commitError returns the error that clients are told of a commit that is too large for the log, and

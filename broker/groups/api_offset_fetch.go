@@ -8,11 +8,13 @@ package groups
 // group, for shards.CommitTimeout at most. Kafka shows the commit before that one at once. Then a member
 // can begin there and find its offset overwritten by a commit of the generation before.
 //
-// Left out: authorization; transactions, so all offsets are stable (RequireStable); the member
-// epochs of version 9.
+// Whoever asks for stable offsets gets UNSTABLE_OFFSET_COMMIT where an open transaction has committed
+// one, and asks again: to begin at the older offset would be to do that transaction's work twice.
+//
+// Left out: authorization; the member epochs of version 9.
 //
 // Versions: 2 null asks for all partitions, and the group has an error of its own; 5 leader epochs;
-// 6 flexible; 8 several groups (KIP-709); 10 topics by id.
+// 6 flexible; 7 stable offsets (KIP-447); 8 several groups (KIP-709); 10 topics by id.
 
 import (
 	"cmp"
@@ -36,7 +38,7 @@ func (g *Groups) OffsetFetch(ctx context.Context, req *kmsg.OffsetFetchRequest) 
 		resp := req.ResponseKind().(*kmsg.OffsetFetchResponse)
 		resp.Groups = []kmsg.OffsetFetchResponseGroup{}
 		for _, ask := range req.Groups {
-			resp.Groups = append(resp.Groups, g.fetchOffsets(ctx, ask, req.Version))
+			resp.Groups = append(resp.Groups, g.fetchOffsets(ctx, ask, req))
 		}
 		return resp
 	}}
@@ -54,7 +56,7 @@ func (g *Groups) fetchOffsetsOfOne(ctx context.Context, req *kmsg.OffsetFetchReq
 	for _, t := range req.Topics {
 		ask.Topics = append(ask.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
 	}
-	a := g.fetchOffsets(ctx, ask, req.Version)
+	a := g.fetchOffsets(ctx, ask, req)
 	resp.ErrorCode = a.ErrorCode
 	if a.ErrorCode != 0 && req.Version < 2 { // the answer has no other place for it
 		a.Topics = failedTopics(ask.Topics, a.ErrorCode)
@@ -91,30 +93,30 @@ func uncommitted(partition int32, code int16) kmsg.OffsetFetchResponseGroupTopic
 }
 
 // fetchOffsets answers for one group.
-func (g *Groups) fetchOffsets(ctx context.Context, ask kmsg.OffsetFetchRequestGroup, version int16) kmsg.OffsetFetchResponseGroup {
+func (g *Groups) fetchOffsets(ctx context.Context, ask kmsg.OffsetFetchRequestGroup, req *kmsg.OffsetFetchRequest) kmsg.OffsetFetchResponseGroup {
 	a := kmsg.NewOffsetFetchResponseGroup()
 	a.Group, a.Topics = ask.Group, []kmsg.OffsetFetchResponseGroupTopic{}
-	commits, err := g.committedOffsets(ctx, ask.Group)
+	at, err := g.committedOffsets(ctx, ask.Group, req.RequireStable)
 	if err != nil {
 		a.ErrorCode = codeFor(kmsg.OffsetFetch, err)
 		return a
 	}
 	if ask.Topics == nil {
-		ask.Topics = topicsOf(commits, g.image())
+		ask.Topics = topicsOf(at.commits, g.image())
 	}
 	for _, t := range ask.Topics {
-		a.Topics = append(a.Topics, g.fetchedTopic(t, commits, version >= 10))
+		a.Topics = append(a.Topics, g.fetchedTopic(t, at, req.Version >= 10))
 	}
 	return a
 }
 
-func (g *Groups) committedOffsets(ctx context.Context, group string) (map[metadata.TopicPartition]offsets.Commit, error) {
+func (g *Groups) committedOffsets(ctx context.Context, group string, stable bool) (positions, error) {
 	s, err := g.shards.Loaded(ctx, group)
 	if err != nil {
-		return nil, err
+		return positions{}, err
 	}
-	commits, err := s.committed(ctx, group)
-	return commits, cmp.Or(err, g.mayConfirmAlone(time.Now()))
+	at, err := s.committed(ctx, group, stable)
+	return at, cmp.Or(err, g.mayConfirmAlone(time.Now()))
 }
 
 // topicsOf returns the topics of a request for everything that a group has committed.
@@ -134,7 +136,7 @@ func topicsOf(commits map[metadata.TopicPartition]offsets.Commit, im *metadata.I
 	return topics
 }
 
-func (g *Groups) fetchedTopic(ask kmsg.OffsetFetchRequestGroupTopic, commits map[metadata.TopicPartition]offsets.Commit, byID bool) kmsg.OffsetFetchResponseGroupTopic {
+func (g *Groups) fetchedTopic(ask kmsg.OffsetFetchRequestGroupTopic, at positions, byID bool) kmsg.OffsetFetchResponseGroupTopic {
 	topic := kmsg.NewOffsetFetchResponseGroupTopic()
 	topic.Topic, topic.TopicID = ask.Topic, ask.TopicID
 	name, code := ask.Topic, int16(0)
@@ -145,8 +147,12 @@ func (g *Groups) fetchedTopic(ask kmsg.OffsetFetchRequestGroupTopic, commits map
 		}
 	}
 	for _, n := range ask.Partitions {
-		p := uncommitted(n, code)
-		if c, ok := commits[metadata.TopicPartition{Topic: name, Partition: n}]; ok && code == 0 {
+		p, place := uncommitted(n, code), metadata.TopicPartition{Topic: name, Partition: n}
+		switch c, ok := at.commits[place]; {
+		case code != 0:
+		case at.unstable[place]:
+			p.ErrorCode = wire.Code(metadata.ErrUnstableOffsetCommit)
+		case ok:
 			p.Offset, p.LeaderEpoch, p.Metadata = c.Offset, c.LeaderEpoch, &c.Metadata
 		}
 		topic.Partitions = append(topic.Partitions, p)

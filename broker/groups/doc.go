@@ -17,6 +17,8 @@
 //     of newer facts.
 //   - While a shard is being loaded, its broker serves only heartbeats.
 //   - Offsets that are shown as committed are also committed in the log (shard.go: committed).
+//   - Offsets that are committed in a transaction pass the same fence, and count from its marker on
+//     (api_txn_offset_commit.go).
 //   - A member whose membership only this broker has confirmed keeps its partitions for its session
 //     (promises.go), and the coordinator learns of it sooner or later (keep_alive.go). A broker that
 //     may be fenced confirms nothing by itself (groups.go: mayConfirmAlone).

@@ -14,6 +14,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/replication"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -21,10 +22,6 @@ import (
 type Config struct {
 	shards.Broker
 
-	// Image returns what the broker has replayed of the metadata log. Until waits until the image
-	// satisfies a condition, and fails if ctx or the broker ends first.
-	Image func() *metadata.Image
-	Until func(ctx context.Context, cond func(*metadata.Image) bool) error
 	// Relays carries requests to the active coordinator that may take minutes. Beats carries
 	// heartbeats, which nothing may hold up.
 	Relays, Beats Channel
@@ -32,8 +29,8 @@ type Config struct {
 	LastSeenAlive func() time.Time
 	// Forward has the active coordinator carry out a request once, even if it has to be sent again.
 	Forward func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
-	// CreateTopic has the active coordinator create a topic with the default settings.
-	CreateTopic func(name string) error
+	// Admit returns the ticket with which a producer may write to a replica in its transaction.
+	Admit func(ctx context.Context, id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error)
 	// Guarded calls later, which answers r, and answers r with an error if later panics.
 	Guarded func(r *wire.Request, later func() kmsg.Response) kmsg.Response
 }
@@ -57,7 +54,7 @@ type Groups struct {
 	shards        *shards.Shards[*shard]
 	alive         *keepAlive
 	topicsDeleted chan struct{} // one slot; full if offsets may belong to topics that are gone
-	making        chan struct{} // one slot; held by the request that has __consumer_offsets created
+	inheriting    chan struct{} // one slot; held by the request that calls inherit
 
 	mu   sync.Mutex           // a leaf; guards the fields below
 	rng  *rand.Rand           // for member ids, which must be unpredictable and unique
@@ -68,10 +65,12 @@ type Groups struct {
 func New(ctx context.Context, cfg Config) *Groups {
 	g := &Groups{
 		cfg: cfg, image: cfg.Image,
-		topicsDeleted: make(chan struct{}, 1), making: make(chan struct{}, 1),
+		topicsDeleted: make(chan struct{}, 1), inheriting: make(chan struct{}, 1),
 		rng: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
-	g.shards = shards.New(ctx, shards.Config{Broker: cfg.Broker, Topic: metadata.OffsetsTopic, Waits: event.GroupsWait}, g.newShard)
+	g.shards = shards.New(ctx, shards.Config{
+		Broker: cfg.Broker, Topic: metadata.OffsetsTopic, Waits: event.GroupsWait, ReplicasConfig: "offsets.topic.replication.factor",
+	}, g.newShard)
 	g.alive = newKeepAlive(g.beat)
 	return g
 }
@@ -127,14 +126,4 @@ func (g *Groups) newMemberID(name string) string {
 	defer g.mu.Unlock()
 	g.made = g.made.Next(replayed)
 	return consumergroup.NewMemberID(name, metadata.NewUUID(g.rng), g.made)
-}
-
-// BrokerOf returns the id of the group's broker in an image. ok is false if the group has none.
-func BrokerOf(im *metadata.Image, group string) (id int32, ok bool) {
-	topic := im.TopicByName(metadata.OffsetsTopic)
-	if topic == nil || len(topic.Partitions) == 0 {
-		return metadata.NoLeader, false
-	}
-	id = topic.Partitions[metadata.GroupPartition(group, len(topic.Partitions))].Leader
-	return id, id != metadata.NoLeader
 }

@@ -48,6 +48,8 @@ var offsetsFormat = shards.Format[offsets.Table, offsets.Record]{
 	},
 	Decode: func(kv record.KeyValue) (offsets.Record, bool, error) { return offsets.Read(kv.Key, kv.Value) },
 	Apply:  (*offsets.Table).Take,
+	Hold:   (*offsets.Table).Hold,
+	End:    (*offsets.Table).End,
 }
 
 func (g *Groups) newShard(l *shards.Leadership) *shard {
@@ -121,7 +123,12 @@ type fence func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, err
 // write appends the records that the fence returns. pending is the commit to wait for, nil if there
 // was nothing to write. Errors are those that clients of groups are told.
 func (s *shard) write(ctx context.Context, group string, let fence) (pending *shards.Pending, err error) {
-	pending, err = s.Write(ctx, func(t *offsets.Table) ([]offsets.Record, error) {
+	return s.writeFor(ctx, shards.Transaction{Producer: metadata.NoProducer}, group, let)
+}
+
+// writeFor is write within a transaction.
+func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group string, let fence) (pending *shards.Pending, err error) {
+	pending, err = s.WriteFor(ctx, tx, func(t *offsets.Table) ([]offsets.Record, error) {
 		f, err := s.of(s.groups.image(), group)
 		if err != nil {
 			return nil, err
@@ -134,26 +141,30 @@ func (s *shard) write(ctx context.Context, group string, let fence) (pending *sh
 	return pending, nil
 }
 
+// positions are what a group has committed.
+type positions struct {
+	commits  map[metadata.TopicPartition]offsets.Commit
+	unstable map[metadata.TopicPartition]bool // an open transaction may replace these; only if asked for
+}
+
 // committed returns what a group has committed, once all of it is committed in the log too and can
 // no longer be lost.
-func (s *shard) committed(ctx context.Context, group string) (commits map[metadata.TopicPartition]offsets.Commit, err error) {
+func (s *shard) committed(ctx context.Context, group string, stable bool) (at positions, err error) {
 	last := int64(-1)
 	s.View(func(t *offsets.Table) {
-		commits = t.Of(group)
+		at.commits = t.Of(group)
+		if stable && guard.StableOffsets.Holds() {
+			at.unstable = t.Unstable(group)
+		}
 		if guard.FetchCommitted.Holds() {
 			last = t.Last(group)
 		}
 	})
 	if err := s.AwaitCommitted(ctx, last+1); err != nil {
-		return nil, fmt.Errorf("group %q: %w", group, err)
+		return positions{}, fmt.Errorf("group %q: %w", group, err)
 	}
-	im := s.groups.image()
-	for p, c := range commits {
-		if ageOf(im, time.Time{}, 0).Gone(p, c) {
-			delete(commits, p)
-		}
-	}
-	return commits, nil
+	maps.DeleteFunc(at.commits, ageOf(s.groups.image(), time.Time{}, 0).Gone)
+	return at, nil
 }
 
 // has reports whether the group has committed offsets.

@@ -1,7 +1,6 @@
 // Package shards keeps tables in logs that a broker leads, as every coordinator role of a broker
-// needs them: the offsets of groups in __consumer_offsets, and in the same way transactions in
-// __transaction_state and the state of share groups in __share_group_state. In Kafka this is
-// CoordinatorRuntime.
+// needs them: the offsets of groups in __consumer_offsets, and transactions in __transaction_state. In
+// Kafka this is CoordinatorRuntime.
 //
 // A shard is what a broker knows of one partition while it leads the partition in one leader epoch.
 //
@@ -42,10 +41,8 @@
 // The lock of [Shards] and that of a table are leaves. A shard's slot is held across an append. The
 // only goroutines are those that load, and Broker.Join joins them.
 //
-// # What is left out
-//
-// Batches of transactions. Write makes batches without a producer, and loading passes over control
-// batches. Offsets that are committed within a transaction will need both.
+// A log may take part in its clients' transactions, as that of the offsets does: [Shard.WriteFor] and
+// [Shard.Mark].
 //
 // Start reading at shards.go, then shard.go and load.go.
 package shards

@@ -87,21 +87,28 @@ func (s *Shard[T, R]) read(end int64) (*T, error) {
 		}
 		next := at
 		for b := range record.Batches(res.Records) {
+			if err := s.replay(table, b); err != nil {
+				return nil, err
+			}
 			next = b.NextOffset()
 		}
 		if next == at {
 			return nil, fmt.Errorf("%w: nothing is there from offset %d on", metadata.ErrCorruptMessage, at)
-		}
-		if err := s.replay(table, res.Records); err != nil {
-			return nil, err
 		}
 		buf, at = res.Records, next
 	}
 	return table, nil
 }
 
-func (s *Shard[T, R]) replay(table *T, batches []byte) error {
-	for kv, err := range record.KeyValues(batches) {
+func (s *Shard[T, R]) replay(table *T, b record.Batch) error {
+	if m, ok := b.Marker(); ok && s.format.End != nil {
+		s.format.End(table, m, b.BaseOffset())
+	}
+	producer := metadata.NoProducer
+	if b.Transactional() {
+		producer = b.Producer()
+	}
+	for kv, err := range record.KeyValues(b) {
 		if err != nil {
 			return err
 		}
@@ -110,7 +117,7 @@ func (s *Shard[T, R]) replay(table *T, batches []byte) error {
 			s.cfg.Logger.Warn("a record is passed over", "topic", s.cfg.Topic, "partition", s.Partition, "offset", kv.Offset, "error", err)
 		}
 		if ok {
-			s.format.Apply(table, r, kv.Offset)
+			s.format.apply(table, r, kv.Offset, producer)
 		}
 	}
 	return nil

@@ -3,7 +3,6 @@ package shards
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -25,6 +24,20 @@ type Format[T, R any] struct {
 	Decode func(record.KeyValue) (r R, ok bool, err error)
 	// Apply applies a record, which is or will be at the given offset, to the table.
 	Apply func(table *T, r R, offset int64)
+
+	// These two are for a log that takes part in transactions, and nil for any other. Hold is Apply
+	// for a record of a producer's transaction, and End applies the marker that ends one.
+	Hold func(table *T, r R, offset, producerID int64)
+	End  func(table *T, m metadata.Marker, offset int64)
+}
+
+// apply applies a record of a producer's transaction, or of metadata.NoProducer.
+func (f *Format[T, R]) apply(table *T, r R, offset int64, p metadata.Producer) {
+	if p == metadata.NoProducer || f.Hold == nil {
+		f.Apply(table, r, offset)
+	} else {
+		f.Hold(table, r, offset, p.ID)
+	}
 }
 
 // A Shard is the table of a log that this broker leads, in one leader epoch. It is written by
@@ -62,44 +75,73 @@ func (s *Shard[T, R]) View(f func(table *T)) {
 // which also sees to a sync that the append owes. Other errors are those of ClientError, and
 // ErrCoordinatorLoadInProgress.
 func (s *Shard[T, R]) Write(ctx context.Context, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
-	if err := s.take(ctx); err != nil {
+	return s.WriteFor(ctx, Transaction{Producer: metadata.NoProducer}, decide)
+}
+
+// A Transaction is that of a producer which may write to the shard's partition.
+type Transaction struct {
+	Producer metadata.Producer
+	Ticket   replication.Ticket
+}
+
+// WriteFor is Write within a transaction.
+func (s *Shard[T, R]) WriteFor(ctx context.Context, tx Transaction, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
+	if err := s.takeLoaded(ctx); err != nil {
 		return nil, err
 	}
 	defer s.release()
-	if !s.ready() {
-		return nil, cmp.Or(s.Err(), metadata.ErrCoordinatorLoadInProgress)
-	}
 	s.mu.Lock()
 	records, err := decide(s.table)
 	s.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
-	return s.append(ctx, records)
+	return s.append(ctx, tx, records)
+}
+
+// Mark appends the marker that ends a transaction, and applies it to the table before anybody can
+// hear of it (KAFKA-17507). Otherwise it is Replica.AppendMarker.
+func (s *Shard[T, R]) Mark(ctx context.Context, m metadata.Marker) (replication.Appended, error) {
+	if err := s.takeLoaded(ctx); err != nil {
+		return replication.Appended{}, err
+	}
+	defer s.release()
+	a, err := s.Replica.AppendMarker(ctx, s.Epoch, m, time.Now())
+	if err == nil {
+		s.View(func(table *T) { s.format.End(table, m, a.BaseOffset) })
+	}
+	return a, err
 }
 
 // append writes records and applies them to the table. The caller holds the slot.
-func (s *Shard[T, R]) append(ctx context.Context, records []R) (pending *Pending, err error) {
+func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (pending *Pending, err error) {
 	kvs := make([]record.KeyValue, len(records))
 	for i, r := range records {
 		kvs[i] = s.format.Encode(r)
 	}
 	for batch := range slices.Chunk(kvs, max(1, recordsPerBatch(kvs))) {
-		now := time.Now()
-		a, err := s.Replica.AppendIn(ctx, s.Epoch, record.BatchOf(batch, now.UnixMilli()), acksAll, now)
+		a, err := s.appendBatch(ctx, tx, batch)
 		if err != nil {
 			s.waited()
 			return nil, ClientError(err)
 		}
 		s.mu.Lock()
 		for i := range batch {
-			s.format.Apply(s.table, records[i], a.BaseOffset+int64(i))
+			s.format.apply(s.table, records[i], a.BaseOffset+int64(i), tx.Producer)
 		}
 		s.mu.Unlock()
 		records = records[len(batch):]
 		pending = &Pending{s.Leadership, a}
 	}
 	return pending, nil
+}
+
+func (s *Shard[T, R]) appendBatch(ctx context.Context, tx Transaction, kvs []record.KeyValue) (replication.Appended, error) {
+	now := time.Now()
+	if tx.Producer == metadata.NoProducer {
+		return s.Replica.AppendIn(ctx, s.Epoch, record.BatchOf(kvs, now.UnixMilli()), acksAll, now)
+	}
+	return s.Replica.AppendTransactional(ctx, s.Epoch, record.TransactionalBatchOf(kvs, now.UnixMilli(), tx.Producer), tx.Ticket, acksAll, now)
 }
 
 // acksAll is the acks of an append that the in-sync replicas are to commit.
@@ -142,46 +184,16 @@ func (s *Shard[T, R]) take(ctx context.Context) error {
 	}
 }
 
+// takeLoaded is take for a writer, who needs the whole table.
+func (s *Shard[T, R]) takeLoaded(ctx context.Context) error {
+	if err := s.take(ctx); err != nil {
+		return err
+	}
+	if !s.ready() {
+		s.release()
+		return cmp.Or(s.Err(), metadata.ErrCoordinatorLoadInProgress)
+	}
+	return nil
+}
+
 func (s *Shard[T, R]) release() { <-s.slot }
-
-// A Pending is a write that is appended but not yet committed. It belongs to the leader epoch in
-// which it was written: if the high watermark passes its offset in another epoch, that says nothing
-// about the write (KAFKA-20634).
-type Pending struct {
-	leadership *Leadership
-	appended   replication.Appended
-}
-
-// Await waits until the in-sync replicas have the write, for CommitTimeout at most. If p is nil,
-// there is nothing to wait for. Errors are those of ClientError; after one, the write may still be
-// committed.
-func (p *Pending) Await(ctx context.Context) error {
-	if p == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
-	defer cancel()
-	return p.leadership.awaited(p.leadership.Replica.AwaitCommitted(ctx, p.appended))
-}
-
-// ClientError translates an error of an append into one that clients of coordinators know, as Kafka
-// does.
-func ClientError(err error) error {
-	if err == nil {
-		return nil
-	}
-	for _, to := range []struct {
-		err  error
-		from []error
-	}{
-		{metadata.ErrCoordinatorNotAvailable, []error{
-			metadata.ErrNotEnoughReplicas, metadata.ErrNotEnoughReplicasAfterAppend, metadata.ErrRequestTimedOut, metadata.ErrUnknownTopicOrPartition,
-		}},
-		{metadata.ErrNotCoordinator, []error{metadata.ErrNotLeaderOrFollower, metadata.ErrStorage}},
-	} {
-		if slices.ContainsFunc(to.from, func(from error) bool { return errors.Is(err, from) }) {
-			return fmt.Errorf("%w: %w", to.err, err)
-		}
-	}
-	return err
-}

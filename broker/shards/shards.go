@@ -26,13 +26,21 @@ type Broker struct {
 	Logger  *slog.Logger
 	Join    *sync.WaitGroup // joins the goroutines that load shards
 	Replica func(metadata.TopicIDPartition) *replication.Replica
+
+	// Image returns what the broker has replayed of the metadata log. Until waits until the image
+	// satisfies a condition, and fails if ctx or the broker ends first.
+	Image func() *metadata.Image
+	Until func(ctx context.Context, cond func(*metadata.Image) bool) error
+	// CreateTopic has the active coordinator create a topic with the default settings.
+	CreateTopic func(name string) error
 }
 
 // Config is what the shards of one topic need. All fields must be set.
 type Config struct {
 	Broker
-	Topic string
-	Waits event.Kind // of the event that says that clients wait for a shard's replicas
+	Topic          string
+	Waits          event.Kind // of the event that says that clients wait for a shard's replicas
+	ReplicasConfig string     // the name of the config that says how many replicas the topic gets
 }
 
 // A Role is what a broker does with a partition of the topic while it leads: a *Shard, or a type
@@ -48,9 +56,10 @@ type Role interface {
 // Shards are the shards of those partitions of a topic that this broker leads. Their goroutines are
 // one for each shard that is being loaded.
 type Shards[S Role] struct {
-	cfg   Config
-	ctx   context.Context // ends with the broker
-	begin func(*Leadership) S
+	cfg    Config
+	ctx    context.Context // ends with the broker
+	begin  func(*Leadership) S
+	making chan struct{} // one slot; held by the request that has the topic created
 
 	mu     sync.Mutex // a leaf; guards shards, and changes of topic
 	topic  atomic.Pointer[metadata.Topic]
@@ -60,7 +69,7 @@ type Shards[S Role] struct {
 // New returns the shards of a broker that ends with ctx. begin makes the shard for a leadership; it
 // must not wait.
 func New[S Role](ctx context.Context, cfg Config, begin func(*Leadership) S) *Shards[S] {
-	return &Shards[S]{cfg: cfg, ctx: ctx, begin: begin, shards: map[int32]S{}}
+	return &Shards[S]{cfg: cfg, ctx: ctx, begin: begin, making: make(chan struct{}, 1), shards: map[int32]S{}}
 }
 
 // Follow ends the shards of leaderships that are over and begins those of new ones. topic is the
@@ -147,6 +156,14 @@ func (c *Shards[S]) Of(key string) (s S, err error) {
 		return s, fmt.Errorf("%q: %w: broker %d does not lead %s-%d", key, metadata.ErrNotCoordinator, c.cfg.ID, c.cfg.Topic, partition)
 	}
 	return s, nil
+}
+
+// At returns the shard of a partition, which may still be loading, if this broker leads it.
+func (c *Shards[S]) At(partition int32) (s S, ok bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, ok = c.shards[partition]
+	return s, ok
 }
 
 // Ready returns the shards that are loaded, by partition. all is false if others are still being

@@ -14,6 +14,9 @@
 // again is not taken for an offset of the new topic. Version 1 is written if the client itself
 // says when the offset expires.
 //
+// A commit in a transaction is the same record, in a batch of its producer. It counts when the marker
+// has come (pending.go).
+//
 // A new leader of a partition appends a no-op, and reads the partition from its start into a [Table].
 // [NoOpKey] is the key of a tombstone of a group without a name, which no real group can have.
 package offsets

@@ -23,15 +23,16 @@ type Age struct {
 //     older than the retention;
 //   - for a group that never had members, which simple consumers use, those older than the retention.
 //
-// If a commit says itself when it expires, that time replaces the retention.
+// If a commit says itself when it expires, that time replaces the retention. Nothing expires in a place
+// that is Unstable: its tombstone would take the commit of the transaction with it.
 func (t *Table) Expired(group string, f *consumergroup.Facts, age Age) []metadata.TopicPartition {
 	g := t.groups[group]
 	if g == nil {
 		return nil
 	}
-	expired := map[metadata.TopicPartition]Commit{}
+	expired, unstable := places{}, t.Unstable(group)
 	for p, c := range g.commits {
-		if age.over(f, p, c) {
+		if !unstable[p] && age.over(f, p, c.Commit) {
 			expired[p] = c
 		}
 	}

@@ -1,7 +1,6 @@
 package offsets
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -12,40 +11,60 @@ import (
 // safe for concurrent use.
 type Table struct {
 	groups map[string]*group
+	open   map[int64][]*group // by producer id: the groups for which its transaction has committed
 }
 
 type group struct {
-	commits map[metadata.TopicPartition]Commit
-	last    int64 // offset of the newest record about the group
+	commits places
+	pending map[int64]places // by producer id: what waits for the marker of its transaction
+	last    int64            // offset of the newest record or marker that has changed commits
+}
+
+type places map[metadata.TopicPartition]written
+
+// written is a commit with the offset of its record.
+type written struct {
+	Commit
+	record int64
+}
+
+func (g *group) empty() bool { return len(g.commits) == 0 && len(g.pending) == 0 }
+
+// group returns a group of the table, which it adds if necessary.
+func (t *Table) group(id string) *group {
+	if t.groups == nil {
+		t.groups, t.open = map[string]*group{}, map[int64][]*group{}
+	}
+	if t.groups[id] == nil {
+		t.groups[id] = &group{commits: places{}, last: -1}
+	}
+	return t.groups[id]
 }
 
 // Take applies a record to the table; offset is the record's own.
 func (t *Table) Take(r Record, offset int64) {
-	g := t.groups[r.Group]
-	switch {
-	case g == nil && r.Commit == nil:
+	if r.Commit == nil && t.groups[r.Group] == nil {
 		return
-	case g == nil:
-		g = &group{commits: map[metadata.TopicPartition]Commit{}}
-		if t.groups == nil {
-			t.groups = map[string]*group{}
-		}
-		t.groups[r.Group] = g
 	}
+	g := t.group(r.Group)
 	g.last = max(g.last, offset)
 	if r.Commit != nil {
-		g.commits[r.TopicPartition] = *r.Commit
+		g.commits[r.TopicPartition] = written{*r.Commit, offset}
 		return
 	}
 	// A group without commits stays in the table, because its last tombstone
 	// may not be committed yet.
 	delete(g.commits, r.TopicPartition)
+	maps.DeleteFunc(g.pending, func(_ int64, pending places) bool {
+		delete(pending, r.TopicPartition)
+		return len(pending) == 0
+	})
 }
 
 // Forget removes the groups that have no commits left and whose records are all
 // below the offset committed.
 func (t *Table) Forget(committed int64) {
-	maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return len(g.commits) == 0 && g.last < committed })
+	maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return g.empty() && g.last < committed })
 }
 
 // Get returns a group's commit in a place, and whether there is one.
@@ -55,7 +74,7 @@ func (t *Table) Get(group string, p metadata.TopicPartition) (Commit, bool) {
 		return Commit{}, false
 	}
 	c, ok := g.commits[p]
-	return c, ok
+	return c.Commit, ok
 }
 
 // Last returns the offset of the newest record about the group, -1 if there is none. Before the
@@ -67,17 +86,17 @@ func (t *Table) Last(group string) int64 {
 	return -1
 }
 
-// Has reports whether the group has a commit.
+// Has reports whether the group has a commit, if only in an open transaction.
 func (t *Table) Has(group string) bool {
 	g := t.groups[group]
-	return g != nil && len(g.commits) > 0
+	return g != nil && !g.empty()
 }
 
-// Groups returns the groups that have a commit, sorted.
+// Groups returns the groups that the table Has, sorted.
 func (t *Table) Groups() []string {
 	var ids []string
 	for id, g := range t.groups {
-		if len(g.commits) > 0 {
+		if !g.empty() {
 			ids = append(ids, id)
 		}
 	}
@@ -87,10 +106,15 @@ func (t *Table) Groups() []string {
 
 // Of returns a copy of all commits of a group.
 func (t *Table) Of(group string) map[metadata.TopicPartition]Commit {
-	if g := t.groups[group]; g != nil {
-		return maps.Clone(g.commits)
+	g := t.groups[group]
+	if g == nil {
+		return nil
 	}
-	return nil
+	commits := make(map[metadata.TopicPartition]Commit, len(g.commits))
+	for p, c := range g.commits {
+		commits[p] = c.Commit
+	}
+	return commits
 }
 
 // Size returns the number of groups that have a commit, and the number of their commits.
@@ -104,8 +128,6 @@ func (t *Table) Size() (groups, commits int) {
 }
 
 // Places returns the places, sorted by topic and partition.
-func Places(commits map[metadata.TopicPartition]Commit) []metadata.TopicPartition {
-	return slices.SortedFunc(maps.Keys(commits), func(a, b metadata.TopicPartition) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
+func Places[V any](in map[metadata.TopicPartition]V) []metadata.TopicPartition {
+	return slices.SortedFunc(maps.Keys(in), metadata.TopicPartition.Compare)
 }

@@ -1,0 +1,81 @@
+package broker
+
+// WriteTxnMarkers (key 27), versions 1 and 2: ends transactions in partitions that this broker leads. It
+// comes from the broker of a transactional id, or from an operator who aborts a transaction that hangs.
+// The markers are appended while the request is handled, and the answer waits until they are committed.
+//
+// Versions: 2 says which protocol has ended the transaction, so that a late marker is known (KIP-1228).
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/broker/shards"
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/replication"
+	"github.com/brokersim/brokersim/wire"
+)
+
+func (b *Broker) writeTxnMarkers(ctx context.Context, r *wire.Request, req *kmsg.WriteTxnMarkersRequest) wire.Reply {
+	var results []produced
+	for _, m := range req.Markers {
+		marker := metadata.Marker{
+			Producer: metadata.Producer{ID: m.ProducerID, Epoch: m.ProducerEpoch}, Commit: m.Committed,
+			CoordinatorEpoch: m.CoordinatorEpoch, Version: metadata.TransactionVersion(m.TransactionVersion),
+		}
+		for _, t := range m.Topics {
+			meant := wire.MeantBy(&t.UnknownTags)
+			for _, partition := range t.Partitions {
+				var p produced
+				p.replica, _, p.err = b.lookup.replica(b.Image(), topicRef{meant.Topic, t.Topic, !meant.Topic.IsZero()}, partition)
+				if p.err == nil {
+					p.appended, p.err = b.appendMarker(ctx, p.replica, meant.LeaderEpoch, marker)
+				}
+				results = append(results, p)
+			}
+		}
+	}
+	synced := awaitSynced(results)
+	return wire.Reply{OutOfOrder: r.Conn.Listener() == metadata.InternalListener, Later: func() kmsg.Response {
+		if synced != nil {
+			synced()
+		}
+		awaitCommitted(ctx, results, time.Now().Add(shards.CommitTimeout))
+		return markersResponse(req, results)
+	}}
+}
+
+func (b *Broker) appendMarker(ctx context.Context, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
+	switch {
+	case m.ID < 0 || m.Epoch < 0:
+		return replication.Appended{}, fmt.Errorf("%w: a marker of %v", metadata.ErrInvalidRequest, m.Producer)
+	case r.Topic() != metadata.OffsetsTopic:
+		return r.AppendMarker(ctx, leaderEpoch, m, time.Now())
+	}
+	a, err := b.groups.AppendMarker(ctx, r.ID().Partition, leaderEpoch, m)
+	if errors.Is(err, metadata.ErrCoordinatorLoadInProgress) || errors.Is(err, metadata.ErrNotCoordinator) {
+		err = metadata.ErrNotLeaderOrFollower // whoever sends markers knows only the errors of partitions
+	}
+	return a, err
+}
+
+func markersResponse(req *kmsg.WriteTxnMarkersRequest, results []produced) kmsg.Response {
+	resp := req.ResponseKind().(*kmsg.WriteTxnMarkersResponse)
+	for _, m := range req.Markers {
+		marker := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}
+		for _, t := range m.Topics {
+			topic := kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: t.Topic}
+			for _, p := range t.Partitions {
+				topic.Partitions = append(topic.Partitions, kmsg.WriteTxnMarkersResponseMarkerTopicPartition{Partition: p, ErrorCode: wire.Code(results[0].err)})
+				results = results[1:]
+			}
+			marker.Topics = append(marker.Topics, topic)
+		}
+		resp.Markers = append(resp.Markers, marker)
+	}
+	return resp
+}

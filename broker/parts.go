@@ -1,0 +1,99 @@
+package broker
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"github.com/brokersim/brokersim/broker/groups"
+	"github.com/brokersim/brokersim/broker/shards"
+	"github.com/brokersim/brokersim/broker/transactions"
+	"github.com/brokersim/brokersim/replication"
+)
+
+// connectParts makes the parts of the broker, each from those before it.
+func (b *Broker) connectParts() {
+	cfg, nodes := b.cfg, newCoordinators(b.cfg.Coordinators)
+	session := cfg.config().SessionTimeout
+	channel := func(limit time.Duration) *coordinatorChannel {
+		c := newCoordinatorChannel(cfg, nodes, uint64(len(b.channels)+1), limit)
+		b.channels = append(b.channels, c)
+		return c
+	}
+	heartbeats, following, altering := channel(session/2), channel(cfg.config().ReplicaFetchWaitMax+session/2), channel(session)
+	b.requests = channel(session)
+	relays, beats := channel(0), channel(session)
+
+	manager := b.connectReplicas(altering)
+	b.lookup = &lookup{self: cfg.ID, images: b.images, replicas: b.replicas}
+	b.fetches = newFetchServer(cfg, b.lookup)
+	host := shards.Broker{
+		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
+		Replica: b.replicas.replica, Image: b.Image, Until: b.until, CreateTopic: b.createTopic,
+	}
+	b.transactions = transactions.New(b.ctx, transactions.Config{
+		Broker: host, ProducerID: newProducerIDs(cfg.ID, b.epoch.Load, b.requests.Do).next,
+		Dial:               func(ctx context.Context, id int32) (net.Conn, error) { return cfg.dialBroker(ctx, b.Image(), id) },
+		EnsureOffsetsTopic: func(ctx context.Context) error { return b.groups.EnsureTopic(ctx) },
+	})
+	b.groups = groups.New(b.ctx, groups.Config{
+		Broker: host, Relays: relays, Beats: beats, LastSeenAlive: nodes.lastSeenAlive,
+		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.guarded,
+	})
+	b.apis = b.table()
+
+	b.session = newSession(cfg, heartbeats, &b.epoch, b.images, b.disk.rememberEpoch)
+	follower := &metadataFollower{
+		self: cfg.ID, cluster: cfg.ClusterID, channel: following, wait: cfg.config().ReplicaFetchWaitMax,
+		epoch: b.epoch.Load, logger: cfg.Logger, images: b.images, next: b.images.learned.Load(),
+		registered: b.session.registered, changed: func(c change) { b.changed(manager, c) }, shown: b.session.advanced,
+	}
+	b.loops = append(b.loops,
+		loop{"the session", b.session.run},
+		loop{"following the metadata log", follower.run},
+		loop{"forgetting offsets", b.groups.Expire},
+		loop{"keeping members alive", b.groups.KeepAlive},
+		loop{"timing out transactions", b.transactions.Expire},
+	)
+}
+
+// changed takes over a change of the cluster: first the configs, by which everything else is done.
+func (b *Broker) changed(manager *replicaManager, c change) {
+	b.configs.Store(b.cfg.config().In(c.after, b.cfg.ID))
+	manager.changed(c)
+	b.groups.Follow(c.after, c.losesTopics())
+	b.transactions.Follow(c.after)
+}
+
+// connectReplicas makes what looks after the replicas, their logs and their files.
+func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
+	cfg := b.cfg
+	b.replicas = new(replicaTable)
+	b.checkpoints = newCheckpoints(cfg.FS, b.replicas, b.fail)
+	b.logs = newLogManager(cfg, b.replicas, b.checkpoints, b.fail)
+	b.disk = &brokerDisk{cfg: cfg, logs: b.logs, checkpoints: b.checkpoints}
+	b.ticker = newTicker(cfg, b.replicas)
+	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
+	m := &replicaManager{
+		cfg: cfg, node: b.node, epoch: b.epoch.Load, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints,
+		alterer: newAlterer(cfg, b.epoch.Load, altering.Do, b.images.learned.Load, b.replicas.replica), ticker: b.ticker,
+		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: newWorkQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
+		fetchers: &fetchers{
+			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
+			image: b.images.learned.Load, starts: b.checkpoints, running: map[int32]*fetching{},
+		},
+	}
+	b.loops = append(b.loops,
+		loop{"changing ISRs", m.alterer.run},
+		loop{"ticking", b.ticker.run},
+		loop{"deleting old segments", retention.run},
+		loop{"compacting", m.cleaner.run},
+		loop{"writing checkpoints", func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
+		loop{"expiring producers", retention.expireProducers},
+		loop{"removing logs", b.logs.removals.run},
+		loop{"beginning roles", m.beginRoles},
+		loop{"scrubbing logs", m.scrubs.run},
+		loop{"flushing", m.flusher.run},
+	)
+	return m
+}

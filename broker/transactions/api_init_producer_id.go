@@ -1,0 +1,57 @@
+package transactions
+
+// InitProducerId (key 22), versions 0 to 5. An idempotent producer, which is what most clients create by
+// default, gets a fresh id from any broker. A transactional one asks its id's broker, and gets the id's
+// next epoch, when no transaction of an earlier one is open any more.
+//
+// Left out: two-phase commit (KIP-939), which Kafka has not released.
+//
+// Versions: 2 flexible; 3 the id and epoch that the producer has (KIP-360): an idempotent producer gets a
+// new id all the same; 4 PRODUCER_FENCED; 5 TRANSACTION_ABORTABLE.
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/transaction"
+)
+
+// InitProducerID gives a producer its id and epoch.
+func (t *Transactions) InitProducerID(ctx context.Context, req *kmsg.InitProducerIDRequest) kmsg.Response {
+	p, err := t.initProducer(ctx, req)
+	if err != nil {
+		p = metadata.NoProducer
+	}
+	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
+	resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = code(err, req.Version >= 4), p.ID, p.Epoch
+	return resp
+}
+
+func (t *Transactions) initProducer(ctx context.Context, req *kmsg.InitProducerIDRequest) (p metadata.Producer, err error) {
+	has := metadata.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}
+	timeout := time.Duration(req.TransactionTimeoutMillis) * time.Millisecond
+	switch {
+	case (has.ID < 0) != (has.Epoch < 0), req.TransactionalID != nil && *req.TransactionalID == "":
+		return p, metadata.ErrInvalidRequest
+	case req.TransactionalID == nil:
+		p.ID, err = t.freshID(ctx)
+		return p, err
+	case timeout <= 0 || timeout > t.cfg.Config().TransactionMaxTimeout:
+		return p, metadata.ErrInvalidTransactionTimeout
+	}
+	init := func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
+		return e.Init(has, timeout, at)
+	}
+	patience := t.clientsWait()
+	e, err := t.decide(ctx, *req.TransactionalID, patience, init)
+	if err == nil && e.State.Prepared() && patience > 0 { // that was the abort of what was open
+		e, err = t.decide(ctx, *req.TransactionalID, patience, init)
+	}
+	if err == nil && e.State.Prepared() {
+		err = metadata.ErrConcurrentTransactions
+	}
+	return e.Producer, err
+}

@@ -1,0 +1,71 @@
+package transactions
+
+import (
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/transaction"
+)
+
+type data = map[string]any
+
+// tell emits the events of a committed step. Each is the cause of the next, from the beginning of a
+// transaction to its end.
+func (s *shard) tell(before transaction.Entry, step transaction.Step) {
+	last := event.TransactionKey(step.ID)
+	switch step.Cause {
+	case transaction.TakenOver:
+		s.emit(event.ProducerFenced, before, data{})
+	case transaction.TimedOut:
+		s.emit(event.TransactionTimedOut, before, data{"timeout": before.Timeout}, last)
+	case transaction.Expired:
+		s.emit(event.TransactionalIDExpired, before, data{})
+	default:
+	}
+	switch {
+	case step.State == transaction.Ongoing && before.State != transaction.Ongoing:
+		s.emit(event.TransactionBegun, before, data{})
+	case step.State.Prepared():
+		s.emit(event.TransactionPrepared, before, outcome(step.Entry), last)
+	case step.State.Complete():
+		s.emit(event.TransactionEnded, before, outcome(before), last)
+	}
+}
+
+// tellResumed says that this broker finishes what another has decided.
+func (s *shard) tellResumed(e transaction.Entry) {
+	d := outcome(e)
+	d["resumed"] = true
+	s.emit(event.TransactionPrepared, e, d, s.election())
+}
+
+func outcome(prepared transaction.Entry) data {
+	return data{"commit": prepared.State.Commits(), "partitions": len(prepared.Partitions)}
+}
+
+func (s *shard) emit(kind event.Kind, e transaction.Entry, d data, because ...event.Key) {
+	p := e.Producer
+	if e.State.Prepared() && e.Last != metadata.NoProducer {
+		p = e.Last // that of the transaction's records, not of its markers
+	}
+	d["id"], d["producer"], d["epoch"] = e.ID, p.ID, p.Epoch
+	s.t.cfg.Events.Emit(event.Event{
+		Kind: kind, Node: s.t.cfg.Node, Topic: metadata.TransactionsTopic, Part: s.Partition,
+		Key: event.TransactionKey(e.ID), Because: because, Data: d,
+	})
+}
+
+// tellLoaded says that the ids have a broker, if there are any.
+func (s *shard) tellLoaded(t *table) {
+	if len(t.entries) == 0 {
+		return
+	}
+	open := t.where(func(e transaction.Entry) bool { return e.State == transaction.Ongoing || e.State.Prepared() })
+	s.t.cfg.Events.Emit(event.Event{
+		Kind: event.TransactionsLoaded, Node: s.t.cfg.Node, Topic: metadata.TransactionsTopic, Part: s.Partition,
+		Because: []event.Key{s.election()}, Data: data{"ids": len(t.entries), "open": len(open), "epoch": s.Epoch},
+	})
+}
+
+func (s *shard) election() event.Key {
+	return event.LeaderKey(metadata.TransactionsTopic, s.Partition, s.Epoch)
+}

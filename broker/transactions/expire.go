@@ -1,0 +1,73 @@
+package transactions
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/brokersim/brokersim/transaction"
+)
+
+// Expire aborts transactions that are overdue and forgets ids that nobody uses, each as often as its
+// config says, until ctx ends. It waits for no replica, and what fails is tried the next time.
+func (t *Transactions) Expire(ctx context.Context) error {
+	timeouts, ids := time.NewTicker(t.cfg.Config().TransactionTimeoutCheck), time.NewTicker(t.cfg.Config().TransactionalIDCheck)
+	defer timeouts.Stop()
+	defer ids.Stop()
+	for {
+		scan := (*shard).timeOut
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-timeouts.C:
+		case <-ids.C:
+			scan = (*shard).forget
+		}
+		if err := t.cfg.Gate.Pass(); err != nil {
+			return err
+		}
+		ready, _ := t.shards.Ready()
+		for _, s := range ready {
+			if err := scan(s, time.Now()); err != nil {
+				t.cfg.Logger.Warn("transactions that are too old cannot be ended", "partition", s.Partition, "error", err)
+			}
+		}
+	}
+}
+
+func (s *shard) timeOut(now time.Time) error {
+	for _, e := range s.where(func(e transaction.Entry) bool { return e.Overdue(now) }) {
+		out, err := s.write(s.Context, e.ID, false, transaction.Entry.TimeOut)
+		if err != nil {
+			return err
+		}
+		s.t.cfg.Join.Go(func() { s.seeThrough(out.pending) })
+	}
+	return nil
+}
+
+// forgetAtOnce is how many ids are forgotten by one write.
+const forgetAtOnce = 256
+
+func (s *shard) forget(now time.Time) error {
+	expire := func(e transaction.Entry) transaction.Step {
+		return e.Expire(s.t.cfg.Config().TransactionalIDExpiration, transaction.Moment{Now: now})
+	}
+	old := s.where(func(e transaction.Entry) bool { return expire(e).Cause == transaction.Expired })
+	for some := range slices.Chunk(old, forgetAtOnce) {
+		pending, err := s.Write(s.Context, func(t *table) (steps []transaction.Step, _ error) {
+			for _, e := range some {
+				newest, _ := t.newest(e.ID)
+				if step := expire(newest); step.Cause == transaction.Expired {
+					steps = append(steps, step)
+				}
+			}
+			return steps, nil
+		})
+		if err != nil {
+			return err
+		}
+		s.t.cfg.Join.Go(func() { s.seeThrough(pending) })
+	}
+	return nil
+}

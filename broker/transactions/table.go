@@ -1,0 +1,116 @@
+package transactions
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/brokersim/brokersim/broker/shards"
+	"github.com/brokersim/brokersim/partition/record"
+	"github.com/brokersim/brokersim/transaction"
+)
+
+// A table is what the records of a partition of __transaction_state add up to.
+type table struct {
+	// entries are the committed ones.
+	entries map[string]transaction.Entry
+	// ahead are the steps that are appended and not known to be committed, oldest first.
+	ahead []appended
+	// busy has a channel for each id that somebody waits for. The id's next change closes it.
+	busy map[string]chan struct{}
+}
+
+// appended is a step with the offset of its record.
+type appended struct {
+	transaction.Step
+	offset int64
+}
+
+// format is that of __transaction_state. A step that is read back has no cause.
+var format = shards.Format[table, transaction.Step]{
+	NoOp:   transaction.Unknown("").Key(),
+	Encode: func(s transaction.Step) record.KeyValue { return record.KeyValue{Key: s.Key(), Value: s.Value()} },
+	Decode: func(kv record.KeyValue) (transaction.Step, bool, error) {
+		e, err := transaction.Read(kv.Key, kv.Value)
+		return transaction.Step{Entry: e}, err == nil, err
+	},
+	Apply: func(t *table, s transaction.Step, offset int64) {
+		if s.Cause == transaction.Unchanged {
+			t.put(s.Entry)
+			return
+		}
+		t.ahead = append(t.ahead, appended{s, offset})
+		t.wake(s.ID)
+	},
+}
+
+func (t *table) put(e transaction.Entry) {
+	switch {
+	case e.State == transaction.Dead:
+		delete(t.entries, e.ID)
+	case t.entries == nil:
+		t.entries = map[string]transaction.Entry{e.ID: e}
+	default:
+		t.entries[e.ID] = e
+	}
+}
+
+// committed returns the entry of an id that can no longer be lost.
+func (t *table) committed(id string) transaction.Entry {
+	if e, ok := t.entries[id]; ok {
+		return e
+	}
+	return transaction.Unknown(id)
+}
+
+// newest returns the entry on which the next step is decided, and the offset of its record, or -1 if
+// that is committed.
+func (t *table) newest(id string) (e transaction.Entry, offset int64) {
+	for i := len(t.ahead) - 1; i >= 0; i-- {
+		if a := &t.ahead[i]; a.ID == id {
+			return a.Entry, a.offset
+		}
+	}
+	return t.committed(id), -1
+}
+
+// commit takes over the steps up to an offset, in order, and calls each for every one of them.
+func (t *table) commit(offset int64, each func(before transaction.Entry, s transaction.Step)) {
+	n := 0
+	for ; n < len(t.ahead) && t.ahead[n].offset <= offset; n++ {
+		s := t.ahead[n].Step
+		before := t.committed(s.ID)
+		t.put(s.Entry)
+		t.wake(s.ID)
+		each(before, s)
+	}
+	t.ahead = slices.Delete(t.ahead, 0, n)
+}
+
+// where returns the committed entries that satisfy a condition, by id.
+func (t *table) where(cond func(transaction.Entry) bool) (entries []transaction.Entry) {
+	for _, e := range t.entries {
+		if cond(e) {
+			entries = append(entries, e)
+		}
+	}
+	slices.SortFunc(entries, func(a, b transaction.Entry) int { return strings.Compare(a.ID, b.ID) })
+	return entries
+}
+
+// changed returns a channel that is closed when the next step of an id is appended or committed.
+func (t *table) changed(id string) <-chan struct{} {
+	if t.busy == nil {
+		t.busy = map[string]chan struct{}{}
+	}
+	if t.busy[id] == nil {
+		t.busy[id] = make(chan struct{})
+	}
+	return t.busy[id]
+}
+
+func (t *table) wake(id string) {
+	if c := t.busy[id]; c != nil {
+		close(c)
+		delete(t.busy, id)
+	}
+}

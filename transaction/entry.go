@@ -1,0 +1,130 @@
+package transaction
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// A State is how far an id's newest transaction has come. The numbers are those in Kafka's records.
+type State int8
+
+// The states, under Kafka's names.
+const (
+	Empty          State = iota // the producer has begun no transaction
+	Ongoing                     // partitions are added
+	PrepareCommit               // decided; markers are being written
+	PrepareAbort                //
+	CompleteCommit              // every partition has its marker
+	CompleteAbort               //
+	Dead                        // the id is not known, or has expired
+)
+
+var stateNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead"}
+
+func (s State) String() string { return stateNames[s] }
+
+// NamesState reports whether Kafka has a state of that name. It has one that no id is ever found in.
+func NamesState(name string) bool {
+	return slices.Contains(stateNames[:], name) || name == "PrepareEpochFence"
+}
+
+// Prepared reports whether the transaction is decided, and some partition may lack its marker.
+func (s State) Prepared() bool { return s == PrepareCommit || s == PrepareAbort }
+
+// Complete reports whether the transaction has ended in every partition.
+func (s State) Complete() bool { return s == CompleteCommit || s == CompleteAbort }
+
+// Commits reports whether the transaction is decided, as a commit.
+func (s State) Commits() bool { return s == PrepareCommit || s == CompleteCommit }
+
+// A Partition is one of a transaction. Its topic is known by its id, too: another topic of the same
+// name has no part in the transaction.
+type Partition struct {
+	metadata.TopicPartition
+	TopicID metadata.UUID
+}
+
+// ID returns the partition by its topic's id.
+func (p Partition) ID() metadata.TopicIDPartition {
+	return metadata.TopicIDPartition{Topic: p.TopicID, Partition: p.Partition}
+}
+
+// Compare orders partitions by topic and number.
+func (p Partition) Compare(q Partition) int {
+	return cmp.Or(cmp.Compare(p.Topic, q.Topic), bytes.Compare(p.TopicID[:], q.TopicID[:]), cmp.Compare(p.Partition, q.Partition))
+}
+
+// ByTopic yields each run of partitions of one topic: the first of them, and the numbers of all.
+func ByTopic(partitions []Partition) iter.Seq2[Partition, []int32] {
+	return func(yield func(Partition, []int32) bool) {
+		var numbers []int32
+		for i, p := range partitions {
+			numbers = append(numbers, p.Partition)
+			if next := i + 1; next == len(partitions) || partitions[next].Topic != p.Topic || partitions[next].TopicID != p.TopicID {
+				if !yield(partitions[next-len(numbers)], numbers) {
+					return
+				}
+				numbers = nil
+			}
+		}
+	}
+}
+
+// An Entry is what is known of a transactional id. It is a value: no step changes what an earlier
+// entry holds.
+type Entry struct {
+	ID string
+	// Producer may use the id. While the transaction is prepared, it is the one in the markers.
+	Producer metadata.Producer
+	// Last is what the same program was before, as long as it may not have heard of the change;
+	// otherwise metadata.NoProducer. By it a request is known that is sent again.
+	Last metadata.Producer
+	// NextID is the producer id that follows a prepared transaction which took the last epoch, or -1.
+	NextID int64
+
+	State      State
+	Version    metadata.TransactionVersion // of the transaction's newest request
+	Timeout    time.Duration
+	Partitions []Partition // sorted; none unless the transaction is Ongoing or prepared
+	Started    time.Time   // when the first partition was added; zero while Empty
+	Updated    time.Time
+
+	ousted bool // a step has said TakenOver of this producer already; not in the record
+}
+
+// Unknown returns the entry of an id of which there is no record.
+func Unknown(id string) Entry {
+	return Entry{ID: id, State: Dead, Producer: metadata.NoProducer, Last: metadata.NoProducer, NextID: -1}
+}
+
+// lastEpoch is the highest epoch that a client gets.
+const lastEpoch = math.MaxInt16 - 1
+
+// ownedBy returns an error unless p is the id's producer.
+func (e Entry) ownedBy(p metadata.Producer) error {
+	switch {
+	case e.State == Dead:
+		return fmt.Errorf("%w: transactional id %q is not known, or has expired", metadata.ErrInvalidProducerIDMapping, e.ID)
+	case p.ID != e.Producer.ID:
+		return fmt.Errorf("%w: transactional id %q has producer %d, not %d", metadata.ErrInvalidProducerIDMapping, e.ID, e.Producer.ID, p.ID)
+	case p.Epoch != e.Producer.Epoch || p.Epoch > lastEpoch:
+		return e.fenced(p)
+	}
+	return nil
+}
+
+func (e Entry) fenced(p metadata.Producer) error {
+	return fmt.Errorf("%w: transactional id %q has %v, not %v", metadata.ErrProducerFenced, e.ID, e.Producer, p)
+}
+
+// refuse returns an error that is due to the state.
+func (e Entry) refuse(err error) error {
+	return fmt.Errorf("%w: transactional id %q is in state %v", err, e.ID, e.State)
+}
