@@ -137,9 +137,6 @@ func TestProduceRefusals(t *testing.T) {
 			a := produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, acks, one("x")))
 			require.Equal(t, kerr.InvalidRequiredAcks.Code, a.ErrorCode)
 		}
-		req := produceRequest(9, "orders", [16]byte{}, 0, -1, one("x"))
-		req.TransactionID = kmsg.StringPtr("tx")
-		require.Equal(t, kerr.TransactionalIDAuthorizationFailed.Code, produced1(t, c.client(1), req).ErrorCode)
 
 		zstd := batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.Attributes = zstdCodec })
 		a := produced1(t, c.client(1), produceRequest(6, "orders", [16]byte{}, 0, -1, zstd))
@@ -317,7 +314,7 @@ func TestInitProducerIDRefusals(t *testing.T) {
 			epoch int16
 			code  int16
 		}{
-			{kmsg.StringPtr("tx"), -1, -1, kerr.TransactionalIDAuthorizationFailed.Code},
+			{kmsg.StringPtr("tx"), -1, -1, kerr.InvalidTransactionTimeout.Code},
 			{kmsg.StringPtr(""), -1, -1, kerr.InvalidRequest.Code},
 			{nil, 5, -1, kerr.InvalidRequest.Code},
 			{nil, -1, 5, kerr.InvalidRequest.Code},

@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/metadata"
@@ -105,26 +104,6 @@ func TestKadmDescribesTheCluster(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, dropped["orders"].Err)
 		require.Error(t, dropped["ghosts"].Err)
-	})
-}
-
-// Transactions are refused at once, so that clients do not wait for them.
-func TestKgoIsToldWhatThereIsNot(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 1)
-		c.createTopic("orders", [][]int32{{1}})
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		client := c.kgo()
-		defer closeKgo(client)
-		found := kadm.NewClient(client).FindTxnCoordinators(ctx, "tx")
-		require.ErrorIs(t, found["tx"].Err, kerr.TransactionalIDAuthorizationFailed)
-
-		tx := c.kgo(kgo.TransactionalID("tx"), kgo.DefaultProduceTopic("orders"))
-		defer closeKgo(tx)
-		begin := time.Now()
-		require.ErrorIs(t, tx.BeginTransaction(), kerr.TransactionalIDAuthorizationFailed)
-		require.Less(t, time.Since(begin), 30*time.Second)
 	})
 }
 

@@ -28,8 +28,6 @@ func (c *testCluster) refusals() (what []string) {
 func TestMissingFeaturesAreToldOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
-		tx, name := kmsg.NewPtrInitProducerIDRequest(), "tx"
-		tx.TransactionalID = &name
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.Version, find.CoordinatorType, find.CoordinatorKeys = 6, shareKey, []string{"g"}
 		group, share := kmsg.NewPtrConsumerGroupHeartbeatRequest(), kmsg.NewPtrShareGroupHeartbeatRequest()
@@ -37,16 +35,15 @@ func TestMissingFeaturesAreToldOnce(t *testing.T) {
 		for range 3 {
 			for _, id := range []int32{1, 2} {
 				client := c.client(id)
-				ask[*kmsg.InitProducerIDResponse](t, client, tx)
 				ask[*kmsg.SASLHandshakeResponse](t, client, kmsg.NewPtrSASLHandshakeRequest())
 				ask[*kmsg.FindCoordinatorResponse](t, client, find)
 				require.Equal(t, kerr.UnsupportedVersion.Code, ask[*kmsg.ConsumerGroupHeartbeatResponse](t, client, group).ErrorCode)
 				require.Equal(t, kerr.UnsupportedVersion.Code, ask[*kmsg.ShareGroupHeartbeatResponse](t, client, share).ErrorCode)
-				_, err := client.Do(context.Background(), kmsg.NewPtrAddPartitionsToTxnRequest())
+				_, err := client.Do(context.Background(), kmsg.NewPtrShareFetchRequest())
 				require.Error(t, err)
 			}
 		}
-		require.Equal(t, []string{"transactions", "SASL", "share groups", "group.protocol=consumer", "AddPartitionsToTxn"}, c.refusals())
+		require.Equal(t, []string{"SASL", "share groups", "group.protocol=consumer", "ShareFetch"}, c.refusals())
 	})
 }
 

@@ -144,7 +144,7 @@ func wrongAdmin(c *brokertest.C) (all []wrong) {
 		wrong{"delete what is not there", drop, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode }, false},
 		wrong{"elect where nothing is", elect, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.ElectLeadersResponse).Topics[0].Partitions[0].ErrorCode }, false},
 		wrong{"configs of what is not there", describe, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeConfigsResponse).Resources[0].ErrorCode }, false},
-		wrong{"transactional id", tx, kerr.TransactionalIDAuthorizationFailed, func(r kmsg.Response) int16 { return r.(*kmsg.InitProducerIDResponse).ErrorCode }, false},
+		wrong{"transactional id without a timeout", tx, kerr.InvalidTransactionTimeout, func(r kmsg.Response) int16 { return r.(*kmsg.InitProducerIDResponse).ErrorCode }, false},
 		wrong{"metadata of a bad name", meta, kerr.InvalidTopicException, func(r kmsg.Response) int16 { return r.(*kmsg.MetadataResponse).Topics[0].ErrorCode }, false},
 	)
 }
