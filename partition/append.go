@@ -34,8 +34,9 @@ func (a AppendInfo) SyncOwed() bool { return a.owed > 0 }
 // is not kept.
 //
 // The errors, always wrapped, are those of "a partition's log" and "an idempotent producer" in
-// package metadata, some of them in a RecordError, and ErrFencedLeaderEpoch if the log holds
-// records of a newer epoch.
+// package metadata, some of them in a RecordError; ErrInvalidTxnState if the batch is transactional and
+// its producer has no open transaction, or the reverse; and ErrFencedLeaderEpoch if the log holds records
+// of a newer epoch.
 func (l *Log) AppendAsLeader(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	info, err := l.Stage(batch, leaderEpoch, now)
 	if err != nil {

@@ -6,8 +6,9 @@
 // A Log appends batches as a leader (AppendAsLeader) or as a follower (AppendAsFollower), reads
 // whole batches by offset, cuts off its end where it diverges from the leader's log (Truncate),
 // begins anew (Reset), and moves its start, possibly into the middle of a batch (SetLogStart). It
-// also knows where each leader epoch begins and what each idempotent producer sent last. Both are
-// functions of the bytes, so all replicas that hold the same bytes know the same.
+// also knows where each leader epoch begins, what each idempotent producer sent last, and which
+// transactions are open or aborted. These are functions of the bytes, so all replicas that hold the
+// same bytes know the same.
 //
 // # What it is not
 //
@@ -42,6 +43,7 @@
 //	├── 00000000000000000000.index   finds a batch by offset
 //	├── 00000000000000000000.timeindex  finds a batch by timestamp
 //	├── 00000000000000000000.milestones  running checksums of the batch headers; not Kafka's
+//	├── 00000000000000000000.txnindex  aborted transactions, if a marker in the segment ends one
 //	├── 00000000000000004711.log     the active segment, which begins at offset 4711
 //	├── 00000000000000004711.index
 //	├── 00000000000000004711.timeindex
@@ -59,7 +61,7 @@
 // those that Kafka has compacted. If Kafka has cut or compacted a log of ours, the log's
 // .milestones files must be removed.
 //
-// A .log file is a sequence of batches, which record/doc.go draws; segment/doc.go draws the three
+// A .log file is a sequence of batches, which record/doc.go draws; segment/doc.go draws the
 // indexes.
 //
 // # Recovery
@@ -71,9 +73,9 @@
 //
 // Below the recovery point, Open compares each segment with the snapshot: its size, its indexes,
 // its first batch, and the batches from its last index entry on, whose epochs and offsets vouch
-// for all batches before them. An index that has changed, and a .milestones file that is lost or
-// damaged, is rebuilt from its segment. If anything else differs, Open believes no snapshot and
-// reads everything. It also does so where no snapshot describes the segments, because Kafka or an
+// for all batches before them. An .index or .timeindex that has changed, and a .milestones file that
+// is lost or damaged, is rebuilt from its segment. If anything else differs, Open believes no snapshot
+// and reads everything. It also does so where no snapshot describes the segments, because Kafka or an
 // earlier version wrote the log. What lies above the recovery point is always read. If nothing does,
 // and nothing is amiss, Open neither writes nor syncs: a thousand logs that were stopped in good order
 // open in a moment. An index without entries is not even opened.
@@ -119,7 +121,7 @@
 //
 // # Compaction
 //
-// A Cleaner rewrites the sealed, committed segments without the records that a later one with the
+// A Cleaner rewrites the sealed, stable segments without the records that a later one with the
 // same key makes obsolete (compaction/filter.go has the rules). It merges neighbours that fit into one
 // segment, and leaves alone a segment in which nothing changes. Offsets stay. So do the first
 // batch of each epoch and the last one of each producer and of each segment, if only as a header.
@@ -142,7 +144,7 @@
 //	epochs     the leader epochs, their checkpoint    the writer's lock
 //	snapshots  which there are                        the writer's lock
 //	gaps       whether offsets may be missing         the writer's lock
-//	producers  the idempotent producers               logEnd.mu, or the writer's lock
+//	producers  sequences, transactions, tickets       logEnd.mu
 //
 // The writer's lock (writer.go) is held by whoever writes to the files, for as long as the disk takes.
 // A leader's append is staged first: the batch gets its offset and is put into the tail (stage.go,
@@ -159,7 +161,8 @@
 // owed; see logEnd. All operations but appends flush first, so they find nothing written that is not
 // shown. A roll syncs, and so pays what is owed.
 //
-// Readers take no lock but that of the tail. They load what is published in the view, read, and then
+// Readers take no lock but that of the tail and, for the last stable offset of a log that has seen a
+// transaction, logEnd.mu. They load what is published in the view, read, and then
 // check whether view.cuts has changed: if so, something was cut off meanwhile and they read again. So
 // a slow disk holds up nobody who only reads, and nothing here keeps virtual time from moving. A
 // compaction reads and writes segments without the writer's lock. It takes the lock to begin, to
@@ -174,18 +177,32 @@
 // what the tail already held at the call before, and the tails of a broker share a limited amount
 // of memory (Tails).
 //
-// # Room for transactions
+// # Transactions
 //
-// Control batches are made and read in package record, and Validator refuses those of clients. The
-// index of aborted transactions is a fourth index of a segment, in package segment. Open transactions
-// belong to their producers (producers.go), so that snapshots and recovery carry them. The last stable
-// offset follows from them, and is published in the view.
+// A producer's first transactional batch opens a transaction, and its next marker ends it. A leader
+// takes the first batch only with a Ticket, and no marker that comes too late (producers_check.go).
+//
+//	offset   0     1     2     3        4         5
+//	batch    plain A     B     B aborts A commits plain
+//	stable   0     1     1     1        1         5      if the high watermark is at that offset
+//
+// The last stable offset is not stored: it follows from the high watermark that the caller names
+// (stable.go). So batches that are staged or not yet replicated make no difference to it. A reader
+// below it also needs the transactions that were aborted (WithAborted). Each is listed in the segment
+// of its marker, before the marker is shown.
+//
+// A transaction costs no write but those of its batches, and no sync. The list is read from memory.
+// Its .txnindex file is written with the other indexes, and believed only as far as a snapshot has its
+// checksum: above the recovery point Open learns from the markers, and if the file has changed below,
+// from the whole log. A cut that takes a marker opens its transaction again. Retention does not wait
+// for transactions; one whose beginning it has removed holds the last stable offset at the log start.
 //
 // # Reading order
 //
 // Package record, then segment; here log.go, append.go, stage.go, log_end.go, writer.go, tail.go,
 // view.go with read.go and times.go, truncate.go, retain.go, checkpoint.go with snapshot.go and
 // snapshots.go; recover.go, which names the other recover_*.go in the order in which they are
-// needed; compact.go with package compaction; then epochs.go and producers.go, which are pure. Package
-// batchtest builds batches for tests.
+// needed; compact.go with package compaction; transactions.go; then epochs.go, producers.go,
+// producers_check.go, tickets.go and stable.go, which are pure. Package batchtest builds batches for
+// tests.
 package partition

@@ -12,12 +12,12 @@ import (
 // difference to the answer, so it does not matter that some are only staged. It is pure.
 type stability struct {
 	open   []int64 // the first offsets of the transactions without a marker, ascending
-	held   []hold  // ascending in both fields
+	held   []hold  // one for each marker that has ended a transaction, oldest first
 	marked int64   // the offset after the newest marker; 0: there was none
 }
 
-// A hold is a transaction that was the oldest open one when its marker came. It holds the last stable
-// offset until the marker is committed. One that ends while an older one is open never holds it.
+// A hold keeps the last stable offset where it was before a marker, at the first offset of the oldest
+// open transaction, until that marker is committed.
 type hold struct{ First, Marker int64 }
 
 // used reports whether the log has seen a transaction.
@@ -29,10 +29,8 @@ func (s *stability) begin(first int64) { s.open = append(s.open, first) }
 // end notes the marker of the transaction that began at first. It returns the offset below which all
 // transactions have their markers.
 func (s *stability) end(first, marker int64) (decided int64) {
-	i := slices.Index(s.open, first)
-	if i == 0 {
-		s.held = append(s.held, hold{first, marker})
-	}
+	s.held = append(s.held, hold{s.open[0], marker})
+	i, _ := slices.BinarySearch(s.open, first)
 	if s.open = slices.Delete(s.open, i, i+1); len(s.open) > 0 {
 		return s.open[0]
 	}

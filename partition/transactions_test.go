@@ -181,3 +181,14 @@ func TestAnAbortIsFoundInALaterSegment(t *testing.T) {
 	defer guard.AbortedInLaterSegments.Remove()()
 	require.Equal(t, "a=1 b=1 d=1", consumed(t, l), "without the guard")
 }
+
+// The cut makes the log forget producer 1, whose records are deleted and in no snapshot.
+func TestATransactionStaysUndecidedWhenAnOlderOneIsForgotten(t *testing.T) {
+	l := told(t, vfs.NewMem(0), "1:a=0 | 2:a=1 2:commit 1:abort")
+	require.NoError(t, l.SetLogStart(1))
+	require.Equal(t, 1, retain(t, l, 0, 2, forEver))
+	require.NoError(t, l.Distrust())
+	_, err := l.Truncate(3)
+	require.NoError(t, err)
+	require.EqualValues(t, 1, l.LastStableOffset(2))
+}

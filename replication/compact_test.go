@@ -70,3 +70,27 @@ func TestAReplicaCompactsWhatIsCommitted(t *testing.T) {
 	require.Equal(t, [2]int64{3, 0}, [2]int64{done.RecordsBefore, done.RecordsAfter}, "they have no keys")
 	require.EqualValues(t, 3, done.To)
 }
+
+func TestMarkersStayWhileAReplicaIsOutOfSync(t *testing.T) {
+	r := standalone(t, vfs.NewMem(1), 0)
+	state := led(4, 2)
+	r.Apply(state, time.Now())
+	r.cfg.Log.SetConfig(partition.Config{SegmentBytes: 1})
+	for range 4 {
+		_, err := r.AppendMarker(t.Context(), AnyEpoch, metadata.Marker{}, time.Now())
+		require.NoError(t, err)
+	}
+	r.cfg.Log.SetConfig(partition.Config{})
+	dropped := func() (n int64) {
+		for years := range 2 {
+			done, err := r.Compact(partition.NewCleaner(1<<10), time.Now().AddDate(years, 0, 0), 0, nil)
+			require.NoError(t, err)
+			n += done.RecordsBefore - done.RecordsAfter
+		}
+		return n
+	}
+	require.Zero(t, dropped())
+	state.ISR, state.PartitionEpoch = state.Replicas, state.PartitionEpoch+1
+	r.Apply(state, time.Now())
+	require.EqualValues(t, 1, dropped(), "the one that neither begins the epoch nor ends a segment")
+}

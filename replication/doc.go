@@ -84,6 +84,14 @@
 // the maximal ISR and the ELR. And no replica joins the ISR with a log that starts before the
 // leader's.
 //
+// # Transactions
+//
+// A marker is replicated like any batch, and every replica learns from its own log which transactions
+// are open or aborted. The last stable offset follows from that and the high watermark, so nothing
+// more travels, and a new leader knows it at once. A consumer with read_committed reads below it. No
+// replica compacts a marker away while it knows of another that is outside the ISR: that one may have
+// the transaction's records, and would never learn how it ended.
+//
 // # What it is not
 //
 // The package elects no leaders: coordinator/state does. It does not know the bytes of the

@@ -21,5 +21,6 @@
 //
 // A Batch is those bytes. A Validator checks what a client sends, CheckFetched what a follower
 // fetches. KeyValues and BatchOf are for those who keep a table in a log, Iterate and what is in
-// compacted.go for a compaction.
+// compacted.go for a compaction. transactions.go makes and reads markers: the control batches, of one
+// record each, that end a transaction.
 package record

@@ -6,8 +6,8 @@
 //
 // # The files
 //
-// The .log file is a sequence of batches, which package record draws. The other three files find a
-// place in it, or vouch for what is there.
+// The .log file is a sequence of batches, which package record draws. The other files find a place
+// in it, say what was aborted, or vouch for what is there.
 //
 // An .index file consists of entries of eight bytes, one for the first batch after every
 // index.interval.bytes:
@@ -26,7 +26,16 @@
 //	│ timestamp in ms         │ offset       │  the first batch that has it, relative to the
 //	└─────────────────────────┴──────────────┘  segment's base offset
 //
-// Both files are written when the log is synced, rolled or closed, and made durable before a
+// A .txnindex file consists of entries of 34 bytes, one for each marker in the segment that aborts a
+// transaction with batches. A segment that never had such a marker has no such file:
+//
+//	 0   2           10          18          26          34
+//	┌───┬───────────┬───────────┬───────────┬───────────┐  offsets are absolute; decided: no
+//	│ 0 │ producer  │ first     │ marker's  │ decided   │  transaction that begins below it
+//	│   │ id        │ offset    │ offset    │           │  has a later marker, so a search
+//	└───┴───────────┴───────────┴───────────┴───────────┘  may end here
+//
+// These three files are written when the log is synced, rolled or closed, and made durable before a
 // snapshot is written.
 //
 // A .milestones file consists of entries of twelve bytes: one for the beginning of the segment,
@@ -58,6 +67,6 @@
 //
 // # Reading order
 //
-// segment.go, files.go, milestones.go with milestones_file.go, scan.go, times.go, age.go, cut.go;
+// segment.go, files.go, milestones.go with milestones_file.go, scan.go, times.go, age.go, aborted.go, cut.go;
 // seal.go and recover.go with milestone_check.go and stream.go; list.go, replace.go and remove.go.
 package segment
