@@ -66,13 +66,13 @@ func (p *producer) inTransaction() bool { return p != nil && p.first != none }
 
 func (p *producer) openIn(epoch int16) bool { return p.inTransaction() && p.epoch == epoch }
 
-// sentAt returns the remembered batch that begins with a sequence number; nil if there is none.
+// sentAt returns the newest remembered batch that begins with a sequence number, or nil.
 func (p *producer) sentAt(epoch int16, sequence int32) *sent {
 	if p == nil || p.epoch != epoch || !guard.Dedupe.Holds() {
 		return nil
 	}
-	for i := range min(p.n, remembered) {
-		if x := &p.ring[i]; x.first == sequence {
+	for i := p.n - 1; i >= max(0, p.n-remembered); i-- {
+		if x := &p.ring[i%remembered]; x.first == sequence {
 			return x
 		}
 	}

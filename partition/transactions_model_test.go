@@ -103,26 +103,32 @@ func (m *transacting) produce(t *rapid.T, id int) {
 	}
 	s, ticket, err := batch(words...), partition.Ticket{}, error(nil)
 	if id >= 0 {
-		p := metadata.Producer{ID: int64(id), Epoch: m.epochs[id]}
-		s = inTransaction(p, m.sequence(p), words...)
-		ticket, err = m.log.TicketFor(p, s.Producer.Sequence, metadata.TV1, m.now)
+		p, sequence := m.next(id)
+		s = inTransaction(p, sequence, words...)
+		ticket, err = m.log.TicketFor(p, sequence, metadata.TV1, m.now)
 		require.NoError(t, err)
 	}
-	_, err = appendWithTicket(m.log, s, ticket, m.now)
+	info, err := appendWithTicket(m.log, s, ticket, m.now)
 	require.NoError(t, err)
+	require.False(t, info.Duplicate)
 }
 
-// sequence returns the one that the log expects. Producer 2 has none, like the offsets of a transaction.
-func (m *transacting) sequence(p metadata.Producer) int32 {
-	if p.ID == 2 {
-		return -1
+// next returns the epoch and the sequence number with which a producer goes on. Where the log knows none
+// of its batches, it takes a new epoch, so as to use no number twice. Producer 2 has no sequence numbers,
+// like the offsets of a transaction.
+func (m *transacting) next(id int) (p metadata.Producer, sequence int32) {
+	p = metadata.Producer{ID: int64(id), Epoch: m.epochs[id]}
+	if id == 2 {
+		return p, -1
 	}
 	for _, known := range m.log.Producers() {
-		if known.Producer == p {
-			return known.LastSequence + 1
+		if known.Producer == p && known.LastSequence >= 0 {
+			return p, known.LastSequence + 1
 		}
 	}
-	return 0
+	p.Epoch++
+	m.epochs[id] = p.Epoch
+	return p, 0
 }
 
 // mark appends a marker, whether a transaction is open or not.
