@@ -23,9 +23,10 @@
 //     [Broker.Isolate], [Disk], [Network] and [Broker.FailNext]. A fault that stays
 //     in force is a [Fault] with a Heal method; [Cluster.Heal] heals all of them.
 //   - Wait for it with [Cluster.Wait] and a [Cond] on partitions ([NewLeader]), nodes
-//     ([Registered]) or consumer groups ([GroupStable]). Wait for conditions, never for time.
+//     ([Registered]), consumer groups ([GroupStable]) or transactions ([TransactionEnded]).
+//     Wait for conditions, never for time.
 //   - Look at it with [Cluster.Snapshot], which shows what the coordinator
-//     decided, what each replica holds, and the members of each group, what they
+//     decided, what each replica holds, the transactions, and the members of each group, what they
 //     own and how far the group has come. [Cluster.Events] yields everything that
 //     happens, with causes. [Cluster.Dump] writes the state as text for people.
 //
@@ -67,6 +68,7 @@
 //   - wire: frames, headers, error codes
 //   - consumergroup, consumergroup/offsets: the life of one group, and the
 //     offsets that it has committed
+//   - transaction: the life of one transactional id
 //   - broker: the Kafka server that hosts replicas
 //   - event: everything that happens, with causes, and how to put it into words
 //   - internal/network, internal/vfs, internal/gate: network, disks and the

@@ -8,12 +8,13 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/brokersim/brokersim/metadata"
 )
 
 // Dump writes the state of the cluster as text, for failure messages: nodes, partitions
-// with their replicas, groups with their lag, faults. Of an internal topic it lists
+// with their replicas, groups with their lag, transactions, faults. Of an internal topic it lists
 // only the partitions that lack a leader or a full ISR, and counts the others.
 func (c *Cluster) Dump(w io.Writer) {
 	s := c.Snapshot()
@@ -22,6 +23,7 @@ func (c *Cluster) Dump(w io.Writer) {
 	dumpNodes(&b, s)
 	dumpPartitions(&b, worthALine(&b, s.Partitions))
 	dumpGroups(&b, s)
+	dumpTransactions(&b, s)
 	for _, f := range s.Faults {
 		fmt.Fprintf(&b, "fault %d in force for %v: %s\n", f.ID, s.Time.Sub(f.From), f.What)
 	}
@@ -130,6 +132,25 @@ func ownedText(owns map[string][]int32) string {
 		return "nothing"
 	}
 	return strings.Join(texts, " ")
+}
+
+// dumpTransactions writes the transactional ids, and where a transaction holds back readers.
+func dumpTransactions(w io.Writer, s Snapshot) {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, x := range s.Transactions {
+		fmt.Fprintf(t, "transaction %q\t%s\tproducer %d\tepoch %d\tbroker %d", x.ID, x.State, x.ProducerID, x.Epoch, x.Broker)
+		if x.Open() {
+			fmt.Fprintf(t, "\topen for %v of %v in %v", s.Time.Sub(x.Started).Round(time.Millisecond), x.Timeout, x.Partitions)
+		}
+		fmt.Fprintln(t)
+	}
+	_ = t.Flush()
+	for _, p := range s.Partitions {
+		leader, _ := p.Replica(p.Leader)
+		for _, open := range leader.Open {
+			fmt.Fprintf(w, "%s-%d: LSO %d, HW %d: %s is open from offset %d on\n", p.Topic, p.Partition, leader.LSO, leader.HW, s.whose(open), open.FirstOffset)
+		}
+	}
 }
 
 // worthALine returns the partitions that deserve lines of their own. For each internal topic

@@ -1,7 +1,6 @@
 package brokersim
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -49,6 +48,7 @@ func (c *Cluster) decided() *metadata.Image {
 func (c *Cluster) Snapshot() Snapshot {
 	s := Snapshot{Time: time.Now(), Seq: c.events.Last(), Faults: c.faults.states()}
 	committed := c.committedOffsets() // before the replicas, so that no offset lies beyond the records that they are seen to have
+	transactions := c.transactions()  // likewise, so that they have the markers of what is seen to be complete
 	replicas := c.replicas()
 	image := c.decided() // after the replicas, so that it contains every decision that they know of
 	s.Offset = image.Offset()
@@ -63,6 +63,7 @@ func (c *Cluster) Snapshot() Snapshot {
 	s.Brokers = c.brokerStates(image)
 	s.Quorum = c.quorumState()
 	c.lookAtGroups(&s, image, committed)
+	s.takeTransactions(image, transactions)
 	s.Until = c.events.Last()
 	return s
 }
@@ -93,7 +94,7 @@ func (c *Cluster) Partition(topic string, partition int32) PartitionState {
 	}
 	return PartitionState{
 		Topic: topic, Partition: partition, Leader: metadata.NoLeader, LastKnownLeader: metadata.NoLeader,
-		HighWatermark: -1, LowWatermark: -1,
+		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
 	}
 }
 
@@ -135,14 +136,14 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		LastKnownLeader: p.LastKnownLeader, Recovering: p.Recovering,
 		MinISR:        metadata.EffectiveMinISR(config.MinInsyncReplicas, len(p.Replicas)),
 		Compacted:     config.CleanupPolicy.Compact() || c.inheritedGaps(replicas),
-		HighWatermark: -1, LowWatermark: -1,
+		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
 	}
 	leader := func(h report) bool { return h.broker == p.Leader && h.status.Role == broker.Leading }
 	var followers []broker.FollowerStatus
 	if i := slices.IndexFunc(replicas, leader); i >= 0 {
 		l := replicas[i].status
 		state.HighWatermark, state.MaximalISR, followers = l.HighWatermark, slices.Clone(l.MaximalISR), l.Followers
-		state.LowWatermark = l.LowWatermark
+		state.LowWatermark, state.LastStable = l.LowWatermark, l.LastStableOffset
 	}
 	for _, id := range p.Replicas {
 		if i := slices.IndexFunc(replicas, func(h report) bool { return h.broker == id }); i >= 0 {
@@ -161,7 +162,7 @@ func (c *Cluster) inheritedGaps(replicas []report) bool {
 func replicaState(h report, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
 	r := ReplicaState{
 		Broker: h.broker, LogStart: h.status.LogStartOffset, LEO: h.status.LogEndOffset, HW: h.status.HighWatermark,
-		Leads: h.status.Role == broker.Leading, LeaderEpoch: h.status.LeaderEpoch,
+		Leads: h.status.Role == broker.Leading, LeaderEpoch: h.status.LeaderEpoch, LSO: h.status.LastStableOffset,
 		InSync: slices.Contains(p.ISR, h.broker), Eligible: slices.Contains(p.ELR, h.broker), KnownStart: -1, KnownLEO: -1,
 	}
 	if h.broker == p.Leader && r.Leads {
@@ -169,6 +170,9 @@ func replicaState(h report, p metadata.Partition, followers []broker.FollowerSta
 	}
 	for _, e := range h.status.EpochStarts {
 		r.EpochStarts = append(r.EpochStarts, EpochStart{e.Epoch, e.Offset})
+	}
+	for _, o := range h.status.Open {
+		r.Open = append(r.Open, OpenTransaction{o.Producer.ID, o.Producer.Epoch, o.FirstOffset})
 	}
 	for _, f := range followers {
 		if f.Broker == h.broker {
@@ -218,38 +222,6 @@ func (c *Cluster) quorumState() QuorumState {
 		q.Nodes = append(q.Nodes, s)
 	}
 	return q
-}
-
-// A Batch describes one stored batch of records.
-type Batch struct {
-	BaseOffset, LastOffset int64 // both inclusive: the batch's first and last record
-	LeaderEpoch            int32
-	Bytes                  int
-	Sum                    uint32 // CRC-32C of all its bytes: equal batches have equal sums
-}
-
-// Batches describes what this broker's replica stores in [from, to), committed or not. It
-// reads the replica's log directly, not over the protocol, so the replica need not lead. The
-// first batch may begin before from; batches that end above to are left out, and to must not lie
-// within a batch. Replicas that agree return the same batches. The broker must be running: the disk of a paused broker does not answer.
-func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch, error) {
-	run, _ := b.there().process.Current()
-	if state := b.Process(); state != Running {
-		return nil, fmt.Errorf("%v cannot be read: it is %s", b.process, state)
-	}
-	t := run.Image().TopicByName(topic)
-	if t == nil {
-		return nil, fmt.Errorf("%v: %w: %s-%d", b.process, metadata.ErrUnknownTopicOrPartition, topic, partition)
-	}
-	stored, err := run.Batches(metadata.TopicIDPartition{Topic: t.ID, Partition: partition}, from, to)
-	if err != nil {
-		return nil, fmt.Errorf("read %s-%d on %v: %w", topic, partition, b.process, err)
-	}
-	batches := make([]Batch, len(stored))
-	for i, s := range stored {
-		batches[i] = Batch(s)
-	}
-	return batches, nil
 }
 
 // groupBook caches the decoded facts of groups, since most groups do not change

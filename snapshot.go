@@ -20,19 +20,21 @@ type Event = event.Event
 // All of the coordinator's decisions in it belong to one metadata offset. The
 // replicas are asked one after another, each atomically: while records are being
 // written, a replica that was asked later may be further ahead. The committed offsets
-// of groups are read before the replicas, so no group is ahead of the records shown.
+// of groups and the transactions are read before the replicas, so neither is ahead of the records shown.
 type Snapshot struct {
-	Time       time.Time
-	Seq        uint64           // of the newest event when the snapshot was begun
-	Until      uint64           // of the newest event when it was complete; nothing has happened meanwhile if it is Seq
-	Offset     int64            // metadata offset of the newest decision
-	Partitions []PartitionState // by topic and number
-	Brokers    []BrokerState    // by id
-	Groups     []GroupState     // by id
-	Quorum     QuorumState
-	Faults     []FaultState // in force, oldest first
+	Time         time.Time
+	Seq          uint64             // of the newest event when the snapshot was begun
+	Until        uint64             // of the newest event when it was complete; nothing has happened meanwhile if it is Seq
+	Offset       int64              // metadata offset of the newest decision
+	Partitions   []PartitionState   // by topic and number
+	Brokers      []BrokerState      // by id
+	Groups       []GroupState       // by id
+	Transactions []TransactionState // by id; those that a broker serves
+	Quorum       QuorumState
+	Faults       []FaultState // in force, oldest first
 
-	served []bool // for each partition of __consumer_offsets, whether its leader knows what is committed
+	served    []bool // for each partition of __consumer_offsets, whether its leader knows what is committed
+	idsServed []bool // likewise for __transaction_state
 }
 
 // PartitionState is the cluster's decision about one partition, and its replicas.
@@ -49,6 +51,7 @@ type PartitionState struct {
 	Recovering      bool           // the leader was elected uncleanly and has not said yet that it has recovered
 	MinISR          int            // effective: never more than the replication factor
 	HighWatermark   int64          // the leader's; -1 while no leader runs
+	LastStable      int64          // the leader's last stable offset, where read_committed consumers stop; -1 likewise
 	LowWatermark    int64          // no replica that counts has a record below it, as far as the leader knows; -1: not known
 	MaximalISR      []int32        // the ISR with any proposed change of it, as the leader counts it; nil while no leader runs
 	Replicas        []ReplicaState // of the running brokers, in order of Assigned
@@ -71,6 +74,8 @@ type ReplicaState struct {
 	Leads             bool  // it believes that it leads, in LeaderEpoch
 	LeaderEpoch       int32 // the newest that it knows of
 	EpochStarts       []EpochStart
+	LSO               int64             // last stable offset
+	Open              []OpenTransaction // at the log end, oldest first
 
 	InSync       bool      // in the ISR that the coordinator committed
 	Eligible     bool      // in the ELR

@@ -6,13 +6,15 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/invariant"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // CheckInvariants ends the test if the cluster breaks one of the rules of internal/invariant at
 // the moment. Logs agree below the high watermark, each epoch has one leader, the rules of ISR
 // and ELR hold, and no high watermark is above what its replicas hold. In groups, no partition
 // has two owners, each has one when a generation is Stable, and nothing is committed beyond a
-// high watermark. CheckInvariants may be called at any time, whether faults are in force or not.
+// high watermark. No transaction hangs, and none is committed in one partition and aborted in
+// another. CheckInvariants may be called at any time, whether faults are in force or not.
 func (c *C) CheckInvariants() {
 	c.tb.Helper()
 	if wrong := c.broken(); len(wrong) > 0 {
@@ -24,9 +26,12 @@ func (c *C) CheckInvariants() {
 func (c *C) broken() (wrong []error) {
 	past := c.chronicle.soFar()
 	wrong = past.wrong
-	for _, v := range c.views(past.unclean) {
+	first, second := c.Snapshot(), c.Snapshot()
+	views := c.views(first, second, past.unclean)
+	for _, v := range views {
 		wrong = append(wrong, invariant.Check(v)...)
 	}
+	wrong = append(wrong, c.brokenTransactions(first, second, views)...)
 	for _, g := range c.groups(past) {
 		wrong = append(wrong, invariant.CheckGroup(g)...)
 	}
@@ -41,8 +46,7 @@ func (c *C) broken() (wrong []error) {
 // views returns a view of every partition. The replicas of a snapshot are asked one
 // after another, so what a leader calls committed is taken from a first snapshot,
 // and what others hold from a second: a log that held a record then holds it still.
-func (c *C) views(unclean map[brokersim.TopicPartition]bool) []invariant.View {
-	first, second := c.Snapshot(), c.Snapshot()
+func (c *C) views(first, second brokersim.Snapshot, unclean map[brokersim.TopicPartition]bool) []invariant.View {
 	inside := map[int32]bool{}
 	for _, b := range second.Brokers {
 		inside[b.ID] = b.Registration != brokersim.Fenced && b.Registration != brokersim.Unknown
@@ -74,7 +78,7 @@ func (c *C) views(unclean map[brokersim.TopicPartition]bool) []invariant.View {
 
 // asBefore takes what a leader calls committed from the earlier snapshot.
 func asBefore(now, earlier brokersim.ReplicaState) brokersim.ReplicaState {
-	now.HW, now.Leads = earlier.HW, earlier.Leads && earlier.LeaderEpoch == now.LeaderEpoch
+	now.HW, now.LSO, now.Leads = earlier.HW, earlier.LSO, earlier.Leads && earlier.LeaderEpoch == now.LeaderEpoch
 	return now
 }
 
@@ -83,7 +87,7 @@ const mostRecords = 1 << 16
 
 func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before brokersim.PartitionState) invariant.Replica {
 	v := invariant.Replica{
-		Broker: r.Broker, Leads: r.Leads, LeaderEpoch: r.LeaderEpoch, LogStart: r.LogStart, HW: r.HW, LEO: r.LEO,
+		Broker: r.Broker, Leads: r.Leads, LeaderEpoch: r.LeaderEpoch, LogStart: r.LogStart, LSO: r.LSO, HW: r.HW, LEO: r.LEO,
 	}
 	if r.Leads && r.Broker == before.Leader {
 		v.MaximalISR, v.FollowerEnds = before.MaximalISR, map[int32]int64{}
@@ -99,7 +103,10 @@ func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before
 		return v // the broker is paused, went down or truncated its log meanwhile
 	}
 	for _, b := range batches {
-		v.Batches = append(v.Batches, invariant.Batch{Base: b.BaseOffset, Last: b.LastOffset, Epoch: b.LeaderEpoch, Bytes: b.Bytes, Sum: b.Sum})
+		v.Batches = append(v.Batches, invariant.Batch{
+			Base: b.BaseOffset, Last: b.LastOffset, Epoch: b.LeaderEpoch, Bytes: b.Bytes, Sum: b.Sum,
+			Producer: metadata.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}, Transactional: b.Transactional, Marker: b.Marker, Commit: b.Commit,
+		})
 	}
 	return v
 }

@@ -62,9 +62,9 @@ func (c *C) wasThere(topic, group string, past past) bool {
 }
 
 // topics returns the topics that exist.
-func (c *C) topics() map[string]bool {
+func topics(s brokersim.Snapshot) map[string]bool {
 	topics := map[string]bool{}
-	for _, p := range c.Snapshot().Partitions {
+	for _, p := range s.Partitions {
 		topics[p.Topic] = true
 	}
 	return topics

@@ -37,6 +37,7 @@ type C struct {
 	unruly  sync.Map        // set by Unruly: groups, by id
 
 	unrulyTransactions atomic.Bool
+	inherited          map[brokersim.TopicPartition]int64 // where the logs of a DataDir ended when the test began
 
 	chronicle *chronicle
 	histories histories
@@ -60,7 +61,8 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 		return nil
 	}
 	c.Cluster = cluster
-	c.first = c.topics()
+	s := c.Snapshot()
+	c.first, c.inherited = topics(s), logEnds(s)
 	tb.Cleanup(c.cleanUp)
 	return c
 }

@@ -66,6 +66,7 @@ func (c *checker) decided() {
 func (c *checker) replica(r Replica) {
 	c.must(0 <= r.LogStart && r.LogStart <= r.HW && r.HW <= r.LEO,
 		"broker %d: log start %d, high watermark %d and log end %d are out of order", r.Broker, r.LogStart, r.HW, r.LEO)
+	c.must(r.LSO <= r.HW, "broker %d: last stable offset %d is above the high watermark %d", r.Broker, r.LSO, r.HW)
 	for i, b := range r.Batches {
 		c.must(b.Base <= b.Last, "broker %d: batch %d ends at %d", r.Broker, b.Base, b.Last)
 		c.must(b.Epoch <= c.view.Decided.LeaderEpoch, "broker %d: batch %d is of epoch %d, and the newest is %d",

@@ -53,18 +53,19 @@ func TestCheckFinds(t *testing.T) {
 		harm func(*View)
 		want string
 	}{
-		"foreign in ISR":        {func(v *View) { v.Decided.ISR = []int32{1, 2, 9} }, "not assigned"},
-		"twice in ISR":          {func(v *View) { v.Decided.ISR = []int32{1, 1, 2} }, "is twice in the ISR"},
-		"in ISR and ELR":        {func(v *View) { v.Decided.ISR = []int32{1}; v.Decided.ELR = []int32{1, 2} }, "and in the ELR"},
-		"ELR beside a big ISR":  {func(v *View) { v.Decided.ISR = []int32{1, 2}; v.Decided.ELR = []int32{3} }, "yet the ELR is"},
-		"fenced in ISR":         {func(v *View) { v.Inside[2] = false }, "fenced and in the ISR"},
-		"leader outside":        {func(v *View) { v.Decided.Leader = 2; v.Decided.ISR = []int32{1, 3} }, "not in the ISR"},
-		"recovering in company": {func(v *View) { v.Decided.Recovering = true }, "recovering"},
-		"offsets out of order":  {func(v *View) { v.Replicas[1].LEO = 9 }, "out of order"},
-		"gap":                   {func(v *View) { drop(&v.Replicas[1], 4) }, "does not follow"},
-		"epochs fall":           {func(v *View) { v.Replicas[1].Batches[3].Epoch = 3 }, "follows epoch"},
-		"epoch of the future":   {func(v *View) { v.Replicas[1].Batches[9].Epoch = 5 }, "and the newest is 4"},
-		"HW above a follower":   {func(v *View) { v.Replicas[0].FollowerEnds[3] = 9 }, "above the log end 9 of broker 3"},
+		"foreign in ISR":         {func(v *View) { v.Decided.ISR = []int32{1, 2, 9} }, "not assigned"},
+		"twice in ISR":           {func(v *View) { v.Decided.ISR = []int32{1, 1, 2} }, "is twice in the ISR"},
+		"in ISR and ELR":         {func(v *View) { v.Decided.ISR = []int32{1}; v.Decided.ELR = []int32{1, 2} }, "and in the ELR"},
+		"ELR beside a big ISR":   {func(v *View) { v.Decided.ISR = []int32{1, 2}; v.Decided.ELR = []int32{3} }, "yet the ELR is"},
+		"fenced in ISR":          {func(v *View) { v.Inside[2] = false }, "fenced and in the ISR"},
+		"leader outside":         {func(v *View) { v.Decided.Leader = 2; v.Decided.ISR = []int32{1, 3} }, "not in the ISR"},
+		"recovering in company":  {func(v *View) { v.Decided.Recovering = true }, "recovering"},
+		"offsets out of order":   {func(v *View) { v.Replicas[1].LEO = 9 }, "out of order"},
+		"stable but uncommitted": {func(v *View) { v.Replicas[1].LSO = 11 }, "last stable offset 11 is above"},
+		"gap":                    {func(v *View) { drop(&v.Replicas[1], 4) }, "does not follow"},
+		"epochs fall":            {func(v *View) { v.Replicas[1].Batches[3].Epoch = 3 }, "follows epoch"},
+		"epoch of the future":    {func(v *View) { v.Replicas[1].Batches[9].Epoch = 5 }, "and the newest is 4"},
+		"HW above a follower":    {func(v *View) { v.Replicas[0].FollowerEnds[3] = 9 }, "above the log end 9 of broker 3"},
 		"two leaders": {func(v *View) {
 			v.Replicas[1].Leads = true
 		}, "whose leader is 1"},

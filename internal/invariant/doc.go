@@ -35,6 +35,13 @@
 //   - generations only rise
 //   - nothing is committed beyond a high watermark
 //
+// For transactions:
+//
+//   - no last stable offset is above its high watermark
+//   - a transaction that is open in a log is known, with that partition, to its id's broker ([CheckOpen])
+//   - records end as their id's broker has decided, so no partition has a commit where another one has
+//     an abort ([Decisions])
+//
 // # What makes a look fair
 //
 // Replicas are looked at one after another while the cluster runs. All rules are such that they
@@ -42,7 +49,8 @@
 // watermark, and the log ends of in-sync replicas reach an offset before the high watermark does.
 // A replica that has to truncate after an unclean election may hold a high watermark that was
 // given up. The View of such a partition says so (View.Unclean), and the rules that compare
-// replicas then only apply to the ISR.
+// replicas then only apply to the ISR. Such an election may also lose a marker or a decision, so the
+// last two rules of transactions do not hold after it.
 //
-// Start reading at view.go and group.go.
+// Start reading at view.go, group.go and transactions.go.
 package invariant

@@ -29,6 +29,7 @@ type Replica struct {
 	Leads       bool
 	LeaderEpoch int32
 	LogStart    int64
+	LSO         int64
 	HW          int64
 	LEO         int64
 	MaximalISR  []int32 // only for a leader: the replicas that must hold what it considers committed
@@ -44,4 +45,9 @@ type Batch struct {
 	Epoch      int32
 	Bytes      int
 	Sum        uint32
+
+	Producer      metadata.Producer
+	Transactional bool
+	Marker        bool // it ends the producer's transaction
+	Commit        bool // of a marker: not as an abort
 }

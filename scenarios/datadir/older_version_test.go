@@ -17,10 +17,13 @@ import (
 // min.insync.replicas=2. The first five records of orders were acknowledged by broker 1. Then brokers
 // 3, 2 and 1 ended, in this order. Broker 2 was elected from the ELR, which would have been empty with
 // min.insync.replicas=1. It acknowledged five more records, which only broker 3 has as well.
-func format2(t *testing.T) (dir string) {
+func format2(t *testing.T) (dir string) { return unpack(t, "format-2-elr.zip") }
+
+// unpack returns a copy of a data directory in testdata.
+func unpack(t *testing.T, name string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	sample, err := zip.OpenReader("testdata/format-2-elr.zip")
+	sample, err := zip.OpenReader("testdata/" + name)
 	require.NoError(t, err)
 	defer sample.Close()
 	require.NoError(t, os.CopyFS(dir, sample))

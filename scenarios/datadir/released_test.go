@@ -1,9 +1,7 @@
 package datadir
 
 import (
-	"archive/zip"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -23,17 +21,7 @@ import (
 // had read 250, and 50 prices of ten items. After half of the orders, the leader of orders-0 was
 // killed and came back.
 func TestADirectoryOfAnEarlierRelease(t *testing.T) {
-	dir := t.TempDir()
-	released, err := zip.OpenReader("testdata/14a694d.zip")
-	require.NoError(t, err)
-	defer released.Close()
-	require.NoError(t, os.CopyFS(dir, released))
-	disk, err := vfs.NewOS(dir)
-	require.NoError(t, err)
-	for _, node := range []string{"broker-1", "broker-2", "broker-3"} { // as if this machine had run since then
-		replace(node+"/broker-epoch", "b40974ca-1db3-46e8-94e2-868589ecddb0", disk.Session())(t, dir)
-	}
-
+	dir := released(t)
 	for more := range 3 { // orders that were added to each partition since
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.DataDir(dir), brokersim.Coordinators(1), brokersim.BrokerConfig("min.insync.replicas=2"))
@@ -72,6 +60,18 @@ func TestADirectoryOfAnEarlierRelease(t *testing.T) {
 			require.NoError(t, admin.CommitAllOffsets(t.Context(), "billing", offsets))
 		})
 	}
+}
+
+// released unpacks the directory of format 1.
+func released(t *testing.T) (dir string) {
+	t.Helper()
+	dir = unpack(t, "14a694d.zip")
+	disk, err := vfs.NewOS(dir)
+	require.NoError(t, err)
+	for _, node := range []string{"broker-1", "broker-2", "broker-3"} { // as if this machine had run since then
+		replace(node+"/broker-epoch", "b40974ca-1db3-46e8-94e2-868589ecddb0", disk.Session())(t, dir)
+	}
+	return dir
 }
 
 // allRecords returns the values of each partition of orders, and the newest price of each item.

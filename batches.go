@@ -1,0 +1,55 @@
+package brokersim
+
+import (
+	"fmt"
+
+	"github.com/brokersim/brokersim/broker"
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// A Batch describes one stored batch of records.
+type Batch struct {
+	BaseOffset, LastOffset int64 // both inclusive: the batch's first and last record
+	LeaderEpoch            int32
+	Bytes                  int
+	Sum                    uint32 // CRC-32C of all its bytes: equal batches have equal sums
+
+	ProducerID    int64 // -1 unless its producer is idempotent
+	ProducerEpoch int16
+	Transactional bool
+	Marker        bool // it ends the producer's transaction, and no consumer is shown it
+	Commit        bool // of a marker: the transaction is committed, not aborted
+}
+
+// Batches describes what this broker's replica stores in [from, to), committed or not. It
+// reads the replica's log directly, not over the protocol, so the replica need not lead. The
+// first batch may begin before from; batches that end above to are left out, and to must not lie
+// within a batch. Replicas that agree return the same batches. The broker must be running: the disk of a paused broker does not answer.
+func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch, error) {
+	run, tp, err := b.readable(topic, partition)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := run.Batches(tp, from, to)
+	if err != nil {
+		return nil, fmt.Errorf("read %s-%d on %v: %w", topic, partition, b.process, err)
+	}
+	batches := make([]Batch, len(stored))
+	for i, s := range stored {
+		batches[i] = Batch(s)
+	}
+	return batches, nil
+}
+
+// readable returns the broker's process and a partition that it knows, if its disk can be read.
+func (b *Broker) readable(topic string, partition int32) (_ *broker.Broker, tp metadata.TopicIDPartition, _ error) {
+	run, up := b.there().process.Current()
+	if state := b.Process(); !up || state != Running {
+		return nil, tp, fmt.Errorf("%v cannot be read: it is %s", b.process, state)
+	}
+	t := run.Image().TopicByName(topic)
+	if t == nil {
+		return nil, tp, fmt.Errorf("%v: %w: %s-%d", b.process, metadata.ErrUnknownTopicOrPartition, topic, partition)
+	}
+	return run, metadata.TopicIDPartition{Topic: t.ID, Partition: partition}, nil
+}

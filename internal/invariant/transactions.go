@@ -1,0 +1,121 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// A Transaction is one state of a transactional id.
+type Transaction struct {
+	ID         string
+	State      string // under Kafka's name
+	Producer   metadata.Producer
+	Partitions []metadata.TopicPartition // that will get a marker
+}
+
+// An Open transaction has records in a leader's log, and no marker.
+type Open struct {
+	In          metadata.TopicPartition
+	Producer    metadata.Producer
+	FirstOffset int64
+}
+
+// CheckOpen returns an error for each transaction that no marker will ever end. They must have been open
+// both before and after the ids were looked at. all says that no id is missing for want of a broker.
+func CheckOpen(open []Open, ids []Transaction, all bool) (broken []error) {
+	byProducer := map[int64]Transaction{}
+	for _, t := range ids {
+		byProducer[t.Producer.ID] = t
+	}
+	for _, o := range open {
+		var why string
+		switch t, known := byProducer[o.Producer.ID]; {
+		case known && !slices.Contains(t.Partitions, o.In):
+			why = fmt.Sprintf("transactional id %q is %s without this partition", t.ID, t.State)
+		case !known && all:
+			why = "no transactional id has that producer"
+		default:
+			continue
+		}
+		broken = append(broken, fmt.Errorf("%v: the transaction of %v hangs from offset %d on: %s", o.In, o.Producer, o.FirstOffset, why))
+	}
+	return broken
+}
+
+// Decisions are how the transactions of each producer were to end in each partition, in their order.
+//
+// Nothing in a log numbers a transaction. With TV2 the epoch of its records does, but with TV1 one
+// epoch has many, each partition takes part in only some of them, and a marker may be there twice. So
+// partitions are not compared with each other, but each with what __transaction_state says.
+type Decisions map[share][]decision
+
+// A share is what one producer, in one epoch, does in one partition.
+type share struct {
+	metadata.Producer
+	metadata.TopicPartition
+}
+
+type decision struct {
+	id            string
+	commit, abort bool // what a marker may say: either, as long as the transaction is Ongoing
+}
+
+func (d decision) allows(marker Batch) bool {
+	return marker.Commit && d.commit || !marker.Commit && d.abort
+}
+
+// Add takes the states in a partition of __transaction_state: without a gap up to the newest one, which
+// was read after the batches that will be checked.
+func (d Decisions) Add(states []Transaction) {
+	first, last := map[string]Transaction{}, map[string]Transaction{}
+	note := func(t Transaction, commit, abort bool) {
+		// Of the epoch in which the states begin, earlier transactions may be missing.
+		if f := first[t.ID]; t.State != "Ongoing" || t.Producer == f.Producer && f.State != "Empty" {
+			return
+		}
+		for _, p := range t.Partitions {
+			at := share{t.Producer, p}
+			d[at] = append(d[at], decision{t.ID, commit, abort})
+		}
+	}
+	for _, t := range states {
+		if _, seen := first[t.ID]; !seen {
+			first[t.ID] = t
+		}
+		if commit, abort := t.State == "PrepareCommit", t.State == "PrepareAbort"; commit || abort {
+			note(last[t.ID], commit, abort) // the state before has the epoch of the records
+		}
+		last[t.ID] = t
+	}
+	for _, t := range last {
+		note(t, true, true)
+	}
+}
+
+// Check returns an error if a partition has committed records that were to be aborted, or the reverse.
+// Each marker that ends records needs a decision of its own, later than that of the marker before.
+// Decisions may be passed over: a transaction need not write to a partition that it has added, and
+// retention or compaction may have removed what it wrote.
+func (d Decisions) Check(in metadata.TopicPartition, batches []Batch) error {
+	open := map[int64]metadata.Producer{}
+	used := map[metadata.Producer]int{}
+	for _, b := range batches {
+		if b.Transactional && !b.Marker {
+			open[b.Producer.ID] = b.Producer
+		}
+		p, ends := open[b.Producer.ID]
+		if !b.Marker || !ends {
+			continue
+		}
+		delete(open, p.ID)
+		all := d[share{p, in}]
+		if i := slices.IndexFunc(all[used[p]:], func(d decision) bool { return d.allows(b) }); i >= 0 {
+			used[p] += i + 1
+		} else if slices.ContainsFunc(all, func(d decision) bool { return !d.allows(b) }) {
+			return fmt.Errorf("%v: a transaction of %q, %v, has ended otherwise than was decided, at offset %d or before", in, all[0].id, p, b.Base)
+		}
+	}
+	return nil
+}
