@@ -35,6 +35,8 @@ type kafkaNodes struct {
 	addrs     []string
 	configs   []string
 	processes []*process
+
+	transacted sync.Once // see kafkaForTransactions
 }
 
 func startKafka(tb testing.TB) *kafkaNodes {

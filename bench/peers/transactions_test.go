@@ -2,12 +2,17 @@ package peers
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
+
+const perTransaction = 100
 
 // BenchmarkTransactions measures how many transactions one producer commits in a second, and how
 // long one takes from its begin until the commit is answered. Each has 100 records for one
@@ -20,20 +25,18 @@ func BenchmarkTransactions(b *testing.B) {
 	}{{"record=100B", 100}, {"record=1KiB", 1 << 10}} {
 		ask := func(b *testing.B, c cluster) { transactions(b, c.(*speaker), payload(record.size)) }
 		b.Run(record.name+"/on=memory", func(b *testing.B) { little.against(b, []contender{inMemory(), ours(3, "memory")}, 1, ask) })
-		b.Run(record.name+"/on=disk", func(b *testing.B) { little.against(b, []contender{onDisk(), ours(3, "disk"), kafka()}, 1, ask) })
+		b.Run(record.name+"/on=disk", func(b *testing.B) { little.against(b, []contender{onDisk(), ours(3, "disk"), kafkaForTransactions()}, 1, ask) })
 	}
 }
 
 func transactions(b *testing.B, s *speaker, value []byte) {
-	const times, records = 1_000, 100
+	const times, records = 1_000, perTransaction
 	p := kgoProducer{s.client(b, kgo.TransactionalID(s.topic))}
 	defer p.close()
 	took, committed := newHistogram(), int64(0)
 	one := func() {
 		began := time.Now()
-		require.NoError(b, p.client.BeginTransaction())
-		require.NoError(b, p.send(value, records))
-		require.NoError(b, p.client.EndTransaction(context.Background(), kgo.TryCommit))
+		require.NoError(b, p.transact(value))
 		_ = took.RecordValue(int64(time.Since(began)))
 		committed++
 	}
@@ -43,6 +46,46 @@ func transactions(b *testing.B, s *speaker, value []byte) {
 	report(b, took)
 	s.requireCommitted(b, committed*records)
 	s.requireRecords(b, committed*(records+1)) // a marker takes an offset
+}
+
+func (p kgoProducer) transact(value []byte) error {
+	if err := p.client.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := p.send(value, perTransaction); err != nil {
+		return err
+	}
+	return p.client.EndTransaction(context.Background(), kgo.TryCommit)
+}
+
+// kafkaForTransactions returns Apache Kafka after its code for transactions has been compiled, too.
+func kafkaForTransactions() contender {
+	c := kafka()
+	c.start = func(tb testing.TB, partitions int) cluster {
+		k := warmKafka(tb)
+		k.transacted.Do(func() { warmTransactions(tb, k) })
+		return newTopic(tb, k, partitions)
+	}
+	return c
+}
+
+// warmTransactions takes many producers, since one alone mostly waits.
+func warmTransactions(tb testing.TB, k *kafkaNodes) {
+	s := newTopic(tb, k, partitions)
+	defer s.close()
+	errs, value, end := make([]error, 16), payload(100), time.Now().Add(30*time.Second)
+	var wg sync.WaitGroup
+	for i := range errs {
+		p := kgoProducer{s.client(tb, kgo.TransactionalID(fmt.Sprint("warm-", i)))}
+		wg.Go(func() {
+			defer p.close()
+			for errs[i] == nil && time.Now().Before(end) {
+				errs[i] = p.transact(value)
+			}
+		})
+	}
+	wg.Wait()
+	require.NoError(tb, errors.Join(errs...))
 }
 
 // requireCommitted checks that a read_committed consumer is given this many records.
