@@ -19,6 +19,7 @@ func TestAnswersAreKafkas(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Strict(), brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig(Config...))
 		c.Unruly("", "noted", offsetsGroup, membersGroup) // offsets are committed that nobody has read
+		c.UnrulyTransactions()                            // markers are written by hand
 		var err error
 		ours, err = Run(t.Context(), func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", c.Addrs()[0]) })
 		require.NoError(t, err)
