@@ -34,7 +34,8 @@ func TestGroupVersionsOfFindCoordinator(t *testing.T) {
 		if v == 0 {
 			return // version 0 knows groups only
 		}
-		for _, c := range append(find(1, "a"), find(9, "a")...) {
+		require.Contains(q, []int32{1, 2}, find(1, "a")[0].NodeID)
+		for _, c := range find(9, "a") {
 			require.NotZero(q, c.ErrorCode)
 			require.EqualValues(q, -1, c.NodeID)
 			require.EqualValues(q, -1, c.Port)

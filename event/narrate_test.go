@@ -163,7 +163,7 @@ func TestNarratorIsQuietAboutInternalPartitions(t *testing.T) {
 	const topic = "__consumer_offsets"
 	var quiet, all Narrator
 	all.Internal = true
-	told := map[Kind]bool{TopicCreated: true, TopicExtended: true, TopicDeleted: true, LogDamaged: true, OffsetsLoaded: true, GroupsWait: true}
+	told := map[Kind]bool{TopicCreated: true, TopicExtended: true, TopicDeleted: true, LogDamaged: true, OffsetsLoaded: true, GroupsWait: true, TransactionsWait: true, TransactionsLoaded: true}
 	for _, e := range story() {
 		if e.Topic == "" {
 			continue

@@ -16,7 +16,7 @@ func TestTheFactsOfDeletedGroupsAreForgotten(t *testing.T) {
 	im := metadata.NewImage("").Apply(1, []metadata.Delta{
 		metadata.GroupChanged{ID: "kept", Whole: true, Facts: consumergroup.AppendFacts(nil, consumergroup.Whole(&consumergroup.Facts{}))},
 	})
-	s := New(t.Context(), Config{Image: func() *metadata.Image { return im }}).newShard(&shards.Leadership{})
+	s := New(t.Context(), Config{Broker: shards.Broker{Image: func() *metadata.Image { return im }}}).newShard(&shards.Leadership{})
 	s.facts["deleted"] = knownGroup{}
 	_, err := s.of(im, "kept")
 	require.NoError(t, err)

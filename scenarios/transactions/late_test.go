@@ -1,0 +1,119 @@
+package transactions
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// A transaction's first batch is late, and comes when the transaction has timed out. Nothing would ever
+// end it (KAFKA-14402).
+func TestKIP890_ProduceAfterAbort(t *testing.T) {
+	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+		p := s.producer(v)
+		p.writes("1", "b")
+		time.Sleep(overdue)
+		s.ErrorIs(p.produce("a", "1"), metadata.ErrInvalidProducerEpoch, "says the id's broker")
+		s.ErrorIs(p.produce("b", "2"), metadata.ErrInvalidProducerEpoch, "says the marker")
+		s.False(s.held("a") || s.held("b"))
+	})
+	// The id's broker has said yes, but the abort overtakes its answer.
+	guarded(t, guard.Ticket, false, true, func(s *story) (hangs bool) {
+		p := s.producer(tv1)
+		s.NoError(p.add("a"))
+		yes := s.between(2, 1, kmsg.AddPartitionsToTxn, brokersim.HoldResponse)
+		produced := meanwhile(func() error { return p.produce("a", "1") })
+		s.NoError(p.end(abort))
+		s.settle()
+		yes.Heal()
+		if err := produced(); guard.Ticket.Holds() {
+			s.ErrorIs(err, metadata.ErrInvalidTxnState)
+		}
+		time.Sleep(overdue)
+		return s.held("a")
+	})
+}
+
+// The copy of a commit arrives when the next transaction is open. Only TV2 can tell.
+func TestKIP890_LateEndTxn(t *testing.T) {
+	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+		p := s.producer(v)
+		p.writes("1", "a")
+		late := p.echo()
+		s.NoError(p.end(commit))
+		p.writes("2", "a")
+		if err := late.end(commit); v == tv1 {
+			s.NoError(err)
+			s.Equal("12", s.read("a"), "as on Kafka")
+		} else {
+			s.ErrorIs(err, metadata.ErrProducerFenced)
+			s.NoError(p.end(abort))
+			s.Equal("1", s.read("a"))
+		}
+	})
+}
+
+// The copy of a commit marker arrives when the next transaction, which has the marker's epoch, has records
+// (KAFKA-19446).
+func TestKIP1228_LateMarkerSameEpoch(t *testing.T) {
+	guarded(t, guard.MarkerEpoch, "1", "12", func(s *story) string {
+		p := s.producer(tv2)
+		p.writes("1", "a")
+		s.NoError(p.end(commit))
+		p.writes("2", "a")
+		if err := s.mark("a", metadata.Marker{Producer: p.Producer, Commit: true, Version: tv2}); guard.MarkerEpoch.Holds() {
+			s.ErrorIs(err, metadata.ErrInvalidProducerEpoch)
+		}
+		s.NoError(p.end(abort))
+		return s.read("a")
+	})
+}
+
+// A producer's records are older than producer.id.expiration.ms, but its marker is not. So the partition
+// still knows which broker of the id is the newest.
+func TestKAFKA9144_IdleProducer(t *testing.T) {
+	guarded(t, guard.CoordinatorEpoch, metadata.ErrTransactionCoordinatorFenced, nil, func(s *story) error {
+		p := s.producer(tv1)
+		p.writes("1", "a")
+		s.kill(1)
+		time.Sleep(2200 * time.Millisecond)
+		s.NoError(p.end(commit))
+		time.Sleep(900 * time.Millisecond)
+		s.NoError(p.send(nil, "a", plain)) // an append has silent producers forgotten
+		return s.mark("a", metadata.Marker{Producer: p.Producer, CoordinatorEpoch: 0})
+	}, brokersim.BrokerConfig("producer.id.expiration.ms=1000"))
+}
+
+// A commit comes around the moment at which its transaction is found overdue. The answer is true.
+func TestKAFKA6119_TimeoutRace(t *testing.T) {
+	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+		p := s.producer(v)
+		p.writes("0", "a")
+		time.Sleep(overdue)
+		scanned := s.last(event.TransactionTimedOut).Time
+		committed := ""
+		for i, late := range []time.Duration{-1, 0, 1} {
+			p = s.producer(v)
+			time.Sleep(scan - time.Since(scanned)%scan + scan/2)
+			p.writes(fmt.Sprint(i+1), "a", "b")
+			time.Sleep(timeout + scan/2 + late)
+			err := p.end(commit)
+			s.True(late == 0 || (err == nil) == (late < 0), "%v late: %v", late, err)
+			if err == nil {
+				committed += fmt.Sprint(i + 1)
+				continue
+			}
+			s.settle()
+			s.ErrorIs(p.end(commit), map[metadata.TransactionVersion]error{tv1: metadata.ErrProducerFenced, tv2: metadata.ErrInvalidTxnState}[v])
+		}
+		s.Equal(committed, s.read("a"))
+		s.Equal(committed, s.read("b"))
+	})
+}
