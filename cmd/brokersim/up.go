@@ -30,6 +30,7 @@ type up struct {
 	features              []string
 	kafkaTimings          bool
 	strict                bool
+	allEvents             bool
 	timescale             float64
 	dataDir               string
 	page                  int // port; below 0: none
@@ -74,6 +75,7 @@ command's standard input. The line "help" lists what there is.`,
 	f.StringVar(&u.dataDir, "data-dir", "", "directory that the cluster lives in, made if it is missing (default: memory)")
 	f.BoolVar(&u.kafkaTimings, "kafka-timings", false, "Kafka's own timeouts (session 9 s, lag 30 s); a killed broker is noticed when its session ends")
 	f.BoolVar(&u.strict, "strict", false, "as unkind to clients as Kafka, wherever this cluster is kinder; includes --kafka-timings")
+	f.BoolVar(&u.allEvents, "all-events", false, "also narrate transactions that simply commit, and the partitions of internal topics")
 	f.IntVar(&u.page, "page", -1, "show the cluster to a browser on this machine; --page=8080 chooses the port (default: a free one)")
 	f.Lookup("page").NoOptDefVal = "0"
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
@@ -112,12 +114,16 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 		defer server.Close()
 		fmt.Fprintf(out, "page: %s\n", server.URL())
 	}
-	narrator := event.Narrator{Zero: started}
+	narrator := event.Narrator{Zero: started, Internal: u.allEvents}
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	var obeying sync.WaitGroup
 	obeying.Go(func() { obey(ctx, c, lines(ctx, in), out, errs) })
-	told := narrator.Tell(out, c.Events(ctx, 0))
+	events := c.Events(ctx, 0)
+	if !u.allEvents {
+		events = withoutRoutine(events)
+	}
+	told := narrator.Tell(out, events)
 	end() // out may have failed
 	fmt.Fprintln(out, narrator.Say(time.Now(), "stopping; interrupt again to stop at once"))
 	err = c.Close() // before the wait: it also cuts short a stop that waits for the coordinator
