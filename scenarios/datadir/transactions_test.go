@@ -101,14 +101,13 @@ func TestADirectoryOfFormat4(t *testing.T) {
 // In testdata/format-3.zip a client has created __transaction_state with three partitions, deleted it,
 // created it with one and added another. Of these steps the second and the last are refused today.
 func TestADirectoryOfFormat3(t *testing.T) {
-	dir := unpack(t, "format-3.zip")
-	in(t, dir, func(t *testing.T, c *brokertest.C) {
+	in(t, unpack(t, "format-3.zip"), func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, clustertest.Values("before", 5), clustertest.Consume(t, c, 5))
 		require.Len(t, c.Snapshot().Partitions, 1+2)
 		require.Equal(t, "compact", config(t, kadm.NewClient(clustertest.Client(t, c)), metadata.TransactionsTopic, "cleanup.policy"))
 		leaveTransactions(t, c)
+		findTransactions(t, c)
 	})
-	in(t, dir, findTransactions)
 }
 
 // A cluster of format 1 learns transactions, and keeps them through the end of all its processes.
