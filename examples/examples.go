@@ -17,6 +17,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/examples/acks/acks"
 	"github.com/brokersim/brokersim/examples/consumer-group/consumergroup"
+	"github.com/brokersim/brokersim/examples/exactly-once/exactlyonce"
 	"github.com/brokersim/brokersim/examples/failover/failover"
 	"github.com/brokersim/brokersim/examples/internal/story"
 	"github.com/brokersim/brokersim/examples/isolated-leader/isolatedleader"
@@ -47,6 +48,7 @@ var All = []Example{
 	{"no-coordinator", "the coordinator dies, and data flow on; only decisions wait", nocoordinator.Run},
 	{"unclean", "what an unclean election loses, and why somebody would allow it", unclean.Run},
 	{"restart-from-disk", "every node is killed or loses power, and starts again from its disk", restartfromdisk.Run},
+	{"exactly-once", "a program dies between writing and committing, with transactions and without", exactlyonce.Run},
 }
 
 // Main is the program of the example called name. Its exit status is 1 if the story broke off or a

@@ -17,14 +17,19 @@ const Topic = "orders"
 // that the two pauses that would hide how fast a failover is are short. By default
 // kgo waits up to 5 s between metadata refreshes and 250 ms between retries.
 func NewClient(c *brokersim.Cluster, opts ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(ClientOptions(c, opts...)...)
+}
+
+// ClientOptions returns the options of NewClient, followed by opts.
+func ClientOptions(c *brokersim.Cluster, opts ...kgo.Opt) []kgo.Opt {
 	pause := 20 * time.Millisecond
-	return kgo.NewClient(append([]kgo.Opt{
+	return append([]kgo.Opt{
 		kgo.SeedBrokers(c.Addrs()...),
 		kgo.Dialer(c.Dial),
 		kgo.MetadataMinAge(pause),
 		kgo.RetryBackoffFn(func(int) time.Duration { return pause }),
 		kgo.UnknownTopicRetries(500), // 10 s at that pace
-	}, opts...)...)
+	}, opts...)
 }
 
 // A Shop places orders. The key of each record is the order's id, so the id's

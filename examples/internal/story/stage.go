@@ -50,6 +50,23 @@ func (s *Stage) Follow(c *brokersim.Cluster, kinds ...event.Kind) {
 	})
 }
 
+// Retell narrates the events of the given kinds that c has had after the one numbered since, and
+// returns the number of the newest. It is for stories that tell only some stretches of time.
+func (s *Stage) Retell(ctx context.Context, c *brokersim.Cluster, since uint64, kinds ...event.Kind) (newest uint64) {
+	if newest = c.Snapshot().Seq; newest == since {
+		return newest
+	}
+	for e := range c.Events(ctx, since) {
+		if slices.Contains(kinds, e.Kind) {
+			s.tell(e)
+		}
+		if e.Seq >= newest {
+			break
+		}
+	}
+	return newest
+}
+
 func (s *Stage) tell(e event.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

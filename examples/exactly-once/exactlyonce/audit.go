@@ -1,0 +1,93 @@
+package exactlyonce
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/examples/internal/story"
+)
+
+// A tally is what a reader of the prices has found.
+type tally struct {
+	orders, priced, duplicates int
+	broken                     []error // the promises that the history finds broken
+}
+
+func (t tally) ok() bool { return t.priced == t.orders && len(t.broken) == 0 }
+
+func (t tally) String() string {
+	return fmt.Sprintf("orders=%d priced=%d lost=%d duplicates=%d", t.orders, t.priced, t.orders-t.priced, t.duplicates)
+}
+
+// A verdict has the tallies without transactions and with them.
+type verdict struct{ without, with tally }
+
+func (v verdict) OK() bool       { return v.without.ok() && v.with.ok() }
+func (v verdict) String() string { return "verdict: " + v.with.String() }
+
+// audit reads the prices as the next program would, counts them, and shows the log around one order.
+func (t *telling) audit(order int64) (tally, error) {
+	all, err := t.read(kgo.ReadUncommitted())
+	if err != nil {
+		return tally{}, err
+	}
+	committed, err := t.read(kgo.ReadCommitted())
+	if err != nil {
+		return tally{}, err
+	}
+	reader, given := t.history.Reader("audit"), map[int64]bool{}
+	for _, r := range committed {
+		if !r.Attrs.IsControl() {
+			reader.Read(r.Topic, r.Partition, r.Offset, string(r.Key))
+			given[r.Offset] = true
+		}
+	}
+	reader.Finished(priced)
+	t.show(all, given, order)
+
+	prices, broken := t.history.Count(priced), t.history.Broken()
+	for _, err := range broken {
+		t.stage.Print("broken: " + err.Error())
+	}
+	return tally{t.history.Count(story.Topic).Acked, prices.Read, prices.Doubled, broken}, nil
+}
+
+// read returns the log of prices with its markers.
+func (t *telling) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
+	client, err := story.NewClient(t.cluster, kgo.ConsumeTopics(priced), kgo.FetchIsolationLevel(level), kgo.KeepControlRecords())
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	p, _ := t.cluster.Snapshot().Partition(priced, 0)
+	for len(log) == 0 || log[len(log)-1].Offset+1 < p.HighWatermark {
+		fetches := client.PollFetches(t.ctx)
+		if err := fetches.Err(); err != nil {
+			return nil, fmt.Errorf("reading the prices: %w", err)
+		}
+		log = append(log, fetches.Records()...)
+	}
+	return log, nil
+}
+
+// show prints the log from the price before an order to the one after it.
+func (t *telling) show(log []*kgo.Record, given map[int64]bool, order int64) {
+	find := func(order int64) int {
+		return slices.IndexFunc(log, func(r *kgo.Record) bool { return string(r.Key) == name(order) })
+	}
+	t.stage.Heading("priced-0 where the program was killed")
+	t.stage.Print("  offset  in the log            a read_committed consumer")
+	for i, last := max(0, find(order-1)), find(order+1); i <= last; i++ {
+		r, marker := log[i], kmsg.ControlRecordKey{}
+		what := fmt.Sprintf("price of %s   skips it", r.Key)
+		if given[r.Offset] {
+			what = fmt.Sprintf("price of %s   takes it", r.Key)
+		} else if r.Attrs.IsControl() && marker.ReadFrom(r.Key) == nil {
+			what = fmt.Sprintf("marker: %v", marker.Type)
+		}
+		t.stage.Print(fmt.Sprintf("  %6d  %s", r.Offset, what))
+	}
+}
