@@ -21,6 +21,9 @@
 // changes without events, so the Recorder looks it up, and takes nothing else from such a look: no effect
 // is seen before its cause. The page itself applies patches and draws. It knows no rule of Kafka.
 //
+// Transactions that go well may be thousands a second, so all but the first few in a row share one line
+// (transactions.go).
+//
 // Start reading at recorder.go, then fold.go, state.go and ask.go; file.go puts the page together, and
 // assets/run.js says what a browser gets.
 package page

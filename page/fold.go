@@ -53,6 +53,10 @@ func fold(s state, e brokersim.Event) tree {
 		return s.foldGroup(e, "CompletingRebalance")
 	case event.GroupStable:
 		return s.foldGroup(e, "Stable")
+	case event.TransactionBegun, event.TransactionPrepared, event.TransactionEnded:
+		return foldTransaction(e)
+	case event.TransactionalIDExpired:
+		return one(nil, "transactions", fmt.Sprint(e.Data["id"]))
 	case event.GroupDeleted:
 		return one(nil, "groups", fmt.Sprint(e.Data["group"]))
 	}

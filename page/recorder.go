@@ -35,7 +35,9 @@ func (r *Recorder) Option() brokersim.Option { return brokersim.Beside(r.follow)
 type run struct {
 	zero    time.Time // the first event's
 	seen    uint64    // the newest event
-	missed  bool      // events were lost: the next look tells what they had changed
+	notable uint64    // the newest one that is neither everyday nor routine
+	stretch stretch
+	missed  bool // events were lost: the next look tells what they had changed
 	start   state
 	now     state
 	lines   []line
@@ -79,9 +81,10 @@ func (r *Recorder) follow(ctx context.Context, c *brokersim.Cluster) {
 		for range c.Progress(ctx) {
 			for ctx.Err() == nil {
 				began := time.Now()
-				current := r.look(t, c.Snapshot())
+				s := c.Snapshot()
+				current := r.look(t, s)
 				_ = clock.Sleep(ctx, max(glance, share*time.Since(began)))
-				if current {
+				if current || r.look(t, s) { // it may have been ahead of the events
 					break
 				}
 			}
@@ -92,6 +95,9 @@ func (r *Recorder) follow(ctx context.Context, c *brokersim.Cluster) {
 	}
 	looking.Wait()
 	r.look(t, c.Snapshot())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.endStretch(t)
 }
 
 func (r *Recorder) begin(s state) *run {
@@ -104,7 +110,8 @@ func (r *Recorder) begin(s state) *run {
 	return t
 }
 
-// add adds a line for an event, unless it is an everyday event of an internal topic.
+// add adds a line for an event, unless it is an everyday event of an internal topic, or one of many
+// routine ones.
 func (r *Recorder) add(t *run, e brokersim.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -115,6 +122,13 @@ func (r *Recorder) add(t *run, e brokersim.Event) {
 			t.numbers[e.Seq] = cause
 		}
 		return
+	}
+	if t.stretch.absorbs(e, t.since(e.Time)) {
+		return
+	}
+	if !routine(e) {
+		t.notable = e.Seq
+		r.endStretch(t)
 	}
 	l := line{
 		Seq: e.Seq, MS: t.since(e.Time), Kind: string(e.Kind), On: e.Node, Cause: cause,
@@ -135,11 +149,15 @@ func (r *Recorder) add(t *run, e brokersim.Event) {
 func (r *Recorder) look(t *run, s brokersim.Snapshot) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.Seq != t.seen || s.Until != t.seen {
+	if s.Seq < t.notable || s.Until > t.seen {
 		return false
 	}
+	if t.stretch.set != nil {
+		r.append(t, line{MS: t.stretch.ms, Set: t.stretch.set})
+		t.stretch.set = nil
+	}
 	next := stateOf(s)
-	next.keep(t.now, !t.missed)
+	next.keep(t.now, !t.missed, s.Seq == t.seen)
 	t.missed = false
 	change, ms := diff(tree(t.now), tree(next)), t.since(s.Time)
 	if change == nil {

@@ -16,7 +16,7 @@ type state tree
 func stateOf(s brokersim.Snapshot) state {
 	t := emptyState()
 	brokers, nodes, parts := t["brokers"].(tree), t["nodes"].(tree), t["parts"].(tree)
-	groups, faults := t["groups"].(tree), t["faults"].(tree)
+	groups, transactions, faults := t["groups"].(tree), t["transactions"].(tree), t["faults"].(tree)
 	for _, b := range s.Brokers {
 		brokers[key(b.ID)] = tree{"process": string(b.Process), "as": string(b.Registration)}
 	}
@@ -31,6 +31,9 @@ func stateOf(s brokersim.Snapshot) state {
 	for _, g := range s.Groups {
 		groups[g.ID] = groupTree(g)
 	}
+	for _, tx := range s.Transactions {
+		transactions[tx.ID] = tree{"state": tx.State, "broker": key(tx.Broker)}
+	}
 	for _, f := range s.Faults {
 		faults[key(f.ID)] = tree{"what": f.What}
 	}
@@ -41,13 +44,16 @@ func stateOf(s brokersim.Snapshot) state {
 }
 
 func emptyState() state {
-	return state{"brokers": tree{}, "nodes": tree{}, "parts": tree{}, "groups": tree{}, "faults": tree{}}
+	return state{"brokers": tree{}, "nodes": tree{}, "parts": tree{}, "groups": tree{}, "transactions": tree{}, "faults": tree{}}
 }
 
 func partitionTree(p brokersim.PartitionState) tree {
 	logs := tree{}
 	for _, r := range p.Replicas {
 		logs[key(r.Broker)] = logTree(r)
+	}
+	if leader, ok := logs[key(p.Leader)].(tree); ok && 0 <= p.LastStable && p.LastStable < p.HighWatermark {
+		leader["stable"] = p.LastStable
 	}
 	return tree{
 		"topic": p.Topic, "leader": int64(p.Leader), "epoch": int64(p.LeaderEpoch), "need": int64(p.MinISR),
@@ -80,8 +86,8 @@ func groupTree(g brokersim.GroupState) tree {
 
 // keep takes over from the state before the logs of replicas that do not run, since the disk of a broker
 // that is down still has them; and, if decisions is set, what only events may change, so that no effect is
-// seen before its cause.
-func (t state) keep(before state, decisions bool) {
+// seen before its cause. newest says that no event has followed t.
+func (t state) keep(before state, decisions, newest bool) {
 	decided := func(now, old tree, keys ...string) {
 		for _, key := range keys {
 			if decisions && old != nil {
@@ -102,6 +108,14 @@ func (t state) keep(before state, decisions bool) {
 	}
 	for id, group := range t["groups"].(tree) {
 		decided(group.(tree), child(before["groups"], id), "state", "generation", "members")
+	}
+	if decisions { // an id that nobody serves is still there, and a look may be older than routine events
+		transactions := t["transactions"].(tree)
+		for id, old := range child(tree(before), "transactions") {
+			if transactions[id] == nil || !newest {
+				transactions[id] = old
+			}
+		}
 	}
 }
 

@@ -38,6 +38,7 @@ class Lane {
     this.numbers = element('small')
     this.hw = element('i', {class: 'hw'})
     this.open = element('i', {class: 'open'})
+    this.held = element('i', {class: 'held'})
     this.reader = element('i', {class: 'reader'})
     this.element = element('div', {class: 'lane'}, element('div', {}, element('b', {}, name), this.role), this.bar, this.numbers)
   }
@@ -65,8 +66,8 @@ class Lane {
     const {from, to, x} = scaleOf(part), place = (e, a, b) => { e.style.left = x(a) + '%'; e.style.width = x(b) - x(a) + '%' }
     this.bar.classList.toggle('cells', to - from <= mostCells)
     const begun = (log.epochs ?? []).filter(([, first], i, all) => (all[i + 1]?.[1] ?? log.end) > Math.max(first, from))
-    const segments = keep(this.bar, [...begun.map(([epoch]) => epoch), 'open', 'hw', 'reader'], key =>
-      ({open: this.open, hw: this.hw, reader: this.reader})[key] ?? element('div', {class: `log e${key % 4}`}))
+    const segments = keep(this.bar, [...begun.map(([epoch]) => epoch), 'open', 'held', 'hw', 'reader'], key =>
+      ({open: this.open, held: this.held, hw: this.hw, reader: this.reader})[key] ?? element('div', {class: `log e${key % 4}`}))
     begun.forEach(([epoch, first], i) => {
       const begin = Math.max(first, log.start ?? 0, from), end = begun[i + 1]?.[1] ?? log.end
       place(segments[i], begin, end)
@@ -78,7 +79,10 @@ class Lane {
     this.hw.style.left = x(log.hw) + '%'
     this.reader.hidden = read === undefined
     if (read !== undefined) this.reader.style.left = x(read) + '%'
-    say(this.numbers, log.end > log.hw ? `HW ${log.hw}, end ${log.end}` : `HW = end ${log.end}`)
+    const held = log.stable < log.hw
+    this.held.hidden = !held
+    if (held) place(this.held, log.stable, log.hw)
+    say(this.numbers, (held ? `last stable ${log.stable}, ` : '') + (log.end > log.hw ? `HW ${log.hw}, end ${log.end}` : `HW = end ${log.end}`))
   }
 }
 

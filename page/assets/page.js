@@ -28,6 +28,8 @@ function draw() {
     if (recording.live) updateControls(e.column.footer, 'broker-' + brokers[i], state.brokers[brokers[i]].process)
   })
   updateGroups($('#groups'), state)
+  updateTransactions($('#transactions'), state, step)
+  $('#held').hidden = $('#transactions').hidden
   story.update(run, predicting)
   drawTimeline($('#timeline'), run, predicting, go)
   const last = run.steps.length - 1
@@ -51,7 +53,7 @@ function drawStep(step) {
 }
 
 /** Begins with a capital letter, unless the first word is a name. */
-const sentence = words => /^(broker|coordinator|topic|group|client|fault|all|the) /.test(words) ? words[0].toUpperCase() + words.slice(1) : words
+const sentence = words => /^(broker|coordinator|topic|group|transaction|transactional|client|fault|all|the) /.test(words) ? words[0].toUpperCase() + words.slice(1) : words
 
 function drawQuorum(state) {
   const nodes = Object.entries(state.nodes).map(([id, {process}]) => {

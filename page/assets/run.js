@@ -9,6 +9,7 @@
  * @property {number} [term]
  * @property {Object<string, Part>} parts  by name, as in "orders-0"
  * @property {Object<string, Group>} groups
+ * @property {Object<string, {state: string, broker: string}>} transactions  by transactional id
  * @property {Object<string, {what: string, node: string}>} faults
  *
  * @typedef {object} Part
@@ -17,7 +18,8 @@
  * @property {number[]} on  its brokers
  * @property {number[]} isr
  * @property {number[]} elr
- * @property {Object<string, {start: number, end: number, hw: number, epochs: [number, number][]}>} logs  by broker
+ * @property {Object<string, {start: number, end: number, hw: number, stable?: number, epochs: [number, number][]}>} logs
+ *   by broker; stable is a leader's last stable offset, while it is below the high watermark
  *
  * @typedef {object} Group
  * @property {string} state

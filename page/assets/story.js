@@ -54,3 +54,23 @@ function updateGroups(box, state) {
 const groupStates = {PreparingRebalance: 'rebalances', CompletingRebalance: 'shares out its partitions', Stable: 'at work', Empty: 'has no members'}
 
 const groupWords = group => `${groupStates[group.state] ?? group.state ?? ''}, generation ${group.generation ?? 0}, ${group.members ?? 0} members`
+
+const mostTransactions = 4
+
+const unfinished = {Ongoing: 'open', PrepareCommit: 'to be committed', PrepareAbort: 'to be aborted'}
+const transactionStates = {...unfinished, Empty: 'not begun', CompleteCommit: 'committed', CompleteAbort: 'aborted'}
+
+/** The transactional ids. Of many, that of the present step and the unfinished ones are named first. */
+function updateTransactions(box, state, step) {
+  const ids = Object.keys(state.transactions), isUnfinished = id => state.transactions[id].state in unfinished
+  box.hidden = ids.length === 0
+  const concerned = Object.keys(step?.set?.transactions ?? {}).filter(id => id in state.transactions)
+  const ranked = [...new Set([...concerned, ...ids.filter(isUnfinished), ...ids])], rest = ranked.slice(mostTransactions)
+  const named = ranked.slice(0, mostTransactions).sort(byName).map(id => {
+    const {state: is, broker} = state.transactions[id]
+    const where = isUp(state.brokers[broker]) ? `at broker ${broker}` : 'waits for a broker'
+    return element('span', {}, `${id}: `, element('b', {}, transactionStates[is] ?? is), `, ${where}`)
+  })
+  box.replaceChildren(element('b', {}, 'Transactions'), ...named,
+    rest.length ? element('span', {}, `and ${rest.length} more, ${rest.filter(isUnfinished).length} of them unfinished`) : '')
+}
