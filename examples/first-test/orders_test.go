@@ -27,8 +27,8 @@ func TestOrdersOutliveTheirLeader(t *testing.T) {
 }
 
 // client returns an ordinary franz-go client that does not sleep through a failover.
-func client(t *testing.T, c *brokertest.C) *kgo.Client {
-	cl, err := kgo.NewClient(
+func client(t *testing.T, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
+	cl, err := kgo.NewClient(append(opts,
 		kgo.SeedBrokers(c.Addrs()...),
 		kgo.Dialer(c.Dial), // needed in virtual time only, where there are no sockets
 		kgo.DefaultProduceTopic("orders"),
@@ -38,7 +38,7 @@ func client(t *testing.T, c *brokertest.C) *kgo.Client {
 		kgo.AlwaysRetryEOF(),                    // a broker that stops hangs up on new connections, too
 		kgo.ProduceRequestTimeout(time.Second),  // these two: after a power loss nobody
 		kgo.RequestTimeoutOverhead(time.Second), // hangs up, and only a timeout ends the wait
-	)
+	)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,11 +28,12 @@ type effect struct {
 	brokers int      // 1 if not set
 	rf      int      // of orders, 1 if not set
 	beside  []string // other configs of orders, the same in every cluster
+	given   []string // other configs of the brokers, likewise
 }
 
 // effects covers every config that is accepted. Configs of topics are checked
 // twice: set on the topic, and set as the broker's default for it.
-var effects = slices.Concat(effectsOnAppends, effectsOnFiles, effectsOnCompaction, effectsOnReplicas, effectsOnBrokers, effectsOnGroups)
+var effects = slices.Concat(effectsOnAppends, effectsOnFiles, effectsOnCompaction, effectsOnReplicas, effectsOnBrokers, effectsOnGroups, effectsOnTransactions)
 
 func TestEveryConfigHasItsEffect(t *testing.T) {
 	for _, e := range effects {
@@ -70,7 +71,7 @@ func TestZeroHasItsEffect(t *testing.T) {
 func (e effect) check(t *testing.T, p place) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(max(1, e.brokers)), brokersim.Coordinators(1),
-			brokersim.BrokerConfig(p.broker...), brokersim.Topic("orders", 1, max(1, e.rf), append(p.topic, e.beside...)...))
+			brokersim.BrokerConfig(append(p.broker, e.given...)...), brokersim.Topic("orders", 1, max(1, e.rf), append(p.topic, e.beside...)...))
 		if p.running != nil {
 			require.NoError(t, p.running(kadm.NewClient(clustertest.Client(t, c))))
 		}
