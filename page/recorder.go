@@ -123,15 +123,18 @@ func (r *Recorder) add(t *run, e brokersim.Event) {
 		}
 		return
 	}
-	if t.stretch.absorbs(e, t.since(e.Time)) {
-		return
-	}
+	ms := t.since(e.Time)
 	if !routine(e) {
 		t.notable = e.Seq
+	}
+	if !routine(e) || ms-t.stretch.ms >= pauseMS {
 		r.endStretch(t)
 	}
+	if t.stretch.absorbs(e, ms) {
+		return
+	}
 	l := line{
-		Seq: e.Seq, MS: t.since(e.Time), Kind: string(e.Kind), On: e.Node, Cause: cause,
+		Seq: e.Seq, MS: ms, Kind: string(e.Kind), On: e.Node, Cause: cause,
 		Say: event.Narrate(e), Why: event.Why(e), Ask: question(t.now, e), Set: fold(t.now, e),
 	}
 	if e.Topic != "" && e.Part >= 0 {

@@ -11,6 +11,9 @@ import (
 // producer has thousands a second, which would bury all else and then push it out of the run.
 const mostRoutine = 6
 
+// pauseMS without a routine event end such a row: who tries transactions by hand sees each of them.
+const pauseMS = 2000
+
 // routine reports whether an event is a step of a transaction that goes well.
 func routine(e brokersim.Event) bool {
 	switch e.Kind {
@@ -22,14 +25,14 @@ func routine(e brokersim.Event) bool {
 	return false
 }
 
-// A stretch is the routine events since the newest event of another kind.
+// A stretch is the routine events since the newest event of another kind, or the newest pause.
 type stretch struct {
 	events int
+	ms     float64 // the time of the newest
 
 	// Of those that got no line:
-	set       tree    // what they changed that no line has yet
-	committed int     // how many were the end of a transaction
-	ms        float64 // the time of the newest
+	set       tree // what they changed that no line has yet
+	committed int  // how many were the end of a transaction
 }
 
 // absorbs reports whether an event is left without a line.
@@ -37,6 +40,7 @@ func (s *stretch) absorbs(e brokersim.Event, ms float64) bool {
 	if !routine(e) {
 		return false
 	}
+	s.ms = ms
 	if s.events++; s.events <= mostRoutine {
 		return false
 	}
@@ -44,7 +48,7 @@ func (s *stretch) absorbs(e brokersim.Event, ms float64) bool {
 		s.set = tree{}
 	}
 	merge(s.set, foldTransaction(e))
-	if s.ms = ms; e.Kind == event.TransactionEnded {
+	if e.Kind == event.TransactionEnded {
 		s.committed++
 	}
 	return true

@@ -44,6 +44,14 @@ func TestThousandsOfCommitsAreOneStep(t *testing.T) {
 	require.Empty(t, b.now["transactions"])
 }
 
+func TestATransactionAfterAPauseIsShown(t *testing.T) {
+	b := newBusy(3)
+	b.stretch.ms -= pauseMS
+	b.happen(true, event.TransactionBegun)
+	require.Len(t, b.lines, mostRoutine+2)
+	require.Equal(t, "1 more transaction is committed", b.lines[mostRoutine].Say)
+}
+
 // No look at a busy cluster is as new as its newest event. The logs must move all the same.
 func TestALookMayBeOlderThanRoutineEvents(t *testing.T) {
 	b := newBusy(10)
