@@ -69,7 +69,7 @@ func (a *asker) roll(ctx context.Context, g Group) (stable bool) {
 
 // groupsAreDone checks that every group becomes Stable and commits everything up to ends, in time.
 func (r *run) groupsAreDone(ends map[metadata.TopicPartition]int64) {
-	until, cancel := context.WithTimeout(context.Background(), patience)
+	until, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	for _, g := range r.plan.Groups {
 		done, stable, at := false, false, map[metadata.TopicPartition]int64{}

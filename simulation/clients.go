@@ -23,6 +23,12 @@ func (r *run) clientOptions(more ...kgo.Opt) []kgo.Opt {
 		kgo.RequestTimeoutOverhead(time.Second), kgo.DialTimeout(time.Second))
 }
 
+// producerOptions returns options for a client that names partitions itself, and whose batches fit every segment.
+func (r *run) producerOptions() []kgo.Opt {
+	return r.clientOptions(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(largestBatch),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProduceRequestTimeout(2*time.Second), kgo.UnknownTopicRetries(-1))
+}
+
 // produce sends records until ctx ends, and waits for the outcome of each.
 func (r *run) produce(ctx context.Context, id int, w Producer) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 100+uint64(id)))
@@ -30,17 +36,14 @@ func (r *run) produce(ctx context.Context, id int, w Producer) {
 	if w.Acks == 1 {
 		acks = kgo.LeaderAck()
 	}
-	opts := []kgo.Opt{
-		kgo.RequiredAcks(acks), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(largestBatch),
-		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProduceRequestTimeout(2 * time.Second), kgo.UnknownTopicRetries(-1),
-	}
+	opts := append(r.producerOptions(), kgo.RequiredAcks(acks))
 	if !w.Idempotent {
 		opts = append(opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(1))
 	}
 	if w.GiveUp > 0 {
 		opts = append(opts, kgo.RecordDeliveryTimeout(w.GiveUp))
 	}
-	cl, err := kgo.NewClient(r.clientOptions(opts...)...)
+	cl, err := kgo.NewClient(opts...)
 	if err != nil {
 		r.wrong("producer: %v", err)
 		return
@@ -53,7 +56,7 @@ func (r *run) produce(ctx context.Context, id int, w Producer) {
 			r.send(cl, w, pick(rng, places...), fmt.Sprintf("p%d", id), n, rng.IntN(2*w.Size))
 		}
 	}
-	flush, cancel := context.WithTimeout(context.Background(), patience)
+	flush, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	if err := cl.Flush(flush); err != nil {
 		r.wrong("producer %d still waits for answers %v after the last fault was healed: %v", id, patience, err)

@@ -36,6 +36,12 @@
 //     came too late, is never shown. The next owner begins at the newest acknowledged
 //     commit, or a newer one, and everything below that was given to a member.
 //     Generations rise. At the end each group is Stable and has committed everything.
+//   - With transactions (Plan.WithTransactions), programs commit, abort, time out, die and
+//     linger as zombies, under either protocol and through a change of it. Readers of what is
+//     committed meet nothing that [history.Records] calls broken, also in topics that are
+//     compacted or age, and a group copies each record of one topic to another exactly once.
+//     No zombie commits, and no last stable offset goes back while its leader leads. Whatever
+//     is open when all is healed has ended after a timeout, a scan and a round of markers.
 //
 // # What may be lost
 //
@@ -45,6 +51,9 @@
 // min.insync.replicas. With flush.messages=1 (Plan.Synced) power may fail as often as
 // it likes, unless disks may also be wiped or rot. Records with acks=1 may be lost
 // whenever a leader changes; they are only counted. No topic allows unclean elections.
+//
+// TV1 takes a request that comes late for one of the next transaction, here as in Kafka. So
+// where it may be spoken, a program starts anew when a request of it has had no answer.
 //
 // # How far a run can be repeated
 //

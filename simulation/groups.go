@@ -77,11 +77,6 @@ func drawGroup(r *rand.Rand, name string) Group {
 }
 
 // workPlaces returns the partitions that groups share.
-func (p Plan) workPlaces() (all []metadata.TopicPartition) {
-	for _, at := range p.places() {
-		if at.Topic == work {
-			all = append(all, at)
-		}
-	}
-	return all
+func (p Plan) workPlaces() []metadata.TopicPartition {
+	return p.placesOf(func(t Topic) bool { return t.Name == work })
 }

@@ -1,7 +1,6 @@
 package simulation_test
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/brokersim/brokersim/internal/clustertest"
@@ -12,14 +11,5 @@ import (
 // lost or comes too late, and when all is healed every group has worked off everything.
 func TestGroups(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	for seed := *from; seed < *from+(*seeds+1)/2; seed++ {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			result := play(t, simulation.FromSeed(seed).WithGroups())
-			if len(result.Wrong) > 0 {
-				t.Errorf("%v\nto play it again: go test -tags synctests ./simulation -run TestGroups -seed %d -seeds 1", result, seed)
-				return
-			}
-			t.Logf("%v", result)
-		})
-	}
+	playSeeds(t, (*seeds+1)/2, simulation.Plan.WithGroups)
 }

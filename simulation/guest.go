@@ -100,7 +100,7 @@ func (r *run) asAdmin(patience time.Duration, f func(context.Context, *kadm.Clie
 		return err
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	adm := kadm.NewClient(cl)
 	adm.SetTimeoutMillis(int32(patience.Milliseconds()))
@@ -114,7 +114,7 @@ func (r *run) guestIsWritten(patience time.Duration, life, n int) (acked []*kgo.
 		return nil, err
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	for i := range n {
 		record := kgo.StringRecord(fmt.Sprintf("life %d, record %d", life, i))
@@ -133,7 +133,7 @@ func (r *run) guestIsRead(acked []*kgo.Record) error {
 		return err
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	for next := 0; next < len(acked); {
 		fetches := cl.PollFetches(ctx)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/brokersim/brokersim/history"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -26,11 +27,12 @@ type Send struct {
 	// acknowledged or not.
 	Idempotent bool
 
-	Began int // when the record was handed over, on the history's clock
-	Ended int // when the client reported the outcome; 0: it has not
+	Ended int // when the client reported the outcome, on the history's clock; 0: it has not
 	// Offset is where the ack says that the record is; -1: the record was not
 	// acknowledged, and nobody knows whether it is in the log.
 	Offset int64
+
+	ordered *history.Send // nil if the record need not survive
 }
 
 // A Read is one record that a reader was given. Reads are kept in the order in which they came.
@@ -63,6 +65,10 @@ type History struct {
 	starts    starts
 	owners    owners
 	groups    groups
+	// order judges the order of what must survive. Losses and duplicates are judged here, by what
+	// a client alone cannot know: numberings, deletions and where each leader's log began.
+	order     history.Records
+	producers map[string]*history.Producer
 }
 
 // tick advances the history's clock. The history is locked until unlock is called.
@@ -86,8 +92,17 @@ func inside[K, L comparable, V any](outer *map[K]map[L]V, key K) map[L]V {
 // Begin notes that a record is handed to the client.
 func (h *History) Begin(s Send) *Send {
 	defer h.tick()()
-	s.Began, s.Offset = h.clock, -1
+	s.Offset = -1
 	h.sends = append(h.sends, &s)
+	if s.Acks == acksAll {
+		if h.producers == nil {
+			h.producers = map[string]*history.Producer{}
+		}
+		if h.producers[s.Producer] == nil || !s.Idempotent { // without numbers, records may overtake each other
+			h.producers[s.Producer] = h.order.Producer(s.Producer)
+		}
+		s.ordered = h.producers[s.Producer].Sending(s.Place.Topic, s.Value)
+	}
 	return &s
 }
 
@@ -96,6 +111,7 @@ func (h *History) Acked(s *Send, offset int64) {
 	defer h.tick()()
 	s.Ended, s.Offset = h.clock, offset
 	if s.Acks == acksAll {
+		s.ordered.Acked(s.Place.Partition, offset)
 		if h.acked == nil {
 			h.acked = map[metadata.TopicPartition]int64{}
 		}
@@ -157,14 +173,13 @@ func (h *History) Check() (Tally, []error) {
 	j.valuesAreThereOnce()
 	j.ackedIsThere(h.sends, h.reads)
 	j.newestIsThere(h.sends, h.reads)
-	j.orderIsKept(h.sends)
 	j.offsetsAreKept(h.groups)
 	j.everythingWasDelivered(h.groups, j.ends())
 	for _, f := range h.groups.facts {
 		j.tally.Generations += len(f.members)
 	}
 	j.tally.Read = len(h.reads)
-	return j.tally, j.wrong
+	return j.tally, append(j.wrong, h.order.Broken()...)
 }
 
 // acksAll is what a producer asks for if its records must survive.
@@ -279,48 +294,6 @@ func (j *judge) ackedIsThere(sends []*Send, reads []Read) {
 				s.Value, s.Producer, s.Offset, s.Place, value, j.places[s.Value])
 		case value != s.Value:
 			j.tally.Forfeited++
-		}
-	}
-}
-
-// orderIsKept checks that a record that was sent after another record of the
-// partition had been acknowledged comes after it in the log, and that the
-// records of one idempotent producer are in the order in which it sent them.
-func (j *judge) orderIsKept(sends []*Send) {
-	acked := map[metadata.TopicPartition][]*Send{}
-	for _, s := range sends {
-		if s.Offset >= 0 && s.Acks == acksAll {
-			acked[s.Place] = append(acked[s.Place], s)
-		}
-	}
-	for place, ss := range acked {
-		j.realTime(place, ss)
-		last := map[string]*Send{}
-		for _, s := range ss { // in the order in which they were sent
-			if before := last[s.Producer]; before != nil && s.Idempotent {
-				j.must(s.Offset > before.Offset, "reordered", "%q at %d of %v was sent by %s after %q, which is at %d",
-					s.Value, s.Offset, place, s.Producer, before.Value, before.Offset)
-			}
-			last[s.Producer] = s
-		}
-	}
-}
-
-// realTime goes through the sends and takes in the acks that came before each of
-// them, to know the highest offset that had been acknowledged by then.
-func (j *judge) realTime(place metadata.TopicPartition, begun []*Send) {
-	ended := slices.SortedFunc(slices.Values(begun), func(a, b *Send) int { return cmp.Compare(a.Ended, b.Ended) })
-	var highest *Send
-	for _, s := range begun {
-		for len(ended) > 0 && ended[0].Ended < s.Began {
-			if highest == nil || ended[0].Offset > highest.Offset {
-				highest = ended[0]
-			}
-			ended = ended[1:]
-		}
-		if highest != nil {
-			j.must(s.Offset > highest.Offset, "reordered", "%q was sent after %q had been acknowledged at offset %d of %v, and is at %d",
-				s.Value, highest.Value, highest.Offset, place, s.Offset)
 		}
 	}
 }

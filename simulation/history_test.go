@@ -152,12 +152,12 @@ func TestCheckFinds(t *testing.T) {
 			h.reads("end", 2, "c")
 		},
 		// A new leader lacked b, and gave an earlier offset away.
-		`sent after "b" had been acknowledged at offset 7`: func(h *tale) {
+		`sent after "b" of p, which is at 7`: func(h *tale) {
 			h.put("b", 7)
 			h.beginAs(simulation.Send{Producer: "other", Place: orders, Value: "c", Acks: -1})
 			h.acked("c", 3)
 		},
-		`"b" at 0 of orders-0 was sent by p after "a"`: func(h *tale) {
+		`"b" of p is at offset 0 of orders-0, though it was sent after "a"`: func(h *tale) {
 			h.begin("a")
 			h.begin("b")
 			h.acked("b", 0)

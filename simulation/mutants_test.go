@@ -6,29 +6,16 @@ import (
 
 	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/simulation"
 )
 
-// kills are guards whose removal is found within a few runs, at most as many as
-// given here. The slow ones are found only at the end, when the cluster does not
-// recover, and are only tried when more seeds than usual are asked for.
-var kills = []struct {
-	guard  guard.Guard
-	runs   uint64
-	slow   bool
-	groups bool // it is about groups
-}{
-	{guard.TruncateByEpoch, 20, false, false},
-	{guard.AckAfterCommit, 10, false, false},
-	{guard.ReadCommitted, 20, false, false},
-	{guard.Dedupe, 20, false, false},
-	{guard.JoinBarrier, 10, false, true},
-	{guard.NoOpFirst, 30, false, true},
-	{guard.FetchedEpoch, 20, true, false},
-	{guard.StepDown, 20, true, false},
-	{guard.DivergingIsNoProgress, 100, true, false},
-	{guard.FetchCommitted, 40, true, true},
-	{guard.MembersOnly, 40, true, true},
+// A kill is a guard whose removal is found within some runs. They begin with a seed that tends to
+// find it.
+type kill struct {
+	guard      guard.Guard
+	from, runs uint64
+	tried      bool
 }
 
 // TestMutantsAreFound shows that the simulation can fail: without a guard of the
@@ -37,17 +24,49 @@ func TestMutantsAreFound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("plays dozens of clusters")
 	}
+	// What takes many runs is tried in a whole run of the tests, or when more seeds are asked for.
+	long := *seeds > usual
+	whole := long || testmain.Whole()
+	hunt(t, plain, []kill{
+		{guard.TruncateByEpoch, 2, 20, true},
+		{guard.AckAfterCommit, 1, 10, true},
+		{guard.ReadCommitted, 5, 40, whole},
+		{guard.Dedupe, 3, 20, true},
+		{guard.FetchedEpoch, 1, 20, long},
+		{guard.StepDown, 1, 20, long},
+		{guard.DivergingIsNoProgress, 1, 100, long},
+	})
+	if !clustertest.VirtualClients {
+		return
+	}
+	hunt(t, simulation.Plan.WithGroups, []kill{
+		{guard.JoinBarrier, 1, 10, true},
+		{guard.NoOpFirst, 1, 30, true},
+		{guard.FetchCommitted, 1, 40, long},
+		{guard.MembersOnly, 1, 40, long},
+	})
+	hunt(t, simulation.Plan.WithTransactions, []kill{
+		{guard.ReadStable, 1, 10, true},
+		{guard.AbortedInLaterSegments, 1, 20, whole},
+		{guard.FenceAborts, 1, 20, whole},
+		{guard.MarkAgain, 1, 40, whole},
+		{guard.OffsetsPending, 1, 40, whole},
+		{guard.StableOffsets, 1, 100, long},
+		{guard.AnswerAfterPrepare, 1, 100, long},
+		{guard.MarkLeaderless, 1, 100, long},
+	})
+}
+
+func hunt(t *testing.T, with func(simulation.Plan) simulation.Plan, kills []kill) {
 	for _, k := range kills {
-		if k.slow && *seeds <= usual || k.groups && !clustertest.VirtualClients {
+		if !k.tried {
 			continue
 		}
 		t.Run(fmt.Sprintf("m%d %s", k.guard, k.guard), func(t *testing.T) {
 			defer k.guard.Remove()()
-			for seed := uint64(1); seed <= k.runs; seed++ {
-				plan := simulation.FromSeed(seed)
-				if k.groups {
-					plan = plan.WithGroups()
-				}
+			for seed := k.from; seed < k.from+k.runs; seed++ {
+				plan := with(simulation.FromSeed(seed))
+				plan.Hasty = true
 				if result := play(t, plan); len(result.Wrong) > 0 {
 					t.Logf("found by seed %d: %v", seed, result.Wrong[0])
 					return

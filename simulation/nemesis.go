@@ -39,7 +39,7 @@ func newNemesis(r *run) *nemesis {
 		run: r, rng: rand.New(rand.NewPCG(r.plan.Seed, 2)), busy: map[string]bool{}, lossy: map[int32]int64{}, rotten: map[int32]bool{},
 		refusals: map[int32][]error{}, slow: map[int32]int{},
 	}
-	for _, f := range slices.Concat(menu, groupMenu) {
+	for _, f := range slices.Concat(menu, groupMenu, transactionMenu) {
 		if slices.Contains(r.plan.Faults, f.name) {
 			n.menu = append(n.menu, f)
 		}

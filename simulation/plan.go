@@ -29,14 +29,17 @@ type Plan struct {
 	Producers               []Producer
 	Readers                 int
 	Groups                  []Group
+	Transactions            *Transactions // nil: there are none
 	OffsetsPartitions       int
 	Guest                   bool     // a topic comes and goes
 	Faults                  []string // names of the enabled faults, a random part of all
 	Every                   time.Duration
 	Length                  time.Duration
+	// Hasty says that the run is cut short when something is wrong. Only its first error counts then.
+	Hasty bool
 }
 
-// A Topic is written to by all producers.
+// A Topic is written to by all producers, or by transactional programs.
 type Topic struct {
 	Name       string
 	Partitions int32
@@ -48,6 +51,8 @@ type Topic struct {
 	// Forgets says that records may be deleted, because of their age or at somebody's request.
 	Forgets   bool
 	Retention time.Duration // 0: for ever
+	// Transactional says that it is the programs' topic, which other producers and readers leave alone.
+	Transactional bool
 }
 
 // A Producer is one client that writes.
@@ -137,7 +142,6 @@ func millis(r *rand.Rand, from, to int) time.Duration {
 
 // options returns the plan as options of package brokersim.
 func (p Plan) options() []brokersim.Option {
-	ms := func(name string, d time.Duration) string { return fmt.Sprintf("%s=%d", name, d.Milliseconds()) }
 	opts := []brokersim.Option{
 		brokersim.Seed(p.Seed), brokersim.Brokers(p.Brokers), brokersim.Coordinators(p.Coordinators),
 		brokersim.SnapshotEvery(p.SnapshotEvery), brokersim.EventCapacity(1 << 15),
@@ -145,7 +149,10 @@ func (p Plan) options() []brokersim.Option {
 			ms("replica.lag.time.max.ms", p.Lag), ms("replica.fetch.wait.max.ms", p.FetchWait), "auto.create.topics.enable=false",
 			ms("log.cleaner.backoff.ms", p.CleanEvery), ms("log.retention.check.interval.ms", p.ForgetEvery)),
 	}
-	if len(p.Groups) > 0 {
+	if p.Transactions != nil {
+		opts = append(opts, p.Transactions.options()...)
+	}
+	if p.OffsetsPartitions > 0 {
 		opts = append(opts, brokersim.BrokerConfig(fmt.Sprintf("offsets.topic.num.partitions=%d", p.OffsetsPartitions), "group.min.session.timeout.ms=1",
 			fmt.Sprintf("min.insync.replicas=%d", offsetsMinISR)))
 		if p.Synced {
@@ -170,6 +177,8 @@ func (p Plan) options() []brokersim.Option {
 	return append(opts, brokersim.Topic("idle", 6, t.RF, fmt.Sprintf("min.insync.replicas=%d", t.MinISR)))
 }
 
+func ms(name string, d time.Duration) string { return fmt.Sprintf("%s=%d", name, d.Milliseconds()) }
+
 // spare returns how many brokers may have lost records at the same time without
 // the loss of a record that was acknowledged by all in-sync replicas: one less
 // than the smallest number of replicas that such an ack may stand for.
@@ -178,7 +187,7 @@ func (p Plan) spare() int {
 	for _, t := range p.Topics {
 		least = min(least, t.MinISR-1)
 	}
-	if len(p.Groups) > 0 {
+	if p.OffsetsPartitions > 0 {
 		least = min(least, offsetsMinISR-1)
 	}
 	return least
@@ -196,9 +205,17 @@ func (p Plan) topic(name string) Topic {
 	return p.Topics[slices.IndexFunc(p.Topics, func(t Topic) bool { return t.Name == name })]
 }
 
-// places returns all partitions.
-func (p Plan) places() (all []metadata.TopicPartition) {
+// places returns the partitions of producers and readers.
+func (p Plan) places() []metadata.TopicPartition {
+	return p.placesOf(func(t Topic) bool { return !t.Transactional })
+}
+
+// placesOf returns the partitions of some topics.
+func (p Plan) placesOf(chosen func(Topic) bool) (all []metadata.TopicPartition) {
 	for _, t := range p.Topics {
+		if !chosen(t) {
+			continue
+		}
 		for i := range t.Partitions {
 			all = append(all, metadata.TopicPartition{Topic: t.Name, Partition: i})
 		}
@@ -218,6 +235,9 @@ func (p Plan) String() string {
 	}
 	for _, g := range p.Groups {
 		fmt.Fprintf(&b, "  group %+v\n", g)
+	}
+	if p.Transactions != nil {
+		fmt.Fprintf(&b, "  transactions %+v\n", *p.Transactions)
 	}
 	fmt.Fprintf(&b, "  %d readers; a guest %v; faults: %s\n", p.Readers, p.Guest, strings.Join(p.Faults, ", "))
 	return b.String()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/history"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -25,6 +27,7 @@ const patience = time.Minute
 type Result struct {
 	Plan     Plan
 	Tally    Tally
+	Counts   history.Counts // of the topics of transactions
 	Wrong    []error
 	Schedule string // what the nemesis did, and when
 	Report   string // the cluster and its last events; only if something is wrong
@@ -34,6 +37,9 @@ type Result struct {
 func (r Result) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%v%v\n", r.Plan, r.Tally)
+	if c := r.Counts; r.Plan.Transactions != nil {
+		fmt.Fprintf(&b, "%d transactions committed, %d aborted, %d of unknown outcome, %d records read committed\n", c.Committed, c.Aborted, c.Unknown, c.Read)
+	}
 	for _, err := range r.Wrong {
 		fmt.Fprintf(&b, "WRONG: %v\n", err)
 	}
@@ -46,9 +52,12 @@ func (r Result) String() string {
 // A run is one run under way.
 type run struct {
 	plan    Plan
+	ctx     context.Context // ends when the run is cut short
+	cut     context.CancelFunc
 	cluster *brokertest.C
 	begun   time.Time
 	history History
+	records history.Records // of the topics of transactions
 	nemesis *nemesis
 
 	mu    sync.Mutex
@@ -61,11 +70,13 @@ type run struct {
 // lends its context and directory but does not fail; the caller looks at the Result.
 func Run(t *testing.T, plan Plan) Result {
 	r := &run{plan: plan, begun: time.Now()}
+	r.ctx, r.cut = context.WithCancel(t.Context())
+	defer r.cut()
 	s := &stage{TB: t, wrong: r.wrong}
 	s.play(func() { r.play(s) })
 	s.clear()
 	tally, wrong := r.history.Check()
-	result := Result{Plan: plan, Tally: tally, Wrong: append(r.bad, wrong...)}
+	result := Result{Plan: plan, Tally: tally, Counts: r.records.Count(), Wrong: slices.Concat(r.bad, wrong, r.records.Broken())}
 	if r.nemesis != nil {
 		result.Schedule = r.nemesis.schedule()
 	}
@@ -87,7 +98,7 @@ func (r *run) play(s *stage) {
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(s.Context(), r.plan.Length)
+	ctx, cancel := context.WithTimeout(r.ctx, r.plan.Length)
 	defer cancel()
 	watching, stop := context.WithCancel(s.Context())
 
@@ -99,6 +110,7 @@ func (r *run) play(s *stage) {
 		producers.Go(func() { r.produce(ctx, i, w) })
 	}
 	all.Go(r.groupsAtWork(ctx, watching))
+	finishTransactions := r.transactionsAtWork(ctx)
 	if r.plan.Guest {
 		producers.Go(func() { r.comeAndGo(ctx) })
 	}
@@ -109,6 +121,7 @@ func (r *run) play(s *stage) {
 	r.nemesis.rage(ctx)
 	r.heal()
 	r.become(brokersim.FullISR())
+	finishTransactions()
 	producers.Wait()
 	r.become(level())
 	r.finish()
@@ -116,6 +129,9 @@ func (r *run) play(s *stage) {
 		r.guestStays()
 	}
 	r.restart()
+	if r.plan.Transactions != nil {
+		r.readAllCommitted("reader after the restart")
+	}
 	stop()
 	all.Wait()
 	r.cluster.CheckInvariants()
@@ -168,7 +184,7 @@ func (r *run) heal() {
 
 // become waits until cond holds, as it should once everything is healed.
 func (r *run) become(cond brokersim.Cond) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	if err := r.cluster.Wait(ctx, cond); err != nil {
 		r.wrong("after the last fault was healed: %v", err)
@@ -180,7 +196,7 @@ func (r *run) become(cond brokersim.Cond) {
 func (r *run) finish() {
 	ends := r.last()
 	for i := range 2 {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(r.ctx, patience)
 		for n := 0; !r.follow(ctx, fmt.Sprintf("final reader %d.%d", i, n), ends) && ctx.Err() == nil; n++ {
 		}
 		if ctx.Err() != nil {
@@ -201,7 +217,7 @@ func (r *run) last() map[metadata.TopicPartition]int64 {
 		return ends
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	for _, at := range r.plan.places() {
 		s := Send{Producer: "last", Place: at, Value: fmt.Sprint("last/", at), Acks: acksAll, Idempotent: true}
@@ -237,6 +253,9 @@ func (r *run) wrong(format string, args ...any) {
 		r.mu.Lock()
 		r.first = dump.String()
 		r.mu.Unlock()
+	}
+	if r.plan.Hasty {
+		r.cut()
 	}
 }
 

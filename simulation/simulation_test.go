@@ -6,25 +6,32 @@ import (
 	"testing"
 
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/simulation"
 )
 
-// usual is how many seeds are simulated by default.
+// usual is how many seeds are simulated in a whole run of the tests.
 const usual = 12
 
 var (
-	seeds = flag.Uint64("seeds", usual, "how many seeds to simulate")
+	seeds = flag.Uint64("seeds", testmain.Amount[uint64](6, usual), "how many seeds to simulate")
 	from  = flag.Uint64("seed", 1, "the first of them")
 )
 
 // Whatever happens to a cluster at the same time, what was acknowledged is
 // there, once and in order, and when all is healed the cluster recovers.
-func TestSimulation(t *testing.T) {
-	for seed := *from; seed < *from+*seeds; seed++ {
+func TestSimulation(t *testing.T) { playSeeds(t, *seeds, plain) }
+
+func plain(p simulation.Plan) simulation.Plan { return p }
+
+// playSeeds plays what with makes of the plans of n seeds.
+func playSeeds(t *testing.T, n uint64, with func(simulation.Plan) simulation.Plan) {
+	test := t.Name()
+	for seed := *from; seed < *from+n; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			result := play(t, simulation.FromSeed(seed))
+			result := play(t, with(simulation.FromSeed(seed)))
 			if len(result.Wrong) > 0 {
-				t.Errorf("%v\nto play it again: go test -tags synctests ./simulation -run TestSimulation -seed %d -seeds 1", result, seed)
+				t.Errorf("%v\nto play it again: go test -tags synctests ./simulation -run %s -seed %d -seeds 1", result, test, seed)
 				return
 			}
 			t.Logf("%v", result)

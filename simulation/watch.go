@@ -23,6 +23,7 @@ type memory struct {
 	// of what was acknowledged by all.
 	committed int64
 	hws       map[reign]int64 // the newest high watermark of each leader in its epoch
+	lsos      map[reign]int64 // and its newest last stable offset
 }
 
 type reign struct {
@@ -56,7 +57,7 @@ func (w *watch) look() {
 		}
 		m := w.seen[at]
 		if m == nil {
-			m = &memory{leaderEpoch: -1, partitionEpoch: -1, hws: map[reign]int64{}}
+			m = &memory{leaderEpoch: -1, partitionEpoch: -1, hws: map[reign]int64{}, lsos: map[reign]int64{}}
 			w.seen[at] = m
 		}
 		m.committed = max(m.committed, promised[at])
@@ -86,7 +87,7 @@ func (w *watch) members(at metadata.TopicPartition, decided, held brokersim.Part
 	}
 }
 
-// highWatermarks checks that no high watermark goes back while its leader leads.
+// highWatermarks checks that no high watermark or last stable offset goes back while its leader leads.
 func (w *watch) highWatermarks(at metadata.TopicPartition, s brokersim.Snapshot, p brokersim.PartitionState, m *memory) {
 	for _, r := range p.Replicas {
 		if !r.Leads {
@@ -97,7 +98,10 @@ func (w *watch) highWatermarks(at metadata.TopicPartition, s brokersim.Snapshot,
 		if before := m.hws[leads]; r.HW < before {
 			w.run.wrong("%v: the high watermark of broker %d goes back from %d to %d in epoch %d", at, r.Broker, before, r.HW, r.LeaderEpoch)
 		}
-		m.hws[leads] = r.HW
+		if before := m.lsos[leads]; r.LSO < before {
+			w.run.wrong("%v: the last stable offset of broker %d goes back from %d to %d in epoch %d", at, r.Broker, before, r.LSO, r.LeaderEpoch)
+		}
+		m.hws[leads], m.lsos[leads] = r.HW, r.LSO
 		m.committed = max(m.committed, r.HW)
 	}
 }

@@ -1,0 +1,145 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/internal/clock"
+)
+
+// An attempt is a transaction under way.
+type attempt struct {
+	*history.Transaction
+	commit  bool // what the instance means to ask for
+	answers kgo.FirstErrPromise
+	newest  *kgo.Record
+}
+
+// write makes one transaction of records that it draws. In balances some keys are written again
+// and again. Others are committed once and then only aborted, so their first record must stay.
+func (in *instance) write(ctx context.Context) error {
+	a, err := in.begin()
+	if err != nil {
+		return err
+	}
+	lasting := in.lasting
+	for range 1 + in.rng.IntN(in.Burst) {
+		in.written++
+		t, id := in.run.plan.topic(pick(in.rng, entries, entries, balances, balances, recent)), fmt.Sprint(in.name, "/", in.written)
+		rec, expendable := recordOf(t.Name, in.rng.Int32N(t.Partitions), id, in.rng.IntN(600)), t.Name == recent
+		switch {
+		case t.Name != balances:
+		case !a.commit && lasting != "":
+			rec.Key = []byte(lasting)
+		case in.rng.IntN(4) == 0:
+			lasting = id
+		default:
+			rec.Key, expendable = fmt.Append(nil, "key", in.rng.IntN(t.Keys)), true
+		}
+		if s := in.send(ctx, a, rec); expendable {
+			s.Expendable()
+		}
+		if in.rng.IntN(3) == 0 {
+			in.rest(ctx)
+		}
+	}
+	committed, err := in.end(ctx, a)
+	if committed {
+		in.lasting = lasting
+	}
+	if in.rng.IntN(2) == 0 { // else the next transaction races with the markers of this one
+		in.rest(ctx)
+	}
+	return err
+}
+
+// copy makes one transaction of what it polls.
+func (in *instance) copy(ctx context.Context) error {
+	many := 4 * in.Burst
+	if in.wild.Err() != nil {
+		many = 1000 // to work off what is left
+	}
+	polled := in.session.PollRecords(ctx, many).Records()
+	if len(polled) == 0 {
+		return clock.Sleep(ctx, 10*time.Millisecond)
+	}
+	a, err := in.begin()
+	if err != nil {
+		return err
+	}
+	reader := in.run.records.Reader(in.name)
+	for _, rec := range polled {
+		reader.Read(rec.Topic, rec.Partition, rec.Offset, idOf(rec))
+		a.Consumed(copiers, rec.Topic, rec.Partition, rec.Offset)
+		in.send(ctx, a, recordOf(copies, rec.Partition, idOf(rec), 0))
+	}
+	_, err = in.end(ctx, a)
+	return err
+}
+
+func (in *instance) begin() (*attempt, error) {
+	if err := in.cl.BeginTransaction(); err != nil {
+		return nil, err
+	}
+	return &attempt{Transaction: in.producer.Begin(), commit: in.wild.Err() != nil || in.rng.IntN(4) > 0}, nil
+}
+
+func (in *instance) send(ctx context.Context, a *attempt, rec *kgo.Record) *history.Send {
+	s, answered := a.Sending(rec.Topic, idOf(rec)), a.answers.Promise()
+	a.newest = rec
+	in.cl.Produce(ctx, rec, func(rec *kgo.Record, err error) {
+		if err == nil {
+			s.Acked(rec.Partition, rec.Offset)
+		}
+		answered(rec, err)
+	})
+	return s
+}
+
+// end commits or aborts once all records are answered. Now and then the request is late: it comes
+// when the group has given the inputs to another member, or races with the timeout.
+func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err error) {
+	if err := in.cl.Flush(ctx); err != nil {
+		return false, err
+	}
+	commit := a.answers.Err() == nil && a.commit
+	in.rest(ctx)
+	if t := in.run.plan.Transactions; in.wild.Err() == nil && in.rng.IntN(20) == 0 {
+		in.stall.Store(int64(pick(in.rng, t.Session*3/2, t.Timeout+between(in.rng, 0, t.Scan))))
+	}
+	fenced := commit && in.fenced(a.newest)
+	if commit && !fenced {
+		a.Committing()
+	} else {
+		a.Aborted()
+	}
+	if in.Copies {
+		committed, err = in.session.End(ctx, kgo.TransactionEndTry(commit))
+	} else {
+		err = in.cl.EndTransaction(ctx, kgo.TransactionEndTry(commit))
+		committed = commit && err == nil
+	}
+	switch {
+	case committed && fenced:
+		in.run.wrong("%s committed %q in epoch %d, after another instance had begun with a later one", in.name, idOf(a.newest), a.newest.ProducerEpoch)
+	case committed:
+		a.Committed()
+	case err == nil:
+		a.Aborted()
+	}
+	return committed, err
+}
+
+func (in *instance) rest(ctx context.Context) { clock.Sleep(ctx, between(in.rng, 0, 2*in.Rest)) }
+
+// recordOf returns a record that has its id as key, and at the beginning of its value.
+func recordOf(topic string, partition int32, id string, padding int) *kgo.Record {
+	return &kgo.Record{Topic: topic, Partition: partition, Key: []byte(id), Value: []byte(id + strings.Repeat(" ", padding))}
+}
+
+func idOf(rec *kgo.Record) string { return strings.TrimSpace(string(rec.Value)) }
