@@ -20,7 +20,7 @@ import (
 // TestTransactionsAgainstModel interleaves the transactions of three producers with all that can happen
 // to a log. From any offset, a consumer with read_committed must get what is committed, and nothing else.
 func TestTransactionsAgainstModel(t *testing.T) {
-	fewerChecks(t, compactionShare)
+	fewerChecks(t, 2*compactionShare)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &transacting{
 			disk:    vfs.NewMem(rapid.Uint64Range(0, 1000).Draw(t, "seed")),
