@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -204,7 +205,11 @@ func (c *Cluster) Dial(ctx context.Context, network, addr string) (net.Conn, err
 	defer cancel()
 	addr = c.behind(addr)
 	if c.cfg.inMemory {
-		return c.clients.DialContext(ctx, network, addr)
+		conn, err := c.clients.DialContext(ctx, network, addr)
+		if err != nil {
+			clock.Sleep(ctx, errorTakes) // or a client that dials again at once would stop virtual time
+		}
+		return conn, err
 	}
 	var d net.Dialer
 	return d.DialContext(ctx, network, addr)

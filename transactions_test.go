@@ -89,3 +89,15 @@ func TestFaultsHitTransactions(t *testing.T) {
 		require.ErrorIs(t, cl.EndTransaction(t.Context(), kgo.TryCommit), kerr.ProducerFenced)
 	})
 }
+
+// With TV1, franz-go dials the dead broker of its id without a pause, until time has passed.
+func TestARefusedConnectionTakesTime(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Brokers(1))
+		require.NoError(t, c.Broker(1).Kill())
+		began := time.Now()
+		_, err := c.Dial(t.Context(), "tcp", c.Addrs()[0])
+		require.Error(t, err)
+		require.Positive(t, time.Since(began))
+	})
+}
