@@ -8,5 +8,5 @@
 // connections end at once and it gets no others, as when its process is killed.
 //
 // failover_test.go has the same clients write with every codec while a leader dies, and counts what
-// is read back.
+// is read back. transactions_test.go has their programs for package pricing.
 package clients

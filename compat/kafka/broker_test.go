@@ -18,7 +18,7 @@ import (
 // from 22000 on, and returns its address once it accepts clients. The test's end ends it.
 func startBroker(t *testing.T, config ...string) (addr string) {
 	t.Helper()
-	jars, dir, addrs := kafka(t), t.TempDir(), freeAddrs(t, 2)
+	dir, addrs := t.TempDir(), freeAddrs(t, 2)
 	addr, controller := addrs[0], addrs[1]
 	file := filepath.Join(dir, "node.properties")
 	text := fmt.Appendf(nil, `process.roles=broker,controller
@@ -32,11 +32,11 @@ log.dirs=%[3]s
 		text = append(append(text, line...), '\n')
 	}
 	require.NoError(t, os.WriteFile(file, text, 0o644))
-	out, err := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars, "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", file).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "java", javaArgs(t, "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", file)...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
 	var said bytes.Buffer
-	broker := exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m", "-cp", jars, "kafka.Kafka", file)
+	broker := exec.Command("java", javaArgs(t, "kafka.Kafka", file)...)
 	broker.Stdout, broker.Stderr = &said, &said
 	broker.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // if the test is ended from outside
 	require.NoError(t, broker.Start())

@@ -11,4 +11,6 @@
 // complaints, and dump_test.go puts the two together.
 //
 // answers_test.go starts a real Kafka and asks it what scenarios/answers asks brokersim.
+// pricing_test.go runs Java's transactional producer and Kafka Streams against a cluster, and
+// transactions_test.go runs kafka-transactions and kafka-features.
 package kafka

@@ -99,7 +99,7 @@ func copies(t *testing.T, logs []string) (dirs []string) {
 
 func openWithKafka(t *testing.T, stopped, then string, logs []string) (all []opened) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "java", append([]string{"-Xmx512m", "-cp", kafka(t), "Open.java", stopped, then}, logs...)...)
+	cmd := exec.CommandContext(t.Context(), "java", append(javaArgs(t, "Open.java", stopped, then), logs...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	require.NoError(t, err)

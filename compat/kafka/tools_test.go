@@ -32,10 +32,16 @@ func kafka(t *testing.T) string {
 	return jars
 }
 
+// javaArgs returns what java needs to run a short program, a class or a source file, with Kafka's jars.
+func javaArgs(t *testing.T, program string, args ...string) []string {
+	t.Helper()
+	return append([]string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m", "-cp", kafka(t), program}, args...)
+}
+
 // dumpTool runs DumpLogSegments on files. Its output includes its standard error.
 func dumpTool(t *testing.T, files []string, flags ...string) (out string, complaints []string) {
 	t.Helper()
-	args := append([]string{"-Xmx512m", "-cp", kafka(t), "kafka.tools.DumpLogSegments"}, flags...)
+	args := javaArgs(t, "kafka.tools.DumpLogSegments", flags...)
 	cmd := exec.CommandContext(t.Context(), "java", append(args, "--files", strings.Join(files, ","))...)
 	var both bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &both, &both
