@@ -1,4 +1,5 @@
 """The program of package pricing, with confluent-kafka: pricing.py BROKERS"""
+import faulthandler
 import sys
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
@@ -15,7 +16,7 @@ def price(orders):
         producer.produce("priced", b"priced " + order.value(), order.key())
     producer.flush()
     try:
-        producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata())
+        send_offsets()
         if input("commit?\n") != "true":
             return False
         producer.commit_transaction()
@@ -24,6 +25,15 @@ def price(orders):
         if e.args[0].txn_requires_abort():
             return False
         raise
+
+
+def send_offsets():
+    """Ends the process if librdkafka waits for a group's broker that is gone: see docs/clients.md."""
+    faulthandler.dump_traceback_later(5, exit=True)
+    try:
+        producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata())
+    finally:
+        faulthandler.cancel_dump_traceback_later()
 
 
 def poll():

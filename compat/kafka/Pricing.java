@@ -74,6 +74,8 @@ public class Pricing {
         config.putAll(MEMBER);
         config.putAll(Map.of("bootstrap.servers", brokers, "application.id", "pricing", "state.dir", directory,
             "processing.guarantee", "exactly_once_v2", "replication.factor", 3, "commit.interval.ms", 1, "transaction.timeout.ms", 60000));
+        // After a broker's death the assignor waits for its admin client to give up, by default for a minute.
+        config.putAll(Map.of("admin.default.api.timeout.ms", 3000, "admin.request.timeout.ms", 3000));
         var streams = new KafkaStreams(builder.build(), config);
         streams.setUncaughtExceptionHandler(e -> {
             for (Throwable cause = e; cause != null; cause = cause.getCause()) {
