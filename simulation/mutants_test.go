@@ -51,7 +51,7 @@ func TestMutantsAreFound(t *testing.T) {
 		{guard.FenceAborts, 1, 20, whole},
 		{guard.MarkAgain, 1, 40, whole},
 		{guard.OffsetsPending, 1, 40, whole},
-		{guard.StableOffsets, 1, 100, long},
+		{guard.StableOffsets, 6, 100, long},
 		{guard.AnswerAfterPrepare, 1, 100, long},
 		{guard.MarkLeaderless, 1, 100, long},
 	})
