@@ -25,7 +25,9 @@ func BenchmarkTransactions(b *testing.B) {
 	}{{"record=100B", 100}, {"record=1KiB", 1 << 10}} {
 		ask := func(b *testing.B, c cluster) { transactions(b, c.(*speaker), payload(record.size)) }
 		b.Run(record.name+"/on=memory", func(b *testing.B) { little.against(b, []contender{inMemory(), ours(3, "memory")}, 1, ask) })
-		b.Run(record.name+"/on=disk", func(b *testing.B) { little.against(b, []contender{onDisk(), ours(3, "disk"), kafkaForTransactions()}, 1, ask) })
+		b.Run(record.name+"/on=disk", func(b *testing.B) {
+			little.against(b, []contender{onDisk(), ours(3, "disk"), kafkaForTransactions()}, 1, ask)
+		})
 	}
 }
 
