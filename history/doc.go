@@ -69,5 +69,5 @@
 // sessions have ended, and it is judged when the test is over.
 //
 // Start reading at records.go or group.go (what is reported). What must hold is in the files whose
-// names end in _judge.go.
+// names end in "judge".
 package history

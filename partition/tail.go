@@ -217,6 +217,9 @@ func (t *tail) lend(spans []slab.Span, r *reading) (lent []slab.Span, ok bool) {
 			return spans, false
 		}
 		spans, ok = append(spans, b.in.Span(from, to)), true
+		if to < len(b.buf) {
+			break // its next batch does not fit, though the first of the next block may
+		}
 	}
 	return spans, true
 }

@@ -181,3 +181,31 @@ func TestAMixedTailIsBounded(t *testing.T) {
 		require.False(t, ok, "%d batches are still held", back)
 	}
 }
+
+// A batch that is too large for what is left of a read ends the read, even if a smaller one behind it
+// would fit. A reader takes a gap for compaction, and would never ask for the batch again.
+func TestWhatIsLentHasNoGaps(t *testing.T) {
+	log := open(t, vfs.NewMem(1), partition.Config{})
+	const batches = 200
+	for i := range batches {
+		_, err := log.AppendAsLeader(sized([]int{3000, 10, 9000, 700, 10, 2000, 5000}[i%7]), 1, now)
+		require.NoError(t, err)
+	}
+	lent := 0
+	for from := range int64(batches) {
+		spans, ok := log.Lend(nil, from, batches, 8000, true)
+		if !ok {
+			continue
+		}
+		lent++
+		var got []byte
+		for _, s := range spans {
+			got = append(got, s.Bytes()...)
+			s.GiveBack()
+		}
+		want, err := log.Read(nil, from, batches, 8000, true)
+		require.NoError(t, err)
+		require.True(t, bytes.Equal(want, got), "from offset %d", from)
+	}
+	require.Greater(t, lent, batches/4)
+}
