@@ -4,7 +4,8 @@ package broker
 // delete configs of topics, of this broker, or of all brokers, while they run. The request is passed on to
 // the active coordinator. This broker then waits until its own image has the configs.
 //
-// Left out: loggers, client metrics and groups, which have no configs here.
+// The coordinator knows nothing of loggers, client metrics and groups: for them this broker gives the
+// answer (api_bare_configs.go).
 //
 // Versions: the last one of each is flexible.
 
@@ -20,11 +21,16 @@ import (
 
 func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Response {
 	resp, ok := carryOut[kmsg.Response](ctx, b, req, req)
-	changes, _, validateOnly := wire.ConfigChanges(req)
+	changes, malformed, validateOnly := wire.ConfigChanges(req)
+	answers := wire.ConfigAnswers(resp)
+	for i, c := range changes {
+		if i < len(answers) && malformed[i] == nil && whyBare[kmsg.ConfigResourceType(c.Type)] != "" {
+			answers[i].Set(b.alterBare(c))
+		}
+	}
 	if !ok || validateOnly {
 		return resp
 	}
-	answers := wire.ConfigAnswers(resp)
 	b.awaitImage(ctx, func(im *metadata.Image) bool {
 		for i, c := range changes {
 			if i < len(answers) && answers[i].Done() && !made(im, c) {

@@ -3,15 +3,14 @@ package broker
 // DescribeConfigs (key 32), versions 0 to 4: the configs of topics and of this broker, where each
 // value comes from, and what it means. Only package metadata knows which configs there are.
 //
-// Left out: the configs of loggers, client metrics and groups (INVALID_REQUEST), and those of other
-// brokers, which have to be asked themselves. No config is sensitive.
+// Left out: the configs of other brokers, which have to be asked themselves. Loggers, client metrics
+// and groups have none (api_bare_configs.go). No config is sensitive.
 //
 // Versions: 1 sources and synonyms; 3 types and documentation; 4 flexible.
 
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -56,12 +55,15 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 		if name == "" {
 			return b.Image().DescribeAllBrokers(), nil
 		}
-		if name != strconv.Itoa(int(b.cfg.ID)) {
-			return nil, fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, b.cfg.ID, name)
+		if err := b.checkOwnName(name); err != nil {
+			return nil, err
 		}
 		return b.cfg.config().DescribeBroker(), nil
 	default:
-		return nil, fmt.Errorf("%w: configs of resource type %d are not described", metadata.ErrInvalidRequest, kind)
+		if whyBare[kind] != "" {
+			return nil, b.checkBare(kind, name)
+		}
+		return nil, fmt.Errorf("%w: no resource has type %d", metadata.ErrInvalidRequest, kind)
 	}
 }
 

@@ -38,8 +38,10 @@ func (b *Broker) listConfigResources(req *kmsg.ListConfigResourcesRequest) kmsg.
 	for t := range im.Topics() {
 		add(kmsg.ConfigResourceTypeTopic, t.Name)
 	}
-	for _, broker := range im.Brokers() {
-		add(kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(broker.ID)))
+	for _, kind := range []kmsg.ConfigResourceType{kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeBrokerLogger} {
+		for _, broker := range im.Brokers() {
+			add(kind, strconv.Itoa(int(broker.ID)))
+		}
 	}
 	return resp
 }

@@ -247,7 +247,7 @@ func TestDescribeConfigsInEveryVersion(t *testing.T) {
 				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"},
 				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "2"},
 				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: ""},
-				{ResourceType: kmsg.ConfigResourceTypeBrokerLogger, ResourceName: "1"},
+				{ResourceType: kmsg.ConfigResourceTypeBrokerLogger, ResourceName: "7"},
 			}
 			resp := ask[*kmsg.DescribeConfigsResponse](t, c.client(1), req)
 			require.Len(t, resp.Resources, len(req.Resources))

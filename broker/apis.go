@@ -24,7 +24,8 @@ import (
 // The heartbeats of the newer group protocols are listed as well, as by a Kafka that has them
 // switched off (group.coordinator.rebalance.protocols), and refused with UNSUPPORTED_VERSION.
 // Clients built on librdkafka wait for ever if they are not listed; the others then fail at once, or
-// take the classic protocol.
+// take the classic protocol. So it is with the requests that administer such groups: a client that is
+// refused ConsumerGroupDescribe goes on to DescribeGroups.
 func (b *Broker) table() apis {
 	return apis{
 		serve(kmsg.Produce, 3, 13, b.produce, prompt),
@@ -52,12 +53,19 @@ func (b *Broker) table() apis {
 		serve(kmsg.EndTxn, 0, 5, waiting(b.transactions.EndTxn)),
 		serve(kmsg.WriteTxnMarkers, 1, 2, b.writeTxnMarkers, prompt),
 		serve(kmsg.TxnOffsetCommit, 0, 6, waiting(b.groups.TxnOffsetCommit)),
+		serve(kmsg.DescribeACLs, 1, 3, explained(kerr.SecurityDisabled)),
+		serve(kmsg.CreateACLs, 1, 3, explained(kerr.SecurityDisabled)),
+		serve(kmsg.DeleteACLs, 1, 3, explained(kerr.SecurityDisabled)),
 		serve(kmsg.DescribeConfigs, 0, 4, simple(b.describeConfigs)),
 		serve(kmsg.AlterReplicaLogDirs, 1, 2, simple(b.alterReplicaLogDirs)),
 		serve(kmsg.DescribeLogDirs, 1, 5, simple(b.describeLogDirs)),
 		serve(kmsg.AlterConfigs, 0, 2, forwarded(b, b.alterConfigs), decided),
 		serve(kmsg.SASLAuthenticate, 0, 2, refused(kerr.IllegalSaslState), early),
 		serve(kmsg.CreatePartitions, 0, 3, forwarded(b, b.createPartitions), decided),
+		serve(kmsg.CreateDelegationToken, 1, 3, simple(refuseToken)),
+		serve(kmsg.RenewDelegationToken, 1, 2, simple(refuseToken)),
+		serve(kmsg.ExpireDelegationToken, 1, 2, simple(refuseToken)),
+		serve(kmsg.DescribeDelegationToken, 1, 3, simple(refuseToken)),
 		serve(kmsg.DeleteGroups, 0, 3, replying(b.groups.DeleteGroups)),
 		serve(kmsg.ElectLeaders, 0, 2, forwarded(b, b.electLeaders), decided),
 		serve(kmsg.IncrementalAlterConfigs, 0, 1, forwarded(b, b.alterConfigs), decided),
@@ -65,6 +73,8 @@ func (b *Broker) table() apis {
 		serve(kmsg.ListPartitionReassignments, 0, 0, forwarded(b, b.passOn)),
 		serve(kmsg.OffsetDelete, 0, 0, replying(b.groups.OffsetDelete)),
 		serve(kmsg.AlterClientQuotas, 0, 1, forwarded(b, b.passOn), decided),
+		serve(kmsg.DescribeUserSCRAMCredentials, 0, 0, simple(describeCredentials)),
+		serve(kmsg.AlterUserSCRAMCredentials, 0, 0, simple(alterCredentials)),
 		serve(kmsg.DescribeQuorum, 0, 2, forwarded(b, b.passOn)),
 		serve(kmsg.UpdateFeatures, 0, 2, forwarded(b, b.updateFeatures), decided),
 		serve(kmsg.DescribeCluster, 0, 2, b.describeCluster),
@@ -73,9 +83,19 @@ func (b *Broker) table() apis {
 		serve(kmsg.DescribeTransactions, 0, 0, waiting(b.transactions.DescribeTransactions)),
 		serve(kmsg.ListTransactions, 0, 2, simple(b.transactions.ListTransactions)),
 		serve(kmsg.ConsumerGroupHeartbeat, 0, 1, refused(kerr.UnsupportedVersion)),
+		serve(kmsg.ConsumerGroupDescribe, 0, 1, refused(kerr.UnsupportedVersion)),
 		serve(kmsg.DescribeTopicPartitions, 0, 0, b.describeTopicPartitions),
 		serve(kmsg.ListConfigResources, 0, 1, simple(b.listConfigResources)),
 		serve(kmsg.ShareGroupHeartbeat, 1, 1, refused(kerr.UnsupportedVersion)),
+		serve(kmsg.ShareGroupDescribe, 1, 1, refused(kerr.UnsupportedVersion)),
+		serve(kmsg.AddRaftVoter, 0, 1, simple(b.addRaftVoter)),
+		serve(kmsg.RemoveRaftVoter, 0, 0, simple(b.removeRaftVoter)),
+		serve(kmsg.StreamsGroupHeartbeat, 0, 1, refused(kerr.UnsupportedVersion)),
+		serve(kmsg.StreamsGroupDescribe, 0, 1, refused(kerr.UnsupportedVersion)),
+		serve(kmsg.DescribeShareGroupOffsets, 0, 1, refused(kerr.UnsupportedVersion)),
+		serve(kmsg.AlterShareGroupOffsets, 0, 0, explained(kerr.UnsupportedVersion)),
+		serve(kmsg.DeleteShareGroupOffsets, 0, 0, explained(kerr.UnsupportedVersion)),
+		serve(kmsg.UnregisterController, 0, 0, explained(kerr.UnsupportedVersion)),
 	}
 }
 
@@ -131,6 +151,14 @@ func replying[Q kmsg.Request](f func(context.Context, Q) wire.Reply) handler[Q] 
 // refused handles a request that is listed and always refused.
 func refused(with *kerr.Error) handler[kmsg.Request] {
 	return func(_ context.Context, r *wire.Request, _ kmsg.Request) wire.Reply { return refusal(r, with.Code) }
+}
+
+// explained is refused for a request of a missing feature whose answer, in Kafka, has words.
+func explained(with *kerr.Error) handler[kmsg.Request] {
+	return simple(func(req kmsg.Request) kmsg.Response {
+		_, why := missing(req)
+		return wire.ExplainedAnswer(req, with.Code, why)
+	})
 }
 
 // on returns the part of the table that a listener serves.

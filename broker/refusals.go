@@ -85,24 +85,45 @@ func (b *Broker) reportMissing(r *wire.Request) {
 // shareKey is the type of FindCoordinator's keys that name a share group.
 const shareKey = 2
 
+// Reasons that answers give, too.
+const (
+	noAuthentication = "nobody has to authenticate here"
+	staticQuorum     = "the coordinator nodes are fixed; choose their number when the cluster is made"
+)
+
 // missing returns the missing feature that a request belongs to, and what to do about it; "" if it
-// belongs to none.
+// belongs to none. ConsumerGroupDescribe belongs to none: clients try it first for every group.
 func missing(req kmsg.Request) (what, why string) {
 	const (
 		shareGroups = "share groups"
 		noShares    = "there are only consumer groups here"
+		onlyClassic = "groups have only the classic protocol here; set group.protocol=classic"
 	)
 	switch req := req.(type) {
 	case *kmsg.SASLHandshakeRequest, *kmsg.SASLAuthenticateRequest:
-		return "SASL", "nobody has to authenticate here; set security.protocol=PLAINTEXT"
+		return "SASL", noAuthentication + "; set security.protocol=PLAINTEXT"
 	case *kmsg.FindCoordinatorRequest:
 		if req.CoordinatorType == shareKey {
 			return shareGroups, noShares
 		}
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		return "group.protocol=consumer", "groups have only the classic protocol here; set group.protocol=classic"
-	case *kmsg.ShareGroupHeartbeatRequest:
+		return "group.protocol=consumer", onlyClassic
+	case *kmsg.ShareGroupHeartbeatRequest, *kmsg.ShareGroupDescribeRequest, *kmsg.DescribeShareGroupOffsetsRequest,
+		*kmsg.AlterShareGroupOffsetsRequest, *kmsg.DeleteShareGroupOffsetsRequest:
 		return shareGroups, noShares
+	case *kmsg.StreamsGroupHeartbeatRequest, *kmsg.StreamsGroupDescribeRequest:
+		return "group.protocol=streams", onlyClassic
+	case *kmsg.DescribeACLsRequest, *kmsg.CreateACLsRequest, *kmsg.DeleteACLsRequest:
+		return "ACLs", "there is no authorizer here; everybody may do everything"
+	case *kmsg.CreateDelegationTokenRequest, *kmsg.RenewDelegationTokenRequest, *kmsg.ExpireDelegationTokenRequest,
+		*kmsg.DescribeDelegationTokenRequest:
+		return "delegation tokens", noAuthentication
+	case *kmsg.AlterUserSCRAMCredentialsRequest:
+		if len(req.Upsertions) > 0 {
+			return "SCRAM credentials", noAuthentication
+		}
+	case *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest, *kmsg.UnregisterControllerRequest:
+		return "a change of the quorum", staticQuorum
 	}
 	return "", ""
 }

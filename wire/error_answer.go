@@ -2,6 +2,7 @@ package wire
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,8 +18,32 @@ func ErrorAnswer(req kmsg.Request, code int16) kmsg.Response {
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
 	mirror(reflect.ValueOf(resp).Elem(), reflect.ValueOf(req).Elem(), code)
+	if alter, ok := req.(*kmsg.AlterUserSCRAMCredentialsRequest); ok {
+		results := &resp.(*kmsg.AlterUserSCRAMCredentialsResponse).Results
+		mirrorList(reflect.ValueOf(results).Elem(), reflect.ValueOf(usersOf(alter)), code)
+	}
 	placeError(resp, code)
 	return resp
+}
+
+// ExplainedAnswer is ErrorAnswer with a message beside each error that has room for one.
+func ExplainedAnswer(req kmsg.Request, code int16, message string) kmsg.Response {
+	resp := ErrorAnswer(req, code)
+	explain(reflect.ValueOf(resp).Elem(), reflect.ValueOf(&message))
+	return resp
+}
+
+func explain(item, message reflect.Value) {
+	if code, room := item.FieldByName("ErrorCode"), item.FieldByName("ErrorMessage"); code.IsValid() && room.IsValid() && code.Int() != 0 {
+		room.Set(message)
+	}
+	for i := range item.NumField() {
+		if list := item.Field(i); list.Kind() == reflect.Slice && list.Type().Elem().Kind() == reflect.Struct {
+			for j := range list.Len() {
+				explain(list.Index(j), message)
+			}
+		}
+	}
 }
 
 // ErrorAnswerFrame is ErrorAnswer for encoded messages: it takes a request frame and returns a
@@ -50,8 +75,10 @@ func mirror(resp, req reflect.Value, code int16) {
 		named := req.FieldByName(name)
 		switch {
 		case field.Kind() == reflect.Slice:
-			if other := req.FieldByName(namedBy[name]); other.IsValid() && other.Len() > 0 {
-				named = other
+			for _, by := range namedBy[name] {
+				if other := req.FieldByName(by); other.IsValid() && other.Len() > 0 {
+					named = other
+				}
 			}
 			if dirs := req.FieldByName("Dirs"); dirs.IsValid() && !named.IsValid() { // AlterReplicaLogDirs
 				named = topicsOf(dirs)
@@ -68,10 +95,24 @@ func mirror(resp, req reflect.Value, code int16) {
 
 // namedBy has the lists of answers whose items are named in a list of another name in the request,
 // in some versions or in all.
-var namedBy = map[string]string{
-	"Topics":            "TopicNames",       // DeleteTopics before version 6
-	"Coordinators":      "CoordinatorKeys",  // FindCoordinator
-	"TransactionStates": "TransactionalIDs", // DescribeTransactions
+var namedBy = map[string][]string{
+	"Topics":            {"TopicNames"},           // DeleteTopics before version 6
+	"Coordinators":      {"CoordinatorKeys"},      // FindCoordinator
+	"TransactionStates": {"TransactionalIDs"},     // DescribeTransactions
+	"Groups":            {"GroupIDs"},             // ShareGroupDescribe
+	"Results":           {"Creations", "Filters"}, // CreateACLs, DeleteACLs
+}
+
+// usersOf returns the users whose credentials a request changes, each once.
+func usersOf(req *kmsg.AlterUserSCRAMCredentialsRequest) (users []string) {
+	for _, d := range req.Deletions {
+		users = append(users, d.Name)
+	}
+	for _, u := range req.Upsertions {
+		users = append(users, u.Name)
+	}
+	slices.Sort(users)
+	return slices.Compact(users)
 }
 
 // topicsOf returns the topics of all directories in one list.
@@ -113,6 +154,7 @@ func identify(item, id reflect.Value, code int16) {
 		switch field := item.Field(i); {
 		case item.Type().Field(i).Name == "ErrorCode":
 			field.SetInt(int64(code))
+		case item.Type().Field(i).Name == "ErrorMessage": // it could hold a name, and comes first in some answers
 		case !set && field.Type() == id.Type():
 			field.Set(id)
 			set = true

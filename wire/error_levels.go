@@ -55,6 +55,18 @@ func placeError(resp kmsg.Response, code int16) {
 			dir.ErrorCode = code
 			r.Dirs = append(r.Dirs, dir)
 		}
+	case *kmsg.AlterPartitionAssignmentsResponse: // as for ElectLeaders
+		if isOneOf(code, kerr.InvalidReplicaAssignment, kerr.InvalidReplicationFactor, kerr.NoReassignmentInProgress, kerr.UnknownTopicOrPartition) {
+			r.ErrorCode = 0
+		}
+	case *kmsg.DescribeShareGroupOffsetsResponse:
+		for i := range r.Groups {
+			r.Groups[i].Topics = []kmsg.DescribeShareGroupOffsetsResponseGroupTopic{}
+		}
+	case *kmsg.AlterShareGroupOffsetsResponse:
+		r.Topics = []kmsg.AlterShareGroupOffsetsResponseTopic{}
+	case *kmsg.DeleteShareGroupOffsetsResponse:
+		r.Topics = []kmsg.DeleteShareGroupOffsetsResponseTopic{}
 	case *kmsg.AlterPartitionResponse:
 		if isOneOf(code, kerr.InvalidUpdateVersion, kerr.FencedLeaderEpoch, kerr.NewLeaderElected, kerr.IneligibleReplica,
 			kerr.OperationNotAttempted, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID) {

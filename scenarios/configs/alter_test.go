@@ -166,7 +166,7 @@ func TestListedConfigResources(t *testing.T) {
 			return names, resp.(*kmsg.ListConfigResourcesResponse).ErrorCode
 		}
 		names, _ := list(1)
-		require.Equal(t, []string{"orders", "1", "2", "3"}, names)
+		require.Equal(t, []string{"orders", "1", "2", "3", "1", "2", "3"}, names, "brokers, and their loggers")
 		names, _ = list(1, int8(kmsg.ConfigResourceTypeTopic))
 		require.Equal(t, []string{"orders"}, names)
 		_, code := list(1, 99)

@@ -1,0 +1,46 @@
+package broker
+
+// AddRaftVoter (key 80), versions 0 and 1, and RemoveRaftVoter (key 81), version 0: change who the coordinator
+// nodes are (KIP-853). They are fixed here, as in a Kafka with a static quorum (kraft.version 0), which checks
+// the request and then answers UNSUPPORTED_VERSION. Nothing has to be decided, so the broker says so itself.
+//
+// Versions of AddRaftVoter: 1 whether the answer waits for the commit.
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
+)
+
+func (b *Broker) addRaftVoter(req *kmsg.AddRaftVoterRequest) kmsg.Response {
+	err := b.checkVoter(req.ClusterID, req.VoterID, req.VoterDirectoryID)
+	if err == nil && len(req.Listeners) == 0 {
+		err = fmt.Errorf("%w: a voter needs a listener", metadata.ErrInvalidRequest)
+	}
+	return refuseVoter(req, err)
+}
+
+func (b *Broker) removeRaftVoter(req *kmsg.RemoveRaftVoterRequest) kmsg.Response {
+	return refuseVoter(req, b.checkVoter(req.ClusterID, req.VoterID, req.VoterDirectoryID))
+}
+
+func (b *Broker) checkVoter(cluster *string, id int32, directory [16]byte) error {
+	switch {
+	case cluster != nil && *cluster != b.cfg.ClusterID:
+		return fmt.Errorf("%w: this is %q, not %q", metadata.ErrInconsistentClusterID, b.cfg.ClusterID, *cluster)
+	case id < 0 || directory == [16]byte{}:
+		return fmt.Errorf("%w: a voter needs an id, and that of its directory", metadata.ErrInvalidRequest)
+	}
+	return nil
+}
+
+// refuseVoter answers with what is wrong with the request, or else that the quorum is static.
+func refuseVoter(req kmsg.Request, wrong error) kmsg.Response {
+	if wrong == nil {
+		wrong = fmt.Errorf("%w: %s", metadata.ErrUnsupportedVersion, staticQuorum)
+	}
+	return wire.ExplainedAnswer(req, wire.Code(wrong), *wire.Message(wrong))
+}

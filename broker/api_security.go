@@ -1,0 +1,107 @@
+package broker
+
+// The requests about who may do what, in a cluster where nobody authenticates and everybody may do
+// everything. Those about ACLs (keys 29 to 31) need no more than their lines in the table.
+//
+// Delegation tokens (keys 38 to 41) are refused as Kafka refuses them on a PLAINTEXT listener.
+//
+// DescribeUserScramCredentials and AlterUserScramCredentials (keys 50 and 51), version 0: no user has a
+// credential. Left out: storing one, which Kafka does even if no listener would ever ask for it.
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/wire"
+)
+
+// refuseToken answers any request about delegation tokens.
+func refuseToken(req kmsg.Request) kmsg.Response {
+	const never = -1
+	resp := wire.ErrorAnswer(req, kerr.DelegationTokenRequestNotAllowed.Code)
+	switch resp := resp.(type) {
+	case *kmsg.CreateDelegationTokenResponse:
+		resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = never, never, never
+		resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = "User", "ANONYMOUS"
+		resp.PrincipalType, resp.PrincipalName = resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName
+		create := req.(*kmsg.CreateDelegationTokenRequest)
+		if kind, name := create.OwnerPrincipalType, create.OwnerPrincipalName; kind != nil && name != nil && *name != "" {
+			resp.PrincipalType, resp.PrincipalName = *kind, *name
+		}
+	case *kmsg.RenewDelegationTokenResponse:
+		resp.ExpiryTimestamp = never
+	case *kmsg.ExpireDelegationTokenResponse:
+		resp.ExpiryTimestamp = never
+	}
+	return resp
+}
+
+func describeCredentials(req *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
+	var users userRefusals
+	for _, u := range req.Users {
+		users.add(u.Name, kerr.ResourceNotFound, noCredential)
+	}
+	resp := req.ResponseKind().(*kmsg.DescribeUserSCRAMCredentialsResponse)
+	for _, u := range users.list {
+		resp.Results = append(resp.Results,
+			kmsg.DescribeUserSCRAMCredentialsResponseResult{User: u.User, ErrorCode: u.ErrorCode, ErrorMessage: u.ErrorMessage})
+	}
+	return resp
+}
+
+// The mechanisms of SCRAM, and how often a password may be hashed.
+const (
+	scramSHA256, scramSHA512     = 1, 2
+	minIterations, maxIterations = 4096, 16384
+)
+
+const noCredential = "the user has no credential"
+
+func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
+	var users userRefusals
+	refuse := func(user string, mechanism int8, with *kerr.Error, why string) {
+		switch {
+		case user == "":
+			with, why = kerr.UnacceptableCredential, "the user has no name"
+		case mechanism != scramSHA256 && mechanism != scramSHA512:
+			with, why = kerr.UnsupportedSaslMechanism, fmt.Sprintf("no mechanism of SCRAM has the number %d", mechanism)
+		}
+		if _, refused := users.at[user]; !refused { // a user's first error stands
+			users.add(user, with, why)
+		}
+	}
+	for _, d := range req.Deletions {
+		refuse(d.Name, d.Mechanism, kerr.ResourceNotFound, noCredential)
+	}
+	for _, u := range req.Upsertions {
+		with, why := kerr.UnsupportedSaslMechanism, noAuthentication
+		if u.Iterations < minIterations || u.Iterations > maxIterations {
+			with, why = kerr.UnacceptableCredential, fmt.Sprintf("%d iterations; %d to %d are allowed", u.Iterations, minIterations, maxIterations)
+		}
+		refuse(u.Name, u.Mechanism, with, why)
+	}
+	resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
+	resp.Results = users.list
+	return resp
+}
+
+// userRefusals holds one error for each user, in the order in which they were named.
+type userRefusals struct {
+	list []kmsg.AlterUserSCRAMCredentialsResponseResult
+	at   map[string]int // in list
+}
+
+// add refuses a user. One that is there already is refused for being named twice.
+func (r *userRefusals) add(user string, with *kerr.Error, why string) {
+	if i, twice := r.at[user]; twice {
+		r.list[i].ErrorCode, r.list[i].ErrorMessage = kerr.DuplicateResource.Code, new("the user is named more than once")
+		return
+	}
+	if r.at == nil {
+		r.at = map[string]int{}
+	}
+	r.at[user] = len(r.list)
+	r.list = append(r.list, kmsg.AlterUserSCRAMCredentialsResponseResult{User: user, ErrorCode: with.Code, ErrorMessage: &why})
+}
