@@ -1,0 +1,183 @@
+// Package logspipeline shows what Kafka was first made for. Three applications write their logs, each to
+// a topic of its own. A group of aggregators shares the partitions and counts the lines by level. Halfway
+// the group's broker is killed, which leads partitions, too, and stays dead.
+//
+// A group delivers at least once, and a count must not see a line twice. So the totals remember how far
+// they have counted in each partition.
+//
+// The exit status is 1 if a total differs from what the application wrote.
+package logspipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/examples/internal/story"
+)
+
+const (
+	group      = "aggregators"
+	partitions = 2                    // of each topic
+	lines      = 200                  // that each application writes
+	pause      = 5 * time.Millisecond // between two of them
+)
+
+var (
+	topics      = []string{"logs.checkout", "logs.search", "logs.web"}
+	aggregators = []string{"ann", "bob", "cay"}
+)
+
+// A pipeline is the state of the story while it is told.
+type pipeline struct {
+	cluster          *brokersim.Cluster
+	stage            *story.Stage
+	written, counted *totals
+}
+
+// Run tells the story on out.
+func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
+	stage := story.NewStage(out)
+	defer stage.Close()
+	for _, topic := range topics {
+		opts = append(opts, brokersim.Topic(topic, partitions, 3, "min.insync.replicas=2"))
+	}
+	c, err := brokersim.New(ctx, append(opts, brokersim.BrokerConfig("offsets.topic.num.partitions=3"))...)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	stage.Follow(c, event.BrokerKilled, event.LeaderElected)
+	p := &pipeline{cluster: c, stage: stage, written: newTotals(), counted: newTotals()}
+
+	stage.Heading("%d aggregators share the logs of %d applications", len(aggregators), len(topics))
+	for _, name := range aggregators {
+		stop, err := p.aggregate(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		defer stop()
+	}
+	if err := c.Wait(ctx, brokersim.GroupStable(group, len(aggregators))); err != nil {
+		return nil, err
+	}
+	g, _ := c.Snapshot().Group(group)
+	for _, m := range g.Members {
+		stage.Say("%s reads %v", m.ClientID, owned(m))
+	}
+
+	stage.Heading("the applications write, and the group's broker dies on the way")
+	stage.Zero()
+	if err := p.flow(ctx, c.Broker(g.Broker)); err != nil {
+		return nil, err
+	}
+
+	stage.Heading("lines counted, of those written")
+	table, v := compare(p.written, p.counted)
+	stage.Print(table)
+	return v, nil
+}
+
+// flow runs the applications, kills the victim halfway, and waits until the group has committed everything.
+func (p *pipeline) flow(ctx context.Context, victim *brokersim.Broker) error {
+	var wg sync.WaitGroup
+	errs := make([]error, len(topics))
+	for i, topic := range topics {
+		wg.Go(func() { errs[i] = p.application(ctx, topic, 20+15*i) })
+	}
+	err := p.cluster.Wait(ctx, brokersim.Committed(topics[0], 0, lines/partitions/2))
+	if err == nil {
+		err = victim.Kill()
+	}
+	wg.Wait()
+	if err := errors.Join(append(errs, err)...); err != nil {
+		return err
+	}
+	p.stage.Say("all %d lines are acknowledged", lines*len(topics))
+	var done []brokersim.Cond
+	for _, topic := range topics {
+		for partition := range int32(partitions) {
+			done = append(done, brokersim.CommittedOffset(group, topic, partition, lines/partitions))
+		}
+	}
+	if err := p.cluster.Wait(ctx, brokersim.All(done...)); err != nil {
+		return err
+	}
+	g, _ := p.cluster.Snapshot().Group(group)
+	p.stage.Say("the group has committed them all, at broker %d", g.Broker)
+	return nil
+}
+
+// application writes its log without waiting for each line, and has an error in one of so many requests.
+func (p *pipeline) application(ctx context.Context, topic string, failsEvery int) error {
+	client, err := story.NewClient(p.cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	acks := make(chan error, lines)
+	for n := 1; n <= lines; n++ {
+		line := fmt.Sprintf("INFO request %d is served", n)
+		switch {
+		case n%failsEvery == 0:
+			line = fmt.Sprintf("ERROR request %d has failed", n)
+		case n%7 == 0:
+			line = fmt.Sprintf("WARN request %d was slow", n)
+		}
+		client.Produce(ctx, &kgo.Record{Topic: topic, Partition: int32(n % partitions), Value: []byte(line)}, func(r *kgo.Record, err error) {
+			if err == nil {
+				p.written.count(r)
+			}
+			acks <- err
+		})
+		time.Sleep(pause)
+	}
+	for range lines {
+		if err := <-acks; err != nil {
+			return fmt.Errorf("writing to %s: %w", topic, err)
+		}
+	}
+	return nil
+}
+
+// aggregate starts a member of the group, which counts in one goroutine until it is stopped.
+func (p *pipeline) aggregate(ctx context.Context, name string) (stop func(), err error) {
+	client, err := story.NewClient(p.cluster, kgo.ClientID(name), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topics...),
+		kgo.Balancers(kgo.RoundRobinBalancer()), kgo.HeartbeatInterval(100*time.Millisecond),
+		kgo.FetchMaxWait(100*time.Millisecond), // a partition with a new leader waits for the fetch that is under way there
+		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(100*time.Millisecond))
+	if err != nil {
+		return nil, err
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for {
+			fetches := client.PollFetches(ctx)
+			if fetches.IsClientClosed() || ctx.Err() != nil {
+				return
+			}
+			fetches.EachRecord(p.counted.count)
+			client.MarkCommitRecords(fetches.Records()...) // only what is counted is committed
+		}
+	})
+	return func() {
+		client.Close()
+		wg.Wait()
+	}, nil
+}
+
+func owned(m brokersim.GroupMember) (names []string) {
+	for _, topic := range topics {
+		for _, partition := range m.Owns[topic] {
+			names = append(names, fmt.Sprintf("%s-%d", topic, partition))
+		}
+	}
+	return names
+}
