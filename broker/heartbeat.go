@@ -67,8 +67,8 @@ func (s *session) heard(answer *kmsg.BrokerHeartbeatResponse) (again bool, err e
 		s.cfg.Logger.Info("registering again", "why", err)
 		return true, nil
 	case errors.Is(err, metadata.ErrBrokerIDNotRegistered):
-		// A registration is replaced by newer ones, but never removed.
-		return false, fmt.Errorf("%w: %w", err, errLogLost)
+		// To register again would undo what the operator did, or follow a log that lacks every topic.
+		return false, fmt.Errorf("%w: it was unregistered while it ran, and joins again if it is started; or else: %w", err, errLogLost)
 	case errors.Is(err, metadata.ErrInconsistentClusterID):
 		return false, err
 	default:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )
@@ -73,6 +74,22 @@ func (m *logManager) create(name metadata.TopicPartition, config partition.Confi
 		return nil, fmt.Errorf("making the log %s: %w", name, err)
 	}
 	return log, nil
+}
+
+// discard has a log removed. If its topic is still in im, the partition has moved away: then the
+// removal does not wait for others to gather, and is told when it is done.
+func (m *logManager) discard(im *metadata.Image, topic metadata.UUID, dir string, log *partition.Log) {
+	r := removal{dir: dir, log: log}
+	if im.TopicByID(topic) != nil {
+		tp, _ := parseLogDir(dir)
+		r.done = func() {
+			m.cfg.Events.Emit(event.Event{
+				Kind: event.ReplicaRemoved, Node: event.BrokerNode(m.cfg.ID), Topic: tp.Topic, Part: tp.Partition,
+				Because: []event.Key{event.ReassignmentKey(tp.Topic, tp.Partition)},
+			})
+		}
+	}
+	m.removals.add(r)
 }
 
 // config returns a topic's config as its logs need it.

@@ -164,15 +164,15 @@ func (m *logManager) claim(dir string, topic metadata.UUID) *recoveredLog {
 		return found
 	}
 	m.cfg.Logger.Info("removing the log of a deleted topic", "log", dir, "topic-id", found.topic)
-	m.removals.add(dir, found.log)
+	m.removals.add(removal{dir: dir, log: found.log})
 	return nil
 }
 
 // discardUnclaimed removes the found logs that are no longer assigned to this broker.
-func (m *logManager) discardUnclaimed() {
+func (m *logManager) discardUnclaimed(im *metadata.Image) {
 	for dir, found := range m.recovered {
 		m.cfg.Logger.Info("removing a log that is not assigned to this broker", "log", dir)
-		m.removals.add(dir, found.log)
+		m.discard(im, found.topic, dir, found.log)
 	}
 	clear(m.recovered)
 }

@@ -34,8 +34,9 @@ type removals struct {
 }
 
 type removal struct {
-	dir string
-	log *partition.Log
+	dir  string
+	log  *partition.Log
+	done func() // if somebody waits: called when the directory is gone
 }
 
 func newRemovals(disk vfs.FS, forget func(metadata.TopicPartition) error, failed func(error)) *removals {
@@ -43,19 +44,22 @@ func newRemovals(disk vfs.FS, forget func(metadata.TopicPartition) error, failed
 }
 
 // add has a log closed and its directory removed.
-func (r *removals) add(dir string, log *partition.Log) {
+func (r *removals) add(next removal) {
 	r.mu.Lock()
 	ended := r.ended
 	if !ended {
-		r.queue = append(r.queue, removal{dir, log})
-		r.gone[dir] = make(chan struct{})
+		r.queue = append(r.queue, next)
+		r.gone[next.dir] = make(chan struct{})
 	}
 	r.mu.Unlock()
 	if ended {
-		log.Close()
+		next.log.Close()
 		return
 	}
 	signal(r.wake)
+	if next.done != nil {
+		signal(r.hurry)
+	}
 }
 
 // wait returns once dir is free for a new log, or the broker ends.
@@ -107,6 +111,9 @@ func (r *removals) take() (removal, bool) {
 func (r *removals) remove(next removal) error {
 	next.log.Close()
 	err := r.removeDir(next.dir)
+	if err == nil && next.done != nil {
+		next.done()
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	close(r.gone[next.dir])

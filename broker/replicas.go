@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 )
@@ -61,7 +62,7 @@ func (m *replicaManager) followImage(im *metadata.Image) error {
 	}
 	relax()
 	m.replicas.complete.Store(true)
-	m.logs.discardUnclaimed()
+	m.logs.discardUnclaimed(im)
 	return nil
 }
 
@@ -91,7 +92,7 @@ func (m *replicaManager) followDeltas(c change) error {
 			configured = append(configured, c.after.TopicByID(d.ID))
 		case metadata.ResourceConfigured:
 			configured = slices.AppendSeq(configured, c.after.Topics())
-		case metadata.BrokerRegistered:
+		case metadata.BrokerRegistered, metadata.BrokerUnregistered:
 			defer m.ticker.tickAll()
 		}
 	}
@@ -203,7 +204,9 @@ func (m *replicaManager) configure(topics []*metadata.Topic) (relax func()) {
 			if h == nil {
 				continue
 			}
-			h.log.SetConfig(m.logs.config(&config, topic.ID))
+			if guard.ConfigReachesLog.Holds() {
+				h.log.SetConfig(m.logs.config(&config, topic.ID))
+			}
 			next := config
 			if now := h.config.Load().MinInsyncReplicas; now > next.MinInsyncReplicas {
 				next.MinInsyncReplicas = now
@@ -242,5 +245,5 @@ func (m *replicaManager) drop(h *hostedReplica) {
 	h.dropped.Store(true)
 	m.fetchers.unfollow(h)
 	h.replica.Close()
-	m.logs.removals.add(h.dir, h.log)
+	m.logs.discard(m.images.learned.Load(), h.replica.ID().Topic, h.dir, h.log)
 }

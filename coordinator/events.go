@@ -6,20 +6,29 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// eventsOf returns the events of a committed command, in the order of cause and effect: the broker,
-// the leaders, the in-sync replicas, the topics.
+// eventsOf returns the events of a committed command, in the order of cause and effect: configs, the
+// broker, reassignments, the leaders, the in-sync replicas, the topics.
 func eventsOf(before *metadata.Image, r state.Result) []event.Event {
 	if len(r.Deltas) == 0 {
 		return nil
 	}
-	var events []event.Event
+	events := configEvents(before, r.Deltas)
 	var because []event.Key // the causes of all that follows from a broker's change
 	for _, c := range r.Brokers {
 		events = append(events, brokerEvent(c, r.Clean))
 		because = append(because, event.RegistrationKey(c.Broker.ID, c.Broker.Epoch))
 	}
+	moved := map[metadata.TopicPartition][]event.Key{}
+	for i := range r.Moves {
+		e := moveEvent(&r.Moves[i])
+		events, moved[r.Moves[i].TopicPartition] = append(events, e), []event.Key{e.Key}
+	}
 	for _, e := range r.Elections {
-		events = append(events, electionEvent(e, because))
+		why := because
+		if why == nil {
+			why = moved[metadata.TopicPartition{Topic: e.Topic, Partition: e.ID.Partition}]
+		}
+		events = append(events, electionEvent(e, why))
 	}
 	var epochs map[metadata.TopicIDPartition]int32
 	if len(because) == 0 && len(r.ISRs) > 0 {
@@ -50,6 +59,8 @@ func brokerEvent(c state.BrokerChange, clean bool) event.Event {
 	case state.Fenced:
 		e.Kind, e.Because = event.BrokerFenced, []event.Key{event.SessionKey(b.ID, b.Epoch), e.Key}
 		e.Data["reason"] = c.Reason
+	case state.Unregistered:
+		e.Kind = event.BrokerUnregistered
 	case state.ShuttingDown:
 		e.Kind, e.Because = event.BrokerShuttingDown, []event.Key{event.ProcessKey(event.BrokerNode(b.ID)), e.Key}
 	}

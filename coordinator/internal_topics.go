@@ -75,7 +75,7 @@ func (n *Node) adoptTransactionsTopic(turn context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		change.Changes = append(change.Changes, metadata.ConfigChange{Name: name, Op: metadata.SetConfig, Value: configs[name]})
 	}
-	_, err := n.submit(turn, state.EncodeCommand(state.AlterConfigs{Resources: []metadata.ResourceChange{change}}))
+	_, err := n.submit(turn, state.EncodeCommand(state.AlterConfigs{Edition: metadata.LatestConfigs, Resources: []metadata.ResourceChange{change}}))
 	return err
 }
 

@@ -17,7 +17,7 @@ import (
 
 func (a *active) alterConfigs(req kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
 	changes, refused, validateOnly := wire.ConfigChanges(req)
-	cmd := state.AlterConfigs{ValidateOnly: validateOnly}
+	cmd := state.AlterConfigs{Edition: metadata.LatestConfigs, ValidateOnly: validateOnly}
 	for i, c := range changes {
 		if c.Type == metadata.BrokerScope && c.Name != "" && c.Name != strconv.Itoa(int(from)) && refused[i] == nil {
 			refused[i] = fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, from, c.Name)

@@ -21,7 +21,7 @@ import (
 func (a *active) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (kmsg.Response, error) {
 	until := time.Now().Add(time.Duration(req.TimeoutMillis) * time.Millisecond)
 	ids, seed := a.draw(len(req.Topics))
-	cmd := state.CreateTopics{Seed: seed, ValidateOnly: req.ValidateOnly, Limit: state.MaxClusterPartitions}
+	cmd := state.CreateTopics{Edition: metadata.LatestConfigs, Seed: seed, ValidateOnly: req.ValidateOnly, Limit: state.MaxClusterPartitions}
 	refused := make([]error, len(req.Topics)) // refused before a command was made
 	named := map[string]int{}
 	for _, t := range req.Topics {

@@ -66,6 +66,14 @@ func (a *active) admin(body kmsg.Request, from int32, propose proposer) (kmsg.Re
 		return a.alterConfigs(req, from, propose)
 	case *kmsg.UpdateFeaturesRequest:
 		return a.updateFeatures(req, propose)
+	case *kmsg.AlterPartitionAssignmentsRequest:
+		return reassign(req, propose)
+	case *kmsg.ListPartitionReassignmentsRequest:
+		return a.listReassignments(req)
+	case *kmsg.AlterClientQuotasRequest:
+		return alterQuotas(req, propose)
+	case *kmsg.UnregisterBrokerRequest:
+		return unregister(req, propose)
 	case *kmsg.DescribeQuorumRequest:
 		return a.describeQuorum(req)
 	}

@@ -31,6 +31,11 @@ func LeaderKey(topic string, partition, leaderEpoch int32) Key {
 	return Key(fmt.Sprintf("leader/%s/%d/%d", topic, partition, leaderEpoch))
 }
 
+// ReassignmentKey identifies the newest step of a partition's reassignment.
+func ReassignmentKey(topic string, partition int32) Key {
+	return Key(fmt.Sprintf("reassignment/%s/%d", topic, partition))
+}
+
 // MemberKey identifies the end of a group's member.
 func MemberKey(group, member string) Key { return Key(fmt.Sprintf("member/%s/%s", group, member)) }
 

@@ -43,6 +43,19 @@ const (
 	ELRChanged         Kind = "elr.changed"    // "elr"
 )
 
+// What administration brings about.
+const (
+	BrokerAdded           Kind = "broker.added"           // the cluster has one more broker, the Node
+	BrokerDecommissioned  Kind = "broker.decommissioned"  // the Node is gone for good
+	BrokerUnregistered    Kind = "broker.unregistered"    // "broker", "epoch"
+	ReassignmentBegun     Kind = "reassignment.begun"     // "from", "to", "adding", "removing" ([]int32 all)
+	ReassignmentCompleted Kind = "reassignment.completed" // "from", "to"
+	ReassignmentCancelled Kind = "reassignment.cancelled" // "from" (the replicas that it keeps), "to"
+	ReplicaRemoved        Kind = "replica.removed"        // the Node has deleted its log of a partition that has moved away
+	ConfigChanged         Kind = "config.changed"         // "of" (a topic, brokers or a quota's entity, in words), "name", "value" (missing if it is deleted)
+	ClientThrottled       Kind = "client.throttled"       // "client", "quota" (its key), "delay" (time.Duration)
+)
+
 // What is committed about groups. These are emitted once per metadata offset. All have "group".
 const (
 	GroupRebalancing    Kind = "group.rebalancing"     // a generation is over: "generation", "member" (who caused it, or ""), "why"

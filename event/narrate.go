@@ -77,6 +77,16 @@ var words = map[Kind]func(Event) string{
 	ISRGrown:      isrChanged("grows", "joined", "in"),
 	ELRChanged:    elrChanged,
 
+	BrokerAdded:           process("is added to the cluster"),
+	BrokerDecommissioned:  process("is decommissioned"),
+	BrokerUnregistered:    about("is unregistered: the cluster forgets it"),
+	ReassignmentBegun:     reassignment("moves from [%s] to [%s]"),
+	ReassignmentCompleted: reassignment("has moved from [%s] to [%s]"),
+	ReassignmentCancelled: reassignment("stays on [%s], its move to [%s] is cancelled"),
+	ReplicaRemoved:        replicaRemoved,
+	ConfigChanged:         configChanged,
+	ClientThrottled:       clientThrottled,
+
 	GroupRebalancing:  groupRebalancing,
 	GroupMemberJoined: func(e Event) string { return fmt.Sprintf("%s: %v is a member", e.group(), e.get("member")) },
 	GroupMemberLeft:   func(e Event) string { return fmt.Sprintf("%s: %v leaves", e.group(), e.get("member")) },

@@ -95,6 +95,15 @@ func story() []Event {
 		{Kind: Lost, Data: data{"count": uint64(12)}},
 		{Kind: TopicExtended, Topic: "orders", Data: data{"partitions": 4, "from": 3}},
 		{Kind: ClientsWait, Node: "broker-1", Part: -1, Data: data{"why": "too many open files: this process may open 1024: raise the limit, see ulimit -n"}},
+		{Kind: BrokerAdded, Node: "broker-4", Part: -1},
+		{Kind: BrokerDecommissioned, Node: "broker-4", Part: -1},
+		{Kind: BrokerUnregistered, Part: -1, Data: about()},
+		{Kind: ReassignmentBegun, Topic: "orders", Data: data{"from": []int32{1, 2}, "to": []int32{2, 4}}},
+		{Kind: ReassignmentCompleted, Topic: "orders", Data: data{"from": []int32{1, 2}, "to": []int32{2, 4}}},
+		{Kind: ReassignmentCancelled, Topic: "orders", Data: data{"from": []int32{1, 2}, "to": []int32{2, 4}}},
+		{Kind: ReplicaRemoved, Node: "broker-1", Topic: "orders"},
+		{Kind: ConfigChanged, Part: -1, Data: data{"of": "all brokers", "name": "log.retention.ms", "value": "60000"}},
+		{Kind: ClientThrottled, Node: "broker-1", Part: -1, Data: data{"client": "billing", "quota": "producer_byte_rate", "delay": time.Second}},
 	}
 	for i := range events {
 		events[i].Seq = uint64(i + 1)

@@ -63,6 +63,16 @@ var rules = map[Kind]func(Event) string{
 	ISRGrown:           always("It has everything that is committed. From here on acknowledgements wait for it, and it may lead."),
 	ELRChanged:         elrRule,
 
+	BrokerAdded:           always("It holds nothing until partitions are created or moved to it."),
+	BrokerDecommissioned:  always("Its replicas had moved to other brokers before it ended, so no partition has fewer copies."),
+	BrokerUnregistered:    always("No partition is placed on it any more. Those that still name it lack a replica until they are reassigned."),
+	ReassignmentBegun:     always("The new replicas copy the log as any follower does. No old one goes before all of them are in sync."),
+	ReassignmentCompleted: always("Every new replica has all that is committed, so the old ones are not needed any more."),
+	ReassignmentCancelled: always("No old replica had left yet, so there is nothing to copy back."),
+	ReplicaRemoved:        always("The partition has moved to other brokers. If it comes back, it is copied from its start."),
+	ConfigChanged:         always("It is an entry of the metadata log. Each broker goes by it as soon as it has read that far, without a restart."),
+	ClientThrottled:       always("Nothing is lost. The client has to wait until its average is within the quota again."),
+
 	GroupRebalancing:    always("The partitions are shared out anew. Each member hears of it with its next heartbeat, and joins again."),
 	GroupMemberJoined:   always("The next generation will count on it, and give it its share."),
 	GroupMemberLeft:     always("It said so, and nobody has to wait for its session to run out."),

@@ -15,6 +15,8 @@ const (
 	tagGroupChanged
 	tagResourceConfigured
 	tagPartitionsCreated
+	tagBrokerUnregistered
+	tagQuotasChanged
 )
 
 // AppendDeltas appends the encoding of deltas to dst.
@@ -42,6 +44,11 @@ func DecodeDeltas(b []byte) ([]Delta, error) {
 func (d BrokerRegistered) encode(e *Encoder) {
 	e.Byte(tagBrokerRegistered)
 	e.Broker(d.Broker)
+}
+
+func (d BrokerUnregistered) encode(e *Encoder) {
+	e.Byte(tagBrokerUnregistered)
+	e.Int(int64(d.ID))
 }
 
 func (d TopicCreated) encode(e *Encoder) {
@@ -101,6 +108,10 @@ func decodeDelta(d *Decoder) Delta {
 		return decodeGroupChanged(d)
 	case tagResourceConfigured:
 		return decodeResourceConfigured(d)
+	case tagBrokerUnregistered:
+		return BrokerUnregistered{ID: d.Int32()}
+	case tagQuotasChanged:
+		return decodeQuotasChanged(d)
 	default:
 		d.Fail("no delta has tag %d", tag)
 		return nil
@@ -126,6 +137,7 @@ func (im *Image) AppendTo(dst []byte) []byte {
 	}
 	im.encodeGroups(&e)
 	im.encodeConfigs(&e)
+	im.encodeQuotas(&e)
 	return e.Buf
 }
 
@@ -138,6 +150,7 @@ func DecodeImage(b []byte) (*Image, error) {
 	topics := List(d, 19, (*Decoder).Topic)
 	im.decodeGroups(d)
 	im.decodeConfigs(d)
+	im.decodeQuotas(d)
 	if err := d.End(); err != nil {
 		return nil, err
 	}

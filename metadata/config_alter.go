@@ -33,8 +33,11 @@ type ResourceChange struct {
 }
 
 // maxConfigValue is the length of the longest value that a config can be given at run time, in bytes. No
-// config needs a tenth of it.
-const maxConfigValue = 1000
+// config needs a tenth of it, except for lists of replicas, which have Kafka's limit.
+const (
+	maxConfigValue     = 1000
+	maxLongConfigValue = 1<<15 - 1
+)
 
 // Alter returns what is set on the resource after all changes, or an error and none of them. was is
 // not changed. As in Kafka, the result is checked as a whole: a wrong value that was there before is
@@ -53,12 +56,17 @@ func (r ResourceChange) Alter(was map[string]string) (map[string]string, error) 
 		return configs, ValidateTopicConfigs(configs)
 	}
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
-		if def := configIndex[BrokerScope][name]; def != nil && !def.Dynamic {
+		switch def := configIndex[BrokerScope][name]; {
+		case def == nil:
+			return nil, ValidateBrokerConfig(name, configs[name])
+		case !def.Dynamic:
 			return nil, fmt.Errorf("%w: %s cannot change at run time", ErrInvalidRequest, name)
 		}
 	}
-	_, err := NewBrokerConfig(configs)
-	return configs, err
+	if _, err := NewBrokerConfig(configs); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalidRequest, err) // Kafka's code for a broker's values
+	}
+	return configs, nil
 }
 
 const minISR = "min.insync.replicas"
@@ -68,8 +76,12 @@ var errMinISR = fmt.Errorf("%w: %s can be set for all brokers or on topics, and 
 // change makes one change. With min.insync.replicas the ELR must stay what it says: replicas that have
 // everything committed. So the config is the same on all brokers, and has a value once it was given one.
 func (r ConfigResource) change(configs map[string]string, c ConfigChange) error {
-	if len(c.Value) > maxConfigValue {
-		return fmt.Errorf("%w: %s has %d bytes, %d are allowed", ErrInvalidConfig, c.Name, len(c.Value), maxConfigValue)
+	def, limit := configIndex[r.Type][c.Name], maxConfigValue
+	if def != nil && def.long && c.Op != DeleteConfig {
+		limit = maxLongConfigValue
+	}
+	if len(c.Value) > limit {
+		return fmt.Errorf("%w: %s has %d bytes, %d are allowed", ErrInvalidConfig, c.Name, len(c.Value), limit)
 	}
 	if c.Name == minISR && r.Type == BrokerScope && (r != AllBrokers || c.Op == DeleteConfig) {
 		return errMinISR
@@ -82,11 +94,13 @@ func (r ConfigResource) change(configs map[string]string, c ConfigChange) error 
 	case ClearConfigs:
 		clear(configs)
 	case AppendConfig, SubtractConfig:
-		def := configIndex[r.Type][c.Name]
 		if def == nil || def.Type != ListConfig {
 			return fmt.Errorf("%w: %s is no list", ErrInvalidConfig, c.Name)
 		}
 		configs[c.Name] = def.edit(configs, c)
+		if n := len(configs[c.Name]); def.long && n > limit {
+			return fmt.Errorf("%w: %s would have %d bytes, %d are allowed", ErrInvalidConfig, c.Name, n, limit)
+		}
 	default:
 		return fmt.Errorf("%w: no operation on configs has the number %d", ErrInvalidRequest, c.Op)
 	}

@@ -13,7 +13,10 @@ func (c *BrokerConfig) DescribeTopic(overrides map[string]string) []ConfigEntry 
 		if def.Scope != TopicScope {
 			continue
 		}
-		synonyms := c.synonyms(configIndex[BrokerScope][def.Broker])
+		var synonyms []ConfigSynonym
+		if def.Broker != "" {
+			synonyms = c.synonyms(configIndex[BrokerScope][def.Broker])
+		}
 		if value, ok := overrides[def.Name]; ok {
 			synonyms = append([]ConfigSynonym{{def.Name, value, TopicSource}}, synonyms...)
 		}
@@ -59,8 +62,12 @@ func (c *BrokerConfig) synonyms(def *ConfigDef) (places []ConfigSynonym) {
 }
 
 func (d *ConfigDef) entry(synonyms []ConfigSynonym) ConfigEntry {
+	first := ConfigSynonym{Value: d.Default, Source: DefaultSource}
+	if len(synonyms) > 0 {
+		first = synonyms[0]
+	}
 	return ConfigEntry{
 		Name: d.Name, Type: d.Type, ReadOnly: !d.Dynamic, Doc: d.Doc,
-		Value: synonyms[0].Value, Source: synonyms[0].Source, Synonyms: synonyms,
+		Value: first.Value, Source: first.Source, Synonyms: synonyms,
 	}
 }

@@ -40,6 +40,13 @@ var timestampTypes = kind[bool]{typ: StringConfig, accepts: "CreateTime or LogAp
 	return s == "LogAppendTime", s == "LogAppendTime" || s == "CreateTime"
 }}
 
+// RackAwareSelector is the value of replica.selector.class that lets consumers read from followers (KIP-392).
+const RackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
+
+var replicaSelectors = kind[bool]{typ: StringConfig, accepts: "nothing or " + RackAwareSelector, parse: func(s string) (bool, bool) {
+	return s != "", s == "" || s == RackAwareSelector
+}}
+
 var cleanupPolicies = kind[CleanupPolicy]{
 	typ: ListConfig, accepts: "delete or compact or compact,delete",
 	parse: func(s string) (CleanupPolicy, bool) {

@@ -87,6 +87,9 @@ func (c *BrokerConfig) set(name, value string) error {
 	def := configIndex[BrokerScope][name]
 	if def == nil {
 		if topic := configIndex[TopicScope][name]; topic != nil {
+			if topic.Broker == "" {
+				return fmt.Errorf("%w: %q belongs to topics, not to brokers", ErrInvalidConfig, name)
+			}
 			return fmt.Errorf("%w: %q belongs to topics; a broker's default for it is %q", ErrInvalidConfig, name, topic.Broker)
 		}
 		return fmt.Errorf("%w: %q is not known", ErrInvalidConfig, name)

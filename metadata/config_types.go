@@ -62,6 +62,8 @@ type TopicConfig struct {
 	SegmentIndexBytes      int
 	SegmentTime            time.Duration
 	UncleanLeaderElection  bool
+	LeaderThrottled        ThrottledReplicas
+	FollowerThrottled      ThrottledReplicas
 }
 
 // BrokerConfig holds every config of a broker, resolved and typed. It must not be changed:
@@ -79,6 +81,10 @@ type BrokerConfig struct {
 	ReplicaLagTimeMax    time.Duration // how long a follower may lag before it leaves the ISR
 	ReplicaFetchWaitMax  time.Duration
 	ReplicaFetchMaxBytes int // per partition
+
+	LeaderThrottledRate   int64 // bytes per second
+	FollowerThrottledRate int64
+	NearestReplica        bool // consumers are sent to a replica in their rack
 
 	AutoLeaderRebalance      bool
 	LeaderImbalanceCheck     time.Duration

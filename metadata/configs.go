@@ -18,10 +18,12 @@ type ConfigDef struct {
 	Dynamic      bool   // can change at run time, here as in Kafka
 	Accepts      string // the accepted values, for people
 	Doc          string
-	Broker       string // for a topic config: the broker config that holds its default
+	Broker       string // for a topic config: the broker config that holds its default, if there is one
 
-	timing    bool // whether this is a timeout of the protocol between nodes, which Scaled multiplies
-	decides   bool // whether the coordinator's decisions depend on this config of brokers
+	edition   ConfigEdition // the first that has it
+	long      bool          // whether its value grows with the number of partitions
+	timing    bool          // whether this is a timeout of the protocol between nodes, which Scaled multiplies
+	decides   bool          // whether the coordinator's decisions depend on this config of brokers
 	setTopic  func(*TopicConfig, string) bool
 	setBroker func(*BrokerConfig, string) bool
 }
@@ -103,6 +105,12 @@ var configDefs = slices.Concat(
 	deciding(topicConfig("unclean.leader.election.enable", "unclean.leader.election.enable", booleans, "false",
 		func(c *TopicConfig) *bool { return &c.UncleanLeaderElection },
 		"Elect any live replica when no eligible one is left: available, and acknowledged records may be lost.")),
+	throttlesEdition.adds(replicasConfig("leader.replication.throttled.replicas",
+		func(c *TopicConfig) *ThrottledReplicas { return &c.LeaderThrottled },
+		"The replicas to which leader.replication.throttled.rate applies.")),
+	throttlesEdition.adds(replicasConfig("follower.replication.throttled.replicas",
+		func(c *TopicConfig) *ThrottledReplicas { return &c.FollowerThrottled },
+		"The replicas to which follower.replication.throttled.rate applies.")),
 
 	brokerConfig("auto.create.topics.enable", booleans, "true",
 		func(c *BrokerConfig) *bool { return &c.AutoCreateTopics },
@@ -128,6 +136,15 @@ var configDefs = slices.Concat(
 	brokerConfig("replica.fetch.max.bytes", whole[int](IntConfig, 0, maxInt), "1048576",
 		func(c *BrokerConfig) *int { return &c.ReplicaFetchMaxBytes },
 		"Bytes that a follower asks for, per partition."),
+	throttlesEdition.adds(dynamic(brokerConfig("leader.replication.throttled.rate", whole[int64](LongConfig, 0, maxLong), forever,
+		func(c *BrokerConfig) *int64 { return &c.LeaderThrottledRate },
+		"Bytes per second that a broker's throttled replicas send; only followers outside the ISR are held back."))),
+	throttlesEdition.adds(dynamic(brokerConfig("follower.replication.throttled.rate", whole[int64](LongConfig, 0, maxLong), forever,
+		func(c *BrokerConfig) *int64 { return &c.FollowerThrottledRate },
+		"Bytes per second that a broker's throttled replicas fetch; only followers outside the ISR are held back."))),
+	brokerConfig("replica.selector.class", replicaSelectors, "",
+		func(c *BrokerConfig) *bool { return &c.NearestReplica },
+		"From whom consumers read: from the leader, or from an in-sync replica in their own rack."),
 	brokerConfig("auto.leader.rebalance.enable", booleans, "true",
 		func(c *BrokerConfig) *bool { return &c.AutoLeaderRebalance },
 		"Give leadership back to the preferred replicas from time to time."),
@@ -215,6 +232,15 @@ func topicConfig[T any](name, broker string, k kind[T], def string, field func(*
 	}
 	return append(dynamic(brokerConfig(broker, k, def, func(c *BrokerConfig) *T { return field(&c.TopicDefaults) },
 		fmt.Sprintf("The default of %s. %s", name, doc))), d)
+}
+
+// replicasConfig defines a topic config that lists replicas. Brokers have no default for it.
+func replicasConfig(name string, field func(*TopicConfig) *ThrottledReplicas, doc string) []ConfigDef {
+	k := throttledReplicas
+	return []ConfigDef{{
+		Name: name, Type: k.typ, Scope: TopicScope, Dynamic: true, Accepts: k.accepts, Doc: doc, long: true,
+		setTopic: func(c *TopicConfig, value string) bool { return k.into(field(c), value) },
+	}}
 }
 
 // dynamic marks a broker's config that can change at run time. Those that Kafka lets change are in

@@ -95,6 +95,9 @@ func (d *Decoder) Int() int64 {
 	return v
 }
 
+// Float reads a floating-point number.
+func (d *Decoder) Float() float64 { return math.Float64frombits(d.Uint()) }
+
 // Int32 reads a number that fits into 32 bits.
 func (d *Decoder) Int32() int32 {
 	v := d.Int()
@@ -225,11 +228,21 @@ func (d *Decoder) Broker() Broker {
 
 // Partition reads a partition's state.
 func (d *Decoder) Partition() Partition {
-	return Partition{
+	p := Partition{
 		Replicas: d.Int32s(), ISR: d.Int32s(), ELR: d.Int32s(),
 		LastKnownLeader: d.Int32(), Leader: d.Int32(), LeaderEpoch: d.Int32(), PartitionEpoch: d.Int32(),
-		Recovering: d.Bool(),
 	}
+	flags := d.Byte()
+	if flags > flagRecovering|flagMoving {
+		d.Fail("no partition has the flags %#x", flags)
+	}
+	p.Recovering = flags&flagRecovering != 0
+	if flags&flagMoving != 0 {
+		if p.From, p.To = d.Int32s(), d.Int32s(); p.From == nil || p.To == nil {
+			d.Fail("a reassignment from or to no replicas")
+		}
+	}
+	return p
 }
 
 // Topic reads a topic with its partitions.

@@ -16,6 +16,9 @@ type Delta interface {
 // it is fenced or shutting down.
 type BrokerRegistered struct{ Broker Broker }
 
+// BrokerUnregistered removes a broker. Partitions may still name it as a replica.
+type BrokerUnregistered struct{ ID int32 }
+
 // TopicCreated adds a topic with its partitions.
 type TopicCreated struct{ Topic Topic }
 
@@ -65,6 +68,7 @@ func (im *Image) Apply(offset int64, deltas []Delta) *Image {
 type edit struct {
 	*Image
 	ownBrokers bool
+	ownQuotas  bool
 	own        map[*Topic]bool // whose struct and partitions have been copied
 }
 
@@ -97,6 +101,8 @@ func (e *edit) put(t Topic) *Topic {
 }
 
 func (d BrokerRegistered) apply(e *edit) { e.writableBrokers()[d.Broker.ID] = d.Broker }
+
+func (d BrokerUnregistered) apply(e *edit) { delete(e.writableBrokers(), d.ID) }
 
 func (d TopicCreated) apply(e *edit) {
 	TopicDeleted{ID: d.Topic.ID}.apply(e) // whatever the delta says, an id belongs to one topic only

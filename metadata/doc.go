@@ -34,6 +34,7 @@
 //	topic                  a named set of partitions; its id tells it from a later one of the same name
 //	partition              one ordered log of a topic (networks are cut and healed, not partitioned)
 //	replicas               the brokers that hold a partition, in order of preference
+//	reassignment           a partition's move to other replicas; meanwhile it has the old and the new
 //	preferred leader       the first of the replicas
 //	leader                 the replica that takes writes; Raft's leader is called the active
 //	                       coordinator, a consumer group's the group leader
@@ -91,7 +92,8 @@
 //
 // configs.go is the one table of all configs: for each its type, our default and Kafka's, and the
 // field of [TopicConfig] or [BrokerConfig] that it sets. No other code parses or checks a config; a
-// name that is not in the table is an [ErrInvalidConfig].
+// name that is not in the table is an [ErrInvalidConfig]. Read [ConfigEdition] before you add one.
+// The quotas of clients are no configs: they have entities and keys of their own (quotas.go).
 //
 // # Encoding
 //

@@ -3,6 +3,7 @@ package metadata
 import (
 	"encoding/binary"
 	"maps"
+	"math"
 	"slices"
 )
 
@@ -36,6 +37,9 @@ func (e *Encoder) Uint(v uint64) { e.Buf = binary.AppendUvarint(e.Buf, v) }
 
 // Int appends a number that may be negative.
 func (e *Encoder) Int(v int64) { e.Buf = binary.AppendVarint(e.Buf, v) }
+
+// Float appends the bits of a floating-point number.
+func (e *Encoder) Float(v float64) { e.Uint(math.Float64bits(v)) }
 
 // Len appends the length of what follows.
 func (e *Encoder) Len(n int) { e.Uint(uint64(n)) }
@@ -98,8 +102,24 @@ func (e *Encoder) Partition(p Partition) {
 	e.Int(int64(p.Leader))
 	e.Int(int64(p.LeaderEpoch))
 	e.Int(int64(p.PartitionEpoch))
-	e.Bool(p.Recovering)
+	var flags byte
+	if p.Recovering {
+		flags = flagRecovering
+	}
+	if !p.Moving() {
+		e.Byte(flags)
+		return
+	}
+	e.Byte(flags | flagMoving)
+	e.Int32s(p.From)
+	e.Int32s(p.To)
 }
+
+// The flags of a partition.
+const (
+	flagRecovering byte = 1 << iota
+	flagMoving          // From and To follow
+)
 
 // Topic appends a topic with its partitions.
 func (e *Encoder) Topic(t Topic) {

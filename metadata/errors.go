@@ -116,6 +116,10 @@ var (
 	ErrUnsupportedVersion = errors.New("unsupported version")
 	// ErrPolicyViolation: the protocol allows the request, but the topic's configs do not.
 	ErrPolicyViolation = errors.New("policy violation")
+	// ErrNoReassignmentInProgress: there is no reassignment of the partition to cancel.
+	ErrNoReassignmentInProgress = errors.New("no reassignment in progress")
+	// ErrThrottlingQuotaExceeded: the client has used up its controller_mutation_rate; ask again later.
+	ErrThrottlingQuotaExceeded = errors.New("throttling quota exceeded")
 	// ErrElectionNotNeeded: the partition already has the leader that was asked for.
 	ErrElectionNotNeeded = errors.New("election not needed")
 	// ErrPreferredLeaderNotAvailable: the preferred replica may not lead at the moment.
@@ -177,7 +181,7 @@ var (
 	ErrNotController = errors.New("not controller")
 	// ErrStaleBrokerEpoch: the broker epoch is not the registered one.
 	ErrStaleBrokerEpoch = errors.New("stale broker epoch")
-	// ErrBrokerIDNotRegistered: the heartbeat comes from a broker that never registered.
+	// ErrBrokerIDNotRegistered: no broker with that id has registered, or it was unregistered.
 	ErrBrokerIDNotRegistered = errors.New("broker id not registered")
 	// ErrDuplicateBrokerRegistration: another process holds that broker id, and
 	// its session is alive.

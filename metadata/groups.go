@@ -77,7 +77,7 @@ func decodeGroupChanged(d *Decoder) GroupChanged {
 // such an image has the same bytes as before groups were introduced.
 func (im *Image) encodeGroups(e *Encoder) {
 	ids := im.GroupIDs()
-	if len(ids) == 0 && im.configs == nil {
+	if len(ids) == 0 && im.configs == nil && !im.HasQuotas() {
 		return
 	}
 	e.Len(len(ids))

@@ -70,6 +70,9 @@ type Partition struct {
 	LeaderEpoch     int32 // number of this leadership; rises whenever the leader changes
 	PartitionEpoch  int32 // version of this value; rises with every change
 	Recovering      bool  // the leader was elected uncleanly and has not yet reported that it has recovered
+	// From and To are nil unless the partition is being reassigned. From are the replicas that it had
+	// before, To those that it will have. Meanwhile Replicas are To, followed by all that have to go.
+	From, To []int32
 }
 
 // A Topic is a named set of partitions. ID distinguishes a topic from a later
@@ -117,6 +120,7 @@ type Image struct {
 	nextProducerID int64
 	groups         btree.Map[string, *Group]
 	configs        *resourceConfigs // nil if there are none
+	quotas         map[QuotaEntity]map[string]float64
 }
 
 // NewImage returns the empty state of a cluster, before its first command.

@@ -93,9 +93,12 @@ func (r ConfigResource) compare(other ConfigResource) int {
 	return cmp.Or(cmp.Compare(r.Type, other.Type), cmp.Compare(r.Name, other.Name))
 }
 
-// encodeConfigs appends the configs of all resources, or nothing if there are none.
+// encodeConfigs appends the configs of all resources, or nothing if there are none and nothing follows.
 func (im *Image) encodeConfigs(e *Encoder) {
 	if im.configs == nil {
+		if im.HasQuotas() {
+			e.Len(0)
+		}
 		return
 	}
 	e.Len(len(im.configs.of))
@@ -110,6 +113,9 @@ func (im *Image) decodeConfigs(d *Decoder) {
 		return
 	}
 	list := List(d, 5, decodeResourceConfigured)
+	if len(list) == 0 && d.More() {
+		return
+	}
 	of := make(map[ConfigResource]map[string]string, len(list))
 	for i, c := range list {
 		if len(c.Configs) == 0 || i > 0 && c.Resource.compare(list[i-1].Resource) <= 0 {

@@ -81,6 +81,8 @@ var errorTable = []struct {
 	{metadata.ErrPreferredLeaderNotAvailable, kerr.PreferredLeaderNotAvailable},
 	{metadata.ErrEligibleLeadersNotAvailable, kerr.EligibleLeadersNotAvailable},
 	{metadata.ErrElectionNotNeeded, kerr.ElectionNotNeeded},
+	{metadata.ErrNoReassignmentInProgress, kerr.NoReassignmentInProgress},
+	{metadata.ErrThrottlingQuotaExceeded, kerr.ThrottlingQuotaExceeded},
 	{metadata.ErrInvalidRecord, kerr.InvalidRecord},
 	{metadata.ErrInvalidUpdateVersion, kerr.InvalidUpdateVersion},
 	{metadata.ErrSnapshotNotFound, kerr.SnapshotNotFound},

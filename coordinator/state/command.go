@@ -45,7 +45,8 @@ type CreateTopics struct {
 	ValidateOnly bool   // answer as usual, but change nothing
 	// Limit is how many partitions the cluster may have with them, or 0 for any number, as in the
 	// entries of versions that knew no limit.
-	Limit int32
+	Limit   int32
+	Edition metadata.ConfigEdition
 }
 
 // A NewTopic is one topic to create. With an Assignment, Partitions and ReplicationFactor are -1;

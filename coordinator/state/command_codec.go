@@ -26,6 +26,11 @@ const (
 	tagCreateTopicsWithin
 	tagCreatePartitions
 	tagUpdateFeatures
+	tagReassign
+	tagUnregisterBroker
+	tagAlterQuotas
+	tagCreateTopicsOfEdition
+	tagAlterConfigsOfEdition
 )
 
 // EncodeCommand encodes a command as one entry of the Raft log, in the encoding
@@ -61,12 +66,8 @@ func decodeTagged(d *metadata.Decoder, tag byte) Command {
 		return UnfenceBroker{ID: d.Int32(), Epoch: d.Int()}
 	case tagBeginShutdown:
 		return BeginShutdown{ID: d.Int32(), Epoch: d.Int()}
-	case tagCreateTopics, tagCreateTopicsWithin:
-		c := CreateTopics{Topics: metadata.List(d, 21, decodeNewTopic), Seed: d.Uint(), ValidateOnly: d.Bool()}
-		if tag == tagCreateTopicsWithin {
-			c.Limit = d.Int32()
-		}
-		return c
+	case tagCreateTopics, tagCreateTopicsWithin, tagCreateTopicsOfEdition:
+		return decodeCreateTopics(d, tag)
 	case tagDeleteTopics:
 		return DeleteTopics{Topics: metadata.List(d, 17, decodeTopicRef)}
 	case tagAlterPartitions:
@@ -91,10 +92,16 @@ func decodeTagged(d *metadata.Decoder, tag byte) Command {
 		return RecordOptions{Configs: d.StringMap()}
 	case tagCreatePartitions:
 		return decodeCreatePartitions(d)
-	case tagAlterConfigs:
-		return decodeAlterConfigs(d)
+	case tagAlterConfigs, tagAlterConfigsOfEdition:
+		return decodeAlterConfigs(d, tag)
 	case tagUpdateFeatures:
 		return decodeUpdateFeatures(d)
+	case tagReassign:
+		return decodeReassign(d)
+	case tagUnregisterBroker:
+		return UnregisterBroker{ID: d.Int32()}
+	case tagAlterQuotas:
+		return AlterQuotas{Changes: metadata.List(d, 4, decodeQuotaChange)}
 	default:
 		d.Fail("no command has tag %d", tag)
 		return nil
@@ -128,7 +135,9 @@ func (c BeginShutdown) encode(e *metadata.Encoder) {
 
 func (c CreateTopics) encode(e *metadata.Encoder) {
 	tag := tagCreateTopics
-	if c.Limit != 0 {
+	if c.Edition != 0 {
+		tag = tagCreateTopicsOfEdition
+	} else if c.Limit != 0 {
 		tag = tagCreateTopicsWithin
 	}
 	e.Byte(tag)
@@ -146,9 +155,23 @@ func (c CreateTopics) encode(e *metadata.Encoder) {
 	}
 	e.Uint(c.Seed)
 	e.Bool(c.ValidateOnly)
-	if c.Limit != 0 {
+	if tag != tagCreateTopics {
 		e.Int(int64(c.Limit))
 	}
+	if tag == tagCreateTopicsOfEdition {
+		e.Byte(byte(c.Edition))
+	}
+}
+
+func decodeCreateTopics(d *metadata.Decoder, tag byte) CreateTopics {
+	c := CreateTopics{Topics: metadata.List(d, 21, decodeNewTopic), Seed: d.Uint(), ValidateOnly: d.Bool()}
+	if tag != tagCreateTopics {
+		c.Limit = d.Int32()
+	}
+	if tag == tagCreateTopicsOfEdition {
+		c.Edition = metadata.ConfigEdition(d.Byte())
+	}
+	return c
 }
 
 func decodeNewTopic(d *metadata.Decoder) NewTopic {

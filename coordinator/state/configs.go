@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -20,6 +21,7 @@ type RecordOptions struct{ Configs map[string]string }
 type AlterConfigs struct {
 	Resources    []metadata.ResourceChange
 	ValidateOnly bool // answer as usual, but change nothing
+	Edition      metadata.ConfigEdition
 }
 
 func (c RecordOptions) apply(w *work) {
@@ -37,7 +39,7 @@ func (c RecordOptions) apply(w *work) {
 func (c AlterConfigs) apply(w *work) {
 	seen := map[metadata.ConfigResource]bool{}
 	for _, r := range c.Resources {
-		delta, err := configured(w.image, r)
+		delta, err := c.configured(w.image, r)
 		if seen[r.ConfigResource] {
 			err = fmt.Errorf("%w: the configs of %q are changed twice in one request", metadata.ErrInvalidRequest, r.Name)
 		}
@@ -54,7 +56,7 @@ func (c AlterConfigs) apply(w *work) {
 
 // configured returns what a change makes of its resource, nil if everything is set already. The configs
 // are checked before the resource is looked up, as in Kafka.
-func configured(im *metadata.Image, r metadata.ResourceChange) (metadata.Delta, error) {
+func (c AlterConfigs) configured(im *metadata.Image, r metadata.ResourceChange) (metadata.Delta, error) {
 	was, topic, missing := im.Configs(r.ConfigResource), (*metadata.Topic)(nil), error(nil)
 	switch r.Type {
 	case metadata.TopicScope:
@@ -70,6 +72,7 @@ func configured(im *metadata.Image, r metadata.ResourceChange) (metadata.Delta, 
 		return nil, fmt.Errorf("%w: resources of type %d have no configs here", metadata.ErrInvalidRequest, r.Type)
 	}
 	configs, err := r.Alter(was)
+	err = cmp.Or(err, c.Edition.Check(r.Type, configs))
 	switch {
 	case err != nil:
 		return nil, err
@@ -94,7 +97,7 @@ func (w *work) reconsider() {
 	config := w.config.In(after, metadata.AnyBroker)
 	for _, t := range w.reconfigured(config != w.config) {
 		was, now := w.rules(t), w.rulesBy(config, after.TopicByID(t.ID))
-		if was.minInsyncReplicas == now.minInsyncReplicas && was.unclean == now.unclean {
+		if (was.minInsyncReplicas == now.minInsyncReplicas || !guard.MinISRClearsELR.Holds()) && was.unclean == now.unclean {
 			continue
 		}
 		for i := range t.Partitions {
@@ -124,7 +127,12 @@ func (c RecordOptions) encode(e *metadata.Encoder) {
 }
 
 func (c AlterConfigs) encode(e *metadata.Encoder) {
-	e.Byte(tagAlterConfigs)
+	if c.Edition == 0 {
+		e.Byte(tagAlterConfigs)
+	} else {
+		e.Byte(tagAlterConfigsOfEdition)
+		e.Byte(byte(c.Edition))
+	}
 	e.Len(len(c.Resources))
 	for _, r := range c.Resources {
 		e.ConfigResource(r.ConfigResource)
@@ -138,8 +146,13 @@ func (c AlterConfigs) encode(e *metadata.Encoder) {
 	e.Bool(c.ValidateOnly)
 }
 
-func decodeAlterConfigs(d *metadata.Decoder) AlterConfigs {
+func decodeAlterConfigs(d *metadata.Decoder, tag byte) AlterConfigs {
+	var edition metadata.ConfigEdition
+	if tag == tagAlterConfigsOfEdition {
+		edition = metadata.ConfigEdition(d.Byte())
+	}
 	return AlterConfigs{
+		Edition: edition,
 		Resources: metadata.List(d, 3, func(d *metadata.Decoder) metadata.ResourceChange {
 			return metadata.ResourceChange{ConfigResource: d.ConfigResource(), Changes: metadata.List(d, 3, func(d *metadata.Decoder) metadata.ConfigChange {
 				return metadata.ConfigChange{Name: d.String(), Op: metadata.ConfigOp(d.Byte()), Value: d.String()}

@@ -48,7 +48,7 @@ func (b *topicBuilder) extend(t *metadata.Topic, to MorePartitions) ([]metadata.
 	case int(to.Count) <= len(t.Partitions):
 		return nil, fmt.Errorf("%w: topic %q has %d partitions, and can only get more, not %d", metadata.ErrInvalidPartitions, t.Name, len(t.Partitions), to.Count)
 	}
-	more, rf := int(to.Count)-len(t.Partitions), len(t.Partitions[0].Replicas)
+	more, rf := int(to.Count)-len(t.Partitions), len(t.Partitions[0].Target())
 	if err := b.fits(more); err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (b *topicBuilder) extend(t *metadata.Topic, to MorePartitions) ([]metadata.
 		return nil, fmt.Errorf("%w: replicas are named for %d partitions, and %d are added", metadata.ErrInvalidReplicaAssignment, len(to.Assignment), more)
 	}
 	for i, replicas := range to.Assignment {
-		if why := b.wrongReplicas(replicas, rf); why != "" {
+		if why := b.w.wrongReplicas(replicas, rf); why != "" {
 			return nil, fmt.Errorf("%w: partition %d %s", metadata.ErrInvalidReplicaAssignment, len(t.Partitions)+i, why)
 		}
 	}

@@ -13,6 +13,7 @@
 //	            │   partitions.go  AlterPartition, elect    │       an answer for each item
 //	            │   topics.go      create, delete           │       elections and why
 //	            │   configs.go     alter, record options    │
+//	            │   reassign.go    move, cancel             │
 //	            │        └──► wish ──► rules.decide         │       who joined, who left
 //	            └───────────────────────────────────────────┘
 //
@@ -25,8 +26,9 @@
 //     a fencing that arrives late cannot hit the broker's next process.
 //   - One command may change ten thousand partitions: the death of a broker is one entry, and takes
 //     about ten milliseconds. It looks at no topic that it does not concern (index.go).
-//   - Every change of a partition raises its partition epoch by one; a new leader, or the loss of
-//     the leader, raises the leader epoch too. A command that changes nothing raises neither.
+//   - Every change of a partition raises its partition epoch by one; a new leader, the loss of the
+//     leader or the removal of a replica raises the leader epoch too.
+//     A command that changes nothing raises neither.
 //   - A broker that is fenced or shutting down is in no ISR and leads nothing. So a partition has a
 //     leader exactly while its ISR has a member.
 //   - A replica that leaves the ISR while the ISR is below min ISR stays eligible (ELR, KIP-966).
@@ -55,6 +57,22 @@
 // Controlled shutdown (KIP-841) makes no exception: where the broker was the last one in sync, the
 // partition waits for it without a leader. The broker stays eligible, and leads again after a clean
 // restart. (Kafka does the same since it has the ELR.)
+//
+// # Reassignment
+//
+// [Reassign] only adds replicas, which catch up as any follower does. The change that brings the last
+// of them into the ISR also removes those that have to go (move.go):
+//
+//	                  replicas     ISR      leader  From     To
+//	                  1 2 3        1 2 3    1
+//	to 2 3 4          2 3 4 1      2 3 1    1       1 2 3    2 3 4
+//	rather to 2 3 5   2 3 5 4 1    2 3 1    1       1 2 3    2 3 5
+//	5 is in sync      2 3 5        2 3 5    2
+//
+// Kafka remembers who is added and who is removed; a partition here remembers where it came from. So
+// a cancel restores the old replicas in their order, also after an override, and a request for
+// exactly these is a cancel. While none of them is in sync, a cancel is refused unless one may be
+// elected uncleanly, and a request for them is a move like any other. Min ISR counts all replicas.
 //
 // # Configs
 //

@@ -22,20 +22,22 @@ type wish struct {
 	preferred bool    // move the leadership to the preferred replica if it may lead
 	unclean   bool    // like rules.unclean, but for this decision only
 	settles   bool    // the partition epoch rises even if nothing else changes
+	target    []int32 // the replicas to move to, or nil
+	cancels   bool    // go back to the replicas from before the reassignment
 }
 
 // keep returns the wish to change nothing, except for an election if there is no leader.
 func keep(p metadata.Partition) wish { return wish{isr: p.ISR, lost: metadata.NoLeader} }
 
-// decide returns the state that follows p, except that its partition epoch is unchanged, and the
-// reason for the choice of its leader. The rules are those of KIP-966:
+// arrange returns p with the ISR, the ELR and the leader that follow among its replicas, and the
+// reason for the choice of the leader. The rules are those of KIP-966:
 //
 //   - A replica that leaves the ISR while the ISR is below min ISR stays eligible (ELR): nothing is
 //     committed below min ISR, so the replica holds everything that ever was.
 //   - A broker that may have lost data is neither in sync nor eligible.
 //   - With min ISR members in sync again no other replica needs to be eligible.
 //   - When the ISR becomes empty, the last leader is remembered until there is a new one.
-func (r rules) decide(p metadata.Partition, a wish) (metadata.Partition, reason) {
+func (r rules) arrange(p metadata.Partition, a wish) (metadata.Partition, reason) {
 	old, minISR := p, metadata.EffectiveMinISR(r.minInsyncReplicas, len(p.Replicas))
 	p.ISR = among(p.Replicas, func(id int32) bool { return id != a.lost && slices.Contains(a.isr, id) })
 	p.ELR = among(p.Replicas, func(id int32) bool {

@@ -7,7 +7,8 @@ import (
 )
 
 // An index finds topics by what an image does not sort them by, so that a command looks only at those
-// that it concerns. It follows from the image.
+// that it concerns. It may also name a topic that has moved away from a broker: to look at that one
+// changes nothing.
 type index struct {
 	alike map[string]string            // names by metadata.CollisionKey
 	on    map[int32]*btree.Set[string] // by broker: the names of the topics of which it has a replica
@@ -29,6 +30,10 @@ func (x index) follow(before *metadata.Image, deltas []metadata.Delta) {
 			x.add(&d.Topic)
 		case metadata.PartitionsCreated:
 			x.place(before.TopicByID(d.Topic).Name, d.Partitions)
+		case metadata.PartitionChanged:
+			if d.State.Moving() {
+				x.place(before.TopicByID(d.Topic).Name, []metadata.Partition{d.State})
+			}
 		case metadata.TopicDeleted:
 			x.remove(before.TopicByID(d.ID))
 		}

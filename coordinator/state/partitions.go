@@ -32,6 +32,9 @@ func (c AlterPartitions) alter(w *work, change PartitionChange) PartitionResult 
 	}
 	w.change(t, change.Partition, w.rules(t), wish{isr: members(change.ISR), lost: metadata.NoLeader, recovered: change.Recovered, settles: true})
 	res.State = w.partition(t, change.Partition)
+	if res.State.Leader != c.Broker {
+		res.Err = fmt.Errorf("%w: the change has completed the reassignment of %s-%d", metadata.ErrNewLeaderElected, t.Name, change.Partition)
+	}
 	return res
 }
 

@@ -8,13 +8,14 @@ type Result struct {
 	Err    error            // why the command as a whole was refused; everything else is empty then
 	Deltas []metadata.Delta // in order; empty if nothing changed
 
-	Brokers   []BrokerChange // registered, fenced, unfenced, shutting down
+	Brokers   []BrokerChange // registered, fenced, unfenced, shutting down, unregistered
 	Elections []Election     // sorted by topic name and partition
 	ISRs      []ISRChange    // sorted by topic name and partition
+	Moves     []Move         // the steps of reassignments
 
 	Created    []CreatedTopic    // CreateTopics: one for each requested topic
 	Deleted    []DeletedTopic    // DeleteTopics: one for each
-	Partitions []PartitionResult // AlterPartitions and ElectLeaders: one for each
+	Partitions []PartitionResult // AlterPartitions, ElectLeaders and Reassign: one for each
 	Altered    []AlteredConfigs  // AlterConfigs: one for each resource
 
 	BrokerEpoch     int64 // RegisterBroker: the broker's epoch
@@ -39,9 +40,27 @@ const (
 	Unfenced
 	Fenced
 	ShuttingDown
+	Unregistered
 )
 
-// An Election is one change of a partition's leader.
+// A Move is one step of a partition's reassignment.
+type Move struct {
+	metadata.TopicPartition
+	What   MoveStep
+	During metadata.Partition // with the From, To and Replicas of the reassignment
+}
+
+// A MoveStep names what happened to a reassignment.
+type MoveStep int8
+
+// The steps of a reassignment. One that is overridden begins again.
+const (
+	MoveBegun MoveStep = iota
+	MoveCompleted
+	MoveCancelled
+)
+
+// An Election is the beginning of a leader epoch. The leader may be the same if a replica was removed.
 type Election struct {
 	ID       metadata.TopicIDPartition
 	Topic    string

@@ -28,6 +28,7 @@ var refusals = []error{
 	metadata.ErrGroupIDNotFound,
 	metadata.ErrInvalidGroupID,
 	metadata.ErrBrokerIDNotRegistered,
+	metadata.ErrNoReassignmentInProgress,
 }
 
 // A remembered error has the text and the kind of one that was returned before.

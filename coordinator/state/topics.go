@@ -50,6 +50,7 @@ func createdTopic(name string, made metadata.Topic, err error) CreatedTopic {
 type topicBuilder struct {
 	w          *work
 	placer     *placer
+	edition    metadata.ConfigEdition
 	asked      map[string]int         // how often each name is asked for
 	collisions map[string]string      // among the names that this command has taken, as in index.alike
 	ids        map[metadata.UUID]bool // ids that this command has taken
@@ -60,7 +61,7 @@ type topicBuilder struct {
 
 func newTopicBuilder(w *work, c CreateTopics) *topicBuilder {
 	b := &topicBuilder{
-		w: w, placer: newPlacer(w.image.Brokers(), c.Seed),
+		w: w, placer: newPlacer(w.image.Brokers(), c.Seed), edition: c.Edition,
 		asked: map[string]int{}, collisions: map[string]string{}, ids: map[metadata.UUID]bool{}, room: metadata.MaxNewPartitions,
 		limit: int(c.Limit), have: w.image.PartitionCount(),
 	}
@@ -89,7 +90,7 @@ func (b *topicBuilder) build(t NewTopic) (metadata.Topic, error) {
 	if t.ID.IsZero() || b.ids[t.ID] || b.w.image.TopicByID(t.ID) != nil {
 		return metadata.Topic{}, fmt.Errorf("%w: topic id %v is taken or unset", metadata.ErrInvalidRequest, t.ID)
 	}
-	if err := metadata.ValidateTopicConfigs(t.Configs); err != nil {
+	if err := cmp.Or(b.edition.Check(metadata.TopicScope, t.Configs), metadata.ValidateTopicConfigs(t.Configs)); err != nil {
 		return metadata.Topic{}, err
 	}
 	place := b.place
@@ -184,7 +185,7 @@ func (b *topicBuilder) assigned(t NewTopic) ([][]int32, error) {
 		return nil, err
 	}
 	for i, replicas := range t.Assignment {
-		if why := b.wrongReplicas(replicas, len(t.Assignment[0])); why != "" {
+		if why := b.w.wrongReplicas(replicas, len(t.Assignment[0])); why != "" {
 			return nil, fmt.Errorf("%w: partition %d %s", metadata.ErrInvalidReplicaAssignment, i, why)
 		}
 	}
@@ -192,18 +193,18 @@ func (b *topicBuilder) assigned(t NewTopic) ([][]int32, error) {
 }
 
 // wrongReplicas says what is wrong with the replicas of one partition, or returns "".
-func (b *topicBuilder) wrongReplicas(replicas []int32, first int) string {
+func (w *work) wrongReplicas(replicas []int32, first int) string {
 	switch {
 	case len(replicas) == 0:
 		return "has no replica"
 	case len(replicas) != first:
 		return fmt.Sprintf("has %d replicas, partition 0 has %d", len(replicas), first)
-	case len(replicas) > len(b.w.live):
-		return fmt.Sprintf("has %d replicas, there are %d brokers", len(replicas), len(b.w.live))
+	case len(replicas) > len(w.live):
+		return fmt.Sprintf("has %d replicas, there are %d brokers", len(replicas), len(w.live))
 	case !distinct(replicas):
 		return fmt.Sprintf("names a broker twice: %v", replicas)
 	}
-	if i := slices.IndexFunc(replicas, func(id int32) bool { _, known := b.w.live[id]; return !known }); i >= 0 {
+	if i := slices.IndexFunc(replicas, func(id int32) bool { _, known := w.live[id]; return !known }); i >= 0 {
 		return fmt.Sprintf("names broker %d, which is not registered", replicas[i])
 	}
 	return ""

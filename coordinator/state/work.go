@@ -98,6 +98,7 @@ func (w *work) change(t *metadata.Topic, i int32, r rules, a wish) bool {
 	}
 	next.PartitionEpoch++
 	w.changed[id] = next
+	w.moved(metadata.TopicPartition{Topic: t.Name, Partition: i}, old, next, a)
 	w.result.Deltas = append(w.result.Deltas, metadata.PartitionChanged{TopicIDPartition: id, State: next})
 	if next.LeaderEpoch != old.LeaderEpoch {
 		w.result.Elections = append(w.result.Elections, Election{
@@ -117,7 +118,8 @@ func (w *work) change(t *metadata.Topic, i int32, r rules, a wish) bool {
 // same compares two states, ignoring their partition epochs.
 func same(a, b metadata.Partition) bool {
 	return a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch && a.LastKnownLeader == b.LastKnownLeader &&
-		a.Recovering == b.Recovering && slices.Equal(a.ISR, b.ISR) && slices.Equal(a.ELR, b.ELR) && slices.Equal(a.Replicas, b.Replicas)
+		a.Recovering == b.Recovering && slices.Equal(a.ISR, b.ISR) && slices.Equal(a.ELR, b.ELR) && slices.Equal(a.Replicas, b.Replicas) &&
+		slices.Equal(a.To, b.To)
 }
 
 // without returns the elements of a that are not in b.

@@ -165,6 +165,24 @@ const (
 	StableOffsets Guard = 54
 )
 
+// The guards of administration.
+const (
+	// AddedInSync: a reassignment completes only when every replica that it adds is in the ISR (KIP-455).
+	AddedInSync Guard = 55
+	// EpochOnRemoval: a leader epoch ends when a replica is removed, so that nothing that the replica
+	// fetched before counts if it is added again.
+	EpochOnRemoval Guard = 56
+	// MinISRClearsELR: who is out of sync ceases to be eligible when min.insync.replicas falls to the size
+	// of the ISR (KAFKA-16540).
+	MinISRClearsELR Guard = 57
+	// ConfigReachesLog: a change of a topic's configs is applied to its open logs.
+	ConfigReachesLog Guard = 58
+	// FollowerServesCommitted: a follower gives consumers only what is below its high watermark (KIP-392).
+	FollowerServesCommitted Guard = 59
+	// EffectBeforeThrottle: a request over its quota is carried out; it is the next one that waits (KIP-219).
+	EffectBeforeThrottle Guard = 60
+)
+
 var names = [...]string{
 	TruncateByEpoch:       "truncate by epoch",
 	StepBack:              "step back by epoch",
@@ -217,9 +235,16 @@ var names = [...]string{
 	MarkAgain:              "markers again after a failover",
 	OffsetsPending:         "offsets wait for their marker",
 	StableOffsets:          "no offset that is about to be replaced",
+
+	AddedInSync:             "complete with the added in sync",
+	EpochOnRemoval:          "a new epoch when a replica goes",
+	MinISRClearsELR:         "a smaller min ISR clears the ELR",
+	ConfigReachesLog:        "configs reach open logs",
+	FollowerServesCommitted: "a follower serves committed records only",
+	EffectBeforeThrottle:    "throttle after the effect",
 }
 
-// removed has the bits of the guards that do not hold.
+// removed has the bits of the guards that do not hold. So no guard has a number above 63.
 var removed atomic.Uint64
 
 // Holds reports whether the rule is in force.

@@ -1,0 +1,72 @@
+package coordinator
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/metadata"
+)
+
+func moveEvent(m *state.Move) event.Event {
+	e := event.Event{
+		Topic: m.Topic, Part: m.Partition, Key: event.ReassignmentKey(m.Topic, m.Partition),
+		Data: map[string]any{"from": m.During.From, "to": m.During.To},
+	}
+	switch m.What {
+	case state.MoveBegun:
+		e.Kind, e.Data["adding"], e.Data["removing"] = event.ReassignmentBegun, m.During.Adding(), m.During.Removing()
+	case state.MoveCompleted:
+		e.Kind, e.Because = event.ReassignmentCompleted, []event.Key{e.Key}
+	case state.MoveCancelled:
+		e.Kind, e.Because = event.ReassignmentCancelled, []event.Key{e.Key}
+	}
+	return e
+}
+
+// configEvents returns an event for each config of topics or brokers, and each quota, that deltas change.
+func configEvents(before *metadata.Image, deltas []metadata.Delta) (events []event.Event) {
+	for _, d := range deltas {
+		switch d := d.(type) {
+		case metadata.TopicConfigured:
+			t := before.TopicByID(d.ID)
+			events = append(events, differences("topic "+t.Name, t.Name, t.Configs, d.Configs)...)
+		case metadata.ResourceConfigured:
+			if d.Resource == metadata.AllBrokers {
+				events = append(events, differences("all brokers", "", before.Configs(d.Resource), d.Configs)...)
+			} else if d.Resource.Type == metadata.BrokerScope {
+				events = append(events, differences("broker "+d.Resource.Name, "", before.Configs(d.Resource), d.Configs)...)
+			}
+		case metadata.QuotasChanged:
+			events = append(events, differences(d.Entity.String(), "", asText(before.QuotasOf(d.Entity)), asText(d.Quotas))...)
+		}
+	}
+	return events
+}
+
+func differences(of, topic string, was, now map[string]string) (events []event.Event) {
+	add := func(data map[string]any) {
+		events = append(events, event.Event{Kind: event.ConfigChanged, Topic: topic, Part: -1, Data: data})
+	}
+	for _, name := range slices.Sorted(maps.Keys(was)) {
+		if _, stays := now[name]; !stays {
+			add(map[string]any{"of": of, "name": name})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		if old, had := was[name]; !had || old != now[name] {
+			add(map[string]any{"of": of, "name": name, "value": now[name]})
+		}
+	}
+	return events
+}
+
+func asText(quotas map[string]float64) map[string]string {
+	texts := make(map[string]string, len(quotas))
+	for key, value := range quotas {
+		texts[key] = strconv.FormatFloat(value, 'f', -1, 64)
+	}
+	return texts
+}

@@ -1,0 +1,83 @@
+package coordinator
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
+)
+
+// AlterClientQuotas (49), in an Envelope: for each entity all changes are made or none. An entity that
+// is named twice is refused and stays as it was; Kafka refuses it, too, but makes the first change.
+
+func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Response, error) {
+	named := map[metadata.QuotaEntity]int{}
+	for _, entry := range req.Entries {
+		if entity, err := quotaEntity(entry.Entity); err == nil {
+			named[entity]++
+		}
+	}
+	var cmd state.AlterQuotas
+	resp := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
+	for _, entry := range req.Entries {
+		change, err := quotaChange(entry)
+		if err == nil && named[change.Entity] > 1 {
+			err = fmt.Errorf("%w: the quotas of %v are changed twice in one request", metadata.ErrInvalidRequest, change.Entity)
+		}
+		if err == nil {
+			cmd.Changes = append(cmd.Changes, change)
+		}
+		answer := kmsg.AlterClientQuotasResponseEntry{ErrorCode: wire.Code(err), ErrorMessage: wire.Message(err)}
+		for _, part := range entry.Entity {
+			answer.Entity = append(answer.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})
+		}
+		resp.Entries = append(resp.Entries, answer)
+	}
+	if req.ValidateOnly || len(cmd.Changes) == 0 {
+		return resp, nil
+	}
+	_, err := propose(cmd)
+	return resp, err
+}
+
+func quotaEntity(parts []kmsg.AlterClientQuotasRequestEntryEntity) (entity metadata.QuotaEntity, _ error) {
+	for _, p := range parts {
+		switch name := entity.Part(p.Type); {
+		case name == nil:
+			return entity, fmt.Errorf("%w: quotas are for a user, a client-id or an ip, not for %q", metadata.ErrInvalidRequest, p.Type)
+		case name.Kind != metadata.QuotaAbsent:
+			return entity, fmt.Errorf("%w: an entity has more than one %s", metadata.ErrInvalidRequest, p.Type)
+		case p.Name == nil:
+			name.Kind = metadata.QuotaDefault
+		default:
+			name.Kind, name.Name = metadata.QuotaNamed, *p.Name
+		}
+	}
+	return entity, entity.Validate()
+}
+
+func quotaChange(entry kmsg.AlterClientQuotasRequestEntry) (state.QuotaChange, error) {
+	entity, err := quotaEntity(entry.Entity)
+	if err != nil {
+		return state.QuotaChange{}, err
+	}
+	change, seen := state.QuotaChange{Entity: entity, Values: map[string]float64{}}, map[string]bool{}
+	for _, op := range entry.Ops {
+		switch {
+		case seen[op.Key]:
+			return change, fmt.Errorf("%w: quota %q is there more than once", metadata.ErrInvalidRequest, op.Key)
+		case !op.Remove:
+			if err := metadata.ValidateQuota(entity, op.Key, op.Value); err != nil {
+				return change, err
+			}
+			change.Values[op.Key] = op.Value
+		case len(op.Key) <= maxNameLength: // a longer one is no quota's, so there is nothing to remove
+			change.Values[op.Key] = 0
+		}
+		seen[op.Key] = true
+	}
+	return change, nil
+}

@@ -1,0 +1,117 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// Reassign begins, overrides or cancels moves of partitions to other replicas, each independently (KIP-455).
+type Reassign struct {
+	Partitions []Reassignment
+	KeepFactor bool // refuse to change the number of a partition's replicas
+}
+
+// A Reassignment says where one partition is to be.
+type Reassignment struct {
+	metadata.TopicPartition
+	Cancel bool
+	To     []int32 // in order of preference; not with Cancel
+}
+
+func (c Reassign) apply(w *work) {
+	for _, r := range c.Partitions {
+		w.result.Partitions = append(w.result.Partitions, r.result(c.reassign(w, r)))
+	}
+}
+
+func (r Reassignment) result(err error) PartitionResult {
+	return PartitionResult{Topic: r.Topic, ID: metadata.TopicIDPartition{Partition: r.Partition}, Err: err}
+}
+
+func (c Reassign) reassign(w *work, r Reassignment) error {
+	t := w.image.TopicByName(r.Topic)
+	if t == nil || r.Partition < 0 || int(r.Partition) >= len(t.Partitions) {
+		return fmt.Errorf("%w: %q", metadata.ErrUnknownTopicOrPartition, r.TopicPartition)
+	}
+	p, rules := w.partition(t, r.Partition), w.rules(t)
+	if err := c.refuse(w, r, p, rules); err != nil {
+		return err
+	}
+	a := keep(p)
+	switch {
+	case r.Cancel, slices.Equal(r.To, p.From) && canGoBack(p):
+		a.cancels = true
+	case slices.Equal(r.To, p.Target()):
+		return nil
+	default:
+		a.target = r.To
+	}
+	w.change(t, r.Partition, rules, a)
+	return nil
+}
+
+// canGoBack reports whether one of the replicas from before a reassignment is in sync.
+func canGoBack(p metadata.Partition) bool { return len(without(p.From, p.ISR)) < len(p.From) }
+
+// refuse returns the reason why a partition cannot be reassigned like that, or nil.
+func (c Reassign) refuse(w *work, r Reassignment, p metadata.Partition, rules rules) error {
+	if r.Cancel {
+		return rules.refuseCancel(r.TopicPartition, p)
+	}
+	if why := w.wrongReplicas(r.To, len(r.To)); why != "" {
+		return fmt.Errorf("%w: the target of %v %s", metadata.ErrInvalidReplicaAssignment, r.TopicPartition, why)
+	}
+	if rf := len(p.Target()); c.KeepFactor && len(r.To) != rf {
+		return fmt.Errorf("%w: %v would go from %d replicas to %d, which the request does not allow",
+			metadata.ErrInvalidReplicationFactor, r.TopicPartition, rf, len(r.To))
+	}
+	return nil
+}
+
+// refuseCancel returns an error unless there is a reassignment, and a leader without it.
+func (r rules) refuseCancel(name metadata.TopicPartition, p metadata.Partition) error {
+	switch {
+	case !p.Moving():
+		return fmt.Errorf("%w: %v", metadata.ErrNoReassignmentInProgress, name)
+	case canGoBack(p), r.unclean && slices.ContainsFunc(p.From, func(id int32) bool { return r.live[id] }):
+		return nil
+	}
+	return fmt.Errorf("%w: %v cannot go back to %v, of which none is in sync: cancel when one is",
+		metadata.ErrInvalidReplicaAssignment, name, p.From)
+}
+
+func (c Reassign) encode(e *metadata.Encoder) {
+	e.Byte(tagReassign)
+	e.Len(len(c.Partitions))
+	for _, r := range c.Partitions {
+		e.String(r.Topic)
+		e.Int(int64(r.Partition))
+		e.Bool(r.Cancel)
+		e.Int32s(r.To)
+	}
+	e.Bool(c.KeepFactor)
+}
+
+func decodeReassign(d *metadata.Decoder) Reassign {
+	return Reassign{
+		Partitions: metadata.List(d, 4, func(d *metadata.Decoder) Reassignment {
+			return Reassignment{metadata.TopicPartition{Topic: d.String(), Partition: d.Int32()}, d.Bool(), d.Int32s()}
+		}),
+		KeepFactor: d.Bool(),
+	}
+}
+
+func (c Reassign) encodeResult(e *metadata.Encoder, r Result) {
+	for i := range r.Partitions {
+		encodeError(e, r.Partitions[i].Err)
+	}
+}
+
+func (c Reassign) decodeResult(d *metadata.Decoder) (r Result) {
+	for _, p := range c.Partitions {
+		r.Partitions = append(r.Partitions, p.result(decodeError(d)))
+	}
+	return r
+}

@@ -1,0 +1,147 @@
+package metadata
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"slices"
+)
+
+// The keys of quotas. Each is a limit per second and broker.
+const (
+	ProducerByteRate       = "producer_byte_rate"
+	ConsumerByteRate       = "consumer_byte_rate"
+	RequestPercentage      = "request_percentage"       // of the time of one thread
+	ControllerMutationRate = "controller_mutation_rate" // partitions created or deleted
+	ConnectionCreationRate = "connection_creation_rate" // the only one of addresses
+)
+
+var quotaDefs = map[string]struct {
+	ofIP, whole bool
+	most        float64
+}{
+	ProducerByteRate:       {whole: true, most: maxLong},
+	ConsumerByteRate:       {whole: true, most: maxLong},
+	RequestPercentage:      {most: math.MaxFloat64},
+	ControllerMutationRate: {most: math.MaxFloat64},
+	ConnectionCreationRate: {ofIP: true, whole: true, most: maxInt},
+}
+
+// ValidateQuota returns ErrInvalidRequest unless the entity can have that quota.
+func ValidateQuota(of QuotaEntity, key string, value float64) error {
+	switch def, known := quotaDefs[key]; {
+	case !known || def.ofIP != (of.IP.Kind != QuotaAbsent):
+		return fmt.Errorf("%w: %q is no quota of %v: an ip has %s, the others have %s, %s, %s and %s", ErrInvalidRequest, key, of,
+			ConnectionCreationRate, ProducerByteRate, ConsumerByteRate, RequestPercentage, ControllerMutationRate)
+	case math.IsNaN(value) || value <= 0 || value > def.most:
+		return fmt.Errorf("%w: %s=%g, accepted is a number above 0, up to %g", ErrInvalidRequest, key, value, def.most)
+	case def.whole && value != math.Trunc(value):
+		return fmt.Errorf("%w: %s=%g, accepted is a whole number", ErrInvalidRequest, key, value)
+	}
+	return nil
+}
+
+// QuotasChanged replaces the quotas of an entity.
+type QuotasChanged struct {
+	Entity QuotaEntity
+	Quotas map[string]float64
+}
+
+// HasQuotas reports whether any entity has a quota.
+func (im *Image) HasQuotas() bool { return len(im.quotas) > 0 }
+
+// Quota returns one quota of exactly this entity, and whether it is set.
+func (im *Image) Quota(of QuotaEntity, key string) (float64, bool) {
+	value, ok := im.quotas[of][key]
+	return value, ok
+}
+
+// QuotasOf returns the quotas of exactly this entity, by key. The map must not be changed.
+func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return im.quotas[of] }
+
+// Quotas yields every entity that has quotas, sorted. The maps must not be changed.
+func (im *Image) Quotas() iter.Seq2[QuotaEntity, map[string]float64] {
+	return func(yield func(QuotaEntity, map[string]float64) bool) {
+		for _, of := range slices.SortedFunc(maps.Keys(im.quotas), QuotaEntity.compare) {
+			if !yield(of, im.quotas[of]) {
+				return
+			}
+		}
+	}
+}
+
+func (d QuotasChanged) apply(e *edit) {
+	if !e.ownQuotas {
+		e.quotas, e.ownQuotas = cloneMap(e.quotas), true
+	}
+	if e.quotas[d.Entity] = maps.Clone(d.Quotas); len(d.Quotas) == 0 {
+		delete(e.quotas, d.Entity)
+	}
+}
+
+func (d QuotasChanged) encode(e *Encoder) {
+	e.Byte(tagQuotasChanged)
+	e.QuotaEntity(d.Entity)
+	e.FloatMap(d.Quotas)
+}
+
+func decodeQuotasChanged(d *Decoder) QuotasChanged {
+	return QuotasChanged{Entity: d.QuotaEntity(), Quotas: d.FloatMap()}
+}
+
+// FloatMap appends a map.
+func (e *Encoder) FloatMap(m map[string]float64) {
+	e.Len(len(m))
+	for _, k := range slices.Sorted(maps.Keys(m)) {
+		e.String(k)
+		e.Float(m[k])
+	}
+}
+
+// FloatMap reads a map; it returns nil for an empty one.
+func (d *Decoder) FloatMap() map[string]float64 {
+	n := d.Len(2)
+	if n == 0 {
+		return nil
+	}
+	m, last := map[string]float64{}, ""
+	for i := range n {
+		k, v := d.String(), d.Float()
+		if i > 0 && k <= last || math.IsNaN(v) {
+			d.Fail("key %q is out of order or has no number", k)
+			return nil
+		}
+		m[k], last = v, k
+	}
+	return m
+}
+
+// encodeQuotas appends the quotas of all entities, or nothing if there are none.
+func (im *Image) encodeQuotas(e *Encoder) {
+	if !im.HasQuotas() {
+		return
+	}
+	e.Len(len(im.quotas))
+	for of, quotas := range im.Quotas() {
+		e.QuotaEntity(of)
+		e.FloatMap(quotas)
+	}
+}
+
+func (im *Image) decodeQuotas(d *Decoder) {
+	if !d.More() {
+		return
+	}
+	list := List(d, 6, decodeQuotasChanged)
+	if len(list) == 0 {
+		d.Fail("a list of no quotas")
+	}
+	im.quotas = make(map[QuotaEntity]map[string]float64, len(list))
+	for i, c := range list {
+		if len(c.Quotas) == 0 || i > 0 && c.Entity.compare(list[i-1].Entity) <= 0 {
+			d.Fail("%v is out of order or has no quotas", c.Entity)
+		}
+		im.quotas[c.Entity] = c.Quotas
+	}
+}

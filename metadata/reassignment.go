@@ -1,0 +1,29 @@
+package metadata
+
+import "slices"
+
+// Moving reports whether the partition is being reassigned (KIP-455).
+func (p Partition) Moving() bool { return len(p.To) > 0 }
+
+// Target returns the replicas that the partition has once it does not move.
+func (p Partition) Target() []int32 {
+	if p.Moving() {
+		return p.To
+	}
+	return p.Replicas
+}
+
+// Adding returns the replicas that a reassignment brings, in sync or not; nil if there are none.
+func (p Partition) Adding() []int32 { return except(p.To, p.From) }
+
+// Removing returns the replicas that go when a reassignment completes; nil if there are none.
+func (p Partition) Removing() []int32 { return except(p.Replicas, p.Target()) }
+
+func except(ids, others []int32) (rest []int32) {
+	for _, id := range ids {
+		if !slices.Contains(others, id) {
+			rest = append(rest, id)
+		}
+	}
+	return rest
+}
