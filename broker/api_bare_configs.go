@@ -46,13 +46,16 @@ func (b *Broker) alterBare(r metadata.ResourceChange) error {
 	if err := b.checkBare(kind, r.Name); err != nil {
 		return err
 	}
-	logger := kind == kmsg.ConfigResourceTypeBrokerLogger
+	logger, unknown := kind == kmsg.ConfigResourceTypeBrokerLogger, metadata.ErrInvalidConfig
+	if kind == kmsg.ConfigResourceTypeClientMetrics {
+		unknown = metadata.ErrInvalidRequest // as Kafka has it
+	}
 	for _, c := range r.Changes {
 		switch {
 		case logger && c.Op != metadata.SetConfig && c.Op != metadata.DeleteConfig:
 			return fmt.Errorf("%w: the levels of loggers are only set or deleted, one by one", metadata.ErrInvalidRequest)
 		case logger || c.Op != metadata.DeleteConfig && c.Op != metadata.ClearConfigs:
-			return fmt.Errorf("%w: %q is not known here: %s", metadata.ErrInvalidConfig, c.Name, whyBare[kind])
+			return fmt.Errorf("%w: %q is not known here: %s", unknown, c.Name, whyBare[kind])
 		}
 	}
 	return nil

@@ -27,7 +27,7 @@ const (
 func (b *Broker) describeCluster(_ context.Context, r *wire.Request, req *kmsg.DescribeClusterRequest) wire.Reply {
 	resp := req.ResponseKind().(*kmsg.DescribeClusterResponse)
 	im := b.Image()
-	resp.ClusterID, resp.EndpointType = b.cfg.ClusterID, req.EndpointType
+	resp.ClusterID, resp.EndpointType = b.cfg.ClusterID, brokerEndpoints
 	resp.Brokers = []kmsg.DescribeClusterResponseBroker{}
 	switch req.EndpointType {
 	case brokerEndpoints:

@@ -58,13 +58,26 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 		if err := b.checkOwnName(name); err != nil {
 			return nil, err
 		}
-		return b.cfg.config().DescribeBroker(), nil
+		return append(b.describeRack(), b.cfg.config().DescribeBroker()...), nil
 	default:
 		if whyBare[kind] != "" {
 			return nil, b.checkBare(kind, name)
 		}
 		return nil, fmt.Errorf("%w: no resource has type %d", metadata.ErrInvalidRequest, kind)
 	}
+}
+
+// describeRack returns broker.rack if this broker has a rack. It is given by an option, but tools look for
+// it among the configs.
+func (b *Broker) describeRack() []metadata.ConfigEntry {
+	if b.cfg.Rack == "" {
+		return nil
+	}
+	rack := metadata.ConfigSynonym{Name: "broker.rack", Value: b.cfg.Rack, Source: metadata.StaticSource}
+	return []metadata.ConfigEntry{{
+		Name: rack.Name, Value: rack.Value, Source: rack.Source, Synonyms: []metadata.ConfigSynonym{rack},
+		Type: metadata.StringConfig, ReadOnly: true, Doc: "The rack that this broker stands in.",
+	}}
 }
 
 func describeConfig(e metadata.ConfigEntry, req *kmsg.DescribeConfigsRequest) kmsg.DescribeConfigsResponseResourceConfig {

@@ -81,6 +81,9 @@ func (d *describer) page(name string, from, room int32) kmsg.DescribeTopicPartit
 		p.Partition, p.LeaderID, p.LeaderEpoch = m.Partition, m.Leader, m.LeaderEpoch
 		p.Replicas, p.ISR, p.OfflineReplicas = m.Replicas, m.ISR, m.OfflineReplicas
 		p.EligibleLeaderReplicas, p.LastKnownELR = append([]int32{}, known.Partitions[i].ELR...), []int32{}
+		if last := known.Partitions[i].LastKnownLeader; last != metadata.NoLeader {
+			p.LastKnownELR = []int32{last} // Kafka, too, keeps the last leader under this name
+		}
 		t.Partitions = append(t.Partitions, p)
 	}
 	return t

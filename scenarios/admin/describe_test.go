@@ -97,5 +97,15 @@ func TestTopicPartitionsInPages(t *testing.T) {
 		c.Must(clustertest.EverybodyKnows)
 		resp := ask(func(req *kmsg.DescribeTopicPartitionsRequest) { req.ResponsePartitionLimit = 1 })
 		require.Equal(t, []int32{gone.ID()}, resp.Topics[0].Partitions[0].EligibleLeaderReplicas)
+		require.Empty(t, resp.Topics[0].Partitions[0].LastKnownELR)
+
+		last := c.Leader("a", 0)
+		require.NoError(t, last.Kill())
+		c.Must(brokersim.NoLeader("a", 0))
+		c.Must(clustertest.EverybodyKnows)
+		req := kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: 1}
+		resp, err := req.RequestWith(t.Context(), cl.Broker(int(1+2+3-gone.ID()-last.ID()))) // the one that is left
+		require.NoError(t, err)
+		require.Equal(t, []int32{last.ID()}, resp.Topics[0].Partitions[0].LastKnownELR)
 	})
 }

@@ -99,7 +99,7 @@ func TestResourcesWithoutConfigs(t *testing.T) {
 			describe, set, delete error
 		}{
 			{kmsg.ConfigResourceTypeGroupConfig, "tills", "consumer.session.timeout.ms", nil, kerr.InvalidConfig, nil},
-			{kmsg.ConfigResourceTypeClientMetrics, "all", "interval.ms", nil, kerr.InvalidConfig, nil},
+			{kmsg.ConfigResourceTypeClientMetrics, "all", "interval.ms", nil, kerr.InvalidRequest, nil},
 			{kmsg.ConfigResourceTypeBrokerLogger, "1", "kafka", nil, kerr.InvalidConfig, kerr.InvalidConfig},
 			{kmsg.ConfigResourceTypeBrokerLogger, "2", "kafka", kerr.InvalidRequest, kerr.InvalidRequest, kerr.InvalidRequest},
 			{kmsg.ConfigResourceTypeGroupConfig, "", "x", kerr.InvalidRequest, kerr.InvalidRequest, kerr.InvalidRequest},
