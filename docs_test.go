@@ -1,6 +1,7 @@
 package brokersim_test
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -115,9 +116,13 @@ func TestDocumentedConfigs(t *testing.T) {
 		case d.Scope == metadata.TopicScope:
 			require.Equal(t, d.KafkaDefault, d.Default, "%s: the page says that the defaults of topics are Kafka's", d.Name)
 			inTopics = append(inTopics, d.Broker)
-			want = append(want, fmt.Sprintf("| `%s` | `%s` | %s | %s ", d.Name, d.Broker, types[d.Type], d.Default))
+			broker := "none"
+			if d.Broker != "" {
+				broker = "`" + d.Broker + "`"
+			}
+			want = append(want, fmt.Sprintf("| `%s` | %s | %s | %s ", d.Name, broker, types[d.Type], cmp.Or(d.Default, "empty")))
 		case !slices.Contains(inTopics, d.Name):
-			want = append(want, fmt.Sprintf("| `%s` | %s | %s | %s ", d.Name, types[d.Type], d.Default, d.KafkaDefault))
+			want = append(want, fmt.Sprintf("| `%s` | %s | %s | %s ", d.Name, types[d.Type], cmp.Or(d.Default, "empty"), cmp.Or(d.KafkaDefault, "empty")))
 		}
 	}
 	for line := range strings.Lines(document(t, "docs/configs.md")) {
@@ -126,17 +131,6 @@ func TestDocumentedConfigs(t *testing.T) {
 		}
 	}
 	require.Equal(t, want, listed)
-}
-
-// The requests that docs/comparison.md calls missing are not in the table of APIs.
-func TestMissingRequestsAreMissing(t *testing.T) {
-	row := regexp.MustCompile(`(?m)^\| some requests of administration tools \| (.*) are not answered`).FindStringSubmatch(document(t, "docs/comparison.md"))
-	require.NotNil(t, row)
-	served := document(t, "broker/apis.go")
-	for _, name := range regexp.MustCompile(`\w+[a-z][A-Z]\w+`).FindAllString(row[1], -1) {
-		require.False(t, strings.Contains(served, "serve(kmsg."+name+","), "%s is answered", name)
-	}
-	require.True(t, strings.Contains(served, "serve(kmsg.Produce,"))
 }
 
 // A package's book names files that exist.

@@ -1,7 +1,6 @@
 package configs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -91,15 +90,18 @@ func (e effect) places() map[string]place {
 	places := map[string]place{"nowhere": {want: e.without}}
 	name := brokerDefault(e.config)
 	if name != "" {
-		places["on the topic"] = place{topic: set, want: e.with}
 		places["by "+name] = place{broker: []string{name + "=" + e.value}, want: e.with}
+	}
+	if definition(e.config).Scope == metadata.TopicScope {
+		places["on the topic"] = place{topic: set, want: e.with}
 		places["on the topic, while it runs"] = place{want: e.with, running: func(admin *kadm.Client) error {
 			return altered(admin.AlterTopicConfigs(context.Background(), []kadm.AlterConfig{{Name: e.config, Value: &e.value}}, "orders"))
 		}}
 	} else {
+		name = e.config
 		places["on the broker"] = place{broker: set, want: e.with}
 	}
-	if name = cmp.Or(name, e.config); dynamic(name) {
+	if name != "" && definition(name).Dynamic {
 		places["by "+name+", while it runs"] = place{want: e.with, running: func(admin *kadm.Client) error {
 			return altered(admin.AlterBrokerConfigs(context.Background(), []kadm.AlterConfig{{Name: name, Value: &e.value}}))
 		}}
@@ -114,17 +116,13 @@ func altered(answers kadm.AlterConfigsResponses, err error) error {
 	return err
 }
 
-func dynamic(config string) bool {
+func definition(config string) metadata.ConfigDef {
 	defs := metadata.ConfigDefs()
-	return defs[slices.IndexFunc(defs, func(d metadata.ConfigDef) bool { return d.Name == config })].Dynamic
+	return defs[slices.IndexFunc(defs, func(d metadata.ConfigDef) bool { return d.Name == config })]
 }
 
-// brokerDefault returns the broker's config that gives a topic's config its default, or "" if the
-// config is none of a topic's.
-func brokerDefault(config string) string {
-	defs := metadata.ConfigDefs()
-	return defs[slices.IndexFunc(defs, func(d metadata.ConfigDef) bool { return d.Name == config })].Broker
-}
+// brokerDefault returns the broker's config that gives a topic's config its default, or "" if there is none.
+func brokerDefault(config string) string { return definition(config).Broker }
 
 // Accepting a config that does nothing would mislead its users, so a config
 // without a row above may not be accepted.
