@@ -17,11 +17,17 @@ var rewrite = flag.Bool("rewrite", false, "record Kafka's answers anew")
 
 // Kafka answers as scenarios/answers has recorded it. With -rewrite this records it.
 func TestAnswersOfKafka(t *testing.T) {
-	addr := startBroker(t, append(answers.Config,
+	nodes := startKafka(t, answers.Racks, append(answers.Config,
 		"group.coordinator.rebalance.protocols=classic",
 		"log.initial.task.delay.ms=3600000", // the records are from the year 2000, and would be deleted
 	)...)
-	got, err := answers.Run(t.Context(), func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", addr) })
+	got, err := answers.Run(t.Context(), answers.Cluster{
+		Dial: func(ctx context.Context, id int32) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", nodes[id-1].addr)
+		},
+		Stop: func(id int32) error { return nodes[id-1].stop() },
+	})
+	require.NoError(t, got.Write(t.ArtifactDir()))
 	require.NoError(t, err)
 	dir := filepath.Join("../..", answers.Recorded)
 	if *rewrite {
@@ -31,4 +37,10 @@ func TestAnswersOfKafka(t *testing.T) {
 	want, err := answers.Read(dir)
 	require.NoError(t, err)
 	require.Equal(t, want, got)
+
+	refused := everyCall(t, nodes[0].addr)
+	if *rewrite {
+		require.NoError(t, os.WriteFile(refusedCalls, refused, 0o644))
+	}
+	requireRefusedCalls(t, refused)
 }

@@ -2,11 +2,13 @@ package kafka
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -14,51 +16,93 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// startBroker starts a Kafka of one node, which is broker and controller, on free ports
-// from 22000 on, and returns its address once it accepts clients. The test's end ends it.
-func startBroker(t *testing.T, config ...string) (addr string) {
+// A node is a process of a real Kafka, which is broker and controller.
+type node struct {
+	addr  string
+	cmd   *exec.Cmd
+	said  bytes.Buffer
+	ended chan struct{}
+}
+
+// startKafka starts a node in each rack, with ids from 1 and on free ports from 22000 on, and
+// returns once they accept clients. The test's end ends them.
+func startKafka(t *testing.T, racks []string, config ...string) (nodes []*node) {
 	t.Helper()
-	dir, addrs := t.TempDir(), freeAddrs(t, 2)
-	addr, controller := addrs[0], addrs[1]
-	file := filepath.Join(dir, "node.properties")
-	text := fmt.Appendf(nil, `process.roles=broker,controller
-node.id=1
-controller.quorum.voters=1@%s
-listeners=PLAINTEXT://%s,CONTROLLER://%[1]s
-controller.listener.names=CONTROLLER
-log.dirs=%[3]s
-`, controller, addr, filepath.Join(dir, "logs"))
-	for _, line := range config {
-		text = append(append(text, line...), '\n')
+	addrs := freeAddrs(t, 2*len(racks))
+	controllers, voters := addrs[len(racks):], []string{}
+	for i, addr := range controllers {
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, addr))
 	}
-	require.NoError(t, os.WriteFile(file, text, 0o644))
+	for i, rack := range racks {
+		// The timeouts are long, so that a busy machine causes no election.
+		nodes = append(nodes, startNode(t, addrs[i], fmt.Sprintf(`process.roles=broker,controller
+node.id=%d
+broker.rack=%s
+controller.quorum.voters=%s
+listeners=PLAINTEXT://%s,CONTROLLER://%s
+controller.listener.names=CONTROLLER
+log.dirs=%s
+controller.quorum.append.linger.ms=0
+controller.quorum.fetch.timeout.ms=10000
+broker.session.timeout.ms=30000
+replica.fetch.backoff.ms=50
+log.cleaner.dedupe.buffer.size=2097152
+%s
+`, i+1, rack, strings.Join(voters, ","), addrs[i], controllers[i], t.TempDir(), strings.Join(config, "\n"))))
+	}
+	for _, n := range nodes {
+		n.await(t)
+	}
+	return nodes
+}
+
+func startNode(t *testing.T, addr, properties string) *node {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "node.properties")
+	require.NoError(t, os.WriteFile(file, []byte(properties), 0o644))
 	out, err := exec.CommandContext(t.Context(), "java", javaArgs(t, "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", file)...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
-	var said bytes.Buffer
-	broker := exec.Command("java", javaArgs(t, "kafka.Kafka", file)...)
-	broker.Stdout, broker.Stderr = &said, &said
-	broker.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // if the test is ended from outside
-	require.NoError(t, broker.Start())
-	ended := make(chan error, 1)
-	go func() { ended <- broker.Wait() }()
-	t.Cleanup(func() {
-		_ = broker.Process.Kill() // it may have ended
-		<-ended
-	})
-	for deadline := time.After(time.Minute); ; {
-		if conn, err := net.Dial("tcp", addr); err == nil {
+	n := &node{addr: addr, cmd: exec.CommandContext(t.Context(), "java", javaArgs(t, "kafka.Kafka", file)...), ended: make(chan struct{})}
+	n.cmd.Stdout, n.cmd.Stderr = &n.said, &n.said
+	n.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // if the test is ended from outside
+	require.NoError(t, n.cmd.Start())
+	go func() {
+		defer close(n.ended)
+		_ = n.cmd.Wait() // it ends by a signal
+	}()
+	t.Cleanup(func() { <-n.ended })
+	return n
+}
+
+// await returns once the node accepts clients.
+func (n *node) await(t *testing.T) {
+	t.Helper()
+	for deadline := time.After(2 * time.Minute); ; {
+		if conn, err := net.Dial("tcp", n.addr); err == nil {
 			conn.Close()
-			return addr
+			return
 		}
 		select {
-		case err := <-ended:
-			ended <- err
-			require.FailNow(t, "Kafka has ended", "%v: %s", err, said.String())
+		case <-n.ended:
+			require.FailNow(t, "Kafka has ended", "%v: %s", n.cmd.ProcessState, n.said.String())
 		case <-deadline:
 			require.FailNow(t, "Kafka does not accept clients")
 		case <-time.After(50 * time.Millisecond):
 		}
+	}
+}
+
+// stop shuts the node down in order.
+func (n *node) stop() error {
+	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		return err
+	}
+	select {
+	case <-n.ended:
+		return nil
+	case <-time.After(time.Minute):
+		return errors.New("the node has not shut down within a minute")
 	}
 }
 

@@ -3,7 +3,6 @@ package answers
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 func admin() []Case {
-	const onTopic, onBroker = kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBroker
 	as := func(req *kmsg.IncrementalAlterConfigsRequest, ops ...kmsg.IncrementalAlterConfigOp) *kmsg.IncrementalAlterConfigsRequest {
 		for i, op := range ops {
 			req.Resources[0].Configs[i].Op = op
@@ -13,7 +12,7 @@ func admin() []Case {
 	const remove, add = kmsg.IncrementalAlterConfigOpDelete, kmsg.IncrementalAlterConfigOpAppend
 	checked := alter(change(onTopic, "set", "max.message.bytes=9000"))
 	checked.ValidateOnly = true
-	var described []kmsg.Request // at the end: Kafka's brokers hear of a change some time after it was answered
+	var described []kmsg.Request
 	for _, name := range []string{"set", "added", "given-back", "replaced"} {
 		described = append(described, describe(onTopic, name, "max.message.bytes", "cleanup.policy"))
 	}
@@ -34,7 +33,7 @@ func admin() []Case {
 		{Name: "IncrementalAlterConfigs of all brokers", Ask: asked(alter(change(onBroker, "", "message.max.bytes=5000")))},
 		{Name: "AlterConfigs, which replaces", Given: topic("replaced", "max.message.bytes=3000"), Ask: asked(replace("replaced", "cleanup.policy=compact"))},
 
-		{Name: "CreatePartitions", Given: topic("grown"), Ask: asked(extend("grown", 3), askMetadata(false, "grown"))},
+		{Name: "CreatePartitions", Given: topic("grown"), Ask: asked(extend("grown", 2, 2), extend("grown", 3, 3), askMetadata(false, "grown"))},
 		{Name: "CreatePartitions that adds nothing", Ask: asked(extend("grown", 3), extend("grown", 2), extend("grown", 0), extend("grown", -1))},
 		{Name: "CreatePartitions of an unknown topic", Ask: asked(extend("nothing", 3))},
 		{Name: "CreatePartitions with replicas", Ask: asked(extend("grown", 5, 1), extend("grown", 4, 7), extend("grown", 4, 1))},

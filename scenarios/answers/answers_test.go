@@ -17,11 +17,15 @@ func TestAnswersAreKafkas(t *testing.T) {
 	require.NoError(t, err)
 	var ours Answers
 	brokertest.Virtual(t, func(t *testing.T) {
-		c := brokertest.Start(t, brokersim.Strict(), brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig(Config...))
+		c := brokertest.Start(t, brokersim.Strict(), brokersim.Brokers(3), brokersim.Racks(Racks...), brokersim.BrokerConfig(Config...))
 		c.Unruly("", "noted", offsetsGroup, membersGroup) // offsets are committed that nobody has read
 		c.UnrulyTransactions()                            // markers are written by hand
 		var err error
-		ours, err = Run(t.Context(), func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", c.Addrs()[0]) })
+		ours, err = Run(t.Context(), Cluster{
+			Dial: func(ctx context.Context, id int32) (net.Conn, error) { return c.Dial(ctx, "tcp", c.Broker(id).Addr()) },
+			Stop: func(id int32) error { return c.Broker(id).Stop() },
+		})
+		require.NoError(t, ours.Write(t.ArtifactDir()))
 		require.NoError(t, err)
 	})
 	for _, s := range subjects() {

@@ -10,7 +10,7 @@ func groups() []Case {
 	instance := func(id string) *string { return &id }
 	return []Case{
 		{Name: "the first FindCoordinator, of which the offsets topic comes", Ask: asked(findCoordinator(0, "first"))},
-		{Name: "FindCoordinator for a group without a name", Given: asked(findCoordinator(0, "g"), committed("g")), Ask: asked(findCoordinator(0, ""))},
+		{Name: "FindCoordinator for a group without a name", Given: asked(findCoordinator(0, "g"), move("__consumer_offsets", 1), moved("__consumer_offsets", 1), committed("g")), Ask: asked(findCoordinator(0, ""))},
 		{Name: "FindCoordinator of an unknown type", Ask: asked(findCoordinator(7, "g"))},
 
 		{Name: "JoinGroup of a new member, without an id", Ask: asked(join("new", "", nil))},

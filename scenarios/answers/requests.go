@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
 // thisMember stands for the id that the last JoinGroup was given.
@@ -57,9 +59,23 @@ func version[R kmsg.Request](v int16, req R) R {
 	return req
 }
 
-// topic creates a topic with one partition, and waits until its leader knows that it leads.
+// topic creates a topic with one partition on broker 1, and waits until its leader knows that it leads.
 func topic(name string, configs ...string) []kmsg.Request {
-	return []kmsg.Request{createTopics(newTopic(name, 1, 1, configs...)), listOffsets(name, 0, -1)}
+	return []kmsg.Request{createTopics(placed(name, on{1}, configs...)), listOffsets(name, 0, -1)}
+}
+
+// on lists the replicas of a partition. Cases name them, since clusters choose at random.
+type on = []int32
+
+func placed(name string, replicas on, configs ...string) kmsg.CreateTopicsRequestTopic {
+	t := newTopic(name, -1, -1, configs...)
+	t.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}
+	return t
+}
+
+// filled creates a topic with one partition that has two committed records.
+func filled(name string, replicas on, configs ...string) []kmsg.Request {
+	return asked(createTopics(placed(name, replicas, configs...)), to(replicas[0], write(name, batchtest.NewBatch("a", "b"))))
 }
 
 // pair splits name=value; without a value it is null.

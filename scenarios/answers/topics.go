@@ -22,7 +22,7 @@ func topics() []Case {
 		{Name: "CreateTopics with a name that differs in a dot", Given: topic("one.name"), Ask: asked(createTopics(newTopic("one_name", 1, 1)))},
 		{Name: "CreateTopics with names that no topic can have", Ask: asked(createTopics(newTopic("", 1, 1), newTopic("..", 1, 1), newTopic("a/b", 1, 1), newTopic(long, 1, 1)))},
 		{Name: "CreateTopics with numbers that make no sense", Ask: asked(
-			createTopics(newTopic("bad0", 0, 1), newTopic("bad1", -2, 1), newTopic("bad2", 1, 0), newTopic("bad3", 1, -2), newTopic("bad4", 1, 2)))},
+			createTopics(newTopic("bad0", 0, 1), newTopic("bad1", -2, 1), newTopic("bad2", 1, 0), newTopic("bad3", 1, -2), newTopic("bad4", 1, 4)))},
 		{Name: "CreateTopics with configs that make no sense", Ask: asked(
 			createTopics(newTopic("bad5", 1, 1, "no.such.config=1"), newTopic("bad6", 1, 1, "retention.ms=soon"), newTopic("bad7", 1, 1, "cleanup.policy=burn"),
 				newTopic("bad8", 1, 1, "retention.ms"), newTopic("bad9", 1, 1, "min.insync.replicas=0")))},

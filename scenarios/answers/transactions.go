@@ -20,7 +20,7 @@ func initialising() []Case {
 	const x, expired transactor = "init", "expired"
 	idempotent := version(5, kmsg.NewPtrInitProducerIDRequest()) // takes producer id 0, which would not be shown
 	return []Case{
-		{Name: "the first FindCoordinator, of which the transactions topic comes", Given: asked(idempotent), Ask: asked(findCoordinator(1, "first"))},
+		{Name: "FindCoordinator of a transaction", Given: asked(idempotent), Ask: asked(findCoordinator(1, "first"))},
 		{Name: "InitProducerID of a new id, and again", Given: asked(findCoordinator(1, "first"), transactor("first").init()), Ask: asked(x.init(), x.describe(), x.init())},
 		{Name: "InitProducerID with its epoch, and its retry", Ask: asked(x.initAs(thisProducer, 1), x.initAs(thisProducer, 1))},
 		{Name: "InitProducerID with a wrong epoch", Ask: asked(x.initAs(thisProducer, 0), x.initAs(thisProducer, 9), version(3, x.initAs(thisProducer, 0)))},

@@ -54,10 +54,12 @@ var (
 // The cases spell out its epochs.
 type transactor string
 
+// The records are from the year 2000 and Kafka's markers from today: each would begin a segment.
+const oneSegment = "segment.ms=9000000000000"
+
 // starts creates the topic and gets epoch 0, and then does what follows.
 func (x transactor) starts(then ...kmsg.Request) []kmsg.Request {
-	// The records are from the year 2000 and Kafka's markers from today: each would begin a segment.
-	return append(append(topic(string(x), "segment.ms=9000000000000"), x.init()), then...)
+	return append(append(topic(string(x), oneSegment), x.init()), then...)
 }
 
 func (x transactor) init() *kmsg.InitProducerIDRequest { return x.initWithTimeout(600_000) }

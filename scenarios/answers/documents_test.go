@@ -1,0 +1,50 @@
+package answers
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// docs/comparison.md counts the cases, and lists the differences and no others.
+func TestDifferencesAreDocumented(t *testing.T) {
+	table, names := "| case | how brokersim differs |\n|---|---|\n", map[string]bool{}
+	for _, s := range subjects() {
+		for _, c := range s.Cases {
+			require.False(t, names[c.Name], "two cases are called %q", c.Name)
+			names[c.Name] = true
+			if reason, differs := differences[c.Name]; differs {
+				table += fmt.Sprintf("| %s | %s |\n", c.Name, reason)
+			}
+		}
+	}
+	for name := range differences {
+		require.True(t, names[name], "no case is called %q", name)
+	}
+	doc, err := os.ReadFile("../../docs/comparison.md")
+	require.NoError(t, err)
+	for _, want := range []string{fmt.Sprint(len(names), " cases"), table + "\n"} {
+		if !strings.Contains(string(doc), want) {
+			t.Errorf("docs/comparison.md should say:\n%s", want)
+		}
+	}
+}
+
+// testdata/api_versions.txt, of which the table of API keys is made, says what Kafka has answered.
+func TestListOfVersionsIsKafkas(t *testing.T) {
+	kafkas, err := Read("testdata/kafka-4.1")
+	require.NoError(t, err)
+	line, want := regexp.MustCompile(`ApiKeys:(?: ApiKey=(\d+))?(?: MinVersion=(\d+))?(?: MaxVersion=(\d+))?`), ""
+	for _, m := range line.FindAllStringSubmatch(kafkas.Of("cluster", "ApiVersions"), -1) {
+		want += fmt.Sprintln(cmp.Or(m[1], "0"), cmp.Or(m[2], "0"), cmp.Or(m[3], "0"))
+	}
+	file, err := os.ReadFile("testdata/api_versions.txt")
+	require.NoError(t, err)
+	_, list, _ := strings.Cut(string(file), "\n")
+	require.Equal(t, want, list)
+}

@@ -1,0 +1,53 @@
+package answers
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// barrierTopic has a config that counts the barriers.
+const barrierTopic = "barrier"
+
+// settle waits for what req causes after its answer, which would race with the next request: the
+// markers of a transaction, or a change on its way to the brokers.
+func (a *asker) settle(ctx context.Context, req kmsg.Request) error {
+	switch kmsg.Key(req.Key()) {
+	case kmsg.EndTxn, kmsg.InitProducerID:
+		return a.repeat(ctx, listTransactions(".*", "PrepareCommit", "PrepareAbort"), func(resp kmsg.Response) bool {
+			return len(resp.(*kmsg.ListTransactionsResponse).TransactionStates) == 0
+		})
+	case kmsg.DescribeTopicPartitions:
+		if _, changed := req.(awaited); !changed {
+			return nil
+		}
+	case kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.CreatePartitions, kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs,
+		kmsg.AlterPartitionAssignments, kmsg.ElectLeaders, kmsg.AlterClientQuotas, kmsg.UnregisterBroker, kmsg.UpdateFeatures,
+		kmsg.AlterUserSCRAMCredentials:
+	default:
+		return nil
+	}
+	// Kafka's brokers show a change before they act on it, but act before they show the next one.
+	if err := a.barrier(ctx); err != nil {
+		return err
+	}
+	return a.barrier(ctx)
+}
+
+// barrier writes to the metadata log and waits until every broker has read that far.
+func (a *asker) barrier(ctx context.Context) error {
+	a.barriers++
+	count := strconv.Itoa(a.barriers)
+	if err := a.prepare(ctx, alter(change(onTopic, barrierTopic, "retention.bytes="+count))); err != nil {
+		return err
+	}
+	for id := range a.brokers {
+		if err := a.repeat(ctx, to(id, describe(onTopic, barrierTopic, "retention.bytes")), func(resp kmsg.Response) bool {
+			return *resp.(*kmsg.DescribeConfigsResponse).Resources[0].Configs[0].Value == count
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
