@@ -10,7 +10,8 @@
 // written_test.go fills a cluster, tools_test.go runs Kafka's tools and recognises their
 // complaints, and dump_test.go puts the two together.
 //
-// answers_test.go starts a real Kafka and asks it what scenarios/answers asks brokersim.
+// answers_test.go starts a real Kafka of three nodes and asks it what scenarios/answers asks brokersim.
+// operator_test.go runs the tools that administer a cluster, and every_call_test.go Java's Admin.
 // pricing_test.go runs Java's transactional producer and Kafka Streams against a cluster, and
 // transactions_test.go runs kafka-transactions and kafka-features.
 package kafka

@@ -1,0 +1,35 @@
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.lang.reflect.InvocationTargetException;
+import java.util.Arrays;
+import org.apache.kafka.common.utils.Exit;
+
+/**
+ * Runs many of Kafka's command line tools in one JVM. A line of input is a class and its arguments.
+ * What the tool prints is followed by a zero byte and a line with its exit status.
+ */
+public class Tools {
+    static Integer status;
+
+    public static void main(String[] none) throws Exception {
+        System.setErr(System.out);
+        Exit.setExitProcedure((code, message) -> {
+            if (status == null) status = code; // a tool may catch what follows, and exit again
+            throw new Error("the tool has ended");
+        });
+        var input = new BufferedReader(new InputStreamReader(System.in));
+        for (String line; (line = input.readLine()) != null; ) {
+            String[] words = line.split(" +");
+            status = null;
+            try {
+                Class.forName(words[0]).getMethod("main", String[].class).invoke(null, (Object) Arrays.copyOfRange(words, 1, words.length));
+            } catch (InvocationTargetException e) {
+                if (status == null) {
+                    e.getCause().printStackTrace();
+                    status = 1;
+                }
+            }
+            System.out.println("\0" + (status == null ? 0 : status));
+        }
+    }
+}
