@@ -2,7 +2,7 @@ package answers
 
 // differences are the cases in which brokersim answers otherwise than Kafka, and why that may stay.
 var differences = map[string]string{
-	"CreateTopics":                                      "it lists the configs that it has: nothing is tiered, throttled or compressed again",
+	"CreateTopics":                                      "it lists the configs that it has: nothing is tiered or compressed again",
 	"DescribeConfigs of min.insync.replicas":            "Kafka makes this one a dynamic config of the cluster from the start; here it is one once it is set",
 	"DescribeConfigs of a config that the topic has":    "the brokers' default is listed, too; Kafka leaves it out where it was given in hours",
 	"IncrementalAlterConfigs with an unknown operation": "Kafka fails, and says nothing of the reason",
@@ -14,4 +14,19 @@ var differences = map[string]string{
 	"InitProducerID of a zombie, in its successor's transaction": "the zombie is fenced at once; Kafka lets it abort its successor's transaction first",
 	"fetch behind the last stable offset":                        "it waits, as at that offset; Kafka gives the same empty answer at once, and the client spins",
 	"fetch one batch of two aborted transactions":                "only those are listed that touch what is returned; Kafka goes on to the next entry of its offset index",
+
+	"ApiVersions":               "it lists the versions of Kafka 4.4, and only the requests and features that it has",
+	"DescribeQuorum":            "it has no times of the voters' last fetches: its Raft pushes entries",
+	"StreamsGroupDescribe":      "it is refused in an answer; Kafka 4.1 does not list the request, and hangs up",
+	"AlterUserSCRAMCredentials": "a password is refused, since nobody can log in with it; Kafka stores it",
+
+	"a broker's config that nobody knows":       "it is refused, which shows a typing error; Kafka stores it for plugins",
+	"DescribeConfigs of a group":                "none are listed: they belong to group protocols that are missing",
+	"IncrementalAlterConfigs of a group":        "it is refused; Kafka stores it, without an effect on classic groups",
+	"DescribeConfigs of a subscription":         "none are listed: it collects no metrics of clients",
+	"IncrementalAlterConfigs of a subscription": "it is refused; Kafka stores it, without an effect unless a plugin takes the metrics",
+
+	"a cancel of a move that changed the order": "the old order comes back, and so the preferred leader; Kafka has forgotten it",
+	"CreatePartitions during a move":            "further partitions have as many replicas as the move's target; Kafka counts those that are leaving, too",
+	"a move in which a fenced broker stays":     "it completes, as from Kafka 4.3 on (KAFKA-19975); 4.1 waits for that broker",
 }
