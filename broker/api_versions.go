@@ -31,7 +31,9 @@ const produceAdvertisedLow = 0
 
 func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVersionsRequest) wire.Reply {
 	resp := req.ResponseKind().(*kmsg.ApiVersionsResponse)
-	resp.ErrorCode = b.checkClient(req)
+	if resp.ErrorCode = b.checkClient(req); resp.ErrorCode != 0 {
+		return wire.Reply{Response: resp}
+	}
 	for _, a := range b.apis.on(r.Conn.Listener()) {
 		k := kmsg.NewApiVersionsResponseApiKey()
 		k.ApiKey, k.MinVersion, k.MaxVersion = a.key.Int16(), a.low, a.high
@@ -40,7 +42,7 @@ func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVe
 		}
 		resp.ApiKeys = append(resp.ApiKeys, k)
 	}
-	if resp.ErrorCode == 0 && req.Version >= 3 {
+	if req.Version >= 3 {
 		b.addFeatures(resp)
 	}
 	return wire.Reply{Response: resp}
