@@ -3,7 +3,7 @@ package broker
 // CreatePartitions (key 37), versions 0 to 3: more partitions for topics. The request is passed on to the
 // active coordinator. This broker then waits until its own image has the partitions.
 //
-// Left out: quotas and authorization. Versions: 2 flexible.
+// Left out: authorization. Versions: 2 flexible.
 
 import (
 	"context"

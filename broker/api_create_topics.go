@@ -4,7 +4,7 @@ package broker
 // active coordinator, which checks it, places the replicas and answers. This broker then waits
 // until its own image has the topics.
 //
-// Left out: quotas and authorization.
+// Left out: authorization.
 //
 // Versions: 4 a number of partitions or a replication factor of -1 means the broker's default
 // (older clients are served the same); 5 flexible, and the answer has the topic's number of

@@ -16,8 +16,10 @@ package broker
 // A consumer with read_committed gets, and waits for, only what lies below the last stable offset. The
 // batches of aborted transactions are among that: the answer lists these, and the consumer drops them.
 //
-// Left out: reading from followers (KIP-392), so PreferredReadReplica is always -1 and only leaders
-// answer; quotas; the high watermark that KIP-1166 lets a fetcher send, which is ignored.
+// With replica.selector.class, from version 11 on, followers answer consumers too, and the leader sends a
+// consumer to one in its rack (KIP-392). That and the leader's throttle are in fetch_read.go.
+//
+// Left out: the high watermark that KIP-1166 lets a fetcher send, which is ignored.
 //
 // Versions: 7 sessions; 9 the leader epoch that the fetcher knows; 10 zstd, for which earlier
 // versions get UNSUPPORTED_COMPRESSION_TYPE (KIP-110); 12 flexible, the epoch of the last record
@@ -33,6 +35,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/quota"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -53,12 +56,15 @@ var errFetchSessionTopicID = errors.New("fetch session topic id error")
 type fetchServer struct {
 	cfg      Config
 	lookup   *lookup
+	quotas   *clientQuotas
 	sessions fetchSessions
 	buffers  recordBuffers
+	throttle throttle
 }
 
-func newFetchServer(cfg Config, lookup *lookup) *fetchServer {
-	s := &fetchServer{cfg: cfg, lookup: lookup}
+func newFetchServer(cfg Config, lookup *lookup, quotas *clientQuotas) *fetchServer {
+	s := &fetchServer{cfg: cfg, lookup: lookup, quotas: quotas}
+	s.throttle.rate = func() int64 { return cfg.config().LeaderThrottledRate }
 	s.sessions.init(cfg.Seed, time.Now())
 	return s
 }
@@ -75,10 +81,15 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 	}
 	f := &fetch{
 		server: server, session: session, followerEpoch: epoch,
+		anyReplica: follower < 0 && req.Version >= 11 && server.cfg.config().NearestReplica, rack: req.Rack,
 		noZstd:   req.Version < 10,
 		full:     req.SessionEpoch == newSessionEpoch || req.SessionEpoch == noSessionEpoch,
 		maxBytes: int(min(max(0, req.MaxBytes), maxFetchBytes)),
 		looked:   session.looked[:0],
+	}
+	q, limited := server.quotas.of(r, metadata.ConsumerByteRate)
+	if limited {
+		f.maxBytes = q.Limit.AtOnce(f.maxBytes)
 	}
 	f.minBytes = min(int(req.MinBytes), f.maxBytes)
 	if follower >= 0 {
@@ -86,6 +97,11 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 	}
 	defer f.finish() // even if the request ends in a panic
 	f.run(ctx, min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait))
+	if limited && f.bytes > 0 {
+		if delay := server.quotas.charge(q, (*quota.Bucket).TakeIfFits, float64(f.bytes)); delay > 0 {
+			return wire.Reply{Response: f.withhold(req), Mute: delay}
+		}
+	}
 	resp, records := f.response(r, req)
 	return wire.Reply{Response: resp, Records: records, Release: func() { server.buffers.put(f.buffer) }}
 }
@@ -192,7 +208,7 @@ func (f *fetch) finish() {
 		}
 	}
 	for _, p := range f.looked {
-		if l := &p.look; l.err != nil || l.diverging != nil || len(l.records) > 0 {
+		if l := &p.look; l.err != nil || l.diverging != nil || l.redirected || len(l.records) > 0 {
 			s.push(p)
 		}
 		p.look = look{}

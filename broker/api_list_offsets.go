@@ -7,7 +7,8 @@ package broker
 // The end is the high watermark. For read_committed it is the last stable offset, and a search that
 // leads there or beyond finds nothing. A leader that does not know yet how far its predecessor had
 // committed answers OFFSET_NOT_AVAILABLE (KIP-207; LEADER_NOT_AVAILABLE before version 5), so that the
-// end never goes back. Followers are answered like clients.
+// end never goes back. Followers are answered like clients. A tool that debugs (replica id -2) may ask
+// any replica where its own log starts and ends.
 //
 // There is no tiered storage: the earliest local offset (-4) is the earliest offset, and the newest
 // tiered one (-5) and the earliest pending upload (-6) do not exist and are -1. Other negative
@@ -37,6 +38,9 @@ const (
 	latestTieredTimestamp  = -5
 	pendingUploadTimestamp = -6
 )
+
+// debuggingReplica is the replica id of a tool that compares replicas.
+const debuggingReplica = -2
 
 func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.ListOffsetsResponse)
@@ -76,7 +80,9 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 func (b *Broker) listOffset(im *metadata.Image, topic string, p kmsg.ListOffsetsRequestTopicPartition, req *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
 	a := kmsg.NewListOffsetsResponseTopicPartition()
 	r, _, err := b.lookup.replica(im, byName(topic), p.Partition)
-	if err == nil {
+	if err == nil && req.ReplicaID == debuggingReplica && (p.Timestamp == latestTimestamp || p.Timestamp == earliestTimestamp) {
+		a.Offset, a.LeaderEpoch, err = r.OwnOffset(p.CurrentLeaderEpoch, p.Timestamp == latestTimestamp)
+	} else if err == nil {
 		var at partition.TimedOffset
 		at, err = offsetAt(r, p.Timestamp, p.CurrentLeaderEpoch, req.Version)
 		if err == nil && req.IsolationLevel == readCommitted {

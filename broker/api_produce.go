@@ -11,8 +11,6 @@ package broker
 //
 // The first batch of a transaction waits for the broker of its id (produce_transactional.go).
 //
-// Left out: quotas.
-//
 // Versions: 3 record batches of format 2 only, exactly one for each partition; 7 zstd; 8 error
 // messages, and which records were bad; 9 flexible; 10 the leader's address beside
 // NOT_LEADER_OR_FOLLOWER (KIP-951); 11 TRANSACTION_ABORTABLE; 12 TV2 (KIP-890); 13 topics

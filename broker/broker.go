@@ -97,6 +97,7 @@ type Broker struct {
 	// What handlers need.
 	apis         apis // what the listeners serve
 	fetches      *fetchServer
+	quotas       *clientQuotas
 	groups       *groups.Groups
 	transactions *transactions.Transactions
 	creation     autoCreation
@@ -165,7 +166,7 @@ func (b *Broker) serve() {
 		server := wire.NewServer(wire.ServerConfig{
 			Listener: l.Listener, Name: l.Name, Handler: b, Versions: served.versions, Prompt: served.prompt,
 			MaxRequestBytes: b.cfg.config().SocketRequestMaxBytes,
-			Logger:          b.cfg.Logger, OnFull: b.clientsWait,
+			Logger:          b.cfg.Logger, OnFull: b.clientsWait, TurnAway: b.quotas.turnAway,
 		})
 		b.servers = append(b.servers, server)
 		b.wg.Go(func() {

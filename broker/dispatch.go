@@ -30,7 +30,11 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 	if !a.has(early) {
 		b.awaitReady(ctx)
 	}
-	reply = a.handle(ctx, r)
+	if b.quotas.apply(r.Conn) {
+		reply = b.quotas.meter(r, func() wire.Reply { return a.handle(ctx, r) })
+	} else {
+		reply = a.handle(ctx, r)
+	}
 	if later := reply.Later; later != nil {
 		reply.Later = func() kmsg.Response { return b.guarded(r, later) }
 	}

@@ -66,7 +66,7 @@ func (f *fetch) answered() []*fetchPartition {
 // the high watermark or the log start.
 func (p *fetchPartition) news() bool {
 	l := &p.look
-	return l.err != nil || l.diverging != nil || len(l.records) > 0 ||
+	return l.err != nil || l.diverging != nil || l.redirected || len(l.records) > 0 ||
 		l.highWatermark != p.toldHW || l.logStart != p.toldLogStart
 }
 
@@ -98,6 +98,9 @@ func (p *fetchPartition) answer(hints *leaderHints, version int16) kmsg.FetchRes
 	case l.diverging != nil:
 		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = l.diverging.Epoch, l.diverging.Offset
 		p.toldHW, p.toldLogStart = -1, -1 // a follower that has to truncate ignores the rest
+	case l.redirected:
+		a.PreferredReadReplica = l.nearest
+		p.toldHW, p.toldLogStart = -1, -1 // if it stays, the choice is made anew
 	}
 	return a
 }
@@ -109,4 +112,24 @@ func (l *look) abortedTransactions() []kmsg.FetchResponseTopicPartitionAbortedTr
 		list[i].ProducerID, list[i].FirstOffset = a.ProducerID, a.FirstOffset
 	}
 	return list
+}
+
+// withhold returns the answer for a consumer whose quota has no room for what was read: an empty one.
+// A session looks at the same partitions next time. One that was to begin does not, since its first
+// answer has to name them all.
+func (f *fetch) withhold(req *kmsg.FetchRequest) kmsg.Response {
+	s := f.session
+	f.buffer.startOver()
+	f.bytes = 0
+	f.release()
+	for _, p := range f.looked {
+		s.push(p)
+	}
+	if f.full && s.id != 0 {
+		f.server.sessions.remove(s.id, s.follower)
+		s.id = 0
+	}
+	resp := req.ResponseKind().(*kmsg.FetchResponse)
+	resp.SessionID, resp.Topics = s.id, []kmsg.FetchResponseTopic{}
+	return resp
 }

@@ -23,7 +23,7 @@ func readCut(r *replication.Replica, buf []byte, req replication.ReadRequest, no
 	}
 	more := r.Read(res.Records, replication.ReadRequest{
 		Offset: next, AtLeastOne: true, CurrentLeaderEpoch: req.CurrentLeaderEpoch, LastFetchedEpoch: -1, Follower: replication.Consumer,
-		Committed: req.Committed,
+		Committed: req.Committed, AnyReplica: req.AnyReplica,
 	}, now)
 	if len(more.Records) <= end {
 		end = len(res.Records) // a batch that fits has come meanwhile, and res does not say whether it is aborted

@@ -22,10 +22,12 @@ type fetch struct {
 	server  *fetchServer
 	session *fetchSession
 
-	noZstd        bool // the fetcher knows no zstd
-	full          bool // the answer has every partition, not only those with news
-	minBytes      int  // how many bytes of records to wait for
-	maxBytes      int  // of records in the answer; only a first batch may be larger
+	noZstd        bool   // the fetcher knows no zstd
+	anyReplica    bool   // a consumer that may read from followers
+	rack          string // the consumer's
+	full          bool   // the answer has every partition, not only those with news
+	minBytes      int    // how many bytes of records to wait for
+	maxBytes      int    // of records in the answer; only a first batch may be larger
 	followerEpoch int64
 	hurry         <-chan struct{} // the follower has more to ask; nil for clients
 
@@ -34,6 +36,7 @@ type fetch struct {
 	buffer *recordBuffer     // holds the records; nil while there are none
 	bytes  int               // of records
 	ready  bool              // the answer must not wait: an error, a divergence, the limit
+	held   time.Duration     // how long the throttle holds records back; 0: it does not
 }
 
 // A look is what one request saw of a partition.
@@ -49,6 +52,8 @@ type look struct {
 	diverging     *partition.EpochEnd
 	err           error
 	starved       bool // records are there, but none fitted
+	redirected    bool // the consumer is to read from nearest
+	nearest       int32
 }
 
 // run looks and waits until there is an answer, maxWait has passed or ctx ends. Without partitions
@@ -60,6 +65,9 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 	}
 	if f.done() || maxWait <= 0 || len(f.session.parts) == 0 {
 		return
+	}
+	if f.held > 0 {
+		maxWait = min(maxWait, f.held)
 	}
 	timer := f.session.within(maxWait)
 	defer timer.Stop()
@@ -207,13 +215,13 @@ func (f *fetch) read(p *fetchPartition) {
 		Offset: p.offset, MaxBytes: min(p.maxBytes, left), AtLeastOne: f.bytes == 0,
 		CurrentLeaderEpoch: p.currentEpoch, LastFetchedEpoch: p.lastEpoch,
 		Follower: f.session.follower, FollowerEpoch: f.followerEpoch, FollowerLogStart: p.logStart, Again: p.look.heard,
-		FollowerSession: f.session.number, Committed: f.session.committed, LendTo: f.buffer.spans,
+		FollowerSession: f.session.number, Committed: f.session.committed, AnyReplica: f.anyReplica, LendTo: f.buffer.spans,
 	}
-	if f.server.cfg.config().Strict && f.session.follower < 0 {
-		f.include(p, readCut(r, f.buffer.bytes, req, time.Now()), left)
+	if f.session.follower < 0 {
+		f.readForConsumer(p, r, req, left)
 		return
 	}
-	f.include(p, r.Read(f.buffer.bytes, req, time.Now()), left)
+	f.readForFollower(p, r, req, left)
 }
 
 // include takes the result of a read into the answer. left is how many bytes of records still fitted.

@@ -21,13 +21,14 @@ const fetchBackoff = 5 * time.Millisecond
 // is a goroutine with a connection of its own. Only the goroutine that changes the replica table
 // uses fetchers.
 type fetchers struct {
-	cfg    Config
-	node   string
-	ctx    context.Context // of the broker
-	join   *sync.WaitGroup
-	epoch  func() int64
-	image  func() *metadata.Image
-	starts replication.LogStartStore
+	cfg      Config
+	node     string
+	ctx      context.Context // of the broker
+	join     *sync.WaitGroup
+	epoch    func() int64
+	image    func() *metadata.Image
+	starts   replication.LogStartStore
+	throttle replication.Throttle
 
 	running map[int32]*fetching
 }
@@ -87,6 +88,7 @@ func (f *fetchers) from(leader int32) *fetching {
 		PartitionMaxBytes: f.cfg.config().ReplicaFetchMaxBytes,
 		Backoff:           fetchBackoff,
 		Starts:            f.starts,
+		Throttle:          f.throttle,
 		Gate:              f.cfg.Gate, Events: f.cfg.Events, Node: f.node,
 		Seed: f.cfg.Seed + uint64(leader),
 	})}

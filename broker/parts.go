@@ -26,7 +26,8 @@ func (b *Broker) connectParts() {
 
 	manager := b.connectReplicas(altering)
 	b.lookup = &lookup{self: cfg.ID, images: b.images, replicas: b.replicas}
-	b.fetches = newFetchServer(cfg, b.lookup)
+	b.quotas = &clientQuotas{images: b.images, events: cfg.Events, node: b.node}
+	b.fetches = newFetchServer(cfg, b.lookup, b.quotas)
 	host := shards.Broker{
 		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
 		Replica: b.replicas.replica, Image: b.Image, Until: b.until, CreateTopic: b.createTopic,
@@ -81,6 +82,7 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 		fetchers: &fetchers{
 			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
 			image: b.images.learned.Load, starts: b.checkpoints, running: map[int32]*fetching{},
+			throttle: &throttle{rate: func() int64 { return cfg.config().FollowerThrottledRate }},
 		},
 	}
 	b.loops = append(b.loops,

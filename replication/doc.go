@@ -92,6 +92,11 @@
 // replica compacts a marker away while it knows of another that is outside the ISR: that one may have
 // the transaction's records, and would never learn how it ended.
 //
+// # Throttles, and readers on followers
+//
+// A [Throttle] slows the copying for replicas outside the ISR (throttle.go). A follower serves consumers
+// what its present leader has called committed, and the leader says which follower (nearest.go).
+//
 // # What it is not
 //
 // The package elects no leaders: coordinator/state does. It does not know the bytes of the

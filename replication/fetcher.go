@@ -23,6 +23,7 @@ type FetcherConfig struct {
 	PartitionMaxBytes int           // replica.fetch.max.bytes: of one partition in an answer
 	Backoff           time.Duration // after an error of one partition or of the connection
 	Starts            LogStartStore // nil: log starts need not be remembered
+	Throttle          Throttle      // nil: none
 	Gate              *gate.Gate
 	Events            event.Sink
 	Node              string
@@ -48,7 +49,7 @@ type Fetcher struct {
 	look             []*remoteCopy    // to look at before the next request
 	looked           []*remoteCopy    // looked at before the newest request; reused for the next look
 	asked            []FetchPartition // named by the newest request; reused for the next one
-	backoffs         []backoff        // after errors, in the order of their ends; some were ended early
+	backoffs         []backoff        // after errors or for the throttle, in the order of their ends; some were ended early
 	backingOff       int              // how many partitions back off
 	gone             []metadata.TopicIDPartition
 	full             bool // the next request begins a session
@@ -175,8 +176,9 @@ func (f *Fetcher) answered(ctx context.Context, ans *FetchedPartition) {
 	if c == nil || !c.inSession {
 		return
 	}
+	f.count(c, ans)
 	if err := c.replica.applyAnswer(ctx, c.sent, *ans); err != nil {
-		f.backOff(c)
+		f.backOff(c, f.cfg.Backoff)
 		return
 	}
 	f.startsNotDurable = f.startsNotDurable || c.replica.startNotDurable()

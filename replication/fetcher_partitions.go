@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"slices"
+	"sort"
 	"time"
 
 	"github.com/brokersim/brokersim/metadata"
@@ -79,14 +81,15 @@ func (f *Fetcher) lookAt(c *remoteCopy) {
 
 // backOff leaves a partition alone for a while. The leader must forget it, or it would repeat the
 // error at once.
-func (f *Fetcher) backOff(c *remoteCopy) {
+func (f *Fetcher) backOff(c *remoteCopy, d time.Duration) {
 	if c.removed || !c.until.IsZero() {
 		return
 	}
 	f.forget(c)
 	f.backingOff++
-	c.until = time.Now().Add(f.cfg.Backoff)
-	f.backoffs = append(f.backoffs, backoff{c, c.until})
+	c.until = time.Now().Add(d)
+	i := sort.Search(len(f.backoffs), func(i int) bool { return f.backoffs[i].until.After(c.until) })
+	f.backoffs = slices.Insert(f.backoffs, i, backoff{c, c.until})
 }
 
 func (f *Fetcher) endBackoff(c *remoteCopy) {
@@ -123,10 +126,14 @@ func (f *Fetcher) request(now time.Time) FetchRequest {
 		}
 		pos, ok := c.replica.position(f.cfg.Leader)
 		if !ok {
-			f.backOff(c) // its role has not begun yet
+			f.backOff(c, f.cfg.Backoff) // its role has not begun yet
 			continue
 		}
-		pos.MaxBytes = f.cfg.PartitionMaxBytes
+		var wait time.Duration
+		if pos.MaxBytes, wait = f.allow(c, now); wait > 0 {
+			f.backOff(c, wait)
+			continue
+		}
 		if c.inSession && pos == c.sent {
 			continue
 		}

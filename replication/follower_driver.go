@@ -8,10 +8,22 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A catchUp detects, once in each leader epoch in which this replica follows, the moment when a
-// replica that was behind has everything that is committed.
-type catchUp struct{ behind, done bool }
+// A catchUp is what the leader's answers have shown in one leader epoch in which this replica follows.
+type catchUp struct {
+	behind, done bool
+	level        bool  // the newest answer left nothing committed to fetch
+	agrees       bool  // the log is a prefix of the leader's
+	confirmed    int64 // this leader has called everything before it committed, and the log has it
+}
 
+// confirm takes in an answer without a divergence, and reports whether consumers may read further.
+func (c *catchUp) confirm(end, leaderHW int64) (further bool) {
+	before := c.confirmed
+	c.agrees, c.level, c.confirmed = true, end >= leaderHW, max(before, min(end, leaderHW))
+	return c.confirmed > before
+}
+
+// answered detects, once, the moment when a replica that was behind has everything that is committed.
 func (c *catchUp) answered(from, end, leaderHW int64) (caughtUp bool) {
 	c.behind = c.behind || from < leaderHW
 	if c.done || end < leaderHW {
@@ -91,6 +103,7 @@ func (r *Replica) appendCopy(req FetchPartition, ans FetchedPartition) error {
 	end := log.LogEndOffset()
 	r.mu.Lock()
 	advanced := r.follower.Advance(ans.HighWatermark, end)
+	further := r.catchUp.confirm(end, ans.HighWatermark)
 	caughtUp := r.catchUp.answered(req.FetchOffset, end, ans.HighWatermark)
 	hw := r.follower.HighWatermark()
 	r.mu.Unlock()
@@ -103,7 +116,7 @@ func (r *Replica) appendCopy(req FetchPartition, ans FetchedPartition) error {
 		r.emit(event.CaughtUp, req.CurrentLeaderEpoch, map[string]any{"leo": end})
 	}
 	r.carryOut(Consequence{Advanced: advanced})
-	if advanced || slab.Size(ans.Records) > 0 {
+	if advanced || further || slab.Size(ans.Records) > 0 {
 		r.notify(anyChange)
 	}
 	return nil
@@ -117,6 +130,9 @@ func (r *Replica) cut(step Step, epoch int32) error {
 	log := r.cfg.Log
 	reset := step.Kind == ResetTo || step.To < log.LogStartOffset()
 	from := log.LogEndOffset()
+	r.mu.Lock()
+	r.catchUp = catchUp{behind: true, done: r.catchUp.done} // no consumer is served during the cut
+	r.mu.Unlock()
 	var err error
 	switch {
 	case reset && step.To < log.LogStartOffset():
@@ -142,7 +158,7 @@ func (r *Replica) cut(step Step, epoch int32) error {
 	} else {
 		r.follower.Truncated(step.To)
 	}
-	r.catchUp.behind, r.damage = true, nil // the damage may have been cut off
+	r.damage = nil // the damage may have been cut off
 	r.mu.Unlock()
 	switch {
 	case reset:

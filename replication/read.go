@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -28,6 +29,8 @@ type ReadRequest struct {
 	// Committed says that a consumer reads with read_committed: below the last stable offset, and
 	// with the aborted transactions.
 	Committed bool
+	// AnyReplica says that a follower may answer this consumer (nearest.go).
+	AnyReplica bool
 	// Again says that Read was called for the same request before, without an error, and that the
 	// request then waited. What it says about the follower was noted then, and may be out of date.
 	Again bool
@@ -54,18 +57,22 @@ type ReadResult struct {
 // watermark, for a follower those up to the log end. A follower's read also tells the leader how
 // far the follower is, unless req.Again is set, provided that the follower's log agrees with the
 // leader's up to there. Errors:
-//   - ErrNotLeaderOrFollower: this broker does not lead, or has just ceased to.
+//   - ErrNotLeaderOrFollower: this broker does not lead, or has just ceased to, and may not answer as
+//     a follower.
 //   - ErrFencedLeaderEpoch, ErrUnknownLeaderEpoch: the reader is behind, or this broker is.
 //   - ErrOffsetOutOfRange: the offset is below the log's start, or (consumers) above its end.
 func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
-	epoch, hw, err := r.leadership(req.CurrentLeaderEpoch)
+	as, err := r.serviceFor(&req)
 	if err != nil {
 		return refused(buf, err)
 	}
-	log := r.cfg.Log
+	log, epoch, hw := r.cfg.Log, as.epoch, as.hw
 	res := ReadResult{Records: buf, HighWatermark: hw, LogStartOffset: log.LogStartOffset(), LogEndOffset: log.LogEndOffset()}
 	res.LastStableOffset = log.LastStableOffset(hw)
-	if res.Diverging = r.divergence(req); res.Diverging != nil {
+	if as.role == Leading { // a follower cannot tell a reader that diverges from one that is ahead
+		res.Diverging = r.divergence(req)
+	}
+	if res.Diverging != nil {
 		if req.Follower != Consumer && !guard.DivergingIsNoProgress.Holds() {
 			_, _ = r.trackFollower(req, epoch, now)
 		}
@@ -103,9 +110,9 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 	if err != nil {
 		return refused(buf, r.readFailed(err, epoch))
 	}
-	// While this replica leads, its log only grows. So if it still leads, everything that was read
+	// While this replica serves, its log only grows. So if it still does, everything that was read
 	// is from one history.
-	if !r.stillLeads(epoch) {
+	if !r.stillServes(as) {
 		return refused(buf, fmt.Errorf("%s: leader epoch %d ended during the read: %w", r, epoch, metadata.ErrNotLeaderOrFollower))
 	}
 	return res
@@ -235,6 +242,18 @@ func (r *Replica) EndOffset(currentLeaderEpoch int32) (offset int64, epoch int32
 func (r *Replica) StartOffset(currentLeaderEpoch int32) (offset int64, epoch int32, err error) {
 	if _, _, err = r.leadership(currentLeaderEpoch); err != nil {
 		return -1, -1, err
+	}
+	return r.OwnOffset(currentLeaderEpoch, false)
+}
+
+// OwnOffset returns the start or the end of this replica's log with its leader epoch, whatever the role
+// and however much is committed. It fails if the caller knows another leader epoch.
+func (r *Replica) OwnOffset(currentLeaderEpoch int32, end bool) (offset int64, epoch int32, err error) {
+	if _, _, err = r.leadership(currentLeaderEpoch); err != nil && !errors.Is(err, metadata.ErrNotLeaderOrFollower) {
+		return -1, -1, err
+	}
+	if end {
+		return r.cfg.Log.LogEndOffset(), r.leaderEpoch(), nil
 	}
 	offset, epoch = r.cfg.Log.LogStartOffset(), -1
 	for _, start := range r.cfg.Log.Epochs() {

@@ -44,8 +44,9 @@ type Conn struct {
 	cancel   context.CancelFunc
 	draining atomic.Pointer[draining] // for requests that came before the client ended
 
-	idle     *idle
-	clientID *string // of the newest request; only for the goroutine that handles requests at the moment
+	idle       *idle
+	clientID   *string   // of the newest request; only for the goroutine that handles requests at the moment
+	mutedUntil time.Time // zero: not muted; likewise
 
 	frames     chan arrival
 	queued     atomic.Int64  // frames that handleRequests has, or will have
@@ -152,7 +153,7 @@ func (c *Conn) readAhead() {
 			return
 		}
 		a := arrival{buf, time.Now()}
-		if c.queued.Load() == 0 && c.server.prompt(*buf) {
+		if c.queued.Load() == 0 && !c.muted() && c.server.prompt(*buf) {
 			if last := c.begin(a); last {
 				return
 			}
@@ -209,6 +210,7 @@ func (c *Conn) handleRequests() {
 		close(c.replies)
 	}()
 	for a := range c.frames {
+		c.awaitUnmuted()
 		select {
 		case <-c.behind: // it may stand for this request, which came before the last one was quite done
 		default:
@@ -236,6 +238,9 @@ func (c *Conn) begin(a arrival) (last bool) {
 		ctx = p.ctx
 	}
 	p := c.handle(ctx, a)
+	if p.Mute > 0 {
+		c.mutedUntil = time.Now().Add(p.Mute)
+	}
 	if p.OutOfOrder && p.Later != nil {
 		c.outOfOrder <- struct{}{}
 		c.waiting.Go(func() {

@@ -43,6 +43,9 @@ type Reply struct {
 	// goroutine of its own.
 	OutOfOrder bool
 
+	// Mute is how long the connection's next request waits before it is begun (KIP-219).
+	Mute time.Duration
+
 	// None means that no response is sent, as for a produce request with acks=0.
 	None bool
 

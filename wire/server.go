@@ -30,6 +30,10 @@ type ServerConfig struct {
 	// bench). If Prompt is nil, there are no such keys.
 	Prompt func(key int16) bool
 
+	// TurnAway, if set, is asked about each new connection. If it returns more than 0, the connection is
+	// held for that long and closed.
+	TurnAway func(*Conn) time.Duration
+
 	MaxRequestBytes int          // default DefaultMaxRequestBytes
 	Logger          *slog.Logger // default: discard
 	OnClose         func(*Conn)  // called when all goroutines of a connection have ended but the calling one
@@ -138,7 +142,9 @@ func (s *Server) start(nc net.Conn) {
 	}
 	s.conns[c] = struct{}{}
 	s.wg.Go(func() {
-		c.serve()
+		if !c.turnedAway() {
+			c.serve()
+		}
 		s.mu.Lock()
 		delete(s.conns, c)
 		s.mu.Unlock()

@@ -1,0 +1,54 @@
+package configs
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/clustertest"
+)
+
+// effectsOnRates are effects on how fast replicas are copied, and on which of them consumers read.
+var effectsOnRates = slices.Concat(throttleEffects("leader"), throttleEffects("follower"), []effect{{
+	config: "replica.selector.class", value: "org.apache.kafka.common.replica.RackAwareReplicaSelector", brokers: 2, rf: 2,
+	without: kerr.NotLeaderForPartition.Code, with: int16(0),
+	look: func(t *testing.T, c *brokertest.C) any {
+		require.NoError(t, write(t, c, kgo.StringRecord("x")))
+		cl := clustertest.Client(t, c)
+		topics, err := kadm.NewClient(cl).ListTopics(t.Context(), "orders")
+		require.NoError(t, err)
+		req := kmsg.NewPtrFetchRequest()
+		req.Topics = []kmsg.FetchRequestTopic{{TopicID: topics["orders"].ID, Partitions: []kmsg.FetchRequestTopicPartition{kmsg.NewFetchRequestTopicPartition()}}}
+		resp, err := req.RequestWith(t.Context(), cl.Broker(int(c.Followers("orders", 0)[0].ID())))
+		require.NoError(t, err)
+		return resp.Topics[0].Partitions[0].ErrorCode
+	},
+}})
+
+// throttleEffects returns the rows of a rate and of its list. Neither does anything without the other.
+func throttleEffects(side string) []effect {
+	rate, list := side+".replication.throttled.rate", side+".replication.throttled.replicas"
+	return []effect{
+		{config: rate, value: "1000", beside: []string{list + "=*"}, brokers: 2, rf: 2, without: false, with: true, look: catchesUpSlowly},
+		{config: list, value: "0:1,0:2", given: []string{rate + "=1000"}, brokers: 2, rf: 2, without: false, with: true, look: catchesUpSlowly},
+	}
+}
+
+func catchesUpSlowly(t *testing.T, c *brokertest.C) any {
+	follower := c.Followers("orders", 0)[0]
+	require.NoError(t, follower.Kill())
+	c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
+	tenBatches(t, c)
+	began := time.Now()
+	require.NoError(t, follower.Start())
+	c.Must(brokersim.Replicated("orders", 0, 10))
+	return time.Since(began) > 3*time.Second
+}

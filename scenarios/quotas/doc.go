@@ -1,0 +1,2 @@
+// Package quotas tests client quotas and replication throttles on whole clusters.
+package quotas
