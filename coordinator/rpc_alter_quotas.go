@@ -14,7 +14,7 @@ import (
 // is named twice is refused and stays as it was; Kafka refuses it, too, but makes the first change.
 
 func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Response, error) {
-	named := map[metadata.QuotaEntity]int{}
+	named, refused := map[metadata.QuotaEntity]int{}, map[metadata.QuotaEntity]bool{}
 	for _, entry := range req.Entries {
 		if entity, err := quotaEntity(entry.Entity); err == nil {
 			named[entity]++
@@ -24,7 +24,11 @@ func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Res
 	resp := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
 	for _, entry := range req.Entries {
 		change, err := quotaChange(entry)
-		if err == nil && named[change.Entity] > 1 {
+		if refused[change.Entity] {
+			continue // it has its answer
+		}
+		if named[change.Entity] > 1 {
+			refused[change.Entity] = true
 			err = fmt.Errorf("%w: the quotas of %v are changed twice in one request", metadata.ErrInvalidRequest, change.Entity)
 		}
 		if err == nil {

@@ -73,7 +73,11 @@ func TestRecordedOptions(t *testing.T) {
 
 // Kafka's brokers take these at run time: DynamicBrokerConfig.ALL_DYNAMIC_CONFIGS.
 func TestDynamicConfigsAreKafkas(t *testing.T) {
-	own := map[string]bool{"log.cleaner.backoff.ms": true, "log.cleaner.dedupe.buffer.size": true, "producer.id.expiration.ms": true}
+	own := map[string]bool{
+		"log.cleaner.backoff.ms": true, "log.cleaner.dedupe.buffer.size": true, "producer.id.expiration.ms": true,
+		"transaction.partition.verification.enable": true,
+		"leader.replication.throttled.rate":         true, "follower.replication.throttled.rate": true,
+	}
 	for _, d := range configDefs {
 		if d.Scope == TopicScope {
 			own[d.Broker] = true

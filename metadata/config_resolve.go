@@ -76,7 +76,7 @@ func ValidateBrokerConfig(name, value string) error {
 	if err := c.set(name, value); err != nil {
 		return err
 	}
-	if max(c.NumPartitions, c.OffsetsPartitions) > MaxNewPartitions {
+	if max(c.NumPartitions, c.OffsetsPartitions, c.TransactionsPartitions) > MaxNewPartitions {
 		return configIndex[BrokerScope][name].refuse(value)
 	}
 	return nil

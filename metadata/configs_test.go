@@ -17,6 +17,10 @@ func otherValue(d ConfigDef) string {
 	switch {
 	case d.Name == "compression.type":
 		return "lz4"
+	case d.Name == "replica.selector.class":
+		return RackAwareSelector
+	case strings.HasSuffix(d.Name, "throttled.replicas"):
+		return "0:1"
 	case strings.HasSuffix(d.Name, "cleanup.policy"):
 		return "compact, delete"
 	case strings.HasSuffix(d.Name, "timestamp.type"):
@@ -231,7 +235,7 @@ func TestDescribeSaysWhereAValueComesFrom(t *testing.T) {
 	c, err := NewBrokerConfig(map[string]string{"message.max.bytes": "5000"})
 	require.NoError(t, err)
 	topic := c.DescribeTopic(map[string]string{"max.message.bytes": "77", "segment.bytes": "99"})
-	require.Len(t, topic, 20)
+	require.Len(t, topic, 22)
 	require.Equal(t, []ConfigSynonym{
 		{"max.message.bytes", "77", TopicSource}, {"message.max.bytes", "5000", StaticSource}, {"message.max.bytes", "1048588", DefaultSource},
 	}, find(t, topic, "max.message.bytes").Synonyms)

@@ -46,10 +46,18 @@ func sampleCommands() []Command {
 		RecordOptions{map[string]string{"min.insync.replicas": "2"}},
 		AlterConfigs{[]metadata.ResourceChange{{ConfigResource: metadata.OneBroker(1), Changes: []metadata.ConfigChange{
 			{Name: "log.retention.ms", Op: metadata.DeleteConfig}, {Name: "log.cleaner.backoff.ms", Value: "300"},
-		}}}, true},
+		}}}, true, 0},
 		CreateTopics{Topics: []NewTopic{{Name: "orders", ID: id, Partitions: 3, ReplicationFactor: 2}}, Seed: 1, Limit: MaxClusterPartitions},
 		CreatePartitions{Topics: []MorePartitions{{"orders", 4, nil}, {"bills", 2, [][]int32{{1, 2}}}}, Seed: 1, Limit: MaxClusterPartitions},
 		UpdateFeatures{[]FeatureUpdate{{"transaction.version", 1, true}}, true},
+		Reassign{[]Reassignment{{orders0, false, []int32{3, 1}}, {orders0, true, nil}}, true},
+		UnregisterBroker{4},
+		AlterQuotas{[]QuotaChange{{
+			metadata.QuotaEntity{User: metadata.QuotaName{Kind: metadata.QuotaDefault}, ClientID: metadata.QuotaName{Kind: metadata.QuotaNamed, Name: "billing"}},
+			map[string]float64{metadata.ProducerByteRate: 1024, metadata.RequestPercentage: 0},
+		}}},
+		CreateTopics{Seed: 1, Edition: 1},
+		AlterConfigs{Edition: 1},
 	}
 }
 

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/tidwall/btree"
 
 	"github.com/brokersim/brokersim/metadata"
@@ -31,8 +33,8 @@ func (x index) follow(before *metadata.Image, deltas []metadata.Delta) {
 		case metadata.PartitionsCreated:
 			x.place(before.TopicByID(d.Topic).Name, d.Partitions)
 		case metadata.PartitionChanged:
-			if d.State.Moving() {
-				x.place(before.TopicByID(d.Topic).Name, []metadata.Partition{d.State})
+			if t := before.TopicByID(d.Topic); !slices.Equal(t.Partitions[d.Partition].Replicas, d.State.Replicas) {
+				x.place(t.Name, []metadata.Partition{d.State})
 			}
 		case metadata.TopicDeleted:
 			x.remove(before.TopicByID(d.ID))

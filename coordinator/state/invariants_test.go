@@ -28,15 +28,33 @@ func checkImage(s *State) error {
 			if err := checkPartition(im, p, metadata.EffectiveMinISR(r.minInsyncReplicas, len(p.Replicas))); err != nil {
 				return fmt.Errorf("%s-%d %s: %w", t.Name, i, describe(p), err)
 			}
-			if next, _ := r.decide(p, keep(p)); next.Leader != p.Leader {
+			if next, _ := r.decide(p, keep(p)); next.Moving() != p.Moving() {
+				return fmt.Errorf("%s-%d %s: it has arrived, and still moves", t.Name, i, describe(p))
+			} else if next.Leader != p.Leader {
 				return fmt.Errorf("%s-%d %s: broker %d may lead, and nobody has asked it to", t.Name, i, describe(p), next.Leader)
 			}
 		}
 	}
-	if fresh := newIndex(im); !reflect.DeepEqual(fresh.alike, s.index.alike) || !reflect.DeepEqual(fresh.names(), s.index.names()) {
+	if fresh := newIndex(im); !reflect.DeepEqual(fresh.alike, s.index.alike) || !s.index.covers(fresh, im) {
 		return fmt.Errorf("the index does not follow from the image: %v, %v", s.index.alike, s.index.names())
 	}
 	return nil
+}
+
+// covers reports whether x has on each broker all topics that fresh has, and only such as exist.
+func (x index) covers(fresh index, im *metadata.Image) bool {
+	have := x.names()
+	for id, names := range fresh.names() {
+		if slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(have[id], name) }) {
+			return false
+		}
+	}
+	for _, names := range have {
+		if slices.ContainsFunc(names, func(name string) bool { return im.TopicByName(name) == nil }) {
+			return false
+		}
+	}
+	return true
 }
 
 // names returns the topics on each broker that has any.
@@ -128,8 +146,11 @@ func checkTransition(s *State, t *metadata.Topic, old, next metadata.Partition, 
 	if !same(old, next) && !rises || rises && same(old, next) && !asked || next.PartitionEpoch < old.PartitionEpoch {
 		return fmt.Errorf("the partition epoch rises with every change, and only then")
 	}
-	if (old.Leader != next.Leader) != (next.LeaderEpoch > old.LeaderEpoch) || next.LeaderEpoch < old.LeaderEpoch {
-		return fmt.Errorf("the leader epoch rises with every new leader, and only then")
+	if err := checkMove(old, next, c); err != nil {
+		return err
+	}
+	if (old.Leader != next.Leader || len(without(old.Replicas, next.Replicas)) > 0) != (next.LeaderEpoch > old.LeaderEpoch) || next.LeaderEpoch < old.LeaderEpoch {
+		return fmt.Errorf("the leader epoch rises with every new leader and every removal, and only then")
 	}
 	if next.LeaderEpoch > old.LeaderEpoch && (e.Epoch != next.LeaderEpoch || e.To != next.Leader || e.Why == "") {
 		return fmt.Errorf("the election is not told: %+v", e)
@@ -138,6 +159,9 @@ func checkTransition(s *State, t *metadata.Topic, old, next metadata.Partition, 
 		return nil
 	}
 	eligible := slices.Contains(old.ISR, next.Leader) || slices.Contains(old.ELR, next.Leader)
+	if alter, ok := c.(AlterPartitions); ok { // who completes a move by joining the ISR may lead at once
+		eligible = slices.Contains(members(alter.Changes[0].ISR), next.Leader)
+	}
 	if !eligible && !e.Unclean {
 		return fmt.Errorf("an unclean election that is not called so")
 	}
@@ -148,6 +172,26 @@ func checkTransition(s *State, t *metadata.Topic, old, next metadata.Partition, 
 	}
 	if e.Unclean && (!next.Recovering || len(next.ISR) != 1 || len(next.ELR) > 0) {
 		return fmt.Errorf("an uncleanly elected leader is alone, recovering, and nobody else is eligible")
+	}
+	return nil
+}
+
+// checkMove returns an error if a partition's replicas change in a way that could lose it.
+func checkMove(old, next metadata.Partition, c Command) error {
+	_, asked := c.(Reassign)
+	from := old.Replicas
+	if old.Moving() {
+		from = old.From
+	}
+	switch {
+	case asked && old.Leader != metadata.NoLeader && next.Leader == metadata.NoLeader:
+		return fmt.Errorf("a reassignment takes away the leader")
+	case !asked && !slices.Equal(old.Target(), next.Target()):
+		return fmt.Errorf("a target that nobody asked for")
+	case next.Moving() && (!slices.Equal(next.From, from) || len(without(old.Replicas, next.Replicas)) > 0):
+		return fmt.Errorf("a replica is forgotten before the move ends")
+	case !next.Moving() && len(without(without(next.Replicas, from), next.ISR)) > 0:
+		return fmt.Errorf("completed before the added replicas are in sync")
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (r rules) decide(p metadata.Partition, a wish) (metadata.Partition, reason)
 	}
 	// A replica that goes deletes its log. Were it added again in the same leader epoch, the leader
 	// could still believe what it had fetched before.
-	removed := len(p.Replicas) < len(old.Replicas) && guard.EpochOnRemoval.Holds()
+	removed := len(without(old.Replicas, p.Replicas)) > 0 && guard.EpochOnRemoval.Holds()
 	if removed || p.LeaderEpoch != old.LeaderEpoch {
 		p.LeaderEpoch = old.LeaderEpoch + 1
 	}

@@ -47,7 +47,7 @@ type world struct {
 
 const worldBrokers = 4
 
-var kinds = []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25}
+var kinds = []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33}
 
 func newWorld(t *rapid.T) *world {
 	configs := map[string]string{}
@@ -144,6 +144,12 @@ func (g *world) draw(t *rapid.T) Command {
 		return RecordOptions{c.Deciding()}
 	case 24, 25:
 		return g.drawAlterConfigs(t)
+	case 26, 27, 28, 29:
+		return g.drawReassign(t)
+	case 30:
+		return UnregisterBroker{id}
+	case 31:
+		return drawQuotas(t)
 	default:
 		return g.drawAlter(t)
 	}
@@ -234,4 +240,28 @@ func (g *world) drawAlter(t *rapid.T) Command {
 	}
 	leader, _ := im.Broker(p.Leader)
 	return AlterPartitions{Broker: p.Leader, BrokerEpoch: leader.Epoch, Changes: []PartitionChange{change}}
+}
+
+// drawReassign draws a move, a cancel, or the way back by name.
+func (g *world) drawReassign(t *rapid.T) Command {
+	tp := g.drawPartition(t)
+	r := Reassignment{TopicPartition: metadata.TopicPartition{Partition: tp.Partition}}
+	if topic := g.state.Image().TopicByID(tp.Topic); topic != nil {
+		r.Topic = topic.Name
+	}
+	switch p, _ := g.state.Image().Partition(tp); rapid.SampledFrom([]string{"move", "move", "cancel", "back"}).Draw(t, "wish") {
+	case "cancel":
+		r.Cancel = true
+	case "back":
+		r.To = p.From
+	default:
+		r.To = rapid.SliceOfNDistinct(rapid.Int32Range(0, worldBrokers-1), 1, 3, rapid.ID).Draw(t, "target")
+	}
+	return Reassign{Partitions: []Reassignment{r}}
+}
+
+func drawQuotas(t *rapid.T) Command {
+	client := metadata.QuotaName{Kind: metadata.QuotaNamed, Name: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "client")}
+	rate := float64(rapid.IntRange(0, 2).Draw(t, "rate"))
+	return AlterQuotas{[]QuotaChange{{metadata.QuotaEntity{ClientID: client}, map[string]float64{metadata.ProducerByteRate: rate}}}}
 }

@@ -20,11 +20,14 @@ func (s *story) tell(out *strings.Builder, r Result) {
 	}
 	for _, b := range r.Brokers {
 		say("broker %d %s, epoch %d", b.Broker.ID, []string{
-			"registered " + map[bool]string{true: "clean", false: "unclean"}[r.Clean], "unfenced", "fenced " + b.Reason, "shutting down",
+			"registered " + map[bool]string{true: "clean", false: "unclean"}[r.Clean], "unfenced", "fenced " + b.Reason, "shutting down", "unregistered",
 		}[b.What], b.Broker.Epoch)
 	}
 	if r.BrokerEpoch > 0 && len(r.Brokers) == 0 {
 		say("the registration stays, epoch %d", r.BrokerEpoch)
+	}
+	for _, m := range r.Moves {
+		say("%v: move from %v to %v %s", m.TopicPartition, m.During.From, m.During.To, []string{"begun", "completed", "cancelled"}[m.What])
 	}
 	for _, e := range r.Elections {
 		unclean := map[bool]string{true: " UNCLEAN"}[e.Unclean]
@@ -83,6 +86,8 @@ func (s *story) tell(out *strings.Builder, r Result) {
 	for _, p := range r.Partitions {
 		if p.Err != nil {
 			say("error: %v", p.Err)
+		} else if p.ID.Topic.IsZero() {
+			say("%s-%d: %s", p.Topic, p.ID.Partition, describe(s.state.Image().TopicByName(p.Topic).Partitions[p.ID.Partition]))
 		} else {
 			say("%s-%d: ok, partition epoch %d", p.Topic, p.ID.Partition, p.State.PartitionEpoch)
 		}
@@ -132,6 +137,9 @@ func describe(p metadata.Partition) string {
 	}
 	if p.LastKnownLeader != metadata.NoLeader {
 		line += fmt.Sprintf(" last known %d", p.LastKnownLeader)
+	}
+	if p.Moving() {
+		line += fmt.Sprintf(" adding %v removing %v", p.Adding(), p.Removing())
 	}
 	if p.Recovering {
 		line += " recovering"

@@ -24,6 +24,8 @@ import (
 //	delete orders [id]
 //	alter orders-0 by=1 isr=(1,2@9) [leader-epoch=0] [partition-epoch=0] [epoch=5] [recovering]
 //	elect preferred|unclean [orders-0 ...]
+//	reassign orders-0 to=(2,3) [keep-rf] | cancel orders-0
+//	unregister 1
 //	ids 1 [count=1000] [epoch=5] [from=7]
 //	options [k=v]                                  the configs that decide, the others as by default
 //	configure orders|all|1 [k=v] [delete=(k,k)]    a topic, all brokers or one
@@ -149,6 +151,10 @@ func (s *story) command(d *datadriven.TestData) Command {
 			c.Partitions = append(c.Partitions, s.partition(arg.Key))
 		}
 		return c
+	case "reassign", "cancel":
+		return s.reassign(d, first)
+	case "unregister":
+		return UnregisterBroker{s.id(first)}
 	case "options":
 		c, err := metadata.NewBrokerConfig(given(d.CmdArgs))
 		require.NoError(s.t, err)
@@ -192,6 +198,15 @@ func (s *story) configure(d *datadriven.TestData, name string) Command {
 		}
 	}
 	return AlterConfigs{Resources: []metadata.ResourceChange{r}}
+}
+
+func (s *story) reassign(d *datadriven.TestData, name string) Command {
+	topic, partition, _ := strings.Cut(name, "-")
+	r := Reassignment{TopicPartition: metadata.TopicPartition{Topic: topic, Partition: s.id(partition)}, Cancel: d.Cmd == "cancel"}
+	for _, id := range values(d, "to") {
+		r.To = append(r.To, s.id(id))
+	}
+	return Reassign{[]Reassignment{r}, d.HasArg("keep-rf")}
 }
 
 func (s *story) assignment(d *datadriven.TestData) (assignment [][]int32) {
