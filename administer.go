@@ -18,20 +18,14 @@ import (
 // long after each round.
 const firstPatience = 2 * time.Second
 
-// An adminRequest tells the broker how long it may take.
-type adminRequest interface {
-	kmsg.Request
-	SetTimeout(millis int32)
-}
-
 // administer asks one running broker after another, as a client would, until one gives a final answer
 // or ctx ends. result returns the error in an answer; unsure tells it that an earlier attempt may have
 // had its effect.
-func (c *Cluster) administer(ctx context.Context, what string, req adminRequest, result func(_ kmsg.Response, unsure bool) error) error {
+func (c *Cluster) administer(ctx context.Context, what string, req kmsg.Request, result func(_ kmsg.Response, unsure bool) error) error {
 	unsure := false
 	for patience := firstPatience; ; patience = min(2*patience, c.patience()) {
 		err := errors.New("no broker runs")
-		for _, b := range c.brokers {
+		for _, b := range c.brokers() {
 			if b.Process() != Running {
 				continue
 			}
@@ -58,10 +52,12 @@ func (c *Cluster) administer(ctx context.Context, what string, req adminRequest,
 }
 
 // ask sends a request to the broker at addr, which has to answer within patience, and a second for the way.
-func (c *Cluster) ask(ctx context.Context, patience time.Duration, addr string, req adminRequest) (kmsg.Response, error) {
+func (c *Cluster) ask(ctx context.Context, patience time.Duration, addr string, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience+time.Second)
 	defer cancel()
-	req.SetTimeout(int32(min(patience.Milliseconds(), math.MaxInt32)))
+	if timed, ok := req.(kmsg.SetTimeoutRequest); ok {
+		timed.SetTimeout(int32(min(patience.Milliseconds(), math.MaxInt32)))
+	}
 	client := wire.NewClient(wire.ClientConfig{
 		ClientID: "brokersim", OneAtATime: true,
 		Dial: func(ctx context.Context) (net.Conn, error) { return c.clients.DialContext(ctx, "tcp", addr) },

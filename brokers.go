@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync/atomic"
 
 	"github.com/brokersim/brokersim/broker"
 	"github.com/brokersim/brokersim/event"
@@ -18,17 +19,16 @@ type Broker struct {
 	process   *machine.Process[*broker.Broker]
 	c         *Cluster
 	id        int32
+	rack      string
+	retired   atomic.Bool        // Decommission has ended it, and it must not register again
 	addresses []*machine.Address // one for each listener for clients
 }
 
 // A holder lets the tests of this module reach a node's machine: see machine.Of.
 type holder = machine.Holder
 
-func newBroker(c *Cluster, id int32) *Broker {
-	b := &Broker{c: c, id: id}
-	for _, l := range c.cfg.listeners() {
-		b.addresses = append(b.addresses, machine.NewAddress(id, l, c.cfg.reserved))
-	}
+func newBroker(c *Cluster, roster machine.Roster, id int32) *Broker {
+	b := &Broker{c: c, id: id, rack: roster.Rack(id, c.cfg.racks), addresses: roster.Addresses(id, c.cfg.listeners())}
 	on := c.machine(event.BrokerNode(id))
 	b.holder = on.Holder()
 	b.process = machine.NewProcess(on, machine.Program[*broker.Broker]{
@@ -42,6 +42,9 @@ func newBroker(c *Cluster, id int32) *Broker {
 }
 
 func (b *Broker) listen(host *network.Host) (all []net.Listener, err error) {
+	if b.retired.Load() {
+		return nil, errDecommissioned
+	}
 	internal, err := host.Listen(b.internal(), true)
 	if err != nil {
 		return nil, err
@@ -72,7 +75,7 @@ func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (*broker.Broke
 		listeners = append(listeners, broker.Listener{Name: a.Listener(), Listener: on[i+1], Host: a.Host(), Port: int32(a.Port())})
 	}
 	return broker.Start(broker.Config{
-		ID: b.id, Rack: b.c.cfg.rack(b.id), ClusterID: b.c.id,
+		ID: b.id, Rack: b.rack, ClusterID: b.c.id,
 		Listeners: listeners, Dial: in.Dial, Coordinators: coordinators, FS: in.FS, Gate: in.Gate, Events: in.Events,
 		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed,
 	})

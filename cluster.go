@@ -35,19 +35,19 @@ type Cluster struct {
 	clients *network.Host
 	world   *machine.World // what the nodes share
 
-	nodes           []*Node
-	brokers         []*Broker
-	nodeProcesses   machine.Processes
-	brokerProcesses machine.Processes
+	nodes         []*Node
+	nodeProcesses machine.Processes
+	members       members
 
-	company sync.WaitGroup // what options have run beside the cluster
-	dismiss func()         // ends it
-	begun   atomic.Bool    // New has started every node
-	open    chan struct{}  // closed when clients are let in
-	closing sync.Once
-	life    context.Context // ends when Close begins
-	end     context.CancelCauseFunc
-	result  error
+	company   sync.WaitGroup  // what options have run beside the cluster
+	dismiss   func()          // ends it
+	dismissed <-chan struct{} // closed by dismiss
+	begun     atomic.Bool     // New has started every node
+	open      chan struct{}   // closed when clients are let in
+	closing   sync.Once
+	life      context.Context // ends when Close begins
+	end       context.CancelCauseFunc
+	result    error
 
 	newest newest
 	groups groupBook
@@ -77,6 +77,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 		if data, err = machine.OpenDataDir(*cfg.dataDir, cfg.brokers, cfg.coordinators, configs, files); err != nil {
 			return nil, fmt.Errorf("brokersim: %w", err)
 		}
+		cfg.roster = data.Roster() // it may have changed before the directory was locked
 	}
 	c := build(cfg, configs, data)
 	observer, observed := machine.ObserverOf[*Cluster](ctx)
@@ -98,6 +99,7 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 	c := &Cluster{
 		cfg: cfg, configs: configs, data: data,
 		events: event.NewLog(cfg.eventCapacity), open: make(chan struct{}),
+		members: members{roster: cfg.roster, changing: make(chan struct{}, 1), leaving: make(chan struct{}, 1)},
 	}
 	c.life, c.end = context.WithCancelCause(context.Background())
 	ids := rand.NewPCG(c.seed("cluster"), cfg.seed)
@@ -118,10 +120,11 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 		n := newNode(c, int32(i+1))
 		c.nodes, c.nodeProcesses = append(c.nodes, n), append(c.nodeProcesses, n.process)
 	}
-	for i := range cfg.brokers {
-		b := newBroker(c, int32(i+1))
-		c.brokers, c.brokerProcesses = append(c.brokers, b), append(c.brokerProcesses, b.process)
+	var brokers []*Broker
+	for _, id := range cfg.roster.Brokers() {
+		brokers = append(brokers, newBroker(c, cfg.roster, id))
 	}
+	c.setBrokers(brokers)
 	return c
 }
 
@@ -153,7 +156,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 		})
 	}
 	beside, dismiss := context.WithCancel(c.life)
-	c.dismiss = dismiss
+	c.dismiss, c.dismissed = dismiss, beside.Done()
 	for _, f := range c.cfg.beside {
 		c.company.Go(func() { f(beside, c) })
 	}
@@ -166,7 +169,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	if err := c.startNodes(ctx); err != nil {
 		return err
 	}
-	if err := c.Wait(ctx, All(c.registeredAnew(), FullISR())); err != nil {
+	if err := c.Wait(ctx, All(c.registeredAnew(), inSync(settled))); err != nil {
 		return err
 	}
 	missing, err := c.missingTopics()
@@ -181,7 +184,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := c.Wait(ctx, All(FullISR(), everybodyKnows())); err != nil {
+	if err := c.Wait(ctx, All(inSync(settled), everybodyKnows())); err != nil {
 		return err
 	}
 	if err := context.Cause(ctx); err != nil { // Wait does not look at ctx if all is well at once
@@ -201,7 +204,7 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 		return err
 	}
 	defer nodes.Dismiss()
-	brokers, err := c.brokerProcesses.Prepare()
+	brokers, err := c.brokerProcesses().Prepare()
 	if err != nil {
 		return err
 	}
@@ -231,7 +234,7 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 // now. In a continued cluster it still remembers the registrations of earlier ones.
 func (c *Cluster) registeredAnew() Cond {
 	return func(s Snapshot) (bool, string) {
-		for _, b := range c.brokers {
+		for _, b := range c.brokers() {
 			run, up := b.process.Current()
 			state, known := s.Broker(b.id)
 			if !up || !known || state.Epoch != run.Epoch() {
@@ -257,8 +260,10 @@ func (c *Cluster) Close() error {
 		c.company.Wait() // it may look at the cluster until it ends
 		c.end(ErrClosed)
 		c.faults.close()
+		c.members.changing <- struct{}{} // a broker that is just being added ends with the others
+		defer func() { <-c.members.changing }()
 		// The coordinator ends first, so that nobody is left to fence the brokers that end next.
-		errs := []error{c.nodeProcesses.Close(), c.brokerProcesses.Close()}
+		errs := []error{c.nodeProcesses.Close(), c.brokerProcesses().Close()}
 		c.network.Close()
 		if c.data != nil {
 			errs = append(errs, c.data.Close())
@@ -278,14 +283,16 @@ func (c *Cluster) isClosing() bool { return c.life.Err() != nil }
 
 // Broker returns the broker with that id, or nil if there is none.
 func (c *Cluster) Broker(id int32) *Broker {
-	if id < 1 || int(id) > len(c.brokers) {
-		return nil
+	for _, b := range c.brokers() {
+		if b.id == id {
+			return b
+		}
 	}
-	return c.brokers[id-1]
+	return nil
 }
 
 // Brokers returns every broker, ordered by id.
-func (c *Cluster) Brokers() []*Broker { return append([]*Broker(nil), c.brokers...) }
+func (c *Cluster) Brokers() []*Broker { return append([]*Broker(nil), c.brokers()...) }
 
 // Leader returns the broker that leads the partition, or nil while nobody does.
 func (c *Cluster) Leader(topic string, partition int32) *Broker {
@@ -297,8 +304,8 @@ func (c *Cluster) Followers(topic string, partition int32) []*Broker {
 	p := c.Partition(topic, partition)
 	var followers []*Broker
 	for _, id := range p.Assigned {
-		if id != p.Leader {
-			followers = append(followers, c.Broker(id))
+		if b := c.Broker(id); b != nil && id != p.Leader {
+			followers = append(followers, b)
 		}
 	}
 	return followers
@@ -318,7 +325,7 @@ func (c *Cluster) Heal() {
 	for _, n := range c.nodes {
 		n.Resume()
 	}
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		b.Resume()
 	}
 }

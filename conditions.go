@@ -31,6 +31,11 @@ func (c *Cluster) Wait(ctx context.Context, cond Cond) error {
 	return c.await(ctx, func() (bool, string) { return cond(c.Snapshot()) })
 }
 
+// awaitTopic is Wait for a condition that looks at the brokers and one topic, or none if it is "".
+func (c *Cluster) awaitTopic(ctx context.Context, topic string, cond Cond) error {
+	return c.await(ctx, func() (bool, string) { return cond(c.snapshotOf(topic)) })
+}
+
 // await blocks until look returns true, ctx ends or the cluster closes.
 func (c *Cluster) await(ctx context.Context, look func() (ok bool, why string)) error {
 	defer c.events.WakeOn(event.HWAdvanced)()
@@ -61,6 +66,18 @@ func (c *Cluster) await(ctx context.Context, look func() (ok bool, why string)) 
 // FullISR holds when every broker is up and unfenced, every partition has a
 // leader that knows that it leads, and every assigned replica is in sync.
 func FullISR() Cond {
+	return inSync(func(p PartitionState) bool { return len(p.ISR) == len(p.Assigned) })
+}
+
+// settled reports whether every replica is in sync that neither comes nor goes. New waits for no
+// more, since a move that an earlier cluster began may be throttled to take hours.
+func settled(p PartitionState) bool {
+	excused := slices.Concat(p.ISR, p.Adding, p.Removing)
+	return !slices.ContainsFunc(p.Assigned, func(id int32) bool { return !slices.Contains(excused, id) })
+}
+
+// inSync holds when every broker is up and unfenced, and every partition has a leader and an ISR that counts as full.
+func inSync(full func(PartitionState) bool) Cond {
 	return func(s Snapshot) (bool, string) {
 		for _, b := range s.Brokers {
 			if ok, why := Registered(b.ID, Unfenced)(s); !ok {
@@ -71,7 +88,7 @@ func FullISR() Cond {
 			if ok, why := hasLeader(p); !ok {
 				return false, why
 			}
-			if len(p.ISR) < len(p.Assigned) {
+			if !full(p) {
 				return false, fmt.Sprintf("a full ISR of %s-%d: it is %v of %v", p.Topic, p.Partition, p.ISR, p.Assigned)
 			}
 		}

@@ -50,6 +50,9 @@ func dumpPartitions(w io.Writer, partitions []PartitionState) {
 	for _, p := range partitions {
 		fmt.Fprintf(t, "%s-%d\tleader %d\tepoch %d.%d\treplicas %v\tISR %v\tELR %v\tlow %d\tHW %d\n",
 			p.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.Assigned, p.ISR, p.ELR, p.LowWatermark, p.HighWatermark)
+		if p.moves() {
+			fmt.Fprintf(t, "  moves\tto %v\tadding %v\tremoving %v\t\t\t\n", p.target(), p.Adding, p.Removing)
+		}
 		for _, r := range p.Replicas {
 			fmt.Fprintf(t, "  on %d\t%s\tepoch %d\tstart %d\tLEO %d\tHW %d\tepochs %s\n",
 				r.Broker, strings.Join(r.roles(), ", "), r.LeaderEpoch, r.LogStart, r.LEO, r.HW, epochsText(r.EpochStarts))

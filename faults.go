@@ -283,7 +283,7 @@ func (c *countdown) over() bool {
 // errorAnswer returns the answer that the receiver of a request would give if the request failed
 // with code, as a frame without its length. It is nil if the answer has no room for an error.
 func (c *Cluster) errorAnswer(m network.Message, code int16) []byte {
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if run, up := b.process.Current(); up && b.process.Name == m.To {
 			return run.ErrorAnswer(m.Frame, listenerFor(m.From), code)
 		}

@@ -36,7 +36,7 @@ func (c *Cluster) decided() *metadata.Image {
 			image = c.newest.offer(run.Image())
 		}
 	}
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			image = c.newest.offer(run.Image())
 		}
@@ -106,7 +106,7 @@ type report struct {
 
 func (c *Cluster) replicas() map[metadata.TopicIDPartition][]report {
 	all := map[metadata.TopicIDPartition][]report{}
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			for _, r := range run.Replicas() {
 				all[r.ID] = append(all[r.ID], report{b.id, r})
@@ -117,7 +117,7 @@ func (c *Cluster) replicas() map[metadata.TopicIDPartition][]report {
 }
 
 func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []report) {
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			if r, hosted := run.Replica(tp); hosted {
 				all = append(all, report{b.id, r})
@@ -133,6 +133,7 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		Topic: t.Name, Partition: tp.Partition,
 		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 		Assigned: slices.Clone(p.Replicas), ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR),
+		Adding: p.Adding(), Removing: p.Removing(),
 		LastKnownLeader: p.LastKnownLeader, Recovering: p.Recovering,
 		MinISR:        metadata.EffectiveMinISR(config.MinInsyncReplicas, len(p.Replicas)),
 		Compacted:     config.CleanupPolicy.Compact() || c.inheritedGaps(replicas),
@@ -183,9 +184,10 @@ func replicaState(h report, p metadata.Partition, followers []broker.FollowerSta
 }
 
 func (c *Cluster) brokerStates(image *metadata.Image) []BrokerState {
-	states := make([]BrokerState, len(c.brokers))
-	for i, b := range c.brokers {
-		s := BrokerState{ID: b.id, Rack: c.cfg.rack(b.id), Process: b.Process(), Failure: b.process.Failure(), Registration: Unknown, Epoch: -1, Offset: -1}
+	brokers := c.brokers()
+	states := make([]BrokerState, len(brokers))
+	for i, b := range brokers {
+		s := BrokerState{ID: b.id, Rack: b.rack, Process: b.Process(), Failure: b.process.Failure(), Registration: Unknown, Epoch: -1, Offset: -1}
 		if r, ok := image.Broker(b.id); ok {
 			s.Registration, s.Epoch = registration(r), r.Epoch
 		}
@@ -261,7 +263,7 @@ func (b *groupBook) of(im *metadata.Image) map[string]*consumergroup.Facts {
 // committedOffsets returns, by broker, what the running brokers know of committed offsets.
 func (c *Cluster) committedOffsets() map[int32][]groups.OffsetsStatus {
 	all := map[int32][]groups.OffsetsStatus{}
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			all[b.id] = run.CommittedOffsets()
 		}

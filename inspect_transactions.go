@@ -12,7 +12,7 @@ import (
 // transactions returns, by broker, what the running brokers know of transactional ids.
 func (c *Cluster) transactions() map[int32][]broker.TransactionsStatus {
 	all := map[int32][]broker.TransactionsStatus{}
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			all[b.id] = run.Transactions()
 		}

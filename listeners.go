@@ -57,18 +57,11 @@ func (c *config) listeners() []machine.Listener {
 			l.Hosts = c.hosts
 		}
 		if before := all[len(all)-1]; l.FirstPort == 0 && before.FirstPort > 0 {
-			l.FirstPort = before.FirstPort + c.brokers
+			l.FirstPort = before.FirstPort + c.roster.Founders
 		}
 		all = append(all, l)
 	}
 	return all
-}
-
-// reserved reports whether an option gives the port to some broker.
-func (c *config) reserved(port int) bool {
-	return slices.ContainsFunc(c.listeners(), func(l machine.Listener) bool {
-		return l.FirstPort > 0 && port >= l.FirstPort && port < l.FirstPort+c.brokers
-	})
 }
 
 func (c *config) checkListeners() (errs []error) {
@@ -81,7 +74,7 @@ func (c *config) checkListeners() (errs []error) {
 	if c.inMemory && len(c.further) > 0 {
 		errs = append(errs, errors.New("Listener and InMemoryClients contradict each other: in memory every client can use the first address; leave one out"))
 	}
-	if last := c.firstPort + c.brokers - 1; c.firstPort < 0 || last > maxPort {
+	if last := c.firstPort + c.roster.Founders - 1; c.firstPort < 0 || last > maxPort {
 		errs = append(errs, fmt.Errorf("Ports(%d): the ports %d to %d must lie between 1 and 65535", c.firstPort, c.firstPort, last))
 	}
 	if len(c.hosts) == 0 || slices.Contains(c.hosts, "") {
@@ -130,12 +123,12 @@ const maxPort = 65535
 func (c *config) checkPorts() (errs []error) {
 	all := c.listeners()
 	for i, l := range all {
-		last := l.FirstPort + c.brokers - 1
+		last := l.FirstPort + c.roster.Founders - 1
 		if last > maxPort {
 			errs = append(errs, fmt.Errorf("%v: its ports would be %d to %d, and the last possible one is 65535; name a lower one", c.further[i-1], l.FirstPort, last))
 		}
 		for _, before := range all[:i] {
-			if end := before.FirstPort + c.brokers; l.FirstPort > 0 && before.FirstPort > 0 && l.FirstPort < end && before.FirstPort <= last {
+			if end := before.FirstPort + c.roster.Founders; l.FirstPort > 0 && before.FirstPort > 0 && l.FirstPort < end && before.FirstPort <= last {
 				errs = append(errs, fmt.Errorf("%v: its ports %d to %d overlap with %d to %d of %s; name another one, such as %d",
 					c.further[i-1], l.FirstPort, last, before.FirstPort, end-1, before.Name, end))
 			}
@@ -184,7 +177,7 @@ func (c *Cluster) Addrs() []string { return c.AddrsOf(metadata.ClientListener) }
 // or nil if there is none with that name.
 func (c *Cluster) AddrsOf(listener string) []string {
 	var addrs []string
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		if a := b.address(listener); a != nil {
 			addrs = append(addrs, a.Advertised())
 		}
@@ -218,7 +211,7 @@ func (c *Cluster) Dial(ctx context.Context, network, addr string) (net.Conn, err
 // behind returns where the broker listens that clients are told to find at addr. Other
 // addresses remain what they are.
 func (c *Cluster) behind(addr string) string {
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		for _, a := range b.addresses {
 			if a.Advertised() == addr {
 				return a.Bound()

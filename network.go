@@ -100,17 +100,16 @@ func (n *Network) link(what string, a, b []End, inject func(a, b []string) func(
 	return n.c.faults.inject("", what, inject(names(a), names(b)))
 }
 
-// isolate cuts a node off from all other nodes, but not from the clients.
+// isolate cuts a node off from all other nodes, also from those added later, but not from the clients.
 func (c *Cluster) isolate(name string) *Fault {
-	others := slices.DeleteFunc(c.ends(), func(e End) bool { return e == End(name) || e == Clients })
 	what := fmt.Sprintf("%s isolated from all other nodes", ends([]End{End(name)}))
-	return c.faults.inject(name, what, c.network.Cut([]string{name}, names(others)))
+	return c.faults.inject(name, what, c.network.Isolate(name, string(Clients)))
 }
 
 // ends returns every end of the network.
 func (c *Cluster) ends() []End {
 	all := []End{Clients}
-	for _, b := range c.brokers {
+	for _, b := range c.brokers() {
 		all = append(all, B(b.id))
 	}
 	for _, n := range c.nodes {

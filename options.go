@@ -20,27 +20,29 @@ type Option interface{ apply(*config) }
 
 // config holds what the options say, as given; resolve checks it.
 type config struct {
-	brokers, coordinators int
-	topics                []topic
-	features              []feature
-	kafkaTimings          bool
-	strict                bool
-	given                 []string // key=value, a later one wins
-	racks                 []string
-	firstPort             int // 0: free ports
-	hosts                 []string
-	advertise             string
-	further               []further
-	inMemory              bool
-	logger                *slog.Logger
-	seed                  uint64
-	seeded                bool // a seed was asked for
-	trace                 []io.Writer
-	beside                []func(context.Context, *Cluster)
-	timescale             float64
-	eventCapacity         int
-	snapshotEvery         int
-	dataDir               *string // nil: memory
+	brokers, coordinators         int
+	brokersSaid, coordinatorsSaid bool           // by an option
+	roster                        machine.Roster // at the start; resolve sets it
+	topics                        []topic
+	features                      []feature
+	kafkaTimings                  bool
+	strict                        bool
+	given                         []string // key=value, a later one wins
+	racks                         []string
+	firstPort                     int // 0: free ports
+	hosts                         []string
+	advertise                     string
+	further                       []further
+	inMemory                      bool
+	logger                        *slog.Logger
+	seed                          uint64
+	seeded                        bool // a seed was asked for
+	trace                         []io.Writer
+	beside                        []func(context.Context, *Cluster)
+	timescale                     float64
+	eventCapacity                 int
+	snapshotEvery                 int
+	dataDir                       *string // nil: memory
 }
 
 type topic struct {
@@ -60,11 +62,14 @@ type option func(*config)
 
 func (o option) apply(c *config) { o(c) }
 
-// Brokers sets the number of brokers; the default is 3. Their ids count from 1.
-func Brokers(n int) Option { return option(func(c *config) { c.brokers = n }) }
+// Brokers sets the number of brokers; the default is 3. Their ids count from 1. A cluster that
+// is continued from a [DataDir] has the brokers that it had.
+func Brokers(n int) Option { return option(func(c *config) { c.brokers, c.brokersSaid = n, true }) }
 
 // Coordinators sets the number of coordinator nodes: 1, 3 or 5; the default is 3.
-func Coordinators(n int) Option { return option(func(c *config) { c.coordinators = n }) }
+func Coordinators(n int) Option {
+	return option(func(c *config) { c.coordinators, c.coordinatorsSaid = n, true })
+}
 
 // Topic makes New create a topic with replication factor rf. Each cfg is a topic
 // config under Kafka's name, as in "min.insync.replicas=2".
@@ -133,7 +138,8 @@ func Timescale(f float64) Option { return option(func(c *config) { c.timescale =
 // DataDir keeps the cluster in a directory, which is created if it is missing. Without DataDir
 // all disks are in memory and end with the cluster. New continues the cluster that it finds in
 // the directory, with the same cluster id, topics, records and offsets, whether that cluster
-// was closed or its process was killed. [Brokers] and [Coordinators] must be as they were. A
+// was closed or its process was killed. The directory knows its nodes, also after [Cluster.AddBroker] and
+// [Broker.Decommission]: [Brokers] and [Coordinators] may be left out, and otherwise must say how many it has. A
 // [Topic] that exists must have what the option names, and keeps the configs that it leaves out.
 //
 //	dir/cluster.json     which cluster this is
@@ -168,6 +174,7 @@ func SnapshotEvery(entries int) Option {
 // resolve checks everything that the options say, in one place, and returns the
 // configuration of the nodes. The error names the mistakes, each with its remedy.
 func (c *config) resolve() (*metadata.BrokerConfig, error) {
+	c.findNodes()
 	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics(), c.checkFeatures())
 	kv, kvErrs := c.brokerConfigs()
 	errs = append(errs, kvErrs...)
@@ -183,6 +190,23 @@ func (c *config) resolve() (*metadata.BrokerConfig, error) {
 	return &scaled, nil
 }
 
+// findNodes sets the roster: that of the cluster in the data directory, if there is one.
+func (c *config) findNodes() {
+	c.roster = machine.Roster{Founders: c.brokers, Coordinators: c.coordinators}
+	if c.dataDir == nil {
+		return
+	}
+	if found, ok := machine.RosterIn(*c.dataDir); ok {
+		c.roster = found
+		if !c.brokersSaid {
+			c.brokers = len(found.Brokers())
+		}
+		if !c.coordinatorsSaid {
+			c.coordinators = found.Coordinators
+		}
+	}
+}
+
 func (c *config) checkNodes() (errs []error) {
 	if c.brokers < 1 || c.brokers > machine.MaxBrokers {
 		errs = append(errs, fmt.Errorf("Brokers(%d): a cluster has between 1 and %d brokers", c.brokers, machine.MaxBrokers))
@@ -190,7 +214,7 @@ func (c *config) checkNodes() (errs []error) {
 	if !slices.Contains(machine.QuorumSizes, c.coordinators) {
 		errs = append(errs, fmt.Errorf("Coordinators(%d): a quorum has 1, 3 or 5 nodes; an even number survives no more crashes than the odd one below it", c.coordinators))
 	}
-	if len(c.racks) > c.brokers {
+	if len(c.racks) > max(c.brokers, c.roster.Founders) {
 		errs = append(errs, fmt.Errorf("Racks: %d racks for %d brokers; name one for each broker at most", len(c.racks), c.brokers))
 	}
 	if !(c.timescale > 0 && c.timescale <= 1e6) {
@@ -296,11 +320,4 @@ func pairs(texts []string) (map[string]string, error) {
 // raftTimeout returns Raft's heartbeat and election timeout.
 func (c *config) raftTimeout() time.Duration {
 	return time.Duration(c.timescale * float64(500*time.Millisecond))
-}
-
-func (c *config) rack(broker int32) string {
-	if i := int(broker) - 1; i < len(c.racks) {
-		return c.racks[i]
-	}
-	return ""
 }

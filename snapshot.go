@@ -45,6 +45,8 @@ type PartitionState struct {
 	LeaderEpoch     int32
 	PartitionEpoch  int32
 	Assigned        []int32 // in preference order
+	Adding          []int32 // while the partition moves: those of Assigned that come
+	Removing        []int32 // and those that go
 	ISR, ELR        []int32
 	LastKnownLeader int32          // -1: not recorded
 	Compacted       bool           // the topic is compacted, or once was: replicas that agree may have left out different records
@@ -112,7 +114,7 @@ const (
 	Unfenced     Registration = "unfenced"
 	Fenced       Registration = "fenced"
 	ShuttingDown Registration = "shutting-down"
-	Unknown      Registration = "unknown" // it never registered
+	Unknown      Registration = "unknown" // it never registered, or was unregistered
 )
 
 // BrokerState is a broker's process and its registration.

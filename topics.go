@@ -20,7 +20,7 @@ import (
 // error that a broker answered with wraps a *kerr.Error.
 func (c *Cluster) CreateTopic(name string, partitions, rf int, cfg ...string) error {
 	t := topic{name, partitions, rf, cfg}
-	if err := t.check(c.cfg.brokers); err != nil {
+	if err := t.check(len(c.brokers())); err != nil {
 		return fmt.Errorf("create topic %q: %w", name, err)
 	}
 	ctx, cancel := context.WithTimeout(c.life, c.patience()+t.making())
@@ -28,7 +28,7 @@ func (c *Cluster) CreateTopic(name string, partitions, rf int, cfg ...string) er
 	if err := c.createTopics(ctx, []topic{t}); err != nil {
 		return err
 	}
-	return c.await(ctx, func() (bool, string) { return All(led(name), everybodyKnows())(c.snapshotOf(name)) })
+	return c.awaitTopic(ctx, name, All(led(name), everybodyKnows()))
 }
 
 // making returns how long brokers may need to make the topic's logs: a real disk has each of them synced.
@@ -52,7 +52,7 @@ func (c *Cluster) missingTopics() (missing []topic, err error) {
 			missing = append(missing, t)
 			continue
 		}
-		if rf := len(ps[0].Assigned); len(ps) != t.partitions || rf != t.rf {
+		if rf := len(ps[0].target()); len(ps) != t.partitions || rf != t.rf {
 			return nil, fmt.Errorf("Topic(%q, %d, %d): the cluster in %s has it with %d partitions and %d replicas: say so, or name another directory",
 				t.name, t.partitions, t.rf, *c.cfg.dataDir, len(ps), rf)
 		}

@@ -98,7 +98,11 @@ func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before
 		}
 	}
 	from := max(r.LogStart, r.HW-mostRecords)
-	batches, err := c.Cluster.Broker(r.Broker).Batches(p.Topic, p.Partition, from, r.HW)
+	host := c.Cluster.Broker(r.Broker)
+	if host == nil {
+		return v // decommissioned meanwhile
+	}
+	batches, err := host.Batches(p.Topic, p.Partition, from, r.HW)
 	if err != nil {
 		return v // the broker is paused, went down or truncated its log meanwhile
 	}

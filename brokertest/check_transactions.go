@@ -85,7 +85,11 @@ func (c *C) decisions() invariant.Decisions {
 			continue
 		}
 		// Of a broker that is paused or has gone down meanwhile, no decision is known and none contradicted.
-		if states, err := c.Cluster.Broker(r.Broker).TransactionLog(p.Partition, max(r.LogStart, r.LEO-mostRecords), r.LEO); err == nil {
+		host := c.Cluster.Broker(r.Broker)
+		if host == nil {
+			continue // decommissioned meanwhile
+		}
+		if states, err := host.TransactionLog(p.Partition, max(r.LogStart, r.LEO-mostRecords), r.LEO); err == nil {
 			decisions.Add(transactions(states))
 		}
 	}

@@ -123,7 +123,12 @@ func (c *C) Broker(id int32) *brokersim.Broker {
 	c.tb.Helper()
 	b := c.Cluster.Broker(id)
 	if b == nil {
-		c.tb.Fatalf("there is no broker %d; they count from 1 to %d", id, len(c.Brokers()))
+		all := c.Brokers()
+		last := all[len(all)-1].ID()
+		if id >= 1 && id < last {
+			c.tb.Fatalf("there is no broker %d: it is decommissioned", id)
+		}
+		c.tb.Fatalf("there is no broker %d; they count from 1 to %d", id, last)
 	}
 	return b
 }

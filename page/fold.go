@@ -23,6 +23,7 @@ var processes = map[event.Kind]brokersim.Process{
 var registrations = map[event.Kind]brokersim.Registration{
 	event.BrokerRegistered: brokersim.Fenced, event.BrokerFenced: brokersim.Fenced,
 	event.BrokerUnfenced: brokersim.Unfenced, event.BrokerShuttingDown: brokersim.ShuttingDown,
+	event.BrokerUnregistered: brokersim.Unknown,
 }
 
 // fold returns what an event changes in a state, as far as the event itself says it. Log ends, high
@@ -33,12 +34,14 @@ func fold(s state, e brokersim.Event) tree {
 	}
 	if as, ok := registrations[e.Kind]; ok {
 		patch := one(string(as), "brokers", fmt.Sprint(e.Data["broker"]), "as")
-		if e.Kind == event.BrokerFenced {
+		if e.Kind == event.BrokerFenced || e.Kind == event.BrokerUnregistered {
 			patch["parts"] = s.without(whole(e.Data["broker"]))
 		}
 		return patch
 	}
 	switch e.Kind {
+	case event.BrokerDecommissioned:
+		return one(nil, "brokers", numberOf(e.Node))
 	case event.CoordinatorActive:
 		return tree{"active": numberOf(e.Node), "term": whole(e.Data["term"])}
 	case event.FaultInjected:
@@ -123,6 +126,10 @@ func (s state) foldPartition(name string, e brokersim.Event) tree {
 	case event.ISRShrunk, event.ISRGrown:
 		isr, _ := e.Data["isr"].([]int32)
 		return tree{"isr": ids(isr)}
+	case event.ReassignmentBegun, event.ReassignmentCompleted, event.ReassignmentCancelled:
+		return foldMove(child(s["parts"], name), e)
+	case event.ReplicaRemoved:
+		return one(nil, "logs", numberOf(e.Node))
 	case event.ELRChanged:
 		elr, _ := e.Data["elr"].([]int32)
 		return tree{"elr": ids(elr)}

@@ -55,10 +55,14 @@ func partitionTree(p brokersim.PartitionState) tree {
 	if leader, ok := logs[key(p.Leader)].(tree); ok && 0 <= p.LastStable && p.LastStable < p.HighWatermark {
 		leader["stable"] = p.LastStable
 	}
-	return tree{
+	part := tree{
 		"topic": p.Topic, "leader": int64(p.Leader), "epoch": int64(p.LeaderEpoch), "need": int64(p.MinISR),
 		"on": ids(p.Assigned), "isr": ids(p.ISR), "elr": ids(p.ELR), "logs": logs,
 	}
+	if len(p.Adding)+len(p.Removing) > 0 {
+		part["adding"], part["removing"] = ids(p.Adding), ids(p.Removing)
+	}
+	return part
 }
 
 func logTree(r brokersim.ReplicaState) tree {
@@ -100,8 +104,9 @@ func (t state) keep(before state, decisions, newest bool) {
 		part, old := part.(tree), child(before["parts"], name)
 		decided(part, old, "leader", "epoch", "isr", "elr")
 		logs := part["logs"].(tree)
-		for broker, log := range child(old, "logs") {
-			if logs[broker] == nil {
+		for _, id := range part["on"].([]any) {
+			broker := key(whole(id))
+			if log := child(old, "logs")[broker]; log != nil && logs[broker] == nil {
 				logs[broker] = log
 			}
 		}

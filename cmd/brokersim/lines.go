@@ -23,7 +23,10 @@ type verb struct {
 	name    string
 	means   string
 	node    func(node) error                          // nil: it takes no node
-	cluster func(c *brokersim.Cluster, out io.Writer) // nil: it takes a node
+	cluster func(c *brokersim.Cluster, out io.Writer) // nil: it takes a node, or words
+
+	takes string // the words, as help shows them
+	words func(c *brokersim.Cluster, words []string, out io.Writer) error
 }
 
 // verbs is a function because "help" lists them all, itself included.
@@ -36,6 +39,8 @@ func verbs() []verb {
 		{name: "resume", means: "let a paused process go on", node: resume},
 		{name: "isolate", means: "cut a node off from all other nodes, but not from clients", node: isolate},
 		{name: "start", means: "start a node that is down, with the same address and disk", node: node.Start},
+		{name: "add", means: "add a broker, in a rack if one is named, and print its address", takes: " [RACK]", words: add},
+		{name: "decommission", means: "move everything away from a broker, and take it out for good", node: decommission},
 		{name: "heal", means: "end every isolation and every pause", cluster: heal},
 		{name: "dump", means: "print the state of the cluster", cluster: (*brokersim.Cluster).Dump},
 		{name: "help", means: "print this list", cluster: help},
@@ -60,6 +65,25 @@ func stop(n node) error {
 		return fmt.Errorf("%s has nothing to hand over: kill it instead", n.Name())
 	}
 	return b.Stop()
+}
+
+func add(c *brokersim.Cluster, words []string, out io.Writer) error {
+	if len(words) > 1 {
+		return fmt.Errorf("add takes one rack at most, not %.40q", strings.Join(words, " "))
+	}
+	b, err := c.AddBroker(brokersim.InRack(strings.Join(words, "")))
+	if b != nil {
+		fmt.Fprintf(out, "address of %s: %s\n", b.Name(), b.Addr())
+	}
+	return err
+}
+
+func decommission(n node) error {
+	b, ok := n.(*brokersim.Broker)
+	if !ok {
+		return fmt.Errorf("%s belongs to the quorum for life: only brokers can be decommissioned", n.Name())
+	}
+	return b.Decommission()
 }
 
 func pause(n node) error {
@@ -87,11 +111,11 @@ func heal(c *brokersim.Cluster, _ io.Writer) { c.Heal() }
 func help(c *brokersim.Cluster, out io.Writer) {
 	var text strings.Builder
 	for _, v := range verbs() {
-		object := ""
+		object := v.takes
 		if v.node != nil {
 			object = " NODE"
 		}
-		fmt.Fprintf(&text, "%-13s  %s\n", v.name+object, v.means)
+		fmt.Fprintf(&text, "%-17s  %s\n", v.name+object, v.means)
 	}
 	fmt.Fprintf(out, "%sNODE is one of %s; 2 is short for broker-2\n", text.String(), strings.Join(names(c), ", "))
 }
@@ -172,6 +196,9 @@ func carryOut(c *brokersim.Cluster, line string, out io.Writer) error {
 		return fmt.Errorf("there is no command %.40q; help lists them", words[0])
 	}
 	v, object := all[i], strings.Join(words[1:], "-") // "broker 2", as the narration says, is broker-2
+	if v.words != nil {
+		return v.words(c, words[1:], out)
+	}
 	if v.node == nil {
 		if object != "" {
 			return fmt.Errorf("%s stands alone, without %.40q", v.name, object)

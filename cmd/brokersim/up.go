@@ -34,6 +34,8 @@ type up struct {
 	timescale             float64
 	dataDir               string
 	page                  int // port; below 0: none
+
+	brokersSaid, coordinatorsSaid bool // if not, a data directory knows better than the default
 }
 
 func upCommand() *cobra.Command {
@@ -59,6 +61,7 @@ command's standard input. The line "help" lists what there is.`,
 			if err := noneEmpty(cmd); err != nil {
 				return err
 			}
+			u.brokersSaid, u.coordinatorsSaid = cmd.Flags().Changed("brokers"), cmd.Flags().Changed("coordinators")
 			return u.run(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
@@ -150,12 +153,16 @@ func stories() (all []live.Story) {
 
 func (u up) options() ([]brokersim.Option, error) {
 	opts := []brokersim.Option{
-		brokersim.Brokers(u.brokers),
-		brokersim.Coordinators(u.coordinators),
 		brokersim.Ports(u.port),
 		brokersim.Listen(u.listen...),
 		brokersim.BrokerConfig(u.configs...),
 		brokersim.Timescale(u.timescale),
+	}
+	if u.brokersSaid {
+		opts = append(opts, brokersim.Brokers(u.brokers))
+	}
+	if u.coordinatorsSaid {
+		opts = append(opts, brokersim.Coordinators(u.coordinators))
 	}
 	if u.dataDir != "" {
 		opts = append(opts, brokersim.DataDir(u.dataDir))

@@ -11,7 +11,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/openfiles"
@@ -25,6 +24,7 @@ type DataDir struct {
 	made     bool // this process created the directory, and the cluster has not begun to use it
 	found    bool // it held a cluster already
 	lock     io.Closer
+	files    *openfiles.Cache
 	identity identity
 	founding *metadata.BrokerConfig    // what identity.Configs say
 	disks    map[string]*vfs.Directory // by node
@@ -33,10 +33,9 @@ type DataDir struct {
 
 // An identity says which cluster a directory holds.
 type identity struct {
-	Version      int    `json:"version"`
-	ClusterID    string `json:"cluster.id"`
-	Brokers      int    `json:"brokers"`
-	Coordinators int    `json:"coordinators"`
+	Version   int    `json:"version"`
+	ClusterID string `json:"cluster.id"`
+	Roster
 	// Configs are the broker configs that decided elections and the making of topics when the cluster
 	// was made. They never change: with them Raft's log is replayed up to the first entry that says
 	// what the options are.
@@ -50,7 +49,8 @@ type identity struct {
 // and __consumer_offsets has a min.insync.replicas of its own. Up to format 2 they do not say what the
 // options were, which therefore had to stay as they were when the cluster was made. Format 4 adds
 // transactions: markers and .txnindex files in logs, open transactions in their snapshots,
-// __transaction_state, and levels of features in Raft's log.
+// __transaction_state, and levels of features in Raft's log; also moves of partitions, and
+// brokers that were added or decommissioned.
 const dataVersion = 4
 
 // MaxBrokers is the size of the largest cluster.
@@ -76,15 +76,15 @@ func OpenDataDir(path string, brokers, coordinators int, configs *metadata.Broke
 	if err != nil || path == "" {
 		return nil, fmt.Errorf("DataDir(%q): name a directory", path)
 	}
-	d := &DataDir{dir: dir, disks: map[string]*vfs.Directory{}}
-	if err := d.open(brokers, coordinators, configs, files); err != nil {
+	d := &DataDir{dir: dir, files: files, disks: map[string]*vfs.Directory{}}
+	if err := d.open(brokers, coordinators, configs); err != nil {
 		_ = d.Close()
 		return nil, fmt.Errorf("DataDir(%q): %w", path, err)
 	}
 	return d, nil
 }
 
-func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig, files *openfiles.Cache) (err error) {
+func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig) (err error) {
 	if _, err := os.Lstat(d.dir); errors.Is(err, fs.ErrNotExist) {
 		if err := os.MkdirAll(d.dir, 0o755); err != nil {
 			return err
@@ -105,7 +105,7 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 		return err
 	}
 	if found == nil {
-		d.identity = identity{dataVersion, newClusterID(), brokers, coordinators, configs.Deciding(), false}
+		d.identity = identity{dataVersion, newClusterID(), Roster{Founders: brokers, Coordinators: coordinators}, configs.Deciding(), false}
 	} else {
 		d.identity, d.found = *found, true
 		d.identity.Version = dataVersion
@@ -115,9 +115,6 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 	}
 	if d.founding, err = metadata.NewBrokerConfig(d.identity.Configs); err != nil || !maps.Equal(d.founding.Deciding(), d.identity.Configs) {
 		return fmt.Errorf("the configs in %s are damaged: %s", identityFile, restoreOrMove)
-	}
-	for _, node := range d.nodes() {
-		d.disks[node] = vfs.NewDirectory(d.path(node), d.path("."+node), files)
 	}
 	return nil
 }
@@ -133,8 +130,18 @@ func (d *DataDir) Founding() *metadata.BrokerConfig { return d.founding }
 
 // Disk returns the disk of a node.
 func (d *DataDir) Disk(node string) Disk {
-	return &lasting{d.disks[node], d.path("." + node + wipedSuffix)}
+	return &lasting{d.directory(node), d.marker(node)}
 }
+
+func (d *DataDir) directory(node string) *vfs.Directory {
+	if d.disks[node] == nil {
+		d.disks[node] = vfs.NewDirectory(d.path(node), d.path("."+node), d.files)
+	}
+	return d.disks[node]
+}
+
+// marker returns the path of the file which says that a node's disk is empty on purpose.
+func (d *DataDir) marker(node string) string { return d.path("." + node + wipedSuffix) }
 
 // Database returns the path of a coordinator node's database.
 func (d *DataDir) Database(node string) string { return filepath.Join(d.path(node), databaseFile) }
@@ -147,8 +154,8 @@ func (d *DataDir) path(name string) string { return filepath.Join(d.dir, name) }
 
 // nodes returns the names of the cluster's nodes.
 func (d *DataDir) nodes() (names []string) {
-	for i := range d.identity.Brokers {
-		names = append(names, event.BrokerNode(int32(i+1)))
+	for _, id := range d.identity.Brokers() {
+		names = append(names, event.BrokerNode(id))
 	}
 	for i := range d.identity.Coordinators {
 		names = append(names, event.CoordinatorNode(int32(i+1)))
@@ -171,7 +178,7 @@ func (d *DataDir) readIdentity() (*identity, error) {
 	switch {
 	case id.Version > dataVersion:
 		return nil, fmt.Errorf("a newer brokersim made it, in format %d; this one knows formats up to %d: use the newer one, or name another directory", id.Version, dataVersion)
-	case id.Version < 1 || id.ClusterID == "" || id.Brokers < 1 || id.Brokers > MaxBrokers || !slices.Contains(QuorumSizes, id.Coordinators):
+	case id.Version < 1 || id.ClusterID == "" || !id.possible():
 		return nil, fmt.Errorf("%s is damaged: %s", identityFile, restoreOrMove)
 	}
 	return &id, nil
@@ -198,8 +205,11 @@ func (d *DataDir) Mount() error {
 	if err := d.writeIdentity(); err != nil {
 		return fmt.Errorf("DataDir: %w", err)
 	}
-	for _, disk := range d.disks {
-		if err := disk.Mount(); err != nil {
+	if err := d.Sweep(); err != nil {
+		return fmt.Errorf("DataDir: %w", err)
+	}
+	for _, node := range d.nodes() {
+		if err := d.directory(node).Mount(); err != nil {
 			return fmt.Errorf("DataDir: %w", err)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 // nodes, or not all of it.
 func (d *DataDir) check(brokers, coordinators int) error {
 	id := d.identity
-	if id.Brokers != brokers {
-		return fmt.Errorf("it holds a cluster of %d brokers, not %d: say Brokers(%d), or name another directory", id.Brokers, brokers, id.Brokers)
+	if n := len(id.Brokers()); n != brokers {
+		return fmt.Errorf("it holds a cluster of %d brokers, not %d: say Brokers(%d), or name another directory", n, brokers, n)
 	}
 	if id.Coordinators != coordinators {
 		return fmt.Errorf("it holds a cluster of %d coordinator nodes, not %d: say Coordinators(%d), or name another directory",
@@ -33,7 +33,7 @@ func (d *DataDir) check(brokers, coordinators int) error {
 // checkNode checks that the directory of one node is there and belongs to the node.
 func (d *DataDir) checkNode(node string) error {
 	text, err := os.ReadFile(filepath.Join(d.path(node), nodeFile))
-	marker := d.path("." + node + wipedSuffix)
+	marker := d.marker(node)
 	if _, wiped := os.Stat(marker); wiped == nil {
 		d.wiped = append(d.wiped, marker)
 		if errors.Is(err, fs.ErrNotExist) {

@@ -21,6 +21,12 @@ func (n *Network) Cut(a, b []string) (heal func()) {
 	return n.add(&fault{matches: between(a, b), apply: func(s *shape) { s.held = true }})
 }
 
+// Isolate is a Cut between a host and all others but one, including hosts that do not exist yet.
+func (n *Network) Isolate(host, except string) (heal func()) {
+	matches := func(from, to string) bool { return (from == host) != (to == host) && from != except && to != except }
+	return n.add(&fault{matches: matches, apply: func(s *shape) { s.held = true }})
+}
+
 // OneWay holds every byte on its way from one side to the other, but not back. Dials hang.
 func (n *Network) OneWay(from, to []string) (heal func()) {
 	return n.add(&fault{matches: along(from, to), apply: func(s *shape) { s.held = true }})

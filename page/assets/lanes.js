@@ -47,15 +47,16 @@ class Lane {
   update(state, name, broker, step) {
     const part = state.parts[name], log = part.logs?.[broker]
     const absent = !part.on?.includes(Number(broker))
-    this.element.classList.toggle('absent', absent)
+    this.element.classList.toggle('absent', absent || !log)
     this.element.classList.toggle('lit', false)
     this.role.className = ''
-    if (absent) say(this.role, 'no copy here')
+    if (absent || !log) say(this.role, absent ? 'no copy here' : 'no copy yet')
     if (absent || !log) return
     const leads = part.leader === Number(broker), up = isUp(state.brokers[broker])
     const inSync = part.isr.includes(Number(broker)), eligible = part.elr.includes(Number(broker))
     const role = leads ? (up ? 'leads' : 'was the leader') : inSync ? 'in sync' : eligible ? 'out of sync, has all' : 'out of sync'
-    say(this.role, role)
+    const moves = part.adding?.includes(Number(broker)) ? ', arriving' : part.removing?.includes(Number(broker)) ? ', leaving' : ''
+    say(this.role, role + moves)
     this.role.className = leads && up ? 'leads' : inSync ? 'in' : 'out'
     const concerned = step?.part === name && (step.on ? step.on === 'broker-' + broker : leads)
     this.element.classList.toggle('lit', concerned)

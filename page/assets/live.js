@@ -50,7 +50,7 @@ function follow() {
 
 /** Does something to the chosen broker. */
 function act(verb) {
-  if (chosen) command(`${verb(run.state.brokers[chosen].process)} ${chosen}`)
+  if (run.state.brokers[chosen]) command(`${verb(run.state.brokers[chosen].process)} ${chosen}`)
 }
 
 /** Turns the page into a live one. */

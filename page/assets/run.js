@@ -18,6 +18,8 @@
  * @property {number[]} on  its brokers
  * @property {number[]} isr
  * @property {number[]} elr
+ * @property {number[]} [adding] while it moves, the brokers that come
+ * @property {number[]} [removing] and those that go
  * @property {Object<string, {start: number, end: number, hw: number, stable?: number, epochs: [number, number][]}>} logs
  *   by broker; stable is a leader's last stable offset, while it is below the high watermark
  *

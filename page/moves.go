@@ -1,0 +1,29 @@
+package page
+
+import (
+	"slices"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
+)
+
+// foldMove returns what the beginning or the end of a move changes in a partition.
+func foldMove(part tree, e brokersim.Event) tree {
+	from, _ := e.Data["from"].([]int32)
+	to, _ := e.Data["to"].([]int32)
+	if e.Kind == event.ReassignmentBegun {
+		removing := except(part["on"], ids(to))
+		return tree{"on": append(ids(to), removing...), "adding": except(ids(to), ids(from)), "removing": removing}
+	}
+	if e.Kind == event.ReassignmentCancelled {
+		to = from
+	}
+	among := func(list any) []any { return except(list, except(list, ids(to))) }
+	return tree{"on": ids(to), "isr": among(part["isr"]), "elr": among(part["elr"]), "adding": nil, "removing": nil}
+}
+
+// except returns a list of ids without some.
+func except(list any, some []any) []any {
+	all, _ := list.([]any)
+	return slices.DeleteFunc(append([]any{}, all...), func(id any) bool { return slices.Contains(some, id) })
+}
