@@ -46,7 +46,11 @@ func (c *Cluster) holding(slot chan struct{}, f func() error) error {
 	if c.isClosing() {
 		return ErrClosed
 	}
-	return f()
+	err := f()
+	if err != nil && c.isClosing() {
+		return ErrClosed // whatever f has made of nodes that ended under it
+	}
+	return err
 }
 
 // A BrokerOption describes a broker to [Cluster.AddBroker].

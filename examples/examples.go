@@ -21,8 +21,10 @@ import (
 	"github.com/brokersim/brokersim/examples/failover/failover"
 	"github.com/brokersim/brokersim/examples/internal/story"
 	"github.com/brokersim/brokersim/examples/isolated-leader/isolatedleader"
+	"github.com/brokersim/brokersim/examples/logs-pipeline/logspipeline"
 	"github.com/brokersim/brokersim/examples/no-coordinator/nocoordinator"
 	"github.com/brokersim/brokersim/examples/orders/orders"
+	"github.com/brokersim/brokersim/examples/reassign/reassign"
 	"github.com/brokersim/brokersim/examples/restart-from-disk/restartfromdisk"
 	"github.com/brokersim/brokersim/examples/slow-follower/slowfollower"
 	"github.com/brokersim/brokersim/examples/unclean/unclean"
@@ -49,6 +51,8 @@ var All = []Example{
 	{"unclean", "what an unclean election loses, and why somebody would allow it", unclean.Run},
 	{"restart-from-disk", "every node is killed or loses power, and starts again from its disk", restartfromdisk.Run},
 	{"exactly-once", "a program dies between writing and committing, with transactions and without", exactlyonce.Run},
+	{"reassign", "a partition moves to an added broker under load, step by step", reassign.Run},
+	{"logs-pipeline", "several applications write logs, a group aggregates them in parallel, a broker dies on the way", logspipeline.Run},
 }
 
 // Main is the program of the example called name. Its exit status is 1 if the story broke off or a

@@ -49,6 +49,9 @@ func newNemesis(r *run) *nemesis {
 
 // rage injects faults until ctx ends, and returns when all of them are undone.
 func (n *nemesis) rage(ctx context.Context) {
+	if n.run.plan.Moves {
+		n.wg.Go(func() { n.moveAround(ctx) })
+	}
 	for len(n.menu) > 0 && clock.Sleep(ctx, between(n.rng, n.run.plan.Every/4, 2*n.run.plan.Every)) == nil {
 		f := n.menu[n.rng.IntN(len(n.menu))]
 		// Each fault has a generator of its own, so that what it draws does not

@@ -32,6 +32,7 @@ type Plan struct {
 	Transactions            *Transactions // nil: there are none
 	OffsetsPartitions       int
 	Guest                   bool     // a topic comes and goes
+	Moves                   bool     // partitions move
 	Faults                  []string // names of the enabled faults, a random part of all
 	Every                   time.Duration
 	Length                  time.Duration
@@ -183,6 +184,9 @@ func ms(name string, d time.Duration) string { return fmt.Sprintf("%s=%d", name,
 // the loss of a record that was acknowledged by all in-sync replicas: one less
 // than the smallest number of replicas that such an ack may stand for.
 func (p Plan) spare() int {
+	if p.Moves {
+		return 0 // the end of a move deletes copies, and may leave a single one for a while
+	}
 	least := p.Brokers
 	for _, t := range p.Topics {
 		least = min(least, t.MinISR-1)
@@ -239,6 +243,6 @@ func (p Plan) String() string {
 	if p.Transactions != nil {
 		fmt.Fprintf(&b, "  transactions %+v\n", *p.Transactions)
 	}
-	fmt.Fprintf(&b, "  %d readers; a guest %v; faults: %s\n", p.Readers, p.Guest, strings.Join(p.Faults, ", "))
+	fmt.Fprintf(&b, "  %d readers; a guest %v; moves %v; faults: %s\n", p.Readers, p.Guest, p.Moves, strings.Join(p.Faults, ", "))
 	return b.String()
 }

@@ -277,11 +277,14 @@ func newest(w *strings.Builder, c *brokersim.Cluster) {
 	}
 }
 
-// level holds when all replicas of every partition have the same log end offset
+// level holds when nothing moves, and all replicas of every partition have the same log end offset
 // and know that everything is committed.
 func level() brokersim.Cond {
 	return func(s brokersim.Snapshot) (bool, string) {
 		for _, p := range s.Partitions {
+			if ok, why := brokersim.Reassigned(p.Topic, p.Partition)(s); !ok {
+				return false, why
+			}
 			l, _ := p.Replica(p.Leader)
 			for _, r := range p.Replicas {
 				if r.LEO != l.LEO || r.HW != l.LEO || len(p.Replicas) != len(p.Assigned) {

@@ -164,3 +164,21 @@ func TestALongLineDoesNotHoldUpTheNext(t *testing.T) {
 	s.end(t)
 	require.Empty(t, s.errs.String())
 }
+
+func TestLinesReplaceABroker(t *testing.T) {
+	dir := t.TempDir()
+	s := start(t, "-n 1 --coordinators 1 -t orders:1:1 --data-dir "+dir)
+	s.say(t, "decommission 1")
+	s.errs.hear(t, "too few brokers")
+	s.say(t, "decommission coordinator-1")
+	s.errs.hear(t, "only brokers")
+	s.say(t, "add east")
+	s.out.hear(t, "address of broker-2: 127.0.0.1:")
+	s.say(t, "decommission 1")
+	s.out.hear(t, "decommissioned")
+	s.end(t)
+
+	s = start(t, "--data-dir "+dir)
+	require.Len(t, s.servers, 1)
+	s.end(t)
+}

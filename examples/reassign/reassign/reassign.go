@@ -1,0 +1,109 @@
+// Package reassign moves a partition from its leader to a broker that has just joined, while orders
+// come in: the added replica copies the log and joins the ISR, and only then does the old one leave.
+package reassign
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/examples/internal/story"
+)
+
+// Run tells the story on out.
+func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
+	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2"))...)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	ledger := story.NewLedger()
+	shop, err := story.NewShop(c, ledger)
+	if err != nil {
+		return nil, err
+	}
+	defer shop.Close()
+	m := &move{c: c, shop: shop, old: c.Leader(story.Topic, 0)}
+	stage, told := story.NewStage(out), c.Snapshot().Seq
+	for _, step := range []struct {
+		heading string
+		do      func(context.Context) error
+	}{
+		{"50 orders, and a fourth broker: it gets nothing by itself", m.grow},
+		{"it is to replace the leader, but cannot reach it yet; 50 more orders do not wait for it", m.begin},
+		{"amid 100 more orders it copies the log and joins the ISR; only then does the old replica go", m.complete},
+		{"the old broker holds nothing, and is decommissioned", func(context.Context) error { return m.old.Decommission() }},
+	} {
+		stage.Heading("%s", step.heading)
+		if err := step.do(ctx); err != nil {
+			return nil, err
+		}
+		told = stage.Retell(ctx, c, told, event.BrokerAdded, event.ReassignmentBegun, event.ISRGrown, event.LeaderElected,
+			event.ReassignmentCompleted, event.ReplicaRemoved, event.BrokerDecommissioned)
+		stage.Print(replicas(c))
+	}
+	if err := story.ReadAll(ctx, c, ledger); err != nil {
+		return nil, err
+	}
+	return ledger.Verdict(), nil
+}
+
+// A move is what the steps of the story share.
+type move struct {
+	c          *brokersim.Cluster
+	shop       *story.Shop
+	old, added *brokersim.Broker
+	held       *brokersim.Fault // without it the move would be over before one could look
+}
+
+func (m *move) grow(ctx context.Context) (err error) {
+	if m.added, err = m.c.AddBroker(); err != nil {
+		return err
+	}
+	return m.shop.PlaceAll(ctx, 50)
+}
+
+func (m *move) begin(ctx context.Context) error {
+	m.held = m.c.Net().Cut([]brokersim.End{brokersim.B(m.added.ID())}, []brokersim.End{brokersim.B(m.old.ID())})
+	to := m.c.Partition(story.Topic, 0).Assigned
+	to[slices.Index(to, m.old.ID())] = m.added.ID()
+	if err := m.c.Reassign(story.Topic, 0, to...); err != nil {
+		return err
+	}
+	return m.shop.PlaceAll(ctx, 50)
+}
+
+func (m *move) complete(ctx context.Context) error {
+	if err := m.shop.Place(ctx, 20, time.Millisecond); err != nil {
+		return err
+	}
+	m.held.Heal()
+	if err := m.shop.PlaceAll(ctx, 80); err != nil {
+		return err
+	}
+	return m.c.Wait(ctx, brokersim.All(brokersim.Reassigned(story.Topic, 0), brokersim.Replicated(story.Topic, 0, 200)))
+}
+
+// replicas shows what each broker has of the partition.
+func replicas(c *brokersim.Cluster) string {
+	p := c.Partition(story.Topic, 0)
+	text := fmt.Sprintf("  leader %d, replicas %v, ISR %v, high watermark %d", p.Leader, p.Assigned, p.ISR, p.HighWatermark)
+	for _, b := range c.Brokers() {
+		r, _ := p.Replica(b.ID())
+		has := fmt.Sprintf("log ends at %d", r.LEO)
+		switch {
+		case slices.Contains(p.Adding, b.ID()):
+			has += ", arriving"
+		case slices.Contains(p.Removing, b.ID()):
+			has += ", leaving"
+		case !slices.Contains(p.Assigned, b.ID()):
+			has = "no replica"
+		}
+		text += fmt.Sprintf("\n    broker %d  %s", b.ID(), has)
+	}
+	return text
+}

@@ -1,0 +1,67 @@
+package growth
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/openfiles"
+)
+
+// life runs one of the clusters that follow each other in a directory.
+func life(t *testing.T, dir string, f func(*testing.T, *brokertest.C), opts ...brokersim.Option) {
+	brokertest.Virtual(t, func(t *testing.T) { f(t, brokertest.Start(t, append(opts, brokersim.DataDir(dir))...)) })
+}
+
+func TestADirectoryKnowsItsNodes(t *testing.T) {
+	dir := t.TempDir()
+	life(t, dir, func(t *testing.T, c *brokertest.C) {
+		clustertest.Produce(t, clustertest.Producer(t, c), "kept")
+		add(t, c, brokersim.InRack("b"))
+		require.NoError(t, c.Broker(1).Decommission())
+		require.NoError(t, add(t, c).Decommission())
+		require.NoDirExists(t, filepath.Join(dir, "broker-1"))
+	}, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
+
+	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir), brokersim.Brokers(3))
+	require.ErrorContains(t, err, "say Brokers(1)")
+
+	life(t, dir, func(t *testing.T, c *brokertest.C) {
+		require.Equal(t, []int32{2}, ids(c))
+		require.Equal(t, "b", c.Snapshot().Brokers[0].Rack)
+		require.Equal(t, []string{"kept"}, clustertest.Consume(t, c, 1))
+		require.EqualValues(t, 4, add(t, c).ID())
+	})
+
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "broker-4")))
+	_, err = brokersim.New(t.Context(), brokersim.DataDir(dir))
+	require.ErrorContains(t, err, "broker-4: its meta.properties is missing")
+}
+
+// The process ends when one broker is recorded but has never run, and the files of another one that is
+// gone are still there. A partition is on its way, too.
+func TestACrashAmidChanges(t *testing.T) {
+	dir := t.TempDir()
+	life(t, dir, func(t *testing.T, c *brokertest.C) {
+		require.NoError(t, add(t, c).Decommission())
+		require.NoError(t, add(t, c).Kill())
+		require.NoError(t, c.Reassign("orders", 0, 3))
+	}, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "broker-2", "orders-0"), 0o755))
+	data, err := machine.OpenDataDir(dir, 2, 1, nil, openfiles.OfProcess())
+	require.NoError(t, err)
+	require.NoError(t, data.Add(machine.Joiner{}))
+	require.NoError(t, data.Close())
+
+	life(t, dir, func(t *testing.T, c *brokertest.C) {
+		require.Equal(t, []int32{1, 3, 4}, ids(c))
+		require.NoDirExists(t, filepath.Join(dir, "broker-2"))
+		c.Must(brokersim.Reassigned("orders", 0, 3))
+	}, brokersim.Topic("orders", 1, 1))
+}

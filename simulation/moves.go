@@ -1,0 +1,67 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/clock"
+)
+
+// WithMoves returns the plan with an operator who moves partitions in the midst of all other faults,
+// and enough brokers that there is somewhere to move them.
+func (p Plan) WithMoves() Plan {
+	p.Moves, p.Brokers = true, max(p.Brokers, 4)
+	return p
+}
+
+// moveAround moves one partition after another until ctx ends, those of internal topics too. It has a
+// generator of its own, so that the other faults are drawn as without it.
+func (n *nemesis) moveAround(ctx context.Context) {
+	cl, err := kgo.NewClient(n.run.clientOptions()...)
+	if err != nil {
+		n.run.wrong("client: %v", err)
+		return
+	}
+	defer cl.Close()
+	d := &deed{n: n, ctx: ctx, name: "move", rng: rand.New(rand.NewPCG(n.run.plan.Seed, 455))}
+	for clock.Sleep(ctx, millis(d.rng, 50, 1500)) == nil {
+		d.move(kadm.NewClient(cl))
+	}
+}
+
+// move sends a partition to as many brokers as it has, dead or alive. In two cases of three it changes
+// its mind while the copying is held up: it cancels the move, or names other brokers.
+func (d *deed) move(admin *kadm.Client) {
+	all := d.n.run.cluster.Snapshot().Partitions
+	p := pick(d.rng, slices.DeleteFunc(all, func(p brokersim.PartitionState) bool { return p.Topic == "idle" && p.Partition > 0 })...)
+	elsewhere := func() (to []int32) {
+		for _, i := range d.rng.Perm(d.n.run.plan.Brokers)[:len(p.Assigned)-len(p.Removing)] {
+			to = append(to, int32(i+1))
+		}
+		return to
+	}
+	if d.rng.IntN(3) == 0 {
+		d.reassign(admin, p, elsewhere())
+		return
+	}
+	defer d.net().Latency(d.brokers(), d.brokers(), millis(d.rng, 10, 100), 0).Heal()
+	d.reassign(admin, p, elsewhere())
+	if clock.Sleep(d.ctx, millis(d.rng, 5, 400)) == nil {
+		d.reassign(admin, p, pick(d.rng, nil, elsewhere()))
+	}
+}
+
+// reassign asks for a move, or without brokers for its cancellation. It may well be refused.
+func (d *deed) reassign(admin *kadm.Client, p brokersim.PartitionState, to []int32) {
+	ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
+	defer cancel()
+	answers, err := admin.AlterPartitionAssignments(ctx, kadm.AlterPartitionAssignmentsReq{p.Topic: {p.Partition: to}})
+	d.say("%s-%d to %v (error: %v)", p.Topic, p.Partition, to, cmp.Or(err, answers.Error()))
+}
