@@ -52,6 +52,9 @@
 // it likes, unless disks may also be wiped or rot. Records with acks=1 may be lost
 // whenever a leader changes; they are only counted. No topic allows unclean elections.
 //
+// Where partitions move (Plan.WithMoves) no broker may lose records: a move that ends while a
+// replica that stays is out of sync leaves fewer copies than min.insync.replicas, as in Kafka.
+//
 // TV1 takes a request that comes late for one of the next transaction, here as in Kafka. So
 // where it may be spoken, a program starts anew when a request of it has had no answer.
 //

@@ -8,7 +8,7 @@
 // The root package decides which nodes there are, and what each of them runs: a [Program], which
 // starts a broker or a coordinator node. It gives each node a disk, in memory ([MemoryDisk]) or in a
 // directory that outlives the cluster ([DataDir]), and each broker an [Address] at each [Listener] by
-// which clients come in.
+// which clients come in. A [Roster] says which nodes there are, as brokers come and go.
 //
 // Tests of this module reach a node's machine by [Of]. Begin reading with process.go.
 package machine

@@ -62,6 +62,21 @@ func TestADirectoryOfAnEarlierRelease(t *testing.T) {
 	}
 }
 
+func TestABrokerOfAReleasedDirectoryIsReplaced(t *testing.T) {
+	dir := released(t)
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.DataDir(dir))
+		_, err := c.AddBroker()
+		require.NoError(t, err)
+		require.NoError(t, c.Broker(1).Decommission())
+	})
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.DataDir(dir))
+		require.ElementsMatch(t, []int32{2, 3, 4}, c.Partition(metadata.OffsetsTopic, 0).ISR)
+		c.Must(brokersim.All(brokersim.Replicated("orders", 0, 150), brokersim.CommittedOffset("billing", "orders", 1, 150)))
+	})
+}
+
 // released unpacks the directory of format 1.
 func released(t *testing.T) (dir string) {
 	t.Helper()

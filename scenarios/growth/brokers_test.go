@@ -125,3 +125,18 @@ func TestPortsOfAnAddedBroker(t *testing.T) {
 	require.Equal(t, []string{at(0), at(2)}, c.Addrs())
 	require.Equal(t, []string{at(1), at(3)}, c.AddrsOf("other"))
 }
+
+func TestIsolationHoldsAgainstAnAddedBroker(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := start(t, brokersim.Brokers(1))
+		c.Coordinator().Node(1).Isolate()
+		began := time.Now()
+		time.AfterFunc(3*time.Second, c.Heal)
+		time.AfterFunc(2*time.Second, func() {
+			unheard, why := brokersim.Registered(2, brokersim.Unknown)(c.Snapshot())
+			assert.True(t, unheard, why)
+		})
+		add(t, c)
+		require.GreaterOrEqual(t, time.Since(began), 3*time.Second)
+	})
+}

@@ -1,0 +1,48 @@
+package page
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim"
+)
+
+// Events alone, without a look at the cluster, take the state to where a snapshot finds it.
+func TestEventsTellOfMovesAndOfBrokersThatComeAndGo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, err := brokersim.New(t.Context(), brokersim.InMemoryClients(), brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
+		require.NoError(t, err)
+		defer c.Close()
+		before := c.Snapshot()
+		folded := stateOf(before)
+		after := func(err error) {
+			t.Helper()
+			require.NoError(t, err)
+			time.Sleep(time.Second)
+			now := c.Snapshot()
+			for e := range c.Events(t.Context(), before.Seq) {
+				if merge(folded, fold(folded, e)); e.Seq == now.Seq {
+					break
+				}
+			}
+			before = now
+			seen := stateOf(now)
+			require.Equal(t, seen["brokers"], folded["brokers"])
+			for _, list := range []string{"on", "isr", "adding", "removing"} {
+				require.ElementsMatch(t, seen.at("parts", "orders-0", list), folded.at("parts", "orders-0", list), list)
+			}
+		}
+		added, err := c.AddBroker()
+		after(err)
+		after(added.Kill())
+		after(c.Reassign("orders", 0, 3, 2))
+		require.Equal(t, ids([]int32{3}), folded.at("parts", "orders-0", "adding"))
+		after(c.Reassign("orders", 0))
+		after(added.Start())
+		after(c.Broker(1).Decommission())
+		require.Nil(t, folded.at("parts", "orders-0", "logs", "1"))
+	})
+}
