@@ -93,7 +93,8 @@ func (n *Node) serve(in machine.Incarnation, on []net.Listener) (*coordinator.No
 	return coordinator.Start(coordinator.Config{
 		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1],
 		Dial: in.Dial, FS: in.FS, Database: database, Gate: in.Gate, Events: in.Events,
-		Broker: n.c.configs, Founding: founding, Brokers: len(n.c.brokers()), RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),
+		Broker: n.c.configs, Founding: founding, Brokers: func() int { return len(n.c.brokers()) },
+		RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),
 		Elect: n.id == 1, Logger: in.Logger, Seed: n.c.seed(name), RandomIDs: !n.c.cfg.seeded, Recovered: n.c.oldNews, Failed: in.Failed,
 	})
 }

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -38,7 +37,11 @@ func (a *active) size(t *state.NewTopic, partitions, replicas int) int {
 		return len(t.Assignment[0])
 	}
 	if !a.n.cfg.Broker.Strict {
-		replicas = min(replicas, cmp.Or(a.n.cfg.Brokers, len(a.n.Image().Brokers())))
+		brokers := len(a.n.Image().Brokers())
+		if a.n.cfg.Brokers != nil {
+			brokers = a.n.cfg.Brokers()
+		}
+		replicas = min(replicas, brokers)
 	}
 	if t.ReplicationFactor == -1 {
 		t.ReplicationFactor = int16(replicas)

@@ -46,8 +46,8 @@ type Config struct {
 	// Founding are the configs by which those entries of Raft's log are decided that are older than the
 	// first state.RecordOptions: what Broker was then. Nil stands for Broker itself.
 	Founding *metadata.BrokerConfig
-	// Brokers is the intended number of brokers in the cluster; 0 means those that have registered.
-	Brokers int
+	// Brokers returns the intended number of brokers in the cluster; nil means those that have registered.
+	Brokers func() int
 	// RaftTimeout is Raft's heartbeat and election timeout; 0 means 500 ms.
 	RaftTimeout time.Duration
 	// SnapshotEvery is the number of Raft entries between two snapshots; 0 means 8192.
