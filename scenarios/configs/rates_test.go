@@ -44,11 +44,13 @@ func throttleEffects(side string) []effect {
 
 func catchesUpSlowly(t *testing.T, c *brokertest.C) any {
 	follower := c.Followers("orders", 0)[0]
+	// The leader must know this incarnation, or it takes the next one for a member that was just in sync.
+	require.NoError(t, write(t, c, kgo.StringRecord("both have it")))
 	require.NoError(t, follower.Kill())
 	c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
 	tenBatches(t, c)
 	began := time.Now()
 	require.NoError(t, follower.Start())
-	c.Must(brokersim.Replicated("orders", 0, 10))
+	c.Must(brokersim.Replicated("orders", 0, 11))
 	return time.Since(began) > 3*time.Second
 }
