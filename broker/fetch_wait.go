@@ -86,6 +86,9 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 		case <-f.hurry:
 			return
 		case <-timer.C:
+			if f.session.follower >= 0 && f.server.cfg.config().NearestReplica {
+				f.lookAgain() // its readers wait for the high watermark, whose moves wake no follower
+			}
 			return
 		case <-ctx.Done():
 			return
