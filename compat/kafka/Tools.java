@@ -1,5 +1,7 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import org.apache.kafka.common.utils.Exit;
@@ -12,6 +14,13 @@ public class Tools {
     static Integer status;
 
     public static void main(String[] none) throws Exception {
+        var out = System.out;
+        System.setOut(new PrintStream(new OutputStream() {
+            @Override
+            public void write(int b) {
+                if (status == null) out.write(b); // a process says nothing after its exit
+            }
+        }));
         System.setErr(System.out);
         Exit.setExitProcedure((code, message) -> {
             if (status == null) status = code; // a tool may catch what follows, and exit again
@@ -29,7 +38,7 @@ public class Tools {
                     status = 1;
                 }
             }
-            System.out.println("\0" + (status == null ? 0 : status));
+            out.println("\0" + (status == null ? 0 : status));
         }
     }
 }

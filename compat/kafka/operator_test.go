@@ -123,7 +123,7 @@ func (o operator) logDirs() {
 
 func (o operator) quorum() {
 	o.run("kafka-metadata-quorum @ describe --status", `LeaderId: \d+ LeaderEpoch: [1-9]\d* HighWatermark: [1-9].* CurrentVoters: \[{"id"`)
-	o.run("kafka-metadata-quorum @ describe --replication", "Leader .* Follower .* Follower .* Observer")
+	o.run("kafka-metadata-quorum @ describe --replication", "Leader .* Follower .* Follower")
 }
 
 func (o operator) unregister() {
