@@ -29,4 +29,7 @@ var differences = map[string]string{
 	"a cancel of a move that changed the order": "the old order comes back, and so the preferred leader; Kafka has forgotten it",
 	"CreatePartitions during a move":            "further partitions have as many replicas as the move's target; Kafka counts those that are leaving, too",
 	"a move in which a fenced broker stays":     "it completes, as from Kafka 4.3 on (KAFKA-19975); 4.1 waits for that broker",
+
+	"fetch beyond the quota":                             "a single batch of more than ten seconds' worth is sent, and the next fetch waits; Kafka withholds the batch",
+	"Metadata of a partition whose only replica is down": "a write to it is refused without a hint; Kafka's has an epoch but no leader, so a client asks for metadata after both",
 }
