@@ -61,7 +61,7 @@ func TestSnapshotShowsEverything(t *testing.T) {
 		require.Len(t, part.Replicas, 1, "two brokers are down")
 		r := part.Replicas[0]
 		require.Equal(t, brokersim.ReplicaState{
-			Broker: leader.ID(), LogStart: 0, LEO: 4, HW: 3, Leads: true, LeaderEpoch: 1, InSync: true,
+			Broker: leader.ID(), LogStart: 0, LEO: 4, HW: 3, LSO: 3, Leads: true, LeaderEpoch: 1, InSync: true,
 			EpochStarts: []brokersim.EpochStart{{Epoch: 0, Offset: 0}, {Epoch: 1, Offset: 2}},
 			KnownLEO:    r.KnownLEO, LastCaughtUp: r.LastCaughtUp,
 		}, r)
