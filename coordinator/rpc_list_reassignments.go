@@ -10,6 +10,11 @@ import (
 // all that are if the topics are null. Unknown ones are left out.
 
 func (a *active) listReassignments(req *kmsg.ListPartitionReassignmentsRequest) (kmsg.Response, error) {
+	// Once an entry of its own is applied, this node has all that was committed before the request came.
+	// Until then another node may be ahead of it, and have shown the end of a move already.
+	if err := a.n.verify(a.ctx); err != nil {
+		return nil, err
+	}
 	asked := map[metadata.TopicPartition]bool{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
@@ -31,6 +36,5 @@ func (a *active) listReassignments(req *kmsg.ListPartitionReassignmentsRequest) 
 			resp.Topics = append(resp.Topics, listed)
 		}
 	}
-	// What a deposed node has never heard of would pass for completed.
-	return resp, a.n.verify(a.ctx)
+	return resp, nil
 }
