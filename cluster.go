@@ -27,6 +27,7 @@ type Cluster struct {
 	cfg     config
 	configs *metadata.BrokerConfig
 	id      string // Kafka's cluster id
+	started time.Time
 
 	data    *machine.DataDir // nil: memory
 	events  *event.Log
@@ -97,7 +98,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 // build creates the nodes of the cluster. None of them runs yet.
 func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *Cluster {
 	c := &Cluster{
-		cfg: cfg, configs: configs, data: data,
+		cfg: cfg, configs: configs, data: data, started: time.Now(),
 		events: event.NewLog(cfg.eventCapacity), open: make(chan struct{}),
 		members: members{roster: cfg.roster, changing: make(chan struct{}, 1), leaving: make(chan struct{}, 1)},
 	}

@@ -89,7 +89,7 @@ func (c *config) checkListeners() (errs []error) {
 	if more := c.checkFurther(); len(more) > 0 || len(errs) > 0 {
 		return append(errs, more...)
 	}
-	return c.checkPorts()
+	return append(c.checkPorts(), c.checkZooKeeper()...)
 }
 
 var listenerName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)

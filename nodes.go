@@ -38,6 +38,7 @@ type Node struct {
 	process *machine.Process[*coordinator.Node]
 	c       *Cluster
 	id      int32
+	door    *machine.Address // for ZooKeeper's clients; nil if there is none
 }
 
 const (
@@ -46,7 +47,7 @@ const (
 )
 
 func newNode(c *Cluster, id int32) *Node {
-	n := &Node{c: c, id: id}
+	n := &Node{c: c, id: id, door: c.cfg.door(id)}
 	on := c.machine(event.CoordinatorNode(id))
 	n.holder = on.Holder()
 	n.process = machine.NewProcess(on, machine.Program[*coordinator.Node]{ // at the cluster's end it ends as in a crash
@@ -81,7 +82,15 @@ func (n *Node) listen(host *network.Host) ([]net.Listener, error) {
 	if err != nil {
 		return []net.Listener{raft}, err
 	}
-	return []net.Listener{raft, rpc}, nil
+	all := []net.Listener{raft, rpc}
+	if n.door == nil {
+		return all, nil
+	}
+	door, err := n.door.Open(host, n.c.open)
+	if err != nil {
+		return all, err
+	}
+	return append(all, door), nil
 }
 
 // serve starts an incarnation of the node.
@@ -90,8 +99,12 @@ func (n *Node) serve(in machine.Incarnation, on []net.Listener) (*coordinator.No
 	if n.c.data != nil {
 		database, founding = n.c.data.Database(name), n.c.data.Founding()
 	}
+	var door net.Listener
+	if n.door != nil {
+		door = on[2]
+	}
 	return coordinator.Start(coordinator.Config{
-		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1],
+		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1], ZooKeeper: door, Started: n.c.started,
 		Dial: in.Dial, FS: in.FS, Database: database, Gate: in.Gate, Events: in.Events,
 		Broker: n.c.configs, Founding: founding, Brokers: func() int { return len(n.c.brokers()) },
 		RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),

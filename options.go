@@ -33,6 +33,7 @@ type config struct {
 	hosts                         []string
 	advertise                     string
 	further                       []further
+	zooKeeper                     *int // the first port; nil: no doors
 	inMemory                      bool
 	logger                        *slog.Logger
 	seed                          uint64

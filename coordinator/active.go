@@ -21,7 +21,7 @@ import (
 // the connections that carry them. A deposed node drops it all, and the next active node begins
 // again with full sessions.
 //
-// Its goroutines are watch, groups.run, one for each broker that is being dialled back or fenced,
+// Its goroutines are watch, groups.run, the keeper's, one for each broker that is being dialled back or fenced,
 // and one for each change of a group that is under way. stop waits for all of them.
 type active struct {
 	n      *Node
@@ -29,6 +29,7 @@ type active struct {
 	ctx    context.Context // ends with the term
 	cancel context.CancelFunc
 	groups *groups
+	keeper *keeper
 
 	mu       sync.Mutex // history.mu may be taken under it
 	stopped  bool
@@ -56,7 +57,7 @@ func newActive(n *Node, turn context.Context, term uint64, now time.Time) *activ
 	}
 	a.ctx, a.cancel = context.WithCancel(turn)
 	im, _ := n.history.latest()
-	a.groups = newGroups(a)
+	a.groups, a.keeper = newGroups(a), &keeper{a: a}
 	for _, b := range im.Brokers() {
 		if !b.Fenced {
 			a.sessions.begin(b.ID, b.Epoch, now)

@@ -4,13 +4,16 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
+	"github.com/brokersim/brokersim/zookeeper"
 )
 
 // fsm applies Raft's committed entries to the state, and passes their changes on to brokers and to
@@ -18,6 +21,8 @@ import (
 // waiting caller could hold. It keeps no reference to a raft.Log.
 type fsm struct {
 	state    *state.State
+	znodes   atomic.Pointer[znode.Tree] // what ZooKeeper's clients have stored
+	door     *door
 	founding *metadata.BrokerConfig // see Config.Founding
 	history  *history
 	events   event.Sink
@@ -31,9 +36,15 @@ type fsm struct {
 // without data changes nothing.
 func (f *fsm) Apply(l *raft.Log) any {
 	var result state.Result
-	if len(l.Data) > 0 {
+	var shown zookeeper.Entry
+	switch {
+	case znode.Begins(l.Data):
+		shown.Command, shown.Result = f.znodeCommand(l)
+	case len(l.Data) > 0:
 		result = f.command(l)
 	}
+	shown.Zxid, shown.Term, shown.Image, shown.Deltas, shown.Tree = int64(l.Index), l.Term, f.state.Image(), result.Deltas, f.znodes.Load()
+	f.door.show(shown, len(l.Data) > 0)
 	node, number := parseReceipt(l.Extensions)
 	f.applied(node, number, l.Term, result)
 	return nil
@@ -61,15 +72,35 @@ func (f *fsm) command(l *raft.Log) state.Result {
 	return result
 }
 
-// Snapshot captures the state. Apply continues while it is encoded.
-func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	return fsmSnapshot{f.state.Snapshot()}, nil
+// znodeCommand applies an entry of which brokers never hear.
+func (f *fsm) znodeCommand(l *raft.Log) (znode.Command, znode.Result) {
+	c, err := znode.DecodeCommand(l.Data)
+	if err != nil {
+		f.logger.Error("an entry of the Raft log is no command", "index", l.Index, "error", err)
+		return znode.Command{}, znode.Result{}
+	}
+	tree, result := f.znodes.Load().Apply(int64(l.Index), c)
+	f.znodes.Store(tree)
+	if c.Kind == znode.Expire && result.Err == nil {
+		f.events.EmitAt(int64(l.Index), event.Event{Kind: event.ZooKeeperSessionExpired, Part: -1, Data: map[string]any{
+			"session": result.Session.ID, "timeout": result.Session.Timeout, "ephemerals": len(result.Changes),
+		}})
+	}
+	return c, result
 }
 
-type fsmSnapshot struct{ state.Snapshot }
+// Snapshot captures the state. Apply continues while it is encoded.
+func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
+	return fsmSnapshot{f.state.Snapshot(), f.znodes.Load()}, nil
+}
+
+type fsmSnapshot struct {
+	state.Snapshot
+	znodes *znode.Tree
+}
 
 func (s fsmSnapshot) Persist(sink raft.SnapshotSink) error {
-	if _, err := sink.Write(s.AppendTo(nil)); err != nil {
+	if _, err := sink.Write(s.AppendTo(s.znodes.AppendTo(nil))); err != nil {
 		sink.Cancel()
 		return err
 	}
@@ -84,11 +115,17 @@ func (f *fsm) Restore(source io.ReadCloser) error {
 	if err != nil {
 		return err
 	}
+	tree, b, err := znode.DecodeTree(b)
+	if err != nil {
+		return fmt.Errorf("the znodes of a Raft snapshot: %w", err)
+	}
 	s, err := state.Decode(b, f.founding)
 	if err != nil {
 		return fmt.Errorf("a Raft snapshot: %w", err)
 	}
 	f.state, f.groups = s, groupTeller{}
 	f.history.reset(s.Image(), 0)
+	f.znodes.Store(tree)
+	f.door.reset(tree, s.Image())
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/gate"
 	"github.com/brokersim/brokersim/internal/vfs"
@@ -37,6 +38,9 @@ type Config struct {
 	Raft, RPC net.Listener
 	Dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 	FS        vfs.FS
+	// ZooKeeper is where the node serves ZooKeeper's clients, or nil. They are told that the cluster was Started then.
+	ZooKeeper net.Listener
+	Started   time.Time
 	// Database is the path of a file on the real machine, in the directory behind FS, for Raft's
 	// log, term and vote. If it is "", they are kept on FS.
 	Database string
@@ -109,7 +113,7 @@ type Node struct {
 // be replaced one by one.
 const maxCommands = 64
 
-// Start starts a node, which serves requests at once. From here on the node owns the two
+// Start starts a node, which serves requests at once. From here on the node owns its
 // listeners, even if Start fails.
 func Start(cfg Config) (*Node, error) {
 	n := newNode(cfg)
@@ -149,6 +153,7 @@ func newNode(cfg Config) *Node {
 				n.submissions.applied(number, term, r)
 			}
 		}}
+	n.fsm.znodes.Store(znode.NewTree())
 	n.stream = newStream(cfg.Raft, n.peer(cfg.ID).Raft, cfg.Dial)
 	n.server = wire.NewServer(wire.ServerConfig{
 		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions,
@@ -158,6 +163,9 @@ func newNode(cfg Config) *Node {
 }
 
 func (n *Node) start() error {
+	if n.cfg.ZooKeeper != nil {
+		n.openDoor()
+	}
 	if n.peer(n.cfg.ID).Raft == "" {
 		return fmt.Errorf("it is not among the peers %v", n.cfg.Peers)
 	}

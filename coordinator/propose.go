@@ -16,13 +16,17 @@ import (
 // term. The error is ErrNotController whenever the outcome is not known: the command may have been
 // carried out, may still be, or may never be.
 func (n *Node) propose(ctx context.Context, c state.Command) (state.Result, error) {
+	return n.proposeEntry(ctx, state.EncodeCommand(c))
+}
+
+func (n *Node) proposeEntry(ctx context.Context, data []byte) (state.Result, error) {
 	select {
 	case n.slots <- struct{}{}:
 		defer func() { <-n.slots }()
 	case <-ctx.Done():
 		return state.Result{}, unknownOutcome(ctx)
 	}
-	result, err := n.submit(ctx, state.EncodeCommand(c))
+	result, err := n.submit(ctx, data)
 	if err != nil {
 		return result, err
 	}

@@ -18,7 +18,9 @@ type quorum struct {
 	leading bool
 	turn    context.Context // ends when this node next gains or loses the leadership
 	end     context.CancelFunc
-	known   int32         // the node that leads, as far as this node knows
+	known   int32           // the node that leads, as far as this node knows
+	reign   context.Context // ends when known changes
+	depose  context.CancelFunc
 	before  int32         // the node that led before that one
 	news    chan struct{} // closed and replaced when known or the readiness of this node changes
 }
@@ -26,6 +28,7 @@ type quorum struct {
 func newQuorum(parent context.Context) *quorum {
 	q := &quorum{parent: parent, turned: make(chan struct{}, 1), known: noNode, before: noNode, news: make(chan struct{})}
 	q.turn, q.end = context.WithCancel(parent)
+	q.reign, q.depose = context.WithCancel(parent)
 	return q
 }
 
@@ -60,6 +63,8 @@ func (q *quorum) follow(id int32) {
 		q.before = q.known
 	}
 	q.known = id
+	q.depose()
+	q.reign, q.depose = context.WithCancel(q.parent)
 	q.tellLocked()
 }
 
@@ -68,6 +73,13 @@ func (q *quorum) leader() (id int32, news <-chan struct{}) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.known, q.news
+}
+
+// reigning is leader, with a context in place of the channel.
+func (q *quorum) reigning() (id int32, reign context.Context) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.known, q.reign
 }
 
 // previous returns the node that led before the current one, or noNode.

@@ -176,6 +176,10 @@ func (n *Node) takeOver(turn context.Context) *active {
 	n.active.Store(a)
 	a.spawn(a.watch)
 	a.spawn(a.groups.run)
+	if n.fsm.door != nil {
+		a.spawn(a.keeper.watch)
+		a.spawn(a.keeper.announce)
+	}
 	e := event.Event{Kind: event.CoordinatorActive, Node: n.name, Part: -1, Data: map[string]any{"term": term}}
 	if before := n.quorum.previous(); before != noNode && before != n.cfg.ID {
 		e.Because = []event.Key{event.ProcessKey(event.CoordinatorNode(before))}

@@ -45,6 +45,10 @@ func (n *Node) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 		return n.later(r, func() kmsg.Response { return n.fetch(ctx, req) })
 	case *kmsg.FetchSnapshotRequest:
 		return wire.Reply{Response: n.fetchSnapshot(req)}
+	case *kmsg.EnvelopeRequest:
+		if errand, ok := wire.ErrandOf(req); ok {
+			return n.errand(r, req, errand)
+		}
 	}
 	// Only the active coordinator answers the other requests.
 	a := n.active.Load()

@@ -15,11 +15,14 @@ import (
 // broker that passes the request on, or of all brokers (the name ""). Not supported: loggers, client
 // metrics and groups.
 
+// noBroker is where a request is from that a door for ZooKeeper's clients has made. It may name any broker.
+const noBroker = 0
+
 func (a *active) alterConfigs(req kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
 	changes, refused, validateOnly := wire.ConfigChanges(req)
 	cmd := state.AlterConfigs{Edition: metadata.LatestConfigs, ValidateOnly: validateOnly}
 	for i, c := range changes {
-		if c.Type == metadata.BrokerScope && c.Name != "" && c.Name != strconv.Itoa(int(from)) && refused[i] == nil {
+		if from != noBroker && c.Type == metadata.BrokerScope && c.Name != "" && c.Name != strconv.Itoa(int(from)) && refused[i] == nil {
 			refused[i] = fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, from, c.Name)
 		}
 		if refused[i] == nil {

@@ -93,6 +93,10 @@ const (
 	GroupsWait    Kind = "groups.wait"    // the groups of this partition of __consumer_offsets cannot go on: "why"; once per outage
 )
 
+// ZooKeeperSessionExpired says that a client of the doors for ZooKeeper was silent for too long: "session"
+// (int64), "timeout" (time.Duration), "ephemerals" (how many went with it). It is emitted once.
+const ZooKeeperSessionExpired Kind = "zookeeper.session-expired"
+
 // What replicas do. The broker that hosts the replica emits these.
 const (
 	LogRecovered  Kind = "log.recovered"   // "leo", "torn" (bytes cut from the tail)

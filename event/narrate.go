@@ -115,6 +115,10 @@ var words = map[Kind]func(Event) string{
 	TransactionsLoaded:     transactionsLoaded,
 	TransactionsWait:       waiting("transactions"),
 
+	ZooKeeperSessionExpired: func(e Event) string {
+		return fmt.Sprintf("ZooKeeper session %#x was silent for %v: it has expired, with its ephemeral znodes (%v)", e.get("session"), e.get("timeout"), e.get("ephemerals"))
+	},
+
 	LogRecovered: logRecovered,
 	LogDamaged:   logDamaged,
 	LogTruncated: logTruncated,

@@ -95,6 +95,8 @@ var rules = map[Kind]func(Event) string{
 	ClientsWait:   always("Every connection is an open file to the system, and so is every log that is in use."),
 	GroupsWait:    always("Committed offsets are in a partition like any other. Without its leader nobody can read or write them."),
 
+	ZooKeeperSessionExpired: always("Its locks go to others. A client that is only cut off has noticed that by now, and has stopped relying on them."),
+
 	LogRecovered:  recoveryRule,
 	LogDamaged:    always("Every batch has a checksum, so a damaged record is noticed before anybody is given it."),
 	LogTruncated:  always("The leader's log has other records there, or none. What is cut off was never committed, unless the election was unclean."),

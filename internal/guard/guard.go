@@ -183,6 +183,14 @@ const (
 	EffectBeforeThrottle Guard = 60
 )
 
+// The guards of the doors for ZooKeeper's clients.
+const (
+	// NewestAttachment: a write counts only if it comes by its session's newest connection.
+	NewestAttachment Guard = 61
+	// VouchFirst: a client is answered only while the active coordinator hears that it lives.
+	VouchFirst Guard = 62
+)
+
 var names = [...]string{
 	TruncateByEpoch:       "truncate by epoch",
 	StepBack:              "step back by epoch",
@@ -242,6 +250,9 @@ var names = [...]string{
 	ConfigReachesLog:        "configs reach open logs",
 	FollowerServesCommitted: "a follower serves committed records only",
 	EffectBeforeThrottle:    "throttle after the effect",
+
+	NewestAttachment: "writes by the newest connection",
+	VouchFirst:       "answer who is vouched for",
 }
 
 // removed has the bits of the guards that do not hold. So no guard has a number above 63.

@@ -97,7 +97,7 @@ func (a *Address) Open(on *network.Host, admit <-chan struct{}) (net.Listener, e
 
 func (a *Address) open(on *network.Host) (net.Listener, error) {
 	if a.hosts == nil {
-		return on.Listen(a.Advertised(), true)
+		return on.Listen(a.Advertised(), a.kafka())
 	}
 	ls, hosts, err := a.listen(on)
 	// A port that is free on the first host may be taken on the second: try others.
@@ -118,7 +118,7 @@ func (a *Address) listen(on *network.Host) (ls []net.Listener, hosts []string, e
 	port := a.port
 	var missing error
 	for _, host := range a.hosts {
-		l, err := on.ListenTCP(net.JoinHostPort(host, strconv.Itoa(port)))
+		l, err := on.ListenTCP(net.JoinHostPort(host, strconv.Itoa(port)), a.kafka())
 		if noSuchAddress(err) {
 			missing = err
 			continue
@@ -151,7 +151,9 @@ func noSuchAddress(err error) bool {
 func (a *Address) explain(host string, port int, err error) error {
 	if errors.Is(err, syscall.EADDRINUSE) {
 		with := "Ports"
-		if a.listener != metadata.ClientListener {
+		if !a.kafka() {
+			with = "ZooKeeper"
+		} else if a.listener != metadata.ClientListener {
 			with = fmt.Sprintf("Listener(%q)", a.listener)
 		}
 		return fmt.Errorf("port %d of %s is taken: end who uses it, or choose others with %s: %w", port, host, with, err)

@@ -62,7 +62,7 @@ func pairOn(tb testing.TB, n *Network, transport string) (client, server net.Con
 	var l net.Listener
 	var err error
 	if transport == "tcp" {
-		l, err = broker.ListenTCP("127.0.0.1:0")
+		l, err = broker.ListenTCP("127.0.0.1:0", true)
 	} else {
 		l, err = broker.Listen("broker-1:9092", true)
 	}

@@ -36,7 +36,7 @@ func TestKill(t *testing.T) {
 				h.Revive()
 				var l net.Listener
 				if transport == "tcp" {
-					l, err = h.ListenTCP(address)
+					l, err = h.ListenTCP(address, true)
 				} else {
 					l, err = h.Listen(address, true)
 				}

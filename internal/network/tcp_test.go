@@ -139,7 +139,7 @@ func TestSocketsOfAHostWithoutPower(t *testing.T) {
 		_, err = c.Read(make([]byte, 1))
 		require.ErrorIs(t, err, syscall.ECONNRESET)
 	}
-	l, err := h.ListenTCP(address)
+	l, err := h.ListenTCP(address, true)
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
 	_, err = net.Dial("tcp", address)
@@ -152,7 +152,7 @@ func TestSocketsOfAnEndedIncarnationAreSilent(t *testing.T) {
 	h := n.Host("broker-1")
 	g := gate.New()
 	h.Attach(g)
-	l, err := h.ListenTCP("127.0.0.1:0")
+	l, err := h.ListenTCP("127.0.0.1:0", true)
 	require.NoError(t, err)
 	client, err := net.Dial("tcp", l.Addr().String())
 	require.NoError(t, err)
@@ -219,7 +219,7 @@ func TestAFreePortIsNotOneTheKernelGivesAway(t *testing.T) {
 	n := New(1)
 	defer n.Close()
 	for range 10 {
-		l, err := n.Host("broker-1").ListenTCP("127.0.0.1:0")
+		l, err := n.Host("broker-1").ListenTCP("127.0.0.1:0", true)
 		require.NoError(t, err)
 		_, p, err := net.SplitHostPort(l.Addr().String())
 		require.NoError(t, err)
@@ -228,9 +228,9 @@ func TestAFreePortIsNotOneTheKernelGivesAway(t *testing.T) {
 		require.GreaterOrEqual(t, port, firstPort)
 		require.Less(t, port, ephemeralStart())
 	}
-	_, err := n.Host("broker-1").ListenTCP("127.0.0.1:notaport")
+	_, err := n.Host("broker-1").ListenTCP("127.0.0.1:notaport", true)
 	require.Error(t, err)
-	_, err = n.Host("broker-1").ListenTCP("127.0.0.1")
+	_, err = n.Host("broker-1").ListenTCP("127.0.0.1", true)
 	require.Error(t, err)
 }
 

@@ -22,12 +22,13 @@ type tcpListener struct {
 	raw    *net.TCPListener
 	host   *Host
 	gate   *gate.Gate
+	kafka  bool
 	failed atomic.Bool // Accept returns no more connections
 }
 
 // ListenTCP listens on a TCP address, with real sockets. Port 0 selects a free port outside the
-// kernel's ephemeral range. Interceptors only understand connections that carry Kafka messages.
-func (h *Host) ListenTCP(address string) (net.Listener, error) {
+// kernel's ephemeral range. Interceptors see its connections only if these speak Kafka's protocol.
+func (h *Host) ListenTCP(address string, kafka bool) (net.Listener, error) {
 	ip, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
@@ -48,7 +49,7 @@ func (h *Host) ListenTCP(address string) (net.Listener, error) {
 		raw.Close()
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: raw.Addr(), Err: net.ErrClosed}
 	}
-	l := &tcpListener{raw: raw.(*net.TCPListener), host: h, gate: h.gate}
+	l := &tcpListener{raw: raw.(*net.TCPListener), host: h, gate: h.gate, kafka: kafka}
 	h.tcp[l] = struct{}{}
 	return l, nil
 }
@@ -83,6 +84,7 @@ func (l *tcpListener) adopt(raw *net.TCPConn) *tcpConn {
 	n.mu.Lock()
 	n.ports++
 	c := newTCPConn(h, l.gate, raw, toHost, toPeer, n.ports)
+	c.asks.opaque, c.answers.opaque = !l.kafka, !l.kafka
 	power := h.power
 	if h.gate != l.gate || n.closed {
 		power = dead

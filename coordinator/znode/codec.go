@@ -1,0 +1,138 @@
+package znode
+
+import (
+	"strings"
+	"time"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// Commands share Raft's log with those of package state, and a tree stands in front of its snapshot. Both
+// begin with mark, which nothing of that package does, and then a version.
+const (
+	mark    byte = 0xfe
+	version byte = 1
+
+	longest = 2 << 20 // of paths and data: more than a request can have
+)
+
+// Begins reports whether b begins with a command or a tree.
+func Begins(b []byte) bool { return len(b) > 0 && b[0] == mark }
+
+func decoder(b []byte) *metadata.Decoder {
+	d := metadata.NewDecoder(b)
+	d.Version(mark)
+	d.Version(version)
+	return d
+}
+
+// Encode returns the command as an entry of Raft's log.
+func (c Command) Encode() []byte {
+	e := &metadata.Encoder{Buf: []byte{mark, version, byte(c.Kind)}}
+	e.Uint(c.Token)
+	e.Int(c.Time)
+	c.Session.encode(e)
+	e.Len(len(c.Ops))
+	for _, op := range c.Ops {
+		e.Byte(byte(op.Kind))
+		encodeContent(e, op.Path, op.Data)
+		encodeInts(e, int64(op.Version), int64(op.Perms), int64(op.Mode), op.TTL)
+	}
+	return e.Buf
+}
+
+// DecodeCommand reads what Encode wrote, or returns metadata.ErrMalformed.
+func DecodeCommand(b []byte) (Command, error) {
+	d := decoder(b)
+	c := Command{Kind: Kind(d.Byte()), Token: d.Uint(), Time: d.Int(), Session: decodeSession(d)}
+	if c.Kind >= kinds {
+		d.Fail("a command of kind %d", c.Kind)
+	}
+	c.Ops = metadata.List(d, 7, func(d *metadata.Decoder) (op Op) {
+		if op.Kind = OpKind(d.Byte()); op.Kind >= opKinds {
+			d.Fail("an operation of kind %d", op.Kind)
+		}
+		op.Path, op.Data = decodeContent(d)
+		op.Version, op.Perms, op.Mode, op.TTL = d.Int32(), Perms(d.Int32()), Mode(d.Int32()), d.Int()
+		return op
+	})
+	return c, d.End()
+}
+
+// AppendTo appends the encoding of the tree to dst. That of a NewTree is empty.
+func (t *Tree) AppendTo(dst []byte) []byte {
+	if root, _ := t.Get(Root); root.Stat == (Stat{}) && t.sessions.Len() == 0 {
+		return dst
+	}
+	e := &metadata.Encoder{Buf: append(dst, mark, version)}
+	e.Len(t.sessions.Len())
+	for _, s := range t.Sessions() {
+		s.encode(e)
+	}
+	e.Len(t.nodes.Len())
+	t.nodes.Scan(func(key string, n *Node) bool {
+		parent, name, _ := strings.Cut(key, sep)
+		encodeContent(e, Join(parent, name), n.Data)
+		encodeInts(e, n.Czxid, n.Mzxid, n.Pzxid, n.Ctime, n.Mtime, n.EphemeralOwner, n.ttl)
+		encodeInts(e, n.Version, n.Cversion, n.Aversion, n.NumChildren, n.created, int32(n.Perms))
+		e.Bool(n.container)
+		return true
+	})
+	return e.Buf
+}
+
+// DecodeTree reads what AppendTo wrote and returns what follows it, or metadata.ErrMalformed.
+func DecodeTree(b []byte) (t *Tree, rest []byte, err error) {
+	if t = NewTree(); !Begins(b) {
+		return t, b, nil
+	}
+	d := decoder(b)
+	for _, s := range metadata.List(d, 19, decodeSession) {
+		t.sessions.Set(s.ID, s)
+	}
+	for range d.Len(16) {
+		path, data := decodeContent(d)
+		n := Node{Data: data, Stat: Stat{DataLength: int32(len(data))}}
+		n.Czxid, n.Mzxid, n.Pzxid, n.Ctime, n.Mtime, n.EphemeralOwner, n.ttl = d.Int(), d.Int(), d.Int(), d.Int(), d.Int(), d.Int(), d.Int()
+		n.Version, n.Cversion, n.Aversion, n.NumChildren, n.created, n.Perms = d.Int32(), d.Int32(), d.Int32(), d.Int32(), d.Int32(), Perms(d.Int32())
+		n.container = d.Bool()
+		if !ValidPath(path) {
+			d.Fail("a znode without a valid path")
+			break
+		}
+		t.put(path, n)
+	}
+	return t, d.Rest(), d.Err()
+}
+
+func (s Session) encode(e *metadata.Encoder) {
+	e.UUID(s.Password)
+	encodeInts(e, s.ID, int64(s.Timeout), s.Attached)
+}
+
+func decodeSession(d *metadata.Decoder) Session {
+	return Session{Password: d.UUID(), ID: d.Int(), Timeout: time.Duration(d.Int()), Attached: d.Int()}
+}
+
+func encodeInts[T int32 | int64](e *metadata.Encoder, all ...T) {
+	for _, v := range all {
+		e.Int(int64(v))
+	}
+}
+
+func encodeContent(e *metadata.Encoder, path string, data []byte) {
+	e.Bytes([]byte(path))
+	if e.Bool(data != nil); data != nil {
+		e.Bytes(data)
+	}
+}
+
+func decodeContent(d *metadata.Decoder) (path string, data []byte) {
+	path = string(d.Bytes(longest))
+	if d.Bool() {
+		if data = d.Bytes(longest); data == nil {
+			data = []byte{}
+		}
+	}
+	return path, data
+}

@@ -1,0 +1,38 @@
+package znode
+
+import (
+	"strings"
+	"unicode"
+)
+
+// Root is the path of the znode that is always there.
+const Root = "/"
+
+// ValidPath reports whether a znode can have this path.
+func ValidPath(path string) bool {
+	rest, absolute := strings.CutPrefix(path, Root)
+	if rest != "" {
+		for name := range strings.SplitSeq(rest, "/") {
+			if name == "" || name == "." || name == ".." || strings.ContainsFunc(name, forbidden) {
+				return false
+			}
+		}
+	}
+	return absolute
+}
+
+// forbidden reports whether ZooKeeper refuses a character: controls, private ones, and all that take two
+// units of UTF-16. Bytes that are not UTF-8 count as U+FFFD.
+func forbidden(r rune) bool { return unicode.IsControl(r) || r >= 0xd800 && r <= 0xf8ff || r >= 0xfff0 }
+
+// Split returns the parent and the name of a valid path. Those of the Root are empty.
+func Split(path string) (parent, name string) {
+	if path == Root {
+		return "", ""
+	}
+	i := strings.LastIndexByte(path, '/')
+	return path[:max(i, 1)], path[i+1:]
+}
+
+// Join returns the path of a child.
+func Join(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }

@@ -1,0 +1,106 @@
+package znode
+
+import (
+	"encoding/hex"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+)
+
+var anyOp = rapid.Custom(func(t *rapid.T) Op {
+	op := Op{
+		Kind:    rapid.SampledFrom([]OpKind{Create, Create, Delete, SetData, Check, SetACL}).Draw(t, "kind"),
+		Path:    rapid.SampledFrom([]string{"/a", "/a/b", "/a-", "/a/", "/a/b/c", "/"}).Draw(t, "path"),
+		Data:    rapid.SampledFrom([][]byte{nil, {}, {1}}).Draw(t, "data"),
+		Version: rapid.SampledFrom([]int32{-1, 0, 1}).Draw(t, "version"),
+		Mode:    Mode(rapid.Int32Range(0, 6).Draw(t, "mode")), Perms: MayAll,
+	}
+	if op.Mode >= WithTTL {
+		op.TTL = 3
+	}
+	return op
+})
+
+// Whatever is asked, the tree stays whole, its changes tell all that has changed, an older tree stays as it
+// was, and a node that has begun from a snapshot decides the same.
+func TestAnyCommands(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		tree, told := NewTree(), map[string]int64{Root: 0}
+		var sessions []Session
+		for zxid := int64(1); zxid <= 30; zxid++ {
+			c := Command{Kind: Open, Time: zxid}
+			if zxid > 1 {
+				c.Kind = rapid.SampledFrom([]Kind{Write, Write, Write, Write, Open, Attach, Expire, Reap}).Draw(t, "command")
+				c.Session, c.Ops = rapid.SampledFrom(sessions).Draw(t, "session"), rapid.SliceOfN(anyOp, 1, 2).Draw(t, "ops")
+			}
+			snapshot := tree.AppendTo(nil)
+			next, result := tree.Apply(zxid, c)
+			require.Equal(t, snapshot, tree.AppendTo(nil))
+			restored, rest, err := DecodeTree(append(snapshot, 1))
+			require.NoError(t, err)
+			require.Equal(t, []byte{1}, rest)
+			restored, same := restored.Apply(zxid, c)
+			require.Equal(t, result, same)
+			require.Equal(t, next.AppendTo(nil), restored.AppendTo(nil))
+
+			for _, change := range result.Changes {
+				if told[change.Path] = zxid; change.Kind == Deleted {
+					delete(told, change.Path)
+				}
+			}
+			require.Equal(t, told, walk(t, next, Root, map[string]int64{}))
+			require.Len(t, told, next.Len())
+			if tree = next; result.Session.Attached == zxid {
+				sessions = append([]Session{result.Session}, sessions...)
+			}
+		}
+	})
+}
+
+// walk returns the mzxid of each znode.
+func walk(t *rapid.T, tree *Tree, path string, all map[string]int64) map[string]int64 {
+	n, _ := tree.Get(path)
+	all[path] = n.Mzxid
+	require.Len(t, tree.Children(path), int(n.NumChildren))
+	require.Equal(t, 2*n.created-n.NumChildren, n.Cversion)
+	if n.EphemeralOwner != 0 {
+		_, lives := tree.Session(n.EphemeralOwner)
+		require.True(t, lives && n.NumChildren == 0, path)
+	}
+	for _, name := range tree.Children(path) {
+		walk(t, tree, Join(path, name), all)
+	}
+	return all
+}
+
+func sample() (Command, *Tree) {
+	tree, opened := NewTree().Apply(1, Command{Kind: Open, Session: Session{Password: [16]byte{7}, Timeout: 9}})
+	c := Command{Kind: Write, Token: 3, Time: 5, Session: opened.Session, Ops: []Op{{Path: "/a", Data: []byte("x"), Perms: MayAll, Mode: Ephemeral}}}
+	tree, _ = tree.Apply(2, c)
+	return c, tree
+}
+
+// These bytes are in data directories.
+func TestEncodingsStay(t *testing.T) {
+	c, tree := sample()
+	require.Equal(t, "fe0103030a070000000000000000000000000000000212020100022f61010178003e0200 "+
+		"fe01010700000000000000000000000000000002120202012f000000040000000000020002023e00022f610101780404040a0a020000000000003e00",
+		hex.EncodeToString(c.Encode())+" "+hex.EncodeToString(tree.AppendTo(nil)))
+	require.Empty(t, NewTree().AppendTo(nil))
+}
+
+func FuzzDecode(f *testing.F) {
+	c, tree := sample()
+	f.Add(c.Encode())
+	f.Add(tree.AppendTo(nil))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if c, err := DecodeCommand(b); err == nil {
+			tree.Apply(3, c)
+		}
+		if read, _, err := DecodeTree(b); err == nil {
+			_, _, err = DecodeTree(read.AppendTo(nil))
+			require.NoError(t, err)
+		}
+	})
+}

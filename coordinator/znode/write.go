@@ -1,0 +1,199 @@
+package znode
+
+import "fmt"
+
+// An Op is one operation of a Write.
+type Op struct {
+	Kind    OpKind
+	Path    string
+	Data    []byte // Create, SetData
+	Version int32  // that it presumes, or -1; for SetACL that of the ACL
+	Perms   Perms  // Create, SetACL
+	Mode    Mode   // Create
+	TTL     int64  // Create, in a mode that has one: ms
+}
+
+// An OpKind says what an operation does. Its number is in Raft's log for ever.
+type OpKind byte
+
+// The kinds of operations.
+const (
+	Create OpKind = iota
+	Delete
+	SetData
+	SetACL
+	Check
+	Forbidden // fails with ErrNoAuth: in a multi it stands for one that is not about this tree
+	opKinds
+)
+
+// A Mode says what kind of znode is created, by ZooKeeper's numbers.
+type Mode int32
+
+// The modes.
+const (
+	Persistent Mode = iota
+	Ephemeral
+	PersistentSequential
+	EphemeralSequential
+	Container
+	WithTTL
+	SequentialWithTTL
+)
+
+// Sequential reports whether a number is added to the name.
+func (m Mode) Sequential() bool {
+	return m == PersistentSequential || m == EphemeralSequential || m == SequentialWithTTL
+}
+
+// maxTTL is ZooKeeper's, in ms: some 34 years.
+const maxTTL = 1<<40 - 1
+
+// Done is the znode of an operation, as the operation has left it.
+type Done struct {
+	Path string
+	Stat Stat
+}
+
+func (e *edit) write(session int64, ops []Op) (err error) {
+	for _, op := range ops {
+		if op.Kind == Create {
+			op.Path, err = e.create(session, op)
+		} else {
+			err = e.change(op)
+		}
+		if err != nil {
+			return err
+		}
+		n, _ := e.Get(op.Path)
+		e.result.Done = append(e.result.Done, Done{op.Path, n.Stat})
+	}
+	return nil
+}
+
+// name returns the path that a Create gives to its parent's child of that number.
+func (op Op) name(number int32) string {
+	if op.Mode.Sequential() {
+		return fmt.Sprintf("%s%010d", op.Path, number)
+	}
+	return op.Path
+}
+
+func (e *edit) create(session int64, op Op) (path string, err error) {
+	switch {
+	case op.Mode < Persistent, op.Mode > SequentialWithTTL, op.Mode >= WithTTL != (op.TTL > 0), op.TTL > maxTTL, !ValidPath(op.name(0)):
+		return "", ErrBadArguments
+	case op.Perms == Unkept:
+		return "", ErrInvalidACL
+	case op.name(0) == Root:
+		return "", ErrNodeExists
+	}
+	above, _ := Split(op.name(0))
+	parent, ok := e.Get(above)
+	path = op.name(parent.created)
+	switch _, exists := e.Get(path); {
+	case !ok:
+		return "", ErrNoNode
+	case parent.Perms&MayCreate == 0:
+		return "", ErrNoAuth
+	case exists:
+		return "", ErrNodeExists
+	case parent.EphemeralOwner != 0:
+		return "", ErrNoChildrenForEphemerals
+	}
+	n := Node{
+		Data: op.Data, Perms: op.Perms, container: op.Mode == Container, ttl: max(op.TTL, 0),
+		Stat: Stat{Czxid: e.zxid, Mzxid: e.zxid, Pzxid: e.zxid, Ctime: e.now, Mtime: e.now, DataLength: int32(len(op.Data))},
+	}
+	if op.Mode == Ephemeral || op.Mode == EphemeralSequential {
+		n.EphemeralOwner = session
+	}
+	e.put(path, n)
+	e.tellParent(Change{Created, path})
+	return path, nil
+}
+
+// change does an operation on a znode that must exist.
+func (e *edit) change(op Op) error {
+	n, ok := e.Get(op.Path)
+	switch {
+	case op.Kind == Forbidden:
+		return ErrNoAuth
+	case !ValidPath(op.Path), op.Kind == Delete && op.Path == Root:
+		return ErrBadArguments
+	case op.Kind == SetACL && op.Perms == Unkept:
+		return ErrInvalidACL
+	case !ok:
+		return ErrNoNode
+	case op.Kind == Delete:
+		return e.delete(n, op)
+	case op.Kind == SetData:
+		return e.setData(n, op)
+	case op.Kind == SetACL:
+		return e.setACL(n, op)
+	}
+	return n.Check(MayRead, op.Version)
+}
+
+func (e *edit) delete(n Node, op Op) error {
+	above, _ := Split(op.Path)
+	switch parent, _ := e.Get(above); {
+	case parent.Perms&MayDelete == 0:
+		return ErrNoAuth
+	case op.Version != -1 && op.Version != n.Version:
+		return ErrBadVersion
+	case n.NumChildren > 0:
+		return ErrNotEmpty
+	}
+	e.removeAll([]string{op.Path})
+	return nil
+}
+
+func (e *edit) setData(n Node, op Op) error {
+	if err := n.Check(MayWrite, op.Version); err != nil {
+		return err
+	}
+	n.Data, n.DataLength, n.Mzxid, n.Mtime = op.Data, int32(len(op.Data)), e.zxid, e.now
+	n.Version++
+	e.put(op.Path, n)
+	e.result.Changes = append(e.result.Changes, Change{DataChanged, op.Path})
+	return nil
+}
+
+func (e *edit) setACL(n Node, op Op) error {
+	switch {
+	case n.Perms&MayAdminister == 0:
+		return ErrNoAuth
+	case op.Version != -1 && op.Version != n.Aversion:
+		return ErrBadVersion
+	}
+	n.Perms = op.Perms
+	n.Aversion++
+	e.put(op.Path, n)
+	return nil
+}
+
+// removeAll removes znodes that have no children.
+func (e *edit) removeAll(paths []string) {
+	for _, path := range paths {
+		n, _ := e.nodes.Delete(keyOf(path))
+		e.owned.Delete(ownerKey(n.owner()) + path)
+		e.tellParent(Change{Deleted, path})
+	}
+}
+
+// tellParent notes that a znode has come or gone.
+func (e *edit) tellParent(c Change) {
+	above, _ := Split(c.Path)
+	parent, _ := e.Get(above)
+	if c.Kind == Created {
+		parent.created++
+		parent.NumChildren++
+	} else {
+		parent.NumChildren--
+	}
+	parent.Cversion++
+	parent.Pzxid = e.zxid
+	e.put(above, parent)
+	e.result.Changes = append(e.result.Changes, c)
+}

@@ -1,0 +1,81 @@
+package zookeeper
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"testing"
+
+	"github.com/go-zookeeper/zk"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/coordinator/znode"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/zookeeper/jute"
+)
+
+func TestBadInput(t *testing.T) {
+	tell(t, func(s *story) {
+		h := s.hand(2, znode.Session{})
+		s.NoError(h.try(creation("/mine", znode.Ephemeral)))
+		for _, path := range []string{"", "a", "/a/", "//", "/a/../b", "/a\x00", "/\xff", "/brokers//ids"} {
+			s.ErrorIs(h.try(creation(path, znode.Persistent)), znode.ErrBadArguments, "%q", path)
+			s.ErrorIs(h.try(request(jute.GetChildren).Text(path).Bool(true)), znode.ErrNoNode, "%q", path)
+		}
+		s.ErrorIs(h.try(creation("/a", 99)), znode.ErrBadArguments)
+		s.ErrorIs(h.try(creation("/mine/a", 0)), znode.ErrNoChildrenForEphemerals)
+		s.ErrorIs(h.try(request(jute.Create).Text("/a").Buffer(nil).Int(1).Int(31).Text("digest").Text("ann:x").Int(0)), znode.ErrInvalidACL)
+
+		s.Zero(s.hand(3, znode.Session{ID: h.session.ID}).session, "a wrong password")
+		s.Zero(s.hand(3, znode.Session{ID: 1 << 40}).session)
+		s.ErrorIs(s.dial(3).try(hello(1<<40, znode.Session{})), net.ErrClosed)
+		s.NoError(h.try(request(jute.Ping)), "the session is where it was")
+
+		for _, c := range []struct {
+			q    jute.Fields
+			want error
+		}{
+			{request(77), znode.ErrUnimplemented},
+			{request(jute.Auth).Int(0).Text("magic").Buffer(nil), znode.ErrAuthFailed},
+			{request(jute.GetData).Int(1 << 30), net.ErrClosed},
+			{request(jute.Multi).Part(jute.Multi, 0).End(), net.ErrClosed},
+			{request(jute.SetData).Text("/mine").Buffer(make([]byte, jute.MaxFrame)).Int(-1), net.ErrClosed},
+		} {
+			s.ErrorIs(h.try(c.q), c.want)
+			s.ErrorIs(h.try(request(jute.Ping)), net.ErrClosed)
+			h = s.hand(2, h.session)
+		}
+		s.NoError(h.try(request(jute.SetData).Text("/mine").Buffer(make([]byte, jute.MaxFrame-100)).Int(0)))
+		s.Contains(s.refusals(), "1048575 are allowed")
+	})
+}
+
+func (s *story) refusals() (all string) {
+	for _, e := range clustertest.Events(s.t, s.c) {
+		if e.Kind == event.ClientRefused {
+			all += event.Narrate(e) + "\n"
+		}
+	}
+	return all
+}
+
+// Over TCP, where a fault that names a request of Kafka's does not mistake ZooKeeper's for one.
+func TestWords(t *testing.T) {
+	s := &story{require.New(t), t, brokertest.Start(t, brokersim.ZooKeeper(0), brokersim.Brokers(1), brokersim.Coordinators(1))}
+	s.c.Net().Intercept([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.Q(1)}, kmsg.Produce.Int16(), brokersim.DropRequest)
+	s.create(s.connect(1), "/mine", "", zk.FlagEphemeral)
+	for word, want := range map[string]string{
+		"ruok": "imok", "isro": "rw", "srvr": "Mode: leader", "stat": "Clients:\n /127.0.0.1:", "mntr": "zk_ephemerals_count\t1\n",
+		"dump": "\t/mine\n", "envi": "zookeeper.version=3.9.", "kill": "not executed",
+	} {
+		h := s.dial(1)
+		fmt.Fprintln(h, word)
+		answer, err := io.ReadAll(h)
+		s.NoError(err)
+		s.Contains(string(answer), want)
+	}
+}

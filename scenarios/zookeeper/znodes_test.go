@@ -1,0 +1,116 @@
+package zookeeper
+
+import (
+	"fmt"
+	"net"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/zookeeper/jute"
+)
+
+func TestEventComesBeforeTheAnswerThatShowsIt(t *testing.T) {
+	tell(t, func(s *story) {
+		writes := testmain.Amount(300, 10_000)
+		writer, reader := s.connect(1), s.hand(2, znode.Session{})
+		s.NoError(reader.try(creation("/n", znode.Persistent)))
+		var failed atomic.Bool
+		var writing sync.WaitGroup
+		defer writing.Wait()
+		seen := ""
+		for i := 0; seen != fmt.Sprint(writes) && !failed.Load(); i++ {
+			r, err := reader.ask(request(jute.GetData).Text("/n").Bool(true))
+			s.NoError(err)
+			now := string(r.Buffer())
+			if told := len(reader.events) == 1; told != (now != seen) {
+				s.FailNow("out of order", "from %q to %q with the events %v", seen, now, reader.events)
+			}
+			seen, reader.events = now, nil
+			runtime.Gosched()
+			if i == 0 {
+				writing.Go(func() {
+					for n := 1; n <= writes && !failed.Load(); n++ {
+						_, err := writer.Set("/n", fmt.Append(nil, n), -1)
+						failed.Store(err != nil)
+					}
+				})
+			}
+		}
+		s.False(failed.Load())
+	})
+}
+
+func TestWhatEachWatchIsTold(t *testing.T) {
+	tell(t, func(s *story) {
+		conn := s.connect(1)
+		s.create(conn, "/a", "", 0)
+		data, children := request(jute.GetData).Text("/a").Bool(true), request(jute.GetChildren).Text("/a").Bool(true)
+		watchers := map[string]*hand{}
+		for want, requests := range map[string][]jute.Fields{
+			"~/a":                 {data, data},
+			"*/a":                 {children},
+			"+/a/b":               {request(jute.Exists).Text("/a/b").Bool(true)},
+			"*/a ~/a */a -/a":     {request(jute.AddWatch).Text("/a").Int(0), data},
+			"+/a/b ~/a -/a/b -/a": {request(jute.AddWatch).Text("/").Int(1), request(jute.AddWatch).Text("/a").Int(1)},
+			"":                    {data, children, request(jute.RemoveWatches).Text("/a").Int(3), request(jute.GetData).Text("/a/b").Bool(true)},
+		} {
+			watchers[want] = s.hand(2, znode.Session{})
+			for _, q := range requests {
+				s.NotErrorIs(watchers[want].try(q), net.ErrClosed)
+			}
+		}
+		_, err := conn.Multi(&zk.CreateRequest{Path: "/a/b", Acl: open}, &zk.SetDataRequest{Path: "/a"},
+			&zk.DeleteRequest{Path: "/a/b"}, &zk.DeleteRequest{Path: "/a", Version: 1})
+		s.NoError(err)
+		for want, h := range watchers {
+			s.Equal(want, h.heard())
+			s.ErrorIs(h.try(request(jute.CheckWatches).Text("/a").Int(2)), znode.ErrNoWatcher)
+		}
+	})
+}
+
+func TestMultiIsAllOrNothing(t *testing.T) {
+	tell(t, func(s *story) {
+		conn, watcher := s.connect(2), s.hand(3, znode.Session{})
+		s.NoError(watcher.try(request(jute.AddWatch).Text("/").Int(1)))
+		for want, middle := range map[error]any{
+			zk.ErrBadVersion: &zk.CheckVersionRequest{Path: "/a", Version: 7},
+			zk.ErrNoAuth:     &zk.DeleteRequest{Path: "/brokers/ids/1"},
+		} {
+			results, err := conn.Multi(&zk.CreateRequest{Path: "/a", Acl: open}, middle, &zk.CreateRequest{Path: "/b", Acl: open})
+			s.ErrorIs(err, want)
+			s.NoError(results[0].Error)
+			s.ErrorIs(results[1].Error, want)
+			s.ErrorContains(results[2].Error, "-2")
+			s.False(s.exists(conn, "/a"))
+			s.Empty(watcher.heard())
+		}
+	})
+}
+
+func TestContainersAndTimesToLive(t *testing.T) {
+	tell(t, func(s *story) {
+		h := s.hand(2, znode.Session{})
+		for _, path := range []string{"/unused", "/emptied", "/full"} {
+			s.NoError(h.try(creation(path, znode.Container)))
+		}
+		s.NoError(h.try(creation("/emptied/a", znode.Ephemeral)))
+		s.NoError(h.try(creation("/full/a", znode.Persistent)))
+		for path, ms := range map[string]int64{"/brief": 100, "/lasting": 60_000} {
+			s.NoError(h.try(request(jute.CreateTTL).Text(path).Buffer(nil).ACL(znode.MayAll).Int(int32(znode.WithTTL)).Long(ms)))
+		}
+		s.NoError(h.try(request(jute.CloseSession)))
+		time.Sleep(7 * time.Second)
+		conn := s.connect(3)
+		for path, stays := range map[string]bool{"/unused": true, "/emptied": false, "/full": true, "/brief": false, "/lasting": true} {
+			s.Equal(stays, s.exists(conn, path), path)
+		}
+	})
+}

@@ -1,0 +1,156 @@
+// Package jute reads and writes ZooKeeper's messages. Each is a frame: its length, then its fields.
+// Numbers are big-endian. Strings, buffers and vectors begin with an int32 length, which is -1 for null.
+// There are no versions.
+//
+// A [Reader] never panics, and what it allocates is in proportion to the frame. request.go has the requests.
+package jute
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+)
+
+// MaxFrame is the length of the longest request: ZooKeeper's jute.maxbuffer.
+const MaxFrame = 0xfffff
+
+// ErrMalformed says that bytes are no message of ZooKeeper's.
+var ErrMalformed = errors.New("no message of ZooKeeper")
+
+// ReadFrame returns the next frame, without its length.
+func ReadFrame(r io.Reader) ([]byte, error) {
+	var head [4]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return nil, err
+	}
+	n := binary.BigEndian.Uint32(head[:])
+	if n > MaxFrame {
+		return nil, fmt.Errorf("%w: it has %d bytes, and %d are allowed", ErrMalformed, n, MaxFrame)
+	}
+	frame := make([]byte, n)
+	_, err := io.ReadFull(r, frame)
+	return frame, err
+}
+
+// A Reader reads fields. After the first that is not there, all are zero.
+type Reader struct {
+	rest []byte
+	err  error
+}
+
+// NewReader returns a Reader of a frame.
+func NewReader(frame []byte) *Reader { return &Reader{rest: frame} }
+
+// Err returns ErrMalformed if a field was not there.
+func (r *Reader) Err() error { return r.err }
+
+func (r *Reader) take(n int) (b []byte) {
+	if n < 0 || n > len(r.rest) {
+		r.rest, r.err = nil, fmt.Errorf("%w: it ends within a field", ErrMalformed)
+		return nil
+	}
+	b, r.rest = r.rest[:n:n], r.rest[n:]
+	return b
+}
+
+func (r *Reader) number(size int) (v int64) {
+	for _, b := range r.take(size) {
+		v = v<<8 | int64(b)
+	}
+	return v
+}
+
+// Bool, Int and Long read one, four and eight bytes.
+func (r *Reader) Bool() bool  { return r.number(1) != 0 }
+func (r *Reader) Int() int32  { return int32(r.number(4)) }
+func (r *Reader) Long() int64 { return r.number(8) }
+
+// Buffer returns bytes of the frame, nil for null.
+func (r *Reader) Buffer() []byte {
+	if n := r.Int(); n != -1 {
+		return r.take(int(n))
+	}
+	return nil
+}
+
+// Text reads a string.
+func (r *Reader) Text() string { return string(r.Buffer()) }
+
+// Texts reads a vector of them.
+func (r *Reader) Texts() (all []string) {
+	for n := r.Int(); n > 0 && r.err == nil; n-- {
+		all = append(all, r.Text())
+	}
+	return all
+}
+
+// ACL reads one, and returns what it permits to everybody.
+func (r *Reader) ACL() (all znode.Perms) {
+	n := r.Int()
+	if n <= 0 {
+		return znode.Unkept
+	}
+	for ; n > 0 && r.err == nil; n-- {
+		all |= znode.Perms(r.Int()) & znode.MayAll
+		if scheme, id := r.Text(), r.Text(); scheme != "world" || id != "anyone" {
+			all = znode.Unkept
+		}
+	}
+	return all
+}
+
+// Fields are the beginning of a message. Each method returns them with one more.
+type Fields []byte
+
+// Bool, Int and Long add one, four and eight bytes.
+func (f Fields) Bool(v bool) Fields {
+	if v {
+		return append(f, 1)
+	}
+	return append(f, 0)
+}
+func (f Fields) Int(v int32) Fields  { return binary.BigEndian.AppendUint32(f, uint32(v)) }
+func (f Fields) Long(v int64) Fields { return binary.BigEndian.AppendUint64(f, uint64(v)) }
+
+// Buffer adds bytes, or null for nil. A frame is a buffer of fields.
+func (f Fields) Buffer(b []byte) Fields {
+	if b == nil {
+		return f.Int(-1)
+	}
+	return append(f.Int(int32(len(b))), b...)
+}
+
+// Text adds a string.
+func (f Fields) Text(s string) Fields { return append(f.Int(int32(len(s))), s...) }
+
+// Texts adds a vector of them.
+func (f Fields) Texts(all []string) Fields {
+	f = f.Int(int32(len(all)))
+	for _, s := range all {
+		f = f.Text(s)
+	}
+	return f
+}
+
+// ACL adds one that permits so much to everybody.
+func (f Fields) ACL(p znode.Perms) Fields { return f.Int(1).Int(int32(p)).Text("world").Text("anyone") }
+
+// Stat adds one.
+func (f Fields) Stat(s znode.Stat) Fields {
+	return f.Long(s.Czxid).Long(s.Mzxid).Long(s.Ctime).Long(s.Mtime).Int(s.Version).Int(s.Cversion).Int(s.Aversion).
+		Long(s.EphemeralOwner).Int(s.DataLength).Int(s.NumChildren).Long(s.Pzxid)
+}
+
+// Part adds the header of one part of a multi.
+func (f Fields) Part(op OpCode, err znode.Error) Fields {
+	return f.Int(int32(op)).Bool(false).Int(int32(err))
+}
+
+// Failed adds a part that is an error, or with 0 one that was undone.
+func (f Fields) Failed(err znode.Error) Fields { return f.Part(-1, err).Int(int32(err)) }
+
+// End adds what follows the last part.
+func (f Fields) End() Fields { return f.Int(-1).Bool(true).Int(-1) }

@@ -1,0 +1,180 @@
+package jute
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+)
+
+// A Connect is the first message of a connection.
+type Connect struct {
+	Seen    int64         // the newest zxid that the client has been told
+	Session znode.Session // its id is 0 if the client has none
+	Modern  bool          // it says whether a read-only server would do, and expects to hear if this is one
+}
+
+// ReadConnect decodes one.
+func ReadConnect(frame []byte) (c Connect, err error) {
+	r := NewReader(frame)
+	if version := r.Int(); version != 0 {
+		return c, fmt.Errorf("%w: protocol version %d", ErrMalformed, version)
+	}
+	c.Seen, c.Session.Timeout, c.Session.ID = r.Long(), time.Duration(r.Int())*time.Millisecond, r.Long()
+	if password := r.Buffer(); len(password) == len(c.Session.Password) {
+		copy(c.Session.Password[:], password)
+	}
+	c.Modern = len(r.rest) > 0
+	return c, r.err
+}
+
+// Answer returns the answer that gives the client a session. The zero Session says that its own has expired.
+func (c Connect) Answer(s znode.Session) Fields {
+	f := Fields{}.Int(0).Int(int32(s.Timeout.Milliseconds())).Long(s.ID).Buffer(s.Password[:])
+	if c.Modern {
+		return f.Bool(false)
+	}
+	return f
+}
+
+// An OpCode is the type of a request.
+type OpCode int32
+
+// The requests that are known here.
+const (
+	Create               OpCode = 1
+	Delete               OpCode = 2
+	Exists               OpCode = 3
+	GetData              OpCode = 4
+	SetData              OpCode = 5
+	GetACL               OpCode = 6
+	SetACL               OpCode = 7
+	GetChildren          OpCode = 8
+	Sync                 OpCode = 9
+	Ping                 OpCode = 11
+	GetChildren2         OpCode = 12
+	Check                OpCode = 13
+	Multi                OpCode = 14
+	Create2              OpCode = 15
+	CheckWatches         OpCode = 17
+	RemoveWatches        OpCode = 18
+	CreateContainer      OpCode = 19
+	CreateTTL            OpCode = 21
+	MultiRead            OpCode = 22
+	Auth                 OpCode = 100
+	SetWatches           OpCode = 101
+	GetEphemerals        OpCode = 103
+	GetAllChildrenNumber OpCode = 104
+	SetWatches2          OpCode = 105
+	AddWatch             OpCode = 106
+	WhoAmI               OpCode = 107
+	CloseSession         OpCode = -11
+)
+
+// A Request is any message after the first. It has the fields that its code calls for.
+type Request struct {
+	XID  int32
+	Code OpCode
+
+	znode.Op           // what a write does; of a read, only the path
+	Writes   bool      // it is one operation of a write
+	Watch    bool      // Exists, GetData, GetChildren
+	Which    int32     // the mode of AddWatch; the type of CheckWatches and RemoveWatches
+	Scheme   string    // Auth
+	Parts    []Request // Multi, MultiRead
+	Watches  *Watches  // SetWatches
+}
+
+// Watches are those that a client had on its last connection.
+type Watches struct {
+	Seen                                         int64 // zxid
+	Data, Exist, Children, Persistent, Recursive []string
+}
+
+// ReadRequest decodes one. Errors are ErrMalformed and, with XID and Code, znode.ErrUnimplemented.
+func ReadRequest(frame []byte) (Request, error) {
+	r := NewReader(frame)
+	q := Request{XID: r.Int(), Code: OpCode(r.Int())}
+	if q.Code == Multi || q.Code == MultiRead {
+		return q.withParts(r)
+	}
+	if known := q.readWrite(r) || q.readOther(r); !known && r.err == nil {
+		return q, znode.ErrUnimplemented
+	}
+	return q, r.err
+}
+
+func (q Request) withParts(r *Reader) (Request, error) {
+	for {
+		part := Request{Code: OpCode(r.Int())}
+		if done, _ := r.Bool(), r.Int(); done || r.err != nil {
+			return q, r.err
+		}
+		switch {
+		case q.Code == Multi && part.Code != SetACL && part.readWrite(r):
+		case q.Code == MultiRead && (part.Code == GetData || part.Code == GetChildren) && part.readOther(r):
+		default:
+			return q, fmt.Errorf("%w: operation %d within operation %d", ErrMalformed, part.Code, q.Code)
+		}
+		q.Parts = append(q.Parts, part)
+	}
+}
+
+func (q *Request) readWrite(r *Reader) (is bool) {
+	switch q.Code {
+	case Create, Create2, CreateContainer, CreateTTL:
+		q.Op = znode.Op{Kind: znode.Create, Path: r.Text(), Data: r.Buffer(), Perms: r.ACL(), Mode: znode.Mode(r.Int())}
+		if q.Code == CreateTTL {
+			q.TTL = r.Long()
+		}
+	case Delete:
+		q.Op = znode.Op{Kind: znode.Delete, Path: r.Text(), Version: r.Int()}
+	case SetData:
+		q.Op = znode.Op{Kind: znode.SetData, Path: r.Text(), Data: r.Buffer(), Version: r.Int()}
+	case SetACL:
+		q.Op = znode.Op{Kind: znode.SetACL, Path: r.Text(), Perms: r.ACL(), Version: r.Int()}
+	case Check:
+		q.Op = znode.Op{Kind: znode.Check, Path: r.Text(), Version: r.Int()}
+	default:
+		return false
+	}
+	q.Writes = true
+	return true
+}
+
+func (q *Request) readOther(r *Reader) (is bool) {
+	switch q.Code {
+	case Ping, WhoAmI, CloseSession:
+	case GetACL, Sync, GetEphemerals, GetAllChildrenNumber:
+		q.Path = r.Text()
+	case Exists, GetData, GetChildren, GetChildren2:
+		q.Path, q.Watch = r.Text(), r.Bool()
+	case AddWatch, CheckWatches, RemoveWatches:
+		q.Path, q.Which = r.Text(), r.Int()
+	case Auth:
+		_, q.Scheme, _ = r.Int(), r.Text(), r.Buffer()
+	case SetWatches, SetWatches2:
+		q.Watches = &Watches{Seen: r.Long(), Data: r.Texts(), Exist: r.Texts(), Children: r.Texts()}
+		if q.Code == SetWatches2 {
+			q.Watches.Persistent, q.Watches.Recursive = r.Texts(), r.Texts()
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// Reply returns the answer to a request. One with an error has no body.
+func Reply(xid int32, zxid int64, err znode.Error, body Fields) Fields {
+	f := make(Fields, 0, 16+len(body)).Int(xid).Long(zxid).Int(int32(err))
+	if err != 0 {
+		return f
+	}
+	return append(f, body...)
+}
+
+// Event returns the message that tells a watcher of a change.
+func Event(c znode.Change) Fields {
+	const connected = 3
+	return Reply(-1, -1, 0, Fields{}.Int(int32(c.Kind)).Int(connected).Text(c.Path))
+}

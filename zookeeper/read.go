@@ -1,0 +1,111 @@
+package zookeeper
+
+import (
+	"errors"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+	"github.com/brokersim/brokersim/zookeeper/jute"
+	"github.com/brokersim/brokersim/zookeeper/view"
+)
+
+// getLocked returns a znode, stored or shown. The root is a stored one with children of both kinds.
+func (d *Door) getLocked(path string) (znode.Node, bool) {
+	if view.Shows(path) {
+		return d.kafka.Get(path)
+	}
+	n, ok := d.tree.Get(path)
+	if path == znode.Root {
+		n.NumChildren += int32(len(d.kafka.Children(path)))
+	}
+	return n, ok
+}
+
+func (d *Door) childrenLocked(path string) []string {
+	return append(d.kafka.Children(path), d.tree.Children(path)...)
+}
+
+func (d *Door) descendantsLocked(path string) (n int32) {
+	for _, name := range d.childrenLocked(path) {
+		n += 1 + d.descendantsLocked(znode.Join(path, name))
+	}
+	return n
+}
+
+// readLocked answers a request that needs no other node.
+func (s *session) readLocked(q jute.Request) (body jute.Fields, err error) {
+	switch q.Code {
+	case jute.Ping, jute.Auth:
+	case jute.WhoAmI:
+		host, _, _ := net.SplitHostPort(s.nc.RemoteAddr().String())
+		return body.Int(1).Text("ip").Text(host), nil
+	case jute.GetEphemerals:
+		return body.Texts(slices.DeleteFunc(s.door.tree.Ephemerals(s.ID), func(path string) bool { return !strings.HasPrefix(path, q.Path) })), nil
+	case jute.SetWatches, jute.SetWatches2:
+		s.setWatchesLocked(q.Watches)
+	case jute.AddWatch, jute.CheckWatches, jute.RemoveWatches:
+		return s.changeWatchLocked(q)
+	case jute.MultiRead:
+		return s.readAllLocked(q.Parts)
+	default:
+		return s.readNodeLocked(q)
+	}
+	return nil, nil
+}
+
+// readNodeLocked answers a request about one znode, and sets its watch. Only Exists watches one that is not
+// there.
+func (s *session) readNodeLocked(q jute.Request) (body jute.Fields, err error) {
+	d, need, watch := s.door, znode.MayRead, inData
+	if q.Code == jute.GetACL {
+		need |= znode.MayAdminister
+	}
+	n, exists := d.getLocked(q.Path)
+	switch {
+	case !exists && q.Code == jute.Exists:
+		err = znode.ErrNoNode
+	case !exists:
+		return nil, znode.ErrNoNode
+	case n.Perms&need == 0:
+		return nil, znode.ErrNoAuth
+	case q.Code == jute.Exists:
+		body = body.Stat(n.Stat)
+	case q.Code == jute.GetData:
+		body = body.Buffer(n.Data).Stat(n.Stat)
+	case q.Code == jute.GetACL:
+		body = body.ACL(n.Perms).Stat(n.Stat)
+	case q.Code == jute.GetChildren:
+		body, watch = body.Texts(d.childrenLocked(q.Path)), inChildren
+	case q.Code == jute.GetChildren2:
+		body, watch = body.Texts(d.childrenLocked(q.Path)).Stat(n.Stat), inChildren
+	case q.Code == jute.GetAllChildrenNumber:
+		body = body.Int(d.descendantsLocked(q.Path))
+	}
+	if q.Watch {
+		d.watches.add(s, q.Path, watch)
+	}
+	return body, err
+}
+
+// maxMultiRead bounds the answer to one, in bytes. Clients take a quarter of it, unless they are told otherwise.
+const maxMultiRead = 4 << 20
+
+var errTooMuch = errors.New("its answer would have more than 4 MiB; send several")
+
+// readAllLocked answers a MultiRead, whose parts fail each by itself.
+func (s *session) readAllLocked(parts []jute.Request) (body jute.Fields, _ error) {
+	for _, q := range parts {
+		if one, err := s.readNodeLocked(q); err != nil {
+			body = body.Failed(codeOf(err))
+		} else {
+			body = append(body.Part(q.Code, 0), one...)
+		}
+		if len(body) > maxMultiRead {
+			s.door.refused(s.nc.RemoteAddr(), "a multi", errTooMuch.Error())
+			return nil, errTooMuch
+		}
+	}
+	return body.End(), nil
+}

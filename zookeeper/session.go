@@ -1,0 +1,197 @@
+package zookeeper
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/zookeeper/jute"
+	"github.com/brokersim/brokersim/zookeeper/view"
+)
+
+const (
+	// longestSession is ZooKeeper's default of maxSessionTimeout.
+	longestSession = 40 * time.Second
+	// greeting is how long a client may take for its first message.
+	greeting = 10 * time.Second
+)
+
+// A session is one of ZooKeeper's, for as long as it is attached to one connection.
+type session struct {
+	znode.Session
+	door    *Door
+	nc      net.Conn
+	out     *outbox
+	vouched time.Time // the active node has heard of it since then
+	tool    view.Tool
+	watched watched // guarded by the door's lock
+}
+
+// serve runs a connection to its end.
+func (d *Door) serve(ctx context.Context, nc net.Conn) {
+	ctx, hangUp := context.WithCancel(ctx)
+	s := &session{door: d, nc: nc, out: newOutbox(hangUp)}
+	var writer sync.WaitGroup
+	writer.Go(func() { s.out.writeTo(ctx, nc) })
+	defer writer.Wait()
+	defer d.locked(func() { d.detachLocked(s) })
+
+	r := bufio.NewReader(nc)
+	nc.SetDeadline(time.Now().Add(greeting))
+	if word, _ := r.Peek(4); isWord(word) {
+		_, _ = io.WriteString(nc, d.answerWord(string(word)))
+		return
+	}
+	err := s.connect(ctx, r)
+	for err == nil {
+		nc.SetDeadline(time.Now().Add(s.Timeout + greeting))
+		if err = s.out.flush(ctx); err == nil {
+			err = s.next(ctx, r)
+		}
+	}
+	if errors.Is(err, jute.ErrMalformed) {
+		d.refused(nc.RemoteAddr(), "a request", err.Error())
+	}
+	_ = s.out.flush(ctx) // a last answer
+}
+
+var errAhead = errors.New("it has seen a zxid that this cluster has not reached, so it knows another cluster; start it anew")
+
+// connect gives the client a session, or its own again.
+func (s *session) connect(ctx context.Context, r io.Reader) error {
+	frame, err := jute.ReadFrame(r)
+	if err != nil {
+		return err
+	}
+	hello, err := jute.ReadConnect(frame)
+	if err != nil {
+		return err
+	}
+	d, c := s.door, znode.Command{Kind: znode.Attach, Session: hello.Session}
+	c.Session.Timeout = max(min(c.Session.Timeout, longestSession), 2*d.cfg.Tick)
+	if c.Session.ID == 0 {
+		c.Kind = znode.Open
+		rand.Read(c.Session.Password[:])
+	}
+	// Others may serve while this node cannot, and the client has to find them within its timeout.
+	ctx, cancel := context.WithTimeout(ctx, c.Session.Timeout/4)
+	defer cancel()
+	if err := s.catchUp(ctx, hello); err != nil {
+		return err
+	}
+	result, err := d.commit(ctx, c)
+	if err != nil {
+		return err
+	}
+	if result.Err != nil {
+		s.out.put(hello.Answer(znode.Session{}))
+		return result.Err
+	}
+	s.Session, s.tool.Resumed = result.Session, c.Kind == znode.Attach
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.attachedLocked(s) {
+		return znode.ErrSessionMoved
+	}
+	d.sessions[s.ID] = s
+	s.out.put(hello.Answer(s.Session))
+	return nil
+}
+
+// catchUp refuses a new session to a client that has seen more than there is. One that has a session of
+// this cluster cannot have, and any other is told that it has expired.
+func (s *session) catchUp(ctx context.Context, hello jute.Connect) error {
+	ahead := func() (is bool) {
+		s.door.locked(func() { is = hello.Session.ID == 0 && hello.Seen > s.door.zxid })
+		return is
+	}
+	if !ahead() {
+		return nil
+	}
+	if _, err := s.door.commit(ctx, znode.Command{Kind: znode.Sync}); err != nil || !ahead() {
+		return err
+	}
+	s.door.refused(s.nc.RemoteAddr(), "a session", errAhead.Error())
+	return errAhead
+}
+
+// next answers one request. After an error the connection is closed, which to a client means that
+// anything may have become of the request.
+func (s *session) next(ctx context.Context, r io.Reader) error {
+	frame, err := jute.ReadFrame(r)
+	if err != nil {
+		return err
+	}
+	q, err := jute.ReadRequest(frame)
+	if errors.Is(err, znode.ErrUnimplemented) {
+		s.door.refused(s.nc.RemoteAddr(), fmt.Sprint("operation ", q.Code), "it is not known here; there is no SASL, and no reconfiguration")
+		_ = s.reply(q, nil, err)
+	}
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout*2/3) // then a client gives up, too
+	defer cancel()
+	if err := s.vouch(ctx); err != nil {
+		return err
+	}
+	switch {
+	case q.Writes, q.Code == jute.Multi, q.Code == jute.Sync:
+		body, err := s.write(ctx, q)
+		return s.reply(q, body, err)
+	case q.Code == jute.CloseSession:
+		_, err := s.commit(ctx, znode.Close)
+		return errors.Join(s.reply(q, nil, err), io.EOF)
+	case q.Code == jute.Auth && q.Scheme != "digest" && q.Scheme != "ip":
+		return errors.Join(s.reply(q, nil, znode.ErrAuthFailed), io.EOF)
+	}
+	s.door.mu.Lock()
+	defer s.door.mu.Unlock()
+	body, err := s.readLocked(q)
+	return s.replyLocked(q, body, err)
+}
+
+// vouch tells the active node that the client lives, unless it was told within a tenth of the timeout. A
+// client that has had no answer for two thirds of it stops relying on its locks, and that must be before
+// the session ends. So a node that is cut off from the others must not even answer a ping.
+func (s *session) vouch(ctx context.Context) error {
+	now := time.Now()
+	if now.Sub(s.vouched) < s.Timeout/10 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout/5)
+	defer cancel()
+	if err := s.door.cfg.Quorum.Vouch(ctx, s.Session); err != nil && guard.VouchFirst.Holds() {
+		return err
+	}
+	s.vouched = now
+	return nil
+}
+
+func (s *session) reply(q jute.Request, body jute.Fields, err error) error {
+	s.door.mu.Lock()
+	defer s.door.mu.Unlock()
+	return s.replyLocked(q, body, err)
+}
+
+// replyLocked answers with a body or with one of ZooKeeper's errors. It returns any other error.
+func (s *session) replyLocked(q jute.Request, body jute.Fields, err error) error {
+	if err != nil && codeOf(err) == 0 {
+		return err
+	}
+	s.out.put(jute.Reply(q.XID, s.door.zxid, codeOf(err), body))
+	return nil
+}
+
+func codeOf(err error) znode.Error {
+	code, _ := errors.AsType[znode.Error](err)
+	return code
+}

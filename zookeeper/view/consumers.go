@@ -1,0 +1,80 @@
+package view
+
+// /consumers has the layout of Kafka 0.8, whose consumers wrote it themselves. Offsets are not in it: the
+// coordinator does not know them.
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/brokersim/brokersim/consumergroup"
+)
+
+// escape returns the name of a znode for any text.
+func escape(s string) string {
+	switch s {
+	case "":
+		return "%"
+	case ".", "..":
+		return strings.ReplaceAll(s, ".", "%2E")
+	}
+	return url.PathEscape(s)
+}
+
+func (w world) consumers() *node {
+	return &node{child: w.group, names: func() (names []string) {
+		for _, id := range w.Image.GroupIDs() {
+			names = append(names, escape(id))
+		}
+		return names
+	}}
+}
+
+func (w world) group(escaped string) *node {
+	id, _ := url.PathUnescape(escaped)
+	kept, ok := w.Image.Group(id)
+	if !ok || escape(id) != escaped {
+		return nil
+	}
+	f, err := consumergroup.FactsOf(kept)
+	if err != nil || f == nil {
+		f = new(consumergroup.Facts)
+	}
+	return holding(map[string]*node{"ids": w.members(f), "owners": owners(f)})
+}
+
+func (w world) members(f *consumergroup.Facts) *node {
+	ids := map[string]*node{}
+	for _, m := range f.Members {
+		n := document(func() object {
+			subscription := object{}
+			topics, _ := f.Subscription(m)
+			for _, t := range topics {
+				subscription[t] = 1
+			}
+			return object{"version": 1, "subscription": subscription, "pattern": "static", "timestamp": name(w.started)}
+		})
+		n.owner = notASession
+		ids[escape(m.ID)] = n
+	}
+	return holding(ids)
+}
+
+func owners(f *consumergroup.Facts) *node {
+	topics, partitions := map[string]*node{}, map[string]map[string]*node{}
+	for _, m := range f.Members {
+		owner := text(m.ID)
+		owner.owner = notASession
+		owned, _ := f.Owned(m)
+		for topic, numbers := range owned {
+			if partitions[topic] == nil {
+				partitions[topic] = map[string]*node{}
+				topics[escape(topic)] = holding(partitions[topic])
+			}
+			for _, p := range numbers {
+				partitions[topic][name(p)] = owner
+			}
+		}
+	}
+	return holding(topics)
+}

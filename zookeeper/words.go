@@ -1,0 +1,87 @@
+package zookeeper
+
+// A connection that begins with four letters instead of a length is answered with text, and closed.
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+)
+
+// version is the release whose protocol is served. Clients choose their requests by it.
+const version = "3.9.0-brokersim"
+
+func isWord(b []byte) bool {
+	return len(b) == 4 && !bytes.ContainsFunc(b, func(r rune) bool { return r < 'a' || r > 'z' })
+}
+
+func (d *Door) answerWord(word string) string {
+	serves, active := d.cfg.Quorum.Role()
+	mode := "follower"
+	if active {
+		mode = "leader"
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case word == "ruok":
+		return "imok"
+	case word == "envi":
+		return "Environment:\nzookeeper.version=" + version + "\n"
+	case !serves:
+		return "This ZooKeeper instance is not currently serving requests\n"
+	case word == "isro":
+		return "rw"
+	case word == "srvr", word == "stat":
+		return d.statLocked(mode, word == "stat")
+	case word == "mntr":
+		return d.monitorLocked(mode)
+	case word == "dump":
+		return dump(d.tree)
+	}
+	return word + " is not executed because it is not in the whitelist.\n"
+}
+
+// statLocked has the lines that programs look for, in ZooKeeper's order.
+func (d *Door) statLocked(mode string, withClients bool) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Zookeeper version: %s\n", version)
+	if withClients {
+		b.WriteString("Clients:\n")
+		for _, id := range slices.Sorted(maps.Keys(d.sessions)) {
+			fmt.Fprintf(&b, " /%v[1](sid=%#x)\n", d.sessions[id].nc.RemoteAddr(), id)
+		}
+		b.WriteString("\n")
+	}
+	fmt.Fprintf(&b, "Connections: %d\nZxid: %#x\nMode: %s\nNode count: %d\n", len(d.sessions), d.zxid, mode, 1+d.descendantsLocked(znode.Root))
+	return b.String()
+}
+
+func (d *Door) monitorLocked(mode string) string {
+	watches, ephemerals, sessions := 0, 0, d.tree.Sessions()
+	for _, s := range d.sessions {
+		watches += len(s.watched.paths)
+	}
+	for _, s := range sessions {
+		ephemerals += len(d.tree.Ephemerals(s.ID))
+	}
+	return fmt.Sprintf("zk_version\t%s\nzk_server_state\t%s\nzk_num_alive_connections\t%d\nzk_global_sessions\t%d\n"+
+		"zk_znode_count\t%d\nzk_watch_count\t%d\nzk_ephemerals_count\t%d\n",
+		version, mode, len(d.sessions), len(sessions), 1+d.descendantsLocked(znode.Root), watches, ephemerals)
+}
+
+func dump(t *znode.Tree) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Sessions (%d):\n", len(t.Sessions()))
+	for _, s := range t.Sessions() {
+		fmt.Fprintf(&b, "%#x:\t%dms\n", s.ID, s.Timeout.Milliseconds())
+		for _, path := range t.Ephemerals(s.ID) {
+			fmt.Fprintf(&b, "\t%s\n", path)
+		}
+	}
+	return b.String()
+}
