@@ -28,6 +28,7 @@ import (
 	"github.com/brokersim/brokersim/examples/restart-from-disk/restartfromdisk"
 	"github.com/brokersim/brokersim/examples/slow-follower/slowfollower"
 	"github.com/brokersim/brokersim/examples/unclean/unclean"
+	"github.com/brokersim/brokersim/examples/zookeeper/watcher"
 	"github.com/brokersim/brokersim/page"
 )
 
@@ -53,6 +54,7 @@ var All = []Example{
 	{"exactly-once", "a program dies between writing and committing, with transactions and without", exactlyonce.Run},
 	{"reassign", "a partition moves to an added broker under load, step by step", reassign.Run},
 	{"logs-pipeline", "several applications write logs, a group aggregates them in parallel, a broker dies on the way", logspipeline.Run},
+	{"zookeeper", "a ZooKeeper client watches the brokers and a partition while the leader dies", watcher.Run},
 }
 
 // Main is the program of the example called name. Its exit status is 1 if the story broke off or a

@@ -33,7 +33,7 @@ type up struct {
 	allEvents             bool
 	timescale             float64
 	dataDir               string
-	page                  int // port; below 0: none
+	page, zooKeeper       int // port; below 0: none
 
 	brokersSaid, coordinatorsSaid bool // if not, a data directory knows better than the default
 }
@@ -81,6 +81,8 @@ command's standard input. The line "help" lists what there is.`,
 	f.BoolVar(&u.allEvents, "all-events", false, "also narrate transactions that simply commit, and the partitions of internal topics")
 	f.IntVar(&u.page, "page", -1, "show the cluster to a browser on this machine; --page=8080 chooses the port (default: a free one)")
 	f.Lookup("page").NoOptDefVal = "0"
+	f.IntVar(&u.zooKeeper, "zookeeper", -1, "serve ZooKeeper's clients on this machine; --zookeeper=12181 chooses the first port")
+	f.Lookup("zookeeper").NoOptDefVal = "2181"
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
 	return cmd
 }
@@ -108,6 +110,9 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	for _, text := range u.listeners {
 		name, _, _ := strings.Cut(text, "=")
 		fmt.Fprintf(out, "bootstrap servers of %s: %s\n", name, strings.Join(c.AddrsOf(name), ","))
+	}
+	if u.zooKeeper >= 0 {
+		fmt.Fprintf(out, "zookeeper: %s\n", strings.Join(c.ZooKeeperAddrs(), ","))
 	}
 	if u.page >= 0 {
 		server, err := live.Serve(u.page, recorder, func(line string) error { return carryOut(c, line, out) }, stories()...)
@@ -169,6 +174,9 @@ func (u up) options() ([]brokersim.Option, error) {
 	}
 	if u.advertise != "" {
 		opts = append(opts, brokersim.Advertise(u.advertise))
+	}
+	if u.zooKeeper >= 0 {
+		opts = append(opts, brokersim.ZooKeeper(u.zooKeeper))
 	}
 	if u.kafkaTimings {
 		opts = append(opts, brokersim.KafkaTimings())

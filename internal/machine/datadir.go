@@ -49,8 +49,8 @@ type identity struct {
 // and __consumer_offsets has a min.insync.replicas of its own. Up to format 2 they do not say what the
 // options were, which therefore had to stay as they were when the cluster was made. Format 4 adds
 // transactions: markers and .txnindex files in logs, open transactions in their snapshots,
-// __transaction_state, and levels of features in Raft's log; also moves of partitions, and
-// brokers that were added or decommissioned.
+// __transaction_state, and levels of features in Raft's log; also moves of partitions,
+// brokers that were added or decommissioned, and the znodes and sessions of ZooKeeper's clients.
 const dataVersion = 4
 
 // MaxBrokers is the size of the largest cluster.

@@ -1,9 +1,6 @@
 package zookeeper
 
 import (
-	"context"
-	"io"
-	"log"
 	"net"
 	"strings"
 	"testing"
@@ -14,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/gozk"
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
@@ -40,16 +38,11 @@ func (s *story) node(id int32) *brokersim.Node { return s.c.Coordinator().Node(i
 
 // connect returns a client that has a session, and tries these nodes in turn.
 func (s *story) connect(nodes ...int32) *zk.Conn {
-	hosts := new(inTurn)
+	var addrs []string
 	for _, id := range nodes {
-		hosts.addrs = append(hosts.addrs, s.c.ZooKeeperAddrs()[id-1])
+		addrs = append(addrs, s.c.ZooKeeperAddrs()[id-1])
 	}
-	conn, _, err := zk.Connect(hosts.addrs, timeout, zk.WithHostProvider(hosts), zk.WithLogger(log.New(io.Discard, "", 0)),
-		zk.WithDialer(func(network, addr string, limit time.Duration) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(context.Background(), limit)
-			defer cancel()
-			return s.c.Dial(ctx, network, addr)
-		}))
+	conn, _, err := gozk.Connect(s.c, addrs, timeout)
 	s.NoError(err)
 	s.t.Cleanup(conn.Close)
 	s.served(conn)
@@ -59,22 +52,6 @@ func (s *story) connect(nodes ...int32) *zk.Conn {
 // served waits until a client knows all that is committed.
 func (s *story) served(conn *zk.Conn) {
 	s.Eventually(func() bool { _, err := conn.Sync("/"); return err == nil }, time.Minute, 50*time.Millisecond)
-}
-
-// inTurn is a zk.HostProvider that resolves no names.
-type inTurn struct {
-	addrs        []string
-	next, failed int
-}
-
-func (h *inTurn) Init([]string) error { return nil }
-func (h *inTurn) Len() int            { return len(h.addrs) }
-func (h *inTurn) Connected()          { h.failed = 0 }
-func (h *inTurn) Next() (addr string, pause bool) {
-	addr, pause = h.addrs[h.next%len(h.addrs)], h.failed > 0 && h.failed%len(h.addrs) == 0
-	h.next++
-	h.failed++
-	return addr, pause
 }
 
 func (s *story) create(conn *zk.Conn, path, data string, flags int32) string {
