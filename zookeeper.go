@@ -2,6 +2,7 @@ package brokersim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/machine"
@@ -52,4 +53,11 @@ func (c *config) checkZooKeeper() (errs []error) {
 		}
 	}
 	return nil
+}
+
+// reserved reports whether an option gives the port to some broker.
+func (c *config) reserved(port int) bool {
+	return slices.ContainsFunc(c.roster.Brokers(), func(id int32) bool {
+		return slices.ContainsFunc(c.roster.Addresses(id, c.listeners()), func(a *machine.Address) bool { return a.Port() == port })
+	})
 }
