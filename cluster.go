@@ -34,6 +34,8 @@ type Cluster struct {
 	faults  *faults
 	network *network.Network
 	clients *network.Host
+	links   links
+	dials   atomic.Int64
 	world   *machine.World // what the nodes share
 
 	nodes         []*Node
@@ -52,6 +54,8 @@ type Cluster struct {
 
 	newest newest
 	groups groupBook
+
+	policyChanged atomic.Bool // some cleanup.policy has changed while the cluster ran
 }
 
 // New starts a cluster and returns once every broker is unfenced and every [Topic]
@@ -112,10 +116,16 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 		c.id = data.ClusterID()
 	}
 	c.faults = &faults{events: c.events}
+	c.events.Tap(func(e Event) {
+		if e.Kind == event.ConfigChanged && (e.Data["name"] == "cleanup.policy" || e.Data["name"] == "log.cleanup.policy") {
+			c.policyChanged.Store(true)
+		}
+	})
 	c.network = network.New(c.seed("network"))
 	c.world = &machine.World{
 		Network: c.network, Events: c.events, Log: cfg.logger.Handler(), Label: fmt.Sprintf("%s@%p", c.id, c), Life: c.life,
 	}
+	c.links.all = map[End]*Link{}
 	c.clients = c.network.Host(string(Clients))
 	for i := range cfg.coordinators {
 		n := newNode(c, int32(i+1))

@@ -293,7 +293,7 @@ func (c *Cluster) errorAnswer(m network.Message, code int16) []byte {
 
 // listenerFor returns the name of the listener at which a broker is reached from the host.
 func listenerFor(host string) string {
-	if host == string(Clients) {
+	if network.IsClient(host) {
 		return metadata.ClientListener
 	}
 	return metadata.InternalListener

@@ -1,7 +1,6 @@
 package brokersim
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -10,9 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -185,38 +182,10 @@ func (c *Cluster) AddrsOf(listener string) []string {
 	return addrs
 }
 
-// dialPatience is how long Dial waits for an answer: as long as kgo's own
-// dialer. kgo gives a dial hook a context without a deadline.
-const dialPatience = 10 * time.Second
-
-// Dial connects a client to an address that the cluster gave out, also if its host is
-// [Advertise]d for others and means nothing here. It fits kgo.Dialer and the dial hooks of
-// other clients. With [InMemoryClients] clients need it; otherwise they may dial by themselves
-// whatever they can resolve. If nobody answers, Dial gives up after ten seconds.
-func (c *Cluster) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialPatience)
-	defer cancel()
-	addr = c.behind(addr)
-	if c.cfg.inMemory {
-		conn, err := c.clients.DialContext(ctx, network, addr)
-		if err != nil {
-			clock.Sleep(ctx, errorTakes) // or a client that dials again at once would stop virtual time
-		}
-		return conn, err
+// Listeners returns the names that [Cluster.AddrsOf] knows.
+func (c *Cluster) Listeners() (names []string) {
+	for _, l := range c.cfg.listeners() {
+		names = append(names, l.Name)
 	}
-	var d net.Dialer
-	return d.DialContext(ctx, network, addr)
-}
-
-// behind returns where the broker listens that clients are told to find at addr. Other
-// addresses remain what they are.
-func (c *Cluster) behind(addr string) string {
-	for _, b := range c.brokers() {
-		for _, a := range b.addresses {
-			if a.Advertised() == addr {
-				return a.Bound()
-			}
-		}
-	}
-	return addr
+	return names
 }

@@ -28,8 +28,11 @@ func B(id int32) End { return End(event.BrokerNode(id)) }
 // brokers both count from 1.
 func Q(id int32) End { return End(event.CoordinatorNode(id)) }
 
-// Clients is the end of everything outside the cluster.
+// Clients is the end of everything outside the cluster, including the clients that have a [Link].
 const Clients End = "clients"
+
+// AllNodes stands for every broker and coordinator node, including brokers that are added later.
+const AllNodes End = "all-nodes"
 
 // Cut holds back everything between a and b, in both directions. Connections
 // stay open, nothing arrives, and neither side is told.
@@ -94,7 +97,7 @@ func (n *Network) link(what string, a, b []End, inject func(a, b []string) func(
 	if err := n.c.known(a, b); err != nil {
 		return n.c.faults.impossible(err)
 	}
-	if len(a) == 0 || len(b) == 0 || len(a) == 1 && slices.Equal(a, b) {
+	if len(a) == 0 || len(b) == 0 || len(a) == 1 && slices.Equal(a, b) && a[0] != AllNodes {
 		return n.c.faults.impossible(fmt.Errorf("there is no link between [%s] and [%s]", ends(a), ends(b)))
 	}
 	return n.c.faults.inject("", what, inject(names(a), names(b)))
@@ -115,14 +118,14 @@ func (c *Cluster) ends() []End {
 	for _, n := range c.nodes {
 		all = append(all, Q(n.id))
 	}
-	return all
+	return append(all, c.links.ends()...)
 }
 
 func (c *Cluster) known(groups ...[]End) error {
 	all := c.ends()
 	for _, group := range groups {
 		for _, e := range group {
-			if !slices.Contains(all, e) {
+			if e != AllNodes && !slices.Contains(all, e) {
 				return fmt.Errorf("%q is no end of this network; there are %s", e, ends(all))
 			}
 		}
@@ -140,7 +143,11 @@ func names(es []End) []string {
 
 // ends names ends in words, as in "broker 1, clients".
 func ends(es []End) string {
-	return strings.ReplaceAll(strings.Join(names(es), ", "), "-", " ")
+	words := names(es)
+	for i, name := range words {
+		words[i] = strings.Replace(name, "-", " ", 1)
+	}
+	return strings.Join(words, ", ")
 }
 
 // keyName returns the name of a Kafka API, as in "Produce".

@@ -9,15 +9,16 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
 func TestATransactionOutlivesItsBroker(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
-	shop := client(t, c, kgo.TransactionalID("shop"))
+	shop := franz.Client(t, c, kgo.TransactionalID("shop"))
 
 	require.NoError(t, shop.BeginTransaction())
-	require.NoError(t, shop.ProduceSync(t.Context(), kgo.StringRecord("one pizza")).FirstErr())
+	franz.Write(t, shop, "orders", "one pizza")
 	require.Zero(t, c.Partition("orders", 0).LastStable) // readers wait before the pizza
 
 	old := c.TransactionBroker("shop")
@@ -30,40 +31,26 @@ func TestATransactionOutlivesItsBroker(t *testing.T) {
 
 func TestNobodyReadsWhatAZombieWrote(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
-	place := func(order string) (commit func() error) {
-		shop, tx := client(t, c, kgo.TransactionalID("shop")), c.Records().Producer("shop").Begin()
+	place := func(order string) *franz.Transactions {
+		tx := franz.ReportTransactions(c.Records(), "shop", franz.ByValue)
+		shop := franz.Client(t, c, tx, kgo.TransactionalID("shop"))
 		require.NoError(t, shop.BeginTransaction())
-		r, sent := kgo.StringRecord(order), tx.Sending("orders", order)
-		require.NoError(t, shop.ProduceSync(t.Context(), r).FirstErr())
-		sent.Acked(r.Partition, r.Offset)
-		return func() (err error) {
-			tx.Committing()
-			if err = shop.EndTransaction(t.Context(), kgo.TryCommit); err == nil {
-				tx.Committed()
-			}
-			return err
-		}
+		franz.Write(t, shop, "orders", order)
+		return tx
 	}
 	zombie, successor := place("order 1"), place("order 1")
-	require.Error(t, zombie())
-	require.NoError(t, successor())
-	c.Must(brokersim.TransactionEnded("shop"))
-
-	audit := c.Records().Reader("audit")
-	reader := client(t, c, kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	for _, r := range reader.PollFetches(t.Context()).Records() {
-		audit.Read(r.Topic, r.Partition, r.Offset, string(r.Value))
-	}
-	audit.Finished("orders") // from here on, what was committed and not read is lost
+	require.Error(t, zombie.End(t.Context(), kgo.TryCommit))
+	require.NoError(t, successor.End(t.Context(), kgo.TryCommit))
+	require.Len(t, franz.Audit(t, c, c.Records(), franz.ByValue, "orders"), 1)
 }
 
 func TestATransactionOfADeadProgramTimesOut(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3), brokersim.Feature("transaction.version", 1))
-		shop := client(t, c, kgo.TransactionalID("shop"), kgo.TransactionTimeout(5*time.Second))
+		shop := franz.Client(t, c, kgo.TransactionalID("shop"), kgo.TransactionTimeout(5*time.Second))
 		require.NoError(t, shop.BeginTransaction())
-		require.NoError(t, shop.ProduceSync(t.Context(), kgo.StringRecord("one pizza")).FirstErr())
+		franz.Write(t, shop, "orders", "one pizza")
 		shop.Close()
 
 		c.Must(brokersim.TransactionEnded("shop"))

@@ -3,6 +3,7 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -10,15 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
 )
 
-// Client returns a franz-go client that looks for new leaders at once. By default
-// it would wait 5 s between metadata refreshes and 250 ms between retries.
+// Client returns a franz-go client that looks for new leaders at once. It keeps franz-go's
+// timeouts and limits, so that no retry hides what a broker has done.
 func Client(t testing.TB, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	opts = append(opts, kgo.MetadataMinAge(20*time.Millisecond),
-		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial))...)
+	cl, err := kgo.NewClient(slices.Concat(opts, franz.Eager(), franz.Reach(c))...)
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
 	return cl
@@ -54,7 +54,8 @@ func Values(prefix string, n int) (all []string) {
 	return all
 }
 
-// Consume reads n values of orders from its start.
+// Consume reads n values of orders from its start. Unlike franz.Read it bears no error, and returns a
+// surplus, too.
 func Consume(t testing.TB, c *brokertest.C, n int) (values []string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

@@ -21,21 +21,13 @@ func (h *Host) DialContext(ctx context.Context, network, address string) (net.Co
 		return nil, opError("dial", address, err)
 	}
 	if name == "localhost" || net.ParseIP(name) != nil {
-		return h.dialTCP(ctx, network, address)
+		return h.DialTCP(ctx, network, address)
 	}
 	c, err := h.dial(ctx, name, address)
 	if err != nil {
 		return nil, opError("dial", address, err)
 	}
 	return c, nil
-}
-
-func (h *Host) dialTCP(ctx context.Context, network, address string) (net.Conn, error) {
-	if err := h.currentGate().Pass(); err != nil {
-		return nil, opError("dial", address, err)
-	}
-	var d net.Dialer
-	return d.DialContext(ctx, network, address)
 }
 
 func (h *Host) dial(ctx context.Context, name, address string) (*conn, error) {

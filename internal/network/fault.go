@@ -23,7 +23,9 @@ func (n *Network) Cut(a, b []string) (heal func()) {
 
 // Isolate is a Cut between a host and all others but one, including hosts that do not exist yet.
 func (n *Network) Isolate(host, except string) (heal func()) {
-	matches := func(from, to string) bool { return (from == host) != (to == host) && from != except && to != except }
+	matches := func(from, to string) bool {
+		return (from == host) != (to == host) && !covers(except, from) && !covers(except, to)
+	}
 	return n.add(&fault{matches: matches, apply: func(s *shape) { s.held = true }})
 }
 
@@ -172,7 +174,10 @@ func (n *Network) matching(matches func(from, to string) bool) []end {
 
 func along(from, to []string) func(from, to string) bool {
 	from, to = slices.Clone(from), slices.Clone(to)
-	return func(a, b string) bool { return slices.Contains(from, a) && slices.Contains(to, b) }
+	among := func(names []string, host string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return covers(name, host) })
+	}
+	return func(a, b string) bool { return among(from, a) && among(to, b) }
 }
 
 func between(a, b []string) func(from, to string) bool {

@@ -20,6 +20,7 @@ type Network struct {
 	links     map[[2]string]*link
 	listeners map[string]*listener // memory addresses
 	faults    []*fault
+	tcpDials  []*tcpDial
 	changed   chan struct{} // closed and replaced when waiting dials should try again
 	closed    bool
 	ports     int // the number of the last connection; if in memory, also its ephemeral port

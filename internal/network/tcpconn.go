@@ -273,7 +273,7 @@ func (c *tcpConn) shutRaw(reset bool) {
 	c.host.forget(c)
 }
 
-func (c *tcpConn) route() (from, to string) { return c.host.name, Clients }
+func (c *tcpConn) route() (from, to string) { return c.host.name, c.toPeer.to }
 func (c *tcpConn) dialed() bool             { return true }
 func (c *tcpConn) serial() int              { return c.number }
 

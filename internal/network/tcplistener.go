@@ -10,14 +10,11 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// Clients is the host that every peer of a TCP listener belongs to.
-const Clients = "clients"
-
 // past is a deadline that wakes every goroutine that waits on a socket.
 var past = time.Unix(1, 0)
 
 // A tcpListener accepts real sockets. Their connections obey the faults between their host and
-// Clients.
+// the one that has dialed, which is Clients for all that did not use DialTCP.
 type tcpListener struct {
 	raw    *net.TCPListener
 	host   *Host
@@ -80,7 +77,8 @@ func (l *tcpListener) Accept() (net.Conn, error) {
 // reset or silenced like the host's others, and adopt returns nil.
 func (l *tcpListener) adopt(raw *net.TCPConn) *tcpConn {
 	h, n := l.host, l.host.net
-	toHost, toPeer := n.link(Clients, h.name), n.link(h.name, Clients)
+	peer := n.dialerOf(raw)
+	toHost, toPeer := n.link(peer, h.name), n.link(h.name, peer)
 	n.mu.Lock()
 	n.ports++
 	c := newTCPConn(h, l.gate, raw, toHost, toPeer, n.ports)
@@ -123,6 +121,7 @@ func (l *tcpListener) Close() error {
 func (l *tcpListener) shut() {
 	l.failed.Store(true)
 	l.raw.Close()
+	l.host.net.forgetDials(l.Addr())
 }
 
 // silence makes Accept fail and leaves the socket open: the kernel still establishes connections,

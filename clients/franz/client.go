@@ -1,0 +1,73 @@
+package franz
+
+import (
+	"context"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// A Cluster is a cluster, or one client's link to it.
+type Cluster interface {
+	Addrs() []string
+	Dial(ctx context.Context, network, addr string) (net.Conn, error)
+}
+
+// TB is the part of testing.TB that this package needs.
+type TB interface {
+	Helper()
+	Fatalf(string, ...any)
+	Cleanup(func())
+}
+
+// Reach returns the options with which a client finds the cluster, also in virtual time, and then more.
+func Reach(c Cluster, more ...kgo.Opt) []kgo.Opt {
+	return append([]kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial)}, more...)
+}
+
+// pause is the time between two attempts.
+const pause = 20 * time.Millisecond
+
+// Eager returns the options with which a client looks for a new leader at once. By default it waits 5 s
+// between two looks at the metadata, and that would be what a test measures.
+func Eager() []kgo.Opt {
+	return []kgo.Opt{kgo.MetadataMinAge(pause), kgo.RetryBackoffFn(func(int) time.Duration { return pause })}
+}
+
+// Opts returns the options of a client that does not sleep through a failover: [Reach], [Eager], short
+// timeouts, and then more, which win.
+func Opts(c Cluster, more ...kgo.Opt) []kgo.Opt {
+	return slices.Concat(Reach(c), Eager(), []kgo.Opt{
+		kgo.UnknownTopicRetries(500),             // 10 s: a topic may be a while in the making
+		kgo.RequestRetries(1500),                 // 30 s: the usual 20 would be over before a broker's session is
+		kgo.AlwaysRetryEOF(),                     // a broker that stops hangs up on new connections, too
+		kgo.ProduceRequestTimeout(time.Second),   // these three: after a power loss nobody
+		kgo.RequestTimeoutOverhead(time.Second),  // hangs up, and only a timeout
+		kgo.FetchMaxWait(500 * time.Millisecond), // ends the wait
+	}, more)
+}
+
+// Client returns a client with [Opts] that is closed when the test ends.
+func Client(tb TB, c Cluster, more ...kgo.Opt) *kgo.Client {
+	tb.Helper()
+	cl, err := kgo.NewClient(Opts(c, more...)...)
+	if err != nil {
+		tb.Fatalf("franz-go refuses its options: %v", err)
+	}
+	tb.Cleanup(cl.CloseAllowingRebalance)
+	return cl
+}
+
+// Session is [Client] for a program that consumes and produces in transactions. It reads only what is
+// committed. The options must name a transactional id, a group and its topics.
+func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
+	tb.Helper()
+	s, err := kgo.NewGroupTransactSession(append(Opts(c, kgo.FetchIsolationLevel(kgo.ReadCommitted())), more...)...)
+	if err != nil {
+		tb.Fatalf("franz-go refuses its options: %v", err)
+	}
+	tb.Cleanup(s.CloseAllowingRebalance)
+	return s
+}

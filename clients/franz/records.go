@@ -1,0 +1,91 @@
+package franz
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// patience is how long a function that takes a TB waits.
+const patience = 30 * time.Second
+
+var errGaveUp = fmt.Errorf("gave up after %v", patience)
+
+// patient does not build on the test's context, which has ended when a clean-up runs.
+func patient() (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(context.Background(), patience, errGaveUp)
+}
+
+// Write produces a record for each value, and waits up to 30 seconds until all are acknowledged.
+func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
+	tb.Helper()
+	ctx, cancel := patient()
+	defer cancel()
+	// ProduceSync would outlast ctx: an idempotent client does not give up what it has sent.
+	results := make(chan error, len(values))
+	for _, v := range values {
+		cl.Produce(ctx, &kgo.Record{Topic: topic, Value: []byte(v)}, func(_ *kgo.Record, err error) { results <- err })
+	}
+	for acked := range values {
+		err := errGaveUp
+		select {
+		case err = <-results:
+		case <-ctx.Done():
+		}
+		if err != nil {
+			tb.Fatalf("wrote %d of %d records to %q: %v", acked, len(values), topic, err)
+		}
+	}
+}
+
+// Read is [Poll] for 30 seconds at most.
+func Read(tb TB, cl *kgo.Client, n int) []*kgo.Record {
+	tb.Helper()
+	ctx, cancel := patient()
+	defer cancel()
+	records, err := Poll(ctx, cl, n)
+	if err != nil {
+		tb.Fatalf("%v", err)
+	}
+	return records
+}
+
+// Poll returns the client's next n records, and leaves further ones for the next poll. It goes on after
+// errors, as the client does. If ctx ends or the client is closed first, Poll returns what it has, with
+// an error that names the client's last one.
+func Poll(ctx context.Context, cl *kgo.Client, n int) (records []*kgo.Record, err error) {
+	var last string
+	for len(records) < n {
+		fetches := cl.PollRecords(ctx, n-len(records))
+		records = append(records, fetches.Records()...)
+		over := context.Cause(ctx)
+		if fetches.IsClientClosed() {
+			over = kgo.ErrClientClosed
+		}
+		if over != nil && len(records) < n {
+			return records, fmt.Errorf("read %d of %d records of %s: %w%s", len(records), n, consumed(cl), over, last)
+		}
+		if err := fetches.Err(); err != nil && !errors.Is(err, ctx.Err()) {
+			last = fmt.Sprintf("; the last error was: %v", err)
+		}
+	}
+	return records, nil
+}
+
+func consumed(cl *kgo.Client) string {
+	if topics := cl.GetConsumeTopics(); len(topics) > 0 {
+		return fmt.Sprintf("%q", topics)
+	}
+	return "no topic (see kgo.ConsumeTopics)"
+}
+
+// Values returns the values of records, to compare them.
+func Values(records []*kgo.Record) (values []string) {
+	for _, r := range records {
+		values = append(values, string(r.Value))
+	}
+	return values
+}

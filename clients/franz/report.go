@@ -1,0 +1,111 @@
+package franz
+
+import (
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/history"
+)
+
+// An ID tells the records of a topic apart. Two with the same id are one record that is doubled.
+type ID func(*kgo.Record) string
+
+// ByKey is the ID of records whose keys differ.
+func ByKey(r *kgo.Record) string { return string(r.Key) }
+
+// ByValue is the ID of records whose values differ.
+func ByValue(r *kgo.Record) string { return string(r.Value) }
+
+// Report returns an option for one client, which then tells the history under that name what it sends,
+// what is acknowledged, and what its polls return. Either all producers of a topic report, or none.
+//
+// franz-go does not tell an option how a transaction ends, so each record of one counts as perhaps
+// committed: it can be found doubled, but not lost before it was read. See [ReportTransactions].
+func Report(h *history.Records, name string, id ID) kgo.Opt {
+	return kgo.WithHooks(newReporter(h, name, id))
+}
+
+// A reporter is the hooks of one client.
+type reporter struct {
+	producer *history.Producer
+	reader   *history.Reader
+	id       ID
+	toldEnds bool // of transactions
+
+	// Set before the client runs.
+	client                 *kgo.Client
+	group                  string
+	transactional, unacked bool
+
+	mu     sync.Mutex
+	sends  map[*kgo.Record]*history.Send // that wait for an answer
+	open   *history.Transaction          // nil until it has a record
+	polled []input                       // since the last transaction ended
+}
+
+type input struct {
+	topic     string
+	partition int32
+	offset    int64
+}
+
+func newReporter(h *history.Records, name string, id ID) *reporter {
+	return &reporter{producer: h.Producer(name), reader: h.Reader(name), id: id, sends: map[*kgo.Record]*history.Send{}}
+}
+
+// OnNewClient implements [kgo.HookNewClient].
+func (p *reporter) OnNewClient(cl *kgo.Client) {
+	p.client = cl
+	p.group, _ = cl.OptValue(kgo.ConsumerGroup).(string)
+	p.transactional, _ = cl.OptValues(kgo.TransactionalID)[1].(bool)
+	p.unacked = cl.OptValue(kgo.RequiredAcks) == kgo.NoAck()
+}
+
+// OnProduceRecordPartitioned implements [kgo.HookProduceRecordPartitioned]. The client calls it under the
+// partition's lock, so goroutines that share a client report in the order that the log must have.
+func (p *reporter) OnProduceRecordPartitioned(r *kgo.Record, _ int32) {
+	id := p.id(r)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case !p.transactional:
+		p.sends[r] = p.producer.Sending(r.Topic, id)
+	case p.toldEnds:
+		p.sends[r] = p.openLocked().Sending(r.Topic, id)
+	default:
+		perhaps := p.producer.Begin()
+		p.sends[r] = perhaps.Sending(r.Topic, id)
+		perhaps.Committing()
+	}
+}
+
+// OnProduceRecordUnbuffered implements [kgo.HookProduceRecordUnbuffered].
+func (p *reporter) OnProduceRecordUnbuffered(r *kgo.Record, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.sends[r]; s != nil && err == nil && !p.unacked {
+		s.Acked(r.Partition, r.Offset)
+	}
+	delete(p.sends, r)
+}
+
+// OnFetchRecordUnbuffered implements [kgo.HookFetchRecordUnbuffered].
+func (p *reporter) OnFetchRecordUnbuffered(r *kgo.Record, polled bool) {
+	if !polled || r.Attrs.IsControl() {
+		return
+	}
+	p.reader.Read(r.Topic, r.Partition, r.Offset, p.id(r))
+	if p.toldEnds {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.polled = append(p.polled, input{r.Topic, r.Partition, r.Offset})
+	}
+}
+
+func (p *reporter) openLocked() *history.Transaction {
+	if p.open == nil {
+		p.open = p.producer.Begin()
+	}
+	return p.open
+}

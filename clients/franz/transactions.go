@@ -1,0 +1,89 @@
+package franz
+
+import (
+	"context"
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/history"
+)
+
+// Transactions is an option for one transactional client, whose transactions must all be ended through it.
+type Transactions struct {
+	kgo.Opt
+	reporter *reporter
+}
+
+// ReportTransactions is [Report] with the outcome of each transaction. So the history also finds lost
+// commits, dirty reads, half transactions, and the inputs that a session has skipped or repeated.
+//
+//	tx := franz.ReportTransactions(c.Records(), "shop", franz.ByValue)
+//	shop := franz.Client(t, c, tx, kgo.TransactionalID("shop"))
+//	... begin and produce as ever, and then
+//	err := tx.End(ctx, kgo.TryCommit)
+func ReportTransactions(h *history.Records, name string, id ID) *Transactions {
+	p := newReporter(h, name, id)
+	p.toldEnds = true
+	return &Transactions{Opt: kgo.WithHooks(p), reporter: p}
+}
+
+var errNotGiven = errors.New("the client does not report here: add the result of franz.ReportTransactions to its options")
+
+// End flushes or aborts what the client has buffered, and calls its EndTransaction.
+func (t *Transactions) End(ctx context.Context, commit kgo.TransactionEndTry) error {
+	cl := t.reporter.client
+	if cl == nil {
+		return errNotGiven
+	}
+	settle := cl.AbortBufferedRecords
+	if commit {
+		settle = cl.Flush
+	}
+	if err := settle(ctx); err != nil {
+		return err
+	}
+	tx, _ := t.reporter.ending(commit)
+	err := cl.EndTransaction(ctx, commit)
+	t.reporter.ended(tx, commit, err == nil)
+	return err
+}
+
+// EndSession calls the session's End. What was polled since the last one is the transaction's input.
+func (t *Transactions) EndSession(ctx context.Context, s *kgo.GroupTransactSession, commit kgo.TransactionEndTry) (committed bool, err error) {
+	if t.reporter.client != s.Client() {
+		return false, errNotGiven
+	}
+	tx, inputs := t.reporter.ending(commit)
+	for _, in := range inputs {
+		tx.Consumed(t.reporter.group, in.topic, in.partition, in.offset)
+	}
+	committed, err = s.End(ctx, commit)
+	t.reporter.ended(tx, commit, err == nil && committed == bool(commit))
+	return committed, err
+}
+
+// ending reports that the open transaction is about to be ended, and returns it with its inputs.
+func (p *reporter) ending(commit kgo.TransactionEndTry) (*history.Transaction, []input) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	tx, inputs := p.openLocked(), p.polled
+	p.polled = nil
+	if commit {
+		tx.Committing()
+	}
+	return tx, inputs
+}
+
+// ended reports the outcome if it is the one that was asked for. Any other stays unknown: a commit may
+// have come before the abort that follows its failure.
+func (p *reporter) ended(tx *history.Transaction, commit kgo.TransactionEndTry, asAsked bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.open = nil
+	if asAsked && commit == kgo.TryCommit {
+		tx.Committed()
+	} else if asAsked {
+		tx.Aborted()
+	}
+}

@@ -1,0 +1,22 @@
+package network
+
+import "strings"
+
+// Clients is the host of every client that has none of its own. In a fault it stands for all clients.
+const Clients = "clients"
+
+// Nodes stands in a fault for every host that is no client's, including those that do not exist yet.
+const Nodes = "all-nodes"
+
+const clientPrefix = "client-"
+
+// Client returns the name of a host for one client alone.
+func Client(name string) string { return clientPrefix + name }
+
+// IsClient reports whether a host is Clients, or that of one client.
+func IsClient(host string) bool { return host == Clients || strings.HasPrefix(host, clientPrefix) }
+
+// covers reports whether a name in a fault stands for the host.
+func covers(name, host string) bool {
+	return name == host || name == Clients && IsClient(host) || name == Nodes && !IsClient(host)
+}
