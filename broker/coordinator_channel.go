@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"sync"
 	"syscall"
 	"time"
@@ -26,6 +27,7 @@ type coordinatorChannel struct {
 	limit time.Duration // how long one node may take to answer; 0: see deliver
 	pass  func() error  // the gate
 
+	serial  bool           // see newSessionChannel
 	clients []*wire.Client // one for each node
 
 	mu  sync.Mutex
@@ -33,13 +35,21 @@ type coordinatorChannel struct {
 }
 
 func newCoordinatorChannel(cfg Config, q *coordinators, purpose uint64, limit time.Duration) *coordinatorChannel {
-	c := &coordinatorChannel{
-		nodes: q, limit: limit, pass: cfg.Gate.Pass, rng: rand.New(rand.NewPCG(cfg.Seed, purpose)),
-	}
-	for _, addr := range q.addrs {
+	return (&coordinatorChannel{nodes: q, limit: limit}).connect(cfg, purpose)
+}
+
+// newSessionChannel returns a channel for one goroutine, whose answers have no fields of bytes. It reads them
+// itself, and a request that is under way ends with Close, not with its context.
+func newSessionChannel(cfg Config, q *coordinators, purpose uint64, limit time.Duration) *coordinatorChannel {
+	return (&coordinatorChannel{nodes: q, limit: limit, serial: true}).connect(cfg, purpose)
+}
+
+func (c *coordinatorChannel) connect(cfg Config, purpose uint64) *coordinatorChannel {
+	c.pass, c.rng = cfg.Gate.Pass, rand.New(rand.NewPCG(cfg.Seed, purpose))
+	for _, addr := range c.nodes.addrs {
 		c.clients = append(c.clients, wire.NewClient(wire.ClientConfig{
-			ClientID: event.BrokerNode(cfg.ID),
-			Dial:     func(ctx context.Context) (net.Conn, error) { return cfg.Dial(ctx, "tcp", addr) },
+			ClientID: event.BrokerNode(cfg.ID), OneAtATime: c.serial,
+			Dial: func(ctx context.Context) (net.Conn, error) { return cfg.Dial(ctx, "tcp", addr) },
 		}))
 	}
 	return c
@@ -128,24 +138,31 @@ func (c *coordinatorChannel) try(ctx context.Context, node int, req kmsg.Request
 // era ends.
 func (c *coordinatorChannel) ask(ctx context.Context, node int, req kmsg.Request, limit time.Duration, era context.Context) (kmsg.Response, error) {
 	client := c.clients[node]
-	try, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(era, cancel)()
-	if limit > 0 {
-		var stop context.CancelFunc
-		try, stop = context.WithTimeout(try, limit)
-		defer stop()
-	}
-	resp, err := client.Do(try, req)
+	resp, err := c.exchange(ctx, client, req, limit, era)
 	switch {
 	case err == nil:
 		return resp, nil
-	case ctx.Err() == nil && errors.Is(try.Err(), context.DeadlineExceeded):
+	case ctx.Err() == nil && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)):
 		// The peer may be gone without having closed the connection: a new one would tell.
 		c.nodes.unanswered(node, time.Now().Add(2*c.limit))
 		client.Disconnect()
 	}
 	return nil, fmt.Errorf("%s: %w", c.nodes.addrs[node], err)
+}
+
+func (c *coordinatorChannel) exchange(ctx context.Context, client *wire.Client, req kmsg.Request, limit time.Duration, era context.Context) (kmsg.Response, error) {
+	if c.serial {
+		return client.DoWithin(era, req, limit-limit/9)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(era, cancel)()
+	if limit > 0 {
+		var stop context.CancelFunc
+		ctx, stop = context.WithTimeout(ctx, limit)
+		defer stop()
+	}
+	return client.Do(ctx, req)
 }
 
 // backOff pauses after every node was tried: long enough not to spin while there is no active

@@ -43,6 +43,7 @@ type metadataFollower struct {
 	registered <-chan struct{} // closed once epoch is known
 	changed    func(change)
 	shown      func(*metadata.Image) // called after an image was published
+	quiet      int                   // polls in a row that had no news
 }
 
 // A change is a step from one image to the next.
@@ -87,10 +88,20 @@ func (f *metadataFollower) run(ctx context.Context) error {
 	}
 }
 
+// After quietPolls without news, a poll of the active node waits longPoll times as long. It need not
+// notice that node's silence: the heartbeats do, and end its era.
+const quietPolls, longPoll = 10, 20
+
 // poll asks one node for the entries that come next, and applies them.
 func (f *metadataFollower) poll(ctx context.Context, node int) error {
-	_, era := f.channel.nodes.believed()
-	resp, err := f.channel.ask(ctx, node, f.request(), f.channel.limit, era)
+	active, era := f.channel.nodes.believed()
+	wait := f.wait
+	if f.quiet >= quietPolls && node == active {
+		wait *= longPoll
+	}
+	quiet := f.quiet
+	f.quiet = 0
+	resp, err := f.channel.ask(ctx, node, f.request(wait), f.channel.limit+wait-f.wait, era)
 	if err != nil {
 		if era.Err() != nil && ctx.Err() == nil {
 			return nil // another node may be active now, and is preferred
@@ -109,10 +120,13 @@ func (f *metadataFollower) poll(ctx context.Context, node int) error {
 		f.advance(change{after: im, whole: true})
 		return nil
 	}
+	if len(p.RecordBatches) == 0 {
+		f.quiet = quiet + 1
+	}
 	return f.take(p)
 }
 
-func (f *metadataFollower) request() *kmsg.FetchRequest {
+func (f *metadataFollower) request(wait time.Duration) *kmsg.FetchRequest {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.FetchOffset = f.next.Offset() + 1
 	p.PartitionMaxBytes = metadataFetchBytes
@@ -123,7 +137,7 @@ func (f *metadataFollower) request() *kmsg.FetchRequest {
 	req.Version = 17
 	req.ClusterID = &f.cluster
 	req.ReplicaState.ID, req.ReplicaState.Epoch = f.self, f.epoch()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(f.wait.Milliseconds()), 1, metadataFetchBytes
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(min(wait, time.Hour).Milliseconds()), 1, metadataFetchBytes
 	req.SessionEpoch = -1 // no fetch session
 	req.Topics = append(req.Topics, t)
 	return req

@@ -20,7 +20,9 @@ func (b *Broker) connectParts() {
 		b.channels = append(b.channels, c)
 		return c
 	}
-	heartbeats, following, altering := channel(session/2), channel(cfg.config().ReplicaFetchWaitMax+session/2), channel(session)
+	heartbeats := newSessionChannel(cfg, nodes, 1, session/2)
+	b.channels = append(b.channels, heartbeats)
+	following, altering := channel(cfg.config().ReplicaFetchWaitMax+session/2), channel(session)
 	b.requests = channel(session)
 	relays, beats := channel(0), channel(session)
 

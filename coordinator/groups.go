@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokersim/brokersim/consumergroup"
@@ -19,6 +20,8 @@ import (
 // when somebody asks for it. The goroutine run owns all fields below signs. It waits for nothing
 // but events: proposals are committed on goroutines of the term, and their outcomes are events too.
 type groups struct {
+	none atomic.Bool // run waits and has no machine, so signs of life can wait for the next request
+
 	a    *active
 	in   chan groupRequest
 	out  chan outcome
@@ -97,6 +100,9 @@ func (t *groups) alive(broker int32, now time.Time) {
 	t.mu.Lock()
 	t.signs[broker] = now
 	t.mu.Unlock()
+	if t.none.Load() {
+		return
+	}
 	select {
 	case t.poke <- struct{}{}:
 	default:
@@ -116,8 +122,10 @@ func (t *groups) run() {
 		if next := t.due.first(); !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
+		t.none.Store(len(t.machines) == 0)
 		select {
 		case r := <-t.in:
+			t.none.Store(false)
 			t.listen(time.Now())
 			t.handle(r, time.Now())
 		case o := <-t.out:

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/brokersim/brokersim/coordinator/raftnet"
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
@@ -85,8 +86,7 @@ type Node struct {
 	cancel context.CancelFunc
 
 	store     durable
-	stream    *stream
-	transport *transport
+	transport *raftnet.Transport
 	raft      atomic.Pointer[raft.Raft] // nil only during Start
 	fsm       *fsm
 	history   *history
@@ -154,9 +154,9 @@ func newNode(cfg Config) *Node {
 			}
 		}}
 	n.fsm.znodes.Store(znode.NewTree())
-	n.stream = newStream(cfg.Raft, n.peer(cfg.ID).Raft, cfg.Dial)
+	n.transport = raftnet.New(raftnet.Config{Listener: cfg.Raft, Addr: n.peer(cfg.ID).Raft, Dial: cfg.Dial, Timeout: cfg.RaftTimeout, Leads: n.leads})
 	n.server = wire.NewServer(wire.ServerConfig{
-		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions,
+		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions, Prompt: prompt,
 		MaxRequestBytes: cfg.Broker.SocketRequestMaxBytes + wire.EnvelopeRoom, Logger: n.logger, OnClose: n.connClosed,
 	})
 	return n
@@ -244,15 +244,11 @@ func (n *Node) Close() error {
 		n.mu.Lock()
 		n.ended = true
 		n.mu.Unlock()
-		n.stream.Close()
+		n.transport.Close()
 		if r := n.raft.Load(); r != nil {
-			_ = r.Shutdown().Error() // also closes the transport
+			_ = r.Shutdown().Error()
 		}
-		if n.transport != nil {
-			n.transport.CloseStreams()
-			n.transport.Close()
-		}
-		n.stream.wait()
+		n.transport.Wait()
 		n.server.Close()
 		n.wg.Wait()
 		if n.store != nil {

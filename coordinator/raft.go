@@ -12,24 +12,9 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// startRaft starts Raft on the node's store, stream and fsm.
+// startRaft starts Raft on the node's store, transport and fsm.
 func (n *Node) startRaft() error {
 	log := newRaftLogger(n.logger)
-	timeout := n.cfg.RaftTimeout
-	n.transport = &transport{
-		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream: n.stream, MaxPool: 3, Timeout: 2 * timeout, Logger: log,
-			// No pipelining. A pipeline whose reader has given up, because the follower refused an
-			// entry or knows a newer term, blocks its writer for ever: that follower gets nothing
-			// more, and Shutdown waits for the writer.
-			MaxRPCsInFlight: 1,
-		}),
-		ctx: n.ctx, limit: timeout / 2,
-		leads: func(term uint64) bool {
-			r := n.raft.Load()
-			return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term
-		},
-	}
 	notices := make(chan bool)
 	// This needs a goroutine of its own, because a disk that fails during the
 	// start ends the goroutine.
@@ -139,6 +124,7 @@ func (n *Node) lead() {
 		case <-n.quorum.turned:
 		case <-n.ctx.Done():
 		}
+		n.pace()
 		if a != nil {
 			n.active.Store(nil)
 			a.stop()
@@ -151,6 +137,27 @@ func (n *Node) lead() {
 		if turn, leading := n.quorum.mine(); leading {
 			a = n.takeOver(turn)
 		}
+	}
+}
+
+// leads reports whether this node leads in a term.
+func (n *Node) leads(term uint64) bool {
+	r := n.raft.Load()
+	return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term
+}
+
+// pace has a leader send its heartbeats after a quarter to a half of its followers' timeout. Raft sends them
+// after a tenth to a fifth of the leader's own, which means nothing else while it leads.
+func (n *Node) pace() {
+	r := n.raft.Load()
+	c := r.ReloadableConfig()
+	c.HeartbeatTimeout = n.cfg.RaftTimeout
+	if _, leading := n.quorum.mine(); leading {
+		c.HeartbeatTimeout = n.cfg.RaftTimeout * 5 / 2
+	}
+	c.ElectionTimeout = c.HeartbeatTimeout
+	if err := r.ReloadConfig(c); err != nil {
+		n.logger.Warn("Raft keeps its pace", "error", err)
 	}
 }
 

@@ -32,6 +32,10 @@ func acceptedVersions(key int16) (low, high int16, ok bool) {
 	return 0, 0, false
 }
 
+// prompt reports whether requests with this key are handled by the goroutine that reads them. Heartbeats
+// are most of what an idle cluster says, and their handler waits for nothing.
+func prompt(key int16) bool { return key == kmsg.BrokerHeartbeat.Int16() }
+
 // Handle answers one request. A request that has to wait, for Raft or for news, does so on a
 // goroutine of its own, and its answer is sent in its turn. So a long poll holds back the answers
 // to later requests on its connection, though not their effects. That is why brokers use one

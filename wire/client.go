@@ -63,12 +63,28 @@ func (c *Client) Do(ctx context.Context, req kmsg.Request) (kmsg.Response, error
 	if frame == nil {
 		return nil, err
 	}
+	return conn.decode(req, *frame)
+}
+
+func (c *clientConn) decode(req kmsg.Request, frame []byte) (kmsg.Response, error) {
 	resp := req.ResponseKind()
-	if _, err := DecodeResponse(*frame, resp); err != nil {
-		conn.fail(err) // after such an answer the stream cannot be trusted
+	if _, err := DecodeResponse(frame, resp); err != nil {
+		c.fail(err) // after such an answer the stream cannot be trusted
 		return nil, err
 	}
 	return resp, nil
+}
+
+// DoWithin is Do for a client with one request at a time, and for a response without fields of bytes. It
+// fails with os.ErrDeadlineExceeded or context.DeadlineExceeded if that takes longer than within, or up to an
+// eighth longer. It costs no context and no frame (TestAnIdleHourIsCheap in bench).
+func (c *Client) DoWithin(ctx context.Context, req kmsg.Request, within time.Duration) (kmsg.Response, error) {
+	conn, frame, err := c.exchange(ctx, req, within, false)
+	if frame == nil {
+		return nil, err
+	}
+	defer giveBuffer(frame)
+	return conn.decode(req, *frame)
 }
 
 // DoZeroCopy is Do for large responses. If the client is for one request at a time and its

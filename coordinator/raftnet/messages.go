@@ -1,0 +1,150 @@
+package raftnet
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// A kind is that of a request and of its answer. All nodes are one program, so there are no versions.
+type kind byte
+
+const (
+	appendEntries kind = iota
+	requestVote
+	requestPreVote
+	installSnapshot
+	timeoutNow
+)
+
+// request returns an empty one, or nil.
+func (k kind) request() any {
+	switch k {
+	case appendEntries:
+		return new(raft.AppendEntriesRequest)
+	case requestVote:
+		return new(raft.RequestVoteRequest)
+	case requestPreVote:
+		return new(raft.RequestPreVoteRequest)
+	case installSnapshot:
+		return new(raft.InstallSnapshotRequest)
+	case timeoutNow:
+		return new(raft.TimeoutNowRequest)
+	}
+	return nil
+}
+
+var errMalformed = errors.New("no message of Raft")
+
+// fields writes the fields of a message to buf, or reads them from it. So one list of them serves for both.
+type fields struct {
+	buf          []byte
+	reading, bad bool
+}
+
+func (f *fields) read(message any) error {
+	if f.of(message); f.bad || len(f.buf) > 0 {
+		return errMalformed
+	}
+	return nil
+}
+
+//nolint:staticcheck // Raft still fills in what it calls deprecated
+func (f *fields) of(message any) {
+	switch m := message.(type) {
+	case *raft.AppendEntriesRequest:
+		f.header(&m.RPCHeader).numbers(&m.Term, &m.PrevLogEntry, &m.PrevLogTerm, &m.LeaderCommitIndex).bytes(&m.Leader).entries(&m.Entries)
+	case *raft.AppendEntriesResponse:
+		f.header(&m.RPCHeader).numbers(&m.Term, &m.LastLog).flag(&m.Success).flag(&m.NoRetryBackoff)
+	case *raft.RequestVoteRequest:
+		f.header(&m.RPCHeader).numbers(&m.Term, &m.LastLogIndex, &m.LastLogTerm).bytes(&m.Candidate).flag(&m.LeadershipTransfer)
+	case *raft.RequestVoteResponse:
+		f.header(&m.RPCHeader).numbers(&m.Term).bytes(&m.Peers).flag(&m.Granted)
+	case *raft.RequestPreVoteRequest:
+		f.header(&m.RPCHeader).numbers(&m.Term, &m.LastLogIndex, &m.LastLogTerm)
+	case *raft.RequestPreVoteResponse:
+		f.header(&m.RPCHeader).numbers(&m.Term).flag(&m.Granted)
+	case *raft.InstallSnapshotRequest:
+		f.header(&m.RPCHeader).numbers(&m.Term, &m.LastLogIndex, &m.LastLogTerm, &m.ConfigurationIndex).bytes(&m.Leader).bytes(&m.Peers).bytes(&m.Configuration)
+		number(f, &m.SnapshotVersion)
+		number(f, &m.Size)
+	case *raft.InstallSnapshotResponse:
+		f.header(&m.RPCHeader).numbers(&m.Term).flag(&m.Success)
+	case *raft.TimeoutNowRequest:
+		f.header(&m.RPCHeader)
+	case *raft.TimeoutNowResponse:
+		f.header(&m.RPCHeader)
+	default:
+		f.bad = true
+	}
+}
+
+func (f *fields) header(h *raft.RPCHeader) *fields {
+	number(f, &h.ProtocolVersion)
+	return f.bytes(&h.ID).bytes(&h.Addr)
+}
+
+func (f *fields) entries(all *[]*raft.Log) {
+	n := len(*all)
+	number(f, &n)
+	for i := 0; i < n && !f.bad; i++ {
+		if f.reading {
+			*all = append(*all, new(raft.Log))
+		}
+		l, appended := (*all)[i], int64(0)
+		if !l.AppendedAt.IsZero() {
+			appended = l.AppendedAt.UnixNano()
+		}
+		number(f.numbers(&l.Index, &l.Term).bytes(&l.Data).bytes(&l.Extensions), &l.Type)
+		if number(f, &appended); f.reading && appended != 0 {
+			l.AppendedAt = time.Unix(0, appended)
+		}
+	}
+}
+
+func number[T ~uint8 | ~int | ~int64 | ~uint64](f *fields, v *T) {
+	if !f.reading {
+		f.buf = binary.AppendUvarint(f.buf, uint64(*v))
+		return
+	}
+	u, n := binary.Uvarint(f.buf)
+	*v, f.buf, f.bad = T(u), f.buf[max(n, 0):], f.bad || n <= 0
+}
+
+func (f *fields) numbers(all ...*uint64) *fields {
+	for _, v := range all {
+		number(f, v)
+	}
+	return f
+}
+
+func (f *fields) flag(v *bool) *fields {
+	n := 0
+	if *v {
+		n = 1
+	}
+	if number(f, &n); f.reading {
+		*v = n != 0
+	}
+	return f
+}
+
+// bytes are read into memory of their own, since Raft keeps them, unless they are there already.
+func (f *fields) bytes(b *[]byte) *fields {
+	n := uint64(len(*b))
+	switch number(f, &n); {
+	case !f.reading:
+		f.buf = append(f.buf, *b...)
+	case n > uint64(len(f.buf)):
+		f.bad = true
+	default:
+		if !bytes.Equal(*b, f.buf[:n]) {
+			*b = bytes.Clone(f.buf[:n])
+		}
+		f.buf = f.buf[n:]
+	}
+	return f
+}
