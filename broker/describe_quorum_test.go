@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -49,6 +50,17 @@ func TestClientsCanDescribeTheQuorum(t *testing.T) {
 		first := ask()
 		c.kill(c.coordinators[first])
 		require.NotEqual(t, first, ask())
+
+		c.createTopic("orders", [][]int32{{1}})
+		time.Sleep(time.Second)
+		resp, err := describeQuorumRequest(metadataTopic, 0).RequestWith(t.Context(), client)
+		require.NoError(t, err)
+		p := resp.Topics[0].Partitions[0]
+		for _, v := range p.CurrentVoters {
+			require.Equal(t, v.ReplicaID != first, v.LogEndOffset == p.HighWatermark, "only the dead node lags")
+		}
+		require.Len(t, p.Observers, 2)
+		require.Equal(t, p.HighWatermark, p.Observers[1].LogEndOffset)
 	})
 }
 

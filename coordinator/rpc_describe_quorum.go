@@ -2,7 +2,9 @@ package coordinator
 
 import (
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -14,8 +16,8 @@ import (
 
 // DescribeQuorum (55), also in an Envelope, versions 0 to 2: which nodes vote, which one is active,
 // and in which term. As in Kafka, a request that names anything but the metadata log is refused for
-// each partition. Not supported: observers, and how far the other nodes have come, which Raft does
-// not reveal (-1).
+// each partition. Brokers are the observers. Of one that is behind it is not known when it was last
+// caught up (-1).
 //
 // Versions: 1 times; 2 messages, and the nodes' addresses.
 
@@ -51,14 +53,29 @@ func (a *active) describeQuorum(req *kmsg.DescribeQuorumRequest) (kmsg.Response,
 
 func (a *active) quorumState(newest int64, rp *kmsg.DescribeQuorumResponseTopicPartition) {
 	rp.LeaderID, rp.LeaderEpoch, rp.HighWatermark = a.n.cfg.ID, int32(a.term), newest+1
-	for _, p := range a.n.cfg.Peers {
-		v := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
-		v.ReplicaID, v.LogEndOffset = p.ID, -1
-		if p.ID == a.n.cfg.ID {
-			now := time.Now().UnixMilli()
-			v.LogEndOffset, v.LastFetchTimestamp, v.LastCaughtUpTimestamp = newest+1, now, now
+	replica := func(id int32, has int64, heard time.Time) kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
+		v := kmsg.DescribeQuorumResponseTopicPartitionReplicaState{ReplicaID: id, LogEndOffset: -1, LastFetchTimestamp: -1, LastCaughtUpTimestamp: -1}
+		if !heard.IsZero() {
+			v.LogEndOffset, v.LastFetchTimestamp = min(has, newest)+1, heard.UnixMilli() // entries that change nothing do not count
 		}
-		rp.CurrentVoters = append(rp.CurrentVoters, v)
+		if has >= newest {
+			v.LastCaughtUpTimestamp = v.LastFetchTimestamp
+		}
+		return v
+	}
+	for _, p := range a.n.cfg.Peers {
+		progress := a.n.transport.Progress(p.Raft)
+		if p.ID == a.n.cfg.ID {
+			progress.Has, progress.Heard = uint64(newest), time.Now()
+		}
+		rp.CurrentVoters = append(rp.CurrentVoters, replica(p.ID, int64(progress.Has), progress.Heard))
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(a.sessions.live)) {
+		if s := a.sessions.live[id]; s.applied >= 0 {
+			rp.Observers = append(rp.Observers, replica(id, s.applied, s.since))
+		}
 	}
 }
 

@@ -40,14 +40,16 @@ type Transport struct {
 	heartbeat atomic.Pointer[func(raft.RPC)]
 	serving   sync.WaitGroup
 
-	mu    sync.Mutex
-	conns map[*conn]bool // all that are open; nil once closed
-	idle  map[raft.ServerAddress][]*conn
+	mu       sync.Mutex
+	conns    map[*conn]bool // all that are open; nil once closed
+	idle     map[raft.ServerAddress][]*conn
+	progress map[raft.ServerAddress]Progress
 }
 
 // New returns a Transport that owns the listener.
 func New(cfg Config) *Transport {
 	t := &Transport{cfg: cfg, requests: make(chan raft.RPC), conns: map[*conn]bool{}, idle: map[raft.ServerAddress][]*conn{}}
+	t.progress = map[raft.ServerAddress]Progress{}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.serving.Go(t.accept)
 	return t
@@ -89,6 +91,9 @@ func (*Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft
 func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	for pause := t.cfg.Timeout / 64; ; pause = min(2*pause, t.cfg.Timeout/2) {
 		err := t.ask(to, appendEntries, req, resp, nil)
+		if err == nil && resp.Success && !isHeartbeat(req) {
+			t.accepted(to, req)
+		}
 		if err == nil || isHeartbeat(req) || !t.cfg.Leads(req.Term) || clock.Sleep(t.ctx, pause) != nil {
 			return err
 		}

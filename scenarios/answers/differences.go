@@ -16,7 +16,7 @@ var differences = map[string]string{
 	"fetch one batch of two aborted transactions":                "only those are listed that touch what is returned; Kafka goes on to the next entry of its offset index",
 
 	"ApiVersions":               "it lists the versions of Kafka 4.4, and only the requests and features that it has",
-	"DescribeQuorum":            "offsets and times of the voters that follow are -1, unknown, and brokers are not listed as observers: its Raft library keeps the progress of followers to itself",
+	"DescribeQuorum":            "brokers are listed as observers; in the recorded cluster each broker is a voter itself",
 	"StreamsGroupDescribe":      "it is refused in an answer; Kafka 4.1 does not list the request, and hangs up",
 	"AlterUserSCRAMCredentials": "a password is refused, since nobody can log in with it; Kafka stores it",
 
