@@ -30,7 +30,7 @@ often: ## what depends on timing, a hundred times over
 
 .PHONY: sim
 sim: ## whole clusters through misfortunes drawn from SEEDS seeds (default 100), from SEED on
-	$(GO) test -tags $(TAGS) -timeout 60m ./simulation -seeds $(or $(SEEDS),100) -seed $(or $(SEED),1)
+	$(GO) run ./simulation/night -seeds $(or $(SEEDS),100) -seed $(or $(SEED),1)
 
 .PHONY: kills
 kills: ## kill `brokersim up` for SECONDS (default 60), with clients beside it; SEED repeats the moments

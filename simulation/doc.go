@@ -65,7 +65,7 @@
 // order in which they run, and it is not seeded. So the same seed gives the same sort
 // of run, not the same run. What fails once in ten runs of a seed is found with -count.
 //
-//	go test -tags synctests ./simulation -seeds 500        (or: make sim SEEDS=500)
+//	make sim SEEDS=10000        (./night: on every core; a red run goes into seeds.txt)
 //	go test -tags synctests ./simulation -run TestSimulation -seed 94 -seeds 1 -count 20
 //
 // The tests also show that all of these checks can fail: they find wrong

@@ -63,5 +63,6 @@ func (d *deed) reassign(admin *kadm.Client, p brokersim.PartitionState, to []int
 	ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
 	defer cancel()
 	answers, err := admin.AlterPartitionAssignments(ctx, kadm.AlterPartitionAssignmentsReq{p.Topic: {p.Partition: to}})
+	d.counted = cmp.Or(err, answers.Error()) != nil // one deed makes all moves, and each counts that is accepted
 	d.say("%s-%d to %v (error: %v)", p.Topic, p.Partition, to, cmp.Or(err, answers.Error()))
 }

@@ -30,14 +30,15 @@ type nemesis struct {
 	rotten map[int32]bool  // brokers whose disk was damaged, which may be found much later
 	// refusals are the errors that the nemesis had a broker's disk return during its present life.
 	refusals map[int32][]error
-	slow     map[int32]int // how many faults make a broker's disk slow
-	done     []string      // the schedule
+	slow     map[int32]int  // how many faults make a broker's disk slow
+	done     []string       // the schedule
+	kinds    map[string]int // how many deeds of each name are in it
 }
 
 func newNemesis(r *run) *nemesis {
 	n := &nemesis{
 		run: r, rng: rand.New(rand.NewPCG(r.plan.Seed, 2)), busy: map[string]bool{}, lossy: map[int32]int64{}, rotten: map[int32]bool{},
-		refusals: map[int32][]error{}, slow: map[int32]int{},
+		refusals: map[int32][]error{}, slow: map[int32]int{}, kinds: map[string]int{},
 	}
 	for _, f := range slices.Concat(menu, groupMenu, transactionMenu) {
 		if slices.Contains(r.plan.Faults, f.name) {
@@ -158,6 +159,8 @@ type deed struct {
 	name  string
 	rng   *rand.Rand
 	lasts time.Duration
+
+	counted bool // among the nemesis's kinds
 }
 
 // say adds a line to the schedule.
@@ -166,6 +169,10 @@ func (d *deed) say(format string, args ...any) {
 	d.n.mu.Lock()
 	defer d.n.mu.Unlock()
 	d.n.done = append(d.n.done, line)
+	if !d.counted {
+		d.counted = true
+		d.n.kinds[d.name]++
+	}
 }
 
 // wait waits for as long as the fault lasts.

@@ -26,11 +26,18 @@ const patience = time.Minute
 // A Result is the outcome of a run.
 type Result struct {
 	Plan     Plan
+	Extent   Extent
 	Tally    Tally
 	Counts   history.Counts // of the topics of transactions
 	Wrong    []error
 	Schedule string // what the nemesis did, and when
 	Report   string // the cluster and its last events; only if something is wrong
+}
+
+// An Extent is how much a run has tried.
+type Extent struct {
+	Simulated time.Duration
+	Faults    map[string]int // that took place, by kind
 }
 
 // String returns everything that helps to understand a failure.
@@ -79,6 +86,7 @@ func Run(t *testing.T, plan Plan) Result {
 	result := Result{Plan: plan, Tally: tally, Counts: r.records.Count(), Wrong: slices.Concat(r.bad, wrong, r.records.Broken())}
 	if r.nemesis != nil {
 		result.Schedule = r.nemesis.schedule()
+		result.Extent = Extent{time.Since(r.begun), r.nemesis.kinds}
 	}
 	if len(result.Wrong) > 0 {
 		result.Report = r.first + s.said.String()

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"testing"
@@ -30,6 +31,8 @@ func playSeeds(t *testing.T, n uint64, with func(simulation.Plan) simulation.Pla
 	for seed := *from; seed < *from+n; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			result := play(t, with(simulation.FromSeed(seed)))
+			extent, _ := json.Marshal(result.Extent)
+			t.Logf("extent: %s", extent) // for ./night
 			if len(result.Wrong) > 0 {
 				t.Errorf("%v\nto play it again: go test -tags synctests ./simulation -run %s -seed %d -seeds 1", result, test, seed)
 				return

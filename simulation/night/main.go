@@ -1,0 +1,53 @@
+// Night plays many seeds of the simulation, and says how many hours were simulated, which faults there were,
+// and the verdict:
+//
+//	go run ./simulation/night -seeds 10000
+//	go run ./simulation/night -list simulation/seeds.txt
+//
+// In virtual time nearly always one goroutine runs, so a process cannot use a second core. Each run therefore
+// is a process with one processor, and there are as many at a time as cores. One that panics or hangs takes
+// no other with it. Ctrl-C ends the night early, with the verdict so far.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+)
+
+func main() {
+	seeds, first := flag.Uint64("seeds", 100, "how many seeds to play"), flag.Uint64("seed", 1, "the first of them")
+	list := flag.String("list", "", "a file that names the runs instead")
+	cores := flag.Int("cores", runtime.GOMAXPROCS(0), "how many runs at a time")
+	flag.Parse()
+	green, err := night(*first, *seeds, *list, max(*cores, 1))
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "night:", err)
+		os.Exit(2)
+	}
+	if !green {
+		os.Exit(1)
+	}
+}
+
+func night(first, seeds uint64, list string, cores int) (green bool, err error) {
+	runs := inTurn(first, seeds)
+	if list != "" {
+		if runs, err = listed(list); err != nil {
+			return false, err
+		}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	p, err := build(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer p.close()
+	sum := playAll(ctx, runs, cores, p.play, os.Stdout)
+	fmt.Print(sum)
+	return sum.green(), nil
+}

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"fmt"
+	"iter"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A run is one seed of one test of package simulation.
+type run struct {
+	test string
+	seed uint64
+}
+
+func (r run) String() string { return fmt.Sprintf("%s %d", r.test, r.seed) }
+
+func (r run) again() string {
+	return fmt.Sprintf("go test -tags synctests ./simulation -run '^%s$' -seed %d -seeds 1 -count 20", r.test, r.seed)
+}
+
+// tests take turns. They are a prime number, so that no test gets only seeds that have something in common.
+var tests = []string{"TestSimulation", "TestGroups", "TestTransactions", "TestMoves", "TestSimulation"}
+
+func inTurn(first, seeds uint64) iter.Seq[run] {
+	return func(yield func(run) bool) {
+		for seed := first; seed-first < seeds && yield(run{tests[seed%uint64(len(tests))], seed}); {
+			seed++
+		}
+	}
+}
+
+// listed reads a file in which each line has a test and its seeds, and # begins a comment.
+func listed(file string) (iter.Seq[run], error) {
+	text, err := os.ReadFile(file)
+	var runs []run
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		words := strings.Fields(line)
+		if len(words) == 0 {
+			continue
+		}
+		wrong := len(words) == 1 || !slices.Contains(tests, words[0])
+		for _, word := range words[1:] {
+			seed, err := strconv.ParseUint(word, 10, 64)
+			runs, wrong = append(runs, run{words[0], seed}), wrong || err != nil
+		}
+		if wrong {
+			return nil, fmt.Errorf("%s:%d: want a test and its seeds, as in \"TestGroups 7 94\"", file, i+1)
+		}
+	}
+	return slices.Values(runs), err
+}

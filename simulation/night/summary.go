@@ -1,0 +1,58 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A summary is what the runs so far add up to.
+type summary struct {
+	begun     time.Time
+	runs      int
+	red       []run
+	simulated time.Duration
+	faults    map[string]int
+}
+
+// extentLine matches what a run prints of its simulation.Extent.
+var extentLine = regexp.MustCompile(`extent: (\{.*\})`)
+
+// add counts a run, and reports whether it is green. One that has simulated nothing is not.
+func (s *summary) add(r run, said string, failure error) (green bool) {
+	var extent struct {
+		Simulated time.Duration
+		Faults    map[string]int
+	}
+	line := extentLine.FindStringSubmatch(said)
+	green = line != nil && json.Unmarshal([]byte(line[1]), &extent) == nil && extent.Simulated > 0 && failure == nil
+	s.runs++
+	s.simulated += extent.Simulated
+	for kind, n := range extent.Faults {
+		s.faults[kind] += n
+	}
+	if !green {
+		s.red = append(s.red, r)
+	}
+	return green
+}
+
+func (s *summary) green() bool { return s.runs > 0 && len(s.red) == 0 }
+
+func (s *summary) String() string {
+	var b strings.Builder
+	faults := 0
+	for _, kind := range slices.Sorted(maps.Keys(s.faults)) {
+		fmt.Fprintf(&b, "%8d  %s\n", s.faults[kind], kind)
+		faults += s.faults[kind]
+	}
+	for _, r := range s.red {
+		fmt.Fprintf(&b, "red: add %q to simulation/seeds.txt; to play it: %s\n", r, r.again())
+	}
+	fmt.Fprintf(&b, "verdict: seeds=%d red=%d faults=%d simulated=%.2fh took=%v\n", s.runs, len(s.red), faults, s.simulated.Hours(), time.Since(s.begun).Round(time.Second))
+	return b.String()
+}
