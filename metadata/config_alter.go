@@ -94,7 +94,10 @@ func (r ConfigResource) change(configs map[string]string, c ConfigChange) error 
 	case ClearConfigs:
 		clear(configs)
 	case AppendConfig, SubtractConfig:
-		if def == nil || def.Type != ListConfig {
+		if def == nil {
+			return unknownConfig(r.Type, c.Name)
+		}
+		if def.Type != ListConfig {
 			return fmt.Errorf("%w: %s is no list", ErrInvalidConfig, c.Name)
 		}
 		configs[c.Name] = def.edit(configs, c)

@@ -37,10 +37,7 @@ var configIndex = func() map[ConfigScope]map[string]*ConfigDef {
 func ValidateTopicConfig(name, value string) error {
 	def := configIndex[TopicScope][name]
 	if def == nil {
-		if configIndex[BrokerScope][name] != nil {
-			return fmt.Errorf("%w: %q belongs to brokers, not to topics", ErrInvalidConfig, name)
-		}
-		return fmt.Errorf("%w: %q is not known", ErrInvalidConfig, name)
+		return unknownConfig(TopicScope, name)
 	}
 	var c TopicConfig
 	if !def.setTopic(&c, value) {
@@ -86,13 +83,7 @@ func ValidateBrokerConfig(name, value string) error {
 func (c *BrokerConfig) set(name, value string) error {
 	def := configIndex[BrokerScope][name]
 	if def == nil {
-		if topic := configIndex[TopicScope][name]; topic != nil {
-			if topic.Broker == "" {
-				return fmt.Errorf("%w: %q belongs to topics, not to brokers", ErrInvalidConfig, name)
-			}
-			return fmt.Errorf("%w: %q belongs to topics; a broker's default for it is %q", ErrInvalidConfig, name, topic.Broker)
-		}
-		return fmt.Errorf("%w: %q is not known", ErrInvalidConfig, name)
+		return unknownConfig(BrokerScope, name)
 	}
 	if !def.setBroker(c, value) {
 		return def.refuse(value)

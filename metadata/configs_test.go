@@ -145,7 +145,7 @@ func TestWrongConfigsAreNamed(t *testing.T) {
 		{"broker.session.timeout.ms", "150", "broker.heartbeat.interval.ms=200 is too long for broker.session.timeout.ms=150"},
 		{"replica.lag.time.max.ms", "400", "replica.fetch.wait.max.ms=500 is too long for replica.lag.time.max.ms=400"},
 		{"log.flush.interval.messages", "", "from 1 to "},
-		{"zookeeper.connect", "x", "not known"},
+		{"zookeeper.connect", "x", "brokersim lacks"},
 		{"leader.imbalance.per.broker.percentage", "101", "from 0 to 100"},
 	} {
 		_, err := NewBrokerConfig(map[string]string{c.name: c.value})

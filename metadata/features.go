@@ -1,8 +1,11 @@
 package metadata
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
+
+	"github.com/brokersim/brokersim/internal/nearest"
 )
 
 // A Feature is a part of the protocol that has levels, of which the cluster has finalized one
@@ -39,9 +42,11 @@ const (
 
 // ValidateFeature returns ErrInvalidUpdateVersion unless that level of that feature is implemented.
 func ValidateFeature(name string, level int) error {
+	var names []string
 	for _, f := range Features() {
 		switch {
 		case f.Name != name:
+			names = append(names, f.Name)
 		case int(f.Low) <= level && level <= int(f.High):
 			return nil
 		case f.Low == f.High:
@@ -50,7 +55,8 @@ func ValidateFeature(name string, level int) error {
 			return fmt.Errorf("%w: %s=%d: the levels are %d to %d", ErrInvalidUpdateVersion, name, level, f.Low, f.High)
 		}
 	}
-	return fmt.Errorf("%w: there is no feature %q here; the one that can be changed is %s", ErrInvalidUpdateVersion, name, transactionFeature.Name)
+	hint := cmp.Or(nearest.Hint(name, names), "; the one that can be changed is "+transactionFeature.Name)
+	return fmt.Errorf("%w: there is no feature %q here%s", ErrInvalidUpdateVersion, name, hint)
 }
 
 // finalized holds the levels that were changed, as configs of a resource that no client can name.

@@ -1,0 +1,42 @@
+package metadata
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAnUnknownConfigIsCalledWhatItIs(t *testing.T) {
+	topic, broker := ValidateTopicConfig, ValidateBrokerConfig
+	for _, c := range []struct {
+		validate   func(name, value string) error
+		name, want string
+	}{
+		{topic, "min.insync.replica", `is not known; did you mean "min.insync.replicas"?`},
+		{broker, "NUM_PARTITIONS", `is not known; did you mean "num.partitions"?`},
+		{topic, "num.partition", `is not known; "num.partitions" belongs to brokers, not to topics`},
+		{topic, "colour", "is not known"},
+		{topic, "", "is not known"},
+		{topic, "preallocate", "is a config of Kafka that brokersim lacks; leave it out"},
+		{broker, "ssl.keystore.location", "is a config of Kafka that brokersim lacks; leave it out"},
+		{broker, "log.retention.hours", "is a config of Kafka that brokersim lacks; set log.retention.ms instead"},
+		{topic, "num.io.threads", "belongs to Kafka's brokers, and brokersim lacks it; leave it out"},
+		{topic, "log.retention.ms", `belongs to brokers; a topic's own is "retention.ms"`},
+		{broker, "retention.ms", `belongs to topics; a broker's default for it is "log.retention.ms"`},
+		{topic, "acks", "belongs to clients; set it in the producer or the consumer"},
+	} {
+		err := c.validate(c.name, "1")
+		require.ErrorIs(t, err, ErrInvalidConfig)
+		require.EqualError(t, err, `invalid config: "`+c.name+`" `+c.want)
+	}
+}
+
+func TestNoConfigIsBothThereAndLacking(t *testing.T) {
+	for _, d := range configDefs {
+		require.False(t, lacks(d.Scope, d.Name), d.Name)
+	}
+}
+
+func TestAMistypedFeatureIsToldTheNearest(t *testing.T) {
+	require.ErrorContains(t, ValidateFeature("transactions.version", 1), `did you mean "transaction.version"?`)
+}
