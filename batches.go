@@ -49,7 +49,7 @@ func (b *Broker) readable(topic string, partition int32) (_ *broker.Broker, tp m
 	}
 	t := run.Image().TopicByName(topic)
 	if t == nil {
-		return nil, tp, fmt.Errorf("%v: %w: %s-%d", b.process, metadata.ErrUnknownTopicOrPartition, topic, partition)
+		return nil, tp, fmt.Errorf("%v: %w: %s-%d%s", b.process, metadata.ErrUnknownTopicOrPartition, topic, partition, b.c.Snapshot().topicHint(topic))
 	}
 	return run, metadata.TopicIDPartition{Topic: t.ID, Partition: partition}, nil
 }

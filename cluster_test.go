@@ -113,7 +113,7 @@ func TestCreateTopicLater(t *testing.T) {
 	clustertest.Produce(t, p, "one")
 	err := c.Cluster.CreateTopic("orders", 1, 1)
 	require.ErrorContains(t, err, "TOPIC_ALREADY_EXISTS")
-	require.ErrorContains(t, c.Cluster.CreateTopic("orders", 1, 4), "raise Brokers")
+	require.ErrorContains(t, c.Cluster.CreateTopic("orders", 1, 4), "start more brokers")
 }
 
 // One broker that cannot do it does not keep the others from creating a topic, and its answer does

@@ -10,7 +10,6 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/metadata"
 )
 
 // A Cond reports whether a condition holds in a snapshot. If it does not, why
@@ -27,8 +26,21 @@ var ErrClosed = errors.New("the cluster is closed")
 // Wait blocks until cond holds, ctx ends or the cluster closes; in the last two cases the
 // error names what was missing. Every event makes Wait take a new snapshot and look again, but looking
 // takes no more than half of the time.
+//
+// A topic, a group or a broker that does not exist may still come, so Wait waits for it. If it looks like
+// a typing error, Wait says so at once in a warning to the [Logger], and in its error.
 func (c *Cluster) Wait(ctx context.Context, cond Cond) error {
-	return c.await(ctx, func() (bool, string) { return cond(c.Snapshot()) })
+	warned := false
+	return c.await(ctx, func() (bool, string) {
+		s := c.Snapshot()
+		s.suspicion = new(suspicion)
+		ok, why := cond(s)
+		if !ok && !warned && s.suspicion.raised.Load() {
+			warned = true
+			c.cfg.logger.Warn("waiting for " + why)
+		}
+		return ok, why
+	})
 }
 
 // awaitTopic is Wait for a condition that looks at the brokers and one topic, or none if it is "".
@@ -102,7 +114,7 @@ func ISR(topic string, partition int32, brokers ...int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		return slices.Equal(slices.Sorted(slices.Values(p.ISR)), want),
 			fmt.Sprintf("ISR %v of %s-%d: it is %v", want, topic, partition, p.ISR)
-	})
+	}).needing(brokers...)
 }
 
 // InISR holds when the broker is in the partition's ISR.
@@ -110,7 +122,7 @@ func InISR(topic string, partition int32, broker int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		return slices.Contains(p.ISR, broker),
 			fmt.Sprintf("broker %d to join the ISR of %s-%d: it is %v", broker, topic, partition, p.ISR)
-	})
+	}).needing(broker)
 }
 
 // NotInISR holds when the broker is not in the partition's ISR.
@@ -138,7 +150,7 @@ func LedBy(topic string, partition int32, broker int32) Cond {
 			return false, fmt.Sprintf("broker %d to lead %s-%d: broker %d does", broker, topic, partition, p.Leader)
 		}
 		return hasLeader(p)
-	})
+	}).needing(broker)
 }
 
 // HasLeader holds when some broker leads the partition and knows that it does.
@@ -182,7 +194,7 @@ func Registered(broker int32, as Registration) Cond {
 	return func(s Snapshot) (bool, string) {
 		b, ok := s.Broker(broker)
 		if !ok {
-			return false, fmt.Sprintf("broker %d to be %s: there is no such broker", broker, as)
+			return false, fmt.Sprintf("broker %d to be %s: %s", broker, as, s.noBroker(broker))
 		}
 		if as == Unfenced && !b.Process.Up() {
 			return false, strings.TrimSuffix(fmt.Sprintf("broker %d to be unfenced: its process is %s: %s", broker, b.Process, b.Failure), ": ")
@@ -239,7 +251,7 @@ func onPartition(topic string, partition int32, look func(PartitionState) (bool,
 	return func(s Snapshot) (bool, string) {
 		p, ok := s.Partition(topic, partition)
 		if !ok {
-			return false, fmt.Sprintf("%s-%d to exist", topic, partition)
+			return false, fmt.Sprintf("%s-%d to exist%s", topic, partition, s.partitionHint(topic))
 		}
 		return look(p)
 	}
@@ -258,95 +270,4 @@ func hasLeader(p PartitionState) (bool, string) {
 func committed(p PartitionState, offset int64) (bool, string) {
 	return p.HighWatermark >= offset,
 		fmt.Sprintf("the high watermark of %s-%d to reach %d: it is %d", p.Topic, p.Partition, offset, p.HighWatermark)
-}
-
-// GroupStable holds when the group is Stable, has that many members, and these own
-// every partition of the topics that they subscribe to. Kafka's state Stable promises
-// less: a group that rebalances cooperatively is Stable for a moment before it is done.
-func GroupStable(group string, members int) Cond {
-	return onGroup(group, func(s Snapshot, g GroupState) (bool, string) {
-		if g.State != "Stable" || len(g.Members) != members {
-			return false, fmt.Sprintf("group %s to be Stable with %d members: it is %s with %d", group, members, g.State, len(g.Members))
-		}
-		for _, p := range s.Partitions {
-			subscribes := func(m GroupMember) bool { return slices.Contains(m.Subscribed, p.Topic) }
-			if _, owned := g.Owner(p.Topic, p.Partition); !owned && slices.ContainsFunc(g.Members, subscribes) {
-				return false, fmt.Sprintf("a member of group %s to own %s-%d, in generation %d nobody does", group, p.Topic, p.Partition, g.Generation)
-			}
-		}
-		return true, ""
-	})
-}
-
-// GroupEmpty holds when the group exists and has no members.
-func GroupEmpty(group string) Cond {
-	return onGroup(group, func(_ Snapshot, g GroupState) (bool, string) {
-		return g.State == "Empty", fmt.Sprintf("group %s to be Empty: it is %s with %d members", group, g.State, len(g.Members))
-	})
-}
-
-// GroupGone holds when the group does not exist and none of its committed offsets is left.
-func GroupGone(group string) Cond {
-	return func(s Snapshot) (bool, string) {
-		if g, ok := s.Group(group); ok {
-			return false, fmt.Sprintf("group %s to be gone: it is %s with %d offsets", group, g.State, len(g.Offsets))
-		}
-		return s.serves(group), fmt.Sprintf("a broker that knows whether group %s has committed offsets", group)
-	}
-}
-
-// GroupGeneration holds when the group is in generation atLeast or a later one, whatever its state.
-func GroupGeneration(group string, atLeast int32) Cond {
-	return onGroup(group, func(_ Snapshot, g GroupState) (bool, string) {
-		return g.Generation >= atLeast, fmt.Sprintf("generation %d of group %s: it is in %d", atLeast, group, g.Generation)
-	})
-}
-
-// GroupServed holds when the group's broker serves the group and knows which
-// offsets it has committed.
-func GroupServed(group string) Cond {
-	return onGroup(group, func(_ Snapshot, g GroupState) (bool, string) {
-		return g.Offsets != nil, fmt.Sprintf("a broker to serve group %s: FindCoordinator names %d", group, g.Broker)
-	})
-}
-
-// OwnedBy holds when the newest assignment of the group gives the partition to a
-// member with that client id. It does not tell whether the client knows that already.
-func OwnedBy(group, topic string, partition int32, clientID string) Cond {
-	return onGroup(group, func(_ Snapshot, g GroupState) (bool, string) {
-		m, ok := g.Owner(topic, partition)
-		owner := fmt.Sprintf("%q does", m.ClientID)
-		if !ok {
-			owner = "nobody does"
-		}
-		return ok && m.ClientID == clientID, fmt.Sprintf("%q to own %s-%d in group %s: %s", clientID, topic, partition, group, owner)
-	})
-}
-
-// CommittedOffset holds when the group has committed offset atLeast of the
-// partition, or a later one, and no crash of a broker can undo that.
-func CommittedOffset(group, topic string, partition int32, atLeast int64) Cond {
-	at := TopicPartition{topic, partition}
-	return onGroup(group, func(_ Snapshot, g GroupState) (bool, string) {
-		offset, ok := g.Offsets[at]
-		switch {
-		case g.Offsets == nil:
-			return false, fmt.Sprintf("a broker to serve group %s: FindCoordinator names %d", group, g.Broker)
-		case !ok:
-			return false, fmt.Sprintf("group %s to commit offset %d of %v: it has committed nothing there", group, atLeast, at)
-		case offset >= atLeast && g.Pending:
-			return false, fmt.Sprintf("the in-sync replicas of %s to have what group %s commits", metadata.OffsetsTopic, group)
-		}
-		return offset >= atLeast, fmt.Sprintf("group %s to commit offset %d of %v: it is at %d", group, atLeast, at, offset)
-	})
-}
-
-func onGroup(group string, look func(Snapshot, GroupState) (bool, string)) Cond {
-	return func(s Snapshot) (bool, string) {
-		g, ok := s.Group(group)
-		if !ok {
-			return false, fmt.Sprintf("group %s to exist", group)
-		}
-		return look(s, g)
-	}
 }

@@ -276,8 +276,11 @@ func (t topic) check(brokers int) error {
 	if t.partitions < 1 || t.partitions > metadata.MaxNewPartitions {
 		return fmt.Errorf("%w: a topic has between 1 and %d partitions", metadata.ErrInvalidPartitions, metadata.MaxNewPartitions)
 	}
-	if t.rf < 1 || t.rf > brokers {
-		return fmt.Errorf("%w: %d replicas need as many brokers, and there are %d; raise Brokers or lower the factor",
+	if t.rf < 1 {
+		return fmt.Errorf("%w: a partition has at least one replica", metadata.ErrInvalidReplicationFactor)
+	}
+	if t.rf > brokers {
+		return fmt.Errorf("%w: %d replicas need as many brokers, and there are %d; start more brokers or lower the factor",
 			metadata.ErrInvalidReplicationFactor, t.rf, brokers)
 	}
 	kv, err := pairs(t.cfg)
@@ -297,12 +300,13 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 		return nil, []error{fmt.Errorf("BrokerConfig: %w", err)}
 	}
 	maps.Copy(kv, given)
+	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if err := metadata.ValidateBrokerConfig(name, given[name]); err != nil {
-			return nil, []error{fmt.Errorf("BrokerConfig: %w", err)}
+			errs = append(errs, fmt.Errorf("BrokerConfig: %w", err))
 		}
 	}
-	return kv, nil
+	return kv, errs
 }
 
 // pairs splits texts of the form key=value.

@@ -58,7 +58,7 @@ func TestWrongOptions(t *testing.T) {
 		"too many listeners": {opts: slices.Repeat([]Option{Listener("docker", nil, "localhost")}, 15), want: "15 are given; leave out all but 14"},
 		"topic name":         {opts: []Option{Topic("my orders", 1, 1)}, want: `Topic("my orders", 1, 1): `, is: metadata.ErrInvalidTopic},
 		"no partitions":      {opts: []Option{Topic("orders", 0, 1)}, want: "between 1 and 10000 partitions", is: metadata.ErrInvalidPartitions},
-		"no replicas":        {opts: []Option{Topic("orders", 1, 0)}, want: "raise Brokers or lower the factor", is: metadata.ErrInvalidReplicationFactor},
+		"no replicas":        {opts: []Option{Topic("orders", 1, 0)}, want: "at least one replica", is: metadata.ErrInvalidReplicationFactor},
 		"rf above brokers":   {opts: []Option{Topic("orders", 1, 4)}, want: "4 replicas need as many brokers, and there are 3", is: metadata.ErrInvalidReplicationFactor},
 		"topic twice":        {opts: []Option{Topic("orders", 1, 1), Topic("orders", 2, 1)}, want: "given twice"},
 		"topic config":       {opts: []Option{Topic("orders", 1, 1, "min.insync.replica=2")}, want: "min.insync.replica", is: metadata.ErrInvalidConfig},

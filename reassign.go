@@ -24,7 +24,11 @@ func (c *Cluster) Reassign(topic string, partition int32, brokers ...int32) erro
 	if len(brokers) == 0 {
 		brokers = nil
 	}
-	return c.reassign([]move{{TopicPartition{topic, partition}, brokers}})
+	err := c.reassign([]move{{TopicPartition{topic, partition}, brokers}})
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return fmt.Errorf("%w%s", err, c.Snapshot().partitionHint(topic))
+	}
+	return err
 }
 
 // Reassigned holds when the partition does not move, and has a leader that knows that it leads. If brokers
@@ -38,7 +42,7 @@ func Reassigned(topic string, partition int32, brokers ...int32) Cond {
 			return false, fmt.Sprintf("%s-%d to be on brokers %v: it is on %v and does not move", topic, partition, brokers, p.Assigned)
 		}
 		return hasLeader(p)
-	})
+	}).needing(brokers...)
 }
 
 func (p PartitionState) moves() bool { return len(p.Adding)+len(p.Removing) > 0 }

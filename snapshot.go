@@ -35,6 +35,8 @@ type Snapshot struct {
 
 	served    []bool // for each partition of __consumer_offsets, whether its leader knows what is committed
 	idsServed []bool // likewise for __transaction_state
+
+	suspicion *suspicion // of the Wait that took the snapshot, if one did
 }
 
 // PartitionState is the cluster's decision about one partition, and its replicas.

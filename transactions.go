@@ -60,7 +60,7 @@ func TransactionEnded(id string) Cond {
 	return func(s Snapshot) (bool, string) {
 		t, ok := s.Transaction(id)
 		if !ok {
-			return false, fmt.Sprintf("a broker that knows transactional id %q", id)
+			return false, fmt.Sprintf("a broker that knows transactional id %q%s", id, s.transactionHint(id))
 		}
 		return !t.Open(), fmt.Sprintf("the transaction of %q to end: it is %s in %v", id, t.State, t.Partitions)
 	}

@@ -65,8 +65,7 @@ const (
 	nodeFile      = "meta.properties" // in the directory of every node
 	databaseFile  = "raft.db"
 	wipedSuffix   = ".wiped"
-	emptyDataDir  = "empty it or name another one with DataDir"
-	restoreOrMove = "restore it, or name another directory with DataDir"
+	restoreOrMove = "restore it, or name another directory"
 )
 
 // OpenDataDir finds out whose directory it is and locks it for a cluster of so many nodes, whose disks
@@ -192,7 +191,7 @@ func (d *DataDir) mustBeEmpty() error {
 	}
 	for _, e := range entries {
 		if e.Name() != lockFile && e.Name() != identityFile+".tmp" {
-			return fmt.Errorf("it has no %s but holds other things, such as %s: %s", identityFile, e.Name(), emptyDataDir)
+			return fmt.Errorf("it has no %s but holds other things, such as %s: name a directory that does not exist yet", identityFile, e.Name())
 		}
 	}
 	return nil
