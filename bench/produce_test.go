@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"testing"
 
@@ -9,18 +10,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/bench/internal/workload"
 	"github.com/brokersim/brokersim/brokertest"
 )
 
+// asked is the load that the flags ask for.
+var asked = workload.Flags(flag.CommandLine)
+
 // BenchmarkProduce measures what each promise costs. One asynchronous client sends records of
-// 1 KiB to six partitions over TCP. An operation is a load of 64 MiB, until its last record is
-// acknowledged.
+// 1 KiB to six partitions over TCP. An operation is a load of 64 MiB, or of a million records if they
+// are small, until its last record is acknowledged. It heeds -size, -partitions, -clients and -linger.
 func BenchmarkProduce(b *testing.B) {
+	load := workload.Sized(asked.Size) + asked.Name("partitions", "clients", "linger")
 	for _, on := range []string{"memory", "disk"} {
 		for _, acks := range []string{"1", "all"} {
 			for _, rf := range []int{1, 3} {
-				b.Run(fmt.Sprintf("on=%s/acks=%s/rf=%d/record=1KiB", on, acks, rf), func(b *testing.B) {
-					produce(b, on, acks, rf, 1<<10)
+				b.Run(fmt.Sprintf("on=%s/acks=%s/rf=%d/record=%s", on, acks, rf, load), func(b *testing.B) {
+					produce(b, on, acks, rf, asked.Size)
 				})
 			}
 		}
@@ -28,26 +34,31 @@ func BenchmarkProduce(b *testing.B) {
 }
 
 func produce(b *testing.B, on, acks string, rf, size int) {
-	const load = 64 << 20
-	c := startOn(b, on, brokersim.Topic(topic, 6, rf))
-	opts := []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression())}
+	load := min(64<<20/size, 1<<20) // records
+	c := startOn(b, on, brokersim.Topic(topic, asked.Partitions, rf))
+	opts := []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(asked.Linger)}
 	if acks == "1" {
 		opts = append(opts, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 	}
-	client := newClient(b, c, opts...)
-	defer client.Close()
+	clients := make([]*kgo.Client, asked.Clients)
+	for i := range clients {
+		clients[i] = newClient(b, c, opts...)
+		defer clients[i].Close()
+	}
 	value := make([]byte, size)
 	fill(value)
-	send(b, client, value, 1_000)
+	share := func(client, records int) error { return trySend(clients[client], value, records) }
+	first := max(load/64, asked.Clients) // for connections and producer ids
+	require.NoError(b, asked.Share(first, share))
 
-	b.SetBytes(load)
+	b.SetBytes(int64(load * size))
 	b.ReportAllocs()
 	for b.Loop() {
-		send(b, client, value, load/size)
+		require.NoError(b, asked.Share(load, share))
 	}
-	records := b.N * (load / size)
+	records := b.N * load
 	b.ReportMetric(float64(records)/b.Elapsed().Seconds(), "records/s")
-	requireOnAll(b, c, rf, int64(1_000+records))
+	requireOnAll(b, c, rf, int64(first+records))
 }
 
 // startOn starts a cluster in memory or on disk, with logging turned off.
@@ -61,6 +72,10 @@ func startOn(b testing.TB, on string, opts ...brokersim.Option) *brokertest.C {
 
 // send produces records and waits until each is acknowledged.
 func send(b testing.TB, client *kgo.Client, value []byte, records int) {
+	require.NoError(b, trySend(client, value, records))
+}
+
+func trySend(client *kgo.Client, value []byte, records int) error {
 	acked, failed := 0, error(nil) // promises are called one at a time
 	for range records {
 		client.Produce(context.Background(), &kgo.Record{Value: value}, func(_ *kgo.Record, err error) {
@@ -69,9 +84,13 @@ func send(b testing.TB, client *kgo.Client, value []byte, records int) {
 			}
 		})
 	}
-	require.NoError(b, client.Flush(context.Background()))
-	require.NoError(b, failed)
-	require.Equal(b, records, acked)
+	if err := client.Flush(context.Background()); err != nil {
+		return err
+	}
+	if failed == nil && acked != records {
+		return fmt.Errorf("%d of %d records were acknowledged", acked, records)
+	}
+	return failed
 }
 
 // requireOnAll checks that the topic holds this many records, each on rf brokers.

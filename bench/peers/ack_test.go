@@ -12,7 +12,7 @@ import (
 
 // BenchmarkAck measures how long it takes until all in-sync replicas have acknowledged one
 // record, if the client sends the next only then. An operation is 4,000 records of 1 KiB, or as
-// many as patience allows.
+// many as patience allows. It heeds -size and -linger.
 func BenchmarkAck(b *testing.B) {
 	for _, q := range []struct {
 		where string
@@ -22,7 +22,7 @@ func BenchmarkAck(b *testing.B) {
 		{"on=disk/net=tcp", []contender{onDisk(), nothingWritten(), ours(3, "disk"), nats("disk"), kafka()}},
 		{"on=memory/net=memory", []contender{ours(3, "memory", brokersim.InMemoryClients()), virtual()}},
 	} {
-		b.Run(q.where, func(b *testing.B) { little.against(b, q.who, 1, ack) })
+		b.Run(q.where+asked.Name("size", "linger"), func(b *testing.B) { little.against(b, q.who, 1, ack) })
 	}
 }
 
@@ -30,7 +30,7 @@ func ack(b *testing.B, c cluster) {
 	const records = 4_000
 	p := c.producer(b)
 	defer p.close()
-	value := payload(1 << 10)
+	value := payload(asked.Size)
 	sent, took := int64(0), newHistogram()
 	one := func() {
 		began := time.Now()

@@ -28,6 +28,9 @@ func kafka() contender {
 	}
 }
 
+// warmPartitions gives each broker two partitions to lead while it warms up.
+const warmPartitions = 6
+
 // warmKafka returns a running cluster whose code has been compiled, by five seconds of load with
 // large and small requests.
 func warmKafka(tb testing.TB) *kafkaNodes {
@@ -35,7 +38,7 @@ func warmKafka(tb testing.TB) *kafkaNodes {
 	defer theKafka.mu.Unlock()
 	if theKafka.nodes == nil {
 		k := startKafka(tb)
-		s := newTopic(tb, k, partitions)
+		s := newTopic(tb, k, warmPartitions)
 		defer s.close()
 		p := s.producer(tb)
 		defer p.close()

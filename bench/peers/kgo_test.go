@@ -53,7 +53,9 @@ func (s *speaker) requireRecords(tb testing.TB, records int64) {
 	}
 }
 
-func (s *speaker) producer(tb testing.TB) producer { return kgoProducer{s.client(tb)} }
+func (s *speaker) producer(tb testing.TB) producer {
+	return kgoProducer{s.client(tb, kgo.ProducerLinger(asked.Linger))}
+}
 
 type kgoProducer struct{ client *kgo.Client }
 

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -9,29 +10,34 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/bench/internal/workload"
 )
 
-const partitions = 6
+// asked is the load that the flags ask for.
+var asked = workload.Flags(flag.CommandLine)
+
+// shape is the part of a name that says what the flags have changed, other than the size.
+func shape() string { return asked.Name("partitions", "clients", "linger") }
 
 // BenchmarkProduce measures how many records per second each system takes from one asynchronous
 // client. An operation is a load of 256 MiB, half of that on disk, or of a million records if they
 // are small. They are produced as fast as kgo's buffer lets them in, until the last one is
 // acknowledged by all in-sync replicas. cpu-ns/record includes the client's work, since both are
-// one process.
+// one process. It heeds -size, -partitions, -clients and -linger.
 func BenchmarkProduce(b *testing.B) {
 	tcp := []contender{nothing(), ours(1, "memory"), inMemory(), ours(3, "memory")}
-	for _, size := range []int{100, 1 << 10, 16 << 10, 128 << 10} {
+	for _, size := range asked.Sizes(100, 1<<10, 16<<10, 128<<10) {
 		ask := func(heap heap, where string, who ...contender) {
 			load := 256 << 20
 			if strings.HasPrefix(where, "disk") {
 				load /= 2
 			}
-			b.Run(fmt.Sprintf("record=%s/on=%s/heap=%s", sized(size), where, heap), func(b *testing.B) {
-				heap.against(b, who, partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, load) })
+			b.Run(fmt.Sprintf("record=%s/on=%s/heap=%s", workload.Sized(size), where, heap)+shape(), func(b *testing.B) {
+				heap.against(b, who, asked.Partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, load) })
 			})
 		}
 		ask(used, "memory/net=tcp", tcp...)
-		if size == 1<<10 {
+		if size == asked.Size {
 			ask(fresh, "memory/net=tcp", tcp...)
 			ask(used, "memory/net=memory", nothingInMemory(), ours(3, "memory", brokersim.InMemoryClients()), virtual())
 			ask(fresh, "memory/net=memory", ours(3, "memory", brokersim.InMemoryClients()), virtual())
@@ -43,10 +49,10 @@ func BenchmarkProduce(b *testing.B) {
 // BenchmarkProduceReplicated asks the same of the systems that replicate to three nodes, with
 // loads of 64 MiB, or a quarter of a million records, since that takes them long enough.
 func BenchmarkProduceReplicated(b *testing.B) {
-	for _, size := range []int{100, 1 << 10, 16 << 10} {
+	for _, size := range asked.Sizes(100, 1<<10, 16<<10) {
 		for _, where := range []string{"memory", "disk"} {
-			b.Run(fmt.Sprintf("record=%s/on=%s", sized(size), where), func(b *testing.B) {
-				used.against(b, replicated(where), partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, 64<<20) })
+			b.Run(fmt.Sprintf("record=%s/on=%s", workload.Sized(size), where)+shape(), func(b *testing.B) {
+				used.against(b, replicated(where), asked.Partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, 64<<20) })
 			})
 		}
 	}
@@ -64,16 +70,20 @@ func produce(b *testing.B, c cluster, where string, size, load int) {
 	if strings.HasPrefix(where, "disk") {
 		touchPageCache(b, load)
 	}
-	p := c.producer(b)
-	defer p.close()
+	producers := make([]producer, asked.Clients)
+	for i := range producers {
+		producers[i] = c.producer(b)
+		defer producers[i].close()
+	}
 	records := min(load/size, load>>8)
 	value := payload(size)
-	require.NoError(b, p.send(value, records/8)) // for connections, producer ids and first segments
+	share := func(client, records int) error { return producers[client].send(value, records) }
+	require.NoError(b, asked.Share(records/8, share)) // for connections, producer ids and first segments
 	sent := int64(records / 8)
 	b.SetBytes(int64(records) * int64(size))
 	before := cpuTime(b)
 	for b.Loop() {
-		require.NoError(b, p.send(value, records))
+		require.NoError(b, asked.Share(records, share))
 		sent += int64(records)
 	}
 	b.ReportMetric(float64(records)*float64(b.N)/b.Elapsed().Seconds(), "records/s")
@@ -95,11 +105,4 @@ func payload(size int) []byte {
 	random := rand.NewChaCha8([32]byte{1})
 	random.Read(value)
 	return value
-}
-
-func sized(n int) string {
-	if n >= 1<<10 {
-		return fmt.Sprintf("%dKiB", n>>10)
-	}
-	return fmt.Sprintf("%dB", n)
 }

@@ -73,7 +73,7 @@ func kafkaForTransactions() contender {
 
 // warmTransactions takes many producers, since one alone mostly waits.
 func warmTransactions(tb testing.TB, k *kafkaNodes) {
-	s := newTopic(tb, k, partitions)
+	s := newTopic(tb, k, warmPartitions)
 	defer s.close()
 	errs, value, end := make([]error, 16), payload(100), time.Now().Add(30*time.Second)
 	var wg sync.WaitGroup
