@@ -1,8 +1,10 @@
-// Command report compares brokersim with the machine and with its peers, and writes down the
-// results: a table of ratios next to their targets, and plots.
+// Command report compares brokersim with the machine and with its peers. It keeps what it measures in
+// bench/figures.txt, and writes from that file bench/RESULTS.md, the plots, and every figure that
+// README.md and docs quote.
 //
-//	go run ./bench/report                 # five runs, into bench/RESULTS.md and bench/plots
-//	go run ./bench/report -from FILE      # only writes, from what was measured before
+//	go run ./bench/report                    # five runs of everything
+//	go run ./bench/report -only start,ack    # these sections; the others keep their figures
+//	go run ./bench/report -runs 0            # measures nothing, and only writes
 //
 // Each ratio is between two figures of one run, which were measured one after the other. The
 // table shows the median of the runs' ratios, with the smallest and the largest.
@@ -10,50 +12,93 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
-	"path/filepath"
+	"strings"
+	"time"
 )
 
 func main() {
-	runs := flag.Int("runs", 5, "how often everything is measured")
-	only := flag.String("only", "", "measure only steps whose name begins so")
-	from := flag.String("from", "", "read results from this file instead of measuring")
-	raw := flag.String("raw", "", "keep the results in this file")
-	dir := flag.String("dir", "bench", "where RESULTS.md and plots are written")
+	runs := flag.Int("runs", 5, "how often everything is measured; 0 only writes the documents")
+	only := flag.String("only", "", "measure only these `sections`: "+strings.Join(sections(), ","))
+	from := flag.String("from", "", "read what go test printed from this `file` instead of measuring")
+	raw := flag.String("raw", "", "keep what go test prints in this `file`")
 	flag.Parse()
-	if err := report(*runs, *only, *from, *raw, *dir); err != nil {
+	if flag.NArg() > 0 || *runs < 0 {
+		flag.Usage()
+		os.Exit(2)
+	}
+	if err := report(*runs, *only, *from, *raw); err != nil {
 		fmt.Fprintln(os.Stderr, "report:", err)
 		os.Exit(1)
 	}
 }
 
-func report(runs int, only, from, raw, dir string) error {
-	text, err := os.ReadFile(from)
-	if from == "" {
-		text, err = measure(runs, only)
-		if err == nil && raw != "" {
-			err = os.WriteFile(raw, text, 0o644)
-		}
-	}
+func report(runs int, only, from, raw string) error {
+	project := os.DirFS(".")
+	r, err := readResults(project)
 	if err != nil {
 		return err
 	}
-	results, err := parse(bytes.NewReader(text))
+	if _, err := r.files(project); err != nil { // before minutes are spent
+		return err
+	}
+	chosen, err := choose(only)
 	if err != nil {
 		return err
 	}
-	plots := filepath.Join(dir, "plots")
-	if err := os.MkdirAll(plots, 0o755); err != nil {
-		return err
-	}
-	for name, plot := range pictures(results) {
-		if err := os.WriteFile(filepath.Join(plots, name+".svg"), plot.svg(), 0o644); err != nil {
+	var text []byte
+	var failed error // what was measured counts all the same
+	if from != "" {
+		if text, err = os.ReadFile(from); err != nil {
 			return err
 		}
+	} else if runs > 0 {
+		text, failed = measure(runs, chosen)
 	}
+	if raw != "" {
+		failed = errors.Join(failed, os.WriteFile(raw, text, 0o644))
+	}
+	measured, err := parse(bytes.NewReader(text))
+	if err != nil {
+		return err
+	}
+	r.take(measured, time.Now())
+	files, err := r.files(project)
+	for name, content := range files {
+		err = errors.Join(err, os.WriteFile(name, content, 0o644))
+	}
+	return errors.Join(failed, err)
+}
+
+// files returns, by their paths, what the files that show figures must hold.
+func (r *results) files(project fs.FS) (map[string][]byte, error) {
 	var page bytes.Buffer
-	results.page(&page)
-	return os.WriteFile(filepath.Join(dir, "RESULTS.md"), page.Bytes(), 0o644)
+	r.page(&page)
+	files := map[string][]byte{figuresFile: r.text(), "bench/RESULTS.md": page.Bytes()}
+	for name, plot := range pictures(r) {
+		files["bench/plots/"+name+".svg"] = plot.svg()
+	}
+	documents, err := fs.Glob(project, "docs/*.md")
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range append(documents, "README.md") {
+		text, err := fs.ReadFile(project, name)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Contains(text, []byte(quoteBegins)) {
+			continue
+		}
+		filled, err := r.fill(string(text))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		files[name] = []byte(filled)
+	}
+	return files, nil
 }

@@ -11,43 +11,21 @@ import (
 	"time"
 )
 
-// A step is one call of a test binary in each run.
-type step struct {
-	module    string // the folder of the package that is measured
-	bench     string
-	benchtime string
-}
-
-// steps are the short version of all benchmarks. In most of them an operation is a whole piece of
-// work, so one is enough.
-var steps = []step{
-	{"bench", "Limit", "0.2s"},
-	{"bench", "Append", "0.3s"},
-	{"bench", "Fetch/cache=cold", "3x"},
-	{"bench", "Start", "20x"},
-	{"bench", "ManyPartitions", "1x"},
-	{"bench", "Failover/by=(death|silence)/client=tuned", "1x"},
-	{"bench", "Replication", "1x"},
-	{"bench/peers", "Produce$/record=(100B|1KiB|128KiB)$", "1x"},
-	{"bench/peers", "ProduceReplicated/record=1KiB", "1x"},
-	{"bench/peers", "Partitions/partitions=(10|10000)$/system=nothing", "1x"},
-	{"bench/peers", "Ack/on=.*/net=tcp", "1x"},
-	{"bench/peers", "EndToEnd/on=memory", "1x"},
-	{"bench/peers", "Transactions", "1x"},
-	{"bench/peers", "Failover/client=tuned", "1x"},
-}
-
 // measure runs all steps once, then all of them again, and so on, so that whatever else happens
 // on the machine affects them all. First come the steps that measure the log and brokersim alone,
-// then those that compare it with peers. measure returns what go test printed.
-func measure(runs int, only string) ([]byte, error) {
+// then those that compare it with peers. measure returns what go test printed, also if steps failed.
+func measure(runs int, chosen []step) ([]byte, error) {
 	tmp, err := os.MkdirTemp("", "brokersim-bench")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
 	binaries := map[string]string{}
-	for _, module := range []string{"bench", "bench/peers"} {
+	for _, s := range chosen {
+		module := s.module
+		if binaries[module] != "" {
+			continue
+		}
 		binary := filepath.Join(tmp, filepath.Base(module)+".test")
 		build := exec.Command("go", "test", "-c", "-o", binary, ".")
 		build.Dir, build.Stderr = module, os.Stderr
@@ -60,20 +38,20 @@ func measure(runs int, only string) ([]byte, error) {
 	failed := 0
 	began := time.Now()
 	do := func(s step, what string, args ...string) {
-		fmt.Fprintf(os.Stderr, "%8v  %s: %s\n", time.Since(began).Round(time.Second), what, s.bench)
+		fmt.Fprintf(os.Stderr, "%8v  %s: %s\n", time.Since(began).Round(time.Second), what, s.section)
 		from := out.Len()
 		if err := s.run(binaries[s.module], &out, args...); err != nil { // what was measured counts all the same
 			fmt.Fprintf(os.Stderr, "failed: %s in %s: %v\n%s", s.bench, s.module, err, failures(out.Bytes()[from:]))
 			failed++
 		}
 	}
-	alone, peers := wanted(only)
-	for run := range runs {
+	own, peers := split(chosen)
+	for run := 0; run < runs && len(own) > 0; run++ {
 		fmt.Fprintf(&out, "run: %d\n", run+1)
 		if load, err := os.ReadFile("/proc/loadavg"); err == nil {
 			fmt.Fprintf(&out, "load: %s\n", strings.Fields(string(load))[0])
 		}
-		for _, s := range alone {
+		for _, s := range own {
 			do(s, fmt.Sprintf("run %d of %d", run+1, runs))
 		}
 	}
@@ -81,30 +59,19 @@ func measure(runs int, only string) ([]byte, error) {
 		do(peers, fmt.Sprintf("%d runs", runs), "-rounds", fmt.Sprint(runs))
 	}
 	if failed > 0 {
-		fmt.Fprintf(os.Stderr, "%d steps failed: what they lack is left out\n", failed)
+		return out.Bytes(), fmt.Errorf("%d steps failed: what was not measured keeps its earlier figure", failed)
 	}
 	return out.Bytes(), nil
 }
 
-// wanted returns the steps that are asked for. Those of the peers become one step, whose pattern
-// has alternatives. Its process goes through all runs by itself, since Apache Kafka takes long to
-// start.
-func wanted(only string) (alone []step, peers step) {
-	var patterns []string
-	for _, s := range steps {
-		switch {
-		case !strings.HasPrefix(s.module+"/"+s.bench, only) && !strings.HasPrefix(s.bench, only):
-		case s.module == "bench":
-			alone = append(alone, s)
-		default:
-			patterns = append(patterns, s.bench)
-		}
-	}
-	return alone, step{"bench/peers", strings.Join(patterns, "|"), "1x"}
-}
-
 func (s step) run(binary string, out io.Writer, args ...string) error {
-	test := exec.Command(binary, append([]string{"-test.run", "^$", "-test.bench", s.bench, "-test.benchtime", s.benchtime, "-test.timeout", "60m"}, args...)...)
+	test := exec.Command(binary, append(args, "-test.timeout", "60m")...)
+	if s.benchtime == asTest {
+		test.Args = append(test.Args, "-test.run", "^Test"+s.bench)
+		test.Env = append(os.Environ(), "BROKERSIM_WHOLE=1", "GOMAXPROCS=1")
+	} else {
+		test.Args = append(test.Args, "-test.run", "^$", "-test.bench", "^Benchmark"+s.bench, "-test.benchtime", s.benchtime)
+	}
 	test.Dir, test.Stdout, test.Stderr = s.module, out, os.Stderr
 	return test.Run()
 }

@@ -3,8 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"maps"
-	"runtime"
 	"slices"
 	"strings"
 )
@@ -13,16 +11,20 @@ import (
 func (r *results) page(w io.Writer) {
 	fmt.Fprintf(w, `# Results
 
-Measured on %s; %d cores, %s. %[4]smake bench-report%[4]s runs every benchmark %d times and writes this page.
+%[1]smake bench-report%[1]s measures, keeps the figures in [figures.txt](figures.txt), and writes this page from them.
 [README.md](README.md) explains what is measured.
 
 Each ratio compares two figures of the same run, measured one after the other. The tables show the median ratio with the smallest
 and the largest. The column *limit* is the same ratio with something in brokersim's place that does no work: a server that
 acknowledges and keeps nothing, or write(2) of as much as one write of the log holds. Where the limit misses the target, too, no
 implementation can reach it on this machine. [LIMITS.md](LIMITS.md) explains each target that is missed.
-`, strings.Join(r.machine, ", "), runtime.NumCPU(), runtime.Version(), "`", r.runs())
-	if len(r.load) > 0 {
-		fmt.Fprintf(w, "\nLoad average before each run, including the report's own work: %s. Above the number of cores, the machine was shared.\n", strings.Join(r.load, ", "))
+
+Each figure is from the last sitting that measured it. The load is the average before each run, including the report's own work;
+above the number of cores, the machine was shared.
+
+`, "`")
+	for i, sitting := range r.sittings {
+		fmt.Fprintf(w, "%d. %s\n", i+1, sitting)
 	}
 	r.targets(w)
 	r.systems(w)
@@ -33,13 +35,10 @@ implementation can reach it on this machine. [LIMITS.md](LIMITS.md) explains eac
 	r.all(w)
 }
 
-func (r *results) runs() (n int) {
-	for _, units := range r.figures {
-		for _, s := range units {
-			n = max(n, len(s))
-		}
-	}
-	return n
+// origin returns the cells that say of how many runs a figure is, and of which sitting.
+func (r *results) origin(f figure) string {
+	e := r.entries[f]
+	return fmt.Sprintf("%d | %d", e.runs, slices.Index(r.sittings, e.sitting)+1)
 }
 
 func (r *results) targets(w io.Writer) {
@@ -47,7 +46,7 @@ func (r *results) targets(w io.Writer) {
 	for _, t := range targets {
 		if t.group != group {
 			group = t.group
-			fmt.Fprintf(w, "\n## %s\n\n| | median | min .. max | target | | limit |\n|---|--:|--:|--:|---|--:|\n", group)
+			fmt.Fprintf(w, "\n## %s\n\n| | median | min .. max | target | | limit | runs | sitting |\n|---|--:|--:|--:|---|--:|--:|--:|\n", group)
 		}
 		s, sign := r.ratio(t.of, t.over), "≥"
 		if t.most {
@@ -55,7 +54,7 @@ func (r *results) targets(w io.Writer) {
 		}
 		bound := fmt.Sprintf("%s %s", sign, number(t.bound))
 		if len(s) == 0 {
-			fmt.Fprintf(w, "| %s | left out | | %s | | |\n", t.what, bound)
+			fmt.Fprintf(w, "| %s | left out | | %s | | | | |\n", t.what, bound)
 			continue
 		}
 		verdict := "missed"
@@ -66,7 +65,7 @@ func (r *results) targets(w io.Writer) {
 		if best := r.ratio(t.best, t.bestOver); len(best) > 0 {
 			limit = number(best.median())
 		}
-		fmt.Fprintf(w, "| %s | %s | %s .. %s | %s | %s | %s |\n", t.what, number(s.median()), number(s.min()), number(s.max()), bound, verdict, limit)
+		fmt.Fprintf(w, "| %s | %s | %s .. %s | %s | %s | %s | %s |\n", t.what, number(s.median()), number(s.min()), number(s.max()), bound, verdict, limit, r.origin(t.of.over(t.over)))
 	}
 }
 
@@ -82,17 +81,21 @@ func (r *results) systems(w io.Writer) {
 
 // all writes every figure.
 func (r *results) all(w io.Writer) {
-	fmt.Fprint(w, "## Every figure\n\nMedian (smallest .. largest).\n\n| benchmark | |\n|---|---|\n")
-	for _, name := range slices.Sorted(maps.Keys(r.figures)) {
-		var cells []string
-		for _, unit := range slices.Sorted(maps.Keys(r.figures[name])) {
-			s := r.of(figure{name, unit})
-			if unit == "ns/op" && len(r.figures[name]) > 1 || s.max() == 0 && unit != "allocs/op" {
-				continue // says nothing that another unit does not say better
-			}
-			cells = append(cells, fmt.Sprintf("%s (%s .. %s) %s", number(s.median()), number(s.min()), number(s.max()), unit))
+	fmt.Fprint(w, "## Every figure\n\nMedian (smallest .. largest).\n\n| benchmark | | runs | sitting |\n|---|---|--:|--:|\n")
+	var rows []figure // the first of each benchmark
+	cells := map[string][]string{}
+	for _, f := range r.figures() {
+		s := r.of(f)
+		if strings.Contains(f.name, dividedBy) || s.max() == 0 && f.unit != "allocs/op" {
+			continue
 		}
-		fmt.Fprintf(w, "| %s | %s |\n", name, strings.Join(cells, "<br>"))
+		if cells[f.name] == nil {
+			rows = append(rows, f)
+		}
+		cells[f.name] = append(cells[f.name], fmt.Sprintf("%s (%s .. %s) %s", number(s.median()), number(s.min()), number(s.max()), f.unit))
+	}
+	for _, f := range rows {
+		fmt.Fprintf(w, "| %s | %s | %s |\n", f.name, strings.Join(cells[f.name], "<br>"), r.origin(f))
 	}
 }
 
@@ -101,6 +104,8 @@ func number(v float64) string {
 	switch {
 	case v == 0:
 		return "0"
+	case v < 0:
+		return "-" + number(-v)
 	case v >= 1e6:
 		return fmt.Sprintf("%.2f M", v/1e6)
 	case v >= 1e4:

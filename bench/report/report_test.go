@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -30,14 +31,20 @@ BenchmarkManyPartitions/partitions=10                   1   3.5 create-ms
 BenchmarkManyPartitions/partitions=100-2                1   35 create-ms
 `
 
-func parsed(t *testing.T) *results {
-	r, err := parse(strings.NewReader(threeRuns))
+func sampled(t *testing.T, text string) *samples {
+	m, err := parse(strings.NewReader(text))
 	require.NoError(t, err)
+	return m
+}
+
+func parsed(t *testing.T) *results {
+	r := &results{entries: map[figure]entry{}}
+	r.take(sampled(t, threeRuns), time.Time{})
 	return r
 }
 
 func TestARatioIsOfFiguresOfOneRun(t *testing.T) {
-	r := parsed(t)
+	r := sampled(t, threeRuns)
 	s := r.ratio(figure{acks + "brokersim-rf1", "p50-us"}, figure{acks + "kfake", "p50-us"})
 	require.Equal(t, spread{0.7, 1}, s)
 	require.InDelta(t, 0.85, s.median(), 1e-9)

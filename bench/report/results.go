@@ -1,118 +1,139 @@
 package main
 
 import (
-	"bufio"
-	"io"
-	"regexp"
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
-// results are the figures of several runs, by the benchmark's name and then by the unit.
+// figuresFile is the one source of every figure that the project states.
+const figuresFile = "bench/figures.txt"
+
+// results are the newest value of every figure, and of every ratio that a target names. Ratios are kept
+// and not computed from what is kept, since only figures of one run may be compared.
 type results struct {
-	machine  []string // goos, goarch, cpu
-	load     []string // load averages before each run
 	promises []string // what an acknowledgement means, by system
-	figures  map[string]map[string][]sample
+	sittings []string // when, on what and under which load figures were measured; the oldest first
+	entries  map[figure]entry
 }
 
-// A sample is the value that one run gave. Another run may have none, because something failed.
-type sample struct {
-	run   int
-	value float64
+// An entry is what is kept of the runs of one figure.
+type entry struct {
+	sitting string
+	runs    int
+	spread  // the smallest, the median and the largest
 }
 
-// line matches "BenchmarkName-2 10 123 ns/op 45 MB/s", in which the suffix is GOMAXPROCS.
-var line = regexp.MustCompile(`^Benchmark(\S+?)(?:-\d+)?\s+\d+\s+(\S.*)$`)
+const dividedBy = " over "
 
-// parse reads what go test -bench printed.
-func parse(r io.Reader) (*results, error) {
-	got, run := &results{figures: map[string]map[string][]sample{}}, 0
-	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		text := lines.Text()
-		key, value, _ := strings.Cut(text, ": ")
-		switch key {
-		case "goos", "goarch", "cpu":
-			got.machine = addOnce(got.machine, value)
-		case "run":
-			run, _ = strconv.Atoi(value)
-		case "load":
-			got.load = append(got.load, value)
-		case "promise":
-			got.promises = addOnce(got.promises, value)
-		}
-		m := line.FindStringSubmatch(text)
-		if m == nil {
-			continue
-		}
-		fields := strings.Fields(m[2])
-		for i := 0; i+1 < len(fields); i += 2 {
-			v, err := strconv.ParseFloat(fields[i], 64)
-			if err != nil {
-				break
-			}
-			got.add(m[1], fields[i+1], sample{run, v})
-		}
-	}
-	return got, lines.Err()
-}
-
-func addOnce(list []string, value string) []string {
-	if slices.Contains(list, value) {
-		return list
-	}
-	return append(list, value)
-}
-
-func (r *results) add(name, unit string, s sample) {
-	if r.figures[name] == nil {
-		r.figures[name] = map[string][]sample{}
-	}
-	r.figures[name][unit] = append(r.figures[name][unit], s)
-}
-
-// A figure is one unit of one benchmark.
-type figure struct{ name, unit string }
-
-func (r *results) of(f figure) (s spread) {
-	for _, of := range r.figures[f.name][f.unit] {
-		s = append(s, of.value)
-	}
-	return s
-}
-
-// ratio returns a divided by b, run by run, or a alone if b is empty.
-func (r *results) ratio(a, b figure) (s spread) {
+// over returns the figure under which the ratio of f to b is kept, or f if b is empty.
+func (f figure) over(b figure) figure {
 	if b.name == "" {
-		return r.of(a)
+		return f
 	}
-	for _, over := range r.figures[a.name][a.unit] {
-		for _, under := range r.figures[b.name][b.unit] {
-			if over.run == under.run {
-				s = append(s, over.value/under.value)
+	return figure{f.name + dividedBy + b.name, f.unit}
+}
+
+func (r *results) of(f figure) spread       { return r.entries[f].spread }
+func (r *results) ratio(a, b figure) spread { return r.of(a.over(b)) }
+
+// take replaces what was measured, and keeps the rest.
+func (r *results) take(m *samples, now time.Time) {
+	sitting := fmt.Sprintf("%s: %s; %d cores, %s", now.Format(time.DateOnly), strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
+	if len(m.load) > 0 {
+		sitting += "; load " + strings.Join(m.load, ", ")
+	}
+	keep := func(a, b figure) {
+		if s := m.ratio(a, b); len(s) > 0 {
+			r.entries[a.over(b)] = entry{sitting, len(s), spread{s.min(), s.median(), s.max()}}
+		}
+	}
+	for name, units := range m.figures {
+		for unit := range units {
+			if unit != "ns/op" || len(units) == 1 { // any other unit says it better
+				keep(figure{name, unit}, figure{})
 			}
 		}
 	}
-	return s
-}
-
-// A spread has the values of several runs.
-type spread []float64
-
-func (s spread) sorted() []float64 { return slices.Sorted(slices.Values(s)) }
-
-func (s spread) median() float64 {
-	v := s.sorted()
-	if n := len(v); n%2 == 1 {
-		return v[n/2]
-	} else if n > 0 {
-		return (v[n/2-1] + v[n/2]) / 2
+	for _, t := range targets {
+		keep(t.of, t.over)
+		keep(t.best, t.bestOver)
 	}
-	return 0
+	if len(m.promises) > 0 {
+		r.promises = m.promises
+	}
+	used := map[string]bool{}
+	for _, e := range r.entries {
+		used[e.sitting] = true
+	}
+	r.sittings = slices.DeleteFunc(addOnce(r.sittings, sitting), func(s string) bool { return !used[s] })
 }
 
-func (s spread) min() float64 { return slices.Min(s) }
-func (s spread) max() float64 { return slices.Max(s) }
+func (r *results) figures() []figure {
+	return slices.SortedFunc(maps.Keys(r.entries), func(a, b figure) int {
+		return slices.Compare([]string{a.name, a.unit}, []string{b.name, b.unit})
+	})
+}
+
+// text returns the content of figuresFile.
+func (r *results) text() []byte {
+	w := bytes.NewBufferString("# Written by bench/report. Benchmark, unit, runs; then smallest, median and largest, or the median alone.\n")
+	for _, p := range r.promises {
+		fmt.Fprintf(w, "promise: %s\n", p)
+	}
+	for _, sitting := range r.sittings {
+		fmt.Fprintf(w, "sitting: %s\n", sitting)
+		for _, f := range r.figures() {
+			if e := r.entries[f]; e.sitting == sitting {
+				fmt.Fprintf(w, "%s\t%s\t%d", f.name, f.unit, e.runs)
+				for _, v := range e.spread {
+					fmt.Fprintf(w, "\t%g", v)
+				}
+				fmt.Fprintln(w)
+			}
+		}
+	}
+	return w.Bytes()
+}
+
+func readResults(project fs.FS) (*results, error) {
+	text, err := fs.ReadFile(project, figuresFile)
+	if err != nil {
+		return nil, fmt.Errorf("%w; run this in the project's root", err)
+	}
+	r := &results{entries: map[figure]entry{}}
+	for i, line := range strings.Split(string(text), "\n") {
+		switch key, value, _ := strings.Cut(line, ": "); {
+		case line == "" || line[0] == '#':
+		case key == "promise":
+			r.promises = append(r.promises, value)
+		case key == "sitting":
+			r.sittings = append(r.sittings, value)
+		case !r.readEntry(strings.Split(line, "\t")):
+			return nil, fmt.Errorf("%s:%d: this is no figure of a sitting", figuresFile, i+1)
+		}
+	}
+	return r, nil
+}
+
+func (r *results) readEntry(cells []string) bool {
+	if len(cells) < 4 || len(r.sittings) == 0 {
+		return false
+	}
+	var numbers spread
+	for _, cell := range cells[2:] {
+		v, err := strconv.ParseFloat(cell, 64)
+		if err != nil {
+			return false
+		}
+		numbers = append(numbers, v)
+	}
+	r.entries[figure{cells[0], cells[1]}] = entry{r.sittings[len(r.sittings)-1], int(numbers[0]), numbers[1:]}
+	return true
+}

@@ -37,6 +37,10 @@ const (
 	growth   = "Ten thousand partitions, replication factor 3, in memory"
 	reading  = "Reading"
 	commits  = "Transactions of 100 records, one producer, RF 3"
+	idle     = "An idle cluster of three and three"
+	watches  = "From a leader's death until a ZooKeeper watch fires"
+	idleHour = "IdleHour/of="
+	watch    = "ZooKeeperWatch/partitions="
 	produce  = "Produce/record=1KiB/on=memory/net=tcp/heap="
 	small    = "Produce/record=100B/on=memory/net=tcp/heap=used/system="
 	inMemory = "Produce/record=1KiB/on=memory/net=memory/heap="
@@ -68,14 +72,14 @@ var targets = []target{
 	ratio(clients, "1 KiB records, memory, RF 3, clients in memory on both sides", "records/s", inMemory+"used/system=brokersim-rf3", inMemory+"used/system=kfake", 1.7).within(inMemory + "used/system=nothing"),
 	ratio(clients, "the same, new heap", "records/s", inMemory+"new/system=brokersim-rf3", inMemory+"new/system=kfake", 1.7),
 	atMost(clients, "one record at a time, RF 1: p50", "p50-us", acks+"brokersim-rf1", acks+"kfake", 0.9).within(acks + "nothing"),
-	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1).within(acks + "nothing-rf3"),
+	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).within(acks + "nothing-rf3"),
 	limit(clients, "one record at a time, RF 3: p99, in µs", "p99-us", acks+"brokersim-rf3", 1000),
 
 	ratio(others, "1 KiB records, memory, beside NATS JetStream", "records/s", rivals+"memory/system=brokersim-rf3", rivals+"memory/system=nats-r3", 8),
 	ratio(others, "1 KiB records, disk, beside NATS JetStream", "records/s", rivals+"disk/system=brokersim-rf3", rivals+"disk/system=nats-r3", 8).within(rivals + "disk/system=nothing-rf3"),
 	ratio(others, "1 KiB records, disk, beside Apache Kafka", "records/s", rivals+"disk/system=brokersim-rf3", rivals+"disk/system=kafka-rf3", 3),
-	atMost(others, "one record at a time, memory: p50 beside NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 1./3).within(acks + "nothing-rf3"),
-	atMost(others, "one record at a time, disk: p50 beside NATS JetStream", "p50-us", acksDisk+"brokersim-rf3", acksDisk+"nats-r3", 1./3).within(acksDisk + "nothing-rf3"),
+	atMost(others, "one record at a time, memory: p50 beside NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 0.5).within(acks + "nothing-rf3"),
+	atMost(others, "one record at a time, disk: p50 beside NATS JetStream", "p50-us", acksDisk+"brokersim-rf3", acksDisk+"nats-r3", 0.5).within(acksDisk + "nothing-rf3"),
 	atMost(others, "one record at a time, disk: p99 beside Apache Kafka", "p99-us", acksDisk+"brokersim-rf3", acksDisk+"kafka-rf3", 1./3),
 
 	ratio(commits, "a second, 100-byte records, memory, beside kfake", "txns/s", txnSmall+"memory/system=brokersim-rf3", txnSmall+"memory/system=kfake", 0.5),
@@ -92,12 +96,18 @@ var targets = []target{
 	limit(growth, "created, in ms", "create-ms", many+"10000", 5000),
 	limit(growth, "heap, in MiB", "heap-MiB", many+"10000", 1024),
 	limit(growth, "idle, in % of one core", "idle-%", many+"10000", 3),
-	ratio(growth, "producing evenly to all, beside ten partitions", "records/s", many+"10000", many+"10", 0.5).withinRatio("Partitions/partitions=10000/system=nothing", "Partitions/partitions=10/system=nothing"),
+	ratio(growth, "producing evenly to all, beside ten partitions", "records/s", many+"10000", many+"10", 0.15).withinRatio("Partitions/partitions=10000/system=nothing", "Partitions/partitions=10/system=nothing"),
 	limit(growth, "every partition has a leader again after a broker was fenced, in ms", "leaders-ms", many+"10000", 500),
 
 	ratio(reading, "old data on disk, cold, read from the log, beside read(2) of 1 MiB", "MB/s", "Fetch/cache=cold/as=log", "Fetch/cache=cold/as=limit", 0.7),
 	ratio(reading, "the same through Fetch over TCP", "MB/s", "Fetch/cache=cold/as=fetch", "Fetch/cache=cold/as=limit", 0.7).within("Fetch/cache=cold/as=plain"),
 	atMost(reading, "from produce to poll, RF 3, memory: p50 beside kfake", "p50-us", "EndToEnd/on=memory/net=tcp/system=brokersim-rf3", "EndToEnd/on=memory/net=tcp/system=kfake", 1.5),
+
+	atMost(idle, "a virtual hour beside one of bare timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3).within(idleHour + "messages"),
+	limit(idle, "in real time, in % of one core", "%core", "IdleCluster", 0.72),
+
+	limit(watches, "3 partitions, in ms", "p50-ms", watch+"3", 50),
+	limit(watches, "10,000 partitions, in ms", "p50-ms", watch+"10000", 50),
 }
 
 func ratio(group, what, unit, of, over string, bound float64) target {

@@ -1,0 +1,68 @@
+package main
+
+const (
+	death   = "Failover/by=death/client="
+	silence = "Failover/by=silence/client=tuned"
+	rf3     = "brokersim-rf3"
+)
+
+// quotes are the figures that documents can name. A ratio must be that of a target or of its limit.
+var quotes = map[string]quote{
+	"start":            {figure{"Start", "ms/start"}, millis},
+	"death":            {figure{death + "tuned", "p50-ms"}, millis},
+	"death-noticed":    {figure{death + "tuned", "notice-ms"}, millis},
+	"death-fenced":     {figure{death + "tuned", "fencing-to-ack-p50-ms"}, millis},
+	"death-default":    {figure{death + "default", "p50-ms"}, millis},
+	"silence":          {figure{silence, "p50-ms"}, millis},
+	"silence-fenced":   {figure{silence, "fencing-to-ack-p50-ms"}, millis},
+	"power-loss":       {figure{"Failover/by=power-loss/client=tuned", "p50-ms"}, millis},
+	"coordinator-lost": {figure{"CoordinatorFailover", "during/normal"}, with("times")},
+	"rebalance":        {figure{"Rebalance/members=1000/partitions=1000", "last-join-to-assigned-p50-ms"}, millis},
+	"offset-commits":   {figure{"OffsetCommit/members=64/rf=3", "commits/s"}, rounded},
+	"member-crash":     {figure{"MemberCrash", "excess-max-ms"}, millis},
+	"txns":             {figure{"Transactions/version=2/partitions=1", "txns/s"}, rounded},
+	"txns-spread":      {figure{"Transactions/version=2/partitions=10", "txns/s"}, rounded},
+	"watch":            {figure{watch + "3", "p50-ms"}, millis},
+	"watch-many":       {figure{watch + "10000", "p50-ms"}, millis},
+	"idle-hour":        {figure{idleHour + "cluster", "ns/op"}, nanos},
+	"idle-timers":      times("ns/op", idleHour, "cluster", "timers"),
+	"idle-messages":    times("ns/op", idleHour, "messages", "timers"),
+	"idle-core":        {figure{"IdleCluster", "%core"}, with("%")},
+	"many-created":     {figure{many + "10000", "create-ms"}, millis},
+	"many-rate":        times("records/s", many, "10000", "10"),
+	"recovery":         {figure{"Recovery", "recovery/reading"}, with("times")},
+	"recovery-clean":   {figure{"Recovery", "clean-ms"}, millis},
+	"fsync":            {figure{"Fsync/on=log/producers=1", "x-raw"}, rounded},
+	"fsync-shared":     {figure{"Fsync/on=log/producers=64", "x-raw"}, rounded},
+	"fsync-rf1":        {figure{"Fsync/on=cluster/rf=1/producers=64", "x-raw"}, rounded},
+	"fsync-rf3":        {figure{"Fsync/on=cluster/rf=3/producers=64", "x-raw"}, rounded},
+	"compact-tenth":    {figure{"Compaction/keys=10%", "MB/s"}, with("MB/s")},
+	"compact-all":      {figure{"Compaction/keys=all", "MB/s"}, with("MB/s")},
+
+	"rate-rf1-kfake":     times("records/s", produce+"used/system=", "brokersim-rf1", "kfake"),
+	"rate-rf1-kfake-new": times("records/s", produce+"new/system=", "brokersim-rf1", "kfake"),
+	"rate-kfake":         times("records/s", produce+"used/system=", rf3, "kfake"),
+	"rate-kfake-new":     times("records/s", produce+"new/system=", rf3, "kfake"),
+	"rate-nats":          times("records/s", rivals+"memory/system=", rf3, "nats-r3"),
+	"rate-disk-kfake":    times("records/s", onDisk, rf3, "kfake"),
+	"rate-disk-nats":     times("records/s", rivals+"disk/system=", rf3, "nats-r3"),
+	"rate-disk-kafka":    times("records/s", rivals+"disk/system=", rf3, "kafka-rf3"),
+	"txns-kfake":         times("txns/s", txnSmall+"memory/system=", rf3, "kfake"),
+	"txns-kafka":         times("txns/s", txnSmall+"disk/system=", rf3, "kafka-rf3"),
+	"ack":                {figure{acks + rf3, "p50-us"}, micros},
+	"ack-disk":           {figure{acksDisk + rf3, "p50-us"}, micros},
+	"ack-disk-p99":       {figure{acksDisk + rf3, "p99-us"}, micros},
+	"ack-kfake":          times("p50-us", acks, rf3, "kfake"),
+	"ack-nats":           times("p50-us", acks, rf3, "nats-r3"),
+	"ack-disk-nats":      times("p50-us", acksDisk, rf3, "nats-r3"),
+	"ack-disk-kafka":     times("p99-us", acksDisk, rf3, "kafka-rf3"),
+	"crash-seen":         {figure{failover + rf3, "ms/failover"}, millis},
+	"crash-unseen":       {figure{failover + rf3 + "-unseen", "ms/failover"}, millis},
+	"crash-kafka":        {figure{failover + "kafka-rf3", "ms/failover"}, millis},
+	"crash-nats":         {figure{failover + "nats-r3", "ms/failover"}, millis},
+}
+
+// times quotes the ratio of two benchmarks whose names begin alike.
+func times(unit, both, of, over string) quote {
+	return quote{figure{both + of, unit}.over(figure{both + over, unit}), with("times")}
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"bufio"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// samples are the figures of several runs, by the benchmark's name and then by the unit.
+type samples struct {
+	machine  []string // goos, goarch, cpu
+	load     []string // load averages before each run
+	promises []string // what an acknowledgement means, by system
+	figures  map[string]map[string][]sample
+}
+
+// A sample is the value that one run gave. Another run may have none, because something failed.
+type sample struct {
+	run   int
+	value float64
+}
+
+// line matches "BenchmarkName-2 10 123 ns/op 45 MB/s", in which the suffix is GOMAXPROCS.
+var line = regexp.MustCompile(`^Benchmark(\S+?)(?:-\d+)?\s+\d+\s+(\S.*)$`)
+
+// parse reads what go test -bench printed.
+func parse(r io.Reader) (*samples, error) {
+	got, run := &samples{figures: map[string]map[string][]sample{}}, 0
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, 1<<20)
+	for lines.Scan() {
+		text := lines.Text()
+		key, value, _ := strings.Cut(text, ": ")
+		switch key {
+		case "goos", "goarch", "cpu":
+			got.machine = addOnce(got.machine, value)
+		case "run":
+			run, _ = strconv.Atoi(value)
+		case "load":
+			got.load = append(got.load, value)
+		case "promise":
+			got.promises = addOnce(got.promises, value)
+		}
+		m := line.FindStringSubmatch(text)
+		if m == nil {
+			continue
+		}
+		fields := strings.Fields(m[2])
+		for i := 0; i+1 < len(fields); i += 2 {
+			v, err := strconv.ParseFloat(fields[i], 64)
+			if err != nil {
+				break
+			}
+			got.add(m[1], fields[i+1], sample{run, v})
+		}
+	}
+	return got, lines.Err()
+}
+
+func addOnce(list []string, value string) []string {
+	if slices.Contains(list, value) {
+		return list
+	}
+	return append(list, value)
+}
+
+func (r *samples) add(name, unit string, s sample) {
+	if r.figures[name] == nil {
+		r.figures[name] = map[string][]sample{}
+	}
+	r.figures[name][unit] = append(r.figures[name][unit], s)
+}
+
+// A figure is one unit of one benchmark.
+type figure struct{ name, unit string }
+
+func (r *samples) of(f figure) (s spread) {
+	for _, of := range r.figures[f.name][f.unit] {
+		s = append(s, of.value)
+	}
+	return s
+}
+
+// ratio returns a divided by b, run by run, or a alone if b is empty.
+func (r *samples) ratio(a, b figure) (s spread) {
+	if b.name == "" {
+		return r.of(a)
+	}
+	for _, over := range r.figures[a.name][a.unit] {
+		for _, under := range r.figures[b.name][b.unit] {
+			if over.run == under.run {
+				s = append(s, over.value/under.value)
+			}
+		}
+	}
+	return s
+}
+
+// A spread has the values of several runs.
+type spread []float64
+
+func (s spread) sorted() []float64 { return slices.Sorted(slices.Values(s)) }
+
+func (s spread) median() float64 {
+	v := s.sorted()
+	if n := len(v); n%2 == 1 {
+		return v[n/2]
+	} else if n > 0 {
+		return (v[n/2-1] + v[n/2]) / 2
+	}
+	return 0
+}
+
+func (s spread) min() float64 { return slices.Min(s) }
+func (s spread) max() float64 { return slices.Max(s) }
