@@ -136,7 +136,7 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		Adding: p.Adding(), Removing: p.Removing(),
 		LastKnownLeader: p.LastKnownLeader, Recovering: p.Recovering,
 		MinISR:        metadata.EffectiveMinISR(config.MinInsyncReplicas, len(p.Replicas)),
-		Compacted:     config.CleanupPolicy.Compact() || c.inheritedGaps(replicas),
+		Compacted:     config.CleanupPolicy.Compact() || c.onceCompacted(replicas),
 		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
 	}
 	leader := func(h report) bool { return h.broker == p.Leader && h.status.Role == broker.Leading }
@@ -154,10 +154,12 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 	return state
 }
 
-// inheritedGaps reports whether a topic that may not be compacted now once was. Its configs can only
-// have changed if the cluster goes on in the directory of an earlier one.
-func (c *Cluster) inheritedGaps(replicas []report) bool {
-	return c.data != nil && c.data.Continued() && slices.ContainsFunc(replicas, func(h report) bool { return h.status.Gaps })
+// onceCompacted reports whether a topic that may not be compacted now once was. A follower takes whatever
+// gaps it is sent, so gaps prove that only if the policy can have been another one, in this process or in an
+// earlier one. Otherwise they are damage, which checks must see.
+func (c *Cluster) onceCompacted(replicas []report) bool {
+	possible := c.policyChanged.Load() || c.data != nil && c.data.Continued()
+	return possible && slices.ContainsFunc(replicas, func(h report) bool { return h.status.Gaps })
 }
 
 func replicaState(h report, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
