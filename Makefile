@@ -65,8 +65,12 @@ bench: ## every benchmark once
 	$(GO) test -run '^$$' -bench . -benchtime 1x ./...
 
 .PHONY: bench-report
-bench-report: ## ratios beside the machine and the peers, with plots, into bench/RESULTS.md; about ten minutes
-	$(GO) run ./bench/report -runs $(or $(RUNS),5)
+bench-report: ## measures, and rewrites bench/RESULTS.md and the figures in the docs; a quarter of an hour, or ONLY=start,ack
+	$(GO) run ./bench/report -runs $(or $(RUNS),5) -only '$(ONLY)'
+
+.PHONY: bench-docs
+bench-docs: ## rewrites the same from bench/figures.txt, without measuring
+	$(GO) run ./bench/report -runs 0
 
 # What a change to the write path is likely to move, six times over as benchstat wants it.
 BENCH_COMPARED = $(GO) test -run '^$$' -bench '^Benchmark(Limit|Append|EndToEnd)|^BenchmarkProduce/on=(memory|disk)/acks=all' -benchtime 0.3s -count 6 ./bench
