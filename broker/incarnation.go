@@ -54,7 +54,7 @@ func (m metaProperties) check(cluster string, id int32) error {
 		return fmt.Errorf("%w: the disk belongs to cluster %s, the broker to %s; wipe the disk or use another one",
 			metadata.ErrInconsistentClusterID, m.clusterID, cluster)
 	case m.nodeID != id:
-		return fmt.Errorf("the disk belongs to broker %d, not to broker %d; wipe it or use another one", m.nodeID, id)
+		return fmt.Errorf("the disk belongs to broker %d, not to broker %d; give it back to that broker, or use another one", m.nodeID, id)
 	}
 	return nil
 }

@@ -172,5 +172,5 @@ func TestDescribedConfigsAreTheAcceptedOnes(t *testing.T) {
 func TestConfigsThatAreNotInEffectAreRefused(t *testing.T) {
 	_, err := brokersim.New(t.Context(), brokersim.BrokerConfig("log.retention.hours=1"))
 	require.ErrorIs(t, err, metadata.ErrInvalidConfig)
-	require.ErrorContains(t, err, `"log.retention.hours" is not known`)
+	require.ErrorContains(t, err, `"log.retention.hours" is a config of Kafka that brokersim lacks`)
 }

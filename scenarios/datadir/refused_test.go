@@ -113,7 +113,7 @@ func TestADirectoryThatIsNoneOfOurs(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "thesis.tex"), []byte("chapter 1"), 0o644))
 	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir))
-	require.ErrorContains(t, err, "holds other things, such as thesis.tex: empty it or name another one")
+	require.ErrorContains(t, err, "holds other things, such as thesis.tex: name a directory that does not exist yet")
 	require.Equal(t, map[string]string{dir: "directory", filepath.Join(dir, "thesis.tex"): "chapter 1"}, bytesOf(t, dir))
 
 	file := filepath.Join(dir, "thesis.tex")
