@@ -47,7 +47,9 @@ func (k *keeper) run(errand wire.Errand, data []byte) error {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if !k.silence.Hear(c.Session, time.Now()) {
+	// A door that is behind may not know that the session has ended or moved.
+	s, lives := k.a.n.fsm.znodes.Load().Session(c.Session.ID)
+	if !lives || s.Attached != c.Session.Attached || !k.silence.Hear(s, time.Now()) {
 		return metadata.ErrRequestTimedOut
 	}
 	return nil

@@ -42,7 +42,8 @@ type Config struct {
 // A Door serves ZooKeeper's protocol on one node. It has two goroutines for each connection, which Serve
 // joins.
 type Door struct {
-	cfg Config
+	cfg     Config
+	traffic traffic
 
 	mu       sync.Mutex
 	zxid     int64 // of the newest entry that is applied
@@ -108,8 +109,8 @@ func (d *Door) Apply(e Entry) {
 			d.detachLocked(s)
 		}
 	}
-	d.watches.fire(e.Result.Changes)
-	d.watches.fire(d.kafka.Apply(e.Entry))
+	d.watches.fire(e.Zxid, e.Result.Changes)
+	d.watches.fire(e.Zxid, d.kafka.Apply(e.Entry))
 	if applied := d.waiting[e.Command.Token]; applied != nil {
 		applied <- e.Result
 		delete(d.waiting, e.Command.Token)

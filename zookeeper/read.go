@@ -19,6 +19,9 @@ func (d *Door) getLocked(path string) (znode.Node, bool) {
 	n, ok := d.tree.Get(path)
 	if path == znode.Root {
 		n.NumChildren += int32(len(d.kafka.Children(path)))
+		if n.Mzxid == 0 {
+			n.Data = []byte{} // ZooKeeper's begins empty, not null
+		}
 	}
 	return n, ok
 }
@@ -27,11 +30,8 @@ func (d *Door) childrenLocked(path string) []string {
 	return append(d.kafka.Children(path), d.tree.Children(path)...)
 }
 
-func (d *Door) descendantsLocked(path string) (n int32) {
-	for _, name := range d.childrenLocked(path) {
-		n += 1 + d.descendantsLocked(znode.Join(path, name))
-	}
-	return n
+func (d *Door) descendantsLocked(path string) int32 {
+	return int32(d.kafka.Descendants(path) + d.tree.Descendants(path))
 }
 
 // readLocked answers a request that needs no other node.
@@ -41,8 +41,11 @@ func (s *session) readLocked(q jute.Request) (body jute.Fields, err error) {
 	case jute.WhoAmI:
 		host, _, _ := net.SplitHostPort(s.nc.RemoteAddr().String())
 		return body.Int(1).Text("ip").Text(host), nil
+	case jute.Reconfig:
+		return nil, znode.ErrReconfigDisabled
 	case jute.GetEphemerals:
-		return body.Texts(slices.DeleteFunc(s.door.tree.Ephemerals(s.ID), func(path string) bool { return !strings.HasPrefix(path, q.Path) })), nil
+		prefix := strings.TrimSpace(q.Path)
+		return body.Texts(slices.DeleteFunc(s.door.tree.Ephemerals(s.ID), func(path string) bool { return !strings.HasPrefix(path, prefix) })), nil
 	case jute.SetWatches, jute.SetWatches2:
 		s.setWatchesLocked(q.Watches)
 	case jute.AddWatch, jute.CheckWatches, jute.RemoveWatches:
@@ -64,6 +67,8 @@ func (s *session) readNodeLocked(q jute.Request) (body jute.Fields, err error) {
 	}
 	n, exists := d.getLocked(q.Path)
 	switch {
+	case q.Code == jute.Exists && strings.ContainsRune(q.Path, 0):
+		return nil, znode.ErrBadArguments
 	case !exists && q.Code == jute.Exists:
 		err = znode.ErrNoNode
 	case !exists:
@@ -94,9 +99,11 @@ const maxMultiRead = 4 << 20
 
 var errTooMuch = errors.New("its answer would have more than 4 MiB; send several")
 
-// readAllLocked answers a MultiRead, whose parts fail each by itself.
+// readAllLocked answers a MultiRead, whose parts fail each by itself, and set no watches.
 func (s *session) readAllLocked(parts []jute.Request) (body jute.Fields, _ error) {
+	defer s.door.kafka.Remember()()
 	for _, q := range parts {
+		q.Watch = false
 		if one, err := s.readNodeLocked(q); err != nil {
 			body = body.Failed(codeOf(err))
 		} else {

@@ -130,22 +130,27 @@ func (s *session) next(ctx context.Context, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	q, err := jute.ReadRequest(frame)
-	if errors.Is(err, znode.ErrUnimplemented) {
-		s.door.refused(s.nc.RemoteAddr(), fmt.Sprint("operation ", q.Code), "it is not known here; there is no SASL, and no reconfiguration")
-		_ = s.reply(q, nil, err)
-	}
-	if err != nil {
-		return err
-	}
+	defer s.door.traffic.begin()()
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout*2/3) // then a client gives up, too
 	defer cancel()
 	if err := s.vouch(ctx); err != nil {
 		return err
 	}
+	q, err := jute.ReadRequest(frame)
 	switch {
+	case errors.Is(err, znode.ErrUnimplemented):
+		s.door.refused(s.nc.RemoteAddr(), fmt.Sprint("operation ", q.Code), "it is not known here, and there is no SASL")
+		return errors.Join(s.reply(q, nil, err), io.EOF)
+	case err != nil && q.Code == 0: // not even a header
+		return err
+	case err != nil:
+		s.door.refused(s.nc.RemoteAddr(), "a request", err.Error())
+		return s.reply(q, nil, znode.ErrMarshalling)
 	case q.Writes, q.Code == jute.Multi, q.Code == jute.Sync:
 		body, err := s.write(ctx, q)
+		if err := s.vouch(ctx); err != nil { // it may have taken long, and the client counts from the answer
+			return err
+		}
 		return s.reply(q, body, err)
 	case q.Code == jute.CloseSession:
 		_, err := s.commit(ctx, znode.Close)

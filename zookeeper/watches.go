@@ -65,29 +65,31 @@ func (w watches) drop(s *session) {
 }
 
 // fire tells of changes. Each session hears of one once, however many of its watches it concerns.
-func (w watches) fire(changes []znode.Change) {
+func (w watches) fire(zxid int64, changes []znode.Change) {
 	for _, c := range changes {
 		if len(w) == 0 {
 			return
 		}
 		if c.Kind == znode.Deleted {
-			w.tell(c, inAnything)
+			w.tell(zxid, c, inAnything)
 		} else {
-			w.tell(c, inAnything&^inChildren)
+			w.tell(zxid, c, inAnything&^inChildren)
 		}
 		if parent, _ := znode.Split(c.Path); c.Kind != znode.DataChanged {
-			w.tell(znode.Change{Kind: znode.ChildrenChanged, Path: parent}, inChildren|persistent)
+			w.tell(zxid, znode.Change{Kind: znode.ChildrenChanged, Path: parent, Secret: c.SecretParent}, inChildren|persistent)
 		}
 	}
 }
 
-func (w watches) tell(c znode.Change, concerns interest) {
+func (w watches) tell(zxid int64, c znode.Change, concerns interest) {
 	told := map[*session]bool{}
 	for path := c.Path; path != "" && concerns != 0; path, _ = znode.Split(path) {
 		for s, i := range w[path] {
 			if i&concerns != 0 && !told[s] {
 				told[s] = true
-				s.out.put(jute.Event(c))
+				if !c.Secret {
+					s.out.put(jute.Event(zxid, c))
+				}
 				w.remove(s, path, concerns&(inData|inChildren))
 			}
 		}
@@ -105,7 +107,9 @@ var (
 func (s *session) changeWatchLocked(q jute.Request) (jute.Fields, error) {
 	w := s.door.watches
 	switch {
-	case q.Code == jute.AddWatch && (watchModes[q.Which] == 0 || !znode.ValidPath(q.Path)):
+	case q.Code == jute.AddWatch && watchModes[q.Which] == 0, q.Code != jute.AddWatch && watchTypes[q.Which] == 0:
+		return nil, znode.ErrMarshalling
+	case q.Code == jute.AddWatch && !znode.ValidPath(q.Path):
 		return nil, znode.ErrBadArguments
 	case q.Code == jute.AddWatch:
 		w.add(s, q.Path, watchModes[q.Which])
@@ -121,6 +125,7 @@ func (s *session) changeWatchLocked(q jute.Request) (jute.Fields, error) {
 // setWatchesLocked sets the watches of a client that has come back, or tells it what it has missed. As in
 // ZooKeeper, one that stays for good is told nothing of the time in between.
 func (s *session) setWatchesLocked(had *jute.Watches) {
+	defer s.door.kafka.Remember()()
 	each := func(paths []string, i interest, missed func(n znode.Node, exists bool) znode.ChangeKind) {
 		seen := map[string]bool{}
 		for _, path := range paths {
@@ -129,7 +134,7 @@ func (s *session) setWatchesLocked(had *jute.Watches) {
 			}
 			seen[path] = true
 			if kind := missed(s.door.getLocked(path)); kind != 0 {
-				s.out.put(jute.Event(znode.Change{Kind: kind, Path: path}))
+				s.out.put(jute.Event(-1, znode.Change{Kind: kind, Path: path}))
 			} else {
 				s.door.watches.add(s, path, i)
 			}

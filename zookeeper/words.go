@@ -49,7 +49,8 @@ func (d *Door) answerWord(word string) string {
 // statLocked has the lines that programs look for, in ZooKeeper's order.
 func (d *Door) statLocked(mode string, withClients bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Zookeeper version: %s\n", version)
+	// Parsers insist on the date of a build. That of the cluster's start stands in.
+	fmt.Fprintf(&b, "Zookeeper version: %s, built on %s\n", version, d.cfg.Started.UTC().Format("01/02/2006 15:04 MST"))
 	if withClients {
 		b.WriteString("Clients:\n")
 		for _, id := range slices.Sorted(maps.Keys(d.sessions)) {
@@ -57,7 +58,10 @@ func (d *Door) statLocked(mode string, withClients bool) string {
 		}
 		b.WriteString("\n")
 	}
-	fmt.Fprintf(&b, "Connections: %d\nZxid: %#x\nMode: %s\nNode count: %d\n", len(d.sessions), d.zxid, mode, 1+d.descendantsLocked(znode.Root))
+	c := d.traffic.read()
+	fmt.Fprintf(&b, "Latency min/avg/max: %d/%.4f/%d\n", c.shortest.Milliseconds(), c.mean(), c.longest.Milliseconds())
+	fmt.Fprintf(&b, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", c.received, c.done, len(d.sessions), c.received-c.done)
+	fmt.Fprintf(&b, "Zxid: %#x\nMode: %s\nNode count: %d\n", d.zxid, mode, 1+d.descendantsLocked(znode.Root))
 	return b.String()
 }
 

@@ -8,6 +8,7 @@ type Error int32
 // The errors that a client can be told.
 const (
 	ErrRuntimeInconsistency    Error = -2 // an earlier operation of the same multi has failed
+	ErrMarshalling             Error = -5
 	ErrUnimplemented           Error = -6
 	ErrBadArguments            Error = -8
 	ErrNoNode                  Error = -101
@@ -21,6 +22,7 @@ const (
 	ErrAuthFailed              Error = -115
 	ErrSessionMoved            Error = -118
 	ErrNoWatcher               Error = -121
+	ErrReconfigDisabled        Error = -123
 )
 
 var errorTexts = map[Error]string{
@@ -28,6 +30,7 @@ var errorTexts = map[Error]string{
 	ErrNoNode: "no node", ErrNoAuth: "not permitted", ErrBadVersion: "bad version", ErrNoChildrenForEphemerals: "no children for ephemerals",
 	ErrNodeExists: "node exists", ErrNotEmpty: "not empty", ErrSessionExpired: "session expired", ErrInvalidACL: "invalid ACL",
 	ErrAuthFailed: "authentication failed", ErrSessionMoved: "session moved", ErrNoWatcher: "no watcher",
+	ErrMarshalling: "malformed", ErrReconfigDisabled: "no reconfiguration",
 }
 
 func (e Error) Error() string { return fmt.Sprintf("%s (%d)", errorTexts[e], int32(e)) }

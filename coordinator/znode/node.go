@@ -52,6 +52,8 @@ func (n Node) Check(need Perms, version int32) error {
 	return nil
 }
 
+func (n Node) secret() bool { return n.Perms&MayRead == 0 }
+
 // reaper stands for a session as the owner of containers and of znodes with a time to live.
 const reaper = -1
 
@@ -72,6 +74,8 @@ func (n Node) spent(now int64) bool {
 type Change struct {
 	Kind ChangeKind
 	Path string
+	// Watchers are told nothing of a znode that may not be read.
+	Secret, SecretParent bool
 }
 
 // A ChangeKind has the number of ZooKeeper's event.

@@ -55,6 +55,14 @@ func (t *Tree) Get(path string) (Node, bool) {
 // Children returns the names of a znode's children, sorted.
 func (t *Tree) Children(path string) []string { return after(&t.nodes, path+sep) }
 
+// Descendants returns the number of znodes below one.
+func (t *Tree) Descendants(path string) int {
+	if path == Root {
+		return t.Len() - 1
+	}
+	return len(t.Children(path)) + len(after(&t.nodes, path+"/"))
+}
+
 // Len returns the number of znodes.
 func (t *Tree) Len() int { return t.nodes.Len() }
 

@@ -1,6 +1,9 @@
 package znode
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // An Op is one operation of a Write.
 type Op struct {
@@ -109,7 +112,7 @@ func (e *edit) create(session int64, op Op) (path string, err error) {
 		n.EphemeralOwner = session
 	}
 	e.put(path, n)
-	e.tellParent(Change{Created, path})
+	e.tellParent(Change{Kind: Created, Path: path, Secret: n.secret()})
 	return path, nil
 }
 
@@ -119,14 +122,14 @@ func (e *edit) change(op Op) error {
 	switch {
 	case op.Kind == Forbidden:
 		return ErrNoAuth
-	case !ValidPath(op.Path), op.Kind == Delete && op.Path == Root:
+	case op.Kind == Delete:
+		return e.delete(op)
+	case !ValidPath(op.Path):
 		return ErrBadArguments
 	case op.Kind == SetACL && op.Perms == Unkept:
 		return ErrInvalidACL
 	case !ok:
 		return ErrNoNode
-	case op.Kind == Delete:
-		return e.delete(n, op)
 	case op.Kind == SetData:
 		return e.setData(n, op)
 	case op.Kind == SetACL:
@@ -135,11 +138,18 @@ func (e *edit) change(op Op) error {
 	return n.Check(MayRead, op.Version)
 }
 
-func (e *edit) delete(n Node, op Op) error {
+// delete, as ZooKeeper's, refuses few paths: the other invalid ones are just not there.
+func (e *edit) delete(op Op) error {
+	if op.Path == Root || !strings.Contains(op.Path, "/") || strings.ContainsRune(op.Path, 0) {
+		return ErrBadArguments
+	}
 	above, _ := Split(op.Path)
-	switch parent, _ := e.Get(above); {
-	case parent.Perms&MayDelete == 0:
+	n, exists := e.Get(op.Path)
+	switch parent, ok := e.Get(above); {
+	case ok && parent.Perms&MayDelete == 0:
 		return ErrNoAuth
+	case !exists:
+		return ErrNoNode
 	case op.Version != -1 && op.Version != n.Version:
 		return ErrBadVersion
 	case n.NumChildren > 0:
@@ -156,7 +166,7 @@ func (e *edit) setData(n Node, op Op) error {
 	n.Data, n.DataLength, n.Mzxid, n.Mtime = op.Data, int32(len(op.Data)), e.zxid, e.now
 	n.Version++
 	e.put(op.Path, n)
-	e.result.Changes = append(e.result.Changes, Change{DataChanged, op.Path})
+	e.result.Changes = append(e.result.Changes, Change{Kind: DataChanged, Path: op.Path, Secret: n.secret()})
 	return nil
 }
 
@@ -178,7 +188,7 @@ func (e *edit) removeAll(paths []string) {
 	for _, path := range paths {
 		n, _ := e.nodes.Delete(keyOf(path))
 		e.owned.Delete(ownerKey(n.owner()) + path)
-		e.tellParent(Change{Deleted, path})
+		e.tellParent(Change{Kind: Deleted, Path: path, Secret: n.secret()})
 	}
 }
 
@@ -195,5 +205,6 @@ func (e *edit) tellParent(c Change) {
 	parent.Cversion++
 	parent.Pzxid = e.zxid
 	e.put(above, parent)
+	c.SecretParent = parent.secret()
 	e.result.Changes = append(e.result.Changes, c)
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/go-zookeeper/zk"
 	"github.com/stretchr/testify/require"
@@ -41,8 +42,7 @@ func TestBadInput(t *testing.T) {
 		}{
 			{request(77), znode.ErrUnimplemented},
 			{request(jute.Auth).Int(0).Text("magic").Buffer(nil), znode.ErrAuthFailed},
-			{request(jute.GetData).Int(1 << 30), net.ErrClosed},
-			{request(jute.Multi).Part(jute.Multi, 0).End(), net.ErrClosed},
+			{jute.Fields{}.Int(1), net.ErrClosed},
 			{request(jute.SetData).Text("/mine").Buffer(make([]byte, jute.MaxFrame)).Int(-1), net.ErrClosed},
 		} {
 			s.ErrorIs(h.try(c.q), c.want)
@@ -78,6 +78,19 @@ func TestWords(t *testing.T) {
 		s.NoError(err)
 		s.Contains(string(answer), want)
 	}
+	stats, _ := zk.FLWSrvr(s.c.ZooKeeperAddrs(), time.Minute)
+	s.NoError(stats[0].Error)
+	s.Equal(zk.ModeLeader, stats[0].Mode)
+	s.GreaterOrEqual(stats[0].Received, int64(2))
+	s.EqualValues(s.count(s.connect(1), "/"), stats[0].NodeCount)
+}
+
+func (s *story) count(conn *zk.Conn, path string) int {
+	n := 1
+	for _, name := range s.children(conn, path) {
+		n += s.count(conn, znode.Join(path, name))
+	}
+	return n
 }
 
 func TestPortsThatCannotBe(t *testing.T) {

@@ -56,6 +56,7 @@ const (
 	Check                OpCode = 13
 	Multi                OpCode = 14
 	Create2              OpCode = 15
+	Reconfig             OpCode = 16
 	CheckWatches         OpCode = 17
 	RemoveWatches        OpCode = 18
 	CreateContainer      OpCode = 19
@@ -98,7 +99,7 @@ func ReadRequest(frame []byte) (Request, error) {
 	if q.Code == Multi || q.Code == MultiRead {
 		return q.withParts(r)
 	}
-	if known := q.readWrite(r) || q.readOther(r); !known && r.err == nil {
+	if known := q.Code != Check && q.readWrite(r) || q.readOther(r); !known && r.err == nil {
 		return q, znode.ErrUnimplemented
 	}
 	return q, r.err
@@ -144,7 +145,7 @@ func (q *Request) readWrite(r *Reader) (is bool) {
 
 func (q *Request) readOther(r *Reader) (is bool) {
 	switch q.Code {
-	case Ping, WhoAmI, CloseSession:
+	case Ping, WhoAmI, CloseSession, Reconfig:
 	case GetACL, Sync, GetEphemerals, GetAllChildrenNumber:
 		q.Path = r.Text()
 	case Exists, GetData, GetChildren, GetChildren2:
@@ -173,8 +174,8 @@ func Reply(xid int32, zxid int64, err znode.Error, body Fields) Fields {
 	return append(f, body...)
 }
 
-// Event returns the message that tells a watcher of a change.
-func Event(c znode.Change) Fields {
+// Event returns the message that tells a watcher of a change. Its zxid is -1 if that is not known.
+func Event(zxid int64, c znode.Change) Fields {
 	const connected = 3
-	return Reply(-1, -1, 0, Fields{}.Int(int32(c.Kind)).Int(connected).Text(c.Path))
+	return Reply(-1, zxid, 0, Fields{}.Int(int32(c.Kind)).Int(connected).Text(c.Path))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
@@ -42,6 +43,29 @@ func (n *node) below(name string) *node {
 	return n.child(name)
 }
 
+func (n *node) descendants() (count int) {
+	for _, name := range n.children() {
+		count += 1 + n.below(name).descendants()
+	}
+	return count
+}
+
+// remembering returns the same znode, of which and below which nothing is computed twice.
+func (n *node) remembering() *node {
+	if n == nil {
+		return nil
+	}
+	same, known := *n, map[string]*node{}
+	same.data, same.names = sync.OnceValue(n.bytes), sync.OnceValue(func() []string { return slices.Clip(n.children()) })
+	same.child = func(name string) *node {
+		if _, ok := known[name]; !ok {
+			known[name] = n.below(name).remembering()
+		}
+		return known[name]
+	}
+	return &same
+}
+
 // A world is a cluster, with the time of its start in ms.
 type world struct {
 	Cluster
@@ -49,11 +73,12 @@ type world struct {
 }
 
 // find returns the znode with a path, which may be any text.
-func (w world) find(path string) *node {
+func (w world) find(path string) *node { return w.folder(tops).find(path) }
+
+func (n *node) find(path string) *node {
 	if !znode.ValidPath(path) {
 		return nil
 	}
-	n := w.folder(tops)
 	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' }) {
 		n = n.below(name)
 	}

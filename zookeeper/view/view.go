@@ -37,6 +37,7 @@ type View struct {
 	now    world
 	begun  int64 // zxid
 	stamps map[string]stamp
+	root   *node // while it remembers
 }
 
 // A stamp is the part of a Stat that is history.
@@ -59,7 +60,7 @@ func Shows(path string) bool {
 
 // Get returns a znode, if there is one.
 func (v *View) Get(path string) (znode.Node, bool) {
-	shown := v.now.find(path)
+	shown := v.find(path)
 	if shown == nil {
 		return znode.Node{}, false
 	}
@@ -73,7 +74,23 @@ func (v *View) Get(path string) (znode.Node, bool) {
 }
 
 // Children returns the names of a znode's children.
-func (v *View) Children(path string) []string { return v.now.find(path).children() }
+func (v *View) Children(path string) []string { return v.find(path).children() }
+
+// Descendants returns the number of znodes below one.
+func (v *View) Descendants(path string) int { return v.find(path).descendants() }
+
+// Remember makes many reads compute each znode once. Call forget before the next Apply.
+func (v *View) Remember() (forget func()) {
+	v.root = v.now.folder(tops).remembering()
+	return func() { v.root = nil }
+}
+
+func (v *View) find(path string) *node {
+	if v.root != nil {
+		return v.root.find(path)
+	}
+	return v.now.find(path)
+}
 
 // Apply goes on to the next entry, and returns what that has changed.
 func (v *View) Apply(e Entry) []znode.Change {
