@@ -121,6 +121,14 @@ func TestWritesOfKafkasTools(t *testing.T) {
 		s.Contains(m.has["/config/brokers/2"], "1000")
 		s.Regexp(`_\d{10}$`, s.create(conn, "/config/changes/config_change_", "", zk.FlagSequence))
 
+		const quota, ofShop = `{"version":1,"config":{"producer_byte_rate":"90000000"}}`, "/config/users/<default>/clients/my%20shop"
+		s.NoError(create(ofShop, quota))
+		s.JSONEq(quota, m.has[ofShop])
+		s.ErrorIs(create("/config/ips/<default>", quota), zk.ErrBadArguments)
+		s.ErrorIs(create("/config/clients/a/users/b", quota), zk.ErrNoAuth)
+		s.NoError(set(ofShop, `{"config":{}}`))
+		s.Empty(s.children(conn, "/config/users"))
+
 		s.NoError(s.c.Broker(3).Kill())
 		const move = `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,1]}]}`
 		s.NoError(create("/admin/reassign_partitions", move))

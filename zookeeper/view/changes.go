@@ -36,6 +36,8 @@ func changesOf(before, after world, deltas []metadata.Delta) []znode.Change {
 			c.topic(d.Topic)
 		case metadata.TopicConfigured:
 			c.below("/config/topics/" + c.nameOf(d.ID))
+		case metadata.QuotasChanged:
+			c.below("/config/" + quotaPath(d.Entity)[0])
 		case metadata.GroupChanged:
 			c.below("/consumers/" + escape(d.ID))
 		default: // there are few brokers

@@ -82,6 +82,8 @@ func Outcome(resp kmsg.Response) error {
 		return refusal(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 	case *kmsg.AlterConfigsResponse:
 		return refusal(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage)
+	case *kmsg.AlterClientQuotasResponse:
+		return refusal(resp.Entries[0].ErrorCode, resp.Entries[0].ErrorMessage)
 	case *kmsg.AlterPartitionAssignmentsResponse:
 		for _, t := range resp.Topics {
 			for _, p := range t.Partitions {

@@ -48,7 +48,7 @@ func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, e
 	case op.Kind == znode.Create && exists:
 		err = znode.ErrNodeExists
 	case op.Kind == znode.Create && op.Mode == znode.Persistent:
-		req, err = t.create(parent, name, op.Data)
+		req, err = t.create(v.now.Image, parent, name, op.Data)
 	case op.Kind != znode.Create && !exists:
 		err = znode.ErrNoNode
 	case op.Kind == znode.SetData:
@@ -63,7 +63,7 @@ func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, e
 
 var errShown = &Refusal{znode.ErrNoAuth, "this path shows the cluster; keep znodes of your own elsewhere, as below /app"}
 
-func (t *Tool) create(parent, name string, data []byte) (kmsg.Request, error) {
+func (t *Tool) create(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
 	switch {
 	case parent == "/config/topics":
 		return nil, t.keep(name, data)
@@ -80,8 +80,10 @@ func (t *Tool) create(parent, name string, data []byte) (kmsg.Request, error) {
 		return reassign(data)
 	case parent == "/admin" && name == "preferred_replica_election":
 		return elect(data)
+	case parent == "/config/brokers":
+		return nil, badArguments("no broker %q is registered; see /config/brokers for those that are", name)
 	}
-	return nil, errShown
+	return setQuotas(im, znode.Join(parent, name), data)
 }
 
 func (t *Tool) keep(topic string, data []byte) error {
@@ -107,7 +109,7 @@ func change(im *metadata.Image, parent, name string, data []byte) (kmsg.Request,
 	case "/config/brokers":
 		return alterConfigs(brokerResource(name), data)
 	}
-	return nil, errShown
+	return setQuotas(im, znode.Join(parent, name), data)
 }
 
 func readConfigs(data []byte) (map[string]string, error) {

@@ -1,8 +1,8 @@
 // Package view shows a cluster's metadata as the znodes that Kafka kept in ZooKeeper up to version 3.9. They
 // are computed from the image whenever somebody reads one, so there is no second truth. It is pure.
 //
-// znodes.go and consumers.go say what there is, changes.go whom an entry of the metadata log concerns, and
-// tool.go what a write means.
+// znodes.go, consumers.go and quotas.go say what there is, changes.go whom an entry of the metadata log
+// concerns, and tool.go what a write means.
 package view
 
 import (

@@ -15,7 +15,8 @@ var tops = listing{
 	"brokers": folder(listing{"ids": world.brokers, "topics": world.topics, "seqid": empty}),
 	"cluster": folder(listing{"id": world.clusterID}),
 	"config": folder(listing{
-		"topics": world.topicConfigs, "brokers": world.brokerConfigs, "clients": empty, "users": empty, "ips": empty, "changes": empty,
+		"topics": world.topicConfigs, "brokers": world.brokerConfigs, "changes": empty,
+		"clients": quotas("clients"), "users": quotas("users"), "ips": quotas("ips"),
 	}),
 	"consumers":        world.consumers,
 	"controller":       world.controller,
@@ -172,11 +173,11 @@ func (w world) topicConfigs() *node {
 	return w.forEachTopic(func(t *metadata.Topic) *node { return configs(t.Configs) })
 }
 
-// allBrokers is the name under which the configs of all brokers stand.
-const allBrokers = "<default>"
+// everybody is the name under which the configs of all brokers stand, and default quotas.
+const everybody = "<default>"
 
 func brokerResource(name string) metadata.ConfigResource {
-	if name == allBrokers {
+	if name == everybody {
 		return metadata.AllBrokers
 	}
 	return metadata.ConfigResource{Type: metadata.BrokerScope, Name: name}
@@ -185,7 +186,7 @@ func brokerResource(name string) metadata.ConfigResource {
 // brokerConfigs has a child for each registered broker, and one for all.
 func (w world) brokerConfigs() *node {
 	children := map[string]*node{}
-	for _, id := range append(w.brokerIDs(), allBrokers) {
+	for _, id := range append(w.brokerIDs(), everybody) {
 		children[id] = configs(w.Image.Configs(brokerResource(id)))
 	}
 	return holding(children)

@@ -1,0 +1,117 @@
+package view
+
+// Quotas are in /config/clients/C, /config/users/U, /config/users/U/clients/C and /config/ips/A.
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+var (
+	quotaTypes   = map[string]string{"users": metadata.UserEntity, "clients": metadata.ClientIDEntity, "ips": metadata.IPEntity}
+	quotaFolders = map[string]string{metadata.UserEntity: "users", metadata.ClientIDEntity: "clients", metadata.IPEntity: "ips"}
+	likeJava     = strings.NewReplacer("+", "%20", "~", "%7E")
+)
+
+// quotaPath returns the names from /config down to an entity, escaped as by Kafka's Sanitizer.
+func quotaPath(of metadata.QuotaEntity) (names []string) {
+	for typ, n := range of.Parts() {
+		name := likeJava.Replace(url.QueryEscape(n.Name))
+		switch {
+		case n.Kind == metadata.QuotaDefault:
+			name = everybody
+		case name == ".", name == "..":
+			name = escape(name)
+		}
+		names = append(names, quotaFolders[typ], name)
+	}
+	return names
+}
+
+// quotaEntity returns whose quotas a path is for, if anybody's.
+func quotaEntity(path string) (of metadata.QuotaEntity, is bool) {
+	names := strings.Split(strings.TrimPrefix(path, "/config/"), "/")
+	for pair := range slices.Chunk(names, 2) {
+		switch part := of.Part(quotaTypes[pair[0]]); {
+		case part == nil || len(pair) < 2:
+			return of, false
+		case pair[1] == everybody:
+			part.Kind = metadata.QuotaDefault
+		default:
+			part.Kind = metadata.QuotaNamed
+			part.Name, _ = url.PathUnescape(pair[1])
+		}
+	}
+	return of, slices.Equal(names, quotaPath(of))
+}
+
+// quotas returns one of the three folders. A znode is in it while a quota is set there, or below.
+func quotas(folder string) func(world) *node {
+	return func(w world) *node {
+		children := map[*node]map[string]*node{}
+		grow := func() *node {
+			below := map[string]*node{}
+			n := holding(below)
+			children[n] = below
+			return n
+		}
+		top := grow()
+		for of, values := range w.Image.Quotas() {
+			if n, names := top, quotaPath(of); names[0] == folder {
+				for _, name := range names[1:] {
+					if children[n][name] == nil {
+						children[n][name] = grow()
+					}
+					n = children[n][name]
+				}
+				n.data = func() []byte { return configs(asText(values)).bytes() }
+			}
+		}
+		return top
+	}
+}
+
+func asText(quotas map[string]float64) map[string]string {
+	texts := map[string]string{}
+	for key, value := range quotas {
+		texts[key] = strconv.FormatFloat(value, 'f', -1, 64)
+	}
+	return texts
+}
+
+// setQuotas replaces those of an entity, and refuses any other path.
+func setQuotas(im *metadata.Image, path string, data []byte) (kmsg.Request, error) {
+	of, is := quotaEntity(path)
+	if !is {
+		return nil, errShown
+	}
+	wanted, err := readConfigs(data)
+	var e kmsg.AlterClientQuotasRequestEntry
+	for typ, n := range of.Parts() {
+		part := kmsg.AlterClientQuotasRequestEntryEntity{Type: typ}
+		if n.Kind == metadata.QuotaNamed {
+			part.Name = &n.Name
+		}
+		e.Entity = append(e.Entity, part)
+	}
+	for _, key := range slices.Sorted(maps.Keys(wanted)) {
+		value, err := strconv.ParseFloat(wanted[key], 64)
+		if err != nil {
+			return nil, badArguments("%q is not set to a number; only quotas are kept here", key)
+		}
+		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Value: value})
+	}
+	for _, key := range slices.Sorted(maps.Keys(im.QuotasOf(of))) {
+		if wanted[key] == "" {
+			e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Remove: true})
+		}
+	}
+	return &kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{e}}, err
+}
