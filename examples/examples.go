@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/examples/acks/acks"
@@ -29,7 +28,7 @@ import (
 	"github.com/brokersim/brokersim/examples/slow-follower/slowfollower"
 	"github.com/brokersim/brokersim/examples/unclean/unclean"
 	"github.com/brokersim/brokersim/examples/zookeeper/watcher"
-	"github.com/brokersim/brokersim/page"
+	"github.com/brokersim/brokersim/internal/fold"
 )
 
 // An Example is a story that a cluster acts out. Run writes it to out as it happens, and returns
@@ -62,18 +61,18 @@ var All = []Example{
 func Main(name string) {
 	for _, e := range All {
 		if e.Name == name {
-			os.Exit(e.main(os.Args[1:], os.Stdout, os.Stderr))
+			os.Exit(e.main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 		}
 	}
 	panic("no example is called " + name)
 }
 
-func (e Example) main(args []string, out, errs io.Writer) (status int) {
-	flags := flag.NewFlagSet(e.Name, flag.ContinueOnError)
+func (e Example) main(args []string, in io.Reader, out, errs io.Writer) (status int) {
+	show := Show{In: in, Out: out, Aside: errs}
+	flags := show.Flags()
 	flags.SetOutput(errs)
-	file := flags.String("page", "", "save what happened as a page, to step through in a browser")
 	flags.Usage = func() {
-		fmt.Fprintf(errs, "%s: %s\n", e.Name, e.Shows)
+		fmt.Fprintln(errs, fold.Text(e.Name+": "+e.Shows, fold.Columns))
 		flags.PrintDefaults()
 	}
 	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
@@ -81,25 +80,12 @@ func (e Example) main(args []string, out, errs io.Writer) (status int) {
 	} else if err != nil {
 		return 2
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	var opts []brokersim.Option
-	recorder := page.New(e.Shows)
-	if *file != "" {
-		opts = append(opts, recorder.Option())
+	if flags.NArg() > 0 {
+		fmt.Fprintf(errs, "%s: %.40q is no flag; -h lists them\n", e.Name, flags.Arg(0))
+		return 2
 	}
-	outcome, err := e.Run(ctx, out, opts...)
-	if *file != "" {
-		err = errors.Join(err, recorder.Save(*file)) // of a story that broke off, too
-	}
-	if err != nil {
+	if err := show.Play(context.Background(), e); err != nil {
 		fmt.Fprintf(errs, "%s: %v\n", e.Name, err)
-		return 1
-	}
-	if last := outcome.String(); last != "" {
-		fmt.Fprintln(out, last)
-	}
-	if !outcome.OK() {
 		return 1
 	}
 	return 0

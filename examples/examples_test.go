@@ -33,7 +33,7 @@ func TestEveryExampleIsListed(t *testing.T) {
 }
 
 func TestTheExitStatusTellsHowTheStoryWent(t *testing.T) {
-	const usage = "test: shows nothing\n  -page string\n    \tsave what happened as a page, to step through in a browser\n"
+	const usage = "test: shows nothing\n  -page file\n"
 	for name, c := range map[string]struct {
 		args      []string
 		outcome   story.Outcome
@@ -41,16 +41,17 @@ func TestTheExitStatusTellsHowTheStoryWent(t *testing.T) {
 		status    int
 		out, errs string
 	}{
-		"kept":         {outcome: story.Verdict{Acked: 1, Read: 1}, out: "verdict: acked=1 read=1 lost=0 duplicates=0\n"},
-		"broken":       {outcome: story.Verdict{Acked: 1, Lost: []string{"order-0000"}}, status: 1, out: "verdict: acked=1 read=0 lost=1 duplicates=0\n"},
+		"kept":         {outcome: story.Verdict{Acked: 1, Read: 1}, out: "verdict: acked=1 read=1 lost=0 duplicates=0\n", errs: "brokersim glossary"},
+		"broken":       {outcome: story.Verdict{Acked: 1, Lost: []string{"order-0000"}}, status: 1, out: "verdict: acked=1 read=0 lost=1 duplicates=0\n", errs: "broken a promise"},
 		"broke off":    {err: errors.New("no leader"), status: 1, errs: "test: no leader\n"},
+		"no flag":      {args: []string{"step"}, status: 2, errs: `"step" is no flag`},
 		"help":         {args: []string{"-h"}, errs: usage},
 		"unknown flag": {args: []string{"-x"}, status: 2, errs: "flag provided but not defined: -x\n" + usage},
 	} {
 		var out, errs bytes.Buffer
 		e := Example{"test", "shows nothing", func(context.Context, io.Writer, ...brokersim.Option) (story.Outcome, error) { return c.outcome, c.err }}
-		require.Equal(t, c.status, e.main(c.args, &out, &errs), name)
+		require.Equal(t, c.status, e.main(c.args, nil, &out, &errs), name)
 		require.Equal(t, c.out, out.String(), name)
-		require.Equal(t, c.errs, errs.String(), name)
+		require.Contains(t, errs.String(), c.errs, name)
 	}
 }

@@ -55,6 +55,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		if err != nil {
 			return nil, fmt.Errorf("acks=%s: %w", s.name, err)
 		}
+		story.Ask(out, "acks="+s.name+": is anything lost?")
 		lost[s.name] = len(v.Lost)
 		fmt.Fprintf(out, "  %-5s %6d %6d %6d   %s\n", s.name, v.Acked, v.Read, len(v.Lost), s.promise)
 	}

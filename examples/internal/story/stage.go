@@ -84,6 +84,7 @@ func (s *Stage) Heading(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintf(s.out, "\n── %s\n", fmt.Sprintf(format, args...))
+	Ask(s.out, "what will we see?")
 }
 
 // Say tells something that is not an event, with the time since Zero.

@@ -66,6 +66,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", d.name, err)
 		}
+		story.Ask(out, d.name+": is anything lost?")
 		fmt.Fprintf(out, "  %-30s %6d %6d %6d   %s\n", d.name, v.Acked, v.Read, len(v.Lost), d.why)
 		fmt.Fprintf(out, "  %-30s %s\n", "", back)
 		if d.promised {

@@ -1,0 +1,159 @@
+// Package console shares a terminal between a program that keeps writing and a person who types.
+//
+//	output, which scrolls
+//	a panel, which is redrawn in place
+//	> the line that is being typed
+//
+// It turns off only the terminal's echo and line editing, so Ctrl-C and Ctrl-Z stay signals, and only
+// while the process is the foreground job.
+package console
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+
+	"github.com/brokersim/brokersim/internal/fold"
+)
+
+const prompt = "> "
+
+// A Console is safe for concurrent use, with one reader of lines. It has one goroutine, which follows
+// the job between foreground and background until Close.
+type Console struct {
+	keys   io.Reader
+	screen io.Writer
+	close  func()
+
+	mu            sync.Mutex // held whenever the editor runs, except while it waits for a key
+	editor        *term.Terminal
+	drawn         bytes.Buffer // by the editor; it reaches the screen in one piece, so nothing flickers
+	editing       bool         // if not, there is neither prompt nor panel
+	width, height int
+	panel         string
+	rows          int    // between the output and the prompt
+	partial       []byte // of a line of output
+}
+
+func newConsole(keys io.Reader, screen io.Writer) *Console {
+	c := &Console{keys: keys, screen: screen, width: 80, height: 24}
+	c.editor = term.NewTerminal(device{c}, prompt)
+	return c
+}
+
+// Write adds to the output, in whole lines that are broken to fit.
+func (c *Console) Write(p []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.partial = append(c.partial, p...)
+	if !bytes.ContainsRune(p, '\n') {
+		return len(p), nil
+	}
+	end := bytes.LastIndexByte(c.partial, '\n') + 1
+	text := fold.Text(string(c.partial[:end]), min(c.width, fold.Columns))
+	c.partial = c.partial[end:]
+	return len(p), c.drawLocked(text)
+}
+
+// Pin makes text the panel. What does not fit the terminal is left out.
+func (c *Console) Pin(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.panel = text
+	_ = c.drawLocked("") // the next Write tells of a screen that has failed
+}
+
+// ReadLine waits for a line, which then moves into the output.
+func (c *Console) ReadLine() (string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	line, err := c.editor.ReadLine()
+	if err != nil || !c.editing {
+		return line, err
+	}
+	c.rows += utf8.RuneCountInString(prompt+line)/c.width + 1
+	return line, c.drawLocked(prompt + line + "\n")
+}
+
+// Close leaves the terminal as it was found. Write goes on working, and Close may be called again.
+func (c *Console) Close() { c.close() }
+
+// drawLocked puts output where the panel was, and panel and prompt below it.
+func (c *Console) drawLocked(output string) error {
+	if !c.editing {
+		_, err := io.WriteString(c.screen, output)
+		return err
+	}
+	panel := c.panelLocked()
+	fmt.Fprint(c.editor, erase(c.rows)+output+panel)
+	c.rows = strings.Count(panel, "\n")
+	_, err := c.drawn.WriteTo(c.screen)
+	return err
+}
+
+// erase clears the screen from so many rows above the cursor on.
+func erase(rows int) string { return strings.Repeat("\x1b[A", rows) + "\r\x1b[J" }
+
+// panelLocked returns as much of the panel as leaves a third of the screen to the output.
+func (c *Console) panelLocked() string {
+	if c.panel == "" {
+		return ""
+	}
+	width := min(c.width, fold.Columns)
+	rows := strings.Split(fold.Text(strings.TrimSuffix(c.panel, "\n"), width), "\n")
+	if most := max(c.height*2/3, 1); len(rows) > most {
+		rows = append(rows[:most-1], fold.Text(fmt.Sprintf("(%d more rows)", len(rows)-most+1), width))
+	}
+	return strings.Join(rows, "\n") + "\n"
+}
+
+// edit turns prompt and panel on or off. It leaves on the screen what is there.
+func (c *Console) edit(on bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.editing, c.rows = on, 0
+	_ = c.drawLocked("")
+}
+
+func (c *Console) resize(width, height int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if width > 0 && height > 0 && (width != c.width || height != c.height) {
+		c.width, c.height = width, height
+		_ = c.editor.SetSize(width, height) // it writes to memory
+		_ = c.drawLocked("")
+	}
+}
+
+// A device is the terminal as the editor sees it. Its methods are called with the lock held.
+type device struct{ c *Console }
+
+func (d device) Write(p []byte) (int, error) {
+	if d.c.editing {
+		d.c.drawn.Write(p)
+	}
+	return len(p), nil
+}
+
+func (d device) Read(p []byte) (int, error) {
+	if _, err := d.c.drawn.WriteTo(d.c.screen); err != nil {
+		return 0, err
+	}
+	d.c.mu.Unlock()
+	defer d.c.mu.Lock()
+	n, err := d.c.keys.Read(p)
+	const ctrlD = "\x04" // would end the input for good, and leave a prompt that takes nothing
+	return copy(p, bytes.ReplaceAll(p[:n], []byte(ctrlD), nil)), err
+}
+
+// IsTerminal reports whether a reader or writer is a terminal.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}

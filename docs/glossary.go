@@ -1,0 +1,39 @@
+// Package docs carries the glossary into the command, which may be installed far from these pages.
+package docs
+
+import (
+	_ "embed"
+	"regexp"
+	"strings"
+)
+
+//go:embed glossary.md
+var glossary string
+
+// An Entry is a row of the glossary.
+type Entry struct {
+	Words   []string // that it explains
+	Meaning string
+	Demo    string // the example that shows it
+}
+
+// Glossary returns the entries in the order of the page.
+func Glossary() (entries []Entry) {
+	for line := range strings.Lines(glossary) {
+		if cells := strings.Split(strings.Trim(line, "| \r\n"), " | "); len(cells) == 3 && cells[0] != "word" {
+			entries = append(entries, Entry{strings.Split(cells[0], ", "), cells[1], cells[2]})
+		}
+	}
+	return entries
+}
+
+// In returns the first of the entry's words that text uses, in any letter case or in the plural.
+func (e Entry) In(text string) (word string, ok bool) {
+	for _, word := range e.Words {
+		pattern := strings.NewReplacer(" ", "[ -]", "-", "[ -]").Replace(regexp.QuoteMeta(word))
+		if regexp.MustCompile(`(?i)\b` + pattern + `[sd]?\b`).MatchString(text) {
+			return word, true
+		}
+	}
+	return "", false
+}
