@@ -14,7 +14,7 @@ import (
 func TestEveryFlagIsDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../docs/command.md")
 	require.NoError(t, err)
-	flags := regexp.MustCompile(`--[a-z-]+ `).FindAllString(upCommand().Flags().FlagUsages(), -1)
+	flags := regexp.MustCompile(`--[a-z-]+`).FindAllString(upCommand().Flags().FlagUsages(), -1)
 	require.Greater(t, len(flags), 10)
 	for _, flag := range flags {
 		require.Regexp(t, `(?m)^\|.*`+"`"+strings.TrimSpace(flag)+"`", string(page))
@@ -36,5 +36,28 @@ func TestEmptyFlagsAreRefused(t *testing.T) {
 			require.Contains(t, errs.String(), `""`)
 			require.Contains(t, errs.String(), "--"+flag)
 		})
+	}
+}
+
+func TestMessagesNameFlagsAndNoOptions(t *testing.T) {
+	for args, says := range map[string]string{
+		"-n 0":                      "--brokers 0: ",
+		"-t Brokers:3:9":            `--topic "Brokers:3:9": `,
+		"-c retention":              "--config: ",
+		"--feature x=1":             `--feature "x=1": `,
+		"--listener a=b@there":      `--listener "a=b@there": `,
+		"--listen there":            "--advertise",
+		"--data-dir /dev/null":      `--data-dir "/dev/null": `,
+		"--page --zookeeper 9092":   "--zookeeper 9092: ",
+		"--zookeeper 9093 --page 0": "--zookeeper 9093: ",
+		"--page 70000":              `"70000" is no port`,
+		"8080 --page":               "only flags",
+	} {
+		var out bytes.Buffer
+		require.Equal(t, 2, execute(t.Context(), strings.Fields("up "+args), strings.NewReader(""), &out, &out), args)
+		require.Contains(t, out.String(), says)
+		for option := range flagOf {
+			require.NotRegexp(t, ` `+option+`\b`, out.String())
+		}
 	}
 }

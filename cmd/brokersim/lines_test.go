@@ -90,6 +90,7 @@ func TestEveryVerb(t *testing.T) {
 		{"  start   broker-1\r", "broker 1 is started"},
 		{"pause coordinator-2", "coordinator 2 is paused"},
 		{"resume coordinator 2", "coordinator 2 goes on"},
+		{"Restart 2", "broker 2 is started"},
 		{"isolate 3", "fault 1: broker 3 isolated"},
 		{"pause 2", "broker 2 is paused"},
 		{"heal", "broker 2 goes on"},
@@ -105,7 +106,7 @@ func TestEveryVerb(t *testing.T) {
 
 	page, err := os.ReadFile("../../docs/command.md")
 	require.NoError(t, err)
-	for _, v := range verbs() {
+	for _, v := range allVerbs() {
 		require.Contains(t, string(page), "| `"+v.name, "docs/command.md")
 	}
 }
@@ -121,11 +122,11 @@ func TestWrongLinesGetOneClearLineAndTheClusterGoesOn(t *testing.T) {
 		{"explode 2", `there is no command "explode"; help lists them`},
 		{"kill", "broker-1, broker-2, broker-3, coordinator-1"},
 		{"kill 4", `"4" is none of broker-1`},
-		{"kill 1 3", `"1-3" is none of broker-1`},
+		{"kill 1 3", `say "kill NODE", without "3"`},
 		{"stop coordinator-1", "kill it instead"},
 		{"heal 2", `without "2"`},
 		{"\x1b[2J\x00\xff", `"\x1b[2J\x00\xff"`},
-		{strings.Repeat("kill 1 ", 1e5), "is none of broker-1"},
+		{strings.Repeat("kill 1 ", 1e5), "without"},
 	} {
 		s.say(t, c.line)
 		answer := s.errs.next(t)

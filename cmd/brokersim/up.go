@@ -14,6 +14,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/examples"
+	"github.com/brokersim/brokersim/internal/fold"
 	"github.com/brokersim/brokersim/page"
 	"github.com/brokersim/brokersim/page/live"
 )
@@ -40,6 +41,7 @@ type up struct {
 
 func upCommand() *cobra.Command {
 	var u up
+	ports := map[int]*int{}
 	cmd := &cobra.Command{
 		Use:   "up",
 		Short: "Start a cluster and keep it until Ctrl-C",
@@ -56,7 +58,7 @@ command's standard input. The line "help" lists what there is.`,
 		Example: `  brokersim up -t orders:3:2 -c min.insync.replicas=2
   brokersim up --data-dir ./data
   kcat -b localhost:9092 -L`,
-		Args: cobra.NoArgs,
+		Args: takePorts(ports),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := noneEmpty(cmd); err != nil {
 				return err
@@ -79,11 +81,10 @@ command's standard input. The line "help" lists what there is.`,
 	f.BoolVar(&u.kafkaTimings, "kafka-timings", false, "Kafka's own timeouts (session 9 s, lag 30 s); a killed broker is noticed when its session ends")
 	f.BoolVar(&u.strict, "strict", false, "as unkind to clients as Kafka, wherever this cluster is kinder; includes --kafka-timings")
 	f.BoolVar(&u.allEvents, "all-events", false, "also narrate transactions that simply commit, and the partitions of internal topics")
-	f.IntVar(&u.page, "page", -1, "show the cluster to a browser on this machine; --page=8080 chooses the port (default: a free one)")
-	f.Lookup("page").NoOptDefVal = "0"
-	f.IntVar(&u.zooKeeper, "zookeeper", -1, "serve ZooKeeper's clients on this machine; --zookeeper=12181 chooses the first port")
-	f.Lookup("zookeeper").NoOptDefVal = "2181"
+	optionalPort{&u.page, cmd, ports, 0}.add("page", "show the cluster to a browser on this machine (default port: a free one)")
+	optionalPort{&u.zooKeeper, cmd, ports, 2181}.add("zookeeper", "serve ZooKeeper's clients on this machine (default first port: 2181)")
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
+	cmd.SetUsageTemplate(strings.ReplaceAll(cmd.UsageTemplate(), ".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", fold.Columns)))
 	return cmd
 }
 
@@ -104,7 +105,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 		if ctx.Err() != nil {
 			return nil // interrupted while it started
 		}
-		return err
+		return errors.New(inFlags(err.Error()))
 	}
 	fmt.Fprintf(out, "bootstrap servers: %s\n", strings.Join(c.Addrs(), ","))
 	for _, text := range u.listeners {
@@ -114,25 +115,29 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	if u.zooKeeper >= 0 {
 		fmt.Fprintf(out, "zookeeper: %s\n", strings.Join(c.ZooKeeperAddrs(), ","))
 	}
+	desk := newDesk(ctx, c, in, out, errs)
+	defer desk.close()
+	ctx, out = desk.ctx, desk.out
 	if u.page >= 0 {
 		server, err := live.Serve(u.page, recorder, func(line string) error { return carryOut(c, line, out) }, stories()...)
 		if err != nil {
-			return errors.Join(err, c.Close())
+			return errors.Join(fmt.Errorf("--page %d: %w; name another port, or none for a free one", u.page, err), c.Close())
 		}
 		defer server.Close()
 		fmt.Fprintf(out, "page: %s\n", server.URL())
 	}
 	narrator := event.Narrator{Zero: started, Internal: u.allEvents}
-	ctx, end := context.WithCancel(ctx)
-	defer end()
+	if desk.console == nil { // as a line of the narration, which programs that read it pass over
+		fmt.Fprintln(out, narrator.Say(started, invitation))
+	}
 	var obeying sync.WaitGroup
-	obeying.Go(func() { obey(ctx, c, lines(ctx, in), out, errs) })
+	obeying.Go(desk.run)
 	events := c.Events(ctx, 0)
 	if !u.allEvents {
 		events = withoutRoutine(events)
 	}
 	told := narrator.Tell(out, events)
-	end() // out may have failed
+	desk.close() // before the stop, which a second interrupt may cut short
 	fmt.Fprintln(out, narrator.Say(time.Now(), "stopping; interrupt again to stop at once"))
 	err = c.Close() // before the wait: it also cuts short a stop that waits for the coordinator
 	obeying.Wait()

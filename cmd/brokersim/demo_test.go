@@ -1,0 +1,39 @@
+package main
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func requireFits(t *testing.T, text string) {
+	t.Helper()
+	for line := range strings.SplitSeq(text, "\n") {
+		require.LessOrEqual(t, len([]rune(line)), 100, line)
+	}
+}
+
+func TestWhatALearnerReadsFitsTheScreen(t *testing.T) {
+	for _, c := range []struct {
+		args, says string
+		status     int
+	}{
+		{"-h", "demo", 0},
+		{"up -h", "--zookeeper", 0},
+		{"demo", "logs-pipeline", 0},
+		{"demo acks -h", "--step", 0},
+		{"demo ZooKeeper --step", "[Enter]", 0}, // and goes on, since the input has ended
+		{"demo failovr", `did you mean "failover"?`, 2},
+		{"glossary", "rebalance", 0},
+		{"glossary isr", "in-sync replicas", 0},
+		{"glossary watermark", "HW", 0},
+		{"glossary epok", "lacks", 2},
+	} {
+		var out bytes.Buffer
+		require.Equal(t, c.status, execute(t.Context(), strings.Fields(c.args), strings.NewReader(""), &out, &out), &out)
+		require.Contains(t, out.String(), c.says)
+		requireFits(t, out.String())
+	}
+}

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
+)
+
+// invitation tells whoever has started a cluster that it listens.
+const invitation = `you can type here: "help" lists the lines, such as "kill 1", "watch", "quit"`
+
+// A desk is where a person or a program sits before "brokersim up": its standard input and output.
+type desk struct {
+	c         *brokersim.Cluster
+	ctx       context.Context
+	quit      context.CancelFunc
+	read      func() (line string, err error)
+	out, errs io.Writer
+	console   *console.Console // nil without a terminal
+	watching  chan watched     // what the line "watch" asks for
+}
+
+// newDesk returns a desk that lasts until ctx ends or somebody quits. The caller must run it.
+func newDesk(ctx context.Context, c *brokersim.Cluster, in io.Reader, out, errs io.Writer) *desk {
+	r := bufio.NewReader(in)
+	d := &desk{c: c, read: func() (string, error) { return readLine(r) }, out: out, errs: errs, watching: make(chan watched)}
+	d.ctx, d.quit = context.WithCancel(ctx)
+	if d.console = console.Open(in, out); d.console != nil {
+		d.read, d.out = d.console.ReadLine, d.console
+		if console.IsTerminal(errs) {
+			d.errs = d.console
+		}
+		d.console.Pin(invitation)
+	}
+	return d
+}
+
+// run serves the desk to its end, and returns when all lines are done.
+func (d *desk) run() {
+	var obeying sync.WaitGroup
+	defer obeying.Wait()
+	obeying.Go(d.obey)
+	d.watch()
+}
+
+// close ends the desk, and restores the terminal without waiting for any line.
+func (d *desk) close() {
+	d.quit()
+	if d.console != nil {
+		d.console.Close()
+	}
+}
+
+var errNoDesk = errors.New(`this line works only on the standard input of "brokersim up"`)
+
+func quit(p *phrase) error {
+	if p.desk == nil {
+		return errNoDesk
+	}
+	return alone(func(p *phrase) { p.desk.quit() })(p)
+}
+
+// lines passes on one line after the other, until the input or ctx ends. Its goroutine has no owner that
+// waits for it: nothing but input ends a Read of a terminal. So it only reads. It never touches the
+// cluster, and ends at the latest with the process.
+func lines(ctx context.Context, next func() (string, error)) <-chan string {
+	read := make(chan string)
+	go func() {
+		defer close(read)
+		for {
+			line, err := next()
+			if err != nil {
+				return
+			}
+			select {
+			case read <- line:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return read
+}
+
+// readLine returns the next line. Of one that does not fit into r's buffer, the rest is skipped.
+func readLine(r *bufio.Reader) (string, error) {
+	b, more, err := r.ReadLine()
+	line := string(b)
+	for more && err == nil {
+		_, more, err = r.ReadLine()
+	}
+	return line, err
+}
+
+// turn is how long a line has before the next one is carried out beside it. A broker that stops may
+// wait for a coordinator that only a later line starts.
+const turn = 200 * time.Millisecond
+
+// obey carries out one line after the other, until there are no more or the desk ends. It returns when
+// all of them are done.
+func (d *desk) obey() {
+	var underWay sync.WaitGroup
+	defer underWay.Wait()
+	for typed := lines(d.ctx, d.read); ; {
+		select {
+		case line, ok := <-typed:
+			if !ok || d.ctx.Err() != nil {
+				return
+			}
+			done := make(chan struct{})
+			underWay.Go(func() {
+				defer close(done)
+				if err := d.carryOut(line); err != nil && d.ctx.Err() == nil {
+					complain(d.errs, err)
+				}
+			})
+			select {
+			case <-done:
+			case <-time.After(d.turnOf(line)):
+			}
+		case <-d.ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/brokertest"
+)
+
+func TestLinesInjectWhatTheySay(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(2), brokersim.Coordinators(1))
+		for _, l := range [][2]string{
+			{"Slow Disk 2", "broker 2: slow disk: 3s a write, 3s a sync"},
+			{"slow active 1ms 2ms", "coordinator 1: slow disk: 1ms a write, 2ms a sync"},
+			{"cut 1 2, coordinator 1", "broker 1 cut from broker 2, coordinator 1"},
+			{"cut brokers", "broker 1, broker 2 cut from coordinator 1, clients"},
+			{"oneway 1 to clients", "from broker 1 to clients"},
+			{"latency 1 2 20ms", "20ms±0s between broker 1 and broker 2"},
+			{"latency 1 20ms 5ms", "20ms±5ms between broker 1 and broker 2, coordinator 1, clients"},
+			{"bandwidth 1 clients 1.5KB/s", "1500 bytes a second"},
+			{"loss 1 2 30%", "0.3 a second"},
+			{"intercept clients 1 produce drop-response", "Produce from clients to broker 1: answers dropped"},
+			{"intercept 1 2 Fetch delay 1s", "delayed by 1s"},
+			{"failnext 1 Produce not_enough_replicas 3", "3 Produce requests to broker 1 answered with NOT_ENOUGH_REPLICAS"},
+			{"full disk 1", "broker 1: full disk"},
+			{"fail disk 1", "broker 1: failing disk"},
+		} {
+			require.NoError(t, carryOut(c.Cluster, l[0], io.Discard))
+			require.Contains(t, c.Snapshot().Faults[0].What, l[1])
+			require.NoError(t, carryOut(c.Cluster, "heal", io.Discard))
+		}
+	})
+}
+
+func TestLinesFindNodesByRoleAndNameTheNearest(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
+		for line, says := range map[string]string{
+			"kil 1":                `did you mean "kill"?`,
+			"kill brokr 2":         `did you mean "broker-2"?`,
+			"kill leadr orders-0":  `did you mean "leader"?`,
+			"kill leader Orders-0": `did you mean "orders-0"?`,
+			"failnext 1 Prodce":    `did you mean "Produce"?`,
+			"latency 1 2":          `such as 200ms or 3s, not "2"`,
+			"loss 2 1":             `0% to 100%, not "1"`,
+			"full disk 1 2":        `without "2"`,
+			"wipe active":          "needs a broker",
+			"rot 1 orders-0":       "has no record",
+			"quit":                 "standard input",
+		} {
+			require.ErrorContains(t, carryOut(c.Cluster, line, io.Discard), says)
+		}
+		require.Empty(t, c.Snapshot().Faults)
+
+		leader, follower := c.Leader("orders", 0), c.Followers("orders", 0)[0]
+		for _, line := range []string{"kill follower orders-0", "wipe " + follower.Name(), "restart " + follower.Name(), "Kill Leader orders-0"} {
+			require.NoError(t, carryOut(c.Cluster, line, io.Discard))
+		}
+		require.Equal(t, brokersim.Killed, leader.Process())
+		require.Equal(t, brokersim.Running, follower.Process())
+	})
+}
+
+// Whatever follows a verb, a line that ends in nonsense is refused in one line and does nothing.
+func FuzzLinesWithAWrongEnd(f *testing.F) {
+	for _, words := range []string{"", "1,", "leader orders-0 2 1s", "1 2 Fetch answer"} {
+		f.Add(words)
+	}
+	f.Fuzz(func(t *testing.T, words string) {
+		brokertest.Virtual(t, func(t *testing.T) {
+			c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
+			for _, v := range verbs() {
+				err := carryOut(c.Cluster, v.name+" "+words+" ! !", io.Discard)
+				require.Error(t, err, v.name)
+				require.False(t, strings.ContainsAny(err.Error(), "\n\x1b"), err)
+			}
+			require.Empty(t, c.Snapshot().Faults)
+		})
+	})
+}
