@@ -23,7 +23,7 @@ var instances = map[string]string{"dan": "till-4"}
 type member struct {
 	name   string
 	client *kgo.Client
-	link   *story.Link
+	link   *brokersim.Link
 	wg     sync.WaitGroup
 
 	gaveUp atomic.Bool // its client gave up on a broker that is gone, and joins again though nobody told it to
@@ -39,7 +39,7 @@ func (m *member) OnGroupManageError(err error) {
 }
 
 func newMember(c *brokersim.Cluster, name string) (*member, error) {
-	m := &member{name: name, link: story.NewLink(c)}
+	m := &member{name: name, link: c.Client(name)}
 	opts := []kgo.Opt{
 		kgo.ClientID(name),
 		kgo.Dialer(m.link.Dial),
@@ -75,7 +75,7 @@ func (m *member) Close() {
 
 // Crash ends the process without a goodbye: nobody hears anything from it any more.
 func (m *member) Crash() {
-	m.link.Cut()
+	m.link.Kill()
 	m.Close()
 }
 

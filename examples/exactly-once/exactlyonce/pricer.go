@@ -21,7 +21,7 @@ type pricer struct {
 	committed     int64 // the offset of its newest commit that was acknowledged
 
 	// What dies with its process.
-	link    *story.Link
+	link    *brokersim.Link
 	client  *kgo.Client
 	session *kgo.GroupTransactSession // with transactions only
 	tx      *history.Transaction      // likewise
@@ -30,7 +30,7 @@ type pricer struct {
 
 // start starts a process of the program, which goes on from the group's committed offset.
 func (p *pricer) start(ctx context.Context) (err error) {
-	p.link = story.NewLink(p.cluster)
+	p.link = p.cluster.Client(id)
 	opts := story.ClientOptions(p.cluster,
 		kgo.Dialer(p.link.Dial),
 		kgo.ConsumerGroup(group),
@@ -99,7 +99,7 @@ func (p *pricer) commit(ctx context.Context) error {
 // kill ends the process without a word to anybody.
 func (p *pricer) kill() {
 	if p.client != nil {
-		p.link.Cut()
+		p.link.Kill()
 		p.client.Close()
 		p.client = nil
 	}

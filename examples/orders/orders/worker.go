@@ -23,7 +23,7 @@ const (
 type worker struct {
 	name   string
 	client *kgo.Client
-	link   *story.Link
+	link   *brokersim.Link
 	ledger *story.Ledger
 
 	stop   context.CancelFunc
@@ -33,7 +33,7 @@ type worker struct {
 }
 
 func newWorker(c *brokersim.Cluster, ledger *story.Ledger, name string) (*worker, error) {
-	w := &worker{name: name, link: story.NewLink(c), ledger: ledger}
+	w := &worker{name: name, link: c.Client(name), ledger: ledger}
 	client, err := story.NewClient(c,
 		kgo.ClientID(name),
 		kgo.Dialer(w.link.Dial),
@@ -70,7 +70,7 @@ func (w *worker) work(ctx context.Context) {
 		fetches.EachRecord(w.cook)
 		if w.crash.Load() && !fetches.Empty() {
 			w.undone = fetches.NumRecords()
-			w.link.Cut()
+			w.link.Kill()
 			return
 		}
 		// An error says that this worker is out of its group, or cannot reach it. The
