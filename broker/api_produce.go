@@ -139,6 +139,7 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 	var waiting []transactionalBatch
 	for _, t := range req.Topics {
 		ref := topicRef{t.TopicID, t.Topic, req.Version >= 13}
+		results = slices.Grow(results, len(t.Partitions))
 		for _, p := range t.Partitions {
 			one := produced{ref: ref, partition: p.Partition}
 			one.replica, one.tp, one.err = b.lookup.replica(im, ref, p.Partition)
@@ -218,6 +219,7 @@ func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, resu
 	for _, t := range req.Topics {
 		topic := kmsg.NewProduceResponseTopic()
 		topic.Topic, topic.TopicID = t.Topic, t.TopicID
+		topic.Partitions = slices.Grow(topic.Partitions, len(t.Partitions))
 		for range t.Partitions {
 			topic.Partitions = append(topic.Partitions, results[0].answer(&hints, req.Version))
 			results = results[1:]

@@ -16,9 +16,11 @@ func (f *fetch) response(r *wire.Request, req *kmsg.FetchRequest) (kmsg.Response
 	resp.SessionID = f.session.id
 	resp.Topics = []kmsg.FetchResponseTopic{}
 	hints := f.server.lookup.leaderHints(r)
-	for _, p := range f.answered() {
+	answered := f.answered()
+	room := f.buffer.roomFor(len(answered))
+	for i, p := range answered {
 		if n := len(resp.Topics); n == 0 || p.key.topic() != (fetchKey{name: resp.Topics[n-1].Topic, id: resp.Topics[n-1].TopicID}) {
-			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{Topic: p.key.name, TopicID: p.key.id})
+			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{Topic: p.key.name, TopicID: p.key.id, Partitions: room[i:i]})
 		}
 		t := &resp.Topics[len(resp.Topics)-1]
 		t.Partitions = append(t.Partitions, p.answer(&hints, req.Version))

@@ -1,7 +1,10 @@
 package broker
 
 import (
+	"slices"
 	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/slab"
 	"github.com/brokersim/brokersim/replication"
@@ -16,6 +19,8 @@ type recordBuffer struct {
 	bytes   []byte        // the records that were copied
 	spans   []slab.Span   // all records that were read, in bytes or in shared memory
 	records [][]slab.Span // those of each partition of the answer
+
+	partitions []kmsg.FetchResponseTopicPartition // room for those of the answer
 }
 
 // keepBuffer is the size above which a buffer is left to the garbage collector.
@@ -30,8 +35,6 @@ func (p *recordBuffers) get() *recordBuffer {
 
 func (p *recordBuffers) put(b *recordBuffer) {
 	if b != nil && cap(b.bytes) <= keepBuffer {
-		clear(b.spans[:cap(b.spans)]) // lent memory must not be kept alive from here
-		clear(b.records[:cap(b.records)])
 		b.empty()
 		p.pool.Put(b)
 	}
@@ -45,7 +48,21 @@ func (b *recordBuffer) startOver() {
 	b.empty()
 }
 
-func (b *recordBuffer) empty() { b.bytes, b.spans, b.records = b.bytes[:0], b.spans[:0], b.records[:0] }
+// empty also lets go of lent memory, which must not be kept alive from here.
+func (b *recordBuffer) empty() {
+	clear(b.spans)
+	clear(b.records)
+	b.bytes, b.spans, b.records = b.bytes[:0], b.spans[:0], b.records[:0]
+}
+
+// roomFor returns room for so many partitions of an answer. b may be nil.
+func (b *recordBuffer) roomFor(n int) []kmsg.FetchResponseTopicPartition {
+	if b == nil {
+		return make([]kmsg.FetchResponseTopicPartition, n)
+	}
+	b.partitions = slices.Grow(b.partitions[:0], n)
+	return b.partitions[:n]
+}
 
 // add takes over the result of a read, for which bytes and spans had room, and returns its records.
 func (b *recordBuffer) add(res replication.ReadResult) []slab.Span {

@@ -38,16 +38,52 @@ func (h *hostedReplica) flushInterval() time.Duration { return h.config.Load().F
 // A replicaTable holds the replicas that this broker hosts. Only the replicaManager changes which
 // these are. Any goroutine may look at them.
 type replicaTable struct {
-	hosted   sync.Map    // metadata.TopicIDPartition -> *hostedReplica
+	topics   sync.Map    // metadata.UUID -> *hostedTopic
 	complete atomic.Bool // every replica that the metadata log assigns to this broker is there
+}
+
+// A hostedTopic has its replicas by partition. A request that names thousands finds them side by side.
+type hostedTopic struct {
+	replicas []atomic.Pointer[hostedReplica]
+	hosted   int // only for the replicaManager
+}
+
+func (t *replicaTable) topic(id metadata.UUID) *hostedTopic {
+	found, _ := t.topics.Load(id)
+	topic, _ := found.(*hostedTopic)
+	return topic
 }
 
 // get returns the replica of tp with what belongs to it, or nil.
 func (t *replicaTable) get(tp metadata.TopicIDPartition) *hostedReplica {
-	if h, ok := t.hosted.Load(tp); ok {
-		return h.(*hostedReplica)
+	if topic := t.topic(tp.Topic); topic != nil && tp.Partition >= 0 && int(tp.Partition) < len(topic.replicas) {
+		return topic.replicas[tp.Partition].Load()
 	}
 	return nil
+}
+
+func (t *replicaTable) add(h *hostedReplica) {
+	tp := h.replica.ID()
+	topic := cmp.Or(t.topic(tp.Topic), new(hostedTopic))
+	if int(tp.Partition) >= len(topic.replicas) {
+		larger := &hostedTopic{make([]atomic.Pointer[hostedReplica], 2*tp.Partition+1), topic.hosted}
+		for i := range topic.replicas {
+			larger.replicas[i].Store(topic.replicas[i].Load())
+		}
+		topic = larger
+		t.topics.Store(tp.Topic, topic)
+	}
+	topic.replicas[tp.Partition].Store(h)
+	topic.hosted++
+}
+
+func (t *replicaTable) remove(h *hostedReplica) {
+	tp := h.replica.ID()
+	if topic := t.topic(tp.Topic); topic != nil && topic.replicas[tp.Partition].CompareAndSwap(h, nil) {
+		if topic.hosted--; topic.hosted == 0 {
+			t.topics.Delete(tp.Topic)
+		}
+	}
 }
 
 // replica returns the replica of tp, or nil.
@@ -61,7 +97,14 @@ func (t *replicaTable) replica(tp metadata.TopicIDPartition) *replication.Replic
 // each yields every replica, in no order.
 func (t *replicaTable) each() iter.Seq[*hostedReplica] {
 	return func(yield func(*hostedReplica) bool) {
-		t.hosted.Range(func(_, h any) bool { return yield(h.(*hostedReplica)) })
+		for _, topic := range t.topics.Range {
+			replicas := topic.(*hostedTopic).replicas
+			for i := range replicas {
+				if h := replicas[i].Load(); h != nil && !yield(h) {
+					return
+				}
+			}
+		}
 	}
 }
 

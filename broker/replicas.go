@@ -179,7 +179,7 @@ func (m *replicaManager) host(topic *metadata.Topic, tp metadata.TopicIDPartitio
 		Events:        m.cfg.Events, Node: m.node, Failed: m.failed,
 		Cut: func(to int64) error { return m.checkpoints.cleanerOffsets.cut(name, to) },
 	})
-	m.replicas.hosted.Store(tp, h)
+	m.replicas.add(h)
 	m.scrubs.add(h, log.unread)
 	if config.FlushInterval < maxFlushInterval {
 		m.flusher.configured.add(h)
@@ -241,7 +241,7 @@ func (m *replicaManager) dropTopic(topic *metadata.Topic) {
 
 // drop ends a replica and has its log removed.
 func (m *replicaManager) drop(h *hostedReplica) {
-	m.replicas.hosted.Delete(h.replica.ID())
+	m.replicas.remove(h)
 	h.dropped.Store(true)
 	m.fetchers.unfollow(h)
 	h.replica.Close()

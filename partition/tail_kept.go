@@ -33,8 +33,9 @@ func (t *tail) keep(batch record.Batch, upTo, newest written) {
 	t.kept += len(batch)
 }
 
-// On a busy log, batches smaller than ownSlab share a slab of sharedSlab bytes, one after the
-// other: allocating memory for them costs as much as copying them.
+// On a busy log, batches smaller than ownSlab share a slab of up to sharedSlab bytes, one after
+// the other: allocating memory for them costs as much as copying them. A slab is no larger than what the
+// tail has already, or ten thousand logs with two small batches each would hold 640 MiB.
 const (
 	ownSlab    = 32 << 10
 	sharedSlab = 64 << 10
@@ -52,12 +53,13 @@ func (t *tail) keptRoom(batch record.Batch) (b *block, at int) {
 	}
 	b = keptBlocks.Get().(*block)
 	b.base = batch.BaseOffset()
-	if !busy || len(batch) >= ownSlab {
+	room := min(t.kept, sharedSlab)
+	if !busy || len(batch) >= ownSlab || room < min(8*len(batch), sharedSlab) {
 		b.kept, b.in = true, slab.Of(batch)
 		b.buf = b.in.Memory()[:0]
 		return b, len(batch)
 	}
-	b.kept, b.in = true, slab.New(sharedSlab)
+	b.kept, b.in = true, slab.New(room)
 	b.buf = b.in.Memory()[:0]
 	return b, copy(b.in.Memory(), batch)
 }
