@@ -2,7 +2,7 @@ package broker
 
 // WriteTxnMarkers (key 27), versions 1 and 2: ends transactions in partitions that this broker leads. It
 // comes from the broker of a transactional id, or from an operator who aborts a transaction that hangs.
-// The markers are appended while the request is handled, and the answer waits until they are committed.
+// The answer waits until the markers are committed.
 //
 // Versions: 2 says which protocol has ended the transaction, so that a late marker is known (KIP-1228).
 
@@ -20,7 +20,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-func (b *Broker) writeTxnMarkers(ctx context.Context, r *wire.Request, req *kmsg.WriteTxnMarkersRequest) wire.Reply {
+func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	var results []produced
 	for _, m := range req.Markers {
 		marker := metadata.Marker{
@@ -39,14 +39,11 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, r *wire.Request, req *kmsg
 			}
 		}
 	}
-	synced := awaitSynced(results)
-	return wire.Reply{OutOfOrder: r.Conn.Listener() == metadata.InternalListener, Later: func() kmsg.Response {
-		if synced != nil {
-			synced()
-		}
-		awaitCommitted(ctx, results, time.Now().Add(shards.CommitTimeout))
-		return markersResponse(req, results)
-	}}
+	if synced := awaitSynced(results); synced != nil {
+		synced()
+	}
+	awaitCommitted(ctx, results, time.Now().Add(shards.CommitTimeout))
+	return markersResponse(req, results)
 }
 
 func (b *Broker) appendMarker(ctx context.Context, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {

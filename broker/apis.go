@@ -48,10 +48,10 @@ func (b *Broker) table() apis {
 		serve(kmsg.DeleteRecords, 0, 2, replying(b.deleteRecords)),
 		serve(kmsg.InitProducerID, 0, 5, waiting(b.transactions.InitProducerID)),
 		serve(kmsg.OffsetForLeaderEpoch, 2, 4, simple(b.offsetForLeaderEpoch)),
-		serve(kmsg.AddPartitionsToTxn, 0, 5, b.transactions.AddPartitionsToTxn),
+		serve(kmsg.AddPartitionsToTxn, 0, 5, waiting(b.transactions.AddPartitionsToTxn), prompt),
 		serve(kmsg.AddOffsetsToTxn, 0, 4, waiting(b.transactions.AddOffsetsToTxn)),
-		serve(kmsg.EndTxn, 0, 5, waiting(b.transactions.EndTxn)),
-		serve(kmsg.WriteTxnMarkers, 1, 2, b.writeTxnMarkers, prompt),
+		serve(kmsg.EndTxn, 0, 5, waiting(b.transactions.EndTxn), prompt),
+		serve(kmsg.WriteTxnMarkers, 1, 2, waiting(b.writeTxnMarkers), prompt),
 		serve(kmsg.TxnOffsetCommit, 0, 6, waiting(b.groups.TxnOffsetCommit)),
 		serve(kmsg.DescribeACLs, 1, 3, explained(kerr.SecurityDisabled)),
 		serve(kmsg.CreateACLs, 1, 3, explained(kerr.SecurityDisabled)),
@@ -105,7 +105,7 @@ type mark uint8
 
 const (
 	early    mark = 1 << iota // answered before this broker has caught up with the cluster
-	prompt                    // handled by the goroutine that reads the connection: it waits for little but this node's disk
+	prompt                    // handled by the goroutine that reads the connection: it need not notice that its client is gone
 	internal                  // served on the INTERNAL listener alone
 	decided                   // becomes an entry of the metadata log, so it may not be larger than maxDecided
 )

@@ -225,7 +225,6 @@ func (b *Broker) end() {
 	for _, c := range b.channels {
 		c.Close()
 	}
-	b.transactions.Close()
 	b.wg.Wait()
 	b.replicas.close() // those that were made meanwhile
 }

@@ -39,7 +39,7 @@ func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceReque
 	for i, batch := range batches {
 		admissions[i] = transactions.Admission{Replica: results[batch.result].replica, Sequence: batch.BaseSequence()}
 	}
-	b.transactions.Admit(ctx, *req.TransactionID, batches[0].Producer(), wire.TransactionVersion(req), admissions)
+	b.transactions.Admit(*req.TransactionID, batches[0].Producer(), wire.TransactionVersion(req), admissions)
 	now, named := time.Now(), maxNamedRecords
 	for i, a := range admissions {
 		switch p := &results[batches[i].result]; {

@@ -149,3 +149,10 @@ func (c *clientConn) hurryUp() {
 		_, _ = c.nc.Write(AppendRequest(nil, Header{ClientID: c.clientID}, nothing)) // whoever reads the answer hears of a failure
 	}
 }
+
+// Release is Close for the goroutine that makes the requests of a client with one at a time. It also lets go of
+// the newest request's context, which may live much longer.
+func (c *Client) Release() {
+	c.Close()
+	c.detachOldContext(c.ctx)
+}

@@ -72,7 +72,7 @@ func (g *Groups) commitInTransaction(ctx context.Context, req *kmsg.TxnOffsetCom
 		return err
 	}
 	tx := shards.Transaction{Producer: metadata.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}}
-	if tx.Ticket, err = g.cfg.Admit(ctx, req.TransactionalID, tx.Producer, wire.TransactionVersion(req), s.Replica); err != nil {
+	if tx.Ticket, err = g.cfg.Admit(req.TransactionalID, tx.Producer, wire.TransactionVersion(req), s.Replica); err != nil {
 		return shards.ClientError(err)
 	}
 	who.Transactional = true

@@ -30,7 +30,7 @@ type Config struct {
 	// Forward has the active coordinator carry out a request once, even if it has to be sent again.
 	Forward func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
 	// Admit returns the ticket with which a producer may write to a replica in its transaction.
-	Admit func(ctx context.Context, id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error)
+	Admit func(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error)
 	// Guarded calls later, which answers r, and answers r with an error if later panics.
 	Guarded func(r *wire.Request, later func() kmsg.Response) kmsg.Response
 }

@@ -8,7 +8,6 @@ package transactions
 // any marker of that producer makes void.
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -36,7 +35,7 @@ type Admission struct {
 
 // Admit fills in the outcome of each admission. It asks the id's broker once, and not at all if the
 // transaction is open in all of these partitions.
-func (t *Transactions) Admit(ctx context.Context, id string, p metadata.Producer, v metadata.TransactionVersion, batches []Admission) {
+func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.TransactionVersion, batches []Admission) {
 	var first []*Admission
 	now := time.Now()
 	for i := range batches {
@@ -53,7 +52,7 @@ func (t *Transactions) Admit(ctx context.Context, id string, p metadata.Producer
 	if len(first) == 0 {
 		return
 	}
-	errs, err := t.ask(ctx, id, p, v, first)
+	errs, err := t.ask(id, p, v, first)
 	for i, a := range first {
 		if err != nil {
 			a.Err = forProducer(err, id, v)
@@ -64,14 +63,14 @@ func (t *Transactions) Admit(ctx context.Context, id string, p metadata.Producer
 }
 
 // AdmitOne is Admit for one batch without a sequence number.
-func (t *Transactions) AdmitOne(ctx context.Context, id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error) {
+func (t *Transactions) AdmitOne(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error) {
 	one := []Admission{{Replica: r, Sequence: -1}}
-	t.Admit(ctx, id, p, v, one)
+	t.Admit(id, p, v, one)
 	return one[0].Ticket, one[0].Err
 }
 
 // ask returns what the id's broker says of each partition.
-func (t *Transactions) ask(ctx context.Context, id string, p metadata.Producer, v metadata.TransactionVersion, about []*Admission) (errs []error, err error) {
+func (t *Transactions) ask(id string, p metadata.Producer, v metadata.TransactionVersion, about []*Admission) (errs []error, err error) {
 	broker, ok := shards.BrokerOf(t.cfg.Image(), metadata.TransactionsTopic, id)
 	if !ok {
 		return nil, metadata.ErrCoordinatorNotAvailable
@@ -82,7 +81,7 @@ func (t *Transactions) ask(ctx context.Context, id string, p metadata.Producer, 
 		wire.PutMeant(&topic.UnknownTags, wire.Meant{Topic: a.Replica.ID().Topic, LeaderEpoch: replication.AnyEpoch})
 		tx.Topics = append(tx.Topics, topic)
 	}
-	resp, err := t.questions.do(ctx, broker, &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{tx}})
+	resp, err := t.peers.do(broker, &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{tx}}, questionPatience)
 	if err != nil {
 		return nil, err
 	}

@@ -19,15 +19,13 @@ import (
 )
 
 // AddPartitionsToTxn adds partitions to transactions, or says whether they are part of them.
-func (t *Transactions) AddPartitionsToTxn(ctx context.Context, r *wire.Request, req *kmsg.AddPartitionsToTxnRequest) wire.Reply {
+func (t *Transactions) AddPartitionsToTxn(ctx context.Context, req *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.AddPartitionsToTxnResponse)
 	if req.Version >= 4 {
-		return wire.Reply{OutOfOrder: r.Conn.Listener() == metadata.InternalListener, Later: func() kmsg.Response {
-			for _, tx := range req.Transactions {
-				resp.Transactions = append(resp.Transactions, t.addPartitions(ctx, req, tx))
-			}
-			return resp
-		}}
+		for _, tx := range req.Transactions {
+			resp.Transactions = append(resp.Transactions, t.addPartitions(ctx, req, tx))
+		}
+		return resp
 	}
 	tx := kmsg.AddPartitionsToTxnRequestTransaction{TransactionalID: req.TransactionalID, ProducerID: req.ProducerID, ProducerEpoch: req.ProducerEpoch}
 	for _, topic := range req.Topics {
@@ -40,7 +38,7 @@ func (t *Transactions) AddPartitionsToTxn(ctx context.Context, r *wire.Request, 
 		}
 		resp.Topics = append(resp.Topics, a)
 	}
-	return wire.Reply{Response: resp}
+	return resp
 }
 
 // addPartitions answers for one transaction.

@@ -114,7 +114,7 @@ func (s *shard) send(im *metadata.Image, leader int32, e transaction.Entry, part
 	if leader == metadata.NoLeader {
 		return partitions
 	}
-	resp, err := s.t.markers.do(s.Context, leader, markerRequest(im, e.Marker(s.Epoch), partitions))
+	resp, err := s.t.peers.do(leader, markerRequest(im, e.Marker(s.Epoch), partitions), markerPatience)
 	if err != nil {
 		return partitions
 	}

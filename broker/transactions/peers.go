@@ -2,7 +2,6 @@ package transactions
 
 import (
 	"context"
-	"errors"
 	"net"
 	"sync"
 	"time"
@@ -13,86 +12,74 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// peers carries requests to brokers, over one connection to each. This broker is one of them, so that a
-// fault that names a request catches all of them.
+// peers carries requests to brokers. This broker is one of them, so that a fault that names a request catches
+// all of them. Each request has a connection to itself: none waits behind another, and no goroutine has to
+// pass it on.
 type peers struct {
-	cfg      Config
-	patience time.Duration // after which a request is given up, with its connection
+	cfg Config
+	ctx context.Context // ends with this broker
 
-	mu   sync.Mutex      // a leaf
-	byID map[int32]*peer // nil once closed
+	mu    sync.Mutex // a leaf
+	image *metadata.Image
+	byID  map[int32]*peer
 }
 
+// A peer is a broker under one registration, until it is fenced.
 type peer struct {
-	client *wire.Client
-	epoch  int64           // the broker's, as last seen
-	alive  context.Context // ends when the broker is fenced or registers again
-	end    context.CancelFunc
+	epoch int64
+	alive context.Context // its end closes all connections
+	end   context.CancelFunc
+	idle  chan *wire.Client
 }
 
-var errSilent = errors.New("the broker does not answer")
+// keptIdle is how many connections to a broker are kept for later requests.
+const keptIdle = 32
 
-func newPeers(cfg Config, patience time.Duration) *peers {
-	return &peers{cfg: cfg, patience: patience, byID: map[int32]*peer{}}
-}
-
-// do sends a request and waits for its answer. After an error the request may still take effect.
-func (p *peers) do(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	client, alive := p.to(broker)
-	if client == nil {
-		return nil, wire.ErrClientClosed
+// do sends a request and waits for its answer, for as long as patience allows and the cluster has not given
+// the broker up. After an error the request may still take effect.
+func (p *peers) do(broker int32, req kmsg.Request, patience time.Duration) (kmsg.Response, error) {
+	to := p.peer(broker)
+	var client *wire.Client
+	select {
+	case client = <-to.idle:
+	default:
+		dial := func(ctx context.Context) (net.Conn, error) { return p.cfg.Dial(ctx, broker) }
+		client = wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: p.cfg.Node, OneAtATime: true})
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, p.patience, errSilent)
-	defer cancel()
-	defer context.AfterFunc(alive, cancel)()
-	resp, err := client.Do(ctx, req)
-	if err != nil && errors.Is(context.Cause(ctx), errSilent) {
-		client.Disconnect()
+	resp, err := client.DoWithin(to.alive, req, patience)
+	select {
+	case to.idle <- client:
+	default:
+		client.Release()
 	}
 	return resp, err
 }
 
-func (p *peers) to(broker int32) (*wire.Client, context.Context) {
+func (p *peers) peer(broker int32) *peer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.byID == nil {
-		return nil, nil
-	}
-	to := p.byID[broker]
-	if to == nil {
-		dial := func(ctx context.Context) (net.Conn, error) { return p.cfg.Dial(ctx, broker) }
-		b, _ := p.cfg.Image().Broker(broker)
-		to = &peer{client: wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: p.cfg.Node}), epoch: b.Epoch}
-		to.alive, to.end = context.WithCancel(context.Background())
+	if p.byID[broker] == nil {
+		to := &peer{idle: make(chan *wire.Client, keptIdle)}
+		to.alive, to.end = context.WithCancel(p.ctx)
+		b, ok := p.image.Broker(broker)
+		if to.epoch = b.Epoch; !ok || b.Fenced { // the caller's image is a moment older
+			to.end()
+			return to
+		}
 		p.byID[broker] = to
 	}
-	return to.client, to.alive
+	return p.byID[broker]
 }
 
 // follow gives up the requests to brokers that the cluster has given up: others lead in their place.
 func (p *peers) follow(im *metadata.Image) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.image = im
 	for id, to := range p.byID {
-		b, ok := im.Broker(id)
-		lives := ok && !b.Fenced
-		if (!lives || b.Epoch != to.epoch) && to.alive.Err() == nil {
+		if b, ok := im.Broker(id); !ok || b.Fenced || b.Epoch != to.epoch {
 			to.end()
-			p.cfg.Join.Go(to.client.Disconnect)
+			delete(p.byID, id)
 		}
-		if to.epoch = b.Epoch; lives && to.alive.Err() != nil {
-			to.alive, to.end = context.WithCancel(context.Background())
-		}
-	}
-}
-
-func (p *peers) close() {
-	p.mu.Lock()
-	all := p.byID
-	p.byID = nil
-	p.mu.Unlock()
-	for _, to := range all {
-		to.end()
-		to.client.Close()
 	}
 }

@@ -29,18 +29,16 @@ type Config struct {
 // Transactions is this broker's part in transactions.
 //
 // Its goroutines are one for each shard that is being loaded, one for each leader that a decided
-// transaction waits for, one for each step that no client waits for, the one that calls Expire, and
-// those of the connections to other brokers.
+// transaction waits for, one for each step that no client waits for, and the one that calls Expire.
 type Transactions struct {
 	cfg    Config
 	shards *shards.Shards[*shard]
-	// Questions and markers have connections of their own: a question may wait for a marker.
-	questions, markers *peers
+	peers  *peers
 }
 
 // New returns the Transactions of a broker that ends with ctx.
 func New(ctx context.Context, cfg Config) *Transactions {
-	t := &Transactions{cfg: cfg, questions: newPeers(cfg, questionPatience), markers: newPeers(cfg, markerPatience)}
+	t := &Transactions{cfg: cfg, peers: &peers{cfg: cfg, ctx: ctx, image: cfg.Image(), byID: map[int32]*peer{}}}
 	t.shards = shards.New(ctx, shards.Config{
 		Broker: cfg.Broker, Topic: metadata.TransactionsTopic, Waits: event.TransactionsWait, ReplicasConfig: "transaction.state.log.replication.factor",
 	}, t.newShard)
@@ -54,14 +52,7 @@ func (t *Transactions) EnsureTopic(ctx context.Context) error { return t.shards.
 // Follow brings the shards in line with im, before im is published. It never waits.
 func (t *Transactions) Follow(im *metadata.Image) {
 	t.shards.Follow(im.TopicByName(metadata.TransactionsTopic))
-	t.questions.follow(im)
-	t.markers.follow(im)
-}
-
-// Close ends the connections to other brokers.
-func (t *Transactions) Close() {
-	t.questions.close()
-	t.markers.close()
+	t.peers.follow(im)
 }
 
 // shardOf returns the loaded shard of an id that a client has named.
