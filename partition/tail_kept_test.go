@@ -153,7 +153,7 @@ func TestSmallerBatchesShareASlab(t *testing.T) {
 	require.NoError(t, err)
 	spans, ok := l.Lend(nil, 0, 40, 1<<20, true)
 	require.True(t, ok)
-	require.Equal(t, 5, len(spans), "the first by itself, then thirteen to a slab of 64 KiB")
+	require.Equal(t, 11, len(spans), "eight by themselves, eight in a slab of their size, then thirteen to a slab of 64 KiB")
 	require.True(t, bytes.Equal(want, slab.AppendTo(nil, spans)))
 	again, ok := l.Lend(nil, 3, 40, 12_000, true)
 	require.True(t, ok)
