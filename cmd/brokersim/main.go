@@ -3,11 +3,12 @@
 //	brokersim up                       three coordinator nodes, three brokers on 127.0.0.1:9092..9094
 //	brokersim up -n 5 -t orders:3:2    five brokers and a topic
 //	brokersim up --data-dir ./data     a cluster that outlives the command
+//	brokersim topic list               one of the verbs for a running cluster; see docs/verbs.md
 //
 // While a cluster is up, lines such as "kill 2" on standard input break it.
 //
-// Exit status: 0 after a clean stop, 1 if the cluster failed, 2 if it could not
-// be started as asked.
+// Exit status: 0 if all went well, 1 if the cluster or a verb failed, 2 if the
+// command line is wrong or the cluster could not be started as asked.
 package main
 
 import (
@@ -21,6 +22,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 )
 
 func main() {
@@ -38,22 +41,32 @@ func run(args []string, in io.Reader, out, errs io.Writer) int {
 
 func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
 	root := &cobra.Command{
-		Use:           "brokersim",
-		Short:         "A whole Kafka-shaped cluster inside one process",
-		SilenceErrors: true,
-		SilenceUsage:  true,
+		Use:   "brokersim",
+		Short: "A whole Kafka-shaped cluster inside one process",
 	}
-	root.AddCommand(upCommand())
-	root.SetArgs(args)
+	add := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
+		for _, cmd := range commands {
+			cmd.GroupID = title
+			root.AddCommand(cmd)
+		}
+	}
+	var faults []*cobra.Command
+	for _, v := range verbs() {
+		faults = append(faults, admin.Line(v.usage(), strings.ToUpper(v.means[:1])+v.means[1:]))
+	}
+	add("Start here:", upCommand(), demoCommand(), glossaryCommand())
+	add("Use a running cluster:", admin.Commands(admin.Env{})...)
+	add(`Break and mend a cluster that was started with "up --page":`, faults...)
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errs)
-	err := root.ExecuteContext(ctx)
+	err := admin.Execute(ctx, root, args)
 	if err == nil {
 		return 0
 	}
 	complain(errs, err)
-	if failed := (*failure)(nil); errors.As(err, &failed) {
+	if errors.As(err, new(*failure)) || errors.As(err, new(admin.Failure)) {
 		return 1
 	}
 	return 2
@@ -62,11 +75,11 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 // complain prints an error as one line.
 func complain(errs io.Writer, err error) {
 	said := strings.TrimPrefix(err.Error(), "brokersim: ") // the library's errors have this prefix, too
-	fmt.Fprintf(errs, "brokersim: %s\n", strings.ReplaceAll(said, "\n", "; "))
+	fmt.Fprintf(errs, "brokersim: %s\n", admin.Text(strings.ReplaceAll(said, "\n", "; ")))
 }
 
-// A failure is an error that occurred after the cluster had started. All other
-// errors say that the cluster could not be started as asked.
+// A failure is an error that occurred after the cluster had started. The other
+// errors of up say that the cluster could not be started as asked.
 type failure struct{ error }
 
 func (f *failure) Unwrap() error { return f.error }

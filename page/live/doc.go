@@ -8,4 +8,6 @@
 // The server listens on 127.0.0.1 alone. What changes the cluster is a POST with a token that only the page
 // knows, from the page's own origin; a request for another host name is refused, so that no name that
 // somebody points at this machine leads here.
+//
+// Programs on this machine, which can read the page and so its token, have a door under the same rules (door.go).
 package live

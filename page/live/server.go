@@ -24,6 +24,7 @@ type Server struct {
 	stories  *stories
 	token    string
 	addr     string
+	mux      *http.ServeMux
 	http     http.Server
 	life     context.Context
 	end      context.CancelFunc
@@ -40,13 +41,13 @@ func Serve(port int, recorder *page.Recorder, act func(line string) error, all .
 	s := &Server{recorder: recorder, act: act, token: rand.Text(), addr: listener.Addr().String()}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.stories = &stories{life: s.life, all: all}
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", s.page)
-	mux.HandleFunc("GET /saved.html", s.saved)
-	mux.HandleFunc("GET /lines", s.lines)
-	mux.HandleFunc("GET /story/{name}", s.stories.serve)
-	mux.HandleFunc("POST /do", s.do)
-	s.http = http.Server{Handler: s.guard(http.NewCrossOriginProtection().Handler(mux)), ReadHeaderTimeout: 5 * time.Second}
+	s.mux = http.NewServeMux()
+	s.mux.HandleFunc("GET /{$}", s.page)
+	s.mux.HandleFunc("GET /saved.html", s.saved)
+	s.mux.HandleFunc("GET /lines", s.lines)
+	s.mux.HandleFunc("GET /story/{name}", s.stories.serve)
+	s.mux.HandleFunc("POST /do", s.do)
+	s.http = http.Server{Handler: s.guard(http.NewCrossOriginProtection().Handler(s.mux)), ReadHeaderTimeout: 5 * time.Second}
 	s.serving.Go(func() { _ = s.http.Serve(listener) }) // it ends with ErrServerClosed
 	return s, nil
 }
@@ -136,20 +137,27 @@ func (s *Server) lines(w http.ResponseWriter, r *http.Request) {
 
 // do carries out a line such as "kill 2". What it causes shows in the recording.
 func (s *Server) do(w http.ResponseWriter, r *http.Request) {
+	if s.carryOut(w, r, s.act) {
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
+// carryOut gives act the line of a request that has the token. Unless that succeeds, it answers why not.
+func (s *Server) carryOut(w http.ResponseWriter, r *http.Request, act func(line string) error) bool {
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Brokersim-Token")), []byte(s.token)) != 1 {
 		http.Error(w, "only the page itself may do that", http.StatusForbidden)
-		return
+		return false
 	}
 	line, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<10))
 	if err == nil && strings.ContainsAny(string(line), "\r\n") {
 		err = errors.New("one line at a time")
 	}
 	if err == nil {
-		err = s.act(string(line))
+		err = act(string(line))
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusConflict)
-		return
+		return false
 	}
-	w.WriteHeader(http.StatusNoContent)
+	return true
 }

@@ -1,0 +1,150 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim"
+)
+
+// Env is where the verbs run. Its zero value is a shell, where flags name the cluster.
+type Env struct {
+	// Cluster is the cluster of "brokersim up", on whose standard input the verb was typed.
+	Cluster *brokersim.Cluster
+	// Dial, if set, replaces TCP.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+}
+
+// Commands returns the verbs. They hold their flags' values, so they serve for one command line.
+func Commands(e Env) []*cobra.Command {
+	return []*cobra.Command{e.topic(), e.produce(), e.consume(), e.group(), e.config(), e.reassign(), e.status()}
+}
+
+// A Failure is the error of a command line that was understood, but could not be carried out.
+type Failure struct{ error }
+
+func (f Failure) Unwrap() error { return f.error }
+
+// A misuse is the error of a command line that is wrong whatever the cluster's state.
+type misuse struct{ error }
+
+func misused(format string, args ...any) error { return misuse{fmt.Errorf(format, args...)} }
+
+// A call is one run of a verb.
+type call struct {
+	Env
+	cmd      *cobra.Command
+	ctx      context.Context // ends after --timeout; the command's own context only with an interrupt
+	args     []string
+	progress *progress
+
+	seeds        []string
+	json, remote bool
+	timeout      time.Duration
+
+	// Set by connect.
+	options []kgo.Opt
+	client  *kgo.Client
+	admin   *kadm.Client
+	meta    kadm.Metadata
+}
+
+const many = math.MaxInt
+
+// verb returns a command that takes from least to most arguments, and the flags that all verbs have.
+func (e Env) verb(use, short string, least, most int, do func(*call) error) *cobra.Command {
+	c := &call{Env: e, cmd: &cobra.Command{Use: use, Short: short}}
+	f := c.cmd.Flags()
+	if e.Cluster == nil {
+		seeds := strings.Split(cmp.Or(os.Getenv("BROKERSIM_BROKERS"), "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"), ",")
+		f.StringSliceVarP(&c.seeds, "brokers", "b", seeds, "the cluster; also --bootstrap-server or $BROKERSIM_BROKERS")
+		f.BoolVar(&c.remote, "remote", false, "allow changes to a cluster that is not on loopback")
+	}
+	f.BoolVar(&c.json, "json", false, "print JSON")
+	f.DurationVar(&c.timeout, "timeout", 15*time.Second, "how long to wait for the cluster")
+	// Kafka's tools and kcat name by a flag what rpk takes as the first argument.
+	var named []string
+	switch _, takes, _ := strings.Cut(strings.ReplaceAll(use, "[", ""), " "); {
+	case strings.HasPrefix(takes, "TOPIC"):
+		f.StringArrayVarP(&named, "topic", "t", nil, "the same as TOPIC")
+	case strings.HasPrefix(takes, "GROUP"):
+		f.StringArrayVarP(&named, "group", "g", nil, "the same as GROUP")
+	}
+	c.cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		switch c.args = append(named, args...); {
+		case len(c.args) < least:
+			return misused("too few arguments; usage: %s", strings.TrimSpace(cmd.UseLine()))
+		case len(c.args) > most:
+			return misused("%.40q is an argument too many; usage: %s", c.args[most], strings.TrimSpace(cmd.UseLine()))
+		case c.timeout <= 0:
+			return misused("--timeout %s leaves no time; try 30s", c.timeout)
+		}
+		return c.run(do)
+	}
+	return c.cmd
+}
+
+func (c *call) run(do func(*call) error) error {
+	ctx, cancel := context.WithTimeout(c.cmd.Context(), c.timeout)
+	defer cancel()
+	c.ctx, c.progress = ctx, startProgress(c.cmd.ErrOrStderr())
+	defer c.progress.stop()
+	err := do(c)
+	if c.client != nil {
+		c.client.Close()
+	}
+	switch {
+	case err == nil, errors.As(err, new(misuse)):
+		return err
+	case c.cmd.Context().Err() != nil:
+		err = errors.New("interrupted; what the cluster has been asked for may still happen")
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, kgo.ErrRecordTimeout):
+		err = fmt.Errorf(`%w after %s; "status" shows what is down, --timeout waits longer`, err, c.timeout)
+	}
+	return Failure{err}
+}
+
+func (c *call) given(flag string) bool { return c.cmd.Flags().Changed(flag) }
+
+// until asks again and again, until the answer is yes or the time is up.
+func (c *call) until(done func() (bool, error)) error {
+	for {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-time.After(50 * time.Millisecond):
+		case <-c.ctx.Done():
+			return c.ctx.Err()
+		}
+	}
+}
+
+// refusal words an error of the protocol. The broker's message says more than the text of its code.
+func refusal(what string, err error, message string) error {
+	if err == nil {
+		return nil
+	}
+	if code, ok := errors.AsType[*kerr.Error](err); ok && message != "" {
+		return fmt.Errorf("%s: %s (%s)", what, message, code.Message)
+	}
+	return fmt.Errorf("%s: %w", what, err)
+}
+
+func family(name, short string, verbs ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{Use: name, Aliases: []string{name + "s"}, Short: short}
+	cmd.AddCommand(verbs...)
+	return cmd
+}

@@ -1,0 +1,157 @@
+package admin
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// A resource has configs: a topic, one broker, or with neither all brokers.
+type resource struct {
+	topic  string
+	broker []int32
+}
+
+func (r resource) String() string {
+	if r.broker != nil {
+		return "broker-" + cell(r.broker)
+	}
+	return cmp.Or(r.topic, "cluster")
+}
+
+func (e Env) config() *cobra.Command {
+	var topic, id string
+	open := func(c *call, i intent) (resource, error) {
+		switch {
+		case c.given("topic") && c.given("broker"):
+			return resource{}, misused("give --topic or --broker, not both")
+		case c.given("topic"):
+			return resource{topic: topic}, c.connectTo(i, topic)
+		}
+		if err := c.connect(i); err != nil || !c.given("broker") {
+			return resource{}, err
+		}
+		b, err := broker(id, c.meta.Brokers.NodeIDs())
+		return resource{broker: []int32{b}}, err
+	}
+	change := func(c *call, set, unset []string) error {
+		changes, err := configChanges(set, unset)
+		if err != nil {
+			return err
+		}
+		r, err := open(c, toChange)
+		if err != nil {
+			return err
+		}
+		t := newTable("of", "config", "value")
+		return c.partly(t, c.alter(r, changes, t))
+	}
+	get := e.verb("get [KEY...]", "Show configs, and where their values come from", 0, many, func(c *call) error {
+		r, err := open(c, toRead)
+		if err != nil {
+			return err
+		}
+		return c.showConfigs(r)
+	})
+	get.Aliases = []string{"list", "describe"}
+	cmd := family("config", "Get, set or delete configs of the cluster, a broker or a topic", get,
+		e.verb("set KEY=VALUE...", "Set configs", 1, many, func(c *call) error { return change(c, c.args, nil) }),
+		e.verb("delete KEY...", "Let configs go back to their defaults", 1, many, func(c *call) error { return change(c, nil, c.args) }))
+	for _, verb := range cmd.Commands() {
+		verb.Flags().StringVarP(&topic, "topic", "t", "", "the configs of this topic")
+		verb.Flags().StringVar(&id, "broker", "", "the configs of this broker alone")
+	}
+	return cmd
+}
+
+func configChanges(set, unset []string) (changes []kadm.AlterConfig, _ error) {
+	for _, pair := range set {
+		key, value, ok := strings.Cut(pair, "=")
+		if !ok || word(key) == "" {
+			return nil, misused("config %.60q: want key=value as one word, such as retention.ms=60000", pair)
+		}
+		changes = append(changes, kadm.AlterConfig{Op: kadm.SetConfig, Name: word(key), Value: new(strings.TrimSpace(value))})
+	}
+	for _, key := range unset {
+		changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: word(key)})
+	}
+	return changes, nil
+}
+
+// configs returns those in force. For the cluster they are its first broker's.
+func (c *call) configs(r resource) (map[string]kadm.Config, error) {
+	var described kadm.ResourceConfigs
+	var err error
+	if r.topic != "" {
+		described, err = c.admin.DescribeTopicConfigs(c.ctx, r.topic)
+	} else {
+		ids := slices.Concat(r.broker, c.meta.Brokers.NodeIDs())
+		described, err = c.admin.DescribeBrokerConfigs(c.ctx, ids[:min(1, len(ids))]...)
+	}
+	all := map[string]kadm.Config{}
+	for _, d := range described {
+		err = cmp.Or(err, d.Err)
+		for _, config := range d.Configs {
+			all[config.Key] = config
+		}
+	}
+	return all, refusal("ask for the configs of "+r.String(), err, "")
+}
+
+func (c *call) showConfigs(r resource) error {
+	all, err := c.configs(r)
+	if err != nil {
+		return err
+	}
+	names, keys := slices.Sorted(maps.Keys(all)), c.args
+	if len(keys) == 0 {
+		keys = names
+	}
+	t := newTable("config", "value", "source")
+	for _, key := range keys {
+		config, ok := all[word(key)]
+		if !ok {
+			return exist("config", []string{key}, names)
+		}
+		t.add(config.Key, config.MaybeValue(), config.Source.String())
+	}
+	return c.show(t)
+}
+
+// alter makes all changes or none, and adds those that it has made to done.
+func (c *call) alter(r resource, changes []kadm.AlterConfig, done *table) error {
+	all, err := c.configs(r)
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		if _, ok := all[change.Name]; !ok && change.Op == kadm.DeleteConfig { // Kafka would say that all is well
+			return exist("config", []string{change.Name}, slices.Collect(maps.Keys(all)))
+		}
+	}
+	var answers kadm.AlterConfigsResponses
+	if r.topic != "" {
+		answers, err = c.admin.AlterTopicConfigs(c.ctx, changes, r.topic)
+	} else {
+		answers, err = c.admin.AlterBrokerConfigs(c.ctx, changes, r.broker...)
+	}
+	message := ""
+	for _, a := range answers {
+		err, message = cmp.Or(err, a.Err), a.ErrMessage
+	}
+	if err != nil {
+		return refusal("configure "+r.String(), err, message)
+	}
+	for _, change := range changes {
+		var value any
+		if change.Value != nil {
+			value = *change.Value
+		}
+		done.add(r.String(), change.Name, value)
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// An intent says whether a verb changes the cluster.
+type intent bool
+
+const (
+	toRead   intent = false
+	toChange intent = true
+)
+
+// firstAnswer is how long a cluster has to show that it is there, unless --timeout is given.
+const firstAnswer = 2 * time.Second
+
+// addresses returns the seeds, each as host:port.
+func (c *call) addresses() (addrs []string, _ error) {
+	if c.Cluster != nil {
+		return c.Cluster.Addrs(), nil
+	}
+	for _, seed := range c.seeds {
+		addr := strings.TrimPrefix(word(seed), "plaintext://")
+		if _, err := strconv.Atoi(addr); err == nil {
+			addr = "127.0.0.1:" + addr
+		} else if !strings.Contains(addr, ":") {
+			addr += ":9092"
+		}
+		host, port, _ := net.SplitHostPort(addr)
+		if _, err := strconv.ParseUint(port, 10, 16); err != nil || host == "" {
+			return nil, misused("--brokers %.60q: want host:port, such as localhost:9092", seed)
+		}
+		addrs = append(addrs, addr)
+	}
+	if addrs == nil {
+		return nil, misused("--brokers is empty: want host:port, such as localhost:9092")
+	}
+	return addrs, nil
+}
+
+// loopback judges by the text alone: what a name resolves to may change before it is dialled.
+func loopback(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	ip, err := netip.ParseAddr(host)
+	return strings.EqualFold(host, "localhost") || err == nil && ip.IsLoopback()
+}
+
+func (c *call) permit(i intent, addrs ...string) error {
+	for _, addr := range addrs {
+		if i == toChange && !c.remote && c.Cluster == nil && !loopback(addr) {
+			return misused("%s is not a loopback address; add --remote if you mean to change that cluster", addr)
+		}
+	}
+	return nil
+}
+
+// connect finds the cluster and learns its brokers and topics.
+func (c *call) connect(i intent) error {
+	seeds, err := c.addresses()
+	if err = cmp.Or(err, c.permit(i, seeds...)); err != nil {
+		return err
+	}
+	dial := new(net.Dialer).DialContext
+	if c.Cluster != nil {
+		dial = c.Cluster.Dial
+	} else if c.Dial != nil {
+		dial = c.Dial
+	}
+	c.options = []kgo.Opt{
+		kgo.ClientID("brokersim"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond),
+		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if err := c.permit(i, addr); err != nil { // a broker may join later
+				return nil, err
+			}
+			return dial(ctx, network, addr)
+		}),
+	}
+	seed, brokers, err := c.probe(seeds)
+	if err != nil {
+		return err
+	}
+	for _, b := range brokers {
+		if err := c.permit(i, address(b.Host, b.Port)); err != nil {
+			return fmt.Errorf("%s advertises broker %d elsewhere: %w", seed, b.NodeID, err)
+		}
+	}
+	c.options = append(c.options, kgo.SeedBrokers(seed))
+	if c.client, err = c.newClient(); err != nil {
+		return err
+	}
+	c.admin = kadm.NewClient(c.client)
+	return c.refresh()
+}
+
+func (c *call) refresh() (err error) {
+	c.meta, err = c.admin.Metadata(c.ctx)
+	return refusal("ask for brokers and topics", err, "")
+}
+
+func (c *call) newClient(more ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(slices.Concat(c.options, more)...)
+}
+
+// probe asks all seeds at once, so that one that is down or paused costs no time. It returns the first
+// that answers, and the brokers that it knows.
+func (c *call) probe(seeds []string) (seed string, brokers []kmsg.MetadataResponseBroker, _ error) {
+	patience := firstAnswer
+	if c.given("timeout") {
+		patience = c.timeout
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, patience)
+	defer cancel()
+	client, err := c.newClient(kgo.SeedBrokers(seeds...), kgo.WithContext(ctx))
+	if err != nil {
+		return "", nil, err
+	}
+	defer client.Close()
+	var asking sync.WaitGroup
+	var first sync.Once
+	errs := make([]error, len(seeds))
+	for i, b := range client.SeedBrokers() {
+		asking.Go(func() {
+			req := kmsg.NewPtrMetadataRequest()
+			req.Topics = []kmsg.MetadataRequestTopic{}
+			resp, err := req.RequestWith(ctx, b)
+			if errs[i] = err; err == nil {
+				first.Do(func() { seed, brokers = seeds[i], resp.Brokers })
+				cancel()
+			}
+		})
+	}
+	asking.Wait()
+	if seed != "" {
+		return seed, brokers, nil
+	}
+	cause, remedy := errs[0].Error(), `start one with "brokersim up", or name a running broker with -b HOST:PORT`
+	if ctx.Err() != nil {
+		cause = fmt.Sprintf("silent for %s; --timeout waits longer", patience)
+	} else if sys, ok := errors.AsType[*os.SyscallError](errs[0]); ok {
+		cause = sys.Err.Error()
+	}
+	if c.Cluster != nil {
+		remedy = `"dump" shows which brokers are down`
+	}
+	return "", nil, fmt.Errorf("no cluster answers at %s (%s); %s", strings.Join(seeds, ","), cause, remedy)
+}
+
+func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }

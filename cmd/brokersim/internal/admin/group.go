@@ -1,0 +1,115 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+func (e Env) group() *cobra.Command {
+	return family("group", "List, describe, reset or delete consumer groups", e.groupReset(),
+		e.verb("list", "List groups", 0, 0, listGroups),
+		e.verb("describe GROUP", "Show members, committed offsets and lag", 1, 1, describeGroup),
+		e.verb("delete GROUP", "Delete a group without members, and its offsets", 1, 1, deleteGroup))
+}
+
+func (c *call) groups(i intent) (kadm.ListedGroups, error) {
+	if err := c.connect(i); err != nil {
+		return nil, err
+	}
+	groups, err := c.admin.ListGroups(c.ctx)
+	return groups, refusal("list groups", err, "")
+}
+
+func listGroups(c *call) error {
+	groups, err := c.groups(toRead)
+	if err != nil {
+		return err
+	}
+	t := newTable("group", "state", "broker")
+	for _, g := range groups.Sorted() {
+		t.add(g.Group, g.State, g.Coordinator)
+	}
+	return c.show(t)
+}
+
+// openGroup connects, and returns the group that the argument names and what it has committed.
+func (c *call) openGroup(i intent) (g kadm.DescribedGroup, committed offsets, _ error) {
+	groups, err := c.groups(i)
+	if err = cmp.Or(err, exist("group", c.args, groups.Groups())); err != nil {
+		return g, nil, err
+	}
+	described, err := c.admin.DescribeGroups(c.ctx, c.args[0])
+	g = described[c.args[0]]
+	if err = cmp.Or(err, g.Err); err != nil {
+		return g, nil, refusal("describe the group", err, "")
+	}
+	if i == toChange && len(g.Members) > 0 {
+		return g, nil, fmt.Errorf(`group %q has members; stop them first ("group describe" shows them)`, g.Group)
+	}
+	fetched, err := c.admin.FetchOffsets(c.ctx, g.Group)
+	committed = offsets{}
+	fetched.Each(func(o kadm.OffsetResponse) {
+		if o.At >= 0 {
+			committed[partition{Topic: o.Topic, Partition: o.Partition}] = o.At
+		}
+	})
+	return g, committed, refusal("ask for the group's offsets", cmp.Or(err, fetched.Error()), "")
+}
+
+func (o offsets) topics() (names []string) {
+	for p := range o {
+		names = append(names, p.Topic)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func describeGroup(c *call) error {
+	g, committed, err := c.openGroup(toRead)
+	if err != nil {
+		return err
+	}
+	members, owners := newTable("member", "client", "host"), map[partition]any{}
+	for _, m := range g.Members {
+		members.add(m.MemberID, m.ClientID, m.ClientHost)
+		if assigned, ok := m.Assigned.AsConsumer(); ok {
+			for _, t := range assigned.Topics {
+				for _, p := range t.Partitions {
+					owners[partition{Topic: t.Topic, Partition: p}] = m.MemberID
+				}
+			}
+		}
+	}
+	topics := append(committed.topics(), g.AssignedPartitions().Topics()...)
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	ends := c.offsets(logEnd, topics...)
+	t := newTable("topic", "partition", "committed", "end", "lag", "member")
+	for _, p := range c.partitions(topics...) {
+		var lag any
+		if committed.cell(p) != nil && ends.cell(p) != nil {
+			lag = ends[p] - committed[p]
+		}
+		t.add(p.Topic, p.Partition, committed.cell(p), ends.cell(p), lag, owners[p])
+	}
+	head := Text(fmt.Sprintf("group %s is %s, at broker %d", g.Group, g.State, g.Coordinator.NodeID))
+	return c.print(object{"group": g.Group, "state": g.State, "broker": g.Coordinator.NodeID, "partitions": t, "members": members},
+		head+"\n"+t.section()+members.section())
+}
+
+func deleteGroup(c *call) error {
+	g, _, err := c.openGroup(toChange)
+	if err != nil {
+		return err
+	}
+	if r, err := c.admin.DeleteGroup(c.ctx, g.Group); err != nil {
+		return refusal("delete the group", err, r.ErrMessage)
+	}
+	t := newTable("group", "result")
+	t.add(g.Group, "deleted")
+	return c.show(t)
+}

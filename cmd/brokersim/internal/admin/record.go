@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+type printer func(io.Writer, kgo.Record) error
+
+// printer writes records exactly to a pipe or file, and as text where a person reads them.
+func (r *consumer) printer(c *call) (printer, error) {
+	if c.json {
+		return printJSON, nil
+	}
+	layout := strings.NewReplacer("%%", "%%", "%s", "%v").Replace(r.format)
+	if r.separator != "" {
+		layout = "%k" + strings.ReplaceAll(r.separator, "%", "%%") + layout
+	}
+	format, err := kgo.NewRecordFormatter(layout)
+	if err != nil {
+		return nil, misused(`--format %.40q: %w; try '%%p %%o %%k %%v\n'`, layout, err)
+	}
+	shown := c.Cluster != nil || isTerminal(c.cmd.OutOrStdout())
+	text := func(b []byte) []byte { return []byte(Text(string(b))) }
+	var line []byte
+	return func(out io.Writer, record kgo.Record) error {
+		if shown {
+			record.Key, record.Value = text(record.Key), text(record.Value)
+			for i, h := range record.Headers {
+				record.Headers[i] = kgo.RecordHeader{Key: Text(h.Key), Value: text(h.Value)}
+			}
+		}
+		line = format.AppendRecord(line[:0], &record)
+		_, err := out.Write(line)
+		return err
+	}, nil
+}
+
+func printJSON(out io.Writer, r kgo.Record) error {
+	headers := make([]object, len(r.Headers))
+	for i, h := range r.Headers {
+		headers[i] = object{}
+		putBytes(headers[i], "key", []byte(h.Key))
+		putBytes(headers[i], "value", h.Value)
+	}
+	o := object{"topic": r.Topic, "partition": r.Partition, "offset": r.Offset, "timestamp": r.Timestamp.UnixMilli(), "headers": headers}
+	putBytes(o, "key", r.Key)
+	putBytes(o, "value", r.Value)
+	return writeJSON(out, o)
+}
+
+// putBytes loses nothing: what no JSON string can hold goes under another name, in base64.
+func putBytes(o object, name string, b []byte) {
+	switch {
+	case b == nil:
+		o[name] = nil
+	case utf8.Valid(b):
+		o[name] = string(b)
+	default:
+		o[name+"_base64"] = b
+	}
+}

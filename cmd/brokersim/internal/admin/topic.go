@@ -1,0 +1,178 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func (e Env) topic() *cobra.Command {
+	return family("topic", "Create, list, describe, alter or delete topics; show replicas",
+		e.topicCreate(), e.topicList(), e.topicAlter(), e.topicDelete(), e.topicReplicas(), e.produce(), e.consume(),
+		e.verb("describe [TOPIC...]", "Show leaders, replicas, offsets and the topic's own configs", 0, many, describeTopics))
+}
+
+func (e Env) topicCreate() *cobra.Command {
+	var partitions int32
+	var replicas int16
+	var configs []string
+	var mayExist bool
+	cmd := e.verb("create TOPIC...", "Create topics", 1, many, func(c *call) error {
+		changes, err := configChanges(configs, nil)
+		if err != nil {
+			return err
+		}
+		values := map[string]*string{}
+		for _, change := range changes {
+			values[change.Name] = change.Value
+		}
+		if err := c.connect(toChange); err != nil {
+			return err
+		}
+		t := newTable("topic", "partitions", "replicas", "result")
+		for _, name := range c.args {
+			r, err := c.admin.CreateTopic(c.ctx, partitions, replicas, values, name)
+			switch exists := errors.Is(err, kerr.TopicAlreadyExists); {
+			case exists && mayExist:
+				t.add(name, nil, nil, "exists")
+			case exists:
+				return c.partly(t, fmt.Errorf(`topic %q exists; "topic alter" changes it, --if-not-exists accepts it`, name))
+			case err != nil:
+				return c.partly(t, refusal(fmt.Sprintf("create %.80q", name), err, r.ErrMessage))
+			default:
+				t.add(name, r.NumPartitions, r.ReplicationFactor, "created")
+			}
+		}
+		return c.show(t)
+	})
+	f := cmd.Flags()
+	f.Int32VarP(&partitions, "partitions", "p", -1, "number of partitions; -1 leaves it to the cluster")
+	f.Int16VarP(&replicas, "replicas", "r", -1, "number of replicas, also --replication-factor; -1 leaves it to the cluster")
+	f.StringArrayVarP(&configs, "config", "c", nil, "topic config, as key=value; repeatable")
+	f.BoolVar(&mayExist, "if-not-exists", false, "leave a topic that exists as it is")
+	return cmd
+}
+
+// partly shows what had been done before err.
+func (c *call) partly(done *table, err error) error {
+	if len(done.rows) == 0 {
+		return err
+	}
+	return errors.Join(err, c.show(done))
+}
+
+func (e Env) topicList() *cobra.Command {
+	var all bool
+	cmd := e.verb("list", "List topics", 0, 0, func(c *call) error {
+		if err := c.connect(toRead); err != nil {
+			return err
+		}
+		t := newTable("topic", "partitions", "replicas")
+		for _, name := range c.meta.Topics.Names() {
+			if d := c.meta.Topics[name]; all || !d.IsInternal {
+				t.add(name, len(d.Partitions), len(d.Partitions[0].Replicas))
+			}
+		}
+		return c.show(t)
+	})
+	cmd.Aliases = []string{"ls"}
+	cmd.Flags().BoolVarP(&all, "internal", "i", false, "also list internal topics")
+	return cmd
+}
+
+func describeTopics(c *call) error {
+	if err := c.connectTo(toRead, c.args...); err != nil {
+		return err
+	}
+	names := c.args
+	if len(names) == 0 {
+		names = slices.DeleteFunc(c.meta.Topics.Names(), func(name string) bool { return c.meta.Topics[name].IsInternal })
+	}
+	described, err := c.admin.DescribeTopicConfigs(c.ctx, names...)
+	if err != nil {
+		return refusal("ask for configs", err, "")
+	}
+	configs := newTable("topic", "config", "value")
+	for _, d := range described {
+		for _, config := range d.Configs {
+			if config.Source == kmsg.ConfigSourceDynamicTopicConfig {
+				configs.add(d.Name, config.Key, config.MaybeValue())
+			}
+		}
+	}
+	starts, ends := c.offsets(logStart, names...), c.offsets(logEnd, names...)
+	t := newTable("topic", "partition", "leader", "epoch", "replicas", "isr", "log_start", "high_watermark")
+	for _, at := range c.partitions(names...) {
+		p := c.meta.Topics[at.Topic].Partitions[at.Partition]
+		t.add(at.Topic, at.Partition, known(p.Leader), p.LeaderEpoch, p.Replicas, p.ISR, starts.cell(at), ends.cell(at))
+	}
+	return c.print(object{"partitions": t, "configs": configs}, t.String()+configs.section())
+}
+
+func (e Env) topicAlter() *cobra.Command {
+	var partitions int32
+	var set, unset []string
+	cmd := e.verb("alter TOPIC", "Add partitions, or change configs", 1, 1, func(c *call) error {
+		changes, err := configChanges(set, unset)
+		if err != nil {
+			return err
+		}
+		if changes == nil && !c.given("partitions") {
+			return misused("alter what? Give --partitions, --config or --delete-config")
+		}
+		name := c.args[0]
+		if err := c.connectTo(toChange, name); err != nil {
+			return err
+		}
+		t := newTable("of", "config", "value")
+		if changes != nil { // first, since partitions cannot be taken back
+			if err := c.alter(resource{topic: name}, changes, t); err != nil {
+				return err
+			}
+		}
+		if c.given("partitions") {
+			r, err := c.admin.UpdatePartitions(c.ctx, int(partitions), name)
+			if err = cmp.Or(err, r[name].Err); err != nil {
+				return c.partly(t, refusal("add partitions to "+name, err, r[name].ErrMessage))
+			}
+			t.add(name, "partitions", partitions)
+		}
+		return c.show(t)
+	})
+	f := cmd.Flags()
+	f.Int32VarP(&partitions, "partitions", "p", 0, "number of partitions that the topic is to have")
+	f.StringArrayVarP(&set, "config", "c", nil, "config to set, as key=value; repeatable")
+	f.StringSliceVar(&unset, "delete-config", nil, "configs that go back to their defaults")
+	return cmd
+}
+
+func (e Env) topicDelete() *cobra.Command {
+	var mayLack bool
+	cmd := e.verb("delete TOPIC...", "Delete topics and their records", 1, many, func(c *call) error {
+		if err := c.connect(toChange); err != nil {
+			return err
+		}
+		if err := exist("topic", c.args, c.meta.Topics.Names()); err != nil && !mayLack {
+			return err
+		}
+		t := newTable("topic", "result")
+		for _, name := range c.args {
+			if !c.meta.Topics.Has(name) {
+				t.add(name, "absent")
+				continue
+			}
+			if r, err := c.admin.DeleteTopic(c.ctx, name); err != nil {
+				return c.partly(t, refusal("delete "+name, err, r.ErrMessage))
+			}
+			t.add(name, "deleted")
+		}
+		return c.show(t)
+	})
+	cmd.Flags().BoolVar(&mayLack, "if-exists", false, "accept that a topic does not exist")
+	return cmd
+}
