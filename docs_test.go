@@ -83,7 +83,10 @@ func TestDocumentsNameWhatExistsRefuses(t *testing.T) {
 
 // The Go code that documents show is from tests and examples that run.
 func TestDocumentsQuoteCodeThatRuns(t *testing.T) {
-	sources := []string{"examples/first-test/orders_test.go", "examples/first-test/transactions_test.go", "examples/first-test/lock_test.go", "docs_faults_test.go", "example_test.go"}
+	sources := []string{
+		"examples/first-test/service_test.go", "compat/clients/settings_test.go",
+		"examples/first-test/orders_test.go", "examples/first-test/transactions_test.go", "examples/first-test/lock_test.go", "docs_faults_test.go", "example_test.go",
+	}
 	text := ""
 	for _, source := range sources {
 		text += unindented(document(t, source))

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/nearest"
 	"github.com/brokersim/brokersim/internal/network"
 )
 
@@ -126,7 +127,7 @@ func (c *Cluster) known(groups ...[]End) error {
 	for _, group := range groups {
 		for _, e := range group {
 			if e != AllNodes && !slices.Contains(all, e) {
-				return fmt.Errorf("%q is no end of this network; there are %s", e, ends(all))
+				return fmt.Errorf("%q is no end of this network; there are %s%s", e, ends(all), nearest.Hint(string(e), names(all)))
 			}
 		}
 	}

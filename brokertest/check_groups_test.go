@@ -147,3 +147,14 @@ func join(t *testing.T, c *C, group string) string {
 	require.Zero(t, resp.ErrorCode)
 	return resp.MemberID
 }
+
+// recent returns the newest n events that the cluster remembers.
+func recent(c *brokersim.Cluster, n uint64) (events []brokersim.Event) {
+	last := c.Snapshot().Seq
+	for e := range c.Events(context.Background(), max(last, n)-n) {
+		if events = append(events, e); e.Seq >= last {
+			break
+		}
+	}
+	return events
+}

@@ -2,7 +2,7 @@
 //
 //	func TestOrdersSurviveACrash(t *testing.T) {
 //		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
-//		... a client with kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial) ...
+//		shop := franz.Client(t, c) // or any client, with c.Addrs() and c.Dial
 //		old := c.Leader("orders", 0)
 //		old.Kill()
 //		c.Must(brokersim.NewLeader("orders", 0, old.ID()))
@@ -20,8 +20,9 @@
 //   - The clients of a group may tell their history ([C.History]), which is checked with the
 //     rest: no two live members own a partition, no commit is forgotten, no record is skipped.
 //     So may producers and readers ([C.Records]): no record is lost, no transaction is read in part.
-//   - A test that failed prints the state of the cluster and its last 200 events.
+//   - A test that failed prints what is amiss in the cluster, and its last 40 events.
 //     Under go test -artifacts the whole trace and the dump are kept as files.
+//   - A test that hangs prints state, events and the likely cause, shortly before go test gives up.
 //
 // # Virtual time
 //
@@ -34,5 +35,5 @@
 // goroutines, so Virtual lets a minute pass at the end. Its group consumer holds
 // locks while it waits, unless it is built with -tags synctests.
 //
-// Start reading at start.go.
+// Start reading at start.go. watcher.go and hang.go explain a test that hangs.
 package brokertest

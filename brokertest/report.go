@@ -1,7 +1,7 @@
 package brokertest
 
 import (
-	"context"
+	"bytes"
 	"flag"
 	"fmt"
 	"os"
@@ -9,24 +9,21 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/page"
 )
-
-// newest is how many events a failed test prints. Those of partitions of
-// internal topics do not count: they are in the trace.
-const newest = 200
 
 // A report is what a failed test leaves behind.
 type report struct {
 	tb       TB
+	virtual  bool
+	journal  *journal
 	trace    *os.File       // nil unless artifacts are kept
 	recorder *page.Recorder // likewise
 	page     string         // the file that it is saved to; "" unless the test has failed
 }
 
-func newReport(tb TB) *report {
-	r := &report{tb: tb}
+func newReport(tb TB, virtual bool) *report {
+	r := &report{tb: tb, virtual: virtual, journal: newJournal()}
 	if _, benchmark := tb.(interface{ Loop() bool }); !benchmark && keepsArtifacts() {
 		f, err := os.Create(filepath.Join(tb.ArtifactDir(), "trace.jsonl"))
 		if err != nil {
@@ -51,40 +48,25 @@ func (r *report) options() []brokersim.Option {
 	return []brokersim.Option{brokersim.TraceTo(r.trace), r.recorder.Option()}
 }
 
-// write prints the state of the cluster and its newest events.
+// write prints what is amiss in the cluster, and its newest events.
 func (r *report) write(c *brokersim.Cluster) {
 	var b strings.Builder
-	c.Dump(&b)
-	if r.trace != nil {
-		name := filepath.Join(r.tb.ArtifactDir(), "dump.txt")
-		if err := os.WriteFile(name, []byte(b.String()), 0o644); err != nil {
-			r.tb.Logf("the dump is not kept: %v", err)
-		}
-		r.page = filepath.Join(r.tb.ArtifactDir(), "page.html")
-		fmt.Fprintf(&b, "to step through it, open %s in a browser\n", r.page)
-	}
-	b.WriteString("the newest events:\n")
-	var told event.Narrator
-	var story []string
-	for _, e := range recent(c, 1<<62) {
-		if line := told.Line(e); line != "" {
-			story = append(story, fmt.Sprintf("%5d  %s%s\n", e.Seq, line, because(e)))
-		}
-	}
-	for _, line := range story[max(0, len(story)-newest):] {
-		b.WriteString(line)
+	c.DumpBrief(&b)
+	b.WriteString(r.journal.story())
+	if r.virtual && r.journal.undialled() {
+		fmt.Fprintln(&b, nobodyDialled)
 	}
 	if r.trace == nil {
-		b.WriteString("for the whole trace, and a page to step through it in a browser, add -artifacts to go test\n")
+		r.tb.Logf("%sfor the whole state and trace, and a page to step through it, add -artifacts to go test", &b)
+		return
 	}
-	r.tb.Logf("%s", b.String())
-}
-
-func because(e brokersim.Event) string {
-	if e.Cause == 0 {
-		return ""
+	var whole bytes.Buffer
+	c.Dump(&whole)
+	if err := os.WriteFile(filepath.Join(r.tb.ArtifactDir(), "dump.txt"), whole.Bytes(), 0o644); err != nil {
+		r.tb.Logf("the dump is not kept: %v", err)
 	}
-	return fmt.Sprintf("  <- %d", e.Cause)
+	r.page = filepath.Join(r.tb.ArtifactDir(), "page.html")
+	r.tb.Logf("%sto step through it, open %s in a browser", &b, r.page)
 }
 
 // close ends the report once the cluster is closed. If the test has failed, its page opens at what was
@@ -101,21 +83,6 @@ func (r *report) close(at uint64, wrong ...error) {
 	if err := r.recorder.Save(r.page); err != nil {
 		r.tb.Logf("%v", err)
 	}
-}
-
-// recent returns the newest n events so far.
-func recent(c *brokersim.Cluster, n uint64) []brokersim.Event {
-	last := c.Snapshot().Seq
-	if last == 0 {
-		return nil
-	}
-	var events []brokersim.Event
-	for e := range c.Events(context.Background(), max(last, n)-n) {
-		if events = append(events, e); e.Seq >= last {
-			break
-		}
-	}
-	return events
 }
 
 func lines(head string, errs []error) string {

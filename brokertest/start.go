@@ -1,16 +1,21 @@
 package brokertest
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/nearest"
 )
 
 // TB is the part of testing.TB that this package needs, so that other test
@@ -47,13 +52,18 @@ type C struct {
 // includes. The given options win over Start's own.
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
-	c := &C{tb: tb, virtual: inBubble(), report: newReport(tb), chronicle: newChronicle()}
+	c := &C{tb: tb, virtual: inBubble(), chronicle: newChronicle()}
+	c.report = newReport(tb, c.virtual)
+	if !c.virtual {
+		tb.Cleanup(watch(tb)) // it runs after the clean-ups that follow, which may hang, too
+	}
+	tellWatcher(tb, c.report.journal)
 	own := []brokersim.Option{brokersim.Logger(slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})))}
 	if c.virtual {
 		own = append(own, brokersim.InMemoryClients())
 	}
 	own = append(own, c.report.options()...)
-	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{Event: c.chronicle.happened, NotReady: c.report.write})
+	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{Event: c.happened, NotReady: c.report.write})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)
 	if err != nil {
 		c.report.close(math.MaxUint64)
@@ -61,10 +71,16 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 		return nil
 	}
 	c.Cluster = cluster
+	c.report.journal.ready(cluster)
 	s := c.Snapshot()
 	c.first, c.inherited = topics(s), logEnds(s)
 	tb.Cleanup(c.cleanUp)
 	return c
+}
+
+func (c *C) happened(e brokersim.Event) {
+	c.chronicle.happened(e)
+	c.report.journal.happened(e)
 }
 
 // cleanUp ends the cluster and reports everything that is wrong with it at once:
@@ -72,9 +88,13 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 func (c *C) cleanUp() {
 	c.tb.Helper()
 	last := c.Snapshot().Seq // the newest event that the test itself has seen
+	failed := c.tb.Failed()
+	if failed {
+		c.report.write(c.Cluster) // with the faults that the test has failed under
+	}
 	c.Heal()
 	wrong := c.broken()
-	if c.tb.Failed() || len(wrong) > 0 {
+	if !failed && (c.tb.Failed() || len(wrong) > 0) {
 		c.report.write(c.Cluster)
 	}
 	err := c.Close()
@@ -136,11 +156,26 @@ func (c *C) Broker(id int32) *brokersim.Broker {
 // Partition returns the state of a partition, which must exist.
 func (c *C) Partition(topic string, partition int32) brokersim.PartitionState {
 	c.tb.Helper()
-	p, ok := c.Snapshot().Partition(topic, partition)
+	s := c.Snapshot()
+	p, ok := s.Partition(topic, partition)
 	if !ok {
-		c.tb.Fatalf("there is no partition %s-%d", topic, partition)
+		c.tb.Fatalf("there is no partition %s-%d%s", topic, partition, partitionHint(s, topic))
 	}
 	return p
+}
+
+// partitionHint names the partitions that a topic has, or else the topic that was probably meant.
+func partitionHint(s brokersim.Snapshot, topic string) string {
+	last := int32(-1)
+	for _, p := range s.Partitions {
+		if p.Topic == topic {
+			last = max(last, p.Partition)
+		}
+	}
+	if last < 0 {
+		return nearest.Hint(topic, slices.Sorted(maps.Keys(topics(s))))
+	}
+	return fmt.Sprintf("; they count from 0 to %d", last)
 }
 
 // CreateTopic creates a topic and waits until every partition has a leader.
@@ -156,7 +191,8 @@ func (c *C) AddrsOf(listener string) []string {
 	c.tb.Helper()
 	addrs := c.Cluster.AddrsOf(listener)
 	if addrs == nil {
-		c.tb.Fatalf("there is no listener %q; add brokersim.Listener to the options", listener)
+		hint := cmp.Or(nearest.Hint(listener, c.Listeners()), "; add brokersim.Listener to the options")
+		c.tb.Fatalf("there is no listener %q%s", listener, hint)
 	}
 	return addrs
 }

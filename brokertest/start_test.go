@@ -158,6 +158,9 @@ func TestMethodsOfCEndTheTest(t *testing.T) {
 		for want, use := range map[string]func(*C){
 			"there is no broker 7":         func(c *C) { c.Broker(7) },
 			"there is no partition bills-": func(c *C) { c.Partition("bills", 0) },
+			`did you mean "bills"?`:        func(c *C) { c.CreateTopic("bills", 1, 1); c.Partition("bils", 0) },
+			"they count from 0 to 1":       func(c *C) { c.CreateTopic("bills", 2, 1); c.Partition("bills", 2) },
+			"; did you mean":               func(c *C) { c.AddrsOf(c.Listeners()[0] + "s") },
 			"bills-0 to exist":             func(c *C) { c.Leader("bills", 0) },
 			"invalid replication factor":   func(c *C) { c.CreateTopic("bills", 1, 3) },
 		} {

@@ -12,7 +12,7 @@ import (
 func joinFranz(opts ...kgo.Opt) join {
 	return func(t *testing.T, s seat) (leave func()) {
 		cl, err := kgo.NewClient(append([]kgo.Opt{
-			kgo.SeedBrokers(s.addrs...), kgo.Dialer(s.line.DialContext), kgo.ClientID(s.name),
+			kgo.SeedBrokers(s.addrs...), kgo.Dialer(s.link.Dial), kgo.ClientID(s.name),
 			kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 			kgo.SessionTimeout(session), kgo.HeartbeatInterval(beat), kgo.MetadataMinAge(beat), kgo.AutoCommitMarks(),
 		}, append(opts, instance(s)...)...)...)

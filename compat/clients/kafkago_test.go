@@ -13,7 +13,7 @@ import (
 func joinKafkaGo(t *testing.T, s seat) (leave func()) {
 	r := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: s.addrs, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset,
-		Dialer:         &kafka.Dialer{ClientID: s.name, DialFunc: s.line.DialContext},
+		Dialer:         &kafka.Dialer{ClientID: s.name, DialFunc: s.link.Dial},
 		SessionTimeout: session, HeartbeatInterval: beat, JoinGroupBackoff: beat, ReadBackoffMin: beat, ReadBackoffMax: beat, MaxWait: beat,
 	})
 	ctx, stop := context.WithCancel(context.Background())

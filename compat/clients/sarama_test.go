@@ -13,7 +13,7 @@ func joinSarama(version sarama.KafkaVersion, strategy sarama.BalanceStrategy) jo
 	return func(t *testing.T, s seat) (leave func()) {
 		cfg := sarama.NewConfig()
 		cfg.Version, cfg.ClientID = version, s.name
-		cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, s.line
+		cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, saramaDialer{s.link}
 		cfg.Metadata.Retry.Backoff = beat
 		cfg.Consumer.Offsets.Initial = sarama.OffsetOldest
 		cfg.Consumer.Offsets.AutoCommit.Interval = beat

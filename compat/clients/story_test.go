@@ -32,7 +32,7 @@ type seat struct {
 	name     string // its client id
 	instance string // of a static member
 	addrs    []string
-	line     *lifeline
+	link     *brokersim.Link
 	note     func(record string)
 }
 
@@ -64,7 +64,7 @@ func TestAGroupWhoseMembersComeAndGo(t *testing.T) {
 
 			d := h.sit("d")
 			h.shared("a", "d")
-			d.line.cut()
+			d.link.Kill()
 			h.given(map[string]int{"a": 3})
 
 			require.NoError(t, h.broker().Kill())
@@ -97,7 +97,7 @@ func TestAStaticMemberComesBack(t *testing.T) {
 			h.write(30)
 			h.read()
 			was := h.describe()
-			b.line.cut()
+			b.link.Kill()
 			h.sitAs("b2", "second")
 			h.shared("a", "b2")
 			require.Equal(t, memberOf(was, "a"), memberOf(h.describe(), "a"))
@@ -139,7 +139,7 @@ func newHouse(t *testing.T, join join) *house {
 func (h *house) sit(name string) member { return h.sitAs(name, "") }
 
 func (h *house) sitAs(name, instance string) member {
-	s := seat{name: name, instance: instance, addrs: h.c.Addrs(), line: &lifeline{}, note: h.note}
+	s := seat{name: name, instance: instance, addrs: h.c.Addrs(), link: h.c.Client(name), note: h.note}
 	leave := sync.OnceFunc(h.join(h.t, s))
 	h.t.Cleanup(leave)
 	return member{s, leave}

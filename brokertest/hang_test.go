@@ -1,0 +1,121 @@
+package brokertest
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/internal/testmain"
+)
+
+// hangs are tests that never end, and what each must say about that.
+var hangs = map[string]struct {
+	virtual, burns bool // burns: processor time, until the timeout
+	test           func(*testing.T, *C)
+	says           string
+}{
+	"a mutex": {virtual: true, test: func(*testing.T, *C) {
+		var mu sync.Mutex
+		mu.Lock()
+		time.AfterFunc(time.Second, mu.Unlock)
+		mu.Lock()
+	}, says: `virtual time stands still: goroutine \d+ waits for a mutex,.*\n.*hang_test.go:\d+`},
+
+	"a socket": {virtual: true, test: func(t *testing.T, _ *C) {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		l.Accept()
+	}, says: `virtual time stands still: goroutine \d+ waits for a real socket`},
+
+	"a dialer of its own": {virtual: true, burns: true, test: func(t *testing.T, c *C) {
+		own := func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no such host") }
+		franz.Client(t, c, kgo.Dialer(own), kgo.ConsumeTopics("orders")).PollFetches(t.Context())
+	}, says: `no client has dialled through Cluster.Dial`},
+
+	"closed in virtual time": {virtual: true, burns: true, test: closeWhilePolling,
+		says: `virtual time stands still: goroutine \d+ never waits.*IsClientClosed`},
+
+	"closed in real time": {burns: true, test: closeWhilePolling, says: `goroutine \d+ never waits.*IsClientClosed`},
+
+	"a dead broker": {test: func(t *testing.T, c *C) {
+		c.Client("ann").Cut().Heal()
+		c.Broker(1).Kill()
+		franz.Client(t, c, kgo.ConsumeTopics("orders")).PollFetches(t.Context())
+	}, says: `(?s)state: broker 1 is killed.*the newest events:.*hang_test.go.*the test polls for records that do not come`},
+}
+
+func closeWhilePolling(t *testing.T, c *C) {
+	cl := franz.Client(t, c, kgo.ConsumeTopics("orders"))
+	require.NoError(t, cl.Ping(t.Context()))
+	var service sync.WaitGroup
+	service.Go(func() {
+		for {
+			cl.PollFetches(context.Background())
+		}
+	})
+	cl.Close()
+	service.Wait()
+}
+
+func TestATestThatHangsExplainsItself(t *testing.T) {
+	const variable = "BROKERTEST_HANG"
+	if h, child := hangs[os.Getenv(variable)]; child {
+		test := func(t *testing.T) {
+			h.test(t, Start(t, small(brokersim.Topic("orders", 1, 1))...))
+		}
+		if h.virtual {
+			Virtual(t, test)
+		} else {
+			test(t)
+		}
+		return
+	}
+	t.Parallel()
+	// The children mostly wait, so all of them run at once, whatever -parallel says.
+	var children sync.WaitGroup
+	defer children.Wait()
+	for name, h := range hangs {
+		child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=6s")
+		child.Env = append(os.Environ(), variable+"="+name, "GOMAXPROCS=1")
+		children.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				if h.burns {
+					testmain.OnlyWhole(t)
+				}
+				out, _ := child.CombinedOutput()
+				said, _, timedOut := strings.Cut(string(out), "panic: test timed out")
+				t.Log(said)
+				require.True(t, timedOut)
+				require.Equal(t, 1, strings.Count(said, "--- HANGS: TestATestThatHangsExplainsItself "))
+				require.Regexp(t, h.says, said)
+				require.Less(t, strings.Count(said, "\n"), 60)
+			})
+		})
+	}
+}
+
+func TestAWatcherEndsWithItsTest(t *testing.T) {
+	Virtual(t, func(*testing.T) {})
+	_, watched := watchers.Load(t.Name())
+	require.False(t, watched)
+}
+
+func FuzzStacks(f *testing.F) {
+	f.Add("goroutine 7 [sync.Mutex.Lock, 2 minutes, synctest bubble 1]:\nshop.(*till).add(0x1)\n\t/shop/till.go:9 +0x1d\ncreated by shop.open in goroutine 6\n\t/shop/till.go:3\n")
+	f.Add("goroutine 7 [runnable]:\n(\n\t\n\ngoroutine 99999999999999999999 [")
+	f.Fuzz(func(t *testing.T, text string) {
+		l := parseStacks(text)
+		require.NotEmpty(t, hang{test: 7, looks: []look{l, l}}.causes())
+	})
+}

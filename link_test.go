@@ -1,0 +1,95 @@
+package brokersim_test
+
+import (
+	"context"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/internal/clustertest"
+)
+
+func TestOneClientFails(t *testing.T) {
+	test := func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.ZooKeeper(0))
+		apiVersions := new(kmsg.RequestFormatter).AppendRequest(nil, kmsg.NewPtrApiVersionsRequest(), 1)
+		for addr, question := range map[string][]byte{c.Addrs()[0]: apiVersions, c.ZooKeeperAddrs()[0]: []byte("ruok")} {
+			dial := func(from franz.Cluster) net.Conn {
+				conn, err := from.Dial(t.Context(), "tcp", addr)
+				require.NoError(t, err)
+				t.Cleanup(func() { conn.Close() })
+				return conn
+			}
+			hear := func(conn net.Conn, limit time.Duration) error {
+				conn.SetReadDeadline(time.Now().Add(limit))
+				_, err := io.ReadFull(conn, make([]byte, 4))
+				return err
+			}
+			ask := func(conn net.Conn) net.Conn { conn.Write(question); return conn }
+			const moment, long = 20 * time.Millisecond, 20 * time.Second
+			ann, bob := c.Client("ann"), c.Client("bob")
+			require.Same(t, ann, c.Client("ann"))
+
+			for _, inject := range []func() *brokersim.Fault{
+				ann.Cut, func() *brokersim.Fault { return ann.Latency(time.Hour, 0) }, func() *brokersim.Fault { return ann.Bandwidth(1) },
+			} {
+				conn, fault := dial(ann), inject()
+				require.ErrorIs(t, hear(ask(conn), moment), os.ErrDeadlineExceeded, fault)
+				require.NoError(t, hear(ask(dial(bob)), long), fault)
+				require.NoError(t, hear(ask(dial(c)), long), fault)
+				fault.Heal()
+				require.NoError(t, hear(conn, long), fault)
+			}
+
+			conn := dial(ann)
+			c.Net().Cut([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.B(1), brokersim.Q(1)})
+			require.ErrorIs(t, hear(ask(conn), moment), os.ErrDeadlineExceeded, "she is one of the clients")
+			c.Heal()
+			c.Broker(1).Isolate()
+			require.NoError(t, hear(ask(dial(ann)), long), "and no node")
+			c.Heal()
+
+			hers, his := dial(ann), dial(bob)
+			ann.Kill()
+			require.Error(t, hear(ask(hers), long))
+			require.NoError(t, hear(ask(his), long))
+			next := dial(c.Client("ann"))
+			_, err := ann.Dial(t.Context(), "tcp", addr)
+			require.ErrorIs(t, err, net.ErrClosed)
+			ann.Kill()
+			require.NoError(t, hear(ask(next), long), "her successor lives")
+		}
+	}
+	t.Run("over TCP", test)
+	t.Run("in memory", func(t *testing.T) { brokertest.Virtual(t, test) })
+}
+
+func TestALinkMeetsInjectedErrorsAndLaterBrokers(t *testing.T) {
+	clustertest.NeedVirtualClients(t)
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
+		ann := c.Client("ann-1")
+		c.Broker(1).FailNext(kmsg.Produce.Int16(), kerr.InvalidRecord, 1)
+		require.ErrorIs(t, franz.Client(t, ann).ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(), kerr.InvalidRecord)
+
+		require.True(t, strings.HasPrefix(ann.Cut().String(), "client ann-1 cut"))
+		_, err := c.AddBroker()
+		require.NoError(t, err)
+		began := time.Now()
+		time.AfterFunc(time.Second, ann.Kill)
+		_, err = ann.Dial(context.Background(), "tcp", c.Addrs()[1])
+		require.ErrorIs(t, err, net.ErrClosed)
+		require.Less(t, time.Since(began), 2*time.Second, "the dial hangs until the kill")
+	})
+}
