@@ -24,11 +24,14 @@ func (c *Cluster) Dump(w io.Writer) {
 	dumpPartitions(&b, worthALine(&b, s.Partitions))
 	dumpGroups(&b, s)
 	dumpTransactions(&b, s)
-	dumpFaults(&b, s)
+	c.dumpFaults(&b, s)
 	_, _ = w.Write(b.Bytes()) // a person reads the dump, and an error could be reported to nobody else
 }
 
-func dumpFaults(w io.Writer, s Snapshot) {
+func (c *Cluster) dumpFaults(w io.Writer, s Snapshot) {
+	for _, name := range c.links.killed() {
+		fmt.Fprintf(w, "client %s is killed\n", name)
+	}
 	for _, f := range s.Faults {
 		fmt.Fprintf(w, "fault %d in force for %v: %s\n", f.ID, s.Time.Sub(f.From), f.What)
 	}

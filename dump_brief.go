@@ -33,7 +33,7 @@ func (c *Cluster) DumpBrief(w io.Writer) {
 	dumpSomePartitions(&b, partitions)
 	dumpGroups(&b, amiss)
 	dumpTransactions(&b, amiss)
-	dumpFaults(&b, s)
+	c.dumpFaults(&b, s)
 	_, _ = w.Write(b.Bytes()) // as in Dump
 }
 

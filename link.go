@@ -35,6 +35,19 @@ func (ls *links) ends() []End {
 	return slices.Sorted(maps.Keys(ls.all))
 }
 
+// killed returns the names of the clients that have no living link.
+func (ls *links) killed() (names []string) {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	for _, l := range ls.all {
+		if l.life.Err() != nil {
+			names = append(names, l.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // Client returns the link of the client with that name, which is made on first use:
 //
 //	ann := c.Client("ann")

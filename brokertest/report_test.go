@@ -27,11 +27,13 @@ func TestTheReportIsShort(t *testing.T) {
 		ill := report(func(c *C) {
 			c.Broker(1).Pause()
 			c.Client("ann").Cut()
+			c.Client("bob").Kill()
 			c.Must(brokersim.Registered(1, brokersim.Fenced))
 		})
 		require.Regexp(t, `broker-1 +paused`, ill, "as the test left it, before the healing")
 		require.Regexp(t, `in force .*: client ann cut from all nodes`, ill)
 		require.Contains(t, ill, "orders: amiss and not shown: 27 ")
+		require.Contains(t, ill, "client bob is killed")
 		require.NotContains(t, ill, "broker-2")
 		require.Less(t, strings.Count(ill, "\n"), 70)
 		require.Contains(t, ill, "more of this kind")

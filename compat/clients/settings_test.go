@@ -59,7 +59,7 @@ func kafkaGoReader(t *testing.T, link *brokersim.Link, group, topic string) *kaf
 	return r
 }
 
-// A user starts a producer, and a member of a group that notes what it reads until the test ends.
+// A user starts a producer, and a consumer that notes what it reads until the test ends.
 type user func(t *testing.T, link *brokersim.Link, note func(string)) send
 
 func useSarama(t *testing.T, link *brokersim.Link, note func(string)) send {
@@ -75,15 +75,18 @@ func useSarama(t *testing.T, link *brokersim.Link, note func(string)) send {
 	}
 }
 
-func useKafkaGo(t *testing.T, link *brokersim.Link, note func(string)) send {
-	w, r := kafkaGoWriter(t, link, topic), kafkaGoReader(t, link, group, topic)
-	untilTheEnd(t, func() {
-		if m, err := r.FetchMessage(t.Context()); err == nil {
-			note(string(m.Value))
-			_ = r.CommitMessages(t.Context(), m)
-		}
-	})
-	return func(value string) error { return w.WriteMessages(t.Context(), kafka.Message{Value: []byte(value)}) }
+// useKafkaGo reads without a group if that is "".
+func useKafkaGo(group string) user {
+	return func(t *testing.T, link *brokersim.Link, note func(string)) send {
+		w, r := kafkaGoWriter(t, link, topic), kafkaGoReader(t, link, group, topic)
+		untilTheEnd(t, func() {
+			if m, err := r.FetchMessage(t.Context()); err == nil {
+				note(string(m.Value))
+				_ = r.CommitMessages(t.Context(), m)
+			}
+		})
+		return func(value string) error { return w.WriteMessages(t.Context(), kafka.Message{Value: []byte(value)}) }
+	}
 }
 
 func untilTheEnd(t *testing.T, step func()) {
@@ -116,17 +119,20 @@ func killLeader(c *brokertest.C) { c.Leader(topic, 0).Kill() }
 
 func TestSettingsOutliveALeader(t *testing.T) {
 	t.Run("sarama", user(useSarama).through(killLeader))
-	t.Run("kafka-go", user(useKafkaGo).through(killLeader))
+	t.Run("kafka-go", useKafkaGo(group).through(killLeader))
 }
 
-// sarama cannot do this: it holds a broker's mutex while it waits for the answer.
+// sarama cannot do this: it holds a broker's mutex while it waits for the answer. So does a member
+// of kafka-go with the connection that its commits and heartbeats share, which therefore meets no fault.
 func TestKafkaGoInVirtualTime(t *testing.T) {
+	t.Run("in a group", func(t *testing.T) {
+		brokertest.Virtual(t, useKafkaGo(group).through(func(*brokertest.C) { time.Sleep(10 * time.Second) }))
+	})
 	for name, fault := range map[string]func(*brokertest.C){
-		"idle":    func(*brokertest.C) { time.Sleep(time.Minute) },
 		"kill":    killLeader,
 		"power":   func(c *brokertest.C) { c.Leader(topic, 0).PowerOff() },
 		"latency": func(c *brokertest.C) { c.Client("shop").Latency(20*time.Millisecond, 0) },
 	} {
-		t.Run(name, func(t *testing.T) { brokertest.Virtual(t, user(useKafkaGo).through(fault)) })
+		t.Run(name, func(t *testing.T) { brokertest.Virtual(t, useKafkaGo("").through(fault)) })
 	}
 }

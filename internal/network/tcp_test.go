@@ -113,7 +113,7 @@ func TestAResetDoesNotOvertakeWhatIsHeld(t *testing.T) {
 // reset closes a real socket as the kernel does if there are unread bytes.
 func reset(t *testing.T, c net.Conn) {
 	t.Helper()
-	require.NoError(t, c.(*net.TCPConn).SetLinger(0))
+	require.NoError(t, c.(*socket).Conn.(*net.TCPConn).SetLinger(0))
 	require.NoError(t, c.Close())
 }
 
