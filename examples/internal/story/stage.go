@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -26,8 +28,9 @@ type Stage struct {
 	out      io.Writer
 	narrator event.Narrator
 
-	stop context.CancelFunc
-	wg   sync.WaitGroup
+	catchUp func() // tells what Follow has yet to tell; nil without it
+	stop    context.CancelFunc
+	wg      sync.WaitGroup
 }
 
 // NewStage returns a stage that writes to out.
@@ -40,14 +43,30 @@ func NewStage(out io.Writer) *Stage {
 func (s *Stage) Follow(c *brokersim.Cluster, kinds ...event.Kind) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.stop = cancel
-	since := c.Snapshot().Seq
-	s.wg.Go(func() {
+	var telling sync.Mutex
+	var told atomic.Uint64
+	told.Store(c.Snapshot().Seq)
+	tellUpTo := func(last uint64) {
+		since := told.Load()
+		if since >= last {
+			return
+		}
 		for e := range c.Events(ctx, since) {
-			if len(kinds) == 0 || slices.Contains(kinds, e.Kind) {
-				s.tell(e)
+			telling.Lock()
+			if e.Seq > told.Load() {
+				if len(kinds) == 0 || slices.Contains(kinds, e.Kind) {
+					s.tell(e)
+				}
+				told.Store(e.Seq)
+			}
+			telling.Unlock()
+			if e.Seq >= last {
+				return
 			}
 		}
-	})
+	}
+	s.catchUp = func() { tellUpTo(c.Snapshot().Seq) }
+	s.wg.Go(func() { tellUpTo(math.MaxUint64) })
 }
 
 // Retell narrates the events of the given kinds that c has had after the one numbered since, and
@@ -79,8 +98,12 @@ func (s *Stage) tell(e event.Event) {
 // id, and 22 random characters. Three of these are enough to tell processes apart here.
 var memberID = regexp.MustCompile(`(\w[\w-]*?-[\w-]{3})[\w-]{19}([^\w-]|$)`)
 
-// Heading begins a part of the story.
+// Heading begins a part of the story. What has happened before is told before it: an outcome below
+// the wrong cause would mislead.
 func (s *Stage) Heading(format string, args ...any) {
+	if s.catchUp != nil {
+		s.catchUp()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintf(s.out, "\n── %s\n", fmt.Sprintf(format, args...))
