@@ -15,6 +15,9 @@ import (
 // invitation tells whoever has started a cluster that it listens.
 const invitation = `you can type here: "help" lists the lines, such as "kill 1", "watch", "quit"`
 
+// maxLine is where a line is cut off, by the console, too.
+const maxLine = 4096
+
 // A desk is where a person or a program sits before "brokersim up": its standard input and output.
 type desk struct {
 	c         *brokersim.Cluster
@@ -28,7 +31,7 @@ type desk struct {
 
 // newDesk returns a desk that lasts until ctx ends or somebody quits. The caller must run it.
 func newDesk(ctx context.Context, c *brokersim.Cluster, in io.Reader, out, errs io.Writer) *desk {
-	r := bufio.NewReader(in)
+	r := bufio.NewReaderSize(in, maxLine)
 	d := &desk{c: c, read: func() (string, error) { return readLine(r) }, out: out, errs: errs, watching: make(chan watched)}
 	d.ctx, d.quit = context.WithCancel(ctx)
 	if d.console = console.Open(in, out); d.console != nil {
@@ -53,6 +56,7 @@ func (d *desk) run() {
 func (d *desk) close() {
 	d.quit()
 	if d.console != nil {
+		d.console.Pin("")
 		d.console.Close()
 	}
 }
@@ -120,9 +124,12 @@ func (d *desk) obey() {
 					complain(d.errs, err)
 				}
 			})
+			if d.console == nil && d.command(line) != nil {
+				<-done // a script's "consume" counts on its "produce", and a client gives up by itself
+			}
 			select {
 			case <-done:
-			case <-time.After(d.turnOf(line)):
+			case <-time.After(turn):
 			}
 		case <-d.ctx.Done():
 			return

@@ -1,16 +1,104 @@
 package main
 
 import (
+	"bytes"
+	"fmt"
+	"io"
 	"strings"
-	"time"
+	"sync"
+	"unicode"
 
 	"github.com/spf13/cobra"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 )
 
-func (d *desk) commands() []*cobra.Command    { return nil }
-func (d *desk) command(string) *cobra.Command { return nil }
-func (d *desk) turnOf(string) time.Duration   { return turn }
-func (d *desk) replicas(string) string        { var b strings.Builder; d.c.Dump(&b); return b.String() }
+// commands returns the verbs of a client, such as "topic", for the desk's cluster. The control door
+// has no desk, and none of them.
+func (d *desk) commands() []*cobra.Command {
+	if d == nil {
+		return nil
+	}
+	return admin.Commands(admin.Env{Cluster: d.c})
+}
+
+// command returns the one that a line begins with, or nil.
+func (d *desk) command(line string) *cobra.Command {
+	first := (&phrase{words: strings.Fields(strings.ToLower(line))}).peek()
+	for _, cmd := range d.commands() {
+		if cmd.Name() == first || cmd.HasAlias(first) {
+			return cmd
+		}
+	}
+	return nil
+}
+
+// carryOut does what a line from standard input says.
 func (d *desk) carryOut(line string) error {
-	return (&phrase{c: d.c, out: d.out, desk: d, words: strings.Fields(line)}).carryOut()
+	out, errs := &wholeLines{to: d.out}, &wholeLines{to: d.errs}
+	defer out.flush()
+	defer errs.flush()
+	cmd := d.command(line)
+	if cmd == nil {
+		return (&phrase{c: d.c, out: out, desk: d, words: strings.Fields(line)}).carryOut()
+	}
+	if len(line) >= maxLine {
+		return fmt.Errorf(`a line must be shorter than %d bytes; run "brokersim %s" instead`, maxLine, cmd.Name())
+	}
+	args, err := splitQuoted(line)
+	if err != nil {
+		return err
+	}
+	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
+	root.AddCommand(cmd)
+	root.SetIn(strings.NewReader(""))
+	root.SetOut(out)
+	root.SetErr(errs)
+	return admin.Execute(d.ctx, root, args)
+}
+
+// splitQuoted splits a line into words. A word, or what follows its first "=", may stand in single or
+// double quotes. Other quotes are text, so that JSON and apostrophes stay as they are typed.
+func splitQuoted(line string) (words []string, err error) {
+	for line = strings.TrimSpace(line); line != ""; line = strings.TrimSpace(line) {
+		end := strings.IndexFunc(line+" ", unicode.IsSpace)
+		open := strings.IndexAny(line[:end], `"'`)
+		if open != 0 && open != strings.IndexByte(line[:end], '=')+1 {
+			words, line = append(words, line[:end]), line[end:]
+			continue
+		}
+		text, rest, closed := strings.Cut(line[open+1:], line[open:open+1])
+		if !closed || strings.IndexFunc(rest+" ", unicode.IsSpace) != 0 {
+			return nil, fmt.Errorf("%.40q: close the quote, at the end of a word", line)
+		}
+		words, line = append(words, line[:open]+text), rest
+	}
+	return words, nil
+}
+
+// wholeLines passes on nothing but whole lines, so that no event lands within a row of a table.
+type wholeLines struct {
+	to io.Writer
+
+	mu      sync.Mutex
+	partial []byte
+}
+
+func (w *wholeLines) Write(p []byte) (n int, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	end := bytes.LastIndexByte(p, '\n') + 1
+	if end > 0 {
+		_, err = w.to.Write(append(w.partial, p[:end]...))
+		w.partial = nil
+	}
+	w.partial = append(w.partial, p[end:]...)
+	return len(p), err
+}
+
+// flush ends a line that was begun. Nobody may be writing.
+func (w *wholeLines) flush() {
+	if len(w.partial) > 0 {
+		fmt.Fprintln(w)
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/examples"
 	"github.com/brokersim/brokersim/internal/fold"
@@ -124,6 +125,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 			return errors.Join(fmt.Errorf("--page %d: %w; name another port, or none for a free one", u.page, err), c.Close())
 		}
 		defer server.Close()
+		defer admin.OpenDoor(server, c, func(line string, out io.Writer) error { return carryOut(c, line, out) })()
 		fmt.Fprintf(out, "page: %s\n", server.URL())
 	}
 	narrator := event.Narrator{Zero: started, Internal: u.allEvents}

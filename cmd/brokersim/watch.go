@@ -3,7 +3,10 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 )
 
 // redraw is the time between two looks at the replicas. No event tells that a log has grown.
@@ -61,7 +64,7 @@ func (d *desk) watch() {
 		}
 		table := ""
 		if w.on {
-			table, again = "── replicas (unwatch puts them away)\n"+d.replicas(w.topic), time.After(redraw)
+			table, again = d.replicas(w.topic), time.After(redraw)
 		}
 		if table == shown && !asked {
 			continue
@@ -72,4 +75,13 @@ func (d *desk) watch() {
 			fmt.Fprint(d.out, table)
 		}
 	}
+}
+
+func (d *desk) replicas(topic string) string {
+	var table strings.Builder
+	fmt.Fprintln(&table, "── replicas (unwatch puts them away)")
+	if err := admin.DrawReplicas(&table, d.c.Snapshot(), strings.Fields(topic)...); err != nil {
+		fmt.Fprintln(&table, err) // as when the topic has been deleted
+	}
+	return table.String()
 }
