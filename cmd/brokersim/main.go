@@ -24,6 +24,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
+	"github.com/brokersim/brokersim/internal/fold"
 )
 
 func main() {
@@ -53,7 +54,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 	}
 	var faults []*cobra.Command
 	for _, v := range verbs() {
-		faults = append(faults, admin.Line(v.usage(), strings.ToUpper(v.means[:1])+v.means[1:]))
+		faults = append(faults, faultCommand(v))
 	}
 	add("Start here:", upCommand(), demoCommand(), glossaryCommand())
 	add("Use a running cluster:", admin.Commands(admin.Env{})...)
@@ -70,6 +71,18 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 		return 1
 	}
 	return 2
+}
+
+// faultCommand returns a line of "brokersim up" as a command for another terminal.
+func faultCommand(v verb) *cobra.Command {
+	cmd := admin.Line(v.usage(), strings.ToUpper(v.means[:1])+v.means[1:])
+	cmd.Long = cmd.Short
+	for _, l := range legend {
+		if strings.Contains(v.takes, l[0]) {
+			cmd.Long += "\n\n" + fold.Text(l[0]+": "+l[1], fold.Columns)
+		}
+	}
+	return cmd
 }
 
 // complain prints an error as one line.

@@ -36,9 +36,9 @@ func (e Env) consume() *cobra.Command {
 	f.BoolVar(&r.committed, "read-committed", false, "leave out open and aborted transactions")
 	f.StringVarP(&r.format, "format", "f", `%v\n`, "%t topic, %p partition, %o offset, %k key, %v or %s value, %d time")
 	f.StringVarP(&r.separator, "key-separator", "K", "", "print the key and this before each value")
-	cmd.MarkFlagsMutuallyExclusive("offset", "from-beginning")
-	cmd.MarkFlagsMutuallyExclusive("group", "partition")
-	cmd.MarkFlagsMutuallyExclusive("json", "format", "key-separator")
+	exclusive(cmd, "offset", "from-beginning")
+	exclusive(cmd, "group", "partition")
+	exclusive(cmd, "json", "format", "key-separator")
 	return cmd
 }
 

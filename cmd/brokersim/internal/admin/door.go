@@ -92,7 +92,11 @@ func (c *call) door() (*live.Door, error) {
 
 // Line returns a command that sends itself through the control door, as a line such as "kill 2".
 func Line(use, short string) *cobra.Command {
-	return withPage(Env{}.verb(use, short, 0, many, func(c *call) error {
+	least := 0
+	if _, takes, ok := strings.Cut(use, " "); ok && !strings.HasPrefix(takes, "[") {
+		least = 1
+	}
+	return withPage(Env{}.verb(use, short, least, many, func(c *call) error {
 		door, err := c.door()
 		if err != nil {
 			return err

@@ -30,21 +30,44 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 	})
 	root.SetFlagErrorFunc(flagError)
 	refuseUnknown(root)
-	args = append([]string{}, args...) // never nil, for which cobra takes the process's arguments
-	for i, at := 0, root; i < len(args); i++ {
-		typed := word(args[i])
-		if at != root {
-			typed = strings.TrimPrefix(typed, "--") // kafka-topics --list
-		}
-		below := at.Commands()
-		n := slices.IndexFunc(below, func(c *cobra.Command) bool { return c.Name() == typed || c.HasAlias(typed) })
-		if n < 0 {
-			break
-		}
-		at, args[i] = below[n], typed
-	}
-	root.SetArgs(args)
+	root.SetArgs(verbsFirst(root, args))
 	return root.ExecuteContext(ctx)
+}
+
+// verbsFirst spells the verbs as cobra knows them, and puts them before the flags that they may follow,
+// as in "topics --bootstrap-server localhost:9092 --list".
+func verbsFirst(at *cobra.Command, args []string) []string {
+	verbs := []string{} // never nil, for which cobra takes the process's arguments
+	var flags []string
+	for ; len(args) > 0 && at.HasSubCommands(); args = args[1:] {
+		typed := word(args[0])
+		name := strings.TrimPrefix(typed, "--")
+		below := at.Commands()
+		n := slices.IndexFunc(below, func(c *cobra.Command) bool { return c.Name() == name || c.HasAlias(name) })
+		switch {
+		case n >= 0 && (name == typed || at.HasParent()):
+			at, verbs = below[n], append(verbs, name)
+		case typed == "--json", typed == "--remote", name != typed && strings.Contains(name, "="):
+			flags = append(flags, args[0])
+		case len(args) > 1 && slices.Contains(strings.Fields("-b --brokers --bootstrap-server --timeout -t --topic -g --group"), typed):
+			flags, args = append(flags, args[:2]...), args[1:]
+		default:
+			return append(verbs, args...) // for refuseUnknown, or cobra's own verbs
+		}
+	}
+	return append(append(verbs, flags...), args...)
+}
+
+// exclusive refuses two of these flags together.
+func exclusive(cmd *cobra.Command, flags ...string) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		given := slices.DeleteFunc(slices.Clone(flags), func(name string) bool { return !cmd.Flags().Changed(name) })
+		if len(given) > 1 {
+			return misused("give --%s or --%s, not both", given[0], given[1])
+		}
+		return run(cmd, args)
+	}
 }
 
 // word returns a keyword as it is compared.
@@ -64,6 +87,9 @@ func refuseUnknown(cmd *cobra.Command) {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || slices.Contains([]string{"help", "-h", "--help"}, word(args[0])) {
 			return cmd.Help()
+		}
+		if strings.HasPrefix(args[0], "-") {
+			return fmt.Errorf("a verb must come before %.40q%s", args[0], hint(args[0], names, cmd.CommandPath()+" --help"))
 		}
 		return fmt.Errorf("there is no verb %.40q%s", args[0], hint(args[0], names, cmd.CommandPath()+" --help"))
 	}

@@ -30,8 +30,8 @@ func (e Env) groupReset() *cobra.Command {
 	f.Int32SliceVarP(&r.partitions, "partition", "p", nil, "numbers of partitions (default: all)")
 	f.BoolVar(&r.dry, "dry-run", false, "only show what would be done")
 	f.Bool("execute", false, "do it, which is the default")
-	cmd.MarkFlagsMutuallyExclusive("to", "to-offset", "to-earliest", "to-latest", "shift-by")
-	cmd.MarkFlagsMutuallyExclusive("dry-run", "execute")
+	exclusive(cmd, "to", "to-offset", "to-earliest", "to-latest", "shift-by")
+	exclusive(cmd, "dry-run", "execute")
 	return cmd
 }
 
@@ -40,6 +40,8 @@ func (r *reset) run(c *call) error {
 		r.to = "start"
 	} else if r.latest {
 		r.to = "end"
+	} else if r.to == "" {
+		return misused("reset to where? Give --shift-by, or --to with %s", positions)
 	}
 	pos, err := parsePosition("--to", r.to)
 	if err != nil {

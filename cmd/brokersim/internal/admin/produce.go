@@ -36,7 +36,7 @@ func (e Env) produce() *cobra.Command {
 	f.StringVarP(&p.compression, "compression", "z", "none", "none, gzip, snappy, lz4 or zstd")
 	f.BoolVarP(&p.tombstones, "tombstone", "Z", false, "send empty values as null")
 	f.BoolVar(&p.whole, "whole", false, "send all of the input as one record, byte for byte")
-	cmd.MarkFlagsMutuallyExclusive("key", "key-separator")
+	exclusive(cmd, "key", "key-separator")
 	return cmd
 }
 

@@ -28,7 +28,7 @@ func (e Env) reassign() *cobra.Command {
 	f.BoolVar(&m.cancel, "cancel", false, "go back to the replicas before the move")
 	f.BoolVar(&m.detach, "no-wait", false, "return once the move has begun")
 	f.Bool("list", false, "list what moves, which is the default")
-	cmd.MarkFlagsMutuallyExclusive("to", "cancel", "list")
+	exclusive(cmd, "to", "cancel", "list")
 	return cmd
 }
 

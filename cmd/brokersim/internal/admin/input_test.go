@@ -1,0 +1,45 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/require"
+)
+
+func read(input string) (texts []string, err error) {
+	readLines(strings.NewReader(input), func(l line) bool {
+		texts, err = append(texts, string(l.text)), l.err
+		return true
+	})
+	return texts, err
+}
+
+func TestInputAsPeopleSaveIt(t *testing.T) {
+	long := strings.Repeat("x", 200_000)
+	for _, form := range []string{" a\n%s\n", " a\r\n%s\r\n", "\ufeff a\n%s", "\n a\n\n%s\n\n"} {
+		texts, err := read(fmt.Sprintf(form, long))
+		require.NoError(t, err)
+		require.True(t, slices.Equal([]string{" a", long}, texts), "%q", form)
+	}
+	for input, says := range map[string]string{"\xff\xfea\x00\n\x00": "UTF-16", "a\rb\r": "CR alone"} {
+		_, err := read(input)
+		require.ErrorContains(t, err, says)
+	}
+}
+
+func FuzzLinesAreShownAsText(f *testing.F) {
+	f.Add("\ufeffa\r\n\x1b[2J\u009b\xff\u202e\n")
+	f.Fuzz(func(t *testing.T, input string) {
+		texts, _ := read(input)
+		for _, text := range texts {
+			require.Contains(t, input, text)
+			require.True(t, utf8.ValidString(Text(text)))
+			require.False(t, strings.ContainsFunc(Text(text), unicode.IsControl))
+		}
+	})
+}
