@@ -112,6 +112,8 @@ func (c *call) run(do func(*call) error) error {
 		err = errors.New("interrupted; what the cluster has been asked for may still happen")
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, kgo.ErrRecordTimeout):
 		err = fmt.Errorf(`%w after %s; "status" shows what is down, --timeout waits longer`, err, c.timeout)
+	case kerr.IsRetriable(err):
+		err = fmt.Errorf(`%w (try again; "status" shows what is down)`, err)
 	}
 	return Failure{err}
 }
@@ -136,6 +138,9 @@ func (c *call) until(done func() (bool, error)) error {
 func refusal(what string, err error, message string) error {
 	if err == nil {
 		return nil
+	}
+	if shards, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(shards.Errs) > 0 {
+		err = shards.Errs[0].Err
 	}
 	if code, ok := errors.AsType[*kerr.Error](err); ok && message != "" {
 		return fmt.Errorf("%s: %s (%s)", what, message, code.Message)
