@@ -51,6 +51,7 @@ func (d *desk) carryOut(line string) error {
 	}
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(cmd)
+	fitHelp(root)
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(out)
 	root.SetErr(errs)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -25,7 +26,8 @@ func TestAScriptUsesTheVerbsWatchesAndQuits(t *testing.T) {
 	s.say(t, "quit")
 	s.out.hear(t, "stopping")
 	s.end(t)
-	requireFits(t, s.out.String())
+	events := regexp.MustCompile(`(?m)^ *[0-9.]+ m?s .*`) // in a pipe each is one line, however long
+	requireFits(t, events.ReplaceAllString(s.out.String(), ""))
 }
 
 func FuzzQuotedTextStaysAsTyped(f *testing.F) {

@@ -15,7 +15,6 @@ import (
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/examples"
-	"github.com/brokersim/brokersim/internal/fold"
 	"github.com/brokersim/brokersim/page"
 	"github.com/brokersim/brokersim/page/live"
 )
@@ -85,7 +84,7 @@ command's standard input. The line "help" lists what there is.`,
 	optionalPort{&u.page, cmd, ports, 0}.add("page", "show the cluster to a browser on this machine (default port: a free one)")
 	optionalPort{&u.zooKeeper, cmd, ports, 2181}.add("zookeeper", "serve ZooKeeper's clients on this machine (default first port: 2181)")
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
-	cmd.SetUsageTemplate(strings.ReplaceAll(cmd.UsageTemplate(), ".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", fold.Columns)))
+	fitHelp(cmd)
 	return cmd
 }
 
