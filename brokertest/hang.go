@@ -34,6 +34,9 @@ func (h hang) causes() (causes []string) {
 		return causes
 	case test.calls(franzPoll):
 		return []string{"the test polls for records that do not come. franz.Read gives up, and says how far it came"}
+	case test.calls(franzGo + "pkg/kgo.(*Client).LeaveGroup"):
+		return []string{"a client cannot leave its group. If it is killed or cut off, cancel its kgo.WithContext before Close; " +
+			"if it blocks rebalances, use CloseAllowingRebalance"}
 	case slices.ContainsFunc(h.journals, func(j *journal) bool { return j.state() != allWell }):
 		return []string{"the test waits for something that the cluster cannot do in the state below"}
 	}

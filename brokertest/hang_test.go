@@ -48,6 +48,13 @@ var hangs = map[string]struct {
 
 	"closed in real time": {burns: true, test: closeWhilePolling, says: `goroutine \d+ never waits.*IsClientClosed`},
 
+	"a member that cannot leave": {test: func(t *testing.T, c *C) {
+		cl := franz.Client(t, c, kgo.ConsumerGroup("kitchen"), kgo.ConsumeTopics("orders"), kgo.BlockRebalanceOnPoll())
+		franz.Write(t, cl, "orders", "pizza")
+		franz.Read(t, cl, 1)
+		cl.Close()
+	}, says: `a client cannot leave its group`},
+
 	"a dead broker": {test: func(t *testing.T, c *C) {
 		c.Client("ann").Cut().Heal()
 		c.Broker(1).Kill()

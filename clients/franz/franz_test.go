@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -146,5 +147,29 @@ func TestASessionReportsItsInputs(t *testing.T) {
 		s.Client().SetOffsets(map[string]map[int32]kgo.EpochOffset{"orders": {0: {Epoch: -1}}})
 		bill(kgo.TryCommit)
 		require.ErrorIs(t, errors.Join(h.Broken()...), history.ErrRepeatedInput)
+	})
+}
+
+func TestAMemberThatIsCutOffDoesNotHoldUpTheEnd(t *testing.T) {
+	alone(t, func(t *testing.T, c *brokertest.C, _ *history.Records) {
+		var cut time.Time
+		t.Cleanup(func() { require.Less(t, time.Since(cut), 3*time.Second) })
+		cl := franz.Client(t, c.Client("ann"), kgo.ConsumerGroup("kitchen"), kgo.ConsumeTopics("orders"))
+		franz.Write(t, cl, "orders", "pizza")
+		franz.Read(t, cl, 1)
+		c.Client("ann").Cut()
+		cut = time.Now()
+	})
+}
+
+func TestReadingAllAfterAPowerLoss(t *testing.T) {
+	clustertest.NeedVirtualClients(t)
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 3, 3))
+		franz.Write(t, franz.Client(t, c), "orders", "pizza")
+		c.Broker(1).PowerOff()
+		began := time.Now()
+		require.Len(t, franz.ReadAll(t, c, "orders"), 1)
+		require.Less(t, time.Since(began), 10*time.Second, "no dial takes as long as Cluster.Dial allows")
 	})
 }
