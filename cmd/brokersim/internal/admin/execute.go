@@ -29,6 +29,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 		return pflag.NormalizedName(cmp.Or(flagSynonyms[word(name)], word(name)))
 	})
 	root.SetFlagErrorFunc(flagError)
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 100 "))
 	refuseUnknown(root)
 	root.SetArgs(verbsFirst(root, args))
 	return root.ExecuteContext(ctx)
