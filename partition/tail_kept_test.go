@@ -155,10 +155,10 @@ func TestSmallerBatchesShareASlab(t *testing.T) {
 	require.True(t, ok)
 	require.Equal(t, 11, len(spans), "eight by themselves, eight in a slab of their size, then thirteen to a slab of 64 KiB")
 	require.True(t, bytes.Equal(want, slab.AppendTo(nil, spans)))
-	again, ok := l.Lend(nil, 3, 40, 12_000, true)
+	again, ok := l.Lend(nil, 10, 40, 12_000, true)
 	require.True(t, ok)
 	require.Equal(t, 1, len(again))
-	require.Same(t, &spans[1].Bytes()[2*len(spans[0].Bytes())], &again[0].Bytes()[0])
+	require.Same(t, &spans[8].Bytes()[2*len(spans[0].Bytes())], &again[0].Bytes()[0])
 }
 
 // Where there is room, small batches lie in the slab of the larger ones before them. They count

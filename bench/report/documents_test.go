@@ -63,7 +63,7 @@ func TestQuotesAreFilled(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "a <!--="+name+"-->"+want+"<!--/--> b", got)
 	}
-	_, err := r.fill("<!--=strat--><!--/-->")
+	_, err := r.fill("<!--=statr--><!--/-->")
 	require.ErrorContains(t, err, `did you mean "start"?`)
 	_, err = r.fill("<!--=start-->4 ms and <!--=death-->1 ms<!--/-->")
 	require.ErrorContains(t, err, "must end with")
