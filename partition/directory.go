@@ -17,6 +17,7 @@ type directory struct {
 	fs       vfs.FS
 	path     string
 	newNames atomic.Bool           // files were created or removed since the directory was last synced
+	synced   atomic.Bool           // since Open; before, an earlier process may have left names that are not durable
 	failed   atomic.Pointer[error] // why nothing more may be written: the disk failed once, or the log is closed
 }
 
@@ -60,6 +61,14 @@ func (d *directory) list() ([]string, error) {
 		err = d.fs.SyncDir(path.Dir(d.path))
 	}
 	return names, err
+}
+
+// syncNames makes the names of the files durable, unless they are known to be.
+func (d *directory) syncNames() error {
+	if changed, first := d.newNames.Swap(false), !d.synced.Swap(true); !changed && !first {
+		return nil
+	}
+	return d.fail("sync the directory", d.fs.SyncDir(d.path))
 }
 
 // readFile is vfs.ReadFile for a file that may be missing.

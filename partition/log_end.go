@@ -146,10 +146,8 @@ func (t *logEnd) syncLocked() error {
 	if err := w.in.Sync(); err != nil {
 		return t.dir.fail("sync", err)
 	}
-	if t.dir.newNames.Swap(false) {
-		if err := t.dir.fs.SyncDir(t.dir.path); err != nil {
-			return t.dir.fail("sync the directory", err)
-		}
+	if err := t.dir.syncNames(); err != nil {
+		return err
 	}
 	t.synced(w)
 	return nil

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -227,6 +228,29 @@ func TestPowerLossWhileAnEpochIsWritten(t *testing.T) {
 		require.Equal(t, partition.Recovery{LogEndOffset: 1}, found)
 		require.Equal(t, []partition.EpochStart{{Epoch: 1, Offset: 0}}, l.Epochs())
 		require.NoError(t, l.Close())
+	}
+}
+
+// A process that dies may leave a file under a name that is not yet durable. Its successor reads
+// that file, and builds on it.
+func TestASyncCoversTheNamesThatAnEarlierProcessLeft(t *testing.T) {
+	for seed := range uint64(20) {
+		var faults vfs.Faults
+		disk, cfg := vfs.NewMem(seed), partition.Config{FlushMessages: 1}
+		l := open(t, vfs.WithFaults(disk, &faults), cfg)
+		require.NoError(t, l.Reset(1))
+		require.NoError(t, l.Checkpoint(now))
+		disk.PowerLoss()
+		l, _ = reopen(t, l, vfs.WithFaults(disk, &faults), cfg)
+		faults.Fail(vfs.OpSyncDir, "", syscall.EIO)
+		_, err := appendWhole(l, batchtest.NewBatch("refused"), 0)
+		require.ErrorIs(t, err, metadata.ErrStorage)
+
+		l, _ = reopen(t, l, disk, cfg)
+		appendTo(t, l, 0, "synced")
+		disk.PowerLoss()
+		l, _ = reopen(t, l, disk, cfg)
+		require.Equal(t, []string{"synced"}, values(t, l, 1), "seed %d", seed)
 	}
 }
 

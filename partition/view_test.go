@@ -4,11 +4,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/batchtest"
 	"github.com/brokersim/brokersim/partition/segment"
-	"github.com/stretchr/testify/require"
 )
 
 // A countedFile calls read before each of its reads.
