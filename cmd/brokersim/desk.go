@@ -103,8 +103,9 @@ func readLine(r *bufio.Reader) (string, error) {
 }
 
 // turn is how long a line has before the next one is carried out beside it. A broker that stops may
-// wait for a coordinator that only a later line starts.
-const turn = 200 * time.Millisecond
+// wait for a coordinator that only a later line starts. One that has its coordinator may still need
+// a heartbeat or two, and the "start" after it must not overtake it.
+const turn = time.Second
 
 // obey carries out one line after the other, until there are no more or the desk ends. It returns when
 // all of them are done.

@@ -9,13 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/fold"
 )
-
-// fitHelp breaks the long lines in the lists of flags, of cmd and of the commands below it.
-func fitHelp(cmd *cobra.Command) {
-	cmd.SetUsageTemplate(strings.ReplaceAll(cmd.UsageTemplate(), ".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", fold.Columns)))
-}
 
 // noneEmpty returns an error if a flag is given without a value, as --data-dir "$DIR" is if DIR is
 // not set. Taken for the default, that would be another cluster than the one that was asked for.

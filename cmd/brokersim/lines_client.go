@@ -51,7 +51,6 @@ func (d *desk) carryOut(line string) error {
 	}
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(cmd)
-	fitHelp(root)
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(out)
 	root.SetErr(errs)

@@ -130,7 +130,7 @@ func (p *pipe) next(t *testing.T) string {
 	case line := <-p.lines:
 		return line
 	case <-time.After(20 * time.Second):
-		require.FailNow(t, "nothing was printed")
+		require.FailNow(t, "nothing more was printed", p.String())
 		return ""
 	}
 }

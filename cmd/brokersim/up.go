@@ -84,7 +84,6 @@ command's standard input. The line "help" lists what there is.`,
 	optionalPort{&u.page, cmd, ports, 0}.add("page", "show the cluster to a browser on this machine (default port: a free one)")
 	optionalPort{&u.zooKeeper, cmd, ports, 2181}.add("zookeeper", "serve ZooKeeper's clients on this machine (default first port: 2181)")
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
-	fitHelp(cmd)
 	return cmd
 }
 
