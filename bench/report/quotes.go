@@ -48,6 +48,8 @@ var quotes = map[string]quote{
 	"rate-disk-nats":     times("records/s", rivals+"disk/system=", rf3, "nats-r3"),
 	"rate-disk-kafka":    times("records/s", rivals+"disk/system=", rf3, "kafka-rf3"),
 	"txns-kfake":         times("txns/s", txnSmall+"memory/system=", rf3, "kfake"),
+	"txns-large-kfake":   times("txns/s", txnLarge+"memory/system=", rf3, "kfake"),
+	"txns-large-kafka":   times("txns/s", txnLarge+"disk/system=", rf3, "kafka-rf3"),
 	"txns-kafka":         times("txns/s", txnSmall+"disk/system=", rf3, "kafka-rf3"),
 	"ack":                {figure{acks + rf3, "p50-us"}, micros},
 	"ack-disk":           {figure{acksDisk + rf3, "p50-us"}, micros},
