@@ -30,7 +30,7 @@ type ReplicaConfig struct {
 	Failed        func(error) // the disk failed or is damaged: the broker must go down
 
 	// OnTickNeeded is called when Tick has something to look at, so that idle replicas cost nothing:
-	// 30,000 of them use 2 % of a core (idle-% of BenchmarkManyPartitions in bench). If it is nil,
+	// 30,000 of them use about 1 % of a core (idle-% of BenchmarkManyPartitions in bench). If it is nil,
 	// Tick is called in any case.
 	OnTickNeeded func()
 
