@@ -56,7 +56,13 @@ func TestWritesAreLinearizable(t *testing.T) {
 	for seed := range testmain.Amount[uint64](1, 20) {
 		tell(t, func(s *story) { s.True(porcupine.CheckOperations(model, s.contend(seed, true)), "seed %d", seed) }, brokersim.SnapshotEvery(64))
 	}
-	tell(t, func(s *story) { s.False(porcupine.CheckOperations(model, s.contend(0, false))) })
+	noticed := false
+	for seed := uint64(0); seed < 10 && !noticed; seed++ { // not every run has an old read
+		tell(t, func(s *story) { noticed = !porcupine.CheckOperations(model, s.contend(seed, false)) })
+	}
+	if !noticed {
+		t.Error("the checker finds no old read among those without a sync")
+	}
 }
 
 func (s *story) contend(seed uint64, synced bool) []porcupine.Operation {
