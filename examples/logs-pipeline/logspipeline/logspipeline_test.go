@@ -10,24 +10,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/brokertest"
 )
 
+// In real time: without -tags synctests, kgo's autocommit can wait for a mutex and stop a virtual clock.
 func TestEveryLineIsCountedOnce(t *testing.T) {
-	brokertest.Virtual(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		var out bytes.Buffer
-		outcome, err := Run(ctx, &out, brokersim.InMemoryClients())
-		t.Log(out.String())
-		require.NoError(t, err)
-		require.Equal(t, "verdict: written=600 counted=600 wrong-totals=0", outcome.String())
-		require.True(t, outcome.OK())
-		for _, name := range aggregators {
-			require.Regexp(t, name+` reads \[logs\.\S+ logs\.\S+\]`, out.String())
-		}
-		require.Regexp(t, `(?s)killed.*all 600 lines are acknowledged.*ERROR  10 of  10`, out.String())
-	})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var out bytes.Buffer
+	outcome, err := Run(ctx, &out, brokersim.InMemoryClients())
+	t.Log(out.String())
+	require.NoError(t, err)
+	require.Equal(t, "verdict: written=600 counted=600 wrong-totals=0", outcome.String())
+	require.True(t, outcome.OK())
+	for _, name := range aggregators {
+		require.Regexp(t, name+` reads \[logs\.\S+ logs\.\S+\]`, out.String())
+	}
+	require.Regexp(t, `(?s)killed.*all 600 lines are acknowledged.*ERROR  10 of  10`, out.String())
 }
 
 func TestALineThatComesAgainDoesNotMakeUpForALostOne(t *testing.T) {
