@@ -17,6 +17,7 @@ type logManager struct {
 	checkpoints *checkpoints
 	removals    *removals
 	tails       *partition.Tails // bounds the memory of the logs' tails
+	commons     *partition.Commons
 
 	recovered  map[string]*recoveredLog // logs from before the start that no topic has claimed yet, by directory
 	watermarks offsetCheckpoint         // high watermarks as they were checkpointed before the start
@@ -29,7 +30,7 @@ const tailMemory = 64 << 20
 func newLogManager(cfg Config, replicas *replicaTable, checkpoints *checkpoints, failed func(error)) *logManager {
 	return &logManager{
 		cfg: cfg, replicas: replicas, checkpoints: checkpoints, removals: newRemovals(cfg.FS, checkpoints.beforeRemoval, failed),
-		tails: partition.NewTails(tailMemory), recovered: map[string]*recoveredLog{},
+		tails: partition.NewTails(tailMemory), commons: new(partition.Commons), recovered: map[string]*recoveredLog{},
 	}
 }
 
@@ -96,7 +97,7 @@ func (m *logManager) discard(im *metadata.Image, topic metadata.UUID, dir string
 func (m *logManager) config(topic *metadata.TopicConfig, id metadata.UUID) partition.Config {
 	c := partition.ConfigOf(*topic)
 	c.ProducerIDExpiration = m.cfg.config().ProducerIDExpiration
-	c.TopicID, c.Tails = id, m.tails
+	c.TopicID, c.Tails, c.Commons = id, m.tails, m.commons
 	return c
 }
 

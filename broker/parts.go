@@ -78,7 +78,7 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	b.ticker = newTicker(cfg, b.replicas)
 	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
 	m := &replicaManager{
-		cfg: cfg, node: b.node, epoch: b.epoch.Load, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints,
+		cfg: cfg, node: b.node, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints,
 		alterer: newAlterer(cfg, b.epoch.Load, altering.Do, b.images.learned.Load, b.replicas.replica), ticker: b.ticker,
 		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: newWorkQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
 		fetchers: &fetchers{
@@ -86,6 +86,11 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 			image: b.images.learned.Load, starts: b.checkpoints, running: map[int32]*fetching{},
 			throttle: &throttle{rate: func() int64 { return cfg.config().FollowerThrottledRate }},
 		},
+	}
+	m.shared = replication.ReplicaConfig{
+		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.learned.Load, Propose: m.alterer.propose,
+		LagTimeMax: func() time.Duration { return cfg.config().ReplicaLagTimeMax },
+		Starts:     b.checkpoints, Events: cfg.Events, Node: b.node, Failed: b.fail,
 	}
 	b.loops = append(b.loops,
 		loop{"changing ISRs", m.alterer.run},

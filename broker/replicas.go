@@ -16,7 +16,6 @@ import (
 type replicaManager struct {
 	cfg         Config
 	node        string
-	epoch       func() int64
 	images      *images
 	replicas    *replicaTable
 	logs        *logManager
@@ -29,6 +28,8 @@ type replicaManager struct {
 	scrubs      *scrubber
 	fetchers    *fetchers
 	failed      func(error) // the disk broke
+
+	shared replication.ReplicaConfig // what is the same for all replicas, so that they hold no copies of its functions
 }
 
 // changed brings the replicas in line with the metadata log.
@@ -166,19 +167,13 @@ func (m *replicaManager) host(topic *metadata.Topic, tp metadata.TopicIDPartitio
 	}
 	h := &hostedReplica{log: log.Log, dir: name.String(), leader: metadata.NoLeader}
 	h.config.Store(&config)
-	h.replica = replication.NewReplica(replication.ReplicaConfig{
-		Topic: topic.Name, ID: tp, Self: m.cfg.ID, SelfEpoch: m.epoch,
-		Log:           h.log,
-		HighWatermark: min(max(log.highWatermark, h.log.LogStartOffset()), h.log.LogEndOffset()),
-		Image:         m.images.learned.Load,
-		Config:        func() metadata.TopicConfig { return *h.config.Load() },
-		LagTimeMax:    func() time.Duration { return m.cfg.config().ReplicaLagTimeMax },
-		Propose:       m.alterer.propose,
-		OnTickNeeded:  func() { m.ticker.queue.add(h) },
-		Starts:        m.checkpoints,
-		Events:        m.cfg.Events, Node: m.node, Failed: m.failed,
-		Cut: func(to int64) error { return m.checkpoints.cleanerOffsets.cut(name, to) },
-	})
+	own := m.shared
+	own.Topic, own.ID, own.Log = topic.Name, tp, h.log
+	own.HighWatermark = log.highWatermark
+	own.Config = func() metadata.TopicConfig { return *h.config.Load() }
+	own.OnTickNeeded = func() { m.ticker.queue.add(h) }
+	own.Cut = func(to int64) error { return m.checkpoints.cleanerOffsets.cut(name, to) }
+	h.replica = replication.NewReplica(own)
 	m.replicas.add(h)
 	m.scrubs.add(h, log.unread)
 	if config.FlushInterval < maxFlushInterval {

@@ -135,7 +135,7 @@ func (l *Log) append(batches slab.Span, cfg *settings, now time.Time) error {
 
 // fitting returns how many bytes at the front of batches fit into the active segment.
 func (l *Log) fitting(batches []byte, cfg *settings, now time.Time) int {
-	active, n := l.view.active(), 0
+	active, n := l.logEnd.newest.in, 0
 	for b := range record.Batches(batches) {
 		if !active.Fits(b, l.logEnd.newest.behind.Position(), int64(n), &cfg.limits, now) {
 			break
@@ -148,7 +148,7 @@ func (l *Log) fitting(batches []byte, cfg *settings, now time.Time) int {
 // write puts batches into the active segment with one write. It bypasses the tail, since nobody
 // reads from a follower. The batches are shown to readers unless a sync is owed.
 func (l *Log) write(batches slab.Span, cfg *settings, now time.Time) error {
-	t, active := &l.logEnd, l.view.active()
+	t, active := &l.logEnd, l.logEnd.newest.in
 	w, at, follows := t.newest, t.newest.behind.Position(), true
 	position := at
 	t.mu.Lock()

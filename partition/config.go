@@ -37,6 +37,10 @@ type Config struct {
 	// Tails bounds the memory of the tails of several logs; nil means no bound.
 	Tails *Tails
 
+	// Commons is shared with other logs; nil means with none. Without it, a thousand logs with compressed
+	// batches have a thousand decompressors (TestLogsShareTheirDecompressors).
+	Commons *Commons
+
 	// TopicID is kept in partition.metadata. If it is zero, it is neither written nor checked.
 	TopicID metadata.UUID
 }
@@ -74,7 +78,6 @@ type settings struct {
 }
 
 func settingsOf(c Config) *settings {
-	c = c.withDefaults()
 	return &settings{Config: c, limits: segment.Limits{Bytes: c.SegmentBytes, IndexBytes: c.SegmentIndexBytes, Age: c.SegmentTime}, rules: record.Rules{
 		MaxMessageBytes: c.MaxMessageBytes, SegmentBytes: c.SegmentBytes, CompressionType: c.CompressionType,
 		Compacted: c.Compacted, LogAppendTime: c.LogAppendTime,

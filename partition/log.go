@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
@@ -29,9 +27,8 @@ type Log struct {
 
 	transactional atomic.Bool // it has seen a transaction; until then readers need not ask the producers
 
-	closed     bool      // only for the holder of the writer's lock
-	cleaning   cleaning  // lets one compaction run at a time
-	validators sync.Pool // of *record.Validator
+	closed   bool     // only for the holder of the writer's lock
+	cleaning cleaning // lets one compaction run at a time
 }
 
 // ErrClosed is returned by a log that has been closed.
@@ -48,7 +45,6 @@ func Open(disk vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	l.view.dir, l.epochs.dir, l.snapshots.dir, l.gaps.dir = &l.dir, &l.dir, &l.dir, &l.dir
 	l.logEnd.init(&l.dir, &l.view, &l.cfg)
 	l.cleaning.slot = make(chan struct{}, 1)
-	l.validators.New = func() any { return new(record.Validator) }
 	l.view.segments.Store(new([]*segment.Segment))
 	l.SetConfig(cfg)
 	found, err := l.recover()
@@ -61,7 +57,7 @@ func Open(disk vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 }
 
 // SetConfig replaces the config, from the next append on.
-func (l *Log) SetConfig(cfg Config) { l.cfg.Store(settingsOf(cfg)) }
+func (l *Log) SetConfig(cfg Config) { l.cfg.Store(sharedSettings(cfg)) }
 
 // LogStartOffset is the first offset that may be read.
 func (l *Log) LogStartOffset() int64 { return l.view.start.Load() }

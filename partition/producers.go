@@ -20,9 +20,25 @@ const sweepEvery = 10 * time.Minute
 // and a restarted broker know the same. It is pure; its owner serialises access.
 type producers struct {
 	byID      map[int64]*producer
+	recent    recentProducer
 	stability stability
 	tickets   tickets
 	swept     time.Time
+}
+
+// A recentProducer is the entry of byID that has written last: most logs have one producer at a time,
+// and a map is two more places in memory. Whoever replaces or deletes entries sets it to zero.
+type recentProducer struct {
+	id int64
+	*producer
+}
+
+// get returns the producer with an id, or nil.
+func (s *producers) get(id int64) *producer {
+	if s.recent.id == id && s.recent.producer != nil {
+		return s.recent.producer
+	}
+	return s.byID[id]
 }
 
 // none stands for an offset, an epoch or a sequence number that a producer does not have.
@@ -55,11 +71,12 @@ func (s *producers) record(b offer) (a Aborted, aborts bool) {
 	if id < 0 || epoch < 0 {
 		return a, false
 	}
-	p := s.byID[id]
+	p := s.get(id)
 	if p == nil {
 		p = &producer{epoch: epoch, last: math.MinInt64, coordinatorEpoch: none, first: none, marker: none}
 		s.put(id, p)
 	}
+	s.recent = recentProducer{id, p}
 	if p.epoch != epoch {
 		p.epoch, p.n = epoch, 0
 	}
@@ -134,6 +151,7 @@ func (s *producers) reach(offset int64) bool {
 // truncate replaces what is known of the producers that reach end by what was learned from the log below
 // it. The others are as they were. A transaction that has lost its marker is open again.
 func (s *producers) truncate(end int64, learned producers) {
+	s.recent = recentProducer{}
 	for id, p := range s.byID {
 		if !p.reaches(end) {
 			continue
@@ -174,7 +192,7 @@ func (s *producers) sweep(now time.Time, expiration time.Duration) {
 
 // expire does the work of sweep at once.
 func (s *producers) expire(now time.Time, expiration time.Duration) {
-	s.swept = now
+	s.swept, s.recent = now, recentProducer{}
 	s.tickets.expire(now)
 	deadline := now.UnixMilli() - expiration.Milliseconds()
 	for id, p := range s.byID {

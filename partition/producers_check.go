@@ -23,7 +23,7 @@ func (s *producers) check(b offer) (duplicate *sent, err error) {
 	if b.ProducerID() < 0 {
 		return nil, nil
 	}
-	p := s.byID[b.ProducerID()]
+	p := s.get(b.ProducerID())
 	if p.fences(b.ProducerEpoch()) {
 		return nil, metadata.ErrInvalidProducerEpoch
 	}

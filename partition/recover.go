@@ -100,8 +100,9 @@ func (l *Log) recover() (Recovery, error) {
 	}
 	a, claimed, err := r.readLog()
 	if err == nil {
-		l.view.segments.Store(&a.segments) // so that they are closed if anything fails
 		err = a.finish(claimed)
+		// Also after a failure, so that they are closed. A pointer into a would keep all that was read.
+		l.view.segments.Store(new(a.segments))
 	}
 	if err != nil {
 		return Recovery{}, l.dir.storage("recover", err)

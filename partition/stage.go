@@ -22,8 +22,8 @@ func (l *Log) Stage(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo,
 // stand, the error is ErrInvalidTxnState.
 func (l *Log) StageWithTicket(batch []byte, ticket Ticket, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	cfg := l.cfg.Load()
-	v := l.validators.Get().(*record.Validator)
-	defer l.validators.Put(v)
+	v := cfg.Commons.validator()
+	defer cfg.Commons.validators.Put(v)
 	b, err := v.Validate(batch, &cfg.rules, now) // before any lock: it is most of the work
 	if err != nil {
 		return AppendInfo{}, fmt.Errorf("%s: refuse a batch: %w", l.dir.path, err)

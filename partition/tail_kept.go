@@ -54,7 +54,7 @@ func (t *tail) keptRoom(batch record.Batch) (b *block, at int) {
 	b = keptBlocks.Get().(*block)
 	b.base = batch.BaseOffset()
 	room := min(t.kept, sharedSlab)
-	if !busy || len(batch) >= ownSlab || room < min(8*len(batch), sharedSlab) {
+	if !busy || len(batch) >= ownSlab || room < min(3*len(batch), sharedSlab) {
 		b.kept, b.in = true, slab.Of(batch)
 		b.buf = b.in.Memory()[:0]
 		return b, len(batch)

@@ -153,12 +153,12 @@ func TestSmallerBatchesShareASlab(t *testing.T) {
 	require.NoError(t, err)
 	spans, ok := l.Lend(nil, 0, 40, 1<<20, true)
 	require.True(t, ok)
-	require.Equal(t, 11, len(spans), "eight by themselves, eight in a slab of their size, then thirteen to a slab of 64 KiB")
+	require.Equal(t, 8, len(spans), "three by themselves, slabs of three, six and twelve, then thirteen to a slab of 64 KiB")
 	require.True(t, bytes.Equal(want, slab.AppendTo(nil, spans)))
 	again, ok := l.Lend(nil, 10, 40, 12_000, true)
 	require.True(t, ok)
 	require.Equal(t, 1, len(again))
-	require.Same(t, &spans[8].Bytes()[2*len(spans[0].Bytes())], &again[0].Bytes()[0])
+	require.Same(t, &spans[4].Bytes()[4*len(spans[0].Bytes())], &again[0].Bytes()[0])
 }
 
 // Where there is room, small batches lie in the slab of the larger ones before them. They count

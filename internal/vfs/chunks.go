@@ -12,7 +12,7 @@ const chunkSize = 64 << 10
 
 // smallSizes are the capacities that an own piece grows through if no chunk
 // precedes it, so that a checkpoint of a few bytes does not cost a whole chunk.
-var smallSizes = [...]int{256, 4 << 10, 16 << 10}
+var smallSizes = [...]int{64, 256, 4 << 10, 16 << 10}
 
 // A chunkPool keeps the chunks of removed files for the next ones, because
 // touching memory for the first time costs several times as much as writing to it.

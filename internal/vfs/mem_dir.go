@@ -43,8 +43,7 @@ func (m *Mem) syncDir(d *dir) {
 		m.apply(d.synced, c)
 		m.release(c.entry)
 	}
-	clear(d.pending)
-	d.pending = d.pending[:0]
+	d.pending = nil
 }
 
 func (m *Mem) retain(e entry) {

@@ -26,6 +26,7 @@ type entries[E any] struct {
 	list atomic.Pointer[[]E]
 	n    atomic.Int64
 
+	last    E     // the newest entry, if there is one; for the writer only, which then need not visit the list
 	flushed int64 // number of entries in the file; for the writer only
 	stale   bool  // the file has others after them, or is missing
 }
@@ -50,7 +51,7 @@ func (x *entries[E]) add(e E) {
 		list = &bigger
 		x.list.Store(list)
 	}
-	(*list)[n] = e
+	(*list)[n], x.last = e, e
 	x.n.Store(n + 1)
 }
 
@@ -59,9 +60,17 @@ func (x *entries[E]) add(e E) {
 func (x *entries[E]) keep(n int) {
 	kept := slices.Clone(x.load()[:n])
 	x.n.Store(int64(n))
-	x.list.Store(&kept)
+	x.publish(kept)
 	if x.flushed > int64(n) {
 		x.flushed, x.stale = int64(n), true
+	}
+}
+
+// publish replaces the list by one that is full.
+func (x *entries[E]) publish(list []E) {
+	x.list.Store(&list)
+	if len(list) > 0 {
+		x.last = list[len(list)-1]
 	}
 }
 
@@ -144,7 +153,7 @@ func (x *entries[E]) read(known Checksum) (ok bool, err error) {
 
 // loaded takes over the entries that a file of that length begins with.
 func (x *entries[E]) loaded(list []E, length int64) {
-	x.list.Store(&list)
+	x.publish(list)
 	x.n.Store(int64(len(list)))
 	x.flushed = int64(len(list))
 	x.stale = length > x.flushed*x.size

@@ -60,7 +60,7 @@ func (m *milestones) follows(h record.Batch) bool {
 
 // note takes account of a batch appended at position.
 func (m *milestones) note(h record.Batch, position int64, interval int) {
-	if position-m.last().Position() > int64(interval) {
+	if position-m.last.Position() > int64(interval) {
 		m.add(Milestone{uint32(position), m.sum})
 	}
 	m.sum = addHeader(m.sum, h)
@@ -69,7 +69,7 @@ func (m *milestones) note(h record.Batch, position int64, interval int) {
 
 // mark adds a milestone at the end of the segment, which is at a position, unless there is one.
 func (m *milestones) mark(position int64) {
-	if m.last().Position() < position {
+	if m.last.Position() < position {
 		m.add(Milestone{uint32(position), m.sum})
 	}
 }
@@ -94,11 +94,6 @@ func (m *milestones) floor(position int64) (Milestone, []Milestone) {
 	list := m.load()
 	i := countUpTo(list, position, compareMilestone)
 	return list[i-1], list[i:]
-}
-
-func (m *milestones) last() Milestone {
-	list := m.load()
-	return list[len(list)-1]
 }
 
 func (m Milestone) Position() int64 { return int64(m.position) }
