@@ -11,7 +11,8 @@
 //
 // The package knows no API: handlers know what a request means, and kmsg knows the layout of
 // bodies. Only the frame and the two headers are encoded by hand, since kmsg has no parser for a
-// server, and the response to Fetch, since kmsg would copy the records.
+// server; the response to Fetch, since kmsg would copy the records; and the usual fetch of a follower,
+// which every acknowledgement waits for.
 //
 // # A frame
 //
@@ -47,7 +48,7 @@
 //     pieces, with one call (response_frame.go). A memory connection lends the records that lie in shared
 //     memory, and a client for one request at a time does not copy those either (lent_parts.go,
 //     fetch_decode.go).
-//   - The memory of a frame is reused: a request's byte fields are valid until its reply has been
+//   - The memory of a request and of its frame is reused: they are valid until the reply has been
 //     written (see [Request]).
 //   - Every goroutine belongs to a Server or a Client, whose Close joins it, even while a peer
 //     neither reads nor writes.
@@ -55,6 +56,6 @@
 //
 // # Where to start reading
 //
-// header.go and frame.go, then conn.go, then client.go. layout.go tells hostile counts from honest
-// ones.
+// header.go and frame.go, then conn.go with a file for each of its goroutines (conn_read.go,
+// conn_handle.go, conn_reply.go), then client.go. layout.go tells hostile counts from honest ones.
 package wire

@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 	"sync"
+
+	"github.com/brokersim/brokersim/internal/slab"
 )
 
 const (
@@ -13,11 +15,16 @@ const (
 	DefaultMaxRequestBytes = 100 << 20
 
 	// frameStep is how much memory a frame gets before its bytes arrive. After that its memory
-	// grows with what has arrived, at most to twice as much.
-	frameStep = 64 << 10
+	// grows with what has arrived, by frameGrowth and up to the next size of the pools.
+	frameStep   = 64 << 10
+	frameGrowth = 8
 
-	// keptBuffer is the size of the largest buffer that is kept for later frames.
+	// keptBuffer is the size of the largest buffer that a connection or a response keeps for itself.
 	keptBuffer = 4 << 20
+
+	// pooledBuffer is that of the largest one in the pools, which the garbage collector empties. A producer
+	// with thousands of partitions sends its whole buffer at once.
+	pooledBuffer = 32 << 20
 )
 
 // A FrameError reports a frame whose length is negative or above the limit.
@@ -71,16 +78,16 @@ func readLength(r io.Reader, limit int, head []byte) (int, error) {
 func readOn(r io.Reader, length int, buf []byte) ([]byte, error) {
 	for len(buf) < length {
 		have := len(buf)
-		step := min(length-have, max(cap(buf)-have, have, frameStep))
-		if have+step > cap(buf) {
-			buf = append(make([]byte, 0, roomFor(have+step)), buf...)
+		if have == cap(buf) {
+			room := roomFor(min(length, max(have*frameGrowth, frameStep)))
+			buf = append(slab.Uncleared(room)[:0], buf...)
 		}
-		buf = buf[:have+step]
+		buf = buf[:min(length, cap(buf))]
 		if _, err := io.ReadFull(r, buf[have:]); err != nil {
 			if err == io.EOF {
 				err = io.ErrUnexpectedEOF
 			}
-			return buf, err
+			return buf[:have], err
 		}
 	}
 	return buf, nil
@@ -91,7 +98,7 @@ func readOn(r io.Reader, length int, buf []byte) ([]byte, error) {
 // the next long frame would have to grow out of a short one.
 var buffers [len(bufferSizes)]sync.Pool
 
-var bufferSizes = [...]int{1 << 10, 4 << 10, 16 << 10, 64 << 10, 128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20, keptBuffer}
+var bufferSizes = [...]int{1 << 10, 4 << 10, 16 << 10, 64 << 10, 128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20, 4 << 20, 16 << 20, pooledBuffer}
 
 // roomFor rounds a size up to that of a pool, unless it is above all of them.
 func roomFor(size int) int {
@@ -112,13 +119,15 @@ func takeBuffer(size int) *[]byte {
 		if b, ok := buffers[i].Get().(*[]byte); ok {
 			return b
 		}
-		break
+		if room < keptBuffer { // of the largest buffers there are few, and any will do
+			break
+		}
 	}
 	return new([]byte)
 }
 
 func giveBuffer(b *[]byte) {
-	if b == nil || cap(*b) > keptBuffer {
+	if b == nil || cap(*b) > pooledBuffer {
 		return
 	}
 	*b = (*b)[:0]

@@ -46,14 +46,15 @@ func TestReadFrame(t *testing.T) {
 }
 
 func TestFrameMemoryFollowsItsBytes(t *testing.T) {
-	announced := binary.BigEndian.AppendUint32(nil, 100<<20)
-	few := append(announced, make([]byte, 1000)...)
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	_, err := readBytes(bytes.NewReader(few), DefaultMaxRequestBytes)
-	runtime.ReadMemStats(&after)
-	require.Equal(t, io.ErrUnexpectedEOF, err)
-	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(1<<20))
+	for _, arrived := range []int{1000, frameStep, 1 << 20} {
+		few := append(binary.BigEndian.AppendUint32(nil, 100<<20), make([]byte, arrived)...)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := readBytes(bytes.NewReader(few), DefaultMaxRequestBytes)
+		runtime.ReadMemStats(&after)
+		require.Equal(t, io.ErrUnexpectedEOF, err)
+		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(1<<20+20*arrived))
+	}
 }
 
 func TestFrameUsesMemoryAgain(t *testing.T) {

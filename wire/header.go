@@ -107,6 +107,11 @@ func AppendRequest(dst []byte, h Header, req kmsg.Request) []byte {
 	if req.IsFlexible() {
 		dst = append(dst, 0)
 	}
+	if fetch, ok := req.(*kmsg.FetchRequest); ok {
+		if b, ok := appendFollowerFetch(dst, fetch); ok {
+			return seal(b, start)
+		}
+	}
 	return seal(req.AppendTo(dst), start)
 }
 

@@ -104,7 +104,7 @@ func (l *lentParts) read(r *spanFrameReader, limit int, head *[4]byte) (*[]byte,
 }
 
 // larger moves a frame into a larger buffer. left bytes are still to come: there is room for all of
-// them if the pools have such a buffer, otherwise for as many as readBody would make room for.
+// them if the pools have such a buffer, otherwise for as many again as it has.
 func larger(frame *[]byte, left int) *[]byte {
 	have := len(*frame)
 	if have == 0 {

@@ -9,15 +9,14 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A Request is a request from a client. The byte fields of its body (records) share the memory of
-// its frame. They are valid until the reply has been written or, if there is nothing to write,
-// until both Handle and Reply.Later have returned.
+// A Request is a request from a client. Its memory and that of its body are reused, and byte fields
+// (records) lie in its frame. They are valid until the reply has been written or, if there is nothing
+// to write, until both Handle and Reply.Later have returned.
 type Request struct {
 	Header
-	Body     kmsg.Request
-	Conn     *Conn
-	Size     int       // of the frame, in bytes
-	Received time.Time // when the last byte of the frame had arrived
+	Body kmsg.Request
+	Conn *Conn
+	Size int // of the frame, in bytes
 }
 
 // A Reply is what a handler returns. The replies of a connection are written in the order of its

@@ -1,0 +1,81 @@
+package wire
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/slab"
+)
+
+// finishLater leaves a reply to another goroutine.
+func (c *Conn) finishLater(p pending) {
+	if p.OutOfOrder && p.Later != nil {
+		c.outOfOrder <- struct{}{}
+		own := p // only this copy goes to the heap
+		c.waiting.Go(func() {
+			c.finish(&own)
+			<-c.outOfOrder
+		})
+		return
+	}
+	c.owed.Add(1)
+	c.replies <- p // the writer takes every reply, even after a failure
+}
+
+// writeReplies writes the replies in order, and closes the connection after the last one. After a
+// failure it writes nothing more, but still waits for every reply and releases it.
+func (c *Conn) writeReplies() {
+	defer c.Close()
+	for p := range c.replies {
+		c.finish(&p)
+		c.owed.Add(-1)
+	}
+	c.waiting.Wait()
+}
+
+// finish waits for the response of a reply, writes it, and releases the reply.
+func (c *Conn) finish(p *pending) {
+	resp := p.Response
+	if p.Later != nil {
+		resp = p.Later()
+	}
+	switch {
+	case p.None || c.life.Err() != nil:
+	case resp == nil:
+		if !p.Close {
+			c.log(slog.LevelWarn, "no response", "api", keyName(p.header.Key))
+			c.end()
+		}
+	default:
+		c.write(p.header, resp, p.Records)
+	}
+	if p.Release != nil {
+		p.Release()
+	}
+	giveBuffer(p.frame)
+}
+
+// write encodes a response and sends it, with one call if the connection can.
+func (c *Conn) write(h Header, resp kmsg.Response, records [][]slab.Span) {
+	f := takeResponseFrame()
+	defer giveResponseFrame(f)
+	if err := f.write(h, resp, records); err != nil {
+		c.log(slog.LevelError, "response not encoded", "api", keyName(h.Key), "error", err)
+		c.Close()
+		return
+	}
+	c.writeSlot <- struct{}{}
+	defer func() { <-c.writeSlot }()
+	if c.last.Load() {
+		c.nc.SetWriteDeadline(time.Now().Add(drainTime))
+	}
+	if err := f.send(c.nc); err != nil {
+		if c.ctx.Err() == nil {
+			c.log(slog.LevelDebug, "response not written", "api", keyName(h.Key), "error", err)
+		}
+		c.Close()
+	}
+	c.idle.touch()
+}
