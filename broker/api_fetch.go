@@ -59,7 +59,9 @@ type fetchServer struct {
 	quotas   *clientQuotas
 	sessions fetchSessions
 	buffers  recordBuffers
+	empties  recordBuffers // for answers without records, which would keep large buffers alive on an idle broker
 	throttle throttle
+	wide     wideAppends
 }
 
 func newFetchServer(cfg Config, lookup *lookup, quotas *clientQuotas) *fetchServer {
@@ -92,18 +94,21 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 		f.maxBytes = q.Limit.AtOnce(f.maxBytes)
 	}
 	f.minBytes = min(int(req.MinBytes), f.maxBytes)
+	maxWait := min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
 	if follower >= 0 {
 		f.hurry = r.Conn.Behind()
+		if !session.filled {
+			f.patience = min(maxWait, server.cfg.config().ReplicaLagTimeMax/4)
+		}
 	}
 	defer f.finish() // even if the request ends in a panic
-	f.run(ctx, min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait))
+	f.run(ctx, maxWait)
 	if limited && f.bytes > 0 {
 		if delay := server.quotas.charge(q, (*quota.Bucket).TakeIfFits, float64(f.bytes)); delay > 0 {
 			return wire.Reply{Response: f.withhold(req), Mute: delay}
 		}
 	}
-	resp, records := f.response(r, req)
-	return wire.Reply{Response: resp, Records: records, Release: func() { server.buffers.put(f.buffer) }}
+	return f.reply(r, req)
 }
 
 // refusedFetch answers a whole fetch with an error. Before version 7 the answer has no field for
@@ -215,7 +220,7 @@ func (f *fetch) finish() {
 	}
 	clear(f.looked)
 	clear(s.answered)
-	s.looked = f.looked
+	s.looked, s.filled = f.looked, f.bytes > f.maxBytes/8*7
 	if s.id == 0 {
 		s.close()
 		return

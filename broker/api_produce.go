@@ -39,7 +39,7 @@ const maxProduceWait = 5 * time.Minute
 
 // produced is one partition of a produce request and what became of it.
 type produced struct {
-	ref       topicRef
+	batch     []byte
 	partition int32
 	tp        metadata.TopicIDPartition
 	replica   *replication.Replica
@@ -135,31 +135,25 @@ func awaitCommitted(ctx context.Context, results []produced, deadline time.Time)
 // appendAll appends every batch of req. It reports whether any was appended, so that there is
 // something to wait for, and whether any failed.
 func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produced, appended, failed bool) {
-	im, now, named := b.Image(), time.Now(), maxNamedRecords
+	results, now, named := b.findAll(req), time.Now(), maxNamedRecords
 	var waiting []transactionalBatch
-	for _, t := range req.Topics {
-		ref := topicRef{t.TopicID, t.Topic, req.Version >= 13}
-		results = slices.Grow(results, len(t.Partitions))
-		for _, p := range t.Partitions {
-			one := produced{ref: ref, partition: p.Partition}
-			one.replica, one.tp, one.err = b.lookup.replica(im, ref, p.Partition)
-			if one.err == nil && metadata.InternalTopic(one.replica.Topic()) {
-				one.err = fmt.Errorf("%w: %s is the cluster's own", metadata.ErrInvalidTopic, one.replica.Topic())
-			}
-			if one.err == nil {
-				one.err = checkBatch(p.Records, req.Version)
-			}
-			switch {
-			case one.err != nil:
-			case transactional(p.Records):
-				waiting = append(waiting, transactionalBatch{p.Records, len(results)})
-			default:
-				one.appended, one.err = one.replica.Append(ctx, p.Records, req.Acks, now)
-				named = nameFewer(one.err, named)
-			}
-			results = append(results, one)
+	b.fetches.wide.each(results, req.Acks, func(i int) {
+		p := &results[i]
+		if p.err == nil && metadata.InternalTopic(p.replica.Topic()) {
+			p.err = fmt.Errorf("%w: %s is the cluster's own", metadata.ErrInvalidTopic, p.replica.Topic())
 		}
-	}
+		if p.err == nil {
+			p.err = checkBatch(p.batch, req.Version)
+		}
+		switch {
+		case p.err != nil:
+		case transactional(p.batch):
+			waiting = append(waiting, transactionalBatch{p.batch, i})
+		default:
+			p.appended, p.err = p.replica.Append(ctx, p.batch, req.Acks, now)
+			named = nameFewer(p.err, named)
+		}
+	})
 	if waiting != nil {
 		b.appendTransactional(ctx, req, waiting, results)
 	}
@@ -168,6 +162,21 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 		failed = failed || results[i].err != nil
 	}
 	return results, appended, failed
+}
+
+// findAll finds the replica for each batch of req, in the order of the request.
+func (b *Broker) findAll(req *kmsg.ProduceRequest) (results []produced) {
+	im := b.Image()
+	for _, t := range req.Topics {
+		ref := topicRef{t.TopicID, t.Topic, req.Version >= 13}
+		results = slices.Grow(results, len(t.Partitions))
+		for _, p := range t.Partitions {
+			one := produced{batch: p.Records, partition: p.Partition}
+			one.replica, one.tp, one.err = b.lookup.replica(im, ref, p.Partition)
+			results = append(results, one)
+		}
+	}
+	return results
 }
 
 // maxNamedRecords is how many bad records an answer names at most. A small request can have many.

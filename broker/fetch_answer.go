@@ -5,16 +5,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/slab"
 	"github.com/brokersim/brokersim/wire"
 )
 
-// response returns the answer, and the records of its partitions in the order of the answer; nil if
-// nothing was read.
-func (f *fetch) response(r *wire.Request, req *kmsg.FetchRequest) (kmsg.Response, [][]slab.Span) {
-	resp := req.ResponseKind().(*kmsg.FetchResponse)
-	resp.SessionID = f.session.id
-	resp.Topics = []kmsg.FetchResponseTopic{}
+// reply returns the answer, which lies in the buffer until it is written.
+func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
+	if f.buffer == nil {
+		f.buffer = f.server.empties.get()
+	}
+	resp := &f.buffer.response
+	*resp = kmsg.FetchResponse{Version: req.Version, SessionID: f.session.id, Topics: resp.Topics[:0]}
 	hints := f.server.lookup.leaderHints(r)
 	answered := f.answered()
 	room := f.buffer.roomFor(len(answered))
@@ -24,19 +24,14 @@ func (f *fetch) response(r *wire.Request, req *kmsg.FetchRequest) (kmsg.Response
 		}
 		t := &resp.Topics[len(resp.Topics)-1]
 		t.Partitions = append(t.Partitions, p.answer(&hints, req.Version))
-		if f.buffer != nil {
-			f.buffer.records = append(f.buffer.records, p.look.records)
-		}
+		f.buffer.records = append(f.buffer.records, p.look.records)
 	}
 	for _, n := range hints.nodes {
 		node := kmsg.NewFetchResponseBroker()
 		node.NodeID, node.Host, node.Port, node.Rack = n.id, n.endpoint.Host, n.endpoint.Port, n.rack
 		resp.Brokers = append(resp.Brokers, node)
 	}
-	if f.buffer == nil {
-		return resp, nil
-	}
-	return resp, f.buffer.records
+	return wire.Reply{Response: resp, Records: f.buffer.records, Release: f.buffer.release}
 }
 
 // answered returns the partitions that the answer names, grouped by topic and otherwise in the order in

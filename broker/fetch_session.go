@@ -38,6 +38,7 @@ type fetchSession struct {
 
 	parts     map[fetchKey]*fetchPartition
 	committed bool          // the newest request was a consumer's with read_committed
+	filled    bool          // the newest answer was about as large as it could be: the fetcher is behind
 	watching  bool          // the replicas report their news
 	wake      chan struct{} // one slot: something was queued
 

@@ -30,6 +30,7 @@ type fetch struct {
 	maxBytes      int    // of records in the answer; only a first batch may be larger
 	followerEpoch int64
 	hurry         <-chan struct{} // the follower has more to ask; nil for clients
+	patience      time.Duration   // how much longer it makes way for wideAppends
 
 	looks  int
 	looked []*fetchPartition // the partitions that the answer may have, in the order of the queue
@@ -177,6 +178,7 @@ func (f *fetch) lookAtAll() {
 // look reads the queued partitions until the limit is reached. If the answer must name every
 // partition, look then goes on without records.
 func (f *fetch) look() {
+	f.patience = f.server.wide.await(f.patience)
 	for n := f.session.waiting(); n > 0; n-- {
 		if !f.full && f.bytes > 0 && f.bytes >= f.maxBytes {
 			break

@@ -14,13 +14,15 @@ import (
 // The memory is used again, since touching fresh memory costs more than the copy.
 type recordBuffers struct{ pool sync.Pool }
 
-// A recordBuffer is lent to one request.
+// A recordBuffer is lent to one request, and holds its answer.
 type recordBuffer struct {
 	bytes   []byte        // the records that were copied
 	spans   []slab.Span   // all records that were read, in bytes or in shared memory
 	records [][]slab.Span // those of each partition of the answer
 
-	partitions []kmsg.FetchResponseTopicPartition // room for those of the answer
+	response   kmsg.FetchResponse
+	partitions []kmsg.FetchResponseTopicPartition // room for those of the response
+	release    func()                             // puts the buffer back
 }
 
 // keepBuffer is the size above which a buffer is left to the garbage collector.
@@ -30,7 +32,9 @@ func (p *recordBuffers) get() *recordBuffer {
 	if b, ok := p.pool.Get().(*recordBuffer); ok {
 		return b
 	}
-	return &recordBuffer{spans: []slab.Span{}}
+	b := &recordBuffer{spans: []slab.Span{}}
+	b.release = func() { p.put(b) }
+	return b
 }
 
 func (p *recordBuffers) put(b *recordBuffer) {
@@ -55,11 +59,8 @@ func (b *recordBuffer) empty() {
 	b.bytes, b.spans, b.records = b.bytes[:0], b.spans[:0], b.records[:0]
 }
 
-// roomFor returns room for so many partitions of an answer. b may be nil.
+// roomFor returns room for so many partitions of an answer.
 func (b *recordBuffer) roomFor(n int) []kmsg.FetchResponseTopicPartition {
-	if b == nil {
-		return make([]kmsg.FetchResponseTopicPartition, n)
-	}
 	b.partitions = slices.Grow(b.partitions[:0], n)
 	return b.partitions[:n]
 }

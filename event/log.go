@@ -30,8 +30,8 @@ type Log struct {
 
 type interest struct{ record, wake int }
 
-// frequent holds the kinds that are only emitted on request.
-var frequent = map[Kind]bool{HWAdvanced: true}
+// frequent reports whether events of a kind are only emitted on request.
+func frequent(kind Kind) bool { return kind == HWAdvanced }
 
 // NewLog returns a Log that keeps the newest capacity events.
 func NewLog(capacity int) *Log {
@@ -294,7 +294,7 @@ func (l *Log) Close() {
 // Wants reports whether somebody wants events of this kind. It is always true except for
 // frequent kinds (HWAdvanced).
 func (l *Log) Wants(kind Kind) bool {
-	if !frequent[kind] {
+	if !frequent(kind) {
 		return true
 	}
 	wanted := l.wanted.Load()
@@ -302,7 +302,7 @@ func (l *Log) Wants(kind Kind) bool {
 }
 
 func (l *Log) recorded(kind Kind) bool {
-	if !frequent[kind] {
+	if !frequent(kind) {
 		return true
 	}
 	wanted := l.wanted.Load()

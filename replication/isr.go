@@ -96,8 +96,11 @@ func (l *Leader) propose(at Moment, shrink bool) *Proposal {
 	if l.proposed.inFlight != nil {
 		return nil
 	}
-	isr := make([]ISRMember, 0, 8) // does not escape unless something changed
 	changed := l.state.Recovering || len(l.proposed.doubted) > 0
+	if !changed && !shrink && len(l.state.ISR) == len(l.state.Replicas) {
+		return nil // nobody is left to join
+	}
+	isr := make([]ISRMember, 0, 8) // does not escape unless something changed
 	for _, broker := range l.state.Replicas {
 		f := l.followers.of(broker)
 		switch member := l.inISR(broker); {

@@ -93,10 +93,10 @@ func (r *Replica) Apply(state metadata.Partition, now time.Time) (begun bool) {
 	switch {
 	case r.closed || r.applied && state.PartitionEpoch <= r.state.PartitionEpoch:
 		defer r.mu.Unlock()
-		return !r.pending
+		return !r.isPending()
 	case r.applied && state.LeaderEpoch == r.state.LeaderEpoch:
 		r.state = state
-		pending := r.pending
+		pending := r.isPending()
 		r.mu.Unlock()
 		r.withLeader(now, func(l *Leader, at Moment) Consequence {
 			l.Configure(r.settingsLocked())
@@ -110,7 +110,8 @@ func (r *Replica) Apply(state metadata.Partition, now time.Time) (begun bool) {
 	if r.role == Leading {
 		r.follower.hw = r.leader.HighWatermark()
 	}
-	r.state, r.applied, r.pending, r.role = state, true, true, NoRole
+	r.state, r.applied, r.role = state, true, NoRole
+	r.pending.Store(true)
 	r.publishLocked()
 	r.mu.Unlock()
 	r.notify(anyChange)
@@ -151,7 +152,7 @@ func (r *Replica) beginRole() {
 			continue // the role has changed again
 		}
 		var c Consequence
-		r.pending = false
+		r.pending.Store(false)
 		if leading {
 			r.role = Leading
 			r.leader.Configure(r.settingsLocked())
@@ -197,7 +198,8 @@ func (r *Replica) end() (first bool) {
 	if r.role == Leading {
 		r.follower.hw = r.leader.HighWatermark()
 	}
-	r.closed, r.pending, r.role = true, false, NoRole
+	r.closed, r.role = true, NoRole
+	r.pending.Store(false)
 	r.publishLocked()
 	r.mu.Unlock()
 	r.notify(anyChange)

@@ -2,6 +2,7 @@ package replication
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
@@ -40,7 +41,7 @@ type roleState struct {
 	mu       sync.Mutex         // only the mutexes of the watermarks are taken under it
 	state    metadata.Partition // the newest that was applied
 	applied  bool               // a state was applied
-	pending  bool               // the role that state gives has not begun yet
+	pending  atomic.Bool        // the role that state gives has not begun yet; may be read without mu
 	closed   bool
 	role     Role // NoRole while pending
 	leader   *Leader
@@ -56,11 +57,7 @@ func (r *roleState) leaderEpoch() int32 {
 	return r.state.LeaderEpoch
 }
 
-func (r *roleState) isPending() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.pending
-}
+func (r *roleState) isPending() bool { return r.pending.Load() }
 
 func (r *roleState) highWatermarkLocked() int64 {
 	if r.role == Leading {
@@ -106,7 +103,7 @@ func (r *roleState) mayResign(epoch int32, at Moment) bool {
 
 // needsTickLocked reports whether time alone may change something here.
 func (r *roleState) needsTickLocked(at Moment) bool {
-	return r.pending || r.damage != nil || r.role == Leading && r.leader.NeedsTick(at)
+	return r.isPending() || r.damage != nil || r.role == Leading && r.leader.NeedsTick(at)
 }
 
 // publishLocked publishes the current state to the callers that wait for the high watermark.

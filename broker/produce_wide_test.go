@@ -1,0 +1,68 @@
+package broker
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/event"
+)
+
+// wideRequest has a record for each partition of orders, the last one first.
+func wideRequest(acks int16) *kmsg.ProduceRequest {
+	req := produceRequest(9, "orders", [16]byte{}, widePartitions-1, acks, one("x"))
+	req.TimeoutMillis = 60_000
+	for p := int32(widePartitions - 2); p >= 0; p-- {
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ProduceRequestTopicPartition{Partition: p, Records: one("x")})
+	}
+	return req
+}
+
+func TestAWideRequestIsAnsweredInItsOwnOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 2)
+		c.createTopic("orders", slices.Repeat([][]int32{{1, 2}}, widePartitions))
+		req := wideRequest(-1)
+		asked := &req.Topics[0].Partitions
+		*asked = append(*asked, []kmsg.ProduceRequestTopicPartition{{Partition: -3, Records: one("x")}, {Partition: 7, Records: one("again")}}...)
+		began := time.Now()
+		answers := ask[*kmsg.ProduceResponse](t, c.client(1), req).Topics[0].Partitions
+		require.Less(t, time.Since(began), 100*time.Millisecond, "the follower waits no longer than the request takes")
+		for i, a := range answers[:widePartitions] {
+			require.Equal(t, []any{(*asked)[i].Partition, int16(0), int64(0)}, []any{a.Partition, a.ErrorCode, a.BaseOffset})
+		}
+		require.Equal(t, kerr.UnknownTopicOrPartition.Code, answers[widePartitions].ErrorCode)
+		require.EqualValues(t, 1, answers[widePartitions+1].BaseOffset)
+	})
+}
+
+// The leader's disk needs several lag times for each request.
+func TestFollowersWaitForAWideRequestButStayInSync(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 2)
+		c.createTopic("orders", slices.Repeat([][]int32{{1, 2}}, widePartitions))
+		client, follower := c.client(1), c.replica(c.brokers[2].Broker, "orders", 0).Log()
+		ask[*kmsg.ProduceResponse](t, client, wideRequest(-1))
+		defer c.cluster.brokers[1].faults.SlowBy(30*time.Millisecond, 0)()
+		for acks, early := range map[int16]int64{-1: 0, 1: 1} {
+			time.Sleep(2 * time.Second)
+			before, answered := follower.LogEndOffset(), make(chan error, 1)
+			go func() {
+				_, err := client.Do(t.Context(), wideRequest(acks))
+				answered <- err
+			}()
+			time.Sleep(200 * time.Millisecond)
+			require.Equal(t, before+early, follower.LogEndOffset(), "acks=%d", acks)
+			time.Sleep(400 * time.Millisecond)
+			require.Equal(t, before+1, follower.LogEndOffset(), "acks=%d", acks)
+			require.Empty(t, answered)
+			require.NoError(t, <-answered)
+		}
+		require.NotContains(t, c.kinds(), event.ISRShrunk)
+	})
+}
