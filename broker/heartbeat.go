@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -18,6 +19,7 @@ import (
 func (s *session) beat(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	for {
 		select {
 		case <-ctx.Done():
@@ -29,7 +31,7 @@ func (s *session) beat(ctx context.Context) error {
 			}
 		}
 		sent := time.Now()
-		resp, err := s.channel.Do(ctx, s.heartbeat())
+		resp, err := s.channel.Do(ctx, s.heartbeat(req))
 		if err != nil {
 			return err
 		}
@@ -43,12 +45,12 @@ func (s *session) beat(ctx context.Context) error {
 		if !answer.IsFenced {
 			s.channel.nodes.seenAlive(sent)
 		}
-		timer.Reset(s.cfg.config().HeartbeatInterval)
+		timer.Reset(clock.InStep(s.cfg.config().HeartbeatInterval, time.Now()))
 	}
 }
 
-func (s *session) heartbeat() *kmsg.BrokerHeartbeatRequest {
-	req := kmsg.NewPtrBrokerHeartbeatRequest()
+// heartbeat makes req the next one.
+func (s *session) heartbeat(req *kmsg.BrokerHeartbeatRequest) *kmsg.BrokerHeartbeatRequest {
 	req.Version = 1
 	req.BrokerID = s.cfg.ID
 	req.BrokerEpoch = s.epoch.Load()

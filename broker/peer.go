@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/slab"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -70,6 +71,10 @@ func (p *peer) Fetch(ctx context.Context, req replication.FetchRequest) (replica
 	id, epoch, err := p.session.begin(req.Full)
 	if err != nil {
 		return replication.FetchResponse{}, err
+	}
+	if len(req.Partitions) == 0 { // nothing has happened since the last one
+		early := req.MaxWait - clock.InStep(req.MaxWait, time.Now())
+		req.MaxWait -= early.Truncate(time.Millisecond)
 	}
 	p.ask(id, epoch, req)
 	got, err := p.client.DoZeroCopy(ctx, &p.request, req.MaxWait+fetchPatience)

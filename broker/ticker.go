@@ -3,6 +3,8 @@ package broker
 import (
 	"context"
 	"time"
+
+	"github.com/brokersim/brokersim/internal/clock"
 )
 
 // sweepEvery is how often the ticker looks at every replica, queued or not, in case one was
@@ -46,7 +48,7 @@ func (t *ticker) run(ctx context.Context) error {
 		case <-t.soon.wake:
 			round = t.configured
 		case <-timer.C:
-			timer.Reset(every)
+			timer.Reset(clock.InStep(every, time.Now()))
 			round = t.round
 		}
 		if err := t.cfg.Gate.Pass(); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -117,7 +118,7 @@ func (a *active) endSessions(now, due time.Time) {
 func (a *active) nextCheck(now time.Time) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	next := now.Add(a.sessions.timeout / 5)
+	next := now.Add(clock.InStep(a.sessions.timeout/5, now))
 	if end := a.sessions.next(); !end.IsZero() && end.Before(next) {
 		return end
 	}
@@ -160,7 +161,9 @@ func (a *active) fence(id int32, epoch int64, reason string) {
 
 // connected records c as the connection that carries the broker's session.
 func (a *active) connected(id int32, epoch int64, c *wire.Conn) {
-	c.SetState(sessionRef{id, epoch})
+	if ref := (sessionRef{id, epoch}); c.State() != ref {
+		c.SetState(ref)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.conns[id] = c

@@ -7,6 +7,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // piece is how much must pass within one deadline; a link that is slower would lose Raft's heartbeats
@@ -22,6 +24,7 @@ type conn struct {
 	deadline time.Time
 	fields   fields
 	frame    []byte
+	appended raft.AppendEntriesRequest // the newest: Raft keeps nothing of it but the entries
 }
 
 func newConn(nc net.Conn, patience time.Duration) *conn {
@@ -88,7 +91,11 @@ func (c *conn) receiveRequest() (k kind, req any, err error) {
 	if k, err = c.receive(); err != nil {
 		return k, nil, err
 	}
-	req = k.request()
+	if k == appendEntries {
+		c.appended.Entries, req = nil, &c.appended
+	} else {
+		req = k.request()
+	}
 	return k, req, c.fields.read(req)
 }
 

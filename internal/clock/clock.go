@@ -21,3 +21,10 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return context.Cause(ctx)
 	}
 }
+
+// InStep returns how long to wait for the next turn of something periodic: the period, or up to an eighth
+// less, so that within eight turns they fall on its multiples. Then the nodes of an idle cluster wake their
+// process together, which takes a seventh off its share of a core (BenchmarkIdleCluster in bench).
+func InStep(period time.Duration, now time.Time) time.Duration {
+	return period - min(now.Sub(now.Truncate(period)), period/8)
+}
