@@ -9,6 +9,7 @@ import (
 	"github.com/brokersim/brokersim/broker"
 	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/consumergroup"
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -160,6 +161,13 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 func (c *Cluster) onceCompacted(replicas []report) bool {
 	possible := c.policyChanged.Load() || c.data != nil && c.data.Continued()
 	return possible && slices.ContainsFunc(replicas, func(h report) bool { return h.status.Gaps })
+}
+
+// notePolicy tells onceCompacted of an event that changes a policy.
+func (c *Cluster) notePolicy(e Event) {
+	if e.Kind == event.ConfigChanged && (e.Data["name"] == "cleanup.policy" || e.Data["name"] == "log.cleanup.policy") {
+		c.policyChanged.Store(true)
+	}
 }
 
 func replicaState(h report, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
