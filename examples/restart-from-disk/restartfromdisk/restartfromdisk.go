@@ -118,7 +118,10 @@ func (d disaster) strike(ctx context.Context, ledger *story.Ledger, opts []broke
 	defer shop.Close()
 	defer c.Close() // before the shop, whose Close waits for answers
 	defer stop()
-	if err := shop.Place(placing, 200, time.Millisecond); err != nil {
+	if err := shop.PlaceAll(placing, 150); err != nil { // however slow the disks are, there is something to lose
+		return err
+	}
+	if err := shop.Place(placing, 50, time.Millisecond); err != nil {
 		return err
 	}
 	var downs []error
