@@ -117,7 +117,7 @@ func TestKgoFallsBackToTheClassicProtocol(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		consumer := c.kgo(kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("g"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-			kgo.ServerSideBalancer(), kgo.Balancers(kgo.RangeBalancer()))
+			kgo.DisableAutoCommit(), kgo.ServerSideBalancer(), kgo.Balancers(kgo.RangeBalancer()))
 		defer closeKgo(consumer)
 		fetches := consumer.PollFetches(ctx)
 		require.NoError(t, fetches.Err())
