@@ -15,7 +15,7 @@ import (
 )
 
 // TestAnIdleHourIsCheap measures the processor time of a simulated hour, on one processor, beside that of bare
-// timers and bare messages. It is a test because a benchmark can have no virtual time.
+// timers, messages and frames. It is a test because a benchmark can have no virtual time.
 func TestAnIdleHourIsCheap(t *testing.T) {
 	testmain.OnlyWhole(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -27,7 +27,9 @@ func TestAnIdleHourIsCheap(t *testing.T) {
 		fmt.Printf("BenchmarkIdleHour/of=%s 1 %d ns/op\n", of, took)
 		return took
 	}
-	bare, took, _ := hour("timers", timers), hour("cluster", idleCluster), hour("messages", messages)
+	hour("frames", frames)
+	bare, took := hour("timers", timers), hour("cluster", idleCluster)
+	hour("messages", messages)
 	if !raceEnabled {
 		require.Less(t, took, max(4*time.Second, 12*bare), "with room for a busy machine")
 	}

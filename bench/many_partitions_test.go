@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"runtime/debug"
 	"testing"
 	"time"
@@ -121,6 +122,7 @@ func loseOne(b *testing.B, c *brokersim.Cluster) time.Duration {
 	must(b, c, brokersim.FullISR()) // on a busy machine, a load can throw followers out of the ISR
 	victim := c.Leader(topic, 0)
 	since := c.Snapshot().Seq
+	runtime.GC() // or the garbage of the load is collected during some failovers, and takes longer than they do
 	fenced := make(chan time.Time, 1)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -27,7 +26,7 @@ func nothing() contender {
 		name:    "nothing",
 		promise: "nowhere: it is read and forgotten. A limit, not a system",
 		start: func(tb testing.TB, partitions int) cluster {
-			return startNothing(tb, partitions, 0, "", onLoopback)
+			return startNothing(tb, partitions, unreplicated, onLoopback)
 		},
 	}
 }
@@ -37,7 +36,7 @@ func nothingInMemory() contender {
 	c := nothing()
 	c.start = func(tb testing.TB, partitions int) cluster {
 		n := network.New(1)
-		s := startNothing(tb, partitions, 0, "", func(i int) (net.Listener, error) {
+		s := startNothing(tb, partitions, unreplicated, func(i int) (net.Listener, error) {
 			broker := fmt.Sprintf("broker-%d", i+1)
 			return n.Host(broker).Listen(broker+":9092", true)
 		})
@@ -54,7 +53,18 @@ func nothingTwiceTold() contender {
 	c := nothing()
 	c.name, c.promise = "nothing-rf3", "nowhere: two goroutines are told, and forget it. A limit, not a system"
 	c.start = func(tb testing.TB, partitions int) cluster {
-		return startNothing(tb, partitions, 2, "", onLoopback)
+		return startNothing(tb, partitions, told(""), onLoopback)
+	}
+	return c
+}
+
+// nothingTwiceFetched is nothingTwiceTold by Kafka's protocol, over a network that could be cut. Each
+// of the three computes a checksum. None has a log, a session, an epoch or an ISR.
+func nothingTwiceFetched() contender {
+	c := nothing()
+	c.name, c.promise = "nothing-fetched", "nowhere: two goroutines fetch it, check it, and forget it. A limit, not a system"
+	c.start = func(tb testing.TB, partitions int) cluster {
+		return startNothing(tb, partitions, fetched(tb), onLoopback)
 	}
 	return c
 }
@@ -66,7 +76,7 @@ func nothingWritten() contender {
 	c := nothing()
 	c.name, c.promise = "nothing-rf3", "written to three files that nobody could read. A limit, not a system"
 	c.start = func(tb testing.TB, partitions int) cluster {
-		return startNothing(tb, partitions, 2, tb.TempDir(), onLoopback)
+		return startNothing(tb, partitions, told(tb.TempDir()), onLoopback)
 	}
 	return c
 }
@@ -77,13 +87,12 @@ type forgetful struct {
 	brokers    []net.Listener
 	partitions int
 	ends       []atomic.Int64 // by partition: how many records were sent to it
-	followers  int            // how many goroutines a connection tells of each produce request
-	disk       string         // where they and the broker write it; "": nowhere
+	replicate  replication
 	conns      sync.WaitGroup
 }
 
-func startNothing(tb testing.TB, partitions, followers int, disk string, listen func(broker int) (net.Listener, error)) *speaker {
-	f := &forgetful{partitions: partitions, ends: make([]atomic.Int64, partitions), followers: followers, disk: disk}
+func startNothing(tb testing.TB, partitions int, replicate replication, listen func(broker int) (net.Listener, error)) *speaker {
+	f := &forgetful{partitions: partitions, ends: make([]atomic.Int64, partitions), replicate: replicate}
 	s := &speaker{topic: topic, stop: func() { f.close(tb) }}
 	for i := range 3 {
 		l, err := listen(i)
@@ -115,13 +124,8 @@ func (f *forgetful) close(tb testing.TB) {
 // serve reads requests and answers them, all in one goroutine.
 func (f *forgetful) serve(nc net.Conn) {
 	defer nc.Close()
-	tell, stop := f.follow()
+	tell, stop := f.replicate(&f.conns)
 	defer stop()
-	keep, done := func([]byte) {}, func() {}
-	if f.disk != "" {
-		keep, done = f.keep()
-	}
-	defer done()
 	r, head := bufio.NewReaderSize(nc, 8<<10), make([]byte, 4)
 	var frame, answer []byte
 	for {
@@ -149,7 +153,6 @@ func (f *forgetful) serve(nc net.Conn) {
 		resp.SetVersion(h.Version)
 		f.answer(req, resp)
 		if req.Key() == int16(kmsg.Produce) {
-			keep(frame)
 			tell(frame)
 		}
 		answer = wire.AppendResponse(answer[:0], h.CorrelationID, resp)
@@ -157,54 +160,6 @@ func (f *forgetful) serve(nc net.Conn) {
 			return
 		}
 	}
-}
-
-// keep returns what a replica does with a request: it copies it, or writes it to a file.
-func (f *forgetful) keep() (keep func(frame []byte), done func()) {
-	if f.disk == "" {
-		var held []byte
-		return func(frame []byte) { held = append(held[:0], frame...) }, func() {}
-	}
-	file, err := os.CreateTemp(f.disk, "replica")
-	if err != nil {
-		panic(err)
-	}
-	keep = func(frame []byte) {
-		if _, err := file.Write(frame); err != nil {
-			panic(err)
-		}
-	}
-	return keep, func() { file.Close() }
-}
-
-// follow starts the followers. tell returns when each of them has a copy.
-func (f *forgetful) follow() (tell func(frame []byte), stop func()) {
-	news, copied := make([]chan []byte, f.followers), make(chan struct{})
-	for i := range news {
-		news[i] = make(chan []byte)
-		f.conns.Go(func() {
-			keep, done := f.keep()
-			defer done()
-			for frame := range news[i] {
-				keep(frame)
-				copied <- struct{}{}
-			}
-		})
-	}
-	tell = func(frame []byte) {
-		for _, follower := range news {
-			follower <- frame
-		}
-		for range news {
-			<-copied
-		}
-	}
-	stop = func() {
-		for _, follower := range news {
-			close(follower)
-		}
-	}
-	return tell, stop
 }
 
 func (f *forgetful) answer(req kmsg.Request, to kmsg.Response) {

@@ -72,13 +72,13 @@ var targets = []target{
 	ratio(clients, "1 KiB records, memory, RF 3, clients in memory on both sides", "records/s", inMemory+"used/system=brokersim-rf3", inMemory+"used/system=kfake", 1.7).within(inMemory + "used/system=nothing"),
 	ratio(clients, "the same, new heap", "records/s", inMemory+"new/system=brokersim-rf3", inMemory+"new/system=kfake", 1.7),
 	atMost(clients, "one record at a time, RF 1: p50", "p50-us", acks+"brokersim-rf1", acks+"kfake", 0.9).within(acks + "nothing"),
-	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).within(acks + "nothing-rf3"),
+	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).within(acks + "nothing-fetched"),
 	limit(clients, "one record at a time, RF 3: p99, in µs", "p99-us", acks+"brokersim-rf3", 1000),
 
 	ratio(others, "1 KiB records, memory, beside NATS JetStream", "records/s", rivals+"memory/system=brokersim-rf3", rivals+"memory/system=nats-r3", 8),
 	ratio(others, "1 KiB records, disk, beside NATS JetStream", "records/s", rivals+"disk/system=brokersim-rf3", rivals+"disk/system=nats-r3", 8).within(rivals + "disk/system=nothing-rf3"),
 	ratio(others, "1 KiB records, disk, beside Apache Kafka", "records/s", rivals+"disk/system=brokersim-rf3", rivals+"disk/system=kafka-rf3", 3),
-	atMost(others, "one record at a time, memory: p50 beside NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 0.5).within(acks + "nothing-rf3"),
+	atMost(others, "one record at a time, memory: p50 beside NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 0.5).within(acks + "nothing-fetched"),
 	atMost(others, "one record at a time, disk: p50 beside NATS JetStream", "p50-us", acksDisk+"brokersim-rf3", acksDisk+"nats-r3", 0.5).within(acksDisk + "nothing-rf3"),
 	atMost(others, "one record at a time, disk: p99 beside Apache Kafka", "p99-us", acksDisk+"brokersim-rf3", acksDisk+"kafka-rf3", 1./3),
 
@@ -103,7 +103,7 @@ var targets = []target{
 	ratio(reading, "the same through Fetch over TCP", "MB/s", "Fetch/cache=cold/as=fetch", "Fetch/cache=cold/as=limit", 0.7).within("Fetch/cache=cold/as=plain"),
 	atMost(reading, "from produce to poll, RF 3, memory: p50 beside kfake", "p50-us", "EndToEnd/on=memory/net=tcp/system=brokersim-rf3", "EndToEnd/on=memory/net=tcp/system=kfake", 1.5),
 
-	atMost(idle, "a virtual hour beside one of bare timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3).within(idleHour + "messages"),
+	atMost(idle, "a virtual hour beside one of bare timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3).within(idleHour + "frames"),
 	limit(idle, "in real time, in % of one core", "%core", "IdleCluster", 0.72),
 
 	limit(watches, "3 partitions, in ms", "p50-ms", watch+"3", 50),
