@@ -16,18 +16,20 @@ type deadline struct {
 // setLocked moves the deadline to t; the zero time removes it. If t has passed already, it wakes
 // the waiters.
 func (d *deadline) setLocked(t time.Time) {
-	d.stopLocked()
 	d.passed = false
 	if t.IsZero() {
+		d.stopLocked()
 		return
 	}
-	left := time.Until(t)
+	now := time.Now()
+	left := t.Sub(now)
 	if left <= 0 {
+		d.stopLocked()
 		d.passed = true
 		d.wake.Broadcast()
 		return
 	}
-	d.at = time.Now().Add(left)
+	d.at = now.Add(left)
 	if d.timer == nil {
 		d.timer = time.AfterFunc(left, d.fire)
 	} else {
