@@ -189,7 +189,8 @@ func Committed(topic string, partition int32, offset int64) Cond {
 }
 
 // Registered holds when the coordinator has the broker in that state. A broker whose
-// process is down never counts as unfenced, even if the coordinator has not fenced it yet.
+// process is down never counts as unfenced, even if the coordinator has not fenced it yet. Nor does one
+// that was started again, by the registration of the process before.
 func Registered(broker int32, as Registration) Cond {
 	return func(s Snapshot) (bool, string) {
 		b, ok := s.Broker(broker)
@@ -198,6 +199,9 @@ func Registered(broker int32, as Registration) Cond {
 		}
 		if as == Unfenced && !b.Process.Up() {
 			return false, strings.TrimSuffix(fmt.Sprintf("broker %d to be unfenced: its process is %s: %s", broker, b.Process, b.Failure), ": ")
+		}
+		if as == Unfenced && b.Registration == Unfenced && b.Offset < b.Epoch {
+			return false, fmt.Sprintf("broker %d to be unfenced: its process has not caught up with a registration of its own", broker)
 		}
 		return b.Registration == as, fmt.Sprintf("broker %d to be %s: it is %s", broker, as, b.Registration)
 	}
