@@ -56,7 +56,11 @@ func (s *shard) expire(ctx context.Context, retention time.Duration) {
 		pending, err := s.write(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
 			// A pass may take long. For an image from its start, a topic made since is gone, and so is what was
 			// committed of it.
-			return tombstones(group, t.Expired(group, f, ageOf(s.groups.image(), time.Now(), retention))), nil
+			age := ageOf(s.groups.image(), time.Now(), retention)
+			if retention == forever {
+				age.Now = time.Time{} // not even an offset that has an expiry of its own
+			}
+			return tombstones(group, t.Expired(group, f, age)), nil
 		})
 		if err == nil {
 			err = pending.Await(ctx)

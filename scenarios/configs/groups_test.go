@@ -74,6 +74,9 @@ var effectsOnGroups = []effect{
 		config: "offsets.retention.check.interval.ms", value: "5000", without: "kept", with: "forgotten",
 		look: func(t *testing.T, c *brokertest.C) any {
 			expireAtOnce(t, c)
+			c.CreateTopic("other", 1, 1)
+			_, err := kadm.NewClient(clustertest.Client(t, c)).DeleteTopic(t.Context(), "other") // the sweep for its offsets is no check
+			require.NoError(t, err)
 			return offsetAfter(t, c, 10*time.Second)
 		},
 	},
