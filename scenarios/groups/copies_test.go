@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -135,6 +136,7 @@ func TestADeletionThatIsSentAgain(t *testing.T) {
 						}()
 						s.c.Must(brokersim.GroupGone("billing"))
 						if again {
+							synctest.Wait() // a join in the very moment is told to ask again, and that answer would be held
 							joined = next.joins(s.home)
 							s.c.Must(brokersim.GroupGeneration("billing", 1))
 						}
