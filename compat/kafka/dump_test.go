@@ -91,7 +91,11 @@ func dumpAll(t *testing.T, dir string) map[string][]printed {
 	t.Helper()
 	segments, indexes := files(t, dir, ".log"), files(t, dir, ".index", ".timeindex")
 	require.Greater(t, len(segments), 100)
-	require.Len(t, indexes, 2*len(segments))
+	for i, s := range segments[:len(segments)-1] { // the last one of a log gets its indexes with its first sync
+		if base := strings.TrimSuffix(s, ".log"); filepath.Dir(s) == filepath.Dir(segments[i+1]) {
+			require.Subset(t, indexes, []string{base + ".index", base + ".timeindex"})
+		}
+	}
 	out, complaints := dumpTool(t, segments, "--deep-iteration", "--print-data-log")
 	require.Empty(t, complaints)
 	for _, flag := range []string{"--verify-index-only", "--index-sanity-check"} {
