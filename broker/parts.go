@@ -77,9 +77,9 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	b.disk = &brokerDisk{cfg: cfg, logs: b.logs, checkpoints: b.checkpoints}
 	b.ticker = newTicker(cfg, b.replicas)
 	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
+	alterer := newAlterer(cfg, b.epoch.Load, altering.Do, b.images.learned.Load, b.replicas.replica)
 	m := &replicaManager{
-		cfg: cfg, node: b.node, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints,
-		alterer: newAlterer(cfg, b.epoch.Load, altering.Do, b.images.learned.Load, b.replicas.replica), ticker: b.ticker,
+		cfg: cfg, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints, ticker: b.ticker,
 		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: newWorkQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
 		fetchers: &fetchers{
 			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
@@ -88,12 +88,12 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 		},
 	}
 	m.shared = replication.ReplicaConfig{
-		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.learned.Load, Propose: m.alterer.propose,
+		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.learned.Load, Propose: alterer.propose,
 		LagTimeMax: func() time.Duration { return cfg.config().ReplicaLagTimeMax },
 		Starts:     b.checkpoints, Events: cfg.Events, Node: b.node, Failed: b.fail,
 	}
 	b.loops = append(b.loops,
-		loop{"changing ISRs", m.alterer.run},
+		loop{"changing ISRs", alterer.run},
 		loop{"ticking", b.ticker.run},
 		loop{"deleting old segments", retention.run},
 		loop{"compacting", m.cleaner.run},

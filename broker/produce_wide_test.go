@@ -32,7 +32,7 @@ func TestAWideRequestIsAnsweredInItsOwnOrder(t *testing.T) {
 		*asked = append(*asked, []kmsg.ProduceRequestTopicPartition{{Partition: -3, Records: one("x")}, {Partition: 7, Records: one("again")}}...)
 		began := time.Now()
 		answers := ask[*kmsg.ProduceResponse](t, c.client(1), req).Topics[0].Partitions
-		require.Less(t, time.Since(began), 100*time.Millisecond, "the follower waits no longer than the request takes")
+		require.Less(t, time.Since(began), 100*time.Millisecond, "the follower goes on when the request ends")
 		for i, a := range answers[:widePartitions] {
 			require.Equal(t, []any{(*asked)[i].Partition, int16(0), int64(0)}, []any{a.Partition, a.ErrorCode, a.BaseOffset})
 		}

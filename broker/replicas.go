@@ -15,12 +15,10 @@ import (
 // metadata follower's, and its cost depends only on the size of the change.
 type replicaManager struct {
 	cfg         Config
-	node        string
 	images      *images
 	replicas    *replicaTable
 	logs        *logManager
 	checkpoints *checkpoints
-	alterer     *alterer
 	ticker      *ticker
 	flusher     *flusher
 	cleaner     *cleaner

@@ -93,9 +93,6 @@ func (r *Replica) appendCopy(req FetchPartition, ans FetchedPartition) error {
 		}
 	}
 	for _, records := range ans.Records {
-		if records.Len() == 0 {
-			continue
-		}
 		if _, err := log.AppendSpanAsFollower(records, req.CurrentLeaderEpoch); err != nil {
 			if diskBroke(err) {
 				r.failed(err)

@@ -53,7 +53,7 @@ func TestFrameMemoryFollowsItsBytes(t *testing.T) {
 		_, err := readBytes(bytes.NewReader(few), DefaultMaxRequestBytes)
 		runtime.ReadMemStats(&after)
 		require.Equal(t, io.ErrUnexpectedEOF, err)
-		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(1<<20+20*arrived))
+		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(max(1<<20, 20*arrived)))
 	}
 }
 
