@@ -28,6 +28,7 @@ type coordinatorChannel struct {
 	pass  func() error  // the gate
 
 	serial  bool           // see newSessionChannel
+	lease   *lease         // is told of vacancies; nil except for the session's channel
 	clients []*wire.Client // one for each node
 
 	mu  sync.Mutex
@@ -40,8 +41,8 @@ func newCoordinatorChannel(cfg Config, q *coordinators, purpose uint64, limit ti
 
 // newSessionChannel returns a channel for one goroutine, whose answers have no fields of bytes. It reads them
 // itself, and a request that is under way ends with Close, not with its context.
-func newSessionChannel(cfg Config, q *coordinators, purpose uint64, limit time.Duration) *coordinatorChannel {
-	return (&coordinatorChannel{nodes: q, limit: limit, serial: true}).connect(cfg, purpose)
+func newSessionChannel(cfg Config, q *coordinators, l *lease, purpose uint64, limit time.Duration) *coordinatorChannel {
+	return (&coordinatorChannel{nodes: q, limit: limit, serial: true, lease: l}).connect(cfg, purpose)
 }
 
 func (c *coordinatorChannel) connect(cfg Config, purpose uint64) *coordinatorChannel {
@@ -80,7 +81,7 @@ func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, pati
 	var last error
 	for {
 		tried := make([]bool, len(c.nodes.addrs))
-		began, gone := time.Now(), 0
+		began, gone, standby := time.Now(), 0, 0
 		for {
 			node, probation, ok := c.nodes.next(tried, time.Now())
 			if !ok {
@@ -100,12 +101,16 @@ func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, pati
 				break
 			}
 			last = err
-			if errors.Is(err, syscall.ECONNREFUSED) {
+			switch {
+			case errors.Is(err, syscall.ECONNREFUSED):
 				gone++
+			case errors.Is(err, metadata.ErrNotController):
+				standby++
 			}
 		}
-		if 2*gone > len(tried) {
-			c.nodes.seenAlive(began) // the others are no majority, so none of them is active
+		// A silent node may be active, unless a majority is gone.
+		if c.lease != nil && (gone+standby == len(tried) || 2*gone > len(tried)) {
+			c.lease.vacant(began, time.Now())
 		}
 		if err := c.backOff(ctx); err != nil {
 			return nil, unreachable(err, last)

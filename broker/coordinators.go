@@ -17,7 +17,6 @@ type coordinators struct {
 	active int         // index of the node that last answered as the active one
 	eras   []era       // the present one of each node; the zero era if nobody has asked for it
 	silent []time.Time // until when a node that did not answer is on probation
-	alive  time.Time   // see lastSeenAlive
 }
 
 // An era is a time in which a node may be the active one, as far as the others tell. It ends when
@@ -102,23 +101,4 @@ func (q *coordinators) next(tried []bool, now time.Time) (node int, probation, o
 		}
 	}
 	return last, spoken, last >= 0
-}
-
-// seenAlive notes that this broker could not be taken for silent at a given time: it sent a heartbeat
-// then that was answered, or no coordinator was active.
-func (q *coordinators) seenAlive(at time.Time) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if at.After(q.alive) {
-		q.alive = at
-	}
-}
-
-// lastSeenAlive returns the newest time at which this broker was not silent, as far as it knows. Its
-// session cannot end for silence before a session timeout after that, and until then the broker may
-// answer for its groups by itself.
-func (q *coordinators) lastSeenAlive() time.Time {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.alive
 }

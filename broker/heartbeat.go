@@ -42,9 +42,7 @@ func (s *session) beat(ctx context.Context) error {
 		if again, err := s.heard(answer); again || err != nil {
 			return err
 		}
-		if !answer.IsFenced {
-			s.channel.nodes.seenAlive(sent)
-		}
+		s.channel.lease.answered(sent, answer.IsFenced)
 		timer.Reset(clock.InStep(s.cfg.config().HeartbeatInterval, time.Now()))
 	}
 }

@@ -20,7 +20,7 @@ func (b *Broker) connectParts() {
 		b.channels = append(b.channels, c)
 		return c
 	}
-	heartbeats := newSessionChannel(cfg, nodes, 1, session/2)
+	heartbeats := newSessionChannel(cfg, nodes, &lease{session: session}, 1, session/2)
 	b.channels = append(b.channels, heartbeats)
 	following, altering := channel(cfg.config().ReplicaFetchWaitMax+session/2), channel(session)
 	b.requests = channel(session)
@@ -40,7 +40,7 @@ func (b *Broker) connectParts() {
 		EnsureOffsetsTopic: func(ctx context.Context) error { return b.groups.EnsureTopic(ctx) },
 	})
 	b.groups = groups.New(b.ctx, groups.Config{
-		Broker: host, Relays: relays, Beats: beats, LastSeenAlive: nodes.lastSeenAlive,
+		Broker: host, Relays: relays, Beats: beats, LeaseEnd: heartbeats.lease.end,
 		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.guarded,
 	})
 	b.apis = b.table()

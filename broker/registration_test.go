@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,7 +43,7 @@ func withSession(t *testing.T, epoch int64, f func(t *testing.T, s *session)) {
 				return world.Host("broker-1").DialContext(ctx, n, addr)
 			},
 		}
-		c := newCoordinatorChannel(cfg, newCoordinators([]string{"coordinator-1:9090"}), 1, 0)
+		c := newSessionChannel(cfg, newCoordinators([]string{"coordinator-1:9090"}), &lease{}, 1, time.Second)
 		defer c.Close()
 		f(t, newSession(cfg, c, new(atomic.Int64), newImages(metadata.NewImage("c")), func(int64) error { return nil }))
 	})

@@ -91,10 +91,11 @@ func (a *active) watch() {
 
 // endSessions fences the brokers whose sessions are over. If this node woke up later than it meant
 // to, then it was the one that did not listen: it was paused, or short of processor time. In that
-// case it renews all sessions, as the next active node would.
+// case it renews all sessions, as the next active node would. The first call does so too: brokers count
+// on a full session from the last time that this node denied being active.
 func (a *active) endSessions(now, due time.Time) {
 	a.mu.Lock()
-	if !due.IsZero() && now.Sub(due) > a.sessions.timeout/20 {
+	if due.IsZero() || now.Sub(due) > a.sessions.timeout/20 {
 		a.sessions.renew(now)
 	}
 	gone := a.sessions.expired(now)

@@ -25,8 +25,8 @@ type Config struct {
 	// Relays carries requests to the active coordinator that may take minutes. Beats carries
 	// heartbeats, which nothing may hold up.
 	Relays, Beats Channel
-	// LastSeenAlive returns the newest time at which the broker was not silent, as far as it knows.
-	LastSeenAlive func() time.Time
+	// LeaseEnd returns until when the broker cannot have been fenced for silence.
+	LeaseEnd func() time.Time
 	// Forward has the active coordinator carry out a request once, even if it has to be sent again.
 	Forward func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
 	// Admit returns the ticket with which a producer may write to a replica in its transaction.
@@ -95,7 +95,7 @@ func (g *Groups) Follow(im *metadata.Image, gone bool) {
 // be considered silent by now, its groups may have another broker, and the error is
 // ErrCoordinatorNotAvailable.
 func (g *Groups) mayConfirmAlone(now time.Time) error {
-	if now.Before(g.cfg.LastSeenAlive().Add(g.cfg.Config().SessionTimeout)) || !guard.OwnSession.Holds() {
+	if now.Before(g.cfg.LeaseEnd()) || !guard.OwnSession.Holds() {
 		return nil
 	}
 	return fmt.Errorf("%w: broker %d may be taken for silent", metadata.ErrCoordinatorNotAvailable, g.cfg.ID)
@@ -106,7 +106,7 @@ func (g *Groups) whileItMayConfirmAlone(ctx context.Context) (context.Context, c
 	ctx, cancel := context.WithCancel(ctx)
 	session := g.cfg.Config().SessionTimeout
 	var look func()
-	lookLater := func() { time.AfterFunc(max(time.Until(g.cfg.LastSeenAlive().Add(session)), session/10), look) }
+	lookLater := func() { time.AfterFunc(max(time.Until(g.cfg.LeaseEnd()), session/10), look) }
 	look = func() {
 		if g.mayConfirmAlone(time.Now()) != nil {
 			cancel()
