@@ -202,6 +202,7 @@ func (c *cluster) live() (all []*Broker) {
 func (c *cluster) eventually(what string, cond func() bool) {
 	c.t.Helper()
 	for range 60_000 {
+		synctest.Wait() // or it may see half of a change
 		if cond() {
 			return
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -155,6 +156,7 @@ func (r *rig) activeBut(id int32) *Node {
 func (r *rig) eventually(cond func() bool) {
 	r.t.Helper()
 	for range 60_000 {
+		synctest.Wait() // or it may see half of a change
 		if cond() {
 			return
 		}
