@@ -19,7 +19,7 @@ type lease struct {
 func (l *lease) answered(sent time.Time, fenced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.fenced = fenced; !fenced {
+	if l.fenced = fenced; !fenced && sent.Add(l.session).After(l.until) { // it may have waited through a vacancy
 		l.until = sent.Add(l.session)
 	}
 }

@@ -21,3 +21,12 @@ func TestAVacancyProlongsOnlyALeaseThatHolds(t *testing.T) {
 	l.vacant(at(2400), at(2400))
 	require.Equal(t, at(3000), l.end(), "the broker knows that it is fenced")
 }
+
+func TestAHeartbeatFromBeforeAVacancyShortensNoLease(t *testing.T) {
+	at := time.UnixMilli
+	l := lease{session: time.Second}
+	l.answered(at(0), false)
+	l.vacant(at(900), at(900))
+	l.answered(at(200), false)
+	require.Equal(t, at(1900), l.end())
+}
