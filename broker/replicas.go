@@ -183,7 +183,7 @@ func (m *replicaManager) host(topic *metadata.Topic, tp metadata.TopicIDPartitio
 // configure gives the replicas of topics their configs. It leaves a smaller min.insync.replicas to
 // relax, to be called when the partitions are in their new state, too: a leader that does not know yet
 // that it is deposed would otherwise commit what its successor lacks. Then the replicas look at their
-// configs, too.
+// configs, before any client can see them.
 func (m *replicaManager) configure(topics []*metadata.Topic) (relax func()) {
 	var smaller []func()
 	var configured []*hostedReplica
@@ -214,7 +214,7 @@ func (m *replicaManager) configure(topics []*metadata.Topic) (relax func()) {
 			store()
 		}
 		for _, h := range configured {
-			m.ticker.soon.add(h)
+			h.replica.Reconfigure(time.Now())
 			m.flusher.configured.add(h)
 		}
 	}

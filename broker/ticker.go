@@ -17,8 +17,7 @@ type ticker struct {
 	cfg      Config
 	replicas *replicaTable
 	queue    *tickQueue
-	now      chan struct{}              // one slot: all replicas should be ticked now
-	soon     *workQueue[*hostedReplica] // only these, since their configs have changed
+	now      chan struct{} // one slot: all replicas should be ticked now
 
 	rounds uint64
 	before []*hostedReplica // the replicas that were queued at the last round
@@ -26,7 +25,7 @@ type ticker struct {
 }
 
 func newTicker(cfg Config, replicas *replicaTable) *ticker {
-	return &ticker{cfg: cfg, replicas: replicas, queue: new(tickQueue), now: make(chan struct{}, 1), soon: newWorkQueue[*hostedReplica]()}
+	return &ticker{cfg: cfg, replicas: replicas, queue: new(tickQueue), now: make(chan struct{}, 1)}
 }
 
 // tickAll has all replicas ticked now, since brokers have changed. It never blocks.
@@ -45,8 +44,6 @@ func (t *ticker) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-t.now:
-		case <-t.soon.wake:
-			round = t.configured
 		case <-timer.C:
 			timer.Reset(clock.InStep(every, time.Now()))
 			round = t.round
@@ -62,13 +59,6 @@ func (t *ticker) run(ctx context.Context) error {
 // lets their logs rest.
 func (t *ticker) all() {
 	for h := range t.replicas.each() {
-		h.replica.Tick(time.Now())
-	}
-}
-
-// configured ticks the replicas whose configs have changed.
-func (t *ticker) configured() {
-	for _, h := range t.soon.all() {
 		h.replica.Tick(time.Now())
 	}
 }

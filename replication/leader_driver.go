@@ -9,15 +9,11 @@ import (
 
 // Tick reacts to the passing of time, to the topic's config and to the state of the brokers. It
 // must be called every half of replica.lag.time.max.ms if ReplicaConfig.OnTickNeeded was called
-// since the previous Tick, and whenever the registration of a broker or the config of the topic has
-// changed.
+// since the previous Tick, and whenever the registration of a broker has changed.
 func (r *Replica) Tick(now time.Time) {
 	r.tickRequested.Store(false)
 	r.BeginPendingRole()
-	r.withLeader(now, func(l *Leader, at Moment) Consequence {
-		l.Configure(r.settingsLocked())
-		return l.Tick(at)
-	})
+	r.Reconfigure(now)
 	r.resignIfDamaged()
 	at := r.moment(now)
 	r.mu.Lock()
@@ -26,6 +22,15 @@ func (r *Replica) Tick(now time.Time) {
 	if needsTick {
 		r.requestTick()
 	}
+}
+
+// Reconfigure has a leader go by the topic's config, and must be called when that has changed. It is the
+// part of Tick that never waits for the disk.
+func (r *Replica) Reconfigure(now time.Time) {
+	r.withLeader(now, func(l *Leader, at Moment) Consequence {
+		l.Configure(r.settingsLocked())
+		return l.Tick(at)
+	})
 }
 
 // Answered takes the coordinator's answer to a proposal. Success counts only once the metadata log

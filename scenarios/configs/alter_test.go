@@ -2,8 +2,8 @@ package configs
 
 import (
 	"errors"
+	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,6 +14,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // An operator changes configs one by one, and sees at each step where their values come from.
@@ -137,13 +138,12 @@ func TestMinISRWhileOrdersFlow(t *testing.T) {
 		admin := kadm.NewClient(cl)
 		require.NoError(t, c.Followers("orders", 0)[0].Kill())
 		c.Must(brokersim.NotInISR("orders", 0, c.Followers("orders", 0)[0].ID()))
-		for _, step := range []struct {
+		for _, step := range slices.Repeat([]struct {
 			min  string
 			fits bool
-		}{{"2", true}, {"3", false}, {"1", true}} {
+		}{{"2", true}, {"3", false}, {"1", true}}, testmain.Amount(1, 300)) {
 			require.NoError(t, altered(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "min.insync.replicas", Value: &step.min}}, "orders")))
 			c.Must(clustertest.EverybodyKnows)
-			time.Sleep(time.Millisecond) // leaders hear of it on another goroutine
 			err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("x")}).FirstErr()
 			require.Equal(t, step.fits, err == nil, "%s: %v", step.min, err)
 			require.True(t, step.fits || errors.Is(err, kerr.NotEnoughReplicas), err)
