@@ -50,8 +50,8 @@ func (c *Cluster) Snapshot() Snapshot {
 	s := Snapshot{Time: time.Now(), Seq: c.events.Last(), Faults: c.faults.states()}
 	committed := c.committedOffsets() // before the replicas, so that no offset lies beyond the records that they are seen to have
 	transactions := c.transactions()  // likewise, so that they have the markers of what is seen to be complete
-	replicas := c.replicas()
-	image := c.decided() // after the replicas, so that it contains every decision that they know of
+	replicas, brokers := c.replicas(), c.brokerStates()
+	image := c.decided() // after these, so that it contains every decision that they know of
 	s.Offset = image.Offset()
 	configs := c.configs.In(image, metadata.AnyBroker)
 	for t := range image.Topics() {
@@ -61,7 +61,7 @@ func (c *Cluster) Snapshot() Snapshot {
 			s.Partitions = append(s.Partitions, c.partitionState(t, tp, config, replicas[tp]))
 		}
 	}
-	s.Brokers = c.brokerStates(image)
+	s.Brokers = withRegistrations(brokers, image)
 	s.Quorum = c.quorumState()
 	c.lookAtGroups(&s, image, committed)
 	s.takeTransactions(image, transactions)
@@ -72,8 +72,9 @@ func (c *Cluster) Snapshot() Snapshot {
 // snapshotOf returns a snapshot of one topic and the brokers. Unlike that of everything it costs the same
 // however many topics there are.
 func (c *Cluster) snapshotOf(topic string) Snapshot {
+	brokers := c.brokerStates()
 	image := c.decided()
-	s := Snapshot{Offset: image.Offset(), Brokers: c.brokerStates(image)}
+	s := Snapshot{Offset: image.Offset(), Brokers: withRegistrations(brokers, image)}
 	if t := image.TopicByName(topic); t != nil {
 		for i := range t.Partitions {
 			s.Partitions = append(s.Partitions, c.Partition(topic, int32(i)))
@@ -193,20 +194,29 @@ func replicaState(h report, p metadata.Partition, followers []broker.FollowerSta
 	return r
 }
 
-func (c *Cluster) brokerStates(image *metadata.Image) []BrokerState {
+// brokerStates returns what the processes say of themselves.
+func (c *Cluster) brokerStates() []BrokerState {
 	brokers := c.brokers()
 	states := make([]BrokerState, len(brokers))
 	for i, b := range brokers {
 		s := BrokerState{ID: b.id, Rack: b.rack, Process: b.Process(), Failure: b.process.Failure(), Registration: Unknown, Epoch: -1, Offset: -1}
-		if r, ok := image.Broker(b.id); ok {
-			s.Registration, s.Epoch = registration(r), r.Epoch
-		}
 		if run, ok := b.process.Current(); ok {
 			if im := run.Image(); im != nil {
 				s.Offset = im.Offset()
 			}
 		}
 		states[i] = s
+	}
+	return states
+}
+
+// withRegistrations adds what an image says that is not older than states. A process applies nothing before its
+// own registration, so its Offset is below Epoch if that is an earlier process's.
+func withRegistrations(states []BrokerState, image *metadata.Image) []BrokerState {
+	for i, s := range states {
+		if r, ok := image.Broker(s.ID); ok {
+			states[i].Registration, states[i].Epoch = registration(r), r.Epoch
+		}
 	}
 	return states
 }

@@ -49,7 +49,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	if err := c.startNodes(ctx); err != nil {
 		return err
 	}
-	if err := c.Wait(ctx, All(c.registeredAnew(), inSync(settled))); err != nil {
+	if err := c.Wait(ctx, inSync(settled)); err != nil {
 		return err
 	}
 	missing, err := c.missingTopics()
@@ -108,19 +108,4 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 		return nil
 	}
 	return c.data.MarkStarted()
-}
-
-// registeredAnew holds when the coordinator knows the broker processes that run
-// now. In a continued cluster it still remembers the registrations of earlier ones.
-func (c *Cluster) registeredAnew() Cond {
-	return func(s Snapshot) (bool, string) {
-		for _, b := range c.brokers() {
-			run, up := b.process.Current()
-			state, known := s.Broker(b.id)
-			if !up || !known || state.Epoch != run.Epoch() {
-				return false, fmt.Sprintf("broker %d to register", b.id)
-			}
-		}
-		return true, ""
-	}
 }
