@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 )
@@ -72,7 +73,7 @@ func Consume(t testing.TB, c *brokertest.C, n int) (values []string) {
 // Remaining reads all records of orders-0 that are left of those that were written.
 func Remaining(t testing.TB, c *brokertest.C) (records []*kgo.Record) {
 	t.Helper()
-	end := c.Partition("orders", 0).HighWatermark
+	end := committedEnd(c)
 	cl := Client(t, c, kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer cl.Close()
 	for next := int64(0); next < end; {
@@ -85,4 +86,17 @@ func Remaining(t testing.TB, c *brokertest.C) (records []*kgo.Record) {
 		}
 	}
 	return records
+}
+
+// committedEnd returns the high watermark of orders-0 once its leader knows it. A new leader's may be behind until it
+// has reached the start of its epoch (KIP-207).
+func committedEnd(c *brokertest.C) (end int64) {
+	c.Must(func(s brokersim.Snapshot) (bool, string) {
+		p, _ := s.Partition("orders", 0)
+		leader, _ := p.Replica(p.Leader)
+		end = p.HighWatermark
+		ahead := func(e brokersim.EpochStart) bool { return e.Offset > end }
+		return leader.Leads && !slices.ContainsFunc(leader.EpochStarts, ahead), "the leader of orders-0 to know what is committed"
+	})
+	return end
 }

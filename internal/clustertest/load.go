@@ -91,7 +91,7 @@ func (l *Load) Kept(t testing.TB) {
 	t.Helper()
 	require.NotEmpty(t, l.Acked)
 	l.c.Must(brokersim.Committed("orders", 0, int64(len(l.Acked))))
-	end := l.c.Partition("orders", 0).HighWatermark
+	end := committedEnd(l.c)
 	read := Consume(t, l.c, int(end))
 	if len(l.Failed) == 0 {
 		require.Equal(t, l.Acked, read)
