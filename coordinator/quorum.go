@@ -52,10 +52,12 @@ func (q *quorum) mine() (turn context.Context, leading bool) {
 	return q.turn, q.leading
 }
 
-// follow records which node leads.
-func (q *quorum) follow(id int32) {
+// follow records which node leads. It asks under its lock: several goroutines call it, and Raft tells of each
+// change only once, so an older answer that came last would stay.
+func (q *quorum) follow(ask func() int32) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	id := ask()
 	if id == q.known {
 		return
 	}

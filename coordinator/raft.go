@@ -60,16 +60,19 @@ func (n *Node) newRaft(c *raft.Config) error {
 	if err != nil {
 		return err
 	}
+	leader := func() int32 {
+		_, id := r.LeaderWithID()
+		return nodeID(id)
+	}
 	// The filter function sees everything as it happens; nothing is ever sent to a channel.
 	r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
-		if l, ok := o.Data.(raft.LeaderObservation); ok {
-			n.quorum.follow(nodeID(l.LeaderID))
+		if _, ok := o.Data.(raft.LeaderObservation); ok {
+			n.quorum.follow(leader)
 			n.history.wake() // brokers that wait here learn which node leads
 		}
 		return false
 	}))
-	_, id := r.LeaderWithID()
-	n.quorum.follow(nodeID(id))
+	n.quorum.follow(leader)
 	n.raft.Store(r)
 	return nil
 }
