@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"iter"
 	"math"
+	"slices"
 
 	"github.com/brokersim/brokersim/internal/codec"
 )
@@ -122,7 +123,17 @@ func (b Batch) Count() int32 { return b.i32(atCount) }
 func (b Batch) Records() []byte { return b[HeaderSize:] }
 
 // Checksum computes what CRC should be.
-func (b Batch) Checksum() uint32 { return crc32.Checksum(b[ChecksumStart:], castagnoli) }
+func (b Batch) Checksum() (sum uint32) {
+	for piece := range slices.Chunk(b[ChecksumStart:], checksumPiece) {
+		sum = crc32.Update(sum, castagnoli, piece)
+	}
+	return sum
+}
+
+// checksumPiece keeps hash/crc32 reading nearly in order. From 4,032 bytes on it reads at three places 1,344
+// bytes apart on amd64, which takes half as long again for bytes that are in no cache, as a follower's mostly
+// are. Below that it goes by 504 bytes, after up to 7 for the alignment.
+const checksumPiece = 7*504 + 8
 
 // SetBaseOffset patches the base offset, which the CRC does not cover.
 func (b Batch) SetBaseOffset(offset int64) {
