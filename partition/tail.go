@@ -24,11 +24,30 @@ type tail struct {
 	blocks []*block   // oldest first, each where the one before it ends
 	size   int        // total capacity of the pooled blocks
 	kept   int        // total size of the others, which the disk keeps
+
+	readers int // how often each block has been lent lately
 }
 
 // keptTail is about how many bytes of a busy log stay in its tail: as far as followers and
 // consumers that keep up are behind.
 const keptTail = 512 << 10
+
+// keptAwaited is how many stay for a reader that has yet to come. A follower is often behind by all that a
+// producer has under way, and would have to get that from the file.
+const keptAwaited = 8 << 20
+
+// spareLocked decides whether a busy tail does without b, its oldest block. Nobody tells a tail who reads it: it
+// expects as many readers as the blocks before had, and no longer expects one that has fallen too far behind.
+func (t *tail) spareLocked(b *block, keep int) bool {
+	if keep > 0 && b.readers < t.readers {
+		keep = keptAwaited
+	}
+	if !t.overLocked(b, keep, keptLent) {
+		return false
+	}
+	t.readers = b.readers
+	return true
+}
 
 // overLocked reports whether the tail has enough without b, its oldest block: at least pooled
 // bytes in pooled blocks, or kept bytes in the others.
@@ -74,7 +93,7 @@ func (t *tail) room(size int, newest written, of *Tails) *block {
 	} else if n := len(t.blocks); n > 0 {
 		class = min(t.blocks[n-1].class+1, usualBlock)
 	}
-	t.giveUp(func(b *block) bool { return b.last.number <= newest.number && t.overLocked(b, keep, keptLent) })
+	t.giveUp(func(b *block) bool { return b.last.number <= newest.number && t.spareLocked(b, keep) })
 	for class < len(blockSizes) && blockSizes[class] < size {
 		class++
 	}
@@ -217,6 +236,10 @@ func (t *tail) lend(spans []slab.Span, r *reading) (lent []slab.Span, ok bool) {
 			return spans, false
 		}
 		spans, ok = append(spans, b.in.Span(from, to)), true
+		if from == 0 {
+			b.readers++
+			t.readers = max(t.readers, b.readers)
+		}
 		if to < len(b.buf) {
 			break // its next batch does not fit, though the first of the next block may
 		}

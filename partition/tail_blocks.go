@@ -17,6 +17,8 @@ type block struct {
 	ends  []end      // of its batches
 	base  int64      // offset of the first batch
 	last  written    // the log's end after its last batch; under logEnd.mu
+
+	readers int // how often its first batch was lent; under tail.mu
 }
 
 // An end is where a batch of a block ends.
@@ -68,7 +70,7 @@ func (b *block) free() {
 		return
 	}
 	b.in.Renew()
-	b.buf, b.ends, b.of = b.buf[:0], b.ends[:0], nil
+	b.buf, b.ends, b.of, b.readers = b.buf[:0], b.ends[:0], nil, 0
 	blockPools[b.class].Put(b)
 }
 
