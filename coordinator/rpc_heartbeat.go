@@ -69,10 +69,11 @@ func (a *active) heartbeat(r *wire.Request, req *kmsg.BrokerHeartbeatRequest, no
 	}
 	return a.n.later(r, func() kmsg.Response {
 		err := a.take(s, b)
-		if now, ok := a.n.Image().Broker(b.ID); ok && now.Epoch == b.Epoch {
-			b = now
+		after, ok := a.n.Image().Broker(b.ID)
+		if !ok || after.Epoch != b.Epoch {
+			after = b
 		}
-		return heartbeatReply(req, b, s == letGo && err == nil, err).Response
+		return heartbeatReply(req, after, s == letGo && err == nil, err).Response
 	})
 }
 

@@ -26,5 +26,5 @@ func Sleep(ctx context.Context, d time.Duration) error {
 // less, so that within eight turns they fall on its multiples. Then the nodes of an idle cluster wake their
 // process together, which takes a seventh off its share of a core (BenchmarkIdleCluster in bench).
 func InStep(period time.Duration, now time.Time) time.Duration {
-	return period - min(now.Sub(now.Truncate(period)), period/8)
+	return period - min(time.Duration(now.UnixNano())%max(period, 1), period/8)
 }
