@@ -170,6 +170,7 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 // WriteAt implements [io.WriterAt].
 func (f *File) WriteAt(p []byte, off int64) (n int, err error) {
 	err = f.change(func(file *os.File) error {
+		reserve(file, off, len(p))
 		n, err = file.WriteAt(p, off)
 		return err
 	})
