@@ -66,3 +66,22 @@ func TestFollowersWaitForAWideRequestButStayInSync(t *testing.T) {
 		require.NotContains(t, c.kinds(), event.ISRShrunk)
 	})
 }
+
+func TestAFollowerThatIsBehindWaitsForNoWideRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 2, "replica.lag.time.max.ms=20000", "broker.session.timeout.ms=10000")
+		topic := c.createTopic("orders", [][]int32{{1, 2}})
+		c.brokers[2].powerOff() // the test speaks for it
+		produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, 1, one("x")))
+		c.brokers[1].fetches.wide.begin()
+		defer c.brokers[1].fetches.wide.end()
+		for room, waits := range map[int32]time.Duration{1: 0, 1 << 20: 300 * time.Millisecond} {
+			req := asFollower(fetchRequest(18, topic, 0), c.brokers[2])
+			req.MaxWaitMillis, req.MaxBytes, req.SessionEpoch = 300, room, 0
+			req.SessionID, req.SessionEpoch = ask[*kmsg.FetchResponse](t, c.peer(1), req).SessionID, 1
+			began := time.Now()
+			require.NotEmpty(t, fetched1(t, ask[*kmsg.FetchResponse](t, c.peer(1), req)).RecordBatches)
+			require.Equal(t, waits, time.Since(began), "after an answer with room for %d bytes", room)
+		}
+	})
+}
