@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -44,6 +45,44 @@ func ack(b *testing.B, c cluster) {
 	repeat(b, records, took, one)
 	report(b, took)
 	c.requireRecords(b, sent)
+}
+
+// BenchmarkAckInTurns measures the p50 of BenchmarkAck as a multiple of kfake's. The two take turns of a hundred
+// records, so that both meet the same machine, and differences of a few percent show.
+func BenchmarkAckInTurns(b *testing.B) {
+	const turns, records = 64, 100
+	value := payload(1 << 10)
+	who := []contender{nothing(), ours(1, "memory"), nothingTwiceFetched(), ours(3, "memory")}
+	little.against(b, who, 1, func(b *testing.B, c cluster) {
+		rival := inMemory().start(b, 1)
+		defer rival.close()
+		p, q := c.producer(b), rival.producer(b)
+		defer p.close()
+		defer q.close()
+		turn := func(p producer) float64 {
+			took := make([]float64, records)
+			for i := range took {
+				began := time.Now()
+				err := p.one(value)
+				took[i] = float64(time.Since(began))
+				require.NoError(b, err)
+			}
+			return p50(took)
+		}
+		var ratios []float64
+		for b.Loop() {
+			for range turns {
+				ratios = append(ratios, turn(p)/turn(q))
+			}
+		}
+		b.ReportMetric(p50(ratios), "x-kfake")
+		c.requireRecords(b, int64(len(ratios)*records))
+	})
+}
+
+func p50(values []float64) float64 {
+	slices.Sort(values)
+	return values[len(values)/2]
 }
 
 // patience is how long an operation goes on with one record after the other, at most.
