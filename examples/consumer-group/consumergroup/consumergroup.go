@@ -49,6 +49,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	stage.Heading("who owned what (* leads the group)")
 	stage.Print(strings.Join(t.table, "\n"))
+	stage.Close() // before the last members leave
 	return t.verdict, nil
 }
 

@@ -28,14 +28,14 @@ type Stage struct {
 	out      io.Writer
 	narrator event.Narrator
 
-	catchUp func() // tells what Follow has yet to tell; nil without it
+	catchUp func() // tells what Follow has yet to tell
 	stop    context.CancelFunc
 	wg      sync.WaitGroup
 }
 
 // NewStage returns a stage that writes to out.
 func NewStage(out io.Writer) *Stage {
-	return &Stage{out: out, narrator: event.Narrator{Zero: time.Now()}}
+	return &Stage{out: out, narrator: event.Narrator{Zero: time.Now()}, catchUp: func() {}}
 }
 
 // Follow starts to narrate the events of c from now on, in one goroutine that
@@ -101,9 +101,7 @@ var memberID = regexp.MustCompile(`(\w[\w-]*?-[\w-]{3})[\w-]{19}([^\w-]|$)`)
 // Heading begins a part of the story. What has happened before is told before it: an outcome below
 // the wrong cause would mislead.
 func (s *Stage) Heading(format string, args ...any) {
-	if s.catchUp != nil {
-		s.catchUp()
-	}
+	s.catchUp()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintf(s.out, "\n── %s\n", fmt.Sprintf(format, args...))
@@ -112,6 +110,7 @@ func (s *Stage) Heading(format string, args ...any) {
 
 // Say tells something that is not an event, with the time since Zero.
 func (s *Stage) Say(format string, args ...any) {
+	s.catchUp()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintln(s.out, s.narrator.Say(time.Now(), fmt.Sprintf(format, args...)))
@@ -119,6 +118,7 @@ func (s *Stage) Say(format string, args ...any) {
 
 // Print writes lines as they are.
 func (s *Stage) Print(text string) {
+	s.catchUp()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintln(s.out, text)
@@ -131,8 +131,9 @@ func (s *Stage) Zero() {
 	s.narrator.Zero = time.Now()
 }
 
-// Close stops narrating.
+// Close tells what is left, and stops narrating.
 func (s *Stage) Close() {
+	s.catchUp()
 	if s.stop != nil {
 		s.stop()
 	}
