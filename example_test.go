@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -143,8 +144,9 @@ func ExampleCluster_Wait() {
 	hasty, cancel := context.WithCancel(ctx)
 	cancel()
 	err = c.Wait(hasty, brokersim.NotInISR("orders", 0, 3))
-	fmt.Println(err)
-	// Output: waited 0s for broker 3 to leave the ISR of orders-0: it is [1 2 3]: context canceled
+	_, missing, _ := strings.Cut(err.Error(), " for ") // before that, it says how long it waited
+	fmt.Println(missing)
+	// Output: broker 3 to leave the ISR of orders-0: it is [1 2 3]: context canceled
 }
 
 func ExampleCluster_Events() {
