@@ -96,9 +96,10 @@ func (c *compacting) begin(now time.Time, how Compaction) (job compaction.Job, e
 	d, segments := l.dirtiness(now, how)
 	cfg := l.cfg.Load()
 	c.cuts, c.end = l.view.cuts.Load(), d.End
+	stay, unsettled := l.producers.lastBatches(how.Committed)
 	return compaction.Job{
 		Segments: segments, Dirty: d.FirstDirty, End: max(d.FirstDirty, d.End),
-		Now: now, DeleteRetention: how.DeleteRetention, Stay: l.producers.lastBatches(how.Committed),
+		Now: now, DeleteRetention: how.DeleteRetention, Stay: stay, Unsettled: unsettled,
 		Aborted: segment.AbortedWithin(l.view.list(), 0, d.End), KeepMarkers: how.KeepMarkers,
 		Limits: &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
 		Replace: c.replace, Check: c.goOn,

@@ -204,14 +204,19 @@ func (s *producers) expire(now time.Time, expiration time.Duration) {
 
 // lastBatches returns the last offsets of the batches that must stay for their producers' sake:
 // each producer's newest batch, and its newest one below committed, which becomes its newest if
-// what is not committed gets lost; and its newest marker, which has its epochs.
-func (s *producers) lastBatches(committed int64) map[int64]bool {
-	stay := make(map[int64]bool, len(s.byID))
-	for _, p := range s.byID {
+// what is not committed gets lost; and its newest marker, which has its epochs. For the unsettled
+// producers that is not enough: what is not committed has taken the place of what is.
+func (s *producers) lastBatches(committed int64) (stay, unsettled map[int64]bool) {
+	stay, unsettled = make(map[int64]bool, len(s.byID)), map[int64]bool{}
+	for id, p := range s.byID {
+		oldest := max(0, p.n-remembered)
+		if p.marker >= committed || p.n > 0 && p.ring[oldest%remembered].endOffset >= committed {
+			unsettled[id] = true
+		}
 		if p.marker != none {
 			stay[p.marker] = true
 		}
-		for i := p.n - 1; i >= max(0, p.n-remembered); i-- {
+		for i := p.n - 1; i >= oldest; i-- {
 			end := p.ring[i%remembered].endOffset
 			if i == p.n-1 || end < committed {
 				stay[end] = true
@@ -221,5 +226,5 @@ func (s *producers) lastBatches(committed int64) map[int64]bool {
 			}
 		}
 	}
-	return stay
+	return stay, unsettled
 }

@@ -47,6 +47,7 @@ type Job struct {
 	Now             time.Time
 	DeleteRetention time.Duration  // how long tombstones stay once older values are gone
 	Stay            map[int64]bool // last offsets of the batches that have to stay for their producers
+	Unsettled       map[int64]bool // producers whose last batch and last marker in Segments stay as well
 	KeepMarkers     bool           // all markers stay as they are
 	Limits          *segment.Limits
 	IndexInterval   int // index.interval.bytes
@@ -105,6 +106,9 @@ func (c *Cleaner) release() {
 
 // rewriteAll maps the keys, and rewrites the segments in which something changes.
 func (c *run) rewriteAll() (err error) {
+	if err := c.keepUnsettled(); err != nil {
+		return err
+	}
 	if c.filter.mapped, err = c.mapKeys(); err != nil {
 		return err
 	}
@@ -123,6 +127,33 @@ func (c *run) rewriteAll() (err error) {
 		}
 		c.done.SegmentsBefore += len(g)
 		c.done.SegmentsLeft++
+	}
+	return nil
+}
+
+// keepUnsettled finds what stays for the unsettled producers. If there are any, it reads all segments.
+func (c *run) keepUnsettled() error {
+	if len(c.job.Unsettled) == 0 {
+		return nil
+	}
+	type kind struct {
+		producer int64
+		marker   bool
+	}
+	last := map[kind]int64{}
+	for _, s := range c.job.Segments {
+		err := c.batches(s, 0, func(b record.Batch, _ int64) error {
+			if c.job.Unsettled[b.ProducerID()] {
+				last[kind{b.ProducerID(), b.Control()}] = b.LastOffset()
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, offset := range last {
+		c.filter.stay[offset] = true
 	}
 	return nil
 }

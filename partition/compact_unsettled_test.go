@@ -1,0 +1,45 @@
+package partition_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/partition"
+	"github.com/brokersim/brokersim/partition/batchtest"
+)
+
+// The log remembers only batches of a producer that are not committed, and these are cut off after a compaction.
+func TestAProducersLastCommittedBatchStaysThoughItIsForgotten(t *testing.T) {
+	for name, lost := range map[string][]batchtest.Producer{
+		"five batches": {{Sequence: 2}, {Sequence: 3}, {Sequence: 4}, {Sequence: 5}, {Sequence: 6}},
+		"a new epoch":  {{Epoch: 1}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, _, err := partition.Open(vfs.NewMem(1), dir, partition.Config{SegmentBytes: 250, Compacted: true})
+			require.NoError(t, err)
+			defer l.Close()
+			write := func(key string, p *batchtest.Producer) {
+				records := []batchtest.Record{{Key: []byte(key), Value: []byte("x"), Timestamp: now.UnixMilli()}}
+				_, err := l.AppendAsLeader(batchtest.Spec{Producer: p, Records: records}.Bytes(), 0, now)
+				require.NoError(t, err)
+			}
+			write("a", &batchtest.Producer{})
+			write("b", &batchtest.Producer{Sequence: 1})
+			write("b", nil)
+			for _, p := range lost {
+				write("c", &p)
+			}
+			for range 3 {
+				write("d", nil)
+			}
+			done, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 3})
+			require.NoError(t, err)
+			require.EqualValues(t, 3, done.To)
+			_, err = l.Truncate(3)
+			require.NoError(t, err)
+			write("c", &batchtest.Producer{Sequence: 2})
+		})
+	}
+}
