@@ -186,6 +186,9 @@ func (s *fetchSession) update(req *kmsg.FetchRequest) {
 			p := s.want(s.key(t.Topic, t.TopicID, w.Partition))
 			p.offset, p.logStart = w.FetchOffset, w.LogStartOffset
 			p.maxBytes = int(max(0, w.PartitionMaxBytes))
+			if s.follower >= 0 && p.currentEpoch != w.CurrentLeaderEpoch {
+				p.toldHW, p.toldLogStart = -1, -1 // it ignores an answer that comes after its epoch has ended
+			}
 			p.currentEpoch, p.lastEpoch = w.CurrentLeaderEpoch, w.LastFetchedEpoch
 			p.named = true
 			s.push(p)

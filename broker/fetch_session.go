@@ -67,7 +67,7 @@ type fetchPartition struct {
 	lastEpoch    int32 // of the record before offset; -1: not said
 
 	// What the fetcher was told last; -1 after an error or a divergence, so that the end of that is
-	// news.
+	// news, and in a follower's next leader epoch.
 	toldHW, toldLogStart int64
 
 	name    string               // the topic's name, if it was ever known
