@@ -37,7 +37,7 @@ const keptTail = 512 << 10
 const keptAwaited = 8 << 20
 
 // spareLocked decides whether a busy tail does without b, its oldest block. Nobody tells a tail who reads it: it
-// expects as many readers as the blocks before had, and no longer expects one that has fallen too far behind.
+// expects as many readers as the blocks before had, and gives up on one that has fallen too far behind.
 func (t *tail) spareLocked(b *block, keep int) bool {
 	if keep > 0 && b.readers < t.readers {
 		keep = keptAwaited
