@@ -49,6 +49,7 @@ func (n *Node) submit(ctx context.Context, data []byte) (state.Result, error) {
 	r := n.raft.Load()
 	number, applied := n.submissions.begin(r.CurrentTerm())
 	defer n.submissions.end(number)
+	defer n.transport.Expect()()
 	r.ApplyLog(raft.Log{Data: data, Extensions: receipt(n.cfg.ID, number)}, 0)
 	select {
 	case result := <-applied:

@@ -5,7 +5,7 @@
 // its size, and so repeats a large one for ever on a slow link. And it does not join its goroutines.
 //
 // A connection has one request at a time. transport.go asks, serve.go answers, conn.go has the frames, and
-// messages.go what is in them.
+// messages.go what is in them. lull.go holds back what a follower knows already.
 package raftnet
 
 import (
@@ -42,14 +42,32 @@ type Transport struct {
 
 	mu       sync.Mutex
 	conns    map[*conn]bool // all that are open; nil once closed
-	idle     map[raft.ServerAddress][]*conn
-	progress map[raft.ServerAddress]Progress
+	peers    map[raft.ServerAddress]*peer
+	expected int // entries: see Expect
+}
+
+// A peer is a node that this one asks. Transport.mu guards all but its address.
+type peer struct {
+	addr     string
+	idle     []*conn
+	progress Progress
+	lull     lull
+}
+
+func (t *Transport) peer(addr raft.ServerAddress) *peer {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := t.peers[addr]
+	if p == nil {
+		p = &peer{addr: string(addr)}
+		t.peers[addr] = p
+	}
+	return p
 }
 
 // New returns a Transport that owns the listener.
 func New(cfg Config) *Transport {
-	t := &Transport{cfg: cfg, requests: make(chan raft.RPC), conns: map[*conn]bool{}, idle: map[raft.ServerAddress][]*conn{}}
-	t.progress = map[raft.ServerAddress]Progress{}
+	t := &Transport{cfg: cfg, requests: make(chan raft.RPC), conns: map[*conn]bool{}, peers: map[raft.ServerAddress]*peer{}}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.serving.Go(t.accept)
 	return t
@@ -89,11 +107,16 @@ func (*Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft
 // waiting for as long as it had been away. So it is tried again here, for as long as this node leads in
 // the request's term. Heartbeats are repeated by Raft itself, often enough.
 func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	for pause := t.cfg.Timeout / 64; ; pause = min(2*pause, t.cfg.Timeout/2) {
-		err := t.ask(to, appendEntries, req, resp, nil)
-		if err == nil && resp.Success && !isHeartbeat(req) {
-			t.accepted(to, req)
+	p := t.peer(to)
+	if !isHeartbeat(req) {
+		if err := t.awaitNews(p, req); err != nil {
+			return err
 		}
+	}
+	for pause := t.cfg.Timeout / 64; ; pause = min(2*pause, t.cfg.Timeout/2) {
+		sent := time.Now()
+		err := t.ask(p, appendEntries, req, resp, nil)
+		t.learn(p, req, sent, err == nil && resp.Success)
 		if err == nil || isHeartbeat(req) || !t.cfg.Leads(req.Term) || clock.Sleep(t.ctx, pause) != nil {
 			return err
 		}
@@ -102,26 +125,26 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, req *r
 
 // RequestVote implements [raft.Transport].
 func (t *Transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.ask(to, requestVote, req, resp, nil)
+	return t.ask(t.peer(to), requestVote, req, resp, nil)
 }
 
 // RequestPreVote implements [raft.WithPreVote].
 func (t *Transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return t.ask(to, requestPreVote, req, resp, nil)
+	return t.ask(t.peer(to), requestPreVote, req, resp, nil)
 }
 
 // TimeoutNow implements [raft.Transport].
 func (t *Transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.ask(to, timeoutNow, req, resp, nil)
+	return t.ask(t.peer(to), timeoutNow, req, resp, nil)
 }
 
 // InstallSnapshot implements [raft.Transport].
 func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.ask(to, installSnapshot, req, resp, &io.LimitedReader{R: data, N: req.Size})
+	return t.ask(t.peer(to), installSnapshot, req, resp, &io.LimitedReader{R: data, N: req.Size})
 }
 
 // ask sends a request, with the bytes of a snapshot behind it if there is one, and reads the answer.
-func (t *Transport) ask(to raft.ServerAddress, k kind, req, resp any, snapshot *io.LimitedReader) error {
+func (t *Transport) ask(to *peer, k kind, req, resp any, snapshot *io.LimitedReader) error {
 	c, err := t.connTo(to)
 	if err != nil {
 		return err
@@ -140,18 +163,18 @@ func (t *Transport) ask(to raft.ServerAddress, k kind, req, resp any, snapshot *
 }
 
 // connTo returns a connection that nobody else uses.
-func (t *Transport) connTo(to raft.ServerAddress) (*conn, error) {
+func (t *Transport) connTo(to *peer) (*conn, error) {
 	t.mu.Lock()
-	if idle := t.idle[to]; len(idle) > 0 {
+	if idle := to.idle; len(idle) > 0 {
 		defer t.mu.Unlock()
-		t.idle[to] = idle[:len(idle)-1]
+		to.idle = idle[:len(idle)-1]
 		return idle[len(idle)-1], nil
 	}
 	t.mu.Unlock()
 	patience := 2 * t.cfg.Timeout
 	ctx, cancel := context.WithTimeout(t.ctx, patience)
 	defer cancel()
-	nc, err := t.cfg.Dial(ctx, "tcp", string(to))
+	nc, err := t.cfg.Dial(ctx, "tcp", to.addr)
 	if err != nil {
 		return nil, err
 	}
@@ -159,14 +182,14 @@ func (t *Transport) connTo(to raft.ServerAddress) (*conn, error) {
 }
 
 // keep keeps a connection for the next request, unless there are enough.
-func (t *Transport) keep(to raft.ServerAddress, c *conn) bool {
+func (t *Transport) keep(to *peer, c *conn) bool {
 	const enough = 3
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.idle[to]) >= enough {
+	if len(to.idle) >= enough {
 		return false
 	}
-	t.idle[to] = append(t.idle[to], c)
+	to.idle = append(to.idle, c)
 	return true
 }
 
