@@ -18,7 +18,8 @@ type Log struct {
 	wanted atomic.Pointer[map[Kind]interest]
 
 	mu           sync.Mutex
-	ring         []Event // once the ring is full, the event with Seq s is at (s-1) % cap
+	ring         []Event // once the ring is full, the event with Seq s is at (s-1) % capacity
+	capacity     int     // to which the ring grows
 	last         uint64  // Seq of the newest event; 0 while there is none
 	offset       int64   // the newest metadata offset passed to EmitAt
 	keys         map[Key]uint64
@@ -35,7 +36,7 @@ func frequent(kind Kind) bool { return kind == HWAdvanced }
 
 // NewLog returns a Log that keeps the newest capacity events.
 func NewLog(capacity int) *Log {
-	return &Log{ring: make([]Event, 0, max(1, capacity)), offset: -1, keys: map[Key]uint64{}, recordedOnce: map[Key]bool{}}
+	return &Log{capacity: max(1, capacity), offset: -1, keys: map[Key]uint64{}, recordedOnce: map[Key]bool{}}
 }
 
 // Emit records events and wakes readers. It sets Time where that is zero.
@@ -100,7 +101,7 @@ func (l *Log) recordLocked(e Event) {
 	}
 	l.last++
 	e.Seq = l.last
-	if len(l.ring) < cap(l.ring) {
+	if len(l.ring) < l.capacity {
 		l.ring = append(l.ring, e)
 	} else {
 		l.ring[(e.Seq-1)%uint64(len(l.ring))] = e
@@ -119,7 +120,7 @@ func (l *Log) recordLocked(e Event) {
 // forgetLocked drops the keys of events that have left the ring, once there are twice as many keys
 // as the ring holds events. A cause that nobody can look up is of no use.
 func (l *Log) forgetLocked() {
-	if len(l.keys) < 2*cap(l.ring) {
+	if len(l.keys) < 2*l.capacity {
 		return
 	}
 	oldest := l.oldestLocked()
@@ -268,7 +269,7 @@ func (l *Log) after(seq uint64) ([]Event, <-chan struct{}) {
 	return batch, nil
 }
 
-func (l *Log) atLocked(seq uint64) Event { return l.ring[(seq-1)%uint64(cap(l.ring))] }
+func (l *Log) atLocked(seq uint64) Event { return l.ring[(seq-1)%uint64(l.capacity)] }
 
 // Newest returns up to n of the newest events, oldest first.
 func (l *Log) Newest(n int) []Event {
