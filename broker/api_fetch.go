@@ -5,7 +5,8 @@ package broker
 //
 // A fetch is answered when MinBytes are there, when a partition has an error or diverges, or after
 // MaxWait. If there is no partition to read, neither in the request nor in its session, it is
-// answered at once: a Java consumer that closes ends its session with such a fetch.
+// answered at once: a Java consumer that closes ends its session with such a fetch. That of an idle follower
+// may stand for several (fetch_standing.go).
 //
 // MaxBytes and each partition's limit hold (KIP-74), but the first batch of an answer is always
 // whole, however large it is. So are all others, except that a strict cluster cuts off the last one
@@ -97,6 +98,9 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 	maxWait := min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
 	if follower >= 0 {
 		f.hurry = r.Conn.Behind()
+		if wire.Standing(req) {
+			f.standing = standing{r.Conn, time.Now().Add(standsFor)}
+		}
 		if !session.filled {
 			f.patience = min(maxWait, server.cfg.config().ReplicaLagTimeMax/4)
 		}

@@ -31,6 +31,7 @@ type fetch struct {
 	followerEpoch int64
 	hurry         <-chan struct{} // the follower has more to ask; nil for clients
 	patience      time.Duration   // how much longer it makes way for wideAppends
+	standing      standing
 
 	looks  int
 	looked []*fetchPartition // the partitions that the answer may have, in the order of the queue
@@ -87,6 +88,10 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 		case <-f.hurry:
 			return
 		case <-timer.C:
+			if wait, ok := f.repeats(time.Now()); ok {
+				timer.Reset(wait)
+				continue
+			}
 			if f.session.follower >= 0 && f.server.cfg.config().NearestReplica {
 				f.lookAgain() // its readers wait for the high watermark, whose moves wake no follower
 			}

@@ -171,6 +171,9 @@ func (p *peer) ask(id, epoch int32, req replication.FetchRequest) {
 	out.SessionID, out.SessionEpoch = id, epoch
 	out.MaxWaitMillis = int32(req.MaxWait.Milliseconds())
 	out.MinBytes, out.MaxBytes = int32(req.MinBytes), int32(req.MaxBytes)
+	if req.Standing {
+		wire.MarkStanding(out)
+	}
 	for _, p := range req.Partitions {
 		if n := len(out.Topics); n == 0 || out.Topics[n-1].TopicID != p.ID.Topic {
 			t := kmsg.NewFetchRequestTopic()

@@ -35,6 +35,8 @@ type FetchRequest struct {
 	Full       bool
 	Partitions []FetchPartition            // those that are new or whose fields have changed
 	Forgotten  []metadata.TopicIDPartition // no longer wanted in the session; none if Full
+	// Standing says that the same request would follow an empty answer, unless Hurry is called.
+	Standing bool
 }
 
 // A FetchPartition is a follower's position in one partition.

@@ -144,6 +144,7 @@ func (f *Fetcher) request(now time.Time) FetchRequest {
 	f.asked = req.Partitions
 	req.Forgotten, f.gone = f.gone, nil
 	req.MaxWait = min(f.cfg.MaxWait, f.untilBackoffEnds(now))
+	req.Standing = len(req.Partitions)+len(req.Forgotten)+len(f.backoffs) == 0
 	return req
 }
 

@@ -97,6 +97,14 @@ func (c *conn) WriteSpans(spans []slab.Span) error {
 // fail. It saves a request the detour through another goroutine (BenchmarkExchange in bench).
 func (c *conn) TryWrite(b []byte) (ok bool) { return c.out.tryWrite(b) }
 
+// Undisturbed reports whether both ends run, and no fault or interceptor is in force between them. Then idle
+// followers can do with fewer fetches: a fifth off an idle hour (TestAnIdleHourIsCheap in bench).
+func (c *conn) Undisturbed() bool { return c.undisturbed() && c.peer.undisturbed() }
+
+func (c *conn) undisturbed() bool {
+	return c.out.link.shape.Load() == nil && !c.gate.Paused() && !c.gate.IsShut()
+}
+
 // Close ends both directions. The peer reads what was written and then EOF. If the incarnation has
 // ended, the peer learns nothing until Host.Kill or Host.Revive resets the connection. If it is
 // paused, the connection is closed when it goes on.

@@ -1,0 +1,24 @@
+package wire
+
+import "github.com/twmb/franz-go/pkg/kmsg"
+
+// tagStanding is a tagged field of Fetch without content, far from those of Kafka.
+const tagStanding = 10_005
+
+// MarkStanding has a follower's fetch say that an empty answer would only be followed by the same request.
+func MarkStanding(req *kmsg.FetchRequest) { req.UnknownTags.Set(tagStanding, nil) }
+
+// Standing reports whether a fetch says so.
+func Standing(req *kmsg.FetchRequest) (is bool) {
+	if req.UnknownTags.Len() > 0 {
+		req.UnknownTags.Each(func(tag uint32, _ []byte) { is = is || tag == tagStanding })
+	}
+	return is
+}
+
+// Undisturbed reports whether a round trip would now take no time and be seen by nobody. Only a simulated
+// connection can know that.
+func (c *Conn) Undisturbed() bool {
+	nc, ok := c.nc.(interface{ Undisturbed() bool })
+	return ok && nc.Undisturbed()
+}
