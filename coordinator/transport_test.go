@@ -44,3 +44,21 @@ func TestALargeEntryPassesASlowLink(t *testing.T) {
 		}
 	})
 }
+
+func TestALullDelaysNeitherAnEntryNorANodeThatIsBack(t *testing.T) {
+	bubble(t, 3, func(t *testing.T, r *rig) {
+		r.startAll()
+		n := r.active()
+		time.Sleep(10 * time.Second)
+		began := time.Now()
+		require.NoError(t, n.verify(t.Context()))
+		require.Zero(t, time.Since(began))
+
+		time.Sleep(10 * time.Second)
+		other := n.cfg.ID%3 + 1
+		r.kill(other)
+		r.start(other)
+		time.Sleep(2 * n.cfg.RaftTimeout)
+		require.Equal(t, n.raft.Load().AppliedIndex(), r.nodes[other].raft.Load().AppliedIndex())
+	})
+}
