@@ -195,8 +195,17 @@ func (f *fetch) look() {
 		if len(p.look.records) == 0 { // else it has been read for this answer
 			f.read(p)
 		}
+		if f.fullAt(p) {
+			break
+		}
 	}
 	f.looks++
+}
+
+// fullAt reports whether a follower's answer had no room left for p. A smaller batch might still fit, but to
+// look for one among thousands of partitions costs more than the next fetch.
+func (f *fetch) fullAt(p *fetchPartition) bool {
+	return p.look.starved && f.session.follower >= 0 && !f.full && f.ready && f.bytes > 0 && f.maxBytes-f.bytes < p.maxBytes
 }
 
 // read looks at one partition.

@@ -181,8 +181,12 @@ func (f *Fetcher) answered(ctx context.Context, ans *FetchedPartition) {
 		f.backOff(c, f.cfg.Backoff)
 		return
 	}
-	f.startsNotDurable = f.startsNotDurable || c.replica.startNotDurable()
 	f.lookAt(c)
+	if c.replica.startNotDurable() {
+		f.startsNotDurable = true
+	} else {
+		c.next, c.fresh = c.replica.position(f.cfg.Leader) // while the replica is in the cache
+	}
 }
 
 // broken deals with a request that got no answer. The next request must name everything again.

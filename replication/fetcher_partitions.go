@@ -13,6 +13,8 @@ type remoteCopy struct {
 	id        metadata.TopicIDPartition
 	replica   *Replica
 	sent      FetchPartition // what the leader was last told
+	next      FetchPartition // where the newest answer has left the replica
+	fresh     bool           // next is still to be sent
 	inSession bool           // the leader's session has the partition
 	looking   bool           // it is in Fetcher.look
 	until     time.Time      // when its backoff ends; zero if it does not back off
@@ -73,6 +75,7 @@ func (f *Fetcher) endBackoffs(now time.Time) {
 }
 
 func (f *Fetcher) lookAt(c *remoteCopy) {
+	c.fresh = false
 	if !c.looking && !c.removed {
 		c.looking = true
 		f.look = append(f.look, c)
@@ -124,7 +127,10 @@ func (f *Fetcher) request(now time.Time) FetchRequest {
 		if c.removed || !c.until.IsZero() {
 			continue
 		}
-		pos, ok := c.replica.position(f.cfg.Leader)
+		pos, ok := c.next, c.fresh
+		if !ok {
+			pos, ok = c.replica.position(f.cfg.Leader)
+		}
 		if !ok {
 			f.backOff(c, f.cfg.Backoff) // its role has not begun yet
 			continue

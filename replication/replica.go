@@ -66,7 +66,7 @@ func NewReplica(cfg ReplicaConfig) *Replica {
 	if cfg.Events == nil {
 		cfg.Events = event.Discard
 	}
-	r := &Replica{cfg: cfg, slot: make(slot, 1)}
+	r := &Replica{cfg: cfg}
 	r.leader = NewLeader(cfg.Self, cfg.ID)
 	r.follower.hw = min(max(cfg.HighWatermark, cfg.Log.LogStartOffset()), cfg.Log.LogEndOffset())
 	r.durableStart.Store(cfg.Log.LogStartOffset())
