@@ -22,7 +22,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -71,65 +70,10 @@ func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.Produce
 			synced()
 		}
 		if req.Acks != 1 {
-			awaitCommitted(ctx, results, deadline)
+			awaitProduced(ctx, r.Conn, results, deadline)
 		}
 		return b.produceResponse(r, req, results)
 	}}
-}
-
-// awaitSynced begins to wait for the syncs that are owed, each in a goroutine of its own: the
-// goroutine that waits for a sync may have to do it, and the sync must not wait until the
-// connection's earlier requests are answered. The function that awaitSynced returns joins these
-// goroutines; it is nil if no sync is owed.
-func awaitSynced(results []produced) (join func()) {
-	var waits *sync.WaitGroup
-	for i := range results {
-		p := &results[i]
-		if p.err != nil || !p.appended.SyncOwed() {
-			continue
-		}
-		if waits == nil {
-			waits = new(sync.WaitGroup)
-			join = waits.Wait
-		}
-		waits.Go(func() { p.err = p.replica.AwaitSynced(p.appended) })
-	}
-	return join
-}
-
-// committedAlready reports whether there is nothing to wait for. If so, results have the outcome.
-func committedAlready(results []produced) bool {
-	for i := range results {
-		p := &results[i]
-		if p.err != nil {
-			continue
-		}
-		var ended bool
-		if ended, p.err = p.replica.CommittedAlready(p.appended); !ended {
-			return false
-		}
-	}
-	return true
-}
-
-// awaitCommitted waits until everything that was appended is committed, or until the deadline.
-func awaitCommitted(ctx context.Context, results []produced, deadline time.Time) {
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	if len(results) > 1 {
-		waits := replication.NewCommitWaitGroup()
-		for i := range results {
-			if p := &results[i]; p.err == nil {
-				waits.Add(p.replica, p.appended)
-			}
-		}
-		waits.Wait(ctx)
-	}
-	for i := range results {
-		if p := &results[i]; p.err == nil {
-			p.err = p.replica.AwaitCommitted(ctx, p.appended)
-		}
-	}
 }
 
 // appendAll appends every batch of req. It reports whether any was appended, so that there is

@@ -42,7 +42,9 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 	if synced := awaitSynced(results); synced != nil {
 		synced()
 	}
-	awaitCommitted(ctx, results, time.Now().Add(shards.CommitTimeout))
+	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(shards.CommitTimeout))
+	defer cancel()
+	awaitCommitted(ctx, results)
 	return markersResponse(req, results)
 }
 
