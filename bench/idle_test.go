@@ -3,6 +3,7 @@ package bench
 import (
 	"fmt"
 	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 )
 
 // TestAnIdleHourIsCheap measures the processor time of a simulated hour, on one processor, beside that of bare
-// timers, messages and frames. It is a test because a benchmark can have no virtual time.
+// timers. It is a test because a benchmark can have no virtual time.
 func TestAnIdleHourIsCheap(t *testing.T) {
 	testmain.OnlyWhole(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -27,12 +28,23 @@ func TestAnIdleHourIsCheap(t *testing.T) {
 		fmt.Printf("BenchmarkIdleHour/of=%s 1 %d ns/op\n", of, took)
 		return took
 	}
-	hour("frames", frames)
 	bare, took := hour("timers", timers), hour("cluster", idleCluster)
-	hour("messages", messages)
 	if !raceEnabled {
 		require.Less(t, took, max(4*time.Second, 12*bare), "with room for a busy machine")
 	}
+}
+
+// timers are twenty goroutines that wake ten times a second, for an hour.
+func timers(*testing.T) {
+	var all sync.WaitGroup
+	for range 20 {
+		all.Go(func() {
+			for end := time.Now().Add(time.Hour); time.Now().Before(end); {
+				time.Sleep(100 * time.Millisecond)
+			}
+		})
+	}
+	all.Wait()
 }
 
 // idleCluster is an hour of three brokers and three coordinator nodes, with a client that writes once a

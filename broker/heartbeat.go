@@ -19,7 +19,6 @@ import (
 func (s *session) beat(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	for {
 		select {
 		case <-ctx.Done():
@@ -31,7 +30,7 @@ func (s *session) beat(ctx context.Context) error {
 			}
 		}
 		sent := time.Now()
-		resp, err := s.channel.Do(ctx, s.heartbeat(req))
+		resp, err := s.channel.Do(ctx, s.heartbeat())
 		if err != nil {
 			return err
 		}
@@ -47,8 +46,9 @@ func (s *session) beat(ctx context.Context) error {
 	}
 }
 
-// heartbeat makes req the next one.
-func (s *session) heartbeat(req *kmsg.BrokerHeartbeatRequest) *kmsg.BrokerHeartbeatRequest {
+// heartbeat returns the next one. A node that was given up may still be reading the one before.
+func (s *session) heartbeat() *kmsg.BrokerHeartbeatRequest {
+	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 1
 	req.BrokerID = s.cfg.ID
 	req.BrokerEpoch = s.epoch.Load()

@@ -34,10 +34,10 @@ type peer struct {
 	epoch   func() int64 // this broker's
 	client  *wire.Client
 	session sessionBook
-	request kmsg.FetchRequest // the newest one; the next one reuses its memory
+	request *kmsg.FetchRequest // the newest one; the next one reuses its memory
 
 	// The newest answer, in borrowed memory, and its partitions.
-	newest     wire.ZeroCopyResponse
+	newest     wire.Fetched
 	partitions []replication.FetchedPartition
 }
 
@@ -61,7 +61,7 @@ func newPeer(cfg Config, leader int32, epoch func() int64, image func() *metadat
 	dial := func(ctx context.Context) (net.Conn, error) { return cfg.dialBroker(ctx, image(), leader) }
 	// A fetcher has one request under way at a time, and reads the answer itself.
 	client := wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: event.BrokerNode(cfg.ID), OneAtATime: true})
-	return &peer{self: cfg.ID, epoch: epoch, client: client}
+	return &peer{self: cfg.ID, epoch: epoch, client: client, request: new(kmsg.FetchRequest)}
 }
 
 // Fetch sends one request of the fetch session. The records of its answer stay
@@ -77,7 +77,7 @@ func (p *peer) Fetch(ctx context.Context, req replication.FetchRequest) (replica
 		req.MaxWait -= early.Truncate(time.Millisecond)
 	}
 	p.ask(id, epoch, req)
-	got, err := p.client.DoZeroCopy(ctx, &p.request, req.MaxWait+fetchPatience)
+	got, err := p.client.Fetch(ctx, p.request, req.MaxWait+fetchPatience)
 	if err == nil {
 		p.newest = got
 		var answer replication.FetchResponse
@@ -86,23 +86,20 @@ func (p *peer) Fetch(ctx context.Context, req replication.FetchRequest) (replica
 		}
 	}
 	p.session.lost()
+	p.request = new(kmsg.FetchRequest) // the leader may still be reading it
 	return replication.FetchResponse{}, err
 }
 
 // release lets the memory of the previous answer be used again.
 func (p *peer) release() {
 	p.newest.GiveBack()
-	p.newest = wire.ZeroCopyResponse{}
 	clear(p.partitions)
 	p.partitions = p.partitions[:0]
 }
 
 // answered returns what an answer says, and keeps the session up to date.
-func (p *peer) answered(got wire.ZeroCopyResponse) (replication.FetchResponse, error) {
-	r, ok := got.Response.(*kmsg.FetchResponse)
-	if !ok {
-		return replication.FetchResponse{}, fmt.Errorf("%w: %T answers a fetch", metadata.ErrUnknownServer, got.Response)
-	}
+func (p *peer) answered(got wire.Fetched) (replication.FetchResponse, error) {
+	r := got.Response
 	if err := wire.Err(r.ErrorCode); err != nil {
 		p.session.refused(err)
 		return replication.FetchResponse{}, err
@@ -163,7 +160,7 @@ func (s *sessionBook) lost() { s.epoch = 0 }
 
 // ask turns req into the request of a session.
 func (p *peer) ask(id, epoch int32, req replication.FetchRequest) {
-	out := &p.request
+	out := p.request
 	topics := out.Topics[:0]
 	*out = kmsg.NewFetchRequest()
 	out.Version, out.Topics = fetchVersion, topics

@@ -58,7 +58,7 @@ func TestSessionBook(t *testing.T) {
 
 func TestPeerTranslatesFetch(t *testing.T) {
 	orders, returns := newUUID(), newUUID()
-	p := peer{self: 2, epoch: func() int64 { return 31 }}
+	p := peer{request: new(kmsg.FetchRequest), self: 2, epoch: func() int64 { return 31 }}
 	p.ask(77, 3, replication.FetchRequest{Partitions: []replication.FetchPartition{ // nothing of this request may be left in the next one
 		{ID: metadata.TopicIDPartition{Topic: returns, Partition: 7}}, {ID: metadata.TopicIDPartition{Topic: returns, Partition: 8}},
 		{ID: metadata.TopicIDPartition{Topic: returns, Partition: 9}}, {ID: metadata.TopicIDPartition{Topic: orders, Partition: 9}},

@@ -8,7 +8,7 @@ import (
 
 // Virtual runs f in a bubble of virtual time, where a sleep takes only as long as the cluster needs
 // for its heartbeats and fetches meanwhile. An idle virtual hour of three brokers and three nodes takes
-// about a second and a half of processor time with GOMAXPROCS=1; see [docs/performance.md].
+// about a second of processor time with GOMAXPROCS=1; see [docs/performance.md].
 //
 // A goroutine that is left at the end fails the test. After the test's clean-up a minute of virtual time
 // passes, in which the goroutines of clients that do not wait for them can end.

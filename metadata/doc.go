@@ -76,6 +76,7 @@
 //
 //	stage, write, sync     a batch gets its place in the log; the file has it; it survives a power loss
 //	lend, give back        hand over shared memory without a copy (package slab), and part with it
+//	parcel                 a message between nodes that travels as a Go value, since no fault could meet it
 //	propose                a leader asks for another ISR; the metadata log says whether it came
 //	begin (a role)         what a replica does once nothing of its previous role is left to write
 //	request a tick         say that time alone may change something, so that Tick must look

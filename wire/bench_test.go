@@ -24,15 +24,14 @@ func BenchmarkRoundTrip(b *testing.B) {
 		return resp
 	}
 	lent := [][]slab.Span{{slab.Of(records).Span(0, len(records))}}
+	req := &kmsg.FetchRequest{Version: 12}
 	for name, c := range map[string]struct {
-		req    kmsg.Request
 		serial bool
 		reply  func() Reply
 	}{
-		"api=Metadata":           {ask("orders"), false, func() Reply { return Reply{Response: kmsg.NewPtrMetadataResponse()} }},
-		"api=Fetch/64KiB":        {&kmsg.FetchRequest{Version: 12}, false, func() Reply { return Reply{Response: fetched(records)} }},
-		"api=Fetch/64KiB/copied": {&kmsg.FetchRequest{Version: 12}, true, func() Reply { return Reply{Response: fetched(records)} }},
-		"api=Fetch/64KiB/lent":   {&kmsg.FetchRequest{Version: 12}, true, func() Reply { return Reply{Response: fetched(nil), Records: lent} }},
+		"api=Fetch/64KiB":        {false, func() Reply { return Reply{Response: fetched(records)} }},
+		"api=Fetch/64KiB/copied": {true, func() Reply { return Reply{Response: fetched(records)} }},
+		"api=Fetch/64KiB/lent":   {true, func() Reply { return Reply{Response: fetched(nil), Records: lent} }},
 	} {
 		b.Run(name, func(b *testing.B) {
 			n := network.New(1)
@@ -50,7 +49,7 @@ func BenchmarkRoundTrip(b *testing.B) {
 			defer client.Close()
 			b.ReportAllocs()
 			for b.Loop() {
-				answer, err := client.DoZeroCopy(b.Context(), c.req, 0)
+				answer, err := client.Fetch(b.Context(), req, 0)
 				require.NoError(b, err)
 				answer.GiveBack()
 			}

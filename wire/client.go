@@ -59,11 +59,11 @@ func NewClient(cfg ClientConfig) *Client {
 // returns and the connection stays usable (but see ClientConfig.OneAtATime). For a produce request
 // with acks=0, Do returns a nil response at once.
 func (c *Client) Do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	conn, frame, err := c.exchange(ctx, req, 0, false)
-	if frame == nil {
+	conn, got, err := c.exchange(ctx, req, 0, false)
+	if got.frame == nil {
 		return nil, err
 	}
-	return conn.decode(req, *frame)
+	return conn.decode(req, *got.frame)
 }
 
 func (c *clientConn) decode(req kmsg.Request, frame []byte) (kmsg.Response, error) {
@@ -77,55 +77,46 @@ func (c *clientConn) decode(req kmsg.Request, frame []byte) (kmsg.Response, erro
 
 // DoWithin is Do for a client with one request at a time, and for a response without fields of bytes. It
 // fails with os.ErrDeadlineExceeded or context.DeadlineExceeded if that takes longer than within, or up to an
-// eighth longer. It costs no context and no frame (TestAnIdleHourIsCheap in bench).
+// eighth longer. It costs no context and no frame (TestAnIdleHourIsCheap in bench). req may travel as a parcel:
+// after an error the server may still be reading it, so the caller must never change it again.
 func (c *Client) DoWithin(ctx context.Context, req kmsg.Request, within time.Duration) (kmsg.Response, error) {
-	conn, frame, err := c.exchange(ctx, req, within, false)
-	if frame == nil {
-		return nil, err
+	reply, err := c.borrow(ctx, req, within)
+	if reply.Release != nil {
+		reply.Release()
 	}
-	defer giveBuffer(frame)
-	return conn.decode(req, *frame)
+	return reply.Response, err
 }
 
-// DoZeroCopy is Do for large responses. If the client is for one request at a time and its
-// connection lends the records of a fetch, they are not copied. Such a client also gives up a
-// connection on which the request takes longer than within, or up to an eighth longer; 0 means no
-// limit. It is a part of what package slab earns.
-func (c *Client) DoZeroCopy(ctx context.Context, req kmsg.Request, within time.Duration) (ZeroCopyResponse, error) {
-	_, isFetch := req.(*kmsg.FetchRequest)
-	conn, frame, err := c.exchange(ctx, req, within, isFetch)
-	if frame == nil {
-		return ZeroCopyResponse{}, err
+// borrow returns the reply to a request that has one, whether it has come as a parcel or in a frame.
+func (c *Client) borrow(ctx context.Context, req kmsg.Request, within time.Duration) (Reply, error) {
+	conn, got, err := c.exchange(ctx, req, within, true)
+	switch {
+	case err != nil:
+		return Reply{}, err
+	case got.parcel != nil:
+		return got.parcel.reply, nil
 	}
-	l := &conn.lent
-	if !c.cfg.OneAtATime {
-		l = new(lentParts)
-	}
-	b, err := l.decode(req, frame)
-	if err != nil {
-		conn.fail(err)
-	}
-	return b, err
+	resp, err := conn.decode(req, *got.frame)
+	return Reply{Response: resp, Release: func() { giveBuffer(got.frame) }}, err
 }
 
-// exchange sends a request and returns the frame of its answer, nil if the request has none. If
-// lend is set, lent bytes may be missing from the frame; they are in the connection's lentParts
-// then.
-func (c *Client) exchange(ctx context.Context, req kmsg.Request, within time.Duration, lend bool) (conn *clientConn, frame *[]byte, err error) {
+// exchange sends a request, as a parcel if it may and can, and returns its answer. That is empty if the request
+// has none.
+func (c *Client) exchange(ctx context.Context, req kmsg.Request, within time.Duration, asParcel bool) (conn *clientConn, got arrival, err error) {
 	if c.cfg.OneAtATime {
 		c.detachOldContext(ctx)
 	}
 	if conn, err = c.connected(ctx, within); err == nil {
 		if c.cfg.OneAtATime {
-			frame, err = conn.roundTripSerial(ctx, req, within, lend)
+			got, err = conn.roundTripSerial(ctx, req, within, asParcel)
 		} else {
-			frame, err = conn.roundTrip(ctx, req)
+			got.frame, err = conn.roundTrip(ctx, req)
 		}
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", keyName(req.Key()), err)
+		return nil, arrival{}, fmt.Errorf("%s: %w", keyName(req.Key()), err)
 	}
-	return conn, frame, nil
+	return conn, got, nil
 }
 
 // detachOldContext makes the connection independent of an earlier request's context, unless that is
@@ -188,7 +179,7 @@ func (c *Client) current() (*clientConn, error) {
 }
 
 func (c *Client) adopt(nc net.Conn) (*clientConn, error) {
-	conn := newClientConn(nc, c.cfg.ClientID, c.cfg.OneAtATime)
+	conn := newClientConn(nc, c.cfg.ClientID)
 	conn.hurry = &c.hurry
 	c.mu.Lock()
 	defer c.mu.Unlock()

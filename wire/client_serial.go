@@ -12,31 +12,30 @@ import (
 
 // roundTripSerial is roundTrip for a client with one request at a time: the caller also reads the
 // answer. The exchange fails if it takes longer than limit allows; within is 0 if there is no
-// limit. If lend is set, lent bytes may be missing from the frame; they are in the connection's
-// lentParts then.
-func (c *clientConn) roundTripSerial(ctx context.Context, req kmsg.Request, within time.Duration, lend bool) (*[]byte, error) {
+// limit.
+func (c *clientConn) roundTripSerial(ctx context.Context, req kmsg.Request, within time.Duration, asParcel bool) (arrival, error) {
 	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+		return arrival{}, context.Cause(ctx)
 	}
 	c.closeOnDoneOf(ctx)
 	err := c.limit(within)
-	var frame *[]byte
+	var got arrival
 	if err == nil {
-		frame, err = c.exchange(req, lend)
+		got, err = c.exchange(req, asParcel)
 	}
 	if err != nil {
 		c.fail(err)
 	}
 	ended := ctx.Err() != nil
 	if !ended && !c.broken() { // if broken, perhaps by Close, the frame may be what the server answers a client that has gone
-		return frame, nil
+		return got, nil
 	}
 	c.detachContext()
-	giveBuffer(frame)
+	giveBuffer(got.frame)
 	if ended {
-		return nil, context.Cause(ctx)
+		return arrival{}, context.Cause(ctx)
 	}
-	return nil, c.err
+	return arrival{}, c.err
 }
 
 // limit makes the connection fail if the exchange that begins now takes longer than within, or up
@@ -87,26 +86,35 @@ func (c *clientConn) detachContext() {
 	c.onDone = closeOnDone{}
 }
 
-func (c *clientConn) exchange(req kmsg.Request, lend bool) (frame *[]byte, err error) {
-	c.lent.reset()
-	id := c.nextID
+func (c *clientConn) exchange(req kmsg.Request, asParcel bool) (got arrival, err error) {
+	h := Header{CorrelationID: c.nextID, ClientID: c.clientID}
 	c.nextID++
-	c.asked = AppendRequest(c.asked[:0], Header{CorrelationID: id, ClientID: c.clientID}, req)
-	_, err = c.nc.Write(c.asked)
-	if cap(c.asked) > keptBuffer {
-		c.asked = nil
-	}
-	if err != nil || silent(req) {
-		return nil, err
+	if asParcel = asParcel && c.sendParcel(h, req); !asParcel {
+		if err := c.write(h, req); err != nil || silent(req) {
+			return got, err
+		}
 	}
 	c.hurry.waits.Store(true)
 	defer c.hurry.waits.Store(false)
 	c.hurryUp()
-	if r, ok := c.reader.(*spanFrameReader); ok && lend {
-		frame, err = c.lent.read(r, maxResponseBytes, &c.head)
-	} else {
-		frame, err = readFrame(c.reader, maxResponseBytes, &c.head)
+	if asParcel && c.carrier.AwaitParcel() != nil {
+		return arrival{parcel: &c.parcel}, nil
 	}
+	got.frame, err = c.readAnswer(h.CorrelationID)
+	return got, err
+}
+
+func (c *clientConn) write(h Header, req kmsg.Request) error {
+	c.asked = AppendRequest(c.asked[:0], h, req)
+	_, err := c.nc.Write(c.asked)
+	if cap(c.asked) > keptBuffer {
+		c.asked = nil
+	}
+	return err
+}
+
+func (c *clientConn) readAnswer(id int32) (*[]byte, error) {
+	frame, err := readFrame(c.reader, maxResponseBytes, &c.head)
 	if err != nil {
 		return nil, err
 	}

@@ -200,11 +200,11 @@ func TestClientOneAtATime(t *testing.T) {
 		client.Disconnect()
 		good(dialled + 1)
 		began = time.Now()
-		_, err = client.DoZeroCopy(t.Context(), ask("never"), 7*time.Second)
+		_, err = client.DoWithin(t.Context(), ask("never"), 7*time.Second)
 		require.ErrorIs(t, err, os.ErrDeadlineExceeded)
 		require.Equal(t, 7*time.Second*9/8, time.Since(began), "an eighth later")
 		good(dialled + 2)
-		_, err = client.DoZeroCopy(t.Context(), ask("good"), time.Second)
+		_, err = client.DoWithin(t.Context(), ask("good"), time.Second)
 		require.NoError(t, err)
 		time.Sleep(time.Minute) // the deadline passes while no request is under way
 		good(dialled + 2)

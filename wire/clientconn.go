@@ -33,7 +33,8 @@ type clientConn struct {
 
 	// If there is one request at a time, these belong to its caller.
 	asked    []byte    // the newest request, encoded
-	lent     lentParts // what was lent for the newest answer
+	parcel   parcel    // or as it is
+	carrier  carrier   // nc, if it is one
 	deadline time.Time // that is set on nc; zero if none is
 	onDone   closeOnDone
 	hurry    *hurry // the client's
@@ -45,16 +46,12 @@ type clientConn struct {
 	abandoned int
 }
 
-// newClientConn takes over nc. If there is one request at a time (serial) and nc is a spanReader,
-// the reader is a spanFrameReader.
-func newClientConn(nc net.Conn, clientID string, serial bool) *clientConn {
+// newClientConn takes over nc.
+func newClientConn(nc net.Conn, clientID string) *clientConn {
 	c := &clientConn{nc: nc, clientID: &clientID, queue: make(chan *[]byte, queuedRequests),
 		done: make(chan struct{}), calls: make(map[int32]chan *[]byte)}
-	if from, ok := nc.(spanReader); ok && serial {
-		c.reader = &spanFrameReader{from: from}
-	} else {
-		c.reader = bufio.NewReaderSize(nc, readBuffer)
-	}
+	c.reader = bufio.NewReaderSize(nc, readBuffer)
+	c.carrier, _ = nc.(carrier)
 	return c
 }
 

@@ -25,9 +25,10 @@ const (
 
 // A Conn is a connection of a [Server].
 type Conn struct {
-	server *Server
-	nc     net.Conn
-	state  atomic.Value // stateBox
+	server  *Server
+	nc      net.Conn
+	carrier carrier      // nc, if it is one
+	state   atomic.Value // stateBox
 
 	life     context.Context // ends when this side closes the connection
 	end      context.CancelFunc
@@ -38,12 +39,11 @@ type Conn struct {
 	idle *idle
 
 	// Only for the goroutine that handles requests at the moment.
-	clientID   *string        // of the newest request
-	mutedUntil time.Time      // zero: not muted
-	request    *Request       // memory for the next one
-	fetch      *followerFetch // likewise; may be nil
+	clientID   *string   // of the newest request
+	mutedUntil time.Time // zero: not muted
+	request    *Request  // memory for the next one
 
-	frames     chan *[]byte  // that were read ahead
+	frames     chan arrival  // that were read ahead
 	queued     atomic.Int64  // frames that handleRequests has, or will have
 	behind     chan struct{} // one slot: see Behind
 	replies    chan pending
@@ -64,16 +64,19 @@ type draining struct {
 // A pending reply waits to be written.
 type pending struct {
 	Reply
-	header Header
-	frame  *[]byte // the request's memory
+	header  Header
+	arrival // the request's memory
 }
 
 type stateBox struct{ v any }
 
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{
-		server: s, nc: nc, frames: make(chan *[]byte, 1), request: new(Request), replies: make(chan pending, pendingReplies),
+		server: s, nc: nc, frames: make(chan arrival, 1), request: new(Request), replies: make(chan pending, pendingReplies),
 		behind: make(chan struct{}, 1), writeSlot: make(chan struct{}, 1), outOfOrder: make(chan struct{}, maxOutOfOrder), idle: newIdle(s),
+	}
+	if c.carrier, _ = nc.(carrier); c.carrier != nil {
+		c.carrier.AcceptParcels(c.acceptParcel)
 	}
 	c.life, c.end = context.WithCancel(s.ctx)
 	c.ctx, c.cancel = context.WithCancel(c.life)

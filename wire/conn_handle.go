@@ -16,7 +16,7 @@ func (c *Conn) handleRequests() {
 		c.nc.SetWriteDeadline(time.Now().Add(drainTime))
 		close(c.replies)
 	}()
-	for frame := range c.frames {
+	for in := range c.frames {
 		c.awaitUnmuted()
 		select {
 		case <-c.behind: // it may stand for this request, which came before the last one was quite done
@@ -25,7 +25,7 @@ func (c *Conn) handleRequests() {
 		if c.queued.Load() > 1 {
 			c.tellBehind()
 		}
-		if last := c.begin(frame); last {
+		if last := c.begin(in); last {
 			return
 		}
 		c.queued.Add(-1)
@@ -34,17 +34,23 @@ func (c *Conn) handleRequests() {
 
 // begin passes a request to the handler and sees to it that the reply is written. last is true if
 // no further request is to be begun.
-func (c *Conn) begin(frame *[]byte) (last bool) {
+func (c *Conn) begin(in arrival) (last bool) {
 	ctx := c.ctx
 	if ctx.Err() != nil {
 		p := c.draining.Load()
 		if p == nil || p.ctx.Err() != nil {
-			giveBuffer(frame)
+			giveBuffer(in.frame)
 			return false
 		}
 		ctx = p.ctx
 	}
-	p := c.handle(ctx, frame)
+	var p pending
+	if in.parcel != nil {
+		*c.request = Request{Header: in.parcel.header, Body: in.parcel.request, Conn: c}
+		p = pending{c.server.cfg.Handler.Handle(ctx, c.request), in.parcel.header, in}
+	} else {
+		p = c.handle(ctx, in.frame)
+	}
 	if p.Mute > 0 {
 		c.mutedUntil = time.Now().Add(p.Mute)
 	}
@@ -52,7 +58,7 @@ func (c *Conn) begin(frame *[]byte) (last bool) {
 		c.finish(&p)         // no earlier reply is outstanding, so the writer is not needed
 		c.request.Body = nil // it may hold a large frame
 	} else {
-		c.request, c.fetch = new(Request), nil // the old ones are the reply's
+		c.request = new(Request) // the old one is the reply's
 		c.finishLater(p)
 	}
 	return p.Close
@@ -61,7 +67,7 @@ func (c *Conn) begin(frame *[]byte) (last bool) {
 // handle returns the reply to one frame. An error that has no answer closes the connection once all
 // earlier requests are answered.
 func (c *Conn) handle(ctx context.Context, frame *[]byte) pending {
-	p := pending{Reply: Reply{Close: true}, frame: frame}
+	p := pending{Reply: Reply{Close: true}, arrival: arrival{frame: frame}}
 	h, body, ok, err := parseHeader(*frame, c.clientID)
 	p.header, c.clientID = h, h.ClientID
 	if !ok {
@@ -84,7 +90,7 @@ func (c *Conn) handle(ctx context.Context, frame *[]byte) pending {
 		c.refuseBody(h, err)
 		return p
 	}
-	req, err := c.decode(h, body)
+	req, err := decodeBody(h, body)
 	if err != nil {
 		c.log(slog.LevelWarn, "malformed request", "error", err)
 		c.refuseBody(h, err)
@@ -93,19 +99,6 @@ func (c *Conn) handle(ctx context.Context, frame *[]byte) pending {
 	*c.request = Request{Header: h, Body: req, Conn: c, Size: len(*frame)}
 	p.Reply = c.server.cfg.Handler.Handle(ctx, c.request)
 	return p
-}
-
-// decode reads the body of a request.
-func (c *Conn) decode(h Header, body []byte) (kmsg.Request, error) {
-	if h.Key == kmsg.Fetch.Int16() && len(body) <= keptBuffer {
-		if c.fetch == nil {
-			c.fetch = new(followerFetch)
-		}
-		if c.fetch.decode(h.Version, body) {
-			return &c.fetch.request, nil
-		}
-	}
-	return decodeBody(h, body)
 }
 
 // unsupportedApiVersions returns the answer to an ApiVersions request in an unknown version: it is

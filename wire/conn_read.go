@@ -30,20 +30,25 @@ func (c *Conn) readAhead() {
 			return
 		}
 		if c.queued.Load() == 0 && !c.muted() && c.server.prompt(*frame) {
-			if last := c.begin(frame); last {
+			if last := c.begin(arrival{frame: frame}); last {
 				return
 			}
 			continue
 		}
-		if c.queued.Add(1) > 1 {
-			c.tellBehind()
-		}
+		c.countQueued()
 		select {
-		case c.frames <- frame:
+		case c.frames <- arrival{frame: frame}:
 		case <-c.life.Done():
 			giveBuffer(frame)
 			return
 		}
+	}
+}
+
+// countQueued is called before a request is queued for handleRequests.
+func (c *Conn) countQueued() {
+	if c.queued.Add(1) > 1 {
+		c.tellBehind()
 	}
 }
 

@@ -48,6 +48,8 @@ func (c *Conn) finish(p *pending) {
 			c.log(slog.LevelWarn, "no response", "api", keyName(p.header.Key))
 			c.end()
 		}
+	case c.sendBack(p, resp):
+		return
 	default:
 		c.write(p.header, resp, p.Records)
 	}

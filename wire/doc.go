@@ -11,8 +11,8 @@
 //
 // The package knows no API: handlers know what a request means, and kmsg knows the layout of
 // bodies. Only the frame and the two headers are encoded by hand, since kmsg has no parser for a
-// server; the response to Fetch, since kmsg would copy the records; and the usual fetch of a follower,
-// which every acknowledgement waits for.
+// server; the response to Fetch, since kmsg would copy the records; and the usual one to Produce, for
+// which kmsg uses reflection.
 //
 // # A frame
 //
@@ -45,9 +45,9 @@
 //   - What Kafka does not accept is not accepted, either, such as a null where the protocol has none:
 //     a client must not pass here and fail there.
 //   - The records of a fetch are not copied into the frame of their response: the frame is sent in
-//     pieces, with one call (response_frame.go). A memory connection lends the records that lie in shared
-//     memory, and a client for one request at a time does not copy those either (lent_parts.go,
-//     fetch_decode.go).
+//     pieces, with one call (response_frame.go).
+//   - The frequent requests between nodes are not encoded while no fault could meet them (parcel.go). The handler
+//     is the same. It must not change a request, and neither side may set a field that the version lacks.
 //   - The memory of a request and of its frame is reused: they are valid until the reply has been
 //     written (see [Request]).
 //   - Every goroutine belongs to a Server or a Client, whose Close joins it, even while a peer

@@ -11,10 +11,8 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// Responses to Fetch are encoded here, and decoded in fetch_decode.go, and not by kmsg, which would
-// copy the records into them and needs a second pass on both sides. That takes an eighth off the
-// time of an acknowledgement from three replicas (BenchmarkExchange in bench). The bytes are the
-// same in every version (TestPiecesAreTheFrame), except that unknown tags are left out, which no
+// Responses to Fetch are encoded here, and not by kmsg, which would copy the records into them. The bytes
+// are the same in every version (TestPiecesAreTheFrame), except that unknown tags are left out, which no
 // such response has.
 
 // lentFrom is the number of bytes of records from which on it pays to leave them where they are.
@@ -34,7 +32,7 @@ func (f *responseFrame) fetch(h Header, resp *kmsg.FetchResponse, records [][]sl
 	if records != nil && len(records) != partitions {
 		return fmt.Errorf("records of %d partitions, in a response of %d", len(records), partitions)
 	}
-	e := fetchEncoder{b: beginResponse(f.head[:0], h.CorrelationID, resp), version: resp.Version, flexible: resp.IsFlexible(),
+	e := fetchEncoder{encoder: encoder{beginResponse(f.head[:0], h.CorrelationID, resp), resp.IsFlexible()}, version: resp.Version,
 		gaps: f.gaps, lent: f.lent, lend: size >= lentFrom}
 	e.response(resp, records)
 	f.head, f.gaps, f.lent = e.b, e.gaps, e.lent
@@ -58,35 +56,11 @@ func partitionsOf(fetch *kmsg.FetchResponse) iter.Seq[*kmsg.FetchResponseTopicPa
 // A fetchEncoder appends a response to Fetch to b. If lend is set, it leaves the records out, and
 // notes where they belong.
 type fetchEncoder struct {
-	b        []byte
-	version  int16
-	flexible bool
-	lend     bool
-	lent     []slab.Span
-	gaps     []gap // in b; the spans are in lent
-}
-
-func (e *fetchEncoder) int16(v int16) { e.b = binary.BigEndian.AppendUint16(e.b, uint16(v)) }
-func (e *fetchEncoder) int32(v int32) { e.b = binary.BigEndian.AppendUint32(e.b, uint32(v)) }
-func (e *fetchEncoder) int64(v int64) { e.b = binary.BigEndian.AppendUint64(e.b, uint64(v)) }
-
-// length appends the length of a list or of bytes; that of null is -1.
-func (e *fetchEncoder) length(n int) { e.b = appendLength(e.b, n, e.flexible) }
-
-func (e *fetchEncoder) text(s string) {
-	if e.flexible {
-		e.length(len(s))
-	} else {
-		e.int16(int16(len(s)))
-	}
-	e.b = append(e.b, s...)
-}
-
-// noTags ends a structure that has no tagged fields.
-func (e *fetchEncoder) noTags() {
-	if e.flexible {
-		e.b = append(e.b, 0)
-	}
+	encoder
+	version int16
+	lend    bool
+	lent    []slab.Span
+	gaps    []gap // in b; the spans are in lent
 }
 
 func (e *fetchEncoder) response(r *kmsg.FetchResponse, records [][]slab.Span) {
@@ -163,7 +137,7 @@ func (e *fetchEncoder) records(spans []slab.Span) {
 	}
 	from := len(e.lent)
 	e.lent = append(e.lent, spans...)
-	e.gaps = append(e.gaps, gap{at: len(e.b), from: from, to: len(e.lent), size: size})
+	e.gaps = append(e.gaps, gap{at: len(e.b), from: from, to: len(e.lent)})
 }
 
 // ownRecords appends records that the response itself has.

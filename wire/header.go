@@ -107,11 +107,6 @@ func AppendRequest(dst []byte, h Header, req kmsg.Request) []byte {
 	if req.IsFlexible() {
 		dst = append(dst, 0)
 	}
-	if fetch, ok := req.(*kmsg.FetchRequest); ok {
-		if b, ok := appendFollowerFetch(dst, fetch); ok {
-			return seal(b, start)
-		}
-	}
 	return seal(req.AppendTo(dst), start)
 }
 
@@ -119,7 +114,13 @@ func AppendRequest(dst []byte, h Header, req kmsg.Request) []byte {
 // is set on it.
 func AppendResponse(dst []byte, correlationID int32, resp kmsg.Response) []byte {
 	start := len(dst)
-	return seal(resp.AppendTo(beginResponse(dst, correlationID, resp)), start)
+	dst = beginResponse(dst, correlationID, resp)
+	if produced, ok := resp.(*kmsg.ProduceResponse); ok {
+		if b, ok := appendAcks(dst, produced); ok {
+			return seal(b, start)
+		}
+	}
+	return seal(resp.AppendTo(dst), start)
 }
 
 // beginResponse appends the header of a response, after room for the length of the frame.

@@ -109,3 +109,23 @@ func TestPromptRequestsAndTheEnd(t *testing.T) {
 		})
 	})
 }
+
+func TestARequestThatWaitsKeepsItsMemory(t *testing.T) {
+	inBubble(t, ServerConfig{Handler: HandlerFunc(func(_ context.Context, r *Request) Reply {
+		return Reply{Later: func() kmsg.Response {
+			time.Sleep(time.Second)
+			return &kmsg.FetchResponse{SessionID: r.Body.(*kmsg.FetchRequest).SessionID}
+		}}
+	})}, func(r *rig) {
+		nc, req := r.raw(), &kmsg.FetchRequest{Version: 18}
+		for i := range int32(3) {
+			req.SessionID = i
+			r.send(nc, i, req)
+		}
+		for i := range int32(3) {
+			resp := &kmsg.FetchResponse{Version: req.Version}
+			r.receive(nc, resp)
+			require.Equal(t, i, resp.SessionID)
+		}
+	})
+}

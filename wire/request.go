@@ -16,7 +16,7 @@ type Request struct {
 	Header
 	Body kmsg.Request
 	Conn *Conn
-	Size int // of the frame, in bytes
+	Size int // of the frame, in bytes; 0 for a parcel
 }
 
 // A Reply is what a handler returns. The replies of a connection are written in the order of its
@@ -51,8 +51,8 @@ type Reply struct {
 	// Close closes the connection once this reply and all earlier ones are written.
 	Close bool
 
-	// Release, if set, is called exactly once, when the response has been written or never will be.
-	// It can give buffers back.
+	// Release, if set, is called once, when the response has been written or never will be.
+	// It can give buffers back. For a parcel it is the client that calls it, or nobody if that has gone.
 	Release func()
 }
 

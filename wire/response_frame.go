@@ -17,8 +17,11 @@ type responseFrame struct {
 	gaps    []gap       // where that belongs
 	lent    []slab.Span // what belongs there
 	pieces  []slab.Span
-	buffers net.Buffers // the pieces, for connections that do not take spans
+	buffers net.Buffers // the pieces, as a connection takes them
 }
+
+// A gap is a place in a frame whose bytes are missing: they are in the spans [from, to).
+type gap struct{ at, from, to int }
 
 // responseFrames holds those that are not in use.
 var responseFrames = sync.Pool{New: func() any { return new(responseFrame) }}
@@ -63,12 +66,6 @@ func appendLength(dst []byte, n int, flexible bool) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(n))
 }
 
-// A spansWriter is a connection that takes a message in spans and sends it as one: a part of what
-// package slab earns. The spans belong to it then.
-type spansWriter interface {
-	WriteSpans(spans []slab.Span) error
-}
-
 // A buffersWriter is a connection that takes a message in pieces and sends it as one. Copying the
 // pieces together would cost up to 17 % (BenchmarkProduce in bench).
 type buffersWriter interface {
@@ -77,9 +74,6 @@ type buffersWriter interface {
 
 // send writes the frame, with one call if the connection supports that.
 func (f *responseFrame) send(nc net.Conn) error {
-	if nc, ok := nc.(spansWriter); ok && len(f.pieces) > 1 {
-		return nc.WriteSpans(f.pieces)
-	}
 	defer f.giveBack()
 	if len(f.pieces) > 1 {
 		if nc, ok := nc.(buffersWriter); ok {

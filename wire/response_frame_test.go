@@ -2,9 +2,12 @@ package wire
 
 import (
 	"bytes"
+	"context"
+	"io"
 	"math/rand/v2"
 	"net"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -129,14 +132,6 @@ func (s *pieceSink) WriteBuffers(pieces net.Buffers) error {
 	return err
 }
 
-type spanSink struct{ pieceSink }
-
-func (s *spanSink) WriteSpans(spans []slab.Span) error {
-	s.calls++
-	s.got.Write(slab.AppendTo(nil, spans))
-	return nil
-}
-
 func TestAFrameIsSentAsTheConnectionLikes(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	l := new(responseFrame)
@@ -144,17 +139,15 @@ func TestAFrameIsSentAsTheConnectionLikes(t *testing.T) {
 		resp := fetched(rng)
 		resp.Version = 12
 		want := AppendResponse(nil, 1, resp)
-		plain, pieces, spans := new(sink), new(pieceSink), new(spanSink)
-		for _, nc := range []net.Conn{plain, pieces, spans} {
+		plain, pieces := new(sink), new(pieceSink)
+		for _, nc := range []net.Conn{plain, pieces} {
 			require.NoError(t, l.write(Header{Key: 1, Version: 12, CorrelationID: 1}, resp, nil))
 			require.NoError(t, l.send(nc))
 		}
 		require.Equal(t, want, plain.got.Bytes())
 		require.Equal(t, want, pieces.got.Bytes())
-		require.Equal(t, want, spans.got.Bytes())
 		require.Equal(t, len(l.pieces), plain.calls)
 		require.Equal(t, 1, pieces.calls)
-		require.Equal(t, 1, spans.calls)
 	}
 }
 
@@ -239,4 +232,39 @@ func TestNoRecordsAreNotNull(t *testing.T) {
 		require.NoError(t, err)
 		require.NotNil(t, got.Topics[0].Partitions[0].RecordBatches, "version %d", version)
 	}
+}
+
+func TestRecordsThatAreSentAreGivenBack(t *testing.T) {
+	var free atomic.Int32
+	s := slab.Reused(5_000, func() { free.Add(1) })
+	for _, to := range []net.Conn{&sink{}, &pieceSink{}} {
+		l := takeResponseFrame()
+		for _, size := range []int{5_000, lentFrom - 1} { // the smaller records are copied into the frame
+			require.NoError(t, l.write(Header{Version: 12}, partitions(2), [][]slab.Span{{s.Span(0, size)}, nil}))
+			require.NoError(t, l.send(to))
+		}
+		giveResponseFrame(l)
+	}
+	s.Retire()
+	require.EqualValues(t, 1, free.Load())
+}
+
+// A handler may give the response later than the records. If it gives records for another number of
+// partitions than the response has, the connection is closed.
+func TestRecordsOfALaterReply(t *testing.T) {
+	s := slab.Borrow(make([]byte, 10_000))
+	partitionsSaid := 1
+	handler := HandlerFunc(func(_ context.Context, r *Request) Reply {
+		return Reply{Records: [][]slab.Span{{s}}, Later: func() kmsg.Response { return partitions(partitionsSaid) }}
+	})
+	inBubble(t, ServerConfig{Handler: handler, Versions: anyVersion}, func(r *rig) {
+		client := NewClient(ClientConfig{Dial: r.dial})
+		defer client.Close()
+		got, err := client.Fetch(r.t.Context(), &kmsg.FetchRequest{Version: 12}, 0)
+		require.NoError(r.t, err)
+		require.Equal(r.t, [][]slab.Span{{s}}, got.Records)
+		partitionsSaid = 2
+		_, err = client.Fetch(r.t.Context(), &kmsg.FetchRequest{Version: 12}, 0)
+		require.ErrorIs(r.t, err, io.ErrUnexpectedEOF)
+	})
 }

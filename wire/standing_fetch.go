@@ -15,10 +15,3 @@ func Standing(req *kmsg.FetchRequest) (is bool) {
 	}
 	return is
 }
-
-// Undisturbed reports whether a round trip would now take no time and be seen by nobody. Only a simulated
-// connection can know that.
-func (c *Conn) Undisturbed() bool {
-	nc, ok := c.nc.(interface{ Undisturbed() bool })
-	return ok && nc.Undisturbed()
-}

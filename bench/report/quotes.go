@@ -26,7 +26,6 @@ var quotes = map[string]quote{
 	"watch-many":       {figure{watch + "10000", "p50-ms"}, millis},
 	"idle-hour":        {figure{idleHour + "cluster", "ns/op"}, nanos},
 	"idle-timers":      times("ns/op", idleHour, "cluster", "timers"),
-	"idle-frames":      times("ns/op", idleHour, "frames", "timers"),
 	"idle-core":        {figure{"IdleCluster", "%core"}, with("%")},
 	"many-created":     {figure{many + "10000", "create-ms"}, millis},
 	"many-rate":        times("records/s", many, "10000", "10"),

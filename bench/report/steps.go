@@ -52,6 +52,7 @@ var steps = []step{
 	{"produce-sizes", beside, "Produce$/record=(100B|128KiB)$", "1x"},
 	{"replicated", beside, "ProduceReplicated$/record=1KiB", "1x"},
 	{"ack", beside, "Ack$/on=.*/net=tcp", "1x"},
+	{"ack", beside, "AckInTurns$/system=brokersim-rf3", "1x"},
 	{"ack", beside, "EndToEnd$/on=memory", "1x"},
 	{"transactions", alone, "Transactions$/version=2", "500x"},
 	{"transactions", beside, "Transactions$/record=.*/on=memory", "1x"},

@@ -73,6 +73,7 @@ var targets = []target{
 	ratio(clients, "the same, new heap", "records/s", inMemory+"new/system=brokersim-rf3", inMemory+"new/system=kfake", 1.7),
 	atMost(clients, "one record at a time, RF 1: p50", "p50-us", acks+"brokersim-rf1", acks+"kfake", 0.9).within(acks + "nothing"),
 	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).within(acks + "nothing-fetched"),
+	limit(clients, "the same, in turns of a hundred records", "x-kfake", "AckInTurns/system=brokersim-rf3", 1.4),
 	limit(clients, "one record at a time, RF 3: p99, in µs", "p99-us", acks+"brokersim-rf3", 1000),
 
 	ratio(others, "1 KiB records, memory, beside NATS JetStream", "records/s", rivals+"memory/system=brokersim-rf3", rivals+"memory/system=nats-r3", 8),
@@ -103,7 +104,7 @@ var targets = []target{
 	ratio(reading, "the same through Fetch over TCP", "MB/s", "Fetch/cache=cold/as=fetch", "Fetch/cache=cold/as=limit", 0.7).within("Fetch/cache=cold/as=plain"),
 	atMost(reading, "from produce to poll, RF 3, memory: p50 beside kfake", "p50-us", "EndToEnd/on=memory/net=tcp/system=brokersim-rf3", "EndToEnd/on=memory/net=tcp/system=kfake", 1.5),
 
-	atMost(idle, "a virtual hour beside one of bare timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3).within(idleHour + "frames"),
+	atMost(idle, "a virtual hour beside one of bare timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3),
 	limit(idle, "in real time, in % of one core", "%core", "IdleCluster", 0.72),
 
 	limit(watches, "3 partitions, in ms", "p50-ms", watch+"3", 50),

@@ -3,8 +3,6 @@ package network
 import (
 	"sync"
 	"time"
-
-	"github.com/brokersim/brokersim/internal/slab"
 )
 
 // Bytes under way are kept in chunks of two sizes, which are reused: touching fresh memory for the
@@ -20,13 +18,11 @@ var (
 )
 
 // A chunk is a stretch of bytes on its way, or the end of the stream. Bytes that are neither
-// delayed nor held may share a chunk with those before them. Bytes that were lent have chunks of
-// their own.
+// delayed nor held may share a chunk with those before them.
 type chunk struct {
-	buf  []byte    // of one of the two sizes, or what was lent; nil for the end of the stream
-	lent slab.Span // the span that buf belongs to if it was lent; nobody may change it
-	r, w int       // buf[r:w] is still to be read
-	end  error     // io.EOF or ECONNRESET; nothing follows
+	buf  []byte // of one of the two sizes; nil for the end of the stream
+	r, w int    // buf[r:w] is still to be read
+	end  error  // io.EOF or ECONNRESET; nothing follows
 
 	hold
 	transit *transit // through the link's bandwidth and latency; nil: it arrives at once
@@ -47,19 +43,12 @@ func newChunk(want int) chunk {
 	return chunk{buf: largeChunks.Get().(*[largeChunk]byte)[:]}
 }
 
-// untouched reports whether the chunk was lent and nothing of it has been read.
-func (c *chunk) untouched() bool { return c.lent.Shared() && c.r == 0 }
-
-// recycle gives the memory back to its pool or, if it was lent and has been copied, to its lender.
-// The chunk may not be used afterwards.
+// recycle gives the memory back to its pool. The chunk may not be used afterwards.
 func (c *chunk) recycle() {
-	switch {
-	case c.lent.Shared():
-		c.lent.GiveBack()
-		c.lent = slab.Span{}
-	case len(c.buf) == smallChunk:
+	switch len(c.buf) {
+	case smallChunk:
 		smallChunks.Put((*[smallChunk]byte)(c.buf))
-	case len(c.buf) == largeChunk:
+	case largeChunk:
 		largeChunks.Put((*[largeChunk]byte)(c.buf))
 	}
 	c.buf = nil

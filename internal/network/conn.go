@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/gate"
-	"github.com/brokersim/brokersim/internal/slab"
 )
 
 // A conn is one end of a memory connection.
@@ -47,23 +46,10 @@ func (c *conn) setGate(g *gate.Gate) {
 // Read implements [net.Conn].
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.in.read(b)
-	return n, c.readError(err)
-}
-
-// ReadSpan is like Read, except for memory that the peer has lent. If a lent chunk comes next and
-// none of it has been read, ReadSpan returns it as s, without a copy, and n is 0; s then belongs to
-// the caller. Otherwise it copies bytes into b, at most up to the next such chunk, and s is empty.
-// It is a part of what package slab earns.
-func (c *conn) ReadSpan(b []byte) (n int, s slab.Span, err error) {
-	n, s, err = c.in.take(b, true)
-	return n, s, c.readError(err)
-}
-
-func (c *conn) readError(err error) error {
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = c.failed("read", err)
 	}
-	return err
+	return n, err
 }
 
 // Write implements [net.Conn].
@@ -84,26 +70,9 @@ func (c *conn) WriteBuffers(pieces net.Buffers) error {
 	return nil
 }
 
-// WriteSpans is WriteBuffers for spans, which it takes over. Shared spans may be lent to the peer:
-// they are not copied, and belong to the peer then. It is a part of what package slab earns.
-func (c *conn) WriteSpans(spans []slab.Span) error {
-	if err := c.out.writeSpans(spans); err != nil {
-		return c.failed("write", err)
-	}
-	return nil
-}
-
 // TryWrite writes all of b. It writes nothing and returns false if it would have to wait or would
 // fail. It saves a request the detour through another goroutine (BenchmarkExchange in bench).
 func (c *conn) TryWrite(b []byte) (ok bool) { return c.out.tryWrite(b) }
-
-// Undisturbed reports whether both ends run, and no fault or interceptor is in force between them. Then idle
-// followers can do with fewer fetches: a fifth off an idle hour (TestAnIdleHourIsCheap in bench).
-func (c *conn) Undisturbed() bool { return c.undisturbed() && c.peer.undisturbed() }
-
-func (c *conn) undisturbed() bool {
-	return c.out.link.shape.Load() == nil && !c.gate.Paused() && !c.gate.IsShut()
-}
 
 // Close ends both directions. The peer reads what was written and then EOF. If the incarnation has
 // ended, the peer learns nothing until Host.Kill or Host.Revive resets the connection. If it is

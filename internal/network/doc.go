@@ -29,9 +29,8 @@
 // incarnation not to be paused. The end of the stream and a reset are entries in the queue too, so
 // faults delay and hold them like bytes. A full pipe makes its writer wait.
 //
-// Chunks are copies, unless the writer has bytes that nobody changes (conn.WriteSpans). Such bytes
-// are lent: they travel in a chunk like any other, and a reader that asks for it (conn.ReadSpan)
-// gets the same memory, and has to give it back. Interceptors and real sockets copy.
+// While no fault, interceptor or pause concerns a memory connection, a request and its answer may cross it as
+// Go values instead (parcel.go). Each message is a parcel only if its bytes would have arrived at once.
 //
 // A real socket is used directly until a fault touches its links. From then on each of its
 // directions also goes through a pipe, with one goroutine between pipe and socket.
@@ -57,7 +56,7 @@
 //
 // # Where to start reading
 //
-// Read network.go and host.go for the types, pipe.go, pipe_write.go and lend.go for how bytes
+// Read network.go and host.go for the types, pipe.go and pipe_write.go for how bytes
 // travel, fault.go for the faults, scanner.go and exchange.go for interception, and tcpconn.go for
 // real sockets.
 package network

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/gate"
-	"github.com/brokersim/brokersim/internal/slab"
 )
 
 // pipeLimit is how many bytes may be under way before a writer has to wait.
@@ -31,6 +30,11 @@ type pipe struct {
 	queue    []chunk
 	head     int // queue[:head] has been read
 	size     int // bytes in the queue
+
+	// See parcel.go.
+	awaited  bool // a read waits
+	accept   func(any) bool
+	returned any // has arrived, and comes before the queue
 
 	unread   bool     // something was queued for which no reader was woken yet
 	writing  bool     // a write is under way; others wait, so that writes do not mix
@@ -58,40 +62,34 @@ func newPipe(l, back *link) *pipe {
 
 // read waits for bytes and copies as many as have arrived and fit into b.
 func (p *pipe) read(b []byte) (int, error) {
-	n, _, err := p.take(b, false)
-	return n, err
-}
-
-// take waits for bytes. If borrow is set, the next chunk was lent, and none of it has been read,
-// take returns that chunk as s. Otherwise it copies what has arrived into b, as far as there is
-// room, and stops before a chunk that could be borrowed.
-func (p *pipe) take(b []byte, borrow bool) (n int, s slab.Span, err error) {
 	for {
 		if err := p.readerGate.Pass(); err != nil {
-			return 0, s, err
+			return 0, err
 		}
 		p.mu.Lock()
 		for {
 			if err := p.readErr; err != nil {
 				p.mu.Unlock()
-				return 0, s, err
+				return 0, err
 			}
 			if p.readDeadline.passed {
 				p.mu.Unlock()
-				return 0, s, os.ErrDeadlineExceeded
+				return 0, os.ErrDeadlineExceeded
 			}
 			if len(b) == 0 || p.arrivedLocked() {
 				break
 			}
+			p.awaited = true
 			p.readable.Wait()
+			p.awaited = false
 		}
 		if p.readerGate.Paused() { // the reader was paused while it waited
 			p.mu.Unlock()
 			continue
 		}
-		n, s, err := p.takeLocked(b, borrow)
+		n, err := p.takeLocked(b)
 		p.mu.Unlock()
-		return n, s, err
+		return n, err
 	}
 }
 
@@ -121,7 +119,7 @@ func (p *pipe) arrivedLocked() bool {
 	return false
 }
 
-func (p *pipe) takeLocked(b []byte, borrow bool) (n int, s slab.Span, err error) {
+func (p *pipe) takeLocked(b []byte) (n int, err error) {
 	for n < len(b) && p.arrivedLocked() {
 		c := &p.queue[p.head]
 		if c.end != nil {
@@ -130,21 +128,14 @@ func (p *pipe) takeLocked(b []byte, borrow bool) (n int, s slab.Span, err error)
 			}
 			break
 		}
-		if borrow && c.untouched() {
-			if n == 0 {
-				s, c.lent, c.buf = c.lent, slab.Span{}, nil // it is the reader's now
-				p.readLocked(c, s.Len())
-			}
-			break
-		}
 		m := copy(b[n:], c.buf[c.r:c.w])
 		p.readLocked(c, m)
 		n += m
 	}
-	if n+s.Len() > 0 && p.size < pipeLimit/2 {
+	if n > 0 && p.size < pipeLimit/2 {
 		p.room.Broadcast()
 	}
-	return n, s, err
+	return n, err
 }
 
 // readLocked records that m bytes of c, the first chunk, have been read.

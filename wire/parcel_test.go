@@ -1,0 +1,130 @@
+package wire
+
+import (
+	"context"
+	"io"
+	"os"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/slab"
+)
+
+// partitions returns a response with n partitions in two topics.
+func partitions(n int) *kmsg.FetchResponse {
+	resp := kmsg.NewPtrFetchResponse()
+	resp.Topics = make([]kmsg.FetchResponseTopic, 2)
+	for i := range n {
+		p := kmsg.NewFetchResponseTopicPartition() // its PreferredReadReplica is -1: ff ff ff ff before the records
+		p.Partition, p.RecordBatches = int32(i), []byte("not looked at")
+		t := &resp.Topics[i*2/n]
+		t.Partitions = append(t.Partitions, p)
+	}
+	return resp
+}
+
+// A follower fetches from a server that answers after a second, or when it is hurried, with reused memory.
+type follower struct {
+	*rig
+	client          *Client
+	req             *kmsg.FetchRequest
+	askedByParcel   atomic.Bool
+	freed, released atomic.Int32
+}
+
+func (f *follower) Handle(ctx context.Context, r *Request) Reply {
+	if silent(r.Body) {
+		return Reply{None: true}
+	}
+	f.askedByParcel.Store(r.Body == f.req)
+	select {
+	case <-time.After(time.Second):
+	case <-r.Conn.Behind():
+	case <-ctx.Done():
+	}
+	s := slab.Reused(7, func() { f.freed.Add(1) })
+	defer s.Retire()
+	records := s.Span(0, copy(s.Memory(), "records"))
+	return Reply{Response: partitions(2), Records: [][]slab.Span{nil, {records}}, Release: func() { f.released.Add(1) }}
+}
+
+// A trip is how a fetch went.
+type trip struct {
+	there, back bool // as a parcel
+	took        time.Duration
+}
+
+// fetch requires the same answer, given back once, whichever way it has come.
+func (f *follower) fetch() trip {
+	synctest.Wait()
+	began := time.Now()
+	got, err := f.client.Fetch(f.t.Context(), f.req, time.Minute)
+	require.NoError(f.t, err)
+	require.EqualValues(f.t, 1, got.Response.Topics[1].Partitions[0].Partition)
+	require.Zero(f.t, slab.Size(got.Records[0]))
+	require.Equal(f.t, "records", string(slab.AppendTo(nil, got.Records[1])))
+	back := got.Records[1][0].Shared()
+	if synctest.Wait(); back {
+		require.Zero(f.t, f.freed.Load()+f.released.Load(), "the client still looks at it")
+	}
+	got.GiveBack()
+	got.GiveBack()
+	require.Equal(f.t, []int32{1, 1}, []int32{f.freed.Swap(0), f.released.Swap(0)})
+	return trip{f.askedByParcel.Load(), back, time.Since(began)}
+}
+
+func following(t *testing.T, test func(*follower)) {
+	f := &follower{req: &kmsg.FetchRequest{Version: 18}}
+	inBubble(t, ServerConfig{Handler: f, Versions: anyVersion}, func(r *rig) {
+		f.rig, f.client = r, NewClient(ClientConfig{Dial: r.dial, OneAtATime: true})
+		defer f.client.Close()
+		f.fetch() // connects
+		test(f)
+	})
+}
+
+var here, there = []string{"clients"}, []string{"broker-1"}
+
+func TestNoParcelEscapesAFault(t *testing.T) {
+	const s = time.Second
+	following(t, func(f *follower) {
+		t := f.t
+		require.Equal(t, trip{true, true, s}, f.fetch())
+
+		heal := f.net.Latency(here, there, s, 0)
+		require.Equal(t, trip{false, false, 3 * s}, f.fetch())
+		heal()
+
+		heal = f.net.Intercept(here, there, kmsg.Fetch.Int16(), network.Delay(s))
+		require.Equal(t, trip{false, false, 2 * s}, f.fetch())
+		heal()
+
+		time.AfterFunc(s/2, func() { time.AfterFunc(5*s, f.net.Cut(here, there)) })
+		require.Equal(t, trip{true, false, 5*s + s/2}, f.fetch(), "cut while the server waited")
+
+		time.AfterFunc(s/4, f.client.Hurry)
+		require.Equal(t, trip{true, true, s / 4}, f.fetch())
+		require.Equal(t, trip{true, true, s}, f.fetch())
+	})
+}
+
+func TestAParcelIsAwaitedNoLongerThanBytes(t *testing.T) {
+	for want, happen := range map[error]func(*follower){
+		os.ErrDeadlineExceeded: func(f *follower) { f.net.Cut(here, there) },
+		io.ErrUnexpectedEOF:    func(f *follower) { f.server.Conns()[0].Close() },
+		ErrClientClosed:        func(f *follower) { f.client.Close() },
+	} {
+		following(t, func(f *follower) {
+			time.AfterFunc(time.Second/2, func() { happen(f) })
+			_, err := f.client.Fetch(f.t.Context(), f.req, time.Minute)
+			require.ErrorIs(f.t, err, want)
+			require.True(f.t, f.askedByParcel.Load())
+		})
+	}
+}
