@@ -38,7 +38,7 @@ func TestCompactionAgainstModel(t *testing.T) {
 			"prove":     m.prove,
 			"interrupt": m.interrupt,
 			"truncate":  m.truncate,
-			"crash":     m.crash,
+			"crash":     m.crashAtRest,
 			"powerLoss": m.powerLoss,
 			"retry":     m.retry,
 			"copy":      m.copy,
@@ -272,6 +272,13 @@ func (m *compacted) prove(t *rapid.T) {
 func (m *compacted) crash(t *rapid.T) {
 	_ = m.log.Close()
 	require.Empty(t, m.open(t).Corrupt)
+}
+
+// crashAtRest is a crash between two operations. The newest snapshot must then be true.
+func (m *compacted) crashAtRest(t *rapid.T) {
+	point := m.log.RecoveryPoint()
+	m.crash(t)
+	require.GreaterOrEqual(t, m.log.RecoveryPoint(), point, "the snapshot is believed")
 }
 
 func (m *compacted) powerLoss(t *rapid.T) {

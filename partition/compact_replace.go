@@ -2,6 +2,7 @@ package partition
 
 import (
 	"errors"
+	"slices"
 	"syscall"
 
 	"github.com/brokersim/brokersim/partition/segment"
@@ -59,20 +60,31 @@ func (c *compacting) renewSnapshot() error {
 	if c.at == 0 || l.dir.usable() != nil || l.snapshots.distrusted || l.view.cuts.Load() != c.cuts || len(l.snapshots.offsets) > 0 {
 		return nil
 	}
-	c.snapshot.seals = nil
+	var seals []segment.Seal
 	for _, s := range l.view.list() {
 		if s.Base >= c.at || s.Size() == 0 {
 			continue
 		}
-		known, _, err := s.Seal(true)
+		known, err := c.sealOf(s)
 		if err != nil {
 			return l.dir.fail("sync a segment", err)
 		}
-		c.snapshot.seals = append(c.snapshot.seals, known)
+		seals = append(seals, known)
 	}
+	c.snapshot.seals = seals
 	err := l.snapshots.write(c.at, c.snapshot)
 	if errors.Is(err, syscall.ENOSPC) {
 		return nil
 	}
 	return l.dir.fail("write a snapshot", err)
+}
+
+// sealOf returns what the renewed snapshot says of a segment. One that the compaction has not reached keeps the
+// seal that it had: the snapshot may be from a stop in good order, and the segment may have grown since.
+func (c *compacting) sealOf(s *segment.Segment) (segment.Seal, error) {
+	if i, found := slices.BinarySearchFunc(c.snapshot.seals, s.Base, compareSeal); found && s.Base >= c.end {
+		return c.snapshot.seals[i], nil
+	}
+	known, _, err := s.Seal(true)
+	return known, err
 }

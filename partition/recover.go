@@ -51,7 +51,7 @@ type recovery struct {
 
 	// What an attempt has found out for the next one.
 	unproved bool                  // the snapshots are wrong
-	hole     int64                 // base of the first segment that is not what the snapshot says; noOffset: none
+	hole     *segment.Seal         // of the first segment that is not what the snapshot says
 	altered  *segment.AlteredError // where the log ends, because what follows is not what was written
 }
 
@@ -96,7 +96,7 @@ func (l *Log) recover() (Recovery, error) {
 	l.snapshots.offsets = files.Snapshots
 	r := &recovery{
 		dir: &l.dir, snapshots: &l.snapshots, indexInterval: l.cfg.Load().IndexIntervalBytes, gaps: l.gaps.allowed.Load(),
-		bases: files.Segments, aborted: files.Aborted, checkpoint: l.epochs.saved, hole: segment.NoOffset,
+		bases: files.Segments, aborted: files.Aborted, checkpoint: l.epochs.saved,
 	}
 	a, claimed, err := r.readLog()
 	if err == nil {
@@ -195,6 +195,9 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 		return false, err
 	}
 	s.SetEnd(good)
+	if r.hole != nil && r.hole.Base == base && r.hole.End() == s.End() {
+		r.hole = nil // every batch is there, so it was the snapshot that was wrong
+	}
 	if good == size {
 		return true, s.CutMilestones(s.End())
 	}
@@ -212,7 +215,7 @@ func (r *attempt) misplaced(base int64) string {
 	switch {
 	case base < r.next:
 		return "it begins below the end of the segment before"
-	case base > r.next && !r.gaps, r.point == 0 && r.hole != segment.NoOffset && base > r.hole:
+	case base > r.next && !r.gaps, r.point == 0 && r.hole != nil && base > r.hole.Base:
 		return "the records before it are missing"
 	}
 	return ""

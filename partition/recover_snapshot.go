@@ -103,7 +103,7 @@ func (r *attempt) loadAborted(s segment.Found) error {
 // missing offsets do not show that a segment is shorter than it was, or gone.
 func (r *attempt) disproved(known segment.Seal) error {
 	if r.gaps {
-		r.hole = known.Base
+		r.hole = &known
 	}
 	return errDisproved
 }
