@@ -2,6 +2,7 @@ package partition_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -41,5 +42,17 @@ func TestAProducersLastCommittedBatchStaysThoughItIsForgotten(t *testing.T) {
 			require.NoError(t, err)
 			write("c", &batchtest.Producer{Sequence: 2})
 		})
+	}
+}
+
+// The newest marker has a producer's epochs. While it may still be cut off, the one before it has to stay.
+func TestAProducersLastCommittedMarkerStays(t *testing.T) {
+	for committed, left := range map[int64][]int64{3: {0, 1, 2, 3}, 4: {0, 2, 3}} {
+		l := told(t, vfs.NewMem(0), "a=1 1:abort b=1 | 1:abort")
+		for _, ms := range []int64{0, 1000} {
+			_, err := partition.NewCleaner(1<<20).Compact(l, later(ms), partition.Compaction{Committed: committed, DeleteRetention: time.Second})
+			require.NoError(t, err)
+		}
+		require.Equal(t, left, offsetsIn(t, l), "committed up to %d", committed)
 	}
 }
