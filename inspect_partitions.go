@@ -1,0 +1,120 @@
+package brokersim
+
+import (
+	"slices"
+
+	"github.com/brokersim/brokersim/broker"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// Partition returns the state of one partition. If there is no such partition, its Leader is -1.
+func (c *Cluster) Partition(topic string, partition int32) PartitionState {
+	if known := c.decided().TopicByName(topic); known != nil {
+		tp := metadata.TopicIDPartition{Topic: known.ID, Partition: partition}
+		replicas := c.replicasOf(tp)
+		image := c.decided() // after the replicas, as for a snapshot
+		if _, ok := image.Partition(tp); ok {
+			t := image.TopicByID(tp.Topic)
+			return c.partitionState(t, tp, c.configs.In(image, metadata.AnyBroker).Topic(t.Configs), replicas)
+		}
+	}
+	return PartitionState{
+		Topic: topic, Partition: partition, Leader: metadata.NoLeader, LastKnownLeader: metadata.NoLeader,
+		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
+	}
+}
+
+// A report is what a broker says of a replica that it hosts.
+type report struct {
+	broker int32
+	status broker.ReplicaStatus
+}
+
+func (c *Cluster) replicas() map[metadata.TopicIDPartition][]report {
+	all := map[metadata.TopicIDPartition][]report{}
+	for _, b := range c.brokers() {
+		if run, ok := b.process.Current(); ok {
+			for _, r := range run.Replicas() {
+				all[r.ID] = append(all[r.ID], report{b.id, r})
+			}
+		}
+	}
+	return all
+}
+
+func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []report) {
+	for _, b := range c.brokers() {
+		if run, ok := b.process.Current(); ok {
+			if r, hosted := run.Replica(tp); hosted {
+				all = append(all, report{b.id, r})
+			}
+		}
+	}
+	return all
+}
+
+func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition, config metadata.TopicConfig, replicas []report) PartitionState {
+	p := t.Partitions[tp.Partition]
+	state := PartitionState{
+		Topic: t.Name, Partition: tp.Partition,
+		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
+		Assigned: slices.Clone(p.Replicas), ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR),
+		Adding: p.Adding(), Removing: p.Removing(),
+		LastKnownLeader: p.LastKnownLeader, Recovering: p.Recovering,
+		MinISR:        metadata.EffectiveMinISR(config.MinInsyncReplicas, len(p.Replicas)),
+		Compacted:     config.CleanupPolicy.Compact() || c.onceCompacted(replicas),
+		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
+	}
+	leader := func(h report) bool { return h.broker == p.Leader && h.status.Role == broker.Leading }
+	var followers []broker.FollowerStatus
+	if i := slices.IndexFunc(replicas, leader); i >= 0 {
+		l := replicas[i].status
+		state.HighWatermark, state.MaximalISR, followers = l.HighWatermark, slices.Clone(l.MaximalISR), l.Followers
+		state.LowWatermark, state.LastStable = l.LowWatermark, l.LastStableOffset
+	}
+	for _, id := range p.Replicas {
+		if i := slices.IndexFunc(replicas, func(h report) bool { return h.broker == id }); i >= 0 {
+			state.Replicas = append(state.Replicas, replicaState(replicas[i], p, followers))
+		}
+	}
+	return state
+}
+
+// onceCompacted reports whether a topic that may not be compacted now once was. A follower takes whatever
+// gaps it is sent, so gaps prove that only if the policy can have been another one, in this process or in an
+// earlier one. Otherwise they are damage, which checks must see.
+func (c *Cluster) onceCompacted(replicas []report) bool {
+	possible := c.policyChanged.Load() || c.data != nil && c.data.Continued()
+	return possible && slices.ContainsFunc(replicas, func(h report) bool { return h.status.Gaps })
+}
+
+// notePolicy tells onceCompacted of an event that changes a policy.
+func (c *Cluster) notePolicy(e Event) {
+	if e.Kind == event.ConfigChanged && (e.Data["name"] == "cleanup.policy" || e.Data["name"] == "log.cleanup.policy") {
+		c.policyChanged.Store(true)
+	}
+}
+
+func replicaState(h report, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
+	r := ReplicaState{
+		Broker: h.broker, LogStart: h.status.LogStartOffset, LEO: h.status.LogEndOffset, HW: h.status.HighWatermark,
+		Leads: h.status.Role == broker.Leading, LeaderEpoch: h.status.LeaderEpoch, LSO: h.status.LastStableOffset,
+		InSync: slices.Contains(p.ISR, h.broker), Eligible: slices.Contains(p.ELR, h.broker), KnownStart: -1, KnownLEO: -1,
+	}
+	if h.broker == p.Leader && r.Leads {
+		r.KnownStart, r.KnownLEO = r.LogStart, r.LEO
+	}
+	for _, e := range h.status.EpochStarts {
+		r.EpochStarts = append(r.EpochStarts, EpochStart{e.Epoch, e.Offset})
+	}
+	for _, o := range h.status.Open {
+		r.Open = append(r.Open, OpenTransaction{o.Producer.ID, o.Producer.Epoch, o.FirstOffset})
+	}
+	for _, f := range followers {
+		if f.Broker == h.broker {
+			r.KnownStart, r.KnownLEO, r.LastCaughtUp = f.LogStart, f.LogEndOffset, f.LastCaughtUp
+		}
+	}
+	return r
+}
