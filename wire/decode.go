@@ -8,6 +8,11 @@ import (
 
 // decodeBody reads the body of a request.
 func decodeBody(h Header, body []byte) (kmsg.Request, error) {
+	if h.Key == kmsg.Produce.Int16() {
+		if req, ok := readProduce(h.Version, body); ok {
+			return req, nil
+		}
+	}
 	req := kmsg.RequestForKey(h.Key)
 	if req == nil {
 		return nil, fmt.Errorf("unknown API key %d", h.Key)

@@ -11,8 +11,8 @@
 //
 // The package knows no API: handlers know what a request means, and kmsg knows the layout of
 // bodies. Only the frame and the two headers are encoded by hand, since kmsg has no parser for a
-// server; the response to Fetch, since kmsg would copy the records; and the usual one to Produce, for
-// which kmsg uses reflection.
+// server; the response to Fetch, since kmsg would copy the records; and the usual Produce and its
+// response, which every record waits for.
 //
 // # A frame
 //
