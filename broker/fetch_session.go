@@ -33,7 +33,7 @@ type fetchSession struct {
 	size    int       // partitions, as of the last request
 
 	// Memory of the request that uses the session, which the next one uses again.
-	timer            *time.Timer
+	alarm            alarm
 	looked, answered []*fetchPartition
 
 	parts     map[fetchKey]*fetchPartition
@@ -114,6 +114,7 @@ func (s *fetchSession) forget(key fetchKey) {
 // close ends every subscription to a replica. No request may be using the session.
 func (s *fetchSession) close() {
 	s.watching = false
+	s.alarm.stop()
 	for _, p := range s.parts {
 		p.watch(nil)
 	}

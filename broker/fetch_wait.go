@@ -71,25 +71,28 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 	if f.held > 0 {
 		maxWait = min(maxWait, f.held)
 	}
-	timer := f.session.within(maxWait)
-	defer timer.Stop()
+	end := time.Now().Add(maxWait)
 	if !f.session.watching { // no session: subscribe now, and look at what was missed
 		f.session.watching = true
 		f.lookAtAll()
 	}
-	for !f.done() {
+	for alarm := &f.session.alarm; !f.done(); {
 		f.release()
 		select {
 		case <-f.session.wake:
-			if f.bytes > 0 && !gather(ctx, timer) {
+			if f.bytes > 0 && !gather(ctx, end) {
 				return
 			}
 			f.lookAgain()
 		case <-f.hurry:
 			return
-		case <-timer.C:
-			if wait, ok := f.repeats(time.Now()); ok {
-				timer.Reset(wait)
+		case <-alarm.by(end):
+			now := alarm.rang()
+			if now.Before(end) {
+				continue
+			}
+			if wait, ok := f.repeats(now); ok {
+				end = now.Add(wait)
 				continue
 			}
 			if f.session.follower >= 0 && f.server.cfg.config().NearestReplica {
@@ -100,17 +103,6 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 			return
 		}
 	}
-}
-
-// within returns a timer that fires after d. It belongs to the session, and the next call reuses
-// it.
-func (s *fetchSession) within(d time.Duration) *time.Timer {
-	if s.timer == nil {
-		s.timer = time.NewTimer(d)
-	} else {
-		s.timer.Reset(d)
-	}
-	return s.timer
 }
 
 // refusing is how long a client waits for an answer that has nothing but errors. Some clients ask
@@ -128,19 +120,10 @@ func (f *fetch) done() bool { return f.ready || f.bytes >= f.minBytes }
 // everything again.
 const gathering = 5 * time.Millisecond
 
-// gather waits that long. It returns false if ctx ends first, or if the time of the fetch is over
-// first, and then the deadline's timer is spent.
-func gather(ctx context.Context, deadline *time.Timer) bool {
-	pause := time.NewTimer(gathering)
-	defer pause.Stop()
-	select {
-	case <-pause.C:
-		return true
-	case <-deadline.C:
-		return false
-	case <-ctx.Done():
-		return false
-	}
+// gather waits that long. It returns false if ctx or the time of the fetch ends first.
+func gather(ctx context.Context, end time.Time) bool {
+	left := time.Until(end)
+	return clock.Sleep(ctx, min(gathering, left)) == nil && left > gathering
 }
 
 // release gives the buffer back if nothing is in it.

@@ -330,5 +330,8 @@ func (l *Log) add(kind Kind, record, wake int) {
 		maps.Copy(next, *now)
 	}
 	next[kind] = interest{next[kind].record + record, next[kind].wake + wake}
+	if next[kind] == (interest{}) {
+		delete(next, kind) // every append asks, and an empty map answers soonest
+	}
 	l.wanted.Store(&next)
 }
