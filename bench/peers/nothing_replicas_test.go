@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"bytes"
 	"hash/crc32"
 	"os"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/bench/internal/bare"
+	"github.com/brokersim/brokersim/partition/record"
 )
 
 // A replication starts the followers of one connection to nothing. tell returns when each of them has a
@@ -18,6 +20,22 @@ type replication func(join *sync.WaitGroup) (tell func(frame []byte), stop func(
 
 func unreplicated(*sync.WaitGroup) (tell func([]byte), stop func()) {
 	return func([]byte) {}, func() {}
+}
+
+// checked keeps a copy of each request, and computes the checksum of the request once and that of the copy twice.
+func checked(tb testing.TB) replication {
+	return func(*sync.WaitGroup) (func([]byte), func()) {
+		var kept [][]byte
+		return func(frame []byte) {
+			sum, copied := record.Batch(frame).Checksum(), bytes.Clone(frame)
+			kept = append(kept, copied)
+			for range 2 {
+				if record.Batch(copied).Checksum() != sum {
+					tb.Error("the copy has other bytes")
+				}
+			}
+		}, func() {}
+	}
 }
 
 // twoFollowers runs follow twice. Each takes frames from news until that is closed, and says when it has one.

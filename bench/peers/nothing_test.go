@@ -69,6 +69,17 @@ func nothingTwiceFetched() contender {
 	return c
 }
 
+// nothingThriceChecked is nothing with the work on the bytes that three replicas in memory cannot do without:
+// one copy that is kept, and a checksum for each. No goroutine is told, and no record is looked at.
+func nothingThriceChecked() contender {
+	c := nothing()
+	c.name, c.promise = "nothing-checked", "in memory, once, where nobody could find it; its checksum is computed three times. A limit, not a system"
+	c.start = func(tb testing.TB, partitions int) cluster {
+		return startNothing(tb, partitions, checked(tb), onLoopback)
+	}
+	return c
+}
+
 // nothingWritten is nothingTwiceTold on disk: the broker and both goroutines each write the
 // request to a file of their own, with one write(2), before it is acknowledged. That is the least
 // that three copies in the page cache can cost.

@@ -36,7 +36,7 @@ func BenchmarkProduce(b *testing.B) {
 				heap.against(b, who, asked.Partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, load) })
 			})
 		}
-		ask(used, "memory/net=tcp", tcp...)
+		ask(used, "memory/net=tcp", append(tcp, nothingThriceChecked())...)
 		if size == asked.Size {
 			ask(fresh, "memory/net=tcp", tcp...)
 			ask(used, "memory/net=memory", nothingInMemory(), ours(3, "memory", brokersim.InMemoryClients()), virtual())

@@ -64,7 +64,7 @@ var targets = []target{
 
 	ratio(clients, "1 KiB records, memory, RF 1, used heap", "records/s", produce+"used/system=brokersim-rf1", produce+"used/system=kfake", 1.8).within(produce + "used/system=nothing"),
 	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf1", produce+"new/system=kfake", 1.8).within(produce + "new/system=nothing"),
-	ratio(clients, "1 KiB records, memory, RF 3, used heap", "records/s", produce+"used/system=brokersim-rf3", produce+"used/system=kfake", 1.3).within(produce + "used/system=nothing"),
+	ratio(clients, "1 KiB records, memory, RF 3, used heap", "records/s", produce+"used/system=brokersim-rf3", produce+"used/system=kfake", 1.3).within(produce + "used/system=nothing-checked"),
 	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf3", produce+"new/system=kfake", 1.3).within(produce + "new/system=nothing"),
 	ratio(clients, "100-byte records, memory, RF 1", "records/s", small+"brokersim-rf1", small+"kfake", 0.95).within(small + "nothing"),
 	ratio(clients, "100-byte records, memory, RF 3", "records/s", small+"brokersim-rf3", small+"kfake", 0.95).within(small + "nothing"),
