@@ -106,7 +106,9 @@ func TestG14_SessionAnswersOnlyNews(t *testing.T) {
 		require.Empty(t, ask[*kmsg.FetchResponse](t, f.client, forget).Topics)
 		f.epoch++
 		produce(0)
+		begin = time.Now()
 		require.Empty(t, f.fetch().Topics, "it was forgotten")
+		require.Equal(t, time.Second, time.Since(begin), "not the rest of the time of one that ended early")
 	})
 }
 
