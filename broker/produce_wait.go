@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/replication"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -72,15 +71,6 @@ func awaitProduced(ctx context.Context, conn *wire.Conn, results []produced, dea
 
 // awaitCommitted waits until everything that was appended is committed, or until ctx ends.
 func awaitCommitted(ctx context.Context, results []produced) {
-	if len(results) > 1 {
-		waits := replication.NewCommitWaitGroup()
-		for i := range results {
-			if p := &results[i]; p.err == nil {
-				waits.Add(p.replica, p.appended)
-			}
-		}
-		waits.Wait(ctx)
-	}
 	for i := range results {
 		if p := &results[i]; p.err == nil {
 			p.err = p.replica.AwaitCommitted(ctx, p.appended)

@@ -156,7 +156,8 @@ func (r *Replica) AwaitCommitted(ctx context.Context, a Appended) error {
 
 // CommittedAlready reports whether AwaitCommitted would return at once, and with which error. After
 // an append to the only replica in the ISR this is always so, unless a sync is owed. Then the
-// producer is answered without waking another goroutine (BenchmarkExchange/rf=1 in bench).
+// producer is answered without waking another goroutine, which takes an eighth off the processor time
+// (BenchmarkExchange/rf=1 in bench).
 func (r *Replica) CommittedAlready(a Appended) (already bool, err error) {
 	if a.SyncOwed() {
 		return false, nil

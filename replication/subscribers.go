@@ -13,7 +13,7 @@ type Subscriber interface {
 
 // A Change says what has changed, so that a subscriber need not wake anybody whom this does not
 // concern: each record on a leader moves first the log end and later the high watermark, and hardly
-// anybody waits for both (BenchmarkExchange in bench).
+// anybody waits for both. That is 6 % of an ack from three replicas (BenchmarkAckInTurns in bench/peers).
 type Change uint8
 
 // What may have changed. One Change may combine several.

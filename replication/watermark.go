@@ -2,7 +2,6 @@ package replication
 
 import (
 	"context"
-	"slices"
 	"sync"
 
 	"github.com/brokersim/brokersim/internal/guard"
@@ -17,7 +16,6 @@ type Watermark struct {
 	mu     sync.Mutex // a leaf: no other lock is taken and nothing is waited for under it
 	mark   mark
 	waited chan struct{} // closed when mark changes; nil while nobody waits
-	groups []groupWait   // the waits that CommitWaitGroups count
 }
 
 // A mark is one state of a Watermark.
@@ -36,13 +34,6 @@ func (w *Watermark) set(m mark) {
 		return
 	}
 	w.mark = m
-	w.groups = slices.DeleteFunc(w.groups, func(c groupWait) bool {
-		ends, _ := c.ends(m)
-		if ends {
-			c.group.ended()
-		}
-		return ends
-	})
 	if w.waited != nil {
 		close(w.waited)
 		w.waited = nil

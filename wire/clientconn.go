@@ -65,16 +65,14 @@ func (c *clientConn) roundTrip(ctx context.Context, req kmsg.Request) (*[]byte, 
 	id, answered := c.register(silent)
 	buf := takeBuffer(0)
 	*buf = AppendRequest(*buf, Header{CorrelationID: id, ClientID: c.clientID}, req)
-	if !c.writeNow(buf) {
-		select {
-		case c.queue <- buf:
-		case <-ctx.Done():
-			c.forget(id)
-			giveBuffer(buf)
-			return nil, context.Cause(ctx)
-		case <-c.done:
-			return nil, c.err
-		}
+	select {
+	case c.queue <- buf:
+	case <-ctx.Done():
+		c.forget(id)
+		giveBuffer(buf)
+		return nil, context.Cause(ctx)
+	case <-c.done:
+		return nil, c.err
 	}
 	if silent {
 		return nil, nil
@@ -99,21 +97,6 @@ func (c *clientConn) roundTrip(ctx context.Context, req kmsg.Request) (*[]byte, 
 func silent(req kmsg.Request) bool {
 	produce, ok := req.(*kmsg.ProduceRequest)
 	return ok && produce.Acks == 0
-}
-
-// A tryWriter is a connection that can write without waiting. TryWrite writes nothing and returns
-// false if it would have to wait.
-type tryWriter interface{ TryWrite(b []byte) (ok bool) }
-
-// writeNow writes a request at once, if that needs no waiting, and reports whether it did. This
-// saves the detour through the writer's goroutine.
-func (c *clientConn) writeNow(buf *[]byte) bool {
-	w, ok := c.nc.(tryWriter)
-	if !ok || len(c.queue) > 0 || !w.TryWrite(*buf) {
-		return false
-	}
-	giveBuffer(buf)
-	return true
 }
 
 func (c *clientConn) register(silent bool) (int32, chan *[]byte) {

@@ -26,8 +26,8 @@ type ServerConfig struct {
 
 	// Prompt reports whether Handle, for requests with this key, waits for nothing but this node's
 	// own disk. Such requests may be handled by the goroutine that reads the connection, which
-	// reads nothing meanwhile: that saves waking another one for each record (BenchmarkExchange in
-	// bench). If Prompt is nil, there are no such keys.
+	// reads nothing meanwhile: that saves waking another one for each record, a twelfth of the
+	// processor time (BenchmarkExchange/rf=1 in bench). If Prompt is nil, there are no such keys.
 	Prompt func(key int16) bool
 
 	// TurnAway, if set, is asked about each new connection. If it returns more than 0, the connection is

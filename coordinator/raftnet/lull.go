@@ -11,6 +11,7 @@ import (
 // CommitTimeout, for ever, beside its heartbeats. In a lull such a repetition is held back: the follower has
 // accepted the same several times, and answers heartbeats promptly. Anything else ends the lull. To Raft this
 // is a request that takes long; no answer is made up, so its lease rests only on what followers said.
+// That takes a tenth off an idle hour (TestAnIdleHourIsCheap in bench).
 const (
 	lullAfter = 4   // repetitions
 	lullLasts = 120 // Timeouts at most

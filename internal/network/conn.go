@@ -70,10 +70,6 @@ func (c *conn) WriteBuffers(pieces net.Buffers) error {
 	return nil
 }
 
-// TryWrite writes all of b. It writes nothing and returns false if it would have to wait or would
-// fail. It saves a request the detour through another goroutine (BenchmarkExchange in bench).
-func (c *conn) TryWrite(b []byte) (ok bool) { return c.out.tryWrite(b) }
-
 // Close ends both directions. The peer reads what was written and then EOF. If the incarnation has
 // ended, the peer learns nothing until Host.Kill or Host.Revive resets the connection. If it is
 // paused, the connection is closed when it goes on.

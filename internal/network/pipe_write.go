@@ -30,24 +30,6 @@ func (p *pipe) writePieces(pieces [][]byte) error {
 	return nil
 }
 
-// tryWrite queues all of b, or nothing if it would have to wait or would fail.
-func (p *pipe) tryWrite(b []byte) (ok bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.writing || p.size+len(b) > pipeLimit || p.writerGate.Paused() || p.writerGate.IsShut() || p.writableLocked() != nil {
-		return false
-	}
-	if p.frames != nil {
-		if p.frames.intercepting(p.link) {
-			return false
-		}
-		p.frames.observe(b)
-	}
-	p.appendLocked(b, hold{})
-	p.doneLocked()
-	return true
-}
-
 // beginLocked waits for its turn to write. It returns with the pipe locked, unless it fails.
 func (p *pipe) beginLocked() error {
 	if err := p.writerGate.Pass(); err != nil {
