@@ -82,7 +82,8 @@
 //
 // Truncate and Reset durably remove the snapshots above the cut before they cut. A compaction
 // removes all snapshots before it replaces a segment, and writes the newest anew when it is done.
-// So only damage makes a segment differ from what a snapshot says of it.
+// So only damage makes a segment differ from what a snapshot says of it. A snapshot may lie within a
+// segment, and then describes only the part below its offset.
 //
 // The leader epochs are taken from the snapshot and from the batches above it. Their checkpoint is
 // compared with them, and replaced if it differs. Only the checkpoint knows the epochs of a log
