@@ -15,8 +15,8 @@ func (r *results) page(w io.Writer) {
 [README.md](README.md) explains what is measured.
 
 Each ratio compares two figures of the same run, measured one after the other. The tables show the median ratio with the smallest
-and the largest. The column *limit* is the same ratio with something in brokersim's place that does no work: a server that
-acknowledges and keeps nothing, or write(2) of as much as one write of the log holds. Where the limit misses the target, too, no
+and the largest. The column *limit* is the same ratio with something in brokersim's place that does no work, or only what is
+unavoidable: a server that acknowledges and keeps nothing, or write(2) of as much as one write of the log holds. Where the limit misses the target, too, no
 implementation can reach it on this machine. [LIMITS.md](LIMITS.md) explains each target that is missed.
 
 Each figure is from the last sitting that measured it. The load is the average before each run, including the report's own work;
