@@ -106,6 +106,7 @@ func (p *pipe) writeMessagesLocked(b []byte) (n int, err error) {
 		b = rest
 		if verdict.Drop {
 			p.mu.Unlock()
+			time.Sleep(p.link.drops.next(time.Now()))
 			p.frames.exchange.reset()
 			p.mu.Lock()
 			return whole, nil // the writer learns of the reset later, as of any other

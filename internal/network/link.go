@@ -15,6 +15,7 @@ type link struct {
 	network  *Network
 	from, to string
 	shape    atomic.Pointer[shape] // nil if no fault is in force, the usual case
+	drops    drops
 
 	mu    sync.Mutex
 	pipes map[*pipe]struct{}
