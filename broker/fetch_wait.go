@@ -76,7 +76,7 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 		f.session.watching = true
 		f.lookAtAll()
 	}
-	for alarm := &f.session.alarm; !f.done(); {
+	for !f.done() {
 		f.release()
 		select {
 		case <-f.session.wake:
@@ -86,8 +86,8 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 			f.lookAgain()
 		case <-f.hurry:
 			return
-		case <-alarm.by(end):
-			now := alarm.rang()
+		case <-f.session.alarm.by(end):
+			now := f.session.alarm.rang()
 			if now.Before(end) {
 				continue
 			}

@@ -2,7 +2,6 @@ package partition
 
 import (
 	"errors"
-	"slices"
 	"syscall"
 
 	"github.com/brokersim/brokersim/partition/segment"
@@ -82,8 +81,8 @@ func (c *compacting) renewSnapshot() error {
 // sealOf returns what the renewed snapshot says of a segment. One that the compaction has not reached keeps the
 // seal that it had: the snapshot may be from a stop in good order, and the segment may have grown since.
 func (c *compacting) sealOf(s *segment.Segment) (segment.Seal, error) {
-	if i, found := slices.BinarySearchFunc(c.snapshot.seals, s.Base, compareSeal); found && s.Base >= c.end {
-		return c.snapshot.seals[i], nil
+	if known, found := c.snapshot.seal(s.Base); found && s.Base >= c.end {
+		return known, nil
 	}
 	known, _, err := s.Seal(true)
 	return known, err

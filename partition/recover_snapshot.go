@@ -85,14 +85,11 @@ func (r *attempt) compareWithSeal(s segment.Found, known segment.Seal, last bool
 // other indexes, this one cannot be rebuilt from its segment alone, since a transaction may begin in an
 // earlier one: if it has changed, the whole log is read.
 func (r *attempt) loadAborted(s segment.Found) error {
-	var known segment.Checksum
-	if i, found := slices.BinarySearchFunc(r.proof.seals, s.Base, compareSeal); found {
-		known = r.proof.seals[i].Aborted
-	}
-	if _, there := slices.BinarySearch(r.aborted, s.Base); !there && known.Entries == 0 {
+	known, _ := r.proof.seal(s.Base)
+	if _, there := slices.BinarySearch(r.aborted, s.Base); !there && known.Aborted.Entries == 0 {
 		return nil
 	}
-	ok, err := s.LoadAborted(known, r.point)
+	ok, err := s.LoadAborted(known.Aborted, r.point)
 	if err == nil && !ok {
 		return errDisproved
 	}

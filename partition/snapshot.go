@@ -42,6 +42,15 @@ type snapshot struct {
 	marked int64          // likewise
 }
 
+// seal returns what the snapshot says of the segment that begins at base; the zero Seal if nothing.
+func (s *snapshot) seal(base int64) (known segment.Seal, found bool) {
+	i, found := slices.BinarySearchFunc(s.seals, base, compareSeal)
+	if found {
+		known = s.seals[i]
+	}
+	return known, found
+}
+
 // restore returns the producers as they were. They share their memory with s.
 func (s *snapshot) restore() producers {
 	return producers{byID: s.producers, stability: stability{open: firstOffsets(s.producers), held: s.held, marked: s.marked}}

@@ -50,46 +50,35 @@ func nothingInMemory() contender {
 // copied it and said so. That is the least that replication to two followers in the same process
 // can cost: they are told through channels, not in messages that can be cut, delayed or lost.
 func nothingTwiceTold() contender {
-	c := nothing()
-	c.name, c.promise = "nothing-rf3", "nowhere: two goroutines are told, and forget it. A limit, not a system"
-	c.start = func(tb testing.TB, partitions int) cluster {
-		return startNothing(tb, partitions, told(""), onLoopback)
-	}
-	return c
+	return nothingBut("nothing-rf3", "nowhere: two goroutines are told, and forget it",
+		func(testing.TB) replication { return told("") })
 }
 
 // nothingTwiceFetched is nothingTwiceTold by Kafka's protocol, over a network that could be cut. Each
 // of the three computes a checksum. None has a log, a session, an epoch or an ISR.
 func nothingTwiceFetched() contender {
-	c := nothing()
-	c.name, c.promise = "nothing-fetched", "nowhere: two goroutines fetch it, check it, and forget it. A limit, not a system"
-	c.start = func(tb testing.TB, partitions int) cluster {
-		return startNothing(tb, partitions, fetched(tb), onLoopback)
-	}
-	return c
+	return nothingBut("nothing-fetched", "nowhere: two goroutines fetch it, check it, and forget it", fetched)
 }
 
 // nothingThriceChecked is nothing with the work on the bytes that three replicas in memory cannot do without:
 // one copy that is kept, and a checksum for each. No goroutine is told, and no record is looked at.
 func nothingThriceChecked() contender {
-	c := nothing()
-	c.name, c.promise = "nothing-checked", "in memory, once, where nobody could find it; its checksum is computed three times. A limit, not a system"
-	c.start = func(tb testing.TB, partitions int) cluster {
-		return startNothing(tb, partitions, checked(tb), onLoopback)
-	}
-	return c
+	return nothingBut("nothing-checked", "in memory, once, where nobody could find it; its checksum is computed three times", checked)
 }
 
 // nothingWritten is nothingTwiceTold on disk: the broker and both goroutines each write the
 // request to a file of their own, with one write(2), before it is acknowledged. That is the least
 // that three copies in the page cache can cost.
 func nothingWritten() contender {
-	c := nothing()
-	c.name, c.promise = "nothing-rf3", "written to three files that nobody could read. A limit, not a system"
-	c.start = func(tb testing.TB, partitions int) cluster {
-		return startNothing(tb, partitions, told(tb.TempDir()), onLoopback)
-	}
-	return c
+	return nothingBut("nothing-rf3", "written to three files that nobody could read",
+		func(tb testing.TB) replication { return told(tb.TempDir()) })
+}
+
+// nothingBut is nothing that replicates in some way.
+func nothingBut(name, promise string, replicate func(testing.TB) replication) contender {
+	return contender{name: name, promise: promise + ". A limit, not a system", start: func(tb testing.TB, partitions int) cluster {
+		return startNothing(tb, partitions, replicate(tb), onLoopback)
+	}}
 }
 
 func onLoopback(int) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
