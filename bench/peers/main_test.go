@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 	runNode() // does not return in a child process that is a node
 	for _, c := range []contender{
 		ours(1, "memory"), ours(3, "memory"), ours(3, "disk"), inMemory(), onDisk(), nats("memory"), nats("disk"), kafka(), nothing(),
-		nothingTwiceTold(), nothingTwiceFetched(), nothingWritten(),
+		nothingTwiceTold(), nothingTwiceFetched(), nothingThriceChecked(), nothingWritten(),
 	} {
 		fmt.Printf("promise: %s: %s\n", c.name, c.promise) // for those who read the figures
 	}
