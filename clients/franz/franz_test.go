@@ -32,22 +32,24 @@ func alone(t *testing.T, test func(*testing.T, *brokertest.C, *history.Records))
 
 type doomed struct {
 	franz.TB
-	said chan string
+	said string
 }
 
-func (d doomed) Fatalf(format string, args ...any) {
-	d.said <- fmt.Sprintf(format, args...)
+func (d *doomed) Fatalf(format string, args ...any) {
+	d.said = fmt.Sprintf(format, args...)
 	runtime.Goexit()
 }
 
-// lastWords returns the message with which f ends its test.
+// lastWords returns the message with which f ends its test. It waits for what f has deferred: f may
+// close a client that the test's clean-up closes too.
 func lastWords(t *testing.T, f func(franz.TB)) string {
-	d := doomed{t, make(chan string)}
+	d, done := &doomed{TB: t}, make(chan struct{})
 	go func() {
-		defer close(d.said)
+		defer close(done)
 		f(d)
 	}()
-	return <-d.said
+	<-done
+	return d.said
 }
 
 func TestReadingAndGivingUp(t *testing.T) {
