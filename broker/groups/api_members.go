@@ -129,7 +129,7 @@ func (g *Groups) relayedOr(ctx context.Context, r *wire.Request, group string, c
 				resp = groupError(r.Body, err)
 			}
 			expectedAnswer(resp)
-			s.shortenPromise(r.Body, resp)
+			s.endPromiseIfRejoined(r.Body, resp)
 			return resp
 		})
 	}()

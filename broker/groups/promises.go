@@ -13,15 +13,15 @@ import (
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/wire"
 )
 
 // promises holds what the group's broker has promised members by itself: that they are still
 // members. It promises so when it accepts a commit, and when it answers a heartbeat because the
 // active coordinator does not. The coordinator may learn of the member's sign of life late or
 // never, and remove the member by then. So no assignment of a later generation is passed on before
-// the promise is over. It is over when the member has been silent for its grace since, has shown
-// that it knows of the later generation, or has been told that it is no longer a member.
+// the promise is over. It is over when the member has been silent for its grace since, or has shown
+// that it knows of the later generation. To tell a member that it is no longer one ends nothing: the
+// answer may never arrive.
 type promises struct {
 	mu      sync.Mutex                    // a leaf
 	made    map[string]map[string]promise // by group and member
@@ -38,10 +38,6 @@ type promise struct {
 
 // fewPromises is the number up to which it is not worth looking for promises that are over.
 const fewPromises = 1000
-
-// noticeTime is how long a member needs to take in that it is no longer one. Until then it goes on
-// with what it owns.
-const noticeTime = 100 * time.Millisecond
 
 func newPromises() *promises {
 	return &promises{made: map[string]map[string]promise{}, sweepAt: fewPromises, changed: make(chan struct{})}
@@ -96,22 +92,9 @@ func (p *promises) release(m member, instance *string) {
 	}
 }
 
-// shorten ends the promise to a member once the member has taken in what it is told.
-func (p *promises) shorten(m member, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	group := p.made[m.group]
-	if q, ok := group[m.id]; ok && q.until.After(now.Add(noticeTime)) {
-		q.until = now.Add(noticeTime)
-		group[m.id] = q
-		close(p.changed)
-		p.changed = make(chan struct{})
-	}
-}
-
 // open returns until when promises bind that were made to other members in earlier generations, the
 // zero time if there are none. Promises to members that have rejoined do not count. changed is
-// closed when a promise is taken back or shortened.
+// closed when a promise is taken back.
 func (p *promises) open(who member, generation int32, rejoined func(id string) bool, now time.Time) (until time.Time, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -149,28 +132,12 @@ func (s *shard) answerHeartbeat(req *kmsg.HeartbeatRequest) error {
 	}
 }
 
-// shortenPromise shortens the promise to a member that learns from the answer to its heartbeat or
-// join that it is no longer one, and takes back the promise to a member that has rejoined. This
-// happens only with the answer, because until then a member that rebalances cooperatively has given
-// up nothing.
-func (s *shard) shortenPromise(req kmsg.Request, answer kmsg.Response) {
-	switch req := req.(type) {
-	case *kmsg.HeartbeatRequest:
-		s.shortenIfRemoved(member{req.Group, req.MemberID}, answer.(*kmsg.HeartbeatResponse).ErrorCode)
-	case *kmsg.JoinGroupRequest:
-		code := answer.(*kmsg.JoinGroupResponse).ErrorCode
-		if s.shortenIfRemoved(member{req.Group, req.MemberID}, code); code == 0 {
-			s.promises.release(member{req.Group, req.MemberID}, req.InstanceID)
-		}
-	}
-}
-
-func (s *shard) shortenIfRemoved(m member, code int16) {
-	err := wire.Err(code)
-	for _, out := range []error{metadata.ErrUnknownMemberID, metadata.ErrIllegalGeneration, metadata.ErrFencedInstanceID} {
-		if errors.Is(err, out) {
-			s.promises.shorten(m, time.Now())
-		}
+// endPromiseIfRejoined takes back the promise to a member whose join is accepted: its session begins
+// anew at the coordinator. This happens only with the answer, because until then a member that
+// rebalances cooperatively has given up nothing.
+func (s *shard) endPromiseIfRejoined(req kmsg.Request, answer kmsg.Response) {
+	if join, ok := req.(*kmsg.JoinGroupRequest); ok && answer.(*kmsg.JoinGroupResponse).ErrorCode == 0 {
+		s.promises.release(member{join.Group, join.MemberID}, join.InstanceID)
 	}
 }
 

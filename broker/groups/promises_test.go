@@ -133,36 +133,17 @@ func TestWhatTakesAPromiseBack(t *testing.T) {
 	}
 }
 
-// A member that is told that it is no member, or not in this generation, can count on nothing once
-// it has taken that in. A member that is told to rejoin keeps its promise until it has rejoined.
-func TestAnAnswerEndsAPromise(t *testing.T) {
-	const all = 10 * time.Second
-	for code, left := range map[int16]struct{ beat, join time.Duration }{
-		0: {all, 0}, 25: {noticeTime, noticeTime}, 22: {noticeTime, noticeTime}, 82: {noticeTime, noticeTime}, 27: {all, all}, 15: {all, all}, 16: {all, all}, 79: {all, all},
-	} {
+// Of all answers, only that to an accepted join takes a promise back.
+func TestWhichAnswerTakesAPromiseBack(t *testing.T) {
+	beat, join := &kmsg.HeartbeatRequest{Group: "billing", MemberID: "a"}, &kmsg.JoinGroupRequest{Group: "billing", MemberID: "a"}
+	for _, code := range []int16{0, 15, 16, 22, 25, 27, 79, 82} {
 		t.Run(fmt.Sprint(code), func(t *testing.T) {
 			inPromises(t, func(t *testing.T, p *promises) {
 				s := &shard{promises: p}
-				_, changed := p.open(billing("b"), 2, func(string) bool { return false }, time.Now())
-				beat := kmsg.NewPtrHeartbeatRequest()
-				beat.Group, beat.MemberID = "billing", "a"
-				answer := kmsg.NewPtrHeartbeatResponse()
-				answer.ErrorCode = code
-				s.shortenPromise(beat, answer)
-				require.Equal(t, left.beat, p.binds(billing("b"), 2))
-				require.Equal(t, left.beat < all, isClosed(changed), "who waits for it looks again")
-			})
-			inPromises(t, func(t *testing.T, p *promises) {
-				s := &shard{promises: p}
-				join := kmsg.NewPtrJoinGroupRequest()
-				join.Group, join.MemberID = "billing", "a"
-				answer := kmsg.NewPtrJoinGroupResponse()
-				answer.ErrorCode = code
-				s.shortenPromise(join, answer)
-				require.Equal(t, left.join, p.binds(billing("b"), 2))
-				time.Sleep(left.join)
-				s.shortenPromise(join, answer)
-				require.Zero(t, p.binds(billing("b"), 2), "it does not begin again")
+				s.endPromiseIfRejoined(beat, &kmsg.HeartbeatResponse{ErrorCode: code})
+				require.Equal(t, 10*time.Second, p.binds(billing("b"), 2))
+				s.endPromiseIfRejoined(join, &kmsg.JoinGroupResponse{ErrorCode: code})
+				require.Equal(t, code == 0, p.binds(billing("b"), 2) == 0)
 			})
 		})
 	}

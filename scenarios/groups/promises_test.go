@@ -210,31 +210,36 @@ func TestAnAssignmentThatIsTooLateIsNotPassedOn(t *testing.T) {
 	})
 }
 
-// A member that has been told that it is none any more needs no promise either.
-func TestAPromiseEndsWithWhatItsMemberIsTold(t *testing.T) {
-	brokertest.Virtual(t, func(t *testing.T) {
-		s := newGroupStory(t)
-		a, b := s.hand(), s.hand()
-		a.session, a.rebalance = 5*time.Second, time.Minute
-		a.works(s.home, 5)
-		require.NoError(s.t, a.heartbeat(s.home))
-		release := s.holdRelays(s.home)
-		time.Sleep(3500 * time.Millisecond)
-		require.NoError(s.t, a.heartbeat(s.home), "by what its broker knows")
-		time.Sleep(3 * time.Second)
-		release()
-		require.NoError(s.t, patiently(func() error { return b.join(s.home) }))
-		began := time.Now()
-		synced := make(chan error, 1)
-		go func() { synced <- b.sync(s.home) }()
-		time.Sleep(10 * time.Millisecond)
-		select {
-		case err := <-synced:
-			t.Fatalf("b is assigned what a may count on: %v", err)
-		default:
-		}
-		require.ErrorIs(s.t, a.heartbeat(s.home), kerr.UnknownMemberID)
-		require.NoError(s.t, <-synced)
-		require.Less(s.t, time.Since(began), 200*time.Millisecond, "a has to take that in")
-	})
+// The coordinator has removed a member that the group's broker has made a promise to, and answers
+// its next request so. The promise stands all the same: that answer may never arrive.
+func TestAPromiseOutlastsAnAnswerThatMayNotArrive(t *testing.T) {
+	for key, asks := range map[kmsg.Key]func(*hand, *brokersim.Broker) error{kmsg.Heartbeat: (*hand).heartbeat, kmsg.JoinGroup: (*hand).join} {
+		t.Run(key.Name(), func(t *testing.T) {
+			brokertest.Virtual(t, func(t *testing.T) {
+				s := newGroupStory(t)
+				a, b := s.hand(), s.hand()
+				a.session, a.rebalance, b.rebalance = 5*time.Second, time.Minute, time.Minute
+				a.works(s.home, 5)
+				require.NoError(t, a.heartbeat(s.home))
+				release := s.holdRelays(s.home)
+				time.Sleep(3500 * time.Millisecond)
+				told := time.Now()
+				require.NoError(t, a.heartbeat(s.home), "by what its broker knows")
+				time.Sleep(3 * time.Second)
+				release()
+				require.NoError(t, patiently(func() error { return b.join(s.home) }))
+				synced := b.syncs(s.home)
+
+				held := s.c.Net().Intercept([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.B(s.home.ID())}, key.Int16(), brokersim.HoldResponse)
+				answered := make(chan error, 1)
+				go func() { answered <- asks(a, s.home) }()
+				require.NoError(t, <-synced)
+				waited := time.Since(told)
+				held.Heal()
+				require.ErrorIs(t, <-answered, kerr.UnknownMemberID)
+				require.GreaterOrEqual(t, waited, a.session, "b is assigned what a may count on")
+				require.Less(t, waited, a.session+200*time.Millisecond)
+			})
+		})
+	}
 }
