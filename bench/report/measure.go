@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -58,10 +59,25 @@ func measure(runs int, chosen []step) ([]byte, error) {
 	if peers.bench != "" {
 		do(peers, fmt.Sprintf("%d runs", runs), "-rounds", fmt.Sprint(runs))
 	}
+	if info, err := os.ReadFile("/proc/cpuinfo"); err == nil {
+		out.WriteString(familyLine(info))
+	}
 	if failed > 0 {
 		return out.Bytes(), fmt.Errorf("%d steps failed: what was not measured keeps its earlier figure", failed)
 	}
 	return out.Bytes(), nil
+}
+
+var cpuFamily = regexp.MustCompile(`(?m)^cpu family\s*: (\d+)$`)
+
+// familyLine returns a line like go test's about the processor, with its family, or "" if cpuinfo names none.
+// Virtual machines give one name to processors that differ threefold.
+func familyLine(cpuinfo []byte) string {
+	m := cpuFamily.FindSubmatch(cpuinfo)
+	if m == nil {
+		return ""
+	}
+	return fmt.Sprintf("cpu: family %s\n", m[1])
 }
 
 func (s step) run(binary string, out io.Writer, args ...string) error {

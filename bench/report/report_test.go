@@ -52,6 +52,12 @@ func TestARatioIsOfFiguresOfOneRun(t *testing.T) {
 	require.Equal(t, spread{3.5}, r.of(figure{many + "10", "create-ms"}), "with or without a number of cores behind it")
 }
 
+func TestTheProcessorsFamilyIsPartOfTheMachine(t *testing.T) {
+	line := familyLine([]byte("processor\t: 0\ncpu family\t: 23\nmodel\t\t: 1\n\nprocessor\t: 1\ncpu family\t: 23\n"))
+	require.Equal(t, []string{"linux", "some", "family 23"}, sampled(t, threeRuns+line).machine)
+	require.Empty(t, familyLine([]byte("processor\t: 0\nCPU architecture: 8\n")))
+}
+
 func TestWhatIsNotThereIsLeftOutByName(t *testing.T) {
 	var page bytes.Buffer
 	parsed(t).page(&page)
