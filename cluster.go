@@ -164,7 +164,8 @@ func (c *Cluster) Close() error {
 
 // Goroutines returns the stacks of the goroutines that the cluster's nodes have started
 // and that still run. Goroutines with equal stacks share one entry, which says how many
-// they are. After Close there are none. Goroutines stops the world for a moment.
+// they are. After Close there are none: it then waits, for five seconds at most, for those
+// that are just ending. Goroutines stops the world for a moment.
 func (c *Cluster) Goroutines() []string { return c.world.Goroutines() }
 
 // isClosing reports whether Close was called.

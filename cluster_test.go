@@ -159,7 +159,7 @@ func TestCloseTwiceAndAfterwards(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, c.Close())
 	require.NoError(t, c.Close())
-	require.Eventually(t, func() bool { return len(c.Goroutines()) == 0 }, 5*time.Second, time.Millisecond)
+	require.Empty(t, c.Goroutines())
 	require.ErrorIs(t, c.Wait(t.Context(), brokersim.NoLeader("orders", 9)), brokersim.ErrClosed)
 	require.Error(t, c.Broker(1).Start())
 	require.Error(t, c.CreateTopic("late", 1, 1))

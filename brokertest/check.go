@@ -2,7 +2,6 @@ package brokertest
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/invariant"
@@ -115,23 +114,10 @@ func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before
 	return v
 }
 
-// leaks returns the goroutines of a closed cluster that have not ended. A
-// goroutine that has been waited for still takes a moment to end.
-func leaks(c *brokersim.Cluster) []error {
-	deadline := time.After(5 * time.Second)
-	for {
-		left := c.Goroutines()
-		if len(left) == 0 {
-			return nil
-		}
-		select {
-		case <-time.After(time.Millisecond):
-		case <-deadline:
-			var errs []error
-			for _, stack := range left {
-				errs = append(errs, fmt.Errorf("a goroutine is left: %s", stack))
-			}
-			return errs
-		}
+// leaks returns the goroutines of a closed cluster that have not ended.
+func leaks(c *brokersim.Cluster) (errs []error) {
+	for _, stack := range c.Goroutines() {
+		errs = append(errs, fmt.Errorf("a goroutine is left: %s", stack))
 	}
+	return errs
 }

@@ -127,7 +127,7 @@ func TestAClusterThatIsNotReadyIsShown(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		f := run(t, func(tb TB) { Start(hurried{tb}, small()...) })
 		require.True(t, f.failed)
-		require.Contains(t, f.said[0], "broker-1 ")
+		require.Regexp(t, `broker-1 |^well: .* 1 of 1 brokers`, f.said[0], "it goes on starting until it is shown")
 		require.Contains(t, f.said[0], "the newest events:")
 		require.Contains(t, f.said[1], "deadline exceeded")
 	})

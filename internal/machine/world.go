@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"runtime/pprof"
 	"strings"
+	"time"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/network"
@@ -24,9 +25,21 @@ type World struct {
 // clusterLabel is the key of [World.Label]. A second label, "node", names the node.
 const clusterLabel = "brokersim"
 
+// lingering is how long a goroutine that has been waited for may still take to end, on a busy machine.
+const lingering = 5 * time.Second
+
 // Goroutines returns the stacks of the goroutines that the nodes have started and that still run.
-// Goroutines with equal stacks share one entry.
+// Goroutines with equal stacks share one entry. Once Life has ended, only those count that outlast lingering.
 func (w *World) Goroutines() []string {
+	stacks, end := w.stacks(), time.Now().Add(lingering)
+	for pause := time.Millisecond; len(stacks) > 0 && w.Life.Err() != nil && time.Now().Before(end); pause *= 2 {
+		time.Sleep(min(pause, time.Until(end)))
+		stacks = w.stacks()
+	}
+	return stacks
+}
+
+func (w *World) stacks() []string {
 	var profile bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&profile, 1); err != nil {
 		return []string{err.Error()}
