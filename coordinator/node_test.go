@@ -185,6 +185,27 @@ func TestDuplicateBrokerIsRefused(t *testing.T) {
 	})
 }
 
+// While a registration is being decided, another one may overtake it, such as that of a process that is dead by
+// now, or the broker may be unregistered. A broker gives up on every refusal but that of a duplicate.
+func TestARegistrationThatIsOvertakenIsNotRefusedForGood(t *testing.T) {
+	bubble(t, 1, func(t *testing.T, r *rig) {
+		r.startAll()
+		first := r.broker(1)
+		r.eventually(func() bool { return !first.registered().Fenced })
+		seen := first.registered()
+		first.kill()
+		r.eventually(func() bool { return first.registered().Fenced })
+		second := r.broker(1)
+		r.eventually(func() bool { return !second.registered().Fenced })
+
+		a := r.active().active.Load()
+		require.ErrorIs(t, a.replace(seen, seen, time.Now()), metadata.ErrDuplicateBrokerRegistration)
+		require.False(t, second.registered().Fenced)
+		seen.ID = 7
+		require.NoError(t, a.replace(seen, seen, time.Now()), "nobody is in the way")
+	})
+}
+
 // A disk that fails takes down its node, and nothing else (trap 3 of Raft).
 func TestBrokenDiskCrashesTheNodeAlone(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, r *rig) {

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -63,8 +64,8 @@ func (a *active) registered(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest
 }
 
 // replace makes room for a new process of a broker: it fences the old one. It returns
-// ErrDuplicateBrokerRegistration if the old process still seems to be alive. In Kafka it does until its
-// session ends.
+// ErrDuplicateBrokerRegistration, after which a broker asks again, if yet another process was quicker, or if
+// the old one still seems to be alive. In Kafka it does until its session ends.
 func (a *active) replace(old, now metadata.Broker, at time.Time) error {
 	a.mu.Lock()
 	epoch, live := a.sessions.alive(old.ID, at)
@@ -78,6 +79,12 @@ func (a *active) replace(old, now metadata.Broker, at time.Time) error {
 		return nil
 	}
 	_, err := a.n.propose(a.ctx, state.FenceBroker{ID: old.ID, Epoch: old.Epoch, Reason: "a new process has taken its place"})
+	switch {
+	case errors.Is(err, metadata.ErrStaleBrokerEpoch):
+		return fmt.Errorf("%w: another process has just registered as broker %d", metadata.ErrDuplicateBrokerRegistration, old.ID)
+	case errors.Is(err, metadata.ErrBrokerIDNotRegistered):
+		return nil
+	}
 	return err
 }
 
