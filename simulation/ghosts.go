@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -87,7 +88,7 @@ type asker struct {
 
 func (r *run) ask(ctx context.Context, name string, what func(context.Context, *asker)) {
 	a := &asker{run: r, name: name}
-	w := wires{dial: r.cluster.Dial, tap: func() *tap { return &tap{asked: a.asks, answered: func(int16, int16, time.Time) {}} }}
+	w := wires{dial: r.cluster.Dial, tap: func(string) *tap { return &tap{asked: a.asks, answered: func(int16, int16, time.Time) {}} }}
 	cl, err := kgo.NewClient(append(r.clientOptions(), kgo.Dialer(w.Dial), kgo.MaxVersions(byName()))...)
 	if err != nil {
 		r.wrong("client: %v", err)
@@ -145,9 +146,13 @@ func (a *asker) offsets(ctx context.Context, group string) map[metadata.TopicPar
 	g.Topics = append(g.Topics, t)
 	req.Groups = append(req.Groups, g)
 	began := a.run.history.Tick()
-	resp, err := req.RequestWith(ctx, a.cl)
-	if err != nil || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
+	answer := a.cl.RequestSharded(ctx, req)[0] // one group has one broker
+	resp, ok := answer.Resp.(*kmsg.OffsetFetchResponse)
+	if answer.Err != nil || !ok || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
 		return nil
+	}
+	if a.run.missedItsSuccessor(fmt.Sprintf("%s:%d", answer.Meta.Host, answer.Meta.Port), group) {
+		began = 0 // what it shows must have been committed, but may be old
 	}
 	a.run.history.showAll(resp.Groups[0], a.name, began)
 	at := map[metadata.TopicPartition]int64{}
@@ -159,4 +164,17 @@ func (a *asker) offsets(ctx context.Context, group string) map[metadata.TopicPar
 		}
 	}
 	return at
+}
+
+// missedItsSuccessor reports whether the broker at addr takes itself for a group's although an election has
+// given the group another one. That is the one exception of docs/groups.md, and it ends when the broker is fenced.
+func (r *run) missedItsSuccessor(addr, group string) bool {
+	p := r.cluster.Partition(metadata.OffsetsTopic, metadata.GroupPartition(group, r.plan.OffsetsPartitions))
+	for _, own := range p.Replicas {
+		if own.Leads && own.Broker != p.Leader && r.cluster.Broker(own.Broker).Addr() == addr {
+			b, _ := r.cluster.Snapshot().Broker(own.Broker)
+			return b.Registration != brokersim.Fenced
+		}
+	}
+	return false
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -64,7 +65,7 @@ type member struct {
 
 func (m *member) options() []kgo.Opt {
 	m.wires.dial = m.run.cluster.Dial
-	m.wires.tap = func() *tap { return &tap{asked: m.asks, answered: m.answered} }
+	m.wires.tap = m.tap
 	g := m.group
 	opts := m.run.clientOptions(
 		kgo.ConsumerGroup(g.Name), kgo.ConsumeTopics(work), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
@@ -194,11 +195,23 @@ func (m *member) asks(key int16) {
 	}
 }
 
-// answered is called with each answer of the group. The group has heard the
-// client only if it answered it as a member.
-func (m *member) answered(_, code int16, sent time.Time) {
-	if code == 0 || code == kerr.RebalanceInProgress.Code {
-		m.run.history.Heard(m.owner, sent, code == 0)
+// tap listens to a connection to the broker at addr. The group has heard the client only if that answered
+// it as a member, and had not missed its successor when it was asked or when it answered.
+func (m *member) tap(addr string) *tap {
+	var missed atomic.Bool
+	return &tap{
+		asked: func(key int16) {
+			m.asks(key)
+			if _, heard := flexible[key]; heard {
+				missed.Store(m.run.missedItsSuccessor(addr, m.group.Name))
+			}
+		},
+		answered: func(_, code int16, sent time.Time) {
+			asMember := code == 0 || code == kerr.RebalanceInProgress.Code
+			if asMember && !missed.Load() && !m.run.missedItsSuccessor(addr, m.group.Name) {
+				m.run.history.Heard(m.owner, sent, code == 0)
+			}
+		},
 	}
 }
 

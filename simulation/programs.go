@@ -112,7 +112,7 @@ func (in *instance) live(ctx context.Context) {
 func (in *instance) connect(ctx context.Context) (err error) {
 	t := in.run.plan.Transactions
 	in.producer, in.wires.dial = in.run.records.Producer(in.name), in.dial
-	in.wires.tap = func() *tap {
+	in.wires.tap = func(string) *tap {
 		return &tap{asked: func(key int16) { in.asks(ctx, key) }, answered: func(_, _ int16, _ time.Time) {}}
 	}
 	opts := append(in.run.producerOptions(), kgo.TransactionalID(in.ID), kgo.TransactionTimeout(t.Timeout),

@@ -12,7 +12,7 @@ import (
 // goes on with what it knew, all that others notice is that they hear nothing of it meanwhile.
 type wires struct {
 	dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	tap  func() *tap
+	tap  func(addr string) *tap
 
 	mu     sync.Mutex // a leaf
 	conns  map[net.Conn]bool
@@ -38,7 +38,7 @@ func (w *wires) Dial(ctx context.Context, network, addr string) (net.Conn, error
 		w.conns = map[net.Conn]bool{}
 	}
 	w.conns[c] = true
-	return &wire{c, w, w.tap()}, nil
+	return &wire{c, w, w.tap(addr)}, nil
 }
 
 // die closes every connection and allows no new one.

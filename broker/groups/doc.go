@@ -21,7 +21,8 @@
 //     (api_txn_offset_commit.go).
 //   - A member whose membership only this broker has confirmed keeps its partitions for its session
 //     (promises.go), and the coordinator learns of it sooner or later (keep_alive.go). A broker that
-//     may be fenced confirms nothing by itself (groups.go: mayConfirmAlone).
+//     may be fenced confirms nothing by itself (groups.go: mayConfirmAlone). One that an election
+//     has replaced without its knowing goes on until then.
 //   - Clients are told only what they know to try again after (codes.go).
 //   - Offsets that are too old are deleted by tombstones, and groups that are left with neither
 //     members nor offsets are deleted too (expire.go).

@@ -184,6 +184,31 @@ func TestABrokerThatIsCutOffShowsNoOffsets(t *testing.T) {
 	}, brokersim.BrokerConfig("broker.session.timeout.ms=1000"))
 }
 
+// An election does not wait for a broker's session. If it replaces a broker that is cut off, that one goes on
+// showing what was committed before, as in Kafka, but only until its session is over (TestGroups, seed 266).
+func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		const session = 5 * time.Second
+		s := newGroupStory(t, brokersim.BrokerConfig("broker.session.timeout.ms=5000", "replica.lag.time.max.ms=1000"))
+		a, b := s.hand(), s.hand()
+		a.works(s.home, 5)
+		s.cutFromCoordinators(s.home)
+		s.cutOff(s.home)
+		cut := time.Now()
+		elect := kmsg.NewPtrElectLeadersRequest()
+		elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
+		_, err := b.ask(s.next, elect)
+		require.NoError(t, err)
+		require.NoError(t, patiently(func() error { return a.commit(s.next, a.generation, 9) }))
+		require.Less(t, time.Since(cut), session/2, "the group has not waited for it")
+		require.EqualValues(t, 9, b.shows(s.next))
+		require.EqualValues(t, 5, b.shows(s.home))
+		time.Sleep(time.Until(cut.Add(session)))
+		_, err = b.committed(s.home)
+		require.ErrorIs(t, err, kerr.NotCoordinator)
+	})
+}
+
 // An assignment that was held back for a promise is not passed on if the group has
 // gone on without its member: another member may have got the partitions by then.
 func TestAnAssignmentThatIsTooLateIsNotPassedOn(t *testing.T) {
