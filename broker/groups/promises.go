@@ -20,8 +20,8 @@ import (
 // active coordinator does not. The coordinator may learn of the member's sign of life late or
 // never, and remove the member by then. So no assignment of a later generation is passed on before
 // the promise is over. It is over when the member has been silent for its grace since, or has shown
-// that it knows of the later generation. To tell a member that it is no longer one ends nothing: the
-// answer may never arrive.
+// that it knows of the later generation. To tell a member that it is removed ends nothing: the answer
+// may never arrive.
 type promises struct {
 	mu      sync.Mutex                    // a leaf
 	made    map[string]map[string]promise // by group and member

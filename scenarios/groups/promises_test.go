@@ -185,7 +185,7 @@ func TestABrokerThatIsCutOffShowsNoOffsets(t *testing.T) {
 }
 
 // An election does not wait for a broker's session. If it replaces a broker that is cut off, that one goes on
-// showing what was committed before, as in Kafka, but only until its session is over (TestGroups, seed 266).
+// showing what was committed before, but only until its session is over (TestGroups, seed 266).
 func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		const session = 5 * time.Second
@@ -195,7 +195,7 @@ func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testin
 		s.cutFromCoordinators(s.home)
 		s.cutOff(s.home)
 		cut := time.Now()
-		elect := kmsg.NewPtrElectLeadersRequest()
+		elect := kmsg.NewPtrElectLeadersRequest() // not s.elect, which may ask the broker that is cut off
 		elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
 		_, err := b.ask(s.next, elect)
 		require.NoError(t, err)
