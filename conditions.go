@@ -76,7 +76,7 @@ func (c *Cluster) await(ctx context.Context, look func() (ok bool, why string)) 
 }
 
 // FullISR holds when every broker is up and unfenced, every partition has a
-// leader that knows that it leads, and every assigned replica is in sync.
+// leader that tells clients that it leads, and every assigned replica is in sync.
 func FullISR() Cond {
 	return inSync(func(p PartitionState) bool { return len(p.ISR) == len(p.Assigned) })
 }
@@ -133,7 +133,7 @@ func NotInISR(topic string, partition int32, broker int32) Cond {
 	})
 }
 
-// NewLeader holds when a broker other than not leads the partition and knows that it does.
+// NewLeader holds when a broker other than not leads the partition and tells clients that it does.
 func NewLeader(topic string, partition int32, not int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		if p.Leader == not {
@@ -143,7 +143,7 @@ func NewLeader(topic string, partition int32, not int32) Cond {
 	})
 }
 
-// LedBy holds when the broker leads the partition and knows that it does.
+// LedBy holds when the broker leads the partition and tells clients that it does.
 func LedBy(topic string, partition int32, broker int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		if p.Leader != broker {
@@ -153,7 +153,7 @@ func LedBy(topic string, partition int32, broker int32) Cond {
 	}).needing(broker)
 }
 
-// HasLeader holds when some broker leads the partition and knows that it does.
+// HasLeader holds when some broker leads the partition and tells clients that it does.
 func HasLeader(topic string, partition int32) Cond {
 	return onPartition(topic, partition, hasLeader)
 }
@@ -265,7 +265,7 @@ func hasLeader(p PartitionState) (bool, string) {
 	if p.Leader < 0 {
 		return false, fmt.Sprintf("a leader of %s-%d: nobody leads", p.Topic, p.Partition)
 	}
-	if r, ok := p.Replica(p.Leader); !ok || !r.Leads || r.LeaderEpoch != p.LeaderEpoch {
+	if r, ok := p.Replica(p.Leader); !ok || !r.Leads || r.LeaderEpoch != p.LeaderEpoch || p.unannounced {
 		return false, fmt.Sprintf("broker %d to take the lead of %s-%d in epoch %d", p.Leader, p.Topic, p.Partition, p.LeaderEpoch)
 	}
 	return true, ""

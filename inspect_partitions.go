@@ -29,6 +29,7 @@ func (c *Cluster) Partition(topic string, partition int32) PartitionState {
 type report struct {
 	broker int32
 	status broker.ReplicaStatus
+	shown  *metadata.Image // what the broker tells clients; it tells its replicas first
 }
 
 func (c *Cluster) replicas() map[metadata.TopicIDPartition][]report {
@@ -36,7 +37,7 @@ func (c *Cluster) replicas() map[metadata.TopicIDPartition][]report {
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			for _, r := range run.Replicas() {
-				all[r.ID] = append(all[r.ID], report{b.id, r})
+				all[r.ID] = append(all[r.ID], report{b.id, r, run.Image()})
 			}
 		}
 	}
@@ -47,7 +48,7 @@ func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []report) {
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			if r, hosted := run.Replica(tp); hosted {
-				all = append(all, report{b.id, r})
+				all = append(all, report{b.id, r, run.Image()})
 			}
 		}
 	}
@@ -72,6 +73,8 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		l := replicas[i].status
 		state.HighWatermark, state.MaximalISR, followers = l.HighWatermark, slices.Clone(l.MaximalISR), l.Followers
 		state.LowWatermark, state.LastStable = l.LowWatermark, l.LastStableOffset
+		shown, ok := replicas[i].shown.Partition(tp)
+		state.unannounced = !ok || shown.LeaderEpoch < p.LeaderEpoch
 	}
 	for _, id := range p.Replicas {
 		if i := slices.IndexFunc(replicas, func(h report) bool { return h.broker == id }); i >= 0 {
