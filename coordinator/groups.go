@@ -155,12 +155,12 @@ func (t *groups) handle(r groupRequest, now time.Time) {
 		r.answer <- consumergroup.Answer{Err: err}
 		return
 	}
+	t.hear(r.relay.Broker, now) // first, because it may end the machine
 	m, err := t.machine(r.group, now)
 	if err != nil {
 		r.answer <- consumergroup.Answer{Err: err}
 		return
 	}
-	t.hear(r.relay.Broker, now)
 	t.last++
 	t.waiters[t.last] = r.answer
 	t.decided(m, m.group.Handle(r.make(t.last), now), now)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
@@ -76,6 +77,16 @@ func TestMembersOutliveAShortCut(t *testing.T) {
 	})
 }
 
+// A join is the first that the coordinator hears of a broker for a while, and the group has nobody yet.
+func TestAJoinEndsItsBrokersSilence(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		s := newGroupStory(t)
+		defer s.intercept(s.home, kmsg.BrokerHeartbeat, brokersim.HoldRequest).Heal()
+		time.Sleep(2 * time.Second)
+		s.hand().works(s.home, 5)
+	})
+}
+
 // On a slow network, a broker's heartbeats come later than they should all the time. That must not
 // keep a dead member in its group.
 func TestADeadMemberOnASlowNetwork(t *testing.T) {
@@ -99,6 +110,7 @@ func (s *groupStory) oneGeneration(session time.Duration, through func()) (wrong
 	a.works(s.home, 5)
 	s.share(s.home, a, b)
 	beats := []func() error{a.beating(), b.beating()}
+	time.Sleep(time.Millisecond) // a heartbeat that is under way to a broker without power hangs for longer than a session
 	s.ruleEnds()
 	through()
 	for _, stop := range beats {
