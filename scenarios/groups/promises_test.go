@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -205,6 +206,29 @@ func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testin
 		require.EqualValues(t, 5, b.shows(s.home))
 		time.Sleep(time.Until(cut.Add(session)))
 		_, err = b.committed(s.home)
+		require.ErrorIs(t, err, kerr.NotCoordinator)
+	})
+}
+
+// The coordinator hears this broker, so its session goes on, but it is given no metadata. It sends members away
+// at once. Old offsets it shows until it learns of the election, as in Kafka.
+func TestABrokerThatIsGivenNoMetadataShowsOldOffsetsAndKeepsNoMember(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		s := newGroupStory(t, brokersim.BrokerConfig("broker.session.timeout.ms=1000", "replica.lag.time.max.ms=1000"))
+		a := s.hand()
+		a.works(s.home, 5)
+		release := s.deafen(s.home)
+		elect := kmsg.NewPtrElectLeadersRequest()
+		elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
+		_, err := a.ask(s.next, elect)
+		require.NoError(t, err)
+		require.ErrorIs(t, a.heartbeat(s.home), kerr.NotCoordinator)
+		require.NoError(t, patiently(func() error { return a.commit(s.next, a.generation, 9) }))
+		time.Sleep(3 * time.Second)
+		require.EqualValues(t, 5, a.shows(s.home))
+		release()
+		s.c.Must(clustertest.EverybodyKnows)
+		_, err = a.committed(s.home)
 		require.ErrorIs(t, err, kerr.NotCoordinator)
 	})
 }

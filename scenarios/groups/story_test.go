@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -154,11 +155,11 @@ func (s *groupStory) hand(opts ...kgo.Opt) *hand {
 	return &hand{s: s, cl: clustertest.Client(s.t, s.c, append([]kgo.Opt{kgo.MaxVersions(v)}, opts...)...), generation: -1, session: time.Minute, rebalance: 500 * time.Millisecond}
 }
 
-// ask sends a request once.
+// ask sends a request once. It goes by the address, since the client forgets the id of a broker that is fenced.
 func (h *hand) ask(to *brokersim.Broker, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	return h.cl.Broker(int(to.ID())).Request(ctx, req)
+	return h.cl.SeedBrokers()[slices.Index(h.s.c.Addrs(), to.Addr())].Request(ctx, req)
 }
 
 // join waits until a generation is formed with this member in it.
