@@ -89,7 +89,7 @@ func TestSnapshotShowsEverything(t *testing.T) {
 			require.Equal(t, int64(4), r.LEO)
 			if !r.Leads {
 				require.Equal(t, int64(4), r.KnownLEO)
-				require.WithinDuration(t, time.Now(), r.LastCaughtUp, time.Second)
+				require.WithinRange(t, r.LastCaughtUp, s.Time, time.Now(), "since it was started")
 			}
 		}
 	})

@@ -87,7 +87,7 @@ type ReplicaState struct {
 	Eligible     bool      // in the ELR
 	KnownStart   int64     // the log start that its disk remembers, as far as the leader knows; -1 as for KnownLEO
 	KnownLEO     int64     // its log end as far as the leader knows; -1: it has not fetched in this leader epoch
-	LastCaughtUp time.Time // when it last had everything up to the leader's log end; zero if the leader cannot tell
+	LastCaughtUp time.Time // when the leader last noted that it has everything; a quiet partition gives no occasion. Zero: never
 }
 
 // EpochStart is the offset at which a leader epoch begins in a log.
