@@ -26,7 +26,7 @@ func (r *Replica) readFailed(err error, epoch int32) error {
 		if diskBroke(err) {
 			r.failed(err)
 		}
-	case r.mayResign(epoch, r.moment(time.Now())):
+	case r.mayResign(epoch):
 		r.reportDamage(damage, epoch, false)
 		r.failed(damage)
 		return fmt.Errorf("%s: %w: %s", r, metadata.ErrStorage, damage.Error()) // this makes the client look for the next leader
@@ -51,9 +51,26 @@ func (r *Replica) resignIfDamaged() {
 	r.mu.Lock()
 	damage, epoch := r.damage, r.state.LeaderEpoch
 	r.mu.Unlock()
-	if damage != nil && r.mayResign(epoch, r.moment(time.Now())) {
+	if damage != nil && r.mayResign(epoch) {
 		r.failed(damage)
 	}
+}
+
+// mayResign reports whether the partition can do without this replica in this epoch: it leads and
+// another replica can take over, or it follows an active leader.
+func (r *Replica) mayResign(epoch int32) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch at := r.momentLocked(time.Now()); {
+	case r.state.LeaderEpoch != epoch:
+		return false
+	case r.role == Leading:
+		return r.leader.MayResign(at)
+	case r.role == Following:
+		leader, ok := at.Brokers.Broker(r.state.Leader)
+		return ok && leader.Active()
+	}
+	return false
 }
 
 // reportDamage remembers damage, and emits an event unless it was known. stays says whether the

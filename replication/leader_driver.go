@@ -15,9 +15,8 @@ func (r *Replica) Tick(now time.Time) {
 	r.BeginPendingRole()
 	r.Reconfigure(now)
 	r.resignIfDamaged()
-	at := r.moment(now)
 	r.mu.Lock()
-	needsTick := r.needsTickLocked(at)
+	needsTick := r.needsTickLocked(r.momentLocked(now))
 	r.mu.Unlock()
 	if needsTick {
 		r.requestTick()
@@ -41,8 +40,8 @@ func (r *Replica) Answered(p Proposal, err error, now time.Time) {
 
 // withLeader calls what with the Leader, if this replica leads, and carries out the consequence.
 func (r *Replica) withLeader(now time.Time, what func(*Leader, Moment) Consequence) {
-	at := r.moment(now)
 	r.mu.Lock()
+	at := r.momentLocked(now)
 	if r.role != Leading {
 		r.mu.Unlock()
 		return
@@ -90,7 +89,9 @@ func (r *Replica) emit(kind event.Kind, epoch int32, data map[string]any) {
 	})
 }
 
-func (r *Replica) moment(now time.Time) Moment { return Moment{Now: now, Brokers: r.cfg.Image()} }
+// momentLocked reads the brokers under the lock, so that no decision goes by older ones than a Tick before it
+// did: a change of a broker is ticked for only once.
+func (r *Replica) momentLocked(now time.Time) Moment { return Moment{Now: now, Brokers: r.cfg.Image()} }
 
 // settingsLocked returns what the leader is to go by. They are read under the lock so that they are not
 // older than the state: by a smaller min.insync.replicas of the past, a leader would commit what the

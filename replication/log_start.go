@@ -111,10 +111,9 @@ func (r *Replica) AwaitLowWatermark(ctx context.Context, d Deleted) (low int64, 
 // LowWatermark returns the smallest log start offset of the replicas that count, as far as their
 // leader knows. It is -1 if this replica does not lead, or has not heard from all of them.
 func (r *Replica) LowWatermark() int64 {
-	at := r.moment(time.Now())
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.lowWatermarkLocked(at)
+	return r.lowWatermarkLocked(r.momentLocked(time.Now()))
 }
 
 func (r *Replica) lowWatermarkLocked(at Moment) int64 {

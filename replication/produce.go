@@ -117,8 +117,8 @@ func (r *Replica) AwaitSynced(a Appended) error {
 // appended tells the Leader where its own log ends now, unless the leadership has ended meanwhile.
 // If several callers have waited for one sync, the first tells it for all.
 func (r *Replica) appended(epoch int32, logEnd int64, now time.Time) error {
-	at := r.moment(now)
 	r.mu.Lock()
+	at := r.momentLocked(now)
 	if r.role != Leading || r.leader.state.LeaderEpoch != epoch {
 		r.mu.Unlock()
 		return fmt.Errorf("%s: leader epoch %d ended during the append: %w", r, epoch, metadata.ErrNotLeaderOrFollower)

@@ -163,8 +163,8 @@ func (r *Replica) divergence(req ReadRequest) *partition.EpochEnd {
 
 // trackFollower notes how far a follower is, and returns the high watermark after that.
 func (r *Replica) trackFollower(req ReadRequest, epoch int32, now time.Time) (hw int64, err error) {
-	at := r.moment(now)
 	r.mu.Lock()
+	at := r.momentLocked(now)
 	if r.role != Leading || r.leader.state.LeaderEpoch != epoch {
 		r.mu.Unlock()
 		return -1, fmt.Errorf("%s: %w", r, metadata.ErrNotLeaderOrFollower)

@@ -144,7 +144,7 @@ func (r *Replica) beginRole() {
 			r.failed(err)
 			return
 		}
-		end, at := r.cfg.Log.LogEndOffset(), r.moment(time.Now())
+		end := r.cfg.Log.LogEndOffset()
 
 		r.mu.Lock()
 		if r.closed || r.state.LeaderEpoch != state.LeaderEpoch {
@@ -152,6 +152,7 @@ func (r *Replica) beginRole() {
 			continue // the role has changed again
 		}
 		var c Consequence
+		at := r.momentLocked(time.Now())
 		r.pending.Store(false)
 		if leading {
 			r.role = Leading

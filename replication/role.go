@@ -84,23 +84,6 @@ func (r *roleState) mayAppend(acks int16, in int32) (epoch int32, err error) {
 	return r.leader.state.LeaderEpoch, nil
 }
 
-// mayResign reports whether the partition can do without this replica in this epoch: it leads and
-// another replica can take over, or it follows an active leader.
-func (r *roleState) mayResign(epoch int32, at Moment) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch {
-	case r.state.LeaderEpoch != epoch:
-		return false
-	case r.role == Leading:
-		return r.leader.MayResign(at)
-	case r.role == Following:
-		leader, ok := at.Brokers.Broker(r.state.Leader)
-		return ok && leader.Active()
-	}
-	return false
-}
-
 // needsTickLocked reports whether time alone may change something here.
 func (r *roleState) needsTickLocked(at Moment) bool {
 	return r.isPending() || r.damage != nil || r.role == Leading && r.leader.NeedsTick(at)

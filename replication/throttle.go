@@ -21,9 +21,9 @@ type Throttle interface {
 // ThrottledFor reports whether the leader's throttle applies to what this replica sends a follower. It
 // never does if the high watermark waits for that follower: it would throttle the producers.
 func (r *Replica) ThrottledFor(follower int32, now time.Time) bool {
-	at := r.moment(now)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	at := r.momentLocked(now)
 	f := r.leader.followers.of(follower)
 	return r.role == Leading && f != nil && !r.leader.inMaximalISR(follower) && !r.leader.joinsSoon(f, at) &&
 		r.cfg.Config().LeaderThrottled.Has(r.cfg.ID.Partition, r.cfg.Self)

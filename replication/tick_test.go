@@ -1,12 +1,14 @@
 package replication
 
 import (
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // A replica asks to be ticked as long as time alone may change something, and only then.
@@ -44,4 +46,29 @@ func TestAReplicaAsksForTicks(t *testing.T) {
 	r.Apply(following(1, 5), time.Now())
 	require.Positive(t, asked, "it has to follow")
 	require.False(t, tick(), "followers have nothing to decide")
+}
+
+// A broker is unfenced, and all replicas are ticked for it, just when its first fetch has looked at the
+// brokers. In a quiet partition neither a fetch nor a tick follows, so one of these two must let it join.
+func TestAFetchThatCrossesItsBrokersUnfencing(t *testing.T) {
+	r := standalone(t, vfs.NewMem(1), 0)
+	r.Apply(led(4, 2), time.Now())
+	r.BeginPendingRole()
+	var proposed []Proposal
+	r.cfg.Propose = func(p Proposal) { proposed = append(proposed, p) }
+	before := r.cfg.Image()
+	after := before.Apply(10, []metadata.Delta{metadata.BrokerRegistered{Broker: metadata.Broker{ID: 1, Epoch: 10}}})
+	tick := sync.OnceFunc(func() { r.Tick(time.Now()) })
+	r.cfg.Image = func() *metadata.Image {
+		r.cfg.Image = func() *metadata.Image { return after }
+		if r.mu.TryLock() { // else the tick has to wait for the fetch
+			r.mu.Unlock()
+			tick()
+		}
+		return before
+	}
+	require.NoError(t, r.Read(nil, followerRead(1, 0, 4, -1), time.Now()).Err)
+	tick()
+	require.Len(t, proposed, 1)
+	require.Equal(t, []ISRMember{{Broker: 1, Epoch: 10}, {Broker: 2, Epoch: 20}}, proposed[0].ISR)
 }

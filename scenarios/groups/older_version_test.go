@@ -66,6 +66,7 @@ func TestTheOffsetsTopicOfAnOlderVersion(t *testing.T) {
 			}
 		}
 		require.NotEmpty(t, c.Partition(metadata.OffsetsTopic, 0).ELR)
+		c.Must(clustertest.EverybodyKnows) // else the commit is appended, and counts in the end
 		require.Error(t, billing.commit(last, -1, 6))
 		require.NoError(t, patiently(func() error { // the client has yet to find out which broker is left
 			return kadm.NewClient(billing.cl).FindGroupCoordinators(t.Context(), "billing").Error()
