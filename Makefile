@@ -28,6 +28,10 @@ whole: ## all tests with all their cases, where `make test` runs a sample: long 
 often: ## what depends on timing, a hundred times over
 	$(GO) test -tags $(TAGS) -count=100 -timeout 60m . ./scenarios/... ./brokertest ./broker ./coordinator ./replication
 
+.PHONY: shaken
+shaken: ## the tests of PACKAGES, COUNT times (default 10), with a scheduler that holds goroutines back
+	.ci/shake $(GO) test -tags $(TAGS) -vet=off -cpu 1 -short -count=$(or $(COUNT),10) -timeout 3h $(or $(PACKAGES),. ./scenarios/... ./brokertest)
+
 .PHONY: sim
 sim: ## whole clusters through misfortunes drawn from SEEDS seeds (default 100), from SEED on
 	$(GO) run ./simulation/night -seeds $(or $(SEEDS),100) -seed $(or $(SEED),1)
