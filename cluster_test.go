@@ -143,6 +143,18 @@ func TestCreateTopicBesideABrokenBroker(t *testing.T) {
 	})
 }
 
+// Start returns before the broker is back in the cluster, and until then nothing can be placed on it.
+func TestCreateTopicWaitsForABrokerThatIsStarting(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1))
+		require.NoError(t, c.Broker(1).Stop())
+		late := c.Net().Intercept([]brokersim.End{brokersim.B(1)}, []brokersim.End{brokersim.Q(1)}, kmsg.BrokerHeartbeat.Int16(), brokersim.HoldRequest)
+		time.AfterFunc(300*time.Millisecond, late.Heal)
+		require.NoError(t, c.Broker(1).Start())
+		require.NoError(t, c.Cluster.CreateTopic("orders", 1, 1))
+	})
+}
+
 func TestTakenPortIsOneClearError(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1))
 	_, text, err := net.SplitHostPort(c.Addrs()[0])

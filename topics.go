@@ -113,6 +113,9 @@ func forOneRequest(topics []topic) (n int) {
 
 // createTogether creates topics with one request.
 func (c *Cluster) createTogether(ctx context.Context, topics []topic) error {
+	if err := c.awaitTopic(ctx, "", anyUnfenced); err != nil {
+		return fmt.Errorf("create topics: %w", err)
+	}
 	before := c.decided()
 	return c.administer(ctx, "create topics", createRequest(topics), func(resp kmsg.Response, unsure bool) error {
 		return createResult(resp.(*kmsg.CreateTopicsResponse), func(topic string) bool { return unsure && before.TopicByName(topic) == nil })
@@ -149,7 +152,15 @@ func createResult(resp *kmsg.CreateTopicsResponse, ours func(topic string) bool)
 	return nil
 }
 
-// led holds when every partition of the topic has a leader that knows that it leads.
+// anyUnfenced holds when there is a broker to place a leader on.
+func anyUnfenced(s Snapshot) (bool, string) {
+	return slices.ContainsFunc(s.Brokers, func(b BrokerState) bool {
+		ok, _ := Registered(b.ID, Unfenced)(s)
+		return ok
+	}), "a broker that runs and is unfenced"
+}
+
+// led holds when every partition of the topic has a leader that tells clients that it leads.
 func led(name string) Cond {
 	return func(s Snapshot) (bool, string) {
 		found := false
