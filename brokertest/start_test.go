@@ -108,7 +108,9 @@ func TestAFailedTestLeavesItsPage(t *testing.T) {
 		if fails {
 			at := regexp.MustCompile(`"at":(\d+),`).FindStringSubmatch(string(text))
 			require.NotNil(t, at)
-			require.Regexp(t, `"n":`+at[1]+`,[^{]*"kind":"(broker.killed|broker.gone|broker.fenced|leader.lost|isr.shrunk|elr.changed)"`, string(text))
+			since := regexp.MustCompile(`(?s)"n":\d+,[^{]*"kind":"broker.killed".*`).FindString(string(text))
+			// The broker may tell of its epoch only as it dies.
+			require.Regexp(t, `"n":`+at[1]+`,[^{]*"kind":"(broker.killed|epoch.started|broker.gone|broker.fenced|leader.lost|isr.shrunk|elr.changed)"`, since)
 		}
 	}
 }
