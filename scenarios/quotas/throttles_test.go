@@ -16,7 +16,8 @@ func TestKIP73_ThrottleBelowWriteRate(t *testing.T) {
 	for _, side := range []string{"leader", "follower"} {
 		t.Run(side, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2, side+".replication.throttled.replicas=*"))
+				c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2, side+".replication.throttled.replicas=*"),
+					brokersim.BrokerConfig("replica.fetch.max.bytes=25000")) // the first answer is never throttled, and must not bring everything
 				cl := uncompressed(t, c)
 				admin := kadm.NewClient(cl)
 				setRate := func(rate string) {
@@ -25,7 +26,9 @@ func TestKIP73_ThrottleBelowWriteRate(t *testing.T) {
 					require.NoError(t, done[0].Err)
 				}
 				setRate("20000")
-				clustertest.Produce(t, cl, tenKB(10)...)
+				for _, v := range tenKB(10) {
+					clustertest.Produce(t, cl, v)
+				}
 				old := c.Partition("orders", 0).Assigned
 				added := 1 + 2 + 3 - old[0] - old[1]
 				moved, err := admin.AlterPartitionAssignments(t.Context(), kadm.AlterPartitionAssignmentsReq{"orders": {0: {old[0], added}}})
