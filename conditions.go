@@ -265,7 +265,7 @@ func hasLeader(p PartitionState) (bool, string) {
 	if p.Leader < 0 {
 		return false, fmt.Sprintf("a leader of %s-%d: nobody leads", p.Topic, p.Partition)
 	}
-	if r, ok := p.Replica(p.Leader); !ok || !r.Leads || r.LeaderEpoch != p.LeaderEpoch || p.unannounced {
+	if r, ok := p.Replica(p.Leader); !ok || !r.Leads || r.LeaderEpoch != p.LeaderEpoch || p.Unannounced {
 		return false, fmt.Sprintf("broker %d to take the lead of %s-%d in epoch %d", p.Leader, p.Topic, p.Partition, p.LeaderEpoch)
 	}
 	return true, ""

@@ -74,7 +74,7 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		state.HighWatermark, state.MaximalISR, followers = l.HighWatermark, slices.Clone(l.MaximalISR), l.Followers
 		state.LowWatermark, state.LastStable = l.LowWatermark, l.LastStableOffset
 		shown, ok := replicas[i].shown.Partition(tp)
-		state.unannounced = !ok || shown.LeaderEpoch < p.LeaderEpoch
+		state.Unannounced = !ok || shown.LeaderEpoch < p.LeaderEpoch
 	}
 	for _, id := range p.Replicas {
 		if i := slices.IndexFunc(replicas, func(h report) bool { return h.broker == id }); i >= 0 {

@@ -59,8 +59,7 @@ type PartitionState struct {
 	LowWatermark    int64          // no replica that counts has a record below it, as far as the leader knows; -1: not known
 	MaximalISR      []int32        // the ISR with any proposed change of it, as the leader counts it; nil while no leader runs
 	Replicas        []ReplicaState // of the running brokers, in order of Assigned
-
-	unannounced bool // its leader has the role, but does not tell clients so yet
+	Unannounced     bool           // the leader has its role, but does not tell clients so yet
 }
 
 // Replica returns the partition's replica on a broker, if that broker runs one.
