@@ -5,30 +5,31 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// A broker tells its replicas their roles one by one, and clients only when it has told them all. A
-// slow disk draws that out. Whoever has waited for a leader must find that it answers as one.
-func TestALeaderThatWasWaitedForAnswers(t *testing.T) {
-	brokertest.Virtual(t, func(t *testing.T) {
-		c := brokertest.Start(t, brokersim.Brokers(1))
-		defer c.Broker(1).Disk().Slow(20*time.Millisecond, 20*time.Millisecond).Heal()
-		admin := kadm.NewClient(clustertest.Client(t, c))
-		created := make(chan error)
-		go func() {
-			_, err := admin.CreateTopic(t.Context(), 5, 1, nil, "orders")
-			created <- err
-		}()
-		c.Must(brokersim.HasLeader("orders", 0))
-		ends, err := kadm.NewClient(clustertest.Client(t, c)).ListEndOffsets(t.Context(), "orders")
-		require.NoError(t, <-created)
-		require.NoError(t, err)
-		require.NoError(t, ends.Error())
-		require.Len(t, ends["orders"], 5)
-	})
+// A leader with a slow disk begins its role some time after its followers have begun to ask, and
+// refuses them until then. They all get back into the ISR, even if nobody writes.
+func TestFollowersOfASlowLeaderJoinAgain(t *testing.T) {
+	for seed := range testmain.Amount[uint64](4, 20) {
+		brokertest.Virtual(t, func(t *testing.T) {
+			c := brokertest.Start(t, brokersim.Seed(seed), brokersim.Topic("orders", 30, 3, "min.insync.replicas=2"))
+			brokers := []*brokersim.Broker{c.Broker(1), c.Broker(2), c.Broker(3)}
+			for _, b := range brokers {
+				b.Disk().Slow(time.Millisecond, 30*time.Millisecond)
+			}
+			for range 3 {
+				for _, b := range brokers {
+					require.NoError(t, b.Kill())
+				}
+				for _, b := range brokers {
+					require.NoError(t, b.Start())
+				}
+				c.Must(brokersim.FullISR())
+			}
+		})
+	}
 }
