@@ -185,6 +185,15 @@ func TestABrokerThatIsCutOffShowsNoOffsets(t *testing.T) {
 	}, brokersim.BrokerConfig("broker.session.timeout.ms=1000"))
 }
 
+// electAtNext asks next itself to be elected. groupStory.elect may ask the broker that cannot answer.
+func (h *hand) electAtNext() {
+	h.s.t.Helper()
+	req := kmsg.NewPtrElectLeadersRequest()
+	req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
+	_, err := h.ask(h.s.next, req)
+	require.NoError(h.s.t, err)
+}
+
 // An election does not wait for a broker's session. If it replaces a broker that is cut off, that one goes on
 // showing what was committed before, but only until its session is over (TestGroups, seed 266).
 func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testing.T) {
@@ -196,39 +205,33 @@ func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testin
 		s.cutFromCoordinators(s.home)
 		s.cutOff(s.home)
 		cut := time.Now()
-		elect := kmsg.NewPtrElectLeadersRequest() // not s.elect, which may ask the broker that is cut off
-		elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
-		_, err := b.ask(s.next, elect)
-		require.NoError(t, err)
+		b.electAtNext()
 		require.NoError(t, patiently(func() error { return a.commit(s.next, a.generation, 9) }))
 		require.Less(t, time.Since(cut), session/2, "the group has not waited for it")
 		require.EqualValues(t, 9, b.shows(s.next))
 		require.EqualValues(t, 5, b.shows(s.home))
 		time.Sleep(time.Until(cut.Add(session)))
-		_, err = b.committed(s.home)
+		_, err := b.committed(s.home)
 		require.ErrorIs(t, err, kerr.NotCoordinator)
 	})
 }
 
 // The coordinator hears this broker, so its session goes on, but it is given no metadata. It sends members away
-// at once. Old offsets it shows until it learns of the election, as in Kafka.
+// at once. Old offsets it shows until it learns of the election.
 func TestABrokerThatIsGivenNoMetadataShowsOldOffsetsAndKeepsNoMember(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		s := newGroupStory(t, brokersim.BrokerConfig("broker.session.timeout.ms=1000", "replica.lag.time.max.ms=1000"))
 		a := s.hand()
 		a.works(s.home, 5)
 		release := s.deafen(s.home)
-		elect := kmsg.NewPtrElectLeadersRequest()
-		elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
-		_, err := a.ask(s.next, elect)
-		require.NoError(t, err)
+		a.electAtNext()
 		require.ErrorIs(t, a.heartbeat(s.home), kerr.NotCoordinator)
 		require.NoError(t, patiently(func() error { return a.commit(s.next, a.generation, 9) }))
 		time.Sleep(3 * time.Second)
 		require.EqualValues(t, 5, a.shows(s.home))
 		release()
 		s.c.Must(clustertest.EverybodyKnows)
-		_, err = a.committed(s.home)
+		_, err := a.committed(s.home)
 		require.ErrorIs(t, err, kerr.NotCoordinator)
 	})
 }
