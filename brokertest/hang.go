@@ -24,9 +24,10 @@ const (
 // causes returns the likely causes with their remedies, the likeliest first.
 func (h hang) causes() (causes []string) {
 	test := h.looks[0][h.test]
-	causes = append(h.blockers(test.bubble), h.spinners(test.bubble)...)
+	bubble := h.bubbleOf(test)
+	causes = append(h.blockers(bubble), h.spinners(bubble)...)
 	causes = causes[:min(len(causes), 3)]
-	if test.bubble != 0 && slices.ContainsFunc(h.journals, (*journal).undialled) {
+	if bubble != 0 && slices.ContainsFunc(h.journals, (*journal).undialled) {
 		causes = append(causes, nobodyDialled)
 	}
 	switch {
@@ -43,9 +44,34 @@ func (h hang) causes() (causes []string) {
 	return []string{"none in the cluster. The test waits for something of its own, or needs a longer -timeout"}
 }
 
+// bubbleOf returns the bubble of g, or 0. While a goroutine works for the collector Go shows it without one, and
+// a look's own buffer may set the collector off: so any look may tell, or the goroutine that began it.
+func (h hang) bubbleOf(g goroutine) int {
+	for _, l := range h.looks {
+		if bubble := l[g.id].bubble; bubble != 0 {
+			return bubble
+		}
+	}
+	if parent := h.looks[0][g.parent]; !parent.drivesClock() {
+		return parent.bubble
+	}
+	return 0
+}
+
+// in returns the goroutines of a bubble as the first look has them, by id, without the one that drives its clock.
+func (h hang) in(bubble int) (some []goroutine) {
+	for _, g := range h.looks[0] {
+		if h.bubbleOf(g) == bubble && !g.drivesClock() {
+			some = append(some, g)
+		}
+	}
+	slices.SortFunc(some, func(a, b goroutine) int { return a.id - b.id })
+	return some
+}
+
 // blockers names the goroutines that stop a bubble's time by a wait that something outside might end.
 func (h hang) blockers(bubble int) (causes []string) {
-	for _, g := range h.looks[0].in(bubble) {
+	for _, g := range h.in(bubble) {
 		moved := func(l look) bool { return l[g.id].state != g.state || !slices.Equal(l[g.id].frames, g.frames) }
 		if bubble == 0 || g.durable || g.busy() || g.servesPoll() || slices.ContainsFunc(h.looks, moved) {
 			continue
@@ -70,7 +96,7 @@ func (h hang) blockers(bubble int) (causes []string) {
 // cannot be told from this one's, so there it names only the test itself and those that poll.
 func (h hang) spinners(bubble int) (causes []string) {
 	working := h.working()
-	for _, g := range h.looks[0].in(bubble) {
+	for _, g := range h.in(bubble) {
 		if working[g.id] < len(h.looks) || g.servesPoll() {
 			continue
 		}

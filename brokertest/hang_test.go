@@ -3,6 +3,7 @@ package brokertest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -108,6 +109,41 @@ func TestATestThatHangsExplainsItself(t *testing.T) {
 				require.Regexp(t, h.says, said)
 				require.Less(t, strings.Count(said, "\n"), 60)
 			})
+		})
+	}
+}
+
+// Go shows a goroutine without its bubble while it works for the collector, which a look's own buffer may set off.
+func TestASpinnerIsFoundWhileItCollectsGarbage(t *testing.T) {
+	const (
+		clock   = "goroutine 6 [synctest.Run, synctest bubble 1]:\ninternal/synctest.Run(0x1)\n\t/go/synctest.go:1\n\n"
+		waits   = "goroutine 7 [select (durable), synctest bubble 1]:\nshop.TestTill(0x1)\n\t/shop/till_test.go:2\n\n"
+		inside  = "runnable, synctest bubble 1"
+		outside = "runnable"
+	)
+	for name, c := range map[string]struct {
+		id, parent int
+		looks      []string
+		named      bool
+	}{
+		"a later look tells":            {id: 8, parent: 99, looks: []string{outside, inside}, named: true},
+		"its parent tells":              {id: 8, parent: 7, looks: []string{outside}, named: true},
+		"it is the test":                {id: 7, parent: 6, looks: []string{outside, inside}, named: true},
+		"it was begun before the clock": {id: 8, parent: 6, looks: []string{outside, outside}},
+		"it is another test's":          {id: 8, parent: 99, looks: []string{outside, outside}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := hang{test: 7}
+			for _, state := range c.looks {
+				spins := fmt.Sprintf("goroutine %d [%s]:\nshop.spin()\n\t/shop/till.go:3\ncreated by shop.open in goroutine %d\n\t/shop/till.go:4\n",
+					c.id, state, c.parent)
+				h.looks = append(h.looks, parseStacks(clock+waits+spins))
+			}
+			want := "none in the cluster"
+			if c.named {
+				want = fmt.Sprintf("virtual time stands still: goroutine %d never waits", c.id)
+			}
+			require.Contains(t, h.causes()[0], want)
 		})
 	}
 }

@@ -80,16 +80,8 @@ func numberIn(text string, pattern *regexp.Regexp) (n int) {
 	return n
 }
 
-// in returns the goroutines of a bubble by id, without the one that drives its clock.
-func (l look) in(bubble int) (some []goroutine) {
-	for _, g := range l {
-		if g.bubble == bubble && !g.calls("internal/synctest.Run") {
-			some = append(some, g)
-		}
-	}
-	slices.SortFunc(some, func(a, b goroutine) int { return a.id - b.id })
-	return some
-}
+// drivesClock reports whether g has made its bubble, and so has had a life outside of it.
+func (g goroutine) drivesClock() bool { return g.calls("internal/synctest.Run") }
 
 // busy counts the waits for the runtime, too: a look itself holds up whoever would start a collection.
 func (g goroutine) busy() bool {
