@@ -11,6 +11,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -59,7 +61,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := c.Wait(ctx, brokersim.NewLeader(story.Topic, 0, old.ID())); err != nil {
 		return nil, err
 	}
-	shop, err := story.NewShop(c, ledger)
+	shop, err := shopBeyond(c, old, ledger)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +95,17 @@ func loyalShop(c *brokersim.Cluster, only *brokersim.Broker, ledger *story.Ledge
 		kgo.RecordRetries(0),
 		kgo.ProduceRequestTimeout(300*time.Millisecond),
 	)
+}
+
+// shopBeyond returns a shop on the other side of the cut. One that could reach the old leader might ask it who leads,
+// believe it, and lose a request's whole timeout there.
+func shopBeyond(c *brokersim.Cluster, old *brokersim.Broker, ledger *story.Ledger) (*story.Shop, error) {
+	return story.NewShop(c, ledger, kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if addr == old.Addr() {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.EHOSTUNREACH}
+		}
+		return c.Dial(ctx, network, addr)
+	}))
 }
 
 // ownEnd returns where the broker's own log of the partition ends.
