@@ -41,7 +41,7 @@ func fold(s state, e brokersim.Event) tree {
 	}
 	switch e.Kind {
 	case event.BrokerDecommissioned:
-		return one(nil, "brokers", numberOf(e.Node))
+		return s.foldDeparture(numberOf(e.Node))
 	case event.CoordinatorActive:
 		return tree{"active": numberOf(e.Node), "term": whole(e.Data["term"])}
 	case event.FaultInjected:
@@ -96,6 +96,18 @@ func (s state) without(broker int64) tree {
 		}
 	}
 	return changed
+}
+
+// foldDeparture takes a broker away with its logs. It may have ended before it removed them.
+func (s state) foldDeparture(broker string) tree {
+	patch, changed := one(nil, "brokers", broker), tree{}
+	for name := range child(tree(s), "parts") {
+		if s.at("parts", name, "logs", broker) != nil {
+			changed[name] = one(nil, "logs", broker)
+		}
+	}
+	patch["parts"] = changed
+	return patch
 }
 
 func (s state) foldDeletion(topic string) tree {

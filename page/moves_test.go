@@ -44,5 +44,13 @@ func TestEventsTellOfMovesAndOfBrokersThatComeAndGo(t *testing.T) {
 		after(added.Start())
 		after(c.Broker(1).Decommission())
 		require.Nil(t, folded.at("parts", "orders-0", "logs", "1"))
+
+		// A broker that is down removes nothing, and its logs go with it all the same.
+		_, err = c.AddBroker()
+		after(err)
+		after(c.Broker(2).Kill())
+		require.NotNil(t, folded.at("parts", "orders-0", "logs", "2"))
+		after(c.Broker(2).Decommission())
+		require.Nil(t, folded.at("parts", "orders-0", "logs", "2"))
 	})
 }
