@@ -3,7 +3,9 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,6 +31,22 @@ func Client(t testing.TB, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 func Producer(t testing.TB, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	return Client(t, c, append(opts, kgo.DefaultProduceTopic("orders"))...)
+}
+
+// ClientWithout returns a Client that cannot reach one broker. kgo draws whom it asks for metadata, and
+// would lose a whole timeout at a broker that is silent.
+func ClientWithout(t testing.TB, c *brokertest.C, b *brokersim.Broker, opts ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if addr == b.Addr() {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.EHOSTUNREACH}
+		}
+		return c.Dial(ctx, network, addr)
+	}
+	cl, err := kgo.NewClient(slices.Concat(opts, franz.Eager(), franz.Reach(c, kgo.Dialer(dial)))...)
+	require.NoError(t, err)
+	t.Cleanup(cl.Close)
+	return cl
 }
 
 // NeedVirtualClients skips a test with group members in virtual time, unless kgo is built for that.

@@ -138,9 +138,9 @@ func TestDeleteRecordsDoesNotWaitForTheDead(t *testing.T) {
 func TestDeleteRecordsWaitsForTheSilent(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.KafkaTimings(), clustertest.Orders())
-		p := clustertest.Producer(t, c)
-		clustertest.Produce(t, p, "a", "b", "c")
 		silent := c.Followers("orders", 0)[1]
+		p := clustertest.ClientWithout(t, c, silent, kgo.DefaultProduceTopic("orders"))
+		clustertest.Produce(t, p, "a", "b", "c")
 		silent.Pause()
 		began := time.Now()
 		_, err := deleteBefore(t.Context(), p, 1, 0)

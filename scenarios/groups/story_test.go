@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -98,12 +97,18 @@ func (s *groupStory) elect() {
 func (s *groupStory) elects() <-chan error {
 	elected := make(chan error, 1)
 	go func() {
-		var set kadm.TopicsSet
-		set.Add(metadata.OffsetsTopic, 0)
-		_, err := kadm.NewClient(s.admin).ElectLeaders(context.Background(), kadm.ElectPreferredReplica, set)
-		elected <- err
+		req := kmsg.NewPtrElectLeadersRequest()
+		req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
+		elected <- s.administer(req)
 	}()
 	return elected
+}
+
+// administer sends a request to the third broker. Left to itself kgo may draw one that is deaf, which
+// answers when the story is over.
+func (s *groupStory) administer(req kmsg.Request) error {
+	_, err := s.admin.SeedBrokers()[slices.Index(s.c.Addrs(), s.third.Addr())].RetriableRequest(context.Background(), req)
+	return err
 }
 
 // deafen keeps a broker from replaying anything new, though it still sends heartbeats.
@@ -132,8 +137,9 @@ func (s *groupStory) quorum() (nodes []brokersim.End) {
 // news makes something happen that every broker hears of, after which all poll
 // again. A deaf broker does not hear all of it.
 func (s *groupStory) news() {
-	name := fmt.Sprint("news-", s.told.Add(1))
-	_, _ = kadm.NewClient(s.admin).CreateTopic(context.Background(), 1, 1, nil, name)
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: fmt.Sprint("news-", s.told.Add(1)), NumPartitions: 1, ReplicationFactor: 1}}
+	_ = s.administer(req)
 	time.Sleep(10 * time.Millisecond)
 }
 

@@ -84,6 +84,7 @@ func TestS33RecreatedTopicIsAnotherTopic(t *testing.T) {
 		made, err := admin.CreateTopic(t.Context(), 1, 3, nil, "orders")
 		require.NoError(t, err)
 		require.NoError(t, made.Err)
+		c.Must(clustertest.EverybodyKnows) // kgo gives up on a topic whose old id it has been told
 		fresh := clustertest.Producer(t, c)
 		clustertest.Produce(t, fresh, "new-1")
 		require.NoError(t, away.Start())
