@@ -21,7 +21,12 @@ import (
 // timeouts and limits, so that no retry hides what a broker has done.
 func Client(t testing.TB, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(slices.Concat(opts, franz.Eager(), franz.Reach(c))...)
+	return client(t, opts, franz.Reach(c))
+}
+
+func client(t testing.TB, opts, reach []kgo.Opt) *kgo.Client {
+	t.Helper()
+	cl, err := kgo.NewClient(slices.Concat(opts, franz.Eager(), reach)...)
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
 	return cl
@@ -43,10 +48,7 @@ func ClientWithout(t testing.TB, c *brokertest.C, b *brokersim.Broker, opts ...k
 		}
 		return c.Dial(ctx, network, addr)
 	}
-	cl, err := kgo.NewClient(slices.Concat(opts, franz.Eager(), franz.Reach(c, kgo.Dialer(dial)))...)
-	require.NoError(t, err)
-	t.Cleanup(cl.Close)
-	return cl
+	return client(t, opts, franz.Reach(c, kgo.Dialer(dial)))
 }
 
 // NeedVirtualClients skips a test with group members in virtual time, unless kgo is built for that.

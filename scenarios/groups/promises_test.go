@@ -185,15 +185,6 @@ func TestABrokerThatIsCutOffShowsNoOffsets(t *testing.T) {
 	}, brokersim.BrokerConfig("broker.session.timeout.ms=1000"))
 }
 
-// electAtNext asks next itself to be elected. groupStory.elect may ask the broker that cannot answer.
-func (h *hand) electAtNext() {
-	h.s.t.Helper()
-	req := kmsg.NewPtrElectLeadersRequest()
-	req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: metadata.OffsetsTopic, Partitions: []int32{0}}}
-	_, err := h.ask(h.s.next, req)
-	require.NoError(h.s.t, err)
-}
-
 // An election does not wait for a broker's session. If it replaces a broker that is cut off, that one goes on
 // showing what was committed before, but only until its session is over (TestGroups, seed 266).
 func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testing.T) {
@@ -205,7 +196,7 @@ func TestABrokerThatMissesAnElectionShowsOldOffsetsForItsSessionAtMost(t *testin
 		s.cutFromCoordinators(s.home)
 		s.cutOff(s.home)
 		cut := time.Now()
-		b.electAtNext()
+		require.NoError(t, <-s.elects())
 		require.NoError(t, patiently(func() error { return a.commit(s.next, a.generation, 9) }))
 		require.Less(t, time.Since(cut), session/2, "the group has not waited for it")
 		require.EqualValues(t, 9, b.shows(s.next))
@@ -224,7 +215,7 @@ func TestABrokerThatIsGivenNoMetadataShowsOldOffsetsAndKeepsNoMember(t *testing.
 		a := s.hand()
 		a.works(s.home, 5)
 		release := s.deafen(s.home)
-		a.electAtNext()
+		require.NoError(t, <-s.elects())
 		require.ErrorIs(t, a.heartbeat(s.home), kerr.NotCoordinator)
 		require.NoError(t, patiently(func() error { return a.commit(s.next, a.generation, 9) }))
 		time.Sleep(3 * time.Second)

@@ -107,8 +107,13 @@ func (s *groupStory) elects() <-chan error {
 // administer sends a request to the third broker. Left to itself kgo may draw one that is deaf, which
 // answers when the story is over.
 func (s *groupStory) administer(req kmsg.Request) error {
-	_, err := s.admin.SeedBrokers()[slices.Index(s.c.Addrs(), s.third.Addr())].RetriableRequest(context.Background(), req)
+	_, err := s.seed(s.admin, s.third).RetriableRequest(context.Background(), req)
 	return err
+}
+
+// seed returns a client's way to b. It goes by the address, since the client forgets the id of a broker that is fenced.
+func (s *groupStory) seed(cl *kgo.Client, b *brokersim.Broker) *kgo.Broker {
+	return cl.SeedBrokers()[slices.Index(s.c.Addrs(), b.Addr())]
 }
 
 // deafen keeps a broker from replaying anything new, though it still sends heartbeats.
@@ -161,11 +166,11 @@ func (s *groupStory) hand(opts ...kgo.Opt) *hand {
 	return &hand{s: s, cl: clustertest.Client(s.t, s.c, append([]kgo.Opt{kgo.MaxVersions(v)}, opts...)...), generation: -1, session: time.Minute, rebalance: 500 * time.Millisecond}
 }
 
-// ask sends a request once. It goes by the address, since the client forgets the id of a broker that is fenced.
+// ask sends a request once.
 func (h *hand) ask(to *brokersim.Broker, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	return h.cl.SeedBrokers()[slices.Index(h.s.c.Addrs(), to.Addr())].Request(ctx, req)
+	return h.s.seed(h.cl, to).Request(ctx, req)
 }
 
 // join waits until a generation is formed with this member in it.
