@@ -15,53 +15,44 @@ import (
 type kill struct {
 	guard      guard.Guard
 	from, runs uint64
-	tried      bool
 }
 
 // TestMutantsAreFound shows that the simulation can fail: without a guard of the
 // protocol it does, within a bounded number of seeds.
 func TestMutantsAreFound(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plays dozens of clusters")
-	}
-	// What takes many runs is tried in a whole run of the tests, or when more seeds are asked for.
-	long := *seeds > usual
-	whole := long || testmain.Whole()
+	testmain.OnlyWhole(t) // a seed does not fix the order of goroutines, so a search may miss its mutant by chance
 	hunt(t, plain, []kill{
-		{guard.TruncateByEpoch, 2, 20, true},
-		{guard.AckAfterCommit, 1, 10, true},
-		{guard.ReadCommitted, 5, 40, whole},
-		{guard.Dedupe, 3, 20, true},
-		{guard.FetchedEpoch, 1, 20, long},
-		{guard.StepDown, 1, 20, long},
-		{guard.DivergingIsNoProgress, 1, 100, long},
+		{guard.TruncateByEpoch, 2, 20},
+		{guard.AckAfterCommit, 1, 10},
+		{guard.ReadCommitted, 5, 40},
+		{guard.Dedupe, 3, 20},
+		{guard.FetchedEpoch, 1, 20},
+		{guard.StepDown, 1, 20},
+		{guard.DivergingIsNoProgress, 1, 100},
 	})
 	if !clustertest.VirtualClients {
-		return
+		t.Skip("the mutants of groups and transactions need -tags synctests")
 	}
 	hunt(t, simulation.Plan.WithGroups, []kill{
-		{guard.JoinBarrier, 1, 10, true},
-		{guard.NoOpFirst, 1, 30, true},
-		{guard.FetchCommitted, 1, 40, long},
-		{guard.MembersOnly, 1, 40, long},
+		{guard.JoinBarrier, 1, 10},
+		{guard.NoOpFirst, 1, 30},
+		{guard.FetchCommitted, 1, 40},
+		{guard.MembersOnly, 1, 40},
 	})
 	hunt(t, simulation.Plan.WithTransactions, []kill{
-		{guard.ReadStable, 1, 10, true},
-		{guard.AbortedInLaterSegments, 1, 20, whole},
-		{guard.FenceAborts, 1, 20, whole},
-		{guard.MarkAgain, 1, 40, whole},
-		{guard.OffsetsPending, 1, 40, whole},
-		{guard.StableOffsets, 6, 100, long},
-		{guard.AnswerAfterPrepare, 1, 100, long},
-		{guard.MarkLeaderless, 1, 100, long},
+		{guard.ReadStable, 1, 10},
+		{guard.AbortedInLaterSegments, 1, 20},
+		{guard.FenceAborts, 1, 20},
+		{guard.MarkAgain, 1, 40},
+		{guard.OffsetsPending, 1, 40},
+		{guard.StableOffsets, 6, 100},
+		{guard.AnswerAfterPrepare, 1, 100},
+		{guard.MarkLeaderless, 1, 100},
 	})
 }
 
 func hunt(t *testing.T, with func(simulation.Plan) simulation.Plan, kills []kill) {
 	for _, k := range kills {
-		if !k.tried {
-			continue
-		}
 		t.Run(fmt.Sprintf("m%d %s", k.guard, k.guard), func(t *testing.T) {
 			defer k.guard.Remove()()
 			for seed := k.from; seed < k.from+k.runs; seed++ {

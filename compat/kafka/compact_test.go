@@ -22,9 +22,7 @@ func TestDumpCompacted(t *testing.T) {
 	c, err := brokersim.New(t.Context(), brokersim.DataDir(dir), brokersim.Brokers(1), brokersim.Coordinators(1),
 		brokersim.BrokerConfig("log.cleaner.backoff.ms=50"),
 		brokersim.Topic("keyed", 1, 1, append(small, "cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01")...))
-	if err != nil {
-		t.Skipf("there is no compaction yet: %v", err)
-	}
+	require.NoError(t, err)
 	defer c.Close()
 	acked, log := new(ledger), filepath.Join(dir, "broker-1", "keyed-0")
 	w := writer{t, c, acked.note}

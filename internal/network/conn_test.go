@@ -64,12 +64,13 @@ func TestConnections(t *testing.T) {
 
 func checkTransfer(t *testing.T, a, b net.Conn) {
 	sent := make([]byte, 3<<20) // more than the buffers hold
+	rng := rand.New(rand.NewPCG(1, 2))
 	for i := range sent {
-		sent[i] = byte(rand.Uint32())
+		sent[i] = byte(rng.Uint32())
 	}
 	go func() {
 		for rest := sent; len(rest) > 0; {
-			n := min(len(rest), 1+rand.IntN(200_000))
+			n := min(len(rest), 1+rng.IntN(200_000))
 			if _, err := a.Write(rest[:n]); err != nil {
 				break
 			}

@@ -2,7 +2,9 @@ package testmain
 
 import (
 	"hash/fnv"
+	"math/rand/v2"
 	"os"
+	"strconv"
 	"testing"
 )
 
@@ -15,6 +17,17 @@ func Amount[T any](sample, whole T) T {
 		return whole
 	}
 	return sample
+}
+
+// Rand returns a random source for a test that picks its cases. Like the property tests, it takes its seed
+// from RAPID_SEED, which the merge gate sets. Without that variable it logs the fresh seed that it uses.
+func Rand(t *testing.T) *rand.Rand {
+	seed, err := strconv.ParseUint(os.Getenv("RAPID_SEED"), 0, 64)
+	if err != nil {
+		seed = rand.Uint64()
+		t.Logf("RAPID_SEED=%d", seed)
+	}
+	return rand.New(rand.NewPCG(seed, 0))
 }
 
 // OneIn skips all but about one in n of the cases that call it; their names decide which. None is

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// browser is the one browser of all tests, since one takes seconds to start; nil if there is none here.
+// browser is the one browser of all tests, since one takes seconds to start.
 var browser context.Context
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -44,8 +44,8 @@ func run(m *testing.M) int {
 		browser = ctx
 		return m.Run()
 	}
-	fmt.Println("NO BROWSER: the page is not tested. Install chromium.")
-	return m.Run()
+	fmt.Println("These tests need a browser, and there is none on the PATH. Install chromium.")
+	return 1
 }
 
 // A tab is a page that a test looks at and acts on.
@@ -60,9 +60,6 @@ type tab struct {
 // open opens a page. A script that fails fails the test.
 func open(t *testing.T, address string, width, height int64) *tab {
 	t.Helper()
-	if browser == nil {
-		t.Skip("there is no browser here")
-	}
 	ctx, cancel := chromedp.NewContext(browser)
 	t.Cleanup(cancel)
 	ctx, cancel = context.WithTimeout(ctx, time.Minute)

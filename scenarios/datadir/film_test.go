@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc64"
 	"io/fs"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,13 +31,14 @@ func TestEveryMomentOfAStartCanBeKilled(t *testing.T) {
 	}
 	dir := t.TempDir()
 	var acked []string
+	rng := testmain.Rand(t)
 	for _, start := range []string{"the first", "after a kill", "after a clean stop"} {
 		if start == "after a clean stop" {
 			once(t, dir, func(*testing.T, *brokertest.C) {}, clustertest.Orders())
 		}
 		moments, more := film(t, dir, pause)
 		t.Logf("%s start: %d moments", start, len(moments))
-		rand.Shuffle(len(moments), func(i, j int) { moments[i], moments[j] = moments[j], moments[i] })
+		rng.Shuffle(len(moments), func(i, j int) { moments[i], moments[j] = moments[j], moments[i] })
 		for _, moment := range moments[:min(tried, len(moments))] {
 			t.Run(start+"/"+filepath.Base(moment), func(t *testing.T) {
 				once(t, moment, func(t *testing.T, c *brokertest.C) {

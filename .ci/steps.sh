@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# What .ci/run and .ci/nightly share. A step is a function step_NAME, which runs in the repository's root.
+
+tools=${XDG_CACHE_HOME:-$HOME/.cache}/brokersim-tools
+
+# go_tool PACKAGE@VERSION installs a Go program once for each version, and prints its path.
+go_tool() {
+  local package=${1%@*}
+  local dir=$tools/${package##*/}-${1#*@}
+  [ -x "$dir/${package##*/}" ] || GOBIN=$dir go install "$1" >&2 || return 1
+  echo "$dir/${package##*/}"
+}
+
+# need PROGRAM PACKAGE installs a Debian package if the program is missing, and fails if it cannot.
+need() {
+  if ! command -v "$1" >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+    apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$2" >/dev/null
+  fi
+  command -v "$1" >/dev/null || {
+    echo "$1 is missing. Install it (on Debian: apt-get install $2) and run this step again." >&2
+    return 1
+  }
+}
+
+# modules prints the directory of every Go module in the repository.
+modules() { find . -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | sort; }
+
+# run_steps stop|continue "ALL STEPS" [STEP...] runs the named steps, or else all of them, and prints a summary. The
+# first argument says what happens after a failed step. The caller must not be a condition (if, ||), because bash
+# would then ignore the failed commands of a step.
+run_steps() {
+  local on_failure=$1 all=$2 name status began summary='' passed=0 failed=0
+  shift 2
+  # shellcheck disable=SC2086 # the list is split into its names
+  [ $# -gt 0 ] || set -- $all
+  for name; do
+    [[ " $all " == *" $name "* ]] || {
+      echo "There is no step '$name'. The steps are: $all" >&2
+      return 2
+    }
+  done
+  for name; do
+    printf '\n== %s (%s)\n' "$name" "$(date +%T)"
+    began=$SECONDS
+    set +e
+    (
+      set -e
+      "step_$name"
+    )
+    status=$?
+    set -e
+    if [ $status = 0 ]; then status=ok passed=$((passed + 1)); else status=FAILED failed=$((failed + 1)); fi
+    summary+=$(printf '%-8s %-10s %5d s' "$status" "$name" $((SECONDS - began)))$'\n'
+    if [ $status = FAILED ] && [ "$on_failure" = stop ]; then break; fi
+  done
+  printf '\n== summary (%d s)\n%ssteps: %d passed, %d failed\n' "$SECONDS" "$summary" $passed $failed
+  [ $failed = 0 ]
+}
