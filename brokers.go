@@ -77,7 +77,7 @@ func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (*broker.Broke
 	return broker.Start(broker.Config{
 		ID: b.id, Rack: b.rack, ClusterID: b.c.id,
 		Listeners: listeners, Dial: in.Dial, Coordinators: coordinators, FS: in.FS, Gate: in.Gate, Events: in.Events,
-		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed,
+		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed, Panicked: b.c.observer.Panicked,
 	})
 }
 

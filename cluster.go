@@ -37,6 +37,8 @@ type Cluster struct {
 	dials   atomic.Int64
 	world   *machine.World // what the nodes share
 
+	observer machine.Observer[*Cluster] // set by package brokertest; otherwise its functions are nil
+
 	nodes         []*Node
 	nodeProcesses machine.Processes
 	members       members
@@ -86,6 +88,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 	c := build(cfg, configs, data)
 	observer, observed := machine.ObserverOf[*Cluster](ctx)
 	if observed {
+		c.observer = observer
 		c.events.Tap(observer.Event)
 	}
 	if err := c.start(ctx); err != nil {

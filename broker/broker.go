@@ -49,6 +49,9 @@ type Config struct {
 	// refuses the broker or is not the one that it knows. It is called from one of the broker's
 	// goroutines, so it must leave closing the broker to another one.
 	Failed func(error)
+	// Panicked, if it is not nil, is called for each panic that the broker recovers from in a request
+	// handler. The error includes the stack.
+	Panicked func(error)
 
 	// config returns the configs that hold now, which may change at any time. newBroker sets it.
 	config func() *metadata.BrokerConfig

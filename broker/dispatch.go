@@ -75,8 +75,12 @@ func (b *Broker) guarded(r *wire.Request, later func() kmsg.Response) (resp kmsg
 
 func (b *Broker) panicked(r *wire.Request, p any) {
 	b.panics.Add(1)
-	b.cfg.Logger.Error("a handler panicked", "api", kmsg.NameForKey(r.Key), "version", r.Version,
-		"panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+	api, stack := kmsg.NameForKey(r.Key), string(debug.Stack())
+	b.cfg.Logger.Error("a handler panicked", "api", api, "version", r.Version, "panic", fmt.Sprint(p), "stack", stack)
+	if b.cfg.Panicked != nil {
+		b.cfg.Panicked(fmt.Errorf("broker %d panicked in its handler of %s v%d, which is a bug in brokersim: %v\n%s",
+			b.cfg.ID, api, r.Version, p, stack))
+	}
 }
 
 // Panics returns how many handlers have panicked since the broker was started. Each panic is a

@@ -13,7 +13,8 @@ import (
 // and ELR hold, and no high watermark is above what its replicas hold. In groups, no partition
 // has two owners, each has one when a generation is Stable, and nothing is committed beyond a
 // high watermark. No transaction hangs, and none is committed in one partition and aborted in
-// another. CheckInvariants may be called at any time, whether faults are in force or not.
+// another. No request handler has panicked. CheckInvariants may be called at any time, whether
+// faults are in force or not.
 func (c *C) CheckInvariants() {
 	c.tb.Helper()
 	if wrong := c.broken(); len(wrong) > 0 {
@@ -24,7 +25,7 @@ func (c *C) CheckInvariants() {
 // broken returns an error for every rule that is broken.
 func (c *C) broken() (wrong []error) {
 	past := c.chronicle.soFar()
-	wrong = past.wrong
+	wrong = append(c.panics.take(), past.wrong...)
 	first, second := c.Snapshot(), c.Snapshot()
 	views := c.views(first, second, past.unclean)
 	for _, v := range views {

@@ -16,7 +16,7 @@
 //   - When the test ends, every fault is healed, the invariants are checked
 //     (whatever the test was about, no two logs may differ below their high
 //     watermarks, and no transaction may hang or be committed in part), the cluster
-//     is closed, and no goroutine of it may be left.
+//     is closed, no goroutine of it may be left, and no request handler may have panicked.
 //   - The clients of a group may tell their history ([C.History]), which is checked with the
 //     rest: no two live members own a partition, no commit is forgotten, no record is skipped.
 //     So may producers and readers ([C.Records]): no record is lost, no transaction is read in part.

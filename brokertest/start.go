@@ -46,6 +46,7 @@ type C struct {
 
 	chronicle *chronicle
 	histories histories
+	panics    panics
 }
 
 // Start starts a cluster for a test; see the package comment for what that
@@ -63,7 +64,7 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 		own = append(own, brokersim.InMemoryClients())
 	}
 	own = append(own, c.report.options()...)
-	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{Event: c.happened, NotReady: c.report.write})
+	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{Event: c.happened, NotReady: c.report.write, Panicked: c.panics.add})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)
 	if err != nil {
 		c.report.close(math.MaxUint64)
@@ -98,6 +99,7 @@ func (c *C) cleanUp() {
 		c.report.write(c.Cluster)
 	}
 	err := c.Close()
+	wrong = append(wrong, c.panics.take()...)
 	c.report.close(last, wrong...)
 	if err != nil {
 		wrong = append(wrong, err)

@@ -6,11 +6,12 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// An Observer sees a cluster of type C while brokersim.New starts it. It is for package brokertest,
-// which must know every event, and show why a cluster did not become ready.
+// An Observer sees a cluster of type C from the moment that brokersim.New starts it. It is for package
+// brokertest, which must know every event and every panic, and show why a cluster did not become ready.
 type Observer[C any] struct {
 	Event    func(event.Event) // called with every event, from the first one on; see event.Log.Tap
 	NotReady func(C)           // called before New closes a cluster that was not ready in time
+	Panicked func(error)       // called when a broker recovers from a panic in a request handler, also during Close
 }
 
 type observerKey[C any] struct{}
