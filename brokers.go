@@ -112,26 +112,43 @@ func (b *Broker) Start() error { return b.there().process.Start() }
 // not let it go in time, the broker ends all the same, and the error says so. Kill and
 // PowerOff do not wait for a Stop that is under way: they end it.
 func (b *Broker) Stop() error {
-	return b.there().process.Stop(b.c.patience(), (*broker.Broker).Shutdown)
+	state := b.Process()
+	b.c.faults.noEffect.unlessRunning("stop", b.process, state)
+	return b.stop()
 }
+
+func (b *Broker) stop() error { return b.process.Stop(b.c.patience(), (*broker.Broker).Shutdown) }
 
 // Kill ends the broker's process at once: its port refuses connections, and what
 // it has written stays, as in a page cache.
-func (b *Broker) Kill() error { return b.there().process.Kill() }
+func (b *Broker) Kill() error {
+	err := b.there().process.Kill()
+	return b.c.faults.noEffect.report(err)
+}
 
 // PowerOff ends the broker silently, as a loss of power does: its peers hear
 // nothing more, and whatever was not synced is lost.
-func (b *Broker) PowerOff() error { return b.there().process.PowerOff() }
+func (b *Broker) PowerOff() error {
+	err := b.there().process.PowerOff()
+	return b.c.faults.noEffect.report(err)
+}
 
 // Pause holds every byte, disk call and timer of the broker until Resume, like
 // SIGSTOP or a long garbage collection. It does nothing unless the broker is running.
-func (b *Broker) Pause() { b.there().process.Pause() }
+func (b *Broker) Pause() {
+	state := b.Process()
+	b.c.faults.noEffect.unlessRunning("pause", b.process, state)
+	b.process.Pause()
+}
 
 // Resume lets a paused broker continue.
 func (b *Broker) Resume() { b.there().process.Resume() }
 
 // Wipe replaces the broker's disk with an empty one. The broker must be down.
-func (b *Broker) Wipe() error { return b.there().process.Wipe() }
+func (b *Broker) Wipe() error {
+	err := b.there().process.Wipe()
+	return b.c.faults.noEffect.report(err)
+}
 
 // Isolate cuts the broker off from every other broker and from the coordinator. Its clients
 // stay connected on purpose: a leader that has been replaced without knowing it is only

@@ -88,7 +88,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 	c := build(cfg, configs, data)
 	observer, observed := machine.ObserverOf[*Cluster](ctx)
 	if observed {
-		c.observer = observer
+		c.observer, c.faults.noEffect.warn = observer, observer.NoEffect
 		c.events.Tap(observer.Event)
 	}
 	if err := c.start(ctx); err != nil {
@@ -117,7 +117,7 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 	if data != nil {
 		c.id = data.ClusterID()
 	}
-	c.faults = &faults{events: c.events}
+	c.faults = &faults{events: c.events, noEffect: noEffect{required: cfg.requireFaults}}
 	c.events.Tap(c.notePolicy)
 	c.network = network.New(c.seed("network"))
 	c.world = &machine.World{
@@ -155,7 +155,7 @@ func (c *Cluster) Close() error {
 		c.members.changing <- struct{}{} // a broker that is just being added ends with the others
 		defer func() { <-c.members.changing }()
 		// The coordinator ends first, so that nobody is left to fence the brokers that end next.
-		errs := []error{c.nodeProcesses.Close(), c.brokerProcesses().Close()}
+		errs := []error{c.faults.noEffect.close(), c.nodeProcesses.Close(), c.brokerProcesses().Close()}
 		c.network.Close()
 		if c.data != nil {
 			errs = append(errs, c.data.Close())

@@ -82,9 +82,9 @@ func (b *Broker) drain() error {
 // not matter how well that goes, or that it is down already.
 func (b *Broker) halt() {
 	if heard, _ := Registered(b.id, Unfenced)(b.c.snapshotOf("")); heard {
-		_ = b.Stop()
+		_ = b.stop()
 	}
-	_ = b.Kill()
+	_ = b.process.Kill()
 	_ = b.process.Close()
 }
 

@@ -49,7 +49,8 @@ func (f *Fault) String() string { return f.what }
 
 // faults holds the faults that are in force. No other lock is taken while mu is held.
 type faults struct {
-	events event.Sink
+	events   event.Sink
+	noEffect noEffect
 
 	mu     sync.Mutex
 	next   int
@@ -136,6 +137,7 @@ func (fs *faults) states() []FaultState {
 
 // impossible returns a fault that does nothing and whose Err is err.
 func (fs *faults) impossible(err error) *Fault {
+	_ = fs.noEffect.report(err)
 	return &Fault{what: err.Error(), heal: func() {}, owner: fs, err: err}
 }
 
@@ -175,8 +177,12 @@ func (d *Disk) inject(what string, heal func()) *Fault {
 // the partition's log files, oldest first. There is nothing to heal: the broker notices
 // the damage when it reads there, and gets the records from the other replicas.
 func (b *Broker) Rot(topic string, partition int32, place float64) (where string, err error) {
-	dir := fmt.Sprintf("%s-%d", topic, partition)
-	names, err := b.there().process.Disk.List(dir)
+	where, err = b.there().rot(fmt.Sprintf("%s-%d", topic, partition), place)
+	return where, b.c.faults.noEffect.report(err)
+}
+
+func (b *Broker) rot(dir string, place float64) (where string, err error) {
+	names, err := b.process.Disk.List(dir)
 	if err != nil {
 		return "", fmt.Errorf("%v: %w", b.process, err)
 	}
@@ -252,7 +258,12 @@ func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
 	})
 	what := fmt.Sprintf("the next %d %s requests to %v answered with %s", n, keyName(apiKey), b.process, err.Message)
 	heal := b.c.network.Intercept([]string{string(Clients)}, []string{b.process.Name}, apiKey, act)
-	return b.c.faults.inject("", what, heal).until(next.over)
+	return b.c.faults.inject("", what, func() {
+		heal()
+		if next.remaining() == n {
+			b.c.faults.noEffect.unmatched(what)
+		}
+	}).until(func() bool { return next.remaining() == 0 })
 }
 
 // errorTakes is how long an injected error takes to come. Some clients ask again at once, so without
@@ -274,10 +285,10 @@ func (c *countdown) take(happen func() bool) {
 	}
 }
 
-func (c *countdown) over() bool {
+func (c *countdown) remaining() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.left == 0
+	return c.left
 }
 
 // errorAnswer returns the answer that the receiver of a request would give if the request failed

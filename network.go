@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -88,8 +89,18 @@ func (n *Network) Intercept(from, to []End, apiKey int16, do Action) *Fault {
 	}
 	what = fmt.Sprintf("%s from %s to %s: %s", keyName(apiKey), ends(from), ends(to), what)
 	return n.link(what, from, to, func(a, b []string) func() {
-		stop := n.c.network.Intercept(a, b, apiKey, act)
-		return func() { stop(); close(healed) }
+		var matched atomic.Bool
+		stop := n.c.network.Intercept(a, b, apiKey, func(m network.Message) network.Verdict {
+			matched.Store(true)
+			return act(m)
+		})
+		return func() {
+			stop()
+			close(healed)
+			if !matched.Load() {
+				n.c.faults.noEffect.unmatched(what)
+			}
+		}
 	})
 }
 

@@ -135,14 +135,24 @@ func (n *Node) Process() Process { return Process(n.there().process.State()) }
 func (n *Node) Start() error { return n.there().process.Start() }
 
 // Kill ends the node's process at once. What it has written stays.
-func (n *Node) Kill() error { return n.there().process.Kill() }
+func (n *Node) Kill() error {
+	err := n.there().process.Kill()
+	return n.c.faults.noEffect.report(err)
+}
 
 // PowerOff ends the node silently, as a loss of power does. Whatever was not synced is lost.
-func (n *Node) PowerOff() error { return n.there().process.PowerOff() }
+func (n *Node) PowerOff() error {
+	err := n.there().process.PowerOff()
+	return n.c.faults.noEffect.report(err)
+}
 
 // Pause holds everything that the node does until Resume. It does nothing unless
 // the node is running.
-func (n *Node) Pause() { n.there().process.Pause() }
+func (n *Node) Pause() {
+	state := n.Process()
+	n.c.faults.noEffect.unlessRunning("pause", n.process, state)
+	n.process.Pause()
+}
 
 // Resume lets a paused node continue.
 func (n *Node) Resume() { n.there().process.Resume() }

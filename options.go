@@ -27,6 +27,7 @@ type config struct {
 	features                      []feature
 	kafkaTimings                  bool
 	strict                        bool
+	requireFaults                 bool
 	given                         []string // key=value, a later one wins
 	racks                         []string
 	firstPort                     int // 0: free ports

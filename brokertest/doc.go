@@ -12,7 +12,8 @@
 // # What it does for the test
 //
 //   - Whatever fails ends the test, so the methods of [C] itself return no errors.
-//   - Warnings of the nodes go to the test's own output, which shows with -v or on failure.
+//   - Warnings of the nodes go to the test's own output, which shows with -v or on failure. So does
+//     a warning for each fault that had no effect; [brokersim.RequireFaults] makes that a failure.
 //   - When the test ends, every fault is healed, the invariants are checked
 //     (whatever the test was about, no two logs may differ below their high
 //     watermarks, and no transaction may hang or be committed in part), the cluster

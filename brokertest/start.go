@@ -64,7 +64,10 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 		own = append(own, brokersim.InMemoryClients())
 	}
 	own = append(own, c.report.options()...)
-	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{Event: c.happened, NotReady: c.report.write, Panicked: c.panics.add})
+	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{
+		Event: c.happened, NotReady: c.report.write, Panicked: c.panics.add,
+		NoEffect: func(err error) { tb.Logf("warning: %v (brokersim.RequireFaults makes this a failure)", err) },
+	})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)
 	if err != nil {
 		c.report.close(math.MaxUint64)
