@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brokersim/brokersim/event"
 )
 
 // A hang is what is known of a test that does not end.
@@ -29,6 +31,12 @@ func (h hang) causes() (causes []string) {
 	causes = causes[:min(len(causes), 3)]
 	if bubble != 0 && slices.ContainsFunc(h.journals, (*journal).undialled) {
 		causes = append(causes, nobodyDialled)
+	}
+	for _, j := range h.journals {
+		if e, ok := j.underMinISR(); ok {
+			causes = append(causes, event.Narrate(e)+". Producers retry until a replica is back in sync: "+
+				"start or heal its broker, lower min.insync.replicas, or give the producer a delivery timeout")
+		}
 	}
 	switch {
 	case len(causes) > 0:

@@ -56,6 +56,15 @@ var hangs = map[string]struct {
 		cl.Close()
 	}, says: `a client cannot leave its group`},
 
+	"too few replicas in sync": {test: func(t *testing.T, c *C) {
+		second, err := c.AddBroker()
+		require.NoError(t, err)
+		c.CreateTopic("bills", 1, 2, "min.insync.replicas=2")
+		second.Kill()
+		c.Must(brokersim.ISR("bills", 0, 1))
+		franz.Client(t, c).ProduceSync(t.Context(), &kgo.Record{Topic: "bills"})
+	}, says: `likely cause: bills-0 rejects writes with acks=all: its ISR is \{1\}, and min.insync.replicas is 2`},
+
 	"a dead broker": {test: func(t *testing.T, c *C) {
 		c.Client("ann").Cut().Heal()
 		c.Broker(1).Kill()

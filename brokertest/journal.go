@@ -73,6 +73,16 @@ func (j *journal) happened(e brokersim.Event) {
 		j.amiss[fmt.Sprint(e.Topic, "/", e.Part)] = e
 	case event.LeaderElected:
 		delete(j.amiss, fmt.Sprint(e.Topic, "/", e.Part))
+	case event.UnderMinISR:
+		j.amiss[fmt.Sprint(e.Topic, "/", e.Part, "/isr")] = e
+	case event.ISRGrown: // if the ISR is still too small, the next write causes a new event
+		delete(j.amiss, fmt.Sprint(e.Topic, "/", e.Part, "/isr"))
+	case event.ConfigChanged:
+		if e.Data["name"] == "min.insync.replicas" {
+			maps.DeleteFunc(j.amiss, func(_ string, was brokersim.Event) bool {
+				return was.Kind == event.UnderMinISR && (e.Topic == "" || e.Topic == was.Topic)
+			})
+		}
 	case event.TopicDeleted:
 		maps.DeleteFunc(j.amiss, func(_ string, was brokersim.Event) bool { return was.Topic == e.Topic })
 	}
@@ -83,6 +93,18 @@ func (j *journal) undialled() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.dials != nil && j.dials() == 0
+}
+
+// underMinISR returns the newest report of a partition that still rejects writes with acks=all.
+func (j *journal) underMinISR() (newest brokersim.Event, ok bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, e := range j.amiss {
+		if e.Kind == event.UnderMinISR && e.Seq > newest.Seq {
+			newest, ok = e, true
+		}
+	}
+	return newest, ok
 }
 
 const allWell = "every node runs, every partition has a leader, no fault is in force"

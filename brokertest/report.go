@@ -17,6 +17,7 @@ type report struct {
 	tb       TB
 	virtual  bool
 	journal  *journal
+	text     string         // what capture has noted
 	trace    *os.File       // nil unless artifacts are kept
 	recorder *page.Recorder // likewise
 	page     string         // the file that it is saved to; "" unless the test has failed
@@ -48,8 +49,8 @@ func (r *report) options() []brokersim.Option {
 	return []brokersim.Option{brokersim.TraceTo(r.trace), r.recorder.Option()}
 }
 
-// write prints what is amiss in the cluster, and its newest events.
-func (r *report) write(c *brokersim.Cluster) {
+// capture notes the unhealthy parts of the cluster and its newest events, for print.
+func (r *report) capture(c *brokersim.Cluster) {
 	var b strings.Builder
 	c.DumpBrief(&b)
 	b.WriteString(r.journal.story())
@@ -57,7 +58,7 @@ func (r *report) write(c *brokersim.Cluster) {
 		fmt.Fprintln(&b, nobodyDialled)
 	}
 	if r.trace == nil {
-		r.tb.Logf("%sfor the whole state and trace, and a page to step through it, add -artifacts to go test", &b)
+		r.text = b.String() + "for the whole state and trace, and a page to step through it, add -artifacts to go test"
 		return
 	}
 	var whole bytes.Buffer
@@ -66,7 +67,16 @@ func (r *report) write(c *brokersim.Cluster) {
 		r.tb.Logf("the dump is not kept: %v", err)
 	}
 	r.page = filepath.Join(r.tb.ArtifactDir(), "page.html")
-	r.tb.Logf("%sto step through it, open %s in a browser", &b, r.page)
+	r.text = fmt.Sprintf("%sto step through it, open %s in a browser", &b, r.page)
+}
+
+// print prints what capture has noted, if anything. Callers defer it, so that the reason for the failure
+// stands above it.
+func (r *report) print() {
+	if r.text != "" {
+		r.tb.Logf("%s", r.text)
+		r.text = ""
+	}
 }
 
 // close ends the report once the cluster is closed. If the test has failed, its page opens at what was

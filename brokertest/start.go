@@ -65,11 +65,12 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	}
 	own = append(own, c.report.options()...)
 	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{
-		Event: c.happened, NotReady: c.report.write, Panicked: c.panics.add,
+		Event: c.happened, NotReady: c.report.capture, Panicked: c.panics.add,
 		NoEffect: func(err error) { tb.Logf("warning: %v (brokersim.RequireFaults makes this a failure)", err) },
 	})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)
 	if err != nil {
+		defer c.report.print()
 		c.report.close(math.MaxUint64)
 		tb.Fatalf("%v", err)
 		return nil
@@ -91,15 +92,17 @@ func (c *C) happened(e brokersim.Event) {
 // a failure in the middle would leave the rest undone.
 func (c *C) cleanUp() {
 	c.tb.Helper()
+	defer c.report.print()
 	last := c.Snapshot().Seq // the newest event that the test itself has seen
 	failed := c.tb.Failed()
 	if failed {
-		c.report.write(c.Cluster) // with the faults that the test has failed under
+		c.report.capture(c.Cluster) // with the faults that the test has failed under
+		c.report.print()            // at once, because what follows may hang
 	}
 	c.Heal()
 	wrong := c.broken()
 	if !failed && (c.tb.Failed() || len(wrong) > 0) {
-		c.report.write(c.Cluster)
+		c.report.capture(c.Cluster)
 	}
 	err := c.Close()
 	wrong = append(wrong, c.panics.take()...)

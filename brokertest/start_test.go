@@ -129,9 +129,9 @@ func TestAClusterThatIsNotReadyIsShown(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		f := run(t, func(tb TB) { Start(hurried{tb}, small()...) })
 		require.True(t, f.failed)
-		require.Regexp(t, `broker-1 |^well: .* 1 of 1 brokers`, f.said[0], "it goes on starting until it is shown")
-		require.Contains(t, f.said[0], "the newest events:")
-		require.Contains(t, f.said[1], "deadline exceeded")
+		require.Regexp(t, `broker-1 |^well: .* 1 of 1 brokers`, f.said[1], "it goes on starting until it is shown")
+		require.Contains(t, f.said[1], "the newest events:")
+		require.Contains(t, f.said[0], "deadline exceeded")
 	})
 }
 

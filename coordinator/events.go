@@ -90,6 +90,7 @@ func isrEvents(c state.ISRChange, because []event.Key) []event.Event {
 	}
 	if len(c.Left) > 0 {
 		add(event.ISRShrunk, map[string]any{"isr": c.ISR, "left": c.Left})
+		events[0].Key = event.ISRKey(c.Topic, c.ID.Partition)
 	}
 	if len(c.Joined) > 0 {
 		add(event.ISRGrown, map[string]any{"isr": c.ISR, "joined": c.Joined})

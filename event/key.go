@@ -31,6 +31,11 @@ func LeaderKey(topic string, partition, leaderEpoch int32) Key {
 	return Key(fmt.Sprintf("leader/%s/%d/%d", topic, partition, leaderEpoch))
 }
 
+// ISRKey identifies the newest time that a partition's ISR shrank.
+func ISRKey(topic string, partition int32) Key {
+	return Key(fmt.Sprintf("isr/%s/%d", topic, partition))
+}
+
 // ReassignmentKey identifies the newest step of a partition's reassignment.
 func ReassignmentKey(topic string, partition int32) Key {
 	return Key(fmt.Sprintf("reassignment/%s/%d", topic, partition))

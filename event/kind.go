@@ -109,5 +109,6 @@ const (
 	EpochStarted  Kind = "epoch.started"   // this replica leads: "epoch", "offset"
 	HWAdvanced    Kind = "hw.advanced"     // "hw"; only on request
 	CaughtUp      Kind = "replica.caught-up"
+	UnderMinISR   Kind = "isr.under-min"  // the leader rejected a write with acks=all: "isr", "min" (min.insync.replicas); once for each ISR
 	FetcherFailed Kind = "fetcher.failed" // "leader", "error"; once per outage
 )

@@ -119,6 +119,10 @@ var words = map[Kind]func(Event) string{
 		return fmt.Sprintf("ZooKeeper session %#x was silent for %v: it has expired, with its ephemeral znodes (%v)", e.get("session"), e.get("timeout"), e.get("ephemerals"))
 	},
 
+	UnderMinISR: func(e Event) string {
+		return fmt.Sprintf("%s rejects writes with acks=all: its ISR is %s, and min.insync.replicas is %v", e.partition(), set(e.get("isr")), e.get("min"))
+	},
+
 	LogRecovered: logRecovered,
 	LogDamaged:   logDamaged,
 	LogTruncated: logTruncated,

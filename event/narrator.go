@@ -39,7 +39,7 @@ func (e Event) Everyday() bool {
 	switch e.Kind {
 	case LeaderElected, LeaderLost, ISRShrunk, ISRGrown, ELRChanged,
 		ReassignmentBegun, ReassignmentCompleted, ReassignmentCancelled, ReplicaRemoved,
-		LogRecovered, LogTruncated, LogReset, LogStartMoved, LogCompacted, EpochStarted, HWAdvanced, CaughtUp:
+		LogRecovered, LogTruncated, LogReset, LogStartMoved, LogCompacted, EpochStarted, HWAdvanced, CaughtUp, UnderMinISR:
 		unclean, _ := e.Data["unclean"].(bool)
 		return !unclean
 	}

@@ -91,6 +91,8 @@ var rules = map[Kind]func(Event) string{
 	TransactionsLoaded:     always("Whoever leads this partition decides these transactions, and finishes those that are decided."),
 	TransactionsWait:       always("The state of transactions is in a partition like any other. Unless that can be written, none begins or ends."),
 
+	UnderMinISR: always("Too few replicas would hold an acknowledged record. Producers retry until the ISR has grown again."),
+
 	ClientRefused: always("The client asks for something that this cluster does not have."),
 	ClientsWait:   always("Every connection is an open file to the system, and so is every log that is in use."),
 	GroupsWait:    always("Committed offsets are in a partition like any other. Without its leader nobody can read or write them."),

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/brokersim/brokersim/event"
@@ -86,6 +87,24 @@ func (r *Replica) emit(kind event.Kind, epoch int32, data map[string]any) {
 	r.cfg.Events.Emit(event.Event{
 		Kind: kind, Node: r.cfg.Node, Topic: r.cfg.Topic, Part: tp, Data: data,
 		Because: []event.Key{event.LeaderKey(r.cfg.Topic, tp, epoch)},
+	})
+}
+
+// reportUnderMinISR emits the event that explains why producers get no acknowledgement. They retry, so the
+// event is recorded only once for each partition epoch and value of min.insync.replicas.
+func (r *Replica) reportUnderMinISR() {
+	r.mu.Lock()
+	if r.role != Leading || !r.leader.UnderMinISR() {
+		r.mu.Unlock()
+		return
+	}
+	state, minISR := r.leader.state, r.leader.settings.MinISR
+	r.mu.Unlock()
+	r.cfg.Events.Emit(event.Event{
+		Kind: event.UnderMinISR, Node: r.cfg.Node, Topic: r.cfg.Topic, Part: r.cfg.ID.Partition,
+		Data:    map[string]any{"isr": state.ISR, "min": minISR},
+		Because: []event.Key{event.ISRKey(r.cfg.Topic, r.cfg.ID.Partition)},
+		Once:    event.Key(fmt.Sprint(event.UnderMinISR, "/", r.cfg.ID, "/", state.PartitionEpoch, "/", minISR)),
 	})
 }
 

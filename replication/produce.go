@@ -51,6 +51,9 @@ type staging func(epoch int32) (partition.AppendInfo, error)
 func (r *Replica) append(ctx context.Context, acks int16, in int32, put staging) (Appended, error) {
 	a, err := r.stage(ctx, acks, in, put)
 	if err != nil {
+		if errors.Is(err, metadata.ErrNotEnoughReplicas) {
+			r.reportUnderMinISR()
+		}
 		return Appended{}, err
 	}
 	a.AppendInfo, err = r.cfg.Log.AwaitWritten(a.AppendInfo)
