@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/network"
 )
@@ -97,11 +98,14 @@ func (l *Link) Dial(ctx context.Context, network, addr string) (net.Conn, error)
 
 // Kill ends the client's process as far as the cluster can tell: its connections are reset and it gets
 // no others, so it cannot commit, abort or leave its group. Its goroutines go on until it is closed.
-// For a death that not even its connections show, Cut first.
+// For a death that not even its connections show, Cut first. Kill emits event.ClientKilled, which is
+// the cause of the event for each member of the client whose session then times out.
 func (l *Link) Kill() {
 	l.c.links.mu.Lock()
 	defer l.c.links.mu.Unlock()
 	if l.life.Err() == nil {
+		node := event.ClientNode(l.name)
+		l.c.events.Emit(event.Event{Kind: event.ClientKilled, Node: node, Part: -1, Key: event.ProcessKey(node)})
 		l.end()
 		l.host.Kill()
 	}

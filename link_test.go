@@ -17,6 +17,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
@@ -91,5 +92,40 @@ func TestALinkMeetsInjectedErrorsAndLaterBrokers(t *testing.T) {
 		_, err = ann.Dial(context.Background(), "tcp", c.Addrs()[1])
 		require.ErrorIs(t, err, net.ErrClosed)
 		require.Less(t, time.Since(began), 2*time.Second, "the dial hangs until the kill")
+	})
+}
+
+func TestKillOfAClientIsTheCauseOfItsRemoval(t *testing.T) {
+	test := func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1),
+			brokersim.BrokerConfig("group.min.session.timeout.ms=100"))
+		ann := c.Client("ann")
+		life, end := context.WithCancel(t.Context())
+		defer end()
+		franz.Client(t, ann, kgo.WithContext(life), kgo.ConsumerGroup("kitchen"), kgo.ConsumeTopics("orders"),
+			kgo.SessionTimeout(time.Second), kgo.HeartbeatInterval(50*time.Millisecond))
+		c.Must(brokersim.GroupStable("kitchen", 1))
+		ann.Kill()
+		ann.Kill()
+		c.Must(brokersim.GroupEmpty("kitchen"))
+
+		var lines []string
+		var kills []uint64
+		for e := range c.Events(t.Context(), 0) {
+			lines = append(lines, event.Narrate(e))
+			if e.Kind == event.ClientKilled {
+				kills = append(kills, e.Seq)
+			}
+			if e.Kind == event.GroupMemberExpired && len(kills) > 0 {
+				require.Equal(t, []uint64{e.Cause}, kills)
+				break
+			}
+		}
+		require.Regexp(t, `(?s)kitchen: ann is a member.*ann leads the group.*client ann is killed.*kitchen: ann is removed`, strings.Join(lines, "\n"))
+	}
+	t.Run("over TCP", test)
+	t.Run("in memory", func(t *testing.T) {
+		clustertest.NeedVirtualClients(t)
+		brokertest.Virtual(t, test)
 	})
 }

@@ -222,7 +222,7 @@ type GroupMember struct {
 	ID       string
 	Instance string // group.instance.id; "" for a dynamic member
 	ClientID string
-	Host     string // as Kafka shows it: "/127.0.0.1"
+	Host     string // as Kafka shows it: "/127.0.0.1", or "/client-ann" for a client with a [Link]
 	// Subscribed are the topics that the member asks for, sorted, or nil if they are not
 	// known. For groups of type "consumer" they are known once a generation has been formed.
 	Subscribed []string

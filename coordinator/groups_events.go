@@ -45,8 +45,9 @@ func (t *groupTeller) changed(before *metadata.Image, offset int64, c metadata.G
 	}
 	var events []event.Event
 	for _, change := range changes {
-		events = append(events, factEvents(c.ID, facts, change)...)
-		facts = consumergroup.Replay(facts, change)
+		next := consumergroup.Replay(facts, change)
+		events = append(events, withLinks(factEvents(c.ID, facts, change), facts, next)...)
+		facts = next
 	}
 	if t.known == nil {
 		t.known = map[string]knownFacts{}

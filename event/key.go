@@ -65,6 +65,9 @@ func RefusalKey(host, client, what string) Key {
 // ClientsWaitKey identifies the reason for which no client can connect.
 func ClientsWaitKey(why string) Key { return Key("clients/" + why) }
 
+// ClientNode returns the name in events of the client that has a link with that name.
+func ClientNode(link string) string { return "client-" + link }
+
 // BrokerNode and CoordinatorNode return the names of nodes in events.
 func BrokerNode(id int32) string      { return fmt.Sprintf("broker-%d", id) }
 func CoordinatorNode(id int32) string { return fmt.Sprintf("coordinator-%d", id) }

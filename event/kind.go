@@ -18,6 +18,7 @@ const (
 	CoordinatorPaused   Kind = "coordinator.paused"
 	CoordinatorResumed  Kind = "coordinator.resumed"
 	CoordinatorFailed   Kind = "coordinator.failed" // it gave up by itself: "error"
+	ClientKilled        Kind = "client.killed"      // the Node is a client's link, as in "client-ann"
 	FaultInjected       Kind = "fault.injected"     // "fault" (id), "what"
 	FaultHealed         Kind = "fault.healed"       // "fault", "what"
 	Lost                Kind = "event.lost"         // a slow reader missed "count" events
@@ -57,6 +58,8 @@ const (
 )
 
 // What is committed about groups. These are emitted once per metadata offset. All have "group".
+// If the "member" connects through a link of the cluster, "link" is the link's name; "leader-link" and
+// "old-link" are the same for "leader" and "old".
 const (
 	GroupRebalancing    Kind = "group.rebalancing"     // a generation is over: "generation", "member" (who caused it, or ""), "why"
 	GroupMemberJoined   Kind = "group.member-joined"   // "member", "instance", "client", "host"

@@ -53,6 +53,7 @@ var words = map[Kind]func(Event) string{
 	CoordinatorPaused:   process("is paused"),
 	CoordinatorResumed:  process("goes on"),
 	CoordinatorFailed:   gaveUp,
+	ClientKilled:        process("is killed"),
 	FaultInjected:       func(e Event) string { return fmt.Sprintf("fault %v: %v", e.get("fault"), e.get("what")) },
 	FaultHealed:         func(e Event) string { return fmt.Sprintf("fault %v healed: %v", e.get("fault"), e.get("what")) },
 	Lost: func(e Event) string {
@@ -88,10 +89,10 @@ var words = map[Kind]func(Event) string{
 	ClientThrottled:       clientThrottled,
 
 	GroupRebalancing:  groupRebalancing,
-	GroupMemberJoined: func(e Event) string { return fmt.Sprintf("%s: %v is a member", e.group(), e.get("member")) },
-	GroupMemberLeft:   func(e Event) string { return fmt.Sprintf("%s: %v leaves", e.group(), e.get("member")) },
+	GroupMemberJoined: func(e Event) string { return fmt.Sprintf("%s: %v is a member", e.group(), e.member()) },
+	GroupMemberLeft:   func(e Event) string { return fmt.Sprintf("%s: %v leaves", e.group(), e.member()) },
 	GroupMemberExpired: func(e Event) string {
-		return fmt.Sprintf("%s: %v is removed: it %v", e.group(), e.get("member"), e.get("why"))
+		return fmt.Sprintf("%s: %v is removed: it %v", e.group(), e.member(), e.get("why"))
 	},
 	GroupMemberReplaced: groupMemberReplaced,
 	GroupGeneration:     groupGeneration,
@@ -222,13 +223,13 @@ func elrChanged(e Event) string {
 func groupRebalancing(e Event) string {
 	s := fmt.Sprintf("%s rebalances, generation %v is over", e.group(), e.get("generation"))
 	if who, ok := e.get("member").(string); ok && who != "" {
-		s += fmt.Sprintf(": %s %v", who, e.get("why"))
+		s += fmt.Sprintf(": %v %v", e.member(), e.get("why"))
 	}
 	return s
 }
 
 func groupMemberReplaced(e Event) string {
-	return fmt.Sprintf("%s: %v takes the place of %v as %v", e.group(), e.get("member"), e.get("old"), e.get("instance"))
+	return fmt.Sprintf("%s: %v takes the place of %v as %v", e.group(), e.member(), e.linkOr("old-link", "old"), e.get("instance"))
 }
 
 func groupGeneration(e Event) string {
@@ -236,7 +237,7 @@ func groupGeneration(e Event) string {
 		return fmt.Sprintf("%s: generation %v has no members", e.group(), e.get("generation"))
 	}
 	return fmt.Sprintf("%s: generation %v is formed of %v members, protocol %v, %v leads the group",
-		e.group(), e.get("generation"), e.get("members"), e.get("protocol"), e.get("leader"))
+		e.group(), e.get("generation"), e.get("members"), e.get("protocol"), e.linkOr("leader-link", "leader"))
 }
 
 // waiting describes that those who need an internal topic cannot go on.
@@ -306,6 +307,16 @@ func (e Event) partition() string { return fmt.Sprintf("%s-%d", e.Topic, e.Part)
 
 // group returns "group billing", for example.
 func (e Event) group() string { return fmt.Sprintf("group %v", e.get("group")) }
+
+// member returns the name of the member's link, or else the member's id.
+func (e Event) member() any { return e.linkOr("link", "member") }
+
+func (e Event) linkOr(linkKey, idKey string) any {
+	if link, ok := e.Data[linkKey]; ok {
+		return link
+	}
+	return e.get(idKey)
+}
 
 // replica returns "orders-0 on broker 2", for example.
 func (e Event) replica() string { return e.partition() + " on " + e.who() }

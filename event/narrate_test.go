@@ -106,6 +106,7 @@ func story() []Event {
 		{Kind: ClientThrottled, Node: "broker-1", Part: -1, Data: data{"client": "billing", "quota": "producer_byte_rate", "delay": time.Second}},
 		{Kind: ZooKeeperSessionExpired, Data: data{"session": int64(26), "timeout": 4 * time.Second, "ephemerals": 2}},
 		{Kind: UnderMinISR, Node: "broker-1", Topic: "orders", Data: data{"isr": []int32{1}, "min": 2}},
+		{Kind: ClientKilled, Node: ClientNode("ann")},
 	}
 	for i := range events {
 		events[i].Seq = uint64(i + 1)

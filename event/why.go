@@ -43,6 +43,7 @@ var rules = map[Kind]func(Event) string{
 	CoordinatorPaused:   always(heldStill),
 	CoordinatorResumed:  always(goesOn),
 	CoordinatorFailed:   always(shutsItself),
+	ClientKilled:        always("It cannot commit or leave its group, so it keeps its partitions until its session times out."),
 	FaultInjected:       always("You asked for this. It lasts until it is healed."),
 	FaultHealed:         always("From here on the cluster repairs by itself what the fault has left behind."),
 	Lost:                always("Only the newest events are remembered."),

@@ -30,8 +30,12 @@ func (g *Groups) relay(s *shard, channel Channel, r *wire.Request) relay {
 	}}
 }
 
-// hostOf returns the host of a client's address as Kafka shows it: "/127.0.0.1".
+// hostOf returns the host of a client's address as Kafka shows it: "/127.0.0.1". For a client with a
+// link of its own it is the link's host, "/client-ann", over TCP as well as in memory.
 func hostOf(addr net.Addr) string {
+	if link, ok := addr.(interface{ HostName() string }); ok {
+		return "/" + link.HostName()
+	}
 	host, _, err := net.SplitHostPort(addr.String())
 	if err != nil {
 		host = addr.String()

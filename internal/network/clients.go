@@ -1,6 +1,9 @@
 package network
 
-import "strings"
+import (
+	"net"
+	"strings"
+)
 
 // Clients is the host of every client that has none of its own. In a fault it stands for all clients.
 const Clients = "clients"
@@ -15,6 +18,16 @@ func Client(name string) string { return clientPrefix + name }
 
 // IsClient reports whether a host is Clients, or that of one client.
 func IsClient(host string) bool { return host == Clients || strings.HasPrefix(host, clientPrefix) }
+
+// A clientAddr is the TCP address of a client that has a host of its own. All such clients have the same IP
+// address, so a server can tell them apart only by HostName.
+type clientAddr struct {
+	net.Addr
+	host string
+}
+
+// HostName returns the name of the client's host, as in "client-ann".
+func (a clientAddr) HostName() string { return a.host }
 
 // covers reports whether a name in a fault stands for the host.
 func covers(name, host string) bool {

@@ -281,7 +281,12 @@ func (c *tcpConn) serial() int              { return c.number }
 func (c *tcpConn) LocalAddr() net.Addr { return c.raw.LocalAddr() }
 
 // RemoteAddr implements [net.Conn].
-func (c *tcpConn) RemoteAddr() net.Addr { return c.raw.RemoteAddr() }
+func (c *tcpConn) RemoteAddr() net.Addr {
+	if peer := c.toHost.from; peer != Clients && IsClient(peer) {
+		return clientAddr{c.raw.RemoteAddr(), peer}
+	}
+	return c.raw.RemoteAddr()
+}
 
 // SetDeadline implements [net.Conn].
 func (c *tcpConn) SetDeadline(t time.Time) error {
