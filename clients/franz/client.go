@@ -23,8 +23,9 @@ type TB interface {
 }
 
 // Reach returns the options with which a client finds the cluster, also in virtual time, and then more.
+// They include [Decompressor].
 func Reach(c Cluster, more ...kgo.Opt) []kgo.Opt {
-	return append([]kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial)}, more...)
+	return append([]kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.WithDecompressor(Decompressor())}, more...)
 }
 
 const (

@@ -1,0 +1,37 @@
+package franz
+
+import (
+	"bytes"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/internal/codec"
+)
+
+// Decompressor returns a decompressor for kgo.WithDecompressor that is safe in virtual time. [Reach] sets it.
+//
+// franz-go's own closes its zstd decoders in a finalizer. A finalizer runs outside the bubble that made the
+// decoder, so some later garbage collection ends the test binary with "close of synctest channel from outside
+// bubble". Use each decompressor in one bubble only.
+func Decompressor() kgo.Decompressor {
+	return &decompressor{
+		others:   kgo.DefaultDecompressor(),
+		decoders: sync.Pool{New: func() any { return new(codec.Decoder) }},
+	}
+}
+
+type decompressor struct {
+	others   kgo.Decompressor // for every codec but zstd
+	decoders sync.Pool
+}
+
+func (d *decompressor) Decompress(src []byte, with kgo.CompressionCodecType) ([]byte, error) {
+	if with != kgo.CodecZstd {
+		return d.others.Decompress(src, with)
+	}
+	decoder := d.decoders.Get().(*codec.Decoder)
+	defer d.decoders.Put(decoder)
+	out, err := decoder.Decompress(codec.ZSTD, src)
+	return bytes.Clone(out), err // the decoder reuses its buffer
+}
