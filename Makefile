@@ -13,12 +13,12 @@ demo: ## kill a partition's leader under load and watch
 	$(GO) run ./examples/failover
 
 .PHONY: test
-test: ## all tests, under two minutes
-	$(GO) test -tags $(TAGS) ./...
+test: ## the README's test command as the merge gate runs it; about two minutes
+	.ci/run test
 
 .PHONY: race
-race: ## all tests under the race detector
-	.ci/race
+race: ## the tests, also those of groups in virtual time, under the race detector, as the merge gate runs them
+	.ci/run race
 
 .PHONY: whole
 whole: ## all tests with all their cases, where `make test` runs a sample: long tables, seeds, real files
@@ -54,15 +54,15 @@ rewrite: ## rewrite the expectations of the scenario files; read the diff before
 
 .PHONY: dump-check
 dump-check: ## Kafka's own log-dump tool on our files, where there is Java (and Maven, to fetch it)
-	cd compat && $(GO) test -tags $(TAGS) -count=1 -v -run Dump ./kafka
+	.ci/must-run -C compat -tags $(TAGS) -run Dump ./kafka
 
 .PHONY: compat
 compat: ## Go clients other than ours, in groups over TCP (a module of its own)
-	cd compat && $(GO) test -count=1 -parallel 16 ./clients
+	.ci/run clients
 
 .PHONY: browser
 browser: ## the page in a real browser, chromium (a module of its own)
-	cd page/browser && $(GO) test -count=1 -v .
+	.ci/run browser
 
 .PHONY: bench
 bench: ## every benchmark once
@@ -93,11 +93,13 @@ api: ## whether programs written against earlier releases still compile
 	.ci/api
 
 .PHONY: lint
-lint: ## gofmt, go vet and golangci-lint
-	@test -z "$$(gofmt -l .)" || { gofmt -l .; exit 1; }
-	$(GO) vet -tags $(TAGS) ./...
-	golangci-lint run
+lint: ## gofmt, go vet, golangci-lint and shellcheck
+	.ci/run format vet lint
 
 .PHONY: ci
-ci: ## what decides whether a change lands
-	bash .ci/run
+ci: ## the merge gate, which decides whether a change lands
+	.ci/run
+
+.PHONY: nightly
+nightly: ## the slow and the random checks, or only STEPS="fuzz java"
+	.ci/nightly $(STEPS)
