@@ -60,21 +60,32 @@ func damagedBolt(p any) error {
 	return fmt.Errorf("the database is damaged: %v: restore it, or use another directory for a new cluster", p)
 }
 
-// summed returns copies of the entries with their checksums.
+// summed returns copies of the entries whose extensions end with their checksums.
 func summed(logs []*raft.Log) []*raft.Log {
 	with := make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		sealed := *l
-		sealed.Extensions = binary.BigEndian.AppendUint32(nil, sum(l))
+		receipt, _ := splitExtensions(l)
+		sealed.Extensions = binary.BigEndian.AppendUint32(receipt, sum(l))
 		with[i] = &sealed
 	}
 	return with
 }
 
+// splitExtensions returns an entry's receipt and the checksum after it. Either may be missing.
+func splitExtensions(l *raft.Log) (receipt, checksum []byte) {
+	if len(l.Extensions) < receiptSize {
+		return nil, l.Extensions
+	}
+	return l.Extensions[:receiptSize:receiptSize], l.Extensions[receiptSize:]
+}
+
 func sum(l *raft.Log) uint32 {
+	receipt, _ := splitExtensions(l)
 	head := binary.BigEndian.AppendUint64(nil, l.Index)
 	head = binary.BigEndian.AppendUint64(head, l.Term)
-	return crc32.Update(crc32.Checksum(append(head, byte(l.Type)), castagnoli), castagnoli, l.Data)
+	head = append(append(head, byte(l.Type)), receipt...)
+	return crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, l.Data)
 }
 
 // checkBolt reads and checks every entry. Entries without a checksum were
@@ -95,7 +106,7 @@ func checkBolt(db *raftboltdb.BoltStore) (err error) {
 		if err = db.GetLog(i, &l); err != nil {
 			return fmt.Errorf("the database is damaged at entry %d: %w", i, err)
 		}
-		if s := l.Extensions; l.Index != i || len(s) == 4 && binary.BigEndian.Uint32(s) != sum(&l) {
+		if _, s := splitExtensions(&l); l.Index != i || len(s) == 4 && binary.BigEndian.Uint32(s) != sum(&l) {
 			return fmt.Errorf("the database is damaged at entry %d: its checksum is wrong", i)
 		}
 	}

@@ -25,7 +25,6 @@ type door struct {
 	clients *zookeeper.Door
 	peers   map[int32]*wire.Client
 	news    chan struct{} // one slot: an entry was applied that somebody may wait for at another door
-	active  int32         // the newest node that was known to lead; only for the fsm's goroutine
 }
 
 // openDoor begins to serve. Until Raft runs, clients find a node that knows of no active one.
@@ -59,10 +58,6 @@ func (d *door) show(e zookeeper.Entry, news bool) {
 	if d == nil {
 		return
 	}
-	if id, _ := d.n.quorum.leader(); id != noNode {
-		d.active = id
-	}
-	e.Active = d.active
 	d.clients.Apply(e)
 	if news {
 		select {

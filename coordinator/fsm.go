@@ -43,9 +43,12 @@ func (f *fsm) Apply(l *raft.Log) any {
 	case len(l.Data) > 0:
 		result = f.command(l)
 	}
-	shown.Zxid, shown.Term, shown.Image, shown.Deltas, shown.Tree = int64(l.Index), l.Term, f.state.Image(), result.Deltas, f.znodes.Load()
-	f.door.show(shown, len(l.Data) > 0)
+	// The receipt names the node that led when the entry was written. The node that leads now may be another
+	// one, because this node may be replaying its log.
 	node, number := parseReceipt(l.Extensions)
+	shown.Active, shown.Term, shown.Image = node, l.Term, f.state.Image()
+	shown.Zxid, shown.Deltas, shown.Tree = int64(l.Index), result.Deltas, f.znodes.Load()
+	f.door.show(shown, len(l.Data) > 0)
 	f.applied(node, number, l.Term, result)
 	return nil
 }

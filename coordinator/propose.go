@@ -110,8 +110,12 @@ func receipt(node int32, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(b, number)
 }
 
+const receiptSize = 12
+
+// parseReceipt reads the receipt at the start of an entry's extensions. It returns noNode for an entry that
+// an older version has stored without one.
 func parseReceipt(b []byte) (node int32, number uint64) {
-	if len(b) != 12 {
+	if len(b) < receiptSize {
 		return noNode, 0
 	}
 	return int32(binary.BigEndian.Uint32(b)), binary.BigEndian.Uint64(b[4:])

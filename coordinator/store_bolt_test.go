@@ -162,3 +162,21 @@ func TestADirectoryThatIsNotTheNodesIsRefused(t *testing.T) {
 		})
 	}
 }
+
+// An entry from a leader with a database already has a checksum. One that an older version stored has no receipt.
+func TestDatabase_KeepsReceipts(t *testing.T) {
+	dir, logs := t.TempDir(), entries(1, 1, 3)
+	logs[1].Extensions, logs[2].Extensions = receipt(2, 7), receipt(3, 8)
+	s := mustOpenDatabase(t, dir)
+	require.NoError(t, s.StoreLogs(append(summed(logs[:2]), logs[2])))
+	require.NoError(t, s.Close())
+
+	s = mustOpenDatabase(t, dir)
+	defer s.Close()
+	for i, want := range []int32{noNode, 2, 3} {
+		var l raft.Log
+		require.NoError(t, s.GetLog(uint64(i+1), &l))
+		node, _ := parseReceipt(l.Extensions)
+		require.Equal(t, want, node)
+	}
+}

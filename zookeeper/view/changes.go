@@ -20,7 +20,7 @@ type comparison struct {
 func changesOf(before, after world, deltas []metadata.Delta) []znode.Change {
 	c := comparison{before: before, after: after, seen: map[string]bool{}}
 	if before.Term != after.Term || before.Active != after.Active {
-		c.below("/controller")
+		c.changed("/controller") // As in Kafka, each election writes it, even if the same node wins.
 		c.below("/controller_epoch")
 	}
 	for _, d := range deltas {
