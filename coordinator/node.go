@@ -209,9 +209,12 @@ func (n *Node) openStore() (durable, error) {
 	return s, nil
 }
 
+// ending reports whether the node is being killed or closed.
+func (n *Node) ending() bool { return n.cfg.Gate.IsShut() || n.ctx.Err() != nil }
+
 // fail crashes the node because its disk failed. Raft calls it, so it must not block.
 func (n *Node) fail(err error) {
-	if n.cfg.Gate.IsShut() || n.ctx.Err() != nil {
+	if n.ending() {
 		return // the node is being killed, so this is no failure of the disk
 	}
 	n.mu.Lock()

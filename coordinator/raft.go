@@ -14,7 +14,7 @@ import (
 
 // startRaft starts Raft on the node's store, transport and fsm.
 func (n *Node) startRaft() error {
-	log := newRaftLogger(n.logger)
+	log := newRaftLogger(n.logger, n.ending)
 	notices := make(chan bool)
 	// This needs a goroutine of its own, because a disk that fails during the
 	// start ends the goroutine.
