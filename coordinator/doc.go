@@ -132,6 +132,6 @@
 // way of an entry), active.go and sessions.go, groups.go and groups_*.go, then the APIs: one
 // file each, rpc_*.go. journal.go, ops.go, store.go and snapshots.go are Raft's disk in memory;
 // with Config.Database, store_bolt.go takes the place of the first three, identity.go checks
-// whose directory it is, and bolt_check.go looks for damage in the database. Package raftnet
-// is Raft's network.
+// whose directory it is, and bolt_check.go looks for damage in the database. log_trim.go limits
+// the bytes in Raft's log. Package raftnet is Raft's network.
 package coordinator

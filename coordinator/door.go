@@ -60,10 +60,7 @@ func (d *door) show(e zookeeper.Entry, news bool) {
 	}
 	d.clients.Apply(e)
 	if news {
-		select {
-		case d.news <- struct{}{}:
-		default:
-		}
+		notify(d.news)
 	}
 }
 

@@ -25,6 +25,7 @@ type fsm struct {
 	door     *door
 	founding *metadata.BrokerConfig // see Config.Founding
 	history  *history
+	trimmer  *logTrimmer
 	events   event.Sink
 	logger   *slog.Logger
 	groups   groupTeller
@@ -49,6 +50,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	shown.Active, shown.Term, shown.Image = node, l.Term, f.state.Image()
 	shown.Zxid, shown.Deltas, shown.Tree = int64(l.Index), result.Deltas, f.znodes.Load()
 	f.door.show(shown, len(l.Data) > 0)
+	f.trimmer.applied(len(l.Data))
 	f.applied(node, number, l.Term, result)
 	return nil
 }
@@ -94,16 +96,20 @@ func (f *fsm) znodeCommand(l *raft.Log) (znode.Command, znode.Result) {
 
 // Snapshot captures the state. Apply continues while it is encoded.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	return fsmSnapshot{f.state.Snapshot(), f.znodes.Load()}, nil
+	f.trimmer.snapshotBegins()
+	return fsmSnapshot{f.state.Snapshot(), f.znodes.Load(), &f.trimmer.snapshotSize}, nil
 }
 
 type fsmSnapshot struct {
 	state.Snapshot
 	znodes *znode.Tree
+	size   *atomic.Int64 // where Persist records the encoded size
 }
 
 func (s fsmSnapshot) Persist(sink raft.SnapshotSink) error {
-	if _, err := sink.Write(s.AppendTo(s.znodes.AppendTo(nil))); err != nil {
+	encoded := s.AppendTo(s.znodes.AppendTo(nil))
+	s.size.Store(int64(len(encoded)))
+	if _, err := sink.Write(encoded); err != nil {
 		sink.Cancel()
 		return err
 	}
@@ -118,16 +124,17 @@ func (f *fsm) Restore(source io.ReadCloser) error {
 	if err != nil {
 		return err
 	}
-	tree, b, err := znode.DecodeTree(b)
+	tree, rest, err := znode.DecodeTree(b)
 	if err != nil {
 		return fmt.Errorf("the znodes of a Raft snapshot: %w", err)
 	}
-	s, err := state.Decode(b, f.founding)
+	s, err := state.Decode(rest, f.founding)
 	if err != nil {
 		return fmt.Errorf("a Raft snapshot: %w", err)
 	}
 	f.state, f.groups = s, groupTeller{}
 	f.history.reset(s.Image(), 0)
+	f.trimmer.restored(len(b))
 	f.znodes.Store(tree)
 	f.door.reset(tree, s.Image())
 	return nil

@@ -10,7 +10,7 @@ import (
 // Limits on the part of the metadata log that a node keeps for brokers.
 const (
 	historyEntries = 4096
-	historyBytes   = 32 << 20
+	historyBytes   = 8 << 20
 )
 
 // history is what one node can tell brokers about the metadata log: the newest image, and the

@@ -55,7 +55,8 @@ type Config struct {
 	Brokers func() int
 	// RaftTimeout is Raft's heartbeat and election timeout; 0 means 500 ms.
 	RaftTimeout time.Duration
-	// SnapshotEvery is the number of Raft entries between two snapshots; 0 means 8192.
+	// SnapshotEvery is the number of Raft entries between two snapshots; 0 means 8192. Large entries
+	// cause a snapshot sooner.
 	SnapshotEvery uint64
 	// Elect makes this node campaign at once, unless it hears of an active coordinator first. Set
 	// it on one node when all of them are started.
@@ -76,7 +77,7 @@ type Config struct {
 
 // A Node is one running coordinator node. Besides the goroutines of Raft and of the RPC server it
 // has one that drains Raft's notices, one that runs the active coordinator while this node is
-// active, and one for each request that waits. Close waits for all of them.
+// active, one that asks for snapshots, and one for each request that waits. Close waits for all of them.
 type Node struct {
 	cfg    Config
 	name   string // in events
@@ -96,7 +97,8 @@ type Node struct {
 	slots     chan struct{} // one for each command under way
 	past      int64         // brokers that registered up to this metadata offset have ended
 
-	submissions submissions
+	submissions   submissions
+	reconfiguring sync.Mutex // held while Raft's configuration is read and written back
 
 	closing sync.Once
 	closed  chan struct{}
@@ -109,8 +111,8 @@ type Node struct {
 }
 
 // maxCommands bounds the number of commands under way. It is less than the number of entries
-// that Raft keeps behind a snapshot, so that entries that a deposed node could not commit can
-// be replaced one by one.
+// that Raft keeps behind a snapshot (minTrailing), so that entries that a deposed node could not
+// commit can be replaced one by one.
 const maxCommands = 64
 
 // Start starts a node, which serves requests at once. From here on the node owns its
@@ -135,7 +137,7 @@ func newNode(cfg Config) *Node {
 		cfg.RaftTimeout = 500 * time.Millisecond
 	}
 	if cfg.SnapshotEvery == 0 {
-		cfg.SnapshotEvery = 8192
+		cfg.SnapshotEvery = defaultSnapshotEvery
 	}
 	n := &Node{
 		cfg: cfg, name: event.CoordinatorNode(cfg.ID),
@@ -153,6 +155,7 @@ func newNode(cfg Config) *Node {
 				n.submissions.applied(number, term, r)
 			}
 		}}
+	n.fsm.trimmer = newLogTrimmer(n)
 	n.fsm.znodes.Store(znode.NewTree())
 	n.transport = raftnet.New(raftnet.Config{Listener: cfg.Raft, Addr: n.peer(cfg.ID).Raft, Dial: cfg.Dial, Timeout: cfg.RaftTimeout, Leads: n.leads})
 	n.server = wire.NewServer(wire.ServerConfig{
@@ -184,6 +187,7 @@ func (n *Node) start() error {
 		return err
 	}
 	n.spawn(n.lead)
+	n.spawn(n.fsm.trimmer.takeSnapshots)
 	n.spawn(func() {
 		if err := n.server.Serve(); err != nil && n.ctx.Err() == nil {
 			n.logger.Error("the RPC server ended", "error", err)

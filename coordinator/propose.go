@@ -33,6 +33,49 @@ func (n *Node) proposeEntry(ctx context.Context, data []byte) (state.Result, err
 	return result, result.Err
 }
 
+// proposeAll commits entries in their order, without waiting for one before it submits the next. It takes one
+// slot at a time, so other commands get their turns in between. ctx must belong to the active coordinator's term:
+// no entry is submitted after that has ended, so after an error the entries that take effect are the first ones.
+func (n *Node) proposeAll(ctx context.Context, entries [][]byte) error {
+	type pending struct {
+		number  uint64
+		applied <-chan state.Result
+	}
+	var queue []pending
+	defer n.transport.Expect()()
+	defer func() {
+		for _, p := range queue {
+			n.submissions.end(p.number)
+			<-n.slots
+		}
+	}()
+	for len(entries) > 0 || len(queue) > 0 {
+		var slots chan<- struct{}
+		var oldest <-chan state.Result
+		if len(entries) > 0 {
+			slots = n.slots
+		}
+		if len(queue) > 0 {
+			oldest = queue[0].applied
+		}
+		select {
+		case slots <- struct{}{}:
+			if ctx.Err() != nil {
+				<-n.slots
+				return unknownOutcome(ctx)
+			}
+			number, applied := n.handOver(entries[0])
+			entries, queue = entries[1:], append(queue, pending{number, applied})
+		case <-oldest:
+			queue = queue[1:]
+			<-n.slots
+		case <-ctx.Done():
+			return unknownOutcome(ctx)
+		}
+	}
+	return nil
+}
+
 // verify returns an error if this node may have been deposed by the time of the call. Call it after
 // reading the data for an answer: if verify succeeds, that data was the newest there was. It
 // commits an entry that changes nothing.
@@ -46,17 +89,23 @@ func (n *Node) verify(ctx context.Context) error {
 // never resolved if the node is shut down between commit and apply. Anything else that may happen
 // to an entry makes Raft give up the leadership.
 func (n *Node) submit(ctx context.Context, data []byte) (state.Result, error) {
-	r := n.raft.Load()
-	number, applied := n.submissions.begin(r.CurrentTerm())
-	defer n.submissions.end(number)
 	defer n.transport.Expect()()
-	r.ApplyLog(raft.Log{Data: data, Extensions: receipt(n.cfg.ID, number)}, 0)
+	number, applied := n.handOver(data)
+	defer n.submissions.end(number)
 	select {
 	case result := <-applied:
 		return result, nil
 	case <-ctx.Done():
 		return state.Result{}, unknownOutcome(ctx)
 	}
+}
+
+// handOver gives one entry to Raft. The caller ends the submission with that number unless it gets a result.
+func (n *Node) handOver(data []byte) (number uint64, applied <-chan state.Result) {
+	r := n.raft.Load()
+	number, applied = n.submissions.begin(r.CurrentTerm())
+	r.ApplyLog(raft.Log{Data: data, Extensions: receipt(n.cfg.ID, number)}, 0)
+	return number, applied
 }
 
 func unknownOutcome(ctx context.Context) error {

@@ -42,7 +42,7 @@ func (n *Node) raftConfig(log hclog.Logger, notices chan<- bool) *raft.Config {
 	c.CommitTimeout = n.cfg.RaftTimeout
 	c.SnapshotThreshold = n.cfg.SnapshotEvery
 	c.SnapshotInterval = 2 * n.cfg.RaftTimeout
-	c.TrailingLogs = max(n.cfg.SnapshotEvery, 2*maxCommands)
+	c.TrailingLogs = n.maxTrailing() // until the first snapshot; see log_trim.go
 	c.NotifyCh = notices
 	c.Logger = log
 	c.NoLegacyTelemetry = true
@@ -56,7 +56,7 @@ func (n *Node) newRaft(c *raft.Config) error {
 	if err := n.bootstrap(c, snaps); err != nil {
 		return err
 	}
-	r, err := raft.NewRaft(c, n.fsm, n.store, n.store, snaps, n.transport)
+	r, err := raft.NewRaft(c, n.fsm, &sparingLog{LogStore: n.store, n: n}, n.store, snaps, n.transport)
 	if err != nil {
 		return err
 	}
@@ -149,18 +149,39 @@ func (n *Node) leads(term uint64) bool {
 	return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term
 }
 
+// followers returns the last log index of each node that has lately accepted a request from this one. Raft sends
+// one after two of its timeouts at the latest.
+func (n *Node) followers() (has []uint64) {
+	for _, peer := range n.cfg.Peers {
+		if p := n.transport.Progress(peer.Raft); !p.Heard.IsZero() && time.Since(p.Heard) < 3*n.cfg.RaftTimeout {
+			has = append(has, p.Has)
+		}
+	}
+	return has
+}
+
 // pace has a leader send its heartbeats after a quarter to a half of its followers' timeout. Raft sends them
 // after a tenth to a fifth of the leader's own, which means nothing else while it leads.
 func (n *Node) pace() {
-	r := n.raft.Load()
-	c := r.ReloadableConfig()
-	c.HeartbeatTimeout = n.cfg.RaftTimeout
+	timeout := n.cfg.RaftTimeout
 	if _, leading := n.quorum.mine(); leading {
-		c.HeartbeatTimeout = n.cfg.RaftTimeout * 5 / 2
+		timeout = timeout * 5 / 2
 	}
-	c.ElectionTimeout = c.HeartbeatTimeout
+	n.reconfigure(func(c *raft.ReloadableConfig) { c.HeartbeatTimeout, c.ElectionTimeout = timeout, timeout })
+}
+
+// reconfigure changes the configuration of a running Raft. It does not wait for Raft.
+func (n *Node) reconfigure(change func(*raft.ReloadableConfig)) {
+	r := n.raft.Load()
+	if r == nil {
+		return
+	}
+	n.reconfiguring.Lock()
+	defer n.reconfiguring.Unlock()
+	c := r.ReloadableConfig()
+	change(&c)
 	if err := r.ReloadConfig(c); err != nil {
-		n.logger.Warn("Raft keeps its pace", "error", err)
+		n.logger.Warn("Raft keeps its old configuration", "error", err)
 	}
 }
 
@@ -186,6 +207,7 @@ func (n *Node) takeOver(turn context.Context) *active {
 	n.active.Store(a)
 	a.spawn(a.watch)
 	a.spawn(a.groups.run)
+	a.spawn(func() { n.fsm.trimmer.pad(a.ctx) })
 	if n.fsm.door != nil {
 		a.spawn(a.keeper.watch)
 		a.spawn(a.keeper.announce)
