@@ -70,9 +70,33 @@ func (d *door) Role() (serves, active bool) {
 	return id != noNode, id == d.n.cfg.ID
 }
 
+var _ zookeeper.Ensemble = (*door)(nil)
+
+// Members implements [zookeeper.Ensemble]. A follower is up to date if it lacks no more than may be on its way.
+func (d *door) Members() (nodes, followers, synced int) {
+	if r := d.n.raft.Load(); r != nil {
+		for _, has := range d.n.followers() {
+			if followers++; has+minTrailing >= r.CommitIndex() {
+				synced++
+			}
+		}
+	}
+	return len(d.n.cfg.Peers), followers, synced
+}
+
 // Commit implements [zookeeper.Quorum].
 func (d *door) Commit(ctx context.Context, c znode.Command) error {
-	_, err := d.send(ctx, wire.Commit, c.Encode())
+	return d.CommitAll(ctx, []znode.Command{c})
+}
+
+// CommitAll implements [zookeeper.Ensemble]. The commands travel in one envelope, so nothing can reorder them.
+func (d *door) CommitAll(ctx context.Context, commands []znode.Command) error {
+	var e metadata.Encoder
+	e.Len(len(commands))
+	for _, c := range commands {
+		e.Bytes(c.Encode())
+	}
+	_, err := d.send(ctx, wire.Commit, e.Buf)
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
+	"github.com/brokersim/brokersim/zookeeper"
 )
 
 // A keeper is the active coordinator's part in what the doors for ZooKeeper's clients do: it commits their
@@ -38,12 +39,12 @@ func (n *Node) errand(r *wire.Request, req *kmsg.EnvelopeRequest, errand wire.Er
 }
 
 func (k *keeper) run(errand wire.Errand, data []byte) error {
+	if errand == wire.Commit {
+		return k.commitAll(data)
+	}
 	c, err := znode.DecodeCommand(data)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case errand == wire.Commit:
-		return k.commit(c)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -55,9 +56,24 @@ func (k *keeper) run(errand wire.Errand, data []byte) error {
 	return nil
 }
 
+// commitAll commits the commands that door.CommitAll has encoded, or none if one is malformed.
+func (k *keeper) commitAll(data []byte) error {
+	d := metadata.NewDecoder(data)
+	entries := metadata.List(d, 1, func(d *metadata.Decoder) []byte {
+		entry := d.Bytes(zookeeper.MaxPipelineBytes)
+		if _, err := znode.DecodeCommand(entry); err != nil {
+			d.Fail("a command about znodes: %v", err)
+		}
+		return entry
+	})
+	if err := d.End(); err != nil {
+		return err
+	}
+	return k.a.n.proposeAll(k.a.ctx, entries)
+}
+
 func (k *keeper) commit(c znode.Command) error {
-	_, err := k.a.n.proposeEntry(k.a.ctx, c.Encode())
-	return err
+	return k.a.n.proposeAll(k.a.ctx, [][]byte{c.Encode()})
 }
 
 // reapEvery is after how many ticks containers and times to live are looked at: with ZooKeeper's tick,

@@ -22,6 +22,7 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
+	"github.com/brokersim/brokersim/zookeeper"
 )
 
 // A Peer is one coordinator node and the addresses of its two listeners.
@@ -158,9 +159,13 @@ func newNode(cfg Config) *Node {
 	n.fsm.trimmer = newLogTrimmer(n)
 	n.fsm.znodes.Store(znode.NewTree())
 	n.transport = raftnet.New(raftnet.Config{Listener: cfg.Raft, Addr: n.peer(cfg.ID).Raft, Dial: cfg.Dial, Timeout: cfg.RaftTimeout, Leads: n.leads})
+	maxRequest := cfg.Broker.SocketRequestMaxBytes
+	if cfg.ZooKeeper != nil {
+		maxRequest = max(maxRequest, zookeeper.MaxPipelineBytes)
+	}
 	n.server = wire.NewServer(wire.ServerConfig{
 		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions, Prompt: prompt,
-		MaxRequestBytes: cfg.Broker.SocketRequestMaxBytes + wire.EnvelopeRoom, Logger: n.logger, OnClose: n.connClosed,
+		MaxRequestBytes: maxRequest + wire.EnvelopeRoom, Logger: n.logger, OnClose: n.connClosed,
 	})
 	return n
 }

@@ -16,10 +16,7 @@ import (
 // term. The error is ErrNotController whenever the outcome is not known: the command may have been
 // carried out, may still be, or may never be.
 func (n *Node) propose(ctx context.Context, c state.Command) (state.Result, error) {
-	return n.proposeEntry(ctx, state.EncodeCommand(c))
-}
-
-func (n *Node) proposeEntry(ctx context.Context, data []byte) (state.Result, error) {
+	data := state.EncodeCommand(c)
 	select {
 	case n.slots <- struct{}{}:
 		defer func() { <-n.slots }()

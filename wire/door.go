@@ -14,7 +14,7 @@ type Errand byte
 
 // The errands.
 const (
-	Commit     Errand = iota // a command about znodes, to be committed
+	Commit     Errand = iota // commands about znodes, to be committed in their order
 	Vouch                    // a command whose session has been heard
 	Administer               // a request, as a broker would forward it
 )

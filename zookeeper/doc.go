@@ -13,7 +13,8 @@
 //
 //   - Writes are linearizable: each is an entry of one log, and is answered when this node has applied
 //     it. If nobody knows whether it will be, the connection is closed.
-//   - A client's requests take effect in order: a connection does one at a time.
+//   - A client's requests take effect in order: its writes enter the log in order, several at a time,
+//     and a read is answered between the entries of the writes around it (pipeline.go).
 //   - Reads are local, and may be old. But no client goes back in time: a session comes to a connection
 //     by an entry of the log, which is later than all that it has seen. Sync is such an entry, too.
 //   - A client hears of a change by its watch before any answer shows it: one lock covers an entry with
@@ -25,5 +26,5 @@
 //
 // Authentication and ACLs other than world:anyone, quotas, reconfiguration, read-only mode, observers.
 //
-// Start reading at door.go, then session.go.
+// Start reading at door.go, then session.go and pipeline.go.
 package zookeeper

@@ -29,6 +29,18 @@ type Quorum interface {
 	Role() (serves, active bool)
 }
 
+// An Ensemble is a Quorum that can do more. With any other Quorum a Door commits one write at a time, and mntr
+// reports no followers.
+type Ensemble interface {
+	Quorum
+	// CommitAll is Commit for several commands, in their order. After an error, the commands that take effect
+	// are the first ones.
+	CommitAll(context.Context, []znode.Command) error
+	// Members returns the number of nodes. On the active node it also returns how many followers are connected,
+	// and how many of those are up to date.
+	Members() (nodes, followers, synced int)
+}
+
 // Config is what a Door needs from its node. All fields must be set.
 type Config struct {
 	Listener net.Listener
@@ -39,10 +51,11 @@ type Config struct {
 	Events   event.Sink
 }
 
-// A Door serves ZooKeeper's protocol on one node. It has two goroutines for each connection, which Serve
-// joins.
+// A Door serves ZooKeeper's protocol on one node. It has three goroutines for each connection, and a
+// fourth while writes are being committed. Serve joins them.
 type Door struct {
 	cfg     Config
+	opened  time.Time
 	traffic traffic
 
 	mu       sync.Mutex
@@ -50,13 +63,13 @@ type Door struct {
 	tree     *znode.Tree
 	kafka    *view.View
 	watches  watches
-	sessions map[int64]*session           // those that are attached here, by id
-	waiting  map[uint64]chan znode.Result // for the commands that were sent from here, by token
+	sessions map[int64]*session            // those that are attached here, by id
+	waiting  map[uint64]func(znode.Result) // by token, for the commands that were sent from here; called under mu
 }
 
 // NewDoor returns a door. Reset must be called before anything else.
 func NewDoor(cfg Config) *Door {
-	return &Door{cfg: cfg, watches: watches{}, sessions: map[int64]*session{}, waiting: map[uint64]chan znode.Result{}}
+	return &Door{cfg: cfg, opened: time.Now(), watches: watches{}, sessions: map[int64]*session{}, waiting: map[uint64]func(znode.Result){}}
 }
 
 // Serve serves clients until ctx ends, and closes the listener.
@@ -112,16 +125,16 @@ func (d *Door) Apply(e Entry) {
 	d.watches.fire(e.Zxid, e.Result.Changes)
 	d.watches.fire(e.Zxid, d.kafka.Apply(e.Entry))
 	if applied := d.waiting[e.Command.Token]; applied != nil {
-		applied <- e.Result
+		applied(e.Result)
 		delete(d.waiting, e.Command.Token)
 	}
 }
 
 // commit has a command committed, and returns its result when this node has applied it.
 func (d *Door) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
-	c.Token, c.Time = rand.Uint64()|1, time.Now().UnixMilli()
+	c = stamped(c)
 	applied := make(chan znode.Result, 1)
-	d.locked(func() { d.waiting[c.Token] = applied })
+	d.locked(func() { d.waiting[c.Token] = func(r znode.Result) { applied <- r } })
 	defer d.locked(func() { delete(d.waiting, c.Token) })
 	if err := d.cfg.Quorum.Commit(ctx, c); err != nil {
 		return znode.Result{}, err
@@ -132,6 +145,25 @@ func (d *Door) commit(ctx context.Context, c znode.Command) (znode.Result, error
 	case <-ctx.Done():
 		return znode.Result{}, context.Cause(ctx)
 	}
+}
+
+// stamped returns the command with the current time, and a token by which Apply recognizes it.
+func stamped(c znode.Command) znode.Command {
+	c.Token, c.Time = rand.Uint64()|1, time.Now().UnixMilli()
+	return c
+}
+
+// commitAll has commands committed in their order. It does not wait until this node has applied them.
+func (d *Door) commitAll(ctx context.Context, commands []znode.Command) error {
+	if e, ok := d.cfg.Quorum.(Ensemble); ok {
+		return e.CommitAll(ctx, commands)
+	}
+	for _, c := range commands {
+		if err := d.cfg.Quorum.Commit(ctx, c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (d *Door) locked(f func()) {

@@ -15,30 +15,65 @@ const maxHeld = 64 << 20
 // An outbox holds the answers and events of a connection, in their order, so that nobody who has one
 // to send waits for the client.
 type outbox struct {
-	hangUp  context.CancelFunc
-	filled  chan struct{} // one slot
-	written chan struct{} // one slot
+	hangUp     context.CancelFunc
+	overflowed func()        // called once, when the outbox closes the connection because it is full
+	filled     chan struct{} // one slot
+	written    chan struct{} // one slot
 
-	mu        sync.Mutex // a leaf
-	frames    jute.Fields
-	in, out   int64 // how many bytes were put, and written
+	mu        sync.Mutex  // a leaf
+	frames    jute.Fields // ready to be written
+	held      jute.Fields // put since hold was called
+	holding   bool
+	in, out   int64 // how many bytes were ready, and written
 	abandoned bool
 }
 
-func newOutbox(hangUp context.CancelFunc) *outbox {
-	return &outbox{hangUp: hangUp, filled: make(chan struct{}, 1), written: make(chan struct{}, 1)}
+func newOutbox(hangUp context.CancelFunc, overflowed func()) *outbox {
+	return &outbox{hangUp: hangUp, overflowed: overflowed, filled: make(chan struct{}, 1), written: make(chan struct{}, 1)}
 }
 
 func (o *outbox) put(message jute.Fields) {
+	if full := o.add(message); full {
+		o.overflowed()
+		o.hangUp()
+	}
+}
+
+// add returns true for the first message that does not fit. It drops that message and all later ones.
+func (o *outbox) add(message jute.Fields) (full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.abandoned = o.abandoned || len(o.frames)+len(message) > maxHeld; o.abandoned {
-		o.hangUp()
-		return
+	switch {
+	case o.abandoned:
+	case len(o.frames)+len(o.held)+len(message) > maxHeld:
+		o.abandoned = true
+		return true
+	case o.holding:
+		o.held = o.held.Buffer(message)
+	default:
+		o.frames = o.frames.Buffer(message)
+		o.in += int64(4 + len(message))
+		signal(o.filled)
 	}
-	o.frames = o.frames.Buffer(message)
-	o.in += int64(4 + len(message))
-	signal(o.filled)
+	return false
+}
+
+// hold keeps the messages that are put from now on from being written, until release is called.
+func (o *outbox) hold() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.holding = true
+}
+
+func (o *outbox) release() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.held) > 0 {
+		o.frames = append(o.frames, o.held...)
+		o.in += int64(len(o.held))
+		signal(o.filled)
+	}
+	o.held, o.holding = nil, false
 }
 
 // abandon ends the connection. Nothing is sent that is put later: an event may be missing before it.
@@ -49,7 +84,7 @@ func (o *outbox) abandon() {
 	o.hangUp()
 }
 
-// flush waits until all that was put before is written.
+// flush waits until all that was put before, and is not held, is written.
 func (o *outbox) flush(ctx context.Context) error {
 	for goal, out := o.progress(); out < goal && ctx.Err() == nil; _, out = o.progress() {
 		select {

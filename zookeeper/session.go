@@ -38,10 +38,13 @@ type session struct {
 // serve runs a connection to its end.
 func (d *Door) serve(ctx context.Context, nc net.Conn) {
 	ctx, hangUp := context.WithCancel(ctx)
-	s := &session{door: d, nc: nc, out: newOutbox(hangUp)}
-	var writer sync.WaitGroup
-	writer.Go(func() { s.out.writeTo(ctx, nc) })
-	defer writer.Wait()
+	s := &session{door: d, nc: nc}
+	s.out = newOutbox(hangUp, func() {
+		d.refused(nc.RemoteAddr(), "a connection", fmt.Sprintf("it has left more than %d MiB unread; read responses and watch events as they come", maxHeld>>20))
+	})
+	var transfers sync.WaitGroup
+	transfers.Go(func() { s.out.writeTo(ctx, nc) })
+	defer transfers.Wait()
 	defer d.locked(func() { d.detachLocked(s) })
 
 	r := bufio.NewReader(nc)
@@ -51,10 +54,12 @@ func (d *Door) serve(ctx context.Context, nc net.Conn) {
 		return
 	}
 	err := s.connect(ctx, r)
-	for err == nil {
-		nc.SetDeadline(time.Now().Add(s.Timeout + greeting))
-		if err = s.out.flush(ctx); err == nil {
-			err = s.next(ctx, r)
+	if err == nil {
+		s.extendDeadline()
+		in := newInbox()
+		transfers.Go(func() { in.readFrom(ctx, r) })
+		for err == nil {
+			err = s.next(ctx, in)
 		}
 	}
 	if errors.Is(err, jute.ErrMalformed) {
@@ -62,6 +67,12 @@ func (d *Door) serve(ctx context.Context, nc net.Conn) {
 	}
 	_ = s.out.flush(ctx) // a last answer
 }
+
+// extendDeadline gives the client more than its session's timeout to read the responses and send a request.
+func (s *session) extendDeadline() { s.nc.SetDeadline(time.Now().Add(s.Timeout + greeting)) }
+
+// requestTimeout is how long a client waits for the next response before it gives up.
+func (s *session) requestTimeout() time.Duration { return s.Timeout * 2 / 3 }
 
 var errAhead = errors.New("it has seen a zxid that this cluster has not reached, so it knows another cluster; start it anew")
 
@@ -123,44 +134,58 @@ func (s *session) catchUp(ctx context.Context, hello jute.Connect) error {
 	return errAhead
 }
 
-// next answers one request. After an error the connection is closed, which to a client means that
-// anything may have become of the request.
-func (s *session) next(ctx context.Context, r io.Reader) error {
-	frame, err := jute.ReadFrame(r)
-	if err != nil {
-		return err
+// next responds to all requests that have arrived, in their order. After an error the connection is closed, which
+// to a client means that anything may have become of the requests without a response.
+func (s *session) next(ctx context.Context, in *inbox) error {
+	requests, err := in.take(ctx)
+	s.door.traffic.begin(len(requests))
+	defer s.door.locked(func() { s.door.traffic.dropUnanswered(requests) })
+	for len(requests) > 0 && err == nil {
+		n := pipelineLength(requests)
+		if n > 0 {
+			err = s.runPipeline(ctx, requests[:n])
+		} else {
+			n, err = 1, s.runAlone(ctx, requests[0])
+		}
+		if err == nil {
+			requests = requests[n:]
+			s.extendDeadline()
+			err = s.out.flush(ctx)
+		}
 	}
-	defer s.door.traffic.begin()()
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout*2/3) // then a client gives up, too
+	return err
+}
+
+// runAlone responds to a request that is not part of a pipeline.
+func (s *session) runAlone(ctx context.Context, q *request) error {
+	ctx, cancel := context.WithTimeout(ctx, s.requestTimeout())
 	defer cancel()
 	if err := s.vouch(ctx); err != nil {
 		return err
 	}
-	q, err := jute.ReadRequest(frame)
 	switch {
-	case errors.Is(err, znode.ErrUnimplemented):
+	case errors.Is(q.err, znode.ErrUnimplemented):
 		s.door.refused(s.nc.RemoteAddr(), fmt.Sprint("operation ", q.Code), "it is not known here, and there is no SASL")
-		return errors.Join(s.reply(q, nil, err), io.EOF)
-	case err != nil && q.Code == 0: // not even a header
-		return err
-	case err != nil:
-		s.door.refused(s.nc.RemoteAddr(), "a request", err.Error())
+		return errors.Join(s.reply(q, nil, q.err), io.EOF)
+	case q.err != nil && q.Code == 0: // not even a header
+		return q.err
+	case q.err != nil:
+		s.door.refused(s.nc.RemoteAddr(), "a request", q.err.Error())
 		return s.reply(q, nil, znode.ErrMarshalling)
-	case q.Writes, q.Code == jute.Multi, q.Code == jute.Sync:
-		body, err := s.write(ctx, q)
+	case q.Writes: // to one of Kafka's znodes
+		done, err := s.administer(ctx, s.opOf(q.Request))
 		if err := s.vouch(ctx); err != nil { // it may have taken long, and the client counts from the answer
 			return err
 		}
-		return s.reply(q, body, err)
+		return s.reply(q, answer(nil, q.Code, done), err)
 	case q.Code == jute.CloseSession:
-		_, err := s.commit(ctx, znode.Close)
-		return errors.Join(s.reply(q, nil, err), io.EOF)
+		return errors.Join(s.reply(q, nil, s.commit(ctx, znode.Close)), io.EOF)
 	case q.Code == jute.Auth && q.Scheme != "digest" && q.Scheme != "ip":
 		return errors.Join(s.reply(q, nil, znode.ErrAuthFailed), io.EOF)
 	}
 	s.door.mu.Lock()
 	defer s.door.mu.Unlock()
-	body, err := s.readLocked(q)
+	body, err := s.readLocked(q.Request)
 	return s.replyLocked(q, body, err)
 }
 
@@ -181,18 +206,20 @@ func (s *session) vouch(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) reply(q jute.Request, body jute.Fields, err error) error {
+func (s *session) reply(q *request, body jute.Fields, err error) error {
 	s.door.mu.Lock()
 	defer s.door.mu.Unlock()
 	return s.replyLocked(q, body, err)
 }
 
 // replyLocked answers with a body or with one of ZooKeeper's errors. It returns any other error.
-func (s *session) replyLocked(q jute.Request, body jute.Fields, err error) error {
+func (s *session) replyLocked(q *request, body jute.Fields, err error) error {
 	if err != nil && codeOf(err) == 0 {
 		return err
 	}
 	s.out.put(jute.Reply(q.XID, s.door.zxid, codeOf(err), body))
+	q.answered = true
+	s.door.traffic.end(time.Since(q.arrived))
 	return nil
 }
 

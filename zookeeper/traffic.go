@@ -12,24 +12,37 @@ type traffic struct {
 }
 
 type counts struct {
-	received, done           int64
-	shortest, longest, total time.Duration
+	received, done, outstanding int64
+	shortest, longest, total    time.Duration
 }
 
-// begin notes a request. The function that it returns notes its end.
-func (t *traffic) begin() (end func()) {
-	began := time.Now()
+// begin counts requests whose processing starts.
+func (t *traffic) begin(requests int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.received++
-	return func() {
-		took := time.Since(began)
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if t.done++; t.done == 1 || took < t.shortest {
-			t.shortest = took
+	t.received += int64(requests)
+	t.outstanding += int64(requests)
+}
+
+// end counts a response, and the time since its request arrived.
+func (t *traffic) end(took time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.done++; t.done == 1 || took < t.shortest {
+		t.shortest = took
+	}
+	t.longest, t.total = max(t.longest, took), t.total+took
+	t.outstanding--
+}
+
+// dropUnanswered records that those of the requests that have no response will never get one.
+func (t *traffic) dropUnanswered(requests []*request) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, q := range requests {
+		if !q.answered {
+			t.outstanding--
 		}
-		t.longest, t.total = max(t.longest, took), t.total+took
 	}
 }
 

@@ -1,6 +1,8 @@
 package zookeeper
 
 import (
+	"fmt"
+
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
@@ -29,6 +31,8 @@ type watched struct {
 // watchSize is about what a watch takes beside its path, in bytes.
 const watchSize = 256
 
+var tooManyWatches = fmt.Sprintf("its watches take more than %d MiB, at %d bytes each plus the path; watch fewer znodes, or use a recursive watch", maxHeld>>20, watchSize)
+
 func (w watches) add(s *session, path string, i interest) {
 	if w[path] == nil {
 		w[path] = map[*session]interest{}
@@ -39,6 +43,7 @@ func (w watches) add(s *session, path string, i interest) {
 	if w[path][s] == 0 {
 		s.watched.paths[path] = true
 		if s.watched.bytes += len(path) + watchSize; s.watched.bytes > maxHeld {
+			s.door.refused(s.nc.RemoteAddr(), "a connection", tooManyWatches)
 			s.out.abandon()
 		}
 	}

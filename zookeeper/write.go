@@ -3,6 +3,8 @@ package zookeeper
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,38 +13,88 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/view"
 )
 
-// write answers a request that goes through Raft.
-func (s *session) write(ctx context.Context, q jute.Request) (body jute.Fields, err error) {
+// maxDepth is how many levels the path of a new znode may have. Each znode stores its whole path, so the memory
+// for a chain of znodes grows with the square of its length.
+const maxDepth = 1000
+
+// commandOf returns the Raft command for a request that commits one. Kafka's znodes can have no part in a Multi.
+func (s *session) commandOf(q jute.Request) znode.Command {
+	c := znode.Command{Kind: znode.Write, Session: s.Session}
+	switch q.Code {
+	case jute.Sync:
+		c.Kind = znode.Sync
+	case jute.Multi:
+		for _, part := range q.Parts {
+			op := znode.Op{Kind: znode.Forbidden}
+			if !view.Shows(part.Path) {
+				op = s.opOf(part)
+			}
+			c.Ops = append(c.Ops, op)
+		}
+	default:
+		c.Ops = []znode.Op{s.opOf(q)}
+	}
+	return c
+}
+
+// opOf returns the operation that a write stands for. These rules apply before the Raft log, so entries that are
+// already in it keep their meaning.
+func (s *session) opOf(q jute.Request) znode.Op {
+	op := q.Op
+	if op.Kind != znode.Create {
+		return op
+	}
+	rejected := znode.Op{Kind: znode.Create} // It has no path, so it fails with ErrBadArguments.
+	switch depth := strings.Count(op.Path, "/"); {
+	case depth > maxDepth:
+		s.door.refused(s.nc.RemoteAddr(), "a znode", fmt.Sprintf("its path has %d levels, and %d are allowed; use a flatter tree", depth, maxDepth))
+		return rejected
+	case q.Code == jute.CreateTTL && op.Mode < znode.WithTTL:
+		return rejected
+	// As in ZooKeeper, the request's type makes a container, and its flags do not.
+	case q.Code == jute.CreateContainer && (op.Mode == znode.Persistent || op.Mode == znode.Ephemeral):
+		op.Mode = znode.Container
+	case q.Code != jute.CreateContainer && op.Mode == znode.Container:
+		op.Mode = znode.Persistent
+	}
+	return op
+}
+
+// responseTo returns the response to a request whose command has been applied.
+func responseTo(q jute.Request, r znode.Result) (body jute.Fields, err error) {
 	switch {
 	case q.Code == jute.Sync:
-		_, err := s.commit(ctx, znode.Sync)
-		return body.Text(q.Path), err
+		return body.Text(q.Path), nil
 	case q.Code == jute.Multi:
-		return s.writeAll(ctx, q.Parts)
-	case view.Shows(q.Path):
-		done, err := s.administer(ctx, q.Op)
-		return answer(body, q.Code, done), err
-	}
-	r, err := s.commit(ctx, znode.Write, q.Op)
-	if err != nil || r.Err != nil {
-		return nil, errors.Join(err, r.Err)
+		return responseToMulti(q.Parts, r), nil
+	case r.Err != nil:
+		return nil, r.Err
 	}
 	return answer(body, q.Code, r.Done[0]), nil
 }
 
 var errDetached = errors.New("the session has ended, or has another connection")
 
-// commit is Door.commit in the session's name.
-func (s *session) commit(ctx context.Context, kind znode.Kind, ops ...znode.Op) (znode.Result, error) {
-	r, err := s.door.commit(ctx, znode.Command{Kind: kind, Session: s.Session, Ops: ops})
+// commit commits a command without operations in the session's name, and waits until this node has applied it.
+func (s *session) commit(ctx context.Context, kind znode.Kind) error {
+	r, err := s.door.commit(ctx, znode.Command{Kind: kind, Session: s.Session})
+	if err != nil {
+		return err
+	}
+	return s.checkResult(r)
+}
+
+// checkResult returns an error if a command's result means that the connection must be closed. It also reports a
+// rejected ACL in an event.
+func (s *session) checkResult(r znode.Result) error {
 	switch codeOf(r.Err) {
 	case znode.ErrSessionExpired, znode.ErrSessionMoved:
-		return znode.Result{}, errDetached
+		return errDetached
 	case znode.ErrInvalidACL:
 		s.door.refused(s.nc.RemoteAddr(), "an ACL", "nobody is authenticated here; use world:anyone")
 	default:
 	}
-	return r, err
+	return nil
 }
 
 // answer adds what the request of an operation is told of it.
@@ -59,18 +111,7 @@ func answer(body jute.Fields, code jute.OpCode, done znode.Done) jute.Fields {
 	}
 }
 
-// writeAll answers a Multi. Kafka's znodes can have no part in one.
-func (s *session) writeAll(ctx context.Context, parts []jute.Request) (body jute.Fields, _ error) {
-	ops := make([]znode.Op, len(parts))
-	for i, q := range parts {
-		if ops[i] = q.Op; view.Shows(q.Path) {
-			ops[i] = znode.Op{Kind: znode.Forbidden}
-		}
-	}
-	r, err := s.commit(ctx, znode.Write, ops...)
-	if err != nil {
-		return nil, err
-	}
+func responseToMulti(parts []jute.Request, r znode.Result) (body jute.Fields) {
 	for i, q := range parts {
 		switch {
 		case r.Err == nil:
@@ -86,14 +127,14 @@ func (s *session) writeAll(ctx context.Context, parts []jute.Request) (body jute
 			body = body.Failed(znode.ErrRuntimeInconsistency)
 		}
 	}
-	return body.End(), nil
+	return body.End()
 }
 
 // administer carries out a write to one of Kafka's znodes. An empty write before it makes sure that it is
 // judged by what is decided, and comes by the session's newest connection. One after it makes this node show
 // the effect.
 func (s *session) administer(ctx context.Context, op znode.Op) (done znode.Done, err error) {
-	if _, err := s.commit(ctx, znode.Write); err != nil {
+	if err := s.commit(ctx, znode.Write); err != nil {
 		return done, err
 	}
 	d := s.door
@@ -102,7 +143,7 @@ func (s *session) administer(ctx context.Context, op znode.Op) (done znode.Done,
 	if err == nil && req != nil {
 		var resp kmsg.Response
 		if resp, err = d.cfg.Quorum.Administer(ctx, req); err == nil {
-			if _, err = s.commit(ctx, znode.Write); err == nil {
+			if err = s.commit(ctx, znode.Write); err == nil {
 				err = view.Outcome(resp)
 			}
 		}

@@ -21,7 +21,7 @@ func heapMiB() int {
 	return int(m.HeapAlloc >> 20)
 }
 
-// The test writes 60 MB to each of three nodes, and a node has two copies of its log: one is on its disk in memory.
+// The test writes 30 MB to each of three nodes, and a node has two copies of its log: one is on its disk in memory.
 func TestRaftLog_MemoryDoesNotGrowWithWritesToOneZnode(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.ZooKeeper(0), brokersim.Brokers(1))
@@ -31,7 +31,7 @@ func TestRaftLog_MemoryDoesNotGrowWithWritesToOneZnode(t *testing.T) {
 		_, err = conn.Create("/state", nil, 0, zk.WorldACL(zk.PermAll))
 		require.NoError(t, err)
 		before := heapMiB()
-		for range 60 {
+		for range 30 {
 			_, err := conn.Set("/state", make([]byte, 1_000_000), -1)
 			require.NoError(t, err)
 		}

@@ -99,7 +99,7 @@ func TestContainersAndTimesToLive(t *testing.T) {
 	tell(t, func(s *story) {
 		h := s.hand(2, znode.Session{})
 		for _, path := range []string{"/unused", "/emptied", "/full"} {
-			s.NoError(h.try(creation(path, znode.Container)))
+			s.NoError(h.try(request(jute.CreateContainer).Text(path).Buffer(nil).ACL(znode.MayAll).Int(int32(znode.Container))))
 		}
 		s.NoError(h.try(creation("/emptied/a", znode.Ephemeral)))
 		s.NoError(h.try(creation("/full/a", znode.Persistent)))
@@ -111,6 +111,35 @@ func TestContainersAndTimesToLive(t *testing.T) {
 		conn := s.connect(3)
 		for path, stays := range map[string]bool{"/unused": true, "/emptied": false, "/full": true, "/brief": false, "/lasting": true} {
 			s.Equal(stays, s.exists(conn, path), path)
+		}
+	})
+}
+
+// As in ZooKeeper, the request's type decides whether a znode is a container, and its flags do not.
+func TestContainers_MadeByTheRequestType(t *testing.T) {
+	tell(t, func(s *story) {
+		h := s.hand(2, znode.Session{})
+		cases := []struct {
+			code      jute.OpCode
+			mode      znode.Mode
+			container bool
+		}{
+			{jute.Create, znode.Container, false}, {jute.Create2, znode.Container, false},
+			{jute.CreateContainer, znode.Container, true}, {jute.CreateContainer, znode.Persistent, true}, {jute.CreateContainer, znode.Ephemeral, true},
+		}
+		for i, c := range cases {
+			alone, inMulti := fmt.Sprint("/alone", i), fmt.Sprint("/multi", i)
+			s.NoError(h.try(request(c.code).Text(alone).Buffer(nil).ACL(znode.MayAll).Int(int32(c.mode))))
+			s.NoError(h.try(request(jute.Multi).Part(c.code, 0).Text(inMulti).Buffer(nil).ACL(znode.MayAll).Int(int32(c.mode)).End()))
+			s.NoError(h.try(creation(alone+"/a", znode.Ephemeral)))
+			s.NoError(h.try(creation(inMulti+"/a", znode.Ephemeral)))
+		}
+		s.NoError(h.try(request(jute.CloseSession)))
+		time.Sleep(7 * time.Second)
+		conn := s.connect(3)
+		for i, c := range cases {
+			s.Equal(!c.container, s.exists(conn, fmt.Sprint("/alone", i)), "%+v", c)
+			s.Equal(!c.container, s.exists(conn, fmt.Sprint("/multi", i)), "%+v in a multi", c)
 		}
 	})
 }

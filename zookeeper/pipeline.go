@@ -1,0 +1,136 @@
+package zookeeper
+
+import (
+	"context"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/brokersim/brokersim/coordinator/znode"
+	"github.com/brokersim/brokersim/zookeeper/jute"
+	"github.com/brokersim/brokersim/zookeeper/view"
+)
+
+// maxPipelinedReads is how many reads of data or children one pipeline may have. Their responses cannot wait for
+// the client to read the earlier ones, so together they must fit into the outbox.
+const maxPipelinedReads = 32
+
+// A pipeline is a run of one session's requests that starts and ends with a write. The writes go to the active node
+// together, and each becomes its own Raft entry. Door.Apply responds to a write when it applies the entry, and
+// then to the reads that follow the write. So a read sees all earlier writes of its session and no later one.
+//
+// A session has one pipeline at a time, which keeps the order between pipelines.
+type pipeline struct {
+	s        *session
+	pending  []*request    // those without a response; guarded by the door's lock
+	advanced chan struct{} // one slot: the outbox has new responses
+}
+
+// commits reports whether the request is exactly one Raft entry, after which the session continues.
+func (q *request) commits() bool {
+	return q.err == nil && (q.Code == jute.Sync || q.Code == jute.Multi || q.Writes && !view.Shows(q.Path))
+}
+
+// pipelineLength returns how many of the first requests form a pipeline, or 0 if the first is no write.
+func pipelineLength(requests []*request) (n int) {
+	reads := 0
+	for i, q := range requests {
+		switch {
+		case q.commits():
+			n = i + 1
+		case n == 0 || q.err != nil:
+			return n
+		case q.Code == jute.Ping, q.Code == jute.Exists, q.Code == jute.GetACL, q.Code == jute.AddWatch:
+		case (q.Code == jute.GetData || q.Code == jute.GetChildren || q.Code == jute.GetChildren2) && reads < maxPipelinedReads:
+			reads++
+		default:
+			return n
+		}
+	}
+	return n
+}
+
+// runPipeline responds to the requests of a pipeline. After an error the connection is closed, and the writes that
+// take effect are the first ones.
+func (s *session) runPipeline(ctx context.Context, requests []*request) error {
+	if err := s.vouch(ctx); err != nil {
+		return err
+	}
+	d, p := s.door, &pipeline{s: s, pending: requests, advanced: make(chan struct{}, 1)}
+	var commands []znode.Command
+	for _, q := range requests {
+		if q.commits() {
+			c := stamped(s.commandOf(q.Request))
+			commands = append(commands, c)
+			d.locked(func() { d.waiting[c.Token] = func(r znode.Result) { p.appliedLocked(q, r) } })
+		}
+	}
+	defer d.locked(func() {
+		for _, c := range commands {
+			delete(d.waiting, c.Token)
+		}
+	})
+
+	ctx, cancel := context.WithCancelCause(ctx)
+	var committing sync.WaitGroup
+	defer committing.Wait()
+	defer cancel(nil)
+	committing.Go(func() {
+		if err := d.commitAll(ctx, commands); err != nil {
+			cancel(err)
+		}
+	})
+	stalled := time.AfterFunc(s.requestTimeout(), func() { cancel(os.ErrDeadlineExceeded) })
+	defer stalled.Stop()
+	for done := false; !done; stalled.Reset(s.requestTimeout()) {
+		var err error
+		if done, err = p.release(ctx); err != nil {
+			s.out.abandon()
+			return err
+		}
+	}
+	committing.Wait() // Too many cancelled requests would close the connection that all sessions share.
+	return nil
+}
+
+// release waits for new responses and lets the outbox send them. The writes may have taken long, and the client
+// counts its timeout from a response, so the active node must hear of the session first.
+func (p *pipeline) release(ctx context.Context) (done bool, err error) {
+	select {
+	case <-p.advanced:
+	case <-ctx.Done():
+		return false, context.Cause(ctx)
+	}
+	s := p.s
+	if err := s.vouch(ctx); err != nil {
+		return false, err
+	}
+	s.extendDeadline()
+	s.door.locked(func() {
+		done = len(p.pending) == 0
+		s.out.release()
+	})
+	return done, nil
+}
+
+// appliedLocked responds to a write whose entry has just been applied, and to the reads up to the next write.
+func (p *pipeline) appliedLocked(q *request, r znode.Result) {
+	s := p.s
+	if q != p.pending[0] || s.checkResult(r) != nil {
+		s.out.abandon()
+		return
+	}
+	s.out.hold()
+	body, err := responseTo(q.Request, r)
+	for {
+		if s.replyLocked(p.pending[0], body, err) != nil {
+			s.out.abandon()
+			return
+		}
+		if p.pending = p.pending[1:]; len(p.pending) == 0 || p.pending[0].commits() {
+			break
+		}
+		body, err = s.readLocked(p.pending[0].Request)
+	}
+	signal(p.advanced)
+}
