@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
@@ -25,6 +26,7 @@ func (d *Door) answerWord(word string) string {
 	if active {
 		mode = "leader"
 	}
+	members := d.describeMembers(active)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
@@ -39,7 +41,7 @@ func (d *Door) answerWord(word string) string {
 	case word == "srvr", word == "stat":
 		return d.statLocked(mode, word == "stat")
 	case word == "mntr":
-		return d.monitorLocked(mode)
+		return d.monitorLocked(mode) + members
 	case word == "dump":
 		return dump(d.tree)
 	}
@@ -60,7 +62,7 @@ func (d *Door) statLocked(mode string, withClients bool) string {
 	}
 	c := d.traffic.read()
 	fmt.Fprintf(&b, "Latency min/avg/max: %d/%.4f/%d\n", c.shortest.Milliseconds(), c.mean(), c.longest.Milliseconds())
-	fmt.Fprintf(&b, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", c.received, c.done, len(d.sessions), c.received-c.done)
+	fmt.Fprintf(&b, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", c.received, c.done, len(d.sessions), c.outstanding)
 	fmt.Fprintf(&b, "Zxid: %#x\nMode: %s\nNode count: %d\n", d.zxid, mode, 1+d.descendantsLocked(znode.Root))
 	return b.String()
 }
@@ -73,9 +75,29 @@ func (d *Door) monitorLocked(mode string) string {
 	for _, s := range sessions {
 		ephemerals += len(d.tree.Ephemerals(s.ID))
 	}
+	c := d.traffic.read()
 	return fmt.Sprintf("zk_version\t%s\nzk_server_state\t%s\nzk_num_alive_connections\t%d\nzk_global_sessions\t%d\n"+
-		"zk_znode_count\t%d\nzk_watch_count\t%d\nzk_ephemerals_count\t%d\n",
-		version, mode, len(d.sessions), len(sessions), 1+d.descendantsLocked(znode.Root), watches, ephemerals)
+		"zk_znode_count\t%d\nzk_watch_count\t%d\nzk_ephemerals_count\t%d\nzk_approximate_data_size\t%d\n"+
+		"zk_min_latency\t%d\nzk_avg_latency\t%.4f\nzk_max_latency\t%d\n"+
+		"zk_packets_received\t%d\nzk_packets_sent\t%d\nzk_outstanding_requests\t%d\nzk_uptime\t%d\n",
+		version, mode, len(d.sessions), len(sessions), 1+d.descendantsLocked(znode.Root), watches, ephemerals, d.tree.Size(),
+		c.shortest.Milliseconds(), c.mean(), c.longest.Milliseconds(),
+		c.received, c.done, c.outstanding, time.Since(d.opened).Milliseconds())
+}
+
+// describeMembers returns the lines of mntr about the quorum. As in ZooKeeper, only the leader reports followers.
+// ZooKeeper 3.6 renamed zk_followers to zk_learners, and monitoring tools read either.
+func (d *Door) describeMembers(active bool) string {
+	e, ok := d.cfg.Quorum.(Ensemble)
+	if !ok {
+		return ""
+	}
+	nodes, followers, synced := e.Members()
+	lines := fmt.Sprintf("zk_quorum_size\t%d\n", nodes)
+	if active {
+		lines += fmt.Sprintf("zk_learners\t%d\nzk_followers\t%[1]d\nzk_synced_followers\t%d\n", followers, synced)
+	}
+	return lines
 }
 
 func dump(t *znode.Tree) string {

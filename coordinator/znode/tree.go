@@ -66,6 +66,16 @@ func (t *Tree) Descendants(path string) int {
 // Len returns the number of znodes.
 func (t *Tree) Len() int { return t.nodes.Len() }
 
+// Size returns the bytes in the paths and the data of all znodes. It visits each of them.
+func (t *Tree) Size() (bytes int) {
+	t.nodes.Scan(func(key string, n *Node) bool {
+		parent, name, _ := strings.Cut(key, sep)
+		bytes += len(Join(parent, name)) + len(n.Data)
+		return true
+	})
+	return bytes
+}
+
 // Session returns a session that has not ended.
 func (t *Tree) Session(id int64) (Session, bool) { return t.sessions.Get(id) }
 
