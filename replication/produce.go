@@ -42,6 +42,14 @@ func (r *Replica) AppendIn(ctx context.Context, epoch int32, batch []byte, acks 
 	})
 }
 
+// AppendAnySize is AppendIn for a batch of the broker's own, to which max.message.bytes and segment.bytes do not
+// apply.
+func (r *Replica) AppendAnySize(ctx context.Context, epoch int32, batch []byte, acks int16, now time.Time) (Appended, error) {
+	return r.append(ctx, acks, epoch, func(epoch int32) (partition.AppendInfo, error) {
+		return r.cfg.Log.StageAnySize(batch, epoch, now)
+	})
+}
+
 // AnyEpoch, in the place of a leader epoch, stands for the one in which this broker leads.
 const AnyEpoch = -1
 

@@ -92,6 +92,12 @@ func (e Entry) prepare(commit bool, v metadata.TransactionVersion, why Cause, at
 	return e.to(PrepareAbort, why, at)
 }
 
+// LongestPrepare returns the decision with the longest record that can follow an Ongoing entry.
+func (e Entry) LongestPrepare() Step {
+	step, _ := e.prepareNextEpoch(false, Asked, Moment{Now: e.Updated}) // with a FreshID, here 0, it cannot fail
+	return step
+}
+
 // Marker returns what every partition of a prepared transaction must be told, by the id's broker in
 // that leader epoch.
 func (e Entry) Marker(coordinatorEpoch int32) metadata.Marker {

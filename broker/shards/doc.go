@@ -35,6 +35,8 @@
 //     writer's wait has ended.
 //   - A new leader first writes a no-op record, and loads when that is committed. From then on
 //     nothing that a deposed leader accepted can come back.
+//   - max.message.bytes and segment.bytes can reject a record that adds state. They never reject the no-op
+//     record, a tombstone or a record that Format.Finishes names, because a limit can be lowered at any time.
 //   - A table is shown only when all of the log was read.
 //   - If clients wait because replicas commit nothing, an event says so (leadership.go: outage).
 //

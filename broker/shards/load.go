@@ -45,7 +45,7 @@ func (s *Shard[T, R]) load() bool {
 func (s *Shard[T, R]) tryLoad() error {
 	now := time.Now()
 	noOp := record.BatchOf([]record.KeyValue{{Key: s.format.NoOp}}, now.UnixMilli())
-	first, err := s.Replica.AppendIn(s.Context, s.Epoch, noOp, 1, now)
+	first, err := s.Replica.AppendAnySize(s.Context, s.Epoch, noOp, 1, now)
 	if err != nil {
 		return err
 	}

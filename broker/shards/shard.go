@@ -3,6 +3,7 @@ package shards
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -24,6 +25,9 @@ type Format[T, R any] struct {
 	Decode func(record.KeyValue) (r R, ok bool, err error)
 	// Apply applies a record, which is or will be at the given offset, to the table.
 	Apply func(table *T, r R, offset int64)
+	// Finishes reports whether a record only finishes what an earlier record began. Like a tombstone, such a
+	// record is written even if it exceeds the log's limit for a batch. If Finishes is nil, there are none.
+	Finishes func(R) bool
 
 	// These two are for a log that takes part in transactions, and nil for any other. Hold is Apply
 	// for a record of a producer's transaction, and End applies the marker that ends one.
@@ -70,10 +74,11 @@ func (s *Shard[T, R]) View(f func(table *T)) {
 
 // Write appends the records that decide returns, and applies them to the table. decide sees the
 // effect of every earlier write, committed or not; like the f of View it must not wait. Its error is
-// that of Write, and then nothing is written. The records become one batch, unless they are many
-// tombstones. pending is nil if there was nothing to write. Otherwise somebody must call its Await,
-// which also sees to a sync that the append owes. Other errors are those of ClientError, and
-// ErrCoordinatorLoadInProgress.
+// that of Write, and then nothing is written. The records become one batch, unless all of them are
+// tombstones: those are split by the log's limit. pending is nil if nothing was written. Otherwise the
+// caller must call its Await, which also sees to a sync that the append owes. Other errors are those of
+// ClientError, and ErrCoordinatorLoadInProgress. If a later batch of tombstones fails, Write returns the
+// error together with the pending of the earlier batches, which needs no Await.
 func (s *Shard[T, R]) Write(ctx context.Context, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
 	return s.WriteFor(ctx, Transaction{Producer: metadata.NoProducer}, decide)
 }
@@ -113,17 +118,26 @@ func (s *Shard[T, R]) Mark(ctx context.Context, m metadata.Marker) (replication.
 	return a, err
 }
 
+// Fits reports whether a batch with this one record is within the log's limit.
+func (s *Shard[T, R]) Fits(r R) bool {
+	return len(record.BatchOf([]record.KeyValue{s.format.Encode(r)}, 0)) <= s.Replica.Log().MaxBatchBytes()
+}
+
 // append writes records and applies them to the table. The caller holds the slot.
 func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (pending *Pending, err error) {
-	kvs := make([]record.KeyValue, len(records))
+	kvs, anySize := make([]record.KeyValue, len(records)), true
 	for i, r := range records {
 		kvs[i] = s.format.Encode(r)
+		anySize = anySize && (kvs[i].Value == nil || s.format.Finishes != nil && s.format.Finishes(r))
 	}
-	for batch := range slices.Chunk(kvs, max(1, recordsPerBatch(kvs))) {
-		a, err := s.appendBatch(ctx, tx, batch)
+	for _, batch := range batchesOf(kvs, s.Replica.Log().MaxBatchBytes()) {
+		a, err := s.appendBatch(ctx, tx, batch, anySize)
 		if err != nil {
 			s.waited()
-			return nil, ClientError(err)
+			if pending != nil {
+				err = errors.Join(err, s.Replica.AwaitSynced(pending.appended))
+			}
+			return pending, ClientError(err)
 		}
 		s.mu.Lock()
 		for i := range batch {
@@ -136,31 +150,43 @@ func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (
 	return pending, nil
 }
 
-func (s *Shard[T, R]) appendBatch(ctx context.Context, tx Transaction, kvs []record.KeyValue) (replication.Appended, error) {
-	now := time.Now()
-	if tx.Producer == metadata.NoProducer {
+func (s *Shard[T, R]) appendBatch(ctx context.Context, tx Transaction, kvs []record.KeyValue, anySize bool) (replication.Appended, error) {
+	switch now := time.Now(); {
+	case tx.Producer != metadata.NoProducer:
+		return s.Replica.AppendTransactional(ctx, s.Epoch, record.TransactionalBatchOf(kvs, now.UnixMilli(), tx.Producer), tx.Ticket, acksAll, now)
+	case anySize:
+		return s.Replica.AppendAnySize(ctx, s.Epoch, record.BatchOf(kvs, now.UnixMilli()), acksAll, now)
+	default:
 		return s.Replica.AppendIn(ctx, s.Epoch, record.BatchOf(kvs, now.UnixMilli()), acksAll, now)
 	}
-	return s.Replica.AppendTransactional(ctx, s.Epoch, record.TransactionalBatchOf(kvs, now.UnixMilli(), tx.Producer), tx.Ticket, acksAll, now)
 }
 
 // acksAll is the acks of an append that the in-sync replicas are to commit.
 const acksAll = -1
 
-// recordsPerBatch returns how many records go into one batch: all, unless they are many tombstones.
-// These do not depend on each other.
-func recordsPerBatch(kvs []record.KeyValue) int {
-	const most = 256 << 10
-	bytes := 0
-	for i, kv := range kvs {
-		if kv.Value != nil {
-			return len(kvs)
-		}
-		if bytes += len(kv.Key) + 22; bytes > most {
-			return i
-		}
+const (
+	// maxTombstoneBatch bounds a batch of tombstones in a log whose own limit is higher.
+	maxTombstoneBatch = 256 << 10
+	// tombstoneOverhead is an upper bound on the bytes of a tombstone without its key.
+	tombstoneOverhead = 19
+)
+
+// batchesOf divides the records of one write into batches. They stay together unless all of them are tombstones,
+// which do not depend on each other. Only a batch with a single tombstone may then exceed limit.
+func batchesOf(kvs []record.KeyValue, limit int) (batches [][]record.KeyValue) {
+	if slices.ContainsFunc(kvs, func(kv record.KeyValue) bool { return kv.Value != nil }) {
+		return [][]record.KeyValue{kvs}
 	}
-	return len(kvs)
+	room := 0
+	for _, kv := range kvs {
+		size := len(kv.Key) + tombstoneOverhead
+		if size > room {
+			batches, room = append(batches, nil), min(limit, maxTombstoneBatch)-record.HeaderSize
+		}
+		batches[len(batches)-1] = append(batches[len(batches)-1], kv)
+		room -= size
+	}
+	return batches
 }
 
 // Barrier waits until every write that was decided before is appended.

@@ -3,6 +3,7 @@ package shards
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -146,6 +147,21 @@ func TestADecisionIsABatch(t *testing.T) {
 		require.Equal(t, 2, batches(many))
 		require.Empty(t, s.of())
 	})
+}
+
+func TestTombstones_SplitByTheLimit(t *testing.T) {
+	var kvs []record.KeyValue
+	for _, length := range []int{1, 1, 1, 100, 100, 1, 500, 1, 150, 150} {
+		kvs = append(kvs, record.KeyValue{Key: make([]byte, length)})
+	}
+	for limit := range 1200 {
+		batches := batchesOf(kvs, limit)
+		require.Equal(t, kvs, slices.Concat(batches...))
+		for _, b := range batches {
+			require.True(t, len(b) == 1 || len(record.BatchOf(b, 0)) <= limit, "%d tombstones under a limit of %d", len(b), limit)
+		}
+	}
+	require.Len(t, batchesOf(kvs, 2000), 1)
 }
 
 // If clients wait because the replicas commit nothing, an event says so, once for each outage.

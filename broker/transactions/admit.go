@@ -108,7 +108,9 @@ func forProducer(err error, id string, v metadata.TransactionVersion) error {
 		return fmt.Errorf("%w: transactional id %q has another one: its transaction timed out, or another producer has the id", metadata.ErrInvalidProducerEpoch, id)
 	case errors.Is(err, metadata.ErrTransactionAbortable):
 		return fmt.Errorf("%w: the partition was not added to an open transaction of %q", err, id)
-	case errors.Is(err, metadata.ErrInvalidProducerIDMapping), errors.Is(err, metadata.ErrInvalidRequest), errors.Is(err, metadata.ErrMessageTooLarge),
+	case errors.Is(err, metadata.ErrMessageTooLarge):
+		return fmt.Errorf("%w: the partitions of the transaction of %q do not fit into a batch of %s", err, id, metadata.TransactionsTopic)
+	case errors.Is(err, metadata.ErrInvalidProducerIDMapping), errors.Is(err, metadata.ErrInvalidRequest),
 		errors.Is(err, metadata.ErrConcurrentTransactions) && v >= metadata.TV2:
 		return fmt.Errorf("%w: says the broker of transactional id %q", err, id)
 	}

@@ -1,6 +1,8 @@
 package transactions
 
 import (
+	"fmt"
+
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/transaction"
@@ -36,6 +38,18 @@ func (s *shard) tellResumed(e transaction.Entry) {
 	d := outcome(e)
 	d["resumed"] = true
 	s.emit(event.TransactionPrepared, e, d, s.election())
+}
+
+// reportTooLarge explains a MESSAGE_TOO_LARGE once for each id, because the responses have no room for a message.
+func (s *shard) reportTooLarge(id string) {
+	const what = "a transaction of this size"
+	client := fmt.Sprintf("with transactional id %.100q", id)
+	s.t.cfg.Events.Emit(event.Event{
+		Kind: event.ClientRefused, Node: s.t.cfg.Node, Part: -1, Once: event.RefusalKey("", client, what),
+		Data: data{"client": client, "what": what, "why": fmt.Sprintf(
+			"the id and the partitions of a transaction must fit into a batch of %d bytes; use fewer partitions, or raise max.message.bytes and segment.bytes of %s",
+			s.Replica.Log().MaxBatchBytes(), metadata.TransactionsTopic)},
+	})
 }
 
 func outcome(prepared transaction.Entry) data {

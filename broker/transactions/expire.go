@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -35,21 +36,21 @@ func (t *Transactions) Expire(ctx context.Context) error {
 	}
 }
 
-func (s *shard) timeOut(now time.Time) error {
+// timeOut aborts the transactions that are overdue. It continues after an error, and returns the first one.
+func (s *shard) timeOut(now time.Time) (first error) {
 	for _, e := range s.where(func(e transaction.Entry) bool { return e.Overdue(now) }) {
 		out, err := s.write(s.Context, e.ID, false, transaction.Entry.TimeOut)
-		if err != nil {
-			return err
-		}
+		first = cmp.Or(first, err)
 		s.t.cfg.Join.Go(func() { s.seeThrough(out.pending) })
 	}
-	return nil
+	return first
 }
 
 // forgetAtOnce is how many ids are forgotten by one write.
 const forgetAtOnce = 256
 
-func (s *shard) forget(now time.Time) error {
+// forget deletes the ids that have expired. It continues after an error, and returns the first one.
+func (s *shard) forget(now time.Time) (first error) {
 	expire := func(e transaction.Entry) transaction.Step {
 		return e.Expire(s.t.cfg.Config().TransactionalIDExpiration, transaction.Moment{Now: now})
 	}
@@ -64,10 +65,8 @@ func (s *shard) forget(now time.Time) error {
 			}
 			return steps, nil
 		})
-		if err != nil {
-			return err
-		}
+		first = cmp.Or(first, err)
 		s.t.cfg.Join.Go(func() { s.seeThrough(pending) })
 	}
-	return nil
+	return first
 }

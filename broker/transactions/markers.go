@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -64,7 +65,9 @@ func (s *shard) mark(e transaction.Entry, partitions []transaction.Partition) er
 		}
 		partitions = nil
 		for leader, its := range led {
-			partitions = s.send(im, leader, e, its)
+			for some := range slices.Chunk(its, markersPerRequest(its, s.t.cfg.Config().SocketRequestMaxBytes)) {
+				partitions = append(partitions, s.send(im, leader, e, some)...)
+			}
 		}
 		if len(partitions) == 0 {
 			return nil
@@ -135,6 +138,16 @@ func (s *shard) send(im *metadata.Image, leader int32, e transaction.Entry, part
 		}
 	})
 	return left
+}
+
+// markersPerRequest returns how many of these partitions a markerRequest of at most limit bytes can name.
+func markersPerRequest(partitions []transaction.Partition, limit int) int {
+	const fixed, perPartition = 64, 40 // upper bounds in bytes, the second one without the topic's name
+	longest := 0
+	for _, p := range partitions {
+		longest = max(longest, len(p.Topic))
+	}
+	return max(1, (limit-fixed)/(perPartition+longest))
 }
 
 // markerRequest names each partition's topic anew, since each has a leader epoch of its own.

@@ -54,6 +54,8 @@ type decided struct {
 func (s *shard) step(ctx context.Context, id string, d decision) (transaction.Entry, error) {
 	out, err := s.write(ctx, id, s.t.cfg.Config().Strict, d)
 	switch {
+	case errors.Is(err, metadata.ErrMessageTooLarge):
+		s.reportTooLarge(id)
 	case err != nil || !guard.AnswerAfterPrepare.Holds():
 	case out.pending != nil:
 		if err = out.pending.Await(ctx); err != nil {
@@ -82,8 +84,11 @@ func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decisio
 			at.Now, at.Level = time.Now(), s.t.cfg.Image().TransactionVersion()
 			step, refusal := d(before, at)
 			out = decided{entry: step.Entry, refusal: refusal, offset: offset}
-			if step.Cause == transaction.Unchanged {
+			switch {
+			case step.Cause == transaction.Unchanged:
 				return nil, nil
+			case step.State == transaction.Ongoing && !s.Fits(step.LongestPrepare()):
+				return nil, fmt.Errorf("%w: the Prepare record of %q", metadata.ErrMessageTooLarge, id)
 			}
 			return []transaction.Step{step}, nil
 		})

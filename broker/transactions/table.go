@@ -33,6 +33,7 @@ var format = shards.Format[table, transaction.Step]{
 		e, err := transaction.Read(kv.Key, kv.Value)
 		return transaction.Step{Entry: e}, err == nil, err
 	},
+	Finishes: func(s transaction.Step) bool { return s.State.Prepared() || s.State.Complete() },
 	Apply: func(t *table, s transaction.Step, offset int64) {
 		if s.Cause == transaction.Unchanged {
 			t.put(s.Entry)
