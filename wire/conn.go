@@ -75,7 +75,7 @@ func newConn(s *Server, nc net.Conn) *Conn {
 		server: s, nc: nc, frames: make(chan arrival, 1), request: new(Request), replies: make(chan pending, pendingReplies),
 		behind: make(chan struct{}, 1), writeSlot: make(chan struct{}, 1), outOfOrder: make(chan struct{}, maxOutOfOrder), idle: newIdle(s),
 	}
-	if c.carrier, _ = nc.(carrier); c.carrier != nil {
+	if c.carrier, _ = nc.(carrier); c.carrier != nil && !s.encodeAll {
 		c.carrier.AcceptParcels(c.acceptParcel)
 	}
 	c.life, c.end = context.WithCancel(s.ctx)

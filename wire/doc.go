@@ -47,7 +47,9 @@
 //   - The records of a fetch are not copied into the frame of their response: the frame is sent in
 //     pieces, with one call (response_frame.go).
 //   - The frequent requests between nodes are not encoded while no fault could meet them (parcel.go). The handler
-//     is the same. It must not change a request, and neither side may set a field that the version lacks.
+//     is the same. It must not change a request, and neither side may set a field that the version lacks. A request
+//     that the server would reject for its size or version is always encoded, and BROKERSIM_ENCODE_ALL=1 in the
+//     environment has every request encoded.
 //   - The memory of a request and of its frame is reused: they are valid until the reply has been
 //     written (see [Request]).
 //   - Every goroutine belongs to a Server or a Client, whose Close joins it, even while a peer

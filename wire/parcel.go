@@ -16,6 +16,10 @@ type carrier interface {
 	AwaitParcel() (parcel any)
 }
 
+// encodeAllVariable is the environment variable that turns parcels off, so that a test run can show that they change
+// no result. Each new server reads it: the cache of `go test` does not notice a variable that is read before main.
+const encodeAllVariable = "BROKERSIM_ENCODE_ALL"
+
 // A parcel takes a request to the server, and the answer back. It belongs to whoever has received it last.
 type parcel struct {
 	header  Header
@@ -36,7 +40,7 @@ func (c *Conn) Undisturbed() bool { return c.carrier != nil && c.carrier.Undistu
 // acceptParcel queues a parcel as readAhead would a frame. It is only called while that waits for bytes.
 func (c *Conn) acceptParcel(v any) (ok bool) {
 	p, ok := v.(*parcel)
-	if !ok || len(c.frames) > 0 {
+	if !ok || len(c.frames) > 0 || !c.server.admits(p) {
 		return false
 	}
 	c.idle.touch()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"io"
 	"os"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -80,8 +82,14 @@ func (f *follower) fetch() trip {
 }
 
 func following(t *testing.T, test func(*follower)) {
+	t.Setenv(encodeAllVariable, "")
+	followingWith(t, ServerConfig{Versions: anyVersion}, test)
+}
+
+func followingWith(t *testing.T, cfg ServerConfig, test func(*follower)) {
 	f := &follower{req: &kmsg.FetchRequest{Version: 18}}
-	inBubble(t, ServerConfig{Handler: f, Versions: anyVersion}, func(r *rig) {
+	cfg.Handler = f
+	inBubble(t, cfg, func(r *rig) {
 		f.rig, f.client = r, NewClient(ClientConfig{Dial: r.dial, OneAtATime: true})
 		defer f.client.Close()
 		f.fetch() // connects
@@ -126,5 +134,63 @@ func TestAParcelIsAwaitedNoLongerThanBytes(t *testing.T) {
 			require.ErrorIs(f.t, err, want)
 			require.True(f.t, f.askedByParcel.Load())
 		})
+	}
+}
+
+func TestEncodeAll_TurnsParcelsOff(t *testing.T) {
+	t.Setenv(encodeAllVariable, "1")
+	followingWith(t, ServerConfig{}, func(f *follower) { require.Equal(f.t, trip{false, false, time.Second}, f.fetch()) })
+}
+
+func TestParcel_RejectedExactlyWhenItsBytesAre(t *testing.T) {
+	t.Setenv(encodeAllVariable, "")
+	fetch, markers := &kmsg.FetchRequest{Version: 18}, &kmsg.WriteTxnMarkersRequest{Version: 1}
+	fill(fetch)
+	fill(markers)
+	send := func(cfg ServerConfig, req kmsg.Request) (err error) {
+		cfg.Handler = HandlerFunc(func(_ context.Context, r *Request) Reply { return Reply{Response: r.Body.ResponseKind()} })
+		inBubble(t, cfg, func(r *rig) {
+			client := NewClient(ClientConfig{Dial: r.dial, OneAtATime: true})
+			defer client.Release()
+			_, err = client.DoWithin(r.t.Context(), &kmsg.MetadataRequest{}, time.Second) // connects
+			require.NoError(r.t, err)
+			synctest.Wait()
+			_, err = client.DoWithin(r.t.Context(), req, time.Second)
+		})
+		return err
+	}
+	for _, req := range []kmsg.Request{fetch, markers} {
+		size := len(AppendRequest(nil, Header{}, req)) - 4
+		require.NoError(t, send(ServerConfig{MaxRequestBytes: size}, req))
+		require.Error(t, send(ServerConfig{MaxRequestBytes: size - 1}, req))
+		require.Error(t, send(ServerConfig{Versions: func(int16) (int16, int16, bool) { return 0, 0, true }}, req))
+	}
+}
+
+func TestMaxFetchFrame_IsAnUpperBound(t *testing.T) {
+	long := strings.Repeat("x", 1000)
+	grow := map[string]func(*kmsg.FetchRequest){
+		"nothing":    func(r *kmsg.FetchRequest) { r.Topics, r.ForgottenTopics = nil, nil },
+		"topics":     func(r *kmsg.FetchRequest) { r.Topics = make([]kmsg.FetchRequestTopic, 1000) },
+		"partitions": func(r *kmsg.FetchRequest) { r.Topics[0].Partitions = slices.Repeat(r.Topics[0].Partitions, 1000) },
+		"forgotten":  func(r *kmsg.FetchRequest) { r.ForgottenTopics[0].Partitions = make([]int32, 1000) },
+		"strings": func(r *kmsg.FetchRequest) {
+			r.Rack, r.ClusterID, r.Topics[0].Topic, r.ForgottenTopics[0].Topic = long, &long, long, long
+		},
+		"tags": func(r *kmsg.FetchRequest) {
+			for _, tags := range []*kmsg.Tags{
+				&r.UnknownTags, &r.ReplicaState.UnknownTags, &r.Topics[0].UnknownTags, &r.Topics[0].Partitions[0].UnknownTags, &r.ForgottenTopics[0].UnknownTags,
+			} {
+				tags.Set(tagStanding, []byte(long))
+			}
+		},
+	}
+	for name, grow := range grow {
+		req, h := new(kmsg.FetchRequest), Header{ClientID: &long}
+		fill(req)
+		grow(req)
+		for req.Version = range req.MaxVersion() + 1 {
+			require.LessOrEqual(t, len(AppendRequest(nil, h, req)), maxFetchFrame(h, req), "%s in version %d", name, req.Version)
+		}
 	}
 }

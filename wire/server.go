@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -50,6 +51,8 @@ type Server struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // for the connections, and for Serve
 
+	encodeAll bool // the server accepts no parcels
+
 	mu     sync.Mutex
 	conns  map[*Conn]struct{}
 	closed bool
@@ -63,7 +66,7 @@ func NewServer(cfg ServerConfig) *Server {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{cfg: cfg, conns: make(map[*Conn]struct{})}
+	s := &Server{cfg: cfg, conns: make(map[*Conn]struct{}), encodeAll: os.Getenv(encodeAllVariable) != ""}
 	s.host, _ = cfg.Handler.(Host)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
