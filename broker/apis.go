@@ -82,7 +82,7 @@ func (b *Broker) table() apis {
 		serve(kmsg.DescribeProducers, 0, 0, simple(b.describeProducers)),
 		serve(kmsg.UnregisterBroker, 0, 0, forwarded(b, b.unregisterBroker), decided),
 		serve(kmsg.DescribeTransactions, 0, 0, waiting(b.transactions.DescribeTransactions)),
-		serve(kmsg.ListTransactions, 0, 2, simple(b.transactions.ListTransactions)),
+		serve(kmsg.ListTransactions, 0, 2, b.listTransactions),
 		serve(kmsg.ConsumerGroupHeartbeat, 0, 1, refused(kerr.UnsupportedVersion)),
 		serve(kmsg.ConsumerGroupDescribe, 0, 1, refused(kerr.UnsupportedVersion)),
 		serve(kmsg.DescribeTopicPartitions, 0, 0, b.describeTopicPartitions),

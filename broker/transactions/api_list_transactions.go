@@ -7,7 +7,6 @@ package transactions
 // (KIP-1152).
 
 import (
-	"regexp"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -18,16 +17,22 @@ import (
 
 // ListTransactions lists the ids that pass all filters.
 func (t *Transactions) ListTransactions(req *kmsg.ListTransactionsRequest) kmsg.Response {
+	resp, _ := t.List(req)
+	return resp
+}
+
+// List is ListTransactions. It also returns why a pattern is rejected, for which the response has no room.
+func (t *Transactions) List(req *kmsg.ListTransactionsRequest) (_ kmsg.Response, badPattern error) {
 	resp := req.ResponseKind().(*kmsg.ListTransactionsResponse)
 	ready, all := t.shards.Ready()
-	passes, err := filterOf(req, time.Now())
-	switch {
-	case !all:
+	if !all {
 		resp.ErrorCode = kerr.CoordinatorLoadInProgress.Code
-		return resp
-	case err != nil:
+		return resp, nil
+	}
+	passes, err := filterOf(req, time.Now())
+	if err != nil {
 		resp.ErrorCode = kerr.InvalidRegularExpression.Code
-		return resp
+		return resp, err
 	}
 	for _, name := range req.StateFilters {
 		if !transaction.NamesState(name) {
@@ -43,16 +48,13 @@ func (t *Transactions) ListTransactions(req *kmsg.ListTransactionsRequest) kmsg.
 			}
 		}
 	}
-	return resp
+	return resp, nil
 }
 
 func filterOf(req *kmsg.ListTransactionsRequest, now time.Time) (passes func(transaction.Entry) bool, err error) {
-	var pattern *regexp.Regexp
-	if p := req.TransactionalIDPattern; p != nil && *p != "" {
-		if pattern, err = regexp.Compile(*p); err != nil {
-			return nil, err
-		}
-		pattern.Longest()
+	pattern, err := compilePattern(req.TransactionalIDPattern)
+	if err != nil {
+		return nil, err
 	}
 	state, producer := among(req.StateFilters), among(req.ProducerIDFilters)
 	return func(e transaction.Entry) bool {

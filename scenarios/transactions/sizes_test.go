@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
@@ -163,4 +164,21 @@ func TestMarkers_SplitBySocketRequestMaxBytes(t *testing.T) {
 			s.EqualValues(1, s.c.Partition(long, i).HighWatermark, "one marker in partition %d", i)
 		}
 	}, brokersim.BrokerConfig("socket.request.max.bytes=1500"))
+}
+
+func TestListTransactions_LimitsItsPattern(t *testing.T) {
+	tell(t, func(s *story) {
+		s.register("shop-1")
+		s.register("shop-12")
+		for _, pattern := range []string{`shop-\d`, `[a-z]{1,1000}-.{0,1}`, "shop-1|" + strings.Repeat("x", 1017)} {
+			ids, code := s.list(pattern)
+			s.Zero(code, pattern)
+			s.Equal([]string{"shop-1"}, ids)
+		}
+		for _, pattern := range []string{strings.Repeat("x", 1025), "a{1000}b{1000}c{49}", "((abc){30}){30}", "(?:abc){1000,}", "("} {
+			_, code := s.list(pattern)
+			s.Equal(kerr.InvalidRegularExpression.Code, code, pattern)
+		}
+		s.Contains(event.Narrate(s.last(event.ClientRefused)), "it has 1025 bytes, and 1024 are allowed")
+	})
 }
