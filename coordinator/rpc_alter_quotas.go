@@ -13,7 +13,18 @@ import (
 // AlterClientQuotas (49), in an Envelope: for each entity all changes are made or none. An entity that
 // is named twice is refused and stays as it was; Kafka refuses it, too, but makes the first change.
 
+// maxQuotaChanges is how many quotas one request may set or remove. Kafka writes no more records at once.
+const maxQuotaChanges = 10_000
+
 func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Response, error) {
+	resp := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
+	if err := checkQuotaCount(req); err != nil {
+		code, message := wire.Code(err), wire.Message(err)
+		for _, entry := range req.Entries {
+			resp.Entries = append(resp.Entries, quotaResult(entry, code, message))
+		}
+		return resp, nil
+	}
 	named, refused := map[metadata.QuotaEntity]int{}, map[metadata.QuotaEntity]bool{}
 	for _, entry := range req.Entries {
 		if entity, err := quotaEntity(entry.Entity); err == nil {
@@ -21,7 +32,6 @@ func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Res
 		}
 	}
 	var cmd state.AlterQuotas
-	resp := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
 	for _, entry := range req.Entries {
 		change, err := quotaChange(entry)
 		if refused[change.Entity] {
@@ -34,17 +44,33 @@ func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Res
 		if err == nil {
 			cmd.Changes = append(cmd.Changes, change)
 		}
-		answer := kmsg.AlterClientQuotasResponseEntry{ErrorCode: wire.Code(err), ErrorMessage: wire.Message(err)}
-		for _, part := range entry.Entity {
-			answer.Entity = append(answer.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})
-		}
-		resp.Entries = append(resp.Entries, answer)
+		resp.Entries = append(resp.Entries, quotaResult(entry, wire.Code(err), wire.Message(err)))
 	}
 	if req.ValidateOnly || len(cmd.Changes) == 0 {
 		return resp, nil
 	}
 	_, err := propose(cmd)
 	return resp, err
+}
+
+// checkQuotaCount returns ErrPolicyViolation if a request has too many changes. An entity without any counts as one.
+func checkQuotaCount(req *kmsg.AlterClientQuotasRequest) error {
+	n := 0
+	for _, entry := range req.Entries {
+		n += max(1, len(entry.Ops))
+	}
+	if n > maxQuotaChanges {
+		return fmt.Errorf("%w: %d quotas, one request may change %d; send several requests", metadata.ErrPolicyViolation, n, maxQuotaChanges)
+	}
+	return nil
+}
+
+func quotaResult(entry kmsg.AlterClientQuotasRequestEntry, code int16, message *string) kmsg.AlterClientQuotasResponseEntry {
+	result := kmsg.AlterClientQuotasResponseEntry{ErrorCode: code, ErrorMessage: message}
+	for _, part := range entry.Entity {
+		result.Entity = append(result.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})
+	}
+	return result
 }
 
 func quotaEntity(parts []kmsg.AlterClientQuotasRequestEntryEntity) (entity metadata.QuotaEntity, _ error) {

@@ -3,6 +3,7 @@ package metadata
 import (
 	"encoding/hex"
 	"flag"
+	"maps"
 	"os"
 	"runtime"
 	"strings"
@@ -124,7 +125,7 @@ func TestImageComesBackAsItWas(t *testing.T) {
 		require.Equal(t, im.ClusterID(), got.ClusterID())
 		require.Equal(t, im.NextProducerID(), got.NextProducerID())
 		require.Equal(t, im.GroupIDs(), got.GroupIDs())
-		require.Equal(t, im.configs, got.configs)
+		require.Equal(t, maps.Collect(im.configs.all()), maps.Collect(got.configs.all()))
 	})
 }
 

@@ -120,7 +120,8 @@ type Image struct {
 	nextProducerID int64
 	groups         btree.Map[string, *Group]
 	configs        *resourceConfigs // nil if there are none
-	quotas         map[QuotaEntity]map[string]float64
+	quotas         *tree[QuotaEntity, map[string]float64]
+	ipSpellings    *tree[ipSpelling, struct{}] // an index of the named ip entities in quotas
 }
 
 // NewImage returns the empty state of a cluster, before its first command.

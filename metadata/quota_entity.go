@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"net/netip"
 	"strings"
 )
 
@@ -75,21 +74,21 @@ func (q QuotaEntity) String() string {
 // maxQuotaName is the length of the longest client id that a request can carry, in bytes.
 const maxQuotaName = math.MaxInt16
 
-// Validate returns ErrInvalidRequest unless quotas can be set for the entity. Unlike Kafka it takes no
-// host's name for an address: nothing is ever looked up.
+// Validate returns ErrInvalidRequest unless quotas can be set for the entity. Unlike Kafka it accepts no
+// host name but "localhost" for an address, because it never asks DNS.
 func (q QuotaEntity) Validate() error {
 	for typ, n := range q.Parts() {
 		if n.Kind == QuotaNamed && (n.Name == "" || len(n.Name) > maxQuotaName) {
 			return fmt.Errorf("%w: %s has a name of %d bytes, accepted is 1 to %d, or null for the default", ErrInvalidRequest, typ, len(n.Name), maxQuotaName)
 		}
 	}
-	switch _, err := netip.ParseAddr(q.IP.Name); {
+	switch _, isIP := parseIP(q.IP.Name); {
 	case q == QuotaEntity{}:
 		return fmt.Errorf("%w: a quota needs a user, a client-id or an ip", ErrInvalidRequest)
 	case q.IP.Kind != QuotaAbsent && q != QuotaEntity{IP: q.IP}:
 		return fmt.Errorf("%w: a quota for an ip cannot also be for a user or a client-id", ErrInvalidRequest)
-	case q.IP.Kind == QuotaNamed && err != nil:
-		return fmt.Errorf("%w: %q is no IP address", ErrInvalidRequest, q.IP.Name)
+	case q.IP.Kind == QuotaNamed && !isIP:
+		return fmt.Errorf("%w: %.100q is not an IP address; host names are not resolved here, so give the address", ErrInvalidRequest, q.IP.Name)
 	}
 	return nil
 }

@@ -49,34 +49,34 @@ type QuotasChanged struct {
 }
 
 // HasQuotas reports whether any entity has a quota.
-func (im *Image) HasQuotas() bool { return len(im.quotas) > 0 }
+func (im *Image) HasQuotas() bool { return im.quotas.len() > 0 }
 
 // Quota returns one quota of exactly this entity, and whether it is set.
 func (im *Image) Quota(of QuotaEntity, key string) (float64, bool) {
-	value, ok := im.quotas[of][key]
+	value, ok := im.quotas.get(of)[key]
 	return value, ok
 }
 
 // QuotasOf returns the quotas of exactly this entity, by key. The map must not be changed.
-func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return im.quotas[of] }
+func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return im.quotas.get(of) }
 
 // Quotas yields every entity that has quotas, sorted. The maps must not be changed.
-func (im *Image) Quotas() iter.Seq2[QuotaEntity, map[string]float64] {
-	return func(yield func(QuotaEntity, map[string]float64) bool) {
-		for _, of := range slices.SortedFunc(maps.Keys(im.quotas), QuotaEntity.compare) {
-			if !yield(of, im.quotas[of]) {
-				return
-			}
-		}
-	}
-}
+func (im *Image) Quotas() iter.Seq2[QuotaEntity, map[string]float64] { return im.quotas.all() }
 
 func (d QuotasChanged) apply(e *edit) {
 	if !e.ownQuotas {
-		e.quotas, e.ownQuotas = cloneMap(e.quotas), true
+		e.quotas, e.ipSpellings, e.ownQuotas = e.quotas.fork(), e.ipSpellings.fork(), true
 	}
-	if e.quotas[d.Entity] = maps.Clone(d.Quotas); len(d.Quotas) == 0 {
-		delete(e.quotas, d.Entity)
+	addr, isIP := parseIP(d.Entity.IP.Name)
+	spelling := ipSpelling{addr, d.Entity.IP.Name}
+	if len(d.Quotas) == 0 {
+		e.quotas.delete(d.Entity)
+		e.ipSpellings.delete(spelling)
+		return
+	}
+	e.quotas.set(d.Entity, maps.Clone(d.Quotas))
+	if isIP {
+		e.ipSpellings.set(spelling, struct{}{})
 	}
 }
 
@@ -122,7 +122,7 @@ func (im *Image) encodeQuotas(e *Encoder) {
 	if !im.HasQuotas() {
 		return
 	}
-	e.Len(len(im.quotas))
+	e.Len(im.quotas.len())
 	for of, quotas := range im.Quotas() {
 		e.QuotaEntity(of)
 		e.FloatMap(quotas)
@@ -137,11 +137,11 @@ func (im *Image) decodeQuotas(d *Decoder) {
 	if len(list) == 0 {
 		d.Fail("a list of no quotas")
 	}
-	im.quotas = make(map[QuotaEntity]map[string]float64, len(list))
+	e := edit{Image: im}
 	for i, c := range list {
 		if len(c.Quotas) == 0 || i > 0 && c.Entity.compare(list[i-1].Entity) <= 0 {
 			d.Fail("%v is out of order or has no quotas", c.Entity)
 		}
-		im.quotas[c.Entity] = c.Quotas
+		c.apply(&e)
 	}
 }

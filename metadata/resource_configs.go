@@ -3,7 +3,6 @@ package metadata
 import (
 	"cmp"
 	"maps"
-	"slices"
 )
 
 // A ConfigResource is what configs can be set on. Those of topics are kept with the topics, all
@@ -31,9 +30,7 @@ type ResourceConfigured struct {
 
 // resourceConfigs are never written to. Images share them, so that those who have resolved them need
 // not do it again.
-type resourceConfigs struct {
-	of map[ConfigResource]map[string]string
-}
+type resourceConfigs = tree[ConfigResource, map[string]string]
 
 // Configs returns what is set on a resource. The map must not be changed.
 func (im *Image) Configs(r ConfigResource) map[string]string {
@@ -43,22 +40,14 @@ func (im *Image) Configs(r ConfigResource) map[string]string {
 		}
 		return nil
 	}
-	if im.configs == nil {
-		return nil
-	}
-	return im.configs.of[r]
+	return im.configs.get(r)
 }
 
 func (d ResourceConfigured) apply(e *edit) {
-	var of map[ConfigResource]map[string]string
-	if e.configs != nil {
-		of = e.configs.of
-	}
-	of = cloneMap(of)
-	if of[d.Resource] = maps.Clone(d.Configs); len(d.Configs) == 0 {
-		delete(of, d.Resource)
-	}
-	if e.configs = (&resourceConfigs{of}); len(of) == 0 {
+	e.configs = e.configs.fork()
+	if len(d.Configs) > 0 {
+		e.configs.set(d.Resource, maps.Clone(d.Configs))
+	} else if e.configs.delete(d.Resource); e.configs.len() == 0 {
 		e.configs = nil
 	}
 }
@@ -101,10 +90,10 @@ func (im *Image) encodeConfigs(e *Encoder) {
 		}
 		return
 	}
-	e.Len(len(im.configs.of))
-	for _, r := range slices.SortedFunc(maps.Keys(im.configs.of), ConfigResource.compare) {
+	e.Len(im.configs.len())
+	for r, configs := range im.configs.all() {
 		e.ConfigResource(r)
-		e.StringMap(im.configs.of[r])
+		e.StringMap(configs)
 	}
 }
 
@@ -116,15 +105,14 @@ func (im *Image) decodeConfigs(d *Decoder) {
 	if len(list) == 0 && d.More() {
 		return
 	}
-	of := make(map[ConfigResource]map[string]string, len(list))
+	im.configs = im.configs.fork()
 	for i, c := range list {
 		if len(c.Configs) == 0 || i > 0 && c.Resource.compare(list[i-1].Resource) <= 0 {
 			d.Fail("%v is out of order or has no configs", c.Resource)
 		}
-		of[c.Resource] = c.Configs
+		im.configs.set(c.Resource, c.Configs)
 	}
-	if len(of) == 0 {
+	if len(list) == 0 {
 		d.Fail("a list of no configs")
 	}
-	im.configs = &resourceConfigs{of}
 }

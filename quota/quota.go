@@ -1,6 +1,8 @@
 package quota
 
 import (
+	"iter"
+	"slices"
 	"time"
 
 	"github.com/brokersim/brokersim/metadata"
@@ -35,12 +37,13 @@ type Settings interface {
 }
 
 // OfClient returns the quota with this key that counts for a client id, if there is one. The entity with
-// the more specific user wins, and then the one with the more specific client id.
+// the more specific user wins, and then the one with the more specific client id. As in Kafka, the default
+// client id does not cover an empty one.
 func OfClient(s Settings, key, client string) (Quota, bool) {
 	for _, user := range candidates(anonymous) {
 		for _, id := range candidates(client) {
 			rate, ok := s.Quota(metadata.QuotaEntity{User: user, ClientID: id}, key)
-			if !ok {
+			if !ok || client == "" && id.Kind != metadata.QuotaAbsent {
 				continue
 			}
 			q := Quota{client, Party{Key: key, Client: client}, Limit{rate, burst}}
@@ -56,15 +59,31 @@ func OfClient(s Settings, key, client string) (Quota, bool) {
 	return Quota{}, false
 }
 
-// OfAddress returns the quota of connections that counts for an IP address, if there is one.
+// spellings are Settings that know under which names an address has quotas, as *metadata.Image does.
+type spellings interface {
+	IPSpellings(ip string) iter.Seq[string]
+}
+
+// OfAddress returns the quota of connections that counts for an IP address, if there is one. If several spellings
+// of the address have one, the lowest rate counts.
 func OfAddress(s Settings, ip string) (Quota, bool) {
 	const key = metadata.ConnectionCreationRate
-	for _, name := range candidates(ip) {
-		if rate, ok := s.Quota(metadata.QuotaEntity{IP: name}, key); ok {
-			return Quota{ip, Party{Key: key, Client: ip}, Limit{rate, burst}}, true
+	names := slices.Values([]string{ip})
+	if s, ok := s.(spellings); ok {
+		names = s.IPSpellings(ip)
+	}
+	lowest, found := s.Quota(metadata.QuotaEntity{IP: metadata.QuotaName{Kind: metadata.QuotaDefault}}, key)
+	named := false
+	for name := range names {
+		rate, ok := s.Quota(metadata.QuotaEntity{IP: metadata.QuotaName{Kind: metadata.QuotaNamed, Name: name}}, key)
+		if ok && (!named || rate < lowest) {
+			lowest, found, named = rate, true, true
 		}
 	}
-	return Quota{}, false
+	if !found {
+		return Quota{}, false
+	}
+	return Quota{ip, Party{Key: key, Client: ip}, Limit{lowest, burst}}, true
 }
 
 // candidates returns what an entity may say of a name that it covers, the most specific first.

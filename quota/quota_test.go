@@ -29,6 +29,28 @@ func TestTheMostSpecificEntityCounts(t *testing.T) {
 	}
 }
 
+func TestEmptyClientID_MatchesNoClientIDEntity(t *testing.T) {
+	every := metadata.QuotaName{Kind: metadata.QuotaDefault}
+	s := settings{{ClientID: every}: 1, {User: every, ClientID: every}: 2, {User: candidates("ANONYMOUS")[0], ClientID: every}: 3}
+	_, ok := OfClient(s, metadata.ProducerByteRate, "")
+	require.False(t, ok)
+	s[metadata.QuotaEntity{User: every}] = 4
+	q, _ := OfClient(s, metadata.ProducerByteRate, "")
+	require.EqualValues(t, 4, q.Limit.Rate)
+}
+
+func TestOfAddress_TakesTheLowestRateOfAllSpellings(t *testing.T) {
+	var deltas []metadata.Delta
+	for name, rate := range map[metadata.QuotaName]float64{candidates("::1")[0]: 5, candidates("0::1")[0]: 3, candidates("0:0::1")[0]: 4, {Kind: metadata.QuotaDefault}: 1} {
+		deltas = append(deltas, metadata.QuotasChanged{Entity: metadata.QuotaEntity{IP: name}, Quotas: map[string]float64{metadata.ConnectionCreationRate: rate}})
+	}
+	im := metadata.NewImage("c").Apply(1, deltas)
+	for ip, want := range map[string]float64{"::1": 3, "::2": 1} {
+		q, _ := OfAddress(im, ip)
+		require.Equal(t, want, q.Limit.Rate, ip)
+	}
+}
+
 func TestExtremeRates(t *testing.T) {
 	for rate, want := range map[float64]time.Duration{0: maxDelay, math.SmallestNonzeroFloat64: maxDelay, 1: 90 * time.Second, math.MaxFloat64: 0} {
 		require.Equal(t, want, new(Bucket).Take(Limit{rate, burst}, 100, time.Unix(0, 0)), rate)
