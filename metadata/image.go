@@ -120,7 +120,7 @@ type Image struct {
 	nextProducerID int64
 	groups         btree.Map[string, *Group]
 	configs        *resourceConfigs // nil if there are none
-	quotas         *tree[QuotaEntity, map[string]float64]
+	quotas         *tree[QuotaEntity, quotaValues]
 	ipSpellings    *tree[ipSpelling, struct{}] // an index of the named ip entities in quotas
 }
 

@@ -48,20 +48,66 @@ type QuotasChanged struct {
 	Quotas map[string]float64
 }
 
+// quotaValues are the quotas of one entity. Every node keeps them for every entity, and a map would take ten times
+// the memory.
+type quotaValues []quotaValue
+
+type quotaValue struct {
+	key   string
+	value float64
+}
+
+func quotaValuesOf(quotas map[string]float64) quotaValues {
+	values := make(quotaValues, 0, len(quotas))
+	for _, key := range slices.Sorted(maps.Keys(quotas)) {
+		values = append(values, quotaValue{key, quotas[key]})
+	}
+	return values
+}
+
+// asMap returns nil if there are no values.
+func (values quotaValues) asMap() (quotas map[string]float64) {
+	if len(values) > 0 {
+		quotas = make(map[string]float64, len(values))
+	}
+	for _, v := range values {
+		quotas[v.key] = v.value
+	}
+	return quotas
+}
+
 // HasQuotas reports whether any entity has a quota.
 func (im *Image) HasQuotas() bool { return im.quotas.len() > 0 }
 
 // Quota returns one quota of exactly this entity, and whether it is set.
 func (im *Image) Quota(of QuotaEntity, key string) (float64, bool) {
-	value, ok := im.quotas.get(of)[key]
-	return value, ok
+	for _, v := range im.quotas.get(of) {
+		if v.key == key {
+			return v.value, true
+		}
+	}
+	return 0, false
 }
 
-// QuotasOf returns the quotas of exactly this entity, by key. The map must not be changed.
-func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return im.quotas.get(of) }
+// QuotasOf returns the quotas of exactly this entity, by key.
+func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return im.quotas.get(of).asMap() }
 
-// Quotas yields every entity that has quotas, sorted. The maps must not be changed.
-func (im *Image) Quotas() iter.Seq2[QuotaEntity, map[string]float64] { return im.quotas.all() }
+// Quotas yields every entity that has quotas, sorted by user, client id and ip. An absent part comes first, then the
+// default, then the names.
+func (im *Image) Quotas() iter.Seq2[QuotaEntity, map[string]float64] {
+	return im.QuotasFrom(QuotaEntity{})
+}
+
+// QuotasFrom is Quotas without the entities that come before first.
+func (im *Image) QuotasFrom(first QuotaEntity) iter.Seq2[QuotaEntity, map[string]float64] {
+	return func(yield func(QuotaEntity, map[string]float64) bool) {
+		for of, values := range im.quotas.from(first) {
+			if !yield(of, values.asMap()) {
+				return
+			}
+		}
+	}
+}
 
 func (d QuotasChanged) apply(e *edit) {
 	if !e.ownQuotas {
@@ -74,7 +120,7 @@ func (d QuotasChanged) apply(e *edit) {
 		e.ipSpellings.delete(spelling)
 		return
 	}
-	e.quotas.set(d.Entity, maps.Clone(d.Quotas))
+	e.quotas.set(d.Entity, quotaValuesOf(d.Quotas))
 	if isIP {
 		e.ipSpellings.set(spelling, struct{}{})
 	}
