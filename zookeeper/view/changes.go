@@ -37,7 +37,7 @@ func changesOf(before, after world, deltas []metadata.Delta) []znode.Change {
 		case metadata.TopicConfigured:
 			c.below("/config/topics/" + c.nameOf(d.ID))
 		case metadata.QuotasChanged:
-			c.below("/config/" + quotaPath(d.Entity)[0])
+			c.quota(d.Entity)
 		case metadata.GroupChanged:
 			c.below("/consumers/" + escape(d.ID))
 		default: // there are few brokers
@@ -55,6 +55,18 @@ func (c *comparison) nameOf(id metadata.UUID) string {
 func (c *comparison) topic(id metadata.UUID) {
 	c.below("/config/topics/" + c.nameOf(id))
 	c.below("/brokers/topics/" + c.nameOf(id))
+}
+
+// quota compares the path to one entity, and a subtree only if the subtree was created or deleted as a whole.
+func (c *comparison) quota(of metadata.QuotaEntity) {
+	path := "/config"
+	for _, name := range quotaPath(of) {
+		if path += "/" + name; c.before.find(path) == nil || c.after.find(path) == nil {
+			c.below(path)
+			return
+		}
+	}
+	c.changed(path)
 }
 
 // partition computes no data: a broker's death changes thousands of them at once.

@@ -54,28 +54,47 @@ func quotaEntity(path string) (of metadata.QuotaEntity, is bool) {
 
 // quotas returns one of the three folders. A znode is in it while a quota is set there, or below.
 func quotas(folder string) func(world) *node {
-	return func(w world) *node {
-		children := map[*node]map[string]*node{}
-		grow := func() *node {
-			below := map[string]*node{}
-			n := holding(below)
-			children[n] = below
-			return n
-		}
-		top := grow()
-		for of, values := range w.Image.Quotas() {
-			if n, names := top, quotaPath(of); names[0] == folder {
-				for _, name := range names[1:] {
-					if children[n][name] == nil {
-						children[n][name] = grow()
-					}
-					n = children[n][name]
-				}
-				n.data = func() []byte { return configs(asText(values)).bytes() }
+	return func(w world) *node { return quotaNode(w.Image, []string{folder}) }
+}
+
+// quotaNode returns the znode with these names from /config down, or nil. It reads only the entities that it needs.
+func quotaNode(im *metadata.Image, names []string) *node {
+	path, isFolder := "/config/"+strings.Join(names, "/"), len(names)%2 == 1
+	if isFolder {
+		path += "/" + everybody // the default entity sorts before all others of its folder
+	}
+	first, is := quotaEntity(path)
+	if !is {
+		return nil
+	}
+	// within yields the rest of the path of each entity that is at or below the znode.
+	within := func(yield func([]string) bool) {
+		for of := range im.QuotasFrom(first) {
+			if its := quotaPath(of); len(its) < len(names) || !slices.Equal(its[:len(names)], names) || !yield(its[len(names):]) {
+				return
 			}
 		}
-		return top
 	}
+	n := &node{
+		names: func() (children []string) {
+			for rest := range within {
+				children = append(children, rest[:min(1, len(rest))]...)
+			}
+			slices.Sort(children)
+			return slices.Compact(children)
+		},
+		child: func(name string) *node { return quotaNode(im, append(slices.Clip(names), name)) },
+	}
+	if values := im.QuotasOf(first); !isFolder && len(values) > 0 {
+		n.data = func() []byte { return configs(asText(values)).bytes() }
+	}
+	if len(names) == 1 {
+		return n
+	}
+	for range within {
+		return n
+	}
+	return nil
 }
 
 func asText(quotas map[string]float64) map[string]string {
