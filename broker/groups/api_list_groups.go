@@ -9,7 +9,6 @@ package groups
 // types, and a filter for them (KIP-848).
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,6 +27,7 @@ func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 	if !all {
 		resp.ErrorCode = wire.Code(metadata.ErrCoordinatorLoadInProgress)
 	}
+	wantedState, wantedType := filterOf(req.StatesFilter), filterOf(req.TypesFilter)
 	for _, s := range shards {
 		for _, id := range s.known(im) {
 			a := kmsg.NewListGroupsResponseGroup()
@@ -35,7 +35,7 @@ func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 			if f, err := consumergroup.FactsAt(im, id); err == nil && f != nil {
 				a.GroupState, a.ProtocolType = f.State.String(), f.ProtocolType
 			}
-			if wanted(req.StatesFilter, a.GroupState) && wanted(req.TypesFilter, a.GroupType) {
+			if wantedState(a.GroupState) && wantedType(a.GroupType) {
 				resp.Groups = append(resp.Groups, a)
 			}
 		}
@@ -43,7 +43,12 @@ func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 	return resp
 }
 
-// wanted reports whether a filter lets a name through. An empty filter lets every name through.
-func wanted(filter []string, name string) bool {
-	return len(filter) == 0 || slices.ContainsFunc(filter, func(s string) bool { return strings.EqualFold(strings.TrimSpace(s), name) })
+// filterOf returns a function that reports whether a name is in a filter, in any case. An empty filter lets every
+// name through. The filter is read once, however many groups there are.
+func filterOf(filter []string) (wanted func(name string) bool) {
+	names := map[string]bool{}
+	for _, name := range filter {
+		names[strings.ToLower(strings.TrimSpace(name))] = true
+	}
+	return func(name string) bool { return len(names) == 0 || names[strings.ToLower(name)] }
 }
