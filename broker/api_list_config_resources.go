@@ -23,14 +23,16 @@ func (b *Broker) listConfigResources(req *kmsg.ListConfigResourcesRequest) kmsg.
 		kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeBrokerLogger,
 		kmsg.ConfigResourceTypeClientMetrics, kmsg.ConfigResourceTypeGroupConfig,
 	}
+	wanted := map[kmsg.ConfigResourceType]bool{} // a request may repeat a type any number of times
 	for _, t := range req.ResourceTypes {
 		if !slices.Contains(known, kmsg.ConfigResourceType(t)) {
 			resp.ErrorCode = wire.Code(metadata.ErrUnsupportedVersion)
 			return resp
 		}
+		wanted[kmsg.ConfigResourceType(t)] = true
 	}
 	add := func(kind kmsg.ConfigResourceType, name string) {
-		if req.Version > 0 && (len(req.ResourceTypes) == 0 || slices.Contains(req.ResourceTypes, int8(kind))) {
+		if req.Version > 0 && (len(wanted) == 0 || wanted[kind]) {
 			resp.ConfigResources = append(resp.ConfigResources, kmsg.ListConfigResourcesResponseConfigResource{Name: name, Type: int8(kind)})
 		}
 	}
