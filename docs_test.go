@@ -107,15 +107,19 @@ func TestDocumentsQuoteCodeThatRuns(t *testing.T) {
 // unindented returns code without the tabs at the beginning of its lines.
 func unindented(code string) string { return regexp.MustCompile(`(?m)^\t+`).ReplaceAllString(code, "") }
 
-// docs/configs.md lists the configs of metadata/configs.go, with their types and defaults.
+// docs/configs.md lists the configs that have an effect, with their types and defaults.
 func TestDocumentedConfigs(t *testing.T) {
 	types := map[metadata.ConfigType]string{
 		metadata.BoolConfig: "boolean", metadata.StringConfig: "string", metadata.IntConfig: "int",
-		metadata.LongConfig: "long", metadata.DoubleConfig: "double", metadata.ListConfig: "list",
+		metadata.ShortConfig: "short", metadata.LongConfig: "long", metadata.DoubleConfig: "double", metadata.ListConfig: "list",
 	}
 	var inTopics, want, listed []string // inTopics: broker configs that are listed beside the topic's
 	for _, d := range metadata.ConfigDefs() {
 		switch {
+		case d.NoEffect:
+			if d.Scope == metadata.TopicScope || d.Instead != "" {
+				require.Contains(t, document(t, "docs/configs.md"), "`"+d.Name+"`")
+			}
 		case d.Scope == metadata.TopicScope:
 			require.Equal(t, d.KafkaDefault, d.Default, "%s: the page says that the defaults of topics are Kafka's", d.Name)
 			inTopics = append(inTopics, d.Broker)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -81,6 +82,7 @@ func Topic(name string, partitions, rf int, cfg ...string) Option {
 
 // BrokerConfig sets broker configs under Kafka's names, as in
 // "replica.lag.time.max.ms=500". If a config is given twice, the later value wins.
+// Every config of Kafka 4 is accepted. One that has no effect here causes an [event.ConfigIgnored].
 func BrokerConfig(kv ...string) Option {
 	return option(func(c *config) { c.given = append(c.given, kv...) })
 }
@@ -308,6 +310,12 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 		}
 	}
 	return kv, errs
+}
+
+// ignoredConfigs returns an event for each broker config of the options that has no effect.
+func (c *config) ignoredConfigs() []Event {
+	given, _ := pairs(c.given) // resolve has checked them
+	return event.IgnoredConfigs(metadata.AllBrokers, given)
 }
 
 // pairs splits texts of the form key=value.

@@ -40,6 +40,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	for _, f := range c.cfg.beside {
 		c.company.Go(func() { f(beside, c) })
 	}
+	c.events.Emit(c.cfg.ignoredConfigs()...)
 	patience := c.patience()
 	for _, t := range c.cfg.topics {
 		patience += t.making()

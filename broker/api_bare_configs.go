@@ -1,7 +1,7 @@
 package broker
 
 // Kafka also has configs for a broker's loggers, for groups of the newer protocols, and for subscriptions to
-// clients' metrics. None of them would have an effect here, so these resources are bare: they can be
+// clients' metrics. brokersim has none of these features, so these resources are bare: they can be
 // described and cleared, and any config that is to be set is refused by name.
 
 import (

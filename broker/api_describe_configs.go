@@ -4,13 +4,14 @@ package broker
 // value comes from, and what it means. Only package metadata knows which configs there are.
 //
 // Left out: the configs of other brokers, which have to be asked themselves. Loggers, client metrics
-// and groups have none (api_bare_configs.go). No config is sensitive.
+// and groups have none (api_bare_configs.go). Passwords are described without their values.
 //
 // Versions: 1 sources and synonyms; 3 types and documentation; 4 flexible.
 
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -58,7 +59,7 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 		if err := b.checkOwnName(name); err != nil {
 			return nil, err
 		}
-		return append(b.describeRack(), b.cfg.config().DescribeBroker()...), nil
+		return b.withIdentity(b.cfg.config().DescribeBroker()), nil
 	default:
 		if whyBare[kind] != "" {
 			return nil, b.checkBare(kind, name)
@@ -67,29 +68,36 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 	}
 }
 
-// describeRack returns broker.rack if this broker has a rack. It is given by an option, but tools look for
-// it among the configs.
-func (b *Broker) describeRack() []metadata.ConfigEntry {
-	if b.cfg.Rack == "" {
-		return nil
+// withIdentity puts this broker's id and rack into its configs. Options set them, but tools look for them
+// among the configs.
+func (b *Broker) withIdentity(entries []metadata.ConfigEntry) []metadata.ConfigEntry {
+	id := strconv.Itoa(int(b.cfg.ID))
+	identity := map[string]string{"broker.id": id, "node.id": id, "broker.rack": b.cfg.Rack}
+	for i := range entries {
+		if e := &entries[i]; identity[e.Name] != "" {
+			e.Value, e.Null, e.Source = identity[e.Name], false, metadata.StaticSource
+			e.Synonyms = []metadata.ConfigSynonym{{Name: e.Name, Value: e.Value, Source: e.Source}}
+		}
 	}
-	rack := metadata.ConfigSynonym{Name: "broker.rack", Value: b.cfg.Rack, Source: metadata.StaticSource}
-	return []metadata.ConfigEntry{{
-		Name: rack.Name, Value: rack.Value, Source: rack.Source, Synonyms: []metadata.ConfigSynonym{rack},
-		Type: metadata.StringConfig, ReadOnly: true, Doc: "The rack that this broker stands in.",
-	}}
+	return entries
 }
 
 func describeConfig(e metadata.ConfigEntry, req *kmsg.DescribeConfigsRequest) kmsg.DescribeConfigsResponseResourceConfig {
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.Value, c.ReadOnly = e.Name, &e.Value, e.ReadOnly
+	text := func(value *string) *string {
+		if e.Null {
+			return nil
+		}
+		return value
+	}
+	c.Name, c.Value, c.ReadOnly, c.IsSensitive = e.Name, text(&e.Value), e.ReadOnly, e.Sensitive
 	c.IsDefault, c.Source = e.Source == metadata.DefaultSource, kmsg.ConfigSource(e.Source)
 	c.ConfigType = kmsg.ConfigType(e.Type)
 	c.ConfigSynonyms = []kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{}
 	if req.IncludeSynonyms {
 		for _, s := range e.Synonyms {
 			c.ConfigSynonyms = append(c.ConfigSynonyms, kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{
-				Name: s.Name, Value: &s.Value, Source: kmsg.ConfigSource(s.Source),
+				Name: s.Name, Value: text(&s.Value), Source: kmsg.ConfigSource(s.Source),
 			})
 		}
 	}

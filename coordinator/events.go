@@ -7,7 +7,7 @@ import (
 )
 
 // eventsOf returns the events of a committed command, in the order of cause and effect: configs, the
-// broker, reassignments, the leaders, the in-sync replicas, the topics.
+// broker, reassignments, the leaders, the in-sync replicas, the topics, the configs without an effect.
 func eventsOf(before *metadata.Image, r state.Result) []event.Event {
 	if len(r.Deltas) == 0 {
 		return nil
@@ -41,7 +41,8 @@ func eventsOf(before *metadata.Image, r state.Result) []event.Event {
 		}
 		events = append(events, isrEvents(c, why)...)
 	}
-	return append(events, topicEvents(before, r)...)
+	events = append(events, topicEvents(before, r)...)
+	return append(events, ignoredConfigEvents(before, r.Deltas)...)
 }
 
 func brokerEvent(c state.BrokerChange, clean bool) event.Event {

@@ -46,6 +46,32 @@ func configEvents(before *metadata.Image, deltas []metadata.Delta) (events []eve
 	return events
 }
 
+// ignoredConfigEvents reports the configs without an effect that deltas set.
+func ignoredConfigEvents(before *metadata.Image, deltas []metadata.Delta) (events []event.Event) {
+	topic := func(name string) metadata.ConfigResource {
+		return metadata.ConfigResource{Type: metadata.TopicScope, Name: name}
+	}
+	for _, d := range deltas {
+		switch d := d.(type) {
+		case metadata.TopicCreated:
+			events = append(events, event.IgnoredConfigs(topic(d.Topic.Name), d.Topic.Configs)...)
+		case metadata.TopicConfigured:
+			events = append(events, event.IgnoredConfigs(topic(before.TopicByID(d.ID).Name), d.Configs)...)
+		case metadata.ResourceConfigured:
+			events = append(events, event.IgnoredConfigs(d.Resource, d.Configs)...)
+		}
+	}
+	return events
+}
+
+// shownValue returns a value for an event. Events are printed and saved, so they hold no password.
+func shownValue(name, value string) string {
+	if def, _ := metadata.LookupConfig(metadata.BrokerScope, name); def.Type == metadata.PasswordConfig {
+		return "[hidden]"
+	}
+	return value
+}
+
 func differences(of, topic string, was, now map[string]string) (events []event.Event) {
 	add := func(data map[string]any) {
 		events = append(events, event.Event{Kind: event.ConfigChanged, Topic: topic, Part: -1, Data: data})
@@ -57,7 +83,7 @@ func differences(of, topic string, was, now map[string]string) (events []event.E
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if old, had := was[name]; !had || old != now[name] {
-			add(map[string]any{"of": of, "name": name, "value": now[name]})
+			add(map[string]any{"of": of, "name": name, "value": shownValue(name, now[name])})
 		}
 	}
 	return events

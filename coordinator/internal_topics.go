@@ -70,7 +70,10 @@ func transactionsConfigs(c *metadata.BrokerConfig, replicas int, chosen map[stri
 // topic like any other, except that nobody could write to it. Left as it is, it would forget ids by age.
 func (n *Node) adoptTransactionsTopic(turn context.Context) error {
 	t := n.Image().TopicByName(metadata.TransactionsTopic)
-	if t == nil || t.Configs["cleanup.policy"] != "" {
+	if t == nil {
+		return nil
+	}
+	if _, adopted := t.Configs["cleanup.policy"]; adopted {
 		return nil
 	}
 	change := metadata.ResourceChange{ConfigResource: metadata.ConfigResource{Type: metadata.TopicScope, Name: t.Name}}

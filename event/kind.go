@@ -54,6 +54,7 @@ const (
 	ReassignmentCancelled Kind = "reassignment.cancelled" // "from" (the replicas that it keeps), "to"
 	ReplicaRemoved        Kind = "replica.removed"        // the Node has deleted its log of a partition that has moved away
 	ConfigChanged         Kind = "config.changed"         // "of" (a topic, brokers or a quota's entity, in words), "name", "value" (missing if it is deleted)
+	ConfigIgnored         Kind = "config.ignored"         // "of", "name", "instead" (what does its job, if anything); the config has no effect; once for each name
 	ClientThrottled       Kind = "client.throttled"       // "client", "quota" (its key), "delay" (time.Duration)
 )
 

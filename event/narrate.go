@@ -86,6 +86,7 @@ var words = map[Kind]func(Event) string{
 	ReassignmentCancelled: reassignment("stays on [%s], its move to [%s] is cancelled"),
 	ReplicaRemoved:        replicaRemoved,
 	ConfigChanged:         configChanged,
+	ConfigIgnored:         configIgnored,
 	ClientThrottled:       clientThrottled,
 
 	GroupRebalancing:  groupRebalancing,

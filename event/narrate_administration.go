@@ -18,6 +18,14 @@ func configChanged(e Event) string {
 	return fmt.Sprintf("%v: %v is not set any more", e.get("of"), e.get("name"))
 }
 
+func configIgnored(e Event) string {
+	line := fmt.Sprintf("%v: %v has no effect here", e.get("of"), e.get("name"))
+	if instead, ok := e.Data["instead"]; ok {
+		line += fmt.Sprintf("; use %v", instead)
+	}
+	return line
+}
+
 func clientThrottled(e Event) string {
 	return fmt.Sprintf("client %v is over its %v: %s has it wait for %v", e.get("client"), e.get("quota"), e.who(), e.get("delay"))
 }

@@ -107,6 +107,8 @@ func story() []Event {
 		{Kind: ZooKeeperSessionExpired, Data: data{"session": int64(26), "timeout": 4 * time.Second, "ephemerals": 2}},
 		{Kind: UnderMinISR, Node: "broker-1", Topic: "orders", Data: data{"isr": []int32{1}, "min": 2}},
 		{Kind: ClientKilled, Node: ClientNode("ann")},
+		{Kind: ConfigIgnored, Part: -1, Data: data{"of": "broker 1", "name": "num.io.threads"}},
+		{Kind: ConfigIgnored, Part: -1, Data: data{"of": "all brokers", "name": "log.dirs", "instead": "--data-dir (DataDir in Go)"}},
 	}
 	for i := range events {
 		events[i].Seq = uint64(i + 1)

@@ -72,6 +72,7 @@ var rules = map[Kind]func(Event) string{
 	ReassignmentCancelled: always("No old replica had left yet, so there is nothing to copy back."),
 	ReplicaRemoved:        always("The partition has moved to other brokers. If it comes back, it is copied from its start."),
 	ConfigChanged:         always("It is an entry of the metadata log. Each broker goes by it as soon as it has read that far, without a restart."),
+	ConfigIgnored:         always("Kafka has this config, so it is stored and described. brokersim behaves the same with any value of it."),
 	ClientThrottled:       always("Nothing is lost. The client has to wait until its average is within the quota again."),
 
 	GroupRebalancing:    always("The partitions are shared out anew. Each member hears of it with its next heartbeat, and joins again."),

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,19 +34,29 @@ type ResourceChange struct {
 }
 
 // maxConfigValue is the length of the longest value that a config can be given at run time, in bytes. No
-// config needs a tenth of it, except for lists of replicas, which have Kafka's limit.
+// config needs a tenth of it, except for lists of replicas and some configs without an effect, such as
+// certificates. Those have Kafka's limit.
 const (
 	maxConfigValue     = 1000
 	maxLongConfigValue = 1<<15 - 1
 )
 
+// maxBrokerConfigBytes limits the names and values that are set at run time on one broker, or for all
+// brokers. Without it, prefixed configs could grow the metadata without a limit.
+const maxBrokerConfigBytes = 256 << 10
+
 // Alter returns what is set on the resource after all changes, or an error and none of them. was is
 // not changed. As in Kafka, the result is checked as a whole: a wrong value that was there before is
 // refused, too.
 func (r ResourceChange) Alter(was map[string]string) (map[string]string, error) {
+	return LatestConfigs.Alter(r, was)
+}
+
+// Alter is [ResourceChange.Alter] by the rules of this edition.
+func (e ConfigEdition) Alter(r ResourceChange, was map[string]string) (map[string]string, error) {
 	configs := cloneMap(was)
 	for _, c := range r.Changes {
-		if err := r.change(configs, c); err != nil {
+		if err := r.change(e, configs, c); err != nil {
 			return nil, err
 		}
 	}
@@ -53,12 +64,19 @@ func (r ResourceChange) Alter(was map[string]string) (map[string]string, error) 
 		return nil, errMinISR
 	}
 	if r.Type == TopicScope {
-		return configs, ValidateTopicConfigs(configs)
+		return configs, cmp.Or(ValidateTopicConfigs(configs), e.Check(r.Type, configs))
+	}
+	size := 0
+	for name, value := range configs {
+		size += len(name) + len(value)
+	}
+	if size > maxBrokerConfigBytes {
+		return nil, fmt.Errorf("%w: the broker's configs would have %d bytes, %d are allowed: delete some first", ErrInvalidConfig, size, maxBrokerConfigBytes)
 	}
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
-		switch def := configIndex[BrokerScope][name]; {
+		switch def := e.lookup(BrokerScope, name); {
 		case def == nil:
-			return nil, ValidateBrokerConfig(name, configs[name])
+			return nil, unknownConfig(BrokerScope, name)
 		case !def.Dynamic:
 			return nil, fmt.Errorf("%w: %s cannot change at run time", ErrInvalidRequest, name)
 		}
@@ -66,7 +84,7 @@ func (r ResourceChange) Alter(was map[string]string) (map[string]string, error) 
 	if _, err := NewBrokerConfig(configs); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidRequest, err) // Kafka's code for a broker's values
 	}
-	return configs, nil
+	return configs, e.Check(r.Type, configs)
 }
 
 const minISR = "min.insync.replicas"
@@ -75,8 +93,8 @@ var errMinISR = fmt.Errorf("%w: %s can be set for all brokers or on topics, and 
 
 // change makes one change. With min.insync.replicas the ELR must stay what it says: replicas that have
 // everything committed. So the config is the same on all brokers, and has a value once it was given one.
-func (r ConfigResource) change(configs map[string]string, c ConfigChange) error {
-	def, limit := configIndex[r.Type][c.Name], maxConfigValue
+func (r ConfigResource) change(e ConfigEdition, configs map[string]string, c ConfigChange) error {
+	def, limit := e.lookup(r.Type, c.Name), maxConfigValue
 	if def != nil && def.long && c.Op != DeleteConfig {
 		limit = maxLongConfigValue
 	}
@@ -100,7 +118,7 @@ func (r ConfigResource) change(configs map[string]string, c ConfigChange) error 
 		if def.Type != ListConfig {
 			return fmt.Errorf("%w: %s is no list", ErrInvalidConfig, c.Name)
 		}
-		configs[c.Name] = def.edit(configs, c)
+		configs[c.Name] = def.edit(e, configs, c)
 		if n := len(configs[c.Name]); def.long && n > limit {
 			return fmt.Errorf("%w: %s would have %d bytes, %d are allowed", ErrInvalidConfig, c.Name, n, limit)
 		}
@@ -111,21 +129,25 @@ func (r ConfigResource) change(configs map[string]string, c ConfigChange) error 
 }
 
 // edit adds to a list or removes from it. A list that is not set begins as its default.
-func (d *ConfigDef) edit(configs map[string]string, c ConfigChange) string {
+func (d *ConfigDef) edit(e ConfigEdition, configs map[string]string, c ConfigChange) string {
 	value, ok := configs[c.Name]
 	if !ok {
 		value = d.Default
 	}
-	var list []string
-	if value != "" {
-		list = strings.Split(value, ",")
+	list, items := splitList(value), splitList(c.Value)
+	if e < kafka4Edition { // spaces were part of an item
+		if list, items = strings.Split(value, ","), strings.Split(c.Value, ","); value == "" {
+			list = nil
+		}
 	}
-	for item := range strings.SplitSeq(c.Value, ",") {
+	for _, item := range items {
 		switch i := slices.Index(list, item); {
 		case c.Op == AppendConfig && i < 0:
 			list = append(list, item)
-		case c.Op == SubtractConfig && i >= 0:
+		case c.Op == SubtractConfig && i >= 0 && e < kafka4Edition: // only the first of repeated items was removed
 			list = slices.Delete(list, i, i+1)
+		case c.Op == SubtractConfig:
+			list = slices.DeleteFunc(list, func(other string) bool { return other == item })
 		}
 	}
 	return strings.Join(list, ",")

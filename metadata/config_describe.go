@@ -8,17 +8,22 @@ import (
 // DescribeTopic returns every config of a topic, sorted by name, with all the places that give it a
 // value: the topic, the broker, the default.
 func (c *BrokerConfig) DescribeTopic(overrides map[string]string) []ConfigEntry {
-	var entries []ConfigEntry
-	for _, def := range ConfigDefs() {
+	entries := make([]ConfigEntry, 0, len(configIndex[TopicScope]))
+	for i := range allConfigDefs {
+		def := &allConfigDefs[i]
 		if def.Scope != TopicScope {
+			break
+		}
+		value, set := overrides[def.Name]
+		if def.Internal && !set {
 			continue
 		}
 		var synonyms []ConfigSynonym
-		if def.Broker != "" {
-			synonyms = c.synonyms(configIndex[BrokerScope][def.Broker])
+		if set {
+			synonyms = append(synonyms, def.synonym(value, TopicSource))
 		}
-		if value, ok := overrides[def.Name]; ok {
-			synonyms = append([]ConfigSynonym{{def.Name, value, TopicSource}}, synonyms...)
+		if def.Broker != "" {
+			synonyms = append(synonyms, c.synonyms(configIndex[BrokerScope][def.Broker])...)
 		}
 		entries = append(entries, def.entry(synonyms))
 	}
@@ -27,10 +32,18 @@ func (c *BrokerConfig) DescribeTopic(overrides map[string]string) []ConfigEntry 
 
 // DescribeBroker returns every config of the broker, sorted by name.
 func (c *BrokerConfig) DescribeBroker() []ConfigEntry {
+	names := slices.Collect(maps.Keys(c.given))
+	names = slices.AppendSeq(slices.AppendSeq(names, maps.Keys(c.onAll)), maps.Keys(c.onBroker))
+	for name, def := range configIndex[BrokerScope] {
+		if !def.Internal {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
 	var entries []ConfigEntry
-	for _, def := range ConfigDefs() {
-		if def.Scope == BrokerScope {
-			entries = append(entries, def.entry(c.synonyms(&def)))
+	for _, name := range slices.Compact(names) {
+		if def := lookup(BrokerScope, name); def != nil {
+			entries = append(entries, def.entry(c.synonyms(def)))
 		}
 	}
 	return entries
@@ -40,8 +53,8 @@ func (c *BrokerConfig) DescribeBroker() []ConfigEntry {
 func (im *Image) DescribeAllBrokers() []ConfigEntry {
 	var entries []ConfigEntry
 	for _, name := range slices.Sorted(maps.Keys(im.Configs(AllBrokers))) {
-		if def := configIndex[BrokerScope][name]; def != nil {
-			entries = append(entries, def.entry([]ConfigSynonym{{name, im.Configs(AllBrokers)[name], AllBrokersSource}}))
+		if def := lookup(BrokerScope, name); def != nil {
+			entries = append(entries, def.entry([]ConfigSynonym{def.synonym(im.Configs(AllBrokers)[name], AllBrokersSource)}))
 		}
 	}
 	return entries
@@ -50,15 +63,33 @@ func (im *Image) DescribeAllBrokers() []ConfigEntry {
 // synonyms lists the places that give a broker's config a value; the first one takes precedence.
 func (c *BrokerConfig) synonyms(def *ConfigDef) (places []ConfigSynonym) {
 	if value, ok := c.onBroker[def.Name]; ok {
-		places = append(places, ConfigSynonym{def.Name, value, BrokerSource})
+		places = append(places, def.synonym(value, BrokerSource))
 	}
 	if value, ok := c.onAll[def.Name]; ok {
-		places = append(places, ConfigSynonym{def.Name, value, AllBrokersSource})
+		places = append(places, def.synonym(value, AllBrokersSource))
 	}
 	if c.given[def.Name] {
-		return append(places, ConfigSynonym{def.Name, c.values[def.Name], StaticSource}, ConfigSynonym{def.Name, def.Default, DefaultSource})
+		places = append(places, def.synonym(c.values[def.Name], StaticSource))
 	}
-	return append(places, ConfigSynonym{def.Name, c.values[def.Name], DefaultSource})
+	for _, f := range fallbacks {
+		if f.target == def.Name && c.given[f.name] {
+			places = append(places, configIndex[BrokerScope][f.name].synonym(c.values[f.name], StaticSource))
+		}
+	}
+	switch {
+	case def.timing && !c.given[def.Name]: // Scaled and fitTimings change these defaults
+		places = append(places, ConfigSynonym{def.Name, c.values[def.Name], DefaultSource})
+	case !def.null:
+		places = append(places, ConfigSynonym{def.Name, def.Default, DefaultSource})
+	}
+	return places
+}
+
+func (d *ConfigDef) synonym(value string, source ConfigSource) ConfigSynonym {
+	if d.Type == PasswordConfig {
+		value = ""
+	}
+	return ConfigSynonym{d.Name, d.format(value), source}
 }
 
 func (d *ConfigDef) entry(synonyms []ConfigSynonym) ConfigEntry {
@@ -66,8 +97,14 @@ func (d *ConfigDef) entry(synonyms []ConfigSynonym) ConfigEntry {
 	if len(synonyms) > 0 {
 		first = synonyms[0]
 	}
+	for _, f := range fallbacks {
+		if f.name == first.Name && f.name != d.Name {
+			first.Value = f.convert(first.Value)
+		}
+	}
+	secret := d.Type == PasswordConfig
 	return ConfigEntry{
-		Name: d.Name, Type: d.Type, ReadOnly: !d.Dynamic, Doc: d.Doc,
+		Name: d.Name, Type: d.Type, ReadOnly: !d.Dynamic, Doc: d.Doc, Sensitive: secret, Null: secret || d.null && len(synonyms) == 0,
 		Value: first.Value, Source: first.Source, Synonyms: synonyms,
 	}
 }

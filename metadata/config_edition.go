@@ -4,28 +4,65 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 )
 
-// A ConfigEdition says which configs exist. A command that sets configs names its edition: Raft's log
-// holds refused requests, too, and a config that was unknown when they came must be unknown whenever
-// they are decided again. So a config that can be set at run time is added in an edition of its own.
+// A ConfigEdition says which configs exist and which values they accept. A command that sets configs names
+// its edition: Raft's log holds rejected requests, too, and every replay must reject them again. So a config
+// that can be set at run time, or a further value for one, is added in an edition of its own.
 type ConfigEdition byte
 
 const (
 	throttlesEdition ConfigEdition = 1
+	// kafka4Edition has every config of Kafka 4.0 to 4.4, and ignores spaces when it edits a list.
+	kafka4Edition ConfigEdition = 2
 
 	// LatestConfigs is the edition that has every config.
-	LatestConfigs = throttlesEdition
+	LatestConfigs = kafka4Edition
 )
 
-// Check returns ErrInvalidConfig if one of the configs belongs to a later edition.
+// Check returns ErrInvalidConfig if one of the configs, or its value, belongs to a later edition.
 func (e ConfigEdition) Check(scope ConfigScope, configs map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
-		if def := configIndex[scope][name]; def != nil && def.edition > e {
+		switch def := lookup(scope, name); {
+		case def == nil:
+		case def.edition > e:
 			return fmt.Errorf("%w: %q is not known", ErrInvalidConfig, name)
+		case e < kafka4Edition && def.formerly != nil && !def.formerly(configs[name]):
+			return fmt.Errorf("%w: %s=%q is not accepted", ErrInvalidConfig, name, configs[name])
 		}
 	}
 	return nil
+}
+
+// lookup returns the definition of a config, or nil if the edition does not have it.
+func (e ConfigEdition) lookup(scope ConfigScope, name string) *ConfigDef {
+	if def := lookup(scope, name); def != nil && def.edition <= e {
+		return def
+	}
+	return nil
+}
+
+// widened marks a config of which the editions before kafka4Edition accepted fewer values.
+func widened(formerly func(value string) bool, defs []ConfigDef) []ConfigDef {
+	for i := range defs {
+		defs[i].formerly = formerly
+	}
+	return defs
+}
+
+func atLeast(lo int64) func(string) bool {
+	return func(value string) bool {
+		n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+		return err == nil && n >= lo
+	}
+}
+
+// namesPoliciesOnce reports whether a cleanup.policy is not empty and repeats nothing.
+func namesPoliciesOnce(value string) bool {
+	items := splitList(value)
+	return len(items) == 1 || len(items) == 2 && items[0] != items[1]
 }
 
 // adds marks a config that earlier editions do not have.

@@ -51,12 +51,13 @@ var cleanupPolicies = kind[CleanupPolicy]{
 	typ: ListConfig, accepts: "delete or compact or compact,delete",
 	parse: func(s string) (CleanupPolicy, bool) {
 		var seen []string
-		for part := range strings.SplitSeq(s, ",") {
-			part = strings.TrimSpace(part)
-			if part != "delete" && part != "compact" || slices.Contains(seen, part) {
+		for _, part := range splitList(s) {
+			if part != "delete" && part != "compact" {
 				return "", false
 			}
-			seen = append(seen, part)
+			if !slices.Contains(seen, part) {
+				seen = append(seen, part)
+			}
 		}
 		return CleanupPolicy(strings.Join(seen, ",")), true
 	},
@@ -91,6 +92,16 @@ var partitionCounts = kind[int]{
 // millis parses a number of milliseconds that is at least lo.
 func millis(typ ConfigType, lo int64) kind[time.Duration] { return span(typ, time.Millisecond, lo) }
 
+// pauses parses the milliseconds between two attempts. Kafka accepts 0, which counts as 1 here: a loop
+// that never waits would stop virtual time.
+func pauses(typ ConfigType) kind[time.Duration] {
+	k := millis(typ, 0)
+	return kind[time.Duration]{typ: typ, accepts: k.accepts, parse: func(s string) (time.Duration, bool) {
+		d, ok := k.parse(s)
+		return max(d, time.Millisecond), ok
+	}}
+}
+
 // span parses a number of units that is at least lo. A time that is too long for a Duration becomes
 // the longest one; a negative number, where lo allows it, means no limit.
 func span(typ ConfigType, unit time.Duration, lo int64) kind[time.Duration] {
@@ -106,13 +117,17 @@ func span(typ ConfigType, unit time.Duration, lo int64) kind[time.Duration] {
 		if n > math.MaxInt64/int64(unit) {
 			return math.MaxInt64, true
 		}
-		return time.Duration(n) * unit, true
+		return time.Duration(max(n, -1)) * unit, true
 	}}
 }
 
 // ratio parses numbers from lo to hi.
 func ratio(lo, hi float64) kind[float64] {
-	return kind[float64]{typ: DoubleConfig, accepts: fmt.Sprintf("a number from %g to %g", lo, hi), parse: func(s string) (float64, bool) {
+	accepts := fmt.Sprintf("a number from %g to %g", lo, hi)
+	if math.IsInf(lo, 0) && math.IsInf(hi, 0) {
+		accepts = "any number"
+	}
+	return kind[float64]{typ: DoubleConfig, accepts: accepts, parse: func(s string) (float64, bool) {
 		f, err := strconv.ParseFloat(s, 64)
 		return f, err == nil && lo <= f && f <= hi
 	}}

@@ -10,27 +10,42 @@ import (
 	"strings"
 )
 
-// ConfigDefs returns every config that is accepted, those of topics first, each
-// scope sorted by name.
-func ConfigDefs() []ConfigDef {
-	defs := slices.Clone(configDefs)
-	slices.SortFunc(defs, func(a, b ConfigDef) int {
-		if a.Scope != b.Scope {
-			return int(a.Scope) - int(b.Scope)
-		}
-		return cmp.Compare(a.Name, b.Name)
-	})
-	return defs
-}
+// ConfigDefs returns every config that is accepted, with or without an effect, those of topics first,
+// each scope sorted by name. It leaves out the prefixed configs of listeners and plugins.
+func ConfigDefs() []ConfigDef { return slices.Clone(allConfigDefs) }
+
+// allConfigDefs is configDefs together with the rest of Kafka's configs, in the order of ConfigDefs.
+var allConfigDefs = func() []ConfigDef {
+	order := func(a, b ConfigDef) int { return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Name, b.Name)) }
+	defs := slices.Concat(configDefs, kafkaConfigs())
+	slices.SortStableFunc(defs, order)
+	return slices.CompactFunc(defs, func(a, b ConfigDef) bool { return order(a, b) == 0 })
+}()
 
 // configIndex maps a config's name to its definition, for each scope.
 var configIndex = func() map[ConfigScope]map[string]*ConfigDef {
 	index := map[ConfigScope]map[string]*ConfigDef{TopicScope: {}, BrokerScope: {}}
-	for i := range configDefs {
-		index[configDefs[i].Scope][configDefs[i].Name] = &configDefs[i]
+	for i := range allConfigDefs {
+		index[allConfigDefs[i].Scope][allConfigDefs[i].Name] = &allConfigDefs[i]
 	}
 	return index
 }()
+
+// LookupConfig returns the definition of a config, also of a prefixed one, and whether there is one.
+func LookupConfig(scope ConfigScope, name string) (ConfigDef, bool) {
+	if def := lookup(scope, name); def != nil {
+		return *def, true
+	}
+	return ConfigDef{}, false
+}
+
+func lookup(scope ConfigScope, name string) *ConfigDef {
+	def := configIndex[scope][name]
+	if def == nil && scope == BrokerScope {
+		return prefixedConfig(name)
+	}
+	return def
+}
 
 // ValidateTopicConfig returns ErrInvalidConfig, with what is accepted, unless name is a topic
 // config and value is valid for it.
@@ -43,7 +58,7 @@ func ValidateTopicConfig(name, value string) error {
 	if !def.setTopic(&c, value) {
 		return def.refuse(value)
 	}
-	return nil
+	return def.checkFeature(value)
 }
 
 // ValidateTopicConfigs checks the configs that are to be set on one topic, each by itself and all
@@ -81,14 +96,14 @@ func ValidateBrokerConfig(name, value string) error {
 
 // set parses value into the field that the config sets.
 func (c *BrokerConfig) set(name, value string) error {
-	def := configIndex[BrokerScope][name]
+	def := lookup(BrokerScope, name)
 	if def == nil {
 		return unknownConfig(BrokerScope, name)
 	}
 	if !def.setBroker(c, value) {
 		return def.refuse(value)
 	}
-	return nil
+	return def.checkFeature(value)
 }
 
 func (d *ConfigDef) refuse(value string) error {
@@ -122,10 +137,28 @@ func NewBrokerConfig(kv map[string]string) (*BrokerConfig, error) {
 			return nil, err
 		}
 	}
+	if err := c.applyFallbacks(); err != nil {
+		return nil, err
+	}
+	c.fitTimings()
 	if err := c.check(); err != nil {
 		return nil, err
 	}
 	return c, nil
+}
+
+// fitTimings gives a timeout Kafka's default if the shorter default here is too short for an interval that
+// is given. Otherwise a setting that works in Kafka, such as a heartbeat every 2 s, would be rejected.
+func (c *BrokerConfig) fitTimings() {
+	for name, tooShort := range map[string]bool{
+		"broker.session.timeout.ms": c.SessionTimeout <= c.HeartbeatInterval,
+		"replica.lag.time.max.ms":   c.ReplicaLagTimeMax < c.ReplicaFetchWaitMax,
+	} {
+		if def := configIndex[BrokerScope][name]; tooShort && !c.given[name] {
+			c.values[name] = def.KafkaDefault
+			def.setBroker(c, def.KafkaDefault)
+		}
+	}
 }
 
 // check returns an error if settings contradict each other.

@@ -7,12 +7,15 @@ type ConfigType int8
 
 // The types of configs that exist here.
 const (
-	BoolConfig   ConfigType = 1
-	StringConfig ConfigType = 2
-	IntConfig    ConfigType = 3
-	LongConfig   ConfigType = 5
-	DoubleConfig ConfigType = 6
-	ListConfig   ConfigType = 7
+	BoolConfig     ConfigType = 1
+	StringConfig   ConfigType = 2
+	IntConfig      ConfigType = 3
+	ShortConfig    ConfigType = 4
+	LongConfig     ConfigType = 5
+	DoubleConfig   ConfigType = 6
+	ListConfig     ConfigType = 7
+	ClassConfig    ConfigType = 8
+	PasswordConfig ConfigType = 9
 )
 
 // A ConfigScope says whether a config belongs to topics or to brokers.
@@ -36,10 +39,11 @@ const (
 	DefaultSource    ConfigSource = 5 // nobody set it
 )
 
-// A CleanupPolicy is the value of cleanup.policy: "delete", "compact" or "compact,delete".
+// A CleanupPolicy is the value of cleanup.policy: "delete", "compact", both with a comma between them, or
+// "" to keep every record.
 type CleanupPolicy string
 
-// TopicConfig holds every config of a topic, resolved and typed. A negative
+// TopicConfig holds the configs of a topic that have an effect, resolved and typed. A negative
 // retention means no limit.
 type TopicConfig struct {
 	CleanupPolicy          CleanupPolicy
@@ -66,8 +70,8 @@ type TopicConfig struct {
 	FollowerThrottled      ThrottledReplicas
 }
 
-// BrokerConfig holds every config of a broker, resolved and typed. It must not be changed:
-// everything that a cluster runs shares it.
+// BrokerConfig holds the configs of a broker that have an effect, resolved and typed. It must not be
+// changed: everything that a cluster runs shares it.
 type BrokerConfig struct {
 	TopicDefaults TopicConfig // for topics that do not set a config themselves
 
@@ -115,7 +119,7 @@ type BrokerConfig struct {
 
 	Likeness
 
-	values map[string]string // every config's value as text, without what is set at run time
+	values map[string]string // as text, the configs that have an effect or are given; not what is set at run time
 	given  map[string]bool   // configs that were set explicitly
 	within
 }
@@ -136,6 +140,8 @@ type ConfigEntry struct {
 	Type        ConfigType
 	Source      ConfigSource
 	ReadOnly    bool // cannot change at run time
+	Null        bool // there is no value, or it is secret
+	Sensitive   bool // the value is a secret, so no synonym has it either
 	Doc         string
 	Synonyms    []ConfigSynonym // every place that gives a value; the first one takes precedence
 }

@@ -17,10 +17,11 @@ func TestAnUnknownConfigIsCalledWhatItIs(t *testing.T) {
 		{topic, "num.partition", `is not known; "num.partitions" belongs to brokers, not to topics`},
 		{topic, "colour", "is not known"},
 		{topic, "", "is not known"},
-		{topic, "preallocate", "is a config of Kafka that brokersim lacks; leave it out"},
-		{broker, "ssl.keystore.location", "is a config of Kafka that brokersim lacks; leave it out"},
-		{broker, "log.retention.hours", "is a config of Kafka that brokersim lacks; set log.retention.ms instead"},
-		{topic, "num.io.threads", "belongs to Kafka's brokers, and brokersim lacks it; leave it out"},
+		{topic, "message.format.version", "is a config of Kafka 3 that brokersim lacks, as Kafka 4 does; leave it out"},
+		{broker, "zookeeper.connect", "is a config of Kafka 3 that brokersim lacks, as Kafka 4 does; leave it out"},
+		{broker, "log.retention.hour", `is not known; did you mean "log.retention.hours"?`},
+		{broker, "preallocate", `belongs to topics; a broker's default for it is "log.preallocate"`},
+		{topic, "num.io.threads", "belongs to brokers, not to topics"},
 		{topic, "log.retention.ms", `belongs to brokers; a topic's own is "retention.ms"`},
 		{broker, "retention.ms", `belongs to topics; a broker's default for it is "log.retention.ms"`},
 		{topic, "acks", "belongs to clients; set it in the producer or the consumer"},
@@ -32,7 +33,7 @@ func TestAnUnknownConfigIsCalledWhatItIs(t *testing.T) {
 }
 
 func TestNoConfigIsBothThereAndLacking(t *testing.T) {
-	for _, d := range configDefs {
+	for _, d := range allConfigDefs {
 		require.False(t, lacks(d.Scope, d.Name), d.Name)
 	}
 }

@@ -19,11 +19,17 @@ type ConfigDef struct {
 	Accepts      string // the accepted values, for people
 	Doc          string
 	Broker       string // for a topic config: the broker config that holds its default, if there is one
+	NoEffect     bool   // the config is stored and described, but brokersim does not act on it
+	Instead      string // with NoEffect: what does the config's job here, if anything does
+	Internal     bool   // the config is described only where it is set
 
-	edition   ConfigEdition // the first that has it
-	long      bool          // whether its value grows with the number of partitions
-	timing    bool          // whether this is a timeout of the protocol between nodes, which Scaled multiplies
-	decides   bool          // whether the coordinator's decisions depend on this config of brokers
+	edition   ConfigEdition     // the first that has it
+	formerly  func(string) bool // if set, which of today's values the editions before kafka4Edition accepted
+	null      bool              // whether it has no default, not even an empty one
+	repeats   bool              // whether it is a list that is described with the items that it repeats
+	long      bool              // whether its value may be as long as Kafka allows
+	timing    bool              // whether this is a timeout of the protocol between nodes, which Scaled multiplies
+	decides   bool              // whether the coordinator's decisions depend on this config of brokers
 	setTopic  func(*TopicConfig, string) bool
 	setBroker func(*BrokerConfig, string) bool
 }
@@ -40,13 +46,12 @@ const (
 	smallestProduce = 100
 )
 
-// configDefs is the one table of all configs. No other code names, parses or checks a config. A
-// config that is not in the table is an ErrInvalidConfig even if Kafka has it: to accept a config
-// and ignore it would be a lie.
+// configDefs is the table of the configs that have an effect. Kafka's other configs are in
+// configs_kafka.txt. No code outside this package parses or checks a config.
 var configDefs = slices.Concat(
-	topicConfig("cleanup.policy", "log.cleanup.policy", cleanupPolicies, "delete",
+	widened(namesPoliciesOnce, topicConfig("cleanup.policy", "log.cleanup.policy", cleanupPolicies, "delete",
 		func(c *TopicConfig) *CleanupPolicy { return &c.CleanupPolicy },
-		"What happens to old records: delete drops segments as retention asks, compact keeps the last record of each key, and both do both."),
+		"What happens to old records: delete drops segments as retention asks, compact keeps the last record of each key, both do both, and an empty list keeps everything.")),
 	topicConfig("compression.type", "compression.type",
 		oneOf("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"), "producer",
 		func(c *TopicConfig) *string { return &c.CompressionType },
@@ -87,18 +92,18 @@ var configDefs = slices.Concat(
 	deciding(topicConfig("min.insync.replicas", "min.insync.replicas", whole[int](IntConfig, 1, maxInt), "1",
 		func(c *TopicConfig) *int { return &c.MinInsyncReplicas },
 		"Replicas that must be in sync for acks=all and for anything to be committed; never more than there are replicas.")),
-	topicConfig("retention.bytes", "log.retention.bytes", whole[int64](LongConfig, -1, maxLong), noLimit,
+	widened(atLeast(-1), topicConfig("retention.bytes", "log.retention.bytes", whole[int64](LongConfig, math.MinInt64, maxLong), noLimit,
 		func(c *TopicConfig) *int64 { return &c.RetentionBytes },
-		"Size of a partition's log above which old segments go; -1 is no limit."),
-	topicConfig("retention.ms", "log.retention.ms", millis(LongConfig, -1), oneWeek,
+		"Size of a partition's log above which old segments go; a negative size is no limit.")),
+	anyNegativeDefault(topicConfig("retention.ms", "log.retention.ms", millis(LongConfig, -1), oneWeek,
 		func(c *TopicConfig) *time.Duration { return &c.Retention },
-		"Age above which segments go; -1 is no limit."),
+		"Age above which segments go; -1 is no limit.")),
 	topicConfig("segment.bytes", "log.segment.bytes", whole[int](IntConfig, 14, maxInt), "1073741824",
 		func(c *TopicConfig) *int { return &c.SegmentBytes },
 		"Size of a segment file. Kafka asks for 1 MiB at least; small ones are for watching a log roll."),
-	topicConfig("segment.index.bytes", "log.index.size.max.bytes", whole[int](IntConfig, 8, maxInt), "10485760",
+	widened(atLeast(8), topicConfig("segment.index.bytes", "log.index.size.max.bytes", whole[int](IntConfig, 4, maxInt), "10485760",
 		func(c *TopicConfig) *int { return &c.SegmentIndexBytes },
-		"Size of a segment's offset index; a full index rolls the segment."),
+		"Size of a segment's offset index; a full index rolls the segment.")),
 	topicConfig("segment.ms", "log.roll.ms", millis(LongConfig, 1), oneWeek,
 		func(c *TopicConfig) *time.Duration { return &c.SegmentTime },
 		"Age at which a segment is rolled though it is not full."),
@@ -130,7 +135,7 @@ var configDefs = slices.Concat(
 	brokerTiming("replica.lag.time.max.ms", millis(LongConfig, 1), "2000", "30000",
 		func(c *BrokerConfig) *time.Duration { return &c.ReplicaLagTimeMax },
 		"How long a follower may be behind before it leaves the ISR."),
-	brokerTiming("replica.fetch.wait.max.ms", millis(IntConfig, 1), "500", "500",
+	brokerTiming("replica.fetch.wait.max.ms", pauses(IntConfig), "500", "500",
 		func(c *BrokerConfig) *time.Duration { return &c.ReplicaFetchWaitMax },
 		"How long a leader may hold a follower's fetch when there is nothing new."),
 	brokerConfig("replica.fetch.max.bytes", whole[int](IntConfig, 0, maxInt), "1048576",
@@ -160,9 +165,9 @@ var configDefs = slices.Concat(
 	brokerConfig("log.retention.check.interval.ms", millis(LongConfig, 1), "300000",
 		func(c *BrokerConfig) *time.Duration { return &c.RetentionCheck },
 		"How often logs are looked at for segments that are too old, or too many."),
-	dynamic(brokerConfig("log.cleaner.backoff.ms", millis(LongConfig, 1), "15000",
+	widened(atLeast(1), dynamic(brokerConfig("log.cleaner.backoff.ms", pauses(LongConfig), "15000",
 		func(c *BrokerConfig) *time.Duration { return &c.CleanerBackoff },
-		"How often logs are looked at for one to compact, when there was none.")),
+		"How often logs are looked at for one to compact, when there was none."))),
 	dynamic(brokerConfig("log.cleaner.dedupe.buffer.size", whole[int64](LongConfig, 1, maxLong), "134217728",
 		func(c *BrokerConfig) *int64 { return &c.CleanerDedupeBuffer },
 		"Bytes that may be used to remember the keys of a log, 24 for each; taken when needed. A log with more keys takes several turns.")),
@@ -172,7 +177,7 @@ var configDefs = slices.Concat(
 	brokerTiming("group.initial.rebalance.delay.ms", millis(IntConfig, 0), "0", "3000",
 		func(c *BrokerConfig) *time.Duration { return &c.GroupInitialDelay },
 		"How long the first join of a group waits for others."),
-	brokerConfig("group.min.session.timeout.ms", millis(IntConfig, 1), "6000",
+	brokerConfig("group.min.session.timeout.ms", millis(IntConfig, 0), "6000",
 		func(c *BrokerConfig) *time.Duration { return &c.GroupMinSessionTimeout },
 		"The shortest session that a group member may ask for."),
 	brokerConfig("group.max.session.timeout.ms", millis(IntConfig, 1), "1800000",
@@ -184,7 +189,7 @@ var configDefs = slices.Concat(
 	brokerConfig("offsets.topic.num.partitions", partitionCounts, "50",
 		func(c *BrokerConfig) *int { return &c.OffsetsPartitions },
 		"Partitions of __consumer_offsets, when it is made."),
-	brokerConfig("offsets.topic.replication.factor", whole[int](IntConfig, 1, math.MaxInt16), "3",
+	brokerConfig("offsets.topic.replication.factor", whole[int](ShortConfig, 1, math.MaxInt16), "3",
 		func(c *BrokerConfig) *int { return &c.OffsetsReplicationFactor },
 		"Replicas of __consumer_offsets; never more than there are brokers."),
 	brokerConfig("offsets.retention.minutes", span(IntConfig, time.Minute, 1), "10080",
@@ -199,7 +204,7 @@ var configDefs = slices.Concat(
 	brokerConfig("transaction.state.log.num.partitions", partitionCounts, "50",
 		func(c *BrokerConfig) *int { return &c.TransactionsPartitions },
 		"Partitions of __transaction_state, when it is made."),
-	brokerConfig("transaction.state.log.replication.factor", whole[int](IntConfig, 1, math.MaxInt16), "3",
+	brokerConfig("transaction.state.log.replication.factor", whole[int](ShortConfig, 1, math.MaxInt16), "3",
 		func(c *BrokerConfig) *int { return &c.TransactionsReplicationFactor },
 		"Replicas of __transaction_state; never more than there are brokers."),
 	brokerConfig("transaction.state.log.min.isr", whole[int](IntConfig, 1, maxInt), "2",
@@ -234,11 +239,20 @@ func topicConfig[T any](name, broker string, k kind[T], def string, field func(*
 		fmt.Sprintf("The default of %s. %s", name, doc))), d)
 }
 
+// anyNegativeDefault lets log.retention.ms, unlike retention.ms, take every negative number for no limit, as
+// Kafka does.
+func anyNegativeDefault(defs []ConfigDef) []ConfigDef {
+	k, broker := millis(LongConfig, math.MinInt64), &defs[0]
+	broker.Accepts, broker.formerly = k.accepts, atLeast(-1)
+	broker.setBroker = func(c *BrokerConfig, value string) bool { return k.into(&c.TopicDefaults.Retention, value) }
+	return defs
+}
+
 // replicasConfig defines a topic config that lists replicas. Brokers have no default for it.
 func replicasConfig(name string, field func(*TopicConfig) *ThrottledReplicas, doc string) []ConfigDef {
 	k := throttledReplicas
 	return []ConfigDef{{
-		Name: name, Type: k.typ, Scope: TopicScope, Dynamic: true, Accepts: k.accepts, Doc: doc, long: true,
+		Name: name, Type: k.typ, Scope: TopicScope, Dynamic: true, Accepts: k.accepts, Doc: doc, long: true, repeats: true,
 		setTopic: func(c *TopicConfig, value string) bool { return k.into(field(c), value) },
 	}}
 }

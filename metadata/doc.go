@@ -91,9 +91,10 @@
 //
 // # Configs
 //
-// configs.go is the one table of all configs: for each its type, our default and Kafka's, and the
-// field of [TopicConfig] or [BrokerConfig] that it sets. No other code parses or checks a config; a
-// name that is not in the table is an [ErrInvalidConfig]. Read [ConfigEdition] before you add one.
+// configs.go is the table of the configs that have an effect: for each its type, our default and Kafka's,
+// and the field of [TopicConfig] or [BrokerConfig] that it sets. Kafka's other configs (configs_kafka.go)
+// are only checked, stored and described. No other package parses or checks a config; a name that is in
+// neither table is an [ErrInvalidConfig]. Read [ConfigEdition] before you add one.
 // The quotas of clients are no configs: they have entities and keys of their own (quotas.go).
 //
 // # Encoding

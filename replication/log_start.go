@@ -50,7 +50,7 @@ func (r *Replica) mayDelete(offset int64) (Deleted, error) {
 	if r.role != Leading {
 		return Deleted{}, metadata.ErrNotLeaderOrFollower
 	}
-	if !policy.Delete() {
+	if policy.Compact() && !policy.Delete() {
 		return Deleted{}, fmt.Errorf("%w: cleanup.policy is %s", metadata.ErrPolicyViolation, policy)
 	}
 	hw := r.leader.HighWatermark()

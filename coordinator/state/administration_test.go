@@ -69,3 +69,32 @@ func TestAnOldEntryKnowsNoLaterConfig(t *testing.T) {
 		require.ErrorIs(t, s.apply(setOnOrders(name, "*", edition)).Altered[0].Err, want)
 	}
 }
+
+func TestAnOldEntryKnowsNoLaterValue(t *testing.T) {
+	const beforeKafka4 metadata.ConfigEdition = 1
+	for _, c := range []struct{ name, broker, value string }{
+		{"preallocate", "log.preallocate", "false"},
+		{"cleanup.policy", "log.cleanup.policy", ""},
+		{"cleanup.policy", "log.cleanup.policy", "compact, compact"},
+		{"retention.bytes", "log.retention.bytes", "-2"},
+		{"segment.index.bytes", "log.index.size.max.bytes", "7"},
+		{"", "log.retention.ms", "-2"},
+		{"", "log.cleaner.backoff.ms", "0"},
+		{"", "listener.name.a.ssl.protocol", "TLS"},
+	} {
+		for edition, accepted := range map[metadata.ConfigEdition]bool{0: false, beforeKafka4: false, metadata.LatestConfigs: true} {
+			s := withOrders(t)
+			onBrokers := setOnOrders(c.broker, c.value, edition)
+			onBrokers.Resources[0].ConfigResource = metadata.AllBrokers
+			errs := []error{s.apply(onBrokers).Altered[0].Err}
+			if c.name != "" {
+				bills := NewTopic{Name: "bills", ID: metadata.UUID{2}, Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{c.name: c.value}}
+				errs = append(errs, s.apply(CreateTopics{Topics: []NewTopic{bills}, Edition: edition}).Created[0].Err,
+					s.apply(setOnOrders(c.name, c.value, edition)).Altered[0].Err)
+			}
+			for _, err := range errs {
+				require.Equal(t, accepted, err == nil, "%v in edition %d: %v", c, edition, err)
+			}
+		}
+	}
+}

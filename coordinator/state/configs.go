@@ -71,8 +71,7 @@ func (c AlterConfigs) configured(im *metadata.Image, r metadata.ResourceChange) 
 	default:
 		return nil, fmt.Errorf("%w: resources of type %d have no configs here", metadata.ErrInvalidRequest, r.Type)
 	}
-	configs, err := r.Alter(was)
-	err = cmp.Or(err, c.Edition.Check(r.Type, configs))
+	configs, err := c.Edition.Alter(r, was)
 	switch {
 	case err != nil:
 		return nil, err

@@ -30,7 +30,7 @@ type effect struct {
 	given   []string // other configs of the brokers, likewise
 }
 
-// effects covers every config that is accepted. Configs of topics are checked
+// effects covers every config that has an effect. Configs of topics are checked
 // twice: set on the topic, and set as the broker's default for it.
 var effects = slices.Concat(effectsOnAppends, effectsOnFiles, effectsOnCompaction, effectsOnReplicas, effectsOnBrokers, effectsOnGroups, effectsOnTransactions, effectsOnRates)
 
@@ -124,12 +124,14 @@ func definition(config string) metadata.ConfigDef {
 // brokerDefault returns the broker's config that gives a topic's config its default, or "" if there is none.
 func brokerDefault(config string) string { return definition(config).Broker }
 
-// Accepting a config that does nothing would mislead its users, so a config
-// without a row above may not be accepted.
+// Only a config that is marked NoEffect tells its user that it does nothing, so every other one needs a
+// row above.
 func TestNoConfigWithoutAnEffect(t *testing.T) {
 	var accepted, seen []string
 	for _, d := range metadata.ConfigDefs() {
-		accepted = append(accepted, d.Name)
+		if !d.NoEffect {
+			accepted = append(accepted, d.Name)
+		}
 	}
 	for _, e := range effects {
 		seen = append(seen, e.config)
@@ -141,7 +143,7 @@ func TestNoConfigWithoutAnEffect(t *testing.T) {
 	require.ElementsMatch(t, accepted, seen)
 }
 
-// The configs that are described are exactly those that are accepted.
+// The configs that are described are exactly those that are accepted, but for Kafka's internal ones.
 func TestDescribedConfigsAreTheAcceptedOnes(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
@@ -157,20 +159,15 @@ func TestDescribedConfigsAreTheAcceptedOnes(t *testing.T) {
 		}
 		var topic, broker []string
 		for _, d := range metadata.ConfigDefs() {
-			if d.Scope == metadata.TopicScope {
+			switch {
+			case d.Internal:
+			case d.Scope == metadata.TopicScope:
 				topic = append(topic, d.Name)
-			} else {
+			default:
 				broker = append(broker, d.Name)
 			}
 		}
 		require.ElementsMatch(t, topic, names(admin.DescribeTopicConfigs(t.Context(), "orders")))
 		require.ElementsMatch(t, broker, names(admin.DescribeBrokerConfigs(t.Context(), 1)))
 	})
-}
-
-// A config that Kafka has but that does nothing here is refused by name.
-func TestConfigsThatAreNotInEffectAreRefused(t *testing.T) {
-	_, err := brokersim.New(t.Context(), brokersim.BrokerConfig("log.retention.hours=1"))
-	require.ErrorIs(t, err, metadata.ErrInvalidConfig)
-	require.ErrorContains(t, err, `"log.retention.hours" is a config of Kafka that brokersim lacks`)
 }

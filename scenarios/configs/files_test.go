@@ -58,6 +58,29 @@ var effectsOnFiles = []effect{
 		},
 	},
 	{
+		config: "log.retention.minutes", value: "1", without: int64(0), with: int64(10),
+		look: func(t *testing.T, c *brokertest.C) any {
+			tenBatches(t, c)
+			return startAfter(t, c, 10*time.Minute)
+		},
+	},
+	{
+		config: "log.retention.hours", value: "1", without: int64(0), with: int64(10), given: slowHeartbeats,
+		look: func(t *testing.T, c *brokertest.C) any {
+			tenBatches(t, c)
+			return startAfter(t, c, 70*time.Minute)
+		},
+	},
+	{
+		config: "log.roll.hours", value: "1", without: 1, with: 2, given: slowHeartbeats,
+		look: func(t *testing.T, c *brokertest.C) any {
+			require.NoError(t, write(t, c, kgo.StringRecord("x")))
+			time.Sleep(time.Hour + time.Second)
+			require.NoError(t, write(t, c, kgo.StringRecord("x")))
+			return len(files(t, c, ".log"))
+		},
+	},
+	{
 		config: "retention.bytes", value: "3000", without: int64(0), with: int64(3), beside: []string{"segment.bytes=2000"},
 		look: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
@@ -71,20 +94,24 @@ var effectsOnFiles = []effect{
 			return startAfter(t, c, 20*time.Second)
 		},
 	},
-	{
-		config: "flush.ms", value: "1000", without: "lost in a power loss", with: "kept",
-		look: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
-			time.Sleep(3 * time.Second)
-			require.NoError(t, c.Broker(1).PowerOff())
-			require.NoError(t, c.Broker(1).Start())
-			c.Must(brokersim.HasLeader("orders", 0))
-			if c.Partition("orders", 0).HighWatermark < 10 {
-				return "lost in a power loss"
-			}
-			return "kept"
-		},
-	},
+	{config: "flush.ms", value: "1000", without: "lost in a power loss", with: "kept", look: afterPowerLoss},
+	{config: "log.flush.scheduler.interval.ms", value: "1000", without: "lost in a power loss", with: "kept", look: afterPowerLoss},
+}
+
+// slowHeartbeats make an hour of virtual time cheap.
+var slowHeartbeats = []string{"broker.heartbeat.interval.ms=5000"}
+
+// afterPowerLoss reports whether records that are three seconds old survive a power loss.
+func afterPowerLoss(t *testing.T, c *brokertest.C) any {
+	tenBatches(t, c)
+	time.Sleep(3 * time.Second)
+	require.NoError(t, c.Broker(1).PowerOff())
+	require.NoError(t, c.Broker(1).Start())
+	c.Must(brokersim.HasLeader("orders", 0))
+	if c.Partition("orders", 0).HighWatermark < 10 {
+		return "lost in a power loss"
+	}
+	return "kept"
 }
 
 // startAfter lets time pass and returns where the log starts then. No file may

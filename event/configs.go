@@ -1,0 +1,31 @@
+package event
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// IgnoredConfigs returns a ConfigIgnored for each of a resource's configs that has no effect. A Log
+// records only the first such event for each name.
+func IgnoredConfigs(r metadata.ConfigResource, configs map[string]string) (events []Event) {
+	of, topic := "broker "+r.Name, ""
+	if r.Type == metadata.TopicScope {
+		of, topic = "topic "+r.Name, r.Name
+	} else if r == metadata.AllBrokers {
+		of = "all brokers"
+	}
+	for _, name := range slices.Sorted(maps.Keys(configs)) {
+		def, _ := metadata.LookupConfig(r.Type, name)
+		if !def.NoEffect {
+			continue
+		}
+		data := map[string]any{"of": of, "name": name}
+		if def.Instead != "" {
+			data["instead"] = def.Instead
+		}
+		events = append(events, Event{Kind: ConfigIgnored, Topic: topic, Part: -1, Once: Key("ignored/" + name), Data: data})
+	}
+	return events
+}
