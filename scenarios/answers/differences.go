@@ -2,7 +2,7 @@ package answers
 
 // differences are the cases in which brokersim answers otherwise than Kafka, and why that may stay.
 var differences = map[string]string{
-	"CreateTopics":                                      "it lists the configs that it has: nothing is tiered or compressed again",
+	"CreateTopics":                                      "it lists the topic configs of Kafka 4.4, and min.insync.replicas as a default",
 	"DescribeConfigs of min.insync.replicas":            "Kafka makes this one a dynamic config of the cluster from the start; here it is one once it is set",
 	"DescribeConfigs of a config that the topic has":    "the brokers' default is listed, too; Kafka leaves it out where it was given in hours",
 	"IncrementalAlterConfigs with an unknown operation": "Kafka fails, and says nothing of the reason",
