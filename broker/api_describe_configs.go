@@ -19,13 +19,29 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
+// maxRepeatedResources is how often one request may name a resource that it has named already. With this
+// limit, a response grows with the cluster and not with the request.
+const maxRepeatedResources = 100
+
+var errRepeatedResources = fmt.Errorf("%w: the request repeats resources more than %d times; name each one once", metadata.ErrInvalidRequest, maxRepeatedResources)
+
 func (b *Broker) describeConfigs(req *kmsg.DescribeConfigsRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.DescribeConfigsResponse)
+	named, repeats := map[metadata.ConfigResource]bool{}, 0
 	for _, want := range req.Resources {
 		res := kmsg.NewDescribeConfigsResponseResource()
 		res.ResourceType, res.ResourceName = want.ResourceType, want.ResourceName
 		res.Configs = []kmsg.DescribeConfigsResponseResourceConfig{}
-		entries, err := b.configsOf(want.ResourceType, want.ResourceName)
+		resource := metadata.ConfigResource{Type: metadata.ConfigScope(want.ResourceType), Name: want.ResourceName}
+		if named[resource] {
+			repeats++
+		}
+		var entries []metadata.ConfigEntry
+		err := errRepeatedResources
+		if !named[resource] || repeats <= maxRepeatedResources {
+			entries, err = b.configsOf(want.ResourceType, want.ResourceName)
+		}
+		named[resource] = true
 		if err != nil {
 			res.ErrorCode, res.ErrorMessage = wire.Code(err), wire.Message(err)
 		}

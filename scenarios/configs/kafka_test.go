@@ -1,12 +1,14 @@
 package configs
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
@@ -118,5 +120,21 @@ func TestKafkasSmallestValuesWork(t *testing.T) {
 		tenBatches(t, c)
 		require.Zero(t, startAfter(t, c, 100*time.Millisecond))
 		require.Len(t, read(t, c, 10), 10)
+	})
+}
+
+// A broker has hundreds of configs, so a small request that names it again and again would take gigabytes.
+func TestDescribeConfigsLimitsRepeatedResources(t *testing.T) {
+	const limit = 100
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
+		broker := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"}
+		topic := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders"}
+		req := &kmsg.DescribeConfigsRequest{Resources: append(slices.Repeat([]kmsg.DescribeConfigsRequestResource{broker}, limit+2), topic)}
+		resp, err := req.RequestWith(t.Context(), clustertest.Client(t, c).Broker(1))
+		require.NoError(t, err)
+		require.NotEmpty(t, resp.Resources[limit].Configs)
+		require.Equal(t, kerr.InvalidRequest.Code, resp.Resources[limit+1].ErrorCode)
+		require.NotEmpty(t, resp.Resources[limit+2].Configs)
 	})
 }
