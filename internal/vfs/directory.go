@@ -75,14 +75,17 @@ func (d *Directory) Mount() error {
 	return d.forget()
 }
 
-// Session changes with PowerLoss, Wipe and the machine's own restarts. It is ""
-// on machines that do not tell of their restarts.
+// Session changes with PowerLoss, Wipe and the machine's own restarts. On systems that do not
+// report their restarts it changes with every process. It is "" if the boot id cannot be read.
 func (d *Directory) Session() string {
 	if d.session == "" {
 		return ""
 	}
 	return d.session + *d.renewed.Load()
 }
+
+// NameRules returns the rules of the file system that the mounted directory is on.
+func (d *Directory) NameRules() NameRules { return nameRulesAt(d.dir) }
 
 // hold takes the slot until release is called.
 func (d *Directory) hold() (release func()) {
@@ -198,7 +201,7 @@ func (d *Directory) remove(name string) error {
 			return err
 		}
 	}
-	if err := os.Remove(at); err != nil {
+	if err := remove(at); err != nil {
 		d.drop(u)
 		return err
 	}
@@ -302,7 +305,7 @@ func (d *Directory) putAside(at, name string, size int64, u *undo) error {
 // drop lets go of what a change had put aside, when the change will not be undone any more.
 func (d *Directory) drop(u undo) {
 	if u.aside != "" {
-		_ = os.Remove(u.aside) // the next Mount removes a file that stays
+		_ = remove(u.aside) // the next Mount removes a file that stays
 	}
 	if u.was != nil {
 		d.forgetUndo(u.was, d.changes)
@@ -314,7 +317,7 @@ func (d *Directory) forget() error {
 	entries, err := os.ReadDir(d.aside)
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), keptPrefix) {
-			err = cmp.Or(err, os.Remove(filepath.Join(d.aside, e.Name())))
+			err = cmp.Or(err, remove(filepath.Join(d.aside, e.Name())))
 		}
 	}
 	return err
@@ -336,7 +339,7 @@ func (d *Directory) Wipe() error {
 	names, e := d.List(".")
 	err = cmp.Or(err, e)
 	for _, name := range names {
-		err = cmp.Or(err, os.RemoveAll(filepath.Join(d.dir, name)))
+		err = cmp.Or(err, removeAll(filepath.Join(d.dir, name)))
 	}
 	return cmp.Or(err, d.forget())
 }

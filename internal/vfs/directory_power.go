@@ -150,21 +150,21 @@ func (d *Directory) takeBack(in *treeNode, u undo) error {
 	var err error
 	switch u.kind {
 	case made:
-		err = os.RemoveAll(here)
+		err = removeAll(here)
 		delete(in.below, u.name)
 	case gone:
 		if u.aside == "" {
 			err = os.Mkdir(here, 0o755)
 		}
 	case renamed:
-		err = os.Rename(here, filepath.Join(d.dir, u.source.path(), u.from))
+		err = rename(here, filepath.Join(d.dir, u.source.path(), u.from))
 		if child := in.below[u.name]; child != nil {
 			delete(in.below, u.name)
 			u.source.put(u.from, child)
 		}
 	}
 	if u.aside != "" {
-		err = cmp.Or(err, os.Rename(u.aside, here))
+		err = cmp.Or(err, rename(u.aside, here))
 	}
 	if u.was != nil {
 		in.put(u.name, u.was)

@@ -43,6 +43,12 @@
 // A disk's Session identifies the period in which nothing written can have been
 // lost. It tells a node that starts whether it has the disk that it left.
 //
+// # Windows and macOS
+//
+// A node closes a file before it renames, replaces or removes the file or its directory, because
+// Windows requires that. A disk may also ignore case and reserve names: see NameRules. Mem.ImitateWindows
+// enforces all of this, so that tests on any system notice a violation.
+//
 // # Shared memory
 //
 // A file of a Mem can share a span of a slab, if it lasts, instead of a copy of it. WriteSpanAt makes

@@ -41,6 +41,8 @@ func (d *faultyFS) strike(op Op, verb, name string) error {
 
 func (d *faultyFS) Session() string { return d.disk.Session() }
 
+func (d *faultyFS) NameRules() NameRules { return NameRulesOf(d.disk) }
+
 func (d *faultyFS) Open(name string) (File, error) {
 	if err := d.strike(OpOpen, "open", name); err != nil {
 		return nil, err

@@ -23,6 +23,8 @@ type gatedFS struct {
 
 func (d *gatedFS) Session() string { return d.disk.Session() }
 
+func (d *gatedFS) NameRules() NameRules { return NameRulesOf(d.disk) }
+
 func (d *gatedFS) Open(name string) (File, error) {
 	if err := d.gate.Pass(); err != nil {
 		return nil, pathError("open", name, err)

@@ -14,7 +14,8 @@ type inode struct {
 	synced  int64            // the file's length when it was last synced
 	older   map[int64][]byte // by chunk of the file: the synced bytes as they were, if they were changed since; made when first needed
 
-	refs int // number of names, now and synced, and of open files; guarded by the Mem
+	refs    int // number of names, now and synced, and of open files; guarded by the Mem
+	handles int // number of open files; guarded by the Mem
 }
 
 // write writes s at off, and may share it.

@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -22,6 +23,9 @@ type Mem struct {
 	mu   sync.Mutex // guards the tree: names, not bytes
 	root *dir
 	rng  *rand.Rand // draws what a power loss leaves; nil: exactly what was synced
+
+	handles int         // number of open files
+	windows func(error) // see ImitateWindows; nil: the disk follows the rules of Linux
 }
 
 // NewMem returns an empty disk. seed decides what a power loss leaves of what
@@ -78,7 +82,8 @@ func (m *Mem) Create(name string) (File, error) {
 	return m.handle(n, name), nil
 }
 
-// Remove removes a file or an empty directory. A file that is open stays usable.
+// Remove removes a file or an empty directory. A file that is open stays usable, but see
+// ImitateWindows.
 func (m *Mem) Remove(name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -92,6 +97,9 @@ func (m *Mem) Remove(name string) error {
 	}
 	if sub, ok := e.(*dir); ok && len(sub.now) > 0 {
 		return pathError("remove", name, syscall.ENOTEMPTY)
+	}
+	if err := m.checkClosed("remove", name, e); err != nil {
+		return err
 	}
 	m.change(d, change{gone: base})
 	return nil
@@ -117,8 +125,11 @@ func (m *Mem) Rename(from, to string) error {
 	if err := replaceable(e, target.now[newBase]); err != nil {
 		return pathError("rename", to, err)
 	}
+	if err := cmp.Or(m.checkClosed("rename", from, e), m.checkClosed("replace", to, target.now[newBase])); err != nil {
+		return err
+	}
 	switch sub, isDir := e.(*dir); {
-	case from == to:
+	case d == target && base == newBase:
 	case isDir && (strings.HasPrefix(to, from+"/") || sub == target):
 		return pathError("rename", to, syscall.EINVAL) // into itself
 	case d == target:
@@ -153,13 +164,13 @@ func replaceable(e, present entry) error {
 func (m *Mem) MkdirAll(name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	names, err := split("mkdir", name)
+	names, err := m.split("mkdir", name)
 	if err != nil {
 		return err
 	}
 	d := m.root
 	for _, base := range names {
-		switch e := d.now[base].(type) {
+		switch e := d.now[m.stored(d, base)].(type) {
 		case *dir:
 			d = e
 		case *inode:
@@ -206,7 +217,7 @@ func (m *Mem) SyncDir(name string) error {
 
 // parent finds the directory that name lies in. The caller holds m.mu.
 func (m *Mem) parent(op, name string) (*dir, string, error) {
-	names, err := split(op, name)
+	names, err := m.split(op, name)
 	if err != nil {
 		return nil, "", err
 	}
@@ -214,11 +225,14 @@ func (m *Mem) parent(op, name string) (*dir, string, error) {
 		return nil, "", pathError(op, name, fs.ErrInvalid)
 	}
 	d, err := m.walk(op, name, names[:len(names)-1])
-	return d, names[len(names)-1], err
+	if err != nil {
+		return nil, "", err
+	}
+	return d, m.stored(d, names[len(names)-1]), nil
 }
 
 func (m *Mem) dir(op, name string) (*dir, error) {
-	names, err := split(op, name)
+	names, err := m.split(op, name)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +242,7 @@ func (m *Mem) dir(op, name string) (*dir, error) {
 func (m *Mem) walk(op, name string, names []string) (*dir, error) {
 	d := m.root
 	for _, base := range names {
-		switch e := d.now[base].(type) {
+		switch e := d.now[m.stored(d, base)].(type) {
 		case *dir:
 			d = e
 		case *inode:
@@ -238,6 +252,15 @@ func (m *Mem) walk(op, name string, names []string) (*dir, error) {
 		}
 	}
 	return d, nil
+}
+
+// split splits a name into its elements, and rejects one that the disk reserves. The caller holds m.mu.
+func (m *Mem) split(op, name string) ([]string, error) {
+	names, err := split(op, name)
+	if m.windows != nil && slices.ContainsFunc(names, deviceName.MatchString) {
+		return nil, pathError(op, name, fs.ErrInvalid)
+	}
+	return names, err
 }
 
 // split splits a name into its elements. "" and "." are the root.

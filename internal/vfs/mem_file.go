@@ -22,6 +22,8 @@ type memFile struct {
 // handle opens n. The caller holds m.mu.
 func (m *Mem) handle(n *inode, name string) *memFile {
 	n.refs++
+	n.handles++
+	m.handles++
 	return &memFile{mem: m, node: n, name: name, session: m.session.Load()}
 }
 
@@ -96,6 +98,8 @@ func (f *memFile) Close() error {
 	}
 	f.mem.mu.Lock()
 	defer f.mem.mu.Unlock()
+	f.node.handles--
+	f.mem.handles--
 	f.mem.release(f.node)
 	return nil
 }

@@ -61,7 +61,7 @@ func (o osFS) Remove(name string) error {
 	if path == o.dir {
 		return pathError("remove", name, fs.ErrInvalid)
 	}
-	return os.Remove(path)
+	return remove(path)
 }
 
 func (o osFS) Rename(from, to string) error {
@@ -76,7 +76,7 @@ func (o osFS) Rename(from, to string) error {
 	if at, err := os.Stat(dst); err == nil && at.IsDir() && src != dst {
 		return pathError("rename", to, fs.ErrExist) // some systems replace an empty directory
 	}
-	return os.Rename(src, dst)
+	return rename(src, dst)
 }
 
 func (o osFS) MkdirAll(dir string) error {
@@ -113,14 +113,16 @@ func (o osFS) SyncDir(dir string) error {
 	if err != nil {
 		return err
 	}
+	if runtime.GOOS == "windows" {
+		// Windows cannot sync a directory, and an open one could not be renamed meanwhile.
+		_, err := os.Stat(path)
+		return err
+	}
 	d, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	err = d.Sync()
-	if runtime.GOOS == "windows" {
-		err = nil // a directory cannot be synced there; its file system does it itself
-	}
 	if e := d.Close(); err == nil {
 		err = e
 	}
