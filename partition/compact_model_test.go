@@ -95,6 +95,7 @@ func newCompacted(t *rapid.T) *compacted {
 		now:     now, retain: 10 * time.Second,
 		last: [3]int{-1, -1, -1}, sighted: map[int64]time.Time{},
 	}
+	m.disk.ImitateWindows(func(err error) { t.Error(err) })
 	m.open(t)
 	return m
 }

@@ -88,7 +88,8 @@ func resumeSwaps(disk vfs.FS, dir string, names []string) error {
 		if err != nil {
 			return err
 		}
-		if err := finishSwap(disk, dir, base, replacedBy(names, base, end)); err != nil {
+		rename := func(_, from, to string) error { return disk.Rename(from, to) }
+		if err := finishSwap(disk, dir, base, replacedBy(names, base, end), rename); err != nil {
 			return err
 		}
 	}

@@ -57,11 +57,12 @@ func (m *milestones) save() error {
 	if m.vouches {
 		return m.entries.sync()
 	}
+	if m.file != nil { // Windows does not replace an open file
+		_ = m.file.Close()
+		m.file = nil
+	}
 	if err := vfs.WriteFileSynced(m.in.disk, m.in.name(m.suffix), m.encodeAll(m.load())); err != nil {
 		return err
-	}
-	if m.file != nil {
-		_ = m.file.Close()
 	}
 	length, err := m.open()
 	m.loaded(m.load(), length)
@@ -71,7 +72,7 @@ func (m *milestones) save() error {
 
 // sync makes what flush has written durable, if that has to happen before the batches are synced.
 func (m *milestones) sync() error {
-	if !m.ahead.Swap(false) {
+	if !m.ahead.Swap(false) || m.file == nil {
 		return nil
 	}
 	return m.file.Sync()

@@ -73,15 +73,23 @@ func (s Replacement) Discard() {
 // Announce does the first step: from here on the replacement counts.
 func (s Replacement) Announce() error {
 	for _, suffix := range replaced {
-		if suffix == abortedFormat.suffix && s.aborted.file == nil {
-			continue
+		if f := s.file(suffix); *f != nil {
+			*f = newRenamable(*f)
 		}
-		if err := s.disk.Rename(s.name(suffix), FileName(s.dir, s.Base, suffix)+swapSuffix); err != nil {
+		if err := s.rename(suffix, s.name(suffix), FileName(s.dir, s.Base, suffix)+swapSuffix); err != nil {
 			return err
 		}
 	}
 	s.temporary = ""
 	return s.disk.SyncDir(s.dir)
+}
+
+// rename renames one of the replacement's files, if it has that file. The file stays usable.
+func (s Replacement) rename(suffix, from, to string) error {
+	if f, ok := (*s.file(suffix)).(*renamable); ok {
+		return f.rename(s.disk, from, to)
+	}
+	return nil
 }
 
 // TakePlace does the other steps. Nobody uses the old segments any more.
@@ -96,12 +104,13 @@ func (s Replacement) TakePlace(group []*Segment) error {
 			return err
 		}
 	}
-	return finishSwap(s.disk, s.dir, s.Base, bases)
+	return finishSwap(s.disk, s.dir, s.Base, bases, s.rename)
 }
 
 // finishSwap does the steps that are left once a segment's files are named .swap. old are the
 // bases of the segments that it replaces. Some of the steps may have been done before a crash.
-func finishSwap(disk vfs.FS, dir string, base int64, old []int64) error {
+// rename renames the new segment's file with that suffix.
+func finishSwap(disk vfs.FS, dir string, base int64, old []int64, rename func(suffix, from, to string) error) error {
 	for _, b := range old {
 		if b == base {
 			continue // the new files take over its names
@@ -120,7 +129,7 @@ func finishSwap(disk vfs.FS, dir string, base int64, old []int64) error {
 			}
 		}
 		name := FileName(dir, base, suffix)
-		if err := disk.Rename(name+swapSuffix, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := rename(suffix, name+swapSuffix, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -97,11 +97,26 @@ func newSegment(at place) *Segment {
 // Close closes the files. Errors are of no consequence: everything that had to be durable has
 // been synced.
 func (s *Segment) Close() {
-	for _, f := range []vfs.File{s.File, s.index.file, s.times.file, s.milestones.file, s.aborted.file} {
-		if f != nil {
+	for _, suffix := range suffixes {
+		if f := *s.file(suffix); f != nil {
 			_ = f.Close()
 		}
 	}
+}
+
+// file returns the field that holds the open file with one of the suffixes.
+func (s *Segment) file(suffix string) *vfs.File {
+	switch suffix {
+	case indexFormat.suffix:
+		return &s.index.file
+	case timeFormat.suffix:
+		return &s.times.file
+	case milestoneFormat.suffix:
+		return &s.milestones.file
+	case abortedFormat.suffix:
+		return &s.aborted.file
+	}
+	return &s.File
 }
 
 // Note enters a batch at position into the indexes.
