@@ -169,7 +169,7 @@ func appendBatch(dst []byte, seq uint64, payload []byte) []byte {
 
 // rewrite replaces the content of the journal by other batches. After a crash the file is either the
 // new one, complete, or the old one. An empty batch at the end tells damage before it from a torn
-// tail.
+// tail. If rewrite fails, the journal can only be closed.
 func (j *journal) rewrite(payloads iter.Seq[[]byte]) error {
 	var content []byte
 	seq := uint64(0)
@@ -181,42 +181,33 @@ func (j *journal) rewrite(payloads iter.Seq[[]byte]) error {
 		seq++
 	}
 	content = appendBatch(content, seq, nil)
+	if err := j.close(); err != nil { // Windows does not replace an open file
+		return err
+	}
 	f, err := writeDurably(j.fs, journalName, content)
 	if err != nil {
 		return err
-	}
-	if j.file != nil {
-		j.file.Close()
 	}
 	j.file, j.end, j.seq = f, int64(len(content)), seq+1
 	return nil
 }
 
-func (j *journal) close() error { return j.file.Close() }
+func (j *journal) close() error {
+	f := j.file
+	if f == nil {
+		return nil
+	}
+	j.file = nil
+	return f.Close()
+}
 
 // writeDurably replaces the content of the named file and returns the file, open. After a crash the
 // file has either all of the new content or the old one.
 func writeDurably(disk vfs.FS, name string, content []byte) (vfs.File, error) {
-	tmp := name + ".tmp"
-	f, err := disk.Create(tmp)
-	if err != nil {
+	if err := vfs.WriteFileSynced(disk, name, content); err != nil {
 		return nil, err
 	}
-	_, err = f.WriteAt(content, 0)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err == nil {
-		err = disk.Rename(tmp, name)
-	}
-	if err == nil {
-		err = disk.SyncDir(".")
-	}
-	if err != nil {
-		f.Close()
-		return nil, err
-	}
-	return f, nil
+	return disk.Open(name)
 }
 
 // readAll reads the whole file.

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -8,6 +9,24 @@ import (
 
 	"github.com/brokersim/brokersim/internal/vfs"
 )
+
+func TestJournal_RewrittenUnderTheRulesOfWindows(t *testing.T) {
+	disk := vfs.NewMem(0)
+	disk.ImitateWindows(func(err error) { t.Error(err) })
+	j, err := openJournal(disk, nil)
+	require.NoError(t, err)
+	require.NoError(t, j.append([]byte("dropped")))
+	require.NoError(t, j.rewrite(slices.Values([][]byte{[]byte("kept")})))
+	require.NoError(t, j.append([]byte(", added")))
+	require.NoError(t, j.close())
+
+	var replayed []byte
+	j, err = openJournal(disk, func(payload []byte) error { replayed = append(replayed, payload...); return nil })
+	require.NoError(t, err)
+	require.Equal(t, "kept, added", string(replayed))
+	require.NoError(t, j.close())
+	require.Zero(t, disk.OpenFiles())
+}
 
 // FuzzStoreRecovery opens a disk with arbitrary content. The result is a store
 // that works, or an error.
