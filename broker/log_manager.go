@@ -1,10 +1,12 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )
@@ -71,6 +73,10 @@ func (m *logManager) create(name metadata.TopicPartition, config partition.Confi
 		return nil, err
 	}
 	log, _, err := partition.Open(m.cfg.FS, name.String(), config)
+	if errors.Is(err, metadata.ErrInconsistentTopicID) && vfs.NameRulesOf(m.cfg.FS).IgnoresCase {
+		err = fmt.Errorf("%w: two topics differ only in case, which this file system ignores: "+
+			"move the data directory to one that does not, or name another directory", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("making the log %s: %w", name, err)
 	}

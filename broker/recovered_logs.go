@@ -168,6 +168,18 @@ func (m *logManager) claim(dir string, topic metadata.UUID) *recoveredLog {
 	return nil
 }
 
+// discardDeleted removes the found logs whose topic names are not in im. Call it before any log is
+// created: on a disk that ignores case, a topic with a similar name needs the same directory.
+func (m *logManager) discardDeleted(im *metadata.Image) {
+	for dir, found := range m.recovered {
+		if tp, _ := parseLogDir(dir); im.TopicByName(tp.Topic) == nil {
+			m.cfg.Logger.Info("removing the log of a deleted topic", "log", dir, "topic-id", found.topic)
+			m.removals.add(removal{dir: dir, log: found.log})
+			delete(m.recovered, dir)
+		}
+	}
+}
+
 // discardUnclaimed removes the found logs that are no longer assigned to this broker.
 func (m *logManager) discardUnclaimed(im *metadata.Image) {
 	for dir, found := range m.recovered {

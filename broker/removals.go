@@ -22,6 +22,7 @@ import (
 // lets dropped logs gather, as long as that checkpoint rests anyway and nobody waits for their names.
 type removals struct {
 	disk   vfs.FS
+	names  vfs.NameRules                       // of the disk
 	forget func(metadata.TopicPartition) error // called before a log is removed: drops what is known of it
 	failed func(error)
 	wake   chan struct{} // one slot: there are logs to remove
@@ -29,7 +30,7 @@ type removals struct {
 
 	mu    sync.Mutex
 	queue []removal
-	gone  map[string]chan struct{} // by directory; closed when it has been removed
+	gone  map[string]chan struct{} // by the key of the directory's name; closed when it has been removed
 	ended bool                     // run has ended: nothing is removed any more
 }
 
@@ -40,7 +41,10 @@ type removal struct {
 }
 
 func newRemovals(disk vfs.FS, forget func(metadata.TopicPartition) error, failed func(error)) *removals {
-	return &removals{disk: disk, forget: forget, failed: failed, wake: make(chan struct{}, 1), hurry: make(chan struct{}, 1), gone: map[string]chan struct{}{}}
+	return &removals{
+		disk: disk, names: vfs.NameRulesOf(disk), forget: forget, failed: failed,
+		wake: make(chan struct{}, 1), hurry: make(chan struct{}, 1), gone: map[string]chan struct{}{},
+	}
 }
 
 // add has a log closed and its directory removed.
@@ -49,7 +53,7 @@ func (r *removals) add(next removal) {
 	ended := r.ended
 	if !ended {
 		r.queue = append(r.queue, next)
-		r.gone[next.dir] = make(chan struct{})
+		r.gone[r.names.Key(next.dir)] = make(chan struct{})
 	}
 	r.mu.Unlock()
 	if ended {
@@ -65,7 +69,7 @@ func (r *removals) add(next removal) {
 // wait returns once dir is free for a new log, or the broker ends.
 func (r *removals) wait(dir string) {
 	r.mu.Lock()
-	gone := r.gone[dir]
+	gone := r.gone[r.names.Key(dir)]
 	r.mu.Unlock()
 	if gone != nil {
 		signal(r.hurry)
@@ -116,8 +120,8 @@ func (r *removals) remove(next removal) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	close(r.gone[next.dir])
-	delete(r.gone, next.dir)
+	close(r.gone[r.names.Key(next.dir)])
+	delete(r.gone, r.names.Key(next.dir))
 	return err
 }
 

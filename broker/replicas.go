@@ -51,6 +51,7 @@ func (m *replicaManager) followImage(im *metadata.Image) error {
 			m.drop(h)
 		}
 	}
+	m.logs.discardDeleted(im)
 	relax := m.configure(slices.Collect(im.Topics()))
 	for topic := range im.Topics() {
 		for p := range topic.Partitions {
