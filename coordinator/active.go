@@ -32,6 +32,8 @@ type active struct {
 	groups *groups
 	keeper *keeper
 
+	creating chan struct{} // one slot, held from the check of new topic names until the topics are decided
+
 	mu       sync.Mutex // history.mu may be taken under it
 	stopped  bool
 	rng      *rand.Rand // for topic ids and placement
@@ -49,7 +51,7 @@ type handover struct{ epoch, offset int64 }
 // newActive begins a term. Every unfenced broker gets a full session from now on.
 func newActive(n *Node, turn context.Context, term uint64, now time.Time) *active {
 	a := &active{
-		n: n, term: term,
+		n: n, term: term, creating: make(chan struct{}, 1),
 		// A node may be active again after a restart, so the term is part of the seed.
 		rng:      rand.New(rand.NewPCG(n.cfg.Seed^uint64(n.cfg.ID)<<48, term)),
 		sessions: newSessions(n.cfg.Broker.SessionTimeout),
