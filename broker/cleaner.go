@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/partition"
 )
 
@@ -92,7 +93,7 @@ func (c *cleaner) cleanDirtiest(now time.Time, pass func() error) (more bool, er
 	case damaged:
 		c.damaged[h] = true // what can be read of it is still served, and other reads are refused
 		c.cfg.Logger.Warn("a damaged log is not compacted any more", "log", h.dir, "error", damage)
-	case errors.Is(err, syscall.ENOSPC):
+	case errno.Is(err, syscall.ENOSPC):
 		c.cfg.Logger.Warn("no room to compact a log", "log", h.dir, "error", err)
 	}
 	c.tried[h] = true // if its disk has failed, the replica has reported that

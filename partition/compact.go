@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/compaction"
 	"github.com/brokersim/brokersim/partition/record"
@@ -139,7 +140,7 @@ func (c *compacting) explain(err error) error {
 		return corrupt
 	case errors.Is(err, ErrGivenUp), errors.Is(err, metadata.ErrStorage):
 		return fmt.Errorf("%s: compact: %w", l.dir.path, err)
-	case errors.Is(err, syscall.ENOSPC):
+	case errno.Is(err, syscall.ENOSPC):
 		return l.dir.storage("compact", err)
 	}
 	defer l.logEnd.lockWriter()()

@@ -1,9 +1,9 @@
 package partition
 
 import (
-	"errors"
 	"syscall"
 
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
@@ -72,7 +72,7 @@ func (c *compacting) renewSnapshot() error {
 	}
 	c.snapshot.seals = seals
 	err := l.snapshots.write(c.at, c.snapshot)
-	if errors.Is(err, syscall.ENOSPC) {
+	if errno.Is(err, syscall.ENOSPC) {
 		return nil
 	}
 	return l.dir.fail("write a snapshot", err)

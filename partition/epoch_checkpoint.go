@@ -2,13 +2,13 @@ package partition
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"sync/atomic"
 	"syscall"
 
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
@@ -103,7 +103,7 @@ func (p *leaderEpochs) read() error {
 // torn or stale.
 func (p *leaderEpochs) restore(found epochStarts) error {
 	p.store(found)
-	if err := p.save(found); err != nil && !errors.Is(err, syscall.ENOSPC) {
+	if err := p.save(found); err != nil && !errno.Is(err, syscall.ENOSPC) {
 		return p.dir.storage("write the leader epochs", err)
 	}
 	return nil

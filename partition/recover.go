@@ -5,6 +5,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/partition/segment"
 )
@@ -259,7 +260,7 @@ func (r *attempt) finish(claimed int64) error {
 		if err == nil && sealed {
 			err = s.FlushIndexes()
 		}
-		if err != nil && !errors.Is(err, syscall.ENOSPC) {
+		if err != nil && !errno.Is(err, syscall.ENOSPC) {
 			return err // with a full disk, the indexes are only in memory
 		}
 	}

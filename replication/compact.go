@@ -1,12 +1,12 @@
 package replication
 
 import (
-	"errors"
 	"fmt"
 	"syscall"
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/partition"
 )
 
@@ -26,7 +26,7 @@ func (r *Replica) Compact(cleaner *partition.Cleaner, now time.Time, firstDirty 
 	done, err := cleaner.Compact(r.cfg.Log, now, how)
 	epoch := r.leaderEpoch()
 	switch {
-	case errors.Is(err, syscall.ENOSPC):
+	case errno.Is(err, syscall.ENOSPC):
 		return done, fmt.Errorf("%s: %w", r, err)
 	case err != nil:
 		return done, r.readFailed(err, epoch)

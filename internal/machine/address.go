@@ -1,13 +1,13 @@
 package machine
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
 	"syscall"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/internal/network"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -101,7 +101,7 @@ func (a *Address) open(on *network.Host) (net.Listener, error) {
 	}
 	ls, hosts, err := a.listen(on)
 	// A port that is free on the first host may be taken on the second: try others.
-	for try := 0; try < 10 && a.port == 0 && errors.Is(err, syscall.EADDRINUSE); try++ {
+	for try := 0; try < 10 && a.port == 0 && errno.Is(err, syscall.EADDRINUSE); try++ {
 		ls, hosts, err = a.listen(on)
 	}
 	if err != nil {
@@ -145,11 +145,11 @@ func portOf(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }
 
 // noSuchAddress reports whether err says that this machine lacks the address or its family.
 func noSuchAddress(err error) bool {
-	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)
+	return errno.Is(err, syscall.EADDRNOTAVAIL) || errno.Is(err, syscall.EAFNOSUPPORT)
 }
 
 func (a *Address) explain(host string, port int, err error) error {
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if errno.Is(err, syscall.EADDRINUSE) {
 		with := "Ports"
 		if !a.kafka() {
 			with = "ZooKeeper"
