@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/openfiles"
@@ -183,14 +184,15 @@ func (d *DataDir) readIdentity() (*identity, error) {
 	return &id, nil
 }
 
-// mustBeEmpty allows for what a first start leaves behind that was cut off before cluster.json was there.
+// mustBeEmpty allows for what a first start leaves behind that was cut off before cluster.json was there,
+// and for the files that the Finder and the Explorer put into directories.
 func (d *DataDir) mustBeEmpty() error {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() != lockFile && e.Name() != identityFile+".tmp" {
+		if !slices.Contains([]string{lockFile, identityFile + ".tmp", ".DS_Store", "desktop.ini"}, e.Name()) {
 			return fmt.Errorf("it has no %s but holds other things, such as %s: name a directory that does not exist yet", identityFile, e.Name())
 		}
 	}
@@ -249,10 +251,13 @@ func (d *DataDir) Close() error {
 	if d.lock == nil {
 		return nil
 	}
-	if d.made {
+	// The lock file is removed while it is held, so that no other process locks it in between. Windows
+	// does not allow that, but for the same reason it is safe there to remove the file afterwards.
+	stays := d.made && os.Remove(d.path(lockFile)) != nil
+	err := d.lock.Close()
+	if stays {
 		_ = os.Remove(d.path(lockFile))
 	}
-	err := d.lock.Close()
 	if d.made {
 		_ = os.Remove(d.dir)
 	}
