@@ -74,7 +74,7 @@ func (r *Recorder) Page(live *Live) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return assemble(data)
+	return assemble(assets, data)
 }
 
 // opening returns the line to begin with: where the run failed, else the first election that a failure
@@ -92,19 +92,19 @@ func (t *run) opening() int {
 
 // assemble puts the page together. Its policy allows these scripts and styles and nothing else: no
 // request leads to anywhere but the page's own server.
-func assemble(data []byte) ([]byte, error) {
-	skeleton, err := fs.ReadFile(assets, "assets/page.html")
+func assemble(files fs.FS, data []byte) ([]byte, error) {
+	skeleton, err := asset(files, "page.html")
 	if err != nil {
 		return nil, err
 	}
-	style, err := fs.ReadFile(assets, "assets/page.css")
+	style, err := asset(files, "page.css")
 	if err != nil {
 		return nil, err
 	}
 	var code strings.Builder
 	var sums []string
 	for _, name := range scripts {
-		script, err := fs.ReadFile(assets, "assets/"+name)
+		script, err := asset(files, name)
 		if err != nil {
 			return nil, err
 		}
@@ -117,6 +117,13 @@ func assemble(data []byte) ([]byte, error) {
 		"\n<style>%s</style>\n<title>%s<script type=\"application/json\" id=\"recording\">%s</script>\n%s",
 		head, sum(style), strings.Join(sums, " "), style, body, data, code.String())
 	return b.Bytes(), nil
+}
+
+// asset returns a file with LF line ends, whichever the checkout had. A browser converts line ends
+// before it compares a script or a style with its hash in the policy.
+func asset(files fs.FS, name string) ([]byte, error) {
+	text, err := fs.ReadFile(files, "assets/"+name)
+	return []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))), err
 }
 
 // sum names a script or style in a policy.
