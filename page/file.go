@@ -37,6 +37,7 @@ type recorded struct {
 // Live is what a page needs that follows a cluster and acts on it. See package live.
 type Live struct {
 	Token   string  `json:"token"`
+	Server  string  `json:"server,omitempty"` // identifies the server that sent the page; unlike Token, it is no secret
 	Stories []Story `json:"stories,omitempty"`
 }
 

@@ -251,6 +251,16 @@ func (r *Recorder) After(ctx context.Context, n int) iter.Seq2[int, []byte] {
 	}
 }
 
+// Last returns the number of the newest cluster's newest line, or 0 if there is none.
+func (r *Recorder) Last() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.runs) == 0 {
+		return 0
+	}
+	return r.runs[len(r.runs)-1].last
+}
+
 // next returns the lines after the nth, and a channel that is closed when there are more.
 func (r *Recorder) next(n int) (lines []line, changed <-chan struct{}, lost bool) {
 	r.mu.Lock()

@@ -30,7 +30,7 @@ async function command(line) {
 
 /** Takes in lines as they come, and draws at most twenty times a second. A hidden tab draws nothing. */
 function follow() {
-  const lines = new EventSource(`lines?after=${run.lines.at(-1)?.n ?? 0}`)
+  const lines = new EventSource(`lines?after=${run.lines.at(-1)?.n ?? 0}&server=${recording.live.server ?? ''}`)
   let drawn = true
   const show = () => {
     drawn = true
@@ -39,7 +39,10 @@ function follow() {
   }
   const status = words => { say($('#live'), words); $('#live').className = words === 'live' ? '' : 'lost' }
   lines.onopen = () => status('live')
-  lines.onerror = () => status('no connection')
+  lines.onerror = () => {
+    status('no connection')
+    if (lines.readyState === EventSource.CLOSED) setTimeout(follow, 1000) // the browser has stopped trying
+  }
   lines.addEventListener('anew', () => location.reload())
   lines.onmessage = ({data}) => {
     run.add([JSON.parse(data)])

@@ -23,6 +23,7 @@ type Server struct {
 	act      func(line string) error
 	stories  *stories
 	token    string
+	id       string // tells the pages of this server from those of an earlier one on the same port
 	addr     string
 	mux      *http.ServeMux
 	http     http.Server
@@ -38,7 +39,7 @@ func Serve(port int, recorder *page.Recorder, act func(line string) error, all .
 	if err != nil {
 		return nil, fmt.Errorf("serve the page: %w", err)
 	}
-	s := &Server{recorder: recorder, act: act, token: rand.Text(), addr: listener.Addr().String()}
+	s := &Server{recorder: recorder, act: act, token: rand.Text(), id: rand.Text(), addr: listener.Addr().String()}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.stories = &stories{life: s.life, all: all}
 	s.mux = http.NewServeMux()
@@ -87,7 +88,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 }
 
 func (s *Server) page(w http.ResponseWriter, _ *http.Request) {
-	send(w, s.recorder, &page.Live{Token: s.token, Stories: s.stories.list()})
+	send(w, s.recorder, &page.Live{Token: s.token, Server: s.id, Stories: s.stories.list()})
 }
 
 func (s *Server) saved(w http.ResponseWriter, _ *http.Request) {
@@ -106,7 +107,7 @@ func send(w http.ResponseWriter, r *page.Recorder, live *page.Live) {
 }
 
 // lines sends the lines of the recording as server-sent events, whose ids are the lines' numbers. A browser
-// that was away too long is told to begin anew.
+// is told to load the page again if it was away too long, or if its page came from another server.
 func (s *Server) lines(w http.ResponseWriter, r *http.Request) {
 	last := r.Header.Get("Last-Event-ID")
 	if last == "" {
@@ -125,9 +126,11 @@ func (s *Server) lines(w http.ResponseWriter, r *http.Request) {
 	if out.Flush() != nil {
 		return
 	}
-	for n, text := range s.recorder.After(ctx, n) {
-		if _, err := fmt.Fprintf(w, "id: %d\ndata: %s\n\n", n, text); err != nil || out.Flush() != nil {
-			return
+	if from := r.URL.Query().Get("server"); (from == "" || from == s.id) && n <= s.recorder.Last() {
+		for n, text := range s.recorder.After(ctx, n) {
+			if _, err := fmt.Fprintf(w, "id: %d\ndata: %s\n\n", n, text); err != nil || out.Flush() != nil {
+				return
+			}
 		}
 	}
 	if ctx.Err() == nil {

@@ -1,8 +1,10 @@
 package live
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -131,6 +133,32 @@ func TestLinesAreSentAsTheyCome(t *testing.T) {
 		s := serve(t, nil)
 		status, _ := ask(t, s, "GET", "lines?after="+wrong, "", nil)
 		require.Equal(t, http.StatusBadRequest, status)
+	}
+}
+
+// A browser connects again by itself when the next process serves the same port.
+func TestATabOfAnEarlierServerIsToldToReload(t *testing.T) {
+	recorder := page.New("test")
+	c, err := brokersim.New(t.Context(), recorder.Option(), brokersim.Brokers(1), brokersim.Coordinators(1))
+	require.NoError(t, err)
+	require.NoError(t, c.Close())
+	s, err := Serve(0, recorder, nil)
+	require.NoError(t, err)
+	defer s.Close()
+	idOf := func(s *Server) string {
+		_, text := ask(t, s, "GET", "", "", nil)
+		return regexp.MustCompile(`"server":"(\w+)"`).FindStringSubmatch(text)[1]
+	}
+	for query, want := range map[string]string{
+		"after=1&server=" + idOf(s):             "id: 2\n",
+		"after=1&server=" + idOf(serve(t, nil)): "event: anew\n",
+		fmt.Sprint("after=", recorder.Last()+1): "event: anew\n",
+	} {
+		resp, err := (&http.Client{Timeout: 30 * time.Second}).Get(s.URL() + "lines?" + query)
+		require.NoError(t, err)
+		first, err := bufio.NewReader(resp.Body).ReadString('\n')
+		require.NoError(t, errors.Join(err, resp.Body.Close()))
+		require.Equal(t, want, first, query)
 	}
 }
 

@@ -1,0 +1,37 @@
+package browser
+
+import (
+	"net/url"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/page"
+	"github.com/brokersim/brokersim/page/live"
+)
+
+// The second cluster has more lines than the tab has seen of the first, so their number does not tell
+// the two apart.
+func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
+	_, first, _ := serve(t)
+	p := open(t, first.URL(), 1280, 720)
+	p.reads("#live", "live")
+	address, err := url.Parse(first.URL())
+	require.NoError(t, err)
+	port, err := strconv.Atoi(address.Port())
+	require.NoError(t, err)
+
+	recorder := page.New("the next cluster")
+	c, err := brokersim.New(t.Context(), recorder.Option(), brokersim.Brokers(5), brokersim.Topic("bills", 20, 3))
+	require.NoError(t, err)
+	defer c.Close()
+	require.NoError(t, first.Close())
+	p.reads("#live", "no connection")
+	next, err := live.Serve(port, recorder, nil)
+	require.NoError(t, err)
+	defer next.Close()
+	p.reads("#title", "the next cluster")
+	p.reads("#live", "live")
+}
