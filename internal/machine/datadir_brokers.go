@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/vfs"
 )
 
 // RosterIn returns the nodes of the cluster that a directory holds, if it holds one. It takes no lock,
@@ -46,7 +47,7 @@ func (d *DataDir) Sweep() (err error) {
 	for _, id := range d.identity.Gone {
 		node := event.BrokerNode(id)
 		delete(d.disks, node)
-		err = errors.Join(err, os.RemoveAll(d.path(node)), os.RemoveAll(d.path("."+node)), os.RemoveAll(d.marker(node)))
+		err = errors.Join(err, vfs.RemovePath(d.path(node)), vfs.RemovePath(d.path("."+node)), vfs.RemovePath(d.marker(node)))
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -156,13 +157,15 @@ func TestNames(t *testing.T) {
 		require.NoError(t, disk.SyncDir("z"))
 		require.NoError(t, disk.SyncDir("."))
 
-		f, err := disk.Open("z/g")
-		require.NoError(t, err)
-		require.NoError(t, disk.Remove("z/g"))
-		b := make([]byte, 1)
-		_, err = f.ReadAt(b, 0)
-		require.NoError(t, err, "an open file outlives its name")
-		require.NoError(t, f.Close())
+		if runtime.GOOS != "windows" { // it does not remove an open file
+			f, err := disk.Open("z/g")
+			require.NoError(t, err)
+			require.NoError(t, disk.Remove("z/g"))
+			b := make([]byte, 1)
+			_, err = f.ReadAt(b, 0)
+			require.NoError(t, err, "an open file outlives its name")
+			require.NoError(t, f.Close())
+		}
 		require.NoError(t, vfs.RemoveAll(disk, "z"))
 		require.NoError(t, vfs.RemoveAll(disk, "z"))
 		require.NoError(t, vfs.RemoveAll(disk, "x"))

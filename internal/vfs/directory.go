@@ -339,7 +339,7 @@ func (d *Directory) Wipe() error {
 	names, e := d.List(".")
 	err = cmp.Or(err, e)
 	for _, name := range names {
-		err = cmp.Or(err, removeAll(filepath.Join(d.dir, name)))
+		err = cmp.Or(err, RemovePath(filepath.Join(d.dir, name)))
 	}
 	return cmp.Or(err, d.forget())
 }

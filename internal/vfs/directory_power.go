@@ -150,7 +150,7 @@ func (d *Directory) takeBack(in *treeNode, u undo) error {
 	var err error
 	switch u.kind {
 	case made:
-		err = removeAll(here)
+		err = RemovePath(here)
 		delete(in.below, u.name)
 	case gone:
 		if u.aside == "" {

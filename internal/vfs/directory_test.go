@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -162,6 +163,9 @@ func TestADirectoryKeepsEverythingInAProcessCrash(t *testing.T) {
 }
 
 func TestAWipedDirectoryIsAnotherDisk(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not remove the file that this test keeps open")
+	}
 	disk := mount(t, t.TempDir())
 	synced(t, disk, "a", "1")
 	f, err := disk.Open("a")

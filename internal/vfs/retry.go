@@ -1,7 +1,11 @@
 package vfs
 
 import (
+	"cmp"
+	"errors"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -20,8 +24,24 @@ func remove(path string) error {
 	return retry(openElsewhere, func() error { return os.Remove(path) })
 }
 
-func removeAll(path string) error {
-	return retry(openElsewhere, func() error { return os.RemoveAll(path) })
+// RemovePath is os.RemoveAll for a path of the real machine, but retries each file that is open elsewhere.
+// It follows no link.
+func RemovePath(path string) error {
+	info, err := os.Lstat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil && info.IsDir() {
+		var entries []os.DirEntry
+		entries, err = os.ReadDir(path)
+		for _, e := range entries {
+			err = cmp.Or(err, RemovePath(filepath.Join(path, e.Name())))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return remove(path)
 }
 
 // retry calls change until its error is not a transient one, or retryTimeout has passed.
