@@ -1,10 +1,13 @@
 package browser
 
 import (
+	"context"
 	"net/url"
 	"strconv"
 	"testing"
 
+	cdppage "github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim"
@@ -29,9 +32,17 @@ func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	defer c.Close()
 	require.NoError(t, first.Close())
 	p.reads("#live", "no connection")
+	loaded, reloaded := context.WithCancel(p.ctx)
+	defer reloaded()
+	require.NoError(t, chromedp.Listen(p.ctx, func(e any) {
+		if _, ok := e.(*cdppage.EventLoadEventFired); ok {
+			reloaded()
+		}
+	}))
 	next, err := live.Serve(port, recorder, nil)
 	require.NoError(t, err)
 	defer next.Close()
+	<-loaded.Done() // reads fails if the tab reloads meanwhile
 	p.reads("#title", "the next cluster")
 	p.reads("#live", "live")
 }
