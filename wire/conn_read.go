@@ -7,6 +7,8 @@ import (
 	"io"
 	"log/slog"
 	"syscall"
+
+	"github.com/brokersim/brokersim/internal/errno"
 )
 
 // readAhead reads frames ahead of the handler, and so notices at once when the client goes away. It
@@ -65,7 +67,7 @@ func (c *Conn) tellBehind() {
 // acks=0 may well send and leave. If it leaves answers unread, that is a reset.
 func (c *Conn) readEnded(err error) {
 	_, oversized := errors.AsType[*FrameError](err)
-	died := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.ErrUnexpectedEOF)
+	died := errno.Is(err, syscall.ECONNRESET) || errors.Is(err, io.ErrUnexpectedEOF)
 	if !errors.Is(err, io.EOF) && c.life.Err() == nil {
 		level := slog.LevelWarn
 		if died || errors.Is(err, errIdle) {
