@@ -53,7 +53,7 @@ type proposer func(state.Request) (state.Result, error)
 func (a *active) admin(body kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
 	switch req := body.(type) {
 	case *kmsg.CreateTopicsRequest:
-		return a.createTopics(req, propose)
+		return a.createTopics(req, a.withStorableNames(propose))
 	case *kmsg.CreatePartitionsRequest:
 		return a.createPartitions(req, propose)
 	case *kmsg.DeleteTopicsRequest:
