@@ -52,7 +52,9 @@ type identity struct {
 // transactions: markers and .txnindex files in logs, open transactions in their snapshots,
 // __transaction_state, and levels of features in Raft's log; also moves of partitions,
 // brokers that were added or decommissioned, and the znodes and sessions of ZooKeeper's clients.
-const dataVersion = 4
+// Format 5 adds configs of metadata.ConfigEdition 2, which an older release would reject when it replays
+// Raft's log, and stores in each Raft entry which node wrote it.
+const dataVersion = 5
 
 // MaxBrokers is the size of the largest cluster.
 const MaxBrokers = 100
