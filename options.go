@@ -170,7 +170,7 @@ func EventCapacity(n int) Option { return option(func(c *config) { c.eventCapaci
 
 // SnapshotEvery sets after how many metadata entries a coordinator node takes a
 // snapshot and discards older entries; the default is 8192. Tests make it small,
-// so that nodes that fall behind have to catch up from a snapshot.
+// so that nodes that fall behind have to catch up from a snapshot. Large entries cause a snapshot sooner.
 func SnapshotEvery(entries int) Option {
 	return option(func(c *config) { c.snapshotEvery = entries })
 }
