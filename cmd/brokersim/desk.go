@@ -1,15 +1,16 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"sync"
 	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
 )
 
 // invitation tells whoever has started a cluster that it listens.
@@ -31,7 +32,7 @@ type desk struct {
 
 // newDesk returns a desk that lasts until ctx ends or somebody quits. The caller must run it.
 func newDesk(ctx context.Context, c *brokersim.Cluster, in io.Reader, out, errs io.Writer) *desk {
-	r := bufio.NewReaderSize(in, maxLine)
+	r := textinput.NewReader(in, maxLine, textinput.EndsLine)
 	d := &desk{c: c, read: func() (string, error) { return readLine(r) }, out: out, errs: errs, watching: make(chan watched)}
 	d.ctx, d.quit = context.WithCancel(ctx)
 	if d.console = console.Open(in, out); d.console != nil {
@@ -70,18 +71,20 @@ func quit(p *phrase) error {
 	return alone(func(p *phrase) { p.desk.quit() })(p)
 }
 
+// An inputLine is a line, or the error that ends the input.
+type inputLine struct {
+	text string
+	err  error
+}
+
 // lines passes on one line after the other, until the input or ctx ends. Its goroutine has no owner that
 // waits for it: nothing but input ends a Read of a terminal. So it only reads. It never touches the
 // cluster, and ends at the latest with the process.
-func lines(ctx context.Context, next func() (string, error)) <-chan string {
-	read := make(chan string)
+func lines(ctx context.Context, next func() (string, error)) <-chan inputLine {
+	read := make(chan inputLine)
 	go func() {
-		defer close(read)
-		for {
-			line, err := next()
-			if err != nil {
-				return
-			}
+		for line := (inputLine{}); line.err == nil; {
+			line.text, line.err = next()
 			select {
 			case read <- line:
 			case <-ctx.Done():
@@ -92,14 +95,13 @@ func lines(ctx context.Context, next func() (string, error)) <-chan string {
 	return read
 }
 
-// readLine returns the next line. Of one that does not fit into r's buffer, the rest is skipped.
-func readLine(r *bufio.Reader) (string, error) {
-	b, more, err := r.ReadLine()
-	line := string(b)
-	for more && err == nil {
-		_, more, err = r.ReadLine()
+// readLine returns the next line. It cuts off one that is too long, as the console does.
+func readLine(r *textinput.Reader) (string, error) {
+	line, err := r.Next()
+	if errors.Is(err, textinput.ErrTooLong) {
+		err = nil
 	}
-	return line, err
+	return string(line), err
 }
 
 // turn is how long a line has before the next one is carried out beside it. A broker that stops may
@@ -114,10 +116,14 @@ func (d *desk) obey() {
 	defer underWay.Wait()
 	for typed := lines(d.ctx, d.read); ; {
 		select {
-		case line, ok := <-typed:
-			if !ok || d.ctx.Err() != nil {
+		case next := <-typed:
+			if errors.Is(next.err, textinput.ErrEncoding) {
+				complain(d.errs, fmt.Errorf("no further line is read: %w", next.err))
+			}
+			if next.err != nil || d.ctx.Err() != nil {
 				return
 			}
+			line := next.text
 			done := make(chan struct{})
 			underWay.Go(func() {
 				defer close(done)

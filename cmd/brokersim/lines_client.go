@@ -6,7 +6,6 @@ import (
 	"io"
 	"strings"
 	"sync"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -39,41 +38,22 @@ func (d *desk) carryOut(line string) error {
 	defer out.flush()
 	defer errs.flush()
 	cmd := d.command(line)
-	if cmd == nil {
-		return (&phrase{c: d.c, out: out, desk: d, words: strings.Fields(line)}).carryOut()
-	}
-	if len(line) >= maxLine {
+	if cmd != nil && len(line) >= maxLine {
 		return fmt.Errorf(`a line must be shorter than %d bytes; run "brokersim %s" instead`, maxLine, cmd.Name())
 	}
-	args, err := splitQuoted(line)
+	words, err := splitWords(line)
 	if err != nil {
 		return err
+	}
+	if cmd == nil {
+		return (&phrase{c: d.c, out: out, desk: d, words: words}).carryOut()
 	}
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(cmd)
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(out)
 	root.SetErr(errs)
-	return admin.Execute(d.ctx, root, args)
-}
-
-// splitQuoted splits a line into words. A word, or what follows its first "=", may stand in single or
-// double quotes. Other quotes are text, so that JSON and apostrophes stay as they are typed.
-func splitQuoted(line string) (words []string, err error) {
-	for line = strings.TrimSpace(line); line != ""; line = strings.TrimSpace(line) {
-		end := strings.IndexFunc(line+" ", unicode.IsSpace)
-		open := strings.IndexAny(line[:end], `"'`)
-		if open != 0 && open != strings.IndexByte(line[:end], '=')+1 {
-			words, line = append(words, line[:end]), line[end:]
-			continue
-		}
-		text, rest, closed := strings.Cut(line[open+1:], line[open:open+1])
-		if !closed || strings.IndexFunc(rest+" ", unicode.IsSpace) != 0 {
-			return nil, fmt.Errorf("%.40q: close the quote, at the end of a word", line)
-		}
-		words, line = append(words, line[:open]+text), rest
-	}
-	return words, nil
+	return admin.Execute(d.ctx, root, words)
 }
 
 // wholeLines passes on nothing but whole lines, so that no event lands within a row of a table.

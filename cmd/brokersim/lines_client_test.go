@@ -35,7 +35,7 @@ func FuzzQuotedTextStaysAsTyped(f *testing.F) {
 	f.Add("")
 	f.Add("it's")
 	f.Fuzz(func(t *testing.T, text string) {
-		words, err := splitQuoted(` {"a":1}  '` + text + `' --key="a b"`)
+		words, err := splitWords(` {"a":1}  '` + text + `' --key="a b"`)
 		if !strings.Contains(text, "'") {
 			require.NoError(t, err)
 			require.Equal(t, []string{`{"a":1}`, text, "--key=a b"}, words)

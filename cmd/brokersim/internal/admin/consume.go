@@ -16,10 +16,11 @@ import (
 
 // consumer holds the flags of "consume".
 type consumer struct {
-	offset, group, format, separator string
-	partitions                       []int32
-	num                              uint
-	exit, committed                  bool
+	offset, group, format string
+	separator             separator
+	partitions            []int32
+	num                   uint
+	exit, committed       bool
 }
 
 func (e Env) consume() *cobra.Command {
@@ -35,7 +36,7 @@ func (e Env) consume() *cobra.Command {
 	f.BoolVarP(&r.exit, "exit", "e", e.Cluster != nil, "stop where the partitions end now")
 	f.BoolVar(&r.committed, "read-committed", false, "leave out open and aborted transactions")
 	f.StringVarP(&r.format, "format", "f", `%v\n`, "%t topic, %p partition, %o offset, %k key, %v or %s value, %d time")
-	f.StringVarP(&r.separator, "key-separator", "K", "", "print the key and this before each value")
+	f.VarP(&r.separator, "key-separator", "K", `print the key and this before each value, such as :, \t or \x01`)
 	exclusive(cmd, "offset", "from-beginning")
 	exclusive(cmd, "group", "partition")
 	exclusive(cmd, "json", "format", "key-separator")

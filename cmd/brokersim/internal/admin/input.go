@@ -1,12 +1,12 @@
 package admin
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
 )
 
 // longest limits a record, so that an input without line ends does not fill the memory.
@@ -62,39 +62,23 @@ func (c *call) input(ctx context.Context, whole bool) func(yield func(line) bool
 	}
 }
 
-// readLines reads text as editors save it: with LF or CRLF, with a byte order mark and a last line end
-// or without. Like kcat it skips empty lines.
+// readLines yields the lines of the input. Like kcat it skips empty lines.
 func readLines(in io.Reader, yield func(line) bool) {
-	s := bufio.NewScanner(in)
-	s.Buffer(nil, longest)
-	n := 1
-	for ; s.Scan(); n++ {
-		text := s.Bytes()
-		if n == 1 {
-			if err := foreign(text); err != nil {
-				yield(line{err: fmt.Errorf("%w; save it as UTF-8 with LF, or send it as one record with --whole", err)})
-				return
-			}
-			text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	r := textinput.NewReader(in, longest, textinput.MayBeData)
+	for {
+		text, err := r.Next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return
+		case errors.Is(err, textinput.ErrTooLong):
+			text, err = nil, fmt.Errorf("line %d is longer than %d MiB; split it", r.Number(), longest>>20)
+		case errors.Is(err, textinput.ErrEncoding):
+			err = fmt.Errorf("line %d: %w, or send it as one record with --whole", r.Number(), err)
+		case err != nil:
+			err = fmt.Errorf("read line %d: %w", r.Number(), err)
 		}
-		if len(text) > 0 && !yield(line{number: n, text: bytes.Clone(text)}) {
+		if !yield(line{r.Number(), text, err}) || err != nil {
 			return
 		}
 	}
-	if err := s.Err(); errors.Is(err, bufio.ErrTooLong) {
-		yield(line{err: fmt.Errorf("line %d is longer than %d MiB; split it", n, longest>>20)})
-	} else if err != nil {
-		yield(line{err: fmt.Errorf("read line %d: %w", n, err)})
-	}
-}
-
-// foreign tells by the first line that cutting the input at LF would misread it.
-func foreign(first []byte) error {
-	switch {
-	case bytes.HasPrefix(first, []byte("\xff\xfe")), bytes.HasPrefix(first, []byte("\xfe\xff")):
-		return errors.New("the input is UTF-16")
-	case bytes.ContainsRune(first, '\r'):
-		return errors.New("the input ends its lines with CR alone")
-	}
-	return nil
 }

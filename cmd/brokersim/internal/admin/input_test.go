@@ -21,15 +21,14 @@ func read(input string) (texts []string, err error) {
 
 func TestInputAsPeopleSaveIt(t *testing.T) {
 	long := strings.Repeat("x", 200_000)
-	for _, form := range []string{" a\n%s\n", " a\r\n%s\r\n", "\ufeff a\n%s", "\n a\n\n%s\n\n"} {
+	for _, form := range []string{" a\n%s\n", " a\r\n%s\r\n", "\ufeff a\n%s", "\n a\n\n%s\n\n", " a\r%s\r", " a\r\r\n%s\r\r\n"} {
 		texts, err := read(fmt.Sprintf(form, long))
 		require.NoError(t, err)
 		require.True(t, slices.Equal([]string{" a", long}, texts), "%q", form)
 	}
-	for input, says := range map[string]string{"\xff\xfea\x00\n\x00": "UTF-16", "a\rb\r": "CR alone"} {
-		_, err := read(input)
-		require.ErrorContains(t, err, says)
-	}
+	texts, err := read("\xff\xfea\x00\n\x00b")
+	require.Equal(t, "a", texts[0])
+	require.ErrorContains(t, err, "line 2: the input is UTF-16")
 }
 
 func FuzzLinesAreShownAsText(f *testing.F) {
@@ -37,7 +36,9 @@ func FuzzLinesAreShownAsText(f *testing.F) {
 	f.Fuzz(func(t *testing.T, input string) {
 		texts, _ := read(input)
 		for _, text := range texts {
-			require.Contains(t, input, text)
+			if !strings.Contains(input, "\x00") && !strings.Contains(input, "\xfe") { // otherwise it may be UTF-16, which is decoded
+				require.Contains(t, input, text)
+			}
 			require.True(t, utf8.ValidString(Text(text)))
 			require.False(t, strings.ContainsFunc(Text(text), unicode.IsControl))
 		}

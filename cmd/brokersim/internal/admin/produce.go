@@ -18,10 +18,11 @@ import (
 
 // producer holds the flags of "produce".
 type producer struct {
-	key, separator, acks, compression string
-	headers                           []string
-	partition                         int32
-	tombstones, whole                 bool
+	key, acks, compression string
+	separator              separator
+	headers                []string
+	partition              int32
+	tombstones, whole      bool
 }
 
 func (e Env) produce() *cobra.Command {
@@ -29,7 +30,7 @@ func (e Env) produce() *cobra.Command {
 	cmd := e.verb("produce TOPIC [VALUE...]", "Write records: the values given, or the lines of the input", 1, many, p.run)
 	f := cmd.Flags()
 	f.StringVarP(&p.key, "key", "k", "", "key of every record")
-	f.StringVarP(&p.separator, "key-separator", "K", "", `what stands between key and value in each line, such as : or \t`)
+	f.VarP(&p.separator, "key-separator", "K", `what stands between key and value in each line, such as :, \t or \x01`)
 	f.StringArrayVarP(&p.headers, "header", "H", nil, "header, as key=value; repeatable")
 	f.Int32VarP(&p.partition, "partition", "p", -1, "number of the partition; -1 chooses by the key")
 	f.StringVar(&p.acks, "acks", "all", "all, 1 or 0")
@@ -129,6 +130,9 @@ func (p *producer) send(c *call, client *kgo.Client, model kgo.Record) (int64, e
 	})
 	var bad error
 	for l := range c.input(ctx, p.whole) {
+		if len(c.args) == 1 && p.isBlank(l) {
+			continue
+		}
 		r := model
 		if bad = cmp.Or(l.err, p.fill(&r, l)); bad != nil {
 			break
@@ -153,8 +157,8 @@ func (p *producer) fill(r *kgo.Record, l line) error {
 	r.Value = l.text
 	if p.separator != "" {
 		var ok bool
-		if r.Key, r.Value, ok = bytes.Cut(l.text, []byte(unescape(p.separator))); !ok {
-			return fmt.Errorf("line %d has no %q after its key: %.40q; mend it, or leave out -K", l.number, p.separator, l.text)
+		if r.Key, r.Value, ok = bytes.Cut(l.text, []byte(p.separator)); !ok {
+			return fmt.Errorf("line %d has no %q after its key: %.40q; add it, or leave out -K", l.number, p.separator, l.text)
 		}
 	}
 	if p.tombstones && len(r.Value) == 0 {
@@ -163,4 +167,7 @@ func (p *producer) fill(r *kgo.Record, l line) error {
 	return nil
 }
 
-func unescape(separator string) string { return strings.ReplaceAll(separator, `\t`, "\t") }
+// isBlank reports whether a line has neither a key nor a value, although -K asks for both.
+func (p *producer) isBlank(l line) bool {
+	return l.err == nil && p.separator != "" && len(bytes.TrimSpace(l.text)) == 0 && !bytes.Contains(l.text, []byte(p.separator))
+}

@@ -17,7 +17,7 @@ func (r *consumer) printer(c *call) (printer, error) {
 	}
 	layout := strings.NewReplacer("%%", "%%", "%s", "%v").Replace(r.format)
 	if r.separator != "" {
-		layout = "%k" + strings.ReplaceAll(r.separator, "%", "%%") + layout
+		layout = "%k" + r.separator.layout() + layout
 	}
 	format, err := kgo.NewRecordFormatter(layout)
 	if err != nil {
