@@ -36,11 +36,17 @@ func listGroups(c *call) error {
 	return c.show(t)
 }
 
+// An unknownGroup is the error for a group that the cluster does not list.
+type unknownGroup struct{ error }
+
 // openGroup connects, and returns the group that the argument names and what it has committed.
 func (c *call) openGroup(i intent) (g kadm.DescribedGroup, committed offsets, _ error) {
 	groups, err := c.groups(i)
-	if err = cmp.Or(err, exist("group", c.args, groups.Groups())); err != nil {
+	if err != nil {
 		return g, nil, err
+	}
+	if err := exist("group", c.args, groups.Groups()); err != nil {
+		return g, nil, unknownGroup{err}
 	}
 	described, err := c.admin.DescribeGroups(c.ctx, c.args[0])
 	g = described[c.args[0]]

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -18,8 +19,8 @@ type reset struct {
 
 func (e Env) groupReset() *cobra.Command {
 	var r reset
-	cmd := e.verb("reset GROUP", "Move the committed offsets of a group without members", 1, 1, r.run)
-	cmd.Aliases = []string{"seek"}
+	cmd := e.verb("reset GROUP", "Set the committed offsets of a group without members, or of a new one", 1, 1, r.run)
+	cmd.Aliases = []string{"seek", "reset-offsets"}
 	f := cmd.Flags()
 	f.StringVar(&r.to, "to", "", positions)
 	f.StringVar(&r.to, "to-offset", "", "the same as --to")
@@ -48,6 +49,12 @@ func (r *reset) run(c *call) error {
 		return err
 	}
 	g, committed, err := c.openGroup(intent(!r.dry))
+	if errors.As(err, new(unknownGroup)) {
+		if !c.given("topic") {
+			return fmt.Errorf("a new group needs --topic, and %w", err)
+		}
+		g.Group, err = c.args[0], nil // as with Kafka's tool, the commit creates the group
+	}
 	if err != nil {
 		return err
 	}
