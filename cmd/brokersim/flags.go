@@ -14,7 +14,7 @@ import (
 // noneEmpty returns an error if a flag is given without a value, as --data-dir "$DIR" is if DIR is
 // not set. Taken for the default, that would be another cluster than the one that was asked for.
 func noneEmpty(cmd *cobra.Command) error {
-	for _, name := range []string{"advertise", "config", "data-dir", "feature", "listen", "listener", "topic"} { // numbers refuse it themselves
+	for _, name := range []string{"advertise", "config", "data-dir", "feature", "listen", "listener", "racks", "topic"} { // numbers refuse it themselves
 		f := cmd.Flags().Lookup(name)
 		empty := f.Value.String() == ""
 		if list, ok := f.Value.(interface{ GetSlice() []string }); ok {
@@ -42,6 +42,17 @@ func parseTopic(text string) (brokersim.Option, error) {
 		return nil, fmt.Errorf("--topic %q: %q is no number of replicas", text, parts[2])
 	}
 	return brokersim.Topic(parts[0], partitions, replicas), nil
+}
+
+// parseRacks accepts spaces around the names, as in "east, west".
+func parseRacks(typed []string) (brokersim.Option, error) {
+	racks := make([]string, len(typed))
+	for i, rack := range typed {
+		if racks[i] = strings.TrimSpace(rack); racks[i] == "" {
+			return nil, fmt.Errorf("--racks %q: the rack of broker %d has no name", strings.Join(typed, ","), i+1)
+		}
+	}
+	return brokersim.Racks(racks...), nil
 }
 
 // parseFeature parses name=level.

@@ -14,7 +14,7 @@ import (
 var flagOf = map[string]string{
 	"Advertise": "--advertise", "BrokerConfig": "--config", "Brokers": "--brokers", "Coordinators": "--coordinators",
 	"DataDir": "--data-dir", "Feature": "--feature", "KafkaTimings": "--kafka-timings", "Listen": "--listen",
-	"Listener": "--listener", "Ports": "--port", "Strict": "--strict", "Timescale": "--timescale", "Topic": "--topic",
+	"Listener": "--listener", "Ports": "--port", "Racks": "--racks", "Strict": "--strict", "Timescale": "--timescale", "Topic": "--topic",
 	"ZooKeeper": "--zookeeper",
 }
 
@@ -24,11 +24,14 @@ var (
 	// mention matches the user's text, which stays, or a word with its arguments, which may be an option.
 	mention  = regexp.MustCompile(quoted + `|([\w/.'-]+)(?:\(((?:` + quoted + `|[^")])*)\))?`)
 	argument = regexp.MustCompile(quoted + `|[^", \[\]]+`)
+	// inGo matches what follows the flag in a message that names both a flag and its option.
+	inGo = regexp.MustCompile(` \([A-Z][A-Za-z, ]* in Go\)`)
 )
 
 // inFlags rewords a message of the library, so that it names flags where it named options.
 func inFlags(message string) string {
 	message = strings.ReplaceAll(message, "or nil for", "or leave them out for")
+	message = inGo.ReplaceAllString(message, "")
 	return mention.ReplaceAllStringFunc(message, func(text string) string {
 		m := mention.FindStringSubmatch(text)
 		flag, args := flagOf[m[1]], argument.FindAllString(m[2], -1)

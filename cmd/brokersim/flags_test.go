@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 func TestEveryFlagIsDocumented(t *testing.T) {
@@ -46,6 +47,8 @@ func TestMessagesNameFlagsAndNoOptions(t *testing.T) {
 		"-c retention":              "--config: ",
 		"--feature x=1":             `--feature "x=1": `,
 		"--listener a=b@there":      `--listener "a=b@there": `,
+		"-n 1 --racks a,b":          "--racks: 2 racks for 1 brokers",
+		"--racks a,,b":              "--racks",
 		"--listen there":            "--advertise",
 		"--data-dir /dev/null":      `--data-dir "/dev/null": `,
 		"--page --zookeeper 9092":   "--zookeeper 9092: ",
@@ -60,4 +63,20 @@ func TestMessagesNameFlagsAndNoOptions(t *testing.T) {
 			require.NotRegexp(t, ` `+option+`\b`, out.String())
 		}
 	}
+}
+
+func TestInFlags_DropsTheOptionAfterItsFlag(t *testing.T) {
+	require.Equal(t, "use --racks instead", inFlags("use --racks (Racks in Go) instead"))
+}
+
+func TestUp_RacksReachClients(t *testing.T) {
+	s := start(t, "--coordinators 1 --racks east,west")
+	brokers, err := kadm.NewClient(patient(t, s.servers)).ListBrokers(t.Context())
+	require.NoError(t, err)
+	racks := map[int32]*string{}
+	for _, b := range brokers {
+		racks[b.NodeID] = b.Rack
+	}
+	require.Equal(t, map[int32]*string{1: new("east"), 2: new("west"), 3: nil}, racks)
+	s.end(t)
 }

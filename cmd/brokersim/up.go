@@ -26,6 +26,7 @@ type up struct {
 	listen                []string
 	advertise             string
 	listeners             []string
+	racks                 []string
 	topics                []string
 	configs               []string
 	features              []string
@@ -70,6 +71,7 @@ command's standard input. The line "help" lists what there is.`,
 	f := cmd.Flags()
 	f.IntVarP(&u.brokers, "brokers", "n", 3, "number of brokers")
 	f.IntVar(&u.coordinators, "coordinators", 3, "number of coordinator nodes: 1, 3 or 5")
+	f.StringSliceVar(&u.racks, "racks", nil, "racks of brokers 1, 2 and so on, such as east,west,north")
 	f.IntVar(&u.port, "port", 9092, "port of broker 1; each further broker takes the next one")
 	f.StringSliceVar(&u.listen, "listen", []string{"127.0.0.1", "::1"}, "addresses to listen on")
 	f.StringVar(&u.advertise, "advertise", "", "host that clients are told (default: the first --listen)")
@@ -173,6 +175,13 @@ func (u up) options() ([]brokersim.Option, error) {
 	}
 	if u.coordinatorsSaid {
 		opts = append(opts, brokersim.Coordinators(u.coordinators))
+	}
+	if len(u.racks) > 0 {
+		racks, err := parseRacks(u.racks)
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, racks)
 	}
 	if u.dataDir != "" {
 		opts = append(opts, brokersim.DataDir(u.dataDir))
