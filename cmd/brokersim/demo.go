@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/examples"
 	"github.com/brokersim/brokersim/internal/fold"
 	"github.com/brokersim/brokersim/internal/nearest"
@@ -37,7 +38,7 @@ keeps its speed and only the telling waits, so times and verdicts hold however l
 			if err != nil {
 				return err
 			}
-			if err := show.Play(cmd.Context(), e); err != nil && cmd.Context().Err() == nil {
+			if err := output.UnlessGone(show.Play(cmd.Context(), e)); err != nil && cmd.Context().Err() == nil {
 				return &failure{fmt.Errorf("%s: %w", e.Name, err)}
 			}
 			return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
 )
 
@@ -33,9 +34,10 @@ type desk struct {
 // newDesk returns a desk that lasts until ctx ends or somebody quits. The caller must run it.
 func newDesk(ctx context.Context, c *brokersim.Cluster, in io.Reader, out, errs io.Writer) *desk {
 	r := textinput.NewReader(in, maxLine, textinput.EndsLine)
-	d := &desk{c: c, read: func() (string, error) { return readLine(r) }, out: out, errs: errs, watching: make(chan watched)}
+	d := &desk{c: c, read: func() (string, error) { return readLine(r) }, watching: make(chan watched)}
 	d.ctx, d.quit = context.WithCancel(ctx)
-	if d.console = console.Open(in, out); d.console != nil {
+	d.out, d.errs = output.Until(d.ctx, out), output.Until(d.ctx, errs) // "quit" must not wait for a reader either
+	if d.console = console.Open(in, d.out); d.console != nil {
 		d.read, d.out = d.console.ReadLine, d.console
 		if console.IsTerminal(errs) {
 			d.errs = d.console

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/docs"
 	"github.com/brokersim/brokersim/internal/fold"
 	"github.com/brokersim/brokersim/internal/nearest"
@@ -36,5 +37,5 @@ func explain(out io.Writer, words []string) error {
 		return fmt.Errorf("the glossary lacks %.40q; without a word it shows all%s", asked, nearest.Hint(asked, known))
 	}
 	_, err := io.WriteString(out, fold.Text(strings.Join(found, "\n"), fold.Columns))
-	return err
+	return output.UnlessGone(err)
 }

@@ -17,13 +17,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/internal/fold"
 )
 
@@ -31,13 +30,11 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// run executes one command line. The first interrupt ends the command's context;
-// a second one ends the process at once.
+// run executes one command line, until it is done or a signal ends it.
 func run(args []string, in io.Reader, out, errs io.Writer) int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := untilSignal()
 	defer stop()
-	context.AfterFunc(ctx, stop) // so that the next signal kills the process
-	return execute(ctx, args, in, out, errs)
+	return execute(ctx, args, in, output.Until(ctx, out), output.Until(ctx, errs))
 }
 
 func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {

@@ -139,6 +139,9 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 		events = withoutRoutine(events)
 	}
 	told := narrator.Tell(out, events)
+	if ctx.Err() != nil {
+		told = nil // the cluster was asked to stop, so the rest of the narration may go unread
+	}
 	desk.close() // before the stop, which a second interrupt may cut short
 	fmt.Fprintln(out, narrator.Say(time.Now(), "stopping; interrupt again to stop at once"))
 	err = c.Close() // before the wait: it also cuts short a stop that waits for the coordinator

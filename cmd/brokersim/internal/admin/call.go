@@ -47,6 +47,8 @@ type call struct {
 	Env
 	cmd      *cobra.Command
 	ctx      context.Context // ends after --timeout; the command's own context only with an interrupt
+	cancel   context.CancelFunc
+	throttle throttle
 	args     []string
 	progress *progress
 
@@ -97,9 +99,9 @@ func (e Env) verb(use, short string, least, most int, do func(*call) error) *cob
 }
 
 func (c *call) run(do func(*call) error) error {
-	ctx, cancel := context.WithTimeout(c.cmd.Context(), c.timeout)
-	defer cancel()
-	c.ctx, c.progress = ctx, startProgress(c.cmd.ErrOrStderr())
+	c.restartTimeout()
+	defer func() { c.cancel() }()
+	c.progress = startProgress(c.cmd.ErrOrStderr())
 	defer c.progress.stop()
 	err := do(c)
 	if c.client != nil {
@@ -108,8 +110,9 @@ func (c *call) run(do func(*call) error) error {
 	switch {
 	case err == nil, errors.As(err, new(misuse)):
 		return err
+	case errors.Is(err, errInterrupted):
 	case c.cmd.Context().Err() != nil:
-		err = errors.New("interrupted; what the cluster has been asked for may still happen")
+		err = fmt.Errorf("%w; what the cluster has been asked for may still happen", errInterrupted)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, kgo.ErrRecordTimeout):
 		err = fmt.Errorf(`%w after %s; "status" shows what is down, --timeout waits longer`, err, c.timeout)
 	case kerr.IsRetriable(err):
@@ -118,7 +121,20 @@ func (c *call) run(do func(*call) error) error {
 	return Failure{err}
 }
 
+var errInterrupted = errors.New("interrupted")
+
+// restartTimeout replaces c.ctx, so that the next requests have the whole of --timeout.
+func (c *call) restartTimeout() {
+	if c.cancel != nil {
+		c.cancel()
+	}
+	c.ctx, c.cancel = context.WithTimeout(c.cmd.Context(), c.timeout)
+}
+
 func (c *call) given(flag string) bool { return c.cmd.Flags().Changed(flag) }
+
+// retryDelay is the time before a request is repeated.
+const retryDelay = 50 * time.Millisecond
 
 // until asks again and again, until the answer is yes or the time is up.
 func (c *call) until(done func() (bool, error)) error {
@@ -126,10 +142,8 @@ func (c *call) until(done func() (bool, error)) error {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-c.ctx.Done():
-			return c.ctx.Err()
+		if err := sleep(c.ctx, retryDelay); err != nil {
+			return err
 		}
 	}
 }

@@ -83,7 +83,7 @@ func (c *call) connect(i intent) error {
 		dial = c.Dial
 	}
 	c.options = []kgo.Opt{
-		kgo.ClientID("brokersim"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond),
+		kgo.ClientID("brokersim"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond), kgo.WithHooks(&c.throttle),
 		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if err := c.permit(i, addr); err != nil { // a broker may join later
 				return nil, err

@@ -12,6 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 )
 
 // consumer holds the flags of "consume".
@@ -59,7 +62,7 @@ func (r *consumer) run(c *call) error {
 	if err != nil {
 		return err
 	}
-	// A log may end with a transaction's marker: without it, the end would never be seen.
+	// A log may end with a transaction's marker, and the group's offset is to be committed beyond it.
 	opts, until := []kgo.Opt{kgo.KeepControlRecords(), kgo.FetchMaxWait(500 * time.Millisecond)}, logEnd
 	if r.committed {
 		opts, until = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted())), lastStable
@@ -72,22 +75,21 @@ func (r *consumer) run(c *call) error {
 	if err != nil {
 		return err
 	}
-	client, err := c.newClient(append(opts, source...)...)
+	life, end := context.WithCancel(context.Background())
+	defer end()
+	client, err := c.newClient(append(append(opts, source...), kgo.WithContext(life))...)
 	if err != nil {
 		return err
 	}
-	defer client.CloseAllowingRebalance()
-	unread := offsets{}
-	for p, s := range spans {
-		if s.at < s.end {
-			unread[p] = s.end
-		}
-	}
+	defer func() { // leaves the group, but does not wait for ever for a cluster that is down
+		defer time.AfterFunc(c.timeout, end).Stop()
+		client.CloseAllowingRebalance()
+	}()
 	c.progress.stop()
-	if !r.exit && r.num == 0 && isTerminal(c.cmd.ErrOrStderr()) {
+	if !r.exit && r.num == 0 && console.IsTerminal(c.cmd.ErrOrStderr()) {
 		fmt.Fprintln(c.cmd.ErrOrStderr(), "reading until Ctrl-C; -e stops at the end")
 	}
-	return r.read(c, client, unread, write)
+	return r.read(c, client, newUnread(spans, until), write)
 }
 
 // source says what to read from where. It moves the spans to what a group has committed.
@@ -128,14 +130,12 @@ func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) 
 	}, nil
 }
 
-// read prints records until the flags or an interrupt end it. unread has the ends not yet reached.
-func (r *consumer) read(c *call, client *kgo.Client, unread offsets, write printer) error {
-	out := bufio.NewWriter(c.cmd.OutOrStdout())
+// read prints records until the flags, a signal or the reader of the output end it.
+func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write printer) error {
+	out := bufio.NewWriterSize(c.cmd.OutOrStdout(), 64<<10)
 	left := cmp.Or(r.num, math.MaxUint)
-	for left > 0 && (!r.exit || len(unread) > 0) {
-		ctx, cancel := context.WithTimeout(c.cmd.Context(), c.timeout)
-		fetches := client.PollRecords(ctx, int(min(left, 10_000)))
-		cancel()
+	for left > 0 && (!r.exit || !unread.empty()) {
+		fetches := r.poll(c, client, unread, int(min(left, 10_000)))
 		switch err := fetches.Err(); {
 		case c.cmd.Context().Err() != nil:
 			return nil
@@ -147,18 +147,16 @@ func (r *consumer) read(c *call, client *kgo.Client, unread offsets, write print
 		}
 		records := fetches.Records()
 		for _, record := range records {
-			if p := (partition{Topic: record.Topic, Partition: record.Partition}); record.Offset+1 >= unread[p] {
-				delete(unread, p)
-			}
+			unread.advance(partition{Topic: record.Topic, Partition: record.Partition}, record.Offset+1)
 			if !record.Attrs.IsControl() {
 				if err := write(out, *record); err != nil {
-					return err
+					return output.UnlessGone(err)
 				}
 				left--
 			}
 		}
 		if err := out.Flush(); err != nil {
-			return err
+			return output.UnlessGone(err)
 		}
 		if r.group != "" && len(records) > 0 { // also after an interrupt: they are printed
 			ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
@@ -171,4 +169,26 @@ func (r *consumer) read(c *call, client *kgo.Client, unread offsets, write print
 		client.AllowRebalance()
 	}
 	return nil
+}
+
+// poll waits for records, for --timeout at most. It returns early and without records if -e has come closer
+// to the end by skipping a gap.
+func (r *consumer) poll(c *call, client *kgo.Client, unread *unread, most int) kgo.Fetches {
+	since := time.Now()
+	for wait := unread.quiet; ; wait = min(2*wait, c.timeout) {
+		ctx, cancel := context.WithTimeout(c.cmd.Context(), max(min(wait, c.timeout-c.throttle.waited(since)), time.Millisecond))
+		fetches := client.PollRecords(ctx, most)
+		cancel()
+		waited := c.throttle.waited(since)
+		if fetches.NumRecords() > 0 || !errors.Is(fetches.Err(), context.DeadlineExceeded) || c.cmd.Context().Err() != nil {
+			return fetches
+		}
+		client.AllowRebalance() // a poll blocks rebalances even if it returns no record
+		if r.exit && waited >= min(unread.quiet, c.timeout) && unread.skipGaps(c) {
+			return nil
+		}
+		if waited >= c.timeout {
+			return fetches
+		}
+	}
 }

@@ -5,14 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/term"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 )
 
 // Text returns s with escapes in place of all that a terminal would obey rather than show.
@@ -28,11 +27,6 @@ func Text(s string) string {
 		s = s[n:]
 	}
 	return b.String()
-}
-
-func isTerminal(stream any) bool {
-	f, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 type object = map[string]any
@@ -107,10 +101,10 @@ func known[N int32 | int64](n N) any {
 func (c *call) print(value any, text string) error {
 	c.progress.stop()
 	if c.json {
-		return writeJSON(c.cmd.OutOrStdout(), value)
+		return output.UnlessGone(writeJSON(c.cmd.OutOrStdout(), value))
 	}
 	_, err := io.WriteString(c.cmd.OutOrStdout(), text)
-	return err
+	return output.UnlessGone(err)
 }
 
 func (c *call) show(t *table) error { return c.print(t, t.String()) }

@@ -8,12 +8,13 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
-	"time"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
 )
 
 // producer holds the flags of "produce".
@@ -100,57 +101,72 @@ func (p *producer) run(c *call) error {
 		return err
 	}
 	defer client.Close()
-	n, err := p.send(c, client, model)
-	if err != nil {
-		if errors.Is(err, kerr.MessageTooLarge) {
-			err = fmt.Errorf(`%w; "topic alter" can raise max.message.bytes`, err)
-		}
-		return fmt.Errorf("stopped with %d written: %w", n, err)
+	var sent deliveries
+	err = p.send(c, client, model, &sent)
+	written, unknown := sent.count()
+	switch {
+	case err == nil:
+		t := newTable("topic", "written")
+		t.add(model.Topic, written)
+		return c.show(t)
+	case c.cmd.Context().Err() != nil:
+		err = errInterrupted
+	case errors.Is(err, kerr.MessageTooLarge):
+		err = fmt.Errorf(`%w; "topic alter" can raise max.message.bytes`, err)
 	}
-	t := newTable("topic", "written")
-	t.add(model.Topic, n)
-	return c.show(t)
+	if unknown > 0 {
+		return fmt.Errorf("stopped with %d written and %d unknown, which may be in the log: %w", written, unknown, err)
+	}
+	return fmt.Errorf("stopped with %d written: %w", written, err)
 }
 
-// send returns how many records were acknowledged. The input may take any time; --timeout is for the
-// cluster. The client's own timeout will not do: it keeps for ever what may have been written.
-func (p *producer) send(c *call, client *kgo.Client, model kgo.Record) (int64, error) {
-	ctx, fail := context.WithCancelCause(c.cmd.Context())
-	defer fail(nil)
-	var written atomic.Int64
-	typed := len(c.args) == 1 && isTerminal(c.cmd.InOrStdin())
+// send writes the input. The input may take any time; --timeout is for the cluster. The client's own timeout will
+// not do: it keeps for ever what may have been written.
+//
+// A bad line or a rejected record ends the reading, but send still waits for the results of the other records.
+func (p *producer) send(c *call, client *kgo.Client, model kgo.Record, sent *deliveries) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, giveUp := context.WithCancelCause(c.cmd.Context())
+	defer giveUp(nil)
+	watching.Go(func() { giveUp(sent.watch(ctx, c.timeout, &c.throttle)) })
+	reading, stopReading := context.WithCancelCause(ctx)
+	defer stopReading(nil)
+
+	typed := len(c.args) == 1 && console.IsTerminal(c.cmd.InOrStdin())
 	if typed {
 		fmt.Fprintln(c.cmd.ErrOrStderr(), "each line is a record; Ctrl-D ends")
 	}
 	c.progress.follow(func() string {
-		if waiting := client.BufferedProduceRecords(); waiting > 0 || !typed {
-			return fmt.Sprintf("%d written, %d waiting for acknowledgement", written.Load(), waiting)
+		written, waiting := sent.count()
+		switch {
+		case waiting == 0 && typed:
+			return ""
+		case waiting > 0 && c.throttle.left() > 0:
+			return fmt.Sprintf("%d written, %d throttled by a quota", written, waiting)
 		}
-		return ""
+		return fmt.Sprintf("%d written, %d waiting for acknowledgement", written, waiting)
 	})
-	var bad error
-	for l := range c.input(ctx, p.whole) {
+	for l := range c.input(reading, p.whole) {
 		if len(c.args) == 1 && p.isBlank(l) {
 			continue
 		}
 		r := model
-		if bad = cmp.Or(l.err, p.fill(&r, l)); bad != nil {
+		if err := cmp.Or(l.err, p.fill(&r, l)); err != nil {
+			stopReading(err)
+		}
+		if reading.Err() != nil {
 			break
 		}
-		late := time.AfterFunc(c.timeout, func() {
-			fail(fmt.Errorf("line %d lacks a leader or in-sync replicas to acknowledge it: %w", l.number, context.DeadlineExceeded))
-		})
+		record := sent.begin(l.number)
 		client.Produce(ctx, &r, func(_ *kgo.Record, err error) {
-			late.Stop()
-			if err != nil {
-				fail(fmt.Errorf("line %d: %w", l.number, err))
-			} else {
-				written.Add(1)
+			if sent.end(record, err); err != nil {
+				stopReading(fmt.Errorf("line %d: %w", record.line, err))
 			}
 		})
 	}
 	err := client.Flush(ctx)
-	return written.Load(), cmp.Or(context.Cause(ctx), err, bad)
+	return cmp.Or(context.Cause(reading), err)
 }
 
 func (p *producer) fill(r *kgo.Record, l line) error {

@@ -12,6 +12,8 @@ import (
 // is not there gets one line.
 const beat = 3 * time.Second
 
+const waitingForCluster = "waiting for the cluster"
+
 // progress says what a verb that takes long is doing. Its goroutine ends with stop.
 type progress struct {
 	doing atomic.Pointer[func() string]
@@ -25,7 +27,7 @@ func startProgress(errs io.Writer) *progress {
 		close(done)
 		telling.Wait()
 	})}
-	p.say("waiting for the cluster")
+	p.say(waitingForCluster)
 	telling.Go(func() {
 		for waited := beat; ; waited += beat {
 			select {

@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
 )
 
 type printer func(io.Writer, kgo.Record) error
@@ -23,7 +25,7 @@ func (r *consumer) printer(c *call) (printer, error) {
 	if err != nil {
 		return nil, misused(`--format %.40q: %w; try '%%p %%o %%k %%v\n'`, layout, err)
 	}
-	shown := c.Cluster != nil || isTerminal(c.cmd.OutOrStdout())
+	shown := c.Cluster != nil || console.IsTerminal(c.cmd.OutOrStdout())
 	text := func(b []byte) []byte { return []byte(Text(string(b))) }
 	var line []byte
 	return func(out io.Writer, record kgo.Record) error {

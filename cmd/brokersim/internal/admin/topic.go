@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -36,7 +37,11 @@ func (e Env) topicCreate() *cobra.Command {
 		}
 		t := newTable("topic", "partitions", "replicas", "result")
 		for _, name := range c.args {
-			r, err := c.admin.CreateTopic(c.ctx, partitions, replicas, values, name)
+			var r kadm.CreateTopicResponse
+			err := c.withinQuota(func() (err error) {
+				r, err = c.admin.CreateTopic(c.ctx, partitions, replicas, values, name)
+				return err
+			})
 			switch exists := errors.Is(err, kerr.TopicAlreadyExists); {
 			case exists && mayExist:
 				t.add(name, nil, nil, "exists")
@@ -136,8 +141,12 @@ func (e Env) topicAlter() *cobra.Command {
 			}
 		}
 		if c.given("partitions") {
-			r, err := c.admin.UpdatePartitions(c.ctx, int(partitions), name)
-			if err = cmp.Or(err, r[name].Err); err != nil {
+			var r kadm.CreatePartitionsResponses
+			err := c.withinQuota(func() (err error) {
+				r, err = c.admin.UpdatePartitions(c.ctx, int(partitions), name)
+				return cmp.Or(err, r[name].Err)
+			})
+			if err != nil {
 				return c.partly(t, refusal("add partitions to "+name, err, r[name].ErrMessage))
 			}
 			t.add(name, "partitions", partitions)
@@ -166,7 +175,12 @@ func (e Env) topicDelete() *cobra.Command {
 				t.add(name, "absent")
 				continue
 			}
-			if r, err := c.admin.DeleteTopic(c.ctx, name); err != nil {
+			var r kadm.DeleteTopicResponse
+			err := c.withinQuota(func() (err error) {
+				r, err = c.admin.DeleteTopic(c.ctx, name)
+				return err
+			})
+			if err != nil {
 				return c.partly(t, refusal("delete "+name, err, r.ErrMessage))
 			}
 			t.add(name, "deleted")

@@ -152,8 +152,11 @@ func (d device) Read(p []byte) (int, error) {
 	return copy(p, bytes.ReplaceAll(p[:n], []byte(ctrlD), nil)), err
 }
 
-// IsTerminal reports whether a reader or writer is a terminal.
+// IsTerminal reports whether a reader or writer is a terminal, or writes to one.
 func IsTerminal(stream any) bool {
+	if w, ok := stream.(interface{ Unwrap() io.Writer }); ok {
+		return IsTerminal(w.Unwrap())
+	}
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
