@@ -69,8 +69,7 @@ func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
 // caught up names none of these: its image may have a level that was given up long ago.
 func (b *Broker) addFeatures(resp *kmsg.ApiVersionsResponse) {
 	ready, im := b.ready.Load(), b.Image()
-	me, registered := im.Broker(b.cfg.ID)
-	known := ready || registered && me.Epoch == b.Epoch()
+	known := ready || b.registeredIn(im)
 	if known {
 		resp.FinalizedFeaturesEpoch = im.Offset()
 	}

@@ -104,7 +104,7 @@ type Broker struct {
 	groups       *groups.Groups
 	transactions *transactions.Transactions
 	creation     autoCreation
-	ready        atomic.Bool  // the image has caught up with this broker's registration
+	ready        atomic.Bool  // requests no longer wait for the broker's start; see awaitReady
 	panics       atomic.Int64 // handlers that panicked; see Panics
 }
 

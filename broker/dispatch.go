@@ -41,25 +41,42 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 	return reply
 }
 
-// readyWait bounds how long a request waits for a broker that has just started.
-const readyWait = 10 * time.Second
+// These bound how long a request waits for a broker that has just started.
+const (
+	readyWait   = 10 * time.Second // until it has applied its own registration
+	unfenceWait = time.Second      // from then until it is unfenced
+)
 
 // awaitReady waits until this broker has applied its own registration, and so everything before it.
 // If it answered earlier, it would deny topics that exist. If the coordinator cannot be reached for
 // readyWait, the broker answers from what it knows.
+//
+// Like Kafka, it then waits until the broker is unfenced, but for unfenceWait at most. Before that, the broker
+// leads nothing and is missing from Metadata, so a client would conclude that its groups do not exist.
 func (b *Broker) awaitReady(ctx context.Context) {
 	if b.ready.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, readyWait)
-	defer cancel()
-	err := b.until(ctx, func(im *metadata.Image) bool {
-		me, ok := im.Broker(b.cfg.ID)
-		return ok && me.Epoch == b.epoch.Load()
-	})
-	if err == nil {
+	within := func(timeout time.Duration, cond func(*metadata.Image) bool) bool {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return b.until(ctx, cond) == nil
+	}
+	if within(readyWait, b.registeredIn) && (within(unfenceWait, b.unfencedIn) || ctx.Err() == nil) {
 		b.ready.Store(true)
 	}
+}
+
+// registeredIn reports whether im has the registration of this process.
+func (b *Broker) registeredIn(im *metadata.Image) bool {
+	me, ok := im.Broker(b.cfg.ID)
+	return ok && me.Epoch == b.epoch.Load()
+}
+
+// unfencedIn reports whether this process is registered and unfenced in im.
+func (b *Broker) unfencedIn(im *metadata.Image) bool {
+	me, _ := im.Broker(b.cfg.ID)
+	return b.registeredIn(im) && !me.Fenced
 }
 
 // guarded runs the part of a handler that waits, and treats a panic as Handle does.

@@ -158,31 +158,33 @@ func onlyPartition(resp kmsg.Response) (*kmsg.FetchResponseTopicPartition, error
 	return p, wire.Err(p.ErrorCode)
 }
 
-// take applies all entries of an answer in one step.
+// take applies the entries of a response and publishes one image for all of them. Each entry is applied at its
+// own offset, as on the coordinator nodes: the image records the offset of each group's last change, and
+// DeleteGroups is a compare-and-set on it.
 func (f *metadataFollower) take(p *kmsg.FetchResponseTopicPartition) error {
 	var deltas []metadata.Delta
-	offset, entries := f.next.Offset(), 0
+	im := f.next
 	for e, err := range wire.ReadMetadataBatches(p.RecordBatches) {
 		if err != nil {
-			return fmt.Errorf("metadata log after offset %d: %w", offset, err)
+			return fmt.Errorf("metadata log after offset %d: %w", im.Offset(), err)
 		}
-		if e.Offset <= offset {
-			return fmt.Errorf("%w: metadata offset %d after %d", metadata.ErrCorruptMessage, e.Offset, offset)
+		if e.Offset <= im.Offset() {
+			return fmt.Errorf("%w: metadata offset %d after %d", metadata.ErrCorruptMessage, e.Offset, im.Offset())
 		}
 		d, err := metadata.DecodeDeltas(e.Payload)
 		if err != nil {
 			return fmt.Errorf("metadata offset %d: %w", e.Offset, err)
 		}
 		deltas = append(deltas, d...)
-		offset, entries = e.Offset, entries+1
+		im = im.Apply(e.Offset, d)
 	}
-	if entries == 0 {
+	if im == f.next && p.HighWatermark-1 > im.Offset() {
 		// Not every metadata offset has an entry. That the answer is empty means that there is none
 		// up to the high watermark.
-		offset = max(offset, p.HighWatermark-1)
+		im = im.Apply(p.HighWatermark-1, nil)
 	}
-	if offset > f.next.Offset() {
-		f.advance(change{after: f.next.Apply(offset, deltas), deltas: deltas})
+	if im != f.next {
+		f.advance(change{after: im, deltas: deltas})
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/broker/transactions"
+	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 )
 
@@ -49,7 +50,7 @@ func (b *Broker) connectParts() {
 	follower := &metadataFollower{
 		self: cfg.ID, cluster: cfg.ClusterID, channel: following, wait: cfg.config().ReplicaFetchWaitMax,
 		epoch: b.epoch.Load, logger: cfg.Logger, images: b.images, next: b.images.learned.Load(),
-		registered: b.session.registered, changed: func(c change) { b.changed(manager, c) }, shown: b.session.advanced,
+		registered: b.session.registered, changed: func(c change) { b.changed(manager, c) }, shown: b.published,
 	}
 	b.loops = append(b.loops,
 		loop{"the session", b.session.run},
@@ -66,6 +67,14 @@ func (b *Broker) changed(manager *replicaManager, c change) {
 	manager.changed(c)
 	b.groups.Follow(c.after, c.losesTopics())
 	b.transactions.Follow(c.after)
+}
+
+// published is called after im has become the image that requests see.
+func (b *Broker) published(im *metadata.Image) {
+	if b.unfencedIn(im) {
+		b.ready.Store(true)
+	}
+	b.session.advanced(im)
 }
 
 // connectReplicas makes what looks after the replicas, their logs and their files.
