@@ -14,7 +14,11 @@ func (g *Group) heartbeat(r Heartbeat) error {
 	if r.Generation != g.generation {
 		return illegalGeneration(r.MemberID, r.Generation, g.generation)
 	}
-	g.renew(g.byID[r.MemberID])
+	m := g.byID[r.MemberID]
+	// A late report must not shorten a session that a newer sign of life has renewed.
+	if deadline := g.now.Add(m.SessionTimeout - r.Age); r.Age == 0 || deadline.After(m.deadline) {
+		m.deadline = deadline
+	}
 	if g.state == PreparingRebalance {
 		return fmt.Errorf("generation %d is over: %w", g.generation, metadata.ErrRebalanceInProgress)
 	}

@@ -67,6 +67,9 @@ type Heartbeat struct {
 	Token              Token
 	MemberID, Instance string
 	Generation         int32
+	// Age is how long ago the member gave this sign of life, if the group coordinator reports it late. The
+	// session then counts from that moment.
+	Age time.Duration
 }
 
 // Alive is a heartbeat without an answer: the group's broker has accepted an

@@ -17,7 +17,7 @@ import (
 
 // groups runs the machines of all groups while this node is active, for one term. A group that has
 // members has a machine from the start, because its sessions are running; any other group gets one
-// when somebody asks for it. The goroutine run owns all fields below signs. It waits for nothing
+// when somebody asks for it. The goroutine run owns all fields below probes. It waits for nothing
 // but events: proposals are committed on goroutines of the term, and their outcomes are events too.
 type groups struct {
 	none atomic.Bool // run waits and has no machine, so signs of life can wait for the next request
@@ -28,8 +28,9 @@ type groups struct {
 	over chan struct{} // closed when run has ended; then all waiting requests are answered ErrNotCoordinator
 	poke chan struct{} // one slot; filled when there are signs
 
-	mu    sync.Mutex // guards signs; no other lock is taken under it
-	signs map[int32]time.Time
+	mu     sync.Mutex // guards signs and probes; no other lock is taken under it
+	signs  map[int32]time.Time
+	probes map[int32]chan struct{} // by broker; closed from a call of probe until the broker's next metadata fetch
 
 	config   consumergroup.Config
 	machines map[string]*machine
@@ -60,7 +61,7 @@ func newGroups(a *active) *groups {
 	return &groups{
 		a: a, in: make(chan groupRequest), out: make(chan outcome), over: make(chan struct{}), poke: make(chan struct{}, 1),
 		signs: map[int32]time.Time{}, machines: map[string]*machine{}, late: map[*machine]bool{}, heard: map[int32]time.Time{},
-		waiters: map[consumergroup.Token]chan<- consumergroup.Answer{},
+		waiters: map[consumergroup.Token]chan<- consumergroup.Answer{}, probes: map[int32]chan struct{}{},
 		config: consumergroup.Config{
 			MinSessionTimeout: c.GroupMinSessionTimeout, MaxSessionTimeout: c.GroupMaxSessionTimeout,
 			InitialDelay: c.GroupInitialDelay, MaxSize: c.GroupMaxSize,
@@ -234,7 +235,8 @@ func (t *groups) settled(o outcome, now time.Time) {
 }
 
 // tick makes the deadlines that have passed take effect, for groups whose broker has been heard
-// from since. While a broker is silent, nobody knows whether its members have sent anything.
+// from since. While a broker is silent, nobody knows whether its members have sent anything. The
+// other groups wait for one round trip, in which their broker is probed.
 func (t *groups) tick(now time.Time) {
 	for {
 		next := t.due.first()
@@ -245,6 +247,7 @@ func (t *groups) tick(now time.Time) {
 		leader, _ := t.broker(m.id)
 		if t.heard[leader].Before(m.next) {
 			t.late[m] = true
+			t.probe(leader)
 			continue
 		}
 		t.decided(m, m.group.Tick(now), now)

@@ -6,6 +6,50 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
+// probe asks a broker for a sign of life now, so that a deadline need not wait for the broker's next heartbeat.
+// It ends the broker's long poll of the metadata log, and the broker fetches again at once. Nothing is sent
+// unless a deadline has passed.
+func (t *groups) probe(broker int32) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.probes[broker] == nil {
+		t.probes[broker] = make(chan struct{})
+	}
+	if !closed(t.probes[broker]) {
+		close(t.probes[broker])
+	}
+}
+
+// fetched notes a broker's fetch of the metadata log, which is a sign of life if the broker was probed. The
+// next probe closes the returned channel.
+func (t *groups) fetched(broker int32) (probe <-chan struct{}) {
+	im, _ := t.a.n.history.latest()
+	if _, registered := im.Broker(broker); !registered {
+		return nil
+	}
+	t.mu.Lock()
+	c := t.probes[broker]
+	probed := closed(c)
+	if c == nil || probed {
+		c = make(chan struct{})
+		t.probes[broker] = c
+	}
+	t.mu.Unlock()
+	if probed {
+		t.alive(broker, time.Now())
+	}
+	return c
+}
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
 // listen processes the signs of life that brokers have given.
 func (t *groups) listen(now time.Time) {
 	t.mu.Lock()

@@ -47,10 +47,12 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 			case p.Partition != 0:
 				rp.ErrorCode = wire.Code(metadata.ErrUnknownTopicOrPartition)
 			default:
+				var probe <-chan struct{}
 				if a := n.active.Load(); a != nil {
 					a.follows(req.ReplicaState.ID, req.ReplicaState.Epoch, p.FetchOffset-1)
+					probe = a.groups.fetched(req.ReplicaState.ID)
 				}
-				n.fetchPartition(ctx, p, &rp, int(req.MaxBytes), patience)
+				n.fetchPartition(ctx, p, &rp, int(req.MaxBytes), patience, probe)
 				patience = 0 // the time to wait is used up
 			}
 			rt.Partitions = append(rt.Partitions, rp)
@@ -60,12 +62,12 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 	return resp
 }
 
-func (n *Node) fetchPartition(ctx context.Context, p kmsg.FetchRequestTopicPartition, rp *kmsg.FetchResponseTopicPartition, limit int, patience time.Duration) {
+func (n *Node) fetchPartition(ctx context.Context, p kmsg.FetchRequestTopicPartition, rp *kmsg.FetchResponseTopicPartition, limit int, patience time.Duration, probe <-chan struct{}) {
 	if p.FetchOffset < 0 {
 		rp.ErrorCode = wire.Code(metadata.ErrOffsetOutOfRange)
 		return
 	}
-	r := n.await(ctx, p.FetchOffset, min(limit, int(p.PartitionMaxBytes)), patience)
+	r := n.await(ctx, p.FetchOffset, min(limit, int(p.PartitionMaxBytes)), patience, probe)
 	rp.HighWatermark, rp.LastStableOffset, rp.LogStartOffset = r.end, r.end, r.start
 	rp.CurrentLeader.LeaderID, rp.CurrentLeader.LeaderEpoch = n.currentLeader()
 	if r.behind {
@@ -76,9 +78,9 @@ func (n *Node) fetchPartition(ctx context.Context, p kmsg.FetchRequestTopicParti
 	rp.RecordBatches = append(rp.RecordBatches, r.batches...)
 }
 
-// await reads from an offset on. It returns once there is something to read, another node leads, or
-// the time to wait is over.
-func (n *Node) await(ctx context.Context, from int64, limit int, patience time.Duration) reading {
+// await reads from an offset on. It returns once there is something to read, another node leads, the
+// time to wait is over, or probe is closed.
+func (n *Node) await(ctx context.Context, from int64, limit int, patience time.Duration, probe <-chan struct{}) reading {
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
 	leader, _ := n.quorum.leader()
@@ -89,6 +91,8 @@ func (n *Node) await(ctx context.Context, from int64, limit int, patience time.D
 		}
 		select {
 		case <-r.news:
+		case <-probe:
+			return r
 		case <-timer.C:
 			return r
 		case <-ctx.Done():

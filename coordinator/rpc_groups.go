@@ -164,7 +164,7 @@ func (q groupQuestion) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) {
 
 func (q groupQuestion) heartbeat(req *kmsg.HeartbeatRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.HeartbeatResponse)
-	h := consumergroup.Heartbeat{MemberID: req.MemberID, Instance: given(req.InstanceID), Generation: req.Generation}
+	h := consumergroup.Heartbeat{MemberID: req.MemberID, Instance: given(req.InstanceID), Generation: req.Generation, Age: q.relay.Age}
 	a := q.ask(req.Group, func(t consumergroup.Token) consumergroup.Request { h.Token = t; return h })
 	resp.ErrorCode = wire.Code(a.Err)
 	return resp, a.Offset

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -20,6 +21,8 @@ type Relay struct {
 	// relayed for the first time, and stays the same when the request is relayed again.
 	NewMemberID string
 	ClientHost  string // the client's address as Kafka writes it: "/127.0.0.1"
+	// Age is how long the broker has held back the sign of life that a Heartbeat reports.
+	Age time.Duration
 }
 
 // EnvelopeRoom is more than an Envelope adds to the request in it. The longest part is a new member's
@@ -32,7 +35,7 @@ const (
 	tagShownUpTo = 10_001 // of a response: a metadata offset
 )
 
-const relayVersion = 1
+const relayVersion = 2
 
 // PutRelay adds r to an envelope.
 func PutRelay(env *kmsg.EnvelopeRequest, r Relay) {
@@ -42,6 +45,7 @@ func PutRelay(env *kmsg.EnvelopeRequest, r Relay) {
 	e.Int(int64(r.LeaderEpoch))
 	e.String(r.NewMemberID)
 	e.String(r.ClientHost)
+	e.Int(int64(r.Age))
 	env.UnknownTags.Set(tagRelay, e.Buf)
 }
 
@@ -50,7 +54,7 @@ func PutRelay(env *kmsg.EnvelopeRequest, r Relay) {
 func RelayOf(env *kmsg.EnvelopeRequest) (r Relay, ok bool, err error) {
 	return readTag(&env.UnknownTags, tagRelay, func(d *metadata.Decoder) Relay {
 		d.Version(relayVersion)
-		return Relay{Broker: d.Int32(), LeaderEpoch: d.Int32(), NewMemberID: d.String(), ClientHost: d.String()}
+		return Relay{Broker: d.Int32(), LeaderEpoch: d.Int32(), NewMemberID: d.String(), ClientHost: d.String(), Age: time.Duration(d.Int())}
 	})
 }
 

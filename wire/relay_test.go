@@ -2,6 +2,7 @@ package wire
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -10,7 +11,7 @@ import (
 )
 
 func TestRelayTravelsInTheEnvelope(t *testing.T) {
-	want := Relay{Broker: 3, LeaderEpoch: 7, NewMemberID: "a-1", ClientHost: "/127.0.0.1"}
+	want := Relay{Broker: 3, LeaderEpoch: 7, NewMemberID: "a-1", ClientHost: "/127.0.0.1", Age: time.Second}
 	env := kmsg.NewPtrEnvelopeRequest()
 	env.RequestData = []byte("request")
 	_, ok, err := RelayOf(env)

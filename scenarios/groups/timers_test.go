@@ -1,0 +1,99 @@
+package groups
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim"
+)
+
+// Each timer of a group fires on time, wherever its deadline falls between two heartbeats of the broker.
+func TestGroupTimers_FireOnTime(t *testing.T) {
+	const session, rebalance, delay = 6 * time.Second, 4 * time.Second, 3 * time.Second
+	untilEmpty := func(s *groupStory) time.Duration {
+		began := time.Now()
+		s.c.Must(brokersim.GroupEmpty("billing"))
+		return time.Since(began)
+	}
+	joinTakes := func(s *groupStory, h *hand) time.Duration {
+		began := time.Now()
+		require.NoError(s.t, h.join(s.home))
+		return time.Since(began)
+	}
+	commits := func(pauses ...time.Duration) func(*groupStory, *hand, *hand) time.Duration {
+		return func(s *groupStory, a, _ *hand) time.Duration {
+			a.works(s.home, 1)
+			for _, pause := range pauses {
+				time.Sleep(pause)
+				require.NoError(s.t, a.commit(s.home, a.generation, 2))
+			}
+			return untilEmpty(s)
+		}
+	}
+	for name, c := range map[string]struct {
+		want    time.Duration
+		measure func(s *groupStory, a, b *hand) time.Duration
+	}{
+		"session after a commit":        {session, commits()},
+		"session after two commits":     {session, commits(900 * time.Millisecond)},
+		"session after several commits": {session, commits(700*time.Millisecond, 700*time.Millisecond, 10*time.Millisecond)},
+		"session after commits and a heartbeat": {session, func(s *groupStory, a, _ *hand) time.Duration {
+			a.works(s.home, 1)
+			time.Sleep(100 * time.Millisecond)
+			require.NoError(s.t, a.commit(s.home, a.generation, 2))
+			time.Sleep(500 * time.Millisecond)
+			require.NoError(s.t, a.heartbeat(s.home))
+			return untilEmpty(s)
+		}},
+		"initial delay": {delay, func(s *groupStory, a, _ *hand) time.Duration { return joinTakes(s, a) }},
+		"initial delay extended up to the rebalance timeout": {rebalance, func(s *groupStory, a, b *hand) time.Duration {
+			joined := make(chan error, 1)
+			time.AfterFunc(time.Second, func() { joined <- b.join(s.home) })
+			took := joinTakes(s, a)
+			require.NoError(s.t, <-joined)
+			return took
+		}},
+		"rebalance timeout for JoinGroup": {rebalance, func(s *groupStory, a, b *hand) time.Duration {
+			a.works(s.home, 1)
+			return joinTakes(s, b)
+		}},
+		"rebalance timeout for SyncGroup": {rebalance, func(s *groupStory, a, _ *hand) time.Duration {
+			joinTakes(s, a)
+			return untilEmpty(s)
+		}},
+	} {
+		for _, interval := range []int{200, 2000} {
+			t.Run(fmt.Sprintf("%s/heartbeat=%dms", name, interval), func(t *testing.T) {
+				withOneBroker(t, func(s *groupStory, _ *kadm.Client) {
+					for _, phase := range []time.Duration{30 * time.Millisecond, 1270 * time.Millisecond} {
+						time.Sleep(phase)
+						a, b := s.hand(), s.hand()
+						a.session, a.rebalance, b.session, b.rebalance = session, rebalance, session, rebalance
+						require.InDelta(s.t, c.want.Seconds(), c.measure(s, a, b).Seconds(), 0.05)
+						untilEmpty(s)
+					}
+				}, brokersim.BrokerConfig("group.initial.rebalance.delay.ms=3000", "broker.session.timeout.ms=9000",
+					fmt.Sprint("broker.heartbeat.interval.ms=", interval)))
+			})
+		}
+	}
+}
+
+// If the active coordinator cannot reach the broker through the metadata fetch, the broker's next heartbeat
+// ends the session.
+func TestSession_EndsWhileMetadataFetchesAreHeld(t *testing.T) {
+	withOneBroker(t, func(s *groupStory, _ *kadm.Client) {
+		a := s.hand()
+		a.session = 6 * time.Second
+		a.works(s.home, 1)
+		began := time.Now()
+		defer s.intercept(s.home, kmsg.Fetch, brokersim.HoldRequest).Heal()
+		s.c.Must(brokersim.GroupEmpty("billing"))
+		require.InDelta(s.t, 6.1, time.Since(began).Seconds(), 0.15)
+	})
+}
