@@ -81,8 +81,8 @@ func (c *Cluster) lookAtGroups(s *Snapshot, im *metadata.Image, committed map[in
 		}
 	}
 	ids := slices.Collect(maps.Keys(facts))
-	for id, o := range offsets {
-		if facts[id] == nil && len(o.Offsets) > 0 {
+	for id := range offsets {
+		if facts[id] == nil {
 			ids = append(ids, id)
 		}
 	}

@@ -48,18 +48,13 @@ func (g *Groups) deleteGroup(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	exists := false
 	pending, err := s.write(ctx, id, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
-		exists = f != nil
-		if !exists && t.Has(id) {
-			return tombstones(id, offsets.Places(t.Taken(id))), nil
-		}
-		return tombstones(id, offsets.Places(t.Taken(id))), consumergroup.CheckDelete(f)
+		return groupTombstones(id, t), consumergroup.CheckDelete(f)
 	})
 	if err == nil {
 		err = pending.Await(ctx)
 	}
-	if err != nil || !exists {
+	if err != nil {
 		return err
 	}
 	return s.delete(ctx, id)
@@ -75,7 +70,7 @@ func (g *Groups) OffsetDelete(ctx context.Context, req *kmsg.OffsetDeleteRequest
 	}
 	var pending *shards.Pending
 	if err == nil {
-		pending, err = s.write(ctx, req.Group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+		pending, err = s.deleteOffsets(ctx, req.Group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
 			return g.offsetsToDelete(req, resp, f, t)
 		})
 	}
@@ -94,11 +89,10 @@ func (g *Groups) OffsetDelete(ctx context.Context, req *kmsg.OffsetDeleteRequest
 // offsetsToDelete fills in the answer for each partition, and returns the tombstones of the commits
 // to delete.
 func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetDeleteResponse, f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
-	if f != nil || !t.Has(req.Group) {
-		if err := consumergroup.CheckOffsetDelete(f); err != nil {
-			return nil, err
-		}
+	if err := consumergroup.CheckOffsetDelete(f); err != nil {
+		return nil, err
 	}
+	resp.Topics = resp.Topics[:0] // deleteOffsets may call twice.
 	var places []metadata.TopicPartition
 	im, taken := g.image(), t.Taken(req.Group)
 	for _, topic := range req.Topics {
@@ -110,6 +104,7 @@ func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.Offse
 			one.Partition, one.ErrorCode = p.Partition, wire.Code(mayDelete(im, f, place))
 			if taken[place] && one.ErrorCode == 0 {
 				places = append(places, place)
+				delete(taken, place) // The request may name a partition twice.
 			}
 			a.Partitions = append(a.Partitions, one)
 		}
@@ -124,7 +119,7 @@ func mayDelete(im *metadata.Image, f *consumergroup.Facts, p metadata.TopicParti
 		return fmt.Errorf("%w: %v", metadata.ErrUnknownTopicOrPartition, p)
 	}
 	subscribes, known := consumergroup.Subscribes(f, p.Topic)
-	if f != nil && (subscribes || !known) {
+	if subscribes || !known {
 		return fmt.Errorf("%w: %v", metadata.ErrGroupSubscribedToTopic, p)
 	}
 	return nil

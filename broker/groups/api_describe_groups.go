@@ -62,7 +62,7 @@ func (g *Groups) describeGroup(ctx context.Context, id string) (kmsg.DescribeGro
 	switch {
 	case f != nil:
 		describe(&a, f)
-	case s.has(id):
+	case s.exists(id):
 		a.State = consumergroup.Empty.String()
 	default:
 		a.State = consumergroup.Dead.String()

@@ -25,7 +25,8 @@
 //     has replaced without its knowing goes on until then.
 //   - Clients are told only what they know to try again after (codes.go).
 //   - Offsets that are too old are deleted by tombstones, and groups that are left with neither
-//     members nor offsets are deleted too (expire.go).
+//     members nor offsets are deleted too (expire.go). A group that has never had members stays
+//     until that check even if its last offset goes earlier (shard.go: deleteOffsets).
 //
 // All locks are leaves, and no goroutine is begun that the broker does not join.
 //

@@ -11,8 +11,8 @@ import (
 )
 
 // Expire deletes offsets that are too old every offsets.retention.check.interval.ms, and those of
-// deleted topics at once, until ctx ends. It also deletes groups that are left with neither members
-// nor offsets.
+// deleted topics at once, until ctx ends. The periodic check also deletes groups that are left with
+// neither members nor offsets.
 func (g *Groups) Expire(ctx context.Context) error {
 	timer := time.NewTimer(g.cfg.Config().OffsetsRetentionCheck)
 	defer timer.Stop()
@@ -52,24 +52,42 @@ func ageOf(im *metadata.Image, now time.Time, retention time.Duration) offsets.A
 // expire deletes what is too old in one shard. It ends with the first error; the rest is tried the
 // next time.
 func (s *shard) expire(ctx context.Context, retention time.Duration) {
-	for _, group := range s.known(s.groups.image()) {
-		pending, err := s.write(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+	// Follow runs before its image is published. An older image may still have a deleted topic, or lack one
+	// for which the previous group coordinator has accepted offsets.
+	followed := s.groups.followed.Load()
+	if s.groups.cfg.Until(ctx, func(im *metadata.Image) bool { return im.Offset() >= followed }) != nil {
+		return
+	}
+	var groups []string
+	if retention < forever {
+		groups = s.known(s.groups.image())
+	} else { // Only groups with offsets can have offsets of a deleted topic.
+		s.View(func(t *offsets.Table) { groups = t.Groups() })
+	}
+	for _, group := range groups {
+		pending, err := s.deleteOffsets(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
 			// A pass may take long. For an image from its start, a topic made since is gone, and so is what was
 			// committed of it.
 			age := ageOf(s.groups.image(), time.Now(), retention)
 			if retention == forever {
 				age.Now = time.Time{} // not even an offset that has an expiry of its own
 			}
-			return tombstones(group, t.Expired(group, f, age)), nil
+			expired := t.Expired(group, f, age)
+			if retention < forever && consumergroup.CheckDelete(f) == nil && len(expired) == len(t.Taken(group)) {
+				return groupTombstones(group, t), nil
+			}
+			return tombstones(group, expired), nil
 		})
 		if err == nil {
 			err = pending.Await(ctx)
 		}
 		if err != nil {
-			s.groups.cfg.Logger.Warn("offsets that are too old cannot be forgotten", "group", group, "error", err)
+			if s.Err() == nil { // Otherwise the next group coordinator takes over.
+				s.groups.cfg.Logger.Warn("offsets that are too old cannot be forgotten", "group", group, "error", err)
+			}
 			return
 		}
-		if retention < forever && !s.has(group) {
+		if retention < forever && !s.exists(group) {
 			s.endEmpty(ctx, group)
 		}
 	}
@@ -83,6 +101,14 @@ func (s *shard) endEmpty(ctx context.Context, group string) {
 	if err := s.delete(ctx, group); err != nil && !errors.Is(err, metadata.ErrNonEmptyGroup) {
 		s.groups.cfg.Logger.Warn("an empty group cannot be deleted", "group", group, "error", err)
 	}
+}
+
+// groupTombstones returns the records that delete all that a table has of a group.
+func groupTombstones(group string, t *offsets.Table) []offsets.Record {
+	if !t.Exists(group) {
+		return nil
+	}
+	return append(tombstones(group, offsets.Places(t.Taken(group))), offsets.Record{Group: group, Kind: offsets.GroupDeleted})
 }
 
 // tombstones returns the records that delete a group's offsets in the given places.

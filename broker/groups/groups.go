@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -54,6 +55,7 @@ type Groups struct {
 	shards        *shards.Shards[*shard]
 	alive         *keepAlive
 	topicsDeleted chan struct{} // one slot; full if offsets may belong to topics that are gone
+	followed      atomic.Int64  // the metadata offset of the newest image that Follow was given
 	inheriting    chan struct{} // one slot; held by the request that calls inherit
 
 	mu   sync.Mutex           // a leaf; guards the fields below
@@ -82,6 +84,7 @@ func (g *Groups) KeepAlive(ctx context.Context) error { return g.alive.run(ctx) 
 // Follow brings the shards in line with im, before im is published. gone says whether topics may
 // have been deleted. Follow never waits.
 func (g *Groups) Follow(im *metadata.Image, gone bool) {
+	g.followed.Store(im.Offset())
 	g.shards.Follow(im.TopicByName(metadata.OffsetsTopic))
 	if gone {
 		select {

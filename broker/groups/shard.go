@@ -2,6 +2,7 @@ package groups
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -40,13 +41,10 @@ type knownGroup struct {
 var offsetsFormat = shards.Format[offsets.Table, offsets.Record]{
 	NoOp: offsets.NoOpKey(),
 	Encode: func(r offsets.Record) record.KeyValue {
-		kv := record.KeyValue{Key: offsets.KeyOf(r.Group, r.TopicPartition)}
-		if r.Commit != nil {
-			kv.Value = offsets.ValueOf(*r.Commit)
-		}
-		return kv
+		key, value := r.Encode()
+		return record.KeyValue{Key: key, Value: value}
 	},
-	Decode: func(kv record.KeyValue) (offsets.Record, bool, error) { return offsets.Read(kv.Key, kv.Value) },
+	Decode: func(kv record.KeyValue) (offsets.Record, bool, error) { return offsets.Decode(kv.Key, kv.Value) },
 	Apply:  (*offsets.Table).Take,
 	Hold:   (*offsets.Table).Hold,
 	End:    (*offsets.Table).End,
@@ -56,8 +54,14 @@ func (g *Groups) newShard(l *shards.Leadership) *shard {
 	return &shard{Shard: shards.NewShard(l, offsetsFormat), groups: g, promises: newPromises(), facts: map[string]knownGroup{}}
 }
 
-// OnLoad emits an event that the groups have a broker, if there are any groups.
+// OnLoad reports the load, and deletes the offsets of topics that were deleted while no broker served the shard.
 func (s *shard) OnLoad() {
+	s.reportLoad()
+	s.expire(s.Context, forever)
+}
+
+// reportLoad emits an event that the groups have a broker, if there are any groups.
+func (s *shard) reportLoad() {
 	var groups, commits int
 	s.View(func(t *offsets.Table) { groups, commits = t.Size() })
 	if groups == 0 {
@@ -117,8 +121,12 @@ func (s *shard) forgetFacts() {
 }
 
 // A fence returns the records to write for a group, given the group's facts and the table of
-// committed offsets, or an error if nothing may be written.
+// committed offsets, or an error if nothing may be written. f is nil if the group does not exist, and simpleGroup
+// if it has never had members.
 type fence func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error)
+
+// simpleGroup stands for the facts of a group that exists only in __consumer_offsets.
+var simpleGroup = &consumergroup.Facts{State: consumergroup.Empty}
 
 // write appends the records that the fence returns. pending is the commit to wait for, nil if there
 // was nothing to write. Errors are those that clients of groups are told.
@@ -133,12 +141,39 @@ func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group strin
 		if err != nil {
 			return nil, err
 		}
+		if f == nil && t.Exists(group) {
+			f = simpleGroup
+		}
 		return let(f, t)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("group %q: %w", group, commitError(err))
 	}
 	return pending, nil
+}
+
+// deleteOffsets is write for a fence that returns tombstones. If these delete the last offsets of a group that has
+// never had members, and not the group itself, a GroupKept record is committed first. It is a write of its own,
+// because only a write that has nothing but tombstones is split into batches.
+func (s *shard) deleteOffsets(ctx context.Context, group string, let fence) (*shards.Pending, error) {
+	keep := false
+	pending, err := s.write(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+		records, err := let(f, t)
+		if keep = f == simpleGroup && !t.Kept(group) && len(records) > 0 && len(records) == len(t.Taken(group)); keep {
+			return []offsets.Record{{Group: group, Kind: offsets.GroupKept}}, err
+		}
+		return records, err
+	})
+	if !keep {
+		return pending, err
+	}
+	if err == nil {
+		err = pending.Await(ctx)
+	}
+	if err != nil && !errors.Is(err, metadata.ErrInvalidCommitOffsetSize) { // A size limit must not stop a deletion.
+		return nil, err
+	}
+	return s.write(ctx, group, let)
 }
 
 // positions are what a group has committed.
@@ -154,7 +189,7 @@ func (s *shard) committed(ctx context.Context, group string, stable bool) (at po
 	s.View(func(t *offsets.Table) {
 		at.commits = t.Of(group)
 		if stable && guard.StableOffsets.Holds() {
-			at.unstable = t.Unstable(group)
+			at.unstable = t.UnstableExcept(group, ageOf(s.groups.image(), time.Time{}, 0).Gone)
 		}
 		if guard.FetchCommitted.Holds() {
 			last = t.Last(group)
@@ -167,16 +202,16 @@ func (s *shard) committed(ctx context.Context, group string, stable bool) (at po
 	return at, nil
 }
 
-// has reports whether the group has committed offsets.
-func (s *shard) has(group string) (has bool) {
-	s.View(func(t *offsets.Table) { has = t.Has(group) })
-	return has
+// exists reports whether __consumer_offsets shows that the group exists.
+func (s *shard) exists(group string) (exists bool) {
+	s.View(func(t *offsets.Table) { exists = t.Exists(group) })
+	return exists
 }
 
-// known returns the ids of this shard's groups in order: those that have facts, and those that have
-// only committed offsets.
+// known returns the ids of this shard's groups in order: those that have facts, and those that exist
+// only in __consumer_offsets.
 func (s *shard) known(im *metadata.Image) (ids []string) {
-	s.View(func(t *offsets.Table) { ids = t.Groups() })
+	s.View(func(t *offsets.Table) { ids = t.Existing() })
 	topic := im.TopicByName(metadata.OffsetsTopic)
 	for _, id := range im.GroupIDs() {
 		if topic != nil && metadata.GroupPartition(id, len(topic.Partitions)) == s.Partition {

@@ -12,7 +12,7 @@ import (
 type OffsetsStatus struct {
 	Partition   int32
 	LeaderEpoch int32
-	Groups      map[string]CommittedOffsets // those that have committed offsets
+	Groups      map[string]CommittedOffsets // those that exist in the partition, with or without offsets
 }
 
 // CommittedOffsets says how far a group has come. Offsets of topics that are gone are left out.
@@ -39,7 +39,7 @@ func (s *shard) status() OffsetsStatus {
 	status := OffsetsStatus{Partition: s.Partition, LeaderEpoch: s.Epoch, Groups: map[string]CommittedOffsets{}}
 	last := map[string]int64{}
 	s.View(func(t *offsets.Table) {
-		for _, id := range t.Groups() {
+		for _, id := range t.Existing() {
 			known := CommittedOffsets{Offsets: map[metadata.TopicPartition]int64{}}
 			for p, c := range t.Of(id) {
 				if !age.Gone(p, c) {

@@ -6,10 +6,11 @@
 //	key                               value
 //	OffsetCommitKey                   OffsetCommitValue: the offset, metadata, when; null deletes
 //	(group, topic, partition)
-//	GroupMetadataKey (group)          none of ours: members are facts in Raft
+//	GroupMetadataKey (group)          GroupMetadataValue without members: the group outlives its
+//	                                  last offset; null deletes. Members are facts in Raft
 //
 // Both are Kafka's, so tools that read the topic understand it, and a topic that Kafka wrote can
-// be read here: its group metadata is ignored and only the offsets count. Values have version 4,
+// be read here: the members of its groups are ignored and only the offsets count. Values have version 4,
 // which also contains the topic's id, so that an offset of a topic that was deleted and created
 // again is not taken for an offset of the new topic. Version 1 is written if the client itself
 // says when the offset expires.

@@ -16,7 +16,7 @@ type Age struct {
 }
 
 // Expired returns the places of a group whose commits have expired, in order. They are
-//   - those of topics that are gone, or were created again, at once;
+//   - those of topics that are gone, or were created again, at once, also within open transactions;
 //   - for a group without members, all of them, once it has been empty for the retention, however new
 //     they are (KIP-211): offsets that are reset later may be gone at the next check;
 //   - for a group of consumers, those of topics that no member subscribes to,
@@ -24,15 +24,15 @@ type Age struct {
 //   - for a group that never had members, which simple consumers use, those older than the retention.
 //
 // If a commit says itself when it expires, that time replaces the retention. Nothing expires in a place
-// that is Unstable: its tombstone would take the commit of the transaction with it.
+// where an open transaction has a commit of a topic that still exists: the tombstone would delete that commit too.
 func (t *Table) Expired(group string, f *consumergroup.Facts, age Age) []metadata.TopicPartition {
 	g := t.groups[group]
 	if g == nil {
 		return nil
 	}
-	expired, unstable := places{}, t.Unstable(group)
-	for p, c := range g.commits {
-		if !unstable[p] && age.over(f, p, c.Commit) {
+	expired, unstable := places{}, t.UnstableExcept(group, age.Gone)
+	for p := range t.Taken(group) {
+		if c, committed := g.commits[p]; !unstable[p] && (!committed || age.over(f, p, c.Commit)) {
 			expired[p] = c
 		}
 	}

@@ -12,6 +12,7 @@ func (t *Table) Hold(r Record, offset, producerID int64) {
 		return
 	}
 	g := t.group(r.Group)
+	g.exists = true
 	if g.pending == nil {
 		g.pending = map[int64]places{}
 	}
@@ -38,11 +39,18 @@ func (t *Table) End(m metadata.Marker, offset int64) {
 
 // Unstable returns the places in which an open transaction has committed for the group.
 func (t *Table) Unstable(group string) map[metadata.TopicPartition]bool {
+	return t.UnstableExcept(group, func(metadata.TopicPartition, Commit) bool { return false })
+}
+
+// UnstableExcept is Unstable without the commits whose topic is gone; see Age.Gone.
+func (t *Table) UnstableExcept(group string, gone func(metadata.TopicPartition, Commit) bool) map[metadata.TopicPartition]bool {
 	unstable := map[metadata.TopicPartition]bool{}
 	if g := t.groups[group]; g != nil {
 		for _, pending := range g.pending {
-			for p := range pending {
-				unstable[p] = true
+			for p, c := range pending {
+				if !gone(p, c.Commit) {
+					unstable[p] = true
+				}
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package offsets
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 
@@ -21,10 +22,11 @@ type Commit struct {
 
 // The versions of keys and values.
 const (
-	commitKeyVersion   = 1 // 0 has the same layout
-	metadataKeyVersion = 2
-	valueVersion       = 4
-	expiringVersion    = 1 // the only version with an expiry time
+	commitKeyVersion     = 1 // 0 has the same layout
+	metadataKeyVersion   = 2
+	metadataValueVersion = 3
+	valueVersion         = 4
+	expiringVersion      = 1 // the only version with an expiry time
 )
 
 // KeyOf returns the key of the record for a group's commit in a place.
@@ -47,8 +49,8 @@ func ValueOf(c Commit) []byte {
 
 // NoOpKey returns the key of the tombstone that a new leader writes first.
 func NoOpKey() []byte {
-	k := kmsg.GroupMetadataKey{Version: metadataKeyVersion}
-	return k.AppendTo(nil)
+	key, _ := Record{Kind: GroupDeleted}.Encode()
+	return key
 }
 
 // A Record is one record of __consumer_offsets.
@@ -56,6 +58,55 @@ type Record struct {
 	Group string
 	metadata.TopicPartition
 	Commit *Commit // nil if the record deletes the commit
+	Kind   Kind
+}
+
+// A Kind says what a record is about. A record about a whole group has neither a partition nor a commit.
+type Kind byte
+
+// The kinds of records.
+const (
+	// OffsetRecord sets or deletes a commit.
+	OffsetRecord Kind = iota
+	// GroupKept says that a group goes on existing when its last commit is deleted. It is Kafka's metadata
+	// record of a group without members and without a protocol type.
+	GroupKept
+	// GroupDeleted is the tombstone of that record.
+	GroupDeleted
+)
+
+// Encode returns the key and the value of a record.
+func (r Record) Encode() (key, value []byte) {
+	if r.Kind == OffsetRecord {
+		if r.Commit != nil {
+			value = ValueOf(*r.Commit)
+		}
+		return KeyOf(r.Group, r.TopicPartition), value
+	}
+	if r.Kind == GroupKept {
+		v := kmsg.GroupMetadataValue{Version: metadataValueVersion, CurrentStateTimestamp: -1}
+		value = v.AppendTo(nil)
+	}
+	k := kmsg.GroupMetadataKey{Version: metadataKeyVersion, Group: r.Group}
+	return k.AppendTo(nil), value
+}
+
+// Decode is Read for records of every Kind. ok is false for the metadata of a group that has had members,
+// which only Kafka writes.
+func Decode(key, value []byte) (r Record, ok bool, err error) {
+	if len(key) < 2 || binary.BigEndian.Uint16(key) != metadataKeyVersion {
+		return Read(key, value)
+	}
+	var k kmsg.GroupMetadataKey
+	if err := k.ReadFrom(key); err != nil {
+		return r, false, fmt.Errorf("%w: a key: %w", metadata.ErrCorruptMessage, err)
+	}
+	if value == nil {
+		return Record{Group: k.Group, Kind: GroupDeleted}, true, nil
+	}
+	r = Record{Group: k.Group, Kind: GroupKept}
+	_, kept := r.Encode()
+	return r, bytes.Equal(value, kept), nil
 }
 
 // Read decodes a record. ok is false if the record holds no offset: it is about the members of a

@@ -18,6 +18,8 @@ type group struct {
 	commits places
 	pending map[int64]places // by producer id: what waits for the marker of its transaction
 	last    int64            // offset of the newest record or marker that has changed commits
+	exists  bool             // see Table.Exists
+	kept    bool             // a GroupKept record is in force
 }
 
 type places map[metadata.TopicPartition]written
@@ -43,28 +45,31 @@ func (t *Table) group(id string) *group {
 
 // Take applies a record to the table; offset is the record's own.
 func (t *Table) Take(r Record, offset int64) {
-	if r.Commit == nil && t.groups[r.Group] == nil {
+	if r.Commit == nil && r.Kind != GroupKept && t.groups[r.Group] == nil {
 		return
 	}
 	g := t.group(r.Group)
 	g.last = max(g.last, offset)
-	if r.Commit != nil {
+	switch {
+	case r.Kind != OffsetRecord:
+		g.kept = r.Kind == GroupKept
+	case r.Commit != nil:
 		g.commits[r.TopicPartition] = written{*r.Commit, offset}
-		return
+	default:
+		delete(g.commits, r.TopicPartition)
+		maps.DeleteFunc(g.pending, func(_ int64, pending places) bool {
+			delete(pending, r.TopicPartition)
+			return len(pending) == 0
+		})
 	}
-	// A group without commits stays in the table, because its last tombstone
-	// may not be committed yet.
-	delete(g.commits, r.TopicPartition)
-	maps.DeleteFunc(g.pending, func(_ int64, pending places) bool {
-		delete(pending, r.TopicPartition)
-		return len(pending) == 0
-	})
+	// A group that no longer exists stays in the table, because its last tombstone may not be committed yet.
+	g.exists = g.kept || !g.empty()
 }
 
-// Forget removes the groups that have no commits left and whose records are all
+// Forget removes the groups that no longer exist and whose records are all
 // below the offset committed.
 func (t *Table) Forget(committed int64) {
-	maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return g.empty() && g.last < committed })
+	maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return !g.exists && g.last < committed })
 }
 
 // Get returns a group's commit in a place, and whether there is one.
@@ -92,11 +97,30 @@ func (t *Table) Has(group string) bool {
 	return g != nil && !g.empty()
 }
 
+// Exists reports whether the log shows that a group exists. A group begins with its first commit, even one whose
+// transaction is then aborted. It ends with a GroupDeleted record, or with the tombstone of its last commit unless
+// it is Kept. The second rule is that of logs which have no records about whole groups.
+func (t *Table) Exists(group string) bool {
+	g := t.groups[group]
+	return g != nil && g.exists
+}
+
+// Kept reports whether a group goes on existing when its last commit is deleted.
+func (t *Table) Kept(group string) bool {
+	g := t.groups[group]
+	return g != nil && g.kept
+}
+
 // Groups returns the groups that the table Has, sorted.
 func (t *Table) Groups() []string {
+	return slices.DeleteFunc(t.Existing(), func(id string) bool { return !t.Has(id) })
+}
+
+// Existing returns the groups that exist, sorted.
+func (t *Table) Existing() []string {
 	var ids []string
 	for id, g := range t.groups {
-		if !g.empty() {
+		if g.exists {
 			ids = append(ids, id)
 		}
 	}
