@@ -60,7 +60,8 @@
 // Start opens the disk, recovers every log, decides what the restart means, begins to serve, and
 // registers the broker in the background. The answer to the registration is the broker epoch. From
 // then on the broker follows the metadata log. Once it has come to its own registration there, it
-// makes its replicas, and its heartbeats ask for it to be unfenced. Shutdown has leaderships moved
+// makes its replicas, and its heartbeats ask for it to be unfenced. Requests wait briefly for that
+// (dispatch.go: awaitReady). Shutdown has leaderships moved
 // away first, Stop ends at once but cleanly, and Close ends like a crash. All three join every
 // goroutine.
 //

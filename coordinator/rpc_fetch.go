@@ -47,12 +47,10 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 			case p.Partition != 0:
 				rp.ErrorCode = wire.Code(metadata.ErrUnknownTopicOrPartition)
 			default:
-				var probe <-chan struct{}
 				if a := n.active.Load(); a != nil {
 					a.follows(req.ReplicaState.ID, req.ReplicaState.Epoch, p.FetchOffset-1)
-					probe = a.groups.fetched(req.ReplicaState.ID)
 				}
-				n.fetchPartition(ctx, p, &rp, int(req.MaxBytes), patience, probe)
+				n.fetchPartition(ctx, req.ReplicaState.ID, p, &rp, int(req.MaxBytes), patience)
 				patience = 0 // the time to wait is used up
 			}
 			rt.Partitions = append(rt.Partitions, rp)
@@ -62,12 +60,12 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 	return resp
 }
 
-func (n *Node) fetchPartition(ctx context.Context, p kmsg.FetchRequestTopicPartition, rp *kmsg.FetchResponseTopicPartition, limit int, patience time.Duration, probe <-chan struct{}) {
+func (n *Node) fetchPartition(ctx context.Context, broker int32, p kmsg.FetchRequestTopicPartition, rp *kmsg.FetchResponseTopicPartition, limit int, patience time.Duration) {
 	if p.FetchOffset < 0 {
 		rp.ErrorCode = wire.Code(metadata.ErrOffsetOutOfRange)
 		return
 	}
-	r := n.await(ctx, p.FetchOffset, min(limit, int(p.PartitionMaxBytes)), patience, probe)
+	r := n.await(ctx, broker, p.FetchOffset, min(limit, int(p.PartitionMaxBytes)), patience)
 	rp.HighWatermark, rp.LastStableOffset, rp.LogStartOffset = r.end, r.end, r.start
 	rp.CurrentLeader.LeaderID, rp.CurrentLeader.LeaderEpoch = n.currentLeader()
 	if r.behind {
@@ -79,14 +77,20 @@ func (n *Node) fetchPartition(ctx context.Context, p kmsg.FetchRequestTopicParti
 }
 
 // await reads from an offset on. It returns once there is something to read, another node leads, the
-// time to wait is over, or probe is closed.
-func (n *Node) await(ctx context.Context, from int64, limit int, patience time.Duration, probe <-chan struct{}) reading {
+// time to wait is over, or a group needs a sign of life from the broker (see groups.probe). It also returns
+// when this node becomes active, because only a poll that began since can be probed.
+func (n *Node) await(ctx context.Context, broker int32, from int64, limit int, patience time.Duration) reading {
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
 	leader, _ := n.quorum.leader()
+	var probe <-chan struct{}
+	a := n.active.Load()
+	if a != nil {
+		probe = a.groups.fetched(broker)
+	}
 	for {
 		r := n.history.read(from, limit)
-		if now, _ := n.quorum.leader(); r.behind || len(r.batches) > 0 || now != leader {
+		if now, _ := n.quorum.leader(); r.behind || len(r.batches) > 0 || now != leader || n.active.Load() != a {
 			return r
 		}
 		select {

@@ -13,6 +13,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // withOneBroker runs f with a cluster whose only broker coordinates every group, also after a restart.
@@ -88,5 +89,22 @@ func TestListGroups_BeforeARestartedBrokerIsUnfenced(t *testing.T) {
 		listed, err := kadm.NewClient(clustertest.Client(s.t, s.c)).ListGroups(s.t.Context())
 		require.NoError(s.t, err)
 		require.Equal(s.t, []string{"billing"}, listed.Groups())
+	})
+}
+
+// A restarted broker numbers its forwarded requests from 1 again. The active coordinator must not take them for
+// copies of those of the previous process.
+func TestForwardedRequests_TakeEffectAfterARestart(t *testing.T) {
+	withOneBroker(t, func(s *groupStory, admin *kadm.Client) {
+		for range 3 {
+			for range metadata.Lanes {
+				_, err := admin.CreateTopic(s.t.Context(), 1, 1, nil, "other")
+				require.NoError(s.t, err)
+				require.NotEmpty(s.t, s.c.Partition("other", 0).Assigned)
+				_, err = admin.DeleteTopic(s.t.Context(), "other")
+				require.NoError(s.t, err)
+			}
+			s.restart()
+		}
 	})
 }

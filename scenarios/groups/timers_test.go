@@ -50,6 +50,21 @@ func TestGroupTimers_FireOnTime(t *testing.T) {
 			require.NoError(s.t, a.heartbeat(s.home))
 			return untilEmpty(s)
 		}},
+		"session after another coordinator node became active": {session, func(s *groupStory, a, _ *hand) time.Duration {
+			a.works(s.home, 1)
+			old := s.c.Coordinator().Active()
+			require.NoError(s.t, old.Kill())
+			time.Sleep(3 * time.Second)
+			require.NoError(s.t, old.Start())
+			require.NoError(s.t, a.heartbeat(s.home))
+			return untilEmpty(s)
+		}},
+		"session after the broker restarted": {session, func(s *groupStory, a, _ *hand) time.Duration {
+			a.works(s.home, 1)
+			s.restart()
+			require.NoError(s.t, patiently(func() error { return a.heartbeat(s.home) }))
+			return untilEmpty(s)
+		}},
 		"initial delay": {delay, func(s *groupStory, a, _ *hand) time.Duration { return joinTakes(s, a) }},
 		"initial delay extended up to the rebalance timeout": {rebalance, func(s *groupStory, a, b *hand) time.Duration {
 			joined := make(chan error, 1)
@@ -95,5 +110,22 @@ func TestSession_EndsWhileMetadataFetchesAreHeld(t *testing.T) {
 		defer s.intercept(s.home, kmsg.Fetch, brokersim.HoldRequest).Heal()
 		s.c.Must(brokersim.GroupEmpty("billing"))
 		require.InDelta(s.t, 6.1, time.Since(began).Seconds(), 0.15)
+	})
+}
+
+// A commit counts as a heartbeat even if its report fails at first.
+func TestSession_CountsFromACommitWhoseFirstReportIsLost(t *testing.T) {
+	withOneBroker(t, func(s *groupStory, _ *kadm.Client) {
+		a := s.hand()
+		a.session = 6 * time.Second
+		a.works(s.home, 1)
+		time.Sleep(3 * time.Second)
+		reports := s.intercept(s.home, kmsg.Envelope, brokersim.DropRequest)
+		require.NoError(s.t, a.commit(s.home, a.generation, 2))
+		began := time.Now()
+		time.Sleep(500 * time.Millisecond)
+		reports.Heal()
+		s.c.Must(brokersim.GroupEmpty("billing"))
+		require.InDelta(s.t, 6.6, time.Since(began).Seconds(), 0.6)
 	})
 }
