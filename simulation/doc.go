@@ -36,6 +36,9 @@
 //     came too late, is never shown. The next owner begins at the newest acknowledged
 //     commit, or a newer one, and everything below that was given to a member.
 //     Generations rise. At the end each group is Stable and has committed everything.
+//   - After a restart of all brokers, a topic can be deleted, and its committed offsets go
+//     with it. Its groups stay Empty. They can be deleted, and so can the groups that were
+//     created during the faults.
 //   - With transactions (Plan.WithTransactions), programs commit, abort, time out, die and
 //     linger as zombies, under either protocol and through a change of it. Readers of what is
 //     committed meet nothing that [history.Records] calls broken, also in topics that are

@@ -52,6 +52,10 @@ func (h *History) Decided(e event.Event) error {
 		}
 		return nil
 	}
+	if e.Kind == event.GroupDeleted { // The next group of this name begins with generation 1.
+		delete(h.groups.facts, group)
+		return nil
+	}
 	f := h.groups.facts[group]
 	if f == nil {
 		f = &facts{roster: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}}

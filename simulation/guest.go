@@ -95,16 +95,23 @@ func (r *run) guestGoes(patience time.Duration) error {
 
 // asAdmin calls f with an admin client.
 func (r *run) asAdmin(patience time.Duration, f func(context.Context, *kadm.Client) error) error {
+	return r.withClient(patience, func(ctx context.Context, cl *kgo.Client) error {
+		adm := kadm.NewClient(cl)
+		adm.SetTimeoutMillis(int32(patience.Milliseconds()))
+		return f(ctx, adm)
+	})
+}
+
+// withClient calls f with a new client and a context that ends after timeout.
+func (r *run) withClient(timeout time.Duration, f func(context.Context, *kgo.Client) error) error {
 	cl, err := kgo.NewClient(r.clientOptions()...)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(r.ctx, patience)
+	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
-	adm := kadm.NewClient(cl)
-	adm.SetTimeoutMillis(int32(patience.Milliseconds()))
-	return f(ctx, adm)
+	return f(ctx, cl)
 }
 
 // guestIsWritten writes n records to the first partition, one after the other, and returns them.

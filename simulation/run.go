@@ -122,6 +122,8 @@ func (r *run) play(s *stage) {
 	if r.plan.Guest {
 		producers.Go(func() { r.comeAndGo(ctx) })
 	}
+	var temporary []temporaryGroup
+	producers.Go(func() { temporary = r.createAndDeleteGroups(ctx) })
 	all.Go(func() {
 		s.play(func() { (&watch{run: r, seen: map[metadata.TopicPartition]*memory{}}).until(watching) })
 	})
@@ -136,7 +138,7 @@ func (r *run) play(s *stage) {
 	if r.plan.Guest {
 		r.guestStays()
 	}
-	r.restart()
+	r.deleteAfterRestart(temporary)
 	if r.plan.Transactions != nil {
 		r.readAllCommitted("reader after the restart")
 	}
