@@ -77,7 +77,8 @@ func FuzzRead(f *testing.F) {
 	f.Add(offsets.KeyOf("g", metadata.TopicPartition{Topic: "t", Partition: 1}), offsets.ValueOf(offsets.Commit{Offset: 5, Metadata: "m", Expires: -1, TopicID: metadata.UUID{1}}))
 	f.Add(offsets.NoOpKey(), []byte(nil))
 	f.Add([]byte{0, 1}, []byte{0, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0x0f})
-	f.Add(offsets.Record{Group: "g", Kind: offsets.GroupKept}.Encode())
+	key, value := offsets.Record{Group: "g", Kind: offsets.GroupKept}.Encode()
+	f.Add(key, value)
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		r, ok, err := offsets.Decode(key, value)
 		if !ok || err != nil || r.Commit == nil {
