@@ -9,8 +9,6 @@ var differences = map[string]string{
 	"an idempotent producer that repeats itself":        "Kafka sells the newest record's own time as the time of the append",
 	"a batch with fewer records than it says":           "it names the record that is missing",
 
-	"OffsetCommit of a member that nobody knows": "in a group that never had members its generation is refused, not its id; a client joins again after both",
-
 	"InitProducerID of a zombie, in its successor's transaction": "the zombie is fenced at once; Kafka lets it abort its successor's transaction first",
 	"fetch behind the last stable offset":                        "it waits, as at that offset; Kafka gives the same empty answer at once, and the client spins",
 	"fetch one batch of two aborted transactions":                "only those are listed that touch what is returned; Kafka goes on to the next entry of its offset index",
