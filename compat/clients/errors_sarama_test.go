@@ -56,7 +56,7 @@ func TestInjectedErrorsReachSarama(t *testing.T) {
 		{api: kmsg.DeleteTopics, err: kerr.TopicDeletionDisabled, try: saramaAdmin(func(a sarama.ClusterAdmin) error { return a.DeleteTopic(topic) })},
 		{api: kmsg.DeleteRecords, err: kerr.OffsetOutOfRange, try: saramaAdmin(func(a sarama.ClusterAdmin) error { return a.DeleteRecords(topic, map[int32]int64{0: 0}) })},
 		{api: kmsg.DescribeConfigs, err: kerr.TopicAuthorizationFailed, try: saramaAdmin(func(a sarama.ClusterAdmin) error {
-			_, err := a.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic})
+			_, err := a.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic}) //nolint:staticcheck // programs still call it
 			return err
 		})},
 		{api: kmsg.ElectLeaders, err: kerr.PreferredLeaderNotAvailable, try: saramaAdmin(func(a sarama.ClusterAdmin) error {
