@@ -7,6 +7,6 @@ import (
 	"syscall"
 )
 
-// A shell stops a background job that reads from the terminal. With the signal for that ignored, the
-// read fails instead: "brokersim up &" runs on, without lines.
+// A background job that reads from the terminal is stopped with SIGTTIN. With that signal ignored, the read
+// fails instead, so "brokersim up &" keeps running, although it cannot read shell commands.
 func init() { signal.Ignore(syscall.SIGTTIN) }

@@ -19,8 +19,8 @@ import (
 // next member begins at the committed offset.
 func TestDataDirKeepsGroups(t *testing.T) {
 	args := fmt.Sprintf("up --port %d --listen 127.0.0.1 --data-dir %s -t orders:1:3 -c min.insync.replicas=2", clustertest.FreePorts(t, 3), t.TempDir())
-	child, servers := command(t, args)
-	client := patient(t, servers, kgo.DefaultProduceTopic("orders"), kgo.MaxVersions(kversion.V3_8_0()))
+	child, servers := startServing(t, args)
+	client := retryingClient(t, servers, kgo.DefaultProduceTopic("orders"), kgo.MaxVersions(kversion.V3_8_0()))
 	m := join(t, client)
 	require.Equal(t, int32(1), m.Generation)
 	ends := []os.Signal{os.Kill, os.Interrupt, os.Kill}
@@ -31,11 +31,11 @@ func TestDataDirKeepsGroups(t *testing.T) {
 		err := child.Wait()
 		require.Equal(t, end == os.Interrupt, err == nil, "%v", err)
 
-		child, _ = command(t, args)
+		child, _ = startServing(t, args)
 		require.Equal(t, int64(i+1), committed(t, client))
 		beat := kmsg.NewPtrHeartbeatRequest()
 		beat.Group, beat.MemberID, beat.Generation = "billing", m.MemberID, m.Generation
-		answer(t, func() (int16, error) {
+		retryUntilSuccess(t, func() (int16, error) {
 			resp, err := beat.RequestWith(t.Context(), client)
 			if err != nil {
 				return 0, err
@@ -45,7 +45,7 @@ func TestDataDirKeepsGroups(t *testing.T) {
 	}
 	leave := kmsg.NewPtrLeaveGroupRequest()
 	leave.Group, leave.Members = "billing", []kmsg.LeaveGroupRequestMember{{MemberID: m.MemberID}}
-	answer(t, func() (int16, error) {
+	retryUntilSuccess(t, func() (int16, error) {
 		resp, err := leave.RequestWith(t.Context(), client)
 		if err != nil {
 			return 0, err
@@ -54,7 +54,7 @@ func TestDataDirKeepsGroups(t *testing.T) {
 	})
 
 	require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("next")).FirstErr())
-	next := patient(t, servers, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
+	next := retryingClient(t, servers, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
 	require.Equal(t, []string{"next"}, readBack(t, next, 1))
 	_, generation := next.GroupMetadata()
 	require.Greater(t, generation, m.Generation)
@@ -62,8 +62,8 @@ func TestDataDirKeepsGroups(t *testing.T) {
 	require.Error(t, child.Wait())
 }
 
-// patient returns a client that waits for the cluster to come back.
-func patient(t *testing.T, servers []string, opts ...kgo.Opt) *kgo.Client {
+// retryingClient returns a client that keeps retrying while the cluster restarts.
+func retryingClient(t *testing.T, servers []string, opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(servers...), kgo.ProducerLinger(0), kgo.RequestRetries(1000),
 		kgo.RetryTimeout(20*time.Second), kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...)
 	require.NoError(t, err)
@@ -107,7 +107,7 @@ func committed(t *testing.T, client *kgo.Client) (offset int64) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Group = "billing"
 	req.Groups = []kmsg.OffsetFetchRequestGroup{{Group: "billing"}}
-	answer(t, func() (int16, error) {
+	retryUntilSuccess(t, func() (int16, error) {
 		resp, err := req.RequestWith(t.Context(), client)
 		if err != nil {
 			return 0, err
@@ -122,17 +122,17 @@ func committed(t *testing.T, client *kgo.Client) (offset int64) {
 	return offset
 }
 
-// answer repeats a request until the group has a broker again that has read what
-// it must know. The first requests may use connections from before the restart.
-func answer(t *testing.T, ask func() (code int16, err error)) {
+// retryUntilSuccess repeats a request until the group has a group coordinator again that has loaded the group's
+// metadata. The first requests may use connections from before the restart.
+func retryUntilSuccess(t *testing.T, ask func() (code int16, err error)) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
 		code, err := ask()
 		if err == nil && code == 0 {
 			return
 		}
-		refusal := kerr.ErrorForCode(code)
-		require.True(t, refusal == nil || kerr.IsRetriable(refusal), "%v", refusal)
-		require.True(t, time.Now().Before(deadline), "%v, %v", err, refusal)
+		codeErr := kerr.ErrorForCode(code)
+		require.True(t, codeErr == nil || kerr.IsRetriable(codeErr), "%v", codeErr)
+		require.True(t, time.Now().Before(deadline), "%v, %v", err, codeErr)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// childArgs is the command line that a child process of the test below is to run.
+// childArgs is the environment variable that holds the command line for TestChildProcess.
 const childArgs = "BROKERSIM_TEST_CHILD_ARGS"
 
 // TestChildProcess is not a test: it runs the command in a process that can be killed.
@@ -29,18 +29,18 @@ func TestChildProcess(t *testing.T) {
 	os.Exit(run(strings.Split(args, " "), os.Stdin, os.Stdout, os.Stderr))
 }
 
-// process returns brokersim as a process of its own, which does not run yet.
-func process(t *testing.T, args string) *exec.Cmd {
+// newChildProcess returns a command that runs brokersim in a child process. It does not start it.
+func newChildProcess(t *testing.T, args string) *exec.Cmd {
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestChildProcess$")
 	child.Env = append(os.Environ(), childArgs+"="+args)
 	child.Stderr = os.Stderr
 	return child
 }
 
-// command runs brokersim in a process of its own and returns once it serves.
-func command(t *testing.T, args string) (child *exec.Cmd, servers []string) {
+// startServing runs brokersim in a child process, and returns once it has printed its bootstrap servers.
+func startServing(t *testing.T, args string) (child *exec.Cmd, servers []string) {
 	t.Helper()
-	child = process(t, args)
+	child = newChildProcess(t, args)
 	out, err := child.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, child.Start())
@@ -63,7 +63,7 @@ func TestDataDirKeepsEverything(t *testing.T) {
 	args := fmt.Sprintf("up --port %d --listen 127.0.0.1 --data-dir %s -t orders:1:3 -c min.insync.replicas=2", clustertest.FreePorts(t, 3), dir)
 	var want []string
 	for round, end := range []os.Signal{os.Kill, os.Interrupt, os.Kill} {
-		child, servers := command(t, args)
+		child, servers := startServing(t, args)
 		client, err := kgo.NewClient(kgo.SeedBrokers(servers...), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0),
 			kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 		require.NoError(t, err)

@@ -18,8 +18,8 @@ func demoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo [NAME]",
 		Short: "List the examples, or run one",
-		Long: `Run an example: a story that a cluster of its own acts out. With --step and --slow the cluster
-keeps its speed and only the telling waits, so times and verdicts hold however long you talk.
+		Long: `Run an example on a cluster of its own. --step and --slow delay only the output. The cluster
+keeps its speed, so the times and verdicts stay valid however long you pause.
 
 ` + demos(),
 		Example: `  brokersim demo failover
@@ -32,7 +32,7 @@ keeps its speed and only the telling waits, so times and verdicts hold however l
 				return nil
 			}
 			if f := cmd.Flag("page"); f.Changed && (f.Value.String() == "" || strings.HasPrefix(f.Value.String(), "--")) {
-				return errors.New("--page needs the name of a file, as in --page story.html")
+				return errors.New("--page needs the name of a file, as in --page example.html")
 			}
 			e, err := example(strings.Join(args, " "))
 			if err != nil {

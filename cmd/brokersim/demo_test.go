@@ -15,10 +15,10 @@ func requireFits(t *testing.T, text string) {
 	}
 }
 
-func TestWhatALearnerReadsFitsTheScreen(t *testing.T) {
+func TestHelpAndGlossary_FitTheScreen(t *testing.T) {
 	for _, c := range []struct {
-		args, says string
-		status     int
+		args, wantText string
+		status         int
 	}{
 		{"-h", "demo", 0},
 		{"up -h", "--zookeeper", 0},
@@ -29,11 +29,11 @@ func TestWhatALearnerReadsFitsTheScreen(t *testing.T) {
 		{"glossary", "rebalance", 0},
 		{"glossary isr", "in-sync replicas", 0},
 		{"glossary watermark", "HW", 0},
-		{"glossary epok", "lacks", 2},
+		{"glossary epok", "has no entry", 2},
 	} {
 		var out bytes.Buffer
 		require.Equal(t, c.status, execute(t.Context(), strings.Fields(c.args), strings.NewReader(""), &out, &out), &out)
-		require.Contains(t, out.String(), c.says)
+		require.Contains(t, out.String(), c.wantText)
 		requireFits(t, out.String())
 	}
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// noneEmpty returns an error if a flag is given without a value, as --data-dir "$DIR" is if DIR is
-// not set. Taken for the default, that would be another cluster than the one that was asked for.
-func noneEmpty(cmd *cobra.Command) error {
-	for _, name := range []string{"advertise", "config", "data-dir", "feature", "listen", "listener", "racks", "topic"} { // numbers refuse it themselves
+// rejectEmptyFlags returns an error if a flag has an empty value, as --data-dir "$DIR" has if DIR is not set.
+// Falling back to the default would silently start a different cluster than the user asked for.
+func rejectEmptyFlags(cmd *cobra.Command) error {
+	for _, name := range []string{"advertise", "config", "data-dir", "feature", "listen", "listener", "racks", "topic"} { // numeric flags already reject it
 		f := cmd.Flags().Lookup(name)
 		empty := f.Value.String() == ""
 		if list, ok := f.Value.(interface{ GetSlice() []string }); ok {
 			empty = len(list.GetSlice()) == 0 || slices.Contains(list.GetSlice(), "")
 		}
 		if f.Changed && empty {
-			return fmt.Errorf(`--%s "": the value is empty, perhaps for want of a variable; leave the flag out, or give it what it is for: %s`, name, f.Usage)
+			return fmt.Errorf(`--%s "": the value is empty, perhaps because a variable is not set; omit the flag, or give it a value: %s`, name, f.Usage)
 		}
 	}
 	return nil
@@ -35,11 +35,11 @@ func parseTopic(text string) (brokersim.Option, error) {
 	}
 	partitions, err := strconv.Atoi(parts[1])
 	if err != nil {
-		return nil, fmt.Errorf("--topic %q: %q is no number of partitions", text, parts[1])
+		return nil, fmt.Errorf("--topic %q: %q is not a number of partitions", text, parts[1])
 	}
 	replicas, err := strconv.Atoi(parts[2])
 	if err != nil {
-		return nil, fmt.Errorf("--topic %q: %q is no number of replicas", text, parts[2])
+		return nil, fmt.Errorf("--topic %q: %q is not a number of replicas", text, parts[2])
 	}
 	return brokersim.Topic(parts[0], partitions, replicas), nil
 }

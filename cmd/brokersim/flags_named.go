@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// flagOf names the flag behind each option of the library that "up" uses.
+// flagOf maps the name of each library option that "up" uses to the flag that sets it.
 var flagOf = map[string]string{
 	"Advertise": "--advertise", "BrokerConfig": "--config", "Brokers": "--brokers", "Coordinators": "--coordinators",
 	"DataDir": "--data-dir", "Feature": "--feature", "KafkaTimings": "--kafka-timings", "Listen": "--listen",
@@ -21,19 +21,20 @@ var flagOf = map[string]string{
 const quoted = `"(?:[^"\\]|\\.)*"`
 
 var (
-	// mention matches the user's text, which stays, or a word with its arguments, which may be an option.
-	mention  = regexp.MustCompile(quoted + `|([\w/.'-]+)(?:\(((?:` + quoted + `|[^")])*)\))?`)
-	argument = regexp.MustCompile(quoted + `|[^", \[\]]+`)
-	// inGo matches what follows the flag in a message that names both a flag and its option.
-	inGo = regexp.MustCompile(` \([A-Z][A-Za-z, ]* in Go\)`)
+	// optionMention matches quoted user text, which is left unchanged, or a word with optional arguments, which
+	// may be a library option such as Brokers(0).
+	optionMention = regexp.MustCompile(quoted + `|([\w/.'-]+)(?:\(((?:` + quoted + `|[^")])*)\))?`)
+	argument      = regexp.MustCompile(quoted + `|[^", \[\]]+`)
+	// goOptionNote matches a note such as " (Racks in Go)", which follows the flag in a message that names both.
+	goOptionNote = regexp.MustCompile(` \([A-Z][A-Za-z, ]* in Go\)`)
 )
 
-// inFlags rewords a message of the library, so that it names flags where it named options.
-func inFlags(message string) string {
+// optionsToFlags rewrites an error message of the library so that it names flags instead of Go options.
+func optionsToFlags(message string) string {
 	message = strings.ReplaceAll(message, "or nil for", "or leave them out for")
-	message = inGo.ReplaceAllString(message, "")
-	return mention.ReplaceAllStringFunc(message, func(text string) string {
-		m := mention.FindStringSubmatch(text)
+	message = goOptionNote.ReplaceAllString(message, "")
+	return optionMention.ReplaceAllStringFunc(message, func(text string) string {
+		m := optionMention.FindStringSubmatch(text)
 		flag, args := flagOf[m[1]], argument.FindAllString(m[2], -1)
 		if flag == "" || len(args) == 0 {
 			return cmp.Or(flag, text)
@@ -56,13 +57,13 @@ func inFlags(message string) string {
 	})
 }
 
-// An optionalPort is the value of a flag such as --page, whose port may be left out. The parser takes
-// the port of "--page 8080" for an argument, so the flag notes which argument that would be.
+// An optionalPort is the value of a flag such as --page, whose port may be omitted. The flag parser treats the 8080
+// in "--page 8080" as a positional argument, so the flag records the index that this argument would have.
 type optionalPort struct {
-	port *int
-	cmd  *cobra.Command
-	at   map[int]*int // by the number of the argument; shared by all such flags
-	bare int          // what the flag means alone
+	port        *int
+	cmd         *cobra.Command
+	at          map[int]*int // maps the index of a positional argument to the port it sets; shared by all such flags
+	defaultPort int          // is used if the flag is given without a port
 }
 
 // noPort is what the parser sets for a flag without a port, and shows in the help.
@@ -75,7 +76,7 @@ func (o optionalPort) add(name, usage string) {
 
 func (o optionalPort) Set(text string) error {
 	if text == noPort {
-		*o.port, o.at[o.cmd.Flags().NArg()] = o.bare, o.port
+		*o.port, o.at[o.cmd.Flags().NArg()] = o.defaultPort, o.port
 		return nil
 	}
 	return setPort(o.port, text)
@@ -87,13 +88,13 @@ func (optionalPort) Type() string   { return "" }
 func setPort(port *int, text string) error {
 	n, err := strconv.ParseInt(text, 0, 32)
 	if err != nil || n > 65535 {
-		return fmt.Errorf("%.40q is no port: name a number up to 65535", text)
+		return fmt.Errorf("%.40q is not a port: use a number up to 65535", text)
 	}
 	*port = int(n)
 	return nil
 }
 
-// takePorts gives each argument to the flag before it that lacks its port.
+// takePorts assigns each positional argument to the optionalPort flag that precedes it, and rejects any other.
 func takePorts(at map[int]*int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		for i, arg := range args {

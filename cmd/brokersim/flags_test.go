@@ -22,8 +22,8 @@ func TestEveryFlagIsDocumented(t *testing.T) {
 	}
 }
 
-// A flag whose variable is not set must not mean the default: that would be another cluster.
-func TestEmptyFlagsAreRefused(t *testing.T) {
+// An empty flag value, as from an unset variable, must not select the default, which would start a different cluster.
+func TestEmptyFlagsAreRejected(t *testing.T) {
 	flags := regexp.MustCompile(`--([a-z-]+) (string|int|float)`).FindAllStringSubmatch(upCommand().Flags().FlagUsages(), -1)
 	require.Greater(t, len(flags), 5)
 	for _, match := range flags {
@@ -41,7 +41,7 @@ func TestEmptyFlagsAreRefused(t *testing.T) {
 }
 
 func TestMessagesNameFlagsAndNoOptions(t *testing.T) {
-	for args, says := range map[string]string{
+	for args, wantText := range map[string]string{
 		"-n 0":                      "--brokers 0: ",
 		"-t Brokers:3:9":            `--topic "Brokers:3:9": `,
 		"-c retention":              "--config: ",
@@ -53,25 +53,25 @@ func TestMessagesNameFlagsAndNoOptions(t *testing.T) {
 		"--data-dir /dev/null":      `--data-dir "/dev/null": `,
 		"--page --zookeeper 9092":   "--zookeeper 9092: ",
 		"--zookeeper 9093 --page 0": "--zookeeper 9093: ",
-		"--page 70000":              `"70000" is no port`,
+		"--page 70000":              `"70000" is not a port`,
 		"8080 --page":               "only flags",
 	} {
 		var out bytes.Buffer
 		require.Equal(t, 2, execute(t.Context(), strings.Fields("up "+args), strings.NewReader(""), &out, &out), args)
-		require.Contains(t, out.String(), says)
+		require.Contains(t, out.String(), wantText)
 		for option := range flagOf {
 			require.NotRegexp(t, ` `+option+`\b`, out.String())
 		}
 	}
 }
 
-func TestInFlags_DropsTheOptionAfterItsFlag(t *testing.T) {
-	require.Equal(t, "use --racks instead", inFlags("use --racks (Racks in Go) instead"))
+func TestOptionsToFlags_DropsTheOptionAfterItsFlag(t *testing.T) {
+	require.Equal(t, "use --racks instead", optionsToFlags("use --racks (Racks in Go) instead"))
 }
 
 func TestUp_RacksReachClients(t *testing.T) {
 	s := start(t, "--coordinators 1 --racks east,west")
-	brokers, err := kadm.NewClient(patient(t, s.servers)).ListBrokers(t.Context())
+	brokers, err := kadm.NewClient(retryingClient(t, s.servers)).ListBrokers(t.Context())
 	require.NoError(t, err)
 	racks := map[int32]*string{}
 	for _, b := range brokers {

@@ -22,8 +22,8 @@ import (
 	"github.com/brokersim/brokersim/simulation"
 )
 
-// A world is clients that outlive the command: producers, a reader, and the members of a group.
-type world struct {
+// A workload is a set of clients that keep running across restarts: producers, a reader, and the members of a group.
+type workload struct {
 	server             string
 	records            simulation.History
 	billing            history.Group
@@ -31,24 +31,24 @@ type world struct {
 	stopProducers      context.CancelFunc
 	stopReaders        context.CancelFunc
 
-	mu        sync.Mutex
-	committed map[int32]int64 // by partition, the highest offset
-	wrong     []error
+	mu         sync.Mutex
+	committed  map[int32]int64 // by partition, the highest offset
+	violations []error
 }
 
-func startWorld(t *testing.T, port int) *world {
-	w := &world{server: fmt.Sprintf("127.0.0.1:%d", port), committed: map[int32]int64{}}
+func startWorkload(t *testing.T, port int) *workload {
+	w := &workload{server: fmt.Sprintf("127.0.0.1:%d", port), committed: map[int32]int64{}}
 	producing, stopProducers := context.WithCancel(t.Context())
 	reading, stopReaders := context.WithCancel(t.Context())
 	w.stopProducers, w.stopReaders = stopProducers, stopReaders
 	for i := range 3 {
 		w.producers.Go(func() { w.produce(t, producing, fmt.Sprint("producer ", i)) })
 	}
-	w.readers.Go(func() { w.work(t, reading, "the one who stays") })
+	w.readers.Go(func() { w.runMember(t, reading, "the one who stays") })
 	w.readers.Go(func() {
 		for n := 0; reading.Err() == nil; n++ {
 			shift, end := context.WithTimeout(reading, time.Duration(1+rand.IntN(3000))*time.Millisecond)
-			w.work(t, shift, fmt.Sprint("passer-by ", n))
+			w.runMember(t, shift, fmt.Sprint("passer-by ", n))
 			end()
 		}
 	})
@@ -57,17 +57,17 @@ func startWorld(t *testing.T, port int) *world {
 	return w
 }
 
-// finish returns when every record that was sent has its answer, the group has worked them all off, and
-// no client is left. The command must be up.
-func (w *world) finish(t *testing.T) {
+// finish returns when every sent record has its result, the group has consumed and committed all records, and
+// the clients have stopped. The cluster must be up.
+func (w *workload) finish(t *testing.T) {
 	w.stopProducers()
 	w.producers.Wait()
-	require.Eventually(t, w.workedOff, time.Minute, 5*time.Millisecond)
+	require.Eventually(t, w.allCommitted, time.Minute, 5*time.Millisecond)
 	w.stopReaders()
 	w.readers.Wait()
 }
 
-func (w *world) workedOff() bool {
+func (w *workload) allCommitted() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for at, end := range w.records.Promised() {
@@ -78,8 +78,8 @@ func (w *world) workedOff() bool {
 	return true
 }
 
-// judge reads everything back.
-func (w *world) judge(t *testing.T) (simulation.Tally, []error) {
+// check reads all records and committed offsets back, and returns the violations of the cluster's guarantees.
+func (w *workload) check(t *testing.T) (simulation.Tally, []error) {
 	admin := kadm.NewClient(w.client(t))
 	listed, err := admin.ListEndOffsets(t.Context(), "orders")
 	require.NoError(t, err)
@@ -96,15 +96,15 @@ func (w *world) judge(t *testing.T) (simulation.Tally, []error) {
 	require.NoError(t, err)
 	for partition, offset := range w.committed {
 		if now, _ := kept.Lookup("orders", partition); now.At < offset {
-			w.wrong = append(w.wrong, fmt.Errorf("billing had committed %d in orders-%d, and is at %d", offset, partition, now.At))
+			w.violations = append(w.violations, fmt.Errorf("billing had committed %d in orders-%d, and is at %d", offset, partition, now.At))
 		}
 	}
-	tally, wrong := w.records.Check()
-	return tally, append(append(wrong, w.wrong...), w.billing.Broken()...)
+	tally, violations := w.records.Check()
+	return tally, append(append(violations, w.violations...), w.billing.Broken()...)
 }
 
 // client returns a client that waits for the command to come back.
-func (w *world) client(t *testing.T, opts ...kgo.Opt) *kgo.Client {
+func (w *workload) client(t *testing.T, opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(w.server), kgo.MetadataMinAge(20*time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.AlwaysRetryEOF(),
 		kgo.RequestRetries(10_000), kgo.RetryTimeout(time.Minute), kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...)
 	require.NoError(t, err)
@@ -112,7 +112,7 @@ func (w *world) client(t *testing.T, opts ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-func (w *world) produce(t *testing.T, ctx context.Context, name string) {
+func (w *workload) produce(t *testing.T, ctx context.Context, name string) {
 	client := w.client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MaxBufferedRecords(200))
 	for n := 0; clock.Sleep(ctx, time.Millisecond) == nil; n++ {
 		at := metadata.TopicPartition{Topic: "orders", Partition: rand.Int32N(6)}
@@ -120,7 +120,7 @@ func (w *world) produce(t *testing.T, ctx context.Context, name string) {
 		client.Produce(t.Context(), &kgo.Record{Topic: at.Topic, Partition: at.Partition, Key: make([]byte, 200), Value: []byte(s.Value)}, func(r *kgo.Record, err error) {
 			if err != nil {
 				w.records.Unknown(s)
-				w.is(fmt.Errorf("given up: %q: %w", s.Value, err))
+				w.addViolation(fmt.Errorf("given up: %q: %w", s.Value, err))
 				return
 			}
 			w.records.Acked(s, r.Offset)
@@ -130,7 +130,7 @@ func (w *world) produce(t *testing.T, ctx context.Context, name string) {
 }
 
 // read reads every partition from its start until ctx ends, or up to ends if they are given.
-func (w *world) read(t *testing.T, ctx context.Context, name string, ends map[int32]int64) {
+func (w *workload) read(t *testing.T, ctx context.Context, name string, ends map[int32]int64) {
 	from := map[int32]kgo.Offset{}
 	for p := range int32(6) {
 		from[p] = kgo.NewOffset().At(0)
@@ -141,7 +141,7 @@ func (w *world) read(t *testing.T, ctx context.Context, name string, ends map[in
 		fetches := client.PollFetches(ctx)
 		fetches.EachError(func(_ string, partition int32, err error) {
 			if loss := (*kgo.ErrDataLoss)(nil); errors.As(err, &loss) || errors.Is(err, kerr.OffsetOutOfRange) {
-				w.is(fmt.Errorf("lost: %s was told of orders-%d: %w", name, partition, err))
+				w.addViolation(fmt.Errorf("lost: %s was told of orders-%d: %w", name, partition, err))
 			}
 		})
 		fetches.EachRecord(func(r *kgo.Record) {
@@ -154,14 +154,14 @@ func (w *world) read(t *testing.T, ctx context.Context, name string, ends map[in
 	}
 }
 
-func (w *world) is(wrong error) {
+func (w *workload) addViolation(violations error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.wrong = append(w.wrong, wrong)
+	w.violations = append(w.violations, violations)
 }
 
-// work is the life of one member: it reads and commits.
-func (w *world) work(t *testing.T, ctx context.Context, name string) {
+// runMember runs one group member, which consumes and commits until ctx ends.
+func (w *workload) runMember(t *testing.T, ctx context.Context, name string) {
 	m := w.billing.Join(name)
 	defer m.Left()
 	gone := func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.Revoked(p) }
@@ -175,20 +175,20 @@ func (w *world) work(t *testing.T, ctx context.Context, name string) {
 	for ctx.Err() == nil {
 		client.PollRecords(ctx, 500).EachRecord(func(r *kgo.Record) { m.Delivered(r.Topic, r.Partition, r.Offset) })
 		began, offsets := m.Committing(), client.UncommittedOffsets()
-		client.CommitOffsetsSync(ctx, offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, answer *kmsg.OffsetCommitResponse, err error) {
+		client.CommitOffsetsSync(ctx, offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
 			if err == nil {
-				w.commits(m, began, offsets["orders"], answer)
+				w.recordCommits(m, began, offsets["orders"], resp)
 			}
 		})
 		client.AllowRebalance()
 	}
 }
 
-// commits notes which offsets a member has committed.
-func (w *world) commits(m *history.Member, began history.Began, offsets map[int32]kgo.EpochOffset, answer *kmsg.OffsetCommitResponse) {
+// recordCommits records which offsets a member has committed.
+func (w *workload) recordCommits(m *history.Member, began history.Began, offsets map[int32]kgo.EpochOffset, resp *kmsg.OffsetCommitResponse) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, topic := range answer.Topics {
+	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
 			if p.ErrorCode == 0 {
 				m.Committed(began, topic.Topic, p.Partition, offsets[p.Partition].Offset)

@@ -1,14 +1,14 @@
 // Brokersim runs a whole cluster in one process for clients outside it.
 //
-//	brokersim up                       three coordinator nodes, three brokers on 127.0.0.1:9092..9094
+//	brokersim up                       three coordinator (Kafka's controller) nodes, three brokers on 127.0.0.1:9092..9094
 //	brokersim up -n 5 -t orders:3:2    five brokers and a topic
-//	brokersim up --data-dir ./data     a cluster that outlives the command
-//	brokersim topic list               one of the verbs for a running cluster; see docs/verbs.md
+//	brokersim up --data-dir ./data     a cluster whose data survives the process
+//	brokersim topic list               one of the subcommands for a running cluster; see docs/verbs.md
 //
-// While a cluster is up, lines such as "kill 2" on standard input break it.
+// While a cluster is up, shell commands such as "kill 2" on standard input inject faults.
 //
-// Exit status: 0 if all went well, 1 if the cluster or a verb failed, 2 if the
-// command line is wrong or the cluster could not be started as asked.
+// Exit status: 0 on success, 1 if the cluster or a subcommand failed, 2 if the
+// command line is wrong or the cluster could not be started as requested.
 package main
 
 import (
@@ -40,7 +40,7 @@ func run(args []string, in io.Reader, out, errs io.Writer) int {
 func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
 	root := &cobra.Command{
 		Use:   "brokersim",
-		Short: "A whole Kafka-shaped cluster inside one process",
+		Short: "A whole Kafka-compatible cluster inside one process",
 	}
 	add := func(title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
@@ -50,12 +50,12 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 		}
 	}
 	var faults []*cobra.Command
-	for _, v := range verbs() {
-		faults = append(faults, faultCommand(v))
+	for _, v := range clusterCommands() {
+		faults = append(faults, asSubcommand(v))
 	}
 	add("Start here:", upCommand(), demoCommand(), glossaryCommand())
 	add("Use a running cluster:", admin.Commands(admin.Env{})...)
-	add(`Break and mend a cluster that was started with "up --page":`, faults...)
+	add(`Inject and remove faults in a cluster that was started with "up --page":`, faults...)
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errs)
@@ -63,29 +63,29 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 	if err == nil {
 		return 0
 	}
-	complain(errs, err)
+	printError(errs, err)
 	if errors.As(err, new(*failure)) || errors.As(err, new(admin.Failure)) {
 		return 1
 	}
 	return 2
 }
 
-// faultCommand returns a line of "brokersim up" as a command for another terminal.
-func faultCommand(v verb) *cobra.Command {
-	cmd := admin.Line(v.usage(), strings.ToUpper(v.means[:1])+v.means[1:])
+// asSubcommand wraps a shell command of "brokersim up" as a subcommand that can be run from another terminal.
+func asSubcommand(v shellCommand) *cobra.Command {
+	cmd := admin.Line(v.usage(), strings.ToUpper(v.summary[:1])+v.summary[1:])
 	cmd.Long = cmd.Short
 	for _, l := range legend {
-		if strings.Contains(v.takes, l[0]) {
+		if strings.Contains(v.params, l[0]) {
 			cmd.Long += "\n\n" + fold.Text(l[0]+": "+l[1], fold.Columns)
 		}
 	}
 	return cmd
 }
 
-// complain prints an error as one line.
-func complain(errs io.Writer, err error) {
-	said := strings.TrimPrefix(err.Error(), "brokersim: ") // the library's errors have this prefix, too
-	fmt.Fprintf(errs, "brokersim: %s\n", admin.Text(strings.ReplaceAll(said, "\n", "; ")))
+// printError prints an error as one line.
+func printError(errs io.Writer, err error) {
+	message := strings.TrimPrefix(err.Error(), "brokersim: ") // the library's errors have this prefix, too
+	fmt.Fprintf(errs, "brokersim: %s\n", admin.Text(strings.ReplaceAll(message, "\n", "; ")))
 }
 
 // A failure is an error that occurred after the cluster had started. The other

@@ -25,8 +25,8 @@ func TestWrongCommandLinesGetOneClearLineAndStatusTwo(t *testing.T) {
 	port := strconv.Itoa(taken.Addr().(*net.TCPAddr).Port)
 
 	for _, c := range []struct {
-		args string
-		says string
+		args     string
+		wantText string
 	}{
 		{"up --port " + port + " -n 1", port},
 		{"up -n 0", "broker"},
@@ -35,8 +35,8 @@ func TestWrongCommandLinesGetOneClearLineAndStatusTwo(t *testing.T) {
 		{"up --feature transaction.version", "name=level"},
 		{"up --feature transaction.version=3", "the levels are 0 to 2"},
 		{"up -t orders", "name:partitions:replicas"},
-		{"up -t orders:x:2", `"x" is no number of partitions`},
-		{"up -t orders:3:y", `"y" is no number of replicas`},
+		{"up -t orders:x:2", `"x" is not a number of partitions`},
+		{"up -t orders:3:y", `"y" is not a number of replicas`},
 		{"up -t orders:3:9", "orders"},
 		{"up -t or/ders:3:1", "or/ders"},
 		{"up -c retention", "retention"},
@@ -61,7 +61,7 @@ func TestWrongCommandLinesGetOneClearLineAndStatusTwo(t *testing.T) {
 			status := execute(t.Context(), strings.Fields(c.args), strings.NewReader(""), &out, &errs)
 			require.Equal(t, 2, status, errs.String())
 			require.Equal(t, 1, strings.Count(errs.String(), "\n"), "one line: %s", errs.String())
-			require.Contains(t, errs.String(), c.says)
+			require.Contains(t, errs.String(), c.wantText)
 			require.Equal(t, 1, strings.Count(errs.String(), "brokersim: "), "%s", errs.String())
 			require.Empty(t, out.String())
 		})

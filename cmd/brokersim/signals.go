@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// repeatedWithin is the time in which a further signal counts as a copy of the first one. The command "timeout",
+// duplicateSignalWindow is the time in which a further signal counts as a copy of the first one. The command "timeout",
 // for example, signals both its child and the process group.
-const repeatedWithin = 250 * time.Millisecond
+const duplicateSignalWindow = 250 * time.Millisecond
 
 // untilSignal returns a context that ends with SIGINT, SIGTERM or SIGHUP, so that the command can leave its
 // group or stop its cluster. A second SIGINT or SIGTERM ends the process at once. A second SIGHUP does not,
@@ -25,7 +25,7 @@ func untilSignal() (_ context.Context, stop func()) {
 		ending = append(ending, syscall.SIGHUP)
 	}
 	ctx, release := signal.NotifyContext(context.Background(), ending...)
-	context.AfterFunc(ctx, func() { time.AfterFunc(repeatedWithin, release) })
+	context.AfterFunc(ctx, func() { time.AfterFunc(duplicateSignalWindow, release) })
 	return ctx, func() {
 		release()
 		signal.Stop(handled)

@@ -56,7 +56,7 @@ func TestConsume_LeavesItsGroupHoweverItEnds(t *testing.T) {
 				t.Skip("the tests run under nohup")
 			}
 			t.Parallel()
-			child := process(t, fmt.Sprintf("consume orders -g %s -b %s", group, c.Addrs()[0]))
+			child := newChildProcess(t, fmt.Sprintf("consume orders -g %s -b %s", group, c.Addrs()[0]))
 			out := startPiped(t, child, "x")
 			if sig == nil {
 				require.NoError(t, out.Close())
@@ -78,7 +78,7 @@ func TestConsume_LeavesItsGroupHoweverItEnds(t *testing.T) {
 func TestUp_EndsWhileItsOutputIsNotRead(t *testing.T) {
 	for name, sig := range map[string]os.Signal{"quit": nil, "terminate": syscall.SIGTERM} {
 		t.Run(name, func(t *testing.T) {
-			child := process(t, fmt.Sprintf("up -n 1 --coordinators 1 --listen 127.0.0.1 --port %d", clustertest.FreePorts(t, 1)))
+			child := newChildProcess(t, fmt.Sprintf("up -n 1 --coordinators 1 --listen 127.0.0.1 --port %d", clustertest.FreePorts(t, 1)))
 			in, err := child.StdinPipe()
 			require.NoError(t, err)
 			// The table has a row for each partition, and is more than a pipe holds.

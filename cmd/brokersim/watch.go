@@ -9,16 +9,16 @@ import (
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 )
 
-// redraw is the time between two looks at the replicas. No event tells that a log has grown.
-const redraw = 200 * time.Millisecond
+// redrawInterval is how often "watch" polls the replicas. It has to poll because no event reports that a log has grown.
+const redrawInterval = 200 * time.Millisecond
 
-// watched says whether the table of replicas is in sight, and of which topic; "" is all of the user's.
-type watched struct {
+// A watchRequest turns the table of replicas on or off. An empty topic selects all topics except the internal ones.
+type watchRequest struct {
 	on    bool
 	topic string
 }
 
-func watch(p *phrase) error {
+func watch(p *commandParser) error {
 	var topics []string
 	for _, part := range p.c.Snapshot().Partitions {
 		topics = append(topics, part.Topic)
@@ -27,30 +27,30 @@ func watch(p *phrase) error {
 		if p.skip("off") {
 			return unwatch(p)
 		}
-		p.want("a topic that exists", p.peek(), slices.Compact(topics)...)
+		p.failExpected("a topic that exists", p.peek(), slices.Compact(topics)...)
 	}
-	return p.show(watched{true, p.next()})
+	return p.show(watchRequest{true, p.next()})
 }
 
-func unwatch(p *phrase) error { return p.show(watched{}) }
+func unwatch(p *commandParser) error { return p.show(watchRequest{}) }
 
-func (p *phrase) show(w watched) error {
-	if p.desk == nil {
-		return errNoDesk
+func (p *commandParser) show(w watchRequest) error {
+	if p.shell == nil {
+		return errNoShell
 	}
 	if err := p.end(); err != nil {
 		return err
 	}
 	select {
-	case p.desk.watching <- w:
-	case <-p.desk.ctx.Done():
+	case p.shell.watching <- w:
+	case <-p.shell.ctx.Done():
 	}
 	return nil
 }
 
-// watch keeps the table up to date, until the desk ends.
-func (d *desk) watch() {
-	var w watched
+// watch keeps the table up to date, until the shell ends.
+func (d *shell) watch() {
+	var w watchRequest
 	var shown string
 	var again <-chan time.Time
 	for {
@@ -64,7 +64,7 @@ func (d *desk) watch() {
 		}
 		table := ""
 		if w.on {
-			table, again = d.replicas(w.topic), time.After(redraw)
+			table, again = d.replicas(w.topic), time.After(redrawInterval)
 		}
 		if table == shown && !asked {
 			continue
@@ -77,9 +77,9 @@ func (d *desk) watch() {
 	}
 }
 
-func (d *desk) replicas(topic string) string {
+func (d *shell) replicas(topic string) string {
 	var table strings.Builder
-	fmt.Fprintln(&table, "── replicas (unwatch puts them away)")
+	fmt.Fprintln(&table, "── replicas (unwatch hides them)")
 	if err := admin.DrawReplicas(&table, d.c.Snapshot(), strings.Fields(topic)...); err != nil {
 		fmt.Fprintln(&table, err) // as when the topic has been deleted
 	}

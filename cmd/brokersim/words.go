@@ -10,8 +10,8 @@ import (
 
 // splitWords splits a line of "brokersim up" at white space, and drops its comment.
 //
-// A word, or what follows its first "=", may stand in quotes, which are removed. Other quotes and all
-// brackets are text, so that JSON and apostrophes stay as they are typed. White space between such a pair
+// A whole word, or the part after its first "=", may be quoted, and those quotes are removed. Other quotes and all
+// brackets are kept, so that JSON and apostrophes stay as they are typed. White space between such a pair
 // of brackets or quotes does not end the word.
 //
 // A comment begins at a "#" that is a word of its own, or that begins the line.
@@ -56,7 +56,7 @@ func cutWord(line string) (word, rest string, _ error) {
 				size = len(from) - len(rest)
 			}
 		case char == "{" || char == "[":
-			if n := bracketed(from); n > 0 {
+			if n := bracketedLength(from); n > 0 {
 				size = n
 			} else if jsonStart.MatchString(from) && len(strings.Fields(from)) > 1 {
 				return "", "", fmt.Errorf("%.40q: close the bracket, or put the value in single quotes", line)
@@ -67,7 +67,7 @@ func cutWord(line string) (word, rest string, _ error) {
 	return line[:i], line[i:], nil
 }
 
-// startsValue reports whether a quote after this part of a word is one that is removed.
+// startsValue reports whether a quote that follows before opens a quoted value, whose quotes are removed.
 func startsValue(before string) bool {
 	name, isFlag := strings.CutSuffix(before, "=")
 	return before == "" || isFlag && !strings.ContainsAny(name, `="'`)
@@ -84,7 +84,7 @@ var closingQuotes = map[string][]string{
 }
 
 // cutQuoted returns the text before the closing quote, which must end a word, and what follows that quote.
-// A backslash makes a quote text, unless the word would then stay open, as "C:\dir\" would.
+// A backslash escapes a quote, unless that would leave the word unterminated, as in "C:\dir\".
 func cutQuoted(s string, closers []string) (text, rest string, ok bool) {
 	for _, quote := range closers {
 		if end := indexUnescaped(s, quote); end >= 0 && atWordEnd(s[end+len(quote):]) {
@@ -109,9 +109,9 @@ func indexUnescaped(s, quote string) int {
 	return -1
 }
 
-// bracketed returns the length of the text from an opening bracket to the one that closes it, or 0 if none
+// bracketedLength returns the length of the text from an opening bracket to the one that closes it, or 0 if none
 // does. Brackets within strings do not count.
-func bracketed(s string) int {
+func bracketedLength(s string) int {
 	depth := 0
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {

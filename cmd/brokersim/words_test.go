@@ -32,12 +32,12 @@ func TestSplitWords(t *testing.T) {
 		require.NoError(t, err, line)
 		require.Equal(t, want, words, line)
 	}
-	for line, says := range map[string]string{
+	for line, wantText := range map[string]string{
 		`"a b`: "close the quote", `“a b`: "close the quote", `"say "hi" now"`: "close the quote",
 		`{"id": 2`: "close the bracket", `k:[{"id": 2}`: "close the bracket",
 	} {
 		_, err := splitWords(line)
-		require.ErrorContains(t, err, says, line)
+		require.ErrorContains(t, err, wantText, line)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestUp_ReadsAScriptAsEditorsSaveIt(t *testing.T) {
 			s := start(t, "-n 1 --coordinators 1 -t orders:1:1")
 			_, err := io.WriteString(s.in, input)
 			require.NoError(t, err)
-			s.out.hear(t, "stopping")
+			s.out.waitFor(t, "stopping")
 			s.end(t)
 			require.Contains(t, s.out.String(), "\n<{\"id\": 2}><a><#1>\n")
 			require.Empty(t, s.errs.String())
@@ -62,7 +62,7 @@ func TestUp_ReadsAScriptAsEditorsSaveIt(t *testing.T) {
 
 func TestUp_ReportsDamagedUTF16(t *testing.T) {
 	s := start(t, "-n 1 --coordinators 1")
-	s.say(t, "\xff\xfe\x00\xdca\x00")
-	s.errs.hear(t, "the input is UTF-16")
+	s.send(t, "\xff\xfe\x00\xdca\x00")
+	s.errs.waitFor(t, "the input is UTF-16")
 	s.end(t)
 }

@@ -19,15 +19,15 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Env is where the verbs run. Its zero value is a shell, where flags name the cluster.
+// Env is the environment of the subcommands. The zero value is for the command line, where flags name the cluster.
 type Env struct {
-	// Cluster is the cluster of "brokersim up", on whose standard input the verb was typed.
+	// Cluster is set if the subcommand was typed into the shell of "brokersim up". It is that process's cluster.
 	Cluster *brokersim.Cluster
 	// Dial, if set, replaces TCP.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-// Commands returns the verbs. They hold their flags' values, so they serve for one command line.
+// Commands returns the subcommands. They store their flag values, so use them for one command line only.
 func Commands(e Env) []*cobra.Command {
 	return []*cobra.Command{e.topic(), e.produce(), e.consume(), e.group(), e.config(), e.reassign(), e.status()}
 }
@@ -37,12 +37,12 @@ type Failure struct{ error }
 
 func (f Failure) Unwrap() error { return f.error }
 
-// A misuse is the error of a command line that is wrong whatever the cluster's state.
-type misuse struct{ error }
+// A usageError is the error of a command line that is wrong regardless of the cluster's state.
+type usageError struct{ error }
 
-func misused(format string, args ...any) error { return misuse{fmt.Errorf(format, args...)} }
+func usageErrorf(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// A call is one run of a verb.
+// A call holds the state of one run of a subcommand.
 type call struct {
 	Env
 	cmd      *cobra.Command
@@ -63,10 +63,10 @@ type call struct {
 	meta    kadm.Metadata
 }
 
-const many = math.MaxInt
+const unlimited = math.MaxInt
 
-// verb returns a command that takes from least to most arguments, and the flags that all verbs have.
-func (e Env) verb(use, short string, least, most int, do func(*call) error) *cobra.Command {
+// subcommand returns a command that takes between least and most arguments, and has the flags common to all subcommands.
+func (e Env) subcommand(use, short string, least, most int, do func(*call) error) *cobra.Command {
 	c := &call{Env: e, cmd: &cobra.Command{Use: use, Short: short}}
 	f := c.cmd.Flags()
 	if e.Cluster == nil {
@@ -76,7 +76,7 @@ func (e Env) verb(use, short string, least, most int, do func(*call) error) *cob
 	}
 	f.BoolVar(&c.json, "json", false, "print JSON")
 	f.DurationVar(&c.timeout, "timeout", 15*time.Second, "how long to wait for the cluster")
-	// Kafka's tools and kcat name by a flag what rpk takes as the first argument.
+	// rpk takes the topic or group as the first argument, while Kafka's tools and kcat use a flag. Both forms work.
 	var named []string
 	switch _, takes, _ := strings.Cut(strings.ReplaceAll(use, "[", ""), " "); {
 	case strings.HasPrefix(takes, "TOPIC"):
@@ -87,11 +87,11 @@ func (e Env) verb(use, short string, least, most int, do func(*call) error) *cob
 	c.cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch c.args = append(named, args...); {
 		case len(c.args) < least:
-			return misused("too few arguments; usage: %s", strings.TrimSpace(cmd.UseLine()))
+			return usageErrorf("too few arguments; usage: %s", strings.TrimSpace(cmd.UseLine()))
 		case len(c.args) > most:
-			return misused("%.40q is an argument too many; usage: %s", c.args[most], strings.TrimSpace(cmd.UseLine()))
+			return usageErrorf("too many arguments, starting at %.40q; usage: %s", c.args[most], strings.TrimSpace(cmd.UseLine()))
 		case c.timeout <= 0:
-			return misused("--timeout %s leaves no time; try 30s", c.timeout)
+			return usageErrorf("--timeout %s is not positive; try 30s", c.timeout)
 		}
 		return c.run(do)
 	}
@@ -108,11 +108,11 @@ func (c *call) run(do func(*call) error) error {
 		c.client.Close()
 	}
 	switch {
-	case err == nil, errors.As(err, new(misuse)):
+	case err == nil, errors.As(err, new(usageError)):
 		return err
 	case errors.Is(err, errInterrupted):
 	case c.cmd.Context().Err() != nil:
-		err = fmt.Errorf("%w; what the cluster has been asked for may still happen", errInterrupted)
+		err = fmt.Errorf("%w; requests that were already sent may still take effect", errInterrupted)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, kgo.ErrRecordTimeout):
 		err = fmt.Errorf(`%w after %s; "status" shows what is down, --timeout waits longer`, err, c.timeout)
 	case kerr.IsRetriable(err):
@@ -131,13 +131,13 @@ func (c *call) restartTimeout() {
 	c.ctx, c.cancel = context.WithTimeout(c.cmd.Context(), c.timeout)
 }
 
-func (c *call) given(flag string) bool { return c.cmd.Flags().Changed(flag) }
+func (c *call) flagSet(flag string) bool { return c.cmd.Flags().Changed(flag) }
 
 // retryDelay is the time before a request is repeated.
 const retryDelay = 50 * time.Millisecond
 
-// until asks again and again, until the answer is yes or the time is up.
-func (c *call) until(done func() (bool, error)) error {
+// pollUntil calls done repeatedly until it returns true or an error, or until the call times out.
+func (c *call) pollUntil(done func() (bool, error)) error {
 	for {
 		if ok, err := done(); ok || err != nil {
 			return err
@@ -148,8 +148,9 @@ func (c *call) until(done func() (bool, error)) error {
 	}
 }
 
-// refusal words an error of the protocol. The broker's message says more than the text of its code.
-func refusal(what string, err error, message string) error {
+// requestError wraps the error of a request, or returns nil if err is nil. It prefers the broker's error message,
+// which is more specific than the standard description of the error code.
+func requestError(what string, err error, message string) error {
 	if err == nil {
 		return nil
 	}
@@ -162,8 +163,8 @@ func refusal(what string, err error, message string) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-func family(name, short string, verbs ...*cobra.Command) *cobra.Command {
+func commandGroup(name, short string, subcommands ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: name, Aliases: []string{name + "s"}, Short: short}
-	cmd.AddCommand(verbs...)
+	cmd.AddCommand(subcommands...)
 	return cmd
 }

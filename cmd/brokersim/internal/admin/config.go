@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// A resource has configs: a topic, one broker, or with neither all brokers.
+// A resource is what configs apply to: a topic, one broker, or, if both fields are empty, the whole cluster.
 type resource struct {
 	topic  string
 	broker []int32
@@ -25,14 +25,14 @@ func (r resource) String() string {
 
 func (e Env) config() *cobra.Command {
 	var topic, id string
-	open := func(c *call, i intent) (resource, error) {
+	open := func(c *call, i accessMode) (resource, error) {
 		switch {
-		case c.given("topic") && c.given("broker"):
-			return resource{}, misused("give --topic or --broker, not both")
-		case c.given("topic"):
+		case c.flagSet("topic") && c.flagSet("broker"):
+			return resource{}, usageErrorf("give --topic or --broker, not both")
+		case c.flagSet("topic"):
 			return resource{topic: topic}, c.connectTo(i, topic)
 		}
-		if err := c.connect(i); err != nil || !c.given("broker") {
+		if err := c.connect(i); err != nil || !c.flagSet("broker") {
 			return resource{}, err
 		}
 		b, err := broker(id, c.meta.Brokers.NodeIDs())
@@ -43,27 +43,27 @@ func (e Env) config() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		r, err := open(c, toChange)
+		r, err := open(c, readWrite)
 		if err != nil {
 			return err
 		}
 		t := newTable("of", "config", "value")
-		return c.partly(t, c.alter(r, changes, t))
+		return c.showPartial(t, c.alter(r, changes, t))
 	}
-	get := e.verb("get [KEY...]", "Show configs, and where their values come from", 0, many, func(c *call) error {
-		r, err := open(c, toRead)
+	get := e.subcommand("get [KEY...]", "Show configs, and where their values come from", 0, unlimited, func(c *call) error {
+		r, err := open(c, readOnly)
 		if err != nil {
 			return err
 		}
 		return c.showConfigs(r)
 	})
 	get.Aliases = []string{"list", "describe"}
-	cmd := family("config", "Get, set or delete configs of the cluster, a broker or a topic", get,
-		e.verb("set KEY=VALUE...", "Set configs", 1, many, func(c *call) error { return change(c, c.args, nil) }),
-		e.verb("delete KEY...", "Let configs go back to their defaults", 1, many, func(c *call) error { return change(c, nil, c.args) }))
-	for _, verb := range cmd.Commands() {
-		verb.Flags().StringVarP(&topic, "topic", "t", "", "the configs of this topic")
-		verb.Flags().StringVar(&id, "broker", "", "the configs of this broker alone")
+	cmd := commandGroup("config", "Get, set or delete configs of the cluster, a broker or a topic", get,
+		e.subcommand("set KEY=VALUE...", "Set configs", 1, unlimited, func(c *call) error { return change(c, c.args, nil) }),
+		e.subcommand("delete KEY...", "Reset configs to their defaults", 1, unlimited, func(c *call) error { return change(c, nil, c.args) }))
+	for _, sub := range cmd.Commands() {
+		sub.Flags().StringVarP(&topic, "topic", "t", "", "the configs of this topic")
+		sub.Flags().StringVar(&id, "broker", "", "the configs of this broker only")
 	}
 	return cmd
 }
@@ -71,18 +71,18 @@ func (e Env) config() *cobra.Command {
 func configChanges(set, unset []string) (changes []kadm.AlterConfig, _ error) {
 	for _, pair := range set {
 		key, value, ok := strings.Cut(pair, "=")
-		if !ok || word(key) == "" {
-			return nil, misused("config %.60q: want key=value as one word, such as retention.ms=60000", pair)
+		if !ok || normalizeKeyword(key) == "" {
+			return nil, usageErrorf("config %.60q: want key=value as one word, such as retention.ms=60000", pair)
 		}
-		changes = append(changes, kadm.AlterConfig{Op: kadm.SetConfig, Name: word(key), Value: new(strings.TrimSpace(value))})
+		changes = append(changes, kadm.AlterConfig{Op: kadm.SetConfig, Name: normalizeKeyword(key), Value: new(strings.TrimSpace(value))})
 	}
 	for _, key := range unset {
-		changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: word(key)})
+		changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: normalizeKeyword(key)})
 	}
 	return changes, nil
 }
 
-// configs returns those in force. For the cluster they are its first broker's.
+// configs returns the effective configs of a resource. For the cluster, it returns those of the first broker.
 func (c *call) configs(r resource) (map[string]kadm.Config, error) {
 	var described kadm.ResourceConfigs
 	var err error
@@ -99,7 +99,7 @@ func (c *call) configs(r resource) (map[string]kadm.Config, error) {
 			all[config.Key] = config
 		}
 	}
-	return all, refusal("ask for the configs of "+r.String(), err, "")
+	return all, requestError("describe the configs of "+r.String(), err, "")
 }
 
 func (c *call) showConfigs(r resource) error {
@@ -113,9 +113,9 @@ func (c *call) showConfigs(r resource) error {
 	}
 	t := newTable("config", "value", "source")
 	for _, key := range keys {
-		config, ok := all[word(key)]
+		config, ok := all[normalizeKeyword(key)]
 		if !ok {
-			return exist("config", []string{key}, names)
+			return checkExist("config", []string{key}, names)
 		}
 		t.add(config.Key, config.MaybeValue(), config.Source.String())
 	}
@@ -129,22 +129,22 @@ func (c *call) alter(r resource, changes []kadm.AlterConfig, done *table) error 
 		return err
 	}
 	for _, change := range changes {
-		if _, ok := all[change.Name]; !ok && change.Op == kadm.DeleteConfig { // Kafka would say that all is well
-			return exist("config", []string{change.Name}, slices.Collect(maps.Keys(all)))
+		if _, ok := all[change.Name]; !ok && change.Op == kadm.DeleteConfig { // Kafka would report success
+			return checkExist("config", []string{change.Name}, slices.Collect(maps.Keys(all)))
 		}
 	}
-	var answers kadm.AlterConfigsResponses
+	var responses kadm.AlterConfigsResponses
 	if r.topic != "" {
-		answers, err = c.admin.AlterTopicConfigs(c.ctx, changes, r.topic)
+		responses, err = c.admin.AlterTopicConfigs(c.ctx, changes, r.topic)
 	} else {
-		answers, err = c.admin.AlterBrokerConfigs(c.ctx, changes, r.broker...)
+		responses, err = c.admin.AlterBrokerConfigs(c.ctx, changes, r.broker...)
 	}
 	message := ""
-	for _, a := range answers {
+	for _, a := range responses {
 		err, message = cmp.Or(err, a.Err), a.ErrMessage
 	}
 	if err != nil {
-		return refusal("configure "+r.String(), err, message)
+		return requestError("configure "+r.String(), err, message)
 	}
 	for _, change := range changes {
 		var value any

@@ -19,16 +19,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An intent says whether a verb changes the cluster.
-type intent bool
+// An accessMode says whether a subcommand changes the cluster.
+type accessMode bool
 
 const (
-	toRead   intent = false
-	toChange intent = true
+	readOnly  accessMode = false
+	readWrite accessMode = true
 )
 
-// firstAnswer is how long a cluster has to show that it is there, unless --timeout is given.
-const firstAnswer = 2 * time.Second
+// probeTimeout is how long a subcommand waits for the first response from the cluster, unless --timeout is given.
+const probeTimeout = 2 * time.Second
 
 // addresses returns the seeds, each as host:port.
 func (c *call) addresses() (addrs []string, _ error) {
@@ -36,7 +36,7 @@ func (c *call) addresses() (addrs []string, _ error) {
 		return c.Cluster.Addrs(), nil
 	}
 	for _, seed := range c.seeds {
-		addr := strings.TrimPrefix(word(seed), "plaintext://")
+		addr := strings.TrimPrefix(normalizeKeyword(seed), "plaintext://")
 		if _, err := strconv.Atoi(addr); err == nil {
 			addr = "127.0.0.1:" + addr
 		} else if !strings.Contains(addr, ":") {
@@ -44,36 +44,37 @@ func (c *call) addresses() (addrs []string, _ error) {
 		}
 		host, port, _ := net.SplitHostPort(addr)
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil || host == "" {
-			return nil, misused("--brokers %.60q: want host:port, such as localhost:9092", seed)
+			return nil, usageErrorf("--brokers %.60q: want host:port, such as localhost:9092", seed)
 		}
 		addrs = append(addrs, addr)
 	}
 	if addrs == nil {
-		return nil, misused("--brokers is empty: want host:port, such as localhost:9092")
+		return nil, usageErrorf("--brokers is empty: want host:port, such as localhost:9092")
 	}
 	return addrs, nil
 }
 
-// loopback judges by the text alone: what a name resolves to may change before it is dialled.
+// loopback reports whether addr is a loopback address. It does not resolve names, because the result of a lookup
+// could change before the address is dialled.
 func loopback(addr string) bool {
 	host, _, _ := net.SplitHostPort(addr)
 	ip, err := netip.ParseAddr(host)
 	return strings.EqualFold(host, "localhost") || err == nil && ip.IsLoopback()
 }
 
-func (c *call) permit(i intent, addrs ...string) error {
+func (c *call) checkLoopback(i accessMode, addrs ...string) error {
 	for _, addr := range addrs {
-		if i == toChange && !c.remote && c.Cluster == nil && !loopback(addr) {
-			return misused("%s is not a loopback address; add --remote if you mean to change that cluster", addr)
+		if i == readWrite && !c.remote && c.Cluster == nil && !loopback(addr) {
+			return usageErrorf("%s is not a loopback address; add --remote if you mean to change that cluster", addr)
 		}
 	}
 	return nil
 }
 
 // connect finds the cluster and learns its brokers and topics.
-func (c *call) connect(i intent) error {
+func (c *call) connect(i accessMode) error {
 	seeds, err := c.addresses()
-	if err = cmp.Or(err, c.permit(i, seeds...)); err != nil {
+	if err = cmp.Or(err, c.checkLoopback(i, seeds...)); err != nil {
 		return err
 	}
 	dial := new(net.Dialer).DialContext
@@ -85,7 +86,7 @@ func (c *call) connect(i intent) error {
 	c.options = []kgo.Opt{
 		kgo.ClientID("brokersim"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond), kgo.WithHooks(&c.throttle),
 		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
-			if err := c.permit(i, addr); err != nil { // a broker may join later
+			if err := c.checkLoopback(i, addr); err != nil { // a broker may join later
 				return nil, err
 			}
 			return dial(ctx, network, addr)
@@ -96,7 +97,7 @@ func (c *call) connect(i intent) error {
 		return err
 	}
 	for _, b := range brokers {
-		if err := c.permit(i, address(b.Host, b.Port)); err != nil {
+		if err := c.checkLoopback(i, address(b.Host, b.Port)); err != nil {
 			return fmt.Errorf("%s advertises broker %d elsewhere: %w", seed, b.NodeID, err)
 		}
 	}
@@ -110,21 +111,21 @@ func (c *call) connect(i intent) error {
 
 func (c *call) refresh() (err error) {
 	c.meta, err = c.admin.Metadata(c.ctx)
-	return refusal("ask for brokers and topics", err, "")
+	return requestError("fetch metadata", err, "")
 }
 
 func (c *call) newClient(more ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(slices.Concat(c.options, more)...)
 }
 
-// probe asks all seeds at once, so that one that is down or paused costs no time. It returns the first
-// that answers, and the brokers that it knows.
+// probe queries all seed brokers concurrently, so that one that is down or paused causes no delay. It returns the
+// first seed that responds, and the brokers in its response.
 func (c *call) probe(seeds []string) (seed string, brokers []kmsg.MetadataResponseBroker, _ error) {
-	patience := firstAnswer
-	if c.given("timeout") {
-		patience = c.timeout
+	timeout := probeTimeout
+	if c.flagSet("timeout") {
+		timeout = c.timeout
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, patience)
+	ctx, cancel := context.WithTimeout(c.ctx, timeout)
 	defer cancel()
 	client, err := c.newClient(kgo.SeedBrokers(seeds...), kgo.WithContext(ctx))
 	if err != nil {
@@ -151,14 +152,14 @@ func (c *call) probe(seeds []string) (seed string, brokers []kmsg.MetadataRespon
 	}
 	cause, remedy := errs[0].Error(), `start one with "brokersim up", or name a running broker with -b HOST:PORT`
 	if ctx.Err() != nil {
-		cause = fmt.Sprintf("silent for %s; --timeout waits longer", patience)
+		cause = fmt.Sprintf("no response for %s; --timeout waits longer", timeout)
 	} else if sys, ok := errors.AsType[*os.SyscallError](errs[0]); ok {
 		cause = sys.Err.Error()
 	}
 	if c.Cluster != nil {
 		remedy = `"dump" shows which brokers are down`
 	}
-	return "", nil, fmt.Errorf("no cluster answers at %s (%s); %s", strings.Join(seeds, ","), cause, remedy)
+	return "", nil, fmt.Errorf("no cluster responds at %s (%s); %s", strings.Join(seeds, ","), cause, remedy)
 }
 
 func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }

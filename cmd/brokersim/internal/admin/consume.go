@@ -28,21 +28,21 @@ type consumer struct {
 
 func (e Env) consume() *cobra.Command {
 	var r consumer
-	cmd := e.verb("consume TOPIC...", "Print records", 1, many, r.run)
+	cmd := e.subcommand("consume TOPIC...", "Print records", 1, unlimited, r.run)
 	f := cmd.Flags()
-	f.StringVarP(&r.offset, "offset", "o", "start", positions)
+	f.StringVarP(&r.offset, "offset", "o", "start", positionHelp)
 	f.Bool("from-beginning", false, "the same as --offset start")
 	f.StringVarP(&r.group, "group", "g", "", "read as a member of this group, and commit what is printed")
-	f.Int32SliceVarP(&r.partitions, "partition", "p", nil, "numbers of partitions (default: all)")
+	f.Int32SliceVarP(&r.partitions, "partition", "p", nil, "partition numbers (default: all)")
 	f.UintVarP(&r.num, "num", "n", 0, "number of records to stop after; also --max-messages")
 	f.UintVarP(&r.num, "count", "c", 0, "the same as --num")
-	f.BoolVarP(&r.exit, "exit", "e", e.Cluster != nil, "stop where the partitions end now")
+	f.BoolVarP(&r.exit, "exit", "e", e.Cluster != nil, "stop at the current end of the partitions")
 	f.BoolVar(&r.committed, "read-committed", false, "leave out open and aborted transactions")
 	f.StringVarP(&r.format, "format", "f", `%v\n`, "%t topic, %p partition, %o offset, %k key, %v or %s value, %d time")
 	f.VarP(&r.separator, "key-separator", "K", `print the key and this before each value, such as :, \t or \x01`)
-	exclusive(cmd, "offset", "from-beginning")
-	exclusive(cmd, "group", "partition")
-	exclusive(cmd, "json", "format", "key-separator")
+	markExclusive(cmd, "offset", "from-beginning")
+	markExclusive(cmd, "group", "partition")
+	markExclusive(cmd, "json", "format", "key-separator")
 	return cmd
 }
 
@@ -55,10 +55,10 @@ func (r *consumer) run(c *call) error {
 	if err != nil {
 		return err
 	}
-	if err := c.connect(r.group != ""); err != nil { // a member changes its group
+	if err := c.connect(r.group != ""); err != nil { // joining a group counts as a change
 		return err
 	}
-	partitions, err := c.choose(c.args, r.partitions)
+	partitions, err := c.selectPartitions(c.args, r.partitions)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,8 @@ func (r *consumer) run(c *call) error {
 	return r.read(c, client, newUnread(spans, until), write)
 }
 
-// source says what to read from where. It moves the spans to what a group has committed.
+// source returns the client options that select the partitions and start offsets. For a group, it also moves the
+// position in each span to the committed offset.
 func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) {
 	type byTopic = map[string]map[int32]kgo.Offset
 	from := byTopic{}
@@ -107,7 +108,7 @@ func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) 
 	}
 	committed, err := c.admin.FetchOffsets(c.ctx, r.group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return nil, refusal("ask for the group's offsets", err, "")
+		return nil, requestError("fetch the group's offsets", err, "")
 	}
 	for p, s := range spans {
 		if o, ok := committed.Lookup(p.Topic, p.Partition); ok && o.At >= 0 {
@@ -141,9 +142,9 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 			return nil
 		case errors.As(err, new(*kgo.ErrDataLoss)), errors.As(err, new(*kgo.ErrGroupSession)): // the client goes on
 			fmt.Fprintln(c.cmd.ErrOrStderr(), Text(err.Error()))
-		case errors.Is(err, context.DeadlineExceeded) && !r.exit && !c.given("timeout"):
+		case errors.Is(err, context.DeadlineExceeded) && !r.exit && !c.flagSet("timeout"):
 		case err != nil:
-			return refusal("waiting for records", err, "")
+			return requestError("waiting for records", err, "")
 		}
 		records := fetches.Records()
 		for _, record := range records {
@@ -158,12 +159,12 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 		if err := out.Flush(); err != nil {
 			return output.UnlessGone(err)
 		}
-		if r.group != "" && len(records) > 0 { // also after an interrupt: they are printed
+		if r.group != "" && len(records) > 0 { // commit even after an interrupt, because the records were printed
 			ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
 			err := client.CommitRecords(ctx, records...)
 			cancel()
 			if err != nil {
-				return refusal("commit what was printed", err, "")
+				return requestError("commit the offsets of the printed records", err, "")
 			}
 		}
 		client.AllowRebalance()
@@ -175,7 +176,7 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 // to the end by skipping a gap.
 func (r *consumer) poll(c *call, client *kgo.Client, unread *unread, most int) kgo.Fetches {
 	since := time.Now()
-	for wait := unread.quiet; ; wait = min(2*wait, c.timeout) {
+	for wait := unread.idleTime; ; wait = min(2*wait, c.timeout) {
 		ctx, cancel := context.WithTimeout(c.cmd.Context(), max(min(wait, c.timeout-c.throttle.waited(since)), time.Millisecond))
 		fetches := client.PollRecords(ctx, most)
 		cancel()
@@ -184,7 +185,7 @@ func (r *consumer) poll(c *call, client *kgo.Client, unread *unread, most int) k
 			return fetches
 		}
 		client.AllowRebalance() // a poll blocks rebalances even if it returns no record
-		if r.exit && waited >= min(unread.quiet, c.timeout) && unread.skipGaps(c) {
+		if r.exit && waited >= min(unread.idleTime, c.timeout) && unread.skipGaps(c) {
 			return nil
 		}
 		if waited >= c.timeout {

@@ -10,22 +10,22 @@ import (
 )
 
 func (e Env) group() *cobra.Command {
-	return family("group", "List, describe, reset or delete consumer groups", e.groupReset(),
-		e.verb("list", "List groups", 0, 0, listGroups),
-		e.verb("describe GROUP", "Show members, committed offsets and lag", 1, 1, describeGroup),
-		e.verb("delete GROUP", "Delete a group without members, and its offsets", 1, 1, deleteGroup))
+	return commandGroup("group", "List, describe, reset or delete consumer groups", e.groupReset(),
+		e.subcommand("list", "List groups", 0, 0, listGroups),
+		e.subcommand("describe GROUP", "Show members, committed offsets and lag", 1, 1, describeGroup),
+		e.subcommand("delete GROUP", "Delete a group without members, and its offsets", 1, 1, deleteGroup))
 }
 
-func (c *call) groups(i intent) (kadm.ListedGroups, error) {
+func (c *call) groups(i accessMode) (kadm.ListedGroups, error) {
 	if err := c.connect(i); err != nil {
 		return nil, err
 	}
 	groups, err := c.admin.ListGroups(c.ctx)
-	return groups, refusal("list groups", err, "")
+	return groups, requestError("list groups", err, "")
 }
 
 func listGroups(c *call) error {
-	groups, err := c.groups(toRead)
+	groups, err := c.groups(readOnly)
 	if err != nil {
 		return err
 	}
@@ -40,20 +40,20 @@ func listGroups(c *call) error {
 type unknownGroup struct{ error }
 
 // openGroup connects, and returns the group that the argument names and what it has committed.
-func (c *call) openGroup(i intent) (g kadm.DescribedGroup, committed offsets, _ error) {
+func (c *call) openGroup(i accessMode) (g kadm.DescribedGroup, committed offsets, _ error) {
 	groups, err := c.groups(i)
 	if err != nil {
 		return g, nil, err
 	}
-	if err := exist("group", c.args, groups.Groups()); err != nil {
+	if err := checkExist("group", c.args, groups.Groups()); err != nil {
 		return g, nil, unknownGroup{err}
 	}
 	described, err := c.admin.DescribeGroups(c.ctx, c.args[0])
 	g = described[c.args[0]]
 	if err = cmp.Or(err, g.Err); err != nil {
-		return g, nil, refusal("describe the group", err, "")
+		return g, nil, requestError("describe the group", err, "")
 	}
-	if i == toChange && len(g.Members) > 0 {
+	if i == readWrite && len(g.Members) > 0 {
 		return g, nil, fmt.Errorf(`group %q has members; stop them first ("group describe" shows them)`, g.Group)
 	}
 	fetched, err := c.admin.FetchOffsets(c.ctx, g.Group)
@@ -63,7 +63,7 @@ func (c *call) openGroup(i intent) (g kadm.DescribedGroup, committed offsets, _ 
 			committed[partition{Topic: o.Topic, Partition: o.Partition}] = o.At
 		}
 	})
-	return g, committed, refusal("ask for the group's offsets", cmp.Or(err, fetched.Error()), "")
+	return g, committed, requestError("fetch the group's offsets", cmp.Or(err, fetched.Error()), "")
 }
 
 func (o offsets) topics() (names []string) {
@@ -75,7 +75,7 @@ func (o offsets) topics() (names []string) {
 }
 
 func describeGroup(c *call) error {
-	g, committed, err := c.openGroup(toRead)
+	g, committed, err := c.openGroup(readOnly)
 	if err != nil {
 		return err
 	}
@@ -108,12 +108,12 @@ func describeGroup(c *call) error {
 }
 
 func deleteGroup(c *call) error {
-	g, _, err := c.openGroup(toChange)
+	g, _, err := c.openGroup(readWrite)
 	if err != nil {
 		return err
 	}
 	if r, err := c.admin.DeleteGroup(c.ctx, g.Group); err != nil {
-		return refusal("delete the group", err, r.ErrMessage)
+		return requestError("delete the group", err, r.ErrMessage)
 	}
 	t := newTable("group", "result")
 	t.add(g.Group, "deleted")

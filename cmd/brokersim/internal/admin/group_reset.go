@@ -19,38 +19,38 @@ type reset struct {
 
 func (e Env) groupReset() *cobra.Command {
 	var r reset
-	cmd := e.verb("reset GROUP", "Set the committed offsets of a group without members, or of a new one", 1, 1, r.run)
+	cmd := e.subcommand("reset GROUP", "Set the committed offsets of a group without members, or of a new one", 1, 1, r.run)
 	cmd.Aliases = []string{"seek", "reset-offsets"}
 	f := cmd.Flags()
-	f.StringVar(&r.to, "to", "", positions)
+	f.StringVar(&r.to, "to", "", positionHelp)
 	f.StringVar(&r.to, "to-offset", "", "the same as --to")
 	f.BoolVar(&r.earliest, "to-earliest", false, "the same as --to start")
 	f.BoolVar(&r.latest, "to-latest", false, "the same as --to end")
 	f.Int64Var(&r.shift, "shift-by", 0, "number of records to skip, or if negative to read again")
 	f.StringSliceVarP(&r.topics, "topic", "t", nil, "topics (default: those that the group has offsets in)")
-	f.Int32SliceVarP(&r.partitions, "partition", "p", nil, "numbers of partitions (default: all)")
+	f.Int32SliceVarP(&r.partitions, "partition", "p", nil, "partition numbers (default: all)")
 	f.BoolVar(&r.dry, "dry-run", false, "only show what would be done")
-	f.Bool("execute", false, "do it, which is the default")
-	exclusive(cmd, "to", "to-offset", "to-earliest", "to-latest", "shift-by")
-	exclusive(cmd, "dry-run", "execute")
+	f.Bool("execute", false, "apply the reset, which is the default")
+	markExclusive(cmd, "to", "to-offset", "to-earliest", "to-latest", "shift-by")
+	markExclusive(cmd, "dry-run", "execute")
 	return cmd
 }
 
 func (r *reset) run(c *call) error {
-	if r.earliest || c.given("shift-by") {
+	if r.earliest || c.flagSet("shift-by") {
 		r.to = "start"
 	} else if r.latest {
 		r.to = "end"
 	} else if r.to == "" {
-		return misused("reset to where? Give --shift-by, or --to with %s", positions)
+		return usageErrorf("the new position is missing; give --shift-by, or --to with %s", positionHelp)
 	}
 	pos, err := parsePosition("--to", r.to)
 	if err != nil {
 		return err
 	}
-	g, committed, err := c.openGroup(intent(!r.dry))
+	g, committed, err := c.openGroup(accessMode(!r.dry))
 	if errors.As(err, new(unknownGroup)) {
-		if !c.given("topic") {
+		if !c.flagSet("topic") {
 			return fmt.Errorf("a new group needs --topic, and %w", err)
 		}
 		g.Group, err = c.args[0], nil // as with Kafka's tool, the commit creates the group
@@ -58,13 +58,13 @@ func (r *reset) run(c *call) error {
 	if err != nil {
 		return err
 	}
-	if !c.given("topic") {
+	if !c.flagSet("topic") {
 		r.topics = committed.topics()
 	}
 	if len(r.topics) == 0 {
 		return fmt.Errorf("there is no topic to reset %q in; name one with --topic", g.Group)
 	}
-	partitions, err := c.choose(r.topics, r.partitions)
+	partitions, err := c.selectPartitions(r.topics, r.partitions)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (r *reset) run(c *call) error {
 	t := newTable("topic", "partition", "from", "to")
 	for _, p := range partitions {
 		s := spans[p]
-		if c.given("shift-by") {
+		if c.flagSet("shift-by") {
 			from := max(committed[p], s.start)
 			s.at = from + min(max(r.shift, s.start-from), s.end-from)
 		}
@@ -87,7 +87,7 @@ func (r *reset) run(c *call) error {
 		return c.print(t, t.String()+"a dry run: nothing has changed\n")
 	}
 	if err := c.admin.CommitAllOffsets(c.ctx, g.Group, next); err != nil {
-		return refusal("commit the offsets", err, "")
+		return requestError("commit the offsets", err, "")
 	}
 	return c.show(t)
 }

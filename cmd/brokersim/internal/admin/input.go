@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
 )
 
-// longest limits a record, so that an input without line ends does not fill the memory.
-const longest = 64 << 20
+// maxRecordBytes limits the size of a record, so that an input without line endings does not exhaust memory.
+const maxRecordBytes = 64 << 20
 
 // A line is the text of one record, or the error that ends the input.
 type line struct {
@@ -19,8 +19,8 @@ type line struct {
 	err    error
 }
 
-// input yields the values among the arguments, or else the standard input, until ctx ends. Nobody waits
-// for the goroutine that reads, since nothing but input ends a Read of a terminal.
+// input yields the values given as arguments, or else the lines of standard input, until ctx ends. It does not wait
+// for the reading goroutine, because only input unblocks a Read of a terminal.
 func (c *call) input(ctx context.Context, whole bool) func(yield func(line) bool) {
 	read := make(chan line, 16)
 	pass := func(l line) bool {
@@ -39,9 +39,9 @@ func (c *call) input(ctx context.Context, whole bool) func(yield func(line) bool
 				pass(line{number: i + 1, text: []byte(value)})
 			}
 		case whole:
-			text, err := io.ReadAll(io.LimitReader(c.cmd.InOrStdin(), longest+1))
-			if len(text) > longest {
-				err = fmt.Errorf("the input is longer than %d MiB; split it", longest>>20)
+			text, err := io.ReadAll(io.LimitReader(c.cmd.InOrStdin(), maxRecordBytes+1))
+			if len(text) > maxRecordBytes {
+				err = fmt.Errorf("the input is longer than %d MiB; split it", maxRecordBytes>>20)
 			}
 			pass(line{1, text, err})
 		default:
@@ -64,14 +64,14 @@ func (c *call) input(ctx context.Context, whole bool) func(yield func(line) bool
 
 // readLines yields the lines of the input. Like kcat it skips empty lines.
 func readLines(in io.Reader, yield func(line) bool) {
-	r := textinput.NewReader(in, longest, textinput.MayBeData)
+	r := textinput.NewReader(in, maxRecordBytes, textinput.MayBeData)
 	for {
 		text, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return
 		case errors.Is(err, textinput.ErrTooLong):
-			text, err = nil, fmt.Errorf("line %d is longer than %d MiB; split it", r.Number(), longest>>20)
+			text, err = nil, fmt.Errorf("line %d is longer than %d MiB; split it", r.Number(), maxRecordBytes>>20)
 		case errors.Is(err, textinput.ErrEncoding):
 			err = fmt.Errorf("line %d: %w, or send it as one record with --whole", r.Number(), err)
 		case err != nil:

@@ -19,7 +19,7 @@ func read(input string) (texts []string, err error) {
 	return texts, err
 }
 
-func TestInputAsPeopleSaveIt(t *testing.T) {
+func TestReadLines_AcceptsCommonFileFormats(t *testing.T) {
 	long := strings.Repeat("x", 200_000)
 	for _, form := range []string{" a\n%s\n", " a\r\n%s\r\n", "\ufeff a\n%s", "\n a\n\n%s\n\n", " a\r%s\r", " a\r\r\n%s\r\r\n"} {
 		texts, err := read(fmt.Sprintf(form, long))

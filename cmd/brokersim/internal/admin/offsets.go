@@ -24,13 +24,13 @@ func (c *call) partitions(topics ...string) (all []partition) {
 	return all
 }
 
-// A mark is a place in a log that ListOffsets finds.
-type mark struct {
+// An offsetQuery holds the arguments with which ListOffsets finds an offset in a log.
+type offsetQuery struct {
 	timestamp int64
 	isolation int8
 }
 
-var logStart, logEnd, lastStable = mark{-2, 0}, mark{-1, 0}, mark{-1, 1}
+var logStart, logEnd, lastStable = offsetQuery{-2, 0}, offsetQuery{-1, 0}, offsetQuery{-1, 1}
 
 type offsets map[partition]int64
 
@@ -41,9 +41,9 @@ func (o offsets) cell(p partition) any {
 	return nil
 }
 
-// offsets leaves out the partitions whose leaders do not answer. Unlike kadm it does not wait for those
-// that have none: a broken cluster is the one that people want to look at.
-func (c *call) offsets(m mark, topics ...string) offsets {
+// offsets lists the offsets of the topics, omitting partitions whose leader does not respond. Unlike kadm, it does not
+// wait for partitions without a leader, because users most want to inspect a cluster when it is broken.
+func (c *call) offsets(m offsetQuery, topics ...string) offsets {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.IsolationLevel = m.isolation
 	for _, name := range topics {
@@ -74,45 +74,45 @@ func (c *call) offsets(m mark, topics ...string) offsets {
 	return found
 }
 
-// A position is what --offset and --to say: a distance from a mark, or without a mark an offset.
+// A position is the value of --offset or --to: n relative to the result of a query, or, if from is nil, the offset n.
 type position struct {
-	from *mark
+	from *offsetQuery
 	n    int64
 }
 
-const positions = "start, end, an offset, -N for N before the end, or a time such as 2026-01-31T12:00:00Z"
+const positionHelp = "start, end, an offset, -N for N before the end, or a time such as 2026-01-31T12:00:00Z"
 
 func parsePosition(flag, typed string) (position, error) {
-	switch word(typed) {
+	switch normalizeKeyword(typed) {
 	case "start", "beginning", "earliest", "oldest":
 		return position{from: &logStart}, nil
 	case "end", "latest", "newest":
 		return position{from: &logEnd}, nil
 	}
-	if n, err := strconv.ParseInt(word(typed), 10, 64); err == nil && n < 0 {
+	if n, err := strconv.ParseInt(normalizeKeyword(typed), 10, 64); err == nil && n < 0 {
 		return position{&logEnd, n}, nil
 	} else if err == nil {
 		return position{n: n}, nil
 	}
-	if t, err := time.Parse(time.RFC3339, strings.ToUpper(word(typed))); err == nil {
-		return position{from: &mark{timestamp: max(t.UnixMilli(), 0)}}, nil
+	if t, err := time.Parse(time.RFC3339, strings.ToUpper(normalizeKeyword(typed))); err == nil {
+		return position{from: &offsetQuery{timestamp: max(t.UnixMilli(), 0)}}, nil
 	}
-	return position{}, misused("%s %.40q: want %s", flag, typed, positions)
+	return position{}, usageErrorf("%s %.40q: want %s", flag, typed, positionHelp)
 }
 
-// A span is the part of a log from a position on.
+// A span holds a partition's start and end offsets, and a position between them.
 type span struct{ start, at, end int64 }
 
-// locate finds a position in each partition. One that is outside the log becomes its nearer end.
-func (c *call) locate(pos position, until mark, partitions []partition) (map[partition]span, error) {
+// locate resolves a position to an offset in each partition, clamped to the start and end of the log.
+func (c *call) locate(pos position, until offsetQuery, partitions []partition) (map[partition]span, error) {
 	var topics []string
 	for _, p := range partitions {
 		topics = append(topics, p.Topic)
 	}
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
-	spans, silent := map[partition]span{}, ""
-	err := c.until(func() (bool, error) {
+	spans, waitingFor := map[partition]span{}, ""
+	err := c.pollUntil(func() (bool, error) {
 		starts, ends := c.offsets(logStart, topics...), c.offsets(until, topics...)
 		var marks offsets
 		if pos.from != nil {
@@ -120,17 +120,17 @@ func (c *call) locate(pos position, until mark, partitions []partition) (map[par
 		}
 		for _, p := range partitions {
 			if starts.cell(p) == nil || ends.cell(p) == nil || marks != nil && marks.cell(p) == nil {
-				silent = cmp.Or(silent, "waiting for a leader of "+p.String())
-				c.progress.say(silent)
+				waitingFor = cmp.Or(waitingFor, "waiting for a leader of "+p.String())
+				c.progress.setMessage(waitingFor)
 				return false, c.refresh()
 			}
 			at := marks[p] + pos.n
-			if marks[p] < 0 { // no record is that young
+			if marks[p] < 0 { // all records are older than the timestamp
 				at = ends[p]
 			}
 			spans[p] = span{starts[p], min(max(at, starts[p]), ends[p]), ends[p]}
 		}
 		return true, nil
 	})
-	return spans, refusal(silent, err, "")
+	return spans, requestError(waitingFor, err, "")
 }

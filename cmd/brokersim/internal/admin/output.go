@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 )
 
-// Text returns s with escapes in place of all that a terminal would obey rather than show.
+// Text escapes control characters and invalid UTF-8 in s, so that a terminal displays them instead of interpreting them.
 func Text(s string) string {
 	var b strings.Builder
 	for s != "" {
@@ -66,7 +66,7 @@ func (t *table) String() string {
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
-	_ = w.Flush() // a Builder takes everything
+	_ = w.Flush() // writing to a Builder cannot fail
 	return b.String()
 }
 
@@ -89,8 +89,8 @@ func cell(v any) string {
 	return cmp.Or(Text(text), "-")
 }
 
-// known turns the protocol's -1 into a cell without a value.
-func known[N int32 | int64](n N) any {
+// nilIfNegative turns the protocol's -1 into an empty table cell.
+func nilIfNegative[N int32 | int64](n N) any {
 	if n < 0 {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (c *call) print(value any, text string) error {
 
 func (c *call) show(t *table) error { return c.print(t, t.String()) }
 
-// writeJSON writes one line, and also escapes the controls that JSON allows as they are.
+// writeJSON writes value as one line of JSON. It also escapes the control characters that JSON permits unescaped.
 func writeJSON(out io.Writer, value any) error {
 	encoded, err := json.Marshal(value)
 	if err != nil {

@@ -28,17 +28,17 @@ type producer struct {
 
 func (e Env) produce() *cobra.Command {
 	var p producer
-	cmd := e.verb("produce TOPIC [VALUE...]", "Write records: the values given, or the lines of the input", 1, many, p.run)
+	cmd := e.subcommand("produce TOPIC [VALUE...]", "Write records: the values given, or the lines of the input", 1, unlimited, p.run)
 	f := cmd.Flags()
 	f.StringVarP(&p.key, "key", "k", "", "key of every record")
-	f.VarP(&p.separator, "key-separator", "K", `what stands between key and value in each line, such as :, \t or \x01`)
+	f.VarP(&p.separator, "key-separator", "K", `separator between key and value in each line, such as :, \t or \x01`)
 	f.StringArrayVarP(&p.headers, "header", "H", nil, "header, as key=value; repeatable")
 	f.Int32VarP(&p.partition, "partition", "p", -1, "number of the partition; -1 chooses by the key")
 	f.StringVar(&p.acks, "acks", "all", "all, 1 or 0")
 	f.StringVarP(&p.compression, "compression", "z", "none", "none, gzip, snappy, lz4 or zstd")
 	f.BoolVarP(&p.tombstones, "tombstone", "Z", false, "send empty values as null")
 	f.BoolVar(&p.whole, "whole", false, "send all of the input as one record, byte for byte")
-	exclusive(cmd, "key", "key-separator")
+	markExclusive(cmd, "key", "key-separator")
 	return cmd
 }
 
@@ -46,19 +46,19 @@ func (p *producer) options() ([]kgo.Opt, error) {
 	codec, ok := map[string]kgo.CompressionCodec{
 		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
-	}[word(p.compression)]
+	}[normalizeKeyword(p.compression)]
 	if !ok {
-		return nil, misused("--compression %.40q: want none, gzip, snappy, lz4 or zstd", p.compression)
+		return nil, usageErrorf("--compression %.40q: want none, gzip, snappy, lz4 or zstd", p.compression)
 	}
-	opts := []kgo.Opt{kgo.ProducerBatchCompression(codec), kgo.MaxBufferedBytes(2 * longest)}
-	switch word(p.acks) {
+	opts := []kgo.Opt{kgo.ProducerBatchCompression(codec), kgo.MaxBufferedBytes(2 * maxRecordBytes)}
+	switch normalizeKeyword(p.acks) {
 	case "all", "-1":
 	case "1":
 		opts = append(opts, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 	case "0":
 		opts = append(opts, kgo.RequiredAcks(kgo.NoAck()), kgo.DisableIdempotentWrite())
 	default:
-		return nil, misused("--acks %.40q: want all, 1 or 0", p.acks)
+		return nil, usageErrorf("--acks %.40q: want all, 1 or 0", p.acks)
 	}
 	if p.partition != -1 {
 		opts = append(opts, kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -71,30 +71,30 @@ func (p *producer) run(c *call) error {
 	if err != nil {
 		return err
 	}
-	model := kgo.Record{Topic: c.args[0], Partition: p.partition}
-	if c.given("key") {
-		model.Key = []byte(p.key)
+	template := kgo.Record{Topic: c.args[0], Partition: p.partition}
+	if c.flagSet("key") {
+		template.Key = []byte(p.key)
 	}
 	for _, h := range p.headers {
-		at := strings.IndexAny(h, "=:") // kcat's and rpk's
+		at := strings.IndexAny(h, "=:") // kcat uses "=", and rpk uses ":"
 		if at < 0 {
-			return misused("--header %.40q: want key=value", h)
+			return usageErrorf("--header %.40q: want key=value", h)
 		}
-		model.Headers = append(model.Headers, kgo.RecordHeader{Key: h[:at], Value: []byte(h[at+1:])})
+		template.Headers = append(template.Headers, kgo.RecordHeader{Key: h[:at], Value: []byte(h[at+1:])})
 	}
 	if c.Cluster != nil && len(c.args) == 1 {
-		return misused("put the values after the topic: produce %s one two", model.Topic)
+		return usageErrorf("put the values after the topic: produce %s one two", template.Topic)
 	}
-	if err := c.connectTo(toChange, model.Topic); err != nil {
+	if err := c.connectTo(readWrite, template.Topic); err != nil {
 		return err
 	}
-	if err := c.hasPartitions(model.Topic, p.partition); err != nil && p.partition != -1 {
+	if err := c.checkPartitions(template.Topic, p.partition); err != nil && p.partition != -1 {
 		return err
 	}
-	configs, _ := c.configs(resource{topic: model.Topic}) // who may not read them may still write
+	configs, _ := c.configs(resource{topic: template.Topic}) // a user who may not read configs may still produce
 	limit := configs["max.message.bytes"]
 	if n, err := strconv.Atoi(limit.MaybeValue()); err == nil {
-		opts = append(opts, kgo.ProducerBatchMaxBytes(int32(min(max(n, 512), longest))))
+		opts = append(opts, kgo.ProducerBatchMaxBytes(int32(min(max(n, 512), maxRecordBytes))))
 	}
 	client, err := c.newClient(opts...)
 	if err != nil {
@@ -102,12 +102,12 @@ func (p *producer) run(c *call) error {
 	}
 	defer client.Close()
 	var sent deliveries
-	err = p.send(c, client, model, &sent)
+	err = p.send(c, client, template, &sent)
 	written, unknown := sent.count()
 	switch {
 	case err == nil:
 		t := newTable("topic", "written")
-		t.add(model.Topic, written)
+		t.add(template.Topic, written)
 		return c.show(t)
 	case c.cmd.Context().Err() != nil:
 		err = errInterrupted
@@ -120,11 +120,11 @@ func (p *producer) run(c *call) error {
 	return fmt.Errorf("stopped with %d written: %w", written, err)
 }
 
-// send writes the input. The input may take any time; --timeout is for the cluster. The client's own timeout will
-// not do: it keeps for ever what may have been written.
+// send produces the input. --timeout applies to the cluster only, so the input may be arbitrarily slow. The client's
+// own delivery timeout is not enough, because it never fails a record that may already have been written.
 //
 // A bad line or a rejected record ends the reading, but send still waits for the results of the other records.
-func (p *producer) send(c *call, client *kgo.Client, model kgo.Record, sent *deliveries) error {
+func (p *producer) send(c *call, client *kgo.Client, template kgo.Record, sent *deliveries) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, giveUp := context.WithCancelCause(c.cmd.Context())
@@ -137,7 +137,7 @@ func (p *producer) send(c *call, client *kgo.Client, model kgo.Record, sent *del
 	if typed {
 		fmt.Fprintln(c.cmd.ErrOrStderr(), "each line is a record; Ctrl-D ends")
 	}
-	c.progress.follow(func() string {
+	c.progress.setMessageFunc(func() string {
 		written, waiting := sent.count()
 		switch {
 		case waiting == 0 && typed:
@@ -151,7 +151,7 @@ func (p *producer) send(c *call, client *kgo.Client, model kgo.Record, sent *del
 		if len(c.args) == 1 && p.isBlank(l) {
 			continue
 		}
-		r := model
+		r := template
 		if err := cmp.Or(l.err, p.fill(&r, l)); err != nil {
 			stopReading(err)
 		}

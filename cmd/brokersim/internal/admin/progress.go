@@ -8,32 +8,32 @@ import (
 	"time"
 )
 
-// beat is the time between two lines of progress. It is longer than firstAnswer, so that a cluster that
-// is not there gets one line.
-const beat = 3 * time.Second
+// progressInterval is the time between two progress lines. It is longer than probeTimeout, so that an unreachable
+// cluster causes only the error line.
+const progressInterval = 3 * time.Second
 
 const waitingForCluster = "waiting for the cluster"
 
-// progress says what a verb that takes long is doing. Its goroutine ends with stop.
+// progress periodically prints what a slow subcommand is doing. Calling stop ends its goroutine.
 type progress struct {
-	doing atomic.Pointer[func() string]
-	stop  func()
+	message atomic.Pointer[func() string]
+	stop    func()
 }
 
 func startProgress(errs io.Writer) *progress {
-	var telling sync.WaitGroup
+	var reporting sync.WaitGroup
 	done := make(chan struct{})
 	p := &progress{stop: sync.OnceFunc(func() {
 		close(done)
-		telling.Wait()
+		reporting.Wait()
 	})}
-	p.say(waitingForCluster)
-	telling.Go(func() {
-		for waited := beat; ; waited += beat {
+	p.setMessage(waitingForCluster)
+	reporting.Go(func() {
+		for waited := progressInterval; ; waited += progressInterval {
 			select {
-			case <-time.After(beat):
-				if doing := (*p.doing.Load())(); doing != "" {
-					fmt.Fprintf(errs, "%s (%s)\n", Text(doing), waited)
+			case <-time.After(progressInterval):
+				if message := (*p.message.Load())(); message != "" {
+					fmt.Fprintf(errs, "%s (%s)\n", Text(message), waited)
 				}
 			case <-done:
 				return
@@ -43,7 +43,7 @@ func startProgress(errs io.Writer) *progress {
 	return p
 }
 
-// follow has doing called at each beat. If it returns "", nothing is said.
-func (p *progress) follow(doing func() string) { p.doing.Store(&doing) }
+// setMessageFunc sets the function that supplies each progress line. If it returns "", no line is printed.
+func (p *progress) setMessageFunc(message func() string) { p.message.Store(&message) }
 
-func (p *progress) say(doing string) { p.follow(func() string { return doing }) }
+func (p *progress) setMessage(message string) { p.setMessageFunc(func() string { return message }) }

@@ -20,24 +20,24 @@ type move struct {
 
 func (e Env) reassign() *cobra.Command {
 	var m move
-	cmd := e.verb("reassign [TOPIC]", "Move partitions to other brokers, or list those that move", 0, 1, m.run)
+	cmd := e.subcommand("reassign [TOPIC]", "Move partitions to other brokers, or list ongoing reassignments", 0, 1, m.run)
 	cmd.Example = "  brokersim reassign orders-0 --to 2,3\n  brokersim reassign orders -p 0,1 --cancel"
 	f := cmd.Flags()
-	f.StringSliceVar(&m.to, "to", nil, "brokers that are to have the replicas, the preferred leader first")
-	f.Int32SliceVarP(&m.partitions, "partition", "p", nil, "numbers of partitions (default: all)")
-	f.BoolVar(&m.cancel, "cancel", false, "go back to the replicas before the move")
+	f.StringSliceVar(&m.to, "to", nil, "target brokers for the replicas, the preferred leader first")
+	f.Int32SliceVarP(&m.partitions, "partition", "p", nil, "partition numbers (default: all)")
+	f.BoolVar(&m.cancel, "cancel", false, "cancel the reassignment, and restore the previous replicas")
 	f.BoolVar(&m.detach, "no-wait", false, "return once the move has begun")
-	f.Bool("list", false, "list what moves, which is the default")
-	exclusive(cmd, "to", "cancel", "list")
+	f.Bool("list", false, "list ongoing reassignments, which is the default")
+	markExclusive(cmd, "to", "cancel", "list")
 	return cmd
 }
 
 func (m *move) run(c *call) error {
-	changes := c.given("to") || m.cancel
+	changes := c.flagSet("to") || m.cancel
 	if changes && (len(c.args) == 0 || len(m.to) == 0 && !m.cancel) {
-		return misused("name what moves and where to, as in: reassign orders-0 --to 2,3")
+		return usageErrorf("name a topic or partition and the target brokers, as in: reassign orders-0 --to 2,3")
 	}
-	if err := c.connect(intent(changes)); err != nil {
+	if err := c.connect(accessMode(changes)); err != nil {
 		return err
 	}
 	partitions, err := m.chosen(c)
@@ -50,7 +50,7 @@ func (m *move) run(c *call) error {
 	}
 	moving, err := c.admin.ListPartitionReassignments(c.ctx, set)
 	if err != nil {
-		return refusal("list what moves", err, "")
+		return requestError("list ongoing reassignments", err, "")
 	}
 	if changes {
 		return m.change(c, set)
@@ -69,16 +69,16 @@ func (m *move) chosen(c *call) ([]partition, error) {
 		return all, nil
 	}
 	name := c.args[0]
-	if at := strings.LastIndex(name, "-"); at > 0 && !c.meta.Topics.Has(name) && !c.given("partition") {
+	if at := strings.LastIndex(name, "-"); at > 0 && !c.meta.Topics.Has(name) && !c.flagSet("partition") {
 		if n, err := strconv.ParseInt(name[at+1:], 10, 32); err == nil {
-			return c.choose([]string{name[:at]}, []int32{int32(n)})
+			return c.selectPartitions([]string{name[:at]}, []int32{int32(n)})
 		}
 	}
-	return c.choose(c.args, m.partitions)
+	return c.selectPartitions(c.args, m.partitions)
 }
 
 func (m *move) change(c *call, set kadm.TopicsSet) error {
-	var to []int32 // none cancels
+	var to []int32 // nil cancels the reassignment
 	for _, typed := range m.to {
 		id, err := broker(typed, c.knownBrokers())
 		if err != nil {
@@ -88,9 +88,9 @@ func (m *move) change(c *call, set kadm.TopicsSet) error {
 	}
 	var req kadm.AlterPartitionAssignmentsReq
 	set.Each(func(topic string, p int32) { req.Assign(topic, p, to) })
-	answers, err := c.admin.AlterPartitionAssignments(c.ctx, req)
+	responses, err := c.admin.AlterPartitionAssignments(c.ctx, req)
 	if err != nil {
-		return refusal("reassign", err, "")
+		return requestError("reassign", err, "")
 	}
 	result := "moved"
 	if m.cancel {
@@ -99,26 +99,26 @@ func (m *move) change(c *call, set kadm.TopicsSet) error {
 		result = "begun"
 	}
 	t := newTable("topic", "partition", "to", "result")
-	for _, a := range answers.Sorted() {
+	for _, a := range responses.Sorted() {
 		switch {
 		case errors.Is(a.Err, kerr.NoReassignmentInProgress):
 			t.add(a.Topic, a.Partition, to, "not moving")
 		case a.Err != nil:
-			return refusal(fmt.Sprintf("reassign %s-%d", a.Topic, a.Partition), a.Err, a.ErrMessage)
+			return requestError(fmt.Sprintf("reassign %s-%d", a.Topic, a.Partition), a.Err, a.ErrMessage)
 		default:
 			t.add(a.Topic, a.Partition, to, result)
 		}
 	}
 	if !m.detach {
-		err = c.until(func() (bool, error) {
+		err = c.pollUntil(func() (bool, error) {
 			moving, err := c.admin.ListPartitionReassignments(c.ctx, set)
 			left := len(moving.Sorted())
-			c.progress.say(fmt.Sprintf("%d of %d partitions have moved", len(t.rows)-left, len(t.rows)))
+			c.progress.setMessage(fmt.Sprintf("%d of %d partitions have moved", len(t.rows)-left, len(t.rows)))
 			return left == 0, err
 		})
 	}
 	if err != nil {
-		return refusal("the move goes on unless you --cancel it", err, "")
+		return requestError("the reassignment continues unless you --cancel it", err, "")
 	}
 	return c.show(t)
 }

@@ -12,7 +12,7 @@ import (
 
 type printer func(io.Writer, kgo.Record) error
 
-// printer writes records exactly to a pipe or file, and as text where a person reads them.
+// printer returns a function that writes records: unchanged to a pipe or file, and escaped to a terminal or the shell.
 func (r *consumer) printer(c *call) (printer, error) {
 	if c.json {
 		return printJSON, nil
@@ -23,13 +23,13 @@ func (r *consumer) printer(c *call) (printer, error) {
 	}
 	format, err := kgo.NewRecordFormatter(layout)
 	if err != nil {
-		return nil, misused(`--format %.40q: %w; try '%%p %%o %%k %%v\n'`, layout, err)
+		return nil, usageErrorf(`--format %.40q: %w; try '%%p %%o %%k %%v\n'`, layout, err)
 	}
-	shown := c.Cluster != nil || console.IsTerminal(c.cmd.OutOrStdout())
+	escape := c.Cluster != nil || console.IsTerminal(c.cmd.OutOrStdout())
 	text := func(b []byte) []byte { return []byte(Text(string(b))) }
 	var line []byte
 	return func(out io.Writer, record kgo.Record) error {
-		if shown {
+		if escape {
 			record.Key, record.Value = text(record.Key), text(record.Value)
 			for i, h := range record.Headers {
 				record.Headers[i] = kgo.RecordHeader{Key: Text(h.Key), Value: text(h.Value)}
@@ -54,7 +54,7 @@ func printJSON(out io.Writer, r kgo.Record) error {
 	return writeJSON(out, o)
 }
 
-// putBytes loses nothing: what no JSON string can hold goes under another name, in base64.
+// putBytes stores b in o without loss. Bytes that are not valid UTF-8 are stored in base64, under name + "_base64".
 func putBytes(o object, name string, b []byte) {
 	switch {
 	case b == nil:

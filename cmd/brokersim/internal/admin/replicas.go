@@ -11,7 +11,7 @@ import (
 )
 
 func (e Env) topicReplicas() *cobra.Command {
-	return withPage(e.verb("replicas [TOPIC...]", "Show what each replica has; needs up --page", 0, many, func(c *call) error {
+	return withPageFlag(e.subcommand("replicas [TOPIC...]", "Show each replica's role and offsets; needs up --page", 0, unlimited, func(c *call) error {
 		s, err := c.snapshot()
 		if err != nil {
 			return err
@@ -28,11 +28,11 @@ func (c *call) snapshot() (brokersim.Snapshot, error) {
 	if c.Cluster != nil {
 		return c.Cluster.Snapshot(), nil
 	}
-	door, err := c.door()
+	controlAPI, err := c.controlAPI()
 	if err != nil {
 		return brokersim.Snapshot{}, err
 	}
-	return door.Replicas(c.ctx)
+	return controlAPI.Replicas(c.ctx)
 }
 
 // DrawReplicas writes a table of the replicas of some topics, or else of all but the internal ones.
@@ -49,7 +49,7 @@ func replicas(s brokersim.Snapshot, topics []string) (*table, error) {
 	var names []string
 	for _, p := range s.Partitions {
 		names = append(names, p.Topic)
-		if !slices.Contains(topics, p.Topic) && (len(topics) > 0 || internal(p.Topic)) {
+		if !slices.Contains(topics, p.Topic) && (len(topics) > 0 || isInternalTopic(p.Topic)) {
 			continue
 		}
 		for _, id := range p.Assigned {
@@ -67,5 +67,5 @@ func replicas(s brokersim.Snapshot, topics []string) (*table, error) {
 			t.add(append([]any{fmt.Sprintf("%s-%d", p.Topic, p.Partition), id, b.Process, role, slices.Contains(p.ISR, id)}, log...)...)
 		}
 	}
-	return t, exist("topic", topics, slices.Compact(names))
+	return t, checkExist("topic", topics, slices.Compact(names))
 }

@@ -7,16 +7,16 @@ import (
 )
 
 func (e Env) status() *cobra.Command {
-	return e.verb("status", "Show the brokers, and the partitions that are not well", 0, 0, showStatus)
+	return e.subcommand("status", "Show the brokers, and the offline or under-replicated partitions", 0, 0, showStatus)
 }
 
 func showStatus(c *call) error {
-	if err := c.connect(toRead); err != nil {
+	if err := c.connect(readOnly); err != nil {
 		return err
 	}
 	leads, holds := map[int32]int{}, map[int32]int{}
 	offline, behind := 0, 0
-	unwell := newTable("topic", "partition", "leader", "replicas", "isr")
+	unhealthy := newTable("topic", "partition", "leader", "replicas", "isr")
 	all := c.partitions(c.meta.Topics.Names()...)
 	for _, at := range all {
 		topic := c.meta.Topics[at.Topic]
@@ -33,8 +33,8 @@ func showStatus(c *call) error {
 		default:
 			continue
 		}
-		if !topic.IsInternal || c.json { // their many rows would bury the user's
-			unwell.add(at.Topic, at.Partition, known(p.Leader), p.Replicas, p.ISR)
+		if !topic.IsInternal || c.json { // the many rows of internal topics would hide those of the user's topics
+			unhealthy.add(at.Topic, at.Partition, nilIfNegative(p.Leader), p.Replicas, p.ISR)
 		}
 	}
 	brokers := newTable("broker", "state", "address", "leads", "replicas")
@@ -51,6 +51,6 @@ func showStatus(c *call) error {
 		Text(c.meta.Cluster), len(all), behind, offline)
 	return c.print(object{
 		"cluster": c.meta.Cluster, "brokers": brokers, "partitions": len(all),
-		"under_replicated": behind, "offline": offline, "unwell": unwell,
-	}, head+brokers.section()+unwell.section())
+		"under_replicated": behind, "offline": offline, "unwell": unhealthy,
+	}, head+brokers.section()+unhealthy.section())
 }

@@ -42,11 +42,11 @@ func (t *throttle) waited(start time.Time) time.Duration {
 func (c *call) withinQuota(request func() error) error {
 	for {
 		if left := c.throttle.left(); left > 0 {
-			c.progress.say("throttled by a quota")
+			c.progress.setMessage("throttled by a quota")
 			if err := sleep(c.cmd.Context(), left); err != nil {
 				return err
 			}
-			c.progress.say(waitingForCluster)
+			c.progress.setMessage(waitingForCluster)
 			c.restartTimeout()
 		}
 		if err := request(); !errors.Is(err, kerr.ThrottlingQuotaExceeded) {

@@ -48,7 +48,7 @@ func TestProduceAndConsume_WaitWhileThrottled(t *testing.T) {
 	}
 }
 
-func TestTopicVerbs_WaitWhileThrottled(t *testing.T) {
+func TestTopicSubcommands_WaitWhileThrottled(t *testing.T) {
 	inVirtualShell(t, func(s shell, c *brokertest.C) {
 		setQuota(s.T, c, "controller_mutation_rate", 0.1)
 		for _, line := range []string{"topic create a b -p 4", "topic alter a -p 8", "topic delete a b"} {

@@ -13,17 +13,17 @@ import (
 )
 
 func (e Env) topic() *cobra.Command {
-	return family("topic", "Create, list, describe, alter or delete topics; show replicas",
+	return commandGroup("topic", "Create, list, describe, alter or delete topics; show replicas",
 		e.topicCreate(), e.topicList(), e.topicAlter(), e.topicDelete(), e.topicReplicas(), e.produce(), e.consume(),
-		e.verb("describe [TOPIC...]", "Show leaders, replicas, offsets and the topic's own configs", 0, many, describeTopics))
+		e.subcommand("describe [TOPIC...]", "Show leaders, replicas, offsets and the topic's own configs", 0, unlimited, describeTopics))
 }
 
 func (e Env) topicCreate() *cobra.Command {
 	var partitions int32
 	var replicas int16
 	var configs []string
-	var mayExist bool
-	cmd := e.verb("create TOPIC...", "Create topics", 1, many, func(c *call) error {
+	var ifNotExists bool
+	cmd := e.subcommand("create TOPIC...", "Create topics", 1, unlimited, func(c *call) error {
 		changes, err := configChanges(configs, nil)
 		if err != nil {
 			return err
@@ -32,7 +32,7 @@ func (e Env) topicCreate() *cobra.Command {
 		for _, change := range changes {
 			values[change.Name] = change.Value
 		}
-		if err := c.connect(toChange); err != nil {
+		if err := c.connect(readWrite); err != nil {
 			return err
 		}
 		t := newTable("topic", "partitions", "replicas", "result")
@@ -43,12 +43,12 @@ func (e Env) topicCreate() *cobra.Command {
 				return err
 			})
 			switch exists := errors.Is(err, kerr.TopicAlreadyExists); {
-			case exists && mayExist:
+			case exists && ifNotExists:
 				t.add(name, nil, nil, "exists")
 			case exists:
-				return c.partly(t, fmt.Errorf(`topic %q exists; "topic alter" changes it, --if-not-exists accepts it`, name))
+				return c.showPartial(t, fmt.Errorf(`topic %q exists; "topic alter" changes it, --if-not-exists accepts it`, name))
 			case err != nil:
-				return c.partly(t, refusal(fmt.Sprintf("create %.80q", name), err, r.ErrMessage))
+				return c.showPartial(t, requestError(fmt.Sprintf("create %.80q", name), err, r.ErrMessage))
 			default:
 				t.add(name, r.NumPartitions, r.ReplicationFactor, "created")
 			}
@@ -56,15 +56,15 @@ func (e Env) topicCreate() *cobra.Command {
 		return c.show(t)
 	})
 	f := cmd.Flags()
-	f.Int32VarP(&partitions, "partitions", "p", -1, "number of partitions; -1 leaves it to the cluster")
-	f.Int16VarP(&replicas, "replicas", "r", -1, "number of replicas, also --replication-factor; -1 leaves it to the cluster")
+	f.Int32VarP(&partitions, "partitions", "p", -1, "number of partitions; -1 uses the cluster's default")
+	f.Int16VarP(&replicas, "replicas", "r", -1, "number of replicas, also --replication-factor; -1 uses the cluster's default")
 	f.StringArrayVarP(&configs, "config", "c", nil, "topic config, as key=value; repeatable")
-	f.BoolVar(&mayExist, "if-not-exists", false, "leave a topic that exists as it is")
+	f.BoolVar(&ifNotExists, "if-not-exists", false, "leave a topic that exists as it is")
 	return cmd
 }
 
-// partly shows what had been done before err.
-func (c *call) partly(done *table, err error) error {
+// showPartial prints the changes that succeeded before err occurred, and returns err.
+func (c *call) showPartial(done *table, err error) error {
 	if len(done.rows) == 0 {
 		return err
 	}
@@ -73,8 +73,8 @@ func (c *call) partly(done *table, err error) error {
 
 func (e Env) topicList() *cobra.Command {
 	var all bool
-	cmd := e.verb("list", "List topics", 0, 0, func(c *call) error {
-		if err := c.connect(toRead); err != nil {
+	cmd := e.subcommand("list", "List topics", 0, 0, func(c *call) error {
+		if err := c.connect(readOnly); err != nil {
 			return err
 		}
 		t := newTable("topic", "partitions", "replicas")
@@ -91,7 +91,7 @@ func (e Env) topicList() *cobra.Command {
 }
 
 func describeTopics(c *call) error {
-	if err := c.connectTo(toRead, c.args...); err != nil {
+	if err := c.connectTo(readOnly, c.args...); err != nil {
 		return err
 	}
 	names := c.args
@@ -100,7 +100,7 @@ func describeTopics(c *call) error {
 	}
 	described, err := c.admin.DescribeTopicConfigs(c.ctx, names...)
 	if err != nil {
-		return refusal("ask for configs", err, "")
+		return requestError("describe configs", err, "")
 	}
 	configs := newTable("topic", "config", "value")
 	for _, d := range described {
@@ -114,7 +114,7 @@ func describeTopics(c *call) error {
 	t := newTable("topic", "partition", "leader", "epoch", "replicas", "isr", "log_start", "high_watermark")
 	for _, at := range c.partitions(names...) {
 		p := c.meta.Topics[at.Topic].Partitions[at.Partition]
-		t.add(at.Topic, at.Partition, known(p.Leader), p.LeaderEpoch, p.Replicas, p.ISR, starts.cell(at), ends.cell(at))
+		t.add(at.Topic, at.Partition, nilIfNegative(p.Leader), p.LeaderEpoch, p.Replicas, p.ISR, starts.cell(at), ends.cell(at))
 	}
 	return c.print(object{"partitions": t, "configs": configs}, t.String()+configs.section())
 }
@@ -122,51 +122,51 @@ func describeTopics(c *call) error {
 func (e Env) topicAlter() *cobra.Command {
 	var partitions int32
 	var set, unset []string
-	cmd := e.verb("alter TOPIC", "Add partitions, or change configs", 1, 1, func(c *call) error {
+	cmd := e.subcommand("alter TOPIC", "Add partitions, or change configs", 1, 1, func(c *call) error {
 		changes, err := configChanges(set, unset)
 		if err != nil {
 			return err
 		}
-		if changes == nil && !c.given("partitions") {
-			return misused("alter what? Give --partitions, --config or --delete-config")
+		if changes == nil && !c.flagSet("partitions") {
+			return usageErrorf("nothing to alter; give --partitions, --config or --delete-config")
 		}
 		name := c.args[0]
-		if err := c.connectTo(toChange, name); err != nil {
+		if err := c.connectTo(readWrite, name); err != nil {
 			return err
 		}
 		t := newTable("of", "config", "value")
-		if changes != nil { // first, since partitions cannot be taken back
+		if changes != nil { // configs come first, because adding partitions cannot be undone
 			if err := c.alter(resource{topic: name}, changes, t); err != nil {
 				return err
 			}
 		}
-		if c.given("partitions") {
+		if c.flagSet("partitions") {
 			var r kadm.CreatePartitionsResponses
 			err := c.withinQuota(func() (err error) {
 				r, err = c.admin.UpdatePartitions(c.ctx, int(partitions), name)
 				return cmp.Or(err, r[name].Err)
 			})
 			if err != nil {
-				return c.partly(t, refusal("add partitions to "+name, err, r[name].ErrMessage))
+				return c.showPartial(t, requestError("add partitions to "+name, err, r[name].ErrMessage))
 			}
 			t.add(name, "partitions", partitions)
 		}
 		return c.show(t)
 	})
 	f := cmd.Flags()
-	f.Int32VarP(&partitions, "partitions", "p", 0, "number of partitions that the topic is to have")
+	f.Int32VarP(&partitions, "partitions", "p", 0, "new total number of partitions")
 	f.StringArrayVarP(&set, "config", "c", nil, "config to set, as key=value; repeatable")
-	f.StringSliceVar(&unset, "delete-config", nil, "configs that go back to their defaults")
+	f.StringSliceVar(&unset, "delete-config", nil, "configs to reset to their defaults")
 	return cmd
 }
 
 func (e Env) topicDelete() *cobra.Command {
-	var mayLack bool
-	cmd := e.verb("delete TOPIC...", "Delete topics and their records", 1, many, func(c *call) error {
-		if err := c.connect(toChange); err != nil {
+	var ifExists bool
+	cmd := e.subcommand("delete TOPIC...", "Delete topics and their records", 1, unlimited, func(c *call) error {
+		if err := c.connect(readWrite); err != nil {
 			return err
 		}
-		if err := exist("topic", c.args, c.meta.Topics.Names()); err != nil && !mayLack {
+		if err := checkExist("topic", c.args, c.meta.Topics.Names()); err != nil && !ifExists {
 			return err
 		}
 		t := newTable("topic", "result")
@@ -181,12 +181,12 @@ func (e Env) topicDelete() *cobra.Command {
 				return err
 			})
 			if err != nil {
-				return c.partly(t, refusal("delete "+name, err, r.ErrMessage))
+				return c.showPartial(t, requestError("delete "+name, err, r.ErrMessage))
 			}
 			t.add(name, "deleted")
 		}
 		return c.show(t)
 	})
-	cmd.Flags().BoolVar(&mayLack, "if-exists", false, "accept that a topic does not exist")
+	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "do not fail if a topic does not exist")
 	return cmd
 }

@@ -17,7 +17,7 @@ import (
 type unread struct {
 	isolation  int8
 	partitions map[partition]*remainder
-	quiet      time.Duration // how long no record must arrive before skipGaps is worth its requests
+	idleTime   time.Duration // how long to wait without a record before calling skipGaps, which costs requests
 }
 
 // A remainder is the range of offsets that is still to be read in one partition.
@@ -26,10 +26,10 @@ type remainder struct {
 	hasRecord bool // a fetch has found a record at next, so the client will deliver it
 }
 
-const leastQuiet = 100 * time.Millisecond
+const minIdleTime = 100 * time.Millisecond
 
-func newUnread(spans map[partition]span, until mark) *unread {
-	u := &unread{until.isolation, map[partition]*remainder{}, leastQuiet}
+func newUnread(spans map[partition]span, until offsetQuery) *unread {
+	u := &unread{until.isolation, map[partition]*remainder{}, minIdleTime}
 	for p, s := range spans {
 		if s.at < s.end {
 			u.partitions[p] = &remainder{next: s.at, end: s.end}
@@ -56,7 +56,7 @@ func (u *unread) advance(p partition, next int64) bool {
 // advanced. It ignores errors: the consumer's client meets them too, and reports those that last.
 func (u *unread) skipGaps(c *call) (advanced bool) {
 	// On a slow network the client's own fetches take long, too, so the next check comes later.
-	defer func(began time.Time) { u.quiet = max(leastQuiet, 2*time.Since(began)) }(time.Now())
+	defer func(began time.Time) { u.idleTime = max(minIdleTime, 2*time.Since(began)) }(time.Now())
 	c.restartTimeout()
 	if meta, err := c.admin.Metadata(c.ctx); err == nil {
 		c.meta = meta

@@ -33,12 +33,12 @@ type Console struct {
 
 	mu            sync.Mutex // held whenever the editor runs, except while it waits for a key
 	editor        *term.Terminal
-	drawn         bytes.Buffer // by the editor; it reaches the screen in one piece, so nothing flickers
-	editing       bool         // if not, there is neither prompt nor panel
+	drawn         bytes.Buffer // the editor's output, written to the screen in one piece to avoid flicker
+	editing       bool         // whether the prompt and the panel are shown
 	width, height int
 	panel         string
-	rows          int    // between the output and the prompt
-	partial       []byte // of a line of output
+	rows          int    // the number of rows between the output and the prompt
+	partial       []byte // an incomplete last line of output
 }
 
 func newConsole(keys io.Reader, screen io.Writer) *Console {
@@ -47,7 +47,7 @@ func newConsole(keys io.Reader, screen io.Writer) *Console {
 	return c
 }
 
-// Write adds to the output, in whole lines that are broken to fit.
+// Write appends to the output. It prints only complete lines, wrapped to the width of the terminal.
 func (c *Console) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,12 +61,12 @@ func (c *Console) Write(p []byte) (int, error) {
 	return len(p), c.drawLocked(text)
 }
 
-// Pin makes text the panel. What does not fit the terminal is left out.
+// Pin sets the text of the panel. Rows that do not fit the terminal are omitted.
 func (c *Console) Pin(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.panel = text
-	_ = c.drawLocked("") // the next Write tells of a screen that has failed
+	_ = c.drawLocked("") // if the screen has failed, the next Write reports it
 }
 
 // ReadLine waits for a line, which then moves into the output.
@@ -97,10 +97,10 @@ func (c *Console) drawLocked(output string) error {
 	return err
 }
 
-// erase clears the screen from so many rows above the cursor on.
+// erase returns the escape sequence that moves the cursor up by rows and clears the screen from there down.
 func erase(rows int) string { return strings.Repeat("\x1b[A", rows) + "\r\x1b[J" }
 
-// panelLocked returns as much of the panel as leaves a third of the screen to the output.
+// panelLocked returns the panel, truncated so that a third of the screen remains for the output.
 func (c *Console) panelLocked() string {
 	if c.panel == "" {
 		return ""
@@ -113,8 +113,8 @@ func (c *Console) panelLocked() string {
 	return strings.Join(rows, "\n") + "\n"
 }
 
-// edit turns prompt and panel on or off. It leaves on the screen what is there.
-func (c *Console) edit(on bool) {
+// setEditing turns the prompt and the panel on or off. It does not erase what is already on the screen.
+func (c *Console) setEditing(on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.editing, c.rows = on, 0
@@ -148,7 +148,7 @@ func (d device) Read(p []byte) (int, error) {
 	d.c.mu.Unlock()
 	defer d.c.mu.Lock()
 	n, err := d.c.keys.Read(p)
-	const ctrlD = "\x04" // would end the input for good, and leave a prompt that takes nothing
+	const ctrlD = "\x04" // is dropped, because it would end the input permanently and leave a dead prompt
 	return copy(p, bytes.ReplaceAll(p[:n], []byte(ctrlD), nil)), err
 }
 

@@ -12,12 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var stroke = regexp.MustCompile(`(?s)\x1b\[(\d*)([A-Z])|.`)
+var terminalToken = regexp.MustCompile(`(?s)\x1b\[(\d*)([A-Z])|.`)
 
 // seen returns the rows that a terminal shows after the given output.
-func seen(output string) []string {
+func renderScreen(output string) []string {
 	rows, x, y := []string{""}, 0, 0
-	for _, m := range stroke.FindAllStringSubmatch(output, -1) {
+	for _, m := range terminalToken.FindAllStringSubmatch(output, -1) {
 		n, _ := strconv.Atoi(m[1])
 		switch {
 		case m[2] == "A":
@@ -47,7 +47,7 @@ func TestTypedTextStaysWholeBelowOutputAndPanel(t *testing.T) {
 		var screen strings.Builder
 		in, keys := io.Pipe()
 		c := newConsole(in, &screen)
-		c.edit(true)
+		c.setEditing(true)
 		read := make(chan string)
 		go func() {
 			line, _ := c.ReadLine()
@@ -59,10 +59,10 @@ func TestTypedTextStaysWholeBelowOutputAndPanel(t *testing.T) {
 		fmt.Fprint(c, "an ")
 		fmt.Fprintln(c, "event")
 		c.Pin("table")
-		require.Equal(t, []string{"an event", "table", "> ki"}, seen(screen.String()))
+		require.Equal(t, []string{"an event", "table", "> ki"}, renderScreen(screen.String()))
 		fmt.Fprint(keys, "ll 1\n")
 		require.Equal(t, "kill 1", <-read)
-		require.Equal(t, []string{"an event", "> kill 1", "table", ""}, seen(screen.String()))
+		require.Equal(t, []string{"an event", "> kill 1", "table", ""}, renderScreen(screen.String()))
 	})
 }
 
@@ -70,8 +70,8 @@ func TestOutputAndPanelFit(t *testing.T) {
 	var screen strings.Builder
 	c := newConsole(nil, &screen)
 	c.resize(200, 3)
-	c.edit(true)
+	c.setEditing(true)
 	c.Pin("a\nb\nc\n")
 	fmt.Fprintln(c, strings.Repeat("x", 101))
-	require.Equal(t, []string{strings.Repeat("x", 100), "   x", "a", "(2 more rows)", ""}, seen(screen.String()))
+	require.Equal(t, []string{strings.Repeat("x", 100), "   x", "a", "(2 more rows)", ""}, renderScreen(screen.String()))
 }

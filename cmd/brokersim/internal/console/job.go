@@ -15,16 +15,16 @@ import (
 	"golang.org/x/term"
 )
 
-// glance is the time between two looks at the terminal: no signal says that a running job has come
-// to the foreground.
-const glance = 100 * time.Millisecond
+// pollInterval is how often the terminal's state is checked. Polling is needed because no signal reports that a running
+// job has moved to the foreground.
+const pollInterval = 100 * time.Millisecond
 
-// A job is this process as the shell sees it. It may change the terminal only in the foreground.
+// A job is this process under Unix job control. It may change the terminal's modes only while in the foreground.
 type job struct {
-	console *Console
-	tty     *os.File
-	fd      int
-	found   *unix.Termios // the modes to restore; nil while they are in force
+	console    *Console
+	tty        *os.File
+	fd         int
+	savedModes *unix.Termios // the original modes, to be restored; nil while the terminal has them
 }
 
 // Open returns a console, or nil unless in and out are the process's terminal and it can move its
@@ -45,36 +45,36 @@ func Open(in io.Reader, out io.Writer) *Console {
 			signal.Notify(signals, s)
 		}
 	}
-	j.look()
-	var following sync.WaitGroup
-	following.Go(func() { j.follow(signals, closing) })
+	j.syncWithTerminal()
+	var handling sync.WaitGroup
+	handling.Go(func() { j.handleSignals(signals, closing) })
 	j.console.close = sync.OnceFunc(func() {
 		close(closing)
-		following.Wait()
+		handling.Wait()
 	})
 	return j.console
 }
 
-// follow sees to it that no signal ends or stops the process before the terminal is restored.
-func (j *job) follow(signals chan os.Signal, closing <-chan struct{}) {
+// handleSignals restores the terminal before a signal ends or stops the process. It also polls the terminal's state.
+func (j *job) handleSignals(signals chan os.Signal, closing <-chan struct{}) {
 	defer signal.Stop(signals)
-	defer j.release()
+	defer j.restoreTerminal()
 	for {
 		select {
 		case <-closing:
 			return
-		case <-time.After(glance):
-			j.look()
+		case <-time.After(pollInterval):
+			j.syncWithTerminal()
 		case s := <-signals:
 			switch s {
 			case unix.SIGTSTP:
-				j.release()
+				j.restoreTerminal()
 				_ = unix.Kill(os.Getpid(), unix.SIGSTOP)
 			case unix.SIGCONT: // after a SIGSTOP the shell has set its own modes
-				j.release()
-				j.look()
+				j.restoreTerminal()
+				j.syncWithTerminal()
 			case unix.SIGHUP, unix.SIGQUIT:
-				j.release()
+				j.restoreTerminal()
 				signal.Stop(signals)
 				_ = unix.Kill(os.Getpid(), s.(unix.Signal))
 				return
@@ -83,41 +83,41 @@ func (j *job) follow(signals chan os.Signal, closing <-chan struct{}) {
 	}
 }
 
-// look takes the terminal if the job has come to the foreground, and notes its size.
-func (j *job) look() {
+// syncWithTerminal records the terminal's size, and turns line editing on in the foreground and off in the background.
+func (j *job) syncWithTerminal() {
 	if width, height, err := term.GetSize(j.fd); err == nil {
 		j.console.resize(width, height)
 	}
 	if j.inBackground() {
-		j.release()
+		j.restoreTerminal()
 		return
 	}
-	if j.found != nil {
+	if j.savedModes != nil {
 		return
 	}
-	found, err := unix.IoctlGetTermios(j.fd, getModes)
+	savedModes, err := unix.IoctlGetTermios(j.fd, getModes)
 	if err != nil {
 		return
 	}
-	modes := *found
+	modes := *savedModes
 	modes.Lflag &^= unix.ECHO | unix.ICANON
 	modes.Cc[unix.VMIN], modes.Cc[unix.VTIME] = 1, 0
 	if unix.IoctlSetTermios(j.fd, setModes, &modes) == nil {
-		j.found = found
-		j.console.edit(true)
+		j.savedModes = savedModes
+		j.console.setEditing(true)
 	}
 }
 
-func (j *job) release() {
-	if j.found == nil {
+func (j *job) restoreTerminal() {
+	if j.savedModes == nil {
 		return
 	}
-	j.console.edit(false)
+	j.console.setEditing(false)
 	if !j.inBackground() { // else the shell has the terminal, with modes of its own
-		_ = unix.IoctlSetTermios(j.fd, setModes, j.found) // it fails if the terminal is gone
+		_ = unix.IoctlSetTermios(j.fd, setModes, j.savedModes) // it fails if the terminal is gone
 		fmt.Fprint(j.console.screen, erase(0))
 	}
-	j.found = nil
+	j.savedModes = nil
 }
 
 func (j *job) inBackground() bool {
@@ -132,6 +132,6 @@ func (j *job) Read(p []byte) (int, error) {
 		if !errors.Is(err, unix.EIO) || !term.IsTerminal(j.fd) {
 			return n, err
 		}
-		time.Sleep(glance)
+		time.Sleep(pollInterval)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// grace is how long all writes together may still block after the context has ended.
-const grace = time.Second
+// gracePeriod is how long all writes together may still block after the context has ended.
+const gracePeriod = time.Second
 
 // ErrAbandoned is returned for a write that the reader did not take in time after the context had ended.
 var ErrAbandoned = errors.New("the output is not being read")
@@ -22,20 +22,20 @@ var ErrAbandoned = errors.New("the output is not being read")
 type Writer struct {
 	ctx  context.Context
 	to   io.Writer
-	turn chan struct{} // a one-slot lock, since it is held during a write
-	left time.Duration // of the grace
+	lock chan struct{} // a one-slot lock, since it is held during a write
+	left time.Duration // the remaining grace period
 }
 
 // Until returns a writer that blocks as to does until ctx ends, and for one second at most afterwards.
 func Until(ctx context.Context, to io.Writer) *Writer {
-	return &Writer{ctx: ctx, to: to, turn: make(chan struct{}, 1), left: grace}
+	return &Writer{ctx: ctx, to: to, lock: make(chan struct{}, 1), left: gracePeriod}
 }
 
 // Write writes from a goroutine, because nothing interrupts a write to a full pipe or a stopped terminal. If Write
 // gives up, that one goroutine lasts until the reader reads or the process ends, and all later writes fail.
 func (w *Writer) Write(p []byte) (int, error) {
-	w.turn <- struct{}{}
-	defer func() { <-w.turn }()
+	w.lock <- struct{}{}
+	defer func() { <-w.lock }()
 	if w.left <= 0 {
 		return 0, ErrAbandoned
 	}

@@ -19,7 +19,7 @@ func TestWriter_BlocksOnlyForTheGraceAfterTheContextEnds(t *testing.T) {
 		defer reader.Close()
 		w, began := Until(ctx, pipe), time.Now()
 		go func() {
-			time.Sleep(time.Hour + grace/2)
+			time.Sleep(time.Hour + gracePeriod/2)
 			reader.Read(make([]byte, 10))
 		}()
 		n, err := io.WriteString(w, "read late")
@@ -28,7 +28,7 @@ func TestWriter_BlocksOnlyForTheGraceAfterTheContextEnds(t *testing.T) {
 		for range 2 {
 			_, err = io.WriteString(w, "never read")
 			require.ErrorIs(t, err, ErrAbandoned)
-			require.Equal(t, time.Hour+grace, time.Since(began))
+			require.Equal(t, time.Hour+gracePeriod, time.Since(began))
 		}
 	})
 }

@@ -18,10 +18,10 @@ var ErrEncoding = errors.New("save it as UTF-8")
 type encoding struct {
 	width int // of a code unit, in bytes
 	order binary.ByteOrder
-	mark  string
+	bom   string
 }
 
-// UTF-32 comes first, because its little-endian mark begins with that of UTF-16.
+// UTF-32 comes first, because its little-endian byte order mark begins with that of UTF-16.
 var encodings = []encoding{
 	{4, binary.LittleEndian, "\xff\xfe\x00\x00"},
 	{4, binary.BigEndian, "\x00\x00\xfe\xff"},
@@ -40,7 +40,7 @@ func (e encoding) unit(b []byte) rune {
 func decode(source io.Reader) *bufio.Reader {
 	start := &prefix{source: source}
 	for _, e := range encodings {
-		if start.is(e.mark) || start.isUnmarked(e) {
+		if start.startsWith(e.bom) || start.matchesWithoutBOM(e) {
 			return bufio.NewReader(&decoder{encoding: e, source: start.all()})
 		}
 	}
@@ -65,18 +65,18 @@ func (p *prefix) has(n int) bool {
 	return len(p.seen) >= n
 }
 
-func (p *prefix) is(mark string) bool {
-	for i := range len(mark) {
-		if !p.has(i+1) || p.seen[i] != mark[i] {
+func (p *prefix) startsWith(bom string) bool {
+	for i := range len(bom) {
+		if !p.has(i+1) || p.seen[i] != bom[i] {
 			return false
 		}
 	}
 	return true
 }
 
-// isUnmarked recognizes text without a byte order mark: its first four characters, or all of at least two,
+// matchesWithoutBOM recognizes text without a byte order mark: its first four characters, or all of at least two,
 // are Latin-1 text that is padded with zero bytes.
-func (p *prefix) isUnmarked(e encoding) bool {
+func (p *prefix) matchesWithoutBOM(e encoding) bool {
 	low := 0
 	if e.order == binary.BigEndian {
 		low = e.width - 1
@@ -98,7 +98,7 @@ func (p *prefix) isUnmarked(e encoding) bool {
 func (p *prefix) all() *bufio.Reader {
 	rest := p.source
 	if p.err != nil {
-		rest = failed{p.err}
+		rest = errorReader{p.err}
 	}
 	return bufio.NewReader(io.MultiReader(bytes.NewReader(p.seen), rest))
 }

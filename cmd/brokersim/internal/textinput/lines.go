@@ -70,8 +70,8 @@ func (r *Reader) Next() ([]byte, error) {
 			return nil, err
 		}
 		// Files that were concatenated have a byte order mark each.
-		for bytes.HasPrefix(line, utf8Mark) {
-			line = line[len(utf8Mark):]
+		for bytes.HasPrefix(line, utf8BOM) {
+			line = line[len(utf8BOM):]
 		}
 		line = bytes.TrimRight(line, "\r")
 		switch {
@@ -85,7 +85,7 @@ func (r *Reader) Next() ([]byte, error) {
 	}
 }
 
-var utf8Mark = []byte("\ufeff")
+var utf8BOM = []byte("\ufeff")
 
 // endsLinesWithCR reports whether the first read has found a CR, but no LF.
 func endsLinesWithCR(first []byte, err error) bool {
@@ -106,7 +106,7 @@ func (r *Reader) reread(text []byte, err error) {
 func (r *Reader) read() (line []byte, _ error) {
 	for {
 		if _, err := r.text.Peek(1); err != nil {
-			r.text = bufio.NewReader(failed{err}) // a terminal reports the end of the input only once
+			r.text = bufio.NewReader(errorReader{err}) // a terminal reports the end of the input only once
 			return line, err
 		}
 		buffered, _ := r.text.Peek(r.text.Buffered())
@@ -130,7 +130,7 @@ func (r *Reader) read() (line []byte, _ error) {
 	}
 }
 
-// failed is a reader that has nothing but an error.
-type failed struct{ err error }
+// An errorReader returns the same error from every Read.
+type errorReader struct{ err error }
 
-func (f failed) Read([]byte) (int, error) { return 0, f.err }
+func (f errorReader) Read([]byte) (int, error) { return 0, f.err }

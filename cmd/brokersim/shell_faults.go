@@ -8,15 +8,15 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// inject puts a fault in force, unless the line has a mistake.
-func (p *phrase) inject(fault func() *brokersim.Fault) error {
+// inject injects a fault, unless parsing the command has failed.
+func (p *commandParser) inject(fault func() *brokersim.Fault) error {
 	if err := p.end(); err != nil {
 		return err
 	}
 	return fault().Err()
 }
 
-func (p *phrase) disk() *brokersim.Disk {
+func (p *commandParser) disk() *brokersim.Disk {
 	p.skip("disk")
 	if n := p.node(); n != nil {
 		return n.Disk()
@@ -24,20 +24,20 @@ func (p *phrase) disk() *brokersim.Disk {
 	return nil
 }
 
-func slowDisk(p *phrase) error {
+func slowDisk(p *commandParser) error {
 	disk, write := p.disk(), optional(p, p.duration, 3*time.Second)
 	sync := optional(p, p.duration, write)
 	return p.inject(func() *brokersim.Fault { return disk.Slow(write, sync) })
 }
 
-func fullDisk(p *phrase) error { return p.inject(p.disk().Full) }
+func fullDisk(p *commandParser) error { return p.inject(p.disk().Full) }
 
-func failDisk(p *phrase) error {
+func failDisk(p *commandParser) error {
 	disk := p.disk()
 	return p.inject(func() *brokersim.Fault { return disk.Fail(syscall.EIO) })
 }
 
-func wipeDisk(p *phrase) error {
+func wipeDisk(p *commandParser) error {
 	p.skip("disk")
 	b := p.broker()
 	if err := p.end(); err != nil {
@@ -46,47 +46,47 @@ func wipeDisk(p *phrase) error {
 	return b.Wipe()
 }
 
-func rot(p *phrase) error {
-	b, part, place := p.broker(), p.partition(), optional(p, p.share, 0.5)
+func rot(p *commandParser) error {
+	b, part, place := p.broker(), p.partition(), optional(p, p.percentage, 0.5)
 	if err := p.end(); err != nil {
 		return err
 	}
 	where, err := b.Rot(part.Topic, part.Partition, place)
 	if err == nil {
-		fmt.Fprintf(p.out, "%s: a bit is flipped in %s\n", b.Name(), where) // no event tells of it
+		fmt.Fprintf(p.out, "%s: a bit is flipped in %s\n", b.Name(), where) // no event reports this
 	}
 	return err
 }
 
-func cut(p *phrase) error {
+func cut(p *commandParser) error {
 	a, b := p.sides(0)
 	return p.inject(func() *brokersim.Fault { return p.c.Net().Cut(a, b) })
 }
 
-func oneWay(p *phrase) error {
+func oneWay(p *commandParser) error {
 	from, to := p.sides(0)
 	return p.inject(func() *brokersim.Fault { return p.c.Net().OneWay(from, to) })
 }
 
-func latency(p *phrase) error {
+func latency(p *commandParser) error {
 	a, b := p.sides(1)
 	d, jitter := p.duration(), optional(p, p.duration, 0)
 	return p.inject(func() *brokersim.Fault { return p.c.Net().Latency(a, b, d, jitter) })
 }
 
-func loss(p *phrase) error {
+func loss(p *commandParser) error {
 	a, b := p.sides(1)
-	chance := p.share()
+	chance := p.percentage()
 	return p.inject(func() *brokersim.Fault { return p.c.Net().Loss(a, b, chance) })
 }
 
-func bandwidth(p *phrase) error {
+func bandwidth(p *commandParser) error {
 	a, b := p.sides(1)
 	rate := p.rate()
 	return p.inject(func() *brokersim.Fault { return p.c.Net().Bandwidth(a, b, rate) })
 }
 
-func intercept(p *phrase) error {
+func intercept(p *commandParser) error {
 	from, to, key := p.side(), p.side(), p.api()
 	var do brokersim.Action
 	switch {
@@ -103,7 +103,7 @@ func intercept(p *phrase) error {
 	return p.inject(func() *brokersim.Fault { return p.c.Net().Intercept(from, to, key, do) })
 }
 
-func failNext(p *phrase) error {
-	b, key, answer, n := p.broker(), p.api(), p.kafkaError(), optional(p, p.count, 1)
-	return p.inject(func() *brokersim.Fault { return b.FailNext(key, answer, n) })
+func failNext(p *commandParser) error {
+	b, key, kafkaErr, n := p.broker(), p.api(), p.kafkaError(), optional(p, p.count, 1)
+	return p.inject(func() *brokersim.Fault { return b.FailNext(key, kafkaErr, n) })
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/brokersim/brokersim/page/live"
 )
 
-// A shell runs verbs against the cluster of its test.
+// A shell runs subcommands against the cluster of its test.
 type shell struct {
 	*testing.T
 	env   Env
@@ -49,14 +49,14 @@ func (s shell) ok(line string, input ...string) string {
 	return out
 }
 
-func (s shell) fails(status int, line, says string) {
+func (s shell) fails(status int, line, wantText string) {
 	s.Helper()
 	_, err := s.run(line, "")
-	require.ErrorContains(s, err, says, line)
+	require.ErrorContains(s, err, wantText, line)
 	require.Equal(s, status == 1, errors.As(err, new(Failure)), line)
 }
 
-func TestWrongLinesAreRefusedBeforeAnythingIsDialled(t *testing.T) {
+func TestUsageErrors_AreReportedBeforeDialling(t *testing.T) {
 	s := shell{t, Env{Dial: func(_ context.Context, _, addr string) (net.Conn, error) {
 		t.Errorf("dialled %s", addr)
 		return nil, net.ErrClosed
@@ -67,7 +67,7 @@ func TestWrongLinesAreRefusedBeforeAnythingIsDialled(t *testing.T) {
 	} {
 		s.fails(2, line, "add --remote")
 	}
-	for line, says := range map[string]string{
+	for line, wantText := range map[string]string{
 		"topci list":                   `did you mean "topic"`,
 		"topic craete a":               `did you mean "create"`,
 		"topic create a --partitons 2": `did you mean "--partitions"`,
@@ -79,7 +79,7 @@ func TestWrongLinesAreRefusedBeforeAnythingIsDialled(t *testing.T) {
 		"consume a -o yesterday":       "want start, end",
 		"config set a = b":             "key=value",
 	} {
-		s.fails(2, line, says)
+		s.fails(2, line, wantText)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestLoopbackSeedThatAdvertisesAnotherHost(t *testing.T) {
 	require.True(t, elsewhere.Load())
 }
 
-func TestDoorIsFoundWhileAllBrokersAreDown(t *testing.T) {
+func TestControlAPI_IsFoundWhileAllBrokersAreDown(t *testing.T) {
 	for _, name := range []string{"HOME", "XDG_CACHE_HOME", "LocalAppData"} {
 		t.Setenv(name, t.TempDir())
 	}
@@ -120,17 +120,17 @@ func TestDoorIsFoundWhileAllBrokersAreDown(t *testing.T) {
 	require.Regexp(t, `orders-0 +1 +killed`, s.ok("topic replicas orders"))
 	s.fails(1, "topic replicas order", `did you mean "orders"`)
 
-	stale, err := note("127.0.0.1:1")
+	stale, err := portFilePath("127.0.0.1:1")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(stale, []byte(server.URL()), 0o600))
-	shell{t, Env{}, []string{"127.0.0.1:1"}}.fails(1, "kill 1", "no control door")
+	shell{t, Env{}, []string{"127.0.0.1:1"}}.fails(1, "kill 1", "no control API")
 
 	remove()
 	s.fails(1, "topic replicas", "up --page")
 	s.ok("topic replicas --page " + server.URL())
 }
 
-func TestVerbsFromCreateToDelete(t *testing.T) {
+func TestSubcommands_FromCreateToDelete(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.BrokerConfig("offsets.topic.num.partitions=1"))
 		s := shell{t, Env{Dial: c.Dial}, c.Addrs()}
@@ -172,7 +172,7 @@ func TestVerbsFromCreateToDelete(t *testing.T) {
 		require.Regexp(t, `orders +1 +- `, s.ok("topic describe"))
 		s.fails(1, "consume orders -e --timeout 1s", "leader of orders-1")
 		s.fails(1, "produce orders x -p 1 --timeout 1s --remote", "0 written")
-		shell{t, s.env, s.addrs[2:]}.fails(1, "status", "no cluster answers")
+		shell{t, s.env, s.addrs[2:]}.fails(1, "status", "no cluster responds")
 
 		change("topic delete orders")
 		require.Equal(t, "[]\n", s.ok("topic list --json"))

@@ -13,62 +13,62 @@ const digits = "0123456789"
 
 func isNumber(word string) bool { return word != "" && strings.Trim(word, digits) == "" }
 
-// isAmount reports whether word begins like a number, and is more than one. Amounts have units so
-// that none is taken for a broker.
+// isAmount reports whether word begins like a number but is not a plain integer, such as "200ms" or "30%". Amounts
+// need a unit so that they cannot be mistaken for a broker id.
 func isAmount(word string) bool { return strings.IndexAny(word, digits+"-.") == 0 && !isNumber(word) }
 
-func (p *phrase) duration() time.Duration {
+func (p *commandParser) duration() time.Duration {
 	word := p.next()
 	d, err := time.ParseDuration(strings.ToLower(word))
 	if err != nil || d < 0 || d > time.Hour {
-		p.want("a time of up to an hour, such as 200ms or 3s", word)
+		p.failExpected("a duration of up to an hour, such as 200ms or 3s", word)
 	}
 	return d
 }
 
-// share reads a percentage, and returns it as a number from 0 to 1.
-func (p *phrase) share() float64 {
+// percentage reads a percentage, and returns it as a number from 0 to 1.
+func (p *commandParser) percentage() float64 {
 	word := p.next()
 	number, ok := strings.CutSuffix(word, "%")
 	percent, err := strconv.ParseFloat(number, 64)
 	if !ok || err != nil || !(percent >= 0 && percent <= 100) {
-		p.want("a share from 0% to 100%", word)
+		p.failExpected("a percentage from 0% to 100%", word)
 	}
 	return percent / 100
 }
 
-// rate reads bytes a second.
-func (p *phrase) rate() int {
+// rate reads a bandwidth such as "64KB", and returns it in bytes per second.
+func (p *commandParser) rate() int {
 	word := p.next()
 	text := strings.TrimSuffix(strings.ToLower(word), "/s")
 	unit := strings.TrimLeft(text, digits+".")
 	n, err := strconv.ParseFloat(strings.TrimSuffix(text, unit), 64)
 	n *= map[string]float64{"b": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9, "kib": 1 << 10, "mib": 1 << 20}[unit]
 	if err != nil || n < 1 || n > 1e9 {
-		p.want("bytes a second from 1B to 1GB, such as 64KB", word)
+		p.failExpected("bytes per second from 1B to 1GB, such as 64KB", word)
 	}
 	return int(n)
 }
 
-func (p *phrase) count() int {
+func (p *commandParser) count() int {
 	word := p.next()
 	n, err := strconv.Atoi(word)
 	if err != nil || n < 1 {
-		p.want("a count of 1 or more", word)
+		p.failExpected("a count of 1 or more", word)
 	}
 	return n
 }
 
-// optional returns what read reads, or usual at the end of the line.
-func optional[T any](p *phrase, read func() T, usual T) T {
+// optional returns the result of read, or fallback if no words are left.
+func optional[T any](p *commandParser, read func() T, fallback T) T {
 	if len(p.words) == 0 {
-		return usual
+		return fallback
 	}
 	return read()
 }
 
 // oneOf reads one of the names, in any letter case, and returns what it stands for.
-func oneOf[T any](p *phrase, what string, values map[string]T) (none T) {
+func oneOf[T any](p *commandParser, what string, values map[string]T) (none T) {
 	word := p.next()
 	var names []string
 	for name, value := range values {
@@ -77,11 +77,11 @@ func oneOf[T any](p *phrase, what string, values map[string]T) (none T) {
 		}
 		names = append(names, name)
 	}
-	p.want(what, word, names...)
+	p.failExpected(what, word, names...)
 	return none
 }
 
-func (p *phrase) api() int16 {
+func (p *commandParser) api() int16 {
 	keys := map[string]int16{}
 	for key := range int16(kmsg.MaxKey + 1) {
 		if kmsg.RequestForKey(key) != nil {
@@ -91,7 +91,7 @@ func (p *phrase) api() int16 {
 	return oneOf(p, "an API such as Produce", keys)
 }
 
-func (p *phrase) kafkaError() *kerr.Error {
+func (p *commandParser) kafkaError() *kerr.Error {
 	const beyondAllCodes = 1 << 10
 	all := map[string]*kerr.Error{"NOT_LEADER_OR_FOLLOWER": kerr.NotLeaderForPartition} // kerr has its older name
 	for code := range int16(beyondAllCodes) {

@@ -14,9 +14,9 @@ func TestPlainCommitsAreNotNarrated(t *testing.T) {
 		return event.Event{Kind: kind, Data: map[string]any{"id": "till", "commit": commit, "resumed": resumed}}
 	}
 	plain := []event.Event{{Kind: event.TransactionBegun}, step(event.TransactionPrepared, true, false), step(event.TransactionEnded, true, false)}
-	told := []event.Event{
+	narrated := []event.Event{
 		{Kind: event.TransactionTimedOut}, step(event.TransactionPrepared, false, false), step(event.TransactionEnded, false, false),
 		{Kind: event.BrokerKilled}, step(event.TransactionPrepared, true, true), step(event.TransactionEnded, true, false),
 	}
-	require.Equal(t, told, slices.Collect(withoutRoutine(slices.Values(slices.Concat(plain, told, plain)))))
+	require.Equal(t, narrated, slices.Collect(withoutPlainCommits(slices.Values(slices.Concat(plain, narrated, plain)))))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-func TestLinesInjectWhatTheySay(t *testing.T) {
+func TestShellCommands_InjectFaults(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(2), brokersim.Coordinators(1))
 		for _, l := range [][2]string{
@@ -30,17 +30,17 @@ func TestLinesInjectWhatTheySay(t *testing.T) {
 			{"full disk 1", "broker 1: full disk"},
 			{"fail disk 1", "broker 1: failing disk"},
 		} {
-			require.NoError(t, carryOut(c.Cluster, l[0], io.Discard))
+			require.NoError(t, executeLine(c.Cluster, l[0], io.Discard))
 			require.Contains(t, c.Snapshot().Faults[0].What, l[1])
-			require.NoError(t, carryOut(c.Cluster, "heal", io.Discard))
+			require.NoError(t, executeLine(c.Cluster, "heal", io.Discard))
 		}
 	})
 }
 
-func TestLinesFindNodesByRoleAndNameTheNearest(t *testing.T) {
+func TestShellCommands_FindNodesByRoleAndSuggestNames(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
-		for line, says := range map[string]string{
+		for line, wantText := range map[string]string{
 			"kil 1":                `did you mean "kill"?`,
 			"kill brokr 2":         `did you mean "broker-2"?`,
 			"kill leadr orders-0":  `did you mean "leader"?`,
@@ -48,25 +48,25 @@ func TestLinesFindNodesByRoleAndNameTheNearest(t *testing.T) {
 			"failnext 1 Prodce":    `did you mean "Produce"?`,
 			"latency 1 2":          `such as 200ms or 3s, not "2"`,
 			"loss 2 1":             `0% to 100%, not "1"`,
-			"full disk 1 2":        `without "2"`,
+			"full disk 1 2":        `unexpected "2"`,
 			"wipe active":          "needs a broker",
 			"rot 1 orders-0":       "has no record",
 			"quit":                 "standard input",
 		} {
-			require.ErrorContains(t, carryOut(c.Cluster, line, io.Discard), says)
+			require.ErrorContains(t, executeLine(c.Cluster, line, io.Discard), wantText)
 		}
 		require.Empty(t, c.Snapshot().Faults)
 
 		leader, follower := c.Leader("orders", 0), c.Followers("orders", 0)[0]
 		for _, line := range []string{"kill follower orders-0", "wipe " + follower.Name(), "restart " + follower.Name(), "Kill Leader orders-0"} {
-			require.NoError(t, carryOut(c.Cluster, line, io.Discard))
+			require.NoError(t, executeLine(c.Cluster, line, io.Discard))
 		}
 		require.Equal(t, brokersim.Killed, leader.Process())
 		require.Equal(t, brokersim.Running, follower.Process())
 	})
 }
 
-// Whatever follows a verb, a line that ends in nonsense is refused in one line and does nothing.
+// Whatever its arguments, a command that ends in nonsense is rejected with a one-line error and has no effect.
 func FuzzLinesWithAWrongEnd(f *testing.F) {
 	for _, words := range []string{"", "1,", "leader orders-0 2 1s", "1 2 Fetch answer"} {
 		f.Add(words)
@@ -74,8 +74,8 @@ func FuzzLinesWithAWrongEnd(f *testing.F) {
 	f.Fuzz(func(t *testing.T, words string) {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
-			for _, v := range verbs() {
-				err := carryOut(c.Cluster, v.name+" "+words+" ! !", io.Discard)
+			for _, v := range clusterCommands() {
+				err := executeLine(c.Cluster, v.name+" "+words+" ! !", io.Discard)
 				require.Error(t, err, v.name)
 				require.False(t, strings.ContainsAny(err.Error(), "\n\x1b"), err)
 			}

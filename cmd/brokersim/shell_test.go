@@ -37,13 +37,13 @@ func start(t *testing.T, flags string) *session {
 	return s
 }
 
-func (s *session) say(t *testing.T, line string) {
+func (s *session) send(t *testing.T, line string) {
 	_, err := io.WriteString(s.in, line+"\n")
 	require.NoError(t, err)
 }
 
-// hear reads on until a line contains the words.
-func (p *pipe) hear(t *testing.T, words string) {
+// waitFor reads output until a line contains words.
+func (p *pipe) waitFor(t *testing.T, words string) {
 	t.Helper()
 	for !strings.Contains(p.next(t), words) {
 	}
@@ -60,9 +60,9 @@ func (s *session) end(t *testing.T) {
 	}
 }
 
-func TestLineKillsTheLeader(t *testing.T) {
+func TestShell_KillsTheLeader(t *testing.T) {
 	s := start(t, "-t orders:1:3")
-	client := patient(t, s.servers, kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(10*time.Millisecond))
+	client := retryingClient(t, s.servers, kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(10*time.Millisecond))
 	leader := func() int32 {
 		topics, err := kadm.NewClient(client).ListTopics(t.Context(), "orders")
 		require.NoError(t, err)
@@ -70,18 +70,18 @@ func TestLineKillsTheLeader(t *testing.T) {
 	}
 	require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("before")).FirstErr())
 	old := leader()
-	s.say(t, fmt.Sprintf("kill %d", old))
-	s.out.hear(t, "orders-0: broker")
+	s.send(t, fmt.Sprintf("kill %d", old))
+	s.out.waitFor(t, "orders-0: broker")
 	require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("after")).FirstErr())
 	require.NotEqual(t, old, leader())
 
-	s.say(t, fmt.Sprintf("start broker-%d", old))
-	s.out.hear(t, "ISR grows to {1,2,3}")
+	s.send(t, fmt.Sprintf("start broker-%d", old))
+	s.out.waitFor(t, "ISR grows to {1,2,3}")
 	s.end(t)
 	require.Empty(t, s.errs.String())
 }
 
-func TestEveryVerb(t *testing.T) {
+func TestShell_NodeCommands(t *testing.T) {
 	s := start(t, "-t orders:1:3")
 	for _, c := range []struct{ line, shows string }{
 		{"stop 1", "broker 1 is stopped"},
@@ -96,87 +96,87 @@ func TestEveryVerb(t *testing.T) {
 		{"Restart 2", "broker 2 is started"},
 		{"kill coordinator-3", "coordinator 3 is killed"},
 		{"dump", "coordinator-3  killed"},
-		{"help", "2 is short for broker-2"},
+		{"help", "broker-2 (or just 2)"},
 	} {
-		s.say(t, c.line)
-		s.out.hear(t, c.shows)
+		s.send(t, c.line)
+		s.out.waitFor(t, c.shows)
 	}
 	s.end(t)
 	require.Empty(t, s.errs.String())
 
 	page, err := os.ReadFile("../../docs/command.md")
 	require.NoError(t, err)
-	for _, v := range allVerbs() {
+	for _, v := range allShellCommands() {
 		require.Contains(t, string(page), "| `"+v.name, "docs/command.md")
 	}
 }
 
-func TestWrongLinesGetOneClearLineAndTheClusterGoesOn(t *testing.T) {
+func TestShell_ReportsBadCommandsAndKeepsRunning(t *testing.T) {
 	s := start(t, "-t orders:1:3")
-	s.say(t, "kill 2")
-	s.say(t, "")
-	for _, c := range []struct{ line, says string }{
+	s.send(t, "kill 2")
+	s.send(t, "")
+	for _, c := range []struct{ line, wantText string }{
 		{"kill 2", "broker 2 is not running: it is killed"},
 		{"pause 2", "broker-2 is killed"},
 		{"start 1", "broker 1 is running already"},
 		{"explode 2", `there is no command "explode"; help lists them`},
 		{"kill", "broker-1, broker-2, broker-3, coordinator-1"},
 		{"kill 4", `"4" is none of broker-1`},
-		{"kill 1 3", `say "kill NODE", without "3"`},
+		{"kill 1 3", `usage: kill NODE; unexpected "3"`},
 		{"stop coordinator-1", "kill it instead"},
-		{"heal 2", `without "2"`},
+		{"heal 2", `unexpected "2"`},
 		{"\x1b[2J\x00\xff", `"\x1b[2J\x00\xff"`},
-		{strings.Repeat("kill 1 ", 1e5), "without"},
+		{strings.Repeat("kill 1 ", 1e5), "unexpected"},
 	} {
-		s.say(t, c.line)
-		answer := s.errs.next(t)
-		require.Contains(t, answer, c.says)
-		require.Less(t, len(answer), 200)
+		s.send(t, c.line)
+		message := s.errs.next(t)
+		require.Contains(t, message, c.wantText)
+		require.Less(t, len(message), 200)
 	}
 	require.Equal(t, 11, strings.Count(s.errs.String(), "\n"), s.errs.String())
 
 	require.NoError(t, s.in.Close())
-	client := patient(t, s.servers, kgo.DefaultProduceTopic("orders"))
+	client := retryingClient(t, s.servers, kgo.DefaultProduceTopic("orders"))
 	require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("x")).FirstErr())
 	require.Empty(t, s.status, "the end of the input is not the end of the cluster")
 	s.end(t)
 }
 
-// Without a coordinator, a broker waits half a minute for leave to stop.
-func TestInterruptDoesNotWaitForALine(t *testing.T) {
+// Without a coordinator, a broker waits half a minute for permission to shut down.
+func TestShell_InterruptDoesNotWaitForACommand(t *testing.T) {
 	s := start(t, "")
 	for id := range 3 {
-		s.say(t, fmt.Sprintf("kill coordinator-%d", id+1))
+		s.send(t, fmt.Sprintf("kill coordinator-%d", id+1))
 	}
-	s.say(t, "stop 1")
-	s.say(t, "dump")
-	s.out.hear(t, "cluster ") // the stop still waits
+	s.send(t, "stop 1")
+	s.send(t, "dump")
+	s.out.waitFor(t, "cluster ") // the stop still waits
 	s.end(t)
 }
 
 // A stop waits for a coordinator, which a later line starts.
-func TestALongLineDoesNotHoldUpTheNext(t *testing.T) {
+func TestShell_SlowCommandDoesNotBlockTheNext(t *testing.T) {
 	s := start(t, "")
 	for _, line := range []string{"kill coordinator-1", "kill coordinator-2", "stop 2", "start coordinator-1"} {
-		s.say(t, line)
+		s.send(t, line)
 	}
-	s.out.hear(t, "coordinator 1 is started")
-	s.out.hear(t, "broker 2 is stopped, having handed over what it led")
+	s.out.waitFor(t, "coordinator 1 is started")
+	s.out.waitFor(t, "broker 2 is stopped, having handed over what it led")
 	s.end(t)
 	require.Empty(t, s.errs.String())
 }
 
-func TestLinesReplaceABroker(t *testing.T) {
+func TestShell_ReplacesABroker(t *testing.T) {
 	dir := t.TempDir()
 	s := start(t, "-n 1 --coordinators 1 -t orders:1:1 --data-dir "+dir)
-	s.say(t, "decommission 1")
-	s.errs.hear(t, "too few brokers")
-	s.say(t, "decommission coordinator-1")
-	s.errs.hear(t, "only brokers")
-	s.say(t, "add east")
-	s.out.hear(t, "address of broker-2: 127.0.0.1:")
-	s.say(t, "decommission 1")
-	s.out.hear(t, "decommissioned")
+	s.send(t, "decommission 1")
+	s.errs.waitFor(t, "too few brokers")
+	s.send(t, "decommission coordinator-1")
+	s.errs.waitFor(t, "only brokers")
+	s.send(t, "add east")
+	s.out.waitFor(t, "address of broker-2: 127.0.0.1:")
+	s.send(t, "decommission 1")
+	s.out.waitFor(t, "decommissioned")
 	s.end(t)
 
 	s = start(t, "--data-dir "+dir)

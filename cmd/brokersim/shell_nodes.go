@@ -29,9 +29,9 @@ func nodes(c *brokersim.Cluster) (nodes []node) {
 	return nodes
 }
 
-// onNode makes a verb of what is done to one node.
-func onNode(do func(node) error) func(*phrase) error {
-	return func(p *phrase) error {
+// onNode returns the implementation of a command whose only argument is a node.
+func onNode(do func(node) error) func(*commandParser) error {
+	return func(p *commandParser) error {
 		n := p.node()
 		if err := p.end(); err != nil {
 			return err
@@ -43,12 +43,12 @@ func onNode(do func(node) error) func(*phrase) error {
 func stop(n node) error {
 	b, ok := n.(*brokersim.Broker)
 	if !ok {
-		return fmt.Errorf("%s has nothing to hand over: kill it instead", n.Name())
+		return fmt.Errorf("%s has no graceful shutdown: kill it instead", n.Name())
 	}
 	return b.Stop()
 }
 
-// restart ends a node, in an orderly way if it has one, and starts it.
+// restart stops a running broker gracefully, or kills any other node that is up, and then starts the node.
 func restart(n node) (err error) {
 	if b, ok := n.(*brokersim.Broker); ok && b.Process() == brokersim.Running {
 		err = b.Stop()
@@ -61,7 +61,7 @@ func restart(n node) (err error) {
 	return n.Start()
 }
 
-func add(p *phrase) error {
+func add(p *commandParser) error {
 	rack := p.next()
 	if err := p.end(); err != nil {
 		return err
@@ -76,7 +76,7 @@ func add(p *phrase) error {
 func decommission(n node) error {
 	b, ok := n.(*brokersim.Broker)
 	if !ok {
-		return fmt.Errorf("%s belongs to the quorum for life: only brokers can be decommissioned", n.Name())
+		return fmt.Errorf("%s is a permanent member of the quorum: only brokers can be decommissioned", n.Name())
 	}
 	return b.Decommission()
 }
@@ -91,7 +91,7 @@ func resume(n node) error {
 	return expect(n, brokersim.Running)
 }
 
-// expect fails if a node is not in that state: Pause and Resume do not say that the node is down.
+// expect returns an error unless the node is in the wanted state. Pause and Resume return none for a node that is down.
 func expect(n node, want brokersim.Process) error {
 	if state := n.Process(); state != want {
 		return fmt.Errorf("%s is %s, and so cannot be %s", n.Name(), state, want)

@@ -6,9 +6,9 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// withoutRoutine leaves out the events of transactions that simply commit, of which a program has
-// hundreds a second. A commit that another broker has to finish is told, with its end.
-func withoutRoutine(events iter.Seq[event.Event]) iter.Seq[event.Event] {
+// withoutPlainCommits filters out the events of transactions that commit normally, because a program may run hundreds
+// per second. If another transaction coordinator has to resume a commit, that event and the commit's end are kept.
+func withoutPlainCommits(events iter.Seq[event.Event]) iter.Seq[event.Event] {
 	return func(yield func(event.Event) bool) {
 		resumed := map[string]bool{} // by transactional id
 		for e := range events {

@@ -11,58 +11,59 @@ import (
 	"github.com/brokersim/brokersim/internal/nearest"
 )
 
-// A phrase is the rest of a line, which its verb reads from left to right. It remembers the first
-// mistake, so a verb reads all that it takes, and acts only if end returns nil.
-type phrase struct {
-	c     *brokersim.Cluster
-	out   io.Writer
-	desk  *desk // nil if the line has come through the control door
-	verb  verb
-	words []string
-	err   error
+// A commandParser holds the unread words of a shell command, which the command consumes from left to right. The parser
+// keeps the first error, so a command can read all its arguments unchecked, and act only if end returns nil.
+type commandParser struct {
+	c       *brokersim.Cluster
+	out     io.Writer
+	shell   *shell // nil if the command has come from the viewer or through the control API
+	command shellCommand
+	words   []string
+	err     error
 }
 
 // peek returns the next word, or "" at the end.
-func (p *phrase) peek() string {
+func (p *commandParser) peek() string {
 	if len(p.words) == 0 {
 		return ""
 	}
 	return p.words[0]
 }
 
-func (p *phrase) next() string {
+func (p *commandParser) next() string {
 	word := p.peek()
 	p.words = p.words[min(1, len(p.words)):]
 	return word
 }
 
-// skip passes over the next word if it is this one.
-func (p *phrase) skip(word string) bool {
+// skip consumes the next word if it equals word, ignoring case, and reports whether it did.
+func (p *commandParser) skip(word string) bool {
 	return strings.EqualFold(p.peek(), word) && p.next() != ""
 }
 
-func (p *phrase) fail(format string, args ...any) {
+func (p *commandParser) fail(format string, args ...any) {
 	p.err = cmp.Or(p.err, fmt.Errorf(format, args...))
 }
 
-// want notes that word is not what belongs in its place.
-func (p *phrase) want(what, word string, known ...string) {
+// failExpected records the error that word was found where what was expected. It suggests the closest of known.
+func (p *commandParser) failExpected(what, word string, known ...string) {
 	if word == "" {
-		p.fail("%s needs %s: %s", p.verb.name, what, p.verb.usage())
+		p.fail("%s needs %s: %s", p.command.name, what, p.command.usage())
 	}
-	p.fail("%s needs %s, not %.40q%s", p.verb.name, what, word, nearest.Hint(word, known))
+	p.fail("%s needs %s, not %.40q%s", p.command.name, what, word, nearest.Hint(word, known))
 }
 
-// end returns the first mistake. Words that are left over are one.
-func (p *phrase) end() error {
+// end returns the first parse error. Unread words are an error, too.
+func (p *commandParser) end() error {
 	if len(p.words) > 0 {
-		p.fail("say %q, without %.40q", p.verb.usage(), strings.Join(p.words, " "))
+		p.fail("usage: %s; unexpected %.40q", p.command.usage(), strings.Join(p.words, " "))
 	}
 	return p.err
 }
 
 // node reads a node: 2, broker-2, broker 2, coordinator-1, active, leader orders-0, follower orders-0.
-func (p *phrase) node() node {
+// It accepts "controller" in place of "coordinator".
+func (p *commandParser) node() node {
 	typed := p.next()
 	name := strings.ToLower(typed)
 	switch name {
@@ -89,18 +90,18 @@ func (p *phrase) node() node {
 	}
 	all := strings.Join(names, ", ")
 	if name == "" {
-		p.fail("%s what? There are %s", p.verb.name, all)
+		p.fail("%s needs a node, one of %s", p.command.name, all)
 	}
 	if isNumber(p.peek()) && !isNumber(name) {
 		name += "-" + p.peek()
 	}
 	hint := cmp.Or(nearest.Hint(typed, []string{"leader", "follower", "active", "clients"}), nearest.Hint(name, names))
-	p.fail("%s what? %.40q is none of %s%s", p.verb.name, typed, all, hint)
+	p.fail("%s needs a node: %.40q is none of %s%s", p.command.name, typed, all, hint)
 	return nil
 }
 
 // replica reads a partition, and returns its leader or its first follower that is up.
-func (p *phrase) replica(role string) node {
+func (p *commandParser) replica(role string) node {
 	if len(p.words) > 1 {
 		p.skip("of")
 	}
@@ -115,16 +116,16 @@ func (p *phrase) replica(role string) node {
 	return nil
 }
 
-func (p *phrase) broker() *brokersim.Broker {
+func (p *commandParser) broker() *brokersim.Broker {
 	n := p.node()
 	b, ok := n.(*brokersim.Broker)
 	if n != nil && !ok {
-		p.want("a broker", n.Name())
+		p.failExpected("a broker", n.Name())
 	}
 	return b
 }
 
-func (p *phrase) partition() brokersim.PartitionState {
+func (p *commandParser) partition() brokersim.PartitionState {
 	word := p.next()
 	var names []string
 	for _, part := range p.c.Snapshot().Partitions {
@@ -134,12 +135,12 @@ func (p *phrase) partition() brokersim.PartitionState {
 		}
 		names = append(names, name)
 	}
-	p.want("a partition that exists, as TOPIC-NUMBER", word, names...)
+	p.failExpected("a partition that exists, as TOPIC-NUMBER", word, names...)
 	return brokersim.PartitionState{}
 }
 
-// side reads one side of a link: nodes, clients, brokers or coordinators, with commas between them.
-func (p *phrase) side() (ends []brokersim.End) {
+// side reads one side of a link: a comma-separated list of nodes, "clients", "brokers" or "coordinators" ("controllers").
+func (p *commandParser) side() (ends []brokersim.End) {
 	p.words = strings.Fields(strings.ReplaceAll(strings.Join(p.words, " "), ",", " , "))
 	for more := true; more && p.err == nil; more = p.skip(",") {
 		switch {
@@ -158,11 +159,11 @@ func (p *phrase) side() (ends []brokersim.End) {
 	return ends
 }
 
-// sides reads both sides of a link, before at least so many further words. The second side may be
-// left out, and is everybody else then.
-func (p *phrase) sides(further int) (a, b []brokersim.End) {
+// sides reads both sides of a link, which at least wordsAfter more words follow. If the second side is omitted, it
+// consists of the clients and nodes that are not on the first side.
+func (p *commandParser) sides(wordsAfter int) (a, b []brokersim.End) {
 	a = p.side()
-	if p.verb.name == "cut" && p.skip("from") || p.skip("to") || len(p.words) > further && !isAmount(p.peek()) {
+	if p.command.name == "cut" && p.skip("from") || p.skip("to") || len(p.words) > wordsAfter && !isAmount(p.peek()) {
 		return a, p.side()
 	}
 	everybody := append(endsOf(nodes(p.c)), brokersim.Clients)
