@@ -59,7 +59,7 @@ func demos() string {
 func example(name string) (examples.Example, error) {
 	var names []string
 	for _, e := range examples.All {
-		if strings.EqualFold(e.Name, strings.Join(strings.Fields(name), "-")) {
+		if strings.EqualFold(e.Name, resolveControllerAlias(strings.Join(strings.Fields(name), "-"))) {
 			return e, nil
 		}
 		names = append(names, e.Name)

@@ -29,11 +29,20 @@ func TestHelpAndGlossary_FitTheScreen(t *testing.T) {
 		{"glossary", "rebalance", 0},
 		{"glossary isr", "in-sync replicas", 0},
 		{"glossary watermark", "HW", 0},
+		{"glossary controller", "coordinator", 0},
 		{"glossary epok", "has no entry", 2},
 	} {
 		var out bytes.Buffer
 		require.Equal(t, c.status, execute(t.Context(), strings.Fields(c.args), strings.NewReader(""), &out, &out), &out)
 		require.Contains(t, out.String(), c.wantText)
 		requireFits(t, out.String())
+	}
+}
+
+func TestExample_AcceptsControllerForCoordinator(t *testing.T) {
+	for _, name := range []string{"no-coordinator", "no-controller", "No Controller"} {
+		e, err := example(name)
+		require.NoError(t, err, name)
+		require.Equal(t, "no-coordinator", e.Name)
 	}
 }

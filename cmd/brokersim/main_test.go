@@ -32,6 +32,7 @@ func TestWrongCommandLinesGetOneClearLineAndStatusTwo(t *testing.T) {
 		{"up -n 0", "broker"},
 		{"up -n many", "many"},
 		{"up --coordinators 2", "1, 3 or 5"},
+		{"up --controllers 2", "1, 3 or 5"},
 		{"up --feature transaction.version", "name=level"},
 		{"up --feature transaction.version=3", "the levels are 0 to 2"},
 		{"up -t orders", "name:partitions:replicas"},

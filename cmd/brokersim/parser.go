@@ -61,16 +61,23 @@ func (p *commandParser) end() error {
 	return p.err
 }
 
+// resolveControllerAlias returns name in lower case, with Kafka's term "controller" replaced by "coordinator".
+func resolveControllerAlias(name string) string {
+	return strings.ReplaceAll(strings.ToLower(name), "controller", "coordinator")
+}
+
 // node reads a node: 2, broker-2, broker 2, coordinator-1, active, leader orders-0, follower orders-0.
 // It accepts "controller" in place of "coordinator".
 func (p *commandParser) node() node {
 	typed := p.next()
-	name := strings.ToLower(typed)
+	name := resolveControllerAlias(typed)
 	switch name {
 	case "leader", "follower":
 		return p.replica(name)
 	case "active":
-		p.skip("coordinator")
+		if resolveControllerAlias(p.peek()) == "coordinator" {
+			p.next()
+		}
 		if n := p.c.Coordinator().Active(); n != nil {
 			return n
 		}
@@ -148,7 +155,7 @@ func (p *commandParser) side() (ends []brokersim.End) {
 			ends = append(ends, brokersim.Clients)
 		case p.skip("brokers"):
 			ends = append(ends, endsOf(p.c.Brokers())...)
-		case p.skip("coordinators"):
+		case p.skip("coordinators"), p.skip("controllers"):
 			ends = append(ends, endsOf(p.c.Coordinator().Nodes())...)
 		default:
 			if n := p.node(); n != nil {

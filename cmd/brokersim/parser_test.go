@@ -18,6 +18,10 @@ func TestShellCommands_InjectFaults(t *testing.T) {
 			{"Slow Disk 2", "broker 2: slow disk: 3s a write, 3s a sync"},
 			{"slow active 1ms 2ms", "coordinator 1: slow disk: 1ms a write, 2ms a sync"},
 			{"cut 1 2, coordinator 1", "broker 1 cut from broker 2, coordinator 1"},
+			{"slow Active Controller 1ms 2ms", "coordinator 1: slow disk: 1ms a write, 2ms a sync"},
+			{"cut 1 2, controller 1", "broker 1 cut from broker 2, coordinator 1"},
+			{"cut 1 2,Controller-1", "broker 1 cut from broker 2, coordinator 1"},
+			{"cut brokers controllers,clients", "broker 1, broker 2 cut from coordinator 1, clients"},
 			{"cut brokers", "broker 1, broker 2 cut from coordinator 1, clients"},
 			{"oneway 1 to clients", "from broker 1 to clients"},
 			{"latency 1 2 20ms", "20ms±0s between broker 1 and broker 2"},
@@ -41,6 +45,7 @@ func TestShellCommands_FindNodesByRoleAndSuggestNames(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		for line, wantText := range map[string]string{
+			"kill controller-9":    `"controller-9" is none of`,
 			"kil 1":                `did you mean "kill"?`,
 			"kill brokr 2":         `did you mean "broker-2"?`,
 			"kill leadr orders-0":  `did you mean "leader"?`,
