@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// IgnoredConfigs returns a ConfigIgnored for each of a resource's configs that has no effect. A Log
-// records only the first such event for each name.
+// IgnoredConfigs returns a ConfigIgnored event for each of a resource's configs that has no effect. A Log
+// records only the first such event for each config name.
 func IgnoredConfigs(r metadata.ConfigResource, configs map[string]string) (events []Event) {
 	of, topic := "broker "+r.Name, ""
 	if r.Type == metadata.TopicScope {

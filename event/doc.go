@@ -1,8 +1,8 @@
-// Package event provides the one stream of everything that happens in a cluster.
+// Package event provides a single stream of everything that happens in a cluster.
 //
-// Demonstrations narrate the stream, the trace is written from it, conditions are woken by it, the
-// invariants read it, and a failed test prints the end of it. So every event is typed, numbered and
-// timed, and says which earlier event caused it:
+// The examples narrate the stream, the trace is written from it, waiting conditions are rechecked on each
+// event, the invariant checks read it, and a failed test prints its last events. Every event has a kind, a
+// sequence number and a time, and identifies the earlier event that caused it:
 //
 //	41 broker.killed     broker-2
 //	42 broker.gone       broker 2, epoch 7         because of 41
@@ -10,20 +10,21 @@
 //	44 leader.elected    orders-0, broker 3        because of 43
 //	45 log.truncated     broker-1, orders-0        because of 44
 //
-// The stream is not a log from which nodes are restored (that is the metadata log), and nothing in
-// the cluster ever reads it to decide something.
+// The stream is only for observers. Nodes are restored from the metadata log, not from this stream, and no
+// node reads the stream to make a decision.
 //
 // # Rules
 //
-//   - A Sink never blocks its caller. Log keeps the newest events in a ring; a reader that falls
-//     behind is told how many events it has missed.
-//   - Causes never travel between nodes. An event carries a Key, made of epochs that
-//     all nodes concerned know; an event that follows from it names that key in
-//     Because. Log connects the two.
-//   - Every coordinator node applies what the metadata log decides, so the events of these
-//     decisions go through EmitAt: it records those of the first node that applied an entry
-//     and ignores the others.
-//   - Frequent events cost nothing while nobody wants them: call Wants first.
+//   - A Sink never blocks its caller. Log keeps the newest events in a ring buffer; a reader that falls
+//     behind receives a Lost event with the number of events that it missed.
+//   - Nodes do not send causes to each other. An event carries a Key, built from epochs that all
+//     nodes involved already know. An event that results from it lists that key in Because, and Log
+//     links the two.
+//   - Every node of the coordinator (Kafka's controller) applies each entry of the metadata log, so the
+//     resulting events go through EmitAt. It records the events of the first node that applied an entry
+//     and ignores the duplicates from the other nodes.
+//   - Code that emits a frequent kind calls Wants first, so that these events cost nothing unless a
+//     reader has asked for them.
 //   - An event and the contents of its Data are never changed after Emit.
 //
 // # Reading it

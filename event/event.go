@@ -13,15 +13,15 @@ type Event struct {
 	Cause uint64         `json:"cause,omitempty"` // Seq of the event that caused this one
 	Data  map[string]any `json:"data,omitempty"`
 
-	// Key identifies what this event is about, so that later events can name it as their cause;
-	// Because names the keys of this event's own possible causes. Neither travels between nodes:
-	// both sides derive the key from epochs that they know anyway.
+	// Key identifies what this event is about, so that later events can name it as their cause.
+	// Because lists the keys of this event's own possible causes. Keys are not sent between nodes:
+	// the emitters of cause and effect derive the same key from epochs that both already know.
 	Key     Key   `json:"-"`
-	Also    Key   `json:"-"` // a second key, for an event that is known by two
-	Because []Key `json:"-"` // in order of preference: the first key that is known counts
+	Also    Key   `json:"-"` // a second key under which later events can find this one
+	Because []Key `json:"-"` // in order of preference: the first key that the Log knows determines Cause
 
-	// Once is set if the event is told only once, however often it happens: a Log drops it if it has
-	// recorded one with the same Once.
+	// Once deduplicates an event that should be reported only once, however often it happens. If Once is set, a
+	// Log drops the event if it has already recorded one with the same Once.
 	Once Key `json:"-"`
 }
 
@@ -29,10 +29,10 @@ type Event struct {
 // are safe for concurrent use.
 type Sink interface {
 	Emit(events ...Event)
-	// EmitAt emits the events that follow from the metadata entry at offset. Every coordinator node
-	// applies the entry; only the events of the first one to report it count.
+	// EmitAt emits the events that result from the metadata log entry at offset. Every coordinator node
+	// applies the entry and calls EmitAt; only the events of the first call are recorded.
 	EmitAt(offset int64, events ...Event)
-	// Wants reports whether somebody asked for events of this kind. Only the emitters of frequent
+	// Wants reports whether any reader has asked for events of this kind. Only the emitters of frequent
 	// kinds (HWAdvanced) need to call it.
 	Wants(kind Kind) bool
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever follows a Log misses nothing, even if more happens at once than the Log remembers.
-func TestAFollowerMissesNothing(t *testing.T) {
+// A reader of Follow misses no event, even if more events are emitted at once than the ring holds.
+func TestFollow_MissesNoEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLog(4)
 		l.Emit(Event{Kind: BrokerStarted})
@@ -35,16 +35,16 @@ func TestAFollowerMissesNothing(t *testing.T) {
 	})
 }
 
-func TestAFollowerMayLeave(t *testing.T) {
+func TestFollow_ReaderMayStopEarly(t *testing.T) {
 	l := NewLog(4)
 	all := l.Follow()
 	l.Emit(make([]Event, 10)...)
 	for range all {
 		break
 	}
-	l.Emit(make([]Event, 10)...) // is not kept for anybody
+	l.Emit(make([]Event, 10)...) // not buffered, because the reader has stopped
 	l.Close()
 	for range all {
-		t.Fatal("it has left")
+		t.Fatal("the reader has stopped, but still receives events")
 	}
 }

@@ -2,15 +2,15 @@ package event
 
 import "fmt"
 
-// A Key identifies something that happened, by epochs that are known both where it is observed and
-// where its consequences occur.
+// A Key identifies an event so that later events can name it as their cause. It is built from names and epochs
+// that are known both to the node that emits the event and to the nodes where its consequences occur.
 type Key string
 
-// StartKey identifies the newest start of a node's process.
+// StartKey identifies the most recent start of a node's process.
 func StartKey(node string) Key { return Key("start/" + node) }
 
-// ProcessKey identifies the newest thing other than a start that was done to a node from outside: it
-// was killed, paused, cut off, ... A node that is started again may still be missed for it.
+// ProcessKey identifies the most recent external action on a node, other than a start: a kill, a pause, an
+// isolation and so on. It is separate from StartKey because the cluster may notice a kill only after the restart.
 func ProcessKey(node string) Key { return Key("process/" + node) }
 
 // FaultKey identifies an injected fault.
@@ -31,7 +31,7 @@ func LeaderKey(topic string, partition, leaderEpoch int32) Key {
 	return Key(fmt.Sprintf("leader/%s/%d/%d", topic, partition, leaderEpoch))
 }
 
-// ISRKey identifies the newest time that a partition's ISR shrank.
+// ISRKey identifies the most recent shrink of a partition's ISR.
 func ISRKey(topic string, partition int32) Key {
 	return Key(fmt.Sprintf("isr/%s/%d", topic, partition))
 }
@@ -41,7 +41,7 @@ func ReassignmentKey(topic string, partition int32) Key {
 	return Key(fmt.Sprintf("reassignment/%s/%d", topic, partition))
 }
 
-// MemberKey identifies the end of a group's member.
+// MemberKey identifies the removal of a member from a group.
 func MemberKey(group, member string) Key { return Key(fmt.Sprintf("member/%s/%s", group, member)) }
 
 // RebalanceKey identifies the rebalance that ended a generation of a group.
@@ -54,10 +54,10 @@ func GenerationKey(group string, generation int32) Key {
 	return Key(fmt.Sprintf("generation/%s/%d", group, generation))
 }
 
-// TransactionKey identifies the newest thing that happened to a transactional id.
+// TransactionKey identifies the most recent event of a transactional id.
 func TransactionKey(id string) Key { return Key("transaction/" + id) }
 
-// RefusalKey identifies what a client on a host is refused.
+// RefusalKey identifies the rejection of a request or feature (what) for a client on a host.
 func RefusalKey(host, client, what string) Key {
 	return Key(fmt.Sprintf("refusal/%q/%q/%s", host, client, what))
 }
@@ -65,7 +65,7 @@ func RefusalKey(host, client, what string) Key {
 // ClientsWaitKey identifies the reason for which no client can connect.
 func ClientsWaitKey(why string) Key { return Key("clients/" + why) }
 
-// ClientNode returns the name in events of the client that has a link with that name.
+// ClientNode returns the Event.Node value for the client that connects through the link with this name.
 func ClientNode(link string) string { return "client-" + link }
 
 // BrokerNode and CoordinatorNode return the names of nodes in events.

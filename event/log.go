@@ -23,8 +23,8 @@ type Log struct {
 	last         uint64  // Seq of the newest event; 0 while there is none
 	offset       int64   // the newest metadata offset passed to EmitAt
 	keys         map[Key]uint64
-	recordedOnce map[Key]bool  // the Once of events
-	changed      chan struct{} // created when somebody waits, closed at the next event
+	recordedOnce map[Key]bool  // the Once keys of the events that were recorded
+	changed      chan struct{} // created when a reader waits, closed at the next event
 	closed       bool
 	taps         []func(Event)
 }
@@ -70,8 +70,8 @@ func (l *Log) emitLocked(events []Event) {
 	l.wakeLocked()
 }
 
-// maxOnce bounds how many events with a Once are remembered. When there are more, all of them are
-// forgotten, and may be recorded again.
+// maxOnce limits how many Once keys are remembered. At the limit the whole set is cleared, so the same
+// events may be recorded again.
 const maxOnce = 1 << 12
 
 // firstTimeLocked reports whether an event with this Once has yet to be recorded, and remembers it.
@@ -111,15 +111,15 @@ func (l *Log) recordLocked(e Event) {
 			l.keys[k] = e.Seq
 		}
 	}
-	l.forgetLocked()
+	l.pruneKeysLocked()
 	for _, f := range l.taps {
 		f(e)
 	}
 }
 
-// forgetLocked drops the keys of events that have left the ring, once there are twice as many keys
-// as the ring holds events. A cause that nobody can look up is of no use.
-func (l *Log) forgetLocked() {
+// pruneKeysLocked drops the keys of events that have left the ring, once there are twice as many keys
+// as the ring holds events. Readers can no longer look up those events, so they are useless as causes.
+func (l *Log) pruneKeysLocked() {
 	if len(l.keys) < 2*l.capacity {
 		return
 	}
@@ -143,16 +143,16 @@ func (l *Log) Last() uint64 {
 	return l.last
 }
 
-// closedChannel returns a new closed channel. A closed Log makes one for every caller, because
-// virtual time does not allow a channel at package level.
+// closedChannel returns a new closed channel. A closed Log creates one for every caller instead of sharing
+// a package-level channel, which would not belong to the caller's synctest bubble.
 func closedChannel() chan struct{} {
 	c := make(chan struct{})
 	close(c)
 	return c
 }
 
-// Changed returns a channel that is closed at the next event. To miss nothing, get the channel
-// first and check the state of the world afterwards. After Close the channel is closed already.
+// Changed returns a channel that is closed at the next event. To miss no change, get the channel
+// first and check the cluster's state afterwards. After Close the channel is already closed.
 func (l *Log) Changed() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -197,21 +197,21 @@ func (l *Log) Since(ctx context.Context, seq uint64) iter.Seq[Event] {
 	}
 }
 
-// Tap has f called with every event from now on, in their order. The Log is locked meanwhile, so f
-// must be quick and must not use the Log.
+// Tap registers f to be called with every later event, in order. The Log is locked during the call, so f
+// must return quickly and must not use the Log.
 func (l *Log) Tap(f func(Event)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.taps = append(l.taps, f)
 }
 
-// Follow yields every event after this call, until the Log is closed. Unlike with Since, a reader
-// misses none, however slow it is: the Log keeps for it what it has not read.
+// Follow yields every event after this call, until the Log is closed. Unlike with Since, a slow reader
+// misses no event, because the Log buffers the unread events for it without a limit.
 func (l *Log) Follow() iter.Seq[Event] {
-	var unread []Event // guarded by mu, like left
-	left := false
+	var unread []Event // guarded by mu, like abandoned
+	abandoned := false
 	l.Tap(func(e Event) {
-		if !left {
+		if !abandoned {
 			unread = append(unread, e)
 		}
 	})
@@ -228,7 +228,7 @@ func (l *Log) Follow() iter.Seq[Event] {
 				if !yield(e) {
 					l.mu.Lock()
 					defer l.mu.Unlock()
-					unread, left = nil, true
+					unread, abandoned = nil, true
 					return
 				}
 			}
@@ -262,8 +262,8 @@ func (l *Log) after(seq uint64) ([]Event, <-chan struct{}) {
 		})
 		first = oldest
 	}
-	const atOnce = 256
-	for s := first; s <= l.last && len(batch) < atOnce; s++ {
+	const maxBatch = 256
+	for s := first; s <= l.last && len(batch) < maxBatch; s++ {
 		batch = append(batch, l.atLocked(s))
 	}
 	return batch, nil
@@ -292,7 +292,7 @@ func (l *Log) Close() {
 	l.wakeLocked()
 }
 
-// Wants reports whether somebody wants events of this kind. It is always true except for
+// Wants reports whether any reader wants events of this kind. It is always true except for
 // frequent kinds (HWAdvanced).
 func (l *Log) Wants(kind Kind) bool {
 	if !frequent(kind) {
@@ -311,13 +311,13 @@ func (l *Log) recorded(kind Kind) bool {
 }
 
 // Watch causes events of a frequent kind to be recorded until stop is called.
-func (l *Log) Watch(kind Kind) (stop func()) { return l.ask(kind, interest{record: 1}) }
+func (l *Log) Watch(kind Kind) (stop func()) { return l.addInterest(kind, interest{record: 1}) }
 
 // WakeOn causes events of a frequent kind to close the Changed channel, without being
 // recorded, until stop is called.
-func (l *Log) WakeOn(kind Kind) (stop func()) { return l.ask(kind, interest{wake: 1}) }
+func (l *Log) WakeOn(kind Kind) (stop func()) { return l.addInterest(kind, interest{wake: 1}) }
 
-func (l *Log) ask(kind Kind, by interest) (stop func()) {
+func (l *Log) addInterest(kind Kind, by interest) (stop func()) {
 	l.add(kind, by.record, by.wake)
 	return sync.OnceFunc(func() { l.add(kind, -by.record, -by.wake) })
 }
@@ -331,7 +331,7 @@ func (l *Log) add(kind Kind, record, wake int) {
 	}
 	next[kind] = interest{next[kind].record + record, next[kind].wake + wake}
 	if next[kind] == (interest{}) {
-		delete(next, kind) // every append asks, and an empty map answers soonest
+		delete(next, kind) // Wants is called on every append, and a lookup is fastest in an empty map
 	}
 	l.wanted.Store(&next)
 }

@@ -67,7 +67,7 @@ func TestKeysAreForgottenWithTheirEvents(t *testing.T) {
 }
 
 // Every coordinator node applies every entry; only the events of the first node are recorded.
-func TestEmitAtIsHeardOnce(t *testing.T) {
+func TestEmitAt_RecordsEachOffsetOnce(t *testing.T) {
 	l := NewLog(8)
 	for range 3 {
 		l.EmitAt(5, Event{Kind: BrokerFenced}, Event{Kind: LeaderElected})
@@ -77,8 +77,8 @@ func TestEmitAtIsHeardOnce(t *testing.T) {
 	require.Equal(t, uint64(3), l.Last())
 }
 
-// What is told once is forgotten when there is too much of it.
-func TestWhatIsToldOnce(t *testing.T) {
+// Events with the same Once key are recorded once, until more than maxOnce keys make the Log clear the set.
+func TestOnce_DropsRepeatsWithBoundedMemory(t *testing.T) {
 	l := NewLog(8)
 	for range 3 {
 		l.Emit(Event{Kind: ClientRefused, Once: RefusalKey("h", "a", "TLS")}, Event{Kind: ClientRefused, Once: RefusalKey("h", "b", "TLS")})
@@ -211,8 +211,8 @@ func seqs(events []Event) []uint64 {
 	return s
 }
 
-// BenchmarkEmit measures the cost of an event when nobody reads; BenchmarkUnwanted
-// that of an unwanted one.
+// BenchmarkEmit measures the cost of an event that has no reader. BenchmarkUnwanted measures the cost of a
+// frequent event that no reader has asked for.
 func BenchmarkEmit(b *testing.B) {
 	l := NewLog(1 << 13)
 	e := Event{Kind: LeaderElected, Topic: "orders", Key: LeaderKey("orders", 0, 1)}

@@ -11,18 +11,18 @@ import (
 // Narrate describes in plain words what happened:
 //
 //	broker 2 is gone: its port refuses connections
-//	orders-0: broker 3 leads, epoch 4 (first live replica in the ISR), before: broker 2
+//	orders-0: broker 3 leads, epoch 4 (first live replica in the ISR), previously broker 2
 //
-// The words are one line of plain text, whatever clients call themselves and their groups.
+// The result is always one line of printable text, even if a client id or group name contains control characters.
 func Narrate(e Event) string {
-	if tell, ok := words[e.Kind]; ok {
-		return plain(tell(e))
+	if describe, ok := narrations[e.Kind]; ok {
+		return escapeUnprintable(describe(e))
 	}
-	return plain(fmt.Sprintf("%s %s", e.Kind, e.subject()))
+	return escapeUnprintable(fmt.Sprintf("%s %s", e.Kind, e.subject()))
 }
 
-// plain replaces what a terminal would not show but obey, as in \x1b or \n.
-func plain(s string) string {
+// escapeUnprintable replaces control characters, which a terminal would interpret, with escapes such as \x1b or \n.
+func escapeUnprintable(s string) string {
 	if !strings.ContainsFunc(s, unprintable) {
 		return s
 	}
@@ -39,48 +39,48 @@ func plain(s string) string {
 
 func unprintable(r rune) bool { return !unicode.IsPrint(r) }
 
-var words = map[Kind]func(Event) string{
-	BrokerStarted:       process("is started"),
+var narrations = map[Kind]func(Event) string{
+	BrokerStarted:       aboutNode("is started"),
 	BrokerStopped:       stopped,
-	BrokerKilled:        process("is killed"),
-	BrokerPoweredOff:    process("loses power"),
-	BrokerPaused:        process("is paused"),
-	BrokerResumed:       process("goes on"),
-	BrokerFailed:        gaveUp,
-	CoordinatorStarted:  process("is started"),
-	CoordinatorKilled:   process("is killed"),
-	CoordinatorPowerOff: process("loses power"),
-	CoordinatorPaused:   process("is paused"),
-	CoordinatorResumed:  process("goes on"),
-	CoordinatorFailed:   gaveUp,
-	ClientKilled:        process("is killed"),
+	BrokerKilled:        aboutNode("is killed"),
+	BrokerPoweredOff:    aboutNode("loses power"),
+	BrokerPaused:        aboutNode("is paused"),
+	BrokerResumed:       aboutNode("resumes"),
+	BrokerFailed:        nodeFailed,
+	CoordinatorStarted:  aboutNode("is started"),
+	CoordinatorKilled:   aboutNode("is killed"),
+	CoordinatorPowerOff: aboutNode("loses power"),
+	CoordinatorPaused:   aboutNode("is paused"),
+	CoordinatorResumed:  aboutNode("resumes"),
+	CoordinatorFailed:   nodeFailed,
+	ClientKilled:        aboutNode("is killed"),
 	FaultInjected:       func(e Event) string { return fmt.Sprintf("fault %v: %v", e.get("fault"), e.get("what")) },
 	FaultHealed:         func(e Event) string { return fmt.Sprintf("fault %v healed: %v", e.get("fault"), e.get("what")) },
 	Lost: func(e Event) string {
-		return fmt.Sprintf("(%v earlier events are no longer remembered)", e.get("count"))
+		return fmt.Sprintf("(%s no longer kept)", e.count("count", "earlier event is", "earlier events are"))
 	},
 
-	CoordinatorActive:  func(e Event) string { return fmt.Sprintf("%s is active, term %v", e.who(), e.get("term")) },
-	BrokerGone:         about("is gone: its port refuses connections"),
+	CoordinatorActive:  func(e Event) string { return fmt.Sprintf("%s is active, term %v", e.nodeName(), e.get("term")) },
+	BrokerGone:         aboutBroker("is gone: its port refuses connections"),
 	SessionExpired:     sessionExpired,
 	BrokerRegistered:   brokerRegistered,
-	BrokerUnfenced:     about("is unfenced: it may lead and join ISRs"),
+	BrokerUnfenced:     aboutBroker("is unfenced: it may lead and join ISRs"),
 	BrokerFenced:       brokerFenced,
-	BrokerShuttingDown: about("is shutting down: its leaderships move first"),
+	BrokerShuttingDown: aboutBroker("is shutting down: its partitions get new leaders first"),
 	TopicCreated:       topicCreated,
 	TopicExtended: func(e Event) string {
-		return fmt.Sprintf("topic %s has %v partitions, before: %v", e.Topic, e.get("partitions"), e.get("from"))
+		return fmt.Sprintf("topic %s grows from %v to %v partitions", e.Topic, e.get("from"), e.get("partitions"))
 	},
 	TopicDeleted:  func(e Event) string { return fmt.Sprintf("topic %s is deleted", e.Topic) },
 	LeaderElected: leaderElected,
 	LeaderLost:    leaderLost,
-	ISRShrunk:     isrChanged("shrinks", "left", "out"),
-	ISRGrown:      isrChanged("grows", "joined", "in"),
+	ISRShrunk:     isrChanged("shrinks", "left", "removed"),
+	ISRGrown:      isrChanged("grows", "joined", "added"),
 	ELRChanged:    elrChanged,
 
-	BrokerAdded:           process("is added to the cluster"),
-	BrokerDecommissioned:  process("is decommissioned"),
-	BrokerUnregistered:    about("is unregistered: the cluster forgets it"),
+	BrokerAdded:           aboutNode("is added to the cluster"),
+	BrokerDecommissioned:  aboutNode("is decommissioned"),
+	BrokerUnregistered:    aboutBroker("is unregistered: it is removed from the cluster's metadata"),
 	ReassignmentBegun:     reassignment("moves from [%s] to [%s]"),
 	ReassignmentCompleted: reassignment("has moved from [%s] to [%s]"),
 	ReassignmentCancelled: reassignment("stays on [%s], its move to [%s] is cancelled"),
@@ -98,7 +98,7 @@ var words = map[Kind]func(Event) string{
 	GroupMemberReplaced: groupMemberReplaced,
 	GroupGeneration:     groupGeneration,
 	GroupStable: func(e Event) string {
-		return fmt.Sprintf("%s: generation %v is assigned to %v members", e.group(), e.get("generation"), e.get("members"))
+		return fmt.Sprintf("%s: generation %v is stable with %s", e.group(), e.get("generation"), e.members())
 	},
 	GroupDeleted: func(e Event) string { return e.group() + " is deleted" },
 
@@ -118,7 +118,8 @@ var words = map[Kind]func(Event) string{
 	TransactionsWait:       waiting("transactions"),
 
 	ZooKeeperSessionExpired: func(e Event) string {
-		return fmt.Sprintf("ZooKeeper session %#x was silent for %v: it has expired, with its ephemeral znodes (%v)", e.get("session"), e.get("timeout"), e.get("ephemerals"))
+		return fmt.Sprintf("ZooKeeper session %#x was silent for %v: it has expired, and %s deleted",
+			e.get("session"), e.get("timeout"), e.count("ephemerals", "ephemeral znode is", "ephemeral znodes are"))
 	},
 
 	UnderMinISR: func(e Event) string {
@@ -135,29 +136,30 @@ var words = map[Kind]func(Event) string{
 	LogCompacted:  logCompacted,
 	EpochStarted:  epochStarted,
 	OffsetsLoaded: func(e Event) string {
-		return fmt.Sprintf("%s is the broker of %v groups, whose %v offsets it has read (%s)", e.who(), e.get("groups"), e.get("offsets"), e.partition())
+		return fmt.Sprintf("%s is now group coordinator for %s: loaded %s, %s",
+			e.nodeName(), e.partition(), e.count("groups", "group", "groups"), e.count("offsets", "offset", "offsets"))
 	},
 	HWAdvanced:    func(e Event) string { return fmt.Sprintf("%s: high watermark %v", e.replica(), e.get("hw")) },
 	CaughtUp:      func(e Event) string { return fmt.Sprintf("%s has caught up", e.replica()) },
 	FetcherFailed: fetcherFailed,
 }
 
-// process describes what happened to the event's Node.
-func process(what string) func(Event) string {
-	return func(e Event) string { return e.who() + " " + what }
+// aboutNode returns a narration that consists of the name of the event's Node and the given text.
+func aboutNode(what string) func(Event) string {
+	return func(e Event) string { return e.nodeName() + " " + what }
 }
 
 func stopped(e Event) string {
 	if err, failed := e.Data["error"]; failed {
-		return fmt.Sprintf("%s is stopped before it had handed over what it led: %v", e.who(), err)
+		return fmt.Sprintf("%s is stopped before its partitions had new leaders: %v", e.nodeName(), err)
 	}
-	return e.who() + " is stopped, having handed over what it led"
+	return e.nodeName() + " is stopped after a controlled shutdown"
 }
 
-func gaveUp(e Event) string { return fmt.Sprintf("%s gave up: %v", e.who(), e.get("error")) }
+func nodeFailed(e Event) string { return fmt.Sprintf("%s gave up: %v", e.nodeName(), e.get("error")) }
 
-// about describes how the coordinator sees the broker in Data.
-func about(what string) func(Event) string {
+// aboutBroker returns a narration that consists of the broker in Data["broker"] and the given text.
+func aboutBroker(what string) func(Event) string {
 	return func(e Event) string { return fmt.Sprintf("broker %v %s", e.get("broker"), what) }
 }
 
@@ -169,7 +171,7 @@ func sessionExpired(e Event) string {
 func brokerRegistered(e Event) string {
 	s := fmt.Sprintf("broker %v registers, broker epoch %v", e.get("broker"), e.get("epoch"))
 	if clean, ok := e.get("clean").(bool); ok && !clean {
-		s += ", without proof that its log is whole"
+		s += ", and may have lost records"
 	}
 	return s
 }
@@ -183,7 +185,7 @@ func brokerFenced(e Event) string {
 }
 
 func topicCreated(e Event) string {
-	return fmt.Sprintf("topic %s is created: %v partitions, replication factor %v", e.Topic, e.get("partitions"), e.get("rf"))
+	return fmt.Sprintf("topic %s is created: %s, replication factor %v", e.Topic, e.partitions(), e.get("rf"))
 }
 
 func leaderElected(e Event) string {
@@ -195,28 +197,28 @@ func leaderElected(e Event) string {
 		s += ", UNCLEAN: acknowledged records may be lost"
 	}
 	if from, ok := number(e.get("from")); ok && from >= 0 && fmt.Sprint(from) != fmt.Sprint(e.get("leader")) {
-		s += fmt.Sprintf(", before: broker %d", from)
+		s += fmt.Sprintf(", previously broker %d", from)
 	}
 	return s
 }
 
 func leaderLost(e Event) string {
-	s := e.partition() + ": nobody may lead"
+	s := e.partition() + ": no eligible leader"
 	if from, ok := number(e.get("from")); ok && from >= 0 {
-		s += fmt.Sprintf(", broker %d was the last", from)
+		s += fmt.Sprintf(", the last leader was broker %d", from)
 	}
 	return s
 }
 
-func isrChanged(verb, key, way string) func(Event) string {
+func isrChanged(verb, key, label string) func(Event) string {
 	return func(e Event) string {
-		return fmt.Sprintf("%s: ISR %s to %s, %s %s", e.partition(), verb, set(e.get("isr")), way+":", list(e.get(key)))
+		return fmt.Sprintf("%s: ISR %s to %s, %s %s", e.partition(), verb, set(e.get("isr")), label+":", list(e.get(key)))
 	}
 }
 
 func elrChanged(e Event) string {
 	if elr := set(e.get("elr")); elr != "{}" {
-		return fmt.Sprintf("%s: ELR is %s: out of sync, yet they hold all that is committed", e.partition(), elr)
+		return fmt.Sprintf("%s: ELR is %s: out of sync, but with all committed records", e.partition(), elr)
 	}
 	return e.partition() + ": ELR is empty"
 }
@@ -230,18 +232,19 @@ func groupRebalancing(e Event) string {
 }
 
 func groupMemberReplaced(e Event) string {
-	return fmt.Sprintf("%s: %v takes the place of %v as %v", e.group(), e.member(), e.linkOr("old-link", "old"), e.get("instance"))
+	return fmt.Sprintf("%s: %v replaces %v as instance %v", e.group(), e.member(), e.linkOr("old-link", "old"), e.get("instance"))
 }
 
 func groupGeneration(e Event) string {
 	if members, ok := number(e.get("members")); ok && members == 0 {
 		return fmt.Sprintf("%s: generation %v has no members", e.group(), e.get("generation"))
 	}
-	return fmt.Sprintf("%s: generation %v is formed of %v members, protocol %v, %v leads the group",
-		e.group(), e.get("generation"), e.get("members"), e.get("protocol"), e.linkOr("leader-link", "leader"))
+	return fmt.Sprintf("%s: generation %v has %s, protocol %v, %v leads the group",
+		e.group(), e.get("generation"), e.members(), e.get("protocol"), e.linkOr("leader-link", "leader"))
 }
 
-// waiting describes that those who need an internal topic cannot go on.
+// waiting returns the narration for groups or transactions that are blocked because their internal topic, or one
+// partition of it, is unavailable.
 func waiting(who string) func(Event) string {
 	return func(e Event) string {
 		if e.Part < 0 {
@@ -254,7 +257,7 @@ func waiting(who string) func(Event) string {
 func logRecovered(e Event) string {
 	s := fmt.Sprintf("%s: log recovered up to offset %v", e.replica(), e.get("leo"))
 	if torn, ok := number(e.get("torn")); ok && torn > 0 {
-		s += fmt.Sprintf(", %d torn bytes cut from its tail", torn)
+		s += fmt.Sprintf(", %s cut from its tail", e.count("torn", "torn byte", "torn bytes"))
 	}
 	return s
 }
@@ -262,7 +265,7 @@ func logRecovered(e Event) string {
 func logDamaged(e Event) string {
 	s := fmt.Sprintf("%s: damage found: %v", e.replica(), e.get("error"))
 	if stays, _ := e.get("stays").(bool); stays {
-		s += "; it goes on, for nobody has better"
+		s += "; the replica stays in service because no other has better data"
 	}
 	return s
 }
@@ -276,7 +279,7 @@ func logTruncated(e Event) string {
 }
 
 func logStartMoved(e Event) string {
-	s := fmt.Sprintf("%s: log starts at %v, before: %v", e.replica(), e.get("to"), e.get("from"))
+	s := fmt.Sprintf("%s: log start offset moves to %v, previously %v", e.replica(), e.get("to"), e.get("from"))
 	if why, ok := e.get("why").(string); ok && why != "" {
 		s += " (" + why + ")"
 	}
@@ -284,7 +287,7 @@ func logStartMoved(e Event) string {
 }
 
 func logCompacted(e Event) string {
-	return fmt.Sprintf("%s: log compacted up to offset %v: %v of %v records stay, %v of %v bytes",
+	return fmt.Sprintf("%s: log compacted up to offset %v: records kept: %v of %v, bytes kept: %v of %v",
 		e.replica(), e.get("to"), e.get("kept"), e.get("records"), e.get("left"), e.get("bytes"))
 }
 
@@ -293,11 +296,11 @@ func epochStarted(e Event) string {
 }
 
 func fetcherFailed(e Event) string {
-	return fmt.Sprintf("%s cannot fetch from broker %v: %v", e.who(), e.get("leader"), e.get("error"))
+	return fmt.Sprintf("%s cannot fetch from broker %v: %v", e.nodeName(), e.get("leader"), e.get("error"))
 }
 
-// who returns the event's node in words: "broker 2" for "broker-2".
-func (e Event) who() string {
+// nodeName returns the event's node as it is written in a sentence: "broker 2" for "broker-2".
+func (e Event) nodeName() string {
 	if e.Node == "" {
 		return "the cluster"
 	}
@@ -309,7 +312,18 @@ func (e Event) partition() string { return fmt.Sprintf("%s-%d", e.Topic, e.Part)
 // group returns "group billing", for example.
 func (e Event) group() string { return fmt.Sprintf("group %v", e.get("group")) }
 
-// member returns the name of the member's link, or else the member's id.
+// count formats the number in Data[key] with the singular or the plural: "1 group", "2 groups".
+func (e Event) count(key, singular, plural string) string {
+	n := fmt.Sprint(e.get(key))
+	if n == "1" {
+		return n + " " + singular
+	}
+	return n + " " + plural
+}
+
+func (e Event) members() string { return e.count("members", "member", "members") }
+
+// member returns the name of the link through which the member connects, or the member id if there is no link.
 func (e Event) member() any { return e.linkOr("link", "member") }
 
 func (e Event) linkOr(linkKey, idKey string) any {
@@ -320,7 +334,7 @@ func (e Event) linkOr(linkKey, idKey string) any {
 }
 
 // replica returns "orders-0 on broker 2", for example.
-func (e Event) replica() string { return e.partition() + " on " + e.who() }
+func (e Event) replica() string { return e.partition() + " on " + e.nodeName() }
 
 // subject returns the most specific thing that the event names: a replica, a
 // partition, a topic or a node.
@@ -333,7 +347,7 @@ func (e Event) subject() string {
 	case e.Topic != "":
 		return e.Topic
 	}
-	return e.who()
+	return e.nodeName()
 }
 
 func (e Event) get(key string) any {

@@ -2,20 +2,22 @@ package event
 
 import "fmt"
 
-// reassignment describes a step of a move by a format that takes the old replicas and the new ones.
+// reassignment returns the narration for a step of a reassignment. The format takes the old and the new replicas.
 func reassignment(format string) func(Event) string {
 	return func(e Event) string {
 		return e.partition() + " " + fmt.Sprintf(format, list(e.get("from")), list(e.get("to")))
 	}
 }
 
-func replicaRemoved(e Event) string { return e.replica() + ": log deleted, it is no replica any more" }
+func replicaRemoved(e Event) string {
+	return e.replica() + ": log deleted, the broker is no longer a replica"
+}
 
 func configChanged(e Event) string {
 	if value, ok := e.Data["value"]; ok {
 		return fmt.Sprintf("%v: %v=%v", e.get("of"), e.get("name"), value)
 	}
-	return fmt.Sprintf("%v: %v is not set any more", e.get("of"), e.get("name"))
+	return fmt.Sprintf("%v: %v is no longer set", e.get("of"), e.get("name"))
 }
 
 func configIgnored(e Event) string {
@@ -27,5 +29,5 @@ func configIgnored(e Event) string {
 }
 
 func clientThrottled(e Event) string {
-	return fmt.Sprintf("client %v is over its %v: %s has it wait for %v", e.get("client"), e.get("quota"), e.who(), e.get("delay"))
+	return fmt.Sprintf("client %v exceeds its %v: %s throttles it for %v", e.get("client"), e.get("quota"), e.nodeName(), e.get("delay"))
 }

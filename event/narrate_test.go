@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata anew instead of comparing with it; read the difference before you keep it")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata instead of comparing with it; review the diff before you commit it")
 
-// story returns events of every kind, with the data that the emitting packages give them.
-func story() []Event {
+// sampleEvents returns events of every kind, with the data that the emitting packages give them.
+func sampleEvents() []Event {
 	zero := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	about := func(kv ...any) map[string]any {
 		m := map[string]any{"broker": int32(2), "epoch": int64(7)}
@@ -120,39 +120,39 @@ func story() []Event {
 	return events
 }
 
-func TestNarrationReads(t *testing.T) {
+func TestNarration_MatchesGoldenFile(t *testing.T) {
 	var b strings.Builder
-	require.NoError(t, new(Narrator).Tell(&b, slices.Values(story())))
+	require.NoError(t, new(Narrator).Tell(&b, slices.Values(sampleEvents())))
 	golden(t, "narration.txt", b.String())
 }
 
 func TestTraceIsOneObjectALine(t *testing.T) {
 	var b strings.Builder
-	require.NoError(t, Trace(&b, slices.Values(story())))
+	require.NoError(t, Trace(&b, slices.Values(sampleEvents())))
 	golden(t, "trace.jsonl", b.String())
 }
 
-func TestEveryKindHasWords(t *testing.T) {
-	told := map[Kind]bool{}
-	for _, e := range story() {
-		told[e.Kind] = true
+func TestEveryKindHasANarration(t *testing.T) {
+	sampled := map[Kind]bool{}
+	for _, e := range sampleEvents() {
+		sampled[e.Kind] = true
 	}
 	source, err := os.ReadFile("kind.go")
 	require.NoError(t, err)
 	kinds := regexp.MustCompile(`(?m)^\t\w+ +Kind = "(.+?)"`).FindAllSubmatch(source, -1)
 	require.NotEmpty(t, kinds)
 	for _, kind := range kinds {
-		require.Contains(t, words, Kind(kind[1]))
+		require.Contains(t, narrations, Kind(kind[1]))
 	}
-	for kind := range words {
-		require.True(t, told[kind], "%s is missing from the story", kind)
+	for kind := range narrations {
+		require.True(t, sampled[kind], "%s is missing from sampleEvents", kind)
 	}
 	require.Equal(t, "no.such.kind orders-1", Narrate(Event{Kind: "no.such.kind", Topic: "orders", Part: 1}))
 }
 
 // An event without its data, or with data of another type, is still narrated.
 func TestNarrateSurvivesMissingData(t *testing.T) {
-	for kind := range words {
+	for kind := range narrations {
 		require.NotEmpty(t, Narrate(Event{Kind: kind}))
 		for _, key := range []string{"isr", "elr", "left", "joined", "from", "leader", "silent", "torn", "error"} {
 			require.NotEmpty(t, Narrate(Event{Kind: kind, Data: map[string]any{key: struct{}{}}}))
@@ -160,8 +160,8 @@ func TestNarrateSurvivesMissingData(t *testing.T) {
 	}
 }
 
-// Clients choose their names, and the words may go to a terminal.
-func TestWordsArePlainText(t *testing.T) {
+// Clients choose their own names, and the narration may be printed to a terminal.
+func TestNarrate_EscapesControlCharacters(t *testing.T) {
 	e := Event{Kind: ClientRefused, Data: map[string]any{"client": "\x1b[2J\nJürgen \u202e\u009b", "what": "TLS", "why": "日本"}}
 	require.Equal(t, `client \x1b[2J\nJürgen \u202e\u009b is refused TLS: 日本`, Narrate(e))
 }
@@ -172,13 +172,13 @@ func TestNarratorSkips(t *testing.T) {
 	require.Equal(t, "    0.0 ms  broker 1 is killed", n.Line(Event{Kind: BrokerKilled, Node: "broker-1", Time: time.Unix(1, 0)}))
 }
 
-// Events of the fifty partitions of an internal topic would drown the ones that a story is about.
+// Events of the fifty partitions of an internal topic would hide the events that the reader is interested in.
 func TestNarratorIsQuietAboutInternalPartitions(t *testing.T) {
 	const topic = "__consumer_offsets"
 	var quiet, all Narrator
 	all.Internal = true
-	told := map[Kind]bool{TopicCreated: true, TopicExtended: true, TopicDeleted: true, LogDamaged: true, OffsetsLoaded: true, GroupsWait: true, TransactionsWait: true, TransactionsLoaded: true}
-	for _, e := range story() {
+	narrated := map[Kind]bool{TopicCreated: true, TopicExtended: true, TopicDeleted: true, LogDamaged: true, OffsetsLoaded: true, GroupsWait: true, TransactionsWait: true, TransactionsLoaded: true}
+	for _, e := range sampleEvents() {
 		if e.Topic == "" {
 			continue
 		}
@@ -186,11 +186,11 @@ func TestNarratorIsQuietAboutInternalPartitions(t *testing.T) {
 		e.Topic = topic
 		require.NotEmpty(t, all.Line(e))
 		unclean := e.Data["unclean"] == true
-		require.Equal(t, told[e.Kind] || unclean, quiet.Line(e) != "", e.Kind)
+		require.Equal(t, narrated[e.Kind] || unclean, quiet.Line(e) != "", e.Kind)
 	}
 }
 
-func TestElapsedIsAlwaysAsWide(t *testing.T) {
+func TestElapsed_HasFixedWidth(t *testing.T) {
 	for _, d := range []time.Duration{0, time.Microsecond, 9999 * time.Millisecond, 10 * time.Second, 9 * time.Hour, -time.Second} {
 		require.Len(t, Elapsed(d), 10, d)
 	}
@@ -200,8 +200,8 @@ func TestTraceStopsWhenItCannotWrite(t *testing.T) {
 	f, err := os.Open(os.DevNull) // opened to read only
 	require.NoError(t, err)
 	defer f.Close()
-	require.ErrorContains(t, Trace(f, slices.Values(story())), "trace event 1")
-	require.Error(t, new(Narrator).Tell(f, slices.Values(story())))
+	require.ErrorContains(t, Trace(f, slices.Values(sampleEvents())), "trace event 1")
+	require.Error(t, new(Narrator).Tell(f, slices.Values(sampleEvents())))
 }
 
 func TestDiscardWantsNothing(t *testing.T) {

@@ -5,20 +5,15 @@ import "fmt"
 // transaction returns "transaction pricer-1", for example.
 func (e Event) transaction() string { return fmt.Sprintf("transaction %v", e.get("id")) }
 
-func (e Event) is(key string) bool {
+func (e Event) isTrue(key string) bool {
 	is, _ := e.Data[key].(bool)
 	return is
 }
 
-func (e Event) partitions() string {
-	if n, _ := number(e.get("partitions")); n == 1 {
-		return "1 partition"
-	}
-	return fmt.Sprintf("%v partitions", e.get("partitions"))
-}
+func (e Event) partitions() string { return e.count("partitions", "partition", "partitions") }
 
 func (e Event) outcome() string {
-	if e.is("commit") {
+	if e.isTrue("commit") {
 		return "committed"
 	}
 	return "aborted"
@@ -29,10 +24,10 @@ func transactionBegun(e Event) string {
 }
 
 func transactionPrepared(e Event) string {
-	if e.is("resumed") {
-		return fmt.Sprintf("%s was to be %s: %s sends its markers again, to %s", e.transaction(), e.outcome(), e.who(), e.partitions())
+	if e.isTrue("resumed") {
+		return fmt.Sprintf("%s was already being %s: %s resends its markers to %s", e.transaction(), e.outcome(), e.nodeName(), e.partitions())
 	}
-	return fmt.Sprintf("%s is to be %s: markers go to %s", e.transaction(), e.outcome(), e.partitions())
+	return fmt.Sprintf("%s is being %s: markers go to %s", e.transaction(), e.outcome(), e.partitions())
 }
 
 func transactionEnded(e Event) string {
@@ -44,7 +39,7 @@ func transactionTimedOut(e Event) string {
 }
 
 func producerFenced(e Event) string {
-	return fmt.Sprintf("%s: producer %v, epoch %v is fenced: another one has taken its id", e.transaction(), e.get("producer"), e.get("epoch"))
+	return fmt.Sprintf("%s: producer %v, epoch %v is fenced: a newer producer has taken over the transactional id", e.transaction(), e.get("producer"), e.get("epoch"))
 }
 
 func transactionalIDExpired(e Event) string {
@@ -52,5 +47,6 @@ func transactionalIDExpired(e Event) string {
 }
 
 func transactionsLoaded(e Event) string {
-	return fmt.Sprintf("%s is the broker of %v transactional ids, %v with an open transaction (%s)", e.who(), e.get("ids"), e.get("open"), e.partition())
+	return fmt.Sprintf("%s is now transaction coordinator for %s: loaded %s, %v with an open transaction",
+		e.nodeName(), e.partition(), e.count("ids", "transactional id", "transactional ids"), e.get("open"))
 }

@@ -16,9 +16,9 @@ type Narrator struct {
 	Zero time.Time
 	// Skip lists kinds of events to leave out.
 	Skip []Kind
-	// Internal includes the everyday events of the partitions of internal topics: leaders,
-	// ISRs, logs. There are many such partitions (50 of __consumer_offsets), and they
-	// behave like any others.
+	// Internal includes the routine events (see [Event.Everyday]) of the partitions of internal topics: leader
+	// elections, ISR changes and log changes. They are left out by default because there are many such partitions
+	// (50 of __consumer_offsets), and they behave like any others.
 	Internal bool
 }
 
@@ -30,8 +30,8 @@ func (n *Narrator) Line(e Event) string {
 	return n.Say(e.Time, Narrate(e))
 }
 
-// Everyday reports whether e is an everyday event of an internal topic's partition. That the
-// partition is damaged, or that its leader serves groups from here on, is not an everyday event.
+// Everyday reports whether e is a routine event of an internal topic's partition, such as a clean election or an
+// ISR change. Log damage, unclean elections and a change of group coordinator are not routine.
 func (e Event) Everyday() bool {
 	if !metadata.InternalTopic(e.Topic) {
 		return false
@@ -46,7 +46,7 @@ func (e Event) Everyday() bool {
 	return false
 }
 
-// Say puts the time since Zero in front of words that do not come from an event.
+// Say formats text that does not come from an event like a line of narration, with the time since Zero in front.
 func (n *Narrator) Say(at time.Time, words string) string {
 	if n.Zero.IsZero() {
 		n.Zero = at

@@ -5,120 +5,120 @@ import (
 	"strings"
 )
 
-// Why says which rule is behind an event, in a sentence for somebody who learns how such a cluster
+// Why explains the rule behind an event in one or two sentences, for a reader who is learning how a Kafka cluster
 // works:
 //
-//	A refused connection proves that the process is gone. Mere silence would prove nothing.
+//	A refused connection proves that the process is gone. Without that proof, the coordinator waits for the session timeout.
 //
-// What happened is told by [Narrate], and from what it followed by the event's Cause.
+// [Narrate] describes what happened, and the event's Cause identifies the event that led to it.
 func Why(e Event) string {
-	if tell, ok := rules[e.Kind]; ok {
-		return plain(tell(e))
+	if describe, ok := rules[e.Kind]; ok {
+		return escapeUnprintable(describe(e))
 	}
 	return ""
 }
 
-// always is a rule that does not depend on the event's data.
+// always returns a rule whose text does not depend on the event's data.
 func always(rule string) func(Event) string { return func(Event) string { return rule } }
 
 const (
-	diskStays   = "The process is gone at once. What it had written stays on its disk."
-	powerFails  = "Nobody is told, and what was not synced to its disk is lost."
-	heldStill   = "It does nothing and answers nobody, but its connections stay open, so nobody knows yet."
-	goesOn      = "It goes on where it was held, and has yet to learn what was decided meanwhile."
-	shutsItself = "A node that cannot trust its disk or its own state ends, as a crash would end it."
+	killedRule   = "The process ends immediately. The data that it had written stays on its disk."
+	powerOffRule = "The other nodes are not notified, and data that was not synced to disk is lost."
+	pausedRule   = "The process does no work and sends no responses, but its connections stay open, so the other nodes do not notice yet."
+	resumedRule  = "The process continues where it was paused, and does not yet know what was decided in the meantime."
+	failedRule   = "A node that cannot trust its disk or its own state stops itself, as if it had crashed."
 )
 
 var rules = map[Kind]func(Event) string{
-	BrokerStarted:       always("It first reads its disk, then registers, and leads nothing until the coordinator lets it."),
-	BrokerStopped:       always("Its leaderships had moved before it ended, so no client had to wait."),
-	BrokerKilled:        always(diskStays),
-	BrokerPoweredOff:    always(powerFails),
-	BrokerPaused:        always(heldStill),
-	BrokerResumed:       always(goesOn),
-	BrokerFailed:        always(shutsItself),
-	CoordinatorStarted:  always("A majority of the coordinator's nodes can decide. One that comes late catches up from the others."),
-	CoordinatorKilled:   always("Brokers go on without it. Only decisions wait, until a majority of its nodes has elected another."),
-	CoordinatorPowerOff: always("Brokers go on without it. What a majority had on disk stays decided."),
-	CoordinatorPaused:   always(heldStill),
-	CoordinatorResumed:  always(goesOn),
-	CoordinatorFailed:   always(shutsItself),
-	ClientKilled:        always("It cannot commit or leave its group, so it keeps its partitions until its session times out."),
-	FaultInjected:       always("You asked for this. It lasts until it is healed."),
-	FaultHealed:         always("From here on the cluster repairs by itself what the fault has left behind."),
-	Lost:                always("Only the newest events are remembered."),
+	BrokerStarted:       always("The broker first recovers its logs from disk and then registers. It leads no partition until the coordinator unfences it."),
+	BrokerStopped:       always("Its partitions got new leaders before it stopped, so no client had to wait."),
+	BrokerKilled:        always(killedRule),
+	BrokerPoweredOff:    always(powerOffRule),
+	BrokerPaused:        always(pausedRule),
+	BrokerResumed:       always(resumedRule),
+	BrokerFailed:        always(failedRule),
+	CoordinatorStarted:  always("The coordinator needs a majority of its nodes to make decisions. A node that starts late catches up from the others."),
+	CoordinatorKilled:   always("Brokers keep working without it. If it was the active node, metadata changes wait until a majority has elected another."),
+	CoordinatorPowerOff: always("Brokers keep working without it. Decisions that a majority of the nodes had on disk are not lost."),
+	CoordinatorPaused:   always(pausedRule),
+	CoordinatorResumed:  always(resumedRule),
+	CoordinatorFailed:   always(failedRule),
+	ClientKilled:        always("The client cannot commit or leave its group, so it keeps its partitions until its session times out."),
+	FaultInjected:       always("This fault was injected on request. It lasts until it is healed."),
+	FaultHealed:         always("The cluster now recovers from the effects of the fault by itself."),
+	Lost:                always("Only the newest events are kept."),
 
-	CoordinatorActive:  always("A majority of the nodes voted for it. It alone decides who leads, and each decision is in their common log first."),
-	BrokerGone:         always("A refused connection proves that there is no process. Mere silence would prove nothing: the session would have to run out."),
-	SessionExpired:     always("Silence is no proof of death. So the coordinator waits for a whole session before it gives a broker up."),
+	CoordinatorActive:  always("A majority of the nodes voted for this node. Only the active node elects leaders, and it first writes each decision to the Raft log."),
+	BrokerGone:         always("A refused connection proves that the process is gone. Without that proof, the coordinator waits for the session timeout."),
+	SessionExpired:     always("Missing heartbeats do not prove that a broker is dead, so the coordinator waits for the full session timeout before it fences the broker."),
 	BrokerRegistered:   registrationRule,
-	BrokerUnfenced:     always("It knows everything that was decided before it came. From here on it may lead, and join the in-sync replicas."),
-	BrokerFenced:       always("No acknowledgement waits for it any more, and nobody may elect it until it has registered again."),
-	BrokerShuttingDown: always("Others lead in its place before it ends, so clients lose no time."),
-	TopicCreated:       always("Its partitions are spread over the brokers, each with a leader that takes writes and followers that copy them."),
-	TopicExtended:      always("Keys lead to other partitions from here on. So records with the same key may now be in two of them."),
-	TopicDeleted:       always("Every broker removes its replicas when it learns of it."),
+	BrokerUnfenced:     always("The broker has read all metadata up to its own registration. It may now lead partitions and join the in-sync replicas."),
+	BrokerFenced:       always("Acknowledgements no longer wait for this broker, and it cannot be elected leader until it is unfenced again."),
+	BrokerShuttingDown: always("Other brokers take over its partitions before it stops, so clients do not have to wait."),
+	TopicCreated:       always("Its partitions are spread over the brokers. Each has a leader that accepts writes and followers that copy them."),
+	TopicExtended:      always("Keys may now map to different partitions, so records with the same key may be in two partitions."),
+	TopicDeleted:       always("Each broker deletes its replicas of the topic when it learns of the deletion."),
 	LeaderElected:      electionRule,
-	LeaderLost:         always("No live replica is known to have every acknowledged record. It is better to wait than to lose some."),
-	ISRShrunk:          always("Acknowledgements wait only for those that are left. Whoever left may not lead until it has caught up."),
-	ISRGrown:           always("It has everything that is committed. From here on acknowledgements wait for it, and it may lead."),
+	LeaderLost:         always("No live replica is known to have every acknowledged record. The partition stays unavailable so that no record is lost."),
+	ISRShrunk:          always("Acknowledgements now wait only for the remaining in-sync replicas. A removed replica has to catch up before it can rejoin."),
+	ISRGrown:           always("The added replica has every committed record. Acknowledgements now wait for it, and it can be elected leader."),
 	ELRChanged:         elrRule,
 
-	BrokerAdded:           always("It holds nothing until partitions are created or moved to it."),
-	BrokerDecommissioned:  always("Its replicas had moved to other brokers before it ended, so no partition has fewer copies."),
-	BrokerUnregistered:    always("No partition is placed on it any more. Those that still name it lack a replica until they are reassigned."),
-	ReassignmentBegun:     always("The new replicas copy the log as any follower does. No old one goes before all of them are in sync."),
-	ReassignmentCompleted: always("Every new replica has all that is committed, so the old ones are not needed any more."),
-	ReassignmentCancelled: always("No old replica had left yet, so there is nothing to copy back."),
-	ReplicaRemoved:        always("The partition has moved to other brokers. If it comes back, it is copied from its start."),
-	ConfigChanged:         always("It is an entry of the metadata log. Each broker goes by it as soon as it has read that far, without a restart."),
-	ConfigIgnored:         always("Kafka has this config, so it is stored and described. brokersim behaves the same with any value of it."),
-	ClientThrottled:       always("Nothing is lost. The client has to wait until its average is within the quota again."),
+	BrokerAdded:           always("The new broker has no replicas until partitions are created on it or reassigned to it."),
+	BrokerDecommissioned:  always("Its replicas were moved to other brokers before it stopped, so no partition has fewer copies."),
+	BrokerUnregistered:    always("No new partition is placed on this broker. Partitions that are still assigned to it lack a replica until they are reassigned."),
+	ReassignmentBegun:     always("The new replicas copy the log like any follower. No old replica is removed until all new ones are in sync."),
+	ReassignmentCompleted: always("Every new replica has all committed records, so the old replicas are no longer needed."),
+	ReassignmentCancelled: always("No old replica had been removed yet, so there is nothing to copy back."),
+	ReplicaRemoved:        always("The partition has moved to other brokers. If it is moved back, this broker copies the log again from the start."),
+	ConfigChanged:         always("The change is a record in the metadata log. Each broker applies it as soon as it reads that record, without a restart."),
+	ConfigIgnored:         always("Kafka has this config, so brokersim stores it and describes it, but its value has no effect."),
+	ClientThrottled:       always("No data is lost. The client has to wait until its average rate is within the quota again."),
 
-	GroupRebalancing:    always("The partitions are shared out anew. Each member hears of it with its next heartbeat, and joins again."),
-	GroupMemberJoined:   always("The next generation will count on it, and give it its share."),
-	GroupMemberLeft:     always("It said so, and nobody has to wait for its session to run out."),
-	GroupMemberExpired:  always("What it owned goes to others. A commit that it sends late is refused."),
-	GroupMemberReplaced: always("It has the same instance id, so it takes over what the process before it owned, without a rebalance."),
-	GroupGeneration:     always("All members have joined, or the time for that was up. The group's leader shares out the partitions."),
+	GroupRebalancing:    always("The partitions will be assigned again. Each member learns of the rebalance from its next heartbeat, and rejoins the group."),
+	GroupMemberJoined:   always("The member will be part of the next generation, and will get its share of the partitions."),
+	GroupMemberLeft:     always("The member announced that it is leaving, so the group does not have to wait for its session to time out."),
+	GroupMemberExpired:  always("Its partitions are assigned to other members. If it sends a late offset commit, the commit is rejected."),
+	GroupMemberReplaced: always("The new process has the same instance id, so it takes over the partitions of the previous process without a rebalance."),
+	GroupGeneration:     always("All members have joined, or the rebalance timeout has passed. The group leader now assigns the partitions."),
 	GroupStable:         always("Each partition belongs to one member. Only members of this generation may commit offsets."),
-	GroupDeleted:        always("Its committed offsets are gone with it."),
+	GroupDeleted:        always("The group's committed offsets are deleted with it."),
 
-	TransactionBegun:       always("Its records go into the logs at once. But whoever reads only what is committed stops before the first of them."),
-	TransactionPrepared:    always("The decision is in a replicated log before any partition hears of it. So it is carried out, whoever dies."),
-	TransactionEnded:       always("Readers go on past its records. By the marker they know whether to take them or to leave them out."),
-	TransactionTimedOut:    always("An open transaction holds up the readers of its partitions, so it may not wait for ever for a dead producer."),
-	ProducerFenced:         always("One producer at a time has a transactional id. What the one before still sends is known by its epoch, and refused."),
-	TransactionalIDExpired: always("It has had no transaction for transactional.id.expiration.ms. Its producer has to begin anew."),
-	TransactionsLoaded:     always("Whoever leads this partition decides these transactions, and finishes those that are decided."),
-	TransactionsWait:       always("The state of transactions is in a partition like any other. Unless that can be written, none begins or ends."),
+	TransactionBegun:       always("Its records are written to the logs immediately, but read_committed consumers stop before the first of them until the transaction ends."),
+	TransactionPrepared:    always("The decision is written to a replicated log before any marker is sent, so it is carried out even if the producer or a broker dies."),
+	TransactionEnded:       always("Consumers can now read past its records. The marker tells read_committed consumers whether to return or skip them."),
+	TransactionTimedOut:    always("An open transaction blocks the read_committed consumers of its partitions, so it must not wait forever for a dead producer."),
+	ProducerFenced:         always("Only one producer at a time may use a transactional id. Requests of the previous producer carry an old epoch, and are rejected."),
+	TransactionalIDExpired: always("The id has had no transaction for transactional.id.expiration.ms. Its producer has to initialize again."),
+	TransactionsLoaded:     always("The leader of this partition is the transaction coordinator for these ids. It also completes transactions that were already decided."),
+	TransactionsWait:       always("Transaction state is stored in an ordinary partition. While that partition cannot be written, its transactions cannot begin or end."),
 
 	UnderMinISR: always("Too few replicas would hold an acknowledged record. Producers retry until the ISR has grown again."),
 
-	ClientRefused: always("The client asks for something that this cluster does not have."),
-	ClientsWait:   always("Every connection is an open file to the system, and so is every log that is in use."),
-	GroupsWait:    always("Committed offsets are in a partition like any other. Without its leader nobody can read or write them."),
+	ClientRefused: always("The client asked for a feature that this cluster does not have, or exceeded a limit."),
+	ClientsWait:   always("Every connection counts toward the operating system's limit on open files, and so does every log that is in use."),
+	GroupsWait:    always("Committed offsets are stored in an ordinary partition. While that partition is unavailable, its groups cannot commit or fetch offsets."),
 
-	ZooKeeperSessionExpired: always("Its locks go to others. A client that is only cut off has noticed that by now, and has stopped relying on them."),
+	ZooKeeperSessionExpired: always("Other clients can now take the session's locks. A client that is only disconnected has noticed that by now, and no longer relies on them."),
 
 	LogRecovered:  recoveryRule,
-	LogDamaged:    always("Every batch has a checksum, so a damaged record is noticed before anybody is given it."),
-	LogTruncated:  always("The leader's log has other records there, or none. What is cut off was never committed, unless the election was unclean."),
-	LogReset:      always("What would come next is below the start of the leader's log, so there is nothing to build on."),
-	LogStartMoved: always("What lies below the start of a log is gone for every reader."),
-	LogCompacted:  always("Only the newest record of each key has to stay."),
-	EpochStarted:  always("Each leadership has a number of its own, and every record carries it. By these numbers a replica finds where its log parts from the leader's."),
-	OffsetsLoaded: always("Whoever leads this partition answers the members of these groups."),
-	HWAdvanced:    always("Every in-sync replica has the records below the high watermark. Only those are given to consumers."),
-	CaughtUp:      always("It has every record that the leader has."),
-	FetcherFailed: always("A follower asks its leader for records again and again, and learns from the coordinator if another one leads."),
+	LogDamaged:    always("Every batch has a checksum, so damage is detected before the record is returned to a reader."),
+	LogTruncated:  always("The leader's log has different records at these offsets, or none. The removed records were never committed, unless the election was unclean."),
+	LogReset:      always("The next offset that this replica needs is below the leader's log start offset, so it cannot continue its own log."),
+	LogStartMoved: always("Records below the log start offset can no longer be read."),
+	LogCompacted:  always("Compaction only has to keep the newest record of each key."),
+	EpochStarted:  always("Each leadership has its own epoch number, which every record carries. A replica compares epochs to find where its log diverges from the leader's."),
+	OffsetsLoaded: always("The leader of this partition is the group coordinator for these groups, and handles the requests of their members."),
+	HWAdvanced:    always("Every in-sync replica has the records below the high watermark. Consumers can read only those records."),
+	CaughtUp:      always("The replica has every record that the leader has."),
+	FetcherFailed: always("A follower keeps retrying its fetches. If another broker becomes the leader, the follower learns that from the coordinator."),
 }
 
 func registrationRule(e Event) string {
 	if clean, ok := e.get("clean").(bool); ok && !clean {
-		return "It cannot prove that its disk still has all that it acknowledged. So it may not lead before it has copied the rest."
+		return "The broker cannot prove that its disk still has every record that it acknowledged, so it has to catch up before it may lead."
 	}
-	return "Each registration has a number. What an earlier process of this broker still says is told apart by it, and ignored."
+	return "Each registration gets a new broker epoch. Requests from an earlier process of this broker carry an old epoch, and are ignored."
 }
 
 func electionRule(e Event) string {
@@ -126,25 +126,25 @@ func electionRule(e Event) string {
 	unclean, _ := e.get("unclean").(bool)
 	switch {
 	case unclean:
-		return "Nobody who has everything is alive. This topic prefers to go on, and allows an unclean election."
+		return "No live replica is known to have every committed record. This topic allows an unclean election, which favors availability."
 	case strings.HasPrefix(why, "preferred replica"):
-		return "It is the first in the partition's list of replicas and in sync. So leaders stay spread over the brokers."
+		return "The new leader is in sync and first in the partition's list of replicas. Preferring it keeps leaders spread over the brokers."
 	case strings.HasPrefix(why, "from the ELR"):
-		return "It is out of sync, yet has everything that was committed, because nothing could be committed without it."
+		return "The new leader is out of sync, yet it has every committed record, because nothing could be committed after it left the in-sync replicas."
 	}
-	return "It is in sync, so it has every record that was ever acknowledged with acks=all."
+	return "The new leader is in sync, so it has every record that was ever acknowledged with acks=all."
 }
 
 func elrRule(e Event) string {
 	if set(e.get("elr")) == "{}" {
 		return "Enough replicas are in sync again."
 	}
-	return "Too few replicas are in sync to commit anything. So whoever left last still has everything, and may lead if the others die."
+	return "Too few replicas are in sync to commit new records. So the replicas that left last still have every committed record, and may lead if the others die."
 }
 
 func recoveryRule(e Event) string {
 	if torn, ok := number(e.get("torn")); ok && torn > 0 {
-		return fmt.Sprintf("A crash had left a record half written (%d bytes). It was never acknowledged.", torn)
+		return fmt.Sprintf("A crash left a partly written record (%s). It was never acknowledged.", e.count("torn", "byte", "bytes"))
 	}
-	return "It has read what lay on its disk, and found it whole up to there."
+	return "The broker has read the log from its disk, and found it intact up to this offset."
 }

@@ -6,21 +6,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever asks why is never left without an answer, and gets one or two whole sentences.
+// Why returns one or two complete sentences for every kind of event.
 func TestEveryEventHasARule(t *testing.T) {
-	for _, e := range story() {
+	for _, e := range sampleEvents() {
 		why := Why(e)
 		require.Regexp(t, `^[A-Z].*[a-z)]\.$`, why, e.Kind)
 		require.Less(t, len(why), 190, e.Kind)
 		require.NotContains(t, why, "?", "data that is missing")
 	}
-	for kind := range words {
+	for kind := range narrations {
 		require.Contains(t, rules, kind)
 	}
 	require.Empty(t, Why(Event{Kind: "of another version"}))
 }
 
-func TestTheRuleFitsTheElection(t *testing.T) {
+func TestWhy_DependsOnTheKindOfElection(t *testing.T) {
 	elected := func(why string, unclean bool) string {
 		return Why(Event{Kind: LeaderElected, Data: map[string]any{"why": why, "unclean": unclean}})
 	}
