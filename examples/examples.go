@@ -1,8 +1,8 @@
 // Package examples lists the examples and runs them, each as a program of its own.
 //
-// An example is a directory with a package, whose Run tells a story about a cluster, and a main.go
-// that hands its name to [Main]. What all of them have in common, such as a flag, is here; what
-// their stories share is in internal/story.
+// An example is a directory with a package, whose Run function starts a cluster and narrates what happens
+// to it, and a main.go that passes the example's name to [Main]. The command-line handling that all examples
+// share is in this package; the helpers that their Run functions share are in internal/story.
 package examples
 
 import (
@@ -31,24 +31,24 @@ import (
 	"github.com/brokersim/brokersim/internal/fold"
 )
 
-// An Example is a story that a cluster acts out. Run writes it to out as it happens, and returns
-// what it came to. Options are those of the story's clusters.
+// An Example is a narrated demonstration on a cluster. Run writes the narration to out as it happens, and
+// returns the outcome. It passes opts to every cluster that it starts. Shows is a one-line description.
 type Example struct {
-	Name  string // of its directory
+	Name  string // the name of the example's directory
 	Shows string
 	Run   func(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error)
 }
 
-// All lists the examples in the order in which one learns from them.
+// All lists the examples in the recommended order for learning.
 var All = []Example{
 	{"failover", "a leader is killed under load, and nothing acknowledged is lost", failover.Run},
-	{"orders", "consumers at work while a consumer, a broker and the active coordinator die", orders.Run},
-	{"consumer-group", "who owns what at each step of a group's life, and late commits that are refused", consumergroup.Run},
+	{"orders", "consumers keep working while a consumer, a broker and the active coordinator die", orders.Run},
+	{"consumer-group", "which member owns which partitions as a group changes, and late commits that are rejected", consumergroup.Run},
 	{"isolated-leader", "a leader that is cut off keeps its client, and loses only what was never acknowledged", isolatedleader.Run},
 	{"slow-follower", "the high watermark waits for a slow disk, then the ISR shrinks and grows again", slowfollower.Run},
 	{"acks", "the same crash under acks 0, 1 and all, with the losses counted", acks.Run},
-	{"no-coordinator", "the coordinator dies, and data flow on; only decisions wait", nocoordinator.Run},
-	{"unclean", "what an unclean election loses, and why somebody would allow it", unclean.Run},
+	{"no-coordinator", "the coordinator dies and records keep flowing; only metadata changes wait", nocoordinator.Run},
+	{"unclean", "what an unclean election loses, and why an operator would allow it", unclean.Run},
 	{"restart-from-disk", "every node is killed or loses power, and starts again from its disk", restartfromdisk.Run},
 	{"exactly-once", "a program dies between writing and committing, with transactions and without", exactlyonce.Run},
 	{"reassign", "a partition moves to an added broker under load, step by step", reassign.Run},
@@ -56,8 +56,8 @@ var All = []Example{
 	{"zookeeper", "a ZooKeeper client watches the brokers and a partition while the leader dies", watcher.Run},
 }
 
-// Main is the program of the example called name. Its exit status is 1 if the story broke off or a
-// promise was broken, and 2 if the command line makes no sense.
+// Main runs the example called name as a program. The exit status is 1 if the example ended with an error or a
+// guarantee was violated, and 2 if the command line is invalid.
 func Main(name string) {
 	for _, e := range All {
 		if e.Name == name {
@@ -81,7 +81,7 @@ func (e Example) main(args []string, in io.Reader, out, errs io.Writer) (status 
 		return 2
 	}
 	if flags.NArg() > 0 {
-		fmt.Fprintf(errs, "%s: %.40q is no flag; -h lists them\n", e.Name, flags.Arg(0))
+		fmt.Fprintf(errs, "%s: %.40q is not a flag; -h lists the flags\n", e.Name, flags.Arg(0))
 		return 2
 	}
 	if err := show.Play(context.Background(), e); err != nil {

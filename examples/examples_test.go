@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// Each program is listed, each example has its program, and the README shows both.
+// Every main.go is listed in All, every example has a main.go, and the README lists every example.
 func TestEveryExampleIsListed(t *testing.T) {
 	programs, err := filepath.Glob("*/main.go")
 	require.NoError(t, err)
@@ -32,7 +32,7 @@ func TestEveryExampleIsListed(t *testing.T) {
 	require.ElementsMatch(t, programs, listed)
 }
 
-func TestTheExitStatusTellsHowTheStoryWent(t *testing.T) {
+func TestMain_ExitStatusReflectsTheOutcome(t *testing.T) {
 	const usage = "test: shows nothing\n  -page file\n"
 	for name, c := range map[string]struct {
 		args      []string
@@ -42,9 +42,9 @@ func TestTheExitStatusTellsHowTheStoryWent(t *testing.T) {
 		out, errs string
 	}{
 		"kept":         {outcome: story.Verdict{Acked: 1, Read: 1}, out: "verdict: acked=1 read=1 lost=0 duplicates=0\n", errs: "brokersim glossary"},
-		"broken":       {outcome: story.Verdict{Acked: 1, Lost: []string{"order-0000"}}, status: 1, out: "verdict: acked=1 read=0 lost=1 duplicates=0\n", errs: "broken a promise"},
-		"broke off":    {err: errors.New("no leader"), status: 1, errs: "test: no leader\n"},
-		"no flag":      {args: []string{"step"}, status: 2, errs: `"step" is no flag`},
+		"broken":       {outcome: story.Verdict{Acked: 1, Lost: []string{"order-0000"}}, status: 1, out: "verdict: acked=1 read=0 lost=1 duplicates=0\n", errs: "violated a guarantee"},
+		"failed":       {err: errors.New("no leader"), status: 1, errs: "test: no leader\n"},
+		"no flag":      {args: []string{"step"}, status: 2, errs: `"step" is not a flag`},
 		"help":         {args: []string{"-h"}, errs: usage},
 		"unknown flag": {args: []string{"-x"}, status: 2, errs: "flag provided but not defined: -x\n" + usage},
 	} {

@@ -17,15 +17,15 @@ import (
 	"github.com/brokersim/brokersim/page"
 )
 
-// ErrBroken says that a story came to its end, and that the verdict is against the cluster.
-var ErrBroken = errors.New("the cluster has broken a promise")
+// ErrBroken reports that an example ran to its end and found that the cluster violated a guarantee.
+var ErrBroken = errors.New("the cluster has violated a guarantee")
 
-// A Show presents an example to people. The story runs at its own speed, and only the telling waits
-// for them, so times and verdicts do not depend on how long they take.
+// A Show presents an example to an audience. The example runs at its own speed, and only the display waits
+// for the audience, so times and verdicts do not depend on how long the pauses are.
 type Show struct {
-	In    io.Reader // where Enter is pressed
-	Out   io.Writer // the story
-	Aside io.Writer // questions, and the way to the glossary
+	In    io.Reader // the input on which the presenter presses Enter
+	Out   io.Writer // receives the narration
+	Aside io.Writer // receives the questions and the hint about the glossary
 
 	step, slow bool
 	page       string
@@ -35,61 +35,61 @@ type Show struct {
 func (s *Show) Flags() *flag.FlagSet {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.BoolVar(&s.step, "step", false, "wait for Enter before each outcome")
-	flags.BoolVar(&s.slow, "slow", false, "tell one line after the other, at a pace that a room can follow")
+	flags.BoolVar(&s.slow, "slow", false, "print one line at a time, slowly enough for an audience to read")
 	flags.StringVar(&s.page, "page", "", "save what happened in this `file`, to step through in a browser")
 	return flags
 }
 
-// Play runs the example and tells it, to its end or that of ctx.
+// Play runs the example and displays its output, until the example ends or ctx is done.
 func (s *Show) Play(ctx context.Context, e Example, opts ...brokersim.Option) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	script, acted := newScript(), make(chan error, 1)
+	output, runErr := newTranscript(), make(chan error, 1)
 	go func() {
-		defer script.end()
-		acted <- s.act(ctx, e, script, opts)
+		defer output.end()
+		runErr <- s.run(ctx, e, output, opts)
 	}()
-	told, err := s.tell(ctx, script)
+	shown, err := s.display(ctx, output)
 	cancel()
-	if err = cmp.Or(err, <-acted); err == nil {
-		s.pointToGlossary(told)
+	if err = cmp.Or(err, <-runErr); err == nil {
+		s.pointToGlossary(shown)
 	}
 	return err
 }
 
-func (s *Show) act(ctx context.Context, e Example, script *script, opts []brokersim.Option) error {
+func (s *Show) run(ctx context.Context, e Example, output *transcript, opts []brokersim.Option) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	recorder := page.New(e.Shows)
 	if s.page != "" {
 		opts = append(opts, recorder.Option())
 	}
-	outcome, err := e.Run(ctx, script, opts...)
+	outcome, err := e.Run(ctx, output, opts...)
 	if err == nil && outcome.String() != "" {
-		script.Ask("what is the verdict?")
-		fmt.Fprintln(script, outcome)
+		output.Ask("what is the verdict?")
+		fmt.Fprintln(output, outcome)
 	}
 	if err == nil && !outcome.OK() {
 		err = ErrBroken
 	}
 	if s.page != "" {
-		err = errors.Join(err, recorder.Save(s.page)) // of a story that broke off, too
+		err = errors.Join(err, recorder.Save(s.page)) // also if the example ended with an error
 	}
 	return err
 }
 
-// tell writes the script out, and returns what it has written.
-func (s *Show) tell(ctx context.Context, script *script) (string, error) {
-	var told strings.Builder
+// display writes the transcript to s.Out, pausing as the flags ask, and returns what it has written.
+func (s *Show) display(ctx context.Context, output *transcript) (string, error) {
+	var shown strings.Builder
 	var question string
-	var read time.Time // when a room has read the last line
+	var read time.Time // when the audience will have read the last line
 	keys, step := bufio.NewReader(s.In), s.step
-	for c, ok := script.next(); ok; c, ok = script.next() {
+	for c, ok := output.next(); ok; c, ok = output.next() {
 		switch {
 		case c.question:
 			question = c.text
 			continue
-		case step && question != "" && c.text != "": // an empty line begins the next part, and answers nothing
+		case step && question != "" && c.text != "": // an empty line begins the next part, and is not the answer
 			fmt.Fprintf(s.Aside, "   %s [Enter] ", question)
 			if step = awaitEnter(ctx, keys); !step {
 				fmt.Fprintln(s.Aside)
@@ -106,18 +106,18 @@ func (s *Show) tell(ctx context.Context, script *script) (string, error) {
 		if _, err := fmt.Fprintln(s.Out, fold.Text(c.text, fold.Columns)); err != nil {
 			return "", err
 		}
-		fmt.Fprintln(&told, c.text)
+		fmt.Fprintln(&shown, c.text)
 		question, read = "", time.Now().Add(timeToRead(c.text))
 	}
-	return told.String(), nil
+	return shown.String(), nil
 }
 
 func timeToRead(line string) time.Duration {
 	return 400*time.Millisecond + time.Duration(len(strings.Fields(line)))*80*time.Millisecond
 }
 
-// awaitEnter reports whether a line came before the end of the input and of ctx. Nothing but input
-// ends a Read of a terminal, so after ctx its goroutine lasts as long as the process.
+// awaitEnter reports whether a line was read before the input ended or ctx was done. A Read on a terminal
+// cannot be interrupted, so if ctx ends first, the reading goroutine remains until the process exits.
 func awaitEnter(ctx context.Context, keys *bufio.Reader) bool {
 	pressed := make(chan bool, 1)
 	go func() {
@@ -132,10 +132,10 @@ func awaitEnter(ctx context.Context, keys *bufio.Reader) bool {
 	}
 }
 
-func (s *Show) pointToGlossary(told string) {
+func (s *Show) pointToGlossary(shown string) {
 	var words []string
 	for _, entry := range docs.Glossary() {
-		if word, ok := entry.In(told); ok {
+		if word, ok := entry.In(shown); ok {
 			words = append(words, word)
 		}
 	}

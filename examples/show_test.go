@@ -19,21 +19,21 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-var short = Example{"short", "", func(_ context.Context, out io.Writer, _ ...brokersim.Option) (story.Outcome, error) {
+var shortExample = Example{"short", "", func(_ context.Context, out io.Writer, _ ...brokersim.Option) (story.Outcome, error) {
 	stage := story.NewStage(out)
 	stage.Heading("cause")
 	stage.Say("effect on the ISR")
 	return story.Verdict{}, nil
 }}
 
-func TestStepHoldsEachOutcomeBack(t *testing.T) {
+func TestShow_StepWaitsForEnterBeforeEachOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		in, keys := io.Pipe()
 		defer keys.Close()
 		ctx, interrupt := context.WithCancel(t.Context())
 		played := make(chan error, 1)
-		go func() { played <- (&Show{In: in, Out: &out, Aside: io.Discard, step: true}).Play(ctx, short) }()
+		go func() { played <- (&Show{In: in, Out: &out, Aside: io.Discard, step: true}).Play(ctx, shortExample) }()
 		synctest.Wait()
 		require.Equal(t, "\n── cause\n", out.String())
 		io.WriteString(keys, "\n")
@@ -44,27 +44,27 @@ func TestStepHoldsEachOutcomeBack(t *testing.T) {
 	})
 }
 
-func TestSlowStretchesTheTellingAlone(t *testing.T) {
+func TestShow_SlowDelaysOnlyTheOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		began := time.Now()
-		require.NoError(t, (&Show{Out: &out, Aside: &out, slow: true}).Play(t.Context(), short))
+		require.NoError(t, (&Show{Out: &out, Aside: &out, slow: true}).Play(t.Context(), shortExample))
 		require.Greater(t, time.Since(began), time.Second)
 		require.Contains(t, out.String(), " 0.0 ms  effect")
 		require.Contains(t, out.String(), "words:  ISR")
 	})
 }
 
-// A talker presses Enter once an hour.
-type talker struct{ pressed int }
+// A slowPresenter is an input that presses Enter once an hour.
+type slowPresenter struct{ pressed int }
 
-func (k *talker) Read(p []byte) (int, error) {
+func (k *slowPresenter) Read(p []byte) (int, error) {
 	time.Sleep(time.Hour)
 	k.pressed++
 	return copy(p, "\n"), nil
 }
 
-func TestEveryExampleOutlastsALectureAndFitsTheScreen(t *testing.T) {
+func TestEveryExample_SurvivesLongPausesAndFits100Columns(t *testing.T) {
 	for _, e := range All {
 		t.Run(e.Name, func(t *testing.T) {
 			if e.Name != "unclean" {
@@ -72,7 +72,7 @@ func TestEveryExampleOutlastsALectureAndFitsTheScreen(t *testing.T) {
 			}
 			brokertest.Virtual(t, func(t *testing.T) {
 				var out bytes.Buffer
-				teacher := &talker{}
+				teacher := &slowPresenter{}
 				show := Show{In: teacher, Out: &out, Aside: io.Discard, step: true, slow: true}
 				require.NoError(t, show.Play(t.Context(), e, brokersim.InMemoryClients()), &out)
 				require.GreaterOrEqual(t, teacher.pressed, 3)

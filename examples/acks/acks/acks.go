@@ -1,9 +1,9 @@
 // Package acks exposes orders with acks 0, 1 and all to the same crash, and counts what
 // is lost under each setting.
 //
-// The follower is a little behind the leader, as followers are: the network
-// between the brokers takes 20 ms each way. Then the leader's process is killed
-// while orders keep coming, and the follower takes over with what it has.
+// The follower lags a little behind the leader, because the network between
+// the brokers takes 20 ms each way. The leader's process is killed while orders
+// keep coming, and the follower takes over with the records that it has.
 package acks
 
 import (
@@ -18,33 +18,33 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// A setting is one meaning of "acknowledged".
+// A setting is one value of the producer's acks config, with an explanation of what it guarantees.
 type setting struct {
 	name    string
 	acks    kgo.Acks
-	promise string
+	meaning string
 }
 
 var settings = []setting{
-	{"0", kgo.NoAck(), "acknowledged when sent: nobody ever said that it arrived"},
-	{"1", kgo.LeaderAck(), "acknowledged when the leader had written it: what no follower had yet died with the leader"},
-	{"all", kgo.AllISRAcks(), "acknowledged when every in-sync replica had written it: whoever leads next has it"},
+	{"0", kgo.NoAck(), "acknowledged when sent: no broker confirmed that it arrived"},
+	{"1", kgo.LeaderAck(), "acknowledged when the leader had written it: records that no follower had copied yet are lost"},
+	{"all", kgo.AllISRAcks(), "acknowledged when every in-sync replica had written it: the next leader has it"},
 }
 
 // losses says how many acknowledged orders were lost under each setting.
 type losses map[string]int
 
-// OK reports whether the one setting that promises something has kept it.
+// OK reports whether acks=all, the only setting that guarantees durability, lost nothing.
 func (l losses) OK() bool { return l["all"] == 0 }
 
 func (l losses) String() string {
 	if l.OK() {
-		return "" // the table has said it all
+		return "" // the table already shows the result
 	}
-	return "acks=all lost what it had promised to keep"
+	return "acks=all lost acknowledged orders"
 }
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	fmt.Fprintln(out, "the same crash three times: 300 orders, the leader killed after 150")
 	fmt.Fprintln(out)
@@ -57,7 +57,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		}
 		story.Ask(out, "acks="+s.name+": is anything lost?")
 		lost[s.name] = len(v.Lost)
-		fmt.Fprintf(out, "  %-5s %6d %6d %6d   %s\n", s.name, v.Acked, v.Read, len(v.Lost), s.promise)
+		fmt.Fprintf(out, "  %-5s %6d %6d %6d   %s\n", s.name, v.Acked, v.Read, len(v.Lost), s.meaning)
 	}
 	return lost, nil
 }

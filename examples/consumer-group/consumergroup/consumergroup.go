@@ -1,10 +1,10 @@
-// Package consumergroup shows who owns what in a group at each step of the group's life,
-// and why. Members join one by one, a static one restarts, one leaves, one crashes,
-// and so do the group leader, the active coordinator node and the group's broker. In
-// between, zombies try to commit offsets of partitions that belong to others by now.
+// Package consumergroup shows which member owns which partitions after each change to a group, and why.
+// Members join one by one, a static member restarts, one member leaves and one crashes. Then the group
+// leader, the active node of the coordinator (Kafka's controller) and the group coordinator crash too. In
+// between, zombies (members with outdated state) try to commit offsets that they may no longer commit.
 //
-// The exit status is 1 if a partition had no owner or two at any step, if the group began a new
-// generation where nobody should have noticed anything, or if a zombie's commit was accepted.
+// The exit status is 1 if a partition had no owner or two at any step, if the group began a new generation
+// in a step that should not cause a rebalance, or if a zombie's commit was accepted.
 package consumergroup
 
 import (
@@ -23,11 +23,11 @@ import (
 const (
 	group      = "tills"
 	partitions = 6
-	session    = time.Second            // a member that is silent for so long is out of the group
-	heartbeat  = 100 * time.Millisecond // also how soon a member hears of a rebalance
+	session    = time.Second            // session timeout: a member that is silent this long is removed
+	heartbeat  = 100 * time.Millisecond // also determines how soon a member learns of a rebalance
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	stage := story.NewStage(out)
 	defer stage.Close()
@@ -42,19 +42,19 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	stage.Follow(c, event.GroupRebalancing, event.GroupMemberLeft, event.GroupMemberExpired, event.GroupMemberReplaced,
 		event.GroupGeneration, event.BrokerKilled, event.CoordinatorKilled, event.CoordinatorActive)
 
-	t := &telling{ctx: ctx, stage: stage, cluster: c, members: map[string]*member{}}
+	t := &demo{ctx: ctx, stage: stage, cluster: c, members: map[string]*member{}}
 	defer t.close()
-	if err := t.all(); err != nil {
+	if err := t.runSteps(); err != nil {
 		return nil, err
 	}
-	stage.Heading("who owned what (* leads the group)")
+	stage.Heading("who owned which partitions (* marks the group leader)")
 	stage.Print(strings.Join(t.table, "\n"))
 	stage.Close() // before the last members leave
 	return t.verdict, nil
 }
 
-// all plays the whole story. Each step is announced, carried out, and then checked.
-func (t *telling) all() error {
+// runSteps runs all steps of the example. Each step is announced, carried out, and then checked.
+func (t *demo) runSteps() error {
 	for _, s := range []step{
 		{"ann joins", t.joins("ann"), false},
 		{"bob joins", t.joins("bob"), false},
@@ -66,35 +66,35 @@ func (t *telling) all() error {
 		{"eve joins", t.joins("eve"), false},
 		{"ann, the group leader, crashes", t.crashes("ann", "dan"), false},
 		{"the active coordinator is killed", t.coordinatorDies, true},
-		{"the group's broker is killed", t.brokerDies, true},
+		{"the group coordinator is killed", t.groupCoordinatorDies, true},
 	} {
-		if err := t.take(s); err != nil {
+		if err := t.runStep(s); err != nil {
 			return fmt.Errorf("%s: %w", s.what, err)
 		}
 	}
 	return nil
 }
 
-func (t *telling) joins(name string) action {
+func (t *demo) joins(name string) action {
 	return func() (_ []zombie, err error) {
 		t.members[name], err = newMember(t.cluster, name)
 		return nil, err
 	}
 }
 
-// restarts ends a static member's process and starts it again. The member does
-// not say that it leaves, and takes its own place when it comes back. The
-// earlier process may still believe that it is the member.
-func (t *telling) restarts(name string) action {
+// restarts ends a static member's process and starts it again. A static member does not
+// send LeaveGroup, so the new process replaces the old one in the group. The old
+// process becomes a zombie that still believes it is the member.
+func (t *demo) restarts(name string) action {
 	return func() ([]zombie, error) {
-		before := t.members[name].zombie(name + "'s process before")
+		before := t.members[name].zombie(name + "'s previous process")
 		t.members[name].Close()
 		_, err := t.joins(name)()
 		return []zombie{before}, err
 	}
 }
 
-func (t *telling) leaves(name string) action {
+func (t *demo) leaves(name string) action {
 	return func() ([]zombie, error) {
 		t.members[name].Close()
 		delete(t.members, name)
@@ -102,12 +102,12 @@ func (t *telling) leaves(name string) action {
 	}
 }
 
-// crashes ends a member without a goodbye, so that only its silence tells. Each sleeper
-// adds a zombie: that member as it was before it heard of the rebalance that follows.
-func (t *telling) crashes(name string, sleepers ...string) action {
+// crashes kills a member without a LeaveGroup, so the group notices only when its session times out. Each of
+// staleMembers adds another zombie: that member as it was before the rebalance that follows.
+func (t *demo) crashes(name string, staleMembers ...string) action {
 	return func() (zombies []zombie, _ error) {
-		for _, s := range sleepers {
-			zombies = append(zombies, t.members[s].zombie(s+", before it heard of that,"))
+		for _, s := range staleMembers {
+			zombies = append(zombies, t.members[s].zombie(s+", unaware of the rebalance,"))
 		}
 		zombies = append(zombies, t.members[name].zombie(name))
 		t.members[name].Crash()
@@ -116,21 +116,21 @@ func (t *telling) crashes(name string, sleepers ...string) action {
 	}
 }
 
-func (t *telling) coordinatorDies() ([]zombie, error) {
+func (t *demo) coordinatorDies() ([]zombie, error) {
 	err := t.cluster.Coordinator().Active().Kill()
-	return nil, errors.Join(err, t.cluster.Wait(t.ctx, brokersim.ActiveCoordinator()), t.pass(session+heartbeat))
+	return nil, errors.Join(err, t.cluster.Wait(t.ctx, brokersim.ActiveCoordinator()), t.sleep(session+heartbeat))
 }
 
-func (t *telling) brokerDies() ([]zombie, error) {
+func (t *demo) groupCoordinatorDies() ([]zombie, error) {
 	g, _ := t.cluster.Snapshot().Group(group)
 	err := errors.Join(t.cluster.Broker(g.Broker).Kill(), t.cluster.Wait(t.ctx, brokersim.GroupServed(group)))
 	g, _ = t.cluster.Snapshot().Group(group)
-	t.stage.Say("broker %d is the group's broker now", g.Broker)
-	return nil, errors.Join(err, t.pass(session+heartbeat))
+	t.stage.Say("broker %d is now the group coordinator", g.Broker)
+	return nil, errors.Join(err, t.sleep(session+heartbeat))
 }
 
-// pass lets time go by in which members could be missed.
-func (t *telling) pass(d time.Duration) error {
+// sleep waits for d or until the context ends. The steps use it to give sessions time to expire.
+func (t *demo) sleep(d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
@@ -140,7 +140,7 @@ func (t *telling) pass(d time.Duration) error {
 }
 
 // close ends the members that are left.
-func (t *telling) close() {
+func (t *demo) close() {
 	for _, m := range t.members {
 		m.Close()
 	}

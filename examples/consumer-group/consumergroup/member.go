@@ -19,19 +19,19 @@ import (
 // instances holds the group.instance.id of each static member, by name.
 var instances = map[string]string{"dan": "till-4"}
 
-// A member is one process of the group. It does no work: only who owns what matters here.
+// A member is one process of the group. It processes no records, because only partition ownership matters here.
 type member struct {
 	name   string
 	client *kgo.Client
 	link   *brokersim.Link
 	wg     sync.WaitGroup
 
-	gaveUp atomic.Bool // its client gave up on a broker that is gone, and joins again though nobody told it to
+	gaveUp atomic.Bool // the client gave up on a dead broker, and rejoins although the group was not rebalancing
 }
 
-// OnGroupManageError is a hook that kgo calls when a member's client gives up what it
-// owns. After a broker's death it may do so: it asks brokers at random where the group's
-// broker is now, but not for ever. An error that a broker answered with is no excuse.
+// OnGroupManageError is a hook that kgo calls when a member's client gives up its partitions. That may
+// happen after a broker dies: kgo asks random brokers for the new group coordinator, but only a few times.
+// Only a refused connection sets gaveUp; an error in a broker's response does not justify a rebalance.
 func (m *member) OnGroupManageError(err error) {
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		m.gaveUp.Store(true)
@@ -66,20 +66,20 @@ func newMember(c *brokersim.Cluster, name string) (*member, error) {
 	return m, nil
 }
 
-// Close ends the process in an orderly way: a dynamic member leaves its group,
-// and a static one goes without a word, since it will be back.
+// Close shuts the process down cleanly. A dynamic member leaves its group; a static
+// member sends no LeaveGroup, because it is expected to return.
 func (m *member) Close() {
 	m.client.Close()
 	m.wg.Wait()
 }
 
-// Crash ends the process without a goodbye: nobody hears anything from it any more.
+// Crash kills the member's connections before it closes the client, so the cluster receives nothing more from it.
 func (m *member) Crash() {
 	m.link.Kill()
 	m.Close()
 }
 
-// A zombie is a member as it was at some moment. It does not know what has happened since.
+// A zombie is a copy of a member's id and generation at some moment, used to commit after they are outdated.
 type zombie struct {
 	who          string
 	id, instance string

@@ -10,10 +10,10 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// A tally is what a reader of the prices has found.
+// A tally counts what a consumer of the prices found.
 type tally struct {
 	orders, priced, duplicates int
-	broken                     []error // the promises that the history finds broken
+	broken                     []error // the violations that the history checker found
 }
 
 func (t tally) ok() bool { return t.priced == t.orders && len(t.broken) == 0 }
@@ -28,8 +28,8 @@ type verdict struct{ without, with tally }
 func (v verdict) OK() bool       { return v.without.ok() && v.with.ok() }
 func (v verdict) String() string { return "verdict: " + v.with.String() }
 
-// audit reads the prices as the next program would, counts them, and shows the log around one order.
-func (t *telling) audit(order int64) (tally, error) {
+// audit reads the prices as a downstream consumer would, counts them, and prints the log around one order.
+func (t *demo) audit(order int64) (tally, error) {
 	all, err := t.read(kgo.ReadUncommitted())
 	if err != nil {
 		return tally{}, err
@@ -38,15 +38,15 @@ func (t *telling) audit(order int64) (tally, error) {
 	if err != nil {
 		return tally{}, err
 	}
-	reader, given := t.history.Reader("audit"), map[int64]bool{}
+	reader, delivered := t.history.Reader("audit"), map[int64]bool{}
 	for _, r := range committed {
 		if !r.Attrs.IsControl() {
 			reader.Read(r.Topic, r.Partition, r.Offset, string(r.Key))
-			given[r.Offset] = true
+			delivered[r.Offset] = true
 		}
 	}
 	reader.Finished(priced)
-	t.show(all, given, order)
+	t.printLog(all, delivered, order)
 
 	prices, broken := t.history.Count(priced), t.history.Broken()
 	for _, err := range broken {
@@ -56,7 +56,7 @@ func (t *telling) audit(order int64) (tally, error) {
 }
 
 // read returns the log of prices with its markers.
-func (t *telling) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
+func (t *demo) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
 	client, err := story.NewClient(t.cluster, kgo.ConsumeTopics(priced), kgo.FetchIsolationLevel(level), kgo.KeepControlRecords())
 	if err != nil {
 		return nil, err
@@ -73,18 +73,18 @@ func (t *telling) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
 	return log, nil
 }
 
-// show prints the log from the price before an order to the one after it.
-func (t *telling) show(log []*kgo.Record, given map[int64]bool, order int64) {
+// printLog prints the log from the price before an order to the one after it.
+func (t *demo) printLog(log []*kgo.Record, delivered map[int64]bool, order int64) {
 	find := func(order int64) int {
-		return slices.IndexFunc(log, func(r *kgo.Record) bool { return string(r.Key) == name(order) })
+		return slices.IndexFunc(log, func(r *kgo.Record) bool { return string(r.Key) == orderKey(order) })
 	}
 	t.stage.Heading("priced-0 where the program was killed")
 	t.stage.Print("  offset  in the log            a read_committed consumer")
 	for i, last := max(0, find(order-1)), find(order+1); i <= last; i++ {
 		r, marker := log[i], kmsg.ControlRecordKey{}
 		what := fmt.Sprintf("price of %s   skips it", r.Key)
-		if given[r.Offset] {
-			what = fmt.Sprintf("price of %s   takes it", r.Key)
+		if delivered[r.Offset] {
+			what = fmt.Sprintf("price of %s   reads it", r.Key)
 		} else if r.Attrs.IsControl() && marker.ReadFrom(r.Key) == nil {
 			what = fmt.Sprintf("marker: %v", marker.Type)
 		}

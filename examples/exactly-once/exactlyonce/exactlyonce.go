@@ -1,10 +1,10 @@
-// Package exactlyonce shows what a transaction buys. A program reads an order, writes its price, and
-// commits that it has read the order. Three times somebody dies between the last two steps: the
-// program, the broker that has the price, and the broker that is to take the commit.
+// Package exactlyonce shows what a transaction guarantees. A program reads an order, writes its price, and
+// commits the order's offset. Three times a process is killed between the last two steps: the program,
+// the leader that stores the price, and the group or transaction coordinator that is to handle the commit.
 //
-// The story is told twice. At least once, the price is there for good when the program dies, and its
-// successor prices the order again. In a transaction, price and commit count together or not at all.
-// pricer.go is the program, and has all that differs between the two.
+// The example runs twice. With at-least-once delivery, the price stays in the log when the program dies, and
+// the restarted program prices the order again. In a transaction, the price and the offset commit take effect
+// together or not at all. pricer.go is the program, and contains all differences between the two runs.
 //
 // The exit status is 1 if an order has no price, or has two in spite of transactions.
 package exactlyonce
@@ -24,47 +24,47 @@ import (
 const (
 	priced = "priced"   // the topic that the program writes
 	group  = "pricing"  // its group
-	id     = "pricer-1" // its name in the group, and a transactional id whose broker has no other role in the story
+	id     = "pricer-1" // its group.instance.id and transactional id, chosen so that its transaction coordinator has no other role
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	return compare(ctx, story.NewStage(out), 1000, opts)
 }
 
-// compare has so many orders priced without transactions, and then with them.
+// compare prices the given number of orders without transactions, and then again with transactions.
 func compare(ctx context.Context, stage *story.Stage, orders int64, opts []brokersim.Option) (verdict, error) {
 	stage.Heading("AT LEAST ONCE: for each of %d orders the program writes the price, and then commits its offset", orders)
-	plain := &telling{ctx: ctx, stage: stage, orders: orders}
+	plain := &demo{ctx: ctx, stage: stage, orders: orders}
 	plain.history.Allow(history.ErrDoubled)
-	without, err := plain.tell(opts)
+	without, err := plain.run(opts)
 	if err != nil {
 		return verdict{}, fmt.Errorf("at least once: %w", err)
 	}
 	stage.Heading("EXACTLY ONCE: the same, with price and offset of each order in one transaction")
-	with, err := (&telling{ctx: ctx, stage: stage, orders: orders, transactional: true}).tell(opts)
+	with, err := (&demo{ctx: ctx, stage: stage, orders: orders, transactional: true}).run(opts)
 	if err != nil {
 		return verdict{}, fmt.Errorf("exactly once: %w", err)
 	}
-	stage.Heading("what the transaction buys")
+	stage.Heading("the two runs compared")
 	stage.Print(fmt.Sprintf("  at least once  %v\n  exactly once   %v\n", without, with))
 	return verdict{without, with}, nil
 }
 
-// A telling is one of the two halves of the story, on a cluster of its own.
-type telling struct {
+// A demo is one of the two runs of the example. Each has its own cluster.
+type demo struct {
 	ctx           context.Context
 	stage         *story.Stage
 	orders        int64
 	transactional bool
 
-	cluster *brokersim.Cluster
-	history history.Records
-	pricer  *pricer
-	told    uint64 // the newest event that is dealt with; 0 between mishaps, where none is narrated
+	cluster   *brokersim.Cluster
+	history   history.Records
+	pricer    *pricer
+	lastEvent uint64 // the newest event that was narrated or skipped; 0 between faults, when events are not narrated
 }
 
-func (t *telling) tell(opts []brokersim.Option) (_ tally, err error) {
+func (t *demo) run(opts []brokersim.Option) (_ tally, err error) {
 	t.cluster, err = brokersim.New(t.ctx, append(opts,
 		brokersim.Topic(story.Topic, 1, 3), brokersim.Topic(priced, 1, 3),
 		brokersim.BrokerConfig("min.insync.replicas=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3"),
@@ -81,8 +81,8 @@ func (t *telling) tell(opts []brokersim.Option) (_ tally, err error) {
 	if err := t.pricer.start(t.ctx); err != nil {
 		return tally{}, err
 	}
-	for i, m := range t.mishaps() {
-		if err := t.suffer(m, t.orders*int64(i+1)/4); err != nil {
+	for i, m := range t.faults() {
+		if err := t.inject(m, t.orders*int64(i+1)/4); err != nil {
 			return tally{}, fmt.Errorf("%s: %w", m.what, err)
 		}
 	}
@@ -92,10 +92,10 @@ func (t *telling) tell(opts []brokersim.Option) (_ tally, err error) {
 	return t.audit(t.orders / 4)
 }
 
-// name returns the key of the order at an offset, and of its price.
-func name(order int64) string { return fmt.Sprintf("order-%04d", order) }
+// orderKey returns the key of the order at an offset, and of its price.
+func orderKey(order int64) string { return fmt.Sprintf("order-%04d", order) }
 
-func (t *telling) placeOrders() error {
+func (t *demo) placeOrders() error {
 	shop, err := story.NewClient(t.cluster, kgo.DefaultProduceTopic(story.Topic))
 	if err != nil {
 		return err
@@ -105,8 +105,8 @@ func (t *telling) placeOrders() error {
 	var orders []*kgo.Record
 	var sent []*history.Send
 	for n := range t.orders {
-		orders = append(orders, kgo.KeyStringRecord(name(n), "one of everything, please"))
-		sent = append(sent, reports.Sending(story.Topic, name(n)))
+		orders = append(orders, kgo.KeyStringRecord(orderKey(n), "one of everything, please"))
+		sent = append(sent, reports.Sending(story.Topic, orderKey(n)))
 	}
 	if err := shop.ProduceSync(t.ctx, orders...).FirstErr(); err != nil {
 		return fmt.Errorf("placing the orders: %w", err)
@@ -117,9 +117,9 @@ func (t *telling) placeOrders() error {
 	return nil
 }
 
-// workUpTo lets the program work until it has committed the orders below an offset, and readers can
-// have their prices.
-func (t *telling) workUpTo(offset int64) error {
+// workUpTo runs the program until it has committed the orders below an offset, and their prices are
+// visible to consumers.
+func (t *demo) workUpTo(offset int64) error {
 	for t.pricer.committed < offset {
 		_, err := t.pricer.write(t.ctx)
 		if err == nil {
@@ -135,11 +135,11 @@ func (t *telling) workUpTo(offset int64) error {
 	return t.cluster.Wait(t.ctx, brokersim.TransactionEnded(id))
 }
 
-// supervise starts the program again if it has ended with an error. That is all the recovery it needs.
-// kgo may give up while a broker is dead: it asks brokers at random for the next one, three times.
-func (t *telling) supervise(ended error) error {
+// supervise restarts the program if it has ended with an error; it needs no other recovery. kgo may give
+// up while a broker is dead, because it asks random brokers for that broker's successor only three times.
+func (t *demo) supervise(ended error) error {
 	for tries := 0; ended != nil && t.ctx.Err() == nil && tries < 20; tries++ {
-		t.say("the program gives up, and is started again: %v", ended)
+		t.say("the program fails, and is started again: %v", ended)
 		t.pricer.kill()
 		ended = t.pricer.start(t.ctx)
 	}

@@ -12,29 +12,29 @@ import (
 	"github.com/brokersim/brokersim/history"
 )
 
-// A pricer is the program: start, and then write and commit in turn for ever. The story makes these
-// calls, so that it can strike between two of them.
+// A pricer is the program: after start, it alternates between write and commit. The example makes these
+// calls itself, so that it can inject a fault between two of them.
 type pricer struct {
 	cluster       *brokersim.Cluster
 	transactional bool
 	reports       *history.Producer
 	committed     int64 // the offset of its newest commit that was acknowledged
 
-	// What dies with its process.
+	// The following state is lost when the program's process is killed.
 	link    *brokersim.Link
 	client  *kgo.Client
 	session *kgo.GroupTransactSession // with transactions only
 	tx      *history.Transaction      // likewise
-	order   *kgo.Record               // the one in hand
+	order   *kgo.Record               // the order that is being processed
 }
 
-// start starts a process of the program, which goes on from the group's committed offset.
+// start starts a process of the program, which continues from the group's committed offset.
 func (p *pricer) start(ctx context.Context) (err error) {
 	p.link = p.cluster.Client(id)
 	opts := story.ClientOptions(p.cluster,
 		kgo.Dialer(p.link.Dial),
 		kgo.ConsumerGroup(group),
-		kgo.InstanceID(id), // it takes the place of the process before, without waiting for that one's session to end
+		kgo.InstanceID(id), // static membership replaces the previous process without waiting for its session timeout
 		kgo.ConsumeTopics(story.Topic),
 		kgo.FetchMaxWait(100*time.Millisecond),
 		kgo.DisableAutoCommit(),
@@ -49,7 +49,7 @@ func (p *pricer) start(ctx context.Context) (err error) {
 		return err
 	}
 	p.client = p.session.Client()
-	_, _, err = p.client.ProducerID(ctx) // fences the process before, and aborts what that has left open
+	_, _, err = p.client.ProducerID(ctx) // fences the previous process, and aborts its open transaction
 	return err
 }
 
@@ -80,8 +80,8 @@ func (p *pricer) write(ctx context.Context) (*kgo.Record, error) {
 	return price, nil
 }
 
-// commit moves the group past the order in hand. A session may abort instead, and then reads the
-// order again.
+// commit commits the offset of the current order. A transactional session may abort instead, and then
+// reads the order again.
 func (p *pricer) commit(ctx context.Context) error {
 	if p.transactional {
 		p.tx.Committing()
@@ -96,7 +96,7 @@ func (p *pricer) commit(ctx context.Context) error {
 	return nil
 }
 
-// kill ends the process without a word to anybody.
+// kill ends the process abruptly: it neither commits nor leaves its group.
 func (p *pricer) kill() {
 	if p.client != nil {
 		p.link.Kill()

@@ -25,7 +25,7 @@ import (
 // pause is the time between two orders.
 const pause = 2 * time.Millisecond
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	stage := story.NewStage(out)
 	defer stage.Close()
@@ -37,7 +37,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	defer c.Close()
 	stage.Say("%s is active; brokers at %v", c.Snapshot().Quorum.Active, c.Addrs())
-	if err := show(ctx, stage, c); err != nil {
+	if err := describeTopic(ctx, stage, c); err != nil {
 		return nil, err
 	}
 
@@ -54,8 +54,8 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer reader.Close()
 	shop.OnRecovery = func(p int32) { stage.Say("client: first order acknowledged again in orders-%d", p) }
 
-	tell := &telling{ctx: ctx, stage: stage, cluster: c, ledger: ledger, shop: shop}
-	if err := tell.all(); err != nil {
+	d := &demo{ctx: ctx, stage: stage, cluster: c, ledger: ledger, shop: shop}
+	if err := d.runSteps(); err != nil {
 		return nil, err
 	}
 
@@ -65,7 +65,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	verdict := ledger.Verdict()
 	if verdict.Unacked > 0 {
-		stage.Print(fmt.Sprintf("%d orders are in the log whose ack never arrived: neither lost nor duplicates", verdict.Unacked))
+		stage.Print(fmt.Sprintf("orders in the log whose ack never arrived (neither lost nor duplicates): %d", verdict.Unacked))
 	}
 	for _, id := range verdict.Lost {
 		stage.Print("lost: " + id)
@@ -73,8 +73,8 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	return verdict, nil
 }
 
-// A telling is the middle of the story: its five acts in order.
-type telling struct {
+// A demo holds the state for the main steps of the example, which runSteps runs in order.
+type demo struct {
 	ctx     context.Context
 	stage   *story.Stage
 	cluster *brokersim.Cluster
@@ -82,9 +82,9 @@ type telling struct {
 	shop    *story.Shop
 }
 
-func (t *telling) all() error {
+func (t *demo) runSteps() error {
 	t.stage.Heading("orders flow, acks=all, one every %v", pause)
-	if err := t.orders(300); err != nil {
+	if err := t.placeOrders(300); err != nil {
 		return err
 	}
 	if err := t.cluster.Wait(t.ctx, brokersim.FullISR()); err != nil {
@@ -97,23 +97,23 @@ func (t *telling) all() error {
 	if err := t.crash(victim); err != nil {
 		return err
 	}
-	if err := t.comeback(victim); err != nil {
+	if err := t.restart(victim); err != nil {
 		return err
 	}
-	if err := t.preferred(); err != nil {
+	if err := t.electPreferred(); err != nil {
 		return err
 	}
-	if err := t.orders(200); err != nil {
+	if err := t.placeOrders(200); err != nil {
 		return err
 	}
 	t.shop.Settle()
-	return show(t.ctx, t.stage, t.cluster)
+	return describeTopic(t.ctx, t.stage, t.cluster)
 }
 
-func (t *telling) orders(n int) error { return t.shop.Place(t.ctx, n, pause) }
+func (t *demo) placeOrders(n int) error { return t.shop.Place(t.ctx, n, pause) }
 
 // crash kills the victim while orders keep coming.
-func (t *telling) crash(victim *brokersim.Broker) error {
+func (t *demo) crash(victim *brokersim.Broker) error {
 	var led []int32
 	for _, p := range t.cluster.Snapshot().Partitions {
 		if p.Leader == victim.ID() {
@@ -126,7 +126,7 @@ func (t *telling) crash(victim *brokersim.Broker) error {
 		event.LogRecovered, event.LogTruncated, event.BrokerRegistered, event.BrokerUnfenced)
 
 	flow := make(chan error, 1)
-	go func() { flow <- t.orders(250) }()
+	go func() { flow <- t.placeOrders(250) }()
 	t.stage.Zero()
 	t.ledger.Crashed(led)
 	if err := victim.Kill(); err != nil {
@@ -135,21 +135,21 @@ func (t *telling) crash(victim *brokersim.Broker) error {
 	return <-flow
 }
 
-// comeback starts the dead broker again, with the disk that it left behind.
-func (t *telling) comeback(broker *brokersim.Broker) error {
+// restart starts the dead broker again, with the disk that it left behind.
+func (t *demo) restart(broker *brokersim.Broker) error {
 	t.stage.Heading("broker %d returns", broker.ID())
 	if err := broker.Start(); err != nil {
 		return err
 	}
-	if err := t.orders(250); err != nil {
+	if err := t.placeOrders(250); err != nil {
 		return err
 	}
 	return t.cluster.Wait(t.ctx, brokersim.FullISR())
 }
 
-// preferred asks for the first replica of each partition to lead it again.
-func (t *telling) preferred() error {
-	t.stage.Heading("preferred leaders are asked for, as by kafka-leader-election")
+// electPreferred requests a preferred leader election, so that the first replica of each partition leads it again.
+func (t *demo) electPreferred() error {
+	t.stage.Heading("a preferred leader election is requested, as with kafka-leader-election")
 	client, err := story.NewClient(t.cluster)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (t *telling) preferred() error {
 	return nil
 }
 
-func show(ctx context.Context, stage *story.Stage, c *brokersim.Cluster) error {
+func describeTopic(ctx context.Context, stage *story.Stage, c *brokersim.Cluster) error {
 	text, err := story.Describe(ctx, c)
 	if err == nil {
 		stage.Print(text)

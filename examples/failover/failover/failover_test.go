@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheStoryIsToldAndNothingIsLost(t *testing.T) {
+func TestFailoverIsNarratedAndLosesNothing(t *testing.T) {
 	var out bytes.Buffer
 	verdict, err := Run(t.Context(), &out)
 	require.NoError(t, err, out.String())

@@ -1,8 +1,8 @@
-// Package story is what the examples share: a shop that places orders, a reader
-// that follows them, and a ledger that knows which orders were acknowledged and
-// which were read, and so can say at the end whether anything was lost.
+// Package story has the helpers that the examples share: a shop that produces orders, a reader
+// that consumes them, and a ledger that records which orders were acknowledged and
+// which were read, so that it can report at the end whether any were lost.
 //
-// The ledger takes nobody's word for it. An order counts as acknowledged when the
-// client's callback says so, as read when a record with its id comes back, and as a
-// duplicate when its id is seen at two offsets. The verdict follows from that alone.
+// The ledger relies only on what clients observe. An order counts as acknowledged when the
+// client's callback reports success, as read when a record with its id is consumed, and as a
+// duplicate when its id is seen at two offsets. The verdict follows from these observations alone.
 package story

@@ -9,37 +9,37 @@ import (
 
 // A Ledger records what happened to each order. It is safe for concurrent use.
 type Ledger struct {
-	mu     sync.Mutex
-	placed int // orders so far
-	orders map[string]*order
-	read   map[place]string // which order was seen where, by any reader
-	torn   int              // places at which two readers saw different orders
+	mu        sync.Mutex
+	placed    int // orders so far
+	orders    map[string]*order
+	read      map[position]string // the order that was seen at each position, by any reader
+	conflicts int                 // how often two readers saw different orders at the same position
 
-	crash     time.Time
-	orphans   map[int32]bool // the partitions that the dead broker led
-	recovered time.Time      // first ack after the crash in one of them
+	crash             time.Time
+	crashedPartitions map[int32]bool // the partitions that the dead broker led
+	recovered         time.Time      // first ack after the crash in one of them
 }
 
-// An order is placed once, acknowledged at most once, read wherever it is in the
-// log, and processed as often as consumers take it up.
+// An order is the ledger's entry for one order. It is placed once and acknowledged at most once, but may be
+// read at several positions and processed several times.
 type order struct {
 	placed    time.Time
 	partition int32
 	acked     bool
-	refused   error
-	places    []place
+	failure   error
+	positions []position
 	processed int // how often
 }
 
-// A place is where in the log an order was seen.
-type place struct {
+// A position is the partition and offset at which an order was seen.
+type position struct {
 	partition int32
 	offset    int64
 }
 
 // NewLedger returns an empty ledger.
 func NewLedger() *Ledger {
-	return &Ledger{orders: map[string]*order{}, read: map[place]string{}}
+	return &Ledger{orders: map[string]*order{}, read: map[position]string{}}
 }
 
 // Next returns the id of a new order and notes that the order is about to be produced.
@@ -60,51 +60,51 @@ func (l *Ledger) Acked(id string, partition int32) bool {
 	defer l.mu.Unlock()
 	o := l.orders[id]
 	o.acked, o.partition = true, partition
-	if l.crash.IsZero() || !l.recovered.IsZero() || !l.orphans[partition] || o.placed.Before(l.crash) {
+	if l.crash.IsZero() || !l.recovered.IsZero() || !l.crashedPartitions[partition] || o.placed.Before(l.crash) {
 		return false
 	}
 	l.recovered = time.Now()
 	return true
 }
 
-// Refused notes that the client gave an order up. Whether the order is in the log is not known.
+// Refused records that the client failed to produce an order. The order may or may not be in the log.
 func (l *Ledger) Refused(id string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.orders[id].refused = err
+	l.orders[id].failure = err
 }
 
 // Read notes that a reader saw an order at an offset.
 func (l *Ledger) Read(id string, partition int32, offset int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	at := place{partition, offset}
+	at := position{partition, offset}
 	if seen, ok := l.read[at]; ok {
 		if seen != id {
-			l.torn++
+			l.conflicts++
 		}
 		return
 	}
 	l.read[at] = id
 	o := l.orders[id]
-	if o == nil { // from another run, or a record that nobody placed
+	if o == nil { // from another run, or a record that was not placed through this ledger
 		o = &order{}
 		l.orders[id] = o
 	}
-	o.places = append(o.places, at)
+	o.positions = append(o.positions, at)
 }
 
 // Crashed starts the clock of a failover: a broker that led these partitions is gone.
 func (l *Ledger) Crashed(partitions []int32) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.crash, l.recovered, l.orphans = time.Now(), time.Time{}, map[int32]bool{}
+	l.crash, l.recovered, l.crashedPartitions = time.Now(), time.Time{}, map[int32]bool{}
 	for _, p := range partitions {
-		l.orphans[p] = true
+		l.crashedPartitions[p] = true
 	}
 }
 
-// Counts returns how many orders were acknowledged and how many the client gave up.
+// Counts returns how many orders were acknowledged and how many the client failed to produce.
 func (l *Ledger) Counts() (acked, refused int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,15 +112,15 @@ func (l *Ledger) Counts() (acked, refused int) {
 		if o.acked {
 			acked++
 		}
-		if o.refused != nil {
+		if o.failure != nil {
 			refused++
 		}
 	}
 	return acked, refused
 }
 
-// An Outcome is the result of a story: its last line, if it has one to add, and whether
-// every promise was kept.
+// An Outcome is the result of an example. String returns its last line of output, or "" if there is none,
+// and OK reports whether every guarantee held.
 type Outcome interface {
 	fmt.Stringer
 	OK() bool
@@ -132,7 +132,7 @@ type Verdict struct {
 	Read       int           // of those, how many were read
 	Lost       []string      // of those, which were not; sorted
 	Duplicates int           // orders seen at more than one offset, and offsets at which two orders were seen
-	Unacked    int           // orders read that were never acknowledged: allowed, the answer may have been lost
+	Unacked    int           // orders read but never acknowledged: allowed, because the response may have been lost
 	Failover   time.Duration // from the crash to the first ack in a partition that lost its leader; 0 if there was none
 }
 
@@ -140,19 +140,19 @@ type Verdict struct {
 func (l *Ledger) Verdict() Verdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	v := Verdict{Duplicates: l.torn}
+	v := Verdict{Duplicates: l.conflicts}
 	for id, o := range l.orders {
 		switch {
-		case o.acked && len(o.places) > 0:
+		case o.acked && len(o.positions) > 0:
 			v.Acked++
 			v.Read++
 		case o.acked:
 			v.Acked++
 			v.Lost = append(v.Lost, id)
-		case len(o.places) > 0:
+		case len(o.positions) > 0:
 			v.Unacked++
 		}
-		if len(o.places) > 1 {
+		if len(o.positions) > 1 {
 			v.Duplicates++
 		}
 	}
@@ -163,7 +163,7 @@ func (l *Ledger) Verdict() Verdict {
 	return v
 }
 
-// OK reports whether every promise was kept.
+// OK reports whether no acknowledged order was lost and no order was duplicated.
 func (v Verdict) OK() bool { return len(v.Lost) == 0 && v.Duplicates == 0 }
 
 // String returns the last line of a demo's output.

@@ -34,7 +34,7 @@ func TestVerdictSeesTwoOrdersAtOneOffset(t *testing.T) {
 	require.Equal(t, 1, l.Verdict().Duplicates)
 }
 
-func TestFailoverEndsAtTheFirstAckThatTheDeadCannotHaveGiven(t *testing.T) {
+func TestLedger_FailoverEndsAtFirstAckFromNewLeader(t *testing.T) {
 	l := NewLedger()
 	before := l.Next()
 	l.Crashed([]int32{1})

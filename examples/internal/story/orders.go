@@ -10,11 +10,11 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Topic is the topic of all stories.
+// Topic is the topic to which the examples produce their orders.
 const Topic = "orders"
 
-// NewClient returns a Kafka client for a cluster. It is an ordinary one, except
-// that the two pauses that would hide how fast a failover is are short. By default
+// NewClient returns a Kafka client for a cluster. It is an ordinary client, except that two
+// delays are shortened so that they do not hide how fast a failover is. By default
 // kgo waits up to 5 s between metadata refreshes and 250 ms between retries.
 func NewClient(c *brokersim.Cluster, opts ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(ClientOptions(c, opts...)...)
@@ -72,7 +72,7 @@ func (s *Shop) Place(ctx context.Context, n int, pause time.Duration) error {
 	return nil
 }
 
-// PlaceAll places n orders, one every two milliseconds, and waits until each is acknowledged or given up.
+// PlaceAll places n orders, one every two milliseconds, and waits until each is acknowledged or has failed.
 func (s *Shop) PlaceAll(ctx context.Context, n int) error {
 	err := s.Place(ctx, n, 2*time.Millisecond)
 	s.Settle()
@@ -95,10 +95,10 @@ func (s *Shop) placeOne(ctx context.Context) {
 	})
 }
 
-// Settle waits until every order has been acknowledged or refused.
+// Settle waits until every order has been acknowledged or has failed.
 func (s *Shop) Settle() { s.wg.Wait() }
 
-// Close settles and closes the client.
+// Close waits for the outstanding orders and closes the client.
 func (s *Shop) Close() {
 	s.Settle()
 	s.client.Close()

@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// A Reader follows the topic from its beginning and enters what it sees into the
-// ledger.
+// A Reader consumes the topic from its beginning and records every order that it
+// sees in the ledger.
 type Reader struct {
 	client *kgo.Client
 	ledger *Ledger
@@ -34,13 +34,13 @@ func NewReader(c *brokersim.Cluster, ledger *Ledger) (*Reader, error) {
 	r := &Reader{client: client, ledger: ledger, stop: cancel}
 	r.wg.Go(func() {
 		for ctx.Err() == nil {
-			r.client.PollFetches(ctx).EachRecord(r.enter)
+			r.client.PollFetches(ctx).EachRecord(r.record)
 		}
 	})
 	return r, nil
 }
 
-func (r *Reader) enter(rec *kgo.Record) { r.ledger.Read(string(rec.Key), rec.Partition, rec.Offset) }
+func (r *Reader) record(rec *kgo.Record) { r.ledger.Read(string(rec.Key), rec.Partition, rec.Offset) }
 
 // Close stops reading.
 func (r *Reader) Close() {
@@ -82,7 +82,8 @@ func ReadAll(ctx context.Context, c *brokersim.Cluster, ledger *Ledger) error {
 	return nil
 }
 
-// listEnds asks where the topic's partitions end, again if somebody has yet to learn who leads them.
+// listEnds returns the end offsets of the topic's partitions. It retries retriable errors, which occur while
+// the client or a broker does not know the new leader yet.
 func listEnds(ctx context.Context, admin *kadm.Client) (kadm.ListedOffsets, error) {
 	for {
 		ends, err := admin.ListEndOffsets(ctx, Topic)

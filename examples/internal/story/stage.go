@@ -21,14 +21,14 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// A Stage is where a story is told: headings, what the program says, and what the
-// cluster reports about itself, the last two with the time since the last Zero.
+// A Stage prints an example's output: headings, the example's own messages, and the
+// cluster's events. Messages and events are prefixed with the time since the last Zero.
 type Stage struct {
 	mu       sync.Mutex
 	out      io.Writer
 	narrator event.Narrator
 
-	catchUp func() // tells what Follow has yet to tell
+	catchUp func() // prints the events that Follow has not printed yet
 	stop    context.CancelFunc
 	wg      sync.WaitGroup
 }
@@ -39,45 +39,45 @@ func NewStage(out io.Writer) *Stage {
 }
 
 // Follow starts to narrate the events of c from now on, in one goroutine that
-// Close ends. Only events of the given kinds are told, or all if none are given.
+// Close ends. Only events of the given kinds are printed, or all if none are given.
 func (s *Stage) Follow(c *brokersim.Cluster, kinds ...event.Kind) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.stop = cancel
-	var telling sync.Mutex
-	var told atomic.Uint64
-	told.Store(c.Snapshot().Seq)
-	tellUpTo := func(last uint64) {
-		since := told.Load()
+	var narrating sync.Mutex
+	var lastNarrated atomic.Uint64
+	lastNarrated.Store(c.Snapshot().Seq)
+	narrateUpTo := func(last uint64) {
+		since := lastNarrated.Load()
 		if since >= last {
 			return
 		}
 		for e := range c.Events(ctx, since) {
-			telling.Lock()
-			if e.Seq > told.Load() {
+			narrating.Lock()
+			if e.Seq > lastNarrated.Load() {
 				if len(kinds) == 0 || slices.Contains(kinds, e.Kind) {
-					s.tell(e)
+					s.narrate(e)
 				}
-				told.Store(e.Seq)
+				lastNarrated.Store(e.Seq)
 			}
-			telling.Unlock()
+			narrating.Unlock()
 			if e.Seq >= last {
 				return
 			}
 		}
 	}
-	s.catchUp = func() { tellUpTo(c.Snapshot().Seq) }
-	s.wg.Go(func() { tellUpTo(math.MaxUint64) })
+	s.catchUp = func() { narrateUpTo(c.Snapshot().Seq) }
+	s.wg.Go(func() { narrateUpTo(math.MaxUint64) })
 }
 
-// Retell narrates the events of the given kinds that c has had after the one numbered since, and
-// returns the number of the newest. It is for stories that tell only some stretches of time.
+// Retell narrates c's events of the given kinds that come after the one numbered since, and returns the
+// number of the newest event. It is for examples that narrate only some periods instead of calling Follow.
 func (s *Stage) Retell(ctx context.Context, c *brokersim.Cluster, since uint64, kinds ...event.Kind) (newest uint64) {
 	if newest = c.Snapshot().Seq; newest == since {
 		return newest
 	}
 	for e := range c.Events(ctx, since) {
 		if slices.Contains(kinds, e.Kind) {
-			s.tell(e)
+			s.narrate(e)
 		}
 		if e.Seq >= newest {
 			break
@@ -86,7 +86,7 @@ func (s *Stage) Retell(ctx context.Context, c *brokersim.Cluster, since uint64, 
 	return newest
 }
 
-func (s *Stage) tell(e event.Event) {
+func (s *Stage) narrate(e event.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if line := s.narrator.Line(e); line != "" {
@@ -94,12 +94,12 @@ func (s *Stage) tell(e event.Event) {
 	}
 }
 
-// memberID matches a member's id as the cluster makes it: the client id or the instance
-// id, and 22 random characters. Three of these are enough to tell processes apart here.
+// memberID matches a member id as the cluster generates it: the client id or the instance id, followed by
+// 22 random characters. The narration keeps only three of them, which is enough to distinguish processes.
 var memberID = regexp.MustCompile(`(\w[\w-]*?-[\w-]{3})[\w-]{19}([^\w-]|$)`)
 
-// Heading begins a part of the story. What has happened before is told before it: an outcome below
-// the wrong cause would mislead.
+// Heading begins a section of the output. It first prints all pending events, so that they do not
+// appear under a heading that did not cause them.
 func (s *Stage) Heading(format string, args ...any) {
 	s.catchUp()
 	s.mu.Lock()
@@ -108,7 +108,7 @@ func (s *Stage) Heading(format string, args ...any) {
 	Ask(s.out, "what will we see?")
 }
 
-// Say tells something that is not an event, with the time since Zero.
+// Say prints a message that is not an event, with the time since Zero.
 func (s *Stage) Say(format string, args ...any) {
 	s.catchUp()
 	s.mu.Lock()
@@ -131,7 +131,7 @@ func (s *Stage) Zero() {
 	s.narrator.Zero = time.Now()
 }
 
-// Close tells what is left, and stops narrating.
+// Close prints the pending events and stops narrating.
 func (s *Stage) Close() {
 	s.catchUp()
 	if s.stop != nil {
@@ -161,7 +161,7 @@ func Describe(ctx context.Context, c *brokersim.Cluster) (string, error) {
 	var b strings.Builder
 	partitions := topic.Partitions.Sorted()
 	fmt.Fprintf(&b, "Topic: %s\tTopicId: %s\tPartitionCount: %d\tReplicationFactor: %d\tConfigs: %s",
-		Topic, base64.RawURLEncoding.EncodeToString(topic.ID[:]), len(partitions), topic.Partitions.NumReplicas(), own(configs))
+		Topic, base64.RawURLEncoding.EncodeToString(topic.ID[:]), len(partitions), topic.Partitions.NumReplicas(), topicOverrides(configs))
 	for _, p := range partitions {
 		fmt.Fprintf(&b, "\n  Topic: %s\tPartition: %d\tLeader: %d\tReplicas: %s\tIsr: %s",
 			Topic, p.Partition, p.Leader, ids(p.Replicas), ids(p.ISR))
@@ -169,8 +169,8 @@ func Describe(ctx context.Context, c *brokersim.Cluster) (string, error) {
 	return b.String(), nil
 }
 
-// own lists what was set on the topic itself.
-func own(resources kadm.ResourceConfigs) string {
+// topicOverrides lists the configs that were set on the topic itself.
+func topicOverrides(resources kadm.ResourceConfigs) string {
 	var set []string
 	for _, r := range resources {
 		for _, c := range r.Configs {

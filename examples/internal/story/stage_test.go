@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-func TestWhatHasHappenedIsToldBeforeAnythingElse(t *testing.T) {
+func TestStage_NarratesPendingEventsBeforeOtherOutput(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t)
 		for name, next := range map[string]func(*Stage, io.Writer){

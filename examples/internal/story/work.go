@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// Processed notes that a consumer has done what an order asks for.
+// Processed records that a consumer has processed an order.
 func (l *Ledger) Processed(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	o := l.orders[id]
-	if o == nil { // a record that nobody placed
+	if o == nil { // a record that was not placed through this ledger
 		o = &order{}
 		l.orders[id] = o
 	}
 	o.processed++
 }
 
-// A WorkVerdict sums up the ledger where orders are processed.
+// A WorkVerdict summarizes the ledger for examples in which consumers process orders.
 type WorkVerdict struct {
 	Orders    int      // acknowledged
 	Processed int      // of those, how many were processed

@@ -3,7 +3,7 @@
 //
 // The old leader does not know that it was replaced. It goes on taking orders but
 // cannot acknowledge them: acks=all needs the other replicas, and a smaller ISR
-// needs the coordinator's consent. When the cut heals, the old leader learns of
+// needs the coordinator's approval. When the cut heals, the old leader learns of
 // the newer leader epoch and truncates its log to where the two histories diverge.
 package isolatedleader
 
@@ -22,7 +22,7 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2"))...)
 	if err != nil {
@@ -36,32 +36,32 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	ledger := story.NewLedger()
 
 	old := c.Leader(story.Topic, 0)
-	loyal, err := loyalShop(c, old, ledger)
+	pinned, err := pinnedShop(c, old, ledger)
 	if err != nil {
 		return nil, err
 	}
-	defer loyal.Close()
+	defer pinned.Close()
 
 	stage.Heading("100 orders, acks=all, before anything goes wrong")
-	if err := loyal.PlaceAll(ctx, 100); err != nil {
+	if err := pinned.PlaceAll(ctx, 100); err != nil {
 		return nil, err
 	}
 
 	stage.Heading("broker %d, the leader, is cut off from brokers and coordinator; one client stays with it", old.ID())
 	stage.Zero()
 	cut := old.Isolate()
-	if err := loyal.PlaceAll(ctx, 20); err != nil {
+	if err := pinned.PlaceAll(ctx, 20); err != nil {
 		return nil, err
 	}
 	_, refused := ledger.Counts()
-	stage.Say("the cut-off leader took %d orders and could acknowledge none: its log ends at %d, its high watermark stands at %d",
-		refused, ownEnd(c, old), c.Partition(story.Topic, 0).HighWatermark)
+	stage.Say("the isolated leader accepted %d orders and could acknowledge none: its log ends at %d, its high watermark stays at %d",
+		refused, logEnd(c, old), c.Partition(story.Topic, 0).HighWatermark)
 
 	stage.Heading("meanwhile another replica leads; 100 orders reach it")
 	if err := c.Wait(ctx, brokersim.NewLeader(story.Topic, 0, old.ID())); err != nil {
 		return nil, err
 	}
-	shop, err := shopBeyond(c, old, ledger)
+	shop, err := majorityShop(c, old, ledger)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 
-	stage.Heading("the cut heals")
+	stage.Heading("the network is restored")
 	cut.Heal()
 	if err := c.Wait(ctx, brokersim.FullISR()); err != nil {
 		return nil, err
@@ -81,25 +81,25 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	verdict := ledger.Verdict()
-	stage.Print(fmt.Sprintf("of the %d orders that nobody acknowledged, %d are in the log", refused, verdict.Unacked))
+	stage.Print(fmt.Sprintf("of the %d unacknowledged orders, %d are in the log", refused, verdict.Unacked))
 	return verdict, nil
 }
 
-// loyalShop returns a shop whose client knows only the given broker, believes
-// what that broker says, and gives each order one try of 300 ms.
-func loyalShop(c *brokersim.Cluster, only *brokersim.Broker, ledger *story.Ledger) (*story.Shop, error) {
+// pinnedShop returns a shop whose client is seeded with only the given broker, and so uses
+// that broker's metadata. It tries each order once, with a timeout of 300 ms.
+func pinnedShop(c *brokersim.Cluster, only *brokersim.Broker, ledger *story.Ledger) (*story.Shop, error) {
 	return story.NewShop(c, ledger,
 		kgo.SeedBrokers(only.Addr()),
-		kgo.DisableIdempotentWrite(), // an idempotent client may not give up what it sent
+		kgo.DisableIdempotentWrite(), // an idempotent client may not abandon a batch that it has sent
 		kgo.MaxProduceRequestsInflightPerBroker(20),
 		kgo.RecordRetries(0),
 		kgo.ProduceRequestTimeout(300*time.Millisecond),
 	)
 }
 
-// shopBeyond returns a shop on the other side of the cut. One that could reach the old leader might ask it who leads,
-// believe it, and lose a request's whole timeout there.
-func shopBeyond(c *brokersim.Cluster, old *brokersim.Broker, ledger *story.Ledger) (*story.Shop, error) {
+// majorityShop returns a shop that cannot reach the old leader. A client that could reach it might get stale
+// metadata from it, produce to it, and wait there for a whole request timeout.
+func majorityShop(c *brokersim.Cluster, old *brokersim.Broker, ledger *story.Ledger) (*story.Shop, error) {
 	return story.NewShop(c, ledger, kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if addr == old.Addr() {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.EHOSTUNREACH}
@@ -108,8 +108,8 @@ func shopBeyond(c *brokersim.Cluster, old *brokersim.Broker, ledger *story.Ledge
 	}))
 }
 
-// ownEnd returns where the broker's own log of the partition ends.
-func ownEnd(c *brokersim.Cluster, b *brokersim.Broker) int64 {
+// logEnd returns where the broker's own log of the partition ends.
+func logEnd(c *brokersim.Cluster, b *brokersim.Broker) int64 {
 	replica, _ := c.Partition(story.Topic, 0).Replica(b.ID())
 	return replica.LEO
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// kgo draws the broker that it asks first by the clock, so each moment of beginning is another draw.
+// kgo seeds its random choice of the first broker with the clock, so each start time tests another choice.
 func TestOnlyWhatWasNeverAcknowledgedIsLost(t *testing.T) {
 	for late := range time.Duration(testmain.Amount(8, 20)) {
 		brokertest.Virtual(t, func(t *testing.T) {
@@ -22,10 +22,10 @@ func TestOnlyWhatWasNeverAcknowledgedIsLost(t *testing.T) {
 			require.NoError(t, err, out.String())
 			require.Equal(t, "verdict: acked=200 read=200 lost=0 duplicates=0", verdict.String(), out.String())
 			for _, line := range []string{
-				"the cut-off leader took 20 orders and could acknowledge none: its log ends at 120, its high watermark stands at 100",
+				"the isolated leader accepted 20 orders and could acknowledge none: its log ends at 120, its high watermark stays at 100",
 				"leads, epoch 1",
 				"from 120 to 100",
-				"of the 20 orders that nobody acknowledged, 0 are in the log",
+				"of the 20 unacknowledged orders, 0 are in the log",
 			} {
 				require.Contains(t, out.String(), line)
 			}

@@ -1,9 +1,9 @@
-// Package logspipeline shows what Kafka was first made for. Three applications write their logs, each to
-// a topic of its own. A group of aggregators shares the partitions and counts the lines by level. Halfway
-// the group's broker is killed, which leads partitions, too, and stays dead.
+// Package logspipeline shows log aggregation, Kafka's original use. Three applications write their logs, each
+// to its own topic. A group of aggregators shares the partitions and counts the lines by level. Halfway
+// through, the broker that is the group coordinator and also leads some partitions is killed, and stays dead.
 //
-// A group delivers at least once, and a count must not see a line twice. So the totals remember how far
-// they have counted in each partition.
+// A group delivers at least once, but a line must not be counted twice. So the totals store the offset up
+// to which they have counted in each partition.
 //
 // The exit status is 1 if a total differs from what the application wrote.
 package logspipeline
@@ -35,14 +35,14 @@ var (
 	aggregators = []string{"ann", "bob", "cay"}
 )
 
-// A pipeline is the state of the story while it is told.
+// A pipeline holds the state of the running example.
 type pipeline struct {
 	cluster          *brokersim.Cluster
 	stage            *story.Stage
 	written, counted *totals
 }
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	stage := story.NewStage(out)
 	defer stage.Close()
@@ -73,13 +73,13 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		stage.Say("%s reads %v", m.ClientID, owned(m))
 	}
 
-	stage.Heading("the applications write, and the group's broker dies on the way")
+	stage.Heading("the applications write, and the group coordinator is killed halfway")
 	stage.Zero()
 	if err := p.flow(ctx, c.Broker(g.Broker)); err != nil {
 		return nil, err
 	}
 
-	stage.Heading("lines counted, of those written")
+	stage.Heading("lines counted, compared with lines written")
 	table, v := compare(p.written, p.counted)
 	stage.Print(table)
 	return v, nil
@@ -115,7 +115,7 @@ func (p *pipeline) flow(ctx context.Context, victim *brokersim.Broker) error {
 	return nil
 }
 
-// application writes its log without waiting for each line, and has an error in one of so many requests.
+// application writes its log without waiting for each acknowledgement. Every failsEvery-th line is an ERROR.
 func (p *pipeline) application(ctx context.Context, topic string, failsEvery int) error {
 	client, err := story.NewClient(p.cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
@@ -151,7 +151,7 @@ func (p *pipeline) application(ctx context.Context, topic string, failsEvery int
 func (p *pipeline) aggregate(ctx context.Context, name string) (stop func(), err error) {
 	client, err := story.NewClient(p.cluster, kgo.ClientID(name), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topics...),
 		kgo.Balancers(kgo.RoundRobinBalancer()), kgo.HeartbeatInterval(100*time.Millisecond),
-		kgo.FetchMaxWait(100*time.Millisecond), // a partition with a new leader waits for the fetch that is under way there
+		kgo.FetchMaxWait(100*time.Millisecond), // a partition that moves to a new leader waits for the fetch already in flight to that broker
 		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(100*time.Millisecond))
 	if err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ func TestEveryLineIsCountedOnce(t *testing.T) {
 	require.Regexp(t, `(?s)killed.*all 600 lines are acknowledged.*ERROR  10 of  10`, out.String())
 }
 
-func TestALineThatComesAgainDoesNotMakeUpForALostOne(t *testing.T) {
+func TestDuplicateLineDoesNotHideALostOne(t *testing.T) {
 	written, counted := newTotals(), newTotals()
 	for offset := range int64(2) {
 		written.count(&kgo.Record{Topic: topics[0], Offset: offset, Value: []byte("WARN x")})

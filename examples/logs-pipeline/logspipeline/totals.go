@@ -12,8 +12,8 @@ import (
 
 var levels = []string{"INFO", "WARN", "ERROR"}
 
-// totals count lines by topic and level. They stand for a database that changes a count and the
-// partition's position in one step.
+// totals count lines by topic and level. They model a database that updates a count and the
+// partition's offset atomically.
 type totals struct {
 	mu    sync.Mutex
 	lines map[cell]int
@@ -43,7 +43,7 @@ func (t *totals) of(topic, level string) int {
 	return t.lines[cell{topic, level}]
 }
 
-// A verdict sums up the story.
+// A verdict summarizes the example's results.
 type verdict struct {
 	Written, Counted int // lines
 	Wrong            int // totals
@@ -55,7 +55,7 @@ func (v verdict) String() string {
 	return fmt.Sprintf("verdict: written=%d counted=%d wrong-totals=%d", v.Written, v.Counted, v.Wrong)
 }
 
-// compare sets each total beside what it should be.
+// compare returns a table of the counted and the written totals, and the verdict on them.
 func compare(written, counted *totals) (table string, v verdict) {
 	var rows []string
 	for _, topic := range topics {

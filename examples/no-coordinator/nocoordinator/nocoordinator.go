@@ -1,9 +1,9 @@
-// Package nocoordinator has the coordinator die node by node while orders flow.
+// Package nocoordinator kills the nodes of the coordinator (Kafka's controller) one by one while orders flow.
 //
-// One node of three is no loss: the others elect another active one. With two gone nobody decides, and
-// orders flow all the same, since leaders and followers need no leave for each record. Only when a broker
-// dies as well does something wait: the ISR still names it, and nobody can take it out. The first node that
-// returns ends the wait.
+// When one node of three dies, the others elect a new active node. With two dead, the metadata cannot change,
+// but orders still flow, because leaders and followers do not need the coordinator to replicate records. Writes
+// block only when a broker dies as well: it is still in the ISR, and only the coordinator can remove it. They
+// continue as soon as one coordinator node returns.
 package nocoordinator
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2"))...)
 	if err != nil {
@@ -51,7 +51,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 
-	stage.Heading("that one dies, too: nobody decides any more, and orders flow on")
+	stage.Heading("the new active node dies too: the metadata cannot change, but orders still flow")
 	if err := c.Coordinator().Active().Kill(); err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 
 	follower := c.Followers(story.Topic, 0)[0]
-	stage.Heading("a follower dies: acks=all waits for it, since nobody can take it out of the ISR")
+	stage.Heading("a follower dies: acks=all waits for it, because no coordinator can remove it from the ISR")
 	if err := follower.Kill(); err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	before, _ := ledger.Counts()
 	stage.Say("of 10 more orders, %d are acknowledged", before-100)
 
-	stage.Heading("one node of the coordinator returns, and with it a majority")
+	stage.Heading("one node of the coordinator returns, which restores the majority")
 	if err := first.Start(); err != nil {
 		return nil, err
 	}

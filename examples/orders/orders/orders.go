@@ -1,9 +1,9 @@
-// Package orders is a shop's kitchen on a bad day: orders are placed, a group of consumers cooks
-// them, and a consumer, a broker and the active coordinator node die, one after the other.
+// Package orders shows at-least-once processing under failures. A shop places orders, a group of consumers (the
+// kitchen) processes ("cooks") them, and a consumer, a broker and the active coordinator node die in turn.
 //
 // Three brokers keep the topic orders in three partitions with two replicas
 // each. An order's id decides its partition. Each consumer commits what it has
-// cooked, so no order is forgotten whatever happens, and a few are cooked twice.
+// cooked, so no order is lost in any of these failures, and a few are cooked twice.
 // The exit status is 1 if an order was acknowledged but never cooked.
 package orders
 
@@ -21,7 +21,7 @@ import (
 
 const pause = 2 * time.Millisecond // between two orders
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	stage := story.NewStage(out)
 	defer stage.Close()
@@ -45,7 +45,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 
 	k := &kitchen{ctx: ctx, stage: stage, cluster: c, ledger: ledger, shop: shop}
 	defer k.close()
-	if err := k.day(); err != nil {
+	if err := k.runSteps(); err != nil {
 		return nil, err
 	}
 	verdict := ledger.WorkVerdict()
@@ -55,7 +55,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	return verdict, nil
 }
 
-// A kitchen is the story, with its acts in order.
+// A kitchen holds the state for the steps of the example, which runSteps runs in order.
 type kitchen struct {
 	ctx     context.Context
 	stage   *story.Stage
@@ -66,9 +66,9 @@ type kitchen struct {
 	crashed []*worker
 }
 
-func (k *kitchen) day() error {
-	for _, act := range []func() error{k.open, k.workerDies, k.brokerDies, k.coordinatorDies, k.finish} {
-		if err := act(); err != nil {
+func (k *kitchen) runSteps() error {
+	for _, step := range []func() error{k.open, k.workerDies, k.brokerDies, k.coordinatorDies, k.finish} {
+		if err := step(); err != nil {
 			return err
 		}
 	}
@@ -97,14 +97,14 @@ func (k *kitchen) workerDies() error {
 	k.stage.Zero()
 	flow := make(chan error, 1)
 	go func() { flow <- k.orders(600) }()
-	k.stage.Say("bob is gone; orders cooked and not committed: %d. Nobody knows yet", bob.Crash())
+	k.stage.Say("bob is gone; orders cooked and not committed: %d. The group does not know yet", bob.Crash())
 	return <-flow
 }
 
-// brokerDies kills the group's broker, which also leads a partition of the orders.
+// brokerDies kills the group coordinator, which also leads a partition of the orders.
 func (k *kitchen) brokerDies() error {
 	g, _ := k.cluster.Snapshot().Group(group)
-	k.stage.Heading("broker %d is killed, which is the group's broker and leads orders", g.Broker)
+	k.stage.Heading("broker %d is killed, which is the group coordinator and leads a partition of orders", g.Broker)
 	k.stage.Zero()
 	if err := k.cluster.Broker(g.Broker).Kill(); err != nil {
 		return err
@@ -114,7 +114,7 @@ func (k *kitchen) brokerDies() error {
 
 func (k *kitchen) coordinatorDies() error {
 	active := k.cluster.Coordinator().Active()
-	k.stage.Heading("%s is killed, which decides who owns what", active.Name())
+	k.stage.Heading("%s is killed, which manages the group's membership", active.Name())
 	k.stage.Zero()
 	if err := active.Kill(); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (k *kitchen) coordinatorDies() error {
 // finish waits until the group has committed everything up to the end of each
 // partition. An order that was not cooked by then never will be.
 func (k *kitchen) finish() error {
-	k.stage.Heading("the last orders are cooked, and everybody goes home")
+	k.stage.Heading("the last orders are cooked, and the consumers shut down")
 	var all []brokersim.Cond
 	for _, p := range k.cluster.Snapshot().Partitions {
 		if p.Topic == story.Topic {
@@ -135,7 +135,7 @@ func (k *kitchen) finish() error {
 	return k.cluster.Wait(k.ctx, brokersim.All(all...))
 }
 
-// orders places n orders, one every pause, and says who owns what once they are acknowledged.
+// orders places n orders, one every pause, and prints the group's assignment once they are acknowledged.
 func (k *kitchen) orders(n int) error {
 	if err := k.shop.Place(k.ctx, n, pause); err != nil {
 		return err

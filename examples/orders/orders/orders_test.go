@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestNoOrderIsForgottenWhoeverDies(t *testing.T) {
+func TestEveryOrderIsProcessedDespiteCrashes(t *testing.T) {
 	var out bytes.Buffer
 	verdict, err := Run(t.Context(), &out)
 	require.NoError(t, err, out.String())
@@ -15,10 +15,10 @@ func TestNoOrderIsForgottenWhoeverDies(t *testing.T) {
 	require.True(t, verdict.OK())
 	for _, line := range []string{
 		"bob is gone; orders cooked and not committed: ",
-		", which is the group's broker",
+		", which is the group coordinator",
 		"is fenced",
-		"is the broker of 1 groups",
-		"which decides who owns what",
+		"loaded 1 group, ",
+		"which manages the group's membership",
 		"is active",
 	} {
 		require.Contains(t, out.String(), line)

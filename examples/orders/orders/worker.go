@@ -14,8 +14,8 @@ import (
 
 const (
 	group     = "kitchen"
-	session   = time.Second            // a member that is silent for so long is out of the group
-	heartbeat = 100 * time.Millisecond // also how soon a member hears of a rebalance
+	session   = time.Second            // session timeout: a member that is silent this long is removed
+	heartbeat = 100 * time.Millisecond // also determines how soon a member learns of a rebalance
 )
 
 // A worker is one process of the kitchen: it takes orders, cooks them, and commits
@@ -26,10 +26,10 @@ type worker struct {
 	link   *brokersim.Link
 	ledger *story.Ledger
 
-	stop   context.CancelFunc
-	wg     sync.WaitGroup
-	crash  atomic.Bool // crash between cooking and committing, the worst moment
-	undone int         // how many orders it had cooked but not committed when it crashed
+	stop        context.CancelFunc
+	wg          sync.WaitGroup
+	crash       atomic.Bool // crash between cooking and committing, the worst moment
+	uncommitted int         // how many orders it had cooked but not committed when it crashed
 }
 
 func newWorker(c *brokersim.Cluster, ledger *story.Ledger, name string) (*worker, error) {
@@ -42,14 +42,14 @@ func newWorker(c *brokersim.Cluster, ledger *story.Ledger, name string) (*worker
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), // where nothing is committed yet
 		kgo.SessionTimeout(session),
 		kgo.HeartbeatInterval(heartbeat),
-		kgo.FetchMinBytes(1<<10), // some ten orders at a time, but none waits long
+		kgo.FetchMinBytes(1<<10), // about ten orders per fetch; FetchMaxWait limits the delay
 		kgo.FetchMaxWait(30*time.Millisecond),
 		// Only what was cooked is committed. By default a client commits every
 		// five seconds what it has polled.
 		kgo.DisableAutoCommit(),
 		// Between a poll and AllowRebalance, partitions stay where they are. So what
-		// was polled is committed before another member reads on from there, and
-		// nothing is left to do in OnPartitionsRevoked. The price: a worker that takes
+		// was polled is committed before another member continues from there, and
+		// nothing is left to do in OnPartitionsRevoked. The drawback: a worker that takes
 		// longer than kgo.RebalanceTimeout for one poll is removed from the group.
 		kgo.BlockRebalanceOnPoll(),
 	)
@@ -64,12 +64,12 @@ func newWorker(c *brokersim.Cluster, ledger *story.Ledger, name string) (*worker
 
 func (w *worker) work(ctx context.Context) {
 	for ctx.Err() == nil {
-		// At most this many orders will be cooked twice. The client repairs errors among
-		// the fetches by itself; a program in production would log them (EachError).
+		// At most this many orders will be cooked twice. The client recovers from fetch
+		// errors by itself; a program in production would log them (EachError).
 		fetches := w.client.PollRecords(ctx, 20)
 		fetches.EachRecord(w.cook)
 		if w.crash.Load() && !fetches.Empty() {
-			w.undone = fetches.NumRecords()
+			w.uncommitted = fetches.NumRecords()
 			w.link.Kill()
 			return
 		}
@@ -83,12 +83,12 @@ func (w *worker) work(ctx context.Context) {
 
 func (w *worker) cook(r *kgo.Record) { w.ledger.Processed(string(r.Key)) }
 
-// Crash ends the worker between cooking and committing, without a goodbye. It
+// Crash kills the worker between cooking and committing, so that it cannot leave the group. It
 // returns how many orders were cooked but not committed.
 func (w *worker) Crash() int {
 	w.crash.Store(true)
 	w.wg.Wait()
-	return w.undone
+	return w.uncommitted
 }
 
 // Close ends the worker in an orderly way: it finishes what it has polled, commits

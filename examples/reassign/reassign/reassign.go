@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2"))...)
 	if err != nil {
@@ -28,21 +28,21 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	defer shop.Close()
 	m := &move{c: c, shop: shop, old: c.Leader(story.Topic, 0)}
-	stage, told := story.NewStage(out), c.Snapshot().Seq
+	stage, lastEvent := story.NewStage(out), c.Snapshot().Seq
 	for _, step := range []struct {
 		heading string
 		do      func(context.Context) error
 	}{
-		{"50 orders, and a fourth broker: it gets nothing by itself", m.grow},
-		{"it is to replace the leader, but cannot reach it yet; 50 more orders do not wait for it", m.begin},
-		{"amid 100 more orders it copies the log and joins the ISR; only then does the old replica go", m.complete},
-		{"the old broker holds nothing, and is decommissioned", func(context.Context) error { return m.old.Decommission() }},
+		{"50 orders, and a fourth broker is added: it gets no replicas automatically", m.addBroker},
+		{"the leader's replica is reassigned to it, but it cannot fetch yet; 50 more orders do not wait", m.begin},
+		{"during 100 more orders it copies the log and joins the ISR; only then is the old replica removed", m.complete},
+		{"the old broker has no replicas left, and is decommissioned", func(context.Context) error { return m.old.Decommission() }},
 	} {
 		stage.Heading("%s", step.heading)
 		if err := step.do(ctx); err != nil {
 			return nil, err
 		}
-		told = stage.Retell(ctx, c, told, event.BrokerAdded, event.ReassignmentBegun, event.ISRGrown, event.LeaderElected,
+		lastEvent = stage.Retell(ctx, c, lastEvent, event.BrokerAdded, event.ReassignmentBegun, event.ISRGrown, event.LeaderElected,
 			event.ReassignmentCompleted, event.ReplicaRemoved, event.BrokerDecommissioned)
 		stage.Print(replicas(c))
 	}
@@ -52,15 +52,15 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	return ledger.Verdict(), nil
 }
 
-// A move is what the steps of the story share.
+// A move holds the state that the steps of the example share.
 type move struct {
 	c          *brokersim.Cluster
 	shop       *story.Shop
 	old, added *brokersim.Broker
-	held       *brokersim.Fault // without it the move would be over before one could look
+	cut        *brokersim.Fault // delays the move, which would otherwise finish before it could be shown
 }
 
-func (m *move) grow(ctx context.Context) (err error) {
+func (m *move) addBroker(ctx context.Context) (err error) {
 	if m.added, err = m.c.AddBroker(); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (m *move) grow(ctx context.Context) (err error) {
 }
 
 func (m *move) begin(ctx context.Context) error {
-	m.held = m.c.Net().Cut([]brokersim.End{brokersim.B(m.added.ID())}, []brokersim.End{brokersim.B(m.old.ID())})
+	m.cut = m.c.Net().Cut([]brokersim.End{brokersim.B(m.added.ID())}, []brokersim.End{brokersim.B(m.old.ID())})
 	to := m.c.Partition(story.Topic, 0).Assigned
 	to[slices.Index(to, m.old.ID())] = m.added.ID()
 	if err := m.c.Reassign(story.Topic, 0, to...); err != nil {
@@ -81,7 +81,7 @@ func (m *move) complete(ctx context.Context) error {
 	if err := m.shop.Place(ctx, 20, time.Millisecond); err != nil {
 		return err
 	}
-	m.held.Heal()
+	m.cut.Heal()
 	if err := m.shop.PlaceAll(ctx, 80); err != nil {
 		return err
 	}

@@ -2,8 +2,8 @@
 // is on disk, in three ways: every process is killed; the power fails everywhere,
 // with each record synced before it was acknowledged; and the same without a sync.
 //
-// The first two lose nothing that was acknowledged: that is promised. The third may
-// lose whatever the disks had not been told to keep, and the program counts it.
+// The first two are guaranteed to lose nothing that was acknowledged. The third may
+// lose any record that was not synced, and the program counts how many it loses.
 package restartfromdisk
 
 import (
@@ -22,35 +22,35 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// A disaster happens to every node at once.
-type disaster struct {
-	name     string
-	flush    string // flush.messages of the topic
-	broker   func(*brokersim.Broker) error
-	node     func(*brokersim.Node) error
-	promised bool // to lose nothing
-	why      string
+// An outage is a way to take down every node at once.
+type outage struct {
+	name       string
+	flush      string // flush.messages of the topic
+	broker     func(*brokersim.Broker) error
+	node       func(*brokersim.Node) error
+	guaranteed bool // no acknowledged order may be lost
+	why        string
 }
 
-const never = "9223372036854775807" // Kafka's default: the operating system syncs when it likes
+const never = "9223372036854775807" // Kafka's default: the operating system decides when to sync
 
-var disasters = []disaster{
+var outages = []outage{
 	{"every process killed", never, (*brokersim.Broker).Kill, (*brokersim.Node).Kill, true,
-		"promised: what was written stays, though no process is left"},
-	{"power gone, flush.messages=1", "1", (*brokersim.Broker).PowerOff, (*brokersim.Node).PowerOff, true,
-		"promised: each record was on the disks of all in-sync replicas before its ack"},
-	{"power gone, no flush", never, (*brokersim.Broker).PowerOff, (*brokersim.Node).PowerOff, false,
-		"allowed: all replicas lost what they had only written, all at the same time"},
+		"guaranteed: written data survives the death of the processes"},
+	{"power loss, flush.messages=1", "1", (*brokersim.Broker).PowerOff, (*brokersim.Node).PowerOff, true,
+		"guaranteed: each record was on the disks of all in-sync replicas before its ack"},
+	{"power loss, no flush", never, (*brokersim.Broker).PowerOff, (*brokersim.Node).PowerOff, false,
+		"allowed: all replicas lost their unsynced records at the same time"},
 }
 
-// kept is the verdict on the orders that were promised to survive.
-type kept struct{ story.Verdict }
+// durableVerdict is the verdict on the orders that were guaranteed to survive.
+type durableVerdict struct{ story.Verdict }
 
-func (k kept) String() string {
+func (k durableVerdict) String() string {
 	return fmt.Sprintf("verdict: acked=%d read=%d lost=%d", k.Acked, k.Read, len(k.Lost))
 }
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	dir, err := os.MkdirTemp("", "restart-from-disk-")
 	if err != nil {
@@ -60,36 +60,36 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	fmt.Fprintln(out, "orders with acks=all on three replicas; then everything goes down at once and is started again")
 	fmt.Fprintln(out)
 	fmt.Fprintf(out, "  %-30s %6s %6s %6s\n", "", "acked", "read", "lost")
-	var promised kept
-	for i, d := range disasters {
-		v, back, err := d.befall(ctx, filepath.Join(dir, fmt.Sprint(i)), opts)
+	var guaranteed durableVerdict
+	for i, d := range outages {
+		v, election, err := d.run(ctx, filepath.Join(dir, fmt.Sprint(i)), opts)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", d.name, err)
 		}
 		story.Ask(out, d.name+": is anything lost?")
 		fmt.Fprintf(out, "  %-30s %6d %6d %6d   %s\n", d.name, v.Acked, v.Read, len(v.Lost), d.why)
-		fmt.Fprintf(out, "  %-30s %s\n", "", back)
-		if d.promised {
-			promised.Acked += v.Acked
-			promised.Read += v.Read
-			promised.Lost = append(promised.Lost, v.Lost...)
-			promised.Duplicates += v.Duplicates
+		fmt.Fprintf(out, "  %-30s %s\n", "", election)
+		if d.guaranteed {
+			guaranteed.Acked += v.Acked
+			guaranteed.Read += v.Read
+			guaranteed.Lost = append(guaranteed.Lost, v.Lost...)
+			guaranteed.Duplicates += v.Duplicates
 		}
 	}
 	fmt.Fprintln(out)
-	if promised.Duplicates > 0 {
-		fmt.Fprintf(out, "%d orders are there twice\n", promised.Duplicates)
+	if guaranteed.Duplicates > 0 {
+		fmt.Fprintf(out, "duplicate orders: %d\n", guaranteed.Duplicates)
 	}
-	return promised, nil
+	return guaranteed, nil
 }
 
-// befall lets the disaster happen to a cluster under load, and reads what a new
-// cluster finds in the directory.
-func (d disaster) befall(ctx context.Context, dir string, opts []brokersim.Option) (v story.Verdict, back string, err error) {
+// run applies the outage to a cluster under load, starts a new cluster from the same
+// directory, and reads the orders back.
+func (d outage) run(ctx context.Context, dir string, opts []brokersim.Option) (v story.Verdict, election string, err error) {
 	opts = append(opts, brokersim.DataDir(dir),
 		brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2", "flush.messages="+d.flush))
 	ledger := story.NewLedger()
-	if err := d.strike(ctx, ledger, opts); err != nil {
+	if err := d.crashUnderLoad(ctx, ledger, opts); err != nil {
 		return v, "", err
 	}
 	c, err := brokersim.New(ctx, opts...)
@@ -100,11 +100,11 @@ func (d disaster) befall(ctx context.Context, dir string, opts []brokersim.Optio
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return v, "", err
 	}
-	return ledger.Verdict(), comeback(ctx, c), nil
+	return ledger.Verdict(), describeElection(ctx, c), nil
 }
 
-// strike takes all nodes down after 200 orders, while acks are still on their way.
-func (d disaster) strike(ctx context.Context, ledger *story.Ledger, opts []brokersim.Option) error {
+// crashUnderLoad takes all nodes down after 200 orders, while some acks are still in flight.
+func (d outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts []brokersim.Option) error {
 	c, err := brokersim.New(ctx, opts...)
 	if err != nil {
 		return err
@@ -116,26 +116,26 @@ func (d disaster) strike(ctx context.Context, ledger *story.Ledger, opts []broke
 	}
 	placing, stop := context.WithCancel(ctx)
 	defer shop.Close()
-	defer c.Close() // before the shop, whose Close waits for answers
+	defer c.Close() // runs before shop.Close, which waits for responses
 	defer stop()
-	if err := shop.PlaceAll(placing, 150); err != nil { // however slow the disks are, there is something to lose
+	if err := shop.PlaceAll(placing, 150); err != nil { // so that some orders are acknowledged, however slow the disks are
 		return err
 	}
 	if err := shop.Place(placing, 50, time.Millisecond); err != nil {
 		return err
 	}
-	var downs []error
+	var errs []error
 	for _, b := range c.Brokers() {
-		downs = append(downs, d.broker(b))
+		errs = append(errs, d.broker(b))
 	}
 	for _, n := range c.Coordinator().Nodes() {
-		downs = append(downs, d.node(n))
+		errs = append(errs, d.node(n))
 	}
-	return errors.Join(downs...)
+	return errors.Join(errs...)
 }
 
-// comeback says how the partition got its leader after the restart.
-func comeback(ctx context.Context, c *brokersim.Cluster) string {
+// describeElection returns a line that says how the partition got its leader after the restart.
+func describeElection(ctx context.Context, c *brokersim.Cluster) string {
 	elected, last := "", c.Snapshot().Seq
 	for e := range c.Events(ctx, 0) {
 		if e.Kind == event.LeaderElected {

@@ -8,15 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatWasPromisedSurvives(t *testing.T) {
+func TestGuaranteedOrdersSurviveARestart(t *testing.T) {
 	var out bytes.Buffer
 	outcome, err := Run(t.Context(), &out)
 	require.NoError(t, err, out.String())
-	verdict := outcome.(kept)
+	verdict := outcome.(durableVerdict)
 	require.True(t, verdict.OK(), out.String())
-	require.GreaterOrEqual(t, verdict.Acked, 300, "two times 200 orders but for the last ones, which nobody answered")
+	require.GreaterOrEqual(t, verdict.Acked, 300, "two runs of 200 orders, except for the last ones, which were not acknowledged")
 	require.Regexp(t, `(?m)^  every process killed +(\d+) +(\d+) +0 `, out.String())
-	require.Regexp(t, `(?m)^  power gone, flush.messages=1 +(\d+) +(\d+) +0 `, out.String())
-	require.Regexp(t, `(?m)^  power gone, no flush +(\d+) +0 +[1-9]\d* +allowed`, out.String())
+	require.Regexp(t, `(?m)^  power loss, flush.messages=1 +(\d+) +(\d+) +0 `, out.String())
+	require.Regexp(t, `(?m)^  power loss, no flush +(\d+) +0 +[1-9]\d* +allowed`, out.String())
 	require.Equal(t, fmt.Sprintf("verdict: acked=%d read=%[1]d lost=0", verdict.Acked), verdict.String(), out.String())
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2"))...)
 	if err != nil {
@@ -45,7 +45,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := shop.Place(ctx, 5, time.Millisecond); err != nil {
 		return nil, err
 	}
-	// The leader and the quick follower have the orders, but the high watermark waits all the same.
+	// The leader and the fast follower have the orders, but the high watermark waits for the slow follower.
 	leader := c.Leader(story.Topic, 0)
 	if err := c.Wait(ctx, leaderEnd(leader.ID(), 55)); err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	stage.Say("the 5 orders are acknowledged, %v after they were placed: the ISR had to shrink first", time.Since(asked).Round(100*time.Millisecond))
 	stage.Print(replicas(c))
 
-	stage.Heading("the disk is quick again")
+	stage.Heading("the disk is fast again")
 	disk.Heal()
 	if err := c.Wait(ctx, brokersim.FullISR()); err != nil {
 		return nil, err

@@ -1,10 +1,10 @@
-// Package unclean shows what an unclean election loses, and why somebody would allow it.
+// Package unclean shows what an unclean election loses, and why an operator would allow it.
 //
-// A follower dies, and the leader goes on alone: acks=all asks for everybody who is in sync, and that is
-// the leader itself. Then the leader dies too, and the follower returns without the newest orders. If only
-// a replica that has everything may lead, the partition waits for the old leader and loses nothing. With
-// unclean.leader.election.enable=true it goes on at once, and the orders that only the old leader has are
-// gone, although they were acknowledged.
+// A follower dies, and the leader continues alone: acks=all waits for the in-sync replicas, and the leader is
+// the only one. Then the leader dies too, and the follower returns without the newest orders. If only a replica
+// with all committed records may lead, the partition waits for the old leader and loses nothing. With
+// unclean.leader.election.enable=true it is available again immediately, but the orders that only the old
+// leader has are lost, although they were acknowledged.
 package unclean
 
 import (
@@ -17,34 +17,34 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// alone is how many orders reach the leader while it has no follower.
-const alone = 50
+// unreplicated is how many orders reach the leader while it has no follower.
+const unreplicated = 50
 
 // Losses are how many acknowledged orders were lost without and with unclean elections.
 type Losses struct{ Clean, Unclean int }
 
-// OK reports whether nothing was lost where nothing may be.
+// OK reports whether nothing was lost while unclean elections were disabled.
 func (l Losses) OK() bool { return l.Clean == 0 }
 
 func (l Losses) String() string {
 	return fmt.Sprintf("verdict: lost=%d while only a replica with everything may lead, lost=%d with unclean elections", l.Clean, l.Unclean)
 }
 
-// Run tells the story on out, twice.
+// Run runs the example twice, without and with unclean elections, and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
-	clean, err := tell(ctx, out, false, opts...)
+	clean, err := runOnce(ctx, out, false, opts...)
 	if err != nil {
 		return nil, err
 	}
-	unclean, err := tell(ctx, out, true, opts...)
+	unclean, err := runOnce(ctx, out, true, opts...)
 	if err != nil {
 		return nil, err
 	}
 	return Losses{clean, unclean}, nil
 }
 
-// tell returns how many acknowledged orders were lost.
-func tell(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim.Option) (lost int, err error) {
+// runOnce runs the example with or without unclean elections, and returns how many acknowledged orders were lost.
+func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim.Option) (lost int, err error) {
 	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 2, fmt.Sprint("unclean.leader.election.enable=", allowed)))...)
 	if err != nil {
 		return 0, err
@@ -60,7 +60,7 @@ func tell(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim.Op
 	}
 	defer shop.Close()
 
-	stage.Heading("unclean.leader.election.enable=%v: the follower dies, and %d orders reach the leader alone", allowed, alone)
+	stage.Heading("unclean.leader.election.enable=%v: the follower dies, and %d orders reach only the leader", allowed, unreplicated)
 	leader, follower := c.Leader(story.Topic, 0), c.Followers(story.Topic, 0)[0]
 	if err := follower.Kill(); err != nil {
 		return 0, err
@@ -68,11 +68,11 @@ func tell(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim.Op
 	if err := c.Wait(ctx, brokersim.NotInISR(story.Topic, 0, follower.ID())); err != nil {
 		return 0, err
 	}
-	if err := shop.PlaceAll(ctx, alone); err != nil {
+	if err := shop.PlaceAll(ctx, unreplicated); err != nil {
 		return 0, err
 	}
 
-	stage.Heading("the leader dies, and the follower returns without them")
+	stage.Heading("the leader dies, and the follower returns without those orders")
 	if err := leader.Kill(); err != nil {
 		return 0, err
 	}

@@ -15,9 +15,9 @@ func TestOnlyAnUncleanElectionLoses(t *testing.T) {
 		var out bytes.Buffer
 		outcome, err := Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
-		require.Equal(t, Losses{Clean: 0, Unclean: alone}, outcome, out.String())
+		require.Equal(t, Losses{Clean: 0, Unclean: unreplicated}, outcome, out.String())
 		require.True(t, outcome.OK())
-		for _, line := range []string{"nobody may lead", "UNCLEAN: acknowledged records may be lost", "log truncated from 50 to "} {
+		for _, line := range []string{"no eligible leader", "UNCLEAN: acknowledged records may be lost", "log truncated from 50 to "} {
 			require.Contains(t, out.String(), line)
 		}
 	})

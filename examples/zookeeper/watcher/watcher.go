@@ -1,4 +1,4 @@
-// Package watcher looks at a failover as Kafka's operators did for ten years: through a ZooKeeper client.
+// Package watcher observes a failover through a ZooKeeper client, as operators of ZooKeeper-based Kafka did.
 //
 // A broker is an ephemeral znode below /brokers/ids, and a partition's leader and ISR are the data of
 // another znode. A watch fires once and says only that something has changed, so the client reads again,
@@ -26,7 +26,7 @@ const (
 	state   = "/brokers/topics/" + story.Topic + "/partitions/0/state"
 )
 
-// Run tells the story on out.
+// Run runs the example and writes its narration to out.
 func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Outcome, error) {
 	c, err := brokersim.New(ctx, append(opts, brokersim.Topic(story.Topic, 1, 2), brokersim.ZooKeeper(0))...)
 	if err != nil {
@@ -38,7 +38,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	defer conn.Close()
-	w := watcher{c: c, conn: conn, stage: story.NewStage(out), told: c.Snapshot().Seq}
+	w := watcher{c: c, conn: conn, stage: story.NewStage(out), lastEvent: c.Snapshot().Seq}
 	defer w.stage.Close()
 
 	w.stage.Heading("a ZooKeeper client reads two znodes, and sets a watch on each")
@@ -46,12 +46,12 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	leader := c.Leader(story.Topic, 0)
-	w.stage.Heading("the leader dies: the coordinator decides, and the client is told")
-	if err := w.follow(ctx, leader.Kill, brokersim.NewLeader(story.Topic, 0, leader.ID())); err != nil {
+	w.stage.Heading("the leader dies: the coordinator elects a new one, and the client is notified")
+	if err := w.runStep(ctx, leader.Kill, brokersim.NewLeader(story.Topic, 0, leader.ID())); err != nil {
 		return nil, err
 	}
-	w.stage.Heading("it returns, and follows")
-	if err := w.follow(ctx, leader.Start, brokersim.FullISR()); err != nil {
+	w.stage.Heading("the old leader returns as a follower")
+	if err := w.runStep(ctx, leader.Start, brokersim.FullISR()); err != nil {
 		return nil, err
 	}
 	w.verdict.Decided = c.Partition(story.Topic, 0).Leader
@@ -62,14 +62,14 @@ type watcher struct {
 	c              *brokersim.Cluster
 	conn           *zk.Conn
 	stage          *story.Stage
-	told           uint64 // the newest of the cluster's events that is on the stage
+	lastEvent      uint64 // the newest cluster event that was narrated or skipped
 	brokers, state <-chan zk.Event
 	verdict        Verdict
 }
 
-// follow does something, tells what the coordinator decides until a condition holds, and then what the
-// client hears of it.
-func (w *watcher) follow(ctx context.Context, do func() error, decided brokersim.Cond) error {
+// runStep calls do, waits until the condition holds, and narrates the coordinator's decisions. Then it
+// waits for the client's two watches to fire.
+func (w *watcher) runStep(ctx context.Context, do func() error, decided brokersim.Cond) error {
 	w.stage.Zero()
 	if err := do(); err != nil {
 		return err
@@ -77,12 +77,12 @@ func (w *watcher) follow(ctx context.Context, do func() error, decided brokersim
 	if err := w.c.Wait(ctx, decided); err != nil {
 		return err
 	}
-	w.told = w.stage.Retell(ctx, w.c, w.told, event.BrokerKilled, event.BrokerFenced, event.LeaderElected, event.ISRShrunk,
+	w.lastEvent = w.stage.Retell(ctx, w.c, w.lastEvent, event.BrokerKilled, event.BrokerFenced, event.LeaderElected, event.ISRShrunk,
 		event.BrokerStarted, event.BrokerUnfenced, event.ISRGrown)
-	return errors.Join(w.hear(ctx, w.brokers, w.readBrokers), w.hear(ctx, w.state, w.readState))
+	return errors.Join(w.awaitWatch(ctx, w.brokers, w.readBrokers), w.awaitWatch(ctx, w.state, w.readState))
 }
 
-func (w *watcher) hear(ctx context.Context, watch <-chan zk.Event, read func() error) error {
+func (w *watcher) awaitWatch(ctx context.Context, watch <-chan zk.Event, read func() error) error {
 	select {
 	case e := <-watch:
 		w.stage.Say("zk │ %v: %s", e.Type, e.Path)
@@ -111,14 +111,14 @@ func (w *watcher) readState() (err error) {
 	return json.Unmarshal(data, &w.verdict.Seen)
 }
 
-// A Verdict says whether the client knows in the end whom the coordinator has elected.
+// A Verdict compares the leader that the client saw last with the leader that the coordinator elected.
 type Verdict struct {
 	Fired   int
 	Seen    struct{ Leader int32 }
 	Decided int32
 }
 
-// OK reports whether it does.
+// OK reports whether the client saw the elected leader.
 func (v Verdict) OK() bool { return v.Seen.Leader == v.Decided }
 
 func (v Verdict) String() string {

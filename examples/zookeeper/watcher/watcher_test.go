@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-func TestTheClientIsToldWhatIsDecided(t *testing.T) {
+func TestWatchesReportTheFailover(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
 		verdict, err := Run(t.Context(), &out, brokersim.InMemoryClients())

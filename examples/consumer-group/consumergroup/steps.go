@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// A telling is the state of the story while it is told.
-type telling struct {
+// A demo holds the state of the running example.
+type demo struct {
 	ctx     context.Context
 	stage   *story.Stage
 	cluster *brokersim.Cluster
@@ -24,11 +24,11 @@ type telling struct {
 	verdict verdict
 }
 
-// A verdict sums up the story.
+// A verdict summarizes the example's results.
 type verdict struct {
 	Steps, OwnedOnce int // all steps, and after how many of them each partition had exactly one owner
-	Quiet, Kept      int // steps that nobody should notice and in which no client gave up, and in how many of them the generation stayed
-	Zombies, Refused int // commits by members that have no right to, and how many were refused
+	Quiet, Kept      int // steps that should cause no rebalance and in which no client gave up, and how many of them kept the generation
+	Zombies, Refused int // commits by zombies, and how many of them were rejected
 }
 
 func (v verdict) OK() bool {
@@ -44,15 +44,15 @@ func (v verdict) String() string {
 type step struct {
 	what  string
 	do    action
-	quiet bool // no member should notice: the generation stays
+	quiet bool // the step should cause no rebalance, so the generation must stay the same
 }
 
-// An action carries out a step, and returns the members that do not know about it.
+// An action carries out a step, and returns the zombies that the step leaves behind.
 type action func() ([]zombie, error)
 
-// take carries out a step, waits until the group has settled, and notes who owns
-// what. Then the zombies try to commit.
-func (t *telling) take(s step) error {
+// runStep carries out a step, waits until the group is stable, and records which member owns
+// which partitions. Then the zombies try to commit.
+func (t *demo) runStep(s step) error {
 	t.stage.Heading("%s", s.what)
 	t.stage.Zero()
 	before, _ := t.cluster.Snapshot().Group(group)
@@ -63,7 +63,7 @@ func (t *telling) take(s step) error {
 	if err != nil {
 		return err
 	}
-	if err := t.cluster.Wait(t.ctx, brokersim.All(brokersim.GroupStable(group, len(t.members)), t.told)); err != nil {
+	if err := t.cluster.Wait(t.ctx, brokersim.All(brokersim.GroupStable(group, len(t.members)), t.membersKnowGeneration)); err != nil {
 		return err
 	}
 	g, _ := t.cluster.Snapshot().Group(group)
@@ -78,31 +78,31 @@ func (t *telling) take(s step) error {
 			t.verdict.Kept++
 		}
 	}
-	t.stage.Say("generation %d, %s: %s", g.Generation, map[bool]string{true: "as before", false: "a new one"}[kept], story.Owners(g))
-	t.row(s.what, g)
+	t.stage.Say("generation %d, %s: %s", g.Generation, map[bool]string{true: "unchanged", false: "new"}[kept], story.Owners(g))
+	t.addRow(s.what, g)
 	for _, z := range zombies {
-		if err := t.letCommit(z); err != nil {
+		if err := t.commitAsZombie(z); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// gaveUp reports whether a client gave up by itself in this step, and says
-// whose. Then the group does notice.
-func (t *telling) gaveUp() (found bool) {
+// gaveUp reports whether any client gave up its partitions by itself in this step, and prints
+// which. A rebalance is expected in that case.
+func (t *demo) gaveUp() (found bool) {
 	for _, name := range slices.Sorted(maps.Keys(t.members)) {
 		if t.members[name].gaveUp.Load() {
-			t.stage.Say("%s's client did not find the group's broker in three tries, and joined anew", name)
+			t.stage.Say("%s's client did not find the group coordinator in three tries, and rejoined the group", name)
 			found = true
 		}
 	}
 	return found
 }
 
-// told holds when each member knows that it is one, and of which generation.
-// From then on, commits based on what was true before are refused.
-func (t *telling) told(s brokersim.Snapshot) (bool, string) {
+// membersKnowGeneration is a condition that holds when every client has a current member id and the
+// current generation. From then on, commits with an older id or generation are rejected.
+func (t *demo) membersKnowGeneration(s brokersim.Snapshot) (bool, string) {
 	g, _ := s.Group(group)
 	for name, m := range t.members {
 		id, generation := m.client.GroupMetadata()
@@ -130,8 +130,8 @@ func ownedOnce(g brokersim.GroupState) bool {
 	return true
 }
 
-// row adds a line to the table of owners.
-func (t *telling) row(what string, g brokersim.GroupState) {
+// addRow adds a line to the table of owners.
+func (t *demo) addRow(what string, g brokersim.GroupState) {
 	names := []string{"ann", "bob", "cay", "dan", "eve"}
 	if len(t.table) == 0 {
 		t.table = append(t.table, fmt.Sprintf("  %-34s %10s   %s", "after", "generation", columns(names)))
@@ -159,17 +159,17 @@ func columns(cells []string) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// letCommit lets a zombie try to commit.
-func (t *telling) letCommit(z zombie) error {
+// commitAsZombie sends a zombie's offset commit, and records whether it was rejected.
+func (t *demo) commitAsZombie(z zombie) error {
 	t.verdict.Zombies++
 	err := z.commit(t.ctx, t.cluster)
-	var refusal *kerr.Error
+	var rejection *kerr.Error
 	switch {
 	case err == nil:
-		t.stage.Say("%s commits for generation %d, and is let in", z.who, z.generation)
-	case errors.As(err, &refusal):
+		t.stage.Say("%s commits for generation %d and is accepted", z.who, z.generation)
+	case errors.As(err, &rejection):
 		t.verdict.Refused++
-		t.stage.Say("%s commits for generation %d and is refused: %v", z.who, z.generation, err)
+		t.stage.Say("%s commits for generation %d and is rejected: %v", z.who, z.generation, err)
 	default:
 		return err
 	}

@@ -1,0 +1,152 @@
+package exactlyonce
+
+import (
+	"errors"
+	"time"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/clock"
+)
+
+// A fault kills a process between the write of a price and its commit.
+type fault struct {
+	what   string
+	victim func(brokersim.Snapshot) (broker int32) // selects the broker to kill; nil kills the program
+	lesson string
+}
+
+func (t *demo) faults() []fault {
+	const program, leader = "the program is killed", "the leader of priced-0 is killed"
+	if !t.transactional {
+		return []fault{
+			{program, nil, "The price is written and the offset is not. Nothing ties the two together, so the order is priced again."},
+			{leader, leaderOfPrices, "The price was acknowledged, so the next leader has it. No transaction is needed for that."},
+			{"the group coordinator is killed", groupCoordinator, "The offsets are in a replicated log, and its next leader handles the commit."},
+		}
+	}
+	return []fault{
+		{program, nil, "The new process has the same transactional id. That aborts the first price, which no consumer has read."},
+		{leader, leaderOfPrices, "The next leader finds the open transaction in its own log, and holds consumers back until the marker arrives."},
+		{"the transaction coordinator is killed", transactionCoordinator,
+			"The transaction's state is in a replicated log, too. Its next leader finds the open transaction, and completes it."},
+	}
+}
+
+func leaderOfPrices(s brokersim.Snapshot) int32 {
+	p, _ := s.Partition(priced, 0)
+	return p.Leader
+}
+
+func groupCoordinator(s brokersim.Snapshot) int32 {
+	g, _ := s.Group(group)
+	return g.Broker
+}
+
+func transactionCoordinator(s brokersim.Snapshot) int32 {
+	tx, _ := s.Transaction(id)
+	return tx.Broker
+}
+
+// inject runs the program without narration up to an order, and then narrates that order with the fault injected.
+func (t *demo) inject(m fault, order int64) error {
+	if err := t.workUpTo(order); err != nil {
+		return err
+	}
+	t.stage.Heading("at %s %s", orderKey(order), m.what)
+	t.stage.Zero()
+	t.lastEvent = t.cluster.Snapshot().Seq
+	defer func() { t.lastEvent = 0 }()
+	if err := t.write(); err != nil {
+		return err
+	}
+	var err error
+	if m.victim == nil {
+		err = t.killProgram()
+	} else {
+		err = t.killBroker(m.victim)
+	}
+	if err == nil {
+		t.stage.Print("  " + m.lesson)
+	}
+	return err
+}
+
+func (t *demo) killProgram() error {
+	t.pricer.kill()
+	t.say("the program is killed before it commits, and is started again")
+	if err := t.pricer.start(t.ctx); err != nil {
+		return err
+	}
+	if err := t.write(); err != nil {
+		return err
+	}
+	return t.commit()
+}
+
+// killBroker kills the broker that has a role, and restarts it after the current order is committed.
+func (t *demo) killBroker(role func(brokersim.Snapshot) int32) error {
+	victim, err := t.awaitRoleHolder(role, 0)
+	if err != nil {
+		return err
+	}
+	if err := victim.Kill(); err != nil {
+		return err
+	}
+	if _, err := t.awaitRoleHolder(role, victim.ID()); err != nil {
+		return err
+	}
+	if err := errors.Join(t.commit(), victim.Start()); err != nil {
+		return err
+	}
+	t.stage.Say("broker %d is started again", victim.ID())
+	return t.cluster.Wait(t.ctx, brokersim.FullISR())
+}
+
+// awaitRoleHolder waits until a broker other than not has the role, and returns that broker.
+func (t *demo) awaitRoleHolder(role func(brokersim.Snapshot) int32, not int32) (b *brokersim.Broker, _ error) {
+	err := t.cluster.Wait(t.ctx, func(s brokersim.Snapshot) (bool, string) {
+		b = t.cluster.Broker(role(s))
+		return b != nil && b.ID() != not, "a broker to take over"
+	})
+	return b, err
+}
+
+// write makes the program write the next price, and prints whether consumers can see it.
+func (t *demo) write() error {
+	price, err := t.pricer.write(t.ctx)
+	for ; err != nil; price, err = t.pricer.write(t.ctx) {
+		if err := t.supervise(err); err != nil {
+			return err
+		}
+	}
+	readers := "consumers can read it immediately"
+	if p, _ := t.cluster.Snapshot().Partition(priced, 0); p.LastStable <= price.Offset {
+		readers = "that is the last stable offset, and consumers wait there"
+	}
+	t.say("the price of %s is written at offset %d: %s", price.Key, price.Offset, readers)
+	return clock.Sleep(t.ctx, 50*time.Millisecond) // long enough for the viewer to record the current state of the logs
+}
+
+// commit commits the current order, restarting the program if necessary.
+func (t *demo) commit() error {
+	order := t.pricer.order.Offset
+	if err := t.supervise(t.pricer.commit(t.ctx)); err != nil {
+		return err
+	}
+	if err := t.workUpTo(order + 1); err != nil {
+		return err
+	}
+	t.say("%s is committed", orderKey(order))
+	return nil
+}
+
+// say prints a message. During a fault, it first narrates the events that have happened since the last message.
+func (t *demo) say(format string, args ...any) {
+	if t.lastEvent != 0 {
+		t.lastEvent = t.stage.Retell(t.ctx, t.cluster, t.lastEvent,
+			event.TransactionBegun, event.TransactionPrepared, event.TransactionEnded, event.TransactionTimedOut, event.ProducerFenced,
+			event.BrokerKilled, event.LeaderElected, event.TransactionsLoaded, event.OffsetsLoaded)
+	}
+	t.stage.Say(format, args...)
+}
