@@ -10,31 +10,31 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// AppendInfo says where an append went.
+// AppendInfo is the result of an append.
 type AppendInfo struct {
 	BaseOffset, LastOffset int64 // LastOffset is below BaseOffset if nothing was appended
-	Timestamp              int64 // the leader's, in ms; -1 if the records kept their own
+	Timestamp              int64 // the log append time, in ms; -1 if the records kept their own timestamps
 	Duplicate              bool  // the batch was in the log already, at these offsets
 	Records                int   // as counted in their headers
 	Bytes                  int
 	LogStartOffset         int64
 
-	number uint64 // of the append whose write has to be awaited; 0: it is written
-	owed   uint64 // of the append whose sync has to be awaited; 0: it is shown
+	pendingWrite uint64 // number of the append whose write the caller must wait for; 0 if written
+	pendingSync  uint64 // number of the append whose sync the caller must wait for; 0 if visible
 }
 
-// SyncOwed reports whether the batch is written but not shown yet. If so, whoever appended it
-// calls Log.AwaitSynced before telling anybody of it.
-func (a AppendInfo) SyncOwed() bool { return a.owed > 0 }
+// SyncOwed reports whether the batch is written but needs an fsync before it becomes visible. If so, the
+// caller must call Log.AwaitSynced before it acknowledges the batch.
+func (a AppendInfo) SyncOwed() bool { return a.pendingSync > 0 }
 
 // AppendAsLeader appends one batch from a client. It validates the batch, patches the next
-// offsets and leaderEpoch into it, and writes it. If flush.messages asks for a sync, that sync is
-// still owed when AppendAsLeader returns (SyncOwed). If an idempotent producer sends a batch
-// again, the answer says where the original is, and owes the sync that the original owes. batch
-// is not kept.
+// offsets and leaderEpoch into it, and writes it. If flush.messages requires a sync, that sync is
+// still pending when AppendAsLeader returns (SyncOwed). If an idempotent producer sends a duplicate,
+// the result has the original's offsets, and a pending sync if the original has one. The log does not
+// retain batch.
 //
-// The errors, always wrapped, are those of "a partition's log" and "an idempotent producer" in
-// package metadata, some of them in a RecordError; ErrInvalidTxnState if the batch is transactional and
+// The errors are always wrapped. They are those listed under "a partition's log" and "an idempotent producer"
+// in package metadata, some of them in a record.Error; ErrInvalidTxnState if the batch is transactional and
 // its producer has no open transaction, or the reverse; and ErrFencedLeaderEpoch if the log holds records
 // of a newer epoch.
 func (l *Log) AppendAsLeader(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
@@ -45,18 +45,18 @@ func (l *Log) AppendAsLeader(batch []byte, leaderEpoch int32, now time.Time) (Ap
 	return l.AwaitWritten(info)
 }
 
-// AppendAsFollower appends batches that a leader has sent, byte for byte. It leaves out a last
-// batch that is cut off, and everything from the first batch on whose epoch is above leaderEpoch:
-// its sender is newer than what this replica was told. It fails with ErrCorruptMessage, and
-// appends nothing, if a checksum is wrong, or if offsets or epochs go back. Offsets may be missing:
-// the leader's log may have been compacted once, however the topic is configured now. If it was
-// not, the leader finds out when it reads. AppendAsFollower returns when the batches are shown.
+// AppendAsFollower appends batches that a leader has sent, byte for byte. It skips an incomplete last
+// batch. It also stops at the first batch whose epoch is above leaderEpoch, because the sender is then a
+// newer leader than this replica knows of. It fails with ErrCorruptMessage, and appends nothing, if a CRC
+// is wrong, or if offsets or epochs decrease. Offsets may be missing, because the leader's log may once
+// have been compacted, whatever the topic's config is now. If it was not, the leader detects the gap when
+// it reads. AppendAsFollower returns when the batches are visible.
 func (l *Log) AppendAsFollower(batches []byte, leaderEpoch int32) (AppendInfo, error) {
 	return l.AppendSpanAsFollower(slab.Borrow(batches), leaderEpoch)
 }
 
-// AppendSpanAsFollower is AppendAsFollower for a Span. Bytes that are shared are kept without a
-// copy, if the disk can do that.
+// AppendSpanAsFollower is like AppendAsFollower, but takes a Span. A disk that can share memory keeps the
+// bytes of a shared span without copying them.
 func (l *Log) AppendSpanAsFollower(batches slab.Span, leaderEpoch int32) (AppendInfo, error) {
 	size, err := record.CheckFetched(batches.Bytes(), leaderEpoch)
 	if err != nil {
@@ -75,12 +75,12 @@ func (l *Log) appendFetched(span slab.Span) (AppendInfo, error) {
 		return AppendInfo{}, err
 	}
 	cfg := l.cfg.Load()
-	end, whole := l.logEnd.newest.next, span.Bytes()
+	end, whole := l.logEnd.written.next, span.Bytes()
 	info := AppendInfo{BaseOffset: end, LastOffset: end - 1, Timestamp: -1, Bytes: len(whole), LogStartOffset: l.view.start.Load()}
 	if len(whole) == 0 {
 		return info, nil
 	}
-	next, err := l.aligned(record.Batch(whole))
+	next, err := l.alignToBatch(record.Batch(whole))
 	if err != nil {
 		return AppendInfo{}, err
 	}
@@ -88,7 +88,7 @@ func (l *Log) appendFetched(span slab.Span) (AppendInfo, error) {
 	for b := range record.Batches(whole) {
 		gaps = gaps || b.BaseOffset() > next
 		if b.BaseOffset() < next || b.LeaderEpoch() < epoch {
-			return AppendInfo{}, l.dir.refuse(metadata.ErrCorruptMessage, "offset %d of epoch %d fetched after offset %d of epoch %d",
+			return AppendInfo{}, l.dir.reject(metadata.ErrCorruptMessage, "offset %d of epoch %d fetched after offset %d of epoch %d",
 				b.BaseOffset(), b.LeaderEpoch(), next-1, epoch)
 		}
 		next, epoch = b.NextOffset(), b.LeaderEpoch()
@@ -103,7 +103,7 @@ func (l *Log) appendFetched(span slab.Span) (AppendInfo, error) {
 	if err := l.append(span, cfg, time.Time{}); err != nil {
 		return AppendInfo{}, err
 	}
-	info.owed = l.logEnd.owed()
+	info.pendingSync = l.logEnd.pendingSync()
 	return info, nil
 }
 
@@ -118,7 +118,7 @@ func (l *Log) append(batches slab.Span, cfg *settings, now time.Time) error {
 		return err
 	}
 	for batches.Len() > 0 {
-		n := l.fitting(batches.Bytes(), cfg, now)
+		n := l.bytesThatFit(batches.Bytes(), cfg, now)
 		if n == 0 {
 			if err := l.roll(record.Batch(batches.Bytes()).BaseOffset()); err != nil {
 				return err
@@ -133,11 +133,11 @@ func (l *Log) append(batches slab.Span, cfg *settings, now time.Time) error {
 	return nil
 }
 
-// fitting returns how many bytes at the front of batches fit into the active segment.
-func (l *Log) fitting(batches []byte, cfg *settings, now time.Time) int {
-	active, n := l.logEnd.newest.in, 0
+// bytesThatFit returns how many bytes at the front of batches fit into the active segment.
+func (l *Log) bytesThatFit(batches []byte, cfg *settings, now time.Time) int {
+	active, n := l.logEnd.written.active, 0
 	for b := range record.Batches(batches) {
-		if !active.Fits(b, l.logEnd.newest.behind.Position(), int64(n), &cfg.limits, now) {
+		if !active.Fits(b, l.logEnd.written.fileEnd.Position(), int64(n), &cfg.limits, now) {
 			break
 		}
 		n += len(b)
@@ -145,24 +145,24 @@ func (l *Log) fitting(batches []byte, cfg *settings, now time.Time) int {
 	return n
 }
 
-// write puts batches into the active segment with one write. It bypasses the tail, since nobody
-// reads from a follower. The batches are shown to readers unless a sync is owed.
+// write puts batches into the active segment with one write. It bypasses the tail, since a follower
+// has no readers. The batches become visible unless a sync is pending.
 func (l *Log) write(batches slab.Span, cfg *settings, now time.Time) error {
-	t, active := &l.logEnd, l.logEnd.newest.in
-	w, at, follows := t.newest, t.newest.behind.Position(), true
+	t, active := &l.logEnd, l.logEnd.written.active
+	w, at, follows := t.written, t.written.fileEnd.Position(), true
 	position := at
 	t.mu.Lock()
 	for b := range record.Batches(batches.Bytes()) {
 		follows = follows && active.Follows(b)
 		active.Note(b, position, cfg.IndexIntervalBytes)
-		l.recordLocked(offer{Batch: b}, active)
+		l.recordLocked(incomingBatch{Batch: b}, active)
 		position += int64(len(b))
 		w.next = b.NextOffset()
 	}
 	t.mu.Unlock()
-	w.behind = active.MilestoneAt(position)
+	w.fileEnd = active.MilestoneAt(position)
 	if !follows {
-		if err := l.logEnd.writeMilestone(active, position, l.gaps.allowed.Load()); err != nil {
+		if err := l.logEnd.writeHeaderChecksum(active, position, l.gaps.allowed.Load()); err != nil {
 			return err
 		}
 	}

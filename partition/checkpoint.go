@@ -13,13 +13,13 @@ func (l *Log) Distrust() error {
 	defer l.logEnd.lockWriter()()
 	l.snapshots.distrusted = true
 	if err := l.snapshots.removeFrom(0); err != nil {
-		return l.dir.storage("remove the snapshots", err)
+		return l.dir.storageError("remove the snapshots", err)
 	}
 	return nil
 }
 
-// Checkpoint makes everything in the log durable and leaves a snapshot at its end.
-// If nothing is appended afterwards, the next Open reads next to nothing.
+// Checkpoint makes everything in the log durable and writes a snapshot at its end.
+// If nothing is appended afterwards, the next Open has very little to read.
 func (l *Log) Checkpoint(now time.Time) error {
 	defer l.logEnd.lockWriter()()
 	if err := l.dir.usable(); err != nil {
@@ -30,8 +30,8 @@ func (l *Log) Checkpoint(now time.Time) error {
 		return err
 	}
 	end := l.view.end.Load()
-	if l.RecoveryPoint() == end && !l.dir.newNames.Load() {
-		return nil // nothing has happened since
+	if l.RecoveryPoint() == end && !l.dir.entriesChanged.Load() {
+		return nil // nothing has changed since the last snapshot
 	}
 	return l.seal(end)
 }
@@ -47,25 +47,25 @@ func (l *Log) seal(at int64) error {
 	if err := l.logEnd.syncLocked(); err != nil {
 		return err
 	}
-	return l.prove(at)
+	return l.writeSnapshot(at)
 }
 
 // RecoveryPoint returns the offset of the newest snapshot, 0 if there is none. What lies below
 // was durable when the snapshot was written, and Open need not read it again.
 func (l *Log) RecoveryPoint() int64 { return l.snapshots.recoveryPoint.Load() }
 
-// prove writes a snapshot at the log's end. Before that it makes durable what the caller's sync
-// of the active segment has left out: the indexes, and segments that an earlier run of the
-// process wrote. The caller holds both locks.
-func (l *Log) prove(at int64) error {
+// writeSnapshot writes a snapshot at the log's end. The caller has synced the active segment's batches;
+// writeSnapshot first syncs the rest: the indexes, and segments that an earlier process wrote. The caller
+// holds the writer's lock and the sync lock.
+func (l *Log) writeSnapshot(at int64) error {
 	if l.snapshots.distrusted || at == 0 {
 		return nil
 	}
-	epochs := l.epochs.load().truncateFromEnd(at) // those that have records
+	epochs := l.epochs.load().truncateFromEnd(at) // only the epochs that have records
 	if l.view.start.Load() == at {
-		epochs = l.epochs.saved.truncateFromEnd(at + 1) // and the one that the last records had
+		epochs = l.epochs.saved.truncateFromEnd(at + 1) // the log is empty: keep the epoch of its last records
 	}
-	segments, news := l.view.list(), l.snapshots.recoveryPoint.Load() != at
+	segments, changed := l.view.list(), l.snapshots.recoveryPoint.Load() != at
 	var seals []segment.Seal
 	for i, s := range segments {
 		if s.Size() == 0 {
@@ -75,24 +75,24 @@ func (l *Log) prove(at int64) error {
 		if err != nil {
 			return l.dir.fail("sync a segment", err)
 		}
-		news = news || fresh
+		changed = changed || fresh
 		seals = append(seals, known)
 	}
-	if !news {
+	if !changed {
 		return nil
 	}
-	proof := snapshot{proof: true, epochs: epochs, seals: seals}
+	snap := snapshot{extended: true, epochs: epochs, seals: seals}
 	l.withProducers(func(s *producers) {
-		proof.producers, proof.held, proof.marked = s.byID, s.stability.held, s.stability.marked
+		snap.producers, snap.unreplicated, snap.markersEnd = s.byID, s.stable.unreplicated, s.stable.markersEnd
 	})
-	if err := l.snapshots.write(at, proof); err != nil {
+	if err := l.snapshots.write(at, snap); err != nil {
 		return l.dir.fail("write a snapshot", err)
 	}
 	return l.snapshots.removeOld()
 }
 
-// learnProducers finds out what the log knows of its producers, from the newest snapshot and from
-// the headers and markers after it.
+// learnProducers rebuilds the producer state from the newest snapshot and from the batch headers and
+// markers after it.
 func (l *Log) learnProducers() (p producers, err error) {
 	from := l.view.list()[0].Base
 	newest, at, err := l.snapshots.newest(from, l.view.end.Load())
@@ -109,7 +109,7 @@ func (l *Log) learnProducers() (p producers, err error) {
 					return p, err
 				}
 			}
-			p.record(offer{Batch: b})
+			p.record(incomingBatch{Batch: b})
 		}
 		if err := sc.CheckSeen(); err != nil {
 			return p, err

@@ -7,15 +7,15 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// Commons is what the logs of one broker need only once between them. It is no variable of the package,
-// because a validator's decompressors have channels, which must stay in the bubble of virtual time that
-// made them. The zero value is ready for use.
+// Commons holds the resources that all logs of one broker share. It is not a package variable, because a
+// validator's decompressors have channels, which must stay in the synctest bubble that created them.
+// The zero value is ready for use.
 type Commons struct {
 	validators sync.Pool
 	newest     atomic.Pointer[settings]
 }
 
-// validator returns one that is to be put back.
+// validator takes a validator from the pool. The caller puts it back after use.
 func (c *Commons) validator() *record.Validator {
 	if v, ok := c.validators.Get().(*record.Validator); ok {
 		return v
@@ -23,7 +23,8 @@ func (c *Commons) validator() *record.Validator {
 	return new(record.Validator)
 }
 
-// sharedSettings is settingsOf, but the logs of a topic, which are opened one after the other, get the same.
+// sharedSettings is like settingsOf, but reuses the previous result if the config is equal. The logs of a topic
+// are opened one after the other, so they share one settings value.
 func sharedSettings(cfg Config) *settings {
 	if cfg = cfg.withDefaults(); cfg.Commons == nil {
 		cfg.Commons = new(Commons)

@@ -14,55 +14,55 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// ErrGivenUp is the error of a compaction during which the log was cut, reset or closed, or lost
-// old segments. What was not swapped in yet is dropped. Nothing is wrong, and the compaction may
+// ErrGivenUp reports that a compaction was aborted because the log was truncated, reset or closed, or lost
+// old segments. Segments that were not swapped in yet are dropped. The log is intact, and the compaction may
 // be tried again.
 var ErrGivenUp = errors.New("the log has changed during its compaction")
 
-// Compacted says what a compaction has done.
+// Compacted is the result of a compaction.
 type Compacted = compaction.Result
 
 // A Cleaner compacts logs. It holds the memory that this takes, which is reused from log to log.
 // It starts no goroutine, and may be used by one goroutine at a time.
 type Cleaner struct{ cleaner *compaction.Cleaner }
 
-// NewCleaner returns a Cleaner that remembers keys in at most mapBytes bytes: 24 for each key,
-// and a quarter of the bytes stays unused. They are allocated when they are needed.
+// NewCleaner returns a Cleaner whose key map takes at most mapBytes bytes. Each key takes 24 bytes,
+// and a quarter of the map stays unused. The memory is allocated on demand.
 func NewCleaner(mapBytes int64) *Cleaner { return &Cleaner{compaction.New(mapBytes)} }
 
-// cleaning lets one compaction of a log run at a time.
-type cleaning struct {
-	slot    chan struct{}
-	closing atomic.Bool
+// compactionLock allows one compaction of a log at a time.
+type compactionLock struct {
+	semaphore chan struct{}
+	closing   atomic.Bool
 }
 
-// end keeps new compactions away for good, and waits until the one under way has given up.
-func (c *cleaning) end() {
+// end permanently blocks new compactions, and waits until the running one has aborted.
+func (c *compactionLock) end() {
 	c.closing.Store(true)
-	c.slot <- struct{}{}
-	<-c.slot
+	c.semaphore <- struct{}{}
+	<-c.semaphore
 }
 
 // Compact rewrites the segments below the last stable offset, except the active one, without the
 // records that a later one with the same key makes obsolete. It reads the keys from FirstDirty
-// on, as many as the Cleaner can remember, and drops what they make obsolete in the whole log.
-// Offsets stay as they are. The log may be used by others meanwhile.
+// on, as many as fit into the key map, and drops what they make obsolete in the whole log.
+// Offsets stay as they are. Other goroutines may use the log meanwhile.
 //
 // If there is an error, Compacted.To stays at FirstDirty, though some segments may be new. The
-// errors are ErrGivenUp, which wraps the one of Check; a CorruptError if a segment is damaged;
-// and ErrStorage. If the disk was full (syscall.ENOSPC), the log goes on as it is; after any
-// other failure of the disk it takes no more appends.
+// errors are ErrGivenUp, which wraps any error from Check; a CorruptError if a segment is damaged;
+// and ErrStorage. If the disk was full (syscall.ENOSPC), the log remains usable; after any
+// other failure of the disk it accepts no more appends.
 func (c *Cleaner) Compact(l *Log, now time.Time, how Compaction) (Compacted, error) {
-	l.cleaning.slot <- struct{}{}
-	defer func() { <-l.cleaning.slot }()
-	w := &compacting{log: l, check: how.Check}
+	l.compactionLock.semaphore <- struct{}{}
+	defer func() { <-l.compactionLock.semaphore }()
+	w := &compactionRun{log: l, check: how.Check}
 	job, err := w.begin(now, how)
 	done := Compacted{From: job.Dirty, To: job.Dirty}
 	if err != nil || job.Dirty == job.End {
 		return done, err
 	}
 	if l.transactional.Load() {
-		// A marker in the active segment decides what is dropped, so no power loss may take it back.
+		// A marker in the active segment can decide what is dropped, so it must survive a power loss.
 		if err := l.Sync(); err != nil {
 			return done, err
 		}
@@ -70,25 +70,25 @@ func (c *Cleaner) Compact(l *Log, now time.Time, how Compaction) (Compacted, err
 	done, err = c.cleaner.Run(&job)
 	if err := errors.Join(err, w.renewSnapshot()); err != nil {
 		done.To = done.From
-		return done, w.explain(err)
+		return done, w.classifyError(err)
 	}
 	return done, nil
 }
 
-// compacting is the log's side of a compaction: what the Cleaner may do to the log, and when.
-type compacting struct {
-	log      *Log
-	check    func() error
-	cuts     uint64   // what view.cuts is unless somebody else changes the log
-	end      int64    // of what is compacted
-	snapshot snapshot // the newest before the first segment was replaced
-	at       int64    // the offset of that snapshot; 0: there was none, or it is still there
+// compactionRun is the log's side of one compaction. It provides the callbacks with which the Cleaner changes the log.
+type compactionRun struct {
+	log        *Log
+	check      func() error
+	generation uint64   // the expected view.generation; it differs if another operation has changed the log
+	end        int64    // end offset of the range to compact
+	snapshot   snapshot // the newest snapshot, read before the first segment was replaced
+	at         int64    // the offset of that snapshot; 0 if there was none, or it has not been removed
 }
 
-func (c *compacting) begin(now time.Time, how Compaction) (job compaction.Job, err error) {
+func (c *compactionRun) begin(now time.Time, how Compaction) (job compaction.Job, err error) {
 	l := c.log
 	defer l.logEnd.lockWriter()()
-	if l.cleaning.closing.Load() {
+	if l.compactionLock.closing.Load() {
 		return job, fmt.Errorf("%s: compact: %w", l.dir.path, ErrGivenUp)
 	}
 	if err := l.dir.usable(); err != nil {
@@ -96,20 +96,20 @@ func (c *compacting) begin(now time.Time, how Compaction) (job compaction.Job, e
 	}
 	d, segments := l.dirtiness(now, how)
 	cfg := l.cfg.Load()
-	c.cuts, c.end = l.view.cuts.Load(), d.End
+	c.generation, c.end = l.view.generation.Load(), d.End
 	stay, unsettled := l.producers.lastBatches(how.Committed)
 	return compaction.Job{
 		Segments: segments, Dirty: d.FirstDirty, End: max(d.FirstDirty, d.End),
 		Now: now, DeleteRetention: how.DeleteRetention, Stay: stay, Unsettled: unsettled,
 		Aborted: segment.AbortedWithin(l.view.list(), 0, d.End), KeepMarkers: how.KeepMarkers,
 		Limits: &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
-		Replace: c.replace, Check: c.goOn,
-		Contradict: func(b record.Batch) string { return l.epochs.load().contradict(b) },
+		Replace: c.replace, Check: c.checkAborted,
+		Contradict: func(b record.Batch) string { return l.epochs.load().checkEpoch(b) },
 	}, nil
 }
 
-// goOn returns why the compaction must end, or nil if it may go on.
-func (c *compacting) goOn() error {
+// checkAborted returns why the compaction must stop, or nil if it may continue.
+func (c *compactionRun) checkAborted() error {
 	if c.changed() {
 		return ErrGivenUp
 	}
@@ -121,15 +121,15 @@ func (c *compacting) goOn() error {
 	return nil
 }
 
-// changed reports whether somebody else has cut or closed the log.
-func (c *compacting) changed() bool {
-	return c.log.cleaning.closing.Load() || c.log.view.cuts.Load() != c.cuts
+// changed reports whether another operation has removed data from the log or closed it.
+func (c *compactionRun) changed() bool {
+	return c.log.compactionLock.closing.Load() || c.log.view.generation.Load() != c.generation
 }
 
-// explain turns an error into what Compact returns. If the log was cut or closed meanwhile, that
-// is ErrGivenUp, whatever the error: what is read from a log that is being cut may look like
-// anything.
-func (c *compacting) explain(err error) error {
+// classifyError converts an error into the one that Compact returns. If the log was truncated or closed
+// meanwhile, the result is always ErrGivenUp, because a read that overlaps with a truncation can fail in
+// any way.
+func (c *compactionRun) classifyError(err error) error {
 	l := c.log
 	if c.changed() {
 		err = ErrGivenUp
@@ -141,7 +141,7 @@ func (c *compacting) explain(err error) error {
 	case errors.Is(err, ErrGivenUp), errors.Is(err, metadata.ErrStorage):
 		return fmt.Errorf("%s: compact: %w", l.dir.path, err)
 	case errno.Is(err, syscall.ENOSPC):
-		return l.dir.storage("compact", err)
+		return l.dir.storageError("compact", err)
 	}
 	defer l.logEnd.lockWriter()()
 	return l.dir.fail("compact", err)

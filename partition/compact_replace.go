@@ -7,12 +7,12 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// replace puts fresh in the place of group, unless the log has changed meanwhile.
-func (c *compacting) replace(group []*segment.Segment, fresh segment.Replacement) error {
+// replace replaces the segments of group with fresh, unless the log has changed meanwhile.
+func (c *compactionRun) replace(group []*segment.Segment, fresh segment.Replacement) error {
 	l := c.log
 	defer l.logEnd.lockWriter()()
 	err := l.dir.usable()
-	if err == nil && l.view.cuts.Load() != c.cuts {
+	if err == nil && l.view.generation.Load() != c.generation {
 		err = ErrGivenUp
 	}
 	if err == nil {
@@ -30,20 +30,20 @@ func (c *compacting) replace(group []*segment.Segment, fresh segment.Replacement
 		return l.dir.fail("swap a segment in", err)
 	}
 	l.view.replace(fresh.Segment, group)
-	c.cuts = l.view.cuts.Load()
+	c.generation = l.view.generation.Load()
 	return l.dir.fail("swap a segment in", fresh.TakePlace(group))
 }
 
-// removeSnapshots durably removes the snapshots, before a segment that they describe is replaced. So
-// only damage makes a segment differ from what a snapshot says; in a log with gaps, nothing else
-// would show the damage. The caller holds the writer's lock.
-func (c *compacting) removeSnapshots() error {
+// removeSnapshots durably removes the snapshots, before a segment that they describe is replaced. This
+// ensures that a segment differs from a snapshot only if it is damaged. In a log with gaps, nothing else
+// would reveal the damage. The caller holds the writer's lock.
+func (c *compactionRun) removeSnapshots() error {
 	l := c.log
 	if len(l.snapshots.offsets) == 0 {
 		return nil
 	}
 	var err error
-	// One from below c.end may know a transaction as open whose marker is dropped.
+	// Ignore snapshots below c.end: they may list a transaction as open whose marker the compaction drops.
 	if c.snapshot, c.at, err = l.snapshots.newest(c.end, l.view.active().Base); err != nil {
 		return l.dir.fail("read a snapshot", err)
 	}
@@ -51,12 +51,12 @@ func (c *compacting) removeSnapshots() error {
 }
 
 // renewSnapshot writes a snapshot of the present segments, at the offset of the newest one that
-// removeSnapshots removed. If the log was cut meanwhile, or the disk is full, the next roll will write
-// one.
-func (c *compacting) renewSnapshot() error {
+// removeSnapshots removed. If the log was truncated meanwhile, or the disk is full, it writes nothing, and
+// the next roll writes a snapshot.
+func (c *compactionRun) renewSnapshot() error {
 	l := c.log
 	defer l.logEnd.lockWriter()()
-	if c.at == 0 || l.dir.usable() != nil || l.snapshots.distrusted || l.view.cuts.Load() != c.cuts || len(l.snapshots.offsets) > 0 {
+	if c.at == 0 || l.dir.usable() != nil || l.snapshots.distrusted || l.view.generation.Load() != c.generation || len(l.snapshots.offsets) > 0 {
 		return nil
 	}
 	var seals []segment.Seal
@@ -78,9 +78,9 @@ func (c *compacting) renewSnapshot() error {
 	return l.dir.fail("write a snapshot", err)
 }
 
-// sealOf returns what the renewed snapshot says of a segment. One that the compaction has not reached keeps the
-// seal that it had: the snapshot may be from a stop in good order, and the segment may have grown since.
-func (c *compacting) sealOf(s *segment.Segment) (segment.Seal, error) {
+// sealOf returns a segment's seal for the renewed snapshot. A segment that the compaction has not reached keeps
+// its old seal, because the snapshot may be from a clean shutdown, and the segment may have grown since.
+func (c *compactionRun) sealOf(s *segment.Segment) (segment.Seal, error) {
 	if known, found := c.snapshot.seal(s.Base); found && s.Base >= c.end {
 		return known, nil
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 // Config holds the configs of a topic that concern its logs, under Kafka's names. A zero field
-// means Kafka's default. ConfigOf turns a zero that was configured into 1, which amounts to the
-// same: one byte, or less than a millisecond.
+// means Kafka's default. ConfigOf therefore turns a configured zero into 1, which has the same
+// effect: one byte, or less than a millisecond.
 type Config struct {
 	SegmentBytes       int           // segment.bytes: a segment is rolled before it grows above this
 	SegmentTime        time.Duration // segment.ms: a segment is rolled when it is older than this
@@ -22,31 +22,31 @@ type Config struct {
 	CompressionType    string        // compression.type: "producer" leaves batches as they came
 
 	Compacted     bool // cleanup.policy has compact: records need keys
-	LogAppendTime bool // message.timestamp.type: the leader's clock decides, not the client's
+	LogAppendTime bool // message.timestamp.type: records get the leader's time instead of the client's
 
 	TimestampBeforeMax time.Duration // message.timestamp.before.max.ms
 	TimestampAfterMax  time.Duration // message.timestamp.after.max.ms
 
-	// flush.messages: while this many offsets are written but not synced, a sync is owed, and
-	// nothing more is shown until it returns; see logEnd.
+	// FlushMessages is flush.messages. Once this many offsets are written but not synced, no more batches
+	// become visible until a sync has returned; see logEnd.
 	FlushMessages int64
-	FlushInterval time.Duration // flush.ms; the log's owner keeps to it by calling Sync
+	FlushInterval time.Duration // flush.ms; the log's owner enforces it by calling Sync
 
 	ProducerIDExpiration time.Duration // producer.id.expiration.ms
 
 	// Tails bounds the memory of the tails of several logs; nil means no bound.
 	Tails *Tails
 
-	// Commons is shared with other logs; nil means with none. Without it, a thousand logs with compressed
-	// batches have a thousand decompressors (TestLogsShareTheirDecompressors).
+	// Commons holds resources shared with other logs. If it is nil, the log shares nothing, so a thousand logs
+	// with compressed batches have a thousand decompressors (TestLogsShareTheirDecompressors).
 	Commons *Commons
 
 	// TopicID is kept in partition.metadata. If it is zero, it is neither written nor checked.
 	TopicID metadata.UUID
 }
 
-// ConfigOf returns what a topic's configs mean for its logs. The caller adds the expiration of
-// producer ids, which is a config of the broker, and the topic id, which is no config at all. On
+// ConfigOf converts a topic's configs into a log Config. The caller adds the expiration of
+// producer ids, which is a broker config, and the topic id, which is not a config. On
 // a compacted topic, max.compaction.lag.ms rolls segments too (KIP-354), since the active segment
 // cannot be compacted.
 func ConfigOf(t metadata.TopicConfig) Config {
@@ -70,7 +70,7 @@ func ConfigOf(t metadata.TopicConfig) Config {
 	}
 }
 
-// settings is the config of a log, and what its parts take of it.
+// settings is a log's Config together with the validation rules and segment limits derived from it.
 type settings struct {
 	Config
 	rules  record.Rules // for the batches of clients

@@ -14,11 +14,11 @@ import (
 
 // A directory holds the files of one log. It knows whether they may still be written to.
 type directory struct {
-	fs       vfs.FS
-	path     string
-	newNames atomic.Bool           // files were created or removed since the directory was last synced
-	synced   atomic.Bool           // since Open; before, an earlier process may have left names that are not durable
-	failed   atomic.Pointer[error] // why nothing more may be written: the disk failed once, or the log is closed
+	fs             vfs.FS
+	path           string
+	entriesChanged atomic.Bool           // files were created or removed since the directory was last synced
+	synced         atomic.Bool           // synced since Open; until then, entries left by an earlier process may not be durable
+	failed         atomic.Pointer[error] // why nothing more may be written: the disk failed once, or the log is closed
 }
 
 // usable returns why nothing may be written any more, or nil.
@@ -29,24 +29,24 @@ func (d *directory) usable() error {
 	return nil
 }
 
-// fail makes the log refuse all further writes: the disk may hold more or less than the log knows
-// of. Callers that wait for a sync learn of the error when they get the sync lock. If there is no
-// error, fail does nothing.
+// fail makes the log reject all further writes, because after an error the files may no longer match the
+// state in memory. Callers that wait for a sync see the error when they get the sync lock. If err is nil,
+// fail does nothing.
 func (d *directory) fail(doing string, err error) error {
 	if err != nil {
-		err = d.storage(doing, err)
+		err = d.storageError(doing, err)
 		d.failed.Store(&err)
 	}
 	return err
 }
 
-// storage wraps an error of the disk as metadata.ErrStorage, with the log and what it was doing.
-func (d *directory) storage(doing string, err error) error {
+// storageError wraps a disk error as metadata.ErrStorage, and adds the log's path and the failed operation.
+func (d *directory) storageError(doing string, err error) error {
 	return fmt.Errorf("%s: %s: %w: %w", d.path, doing, metadata.ErrStorage, err)
 }
 
-// refuse wraps err with the log and the reason.
-func (d *directory) refuse(err error, format string, args ...any) error {
+// reject wraps err with the log's path and the reason for rejecting an operation.
+func (d *directory) reject(err error, format string, args ...any) error {
 	return fmt.Errorf("%s: %s: %w", d.path, fmt.Sprintf(format, args...), err)
 }
 
@@ -63,15 +63,15 @@ func (d *directory) list() ([]string, error) {
 	return names, err
 }
 
-// syncNames makes the names of the files durable, unless they are known to be.
-func (d *directory) syncNames() error {
-	if changed, first := d.newNames.Swap(false), !d.synced.Swap(true); !changed && !first {
+// syncEntries fsyncs the directory, unless its entries are known to be durable.
+func (d *directory) syncEntries() error {
+	if changed, first := d.entriesChanged.Swap(false), !d.synced.Swap(true); !changed && !first {
 		return nil
 	}
 	return d.fail("sync the directory", d.fs.SyncDir(d.path))
 }
 
-// readFile is vfs.ReadFile for a file that may be missing.
+// readFile is like vfs.ReadFile, but returns nil and no error if the file does not exist.
 func readFile(disk vfs.FS, name string) ([]byte, error) {
 	b, err := vfs.ReadFile(disk, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -86,9 +86,9 @@ func (d *directory) readError(err error) error {
 		return c
 	}
 	if errors.Is(err, fs.ErrClosed) { // closed meanwhile
-		return d.storage("read", ErrClosed)
+		return d.storageError("read", ErrClosed)
 	}
-	return d.storage("read", err)
+	return d.storageError("read", err)
 }
 
 // removeSegments removes the files of segments, the newest first, durably.

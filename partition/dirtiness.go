@@ -9,31 +9,31 @@ import (
 
 // Compaction says how a log is to be compacted (KIP-58).
 type Compaction struct {
-	FirstDirty int64 // where the last compaction ended; an impossible value stands for the log start
-	Committed  int64 // the high watermark: nothing at or above its last stable offset is looked at
+	FirstDirty int64 // where the last compaction ended; a value outside the log means the log start
+	Committed  int64 // the high watermark; compaction stops at the corresponding last stable offset
 
 	DeleteRetention time.Duration // delete.retention.ms: how long tombstones stay once older values are gone
 	MinLag          time.Duration // min.compaction.lag.ms: how old the newest record of a segment must be
 	MaxLag          time.Duration // max.compaction.lag.ms: the age at which a segment is due at any ratio (KIP-354)
 
-	// KeepMarkers says that another replica may have records of a transaction and lack its marker. If the
-	// marker went here, that replica would never learn how the transaction ended.
+	// KeepMarkers keeps all transaction markers, because another replica may have a transaction's records but
+	// not its marker. If this log dropped the marker, that replica would never learn how the transaction ended.
 	KeepMarkers bool
 
-	// Check is called now and then during the work, unless it is nil. If it returns an error, the
-	// work ends.
+	// Check, if not nil, is called repeatedly during the compaction. If it returns an error, the
+	// compaction stops.
 	Check func() error
 }
 
 // Dirtiness says how much there is to compact in a log.
 type Dirtiness struct {
 	FirstDirty  int64 // everything below is compacted
-	End         int64 // where the first segment begins that may not be compacted yet
+	End         int64 // base offset of the first segment that may not be compacted yet
 	Clean, Dirt int64 // bytes of the segments below FirstDirty, and of those from there to End
 	Overdue     bool  // something has been uncompacted for longer than max.compaction.lag.ms
 }
 
-// Ratio returns how much of what may be compacted is dirty, from 0 to 1.
+// Ratio returns the dirty fraction of the cleanable bytes, from 0 to 1.
 func (d Dirtiness) Ratio() float64 {
 	if d.Dirt == 0 {
 		return 0
@@ -54,7 +54,7 @@ func (l *Log) Dirtiness(now time.Time, how Compaction) Dirtiness {
 	return d
 }
 
-// dirtiness is Dirtiness, and also returns the segments that begin below End. The caller holds
+// dirtiness implements Dirtiness, and also returns the segments that begin below End. The caller holds
 // the writer's lock.
 func (l *Log) dirtiness(now time.Time, how Compaction) (Dirtiness, []*segment.Segment) {
 	segments := l.view.list()

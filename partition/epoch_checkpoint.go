@@ -24,8 +24,8 @@ func encodeEpochs(e epochStarts) []byte {
 	return b
 }
 
-// decodeEpochs reads what encodeEpochs wrote, and returns nil for anything else: a torn file is worth
-// nothing, since the log can tell what was in it.
+// decodeEpochs parses what encodeEpochs wrote, and returns nil for anything else. A torn file is ignored
+// entirely, since the epochs can be rebuilt from the log.
 func decodeEpochs(b []byte) epochStarts {
 	var version, count int
 	in := bytes.NewReader(b)
@@ -50,7 +50,7 @@ func decodeEpochs(b []byte) epochStarts {
 type leaderEpochs struct {
 	dir   *directory
 	list  atomic.Pointer[epochStarts]
-	saved epochStarts // what the file has, nil if it is missing or torn; changed with the writer's lock closed
+	saved epochStarts // the file's content, nil if it is missing or torn; changed under the exclusive writer's lock
 }
 
 // set publishes e once it is durable. The caller holds the writer's lock.
@@ -62,7 +62,7 @@ func (p *leaderEpochs) set(e epochStarts) error {
 	return nil
 }
 
-// save makes the file have e, if it has something else.
+// save writes e to the checkpoint file, unless the file already contains e.
 func (p *leaderEpochs) save(e epochStarts) error {
 	if slices.Equal(e, p.saved) {
 		return nil
@@ -81,7 +81,7 @@ func (p *leaderEpochs) load() epochStarts {
 	return nil
 }
 
-// store publishes e, if it is a change.
+// store publishes e to readers if it differs from the current list.
 func (p *leaderEpochs) store(e epochStarts) {
 	if !slices.Equal(e, p.load()) {
 		changed := e // so that only a change allocates
@@ -89,11 +89,11 @@ func (p *leaderEpochs) store(e epochStarts) {
 	}
 }
 
-// read learns what the file has.
+// read loads the checkpoint file into p.saved.
 func (p *leaderEpochs) read() error {
 	b, err := readFile(p.dir.fs, path.Join(p.dir.path, epochFile))
 	if err != nil {
-		return p.dir.storage("read "+epochFile, err)
+		return p.dir.storageError("read "+epochFile, err)
 	}
 	p.saved = decodeEpochs(b)
 	return nil
@@ -104,7 +104,7 @@ func (p *leaderEpochs) read() error {
 func (p *leaderEpochs) restore(found epochStarts) error {
 	p.store(found)
 	if err := p.save(found); err != nil && !errno.Is(err, syscall.ENOSPC) {
-		return p.dir.storage("write the leader epochs", err)
+		return p.dir.storageError("write the leader epochs", err)
 	}
 	return nil
 }

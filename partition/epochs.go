@@ -21,7 +21,7 @@ type EpochEnd struct {
 	Offset int64
 }
 
-// UndefinedEpochEnd is the answer for an epoch that a log cannot say anything about.
+// UndefinedEpochEnd is the result for an epoch whose end the log cannot determine.
 var UndefinedEpochEnd = EpochEnd{-1, -1}
 
 // epochStarts is the leader epoch cache (KIP-101): one entry for each epoch that a
@@ -48,10 +48,10 @@ func (e epochStarts) at(offset int64) int32 {
 	return e[i].Epoch
 }
 
-// contradict says why a batch is not the one that the log had at its offset; "" if it may be. It
-// looks at the epoch, which the checksum of a batch does not cover. A batch that begins below the
+// checkEpoch returns why a batch's leader epoch contradicts the epoch cache, or "" if it does not. The
+// check is needed because a batch's CRC does not cover the epoch. A batch that begins below the
 // first entry may have the epoch of that entry, or any older one.
-func (e epochStarts) contradict(h record.Batch) string {
+func (e epochStarts) checkEpoch(h record.Batch) string {
 	if len(e) > 0 && h.BaseOffset() < e[0].Offset && h.LeaderEpoch() <= e[0].Epoch {
 		return ""
 	}
@@ -61,9 +61,9 @@ func (e epochStarts) contradict(h record.Batch) string {
 	return ""
 }
 
-// expects reports whether a batch has the epoch that a checkpoint says. The checkpoint has each
-// epoch before its first batch is written. Below the log start, it can only tell that an epoch is
-// too new.
+// expects reports whether a batch has the epoch that the checkpoint e gives for its offset. Each epoch
+// is in the checkpoint before its first batch is written. Below the log start, expects can only detect
+// an epoch that is too new.
 func (e epochStarts) expects(h record.Batch) bool {
 	if len(e) > 0 && h.NextOffset() <= e[0].Offset {
 		return h.LeaderEpoch() <= e[0].Epoch
@@ -122,10 +122,10 @@ func (e epochStarts) followedBy(later epochStarts) epochStarts {
 	return e
 }
 
-// refinedBy is for a log in which offsets are missing. It returns kept, the epochs in the
-// checkpoint: an epoch began where the checkpoint says, even if a compaction has removed its
-// first batches, or all of them. If a batch contradicts the checkpoint, it returns e, the epochs
-// that the batches tell.
+// refinedBy merges e, the epochs found in the batches of a log with gaps, with kept, the epochs in the
+// checkpoint. It normally returns kept, because an epoch began where the checkpoint says even if a
+// compaction has removed its first batches, or all of them. If a batch contradicts the checkpoint, it
+// returns e.
 func (e epochStarts) refinedBy(kept epochStarts) epochStarts {
 	for _, s := range e {
 		if kept.at(s.Offset) != s.Epoch {

@@ -8,8 +8,8 @@ func ProducerStates(l *Log) map[int64]string {
 	all := map[int64]string{}
 	for id, p := range l.producers.byID {
 		all[id] = fmt.Sprint(p.epoch, p.last)
-		for i := max(0, p.n-remembered); i < p.n; i++ {
-			all[id] += fmt.Sprint(" ", p.ring[i%remembered])
+		for i := max(0, p.n-batchesPerProducer); i < p.n; i++ {
+			all[id] += fmt.Sprint(" ", p.ring[i%batchesPerProducer])
 		}
 	}
 	return all
@@ -19,7 +19,7 @@ func ProducerStates(l *Log) map[int64]string {
 // something about the log.
 func CheckSnapshot(b []byte, at int64) (ok, proof bool) {
 	s, ok := decodeSnapshot(b, at)
-	return ok, s.proof
+	return ok, s.extended
 }
 
 // RecodeSnapshot decodes a snapshot and encodes it again, without our part if kafka is true.
@@ -28,13 +28,13 @@ func RecodeSnapshot(b []byte, at int64, kafka bool) []byte {
 	if !ok {
 		return nil
 	}
-	s.proof = s.proof && !kafka
+	s.extended = s.extended && !kafka
 	return encodeSnapshot(s)
 }
 
 // SnapshotWithoutMarkers encodes a snapshot again in version 2 of our part.
 func SnapshotWithoutMarkers(b []byte, at int64) []byte {
 	s, _ := decodeSnapshot(b, at)
-	s.marked = 0
+	s.markersEnd = 0
 	return encodeSnapshot(s)
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// gapFile lies beside a log in which offsets may be missing because a compaction left records
-// out. In every other log a missing offset is damage. With this file, whoever opens a log need
-// not know how its topic is configured, or once was. The file is ours and not Kafka's, which
-// cannot tell the two apart.
+// gapFile marks a log in which offsets may be missing because a compaction removed records.
+// In every other log a missing offset is damage. Thanks to this file, Open does not need to know
+// the topic's current or past cleanup policy. Kafka has no such file, and cannot distinguish
+// the two cases.
 const gapFile = "offset-gaps"
 
-// ownGaps is the content of gapFile if nobody else has compacted the log, so that its batches
-// tell where each epoch began. The gapFile that people put beside a log that Kafka has compacted
+// ownGaps is the content of gapFile if only this package has compacted the log, so that the batches
+// still show where each epoch began. The gapFile that a user adds to a log that Kafka has compacted
 // may have any other content.
 const ownGaps = "version: 1\n"
 
@@ -30,7 +30,7 @@ type offsetGaps struct {
 func (g *offsetGaps) read() error {
 	b, err := readFile(g.dir.fs, path.Join(g.dir.path, gapFile))
 	if err != nil {
-		return g.dir.storage("read "+gapFile, err)
+		return g.dir.storageError("read "+gapFile, err)
 	}
 	g.allowed.Store(b != nil)
 	g.own = string(b) == ownGaps

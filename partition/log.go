@@ -14,21 +14,21 @@ import (
 
 // Log is one replica's log: the records of a partition, as far as this replica has them. It
 // starts no goroutine and reads no clock. All its methods are safe for concurrent use: writers
-// take turns, and readers never wait for a writer.
+// are serialized, and readers never wait for a writer.
 type Log struct {
 	dir       directory
 	cfg       atomic.Pointer[settings]
 	view      view         // what readers see
-	logEnd    logEnd       // how far appends have come; has the writer's lock and the sync lock
+	logEnd    logEnd       // the progress of appends; contains the writer's lock and the sync lock
 	epochs    leaderEpochs // changed with the writer's lock held
 	snapshots snapshots
 	gaps      offsetGaps
-	producers producers // changed under logEnd.mu; byID may also be read with the writer's lock closed
+	producers producers // changed under logEnd.mu; byID may also be read under the exclusive writer's lock
 
-	transactional atomic.Bool // it has seen a transaction; until then readers need not ask the producers
+	transactional atomic.Bool // the log has seen a transaction; until then readers need not consult the producer state
 
-	closed   bool     // only for the holder of the writer's lock
-	cleaning cleaning // lets one compaction run at a time
+	closed         bool           // only for the holder of the writer's lock
+	compactionLock compactionLock // lets one compaction run at a time
 }
 
 // ErrClosed is returned by a log that has been closed.
@@ -37,14 +37,14 @@ var ErrClosed = errors.New("the log is closed")
 // CorruptError says where a log's files hold something other than what was written to them.
 type CorruptError = segment.CorruptError
 
-// Open opens the log in dir and recovers it: it cuts off what a crash left of an unfinished
-// append, and reads and checks what no snapshot proves to be durable. An index that a full disk
-// has no room for is kept in memory. If there is no log, Open creates one, beginning at offset 0.
+// Open opens the log in dir and recovers it: it truncates what a crash left of an unfinished
+// append, and reads and checks the batches that no snapshot covers. If the disk is too full for
+// an index, the index is kept in memory. If there is no log, Open creates one, beginning at offset 0.
 func Open(disk vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	l := &Log{dir: directory{fs: disk, path: dir}}
 	l.view.dir, l.epochs.dir, l.snapshots.dir, l.gaps.dir = &l.dir, &l.dir, &l.dir, &l.dir
 	l.logEnd.init(&l.dir, &l.view, &l.cfg)
-	l.cleaning.slot = make(chan struct{}, 1)
+	l.compactionLock.semaphore = make(chan struct{}, 1)
 	l.view.segments.Store(new([]*segment.Segment))
 	l.SetConfig(cfg)
 	found, err := l.recover()
@@ -85,21 +85,21 @@ func (l *Log) StartEpoch(epoch int32) error {
 		return err
 	}
 	if latest := l.LatestEpoch(); epoch < latest {
-		return l.dir.refuse(metadata.ErrFencedLeaderEpoch, "lead in epoch %d after %d", epoch, latest)
+		return l.dir.reject(metadata.ErrFencedLeaderEpoch, "lead in epoch %d after %d", epoch, latest)
 	}
 	l.epochs.store(l.epochs.load().assign(epoch, l.view.end.Load()))
 	return nil
 }
 
-// ExpireProducers forgets idempotent producers that have been silent for longer than the config
-// allows. AppendAsLeader does that by itself; the owner of a log that only follows, or is idle,
-// calls ExpireProducers now and then.
+// ExpireProducers removes the state of idempotent producers that have not written for longer than
+// producer.id.expiration.ms. AppendAsLeader does that by itself; the owner of a follower's log or an idle
+// log calls ExpireProducers periodically.
 func (l *Log) ExpireProducers(now time.Time) {
 	defer l.logEnd.lockWriter()()
 	l.withProducers(func(s *producers) { s.sweep(now, l.cfg.Load().ProducerIDExpiration) })
 }
 
-// withProducers calls use, which must not wait, under the mutex that guards the producers.
+// withProducers calls use with the mutex that guards the producer state held. use must not block.
 func (l *Log) withProducers(use func(*producers)) {
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
@@ -107,10 +107,10 @@ func (l *Log) withProducers(use func(*producers)) {
 }
 
 // Close closes the files. It syncs nothing: what was written stays written unless the machine
-// loses power. A compaction under way gives up first. Afterwards everything fails with ErrClosed,
+// loses power. A running compaction is aborted first. Afterwards everything fails with ErrClosed,
 // and so does every call that is waiting for a sync.
 func (l *Log) Close() error {
-	l.cleaning.end()
+	l.compactionLock.end()
 	defer l.logEnd.lockWriter()()
 	defer l.logEnd.lockSync()()
 	if l.closed {
@@ -138,7 +138,7 @@ func (l *Log) roll(base int64) error {
 	if err != nil {
 		return l.dir.fail("roll a segment", err)
 	}
-	l.dir.newNames.Store(true)
+	l.dir.entriesChanged.Store(true)
 	if l.gaps.allowed.Load() {
 		s.SyncMilestonesFirst()
 	}
@@ -161,9 +161,9 @@ func (l *Log) LatestEpoch() int32 { return l.epochs.load().latest() }
 // Epochs returns the epochs that the log knows, oldest first.
 func (l *Log) Epochs() []EpochStart { return slices.Clone(l.epochs.load()) }
 
-// Flush writes what is staged, and syncs if a sync is owed, so that everything in the log is
-// shown. A replica calls it when it is about to tell others where its log ends, in a new role.
-// This includes what recovery has found, which a crash may have kept from being synced.
+// Flush writes the staged batches, and syncs if a sync is pending, so that everything in the log is
+// visible. A replica that has changed its role calls Flush before it reports its log end offset.
+// Flush also covers batches that recovery has found, which may not have been synced before the crash.
 func (l *Log) Flush() error { return l.logEnd.flush() }
 
 // Sync makes everything appended so far durable. Appends go on meanwhile. A sync that fails is

@@ -7,27 +7,27 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// remembered is how many batches of a producer a log remembers. An idempotent client has no more
-// than that many in flight.
-const remembered = 5
+// batchesPerProducer is how many recent batches of each producer a log tracks to detect duplicates. An
+// idempotent client has no more than that many in flight.
+const batchesPerProducer = 5
 
-// sweepEvery is how often a log looks for producers that have been silent for too long.
+// sweepEvery is how often a log checks for expired producers.
 const sweepEvery = 10 * time.Minute
 
-// producers is what a log knows of the idempotent producers that wrote to it (KIP-98): enough to
-// recognise a batch that is sent again, to notice that one is missing, and to tell whose
-// transaction is open. But for the tickets it is a function of the batches in the log, so followers
-// and a restarted broker know the same. It is pure; its owner serialises access.
+// producers is the state of the idempotent producers that wrote to a log (KIP-98). It is used to
+// detect duplicate and missing batches, and to track open transactions. Except for the verification
+// guards it is derived from the batches in the log, so followers and a restarted broker have the same
+// state. It does no I/O or locking; its owner serialises access.
 type producers struct {
-	byID      map[int64]*producer
-	recent    recentProducer
-	stability stability
-	tickets   tickets
-	swept     time.Time
+	byID   map[int64]*producer
+	recent recentProducer
+	stable stableOffsetTracker
+	guards verificationGuards
+	swept  time.Time
 }
 
-// A recentProducer is the entry of byID that has written last: most logs have one producer at a time,
-// and a map is two more places in memory. Whoever replaces or deletes entries sets it to zero.
+// A recentProducer caches the entry of byID that wrote last. Most logs have one producer at a time, and a map
+// lookup costs two more memory accesses. Code that replaces or deletes entries of byID must reset the cache.
 type recentProducer struct {
 	id int64
 	*producer
@@ -49,24 +49,24 @@ type producer struct {
 	coordinatorEpoch int32 // of its newest marker
 	marker           int64 // offset of that marker
 	first            int64 // offset at which its open transaction begins
-	last             int64 // newest timestamp, in ms: what its expiry is counted from
+	last             int64 // newest timestamp, in ms; expiration is measured from it
 	n                int   // batches recorded in this epoch
-	ring             [remembered]sent
+	ring             [batchesPerProducer]batchMetadata
 }
 
-// sent is one batch of a producer.
-type sent struct {
+// batchMetadata describes one recent batch of a producer.
+type batchMetadata struct {
 	first, last           int32 // sequence numbers
 	baseOffset, endOffset int64 // endOffset is the last record's
-	stamp                 int64 // the leader's timestamp, or -1
+	appendTime            int64 // the log append time, or -1
 }
 
 // newest returns the batch recorded last.
-func (p *producer) newest() *sent { return &p.ring[(p.n-1)%remembered] }
+func (p *producer) newest() *batchMetadata { return &p.ring[(p.n-1)%batchesPerProducer] }
 
-// record takes note of a batch that is in the log now: the header of one with data, or a whole control
-// batch. If the batch aborts a transaction, record returns that.
-func (s *producers) record(b offer) (a Aborted, aborts bool) {
+// record updates the producer state for a batch that was added to the log. For a data batch b needs only the
+// header; a control batch must be complete. If the batch aborts a transaction, record returns that transaction.
+func (s *producers) record(b incomingBatch) (a Aborted, aborts bool) {
 	id, epoch := b.ProducerID(), b.ProducerEpoch()
 	if id < 0 || epoch < 0 {
 		return a, false
@@ -86,35 +86,35 @@ func (s *producers) record(b offer) (a Aborted, aborts bool) {
 	}
 	if b.Transactional() && !p.inTransaction() {
 		p.first = b.BaseOffset()
-		s.stability.begin(p.first)
-		s.tickets.void(id, epoch)
+		s.stable.begin(p.first)
+		s.guards.invalidate(id, epoch)
 	}
 	if b.BaseSequence() >= 0 {
-		x := sent{b.BaseSequence(), b.LastSequence(), b.BaseOffset(), b.LastOffset(), -1}
+		x := batchMetadata{b.BaseSequence(), b.LastSequence(), b.BaseOffset(), b.LastOffset(), -1}
 		if b.LogAppendTime() {
-			x.stamp = b.MaxTimestamp()
+			x.appendTime = b.MaxTimestamp()
 		}
 		p.add(x)
 	}
 	return a, false
 }
 
-// recordMarker ends the producer's transaction, whether it is open here or only has a ticket.
-func (s *producers) recordMarker(p *producer, b offer) (a Aborted, aborts bool) {
+// recordMarker ends the producer's transaction, whether it is open in this log or only has a verification guard.
+func (s *producers) recordMarker(p *producer, b incomingBatch) (a Aborted, aborts bool) {
 	m, ok := b.Marker()
 	if !ok {
 		return a, false
 	}
 	ended := m.Epoch
 	if b.version >= metadata.TV2 {
-		ended-- // the marker's epoch is that of the next transaction, which may be asking already
+		ended-- // the marker carries the next transaction's epoch, whose guard may exist already and must stay
 	}
-	s.tickets.void(m.ID, ended)
-	p.coordinatorEpoch, p.marker, s.stability.marked = m.CoordinatorEpoch, b.BaseOffset(), b.NextOffset()
+	s.guards.invalidate(m.ID, ended)
+	p.coordinatorEpoch, p.marker, s.stable.markersEnd = m.CoordinatorEpoch, b.BaseOffset(), b.NextOffset()
 	if !p.inTransaction() {
 		return a, false
 	}
-	a = Aborted{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: s.stability.end(p.first, p.marker)}
+	a = Aborted{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: s.stable.end(p.first, p.marker)}
 	p.first = none
 	return a, !m.Commit
 }
@@ -127,8 +127,8 @@ func (s *producers) put(id int64, p *producer) {
 }
 
 // add makes x the newest batch.
-func (p *producer) add(x sent) {
-	p.ring[p.n%remembered] = x
+func (p *producer) add(x batchMetadata) {
+	p.ring[p.n%batchesPerProducer] = x
 	p.n++
 }
 
@@ -137,19 +137,19 @@ func (p *producer) reaches(offset int64) bool {
 	return p.n == 0 || max(p.newest().endOffset, p.first, p.marker) >= offset
 }
 
-// reach reports whether a truncation to offset changes what is known of any producer, also of one that
+// anyReaches reports whether a truncation to offset changes the state of any producer, including one that
 // has expired since its marker.
-func (s *producers) reach(offset int64) bool {
+func (s *producers) anyReaches(offset int64) bool {
 	for _, p := range s.byID {
 		if p.reaches(offset) {
 			return true
 		}
 	}
-	return s.stability.marked > offset
+	return s.stable.markersEnd > offset
 }
 
-// truncate replaces what is known of the producers that reach end by what was learned from the log below
-// it. The others are as they were. A transaction that has lost its marker is open again.
+// truncate replaces the state of the producers that may have written at or above end with their state in learned,
+// which was rebuilt from the log below end. Others are unchanged. A transaction that lost its marker is open again.
 func (s *producers) truncate(end int64, learned producers) {
 	s.recent = recentProducer{}
 	for id, p := range s.byID {
@@ -167,12 +167,12 @@ func (s *producers) truncate(end int64, learned producers) {
 			s.put(id, p)
 		}
 	}
-	was := s.stability
-	s.stability = stability{open: firstOffsets(s.byID), held: was.held[:was.heldBelow(end)], marked: min(was.marked, end)}
+	was := s.stable
+	s.stable = stableOffsetTracker{open: firstOffsets(s.byID), unreplicated: was.unreplicated[:was.countMarkersBelow(end)], markersEnd: min(was.markersEnd, end)}
 }
 
-// adopt adds the producers that are not known. They wrote records that the log no longer has, so no
-// reader has to wait for their transactions.
+// adopt adds those of others that are not known yet. The log no longer has their records, so their
+// transactions are not treated as open.
 func (s *producers) adopt(others map[int64]*producer) {
 	for id, p := range others {
 		if s.byID[id] == nil {
@@ -182,18 +182,18 @@ func (s *producers) adopt(others map[int64]*producer) {
 	}
 }
 
-// sweep now and then forgets producers that were silent for longer than expiration. It goes by
-// the records' timestamps, as Kafka does. One whose transaction is open stays.
+// sweep removes producers that have not written for longer than expiration, unless it did so recently. It uses
+// the records' timestamps, as Kafka does. A producer with an open transaction is kept.
 func (s *producers) sweep(now time.Time, expiration time.Duration) {
 	if now.Sub(s.swept) >= min(sweepEvery, expiration) {
 		s.expire(now, expiration)
 	}
 }
 
-// expire does the work of sweep at once.
+// expire is like sweep, but runs regardless of when it last ran.
 func (s *producers) expire(now time.Time, expiration time.Duration) {
 	s.swept, s.recent = now, recentProducer{}
-	s.tickets.expire(now)
+	s.guards.expire(now)
 	deadline := now.UnixMilli() - expiration.Milliseconds()
 	for id, p := range s.byID {
 		if p.last <= deadline && !p.inTransaction() {
@@ -202,22 +202,22 @@ func (s *producers) expire(now time.Time, expiration time.Duration) {
 	}
 }
 
-// lastBatches returns the last offsets of the batches that must stay for their producers' sake:
-// each producer's newest batch, and its newest one below committed, which becomes its newest if
-// what is not committed gets lost; and its newest marker, which has its epochs. For the unsettled
-// producers that is not enough: what is not committed has taken the place of what is.
+// lastBatches returns the last offsets of the batches that compaction must keep to preserve producer state:
+// each producer's newest batch; its newest batch below committed, which becomes the newest if the
+// uncommitted ones are lost; and its newest marker, which has its epochs. unsettled lists the producers for
+// which this is not enough, because uncommitted batches or markers have displaced the committed ones in memory.
 func (s *producers) lastBatches(committed int64) (stay, unsettled map[int64]bool) {
 	stay, unsettled = make(map[int64]bool, len(s.byID)), map[int64]bool{}
 	for id, p := range s.byID {
-		oldest := max(0, p.n-remembered)
-		if p.marker >= committed || p.n > 0 && p.ring[oldest%remembered].endOffset >= committed {
+		oldest := max(0, p.n-batchesPerProducer)
+		if p.marker >= committed || p.n > 0 && p.ring[oldest%batchesPerProducer].endOffset >= committed {
 			unsettled[id] = true
 		}
 		if p.marker != none {
 			stay[p.marker] = true
 		}
 		for i := p.n - 1; i >= oldest; i-- {
-			end := p.ring[i%remembered].endOffset
+			end := p.ring[i%batchesPerProducer].endOffset
 			if i == p.n-1 || end < committed {
 				stay[end] = true
 			}

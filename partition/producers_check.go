@@ -10,16 +10,16 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// An offer is a batch that is to be appended, with what a leader knows of it beside its bytes.
-type offer struct {
+// An incomingBatch is a batch that is to be appended, with the leader's information that is not in its bytes.
+type incomingBatch struct {
 	record.Batch
-	ticket  Ticket                      // of a transaction's first batch
-	version metadata.TransactionVersion // of a marker
+	guard   Ticket                      // the verification guard, for a transaction's first batch
+	version metadata.TransactionVersion // only for a marker
 }
 
 // check reports whether a leader may append a batch. duplicate is the batch that it repeats, if any.
 // Followers and recovery check nothing.
-func (s *producers) check(b offer) (duplicate *sent, err error) {
+func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error) {
 	if b.ProducerID() < 0 {
 		return nil, nil
 	}
@@ -31,13 +31,13 @@ func (s *producers) check(b offer) (duplicate *sent, err error) {
 		m.Version = b.version
 		return nil, p.checkMarker(m)
 	}
-	if x := p.sentAt(b.ProducerEpoch(), b.BaseSequence()); x != nil && x.last == b.LastSequence() {
+	if x := p.findBatch(b.ProducerEpoch(), b.BaseSequence()); x != nil && x.last == b.LastSequence() {
 		return x, nil
 	}
 	switch {
 	case !b.Transactional() && p.inTransaction():
 		return nil, fmt.Errorf("%w: the batch is not transactional, and its producer has an open transaction", metadata.ErrInvalidTxnState)
-	case b.Transactional() && !p.openIn(b.ProducerEpoch()) && !s.tickets.admit(b.Producer(), b.ticket):
+	case b.Transactional() && !p.openIn(b.ProducerEpoch()) && !s.guards.admit(b.Producer(), b.guard):
 		return nil, fmt.Errorf("%w: the batch belongs to no open transaction", metadata.ErrInvalidTxnState)
 	case b.BaseSequence() >= 0 && !p.expects(b) && guard.Dedupe.Holds():
 		return nil, metadata.ErrOutOfOrderSequenceNumber
@@ -45,17 +45,17 @@ func (s *producers) check(b offer) (duplicate *sent, err error) {
 	return nil, nil
 }
 
-// ticketFor is Log.TicketFor.
-func (s *producers) ticketFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
+// guardFor implements Log.TicketFor.
+func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
 	switch p := s.byID[who.ID]; {
 	case p.fences(who.Epoch):
 		return Ticket{}, metadata.ErrInvalidProducerEpoch
-	case p.openIn(who.Epoch), p.sentAt(who.Epoch, sequence) != nil:
+	case p.openIn(who.Epoch), p.findBatch(who.Epoch, sequence) != nil:
 		return Ticket{}, nil
 	case v >= metadata.TV2, sequence < 0:
-		sequence = 0 // each transaction has an epoch of its own, and so begins there
+		sequence = 0 // each transaction has its own epoch, so its sequence numbers start at 0
 	}
-	return s.tickets.issue(who, sequence, now), nil
+	return s.guards.issue(who, sequence, now), nil
 }
 
 // In the methods below, p is nil if the log does not know the producer.
@@ -66,13 +66,13 @@ func (p *producer) inTransaction() bool { return p != nil && p.first != none }
 
 func (p *producer) openIn(epoch int16) bool { return p.inTransaction() && p.epoch == epoch }
 
-// sentAt returns the newest remembered batch that begins with a sequence number, or nil.
-func (p *producer) sentAt(epoch int16, sequence int32) *sent {
+// findBatch returns the newest of the producer's recent batches that begins with a sequence number, or nil.
+func (p *producer) findBatch(epoch int16, sequence int32) *batchMetadata {
 	if p == nil || p.epoch != epoch || !guard.Dedupe.Holds() {
 		return nil
 	}
-	for i := p.n - 1; i >= max(0, p.n-remembered); i-- {
-		if x := &p.ring[i%remembered]; x.first == sequence {
+	for i := p.n - 1; i >= max(0, p.n-batchesPerProducer); i-- {
+		if x := &p.ring[i%batchesPerProducer]; x.first == sequence {
 			return x
 		}
 	}
@@ -80,20 +80,20 @@ func (p *producer) sentAt(epoch int16, sequence int32) *sent {
 }
 
 // expects reports whether a batch is the next in its producer's sequence. An unknown producer may have
-// expired, and goes on anywhere. But it must not overtake a batch of its own that has asked for the
-// ticket too, which would be refused for ever.
-func (p *producer) expects(b offer) bool {
+// expired, so it may continue at any sequence number. But its batch must not overtake an earlier one that has
+// requested the same verification guard, because that earlier batch would then always be rejected.
+func (p *producer) expects(b incomingBatch) bool {
 	switch {
 	case p == nil:
-		return b.ticket.issued == nil || b.BaseSequence() <= b.ticket.issued.lowest
+		return b.guard.issued == nil || b.BaseSequence() <= b.guard.issued.lowestSequence
 	case b.ProducerEpoch() > p.epoch, p.n == 0:
 		return b.BaseSequence() == 0
 	}
 	return b.BaseSequence() == record.AddSequence(p.newest().last, 1)
 }
 
-// checkMarker reports whether a marker may be appended whose epoch is not fenced. One that finds no open
-// transaction is accepted: it may be sent again because its answer was lost.
+// checkMarker checks whether a marker, whose producer epoch is not fenced, may be appended. A marker without an
+// open transaction is accepted, because it may be a retry after a lost response.
 func (p *producer) checkMarker(m metadata.Marker) error {
 	switch {
 	case m.Version >= metadata.TV2 && p.openIn(m.Epoch) && m.Epoch < math.MaxInt16 && guard.MarkerEpoch.Holds():

@@ -13,7 +13,7 @@ import (
 var windows = sync.Pool{New: func() any { return new([segment.Window]byte) }}
 
 // Read appends to buf the batches that hold the offsets from `from` on and end at or below limit,
-// which is exclusive like every end: a high watermark or the log end offset. Batches are always
+// which is exclusive: a high watermark or the log end offset. Batches are always
 // whole, so the first one may begin below from. They take no more than maxBytes, but with
 // atLeastOne the first one is returned whatever its size.
 //
@@ -22,10 +22,10 @@ var windows = sync.Pool{New: func() any { return new([segment.Window]byte) }}
 // is an error, buf is returned as it was.
 func (l *Log) Read(buf []byte, from, limit int64, maxBytes int, atLeastOne bool) ([]byte, error) {
 	for {
-		cuts := l.view.cuts.Load()
+		generation := l.view.generation.Load()
 		out, err := l.read(buf, from, limit, maxBytes, atLeastOne)
-		if l.view.changed(cuts) {
-			continue // part of what was read may have been cut off meanwhile
+		if l.view.changed(generation) {
+			continue // part of what was read may have been removed meanwhile
 		}
 		if err != nil {
 			return buf, err
@@ -34,19 +34,19 @@ func (l *Log) Read(buf []byte, from, limit int64, maxBytes int, atLeastOne bool)
 	}
 }
 
-// Lend is Read without a copy: it appends to spans the batches that Read would return, if they are
-// in memory, as the newest of a leader are. Whoever is done with a span gives it back. ok is false
-// if they are not, if there is too little for it to pay, or if Read would fail; the caller then has
-// to use Read.
+// Lend is a zero-copy Read. It appends to spans the batches that Read would return, if they are
+// in memory, as a leader's newest batches are. The last user of a span calls GiveBack. ok is false
+// if the batches are not in memory, if they are so small that copying is cheaper, or if Read would fail.
+// The caller then has to use Read.
 func (l *Log) Lend(spans []slab.Span, from, limit int64, maxBytes int, atLeastOne bool) (lent []slab.Span, ok bool) {
-	cuts := l.view.cuts.Load()
+	generation := l.view.generation.Load()
 	end := l.view.end.Load()
 	if from < l.view.start.Load() || from > end {
 		return spans, false
 	}
-	r := reading{from: from, limit: min(limit, end), end: end, left: maxBytes, must: atLeastOne}
+	r := readRequest{from: from, limit: min(limit, end), end: end, bytesLeft: maxBytes, atLeastOne: atLeastOne}
 	lent, ok = l.logEnd.tail.lend(spans, &r)
-	if !ok || l.view.changed(cuts) {
+	if !ok || l.view.changed(generation) {
 		return spans, false
 	}
 	return lent, true
@@ -55,9 +55,9 @@ func (l *Log) Lend(spans []slab.Span, from, limit int64, maxBytes int, atLeastOn
 func (l *Log) read(buf []byte, from, limit int64, maxBytes int, atLeastOne bool) ([]byte, error) {
 	start, end := l.view.start.Load(), l.view.end.Load()
 	if from < start || from > end {
-		return nil, l.dir.refuse(metadata.ErrOffsetOutOfRange, "offset %d is not in %d to %d", from, start, end)
+		return nil, l.dir.reject(metadata.ErrOffsetOutOfRange, "offset %d is not in %d to %d", from, start, end)
 	}
-	r := reading{from: from, limit: min(limit, end), end: end, left: maxBytes, must: atLeastOne, gaps: l.gaps.allowed.Load(), epochs: l.epochs.load()}
+	r := readRequest{from: from, limit: min(limit, end), end: end, bytesLeft: maxBytes, atLeastOne: atLeastOne, gaps: l.gaps.allowed.Load(), epochs: l.epochs.load()}
 	if out, ok := l.logEnd.tail.read(buf, &r); ok {
 		return out, nil
 	}
@@ -71,7 +71,7 @@ func (l *Log) read(buf []byte, from, limit int64, maxBytes int, atLeastOne bool)
 			return nil, l.dir.readError(err)
 		}
 		if err != nil || !more {
-			return out, nil // damage after good batches shows when it is asked for
+			return out, nil // return the good batches; any damage is reported by the read that starts there
 		}
 		buf = out
 	}
@@ -82,20 +82,20 @@ func (l *Log) read(buf []byte, from, limit int64, maxBytes int, atLeastOne bool)
 	return buf, nil
 }
 
-// A reading is what is still to be read. It is passed on from one segment to the next.
-type reading struct {
+// A readRequest is the remaining part of a read. It is passed on from one segment to the next.
+type readRequest struct {
 	from, limit int64
 	end         int64 // the log end offset
-	left        int   // bytes that may still be returned
-	must        bool  // the next batch is returned, however large
+	bytesLeft   int   // bytes that may still be returned
+	atLeastOne  bool  // the next batch is returned, however large
 	gaps        bool  // the next batch may begin above from
 	epochs      epochStarts
 }
 
-// segment appends what s holds of the reading to buf. more is true if it took everything up to
+// segment appends the requested batches that s holds to buf. more is true if it read everything up to
 // the segment's end, so that the next segment may have more. If it fails, the content of buf is
 // unchanged.
-func (r *reading) segment(buf []byte, s *segment.Segment) (out []byte, more bool, err error) {
+func (r *readRequest) segment(buf []byte, s *segment.Segment) (out []byte, more bool, err error) {
 	window := windows.Get().(*[segment.Window]byte)
 	defer windows.Put(window)
 	sc := s.ScanFrom(r.from, window[:], !r.gaps)
@@ -107,8 +107,8 @@ func (r *reading) segment(buf []byte, s *segment.Segment) (out []byte, more bool
 	if p, ok := s.Ceiling(r.limit); ok {
 		stop = min(stop, p)
 	}
-	n := min(int64(r.left), stop-at)
-	if r.must {
+	n := min(int64(r.bytesLeft), stop-at)
+	if r.atLeastOne {
 		n = max(n, min(record.HeaderSize, stop-at))
 	}
 	if n < record.HeaderSize {
@@ -117,7 +117,7 @@ func (r *reading) segment(buf []byte, s *segment.Segment) (out []byte, more bool
 	if buf, err = s.Read(buf, at, n); err != nil {
 		return buf, false, err
 	}
-	if first := record.Batch(buf[len(buf)-int(n):]); r.must && first.HeaderFault() == "" && first.Size() > n && first.Size() <= stop-at {
+	if first := record.Batch(buf[len(buf)-int(n):]); r.atLeastOne && first.HeaderFault() == "" && first.Size() > n && first.Size() <= stop-at {
 		rest := first.Size() - n
 		if buf, err = s.Read(buf, at+n, rest); err != nil {
 			return buf[:len(buf)-int(n)], false, err
@@ -138,9 +138,9 @@ func (r *reading) segment(buf []byte, s *segment.Segment) (out []byte, more bool
 	return buf, err == nil && at+int64(taken) == size, nil
 }
 
-// take returns how many bytes at the front of chunk are whole batches that belong to the reading.
+// take returns how many bytes at the front of chunk are whole batches that belong to the request.
 // chunk was read at the scanner's position.
-func (r *reading) take(chunk []byte, sc *segment.Scanner) (taken int, err error) {
+func (r *readRequest) take(chunk []byte, sc *segment.Scanner) (taken int, err error) {
 	for len(chunk)-taken >= record.HeaderSize {
 		b := record.Batch(chunk[taken:])
 		if err := sc.Check(b); err != nil {
@@ -159,14 +159,14 @@ func (r *reading) take(chunk []byte, sc *segment.Scanner) (taken int, err error)
 		if b.Checksum() != b.CRC() {
 			return taken, sc.Corrupt("its checksum is wrong")
 		}
-		if why := r.epochs.contradict(b); why != "" {
+		if why := r.epochs.checkEpoch(b); why != "" {
 			return taken, sc.Corrupt(why)
 		}
 		if err := sc.Pass(b); err != nil {
 			return taken, err
 		}
 		taken += len(b)
-		r.from, r.left, r.must = b.NextOffset(), r.left-len(b), false
+		r.from, r.bytesLeft, r.atLeastOne = b.NextOffset(), r.bytesLeft-len(b), false
 	}
 	return taken, nil
 }

@@ -16,54 +16,54 @@ type Recovery struct {
 	// TornBytes is how many bytes were cut off the end: an append that a crash left unfinished.
 	// It was never acknowledged, if only the process crashed.
 	TornBytes int64
-	// Garbled is true if what was cut off began with a batch that is complete but wrong. A power
-	// loss can cause that, an append that its process left unfinished cannot.
+	// Garbled is true if the truncated part began with a batch that is complete but invalid. A power
+	// loss can cause that, but a process crash during an append cannot.
 	Garbled bool
-	// Missing is how many offsets are missing at the front of the log, according to its
-	// checkpoint of the epochs: they were in segments that nobody removed on purpose. Every Open
-	// says so until Reset or AcceptStart.
+	// Missing is how many offsets are missing at the front of the log, according to the
+	// epoch checkpoint: their segments are gone, although the log did not remove them. Every Open
+	// reports this until Reset or AcceptStart is called.
 	Missing int64
 	// Corrupt is not empty if the log was damaged in a way that no unfinished append explains:
 	// something valid follows the damage, a file is missing, or the log was once durable beyond
-	// its end. The log now ends before the damage; the rest, committed records perhaps, is gone
-	// from here. There is at most one entry.
+	// its end. The log now ends before the damage, and this replica has lost the rest, which may
+	// include committed records. There is at most one entry.
 	Corrupt []*segment.CorruptError
 }
 
 // A recovery rebuilds a log's state from its files. Below the recovery point, the offset of the
-// newest snapshot that proves something, it only compares the segments with what the snapshot
-// says; above, it reads and checks every batch. If that shows something that an earlier decision
-// did not know of, everything is read again by another attempt, which knows it.
+// newest extended snapshot, it only compares the segments with the snapshot. Above that point, it
+// reads and checks every batch. If it finds something that invalidates an earlier decision,
+// it starts another attempt, which takes that finding into account.
 //
-// For each segment, compareWithSnapshot (recover_snapshot.go) says where to begin, readBatches
-// (recover_batches.go) how far the batches are good, and reportDamage (recover_damage.go) what it
-// means that others follow. At the end, reconciledEpochs (recover_epochs.go) decides about the epochs.
+// For each segment, compareWithSnapshot (recover_snapshot.go) decides where to begin reading, readBatches
+// (recover_batches.go) finds where the valid batches end, and reportDamage (recover_damage.go) classifies
+// any bytes after them. At the end, reconciledEpochs (recover_epochs.go) determines the epochs.
 //
-// A recovery is what all attempts know.
+// The struct holds the state that all attempts share.
 type recovery struct {
 	dir           *directory
 	snapshots     *snapshots
 	indexInterval int
 	gaps          bool        // offsets may be missing between batches
-	bases         []int64     // of the segments that there are
-	aborted       []int64     // of those that have a .txnindex file
-	checkpoint    epochStarts // as the file has them
+	bases         []int64     // base offsets of the segments on disk
+	aborted       []int64     // base offsets of the segments that have a .txnindex file
+	checkpoint    epochStarts // the content of the epoch checkpoint file
 	stream        segment.Reader
 
 	// What an attempt has found out for the next one.
-	unproved bool                  // the snapshots are wrong
-	hole     *segment.Seal         // of the first segment that is not what the snapshot says
-	altered  *segment.AlteredError // where the log ends, because what follows is not what was written
+	snapshotsRejected bool                  // the snapshots are wrong
+	firstMismatch     *segment.Seal         // of the first segment that is not what the snapshot says
+	altered           *segment.AlteredError // where the log ends, because what follows is not what was written
 }
 
-// An attempt is what a recovery knows of the log so far, from one reading of its segments.
+// An attempt is one pass of a recovery over the segments. It holds the log state found so far.
 type attempt struct {
 	*recovery
 	header [record.HeaderSize]byte // scratch
 
-	point  int64    // recovery point; 0: everything is read
-	proof  snapshot // the snapshot at point
-	sealed int      // how many segments of the proof were found so far
+	recoveryPoint int64    // 0 means that everything is read
+	snapshot      snapshot // the snapshot at recoveryPoint
+	sealed        int      // how many of the snapshot's segments were found so far
 
 	next      int64 // offset that the next batch must have
 	epochs    epochStarts
@@ -72,11 +72,11 @@ type attempt struct {
 	found     Recovery
 }
 
-// recover reads the log from its files, cuts off what cannot be kept and publishes the rest.
+// recover reads the log from its files, truncates what is invalid and publishes the rest.
 func (l *Log) recover() (Recovery, error) {
 	names, err := l.dir.list()
 	if err != nil {
-		return Recovery{}, l.dir.storage("make the directory", err)
+		return Recovery{}, l.dir.storageError("make the directory", err)
 	}
 	if err := l.dir.checkTopicID(l.cfg.Load().TopicID); err != nil {
 		return Recovery{}, err
@@ -92,46 +92,47 @@ func (l *Log) recover() (Recovery, error) {
 	}
 	files, err := segment.List(l.dir.fs, l.dir.path, names)
 	if err != nil {
-		return Recovery{}, l.dir.storage("find the segments", err)
+		return Recovery{}, l.dir.storageError("find the segments", err)
 	}
 	l.snapshots.offsets = files.Snapshots
 	r := &recovery{
 		dir: &l.dir, snapshots: &l.snapshots, indexInterval: l.cfg.Load().IndexIntervalBytes, gaps: l.gaps.allowed.Load(),
 		bases: files.Segments, aborted: files.Aborted, checkpoint: l.epochs.saved,
 	}
-	a, claimed, err := r.readLog()
+	a, durableEnd, err := r.readLog()
 	if err == nil {
-		err = a.finish(claimed)
-		// Also after a failure, so that they are closed. A pointer into a would keep all that was read.
+		err = a.finish(durableEnd)
+		// Store the segments even after a failure, so that Open closes them. Copy the slice header, because a
+		// pointer into the attempt would keep all its buffers alive.
 		l.view.segments.Store(new(a.segments))
 	}
 	if err != nil {
-		return Recovery{}, l.dir.storage("recover", err)
+		return Recovery{}, l.dir.storageError("recover", err)
 	}
 	l.view.start.Store(a.found.LogStartOffset)
 	l.view.end.Store(a.found.LogEndOffset)
-	l.dir.newNames.Store(a.point == 0 || a.point < a.next)
+	l.dir.entriesChanged.Store(a.recoveryPoint == 0 || a.recoveryPoint < a.next)
 	l.producers = a.producers
-	l.transactional.Store(a.producers.stability.used())
+	l.transactional.Store(a.producers.stable.used())
 	return a.found, l.epochs.restore(a.reconciledEpochs(l.gaps.own))
 }
 
-// readLog reads the segments, as often as it takes. claimed is the offset up to which the log was
-// durable, according to a snapshot.
-func (r *recovery) readLog() (a *attempt, claimed int64, err error) {
+// readLog reads the segments, and starts new attempts until one succeeds. durableEnd is the offset up to
+// which the log was durable, according to a snapshot.
+func (r *recovery) readLog() (a *attempt, durableEnd int64, err error) {
 	for {
 		if a, err = r.begin(); err != nil {
 			return nil, 0, err
 		}
-		claimed = max(claimed, a.point)
+		durableEnd = max(durableEnd, a.recoveryPoint)
 		if err = a.readSegments(); err == nil {
-			return a, claimed, nil
+			return a, durableEnd, nil
 		}
 		a.close()
 		altered, restart := errors.AsType[*segment.AlteredError](err)
 		switch {
-		case errors.Is(err, errDisproved):
-			r.unproved = true
+		case errors.Is(err, errSnapshotMismatch):
+			r.snapshotsRejected = true
 		case restart:
 			r.altered = altered
 		default:
@@ -140,11 +141,11 @@ func (r *recovery) readLog() (a *attempt, claimed int64, err error) {
 	}
 }
 
-// errDisproved ends an attempt whose snapshot is wrong, or that finds damage below its recovery
-// point. Nothing has been changed. The next attempt believes no snapshot.
-var errDisproved = errors.New("the log is not what its snapshot says")
+// errSnapshotMismatch ends an attempt whose snapshot is wrong, or that finds damage below its recovery
+// point. No file has been changed. The next attempt ignores all snapshots.
+var errSnapshotMismatch = errors.New("the log is not what its snapshot says")
 
-// readSegments takes the segments into the log, as far as they are good.
+// readSegments adds the segments to the log, up to the first damage.
 func (r *attempt) readSegments() error {
 	for i, base := range r.bases {
 		intact, err := r.readSegment(base, r.bases[i+1:])
@@ -158,13 +159,13 @@ func (r *attempt) readSegments() error {
 			break
 		}
 	}
-	if r.next < r.point {
-		return errDisproved
+	if r.next < r.recoveryPoint {
+		return errSnapshotMismatch
 	}
 	return r.learnEarlyEpochs()
 }
 
-// readSegment takes one segment into the log, as far as it is good. intact is false if the log ends
+// readSegment adds the valid part of one segment to the log. intact is false if the log ends
 // here, whatever follows.
 func (r *attempt) readSegment(base int64, following []int64) (intact bool, err error) {
 	if len(r.segments) == 0 {
@@ -172,7 +173,7 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 	}
 	if why := r.misplaced(base); why != "" {
 		r.corrupt(segment.FileName(r.dir.path, base, segment.BatchesSuffix), 0, why)
-		return false, r.doubt()
+		return false, r.failIfBelowRecoveryPoint()
 	}
 	r.next = base
 	s, err := segment.Open(r.dir.fs, r.dir.path, base, r.gaps)
@@ -196,13 +197,13 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 		return false, err
 	}
 	s.SetEnd(good)
-	if r.hole != nil && r.hole.Base == base && r.hole.End() == s.End() {
-		r.hole = nil // every batch is there, so it was the snapshot that was wrong
+	if r.firstMismatch != nil && r.firstMismatch.Base == base && r.firstMismatch.End() == s.End() {
+		r.firstMismatch = nil // every batch is there, so it was the snapshot that was wrong
 	}
 	if good == size {
 		return true, s.CutMilestones(s.End())
 	}
-	if err := r.doubt(); err != nil {
+	if err := r.failIfBelowRecoveryPoint(); err != nil {
 		return false, err
 	}
 	if err := r.reportDamage(s.Segment, good, size, following, why); err != nil {
@@ -216,17 +217,17 @@ func (r *attempt) misplaced(base int64) string {
 	switch {
 	case base < r.next:
 		return "it begins below the end of the segment before"
-	case base > r.next && !r.gaps, r.point == 0 && r.hole != nil && base > r.hole.Base:
+	case base > r.next && !r.gaps, r.recoveryPoint == 0 && r.firstMismatch != nil && base > r.firstMismatch.Base:
 		return "the records before it are missing"
 	}
 	return ""
 }
 
-// doubt is called when something is wrong at the offset r.next. It fails if that is below the
-// recovery point.
-func (r *attempt) doubt() error {
-	if r.next < r.point {
-		return errDisproved
+// failIfBelowRecoveryPoint is called when there is damage at the offset r.next. It returns
+// errSnapshotMismatch if that offset is below the recovery point.
+func (r *attempt) failIfBelowRecoveryPoint() error {
+	if r.next < r.recoveryPoint {
+		return errSnapshotMismatch
 	}
 	return nil
 }
@@ -241,16 +242,16 @@ func (r *attempt) removeSegments(bases []int64) error {
 	return r.dir.fs.SyncDir(r.dir.path)
 }
 
-// close closes the segments of an attempt that is given up.
+// close closes the segments of an abandoned attempt.
 func (r *attempt) close() {
 	for _, s := range r.segments {
 		s.Close()
 	}
 }
 
-// finish brings the other files into line with the end that was found. claimed is the offset up to
-// which the log was durable, according to a snapshot.
-func (r *attempt) finish(claimed int64) error {
+// finish updates the indexes and snapshots to match the log end that was found. durableEnd is the offset
+// up to which the log was durable, according to a snapshot.
+func (r *attempt) finish(durableEnd int64) error {
 	for i, s := range r.segments {
 		sealed := i+1 < len(r.segments)
 		if sealed {
@@ -264,10 +265,10 @@ func (r *attempt) finish(claimed int64) error {
 			return err // with a full disk, the indexes are only in memory
 		}
 	}
-	if claimed > r.next && len(r.found.Corrupt) == 0 {
-		r.reportLost(claimed)
+	if durableEnd > r.next && len(r.found.Corrupt) == 0 {
+		r.reportLost(durableEnd)
 	}
-	if err := r.finishSnapshots(claimed); err != nil {
+	if err := r.finishSnapshots(durableEnd); err != nil {
 		return err
 	}
 	if len(r.segments) == 0 {

@@ -7,12 +7,12 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// validBehind reports whether a valid batch lies somewhere after the good ones, in the same
-// segment or in one that follows. If so, this is no torn end of the log but damage in its middle.
+// validBatchFollows reports whether there is a valid batch anywhere after position good, in the same
+// segment or in a later one. If so, the log is damaged in the middle and does not just have a torn tail.
 // After a power loss the two can look alike, since a file's later sectors may have reached the
-// disk and its earlier ones not. That counts as damage too, which costs nothing: such a replica
+// disk before its earlier ones. That counts as damage too, which does no harm, because such a replica
 // is behind anyway.
-func (r *attempt) validBehind(s *segment.Segment, good, size int64, following []int64) (bool, error) {
+func (r *attempt) validBatchFollows(s *segment.Segment, good, size int64, following []int64) (bool, error) {
 	if ok, err := r.stream.FindBatch(s, good, size, r.gaps); ok || err != nil {
 		return ok, err
 	}
@@ -30,12 +30,12 @@ func (r *attempt) validBehind(s *segment.Segment, good, size int64, following []
 	return false, nil
 }
 
-// reportDamage reports what the log loses by ending after the good batches of s: a torn end, or
-// more than that.
+// reportDamage records in r.found what the log loses by ending after the valid batches of s: either a
+// torn tail or a corrupt range.
 func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following []int64, why string) error {
 	follows, err := len(following) > 0, error(nil)
 	if why != segment.Unvouched && why != segment.Unfinished { // such batches were never synced
-		follows, err = r.validBehind(s, good, size, following)
+		follows, err = r.validBatchFollows(s, good, size, following)
 	}
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following [
 	return err
 }
 
-// garbled reports whether what follows the good batches is wrong and not merely cut short.
+// garbled reports whether the bytes after the valid batches are invalid and not merely incomplete.
 func (r *recovery) garbled(s *segment.Segment, good, size int64) (bool, error) {
 	if size-good < record.HeaderSize {
 		return false, nil
@@ -64,14 +64,14 @@ func (r *recovery) garbled(s *segment.Segment, good, size int64) (bool, error) {
 	return h.HeaderFault() != "" || h.Size() <= size-good, nil
 }
 
-// reportLost reports that the log ends below claimed, an offset up to which it was durable.
-func (r *attempt) reportLost(claimed int64) {
-	file, at := segment.FileName(r.dir.path, claimed, segment.SnapshotSuffix), int64(0)
+// reportLost reports that the log ends below durableEnd, an offset up to which it was durable.
+func (r *attempt) reportLost(durableEnd int64) {
+	file, at := segment.FileName(r.dir.path, durableEnd, segment.SnapshotSuffix), int64(0)
 	if n := len(r.segments); n > 0 {
 		file, at = r.segments[n-1].Name, r.segments[n-1].Size()
 	}
 	r.found.TornBytes = 0
-	r.corrupt(file, at, fmt.Sprintf("the log ends at offset %d, and was durable up to %d", r.next, claimed))
+	r.corrupt(file, at, fmt.Sprintf("the log ends at offset %d, and was durable up to %d", r.next, durableEnd))
 }
 
 // corrupt reports damage. There is only ever one report, since the log ends there.

@@ -6,16 +6,16 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// reconciledEpochs returns the epochs of the log, going by the snapshot, the batches after it and the
-// checkpoint. Only the checkpoint knows the epochs that a log without records had
-// before retention removed the records, and those whose batches others than this package have
-// compacted away; own says that nobody else has compacted the log. If the log's first records are
-// missing, the checkpoint goes on saying so, and Recovery.Missing says how many.
+// reconciledEpochs returns the epochs of the log, based on the snapshot, the batches after it and the
+// checkpoint. Only the checkpoint has the epochs of a log that retention has emptied, and the epochs
+// whose batches Kafka has compacted away. own is true if only this package has compacted the log.
+// If the log's first records are missing, their epochs stay in the checkpoint, so that later calls of
+// Open also report them in Recovery.Missing.
 func (r *attempt) reconciledEpochs(own bool) epochStarts {
 	epochs, kept := r.epochs, r.checkpoint
 	start, end := r.found.LogStartOffset, r.found.LogEndOffset
 	switch {
-	case start < end && r.gaps && !own && r.point == 0:
+	case start < end && r.gaps && !own && r.recoveryPoint == 0:
 		epochs = epochs.refinedBy(kept).truncateFromEnd(end)
 	case start < end:
 		epochs = epochs.truncateFromEnd(end)
@@ -29,8 +29,8 @@ func (r *attempt) reconciledEpochs(own bool) epochStarts {
 	return epochs
 }
 
-// missing returns how many offsets the log lacks at the front. Whatever removes segments there
-// first writes to the checkpoint of the epochs where the log is to start.
+// missing returns how many offsets the log lacks at the front. Code that removes the oldest segments on
+// purpose first writes the new log start to the epoch checkpoint.
 func (r *recovery) missing() int64 {
 	if len(r.bases) == 0 || len(r.checkpoint) == 0 {
 		return 0
@@ -41,8 +41,8 @@ func (r *recovery) missing() int64 {
 // learnEarlyEpochs learns the epochs of batches below the first epoch that the snapshot knows,
 // from their headers. There are such batches if the log start had been moved up past them.
 func (r *attempt) learnEarlyEpochs() error {
-	known := r.proof.epochs
-	if len(known) == 0 || r.point == 0 {
+	known := r.snapshot.epochs
+	if len(known) == 0 || r.recoveryPoint == 0 {
 		return nil
 	}
 	var early epochStarts
@@ -56,13 +56,13 @@ func (r *attempt) learnEarlyEpochs() error {
 				break
 			}
 			if b.LeaderEpoch() < early.latest() || b.LeaderEpoch() > known[0].Epoch {
-				return errDisproved
+				return errSnapshotMismatch
 			}
 			early = early.assign(b.LeaderEpoch(), b.BaseOffset())
 		}
 		err := sc.CheckSeen()
 		if _, damaged := errors.AsType[*segment.CorruptError](err); damaged {
-			return errDisproved
+			return errSnapshotMismatch
 		}
 		if err != nil {
 			return err

@@ -9,10 +9,10 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// begin begins an attempt at the recovery point: the offset of the newest snapshot that proves something
-// about the log of these segments.
+// begin starts an attempt at the recovery point: the offset of the newest valid extended snapshot that is not
+// below the first segment.
 func (r *recovery) begin() (*attempt, error) {
-	if r.unproved {
+	if r.snapshotsRejected {
 		return &attempt{recovery: r}, nil
 	}
 	first := int64(0)
@@ -21,19 +21,19 @@ func (r *recovery) begin() (*attempt, error) {
 	}
 	s, at, err := r.snapshots.newest(first, math.MaxInt64)
 	s.seals = slices.DeleteFunc(s.seals, func(x segment.Seal) bool { return x.Base < first })
-	return &attempt{recovery: r, point: at, proof: s, epochs: s.epochs, producers: s.restore()}, err
+	return &attempt{recovery: r, recoveryPoint: at, snapshot: s, epochs: s.epochs, producers: s.restore()}, err
 }
 
 // finishSnapshots removes the snapshots that do not describe the log as it was found, and takes over
 // the producers of one that Kafka wrote.
-func (r *attempt) finishSnapshots(claimed int64) error {
-	if x := r.snapshots; r.point == 0 && x.kafka != nil && x.kafkaAt <= r.next {
+func (r *attempt) finishSnapshots(durableEnd int64) error {
+	if x := r.snapshots; r.recoveryPoint == 0 && x.kafka != nil && x.kafkaAt <= r.next {
 		r.producers.adopt(x.kafka)
 	}
-	r.snapshots.recoveryPoint.Store(r.point)
+	r.snapshots.recoveryPoint.Store(r.recoveryPoint)
 	from := r.next + 1
-	if claimed > r.point {
-		from = 0 // a snapshot was wrong, so the older ones are not believed either
+	if durableEnd > r.recoveryPoint {
+		from = 0 // a snapshot was wrong, so the older ones are not trusted either
 	}
 	if n := len(r.snapshots.offsets); n == 0 || r.snapshots.offsets[n-1] < from {
 		return nil
@@ -43,19 +43,19 @@ func (r *attempt) finishSnapshots(claimed int64) error {
 
 // compareWithSnapshot compares a segment with the snapshot. It returns the position up to which the
 // segment's batches need not be read: 0 if all must be, because the snapshot does not know the
-// segment or an index has to be rebuilt. In the second case, known is the milestone that the
-// batches must add up to.
+// segment or an index has to be rebuilt. In the second case, known has the header checksum that the
+// batches must match.
 func (r *attempt) compareWithSnapshot(s segment.Found) (from int64, known []segment.Milestone, err error) {
-	i, found := slices.BinarySearchFunc(r.proof.seals, s.Base, compareSeal)
+	i, found := slices.BinarySearchFunc(r.snapshot.seals, s.Base, compareSeal)
 	if !found {
 		return 0, nil, nil
 	}
 	if i > r.sealed {
-		return 0, nil, r.disproved(r.proof.seals[r.sealed]) // its segment is missing
+		return 0, nil, r.snapshotMismatch(r.snapshot.seals[r.sealed]) // its segment is missing
 	}
-	from, err = r.compareWithSeal(s, r.proof.seals[i], i+1 == len(r.proof.seals))
+	from, err = r.compareWithSeal(s, r.snapshot.seals[i], i+1 == len(r.snapshot.seals))
 	if err == nil && from == 0 {
-		known = []segment.Milestone{r.proof.seals[i].End()}
+		known = []segment.Milestone{r.snapshot.seals[i].End()}
 	}
 	return from, known, err
 }
@@ -65,54 +65,54 @@ func (r *attempt) compareWithSnapshot(s segment.Found) (from int64, known []segm
 func (r *attempt) compareWithSeal(s segment.Found, known segment.Seal, last bool) (from int64, err error) {
 	size := s.Size()
 	if size < known.Size || size > known.Size && !last {
-		return 0, r.disproved(known)
+		return 0, r.snapshotMismatch(known)
 	}
 	r.sealed++
 	next, same, err := s.Compare(known, &r.stream, r.mayBeAt)
 	switch {
 	case err != nil, same && next == segment.NoOffset:
 		return 0, err
-	case !same, last && (next > r.point || next < r.point && !r.gaps):
-		return 0, r.disproved(known)
+	case !same, last && (next > r.recoveryPoint || next < r.recoveryPoint && !r.gaps):
+		return 0, r.snapshotMismatch(known)
 	case last:
-		next = r.point // after the last batch, offsets may be missing too
+		next = r.recoveryPoint // after the last batch, offsets may be missing too
 	}
 	r.next = next
 	return known.Size, nil
 }
 
-// loadAborted loads a segment's aborted transactions, as far as the snapshot vouches for them. Unlike the
+// loadAborted loads a segment's aborted transactions, as far as the snapshot has their checksum. Unlike the
 // other indexes, this one cannot be rebuilt from its segment alone, since a transaction may begin in an
 // earlier one: if it has changed, the whole log is read.
 func (r *attempt) loadAborted(s segment.Found) error {
-	known, _ := r.proof.seal(s.Base)
+	known, _ := r.snapshot.seal(s.Base)
 	if _, there := slices.BinarySearch(r.aborted, s.Base); !there && known.Aborted.Entries == 0 {
 		return nil
 	}
-	ok, err := s.LoadAborted(known.Aborted, r.point)
+	ok, err := s.LoadAborted(known.Aborted, r.recoveryPoint)
 	if err == nil && !ok {
-		return errDisproved
+		return errSnapshotMismatch
 	}
 	return err
 }
 
-// disproved notes the first segment that is not what the snapshot says. In a log with gaps,
-// missing offsets do not show that a segment is shorter than it was, or gone.
-func (r *attempt) disproved(known segment.Seal) error {
+// snapshotMismatch records the first segment that differs from the snapshot. The next attempt needs this in a
+// log with gaps, where missing offsets do not reveal that a segment is shorter than it was, or gone.
+func (r *attempt) snapshotMismatch(known segment.Seal) error {
 	if r.gaps {
-		r.hole = &known
+		r.firstMismatch = &known
 	}
-	return errDisproved
+	return errSnapshotMismatch
 }
 
 func compareSeal(x segment.Seal, base int64) int { return cmp.Compare(x.Base, base) }
 
-// mayBeAt reports whether a batch below the recovery point can be at an offset, as far as its
-// header tells. room is the number of bytes that are left for it.
+// mayBeAt reports whether a header is plausible for a batch at an offset below the recovery point.
+// room is the number of bytes that are left for the batch.
 func (r *attempt) mayBeAt(h record.Batch, room, offset int64) bool {
 	if h.FaultIn(room) != "" {
 		return false
 	}
 	fits := offset == segment.NoOffset || h.BaseOffset() == offset || h.BaseOffset() > offset && r.gaps
-	return fits && h.BaseOffset() < r.point && r.contradicts(h) == ""
+	return fits && h.BaseOffset() < r.recoveryPoint && r.checkAgainstSnapshot(h) == ""
 }

@@ -8,7 +8,7 @@ import (
 
 // Retention is what a topic's configs say about how long records are kept.
 type Retention struct {
-	Delete bool          // cleanup.policy has delete: Time and Bytes count
+	Delete bool          // cleanup.policy has delete, so Time and Bytes apply
 	Time   time.Duration // retention.ms; negative: forever
 	Bytes  int64         // retention.bytes; negative: without limit
 }
@@ -40,7 +40,7 @@ func (l *Log) Retain(now time.Time, committed int64, keep Retention) (removed in
 			return 0, err
 		}
 	}
-	// The name of what remains must be durable: a log without files begins at offset 0.
+	// Sync the remaining segment's directory entry first, because a log without files would restart at offset 0.
 	if err := l.logEnd.sync(); err != nil {
 		return 0, err
 	}
@@ -84,6 +84,6 @@ func (l *Log) removeOldest(n int) error {
 	if err := segment.RemoveOldest(gone); err != nil {
 		return l.dir.fail("remove a segment", err)
 	}
-	l.dir.newNames.Store(true) // the next sync makes the removals durable
+	l.dir.entriesChanged.Store(true) // the next sync makes the removals durable
 	return nil
 }

@@ -11,35 +11,35 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// A snapshot is what a log knew at an offset: its idempotent producers, in the format of Kafka's
-// ProducerStateManager, and after that a part that Kafka's readers ignore, under the same
-// checksum.
+// A snapshot is the state of a log at an offset. It has the idempotent producers, in the format of Kafka's
+// ProducerStateManager, followed by an extension that Kafka ignores. One checksum covers both
+// parts.
 //
 //	version int16 = 1 │ CRC-32C uint32 of what follows │ count int32, and for each producer
 //	  id int64 │ epoch int16 │ last sequence int32 │ last offset int64 │ offset delta int32 │
 //	  timestamp int64 │ coordinator epoch int32 │ first offset of its open transaction int64
 //	version int16 = 2 or 3, after the end of Kafka's part │ for each producer, in the same order
-//	  count int8, and for each batch that is remembered, oldest first
+//	  count int8, and for each recent batch, oldest first
 //	    last sequence int32 │ last offset int64 │ offset delta int32 │ leader's timestamp int64
 //	count int32, and for each leader epoch: epoch int32 │ start int64
 //	count int32, and for each segment: the outline of its seal
 //
-// A log that has had a marker writes version 3, which goes on:
+// A log that has had a marker writes version 3, which continues with:
 //
 //	offset after the newest marker int64
 //	for each producer: offset of its newest marker int64
 //	for each segment: entries of its .txnindex int32 │ their CRC-32C uint32
-//	count int32, and for each hold: first offset int64 │ offset of the marker int64
+//	count int32, and for each unreplicatedTxn: first offset int64 │ offset of the marker int64
 type snapshot struct {
 	producers map[int64]*producer
 
-	// The part that only we write. It says that everything below the offset was durable before
-	// the snapshot was written, and that a log of these segments has these epochs.
-	proof  bool
-	epochs epochStarts
-	seals  []segment.Seal // oldest segment first
-	held   []hold         // see stability
-	marked int64          // likewise
+	// The extension, which only this package writes. It guarantees that everything below the offset was
+	// durable before the snapshot was written, and that a log of these segments has these epochs.
+	extended     bool
+	epochs       epochStarts
+	seals        []segment.Seal    // oldest segment first
+	unreplicated []unreplicatedTxn // see stableOffsetTracker
+	markersEnd   int64             // see stableOffsetTracker
 }
 
 // seal returns what the snapshot says of the segment that begins at base; the zero Seal if nothing.
@@ -51,16 +51,16 @@ func (s *snapshot) seal(base int64) (known segment.Seal, found bool) {
 	return known, found
 }
 
-// restore returns the producers as they were. They share their memory with s.
+// restore returns the producer state in the snapshot. The result shares memory with s.
 func (s *snapshot) restore() producers {
-	return producers{byID: s.producers, stability: stability{open: firstOffsets(s.producers), held: s.held, marked: s.marked}}
+	return producers{byID: s.producers, stable: stableOffsetTracker{open: firstOffsets(s.producers), unreplicated: s.unreplicated, markersEnd: s.markersEnd}}
 }
 
 const (
-	snapshotVersion = 1 // Kafka's
-	proofVersion    = 2 // ours
-	markersVersion  = 3 // ours, with what is known of markers
-	atSnapshotBody  = 6 // version and checksum
+	snapshotVersion  = 1 // Kafka's
+	extensionVersion = 2 // this package's extension
+	markersVersion   = 3 // the extension with the state of transaction markers
+	atSnapshotBody   = 6 // position of the body, after the version and the checksum
 )
 
 // The entries of a snapshot, as package binary encodes them.
@@ -93,26 +93,26 @@ func encodeSnapshot(s snapshot) []byte {
 		producers = append(producers, producerEntry{id, p.epoch, newest, p.coordinatorEpoch, p.first})
 	}
 	b := appendList(make([]byte, atSnapshotBody), producers)
-	if s.proof {
-		b = s.appendProof(b, ids)
+	if s.extended {
+		b = s.appendExtension(b, ids)
 	}
 	binary.BigEndian.PutUint16(b, snapshotVersion)
 	binary.BigEndian.PutUint32(b[2:], crc32.Checksum(b[atSnapshotBody:], castagnoli))
 	return b
 }
 
-// appendProof appends the part that only we write. ids are those of the producers, in order.
-func (s *snapshot) appendProof(b []byte, ids []int64) []byte {
-	version := uint16(proofVersion)
-	if s.marked > 0 {
+// appendExtension appends the part that Kafka does not write. ids are the producer ids, in order.
+func (s *snapshot) appendExtension(b []byte, ids []int64) []byte {
+	version := uint16(extensionVersion)
+	if s.markersEnd > 0 {
 		version = markersVersion
 	}
 	b = binary.BigEndian.AppendUint16(b, version)
 	for _, id := range ids {
 		p := s.producers[id]
-		b = append(b, byte(min(p.n, remembered)))
-		for i := max(0, p.n-remembered); i < p.n; i++ {
-			b, _ = binary.Append(b, binary.BigEndian, p.ring[i%remembered].entry())
+		b = append(b, byte(min(p.n, batchesPerProducer)))
+		for i := max(0, p.n-batchesPerProducer); i < p.n; i++ {
+			b, _ = binary.Append(b, binary.BigEndian, p.ring[i%batchesPerProducer].entry())
 		}
 	}
 	outlines := make([]segment.Outline, len(s.seals))
@@ -120,21 +120,21 @@ func (s *snapshot) appendProof(b []byte, ids []int64) []byte {
 		outlines[i] = x.Outline
 	}
 	b = appendList(appendList(b, s.epochs), outlines)
-	if version == proofVersion {
+	if version == extensionVersion {
 		return b
 	}
-	b = binary.BigEndian.AppendUint64(b, uint64(s.marked))
+	b = binary.BigEndian.AppendUint64(b, uint64(s.markersEnd))
 	for _, id := range ids {
 		b = binary.BigEndian.AppendUint64(b, uint64(s.producers[id].marker))
 	}
 	for _, x := range s.seals {
 		b, _ = binary.Append(b, binary.BigEndian, x.Aborted)
 	}
-	return appendList(b, s.held)
+	return appendList(b, s.unreplicated)
 }
 
-func (x *sent) entry() batchEntry {
-	return batchEntry{x.last, x.endOffset, int32(x.endOffset - x.baseOffset), x.stamp}
+func (x *batchMetadata) entry() batchEntry {
+	return batchEntry{x.last, x.endOffset, int32(x.endOffset - x.baseOffset), x.appendTime}
 }
 
 // appendList appends the number of the entries, and the entries.

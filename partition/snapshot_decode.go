@@ -10,10 +10,10 @@ import (
 )
 
 // decodeSnapshot decodes the snapshot of a log at an offset. ok is false if it is torn, damaged,
-// of an unknown version, or describes something that cannot be there. A snapshot without our
-// part, or with an unknown version of it, is no proof.
+// of an unknown version, or describes an impossible state. s.extended is false if the snapshot has no
+// extension, or an unknown version of it.
 func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
-	r := fields{b: b}
+	r := fieldReader{b: b}
 	version, sum := take[int16](&r), take[uint32](&r)
 	if r.short || version != snapshotVersion || sum != crc32.Checksum(r.b, castagnoli) {
 		return snapshot{}, false
@@ -23,15 +23,15 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 	if len(r.b) > 0 {
 		ours = take[int16](&r)
 	}
-	s.producers, s.proof = map[int64]*producer{}, ours == proofVersion || ours == markersVersion
+	s.producers, s.extended = map[int64]*producer{}, ours == extensionVersion || ours == markersVersion
 	for _, e := range producers {
 		p, ok := e.producer(at)
-		if !ok || s.producers[e.ID] != nil || s.proof && !p.readRemembered(&r) {
+		if !ok || s.producers[e.ID] != nil || s.extended && !p.readRecentBatches(&r) {
 			return snapshot{}, false
 		}
 		s.producers[e.ID] = p
 	}
-	if !s.proof {
+	if !s.extended {
 		return s, !r.short
 	}
 	s.epochs = takeList[EpochStart](&r)
@@ -41,58 +41,58 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 	if ours == markersVersion && !s.readMarkers(&r, producers, at) {
 		return snapshot{}, false
 	}
-	return s, s.possible(at) && !r.short && len(r.b) == 0
+	return s, s.plausible(at) && !r.short && len(r.b) == 0
 }
 
-// readMarkers decodes what version 3 adds. ok is false if that is impossible.
-func (s *snapshot) readMarkers(r *fields, producers []producerEntry, at int64) (ok bool) {
-	s.marked = take[int64](r)
-	ok = s.marked > 0 && s.marked <= at
+// readMarkers decodes the fields that version 3 adds. ok is false if their values are invalid.
+func (s *snapshot) readMarkers(r *fieldReader, producers []producerEntry, at int64) (ok bool) {
+	s.markersEnd = take[int64](r)
+	ok = s.markersEnd > 0 && s.markersEnd <= at
 	for _, e := range producers {
 		p := s.producers[e.ID]
 		p.marker = take[int64](r)
-		ok = ok && p.marker >= none && p.marker < s.marked
+		ok = ok && p.marker >= none && p.marker < s.markersEnd
 	}
 	for i := range s.seals {
 		s.seals[i].Aborted = take[segment.Checksum](r)
 		ok = ok && s.seals[i].Aborted.Entries >= 0
 	}
-	s.held = takeList[hold](r)
-	var before hold
-	for _, h := range s.held {
-		ok = ok && 0 <= h.First && h.First < h.Marker && before.Marker < h.Marker && h.Marker < s.marked
+	s.unreplicated = takeList[unreplicatedTxn](r)
+	var before unreplicatedTxn
+	for _, h := range s.unreplicated {
+		ok = ok && 0 <= h.First && h.First < h.Marker && before.Marker < h.Marker && h.Marker < s.markersEnd
 		before = h
 	}
 	return ok
 }
 
-// producer returns what Kafka's entry says, in a log that reaches up to an offset. ok is false if it is
-// impossible.
+// producer converts an entry in Kafka's format, from a snapshot at offset at. ok is false if the entry's
+// values are invalid.
 func (e producerEntry) producer(at int64) (p *producer, ok bool) {
 	p = &producer{epoch: e.Epoch, last: e.Newest.Timestamp, coordinatorEpoch: e.CoordinatorEpoch, marker: none, first: e.TransactionStart}
-	newest, ok := e.Newest.sent()
-	if newest.stamp = -1; newest.endOffset >= 0 {
+	newest, ok := e.Newest.batchMetadata()
+	if newest.appendTime = -1; newest.endOffset >= 0 {
 		p.add(newest)
 	}
 	return p, ok && e.ID >= 0 && e.Epoch >= 0 && newest.endOffset < at && p.first >= none && p.first < at
 }
 
-// sent returns the batch of an entry. ok is false if it is impossible.
-func (e batchEntry) sent() (x sent, ok bool) {
-	x = sent{record.SubtractSequence(e.LastSequence, e.OffsetDelta), e.LastSequence, e.LastOffset - int64(e.OffsetDelta), e.LastOffset, e.Timestamp}
+// batchMetadata converts an entry. ok is false if its values are invalid.
+func (e batchEntry) batchMetadata() (x batchMetadata, ok bool) {
+	x = batchMetadata{record.SubtractSequence(e.LastSequence, e.OffsetDelta), e.LastSequence, e.LastOffset - int64(e.OffsetDelta), e.LastOffset, e.Timestamp}
 	return x, x.endOffset == -1 || x.last >= 0 && e.OffsetDelta >= 0 && x.baseOffset >= 0
 }
 
-// readRemembered replaces what Kafka's entry says of the newest batch. ok is false if the two do
-// not agree.
-func (p *producer) readRemembered(r *fields) (ok bool) {
+// readRecentBatches decodes the producer's recent batches from the extension. They replace the single batch
+// from Kafka's entry. ok is false if they are invalid or disagree with that entry.
+func (p *producer) readRecentBatches(r *fieldReader) (ok bool) {
 	newest, n := *p, int(take[int8](r))
-	if n < 0 || n > remembered || (n == 0) != (newest.n == 0) {
+	if n < 0 || n > batchesPerProducer || (n == 0) != (newest.n == 0) {
 		return false
 	}
 	p.n = 0
 	for range n {
-		x, ok := take[batchEntry](r).sent()
+		x, ok := take[batchEntry](r).batchMetadata()
 		if !ok || x.endOffset < 0 || p.n > 0 && x.baseOffset <= p.newest().endOffset {
 			return false
 		}
@@ -101,8 +101,8 @@ func (p *producer) readRemembered(r *fields) (ok bool) {
 	return n == 0 || p.newest().last == newest.newest().last && p.newest().endOffset == newest.newest().endOffset
 }
 
-// possible reports whether a log that reaches up to an offset can have such epochs and segments.
-func (s *snapshot) possible(at int64) bool {
+// plausible reports whether the snapshot's epochs and segments are valid for a log that ends at offset at.
+func (s *snapshot) plausible(at int64) bool {
 	before := EpochStart{-1, -1}
 	for _, e := range s.epochs {
 		if e.Epoch <= before.Epoch || e.Offset <= before.Offset || e.Offset > at {
@@ -121,26 +121,26 @@ func (s *snapshot) possible(at int64) bool {
 	return true
 }
 
-// fields are decoded off the front of b. Past the end they are 0 and short is true.
-type fields struct {
+// A fieldReader decodes fields from the front of b. Past the end it yields zero values and sets short.
+type fieldReader struct {
 	b     []byte
 	short bool
 }
 
-func (r *fields) decode(v any) {
+func (r *fieldReader) decode(v any) {
 	n, err := binary.Decode(r.b, binary.BigEndian, v)
 	if r.b = r.b[n:]; err != nil {
 		r.b, r.short = nil, true
 	}
 }
 
-func take[E any](r *fields) (e E) {
+func take[E any](r *fieldReader) (e E) {
 	r.decode(&e)
 	return e
 }
 
 // takeList decodes what appendList has encoded.
-func takeList[E any](r *fields) []E {
+func takeList[E any](r *fieldReader) []E {
 	n, size := int(take[int32](r)), binary.Size(*new(E))
 	if n < 0 || n > len(r.b)/size {
 		r.b, r.short = nil, true

@@ -14,16 +14,16 @@ import (
 // truncation reaches below it.
 const keptSnapshots = 3
 
-// snapshots are the files with the snapshots of a log. Only the holder of the writer's lock uses them,
-// but for the recovery point.
+// snapshots manages the snapshot files of a log. All fields except recoveryPoint need the writer's
+// lock.
 type snapshots struct {
 	dir           *directory
-	offsets       []int64      // of the snapshots that there are, ascending
-	distrusted    bool         // no more are written
+	offsets       []int64      // offsets of the existing snapshots, ascending
+	distrusted    bool         // Distrust was called, so no more snapshots are written
 	recoveryPoint atomic.Int64 // offset of the newest one; 0: none
 
-	// The producers in the newest one that proves nothing, as Kafka writes them, and its offset. For
-	// recovery only.
+	// The producers and the offset of the newest snapshot without the extension, which is how Kafka writes
+	// them. Only recovery uses these fields.
 	kafka   map[int64]*producer
 	kafkaAt int64
 }
@@ -59,12 +59,12 @@ func (x *snapshots) removeOld() error {
 			return x.dir.fail("remove a snapshot", err)
 		}
 		x.offsets = x.offsets[1:]
-		x.dir.newNames.Store(true)
+		x.dir.entriesChanged.Store(true)
 	}
 	return nil
 }
 
-// newest returns the newest snapshot from one offset up to another that is good and proves something.
+// newest returns the newest valid extended snapshot with an offset between from and upTo, inclusive.
 // Its offset is 0 if there is none.
 func (x *snapshots) newest(from, upTo int64) (s snapshot, at int64, err error) {
 	for _, at := range slices.Backward(x.offsets) {
@@ -76,7 +76,7 @@ func (x *snapshots) newest(from, upTo int64) (s snapshot, at int64, err error) {
 			return s, 0, err
 		}
 		s, ok := decodeSnapshot(b, at)
-		if ok && s.proof {
+		if ok && s.extended {
 			return s, at, nil
 		}
 		if ok && x.kafka == nil {

@@ -7,29 +7,29 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// stability tells the last stable offset that belongs to a high watermark: where the oldest transaction
-// begins that has no marker below the high watermark. Batches at or above the high watermark make no
-// difference to the answer, so it does not matter that some are only staged. It is pure.
-type stability struct {
-	open   []int64 // the first offsets of the transactions without a marker, ascending
-	held   []hold  // one for each marker that has ended a transaction, oldest first
-	marked int64   // the offset after the newest marker; 0: there was none
+// stableOffsetTracker computes the last stable offset for a high watermark: the first offset of the oldest
+// transaction that has no marker below the high watermark. Batches at or above the high watermark do not
+// affect the result, so it does not matter that some are only staged. It does no I/O or locking.
+type stableOffsetTracker struct {
+	open         []int64           // the first offsets of the transactions without a marker, ascending
+	unreplicated []unreplicatedTxn // one for each marker that has ended a transaction, oldest first
+	markersEnd   int64             // the offset after the newest marker; 0: there was none
 }
 
-// A hold keeps the last stable offset where it was before a marker, at the first offset of the oldest
-// open transaction, until that marker is committed.
-type hold struct{ First, Marker int64 }
+// An unreplicatedTxn is a transaction whose marker may not be below the high watermark yet. Until it is, the last
+// stable offset stays at First, the first offset of the oldest transaction that was open before the marker.
+type unreplicatedTxn struct{ First, Marker int64 }
 
 // used reports whether the log has seen a transaction.
-func (s *stability) used() bool { return len(s.open) > 0 || s.marked > 0 }
+func (s *stableOffsetTracker) used() bool { return len(s.open) > 0 || s.markersEnd > 0 }
 
 // begin notes a transaction's first batch.
-func (s *stability) begin(first int64) { s.open = append(s.open, first) }
+func (s *stableOffsetTracker) begin(first int64) { s.open = append(s.open, first) }
 
 // end notes the marker of the transaction that began at first. It returns the offset below which all
 // transactions have their markers.
-func (s *stability) end(first, marker int64) (decided int64) {
-	s.held = append(s.held, hold{s.open[0], marker})
+func (s *stableOffsetTracker) end(first, marker int64) (decided int64) {
+	s.unreplicated = append(s.unreplicated, unreplicatedTxn{s.open[0], marker})
 	i, _ := slices.BinarySearch(s.open, first)
 	if s.open = slices.Delete(s.open, i, i+1); len(s.open) > 0 {
 		return s.open[0]
@@ -38,9 +38,9 @@ func (s *stability) end(first, marker int64) (decided int64) {
 }
 
 // lastStable returns the last stable offset for a high watermark. It may lie below the log start.
-func (s *stability) lastStable(committed int64) int64 {
-	if i := s.heldBelow(committed); i < len(s.held) && guard.MarkerCommitted.Holds() {
-		return min(committed, s.held[i].First)
+func (s *stableOffsetTracker) lastStable(committed int64) int64 {
+	if i := s.countMarkersBelow(committed); i < len(s.unreplicated) && guard.MarkerCommitted.Holds() {
+		return min(committed, s.unreplicated[i].First)
 	}
 	if len(s.open) > 0 {
 		return min(committed, s.open[0])
@@ -48,12 +48,14 @@ func (s *stability) lastStable(committed int64) int64 {
 	return committed
 }
 
-// settle forgets the holds whose markers are committed.
-func (s *stability) settle(committed int64) { s.held = s.held[s.heldBelow(committed):] }
+// settle drops the entries of s.unreplicated whose markers are below the high watermark.
+func (s *stableOffsetTracker) settle(committed int64) {
+	s.unreplicated = s.unreplicated[s.countMarkersBelow(committed):]
+}
 
-// heldBelow counts the holds whose markers lie below offset.
-func (s *stability) heldBelow(offset int64) int {
-	i, _ := slices.BinarySearchFunc(s.held, offset, func(h hold, offset int64) int { return cmp.Compare(h.Marker, offset) })
+// countMarkersBelow counts the entries of s.unreplicated whose markers are below offset.
+func (s *stableOffsetTracker) countMarkersBelow(offset int64) int {
+	i, _ := slices.BinarySearchFunc(s.unreplicated, offset, func(h unreplicatedTxn, offset int64) int { return cmp.Compare(h.Marker, offset) })
 	return i
 }
 

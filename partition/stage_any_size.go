@@ -13,7 +13,7 @@ func (l *Log) MaxBatchBytes() int {
 	return min(cfg.MaxMessageBytes, cfg.SegmentBytes)
 }
 
-// StageAnySize is Stage without the limit of MaxBatchBytes. It is for batches that the broker itself must be able
+// StageAnySize is like Stage, but ignores MaxBatchBytes. It is for batches that the broker itself must be able
 // to write, whatever the topic's configs have become.
 func (l *Log) StageAnySize(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	cfg := l.cfg.Load()
@@ -25,5 +25,5 @@ func (l *Log) StageAnySize(batch []byte, leaderEpoch int32, now time.Time) (Appe
 	if err != nil {
 		return AppendInfo{}, fmt.Errorf("%s: reject a batch: %w", l.dir.path, err)
 	}
-	return l.stage(offer{Batch: b}, leaderEpoch, cfg, now)
+	return l.stage(incomingBatch{Batch: b}, leaderEpoch, cfg, now)
 }

@@ -8,150 +8,150 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A tail holds the newest bytes of a log in memory, as its leader appended them. What is staged
-// lies there until it is written, and reads near the log's end are served from there. The bytes
-// were checked when they were appended, so they are lent or copied, and not checked again. A tail is
+// A tail caches the newest bytes of a log in memory, as the leader appended them. Staged batches
+// stay there until they are written, and reads near the log's end are served from there. The bytes
+// were validated when they were appended, so they are lent or copied without another check. A tail is
 // either empty or reaches to the log's end, within the active segment: every change of the log
 // other than staging drops it, and reads then go to the files.
 //
-// Its blocks are borrowed from pools, since the first touch of fresh memory costs more than
-// everything else that an append does. A log that rests gives them back, and a block is used again
-// when the last reader that it was lent to has given it back, too. On a memory disk, which touches
-// fresh memory anyway, batches of some size lie in slabs that last: the disk keeps these without a
-// copy (tail_kept.go).
+// Its blocks are borrowed from pools, since the first access to fresh memory costs more than
+// everything else that an append does. An idle log releases them, and a block is reused
+// once the last reader has released it too. A memory disk needs fresh memory anyway, so there larger
+// batches go into shared blocks instead, whose slabs are never reused and which the disk keeps without a
+// copy (tail_shared.go).
 type tail struct {
-	mu     sync.Mutex // no other mutex is locked under it; appends hold logEnd.mu too
-	blocks []*block   // oldest first, each where the one before it ends
-	size   int        // total capacity of the pooled blocks
-	kept   int        // total size of the others, which the disk keeps
+	mu         sync.Mutex // no other mutex is locked under it; appends hold logEnd.mu too
+	blocks     []*block   // oldest first, each where the one before it ends
+	size       int        // total capacity of the pooled blocks
+	sharedSize int        // total size of the blocks shared with the disk
 
-	readers int // how often each block has been lent lately
+	readers int // how many readers recent blocks have had
 }
 
-// keptTail is about how many bytes of a busy log stay in its tail: as far as followers and
-// consumers that keep up are behind.
-const keptTail = 512 << 10
+// tailTargetBytes is about how many bytes of a busy log stay in its tail. It covers the usual lag of
+// followers and of consumers that keep up.
+const tailTargetBytes = 512 << 10
 
-// keptAwaited is how many stay for a reader that has yet to come. A follower is often behind by all that a
-// producer has under way, and would have to get that from the file.
-const keptAwaited = 8 << 20
+// tailLaggingReaderBytes is how many bytes stay if an expected reader has not read them yet. A follower often lags
+// by all the data that a producer has in flight, and would otherwise have to read it from the file.
+const tailLaggingReaderBytes = 8 << 20
 
-// spareLocked decides whether a busy tail does without b, its oldest block. Nobody tells a tail who reads it: it
-// expects as many readers as the blocks before had, and gives up on one that has fallen too far behind.
-func (t *tail) spareLocked(b *block, keep int) bool {
+// canEvictLocked reports whether a busy tail may drop b, its oldest block. Readers do not register, so the tail
+// expects as many readers as the previous blocks had, and stops waiting for one that has fallen too far behind.
+func (t *tail) canEvictLocked(b *block, keep int) bool {
 	if keep > 0 && b.readers < t.readers {
-		keep = keptAwaited
+		keep = tailLaggingReaderBytes
 	}
-	if !t.overLocked(b, keep, keptLent) {
+	if !t.enoughWithoutLocked(b, keep, tailSharedBytes) {
 		return false
 	}
 	t.readers = b.readers
 	return true
 }
 
-// overLocked reports whether the tail has enough without b, its oldest block: at least pooled
-// bytes in pooled blocks, or kept bytes in the others.
-func (t *tail) overLocked(b *block, pooled, kept int) bool {
-	if b.kept {
-		return t.size > 0 && t.size >= pooled || t.kept-len(b.buf) >= kept
+// enoughWithoutLocked reports whether the tail is large enough without b, its oldest block: it has at least
+// pooled bytes in pooled blocks, or at least kept bytes in shared blocks.
+func (t *tail) enoughWithoutLocked(b *block, pooled, sharedSize int) bool {
+	if b.shared {
+		return t.size > 0 && t.size >= pooled || t.sharedSize-len(b.buf) >= sharedSize
 	}
-	return t.size-cap(b.buf) >= pooled || t.kept > 0 && t.kept >= kept
+	return t.size-cap(b.buf) >= pooled || t.sharedSize > 0 && t.sharedSize >= sharedSize
 }
 
-// add appends a batch, which has its offset, to the tail; upTo is the log's end after it. The
-// oldest blocks may be given up for it if everything in them is written, as far as newest. The
+// add appends a batch, which has its offset, to the tail; upTo is the log's end after it. To make room,
+// add may evict old blocks that are fully written; newest is the end of the written batches. The
 // caller holds logEnd.mu.
-func (t *tail) add(batch record.Batch, upTo, newest written, of *Tails) {
-	b := t.room(len(batch), newest, of)
+func (t *tail) add(batch record.Batch, upTo, newest endPosition, budget *Tails) {
+	b := t.blockWithRoom(len(batch), newest, budget)
 	if len(b.buf) == 0 {
 		b.base = batch.BaseOffset()
 	}
-	at := len(b.buf) + copy(b.buf[len(b.buf):cap(b.buf)], batch) // no reader looks there yet
+	at := len(b.buf) + copy(b.buf[len(b.buf):cap(b.buf)], batch) // readers cannot see these bytes yet
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(b.buf) == 0 {
 		t.blocks = append(t.blocks, b)
 		t.size += cap(b.buf)
 	}
-	if b.kept { // a slab had room after larger batches
-		t.kept += len(batch)
+	if b.shared { // this small batch fitted into the rest of a shared block
+		t.sharedSize += len(batch)
 	}
 	b.buf = b.buf[:at]
-	b.ends = append(b.ends, end{upTo.next, at})
+	b.ends = append(b.ends, batchEnd{upTo.next, at})
 	b.last = upTo
 }
 
-// room returns the last block if it has room for a batch of that size, or else a new block that
-// nobody sees yet. The caller holds logEnd.mu.
-func (t *tail) room(size int, newest written, of *Tails) *block {
+// blockWithRoom returns the last block if it has room for a batch of that size, or else a new block that
+// is not in the tail yet. The caller holds logEnd.mu.
+func (t *tail) blockWithRoom(size int, newest endPosition, budget *Tails) *block {
 	if n := len(t.blocks); n > 0 && cap(t.blocks[n-1].buf)-len(t.blocks[n-1].buf) >= size {
 		return t.blocks[n-1]
 	}
-	class, keep := 0, keptTail
-	if of.full() {
+	class, keep := 0, tailTargetBytes
+	if budget.full() {
 		keep = 0
 	} else if n := len(t.blocks); n > 0 {
-		class = min(t.blocks[n-1].class+1, usualBlock)
+		class = min(t.blocks[n-1].class+1, busyBlockClass)
 	}
-	t.giveUp(func(b *block) bool { return b.last.number <= newest.number && t.spareLocked(b, keep) })
+	t.evictWhile(func(b *block) bool { return b.last.number <= newest.number && t.canEvictLocked(b, keep) })
 	for class < len(blockSizes) && blockSizes[class] < size {
 		class++
 	}
-	return takeBlock(of, class, size)
+	return takeBlock(budget, class, size)
 }
 
 // drop empties the tail. Everything in it must be written.
-func (t *tail) drop() { t.giveUp(func(*block) bool { return true }) }
+func (t *tail) drop() { t.evictWhile(func(*block) bool { return true }) }
 
-// dropUpTo gives up the blocks that hold nothing newer than the append with this number.
+// dropUpTo evicts the blocks that hold nothing newer than the append with this number.
 func (t *tail) dropUpTo(number uint64) {
-	t.giveUp(func(b *block) bool { return b.last.number <= number })
+	t.evictWhile(func(b *block) bool { return b.last.number <= number })
 }
 
-// giveUp drops the oldest blocks, one after the other, for as long as may allows it.
-func (t *tail) giveUp(may func(*block) bool) {
+// evictWhile drops the oldest blocks, one after the other, for as long as may returns true.
+func (t *tail) evictWhile(may func(*block) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := 0
 	for ; n < len(t.blocks) && may(t.blocks[n]); n++ {
 		b := t.blocks[n]
-		if b.kept {
-			t.kept -= len(b.buf)
+		if b.shared {
+			t.sharedSize -= len(b.buf)
 		} else {
 			t.size -= cap(b.buf)
 		}
-		b.letGo()
+		b.release()
 	}
 	t.blocks = slices.Delete(t.blocks, 0, n)
 }
 
-// unwritten appends to spans the oldest bytes after w: those that lie in one pooled block, or in
-// consecutive blocks that the disk keeps. It returns the log's end after them. There must be some,
+// unwritten appends to spans the oldest bytes after w: those in one pooled block, or in consecutive
+// shared blocks. It returns the log's end after them. There must be bytes after w,
 // and the caller holds logEnd.mu.
-func (t *tail) unwritten(spans []slab.Span, w written) ([]slab.Span, written) {
+func (t *tail) unwritten(spans []slab.Span, w endPosition) ([]slab.Span, endPosition) {
 	i := len(t.blocks) - 1
 	for i > 0 && t.blocks[i-1].last.number > w.number {
 		i--
 	}
 	b := t.blocks[i]
-	from := int(w.behind.Position() - (b.last.behind.Position() - int64(len(b.buf))))
-	if !b.kept {
+	from := int(w.fileEnd.Position() - (b.last.fileEnd.Position() - int64(len(b.buf))))
+	if !b.shared {
 		return append(spans, slab.Borrow(b.buf[from:])), b.last
 	}
 	for _, next := range t.blocks[i:] {
-		if !next.kept {
+		if !next.shared {
 			break
 		}
 		b = next
-		spans = append(spans, b.in.Span(from, len(b.buf)))
+		spans = append(spans, b.slab.Span(from, len(b.buf)))
 		from = 0
 	}
 	return spans, b.last
 }
 
-// read appends to buf what the tail has of r. ok is false if the tail lacks the beginning of r,
-// which then has to be read from the files.
-func (t *tail) read(buf []byte, r *reading) (out []byte, ok bool) {
+// read appends the requested batches from the tail to buf. ok is false if the tail lacks the first
+// of them, and the caller then has to read from the files.
+func (t *tail) read(buf []byte, r *readRequest) (out []byte, ok bool) {
 	for {
 		batches, found := t.next(r)
 		if !found {
@@ -167,14 +167,14 @@ func (t *tail) read(buf []byte, r *reading) (out []byte, ok bool) {
 
 // next returns the next batches that belong to r, none if nothing more is to be returned. found is
 // false if the tail begins above r.from.
-func (t *tail) next(r *reading) (batches slab.Span, found bool) {
+func (t *tail) next(r *readRequest) (batches slab.Span, found bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	i := t.findLocked(r.from)
 	if i < 0 {
 		return slab.Span{}, false
 	}
-	return t.blocks[i].in.Span(t.blocks[i].take(r)), true
+	return t.blocks[i].slab.Span(t.blocks[i].take(r)), true
 }
 
 // findLocked returns the index of the last block that begins at or below offset; -1 if the whole
@@ -187,9 +187,9 @@ func (t *tail) findLocked(offset int64) int {
 	return i
 }
 
-// take advances r over the batches that the block has of it, which lie at [from, to) in the
-// block.
-func (b *block) take(r *reading) (from, to int) {
+// take advances r past the requested batches that are in the block, and returns their positions
+// [from, to) in the block.
+func (b *block) take(r *readRequest) (from, to int) {
 	first, _ := slices.BinarySearchFunc(b.ends, r.from+1, endsBelow)
 	if first > 0 {
 		from = b.ends[first-1].at
@@ -197,30 +197,31 @@ func (b *block) take(r *reading) (from, to int) {
 	last := first
 	for to = from; last < len(b.ends); last++ {
 		e := b.ends[last]
-		if e.next > r.limit || e.at-from > r.left && !r.must {
+		if e.next > r.limit || e.at-from > r.bytesLeft && !r.atLeastOne {
 			break
 		}
-		to, r.must = e.at, false
+		to, r.atLeastOne = e.at, false
 	}
 	if to > from {
-		r.from, r.left = b.ends[last-1].next, r.left-(to-from)
+		r.from, r.bytesLeft = b.ends[last-1].next, r.bytesLeft-(to-from)
 	}
 	return from, to
 }
 
-func endsBelow(e end, next int64) int {
+func endsBelow(e batchEnd, next int64) int {
 	if e.next < next {
 		return -1
 	}
 	return 1
 }
 
-// lentFrom is how many bytes a block must have of a reading for them to be lent. Fewer are copied:
-// that costs less than to keep account of them.
-const lentFrom = 1 << 10
+// minLendBytes is the smallest number of bytes that a read borrows from a pooled block. Fewer are copied,
+// because that is cheaper than reference counting.
+const minLendBytes = 1 << 10
 
-// lend appends to spans what the tail has of r. ok is false if that is nothing, or too little.
-func (t *tail) lend(spans []slab.Span, r *reading) (lent []slab.Span, ok bool) {
+// lend appends the requested batches to spans without copying. ok is false if the tail lacks them, or if they
+// are too small to lend.
+func (t *tail) lend(spans []slab.Span, r *readRequest) (lent []slab.Span, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	i := t.findLocked(r.from)
@@ -232,10 +233,10 @@ func (t *tail) lend(spans []slab.Span, r *reading) (lent []slab.Span, ok bool) {
 		if from == to {
 			break
 		}
-		if !ok && !b.kept && to-from < lentFrom {
+		if !ok && !b.shared && to-from < minLendBytes {
 			return spans, false
 		}
-		spans, ok = append(spans, b.in.Span(from, to)), true
+		spans, ok = append(spans, b.slab.Span(from, to)), true
 		if from == 0 {
 			b.readers++
 			t.readers = max(t.readers, b.readers)

@@ -7,36 +7,36 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A block is a stretch of a tail: whole batches, in one piece of memory.
+// A block is a part of a tail: whole batches, in one piece of memory.
 type block struct {
-	of    *Tails
-	class int        // index into blockSizes; len(blockSizes) if it is larger than all
-	buf   []byte     // the batches in it
-	in    *slab.Slab // holds buf
-	kept  bool       // the disk keeps the slab, too; otherwise it is used again
-	ends  []end      // of its batches
-	base  int64      // offset of the first batch
-	last  written    // the log's end after its last batch; under logEnd.mu
+	budget *Tails
+	class  int         // index into blockSizes; len(blockSizes) if it is larger than all
+	buf    []byte      // the batches in it
+	slab   *slab.Slab  // holds buf
+	shared bool        // the memory disk keeps the slab too; otherwise the block is pooled and reused
+	ends   []batchEnd  // one for each batch
+	base   int64       // offset of the first batch
+	last   endPosition // the log's end after its last batch; under logEnd.mu
 
 	readers int // how often its first batch was lent; under tail.mu
 }
 
-// An end is where a batch of a block ends.
-type end struct {
+// A batchEnd is where a batch of a block ends.
+type batchEnd struct {
 	next int64 // the offset after the batch
 	at   int   // the position in the block after the batch
 }
 
-// blockSizes are the sizes of pooled blocks, in bytes. A tail begins with the smallest that will
-// do and goes on with larger ones, since most of ten thousand partitions are quiet.
+// blockSizes are the sizes of pooled blocks, in bytes. A tail starts with the smallest sufficient size
+// and grows from there, because in a cluster with many partitions most of them are idle.
 var blockSizes = [...]int{4 << 10, 32 << 10, 256 << 10, 1 << 20}
 
-// usualBlock is the class that a busy tail grows to, unless its batches are larger.
-const usualBlock = 2
+// busyBlockClass is the size class that a busy tail grows to, unless its batches are larger.
+const busyBlockClass = 2
 
 var blockPools [len(blockSizes)]sync.Pool
 
-func takeBlock(of *Tails, class, size int) *block {
+func takeBlock(budget *Tails, class, size int) *block {
 	var b *block
 	if class < len(blockSizes) {
 		size = blockSizes[class]
@@ -44,52 +44,52 @@ func takeBlock(of *Tails, class, size int) *block {
 	}
 	if b == nil {
 		b = &block{class: class}
-		b.in = slab.Reused(size, b.free)
-		b.buf = b.in.Memory()[:0]
+		b.slab = slab.Reused(size, b.free)
+		b.buf = b.slab.Memory()[:0]
 	}
-	b.of = of
-	of.lend(cap(b.buf))
+	b.budget = budget
+	budget.addUsed(cap(b.buf))
 	return b
 }
 
-// letGo says that the block is no longer in its tail. A pooled one returns to its pool when its last
+// release is called when the block leaves its tail. A pooled block returns to its pool when its last
 // reader is done.
-func (b *block) letGo() {
-	if b.kept {
+func (b *block) release() {
+	if b.shared {
 		*b = block{ends: b.ends[:0]}
-		keptBlocks.Put(b)
+		sharedBlockPool.Put(b)
 		return
 	}
-	b.of.lend(-cap(b.buf))
-	b.in.Retire()
+	b.budget.addUsed(-cap(b.buf))
+	b.slab.Retire()
 }
 
-// free returns the block to its pool. Nobody reads it any more.
+// free returns the block to its pool. The slab calls it when the block has no readers left.
 func (b *block) free() {
 	if b.class == len(blockSizes) {
 		return
 	}
-	b.in.Renew()
-	b.buf, b.ends, b.of, b.readers = b.buf[:0], b.ends[:0], nil, 0
+	b.slab.Renew()
+	b.buf, b.ends, b.budget, b.readers = b.buf[:0], b.ends[:0], nil, 0
 	blockPools[b.class].Put(b)
 }
 
-// Tails bounds the memory that the tails of a broker's logs share. When it is used up, each log
-// goes on with the smallest block that will do.
+// Tails is the memory budget that the tails of a broker's logs share. When it is used up, each log
+// continues with the smallest block that fits its batch.
 type Tails struct {
 	limit int64
 	used  atomic.Int64
 }
 
-// NewTails returns room for tails of about limit bytes together.
+// NewTails returns a budget of about limit bytes for all tails together.
 func NewTails(limit int64) *Tails { return &Tails{limit: limit} }
 
-// Used returns how many bytes are lent at the moment.
+// Used returns how many bytes of the budget are in use.
 func (t *Tails) Used() int64 { return t.used.Load() }
 
 func (t *Tails) full() bool { return t != nil && t.used.Load() >= t.limit }
 
-func (t *Tails) lend(n int) {
+func (t *Tails) addUsed(n int) {
 	if t != nil {
 		t.used.Add(int64(n))
 	}

@@ -19,8 +19,8 @@ func encodeTopicID(id metadata.UUID) string {
 }
 
 // ReadTopicID returns the id of the topic whose log is in dir, or the zero id if the directory does
-// not say. sure tells whether the id has a checksum that is right; Kafka writes none.
-func ReadTopicID(disk vfs.FS, dir string) (id metadata.UUID, sure bool, err error) {
+// not record one. verified is true if the id has a correct checksum; Kafka writes none.
+func ReadTopicID(disk vfs.FS, dir string) (id metadata.UUID, verified bool, err error) {
 	b, err := readFile(disk, path.Join(dir, TopicFile))
 	if err != nil || b == nil {
 		return id, false, err
@@ -35,28 +35,28 @@ func ReadTopicID(disk vfs.FS, dir string) (id metadata.UUID, sure bool, err erro
 	return id, string(b) == encodeTopicID(id), nil
 }
 
-// ConfirmTopic writes the id of the topic in the log's config again, with its checksum, beside a log
-// that was opened without that id and has no checksum: Kafka wrote it, or an older version of this
-// package. The log must be that topic's.
+// ConfirmTopic rewrites partition.metadata with the topic id from the log's config and its checksum. It is
+// for a log that was opened without that id and whose file has no checksum, because Kafka or an older version
+// of this package wrote it. The log must belong to that topic.
 func (l *Log) ConfirmTopic() error { return l.dir.checkTopicID(l.cfg.Load().TopicID) }
 
-// checkTopicID writes the topic's id beside a log that has none, and refuses a log
-// that is another topic's.
+// checkTopicID writes the topic id to a log directory that has no verified id, and rejects a log
+// that belongs to another topic.
 func (d *directory) checkTopicID(want metadata.UUID) error {
 	if want.IsZero() {
 		return nil
 	}
-	id, sure, err := ReadTopicID(d.fs, d.path)
+	id, verified, err := ReadTopicID(d.fs, d.path)
 	switch {
 	case err != nil:
-		return d.storage("read "+TopicFile, err)
-	case id == want && sure:
+		return d.storageError("read "+TopicFile, err)
+	case id == want && verified:
 		return nil
 	case id != want && !id.IsZero():
-		return d.refuse(metadata.ErrInconsistentTopicID, "belongs to topic %v, not to %v", id, want)
+		return d.reject(metadata.ErrInconsistentTopicID, "belongs to topic %v, not to %v", id, want)
 	}
 	if err := vfs.WriteFileSynced(d.fs, path.Join(d.path, TopicFile), []byte(encodeTopicID(want))); err != nil {
-		return d.storage("write "+TopicFile, err)
+		return d.storageError("write "+TopicFile, err)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ type OpenTransaction struct {
 	FirstOffset int64 // may lie below the log start
 }
 
-// A ProducerState is what a log knows of a producer. What it does not know is -1.
+// A ProducerState is the state of one producer in a log. Unknown values are -1.
 type ProducerState struct {
 	Producer         metadata.Producer
 	LastSequence     int32 // in this epoch
@@ -28,31 +28,31 @@ type ProducerState struct {
 	FirstOffset      int64 // of its open transaction
 }
 
-// TicketFor returns the ticket for a transactional batch that begins with a sequence number, or has none
-// (-1). It returns the zero Ticket if nobody has to be asked, because the transaction is open here or the
-// batch is a duplicate. It never waits, and fails with ErrInvalidProducerEpoch if the producer is fenced.
+// TicketFor returns the verification guard for a transactional batch that begins with a sequence number, or has
+// none (-1). It returns the zero Ticket if no verification is needed, because the transaction is open in this log or
+// the batch is a duplicate. It never waits, and fails with ErrInvalidProducerEpoch if the producer is fenced.
 func (l *Log) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
-	t, err := l.producers.ticketFor(p, sequence, v, now)
+	t, err := l.producers.guardFor(p, sequence, v, now)
 	if err != nil {
-		return Ticket{}, l.dir.refuse(err, "%s", p)
+		return Ticket{}, l.dir.reject(err, "%s", p)
 	}
 	return t, nil
 }
 
-// StageMarker is Stage for a marker, to which the topic's rules for batches do not apply. It fails with
+// StageMarker is like Stage for a transaction marker, which skips the topic's validation rules. It fails with
 // ErrInvalidProducerEpoch or ErrTransactionCoordinatorFenced if the marker comes too late.
 func (l *Log) StageMarker(m metadata.Marker, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	if m.ID < 0 || m.Epoch < 0 {
-		return AppendInfo{}, l.dir.refuse(metadata.ErrInvalidProducerEpoch, "a marker for %s", m.Producer)
+		return AppendInfo{}, l.dir.reject(metadata.ErrInvalidProducerEpoch, "a marker for %s", m.Producer)
 	}
-	return l.stage(offer{Batch: record.MarkerBatchOf(m, now.UnixMilli()), version: m.Version}, leaderEpoch, l.cfg.Load(), now)
+	return l.stage(incomingBatch{Batch: record.MarkerBatchOf(m, now.UnixMilli()), version: m.Version}, leaderEpoch, l.cfg.Load(), now)
 }
 
-// recordLocked tells the producers of a batch that the active segment has noted, and that nobody sees
+// recordLocked updates the producer state for a batch that is indexed in the active segment but not visible
 // yet. The caller holds logEnd.mu.
-func (l *Log) recordLocked(b offer, active *segment.Segment) {
+func (l *Log) recordLocked(b incomingBatch, active *segment.Segment) {
 	if b.Transactional() {
 		l.transactional.Store(true)
 	}
@@ -69,38 +69,38 @@ func (l *Log) LastStableOffset(committed int64) int64 {
 	}
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
-	return min(committed, max(l.producers.stability.lastStable(committed), l.view.start.Load()))
+	return min(committed, max(l.producers.stable.lastStable(committed), l.view.start.Load()))
 }
 
-// Settle lets the log forget the transactions whose markers lie below the high watermark. They count as
-// decided from then on, unless their markers are cut off. The owner calls it as markers come.
+// Settle discards the state of transactions whose markers are below the high watermark. They count as
+// decided from then on, unless their markers are truncated. The owner calls it as markers arrive.
 func (l *Log) Settle(committed int64) {
 	if !l.transactional.Load() {
 		return
 	}
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
-	l.producers.stability.settle(committed)
+	l.producers.stable.settle(committed)
 }
 
-// WithAborted calls read, which reads from an offset on, below the last stable offset, and returns the
-// offset after what it got. WithAborted returns the aborted transactions that overlap with that. If
-// retention or a compaction comes between the two, so that they might not fit, it calls read again.
+// WithAborted calls read and returns the aborted transactions that overlap with the range that was read. read
+// must read from offset from, below the last stable offset, and return the offset after the data. If retention
+// or a compaction changes the log between the two steps, so that they might not match, read is called again.
 func (l *Log) WithAborted(from int64, read func() (next int64)) (aborted []Aborted) {
 	for {
-		cuts := l.view.cuts.Load()
+		generation := l.view.generation.Load()
 		next := read()
 		if next <= from {
 			return nil
 		}
-		if aborted = segment.AbortedWithin(l.view.list(), from, next); !l.view.changed(cuts) {
+		if aborted = segment.AbortedWithin(l.view.list(), from, next); !l.view.changed(generation) {
 			return aborted
 		}
 	}
 }
 
-// OpenTransactions returns the transactions that are open at the log's end, oldest first. What is only
-// staged counts too.
+// OpenTransactions returns the transactions that are open at the log's end, oldest first. It includes
+// batches that are staged but not written yet.
 func (l *Log) OpenTransactions() (open []OpenTransaction) {
 	if !l.transactional.Load() {
 		return nil
@@ -114,7 +114,7 @@ func (l *Log) OpenTransactions() (open []OpenTransaction) {
 	return open
 }
 
-// Producers returns the producers that the log knows, by id. What is only staged counts too.
+// Producers returns the state of all producers, sorted by id. It includes batches that are only staged.
 func (l *Log) Producers() []ProducerState {
 	l.logEnd.mu.Lock()
 	all := make([]ProducerState, 0, len(l.producers.byID))

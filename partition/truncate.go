@@ -7,15 +7,15 @@ import (
 
 // Truncate cuts the log so that `to` becomes its log end offset. If to lies inside a batch, the
 // whole batch is removed and the log ends where it began. Epochs that begin at or above to are
-// removed as well, even if no record is. Truncate returns the old log end offset. The cut is
-// durable when it returns, so that no crash can mix what was cut off with what is appended
+// removed as well, even if no record is. Truncate returns the old log end offset. The truncation is
+// durable when it returns, so that no crash can mix the removed batches with those appended
 // afterwards.
 //
-// Below the first segment there is nothing to keep, so a cut there is a Reset. If the cut removes
-// the batch that the log starts in, it is a Reset too, and the log goes on at its start.
+// Truncating below the first segment keeps nothing, and acts as a Reset. Removing the batch that
+// contains the log start also acts as a Reset, and the log continues at its start offset.
 func (l *Log) Truncate(to int64) (from int64, err error) {
 	if to < 0 {
-		return 0, l.dir.refuse(metadata.ErrOffsetOutOfRange, "truncate to %d", to)
+		return 0, l.dir.reject(metadata.ErrOffsetOutOfRange, "truncate to %d", to)
 	}
 	defer l.logEnd.lockWriter()()
 	if err := l.logEnd.ready(); err != nil {
@@ -35,7 +35,7 @@ func (l *Log) Truncate(to int64) (from int64, err error) {
 	return from, err
 }
 
-// truncate cuts the log at an offset below its end. The caller holds both locks.
+// truncate truncates the log at an offset below its end. The caller holds the writer's lock and the sync lock.
 func (l *Log) truncate(to int64) error {
 	segments := l.view.list()
 	keep := len(segments)
@@ -54,7 +54,7 @@ func (l *Log) truncate(to int64) error {
 	if err := last.FindNewest(&cut); err != nil {
 		return l.dir.readError(err)
 	}
-	relearn, removed := l.producers.reach(end), l.snapshots.recoveryPoint.Load() > end
+	relearn, removed := l.producers.anyReaches(end), l.snapshots.recoveryPoint.Load() > end
 	l.view.publish(func() {
 		l.view.end.Store(end)
 		l.view.start.Store(min(l.view.start.Load(), end))
@@ -63,7 +63,7 @@ func (l *Log) truncate(to int64) error {
 		last.Cut(&cut)
 	})
 	l.logEnd.move(end, cut.At, last)
-	// The snapshots above the cut are no longer true. A crash from here on leaves a log that Open
+	// The snapshots above the new end are no longer valid. A crash from here on leaves a log that Open
 	// reads again, and that may still be longer.
 	if err := l.snapshots.removeFrom(end + 1); err != nil {
 		return l.dir.fail("remove a snapshot", err)
@@ -90,15 +90,15 @@ func (l *Log) truncate(to int64) error {
 		l.withProducers(func(s *producers) { s.truncate(end, learned) })
 	}
 	if removed {
-		return l.prove(end)
+		return l.writeSnapshot(end)
 	}
 	return nil
 }
 
 // cutEpochs forgets the epochs that begin at or above end, where the log ends. If none is left
-// although there are batches below the log's start, the epoch of the last batch is said to begin
-// at that start, as in any log whose records are all deleted: the known epochs have to account
-// for every batch that there is. The caller holds the writer's lock.
+// although there are batches below the log's start, the epoch of the last batch is recorded as beginning
+// at that start, as in any log whose records are all deleted. The epoch cache has to account
+// for every stored batch. The caller holds the writer's lock.
 func (l *Log) cutEpochs(end int64) error {
 	left := l.epochs.load().truncateFromEnd(end)
 	if len(left) == 0 {
@@ -111,11 +111,11 @@ func (l *Log) cutEpochs(end int64) error {
 	return l.epochs.set(left)
 }
 
-// Reset removes everything and lets the log go on at offset, with neither epochs nor producers. A
+// Reset empties the log and restarts it at offset, with neither epochs nor producers. A
 // follower calls it if its log has nothing in common with its leader's any more.
 func (l *Log) Reset(offset int64) error {
 	if offset < 0 {
-		return l.dir.refuse(metadata.ErrOffsetOutOfRange, "reset to %d", offset)
+		return l.dir.reject(metadata.ErrOffsetOutOfRange, "reset to %d", offset)
 	}
 	defer l.logEnd.lockWriter()()
 	if err := l.logEnd.ready(); err != nil {
@@ -125,7 +125,7 @@ func (l *Log) Reset(offset int64) error {
 	return l.reset(offset)
 }
 
-// reset is Reset for a caller that holds both locks.
+// reset implements Reset. The caller holds the writer's lock and the sync lock.
 func (l *Log) reset(offset int64) error {
 	segments := l.view.list()
 	l.view.publish(func() {
@@ -139,12 +139,12 @@ func (l *Log) reset(offset int64) error {
 		return err
 	}
 	l.withProducers(func(s *producers) { *s = producers{} })
-	return l.beginAnew(segments, offset, offset)
+	return l.replaceAllSegments(segments, offset, offset)
 }
 
-// beginAnew durably puts an empty segment in the place of all others, which nobody reads any more. The
-// log goes on at next. The caller holds both locks.
-func (l *Log) beginAnew(gone []*segment.Segment, base, next int64) error {
+// replaceAllSegments durably replaces the segments in gone, which readers can no longer reach, with an empty
+// segment at base. The log continues at offset next. The caller holds the writer's lock and the sync lock.
+func (l *Log) replaceAllSegments(gone []*segment.Segment, base, next int64) error {
 	if err := l.dir.removeSegments(gone); err != nil {
 		return err
 	}
@@ -154,11 +154,11 @@ func (l *Log) beginAnew(gone []*segment.Segment, base, next int64) error {
 	}
 	l.view.segments.Store(&[]*segment.Segment{s})
 	l.logEnd.move(next, s.End(), s)
-	l.dir.newNames.Store(true)
+	l.dir.entriesChanged.Store(true)
 	return l.logEnd.syncLocked()
 }
 
-// AcceptStart makes a log that lacks its first records (Recovery.Missing) go on without them.
+// AcceptStart accepts the loss of the log's first records, so that Recovery.Missing no longer reports them.
 func (l *Log) AcceptStart() error {
 	defer l.logEnd.lockWriter()()
 	if err := l.dir.usable(); err != nil {
@@ -176,7 +176,7 @@ func (l *Log) SetLogStart(offset int64) error {
 		return err
 	}
 	if end := l.view.end.Load(); offset > end {
-		return l.dir.refuse(metadata.ErrOffsetOutOfRange, "start at %d behind the end %d", offset, end)
+		return l.dir.reject(metadata.ErrOffsetOutOfRange, "start at %d behind the end %d", offset, end)
 	}
 	if offset <= l.view.start.Load() {
 		return nil

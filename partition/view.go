@@ -8,15 +8,15 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// A view is what readers see of a log. What lies below end has been written, and stays as it is
-// until cuts changes. A reader loads cuts first, and what it has read counts only if cuts was even,
-// and is still the same afterwards. Readers take no lock; the writer's lock is needed to change a
-// view.
+// A view is what readers see of a log. Everything below end has been written, and stays unchanged
+// until generation changes. generation works like a seqlock: a reader loads it first, and the read is valid
+// only if it was even and is still the same afterwards. Readers take no lock; the writer's lock is needed
+// to change a view.
 type view struct {
 	dir        *directory
 	start, end atomic.Int64
 	segments   atomic.Pointer[[]*segment.Segment] // oldest first
-	cuts       atomic.Uint64
+	generation atomic.Uint64
 }
 
 func (v *view) list() []*segment.Segment { return *v.segments.Load() }
@@ -27,17 +27,19 @@ func (v *view) active() *segment.Segment {
 	return list[len(list)-1]
 }
 
-// publish shows readers a log that has lost something. Reads that overlap with it are repeated,
-// and later ones cannot reach what is gone; so the files may be changed once it returns. Meanwhile
-// cuts is odd.
+// publish applies a change that removes data from the view. Reads that overlap with it are repeated,
+// and later ones cannot reach the removed data, so the files may be changed once publish returns. During
+// the change, generation is odd.
 func (v *view) publish(change func()) {
-	v.cuts.Add(1)
+	v.generation.Add(1)
 	change()
-	v.cuts.Add(1)
+	v.generation.Add(1)
 }
 
-// changed reports whether a read may have seen a cut, or half of one, given what cuts was before.
-func (v *view) changed(cuts uint64) bool { return cuts%2 != 0 || v.cuts.Load() != cuts }
+// changed reports whether a read that began at this generation may have overlapped with a call of publish.
+func (v *view) changed(generation uint64) bool {
+	return generation%2 != 0 || v.generation.Load() != generation
+}
 
 // lastEpoch returns the epoch of the last batch; -1 if there is no batch.
 func (v *view) lastEpoch() (epoch int32, err error) {
@@ -58,12 +60,12 @@ func (v *view) close() {
 // from returns the segments that hold what lies at or above offset.
 func (v *view) from(offset int64) []*segment.Segment { return segment.From(v.list(), offset) }
 
-// stable calls look, and calls it again if part of the log was cut off meanwhile.
-func (v *view) stable(look func() (segment.TimedOffset, error)) (segment.TimedOffset, error) {
+// searchConsistently calls search, and calls it again if part of the log was removed meanwhile.
+func (v *view) searchConsistently(search func() (segment.TimedOffset, error)) (segment.TimedOffset, error) {
 	for {
-		cuts := v.cuts.Load()
-		found, err := look()
-		if v.changed(cuts) {
+		generation := v.generation.Load()
+		found, err := search()
+		if v.changed(generation) {
 			continue
 		}
 		if err != nil {
@@ -111,7 +113,7 @@ func (v *view) newestBelow(limit int64) (int64, error) {
 	return newest, nil
 }
 
-// replace shows readers fresh where group was. The caller holds the writer's lock.
+// replace replaces the segments of group with fresh in the view. The caller holds the writer's lock.
 func (v *view) replace(fresh *segment.Segment, group []*segment.Segment) {
 	list := v.list()
 	i := slices.Index(list, group[0])

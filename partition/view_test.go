@@ -34,23 +34,23 @@ func TestReadersDoNotBelieveHalfACut(t *testing.T) {
 	kept := l.view.list()[1:]
 	require.Len(t, kept, 1)
 
-	l.view.cuts.Add(1)
+	l.view.generation.Add(1)
 	l.view.segments.Store(&kept) // the first half
 	reads := 0
 	kept[0].File = countedFile{kept[0].File, func() {
 		if reads++; reads == 50 {
 			l.view.start.Store(1)
-			l.view.cuts.Add(1)
+			l.view.generation.Add(1)
 		}
 	}}
 	_, err = l.Read(nil, 0, 2, 1000, true)
 	require.ErrorIs(t, err, metadata.ErrOffsetOutOfRange)
 
-	l.view.cuts.Add(1)
+	l.view.generation.Add(1)
 	looks := int64(0)
-	found, err := l.view.stable(func() (segment.TimedOffset, error) {
+	found, err := l.view.searchConsistently(func() (segment.TimedOffset, error) {
 		if looks++; looks == 2 {
-			l.view.cuts.Add(1)
+			l.view.generation.Add(1)
 		}
 		return segment.TimedOffset{Offset: looks}, nil
 	})

@@ -21,8 +21,8 @@ const MaxUnpacked = 128 << 20
 // ErrTooLarge is returned for data that would decompress to more than MaxUnpacked bytes.
 var ErrTooLarge = fmt.Errorf("unpacks to more than %d bytes", MaxUnpacked)
 
-// maxHeld is the largest buffer that a Decoder holds on to.
-const maxHeld = 4 << 20
+// maxRetainedBytes is the size of the largest buffer that a Decoder keeps for reuse.
+const maxRetainedBytes = 4 << 20
 
 // A Decoder decompresses batches. The zero value is ready to use, by one goroutine at a time.
 type Decoder struct {
@@ -40,7 +40,7 @@ func (d *Decoder) Decompress(t Type, src []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t != None && cap(out) <= maxHeld {
+	if t != None && cap(out) <= maxRetainedBytes {
 		d.out = out
 	}
 	return out, nil
@@ -67,11 +67,11 @@ func (d *Decoder) decompress(t Type, src []byte) ([]byte, error) {
 		return readAll(d.out, d.lz4)
 	case Snappy:
 		if isFramed(src) {
-			return unframe(d.out, src[frameHeader:])
+			return decodeFramedSnappy(d.out, src[frameHeader:])
 		}
-		return unsnap(d.out[:0], src)
+		return decodeSnappyBlock(d.out[:0], src)
 	case ZSTD:
-		return d.unzstd(src)
+		return d.decodeZstd(src)
 	}
 	return nil, errors.New("no such codec")
 }
@@ -96,7 +96,7 @@ func readAll(buf []byte, r io.Reader) ([]byte, error) {
 	}
 }
 
-func (d *Decoder) unzstd(src []byte) ([]byte, error) {
+func (d *Decoder) decodeZstd(src []byte) ([]byte, error) {
 	if d.zstd == nil {
 		var err error
 		d.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), // no goroutines
@@ -120,10 +120,10 @@ var frameMagic = []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
 
 func isFramed(src []byte) bool { return len(src) >= frameHeader && bytes.HasPrefix(src, frameMagic) }
 
-func unframe(buf, src []byte) ([]byte, error) {
+func decodeFramedSnappy(buf, src []byte) ([]byte, error) {
 	buf = buf[:0]
 	err := eachBlock(src, func(block []byte) (err error) {
-		buf, err = unsnap(buf, block)
+		buf, err = decodeSnappyBlock(buf, block)
 		return err
 	})
 	if err != nil {
@@ -152,7 +152,7 @@ func eachBlock(src []byte, f func(block []byte) error) error {
 }
 
 // unsnap appends the content of one snappy block to buf.
-func unsnap(buf, src []byte) ([]byte, error) {
+func decodeSnappyBlock(buf, src []byte) ([]byte, error) {
 	n, err := s2.DecodedLen(src)
 	if err != nil {
 		return nil, err

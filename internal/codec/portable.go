@@ -6,18 +6,18 @@ import (
 	"io"
 )
 
-// Portable returns an error for data that a Decoder can read, but not Kafka's brokers and Java
-// clients: lz4 frames whose blocks depend on each other, or several frames (KIP-57), and blocks that
-// only S2 can read, the successor of snappy. It looks at the skeleton of the data only. Everything
-// else that is wrong is found by Decompress.
+// Portable returns an error for data that a Decoder can read, but Kafka's brokers and Java clients
+// cannot: lz4 frames whose blocks depend on each other, several lz4 frames (KIP-57), and blocks that
+// use features of S2, the successor of snappy. It checks only the structure of the data. Decompress
+// detects all other errors.
 func Portable(t Type, src []byte) error {
 	switch {
 	case t == LZ4:
-		return oneFrame(src)
+		return checkSingleLZ4Frame(src)
 	case t == Snappy && isFramed(src):
-		return eachBlock(src[frameHeader:], unS2)
+		return eachBlock(src[frameHeader:], rejectS2)
 	case t == Snappy:
-		return unS2(src)
+		return rejectS2(src)
 	}
 	return nil
 }
@@ -25,7 +25,7 @@ func Portable(t Type, src []byte) error {
 // Parts of an lz4 frame.
 const (
 	lz4Magic        = 0x184D2204
-	lz4Header       = 7       // bytes: magic, two of flags, checksum; and in between perhaps the content's size
+	lz4Header       = 7       // bytes for magic, two flag bytes and checksum, without the optional content size
 	lz4Uncompressed = 1 << 31 // in the size of a block
 
 	// The flags.
@@ -35,8 +35,8 @@ const (
 	lz4ContentChecksum = 1 << 2
 )
 
-// oneFrame checks that src is one lz4 frame, whose blocks are independent.
-func oneFrame(src []byte) error {
+// checkSingleLZ4Frame checks that src is one lz4 frame, whose blocks are independent.
+func checkSingleLZ4Frame(src []byte) error {
 	if len(src) < lz4Header {
 		return io.ErrUnexpectedEOF
 	}
@@ -77,16 +77,16 @@ func oneFrame(src []byte) error {
 
 var errS2 = errors.New("snappy: only S2 can read this")
 
-// unS2 fails if a block repeats the previous offset, which snappy cannot say. Each step is one
-// element of the block: a literal, or a copy of what came before.
-func unS2(src []byte) error {
-	_, i := binary.Uvarint(src) // the length of what it unpacks to
+// rejectS2 fails if a block uses S2's "repeat the previous offset" code, which snappy does not have. Each
+// iteration skips one element of the block: a literal, or a copy of earlier output.
+func rejectS2(src []byte) error {
+	_, i := binary.Uvarint(src) // skip the decompressed length
 	for i >= 0 && i+1 < len(src) {
 		tag := src[i]
 		switch tag & 3 {
 		case 0:
 			length := int(tag >> 2)
-			if more := length - 59; more > 0 { // the length is in so many bytes of their own
+			if more := length - 59; more > 0 { // the length follows in this many extra bytes
 				if i+more >= len(src) {
 					return nil
 				}

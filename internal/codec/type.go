@@ -26,8 +26,8 @@ func (t Type) String() string {
 	return fmt.Sprintf("codec %d", int8(t))
 }
 
-// Named returns the codec that a topic's compression.type asks for. ok is false
-// for "producer", which asks for none in particular.
+// Named returns the codec that a topic's compression.type specifies. ok is false
+// for "producer", which keeps the codec that the producer used.
 func Named(compressionType string) (t Type, ok bool) {
 	if compressionType == "uncompressed" {
 		return None, true

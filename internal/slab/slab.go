@@ -1,24 +1,24 @@
 // Package slab provides memory that is filled once and shared from then on.
 //
-// The bytes of a batch that a leader keeps in memory are also what a memory connection carries to
-// its followers, and what all of their memory disks keep. There is one copy, whoever holds it,
-// since nobody changes it. Whoever wants to change it (a disk that rots, a file that is
-// overwritten) makes a copy first. Owners are not counted: the garbage collector sees to that.
+// The bytes of a batch that a leader keeps in memory are also what an in-memory connection carries to
+// its followers, and what all of their memory disks store. They can share one copy because it is
+// immutable. Code that needs to change the bytes (to simulate bit rot, or to overwrite a file) makes a
+// copy first. The garbage collector frees the memory, so owners need not be counted.
 //
 //	Slab  ├────────────── filled ──────────────┼──── not yet ────┤
 //	Spans ├── a batch ──┼──── two batches ─────┤
 //
-// There are two kinds of slabs. What lies in one made by New or Of lasts: whoever has a span may
-// keep it, as a memory disk does. One made by Reused belongs to a pool. Its spans are handed on
-// from owner to owner, and the last owner gives them back; then the memory is used again. Whoever
-// does not know when it is done simply drops the span, and the garbage collector frees the slab.
+// There are two kinds of slabs. One made by New or Of is permanent: the holder of a span may keep it
+// indefinitely, as a memory disk does. One made by Reused belongs to a pool. Its spans are passed
+// from owner to owner, and the last owner calls GiveBack; then the memory is reused. An owner that
+// cannot tell when it is done simply drops the span, and the garbage collector frees the slab.
 //
-// What it earns: producing to three replicas in memory is 1.4 to 1.5 times as fast as with a copy
-// for each (BenchmarkProduce/on=memory/acks=all in bench). With real disks, where the slabs are
-// reused, it is 8 to 15 % (on=disk).
+// Sharing makes replication faster than a copy for each replica would. BenchmarkProduce in bench
+// measures this for memory disks (on=memory/acks=all), and for real disks (on=disk), where the slabs
+// are reused and the gain is smaller.
 //
-// Packages partition, internal/vfs, internal/network, wire and those above them hand spans to
-// each other; none of them knows who else has one.
+// Packages partition, internal/vfs, internal/network, wire and those above them pass spans to
+// each other; none of them knows which others hold a span.
 package slab
 
 import (
@@ -26,29 +26,29 @@ import (
 	"sync/atomic"
 )
 
-// A Slab is a stretch of memory that its maker fills from the front. Any number of goroutines may
+// A Slab is a piece of memory that its creator fills from the front. Any number of goroutines may
 // read spans of the filled part, for as long as they like.
 type Slab struct {
 	mem  []byte
-	free func()       // called when nobody needs the slab any more; nil if it lasts
-	held atomic.Int64 // the number of bytes in spans, and 1 for the maker; only counted with free
+	free func()       // called when the slab is no longer in use; nil for a permanent slab
+	held atomic.Int64 // reference count: the bytes in spans, plus 1 for the creator; only used if free is set
 }
 
 // New returns a slab that has room for this many bytes.
 func New(room int) *Slab { return &Slab{mem: Uncleared(room)} }
 
-// Reused returns a slab whose memory is used again. free is called as soon as the maker has retired
-// the slab and every byte of its spans was given back. It may call Renew.
+// Reused returns a slab whose memory is reused. free is called as soon as the creator has called Retire
+// and every byte of its spans has been given back. free may call Renew.
 func Reused(room int, free func()) *Slab {
 	s := &Slab{mem: make([]byte, room), free: free}
 	s.Renew()
 	return s
 }
 
-// Renew makes a slab that has been freed as good as new.
+// Renew resets the reference count of a freed slab, so that it can be filled again.
 func (s *Slab) Renew() { s.held.Store(1) }
 
-// Retire says that the maker of a reused slab needs it no more, and makes no more spans of it.
+// Retire releases the creator's reference to a reused slab. The creator must not make more spans of it.
 func (s *Slab) Retire() { s.drop(1) }
 
 func (s *Slab) drop(n int64) {
@@ -64,8 +64,8 @@ func (s *Slab) drop(n int64) {
 // not cleared before.
 func Of(b []byte) *Slab { return &Slab{mem: bytes.Clone(b)[:len(b):len(b)]} }
 
-// Memory returns all of the slab's memory, for its maker to fill. Bytes that a Span was made of
-// may not be changed any more.
+// Memory returns all of the slab's memory, for its creator to fill. Bytes that are part of a Span
+// must not be changed any more.
 func (s *Slab) Memory() []byte { return s.mem }
 
 // Span returns the bytes [from, to), which must be filled.
@@ -76,9 +76,9 @@ func (s *Slab) Span(from, to int) Span {
 	return Span{s.mem[from:to:to], s, from}
 }
 
-// A Span is some bytes that may not be changed. Those of a slab are shared: they stay what they are
-// until they are given back. Borrowed ones are valid only for as long as their owner says. The zero
-// Span is empty.
+// A Span is a read-only range of bytes. A shared span refers to a slab, and stays valid until it is
+// given back. A borrowed span (see Borrow) is valid only for as long as the owner of the bytes allows.
+// The zero Span is empty.
 type Span struct {
 	bytes []byte
 	slab  *Slab // nil: borrowed
@@ -94,15 +94,15 @@ func (s Span) Bytes() []byte { return s.bytes }
 // Len returns the number of bytes.
 func (s Span) Len() int { return len(s.bytes) }
 
-// Shared reports whether the bytes lie in a slab, so that the span can be handed on.
+// Shared reports whether the bytes are in a slab, so that the span can be passed on without a copy.
 func (s Span) Shared() bool { return s.slab != nil }
 
-// Lasts reports whether the bytes may be kept for good.
+// Lasts reports whether the bytes are in a permanent slab, so that the caller may keep them indefinitely.
 func (s Span) Lasts() bool { return s.slab != nil && s.slab.free == nil }
 
-// GiveBack says that the owner of the span, and of all its copies, looks at the bytes no more. Each
-// part of a span that was cut is given back for itself. Only the bytes of reused slabs need this,
-// and they, too, may be dropped instead.
+// GiveBack releases the span: the caller must no longer read it or any copy of it. If a span was split
+// with Cut, each part is released separately. Only spans of reused slabs need this call, and even
+// they may simply be dropped instead.
 func (s Span) GiveBack() {
 	if s.slab != nil && s.slab.free != nil && len(s.bytes) > 0 {
 		s.slab.drop(int64(len(s.bytes)))

@@ -5,17 +5,17 @@ import (
 	"unsafe"
 )
 
-// Uncleared returns n bytes of new memory whose content is undefined. What make returns has been
-// cleared, and that costs as much as filling it: a quarter of an append in memory
-// (BenchmarkAppend in bench). The only memory that Go hands out without clearing
-// it is that of a strings.Builder, which parts with it here. Strings may not be changed because
-// others may have them; nobody has this one.
+// Uncleared returns n bytes of new memory whose content is undefined. It avoids make, which zeroes
+// the memory, because zeroing costs as much as filling it (see BenchmarkAppend in bench). The only
+// memory that Go allocates without zeroing is that of a strings.Builder, so Uncleared takes a Builder's
+// buffer. Changing a string's bytes is normally forbidden, but is safe here because nothing else refers
+// to this string.
 func Uncleared(n int) []byte {
 	if n == 0 {
 		return nil
 	}
 	var b strings.Builder
 	b.Grow(n)
-	b.WriteByte(0) // an empty string need not point to it
+	b.WriteByte(0) // an empty string need not point to the buffer
 	return unsafe.Slice(unsafe.StringData(b.String()), n)
 }

@@ -1,8 +1,8 @@
-// Package batchtest builds record batches for tests, with kmsg's encoders and so
-// without any code that the tests are to check.
+// Package batchtest builds record batches for tests. It uses kmsg's encoders, so that the
+// batches do not depend on the code under test.
 //
 //	batchtest.NewBatch("a", "b")                        // two records, as a plain client sends them
-//	batchtest.Spec{Codec: codec.ZSTD, ...}.Bytes()      // with everything else that a batch can say
+//	batchtest.Spec{Codec: codec.ZSTD, ...}.Bytes()      // with control over all other fields
 package batchtest
 
 import (
@@ -16,8 +16,8 @@ import (
 	"github.com/brokersim/brokersim/internal/codec"
 )
 
-// Timestamp, in milliseconds, is that of records which specify none: the beginning of virtual
-// time.
+// Timestamp is the default timestamp of records, in milliseconds. It is the time at which a synctest
+// bubble starts.
 const Timestamp = 946684800000
 
 // A Record is one record. A nil key or value is null.
@@ -27,21 +27,21 @@ type Record struct {
 	Timestamp  int64 // in ms; 0 means Timestamp
 }
 
-// A Producer is what a batch says of its idempotent producer.
+// A Producer holds a batch's fields for an idempotent producer.
 type Producer struct {
 	ID       int64
 	Epoch    int16
 	Sequence int32 // of the first record
 }
 
-// A Spec describes a batch to be built. Whatever is left out is as a plain client would have it.
+// A Spec describes a batch to be built. Fields left at zero get the values that a plain client would send.
 type Spec struct {
 	BaseOffset    int64
 	LeaderEpoch   int32
 	Codec         codec.Type
 	Pack          func(records []byte) []byte // compresses instead of Codec's usual compressor
 	Producer      *Producer
-	Attributes    int16 // further ones
+	Attributes    int16 // additional attribute bits
 	Transactional bool
 	Control       bool
 	Records       []Record
@@ -112,7 +112,7 @@ func LinkedLZ4(data []byte) []byte {
 	return append(b, 0, 0, 0, 0)
 }
 
-// S2 compresses as S2 does it. If anything comes three times in data, snappy cannot read the result.
+// S2 compresses data with S2. If a sequence occurs three times in data, snappy cannot read the result.
 func S2(data []byte) []byte { return s2.EncodeBest(nil, data) }
 
 // Seal corrects the length and the checksum of a batch that a test has changed, and returns the

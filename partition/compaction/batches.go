@@ -6,7 +6,7 @@ import (
 )
 
 // batches calls each for the segment's batches from a position on, whole and with their checksums
-// verified. That their headers are right is known only when batches returns without an error.
+// verified. The headers are only known to be correct once batches has returned without an error.
 func (c *run) batches(s *segment.Segment, at int64, each func(b record.Batch, at int64) error) error {
 	sc, next, epoch := s.Scan(at, nil), s.Base, int32(-1)
 	c.in.Begin(s)

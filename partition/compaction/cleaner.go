@@ -1,6 +1,6 @@
-// Package compaction leaves out of a log's segments the records that a later one with the same key
-// makes obsolete. It needs no more of the log than sealed segments and a way to put another one in
-// their place; what a compaction may do to the log, and when, is decided by package partition.
+// Package compaction removes from a log's segments the records that a later one with the same key
+// makes obsolete. It needs only the log's sealed segments and a callback that replaces them.
+// Package partition decides when and how a compaction may change the log.
 package compaction
 
 import (
@@ -13,7 +13,7 @@ import (
 // Result says what a compaction has done. Records and bytes are those of the segments that it
 // rewrote; a segment in which nothing is obsolete stays as it is.
 type Result struct {
-	From, To                     int64 // the stretch that was dirty and is not any more; To is where the next compaction begins
+	From, To                     int64 // the offset range that was cleaned; the next compaction begins at To
 	RecordsBefore, RecordsAfter  int64
 	BytesBefore, BytesAfter      int64
 	SegmentsBefore, SegmentsLeft int
@@ -28,35 +28,35 @@ type Cleaner struct {
 	filter filter
 }
 
-// New returns a Cleaner that remembers keys in at most mapBytes bytes: 24 for each key, and a quarter
-// of the bytes stays unused. They are allocated when they are needed.
+// New returns a Cleaner whose key map takes at most mapBytes bytes. Each key takes 24 bytes, and a quarter
+// of the map stays unused. The memory is allocated on demand.
 func New(mapBytes int64) *Cleaner { return &Cleaner{keys: newKeyMap(mapBytes)} }
 
 const (
-	ioBytes   = 1 << 20 // how much is written at once
-	keepBytes = 4 << 20 // a larger buffer is given back after use
+	ioBytes                = 1 << 20 // how much is written at once
+	maxRetainedBufferBytes = 4 << 20 // a larger buffer is released after use
 )
 
 // A Job is what is to be compacted, and how.
 type Job struct {
 	Segments []*segment.Segment // sealed, oldest first
-	Dirty    int64              // the offset from which on they have not been compacted
-	End      int64              // where they end; every transaction that begins below is decided
-	Aborted  []segment.Aborted  // those of these transactions that were aborted, in the order of their markers
+	Dirty    int64              // the first offset that has not been compacted yet
+	End      int64              // where the segments end; every transaction that begins below is decided
+	Aborted  []segment.Aborted  // the aborted transactions that begin below End, in the order of their markers
 
 	Now             time.Time
 	DeleteRetention time.Duration  // how long tombstones stay once older values are gone
-	Stay            map[int64]bool // last offsets of the batches that have to stay for their producers
+	Stay            map[int64]bool // last offsets of the batches that must be kept to preserve producer state
 	Unsettled       map[int64]bool // producers whose last batch and last marker in Segments stay as well
 	KeepMarkers     bool           // all markers stay as they are
 	Limits          *segment.Limits
 	IndexInterval   int // index.interval.bytes
 
-	// Replace puts a segment in the place of others, or discards it if it fails.
+	// Replace replaces the old segments with fresh. If it fails, it disposes of fresh.
 	Replace func(old []*segment.Segment, fresh segment.Replacement) error
-	// Contradict says why a batch is not the one that the log had at its offset; "" if it may be.
+	// Contradict returns why a batch cannot be the one that the log wrote at its offset, or "" if it can.
 	Contradict func(record.Batch) string
-	// Check is called now and then during the work. If it returns an error, the work ends.
+	// Check is called repeatedly during the compaction. If it returns an error, the compaction stops.
 	Check func() error
 }
 
@@ -67,7 +67,7 @@ type run struct {
 	done Result
 }
 
-// Run does a job. It reads the keys from Dirty on, as many as the Cleaner can remember, and drops what
+// Run performs a job. It reads the keys from Dirty on, as many as fit into the key map, and drops what
 // they make obsolete in all segments. If there is an error, Result.To stays at Dirty, though some
 // segments may be new.
 func (c *Cleaner) Run(job *Job) (Result, error) {
@@ -78,10 +78,10 @@ func (c *Cleaner) Run(job *Job) (Result, error) {
 		now:          job.Now.UnixMilli(),
 		horizon:      record.AddMillis(job.Now.UnixMilli(), job.DeleteRetention.Milliseconds()),
 		epoch:        -1,
-		stay:         job.Stay,
+		keep:         job.Stay,
 		keepMarkers:  job.KeepMarkers,
 		transactions: newTransactions(job.Aborted),
-		unpack:       c.filter.unpack,
+		decoder:      c.filter.decoder,
 		records:      c.filter.records,
 	}
 	r := run{Cleaner: c, job: job, done: Result{From: job.Dirty, To: job.Dirty}}
@@ -92,13 +92,13 @@ func (c *Cleaner) Run(job *Job) (Result, error) {
 	return r.done, nil
 }
 
-// release gives large buffers back.
+// release frees the large buffers after a job.
 func (c *Cleaner) release() {
 	c.keys.clear()
-	c.filter.stay, c.filter.transactions = nil, transactions{}
+	c.filter.keep, c.filter.transactions = nil, transactions{}
 	c.in.Begin(nil)
 	for _, b := range []*[]byte{&c.out, &c.filter.records} {
-		if cap(*b) > keepBytes {
+		if cap(*b) > maxRetainedBufferBytes {
 			*b = nil
 		}
 	}
@@ -112,7 +112,7 @@ func (c *run) rewriteAll() (err error) {
 	if c.filter.mapped, err = c.mapKeys(); err != nil {
 		return err
 	}
-	for _, g := range grouped(c.job.Segments[:segment.CountBelow(c.job.Segments, c.filter.mapped)], c.job.End, c.job.Limits) {
+	for _, g := range groupSegments(c.job.Segments[:segment.CountBelow(c.job.Segments, c.filter.mapped)], c.job.End, c.job.Limits) {
 		if same, err := c.unchanged(g); err != nil {
 			return err
 		} else if same {
@@ -131,7 +131,8 @@ func (c *run) rewriteAll() (err error) {
 	return nil
 }
 
-// keepUnsettled finds what stays for the unsettled producers. If there are any, it reads all segments.
+// keepUnsettled marks the last batch and the last marker of each producer in Job.Unsettled to be kept. If there
+// are such producers, it reads all segments.
 func (c *run) keepUnsettled() error {
 	if len(c.job.Unsettled) == 0 {
 		return nil
@@ -153,7 +154,7 @@ func (c *run) keepUnsettled() error {
 		}
 	}
 	for _, offset := range last {
-		c.filter.stay[offset] = true
+		c.filter.keep[offset] = true
 	}
 	return nil
 }

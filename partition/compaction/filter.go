@@ -7,13 +7,13 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A filter decides what a compaction leaves of a log, batch by batch, from the first on.
+// A filter decides which records a compaction keeps. It processes the batches in offset order.
 //
-// A record stays if it lies above what is mapped, or if it has a key and is the last record with
+// A record stays if it is above the range of the key map, or if it has a key and is the last record with
 // that key. A tombstone, a record whose value is null, stays only until the delete horizon of its
 // batch. The first compaction that leaves no older value below the tombstone sets this horizon to
 // delete.retention.ms from now, and a later one drops the tombstone (KIP-534). Until then,
-// whoever reads the log from its start learns of the deletion.
+// a consumer that reads the log from its start sees the deletion.
 //
 // A batch that has no records left is dropped, with three exceptions, which stay as a header: the
 // last batch of a producer, so that its sequence goes on; the first one of a leader epoch, so
@@ -21,29 +21,29 @@ import (
 // followers and recovery how far the segment goes.
 //
 // The records of a committed transaction are like any others. Those of an aborted one are dropped, and
-// make nothing obsolete. A marker stays while a batch of its transaction does, if only as a header.
-// After that it goes like a tombstone, so that whoever has read such a batch still learns how the
-// transaction ended. Where a header would stay of it, all of it does.
+// make nothing obsolete. A marker stays as long as any batch of its transaction does, even as a bare header.
+// After that it expires like a tombstone, so that a consumer that has read such a batch still learns how the
+// transaction ended. A marker that falls under one of the three exceptions is kept whole.
 type filter struct {
 	keys    *keyMap
 	mapped  int64          // keys below this offset are in the map, unless compacted before
 	now     int64          // ms
 	horizon int64          // what a delete horizon is set to, in ms
-	stay    map[int64]bool // last offsets of the batches that producers need
-	epoch   int32          // of the batch before; -1: none
+	keep    map[int64]bool // last offsets of the batches that producers need
+	epoch   int32          // leader epoch of the previous batch; -1 if there is none
 
 	transactions transactions
 	keepMarkers  bool
 
-	unpack     codec.Decoder
-	records    []byte // of the batch in the making, unpacked
-	rebased    []byte // the same with other timestamps
-	read, kept int64  // records so far
+	decoder    codec.Decoder
+	records    []byte // the decompressed records of the batch being built
+	rebased    []byte // the same records, with timestamps relative to a new base
+	read, kept int64  // how many records were read and kept so far
 }
 
-// unpacked returns the records of a batch, valid until the next call.
-func (f *filter) unpacked(b record.Batch) ([]byte, error) {
-	records, err := f.unpack.Decompress(b.Codec(), b.Records())
+// decompress returns the records of a batch, valid until the next call.
+func (f *filter) decompress(b record.Batch) ([]byte, error) {
+	records, err := f.decoder.Decompress(b.Codec(), b.Records())
 	if err != nil {
 		return nil, record.Fault("its records cannot be unpacked: " + err.Error())
 	}
@@ -56,7 +56,7 @@ func (f *filter) mapBatch(b record.Batch, from, end int64) (mapped int64, err er
 	if b.Control() || f.transactions.aborted(b) {
 		return end, nil
 	}
-	unpacked, err := f.unpacked(b)
+	unpacked, err := f.decompress(b)
 	if err != nil {
 		return 0, err
 	}
@@ -69,20 +69,20 @@ func (f *filter) mapBatch(b record.Batch, from, end int64) (mapped int64, err er
 	return end, w.Err()
 }
 
-// clean appends to out what remains of b. last says that it is its segment's last.
+// clean appends to out what remains of b. last is true if b is the last batch of its segment.
 func (f *filter) clean(out []byte, b record.Batch, last bool) ([]byte, error) {
-	must := last || b.LeaderEpoch() > f.epoch || b.ProducerID() >= 0 && f.stay[b.LastOffset()]
+	mustKeep := last || b.LeaderEpoch() > f.epoch || b.ProducerID() >= 0 && f.keep[b.LastOffset()]
 	f.epoch = max(f.epoch, b.LeaderEpoch())
 	f.read += int64(b.Count())
 	filled := len(out)
-	out, err := f.remains(out, b, must)
-	f.transactions.pass(b, len(out) > filled)
+	out, err := f.appendRemaining(out, b, mustKeep)
+	f.transactions.observe(b, len(out) > filled)
 	return out, err
 }
 
-// remains appends to out what remains of b: at least its header if it must stay.
-func (f *filter) remains(out []byte, b record.Batch, must bool) ([]byte, error) {
-	if b.BaseOffset() >= f.mapped || b.Control() && (must || f.keepMarkers || !f.transactions.spent(b)) {
+// appendRemaining appends to out what remains of b. If mustKeep is true, that is at least the header.
+func (f *filter) appendRemaining(out []byte, b record.Batch, mustKeep bool) ([]byte, error) {
+	if b.BaseOffset() >= f.mapped || b.Control() && (mustKeep || f.keepMarkers || !f.transactions.markerObsolete(b)) {
 		f.kept += int64(b.Count())
 		return append(out, b...), nil
 	}
@@ -92,7 +92,7 @@ func (f *filter) remains(out []byte, b record.Batch, must bool) ([]byte, error) 
 	}
 	f.kept += int64(s.count)
 	switch {
-	case s.count == 0 && !must:
+	case s.count == 0 && !mustKeep:
 		return out, nil
 	case s.count == b.Count() && !s.horizon:
 		return append(out, b...), nil
@@ -110,12 +110,12 @@ type retained struct {
 	horizon bool  // the delete horizon is to be set
 }
 
-// retain finds the records that stay. They are copied only if one does not.
+// retain finds the records of b that stay. It copies them only if at least one record is dropped.
 func (f *filter) retain(b record.Batch) (s retained, err error) {
 	if f.transactions.aborted(b) {
 		return s, nil
 	}
-	if s.records, err = f.unpacked(b); err != nil {
+	if s.records, err = f.decompress(b); err != nil {
 		return s, err
 	}
 	s.newest = math.MinInt64
@@ -151,7 +151,7 @@ func (f *filter) stays(b record.Batch, r *record.Record) bool {
 	case b.Control():
 		return !b.HasHorizon() || f.now < b.BaseTimestamp()
 	case r.Key == nil:
-		return false // from before the topic was compacted
+		return false // the record was written before the topic became a compacted one
 	case f.keys.last(r.Key) > offset:
 		return false
 	case r.Tombstone && b.HasHorizon():
@@ -184,7 +184,7 @@ func (f *filter) appendRetained(out []byte, b record.Batch, s retained) ([]byte,
 	return out, nil
 }
 
-// rebase encodes the records anew, with timestamps that are larger by shift.
+// rebase re-encodes the records into f.rebased, and adds shift to each timestamp delta.
 func (f *filter) rebase(b record.Batch, s retained, shift int64) {
 	f.rebased = f.rebased[:0]
 	w := b.Iterate(s.records)

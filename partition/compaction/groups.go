@@ -6,9 +6,9 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// grouped puts neighbouring segments together that fit into one, judging by their present sizes.
+// groupSegments groups neighbouring segments that fit into one, based on their present sizes.
 // end is where the last of them ends.
-func grouped(segments []*segment.Segment, end int64, limits *segment.Limits) (groups [][]*segment.Segment) {
+func groupSegments(segments []*segment.Segment, end int64, limits *segment.Limits) (groups [][]*segment.Segment) {
 	var bytes, entries, times int64
 	base := int64(0) // of the group
 	for i, s := range segments {
@@ -20,7 +20,7 @@ func grouped(segments []*segment.Segment, end int64, limits *segment.Limits) (gr
 		}
 		bytes, entries, times = bytes+size, entries+n, times+m
 		limit := int64(limits.IndexBytes)
-		fits := bytes <= int64(limits.Bytes) && entries <= limit && times <= limit && (last-1-base <= maxRelative || size == 0)
+		fits := bytes <= int64(limits.Bytes) && entries <= limit && times <= limit && (last-1-base <= maxRelativeOffset || size == 0)
 		if len(groups) == 0 || !fits {
 			groups = append(groups, nil)
 			base, bytes, entries, times = s.Base, size, n, m

@@ -6,12 +6,12 @@ import (
 	"math/bits"
 )
 
-// A keyMap says for each key in a stretch of a log which record is the last with that key. In
-// place of a key it holds 128 bits of a cryptographic hash, as Kafka's does: keys may be of any
-// size, and nobody finds two that are taken for one. It grows with what is put in, up to its
+// A keyMap maps each key in a range of a log to the offset of its last record. Keys may be of any
+// size, so it stores 128 bits of a cryptographic hash instead of the key, as Kafka does. Collisions
+// are practically impossible. The table grows on demand, up to its
 // limit.
 type keyMap struct {
-	limit int // of slots
+	limit int // maximum number of slots
 	slots []keySlot
 	n     int
 }
@@ -23,10 +23,10 @@ type keySlot struct {
 }
 
 const (
-	keySlotSize  = 24
-	fewSlots     = 1 << 10
-	fullEighths  = 6 // how full the table may be, in eighths
-	minimumSlots = 8
+	keySlotSize    = 24
+	initialSlots   = 1 << 10
+	maxLoadEighths = 6 // how full the table may be, in eighths
+	minimumSlots   = 8
 )
 
 func newKeyMap(bytes int64) *keyMap {
@@ -36,13 +36,13 @@ func newKeyMap(bytes int64) *keyMap {
 // put enters the record at offset as the last one with key. It returns false if the map is full
 // and the key is new. Offsets come in ascending order.
 func (m *keyMap) put(key []byte, offset int64) bool {
-	if m.n >= len(m.slots)/8*fullEighths && len(m.slots) < m.limit {
+	if m.n >= len(m.slots)/8*maxLoadEighths && len(m.slots) < m.limit {
 		m.grow()
 	}
 	hash := hashKey(key)
 	s := m.find(hash)
 	if s.next == 0 {
-		if m.n >= len(m.slots)/8*fullEighths {
+		if m.n >= len(m.slots)/8*maxLoadEighths {
 			return false
 		}
 		s.hash = hash
@@ -77,7 +77,7 @@ func (m *keyMap) find(hash [2]uint64) *keySlot {
 
 func (m *keyMap) grow() {
 	old := m.slots
-	m.slots = make([]keySlot, min(m.limit, max(fewSlots, 2*len(old))))
+	m.slots = make([]keySlot, min(m.limit, max(initialSlots, 2*len(old))))
 	for _, s := range old {
 		if s.next != 0 {
 			*m.find(s.hash) = s
@@ -85,10 +85,10 @@ func (m *keyMap) grow() {
 	}
 }
 
-// clear forgets everything. A large table is given back.
+// clear empties the map, and releases the table if it is large.
 func (m *keyMap) clear() {
 	m.n = 0
-	if len(m.slots)*keySlotSize > keepBytes {
+	if len(m.slots)*keySlotSize > maxRetainedBufferBytes {
 		m.slots = nil
 	}
 	clear(m.slots)

@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// maxRelative is the largest offset, relative to a segment's base, that fits into an index.
-const maxRelative = math.MaxInt32
+// maxRelativeOffset is the largest offset, relative to a segment's base, that fits into an index.
+const maxRelativeOffset = math.MaxInt32
 
 // rewrite makes the segment that is to replace a group. The segment is durable, except for the
 // names of its files. If rewrite fails, it leaves nothing behind.
@@ -27,7 +27,7 @@ func (c *run) rewrite(group []*segment.Segment) (fresh segment.Replacement, err 
 	before := int64(0)
 	for i, s := range group {
 		before += s.Size()
-		if err := c.refill(fresh, s, onlyEmpty(group[i+1:])); err != nil {
+		if err := c.copyRetained(fresh, s, onlyEmpty(group[i+1:])); err != nil {
 			return fresh, err
 		}
 	}
@@ -44,11 +44,11 @@ func (c *run) rewrite(group []*segment.Segment) (fresh segment.Replacement, err 
 	return fresh, nil
 }
 
-// refill writes what remains of s to fresh. last says that no batch follows in the group.
-func (c *run) refill(fresh segment.Replacement, s *segment.Segment, last bool) error {
+// copyRetained writes what remains of s to fresh. last is true if no batch follows in the group.
+func (c *run) copyRetained(fresh segment.Replacement, s *segment.Segment, last bool) error {
 	size := s.Size()
 	return c.batches(s, 0, func(b record.Batch, at int64) (err error) {
-		if b.Control() && !c.filter.transactions.spent(b) {
+		if b.Control() && !c.filter.transactions.markerObsolete(b) {
 			if a, ok := s.AbortedBy(b.BaseOffset()); ok {
 				fresh.NoteAborted(a)
 			}

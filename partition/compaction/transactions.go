@@ -8,10 +8,10 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// transactions is what a filter knows of a log's transactions, by producer id.
+// transactions is a filter's state of the log's transactions, by producer id.
 type transactions struct {
 	aborts map[int64][]segment.Aborted // oldest first
-	open   map[int64]bool              // a batch has stayed since the producer's last marker
+	open   map[int64]bool              // true if a batch has been kept since the producer's last marker
 }
 
 func newTransactions(aborted []segment.Aborted) transactions {
@@ -32,15 +32,15 @@ func (t transactions) aborted(b record.Batch) bool {
 	return i < len(list) && list[i].FirstOffset <= b.BaseOffset()
 }
 
-// spent reports whether the next batch is a marker, or the header of one, of whose transaction nothing
-// has stayed. Segments are replaced in their order, so no crash brings back a batch without its marker.
-func (t transactions) spent(control record.Batch) bool {
+// markerObsolete reports whether a control batch is a marker, or the bare header of one, whose transaction has no
+// batches left. Segments are replaced in offset order, so no crash can bring back a batch without its marker.
+func (t transactions) markerObsolete(control record.Batch) bool {
 	_, marker := control.Marker()
 	return (marker || control.Count() == 0) && !t.open[control.ProducerID()]
 }
 
-// pass takes note of the next batch, and of whether anything of it stays.
-func (t transactions) pass(b record.Batch, stays bool) {
+// observe updates the state for the next batch. stays is true if any part of the batch is kept.
+func (t transactions) observe(b record.Batch, stays bool) {
 	if _, marker := b.Marker(); marker {
 		delete(t.open, b.ProducerID())
 	} else if stays && b.Transactional() && !b.Control() {

@@ -32,7 +32,7 @@ func (c *run) unchanged(group []*segment.Segment) (bool, error) {
 		return nil
 	})
 	if errors.Is(err, errDiffers) {
-		c.filter.epoch, c.filter.transactions.open = epoch, open // the segment will be gone through once more
+		c.filter.epoch, c.filter.transactions.open = epoch, open // restore the state, since rewrite filters the segment again
 		return false, nil
 	}
 	return err == nil, err

@@ -12,7 +12,7 @@ import (
 )
 
 // A Batch is the bytes of one record batch of message format 2, seen through its header. The
-// accessors may be used on any HeaderSize bytes; doc.go draws the layout.
+// accessors may be used on any HeaderSize bytes; doc.go shows the layout.
 type Batch []byte
 
 // HeaderSize is the number of bytes that a batch has before its records.
@@ -24,7 +24,7 @@ const NoTimestamp = -1
 // The positions of the header's fields.
 const (
 	atBaseOffset      = 0
-	atLength          = 8 // of what follows it
+	atLength          = 8 // the length counts the bytes after this field
 	atLeaderEpoch     = 12
 	atMagic           = 16
 	atCRC             = 17
@@ -59,13 +59,13 @@ func (b Batch) i16(at int) int16 { return int16(binary.BigEndian.Uint16(b[at:]))
 func (b Batch) i32(at int) int32 { return int32(binary.BigEndian.Uint32(b[at:])) }
 func (b Batch) i64(at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }
 
-// BaseOffset is the offset of the first record that the batch was made with.
+// BaseOffset is the offset of the batch's original first record, which compaction may have removed.
 func (b Batch) BaseOffset() int64 { return b.i64(atBaseOffset) }
 
-// LastOffset is the offset of the last record that the batch was made with.
+// LastOffset is the offset of the batch's original last record, which compaction may have removed.
 func (b Batch) LastOffset() int64 { return b.BaseOffset() + int64(b.LastOffsetDelta()) }
 
-// NextOffset is the offset at which the next batch begins, unless it begins above.
+// NextOffset is the offset after the batch. The next batch begins there, unless there is a gap.
 func (b Batch) NextOffset() int64 { return b.LastOffset() + 1 }
 
 // Size is the number of bytes of the whole batch, as its header says.
@@ -107,7 +107,7 @@ func (b Batch) MaxTimestamp() int64 { return b.i64(atMaxTimestamp) }
 // ProducerID is the id of the idempotent producer, or -1.
 func (b Batch) ProducerID() int64 { return b.i64(atProducerID) }
 
-// ProducerEpoch is the number of the producer's incarnation.
+// ProducerEpoch is the epoch of the idempotent producer.
 func (b Batch) ProducerEpoch() int16 { return b.i16(atProducerEpoch) }
 
 // BaseSequence is the producer's sequence number of the first record.
@@ -122,18 +122,18 @@ func (b Batch) Count() int32 { return b.i32(atCount) }
 // Records is what follows the header, possibly compressed.
 func (b Batch) Records() []byte { return b[HeaderSize:] }
 
-// Checksum computes what CRC should be.
+// Checksum computes the batch's checksum, which equals CRC if the batch is intact.
 func (b Batch) Checksum() (sum uint32) {
-	for piece := range slices.Chunk(b[ChecksumStart:], checksumPiece) {
+	for piece := range slices.Chunk(b[ChecksumStart:], checksumChunkBytes) {
 		sum = crc32.Update(sum, castagnoli, piece)
 	}
 	return sum
 }
 
-// checksumPiece keeps hash/crc32 reading nearly in order. From 4,032 bytes on it reads at three places 1,344
-// bytes apart on amd64, which takes half as long again for bytes that are in no cache, as a follower's mostly
-// are. Below that it goes by 504 bytes, after up to 7 for the alignment.
-const checksumPiece = 7*504 + 8
+// checksumChunkBytes keeps the memory accesses of hash/crc32 nearly sequential. On amd64, for inputs of 4,032 bytes
+// or more it reads at three places 1,344 bytes apart, which is slower for bytes that are not in the CPU cache, as a
+// follower's mostly are. For smaller inputs it works in steps of 504 bytes, after up to 7 bytes for alignment.
+const checksumChunkBytes = 7*504 + 8
 
 // SetBaseOffset patches the base offset, which the CRC does not cover.
 func (b Batch) SetBaseOffset(offset int64) {
@@ -152,7 +152,7 @@ func (b Batch) setMaxTimestamp(ms int64, logAppendTime bool) {
 	}
 	binary.BigEndian.PutUint16(b[atAttributes:], uint16(attributes))
 	binary.BigEndian.PutUint64(b[atMaxTimestamp:], uint64(ms))
-	b.seal()
+	b.updateCRC()
 }
 
 // setCodec brings the length, the codec and the checksum into line with records that have just
@@ -160,12 +160,12 @@ func (b Batch) setMaxTimestamp(ms int64, logAppendTime bool) {
 func (b Batch) setCodec(t codec.Type) {
 	binary.BigEndian.PutUint32(b[atLength:], uint32(len(b)-lengthOverhead))
 	binary.BigEndian.PutUint16(b[atAttributes:], uint16(b.Attributes()&^codecMask|int16(t)))
-	b.seal()
+	b.updateCRC()
 }
 
-func (b Batch) seal() { binary.BigEndian.PutUint32(b[atCRC:], b.Checksum()) }
+func (b Batch) updateCRC() { binary.BigEndian.PutUint32(b[atCRC:], b.Checksum()) }
 
-// HeaderFault says why a header is impossible, whatever follows it; "" if it is sane. It looks at
+// HeaderFault returns why a header is invalid, whatever follows it, or "" if it is valid. It reads
 // HeaderSize bytes.
 func (b Batch) HeaderFault() string {
 	switch {
@@ -183,8 +183,8 @@ func (b Batch) HeaderFault() string {
 	return ""
 }
 
-// FaultIn says why no batch can lie here, where room bytes are left for it; "" if one can. b needs no
-// more than the header, and may be shorter if there is no room.
+// FaultIn is like HeaderFault, but also checks that the batch fits into room bytes. b needs no
+// more than the header, and may be shorter if room is.
 func (b Batch) FaultIn(room int64) string {
 	if len(b) < HeaderSize || room < HeaderSize {
 		return "it ends within the header of a batch"

@@ -7,24 +7,24 @@ import (
 )
 
 // HasHorizon reports whether the base timestamp is the batch's delete horizon: from then on its
-// tombstones may be dropped. The records' timestamps are relative to it all the same.
+// tombstones may be dropped. The records' timestamps are still relative to the base timestamp.
 func (b Batch) HasHorizon() bool { return b.Attributes()&horizonBit != 0 }
 
 func (b Batch) clearHorizon() {
 	binary.BigEndian.PutUint16(b[atAttributes:], uint16(b.Attributes()&^horizonBit))
-	b.seal()
+	b.updateCRC()
 }
 
 // NewestTimestamp returns the largest timestamp of the records that the batch still has.
 func (b Batch) NewestTimestamp() int64 {
 	if b.Count() == 0 {
-		return NoTimestamp // MaxTimestamp is only kept for the batch's producer
+		return NoTimestamp // an empty batch keeps MaxTimestamp only for the producer state
 	}
 	return b.MaxTimestamp()
 }
 
-// SetRetained corrects the header after records were left out. The offsets and the producer's
-// sequence numbers stay, so that both go on after the batch as they did.
+// SetRetained updates the header after compaction has removed records. The offsets and the producer's
+// sequence numbers are unchanged, so that the next batch still continues them.
 func (b Batch) SetRetained(count int32, base, newest int64, horizon bool) {
 	attributes := b.Attributes()
 	if horizon {

@@ -1,5 +1,5 @@
-// Package record knows what a batch of records looks like in Kafka's message format 2, and which
-// batches may enter a log. It reads and writes no files, and knows nothing of logs.
+// Package record implements record batches in Kafka's message format 2, and validates the batches
+// that are appended to a log. It reads and writes no files, and does not depend on the log.
 //
 // A batch is the unit of a log, on disk and on the wire. All numbers are big-endian:
 //
@@ -19,8 +19,8 @@
 //
 // with its timestamp and offset relative to the batch's base timestamp and base offset.
 //
-// A Batch is those bytes. A Validator checks what a client sends, CheckFetched what a follower
-// fetches. KeyValues and BatchOf are for those who keep a table in a log, Iterate and what is in
-// compacted.go for a compaction. transactions.go makes and reads markers: the control batches, of one
+// A Batch is those bytes. A Validator checks what a client sends, and CheckFetched checks what a follower
+// fetches. KeyValues and BatchOf are for code that stores a key-value table in a log. Iterate and the functions
+// in compacted.go are for compaction. transactions.go builds and parses markers: the control batches, of one
 // record each, that end a transaction.
 package record

@@ -2,14 +2,14 @@ package record
 
 import "fmt"
 
-// An Error names the records for which a batch was refused. It wraps the error that the client
+// An Error lists the records because of which a batch was rejected. It wraps the error that the client
 // gets.
 type Error struct {
 	Records []BadRecord // in order, at least one and at most maxBadRecords
 	Err     error
 }
 
-// A BadRecord is a record that is refused.
+// A BadRecord identifies a rejected record and gives the reason.
 type BadRecord struct {
 	Index int32 // in its batch
 	Why   string

@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A KeyValue is a record without its headers, as seen by those who keep a table in a log.
+// A KeyValue is a record without its headers, for code that stores a key-value table in a log.
 type KeyValue struct {
 	Offset     int64
 	Timestamp  int64  // ms since 1970
@@ -17,16 +17,16 @@ type KeyValue struct {
 }
 
 // KeyValues yields the records of batches that Read returned, in order, and skips control
-// batches. If records cannot be unpacked or do not fit their batch, it ends with
+// batches. If records cannot be decompressed or do not fit their batch, it ends with
 // ErrCorruptMessage. Keys and values are valid until the next step.
 func KeyValues(batches []byte) iter.Seq2[KeyValue, error] {
 	return func(yield func(KeyValue, error) bool) {
-		var unpack codec.Decoder
+		var decoder codec.Decoder
 		for b := range Batches(batches) {
 			if b.Control() {
 				continue
 			}
-			unpacked, err := unpack.Decompress(b.Codec(), b.Records())
+			unpacked, err := decoder.Decompress(b.Codec(), b.Records())
 			if err != nil {
 				yield(KeyValue{}, fmt.Errorf("%w: the batch at offset %d: %w", metadata.ErrCorruptMessage, b.BaseOffset(), err))
 				return
@@ -50,14 +50,14 @@ func (r *Record) value() []byte {
 	if r.Tombstone {
 		return nil
 	}
-	_, n := varint(r.behind, longBytes) // its offset
-	_, value, _ := field(r.behind[n:], longBytes)
-	size, n := varint(value, longBytes)
+	_, n := varint(r.afterTimestamp, maxVarint64Bytes) // its offset
+	_, value, _ := field(r.afterTimestamp[n:], maxVarint64Bytes)
+	size, n := varint(value, maxVarint64Bytes)
 	return value[n : n+int(size)]
 }
 
 // BatchOf returns an uncompressed batch of records without a producer, as a client would send it.
-// All timestamps are ms; the log will give the records their offsets.
+// Every record gets the timestamp ms; the log will give the records their offsets.
 func BatchOf(records []KeyValue, ms int64) Batch { return batchOf(records, ms, metadata.NoProducer, 0) }
 
 func batchOf(records []KeyValue, ms int64, p metadata.Producer, attributes uint16) Batch {
@@ -84,7 +84,7 @@ func batchOf(records []KeyValue, ms int64, p metadata.Producer, attributes uint1
 		b = append(b, body...)
 	}
 	be.PutUint32(b[atLength:], uint32(len(b)-lengthOverhead))
-	b.seal()
+	b.updateCRC()
 	return b
 }
 

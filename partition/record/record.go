@@ -5,40 +5,40 @@ import "encoding/binary"
 // A Record is one record of a batch, decoded as far as a compaction or a reader of keys and values
 // needs it. Its slices point into the batch.
 type Record struct {
-	Raw       []byte // all of it, from its length on
-	behind    []byte // what comes after its timestamp
-	Timestamp int64  // ms, relative to the batch's base
-	Offset    int64  // relative to the batch's base
-	Key       []byte // nil: it has none
-	Tombstone bool   // its value is null
+	Raw            []byte // the whole encoded record, including its length
+	afterTimestamp []byte // what comes after its timestamp
+	Timestamp      int64  // ms, relative to the batch's base
+	Offset         int64  // relative to the batch's base
+	Key            []byte // nil: it has none
+	Tombstone      bool   // its value is null
 }
 
 // takeRecord splits b after its first record. ok is false if b does not begin with one that fits.
 // The record's headers are not examined.
 func takeRecord(b []byte) (r Record, rest []byte, ok bool) {
-	size, n := varint(b, longBytes)
+	size, n := varint(b, maxVarint64Bytes)
 	if n == 0 || size < 1 || size > int64(len(b)-n) {
 		return r, nil, false
 	}
 	end := n + int(size)
 	r.Raw, rest = b[:end], b[end:]
 	body := b[n+1 : end] // after the attributes, which are unused
-	if r.Timestamp, n = varint(body, longBytes); n == 0 {
+	if r.Timestamp, n = varint(body, maxVarint64Bytes); n == 0 {
 		return r, nil, false
 	}
-	r.behind = body[n:]
-	if r.Offset, n = varint(r.behind, longBytes); n == 0 {
+	r.afterTimestamp = body[n:]
+	if r.Offset, n = varint(r.afterTimestamp, maxVarint64Bytes); n == 0 {
 		return r, nil, false
 	}
-	key := r.behind[n:]
-	size, value, ok := field(key, longBytes)
+	key := r.afterTimestamp[n:]
+	size, value, ok := field(key, maxVarint64Bytes)
 	if !ok {
 		return r, nil, false
 	}
 	if size >= 0 {
 		r.Key = key[len(key)-len(value)-int(size) : len(key)-len(value)]
 	}
-	size, _, ok = field(value, longBytes)
+	size, _, ok = field(value, maxVarint64Bytes)
 	r.Tombstone = size < 0
 	return r, rest, ok
 }
@@ -47,10 +47,10 @@ func takeRecord(b []byte) (r Record, rest []byte, ok bool) {
 func (r *Record) AppendRebased(b []byte, timestamp int64) []byte {
 	var scratch [binary.MaxVarintLen64]byte
 	n := binary.PutVarint(scratch[:], timestamp)
-	b = binary.AppendVarint(b, int64(1+n+len(r.behind)))
+	b = binary.AppendVarint(b, int64(1+n+len(r.afterTimestamp)))
 	b = append(b, 0) // attributes
 	b = append(b, scratch[:n]...)
-	return append(b, r.behind...)
+	return append(b, r.afterTimestamp...)
 }
 
 // An Iterator goes through the records of a batch:
@@ -60,7 +60,7 @@ func (r *Record) AppendRebased(b []byte, timestamp int64) []byte {
 //	}
 type Iterator struct {
 	Record
-	At, end int // where the record begins and ends among the unpacked ones
+	At, end int // where the record begins and ends in the decompressed bytes
 
 	rest []byte
 	Left int32 // records that are still to come
@@ -68,7 +68,7 @@ type Iterator struct {
 	why  Fault // what is wrong, if Next has ended early
 }
 
-// Iterate begins before the first of the unpacked records of b.
+// Iterate returns an Iterator positioned before the first record. unpacked is b's decompressed records.
 func (b Batch) Iterate(unpacked []byte) Iterator {
 	return Iterator{Record: Record{Offset: -1}, rest: unpacked, Left: b.Count(), max: int64(b.LastOffsetDelta())}
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The requirements of a topic for each record that clients send.
+// requirements are the conditions that a topic sets for each record that clients send.
 type requirements struct {
-	keys           bool  // each must have one
-	oldest, newest int64 // timestamps; what has none is accepted
+	keys           bool  // each record must have a key
+	oldest, newest int64 // the range of allowed timestamps; a record without a timestamp is accepted
 	forbidden      bool  // the client has set LogAppendTime where it may not: no record is accepted
 }
 
@@ -32,9 +32,9 @@ func requirementsOf(b Batch, cfg *Rules, now time.Time) requirements {
 	return t
 }
 
-// surelyMet reports whether every record of a batch is accepted, as far as their extremes tell. If
-// not, check decides.
-func (t requirements) surelyMet(w extremes, header Batch) bool {
+// metByAll reports whether the summary alone shows that every record of a batch is acceptable. If it
+// does not, check examines each record.
+func (t requirements) metByAll(w recordSummary, header Batch) bool {
 	oldest, newest := w.oldest, w.newest
 	if header.LogAppendTime() {
 		oldest, newest = header.MaxTimestamp(), header.MaxTimestamp()
@@ -42,27 +42,27 @@ func (t requirements) surelyMet(w extremes, header Batch) bool {
 	return !t.forbidden && !(t.keys && w.keyless) && oldest >= t.oldest && newest <= t.newest
 }
 
-// maxBadRecords is how many records an error names at most. A small batch can unpack to many.
+// maxBadRecords limits how many records an error lists, since a small batch can decompress to many.
 const maxBadRecords = 10_000
 
 // check returns an error that names every record that is not accepted, nil if there is none. The
-// records have been checked, so they are sound. As in Kafka, a bad timestamp decides which error
+// records must have passed checkRecords. As in Kafka, a bad timestamp decides which error
 // the client gets.
 func (t requirements) check(records []byte, header Batch) error {
 	e := &Error{Err: metadata.ErrInvalidRecord}
 	for i := range header.Count() {
-		size, n := varint(records, shortBytes)
+		size, n := varint(records, maxVarint32Bytes)
 		r, _ := parse(records[n:n+int(size)], int64(i))
 		records = records[n+int(size):]
 		timestamp := AddMillis(header.BaseTimestamp(), r.timestampDelta)
 		if header.LogAppendTime() {
 			timestamp = header.MaxTimestamp()
 		}
-		why, untimely := t.judge(r.keyless, timestamp)
+		why, badTimestamp := t.checkRecord(r.keyless, timestamp)
 		if why == "" {
 			continue
 		}
-		if untimely {
+		if badTimestamp {
 			e.Err = metadata.ErrInvalidTimestamp
 		}
 		if e.Records = append(e.Records, BadRecord{i, why}); len(e.Records) == maxBadRecords {
@@ -75,9 +75,9 @@ func (t requirements) check(records []byte, header Batch) error {
 	return e
 }
 
-// judge says why a record is not accepted, and whether because of its timestamp; why is "" if the
+// checkRecord returns why a record is rejected, and whether its timestamp is the reason. why is "" if the
 // record is accepted.
-func (t requirements) judge(keyless bool, timestamp int64) (why string, untimely bool) {
+func (t requirements) checkRecord(keyless bool, timestamp int64) (why string, badTimestamp bool) {
 	switch {
 	case t.keys && keyless:
 		return "it has no key, and the topic is compacted", false

@@ -3,8 +3,8 @@ package record
 import "github.com/brokersim/brokersim/internal/codec"
 
 // Times yields the offset and the timestamp of each record. It fails with a Fault.
-func (b Batch) Times(unpack *codec.Decoder, yield func(offset, timestamp int64) bool) error {
-	records, err := unpack.Decompress(b.Codec(), b.Records())
+func (b Batch) Times(decoder *codec.Decoder, yield func(offset, timestamp int64) bool) error {
+	records, err := decoder.Decompress(b.Codec(), b.Records())
 	if err != nil {
 		return Fault("its records cannot be unpacked: " + err.Error())
 	}

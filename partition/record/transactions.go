@@ -12,23 +12,23 @@ import (
 //	key    version int16 = 0 │ type int16
 //	value  version int16 = 0 │ coordinator epoch int32
 //
-// A later version may add fields behind these.
+// A later version may add fields after these.
 const (
 	markerKeySize   = 4
 	markerValueSize = 6
-	atMarkerField   = 2 // behind the version
+	atMarkerField   = 2 // position of the type or the epoch, after the version
 
 	abortType  = 0
 	commitType = 1
 )
 
-// Producer returns who wrote the batch; metadata.NoProducer if it is neither idempotent nor
+// Producer returns the batch's producer id and epoch; metadata.NoProducer if it is neither idempotent nor
 // transactional.
 func (b Batch) Producer() metadata.Producer {
 	return metadata.Producer{ID: b.ProducerID(), Epoch: b.ProducerEpoch()}
 }
 
-// TransactionalBatchOf is BatchOf for records that a broker adds to a producer's transaction. They
+// TransactionalBatchOf is like BatchOf for records that a broker adds to a producer's transaction. They
 // have no sequence numbers.
 func TransactionalBatchOf(records []KeyValue, ms int64, p metadata.Producer) Batch {
 	return batchOf(records, ms, p, transactionalBit)
@@ -44,7 +44,7 @@ func MarkerBatchOf(m metadata.Marker, ms int64) Batch {
 	return batchOf([]KeyValue{{Key: key, Value: value}}, ms, m.Producer, transactionalBit|controlBit)
 }
 
-// Marker returns the marker in a whole batch, without its Version, which no log keeps. ok is false for
+// Marker decodes the marker in a complete batch. Version is not set, since logs do not store it. ok is false for
 // data, for other control batches, and for the bare header that Kafka's compaction leaves of a marker.
 func (b Batch) Marker() (m metadata.Marker, ok bool) {
 	if !b.Control() || b.Codec() != codec.None {

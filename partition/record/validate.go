@@ -11,27 +11,27 @@ import (
 
 // A Validator checks the batches that clients want to append, like Kafka's LogValidator. It holds
 // the buffers for decompression, so that they are reused, and serves one goroutine at a time.
-type Validator struct{ unpack codec.Decoder }
+type Validator struct{ decoder codec.Decoder }
 
-// Rules are the configs of a topic that decide about a client's batch, under Kafka's names.
+// Rules are the topic configs that govern the validation of a client's batch, under Kafka's names.
 type Rules struct {
 	MaxMessageBytes int
 	SegmentBytes    int
 	CompressionType string // "producer" leaves batches as they came
 	Compacted       bool   // records need keys
-	LogAppendTime   bool   // the leader's clock decides, not the client's
+	LogAppendTime   bool   // records get the leader's time instead of the client's
 
 	TimestampBeforeMax, TimestampAfterMax time.Duration // may be NoLimit
 }
 
-// NoLimit is the longest Duration, 292 years. Some clients send timestamps that are further off, such
-// as microseconds, and a config that is longer stands for no limit.
+// NoLimit is the longest Duration, 292 years, and turns a timestamp check off. Longer configs map to it,
+// because some clients send timestamps that are further off than that, for example in microseconds.
 const NoLimit time.Duration = math.MaxInt64
 
 // Validate checks one batch from a client and corrects its timestamps, patching b in place. It
 // returns the batch in b, or a new one if the topic asks for another compression than it has.
 func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error) {
-	batch, err := single(b)
+	batch, err := singleBatch(b)
 	if err != nil {
 		return nil, err
 	}
@@ -46,24 +46,24 @@ func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error)
 	if err != nil {
 		return nil, err
 	}
-	if t := requirementsOf(batch, cfg, now); !t.surelyMet(w, batch) {
+	if t := requirementsOf(batch, cfg, now); !t.metByAll(w, batch) {
 		if err := t.check(records, batch); err != nil {
 			return nil, err
 		}
 	}
 	if want, ok := codec.Named(cfg.CompressionType); ok && want != batch.Codec() {
-		if batch, err = repack(batch, want, records); err != nil {
+		if batch, err = recompress(batch, want, records); err != nil {
 			return nil, err
 		}
 		if len(batch) > cfg.MaxMessageBytes {
-			return nil, tooLarge
+			return nil, errTooLarge
 		}
 	}
 	if len(batch) > cfg.SegmentBytes {
-		return nil, refused{metadata.ErrRecordListTooLarge, "it is larger than segment.bytes"}
+		return nil, batchError{metadata.ErrRecordListTooLarge, "it is larger than segment.bytes"}
 	}
 	if batch.HasHorizon() {
-		batch.clearHorizon() // the client's would let the first compaction drop its tombstones
+		batch.clearHorizon() // a horizon set by the client would let the first compaction drop its tombstones
 	}
 	newest := max(w.newest, NoTimestamp)
 	if cfg.LogAppendTime {
@@ -75,57 +75,57 @@ func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error)
 	return batch, nil
 }
 
-// records returns the records of a batch, unpacked. Kafka has no error of its own for those that
-// cannot be.
+// records returns the decompressed records of a batch. Kafka has no specific error code for records that
+// cannot be decompressed.
 func (v *Validator) records(b Batch) ([]byte, error) {
 	err := codec.Portable(b.Codec(), b.Records())
 	if err == nil {
 		var records []byte
-		if records, err = v.unpack.Decompress(b.Codec(), b.Records()); err == nil {
+		if records, err = v.decoder.Decompress(b.Codec(), b.Records()); err == nil {
 			return records, nil
 		}
 	}
 	if errors.Is(err, codec.ErrTooLarge) {
-		return nil, refused{metadata.ErrMessageTooLarge, err.Error()}
+		return nil, batchError{metadata.ErrMessageTooLarge, err.Error()}
 	}
-	return nil, refused{metadata.ErrUnknownServer, "its records cannot be unpacked: " + err.Error()}
+	return nil, batchError{metadata.ErrUnknownServer, "its records cannot be unpacked: " + err.Error()}
 }
 
-// refused says why a batch as a whole is refused.
-type refused struct {
-	err error // what the client is told
+// A batchError says why a batch as a whole is rejected.
+type batchError struct {
+	err error // the error that the client gets
 	why string
 }
 
-func (r refused) Error() string { return r.why + ": " + r.err.Error() }
-func (r refused) Unwrap() error { return r.err }
+func (r batchError) Error() string { return r.why + ": " + r.err.Error() }
+func (r batchError) Unwrap() error { return r.err }
 
-var tooLarge = refused{metadata.ErrMessageTooLarge, "it is larger than max.message.bytes"}
+var errTooLarge = batchError{metadata.ErrMessageTooLarge, "it is larger than max.message.bytes"}
 
-// single returns the one batch that b must have. As in Kafka, it may be followed by the beginning of
+// singleBatch returns the one batch that b must have. As in Kafka, it may be followed by the beginning of
 // another one, which is ignored.
-func single(b []byte) (Batch, error) {
-	batch, err := first(b)
+func singleBatch(b []byte) (Batch, error) {
+	batch, err := firstBatch(b)
 	switch {
 	case err != nil:
 		return nil, err
 	case batch == nil:
-		return nil, refused{metadata.ErrInvalidRecord, "there is no whole batch"}
+		return nil, batchError{metadata.ErrInvalidRecord, "there is no whole batch"}
 	case batch.Magic() != 2:
-		return nil, refused{metadata.ErrInvalidRecord, "it has message format 0 or 1"}
+		return nil, batchError{metadata.ErrInvalidRecord, "it has message format 0 or 1"}
 	case len(batch) < HeaderSize:
-		return nil, refused{metadata.ErrCorruptMessage, "it is shorter than the header of a batch"}
+		return nil, batchError{metadata.ErrCorruptMessage, "it is shorter than the header of a batch"}
 	}
-	another, err := first(b[len(batch):])
+	another, err := firstBatch(b[len(batch):])
 	if err == nil && another != nil {
-		err = refused{metadata.ErrInvalidRecord, "more than one batch for a partition"}
+		err = batchError{metadata.ErrInvalidRecord, "more than one batch for a partition"}
 	}
 	return batch, err
 }
 
-// first returns the first batch in b, in whatever format and perhaps without a whole header. It
+// firstBatch returns the first batch in b, in whatever format and perhaps without a whole header. It
 // returns nil if there is none, or only its beginning.
-func first(b []byte) (Batch, error) {
+func firstBatch(b []byte) (Batch, error) {
 	const smallest = 14 // what follows the length in format 0, the smallest one
 	if len(b) < lengthOverhead {
 		return nil, nil
@@ -133,9 +133,9 @@ func first(b []byte) (Batch, error) {
 	size := Batch(b).Size()
 	switch {
 	case size < lengthOverhead+smallest:
-		return nil, refused{metadata.ErrCorruptMessage, "its length is wrong"}
+		return nil, batchError{metadata.ErrCorruptMessage, "its length is wrong"}
 	case len(b) > atMagic && b[atMagic] > 2:
-		return nil, refused{metadata.ErrCorruptMessage, "its message format is unknown"}
+		return nil, batchError{metadata.ErrCorruptMessage, "its message format is unknown"}
 	case size > int64(len(b)):
 		return nil, nil
 	}
@@ -146,7 +146,7 @@ func checkHeader(b Batch, cfg *Rules) error {
 	why, err := "", metadata.ErrInvalidRecord
 	switch {
 	case len(b) > cfg.MaxMessageBytes:
-		return tooLarge
+		return errTooLarge
 	case b.Checksum() != b.CRC():
 		why, err = "its checksum is wrong", metadata.ErrCorruptMessage
 	case b.Count() <= 0:
@@ -166,7 +166,7 @@ func checkHeader(b Batch, cfg *Rules) error {
 	default:
 		return nil
 	}
-	return refused{err, why}
+	return batchError{err, why}
 }
 
 // AddMillis adds without overflow: a sum that does not fit becomes the largest or smallest int64.
@@ -181,12 +181,12 @@ func AddMillis(a, b int64) int64 {
 	return sum
 }
 
-// repack returns the batch with its records compressed in another way. Apart from compaction,
-// this is the only case in which a batch is encoded anew.
-func repack(b Batch, want codec.Type, records []byte) (Batch, error) {
+// recompress returns the batch with its records compressed with another codec. Apart from compaction,
+// this is the only case in which a batch is re-encoded.
+func recompress(b Batch, want codec.Type, records []byte) (Batch, error) {
 	packed, err := codec.Compress(want, records)
 	if err != nil {
-		return nil, refused{metadata.ErrUnknownServer, err.Error()}
+		return nil, batchError{metadata.ErrUnknownServer, err.Error()}
 	}
 	fresh := append(append(make(Batch, 0, HeaderSize+len(packed)), b[:HeaderSize]...), packed...)
 	fresh.setCodec(want)

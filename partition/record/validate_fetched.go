@@ -11,13 +11,13 @@ func CheckFetched(b []byte, leaderEpoch int32) (size int, err error) {
 		if batch == nil {
 			if len(rest) >= HeaderSize {
 				if why := Batch(rest).HeaderFault(); why != "" {
-					return 0, refused{metadata.ErrCorruptMessage, why}
+					return 0, batchError{metadata.ErrCorruptMessage, why}
 				}
 			}
 			return len(b) - len(rest), nil
 		}
 		if batch.Checksum() != batch.CRC() {
-			return 0, refused{metadata.ErrCorruptMessage, "a checksum is wrong"}
+			return 0, batchError{metadata.ErrCorruptMessage, "a checksum is wrong"}
 		}
 		if batch.LeaderEpoch() > leaderEpoch {
 			return len(b) - len(rest), nil

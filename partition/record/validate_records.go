@@ -7,21 +7,21 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The extremes of a batch are what checkRecords finds out about it.
-type extremes struct {
+// A recordSummary is what checkRecords collects about the records of a batch.
+type recordSummary struct {
 	oldest, newest int64 // timestamps; oldest leaves out records that have none
 	keyless        bool  // a record has no key
 }
 
-// checkRecords checks that b holds the records that their batch's header promises: offsets 0, 1, 2,
+// checkRecords checks that b holds the records that the batch header declares: offsets 0, 1, 2,
 // ..., lengths that fit, and nothing after the last record. It allocates nothing unless it fails.
-func checkRecords(b []byte, header Batch) (extremes, error) {
+func checkRecords(b []byte, header Batch) (recordSummary, error) {
 	count := header.Count()
 	none := NoTimestamp - header.BaseTimestamp()
 	minDelta, maxDelta := int64(math.MaxInt64), int64(math.MinInt64)
-	w := extremes{}
+	w := recordSummary{}
 	for i := range count {
-		size, n := varint(b, shortBytes)
+		size, n := varint(b, maxVarint32Bytes)
 		if n == 0 || size < 0 || size > int64(len(b)-n) {
 			return w, invalid(i, "its length does not fit the batch")
 		}
@@ -59,39 +59,39 @@ func parse(b []byte, offset int64) (r parsed, why Fault) {
 		return r, "it is empty"
 	}
 	b = b[1:] // attributes: unused
-	delta, n := varint(b, longBytes)
+	delta, n := varint(b, maxVarint64Bytes)
 	if n == 0 {
 		return r, "its timestamp is cut off"
 	}
 	r.timestampDelta = delta
 	b = b[n:]
-	if delta, n = varint(b, shortBytes); n == 0 || delta != offset {
+	if delta, n = varint(b, maxVarint32Bytes); n == 0 || delta != offset {
 		return r, "its offset is not the next one"
 	}
 	b = b[n:]
-	key, b, ok := field(b, shortBytes)
+	key, b, ok := field(b, maxVarint32Bytes)
 	if !ok {
 		return r, "its key does not fit"
 	}
 	r.keyless = key < 0
-	if _, b, ok = field(b, shortBytes); !ok {
+	if _, b, ok = field(b, maxVarint32Bytes); !ok {
 		return r, "its value does not fit"
 	}
 	return r, headers(b)
 }
 
 func headers(b []byte) Fault {
-	count, n := varint(b, shortBytes)
+	count, n := varint(b, maxVarint32Bytes)
 	if n == 0 || count < 0 || count > int64(len(b)) {
 		return "its number of headers is wrong"
 	}
 	b = b[n:]
 	for range count {
-		size, rest, ok := field(b, shortBytes)
+		size, rest, ok := field(b, maxVarint32Bytes)
 		if !ok || size < 0 {
 			return "the key of a header does not fit"
 		}
-		if _, b, ok = field(rest, shortBytes); !ok {
+		if _, b, ok = field(rest, maxVarint32Bytes); !ok {
 			return "the value of a header does not fit"
 		}
 	}
@@ -101,14 +101,14 @@ func headers(b []byte) Fault {
 	return ""
 }
 
-// Clients read no more than shortBytes of any varint but a timestamp, even if the rest adds nothing
-// to the number. So a longer one is not accepted; but what a log holds already is taken as it is.
+// Clients read at most maxVarint32Bytes of any varint except a timestamp, even if the further bytes are only
+// padding. So validation rejects longer varints, but records that are already in a log may have them.
 const (
-	shortBytes = binary.MaxVarintLen32
-	longBytes  = binary.MaxVarintLen64
+	maxVarint32Bytes = binary.MaxVarintLen32
+	maxVarint64Bytes = binary.MaxVarintLen64
 )
 
-// field skips a length, which takes no more than longest bytes, and what it counts. The length -1
+// field skips a length-prefixed field, whose length may take up to longest bytes. The length -1
 // stands for null.
 func field(b []byte, longest int) (size int64, rest []byte, ok bool) {
 	size, n := varint(b, longest)

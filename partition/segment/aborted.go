@@ -10,7 +10,7 @@ import (
 // Aborted is a transaction that was aborted. The segment with its marker lists it.
 type Aborted struct {
 	ProducerID  int64
-	FirstOffset int64 // of its first batch, which may be in an earlier segment, or gone
+	FirstOffset int64 // offset of its first batch, which may be in an earlier segment, or deleted
 	Marker      int64 // offset of its marker
 	Decided     int64 // with that marker, every transaction that begins below this offset had ended
 }
@@ -34,7 +34,7 @@ var abortedFormat = format[Aborted]{
 	ascends: func(before, a Aborted) bool { return a.Marker > before.Marker && a.FirstOffset < a.Marker },
 }
 
-// An abortedIndex lists the aborted transactions whose markers are in a segment, in the order of these.
+// An abortedIndex lists the aborted transactions whose markers are in a segment, sorted by marker offset.
 // It has no file until it has an entry.
 type abortedIndex struct{ entries[Aborted] }
 
@@ -49,7 +49,7 @@ func (x *abortedIndex) from(offset int64) []Aborted {
 // truncate forgets the entries whose markers lie at or above end.
 func (x *abortedIndex) truncate(end int64) { x.keep(countUpTo(x.load(), end-1, compareMarker)) }
 
-// sync makes the file durable, if there has to be one.
+// sync makes the file durable. It does not create a file for an empty index.
 func (x *abortedIndex) sync() error {
 	if err := x.flush(); err != nil || x.file == nil {
 		return err
@@ -87,9 +87,9 @@ func AbortedWithin(segments []*Segment, from, end int64) (found []Aborted) {
 	return found
 }
 
-// LoadAborted opens the .txnindex file and loads the entries that known vouches for: those of the markers
-// below the recovery point. The others are not believed, and the next flush replaces them. ok is false if
-// the file does not begin as known says.
+// LoadAborted opens the .txnindex file and loads the entries that the checksum known covers: those of the markers
+// below the recovery point. Later entries are not trusted, and the next flush replaces them. ok is false if
+// the beginning of the file does not match known.
 func (s Found) LoadAborted(known Checksum, recoveryPoint int64) (ok bool, err error) {
 	x := &s.aborted
 	if known.Entries > 0 {
@@ -100,7 +100,8 @@ func (s Found) LoadAborted(known Checksum, recoveryPoint int64) (ok bool, err er
 	if err != nil || length < abortedEntrySize {
 		return true, err
 	}
-	// Kafka may have written the file, and a version without transactions the snapshot.
+	// The snapshot lists no entries, but the file may have valid ones below the recovery point: Kafka may have
+	// written the file, and a version of this package without transactions may have written the snapshot.
 	b := make([]byte, abortedEntrySize)
 	if n, err := x.file.ReadAt(b, 0); n < len(b) {
 		return false, err

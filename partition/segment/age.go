@@ -7,34 +7,34 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// seen is what the writer knows of a segment's age apart from its newest timestamp. Nobody else
-// uses it.
-type seen struct {
-	first   int64     // timestamp of the first batch; below 0: it has none
-	born    time.Time // when it was first seen to have records
-	touched time.Time // when it was last seen to have grown
-	size    int64     // at that moment
+// ageInfo is what the writer knows of a segment's age apart from its newest timestamp. Readers do not
+// use it.
+type ageInfo struct {
+	first     int64     // timestamp of the first batch; negative if it has none
+	firstSeen time.Time // when the segment was first seen to have records
+	lastGrown time.Time // when the segment was last seen to have grown
+	size      int64     // the size at lastGrown
 }
 
-// Observe takes note of the time at which the segment has this size.
+// Observe records that the segment has this size at the time now. It dates segments that have no timestamps.
 func (s *Segment) Observe(now time.Time, size int64) {
-	if size == 0 || now.IsZero() || size == s.seen.size {
+	if size == 0 || now.IsZero() || size == s.age.size {
 		return
 	}
-	if s.seen.born.IsZero() {
-		s.seen.born = now
+	if s.age.firstSeen.IsZero() {
+		s.age.firstSeen = now
 	}
-	s.seen.touched, s.seen.size = now, size
+	s.age.lastGrown, s.age.size = now, size
 }
 
-// overdue reports whether a segment is to be rolled because of its age. The age counts from its
-// first batch to a new one that has this timestamp, or goes by the clock if the first batch has
-// no timestamp. now is zero if it is not known.
+// overdue reports whether a segment must be rolled because of its age. The age is the difference between
+// timestamp, that of a new batch, and the first batch's timestamp. If the first batch has none, the age is
+// measured with the clock. now is zero if the time is not known.
 func (s *Segment) overdue(timestamp int64, now time.Time, limits *Limits) bool {
-	if s.seen.first >= 0 {
-		return timestamp-s.seen.first > limits.Age.Milliseconds()
+	if s.age.first >= 0 {
+		return timestamp-s.age.first > limits.Age.Milliseconds()
 	}
-	return !now.IsZero() && !s.seen.born.IsZero() && now.Sub(s.seen.born) > limits.Age
+	return !now.IsZero() && !s.age.firstSeen.IsZero() && now.Sub(s.age.firstSeen) > limits.Age
 }
 
 // Expired reports whether all records of a segment are older than retention.ms.
@@ -47,7 +47,7 @@ func (s *Segment) sinceNewest(now time.Time) int64 {
 	if newest := s.times.newest.Load(); newest >= 0 {
 		return record.AddMillis(now.UnixMilli(), -newest)
 	}
-	return now.Sub(s.seen.touched).Milliseconds()
+	return now.Sub(s.age.lastGrown).Milliseconds()
 }
 
 // HasYounger reports whether a sealed segment has a record that is younger than lag.
@@ -58,21 +58,21 @@ func (s *Segment) HasYounger(now time.Time, lag time.Duration) bool {
 
 // Age returns the age of a sealed segment's first batch; 0 if it has no timestamp.
 func (s *Segment) Age(now time.Time) time.Duration {
-	if s.seen.first <= 0 {
+	if s.age.first <= 0 {
 		return 0
 	}
-	return now.Sub(time.UnixMilli(s.seen.first))
+	return now.Sub(time.UnixMilli(s.age.first))
 }
 
-// OverdueByClock is overdue for a segment whose first batch has no timestamp, without a new batch.
+// OverdueByClock reports whether a segment whose first batch has no timestamp is older than segment.ms.
 func (s *Segment) OverdueByClock(now time.Time, limits *Limits) bool {
-	return s.Size() > 0 && s.seen.first < 0 && s.overdue(record.NoTimestamp, now, limits)
+	return s.Size() > 0 && s.age.first < 0 && s.overdue(record.NoTimestamp, now, limits)
 }
 
 // InheritAge takes over the age of the segments that s was made from.
 func (s *Segment) InheritAge(group []*Segment) {
-	newest := group[len(group)-1].seen
-	s.seen.born, s.seen.touched, s.seen.size = group[0].seen.born, newest.touched, s.Size()
+	newest := group[len(group)-1].age
+	s.age.firstSeen, s.age.lastGrown, s.age.size = group[0].age.firstSeen, newest.lastGrown, s.Size()
 }
 
 // Limits say when a segment is full. They are configs of its topic.
@@ -84,7 +84,7 @@ type Limits struct {
 
 // Fits reports whether b may be appended after the bytes that are written and the pending ones
 // that are about to be, given the segment's age. If not, a new segment begins with b. An empty
-// segment takes a batch of any size.
+// segment accepts a batch of any size.
 func (s *Segment) Fits(b record.Batch, written, pending int64, limits *Limits, now time.Time) bool {
 	if b.LastOffset()-s.Base > math.MaxInt32 {
 		return false // its offset would not fit the index

@@ -1,12 +1,12 @@
 package segment
 
-// A Cut is where a segment is to be cut off.
+// A Cut describes where a segment is to be truncated.
 type Cut struct {
 	At  Milestone // the end of the last batch that stays
 	End int64     // the log end offset after it
 
-	newest          timeEntry // of what stays
-	fewerMilestones bool
+	newest           timeEntry // the newest timestamp of the remaining batches
+	removedChecksums bool
 }
 
 // FindCut finds the last batch that lies wholly below to.
@@ -20,27 +20,28 @@ func (s *Segment) FindCut(to int64) (Cut, error) {
 	return c, sc.CheckSeen()
 }
 
-// FindNewest finds the newest timestamp of what a cut leaves. It has to be known before the cut.
+// FindNewest stores in c the newest timestamp of the batches that will remain. It must be called before Cut.
 func (s *Segment) FindNewest(c *Cut) (err error) {
 	c.newest, err = s.newestBefore(c.End)
 	return err
 }
 
-// Cut forgets the batches behind a cut. CutFile must follow.
+// Cut truncates the segment's state in memory. CutFile must follow.
 func (s *Segment) Cut(c *Cut) {
 	s.size.Store(c.At)
 	s.index.truncate(c.At.Position())
 	s.times.truncate(c.End-s.Base, c.newest)
 	s.aborted.truncate(c.End)
 	s.sealed = nil
-	c.fewerMilestones = s.milestones.cut(c.At)
+	c.removedChecksums = s.checksums.cut(c.At)
 }
 
-// CutFile removes what Cut has forgotten from the file with the batches. The next sync does the rest.
+// CutFile truncates the .log file to match Cut. The next sync truncates the other files.
 func (s *Segment) CutFile(c *Cut) error {
-	if err := s.File.Truncate(c.At.Position()); err != nil || !c.fewerMilestones {
+	if err := s.File.Truncate(c.At.Position()); err != nil || !c.removedChecksums {
 		return err
 	}
-	s.milestones.ahead.Store(true) // they go when their batches are gone for good, and before others take their place
+	// The header checksums must be removed after their batches are durably gone, and before new batches are synced.
+	s.checksums.syncFirst.Store(true)
 	return s.File.Sync()
 }

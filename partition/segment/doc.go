@@ -1,13 +1,13 @@
-// Package segment keeps a stretch of a log: a file of batches and the indexes into it, named after
-// the offset at which the stretch begins. It knows where its batches lie, how old they are, and
-// whether their headers are what was written. It knows nothing of the log that it is part of:
-// epochs, producers and what is committed are the concern of package partition, and so is who may
-// write when.
+// Package segment implements a log segment: a file of batches and the indexes into it, named after
+// the offset at which the segment begins. It tracks where its batches are, how old they are, and
+// whether their headers are intact. It does not depend on the log that it is part of:
+// package partition handles epochs, producers, what is committed, and the locking
+// of writes.
 //
 // # The files
 //
-// The .log file is a sequence of batches, which package record draws. The other files find a place
-// in it, say what was aborted, or vouch for what is there.
+// The .log file is a sequence of batches, whose layout package record shows. The other files locate
+// batches in it, list aborted transactions, or hold checksums of the batch headers.
 //
 // An .index file consists of entries of eight bytes, one for the first batch after every
 // index.interval.bytes:
@@ -46,27 +46,28 @@
 //	│ position    │ sum         │ CRC-32C     │  and of all headers before the position;
 //	└─────────────┴─────────────┴─────────────┘  last, the CRC-32C of the first eight bytes
 //
-// # Milestones
+// # Header checksums
 //
-// The checksum of a batch does not cover its base offset and its leader epoch, and a scan that
-// reads headers alone, in search of an offset, a time or a producer, checks no batch's checksum.
-// For this there are milestones: such a scan (scan.go) begins at one, goes on to the next, and
-// compares the sum of the headers there before anything that it found is used. An open log has
-// its milestones in memory. If a sum differs, nothing between the two milestones is served,
-// unless the checksums show that a single batch is damaged, and the offsets are dense.
+// The CRC of a batch does not cover its base offset and its leader epoch, and a scan that
+// reads only headers, in search of an offset, a time or a producer, checks no CRC at all.
+// Header checksums (type Milestone) close this gap. Such a scan (scan.go) begins at one header checksum,
+// continues to the next, and compares it before any result is used. An open log has its header
+// checksums in memory. If one differs, nothing between the two positions is served,
+// unless the CRCs show that a single batch is damaged, and the offsets are consecutive.
 //
-// Open has only the files to go by. Each entry of a .milestones file has a checksum of its own.
-// So if an entry contradicts the headers, the headers have changed, with or without a snapshot.
+// Open can rely only on the files. Each entry of a .milestones file has its own CRC. So if a valid
+// entry contradicts the headers, the headers have changed, whether or not there is a snapshot.
 //
-// Above the newest milestone, each batch must follow from the one before it: it begins where that
-// one ends, in the same epoch or in the one that leader-epoch-checkpoint says. A batch may fail to
-// follow because offsets are left out before it, or because the checkpoint is damaged. Such a batch
-// needs a milestone above it. That milestone is written before the batch is written and, in a log
-// with gaps, synced before the batch is synced. If there is none (milestone_check.go), the batch
-// was never synced or is not what was written, and is cut off.
+// Above the newest header checksum, each batch must follow from the one before it: it begins where that
+// one ends, in the same epoch or in the one that leader-epoch-checkpoint gives. A batch may fail to
+// follow because offsets are missing before it, or because the checkpoint is damaged. Such a batch
+// needs a header checksum above it. That checksum is written before the batch is written and, in a log
+// with gaps, synced before the batch is synced. If there is none (header_checksums_check.go), the batch
+// was never synced or has been altered, and recovery truncates it.
 //
 // # Reading order
 //
-// segment.go, files.go, milestones.go with milestones_file.go, scan.go, times.go, age.go, aborted.go, cut.go;
-// seal.go and recover.go with milestone_check.go and stream.go; list.go, replace.go and remove.go.
+// segment.go, files.go, header_checksums.go with header_checksums_file.go, scan.go, times.go, age.go,
+// aborted.go, cut.go; seal.go and recover.go with header_checksums_check.go and stream.go; list.go,
+// replace.go and remove.go.
 package segment

@@ -12,13 +12,13 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// entries are what an index holds in memory. One writer appends, and any goroutine may look
-// entries up. The file gets the same entries now and then; recovery restores those that a crash
-// has kept from it.
+// entries is the in-memory content of an index. One writer appends, and any goroutine may look
+// entries up. flush writes them to the file; recovery rebuilds those that were not written before
+// a crash.
 type entries[E any] struct {
 	*format[E]
-	in   *place
-	file vfs.File // nil until it is needed
+	location *location
+	file     vfs.File // nil until it is needed
 
 	// A reader loads list first and n second. A writer that grows or shortens the list stores
 	// them so that a reader with the old list never gets an n that reaches into what the writer
@@ -26,9 +26,9 @@ type entries[E any] struct {
 	list atomic.Pointer[[]E]
 	n    atomic.Int64
 
-	last    E     // the newest entry, if there is one; for the writer only, which then need not visit the list
+	last    E     // copy of the newest entry, so that the writer need not read the list; for the writer only
 	flushed int64 // number of entries in the file; for the writer only
-	stale   bool  // the file has others after them, or is missing
+	stale   bool  // the file has obsolete entries after the flushed ones, or is missing
 }
 
 func (x *entries[E]) load() []E {
@@ -55,8 +55,8 @@ func (x *entries[E]) add(e E) {
 	x.n.Store(n + 1)
 }
 
-// keep forgets all but the first n entries. Readers that hold the old list may go on with it:
-// nobody writes to it again. A flush must follow, so that the file forgets the other entries too.
+// keep drops all but the first n entries. Readers that hold the old list may continue to use it,
+// because it is never written again. A flush must follow, to remove the entries from the file too.
 func (x *entries[E]) keep(n int) {
 	kept := slices.Clone(x.load()[:n])
 	x.n.Store(int64(n))
@@ -66,7 +66,7 @@ func (x *entries[E]) keep(n int) {
 	}
 }
 
-// publish replaces the list by one that is full.
+// publish replaces the list with one in which every element is in use.
 func (x *entries[E]) publish(list []E) {
 	x.list.Store(&list)
 	if len(list) > 0 {
@@ -81,7 +81,7 @@ func (x *entries[E]) flush() (err error) {
 		return nil
 	}
 	if x.file == nil {
-		if x.file, err = x.in.disk.Create(x.in.name(x.suffix)); err != nil {
+		if x.file, err = x.location.disk.Create(x.location.name(x.suffix)); err != nil {
 			return err
 		}
 		x.flushed, x.stale = 0, false
@@ -110,7 +110,7 @@ func (x *entries[E]) sync() error {
 
 // open opens the file and returns its length in bytes: 0 if there is none.
 func (x *entries[E]) open() (length int64, err error) {
-	f, err := x.in.disk.Open(x.in.name(x.suffix))
+	f, err := x.location.disk.Open(x.location.name(x.suffix))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
@@ -121,8 +121,8 @@ func (x *entries[E]) open() (length int64, err error) {
 	return f.Size()
 }
 
-// read loads the entries that the file begins with according to known. ok is false if it begins with
-// anything else.
+// read loads the first known.Entries entries of the file. ok is false if they are missing, do not match
+// known.CRC, or are out of order.
 func (x *entries[E]) read(known Checksum) (ok bool, err error) {
 	if known.Entries == 0 {
 		return true, nil
@@ -151,7 +151,7 @@ func (x *entries[E]) read(known Checksum) (ok bool, err error) {
 	return true, nil
 }
 
-// loaded takes over the entries that a file of that length begins with.
+// loaded sets the index to list, the entries at the beginning of a file of that length.
 func (x *entries[E]) loaded(list []E, length int64) {
 	x.publish(list)
 	x.n.Store(int64(len(list)))
@@ -159,7 +159,7 @@ func (x *entries[E]) loaded(list []E, length int64) {
 	x.stale = length > x.flushed*x.size
 }
 
-// countUpTo counts the entries at or before a place.
+// countUpTo counts the entries whose key is at most place.
 func countUpTo[E any](list []E, place int64, compare func(E, int64) int) int {
 	i, found := slices.BinarySearchFunc(list, place, compare)
 	if found {
@@ -180,7 +180,7 @@ type format[E any] struct {
 	size    int64
 	encode  func([]byte, E) []byte
 	decode  func([]byte) E
-	before  E                      // stands before the first entry
+	before  E                      // the value that the first entry is compared with
 	ascends func(before, e E) bool // whether e can be the next entry
 }
 

@@ -1,6 +1,6 @@
 package segment
 
-// inOrder does one thing after the other, until one fails.
+// inOrder runs the steps one after the other, and stops at the first error.
 func inOrder(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -12,35 +12,35 @@ func inOrder(steps ...func() error) error {
 
 // FlushIndexes brings the files of the indexes up to date.
 func (s *Segment) FlushIndexes() error {
-	return inOrder(s.index.flush, s.times.flush, s.aborted.flush, s.milestones.flush)
+	return inOrder(s.index.flush, s.times.flush, s.aborted.flush, s.checksums.flush)
 }
 
 // syncIndexes brings the index files up to date and makes them durable.
 func (s *Segment) syncIndexes() error {
-	return inOrder(s.index.sync, s.times.sync, s.aborted.sync, s.milestones.save)
+	return inOrder(s.index.sync, s.times.sync, s.aborted.sync, s.checksums.save)
 }
 
-// Sync makes everything that is written durable, as far as it has to be.
+// Sync flushes the indexes and fsyncs the batches. If necessary, it fsyncs the header checksums first.
 func (s *Segment) Sync() error {
-	return inOrder(s.FlushIndexes, s.milestones.sync, s.File.Sync)
+	return inOrder(s.FlushIndexes, s.checksums.sync, s.File.Sync)
 }
 
-// WriteMilestone writes the milestones up to end, where an append will end that is not written yet, if
-// there is a file that vouches for the segment from its beginning on.
+// WriteMilestone writes the header checksums up to end, the position at which an upcoming append will end.
+// It does nothing unless the checksum file covers the segment from its beginning.
 func (s *Segment) WriteMilestone(end int64, gaps bool) error {
-	if !s.milestones.vouches {
+	if !s.checksums.covered {
 		return nil
 	}
-	s.milestones.mark(end)
-	if err := s.milestones.flush(); err != nil {
+	s.checksums.mark(end)
+	if err := s.checksums.flush(); err != nil {
 		return err
 	}
-	s.milestones.ahead.CompareAndSwap(false, gaps) // without gaps, the epochs' checkpoint vouches too
+	s.checksums.syncFirst.CompareAndSwap(false, gaps) // without gaps, the epoch checkpoint also confirms the batch
 	return nil
 }
 
-// SyncMilestonesFirst says that the milestones have to be synced before the batches are.
-func (s *Segment) SyncMilestonesFirst() { s.milestones.ahead.Store(true) }
+// SyncMilestonesFirst makes the next Sync fsync the header checksums before the batches.
+func (s *Segment) SyncMilestonesFirst() { s.checksums.syncFirst.Store(true) }
 
 // FinishTimes adds the last entry of the time index, before the segment is sealed or closed.
 func (s *Segment) FinishTimes() { s.times.mark() }

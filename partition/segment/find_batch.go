@@ -3,8 +3,8 @@ package segment
 import "github.com/brokersim/brokersim/partition/record"
 
 // FindBatch looks for a valid batch at any position from `from` on, since a damaged length does not
-// tell where the next batch begins. The work is bounded: if bytes look like batches again and
-// again, and are none, they count as one.
+// tell where the next batch begins. The work is bounded: after too many candidates with a wrong
+// CRC, FindBatch stops and reports true.
 func (w *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error) {
 	w.Begin(s)
 	budget := 4*(size-from) + 1<<20

@@ -21,9 +21,9 @@ type index struct {
 	since int // bytes appended since the last entry; for the writer only
 }
 
-// note takes account of a batch appended at position. It adds an entry if more than interval
+// track is called for each batch appended at position. It adds an entry if more than interval
 // bytes have been appended since the last one, and reports whether it did.
-func (x *index) note(offset, position int64, size, interval int) (added bool) {
+func (x *index) track(offset, position int64, size, interval int) (added bool) {
 	if x.since > interval && offset <= math.MaxInt32 && position <= math.MaxInt32 {
 		x.add(indexEntry{int32(offset), int32(position)})
 		x.since, added = 0, true
@@ -65,9 +65,9 @@ func (x *index) truncate(position int64) {
 	x.since = 0
 }
 
-// leadsTo reports whether the last entry is for a batch that ends at offset, which is relative to
+// lastEntryIs reports whether the last entry is for a batch that ends at offset, which is relative to
 // the segment's base.
-func (x *index) leadsTo(offset int64) bool {
+func (x *index) lastEntryIs(offset int64) bool {
 	list := x.load()
 	return int64(list[len(list)-1].offset) == offset
 }

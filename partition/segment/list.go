@@ -18,10 +18,10 @@ type Files struct {
 	Aborted             []int64 // the segments that have a .txnindex file
 }
 
-// List returns which of the files with these names, which are sorted, the log has, after it has
-// finished or swept up what an interrupted change has left behind.
+// List classifies the files of a log, given their sorted names. It also finishes interrupted segment swaps,
+// and removes the files that other interrupted changes have left behind.
 func List(disk vfs.FS, dir string, names []string) (found Files, err error) {
-	if slices.ContainsFunc(names, replacing) {
+	if slices.ContainsFunc(names, isReplacementFile) {
 		if err = resumeSwaps(disk, dir, names); err == nil {
 			names, err = disk.List(dir)
 		}
@@ -50,7 +50,7 @@ func List(disk vfs.FS, dir string, names []string) (found Files, err error) {
 }
 
 // stray reports whether a file is not needed any more: it was being removed, it was never
-// finished, or it is an index without a segment. names are those of all files that there are.
+// finished, or it is an index without a segment. names lists all files in the directory.
 func stray(name string, names []string) bool {
 	of, isIndex := indexBase(name)
 	if !isIndex {
@@ -60,8 +60,8 @@ func stray(name string, names []string) bool {
 	return !there
 }
 
-// replacing reports whether a file is that of a segment that was to replace others.
-func replacing(name string) bool {
+// isReplacementFile reports whether a file belongs to a compacted segment that was to replace others.
+func isReplacementFile(name string) bool {
 	return strings.HasSuffix(name, cleanedSuffix) || strings.HasSuffix(name, swapSuffix)
 }
 
@@ -75,9 +75,9 @@ func indexBase(name string) (base int64, ok bool) {
 	return base, ok
 }
 
-// resumeSwaps finishes what a crash has left of a compaction, before anything else is done with
-// the log's files. It removes segments that were not whole, and puts one that was taking the
-// place of others there.
+// resumeSwaps cleans up after a compaction that a crash has interrupted, before anything else is done
+// with the log's files. It completes the swap of each .swap segment, and removes the files of
+// incomplete replacements.
 func resumeSwaps(disk vfs.FS, dir string, names []string) error {
 	for _, name := range names {
 		base, swapping := segmentBase(name, BatchesSuffix+swapSuffix)
@@ -94,8 +94,8 @@ func resumeSwaps(disk vfs.FS, dir string, names []string) error {
 		}
 	}
 	for _, name := range names {
-		if replacing(name) {
-			if err := removeThere(disk, path.Join(dir, name)); err != nil {
+		if isReplacementFile(name) {
+			if err := removeIfExists(disk, path.Join(dir, name)); err != nil {
 				return err
 			}
 		}
@@ -104,7 +104,7 @@ func resumeSwaps(disk vfs.FS, dir string, names []string) error {
 }
 
 // replacedBy returns the bases of the segments that begin from base up to end. At least one
-// segment always lies beyond, the active one; if none does, end is not what was written.
+// segment, the active one, always begins at or above end. If none does, end is corrupt, and only base is returned.
 func replacedBy(names []string, base, end int64) (old []int64) {
 	old = []int64{base}
 	for _, name := range names {
@@ -119,15 +119,15 @@ func replacedBy(names []string, base, end int64) (old []int64) {
 	return []int64{base}
 }
 
-// swapEnd returns the offset after a segment that is named .swap, as far as the segment is sound.
-// Damage in it is for recovery to find and report, and until then no reason to remove anything.
+// swapEnd returns the offset after the valid part of a .swap segment. Recovery will find and report any
+// damage later, so damage must not cause further segments to be removed here.
 func swapEnd(disk vfs.FS, dir string, base int64) (end int64, err error) {
-	s := newSegment(place{disk, dir, base, swapSuffix})
+	s := newSegment(location{disk, dir, base, swapSuffix})
 	defer s.Close()
 	size, err := s.open()
-	m := &s.milestones
+	m := &s.checksums
 	if err == nil && m.file == nil {
-		s.temporary = "" // they have their final name already
+		s.tempSuffix = "" // the checksum file may have its final name already
 		err = m.read(size)
 	}
 	if err != nil {
@@ -137,14 +137,14 @@ func swapEnd(disk vfs.FS, dir string, base int64) (end int64, err error) {
 	in, ahead := new(Reader), m.load()[1:]
 	in.Begin(s)
 	for at, next := int64(0), base; at < size; {
-		h, err := s.soundHeader(in, at, size)
+		h, err := s.validHeader(in, at, size)
 		if err != nil || h == nil || h.BaseOffset() < next {
 			return end, err
 		}
 		m.sum = addHeader(m.sum, h)
 		at, next = at+h.Size(), h.NextOffset()
 		switch {
-		case !m.vouches:
+		case !m.covered:
 			end = next
 		case len(ahead) > 0 && at >= ahead[0].Position():
 			if ahead[0] != (Milestone{uint32(at), m.sum}) {

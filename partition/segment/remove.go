@@ -10,9 +10,9 @@ import (
 // deletedSuffix is appended to the names of files that are about to be removed.
 const deletedSuffix = ".deleted"
 
-// RemoveOldest removes the oldest segments of a log, which nobody uses any more. It durably renames
-// each first, the oldest before the next, so that a crash leaves no hole. Recovery sweeps up the
-// renamed files. The caller syncs the directory.
+// RemoveOldest removes the oldest segments of a log, which must no longer be in use. It first renames
+// them durably, oldest first, so that a crash leaves no hole in the log. Recovery deletes any
+// renamed files that remain. The caller syncs the directory.
 func RemoveOldest(gone []*Segment) error {
 	for _, s := range gone {
 		s.Close()
@@ -21,7 +21,7 @@ func RemoveOldest(gone []*Segment) error {
 				return err
 			}
 		}
-		s.temporary = deletedSuffix
+		s.tempSuffix = deletedSuffix
 		if err := s.disk.SyncDir(s.dir); err != nil {
 			return err
 		}
@@ -34,8 +34,8 @@ func RemoveOldest(gone []*Segment) error {
 	return nil
 }
 
-// removeThere removes a file, if it is there.
-func removeThere(disk vfs.FS, name string) error {
+// removeIfExists removes a file, and ignores the error if the file does not exist.
+func removeIfExists(disk vfs.FS, name string) error {
 	if err := disk.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -46,7 +46,7 @@ func removeThere(disk vfs.FS, name string) error {
 func (s *Segment) Remove() error {
 	s.Close()
 	for _, suffix := range suffixes {
-		if err := removeThere(s.disk, s.name(suffix)); err != nil {
+		if err := removeIfExists(s.disk, s.name(suffix)); err != nil {
 			return err
 		}
 	}
@@ -55,5 +55,5 @@ func (s *Segment) Remove() error {
 
 // Remove removes the files of a segment that is not open.
 func Remove(disk vfs.FS, dir string, base int64) error {
-	return newSegment(place{disk, dir, base, ""}).Remove()
+	return newSegment(location{disk, dir, base, ""}).Remove()
 }

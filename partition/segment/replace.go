@@ -7,20 +7,20 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// A new segment takes the place of those that it was made from in steps, between which the
-// machine may lose power:
+// A new segment replaces those that it was made from in several steps, and the machine may
+// lose power between any two:
 //
 //  1. The files of the new segment, which are synced, are renamed to .swap, the batches last.
-//     From here on the new segment counts: after a crash, Open does the remaining steps.
+//     This commits the replacement: after a crash, Open does the remaining steps.
 //  2. The old segments are removed, except the first, which has the new segment's name.
-//  3. The new files get their names, and so replace those of the first old segment. The batches
-//     come last, once the other files have their names for good.
+//  3. The new files get their final names, and so replace those of the first old segment. The .log
+//     file comes last, once the other renames are durable.
 //
 // After a crash, the files still tell which old segments the new one replaces: all that begin
 // where it does or within it. Its last batch ends where the last of them did.
 
-// replaced are the suffixes of the files that a new segment brings along, the batches last.
-var replaced = []string{indexFormat.suffix, timeFormat.suffix, milestoneFormat.suffix, abortedFormat.suffix, BatchesSuffix}
+// replacementSuffixes are the suffixes of a replacement's files, with the .log file last.
+var replacementSuffixes = []string{indexFormat.suffix, timeFormat.suffix, checksumFormat.suffix, abortedFormat.suffix, BatchesSuffix}
 
 // These are appended to the names of a segment's files while it is being made: .cleaned until it
 // is whole and synced, .swap while it takes the place of the segments that it was made from.
@@ -29,12 +29,12 @@ const (
 	swapSuffix    = ".swap"
 )
 
-// A Replacement is a segment that is made from others, to take their place. Nobody reads it yet.
+// A Replacement is a compacted segment that is being built to replace others. It has no readers yet.
 type Replacement struct{ *Segment }
 
 // CreateReplacement begins a segment that is to replace s, and perhaps others after it.
 func (s *Segment) CreateReplacement() (Replacement, error) {
-	fresh := Replacement{newSegment(place{s.disk, s.dir, s.Base, cleanedSuffix})}
+	fresh := Replacement{newSegment(location{s.disk, s.dir, s.Base, cleanedSuffix})}
 	if err := fresh.create(); err != nil {
 		fresh.Discard()
 		return Replacement{}, err
@@ -42,7 +42,7 @@ func (s *Segment) CreateReplacement() (Replacement, error) {
 	return fresh, nil
 }
 
-// Write appends batches that Note has taken account of.
+// Write appends batches. Note must already have been called for each of them.
 func (s Replacement) Write(batches []byte) error {
 	at := s.Size()
 	if len(batches) > 0 {
@@ -57,22 +57,22 @@ func (s Replacement) Write(batches []byte) error {
 // Finish makes a replacement durable, except for the names of its files.
 func (s Replacement) Finish() error {
 	s.times.mark()
-	s.milestones.mark(s.Size())
+	s.checksums.mark(s.Size())
 	return inOrder(s.syncIndexes, s.File.Sync)
 }
 
-// Discard removes a replacement that is not used after all. Whatever it fails to remove, the next Open
-// removes.
+// Discard removes a replacement that will not be used. The next Open removes any file that Discard
+// fails to remove.
 func (s Replacement) Discard() {
 	s.Close()
-	for _, suffix := range replaced {
+	for _, suffix := range replacementSuffixes {
 		_ = s.disk.Remove(s.name(suffix))
 	}
 }
 
-// Announce does the first step: from here on the replacement counts.
+// Announce commits the replacement by renaming its files to .swap (step 1).
 func (s Replacement) Announce() error {
-	for _, suffix := range replaced {
+	for _, suffix := range replacementSuffixes {
 		if f := s.file(suffix); *f != nil {
 			*f = newRenamable(*f)
 		}
@@ -80,7 +80,7 @@ func (s Replacement) Announce() error {
 			return err
 		}
 	}
-	s.temporary = ""
+	s.tempSuffix = ""
 	return s.disk.SyncDir(s.dir)
 }
 
@@ -92,15 +92,16 @@ func (s Replacement) rename(suffix, from, to string) error {
 	return nil
 }
 
-// TakePlace does the other steps. Nobody uses the old segments any more.
+// TakePlace removes the old segments and gives the files their final names (steps 2 and 3). The old segments
+// must no longer be in use.
 func (s Replacement) TakePlace(group []*Segment) error {
 	bases := make([]int64, len(group))
 	for i, old := range group {
 		old.Close()
 		bases[i] = old.Base
 	}
-	if first := group[0]; first.aborted.file != nil { // the replacement may bring none to take over its name
-		if err := removeThere(s.disk, first.name(abortedFormat.suffix)); err != nil {
+	if first := group[0]; first.aborted.file != nil { // the replacement may have no .txnindex to overwrite the old one
+		if err := removeIfExists(s.disk, first.name(abortedFormat.suffix)); err != nil {
 			return err
 		}
 	}
@@ -122,8 +123,8 @@ func finishSwap(disk vfs.FS, dir string, base int64, old []int64, rename func(su
 	if err := disk.SyncDir(dir); err != nil {
 		return err
 	}
-	for _, suffix := range replaced {
-		if suffix == BatchesSuffix { // the other files describe it
+	for _, suffix := range replacementSuffixes {
+		if suffix == BatchesSuffix { // the indexes' renames must be durable before that of the .log file
 			if err := disk.SyncDir(dir); err != nil {
 				return err
 			}

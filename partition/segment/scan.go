@@ -12,33 +12,33 @@ import (
 )
 
 // A Scanner reads the headers of a segment one after the other, through a window of its file, and
-// compares their sum at each milestone that it reaches. What was concluded from headers after the
-// last milestone is not known to be right until CheckSeen has returned.
+// verifies each header checksum that it reaches. Results based on headers after the last verified
+// checksum must not be trusted until CheckSeen has returned nil.
 type Scanner struct {
 	s      *Segment
 	window []byte // scratch; nil: made when it is needed
 	have   int    // bytes of it that are filled
 	at     int64  // position of the window
 
-	Pos     int64       // of the next header
-	sum     uint32      // of the headers before it
-	ahead   []Milestone // milestones that it has not reached
-	End     Milestone   // of the segment, when the scan began
-	Checked int64       // position of the last milestone reached: everything before is right
-	seen    int64       // no header beyond this position was looked at
-	dense   bool        // only offsets count, and none is missing; see explained
+	Pos     int64       // position of the next header
+	sum     uint32      // checksum of the headers before Pos
+	ahead   []Milestone // header checksums that the scan has not reached
+	End     Milestone   // the end of the segment when the scan began
+	Checked int64       // position of the last verified checksum; all headers before it are correct
+	seen    int64       // no header beyond this position has been read
+	dense   bool        // the caller uses only the offsets, and the log has no gaps; see oneDamagedBatch
 	err     error       // why the scan has ended early
 }
 
-// Scan begins to read headers at the last milestone before a position.
+// Scan begins to read headers at the last header checksum at or before a position.
 func (s *Segment) Scan(position int64, window []byte) Scanner {
 	end := s.size.end()
-	m, ahead := s.milestones.floor(min(position, end.Position()))
+	m, ahead := s.checksums.floor(min(position, end.Position()))
 	return Scanner{s: s, window: window, Pos: m.Position(), sum: m.sum, ahead: ahead, End: end, Checked: m.Position()}
 }
 
-// ScanFrom begins where the index leads to for an offset, and goes on to the first batch that holds the
-// offset or lies above it, or to the end. dense says that only offsets count, and that none is missing.
+// ScanFrom looks an offset up in the index, and advances to the first batch that holds the offset or lies above
+// it, or to the end. dense means that the caller uses only the offsets, and that the log has no gaps.
 func (s *Segment) ScanFrom(offset int64, window []byte, dense bool) Scanner {
 	sc := s.Scan(s.index.floor(offset-s.Base), window)
 	sc.dense = dense
@@ -67,8 +67,8 @@ func (sc *Scanner) Headers() iter.Seq[record.Batch] {
 	}
 }
 
-// Whole returns the batch whose header Headers has just yielded, valid as long as that. Its checksum is
-// right.
+// Whole returns the complete batch whose header Headers has just yielded, after verifying its CRC. The batch
+// is valid for as long as the header is.
 func (sc *Scanner) Whole(h record.Batch) (b record.Batch, err error) {
 	if i := sc.Pos - sc.at; i+h.Size() <= int64(sc.have) {
 		b = sc.window[i : i+h.Size()]
@@ -107,8 +107,8 @@ func (sc *Scanner) Check(h record.Batch) error {
 	return nil
 }
 
-// Pass goes on to the header after h. At a milestone, it fails if one of the headers since the
-// last milestone is not what was written.
+// Pass advances to the header after h. When it reaches a header checksum, it fails if any header since the
+// previous checksum has changed.
 func (sc *Scanner) Pass(h record.Batch) error {
 	sc.sum = addHeader(sc.sum, h)
 	sc.Pos += h.Size()
@@ -119,7 +119,7 @@ func (sc *Scanner) Pass(h record.Batch) error {
 	switch {
 	case sc.Pos < want.Position():
 		return nil
-	case sc.Pos == want.Position() && (sc.sum == want.sum || sc.dense && sc.explained(want.Position())):
+	case sc.Pos == want.Position() && (sc.sum == want.sum || sc.dense && sc.oneDamagedBatch(want.Position())):
 		sc.Checked, sc.sum = sc.Pos, want.sum
 		sc.ahead = sc.ahead[min(1, len(sc.ahead)):]
 		return nil
@@ -127,10 +127,10 @@ func (sc *Scanner) Pass(h record.Batch) error {
 	return sc.s.Corrupt(sc.Checked, fmt.Sprintf("a header from there to byte %d is not what was written", want.Position()))
 }
 
-// explained reports whether a single damaged batch explains why the headers do not add up to a
-// milestone: exactly one batch fails its own checksum, and each begins where the one before it
-// ends. Then the other batches need not suffer for it.
-func (sc *Scanner) explained(to int64) bool {
+// oneDamagedBatch reports whether a single damaged batch explains a mismatch of the header checksum:
+// exactly one batch fails its own CRC, and each batch begins at the offset where the previous one
+// ends. The other batches can then still be served.
+func (sc *Scanner) oneDamagedBatch(to int64) bool {
 	damaged, next := 0, int64(NoOffset)
 	for at := sc.Checked; at < to; {
 		head, err := sc.s.Read(nil, at, min(record.HeaderSize, to-at))
@@ -152,10 +152,10 @@ func (sc *Scanner) explained(to int64) bool {
 // Err returns why the scan has ended early, nil if it has not.
 func (sc *Scanner) Err() error { return sc.err }
 
-// CheckSeen goes on to the next milestone, to make sure of all headers that were looked at. It returns
-// what is wrong with the scan.
+// CheckSeen continues to the next header checksum, to verify all headers that were read. It returns
+// the scan's error, if any.
 func (sc *Scanner) CheckSeen() error {
-	for looked := sc.seen; sc.err == nil && sc.Checked < looked; {
+	for seen := sc.seen; sc.err == nil && sc.Checked < seen; {
 		h, err := sc.next()
 		if err == nil {
 			err = sc.Pass(h)
@@ -177,7 +177,7 @@ func (s *Segment) ReadFull(p []byte, position int64) error {
 	return err
 }
 
-// Corrupt says what is wrong with the next batch.
+// Corrupt returns a CorruptError for the batch at the scanner's position.
 func (sc *Scanner) Corrupt(why string) error { return sc.s.Corrupt(sc.Pos, why) }
 
 func (s *Segment) Corrupt(position int64, why string) *CorruptError {

@@ -1,7 +1,7 @@
 package segment
 
-// A Seal describes a segment at a time when all of it was durable. A segment that was appended to
-// afterwards still begins with that.
+// A Seal is a snapshot's description of a segment, at a time when all of it was durable. After further
+// appends, the seal still describes a prefix of the segment.
 type Seal struct {
 	Outline
 	Aborted Checksum // of its .txnindex
@@ -13,10 +13,10 @@ type Outline struct {
 	Index, Times Checksum
 	Newest       int64  // the largest timestamp, record.NoTimestamp if there is none
 	NewestAt     int64  // see timeIndex
-	Headers      uint32 // the sum of the segment's headers; see milestone
+	Headers      uint32 // the checksum of the segment's headers; see Milestone
 }
 
-// End returns the milestone at the end of the seal.
+// End returns the header checksum at the end of the range that the seal describes.
 func (x Seal) End() Milestone { return Milestone{uint32(x.Size), x.Headers} }
 
 // A Checksum is the number of entries in an index and the checksum of their bytes.
@@ -32,7 +32,7 @@ func (s *Segment) Seal(batches bool) (known Seal, fresh bool, err error) {
 	if s.sealed != nil && s.sealed.Size == s.Size() {
 		return *s.sealed, false, nil
 	}
-	s.milestones.mark(s.Size())
+	s.checksums.mark(s.Size())
 	if batches {
 		err = s.File.Sync()
 	}
@@ -45,8 +45,8 @@ func (s *Segment) Seal(batches bool) (known Seal, fresh bool, err error) {
 	s.sealed = &Seal{Aborted: s.aborted.sum(), Outline: Outline{
 		Base: s.Base, Size: s.Size(),
 		Index: s.index.sum(), Times: s.times.sum(),
-		Newest: s.times.newest.Load(), NewestAt: s.times.newestAt, Headers: s.milestones.sum,
+		Newest: s.times.newest.Load(), NewestAt: s.times.newestAt, Headers: s.checksums.sum,
 	}}
-	s.milestones.next = NoOffset // the next batch has to be vouched for
+	s.checksums.next = NoOffset // the next batch needs a header checksum
 	return *s.sealed, true, nil
 }

@@ -12,39 +12,39 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// BatchesSuffix is that of the file with the batches. All files of a segment are named after the
+// BatchesSuffix is the suffix of the file with the batches. All files of a segment are named after the
 // offset that it begins at.
 const BatchesSuffix = ".log"
 
-// suffixes are those of all files of a segment. The batches come first: when they are removed,
-// recovery sweeps up indexes without them.
-var suffixes = []string{BatchesSuffix, indexFormat.suffix, timeFormat.suffix, milestoneFormat.suffix, abortedFormat.suffix}
+// suffixes lists the suffixes of all files of a segment. The .log file comes first, because once it is
+// removed, recovery deletes any indexes that are left.
+var suffixes = []string{BatchesSuffix, indexFormat.suffix, timeFormat.suffix, checksumFormat.suffix, abortedFormat.suffix}
 
-// A place says where the files of a segment are.
-type place struct {
-	disk      vfs.FS
-	dir       string
-	Base      int64  // no record in the segment has a lower offset
-	temporary string // what follows the files' names while the segment is being made or removed
+// A location says where the files of a segment are.
+type location struct {
+	disk       vfs.FS
+	dir        string
+	Base       int64  // no record in the segment has a lower offset
+	tempSuffix string // appended to the file names while the segment is being built or removed
 }
 
-func (p *place) name(suffix string) string { return FileName(p.dir, p.Base, suffix) + p.temporary }
+func (p *location) name(suffix string) string { return FileName(p.dir, p.Base, suffix) + p.tempSuffix }
 
-// A Segment is a stretch of a log: a file of batches and the indexes into it. One writer appends;
+// A Segment is a part of a log: a file of batches and the indexes into it. One writer appends;
 // any goroutine may read below size.
 type Segment struct {
-	place
+	location
 	Name  string // of the file with the batches
 	File  vfs.File
-	size  extent // bytes that may be read
+	size  readableEnd // bytes that may be read
 	index index
 	times timeIndex
 
-	milestones milestones
-	aborted    abortedIndex
+	checksums headerChecksums
+	aborted   abortedIndex
 
 	// For the writer only.
-	seen   seen  // its age
+	age    ageInfo
 	sealed *Seal // what was durable the last time that a snapshot was written; nil: not known
 }
 
@@ -65,7 +65,7 @@ func segmentBase(name, suffix string) (base int64, ok bool) {
 
 // Create creates the files of an empty segment.
 func Create(disk vfs.FS, dir string, base int64) (*Segment, error) {
-	s := newSegment(place{disk, dir, base, ""})
+	s := newSegment(location{disk, dir, base, ""})
 	if err := s.create(); err != nil {
 		s.Close()
 		return nil, err
@@ -73,24 +73,24 @@ func Create(disk vfs.FS, dir string, base int64) (*Segment, error) {
 	return s, nil
 }
 
-// create creates the files that a segment has from the beginning on. The first sync adds the others.
+// create creates the .log file and the header checksum file. The first sync creates the indexes.
 func (s *Segment) create() (err error) {
 	s.index.stale, s.times.stale = true, true
 	if s.File, err = s.disk.Create(s.name(BatchesSuffix)); err != nil {
 		return err
 	}
-	return s.milestones.create()
+	return s.checksums.create()
 }
 
-func newSegment(at place) *Segment {
-	s := &Segment{place: at, Name: FileName(at.dir, at.Base, BatchesSuffix)}
-	s.index.format, s.times.format, s.milestones.format = &indexFormat, &timeFormat, &milestoneFormat
-	s.index.in, s.times.in, s.milestones.in = &s.place, &s.place, &s.place
-	s.aborted.format, s.aborted.in = &abortedFormat, &s.place
+func newSegment(at location) *Segment {
+	s := &Segment{location: at, Name: FileName(at.dir, at.Base, BatchesSuffix)}
+	s.index.format, s.times.format, s.checksums.format = &indexFormat, &timeFormat, &checksumFormat
+	s.index.location, s.times.location, s.checksums.location = &s.location, &s.location, &s.location
+	s.aborted.format, s.aborted.location = &abortedFormat, &s.location
 	s.times.newest.Store(record.NoTimestamp)
-	s.seen.first = record.NoTimestamp
-	s.milestones.begin()
-	s.size.Store(firstMilestone(at.Base))
+	s.age.first = record.NoTimestamp
+	s.checksums.begin()
+	s.size.Store(firstChecksum(at.Base))
 	return s
 }
 
@@ -111,8 +111,8 @@ func (s *Segment) file(suffix string) *vfs.File {
 		return &s.index.file
 	case timeFormat.suffix:
 		return &s.times.file
-	case milestoneFormat.suffix:
-		return &s.milestones.file
+	case checksumFormat.suffix:
+		return &s.checksums.file
 	case abortedFormat.suffix:
 		return &s.aborted.file
 	}
@@ -123,11 +123,11 @@ func (s *Segment) file(suffix string) *vfs.File {
 func (s *Segment) Note(b record.Batch, position int64, interval int) {
 	offset := b.LastOffset() - s.Base
 	if position == 0 {
-		s.seen.first = b.MaxTimestamp()
+		s.age.first = b.MaxTimestamp()
 	}
-	s.milestones.note(b, position, interval)
-	s.times.note(offset, b.NewestTimestamp())
-	if s.index.note(offset, position, int(b.Size()), interval) {
+	s.checksums.track(b, position, interval)
+	s.times.track(offset, b.NewestTimestamp())
+	if s.index.track(offset, position, int(b.Size()), interval) {
 		s.times.mark()
 	}
 }
@@ -135,16 +135,16 @@ func (s *Segment) Note(b record.Batch, position int64, interval int) {
 // Size returns how many bytes of batches may be read.
 func (s *Segment) Size() int64 { return s.size.Load() }
 
-// End returns the milestone up to which the segment may be read.
+// End returns the position up to which the segment may be read, with its header checksum.
 func (s *Segment) End() Milestone { return s.size.end() }
 
 // Follows reports whether a batch has the offset and the epoch that must come next.
-func (s *Segment) Follows(h record.Batch) bool { return s.milestones.follows(h) }
+func (s *Segment) Follows(h record.Batch) bool { return s.checksums.follows(h) }
 
-// MilestoneAt returns the milestone at a position, where the batches end that Note has taken
-// account of.
+// MilestoneAt returns the current header checksum. position must be the end of the last batch that was
+// passed to Note.
 func (s *Segment) MilestoneAt(position int64) Milestone {
-	return Milestone{uint32(position), s.milestones.sum}
+	return Milestone{uint32(position), s.checksums.sum}
 }
 
 // IndexSizes returns how many bytes the indexes take in their files.
@@ -158,7 +158,7 @@ func (s *Segment) Ceiling(offset int64) (position int64, ok bool) {
 	return s.index.ceiling(offset - s.Base)
 }
 
-// Show lets readers see what is written up to a milestone.
+// Show makes the batches written up to end visible to readers.
 func (s *Segment) Show(end Milestone) { s.size.Store(end) }
 
 // CountBelow returns how many of the segments begin below offset.

@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// readAtOnce is how many bytes recovery reads at once.
-const readAtOnce = 1 << 20
+// readChunkBytes is how many bytes a Reader reads from the file at once.
+const readChunkBytes = 1 << 20
 
 // A Reader reads the batches of a segment from beginning to end. Each byte is read once, unless a
 // batch is larger than the window.
@@ -19,10 +19,10 @@ type Reader struct {
 	have int
 }
 
-// Begin turns to another segment. The memory that a large batch took is given back.
+// Begin switches to another segment, and releases the buffer if a large batch has enlarged it.
 func (w *Reader) Begin(s *Segment) {
 	w.s, w.at, w.have = s, 0, 0
-	if len(w.buf) > readAtOnce {
+	if len(w.buf) > readChunkBytes {
 		w.buf = nil
 	}
 }
@@ -39,7 +39,7 @@ func (w *Reader) Window(position, n, end int64) ([]byte, error) {
 		kept = copy(w.buf, w.buf[i:w.have])
 	}
 	w.at, w.have = position, kept
-	want := int(min(max(n, readAtOnce), end-position))
+	want := int(min(max(n, readChunkBytes), end-position))
 	if len(w.buf) < want {
 		w.buf = append(make([]byte, 0, want), w.buf[:kept]...)[:want]
 	}
@@ -51,7 +51,7 @@ func (w *Reader) Window(position, n, end int64) ([]byte, error) {
 	return w.buf[:n], nil
 }
 
-// Batch returns the whole batch at a position, which is valid until the next call. Its checksum is right.
+// Batch returns the whole batch at a position, after verifying its CRC. It is valid until the next call.
 func (w *Reader) Batch(position, end int64) (record.Batch, error) {
 	b, err := w.Window(position, record.HeaderSize, end)
 	if err != nil {
@@ -75,7 +75,7 @@ func (w *Reader) Batch(position, end int64) (record.Batch, error) {
 // ChecksumFits reports whether the checksum of the batch at a position is right. size is what the
 // batch's header says, and reaches no further than end, up to which the window may be filled.
 func (w *Reader) ChecksumFits(position, size, end int64) (bool, error) {
-	if size > readAtOnce {
+	if size > readChunkBytes {
 		return w.checksumInPieces(position, size)
 	}
 	b, err := w.Window(position, size, end)
@@ -85,8 +85,8 @@ func (w *Reader) ChecksumFits(position, size, end int64) (bool, error) {
 	return record.Batch(b).Checksum() == record.Batch(b).CRC(), nil
 }
 
-// checksumInPieces is sound for a batch that is large, or whose length is garbage: a length must not
-// decide how much memory is taken.
+// checksumInPieces verifies the CRC of a large batch in chunks. The length may be corrupt, so it must not
+// determine how much memory is allocated.
 func (w *Reader) checksumInPieces(position, size int64) (bool, error) {
 	head, err := w.Window(position, record.HeaderSize, position+size)
 	if err != nil {
@@ -94,7 +94,7 @@ func (w *Reader) checksumInPieces(position, size int64) (bool, error) {
 	}
 	want, sum := record.Batch(head).CRC(), uint32(0)
 	for at, end := position+record.ChecksumStart, position+size; at < end; {
-		piece, err := w.Window(at, readAtOnce, end)
+		piece, err := w.Window(at, readChunkBytes, end)
 		if err != nil {
 			return false, err
 		}
@@ -104,8 +104,8 @@ func (w *Reader) checksumInPieces(position, size int64) (bool, error) {
 	return sum == want, nil
 }
 
-// soundHeader returns a copy of the header of the batch at a position; nil if the batch is not sound.
-func (s *Segment) soundHeader(in *Reader, at, size int64) (h record.Batch, err error) {
+// validHeader returns a copy of the header of the batch at a position; nil if its header or CRC is invalid.
+func (s *Segment) validHeader(in *Reader, at, size int64) (h record.Batch, err error) {
 	head, err := in.Window(at, record.HeaderSize, size)
 	if err != nil || record.Batch(head).FaultIn(size-at) != "" {
 		return nil, err

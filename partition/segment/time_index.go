@@ -27,11 +27,11 @@ type timeIndex struct {
 	entries[timeEntry]
 
 	newest   atomic.Int64 // the largest timestamp in the segment, record.NoTimestamp if there is none
-	newestAt int64        // last offset of the first batch that has it, from the segment's base; the writer's
+	newestAt int64        // last offset of the first batch with that timestamp, relative to the base; for the writer only
 }
 
-// note takes account of a batch that ends at offset and has this newest timestamp.
-func (x *timeIndex) note(offset, timestamp int64) {
+// track updates the newest timestamp for a batch that ends at offset.
+func (x *timeIndex) track(offset, timestamp int64) {
 	if timestamp > x.newest.Load() {
 		x.newest.Store(timestamp)
 		x.newestAt = offset

@@ -109,14 +109,14 @@ func (s *Segment) records(at, size int64, unpack *codec.Decoder, yield func(Time
 	return s.WithPosition(err, at)
 }
 
-// A TimedOffset is a record that was searched for by its timestamp.
+// A TimedOffset is the result of a search for a record by timestamp.
 type TimedOffset struct {
 	Offset      int64
 	Timestamp   int64 // ms
 	LeaderEpoch int32
 }
 
-// NoTimedOffset is the answer if there is no such record.
+// NoTimedOffset is the result if no record matches.
 var NoTimedOffset = TimedOffset{-1, -1, -1}
 
 // Newest returns the largest timestamp in the segment, record.NoTimestamp if there is none.
