@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// What is asked can be answered from the state before, and the right answer is what then happens.
+// Each question can be answered from the state before the event, and the correct answer is what the event reports.
 func TestQuestions(t *testing.T) {
 	before := emptyState()
 	merge(tree(before), tree{
@@ -21,8 +21,8 @@ func TestQuestions(t *testing.T) {
 		"groups": tree{"billing": tree{"members": int64(2)}, "small": tree{"members": int64(1)}},
 	})
 	type data = map[string]any
-	ask := func(kind event.Kind, topic string, d data) (text, right string) {
-		q := question(before, brokersim.Event{Kind: kind, Topic: topic, Node: "broker-1", Data: d})
+	askAbout := func(kind event.Kind, topic string, d data) (text, right string) {
+		q := questionFor(before, brokersim.Event{Kind: kind, Topic: topic, Node: "broker-1", Data: d})
 		if q == nil {
 			return "", ""
 		}
@@ -36,16 +36,16 @@ func TestQuestions(t *testing.T) {
 	}{
 		{event.LeaderElected, "orders", data{"leader": int32(2)}, "Broker 1 is gone. Who will lead orders-0?", "Broker 2"},
 		{event.LeaderLost, "orders", nil, "Broker 1 is gone. Who will lead orders-0?", "Nobody"},
-		{event.LogTruncated, "orders", nil, "Broker 1 has records of orders-0 that the leader does not have. What becomes of them?", "They are cut off"},
-		{event.GroupMemberExpired, "", data{"group": "billing"}, "A member of group billing is gone. Who reads its partitions?", "The other members, from where it has committed"},
+		{event.LogTruncated, "orders", nil, "Broker 1 has records of orders-0 that the leader does not have. What happens to them?", "They are truncated"},
+		{event.GroupMemberExpired, "", data{"group": "billing"}, "A member of group billing is gone. Who reads its partitions?", "The other members, from its committed offsets"},
 		{event.GroupMemberLeft, "", data{"group": "small"}, "", ""},
 		{event.LeaderLost, "alone", nil, "", ""},
 		{event.LeaderElected, "unknown", nil, "", ""},
 		{event.ISRShrunk, "orders", nil, "", ""},
 	} {
-		text, right := ask(c.kind, c.topic, c.data)
+		text, right := askAbout(c.kind, c.topic, c.data)
 		require.Equal(t, c.text, text, c.kind)
 		require.Equal(t, c.right, right, c.kind)
 	}
-	require.Contains(t, whenAcknowledged(before, "orders-0").Text, "1 of its replicas are in sync, and 1 have to be")
+	require.Contains(t, whenAcknowledged(before, "orders-0").Text, "The ISR has size 1, and the minimum is 1")
 }

@@ -1,4 +1,4 @@
-// Package page records what happens to a cluster, as a page to step through in a browser:
+// Package page records what happens to a cluster, and produces the viewer: an HTML page that steps through it.
 //
 //	recorder := page.New("what my program does when a broker dies")
 //	c, err := brokersim.New(ctx, recorder.Option(), ...)
@@ -6,24 +6,25 @@
 //	c.Close()
 //	recorder.Save("page.html")
 //
-// A test that fails under go test -artifacts leaves such a page by itself, and package live serves that of
-// a running cluster.
+// A test that fails under go test -artifacts saves such a page automatically, and package live serves the
+// viewer for a running cluster.
 //
 // # How it works
 //
-// A run is a state at the beginning and a list of lines. A line has the words for an event, the rule
-// behind it, the number of the line that caused it, and a patch of the state:
+// The recording of one cluster (a run) is an initial state and a list of lines. A line has an event's narration,
+// the rule that explains it, the number of the line that caused it, and a patch of the state:
 //
-//	{"n": 44, "say": "orders-0: broker 2 leads, epoch 1 (...)", "why": "It is in sync, so ...", "cause": 43,
+//	{"n": 44, "say": "orders-0: broker 2 leads, epoch 1 (...)", "why": "The new leader is in sync, so ...", "cause": 43,
 //	 "set": {"parts": {"orders-0": {"leader": 2, "epoch": 1}}}}
 //
-// Events tell what was decided, and fold makes patches of them. Where logs end and what groups have read
-// changes without events, so the Recorder looks it up, and takes nothing else from such a look: no effect
-// is seen before its cause. The page itself applies patches and draws. It knows no rule of Kafka.
+// Events report decisions, such as elections, and fold turns them into patches. Log end offsets and committed
+// offsets change without events, so the Recorder samples them from snapshots. It takes no decisions from a
+// sample, so that the viewer never shows an effect before its cause. The viewer's scripts only apply patches
+// and draw; they contain no Kafka logic.
 //
-// Transactions that go well may be thousands a second, so all but the first few in a row share one line
-// (transactions.go).
+// A producer may commit thousands of transactions a second, so consecutive successful transactions after the
+// first few share one line (transactions.go).
 //
-// Start reading at recorder.go, then fold.go, state.go and ask.go; file.go puts the page together, and
-// assets/run.js says what a browser gets.
+// Start reading at recorder.go, then fold.go, state.go and ask.go. file.go assembles the HTML page, and
+// assets/run.js documents the data that the browser receives.
 package page

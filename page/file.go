@@ -18,30 +18,30 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// scripts are the page's, in the order in which they run.
+// scripts lists the viewer's scripts in the order in which they run.
 var scripts = []string{"element.js", "run.js", "lanes.js", "story.js", "timeline.js", "live.js", "page.js"}
 
-// A recording is what a page is given. assets/run.js says what the lines mean.
+// A recording is the data that is embedded in the page as JSON. assets/run.js documents the format.
 type recording struct {
-	Title string     `json:"title"`
-	At    int        `json:"at,omitempty"` // the line that the page opens at
-	Runs  []recorded `json:"runs"`
-	Live  *Live      `json:"live,omitempty"`
+	Title string        `json:"title"`
+	At    int           `json:"at,omitempty"` // the line that the page opens at
+	Runs  []recordedRun `json:"runs"`
+	Live  *Live         `json:"live,omitempty"`
 }
 
-type recorded struct {
+type recordedRun struct {
 	Start state  `json:"start"`
 	Lines []line `json:"lines"`
 }
 
-// Live is what a page needs that follows a cluster and acts on it. See package live.
+// Live has the settings for a viewer that follows a running cluster and sends it commands. See package live.
 type Live struct {
 	Token   string  `json:"token"`
 	Server  string  `json:"server,omitempty"` // identifies the server that sent the page; unlike Token, it is no secret
 	Stories []Story `json:"stories,omitempty"`
 }
 
-// A Story is a run that the page can show besides.
+// A Story names an example that the live viewer offers in addition to the running cluster.
 type Story struct {
 	Name  string `json:"name"`
 	Shows string `json:"shows"`
@@ -60,27 +60,28 @@ func (r *Recorder) Save(file string) error {
 	return nil
 }
 
-// Page returns the page with everything that was recorded so far. With live it goes on from there.
+// Page returns the HTML page with everything that was recorded so far. If live is not nil, the page also
+// follows the running cluster.
 func (r *Recorder) Page(live *Live) ([]byte, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	rec := recording{Title: r.title, Live: live}
 	for _, t := range r.runs {
-		rec.Runs, rec.At = append(rec.Runs, recorded{t.start, t.lines}), t.opening()
+		rec.Runs, rec.At = append(rec.Runs, recordedRun{t.start, t.lines}), t.openingLine()
 	}
 	if len(rec.Runs) == 0 {
-		rec.Runs = []recorded{{Start: emptyState()}}
+		rec.Runs = []recordedRun{{Start: emptyState()}}
 	}
-	data, err := json.Marshal(rec) // in which < is escaped, so that no text of a user ends the script
+	data, err := json.Marshal(rec) // Marshal escapes <, so that user-supplied text cannot end the script element
 	if err != nil {
 		return nil, err
 	}
 	return assemble(assets, data)
 }
 
-// opening returns the line to begin with: where the run failed, else the first election that a failure
-// caused, else none: the newest.
-func (t *run) opening() int {
+// openingLine returns the line that the viewer shows first: the line set by Fail, or else the first election
+// that has a cause, such as a crash. Otherwise it returns 0, which stands for the newest line.
+func (t *run) openingLine() int {
 	if t.open != 0 {
 		return t.open
 	}
@@ -91,8 +92,8 @@ func (t *run) opening() int {
 	return t.lines[i].N
 }
 
-// assemble puts the page together. Its policy allows these scripts and styles and nothing else: no
-// request leads to anywhere but the page's own server.
+// assemble builds the HTML page from the assets and the recording. Its Content-Security-Policy allows only
+// these scripts and this style sheet, and requests only to the page's own server.
 func assemble(files fs.FS, data []byte) ([]byte, error) {
 	skeleton, err := asset(files, "page.html")
 	if err != nil {
@@ -103,20 +104,20 @@ func assemble(files fs.FS, data []byte) ([]byte, error) {
 		return nil, err
 	}
 	var code strings.Builder
-	var sums []string
+	var hashes []string
 	for _, name := range scripts {
 		script, err := asset(files, name)
 		if err != nil {
 			return nil, err
 		}
 		fmt.Fprintf(&code, "<script>%s</script>\n", script)
-		sums = append(sums, sum(script))
+		hashes = append(hashes, cspHash(script))
 	}
 	head, body, _ := strings.Cut(string(skeleton), "<title>")
 	b := new(bytes.Buffer)
 	fmt.Fprintf(b, `%s<meta http-equiv="Content-Security-Policy" content="default-src 'none'; connect-src 'self'; style-src %s; script-src %s; require-trusted-types-for 'script'">`+
 		"\n<style>%s</style>\n<title>%s<script type=\"application/json\" id=\"recording\">%s</script>\n%s",
-		head, sum(style), strings.Join(sums, " "), style, body, data, code.String())
+		head, cspHash(style), strings.Join(hashes, " "), style, body, data, code.String())
 	return b.Bytes(), nil
 }
 
@@ -127,8 +128,8 @@ func asset(files fs.FS, name string) ([]byte, error) {
 	return []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))), err
 }
 
-// sum names a script or style in a policy.
-func sum(text []byte) string {
+// cspHash returns the hash by which a Content-Security-Policy allows an inline script or style sheet.
+func cspHash(text []byte) string {
 	hash := sha256.Sum256(text)
 	return "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
 }

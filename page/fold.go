@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// processes are the events that say how a process is from then on.
+// processes maps each event that changes a process's state to the new state.
 var processes = map[event.Kind]brokersim.Process{
 	event.BrokerStarted: brokersim.Running, event.CoordinatorStarted: brokersim.Running,
 	event.BrokerResumed: brokersim.Running, event.CoordinatorResumed: brokersim.Running,
@@ -26,28 +26,28 @@ var registrations = map[event.Kind]brokersim.Registration{
 	event.BrokerUnregistered: brokersim.Unknown,
 }
 
-// fold returns what an event changes in a state, as far as the event itself says it. Log ends, high
-// watermarks and committed offsets move without events; see Recorder.
+// fold returns the patch that an event applies to a state, using only the event's own data. Log ends, high
+// watermarks and committed offsets also change without events; see Recorder.sample.
 func fold(s state, e brokersim.Event) tree {
 	if process, ok := processes[e.Kind]; ok {
 		return s.foldProcess(e, process)
 	}
 	if as, ok := registrations[e.Kind]; ok {
-		patch := one(string(as), "brokers", fmt.Sprint(e.Data["broker"]), "as")
+		patch := nest(string(as), "brokers", fmt.Sprint(e.Data["broker"]), "as")
 		if e.Kind == event.BrokerFenced || e.Kind == event.BrokerUnregistered {
-			patch["parts"] = s.without(whole(e.Data["broker"]))
+			patch["parts"] = s.removeFromISRs(toInt64(e.Data["broker"]))
 		}
 		return patch
 	}
 	switch e.Kind {
 	case event.BrokerDecommissioned:
-		return s.foldDeparture(numberOf(e.Node))
+		return s.foldDecommission(numberOf(e.Node))
 	case event.CoordinatorActive:
-		return tree{"active": numberOf(e.Node), "term": whole(e.Data["term"])}
+		return tree{"active": numberOf(e.Node), "term": toInt64(e.Data["term"])}
 	case event.FaultInjected:
-		return one(tree{"what": e.Data["what"], "node": e.Node}, "faults", fmt.Sprint(e.Data["fault"]))
+		return nest(tree{"what": e.Data["what"], "node": e.Node}, "faults", fmt.Sprint(e.Data["fault"]))
 	case event.FaultHealed:
-		return one(nil, "faults", fmt.Sprint(e.Data["fault"]))
+		return nest(nil, "faults", fmt.Sprint(e.Data["fault"]))
 	case event.TopicDeleted:
 		return s.foldDeletion(e.Topic)
 	case event.GroupRebalancing:
@@ -59,16 +59,16 @@ func fold(s state, e brokersim.Event) tree {
 	case event.TransactionBegun, event.TransactionPrepared, event.TransactionEnded:
 		return foldTransaction(e)
 	case event.TransactionalIDExpired:
-		return one(nil, "transactions", fmt.Sprint(e.Data["id"]))
+		return nest(nil, "transactions", fmt.Sprint(e.Data["id"]))
 	case event.GroupDeleted:
-		return one(nil, "groups", fmt.Sprint(e.Data["group"]))
+		return nest(nil, "groups", fmt.Sprint(e.Data["group"]))
 	}
 	name := partition(e.Topic, e.Part)
 	if e.Part < 0 || s.at("parts", name) == nil {
 		return nil
 	}
 	if change := s.foldPartition(name, e); change != nil {
-		return one(change, "parts", name)
+		return nest(change, "parts", name)
 	}
 	return nil
 }
@@ -76,17 +76,17 @@ func fold(s state, e brokersim.Event) tree {
 func (s state) foldProcess(e brokersim.Event, process brokersim.Process) tree {
 	node := numberOf(e.Node)
 	if strings.HasPrefix(string(e.Kind), "broker.") {
-		return one(string(process), "brokers", node, "process")
+		return nest(string(process), "brokers", node, "process")
 	}
-	patch := one(string(process), "nodes", node, "process")
+	patch := nest(string(process), "nodes", node, "process")
 	if !process.Up() && s["active"] == node {
 		patch["active"], patch["term"] = nil, nil
 	}
 	return patch
 }
 
-// without takes a broker out of every ISR.
-func (s state) without(broker int64) tree {
+// removeFromISRs returns the patch of the partitions that removes a broker from every ISR.
+func (s state) removeFromISRs(broker int64) tree {
 	changed := tree{}
 	parts, _ := s["parts"].(tree)
 	for name, part := range parts {
@@ -98,12 +98,13 @@ func (s state) without(broker int64) tree {
 	return changed
 }
 
-// foldDeparture takes a broker away with its logs. It may have ended before it removed them.
-func (s state) foldDeparture(broker string) tree {
-	patch, changed := one(nil, "brokers", broker), tree{}
+// foldDecommission returns the patch that removes a broker and its logs. The broker may have stopped before it
+// emitted ReplicaRemoved for them.
+func (s state) foldDecommission(broker string) tree {
+	patch, changed := nest(nil, "brokers", broker), tree{}
 	for name := range child(tree(s), "parts") {
 		if s.at("parts", name, "logs", broker) != nil {
-			changed[name] = one(nil, "logs", broker)
+			changed[name] = nest(nil, "logs", broker)
 		}
 	}
 	patch["parts"] = changed
@@ -122,26 +123,26 @@ func (s state) foldDeletion(topic string) tree {
 }
 
 func (s state) foldGroup(e brokersim.Event, to string) tree {
-	change := tree{"state": to, "generation": whole(e.Data["generation"])}
+	change := tree{"state": to, "generation": toInt64(e.Data["generation"])}
 	if members, ok := e.Data["members"]; ok {
-		change["members"] = whole(members)
+		change["members"] = toInt64(members)
 	}
-	return one(change, "groups", fmt.Sprint(e.Data["group"]))
+	return nest(change, "groups", fmt.Sprint(e.Data["group"]))
 }
 
 func (s state) foldPartition(name string, e brokersim.Event) tree {
 	switch e.Kind {
 	case event.LeaderElected:
-		return tree{"leader": whole(e.Data["leader"]), "epoch": whole(e.Data["epoch"])}
+		return tree{"leader": toInt64(e.Data["leader"]), "epoch": toInt64(e.Data["epoch"])}
 	case event.LeaderLost:
-		return tree{"leader": int64(-1), "epoch": whole(e.Data["epoch"])}
+		return tree{"leader": int64(-1), "epoch": toInt64(e.Data["epoch"])}
 	case event.ISRShrunk, event.ISRGrown:
 		isr, _ := e.Data["isr"].([]int32)
 		return tree{"isr": ids(isr)}
 	case event.ReassignmentBegun, event.ReassignmentCompleted, event.ReassignmentCancelled:
-		return foldMove(child(s["parts"], name), e)
+		return foldReassignment(child(s["parts"], name), e)
 	case event.ReplicaRemoved:
-		return one(nil, "logs", numberOf(e.Node))
+		return nest(nil, "logs", numberOf(e.Node))
 	case event.ELRChanged:
 		elr, _ := e.Data["elr"].([]int32)
 		return tree{"elr": ids(elr)}
@@ -160,31 +161,31 @@ func (s state) foldPartition(name string, e brokersim.Event) tree {
 // foldLog returns what an event changes in the log of one replica.
 func foldLog(log tree, e brokersim.Event) tree {
 	epochs, _ := log["epochs"].([]any)
-	to := whole(e.Data["to"])
+	to := toInt64(e.Data["to"])
 	switch e.Kind {
 	case event.EpochStarted:
-		offset := whole(e.Data["offset"])
-		return tree{"epochs": append(below(epochs, offset), []any{whole(e.Data["epoch"]), offset}), "end": max(offset, whole(log["end"]))}
+		offset := toInt64(e.Data["offset"])
+		return tree{"epochs": append(epochsBelow(epochs, offset), []any{toInt64(e.Data["epoch"]), offset}), "end": max(offset, toInt64(log["end"]))}
 	case event.LogTruncated:
-		return tree{"end": to, "hw": min(to, whole(log["hw"])), "epochs": below(epochs, to)}
+		return tree{"end": to, "hw": min(to, toInt64(log["hw"])), "epochs": epochsBelow(epochs, to)}
 	case event.LogReset:
 		return tree{"start": to, "end": to, "hw": to, "epochs": []any{}}
 	case event.LogStartMoved:
 		return tree{"start": to}
 	case event.LogRecovered:
-		end := whole(e.Data["leo"])
-		return tree{"end": end, "hw": min(end, whole(log["hw"]))}
+		end := toInt64(e.Data["leo"])
+		return tree{"end": end, "hw": min(end, toInt64(log["hw"]))}
 	}
 	return nil
 }
 
-// below returns the epochs that begin below an offset.
-func below(epochs []any, offset int64) []any {
+// epochsBelow returns the epochs that begin below an offset.
+func epochsBelow(epochs []any, offset int64) []any {
 	return slices.DeleteFunc(slices.Clone(epochs), func(e any) bool { return e.([]any)[1].(int64) >= offset })
 }
 
-// whole returns a number as the state has it; 0 if v is none.
-func whole(v any) int64 {
+// toInt64 converts an integer to int64, the type of all numbers in a state. It returns 0 for any other value.
+func toInt64(v any) int64 {
 	switch v := v.(type) {
 	case int:
 		return int64(v)

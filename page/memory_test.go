@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// A Recorder runs for as long as its cluster does. What it knows of lines goes with them.
+// A Recorder runs for as long as its cluster does, so it must drop old lines and their index entries.
 func TestOldLinesAreForgotten(t *testing.T) {
 	r := New("a long run")
 	run := r.begin(emptyState())
@@ -21,7 +21,7 @@ func TestOldLinesAreForgotten(t *testing.T) {
 		r.add(run, e)
 	}
 	require.LessOrEqual(t, len(run.lines), maxLines)
-	require.LessOrEqual(t, len(run.numbers), maxLines)
+	require.LessOrEqual(t, len(run.lineOfEvent), maxLines)
 	require.Equal(t, run.last, run.lines[len(run.lines)-1].N)
 	require.Equal(t, "paused", run.now.at("brokers", "1", "process"))
 	require.Equal(t, "paused", run.start.at("brokers", "1", "process"))

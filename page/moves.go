@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// foldMove returns what the beginning or the end of a move changes in a partition.
-func foldMove(part tree, e brokersim.Event) tree {
+// foldReassignment returns the patch that the start, completion or cancellation of a reassignment applies to a partition.
+func foldReassignment(part tree, e brokersim.Event) tree {
 	from, _ := e.Data["from"].([]int32)
 	to, _ := e.Data["to"].([]int32)
 	if e.Kind == event.ReassignmentBegun {
@@ -22,7 +22,7 @@ func foldMove(part tree, e brokersim.Event) tree {
 	return tree{"on": ids(to), "isr": among(part["isr"]), "elr": among(part["elr"]), "adding": nil, "removing": nil}
 }
 
-// except returns a list of ids without some.
+// except returns the ids in list that are not in some.
 func except(list any, some []any) []any {
 	all, _ := list.([]any)
 	return slices.DeleteFunc(append([]any{}, all...), func(id any) bool { return slices.Contains(some, id) })

@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Events alone, without a look at the cluster, take the state to where a snapshot finds it.
-func TestEventsTellOfMovesAndOfBrokersThatComeAndGo(t *testing.T) {
+// Folding the events, without any sample, leads to the same state as a snapshot.
+func TestFold_TracksReassignmentsAndAddedAndRemovedBrokers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, err := brokersim.New(t.Context(), brokersim.InMemoryClients(), brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
 		require.NoError(t, err)
@@ -45,7 +45,7 @@ func TestEventsTellOfMovesAndOfBrokersThatComeAndGo(t *testing.T) {
 		after(c.Broker(1).Decommission())
 		require.Nil(t, folded.at("parts", "orders-0", "logs", "1"))
 
-		// A broker that is down removes nothing, and its logs go with it all the same.
+		// A broker that is down emits no ReplicaRemoved, but decommissioning must still remove its logs from the state.
 		_, err = c.AddBroker()
 		after(err)
 		after(c.Broker(2).Kill())

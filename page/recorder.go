@@ -21,70 +21,70 @@ type Recorder struct {
 
 	mu      sync.Mutex
 	runs    []*run
-	changed chan struct{} // closed when a line is added; nil while nobody waits
+	changed chan struct{} // closed when a line is added; nil while no reader waits
 }
 
-// New returns a Recorder. The title stands on its page.
+// New returns a Recorder. The title is shown at the top of its page.
 func New(title string) *Recorder { return &Recorder{title: title} }
 
-// Option has a cluster recorded, from its first event until it closes. Clusters that are started one
-// after the other get a run each.
+// Option returns a cluster option that records the cluster from its first event until it closes. Each
+// cluster that is started with the option is recorded as a separate run.
 func (r *Recorder) Option() brokersim.Option { return brokersim.Beside(r.follow) }
 
-// A run is the recording of one cluster: how it was at first, and what has changed it since.
+// A run is the recording of one cluster: its initial state, and the changes since.
 type run struct {
-	zero    time.Time // the first event's
-	seen    uint64    // the newest event
-	notable uint64    // the newest one that is neither everyday nor routine
-	stretch stretch
-	missed  bool // events were lost: the next look tells what they had changed
-	start   state
-	now     state
-	lines   []line
-	open    int            // the line to open at; 0: see opening
-	last    int            // N of the newest line
-	numbers map[uint64]int // the lines of events; for an everyday event, that of its cause
-	elected map[string]int // the lines of the elections after which nothing was committed yet, by partition
+	zero          time.Time // the time of the first event
+	lastSeen      uint64    // Seq of the newest event
+	lastNotable   uint64    // Seq of the newest event that is neither Everyday nor routine
+	routineSeries routineSeries
+	missed        bool // events were lost, so the next sample also supplies the decisions
+	start         state
+	now           state
+	lines         []line
+	open          int            // the line to open at; 0: see openingLine
+	last          int            // N of the newest line
+	lineOfEvent   map[uint64]int // line numbers by Seq; an Everyday event has no line, and maps to that of its cause
+	elected       map[string]int // by partition, the line of an election whose leader has not committed a record yet
 }
 
-// A line is a step of a run: what happened, in words, or else only what has changed since the last one.
+// A line is one entry of a run. It either narrates something that happened, or only has a patch of the state.
 type line struct {
-	N     int     `json:"n"`             // counts from 1
-	Seq   uint64  `json:"seq,omitempty"` // the event's
-	MS    float64 `json:"ms"`            // since the first event
-	Kind  string  `json:"kind,omitempty"`
-	On    string  `json:"on,omitempty"`    // the node; "" if the coordinator decided it
-	Part  string  `json:"part,omitempty"`  // as in "orders-0"
-	Cause int     `json:"cause,omitempty"` // N of the line that caused this one
-	Say   string  `json:"say,omitempty"`
-	Why   string  `json:"why,omitempty"`
-	Ask   *ask    `json:"ask,omitempty"`
-	Set   tree    `json:"set,omitempty"` // a merge patch of the state
+	N     int       `json:"n"`             // counts from 1
+	Seq   uint64    `json:"seq,omitempty"` // the event's Seq
+	MS    float64   `json:"ms"`            // since the first event
+	Kind  string    `json:"kind,omitempty"`
+	On    string    `json:"on,omitempty"`    // the node; "" if the coordinator decided it
+	Part  string    `json:"part,omitempty"`  // as in "orders-0"
+	Cause int       `json:"cause,omitempty"` // N of the line that caused this one
+	Say   string    `json:"say,omitempty"`
+	Why   string    `json:"why,omitempty"`
+	Ask   *question `json:"ask,omitempty"`
+	Set   tree      `json:"set,omitempty"` // a merge patch of the state
 }
 
-// maxLines is how many lines a run keeps. Older ones go into its start.
+// maxLines is how many lines a run keeps. Older lines are merged into its initial state.
 const maxLines = 100_000
 
-// glance is the least time between two looks at the cluster, and share the part of the time that may be
-// spent on them.
+// After each sample the Recorder sleeps for at least minSampleInterval, and for at least sampleIdleFactor
+// times as long as the sample took. That limits the CPU time that sampling takes from a large cluster.
 const (
-	glance = 5 * time.Millisecond
-	share  = 20
+	minSampleInterval = 5 * time.Millisecond
+	sampleIdleFactor  = 20
 )
 
-// follow records a cluster. Events say what was decided; where logs end and what groups have read is
-// looked up.
+// follow records a cluster until it closes. Decisions come from events; log ends and committed offsets
+// come from snapshots, which a second goroutine samples.
 func (r *Recorder) follow(ctx context.Context, c *brokersim.Cluster) {
 	t := r.begin(stateOf(c.Snapshot()))
-	var looking sync.WaitGroup
-	looking.Go(func() {
+	var sampling sync.WaitGroup
+	sampling.Go(func() {
 		for range c.Progress(ctx) {
 			for ctx.Err() == nil {
 				began := time.Now()
 				s := c.Snapshot()
-				current := r.look(t, s)
-				_ = clock.Sleep(ctx, max(glance, share*time.Since(began)))
-				if current || r.look(t, s) { // it may have been ahead of the events
+				current := r.sample(t, s)
+				_ = clock.Sleep(ctx, max(minSampleInterval, sampleIdleFactor*time.Since(began)))
+				if current || r.sample(t, s) { // retry: the snapshot may have been ahead of the recorded events
 					break
 				}
 			}
@@ -93,74 +93,74 @@ func (r *Recorder) follow(ctx context.Context, c *brokersim.Cluster) {
 	for e := range c.Events(context.WithoutCancel(ctx), 0) { // until the cluster closes
 		r.add(t, e)
 	}
-	looking.Wait()
-	r.look(t, c.Snapshot())
+	sampling.Wait()
+	r.sample(t, c.Snapshot())
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.endStretch(t)
+	r.endSeries(t)
 }
 
 func (r *Recorder) begin(s state) *run {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &run{start: state{}, now: state{}, numbers: map[uint64]int{}, elected: map[string]int{}}
+	t := &run{start: state{}, now: state{}, lineOfEvent: map[uint64]int{}, elected: map[string]int{}}
 	merge(t.start, tree(s))
 	merge(t.now, tree(s))
 	r.runs = append(r.runs, t)
 	return t
 }
 
-// add adds a line for an event, unless it is an everyday event of an internal topic, or one of many
-// routine ones.
+// add adds a line for an event, unless it is an Everyday event of an internal topic, or part of a long
+// series of routine transaction events.
 func (r *Recorder) add(t *run, e brokersim.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t.seen, t.missed = e.Seq, t.missed || e.Kind == event.Lost
-	cause := t.numbers[e.Cause]
+	t.lastSeen, t.missed = e.Seq, t.missed || e.Kind == event.Lost
+	cause := t.lineOfEvent[e.Cause]
 	if e.Everyday() {
 		if cause != 0 {
-			t.numbers[e.Seq] = cause
+			t.lineOfEvent[e.Seq] = cause
 		}
 		return
 	}
 	ms := t.since(e.Time)
 	if !routine(e) {
-		t.notable = e.Seq
+		t.lastNotable = e.Seq
 	}
-	if !routine(e) || ms-t.stretch.ms >= pauseMS {
-		r.endStretch(t)
+	if !routine(e) || ms-t.routineSeries.ms >= pauseMS {
+		r.endSeries(t)
 	}
-	if t.stretch.absorbs(e, ms) {
+	if t.routineSeries.absorbs(e, ms) {
 		return
 	}
 	l := line{
 		Seq: e.Seq, MS: ms, Kind: string(e.Kind), On: e.Node, Cause: cause,
-		Say: event.Narrate(e), Why: event.Why(e), Ask: question(t.now, e), Set: fold(t.now, e),
+		Say: event.Narrate(e), Why: event.Why(e), Ask: questionFor(t.now, e), Set: fold(t.now, e),
 	}
 	if e.Topic != "" && e.Part >= 0 {
 		l.Part = partition(e.Topic, e.Part)
 	}
-	t.numbers[e.Seq] = r.append(t, l)
+	t.lineOfEvent[e.Seq] = r.append(t, l)
 	if e.Kind == event.LeaderElected && cause != 0 {
-		t.elected[l.Part] = t.numbers[e.Seq]
+		t.elected[l.Part] = t.lineOfEvent[e.Seq]
 	}
 }
 
-// look adds a line for what no event tells, if there is any, and one for each partition in which the
-// first records of a new leader are committed. It returns false if the snapshot does not fit the events
-// so far: then it might show an effect before its cause.
-func (r *Recorder) look(t *run, s brokersim.Snapshot) bool {
+// sample adds a line for the changes in a snapshot that no event reports, if there are any, and a line for each
+// partition in which a new leader has committed its first records. It adds nothing and returns false if the
+// snapshot does not match the events recorded so far, because it might then show an effect before its cause.
+func (r *Recorder) sample(t *run, s brokersim.Snapshot) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.Seq < t.notable || s.Until > t.seen {
+	if s.Seq < t.lastNotable || s.Until > t.lastSeen {
 		return false
 	}
-	if t.stretch.set != nil {
-		r.append(t, line{MS: t.stretch.ms, Set: t.stretch.set})
-		t.stretch.set = nil
+	if t.routineSeries.set != nil {
+		r.append(t, line{MS: t.routineSeries.ms, Set: t.routineSeries.set})
+		t.routineSeries.set = nil
 	}
 	next := stateOf(s)
-	next.keep(t.now, !t.missed, s.Seq == t.seen)
+	next.carryOver(t.now, !t.missed, s.Seq == t.lastSeen)
 	t.missed = false
 	change, ms := diff(tree(t.now), tree(next)), t.since(s.Time)
 	if change == nil {
@@ -173,16 +173,16 @@ func (r *Recorder) look(t *run, s brokersim.Snapshot) bool {
 			delete(t.elected, name)
 			r.append(t, line{
 				MS: ms, Kind: "epoch.committed", Part: name, Cause: election, Ask: whenAcknowledged(t.now, name),
-				Say: fmt.Sprintf("%s: producers go on, the first records of epoch %d are committed", name, epoch),
-				Why: "Whoever is in sync has copied them from the leader. So they are acknowledged, and consumers are given them.",
+				Say: fmt.Sprintf("%s: producers continue, the first records of epoch %d are committed", name, epoch),
+				Why: "The in-sync replicas have copied them from the leader, so they are acknowledged, and consumers can read them.",
 			})
 		}
 	}
 	return true
 }
 
-// Fail says that the newest cluster has failed: it has broken these rules, or, without any, whatever else
-// was asked of it. The page opens at the first rule, or else at the newest event up to the one numbered last.
+// Fail marks the newest run as failed. rules are the violated invariants, each of which gets a line; there may be
+// none. The viewer opens at the first of these lines, or else at the newest event whose Seq is at most last.
 func (r *Recorder) Fail(last uint64, rules ...error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -198,8 +198,8 @@ func (r *Recorder) Fail(last uint64, rules ...error) {
 	before := t.open
 	for i, rule := range rules {
 		n := r.append(t, line{
-			MS: t.lines[len(t.lines)-1].MS, Kind: "rule.broken", Part: t.now.named(rule.Error()), Cause: before, Say: rule.Error(),
-			Why: "This must never happen, whatever goes wrong. Step back to see how it came to that.",
+			MS: t.lines[len(t.lines)-1].MS, Kind: "rule.broken", Part: t.now.partitionNamedIn(rule.Error()), Cause: before, Say: rule.Error(),
+			Why: "This must never happen, even under faults. Step back to see what led to it.",
 		})
 		if i == 0 {
 			t.open = n
@@ -218,7 +218,7 @@ func (r *Recorder) append(t *run, l line) (n int) {
 			merge(tree(t.start), l.Set)
 		}
 		t.lines = slices.Clone(t.lines[old:])
-		maps.DeleteFunc(t.numbers, func(_ uint64, n int) bool { return n < t.lines[0].N })
+		maps.DeleteFunc(t.lineOfEvent, func(_ uint64, n int) bool { return n < t.lines[0].N })
 	}
 	if r.changed != nil {
 		close(r.changed)
@@ -227,7 +227,7 @@ func (r *Recorder) append(t *run, l line) (n int) {
 	return l.N
 }
 
-// After yields what the newest cluster's page needs from a line on, as JSON, and then whatever is added,
+// After yields the number and the JSON of each line of the newest run after line n, and waits for more lines
 // until ctx ends. It ends early if the lines that should come next are no longer kept.
 func (r *Recorder) After(ctx context.Context, n int) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {

@@ -39,7 +39,7 @@ type recording struct {
 	}
 }
 
-// read takes the recording out of a page.
+// read extracts the recording from the recorder's HTML page.
 func read(t *testing.T, r *page.Recorder) (found recording) {
 	t.Helper()
 	text, err := r.Page(nil)
@@ -51,7 +51,7 @@ func read(t *testing.T, r *page.Recorder) (found recording) {
 	return found
 }
 
-// record has a broker die and return, under load, and returns what was recorded of it.
+// record kills and restarts a broker under load, and returns the recording.
 func record(t *testing.T) recording {
 	r := page.New("a failover")
 	brokertest.Virtual(t, func(t *testing.T) {
@@ -98,18 +98,18 @@ func TestARecordingTellsWhatHappenedAndWhy(t *testing.T) {
 		chain = append(chain, l.Kind)
 	}
 	require.Equal(t, []string{"leader.elected", "broker.fenced", "broker.gone", "broker.killed"}, chain)
-	goesOn := 0
+	commits := 0
 	for _, l := range lines {
 		if l.Kind == "epoch.committed" {
 			require.Equal(t, string(event.LeaderElected), byNumber[l.Cause].Kind)
-			goesOn++
+			commits++
 		}
 	}
-	require.Positive(t, goesOn)
+	require.Positive(t, commits)
 }
 
-// What was decided changes with the event that says so, and never by a look at the cluster: else a page
-// would show an effect before its cause.
+// A decision, such as a new leader, appears only in the line of its event and never in a sample. Otherwise the
+// viewer would show an effect before its cause.
 func TestNoDecisionIsSeenBeforeItsEvent(t *testing.T) {
 	decided := map[string]bool{"leader": true, "epoch": true, "isr": true, "elr": true, "process": true, "as": true, "active": true, "term": true}
 	var search func(path string, tree map[string]any)
@@ -126,7 +126,7 @@ func TestNoDecisionIsSeenBeforeItsEvent(t *testing.T) {
 		if l.Say == "" && created {
 			search("", l.Set)
 		}
-		created = created || l.Say == "" && l.Set["parts"] != nil // the first look at a topic finds everything
+		created = created || l.Say == "" && l.Set["parts"] != nil // the first sample of a topic supplies all its fields
 	}
 	require.True(t, created)
 }
@@ -146,8 +146,8 @@ func TestAFailedTestLeavesAPageThatOpensThere(t *testing.T) {
 	require.Equal(t, "orders-0: offset 127 was acknowledged and is gone", opening.Say)
 }
 
-// The file needs nothing from elsewhere, and no text ends the script that it is in.
-func TestTheFileIsWholeAndSafe(t *testing.T) {
+// The saved file loads no external resources, and user-supplied text cannot end the script element that holds it.
+func TestSave_IsSelfContainedAndEscapesText(t *testing.T) {
 	r := page.New("</script><script>alert(1)</script>")
 	name := filepath.Join(t.TempDir(), "page.html")
 	require.NoError(t, r.Save(name))

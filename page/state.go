@@ -9,10 +9,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A state is what the page shows of a cluster at one moment. assets/run.js says what is in it.
+// A state is what the viewer shows of a cluster at one moment. assets/run.js documents its fields.
 type state tree
 
-// stateOf returns the state of a cluster as it is seen from outside.
+// stateOf converts a snapshot of a cluster to a state.
 func stateOf(s brokersim.Snapshot) state {
 	t := emptyState()
 	brokers, nodes, parts := t["brokers"].(tree), t["nodes"].(tree), t["parts"].(tree)
@@ -88,14 +88,15 @@ func groupTree(g brokersim.GroupState) tree {
 	return tree{"state": g.State, "generation": int64(g.Generation), "members": int64(len(g.Members)), "owners": owners, "read": read}
 }
 
-// keep takes over from the state before the logs of replicas that do not run, since the disk of a broker
-// that is down still has them; and, if decisions is set, what only events may change, so that no effect is
-// seen before its cause. newest says that no event has followed t.
-func (t state) keep(before state, decisions, newest bool) {
+// carryOver copies parts of the previous state into t, which comes from a snapshot. It copies the logs of replicas
+// that are not running, because a broker that is down still has them on disk. If decisions is set, it also copies
+// the fields that only events may change, so that no effect is shown before its cause. newest reports that no
+// event has followed the snapshot.
+func (t state) carryOver(before state, decisions, newest bool) {
 	decided := func(now, old tree, keys ...string) {
 		for _, key := range keys {
 			if decisions && old != nil {
-				carry(now, old, key)
+				copyKey(now, old, key)
 			}
 		}
 	}
@@ -105,7 +106,7 @@ func (t state) keep(before state, decisions, newest bool) {
 		decided(part, old, "leader", "epoch", "isr", "elr")
 		logs := part["logs"].(tree)
 		for _, id := range part["on"].([]any) {
-			broker := key(whole(id))
+			broker := key(toInt64(id))
 			if log := child(old, "logs")[broker]; log != nil && logs[broker] == nil {
 				logs[broker] = log
 			}
@@ -114,7 +115,7 @@ func (t state) keep(before state, decisions, newest bool) {
 	for id, group := range t["groups"].(tree) {
 		decided(group.(tree), child(before["groups"], id), "state", "generation", "members")
 	}
-	if decisions { // an id that nobody serves is still there, and a look may be older than routine events
+	if decisions { // a snapshot omits ids without a transaction coordinator, and may be older than routine events
 		transactions := t["transactions"].(tree)
 		for id, old := range child(tree(before), "transactions") {
 			if transactions[id] == nil || !newest {
@@ -124,8 +125,8 @@ func (t state) keep(before state, decisions, newest bool) {
 	}
 }
 
-// carry has a key mean in one tree what it means in another.
-func carry(to, from tree, key string) {
+// copyKey copies the value of a key from one tree to another, or deletes the key if from does not have it.
+func copyKey(to, from tree, key string) {
 	if value, ok := from[key]; ok {
 		to[key] = value
 	} else {
@@ -142,17 +143,17 @@ func child(t any, key string) tree {
 
 // committed returns how many records of a partition's newest epoch are committed.
 func (t state) committed(name string) (epoch, records int64) {
-	log, _ := t.at("parts", name, "logs", key(whole(t.at("parts", name, "leader")))).(tree)
+	log, _ := t.at("parts", name, "logs", key(toInt64(t.at("parts", name, "leader")))).(tree)
 	epochs, _ := log["epochs"].([]any)
 	if len(epochs) == 0 {
 		return 0, 0
 	}
 	newest := epochs[len(epochs)-1].([]any)
-	return newest[0].(int64), whole(log["hw"]) - newest[1].(int64)
+	return newest[0].(int64), toInt64(log["hw"]) - newest[1].(int64)
 }
 
-// named returns the partition that a text speaks of; "" if there is none.
-func (t state) named(text string) string {
+// partitionNamedIn returns the longest partition name that occurs in a text, or "" if there is none.
+func (t state) partitionNamedIn(text string) string {
 	found := ""
 	parts, _ := t["parts"].(tree)
 	for name := range parts {

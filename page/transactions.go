@@ -7,14 +7,15 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// mostRoutine is how many routine events in a row get a line: those of two transactions. A busy
-// producer has thousands a second, which would bury all else and then push it out of the run.
-const mostRoutine = 6
+// maxRoutineLines is how many consecutive routine events get their own line: those of two transactions. A busy
+// producer causes thousands a second, which would hide all other lines and then push them out of the run.
+const maxRoutineLines = 6
 
-// pauseMS without a routine event end such a row: who tries transactions by hand sees each of them.
+// pauseMS is the gap in milliseconds that ends a series of routine events, so that a user who runs transactions
+// by hand sees each of them.
 const pauseMS = 2000
 
-// routine reports whether an event is a step of a transaction that goes well.
+// routine reports whether an event is a step of a transaction that proceeds normally toward a commit.
 func routine(e brokersim.Event) bool {
 	switch e.Kind {
 	case event.TransactionBegun:
@@ -25,23 +26,23 @@ func routine(e brokersim.Event) bool {
 	return false
 }
 
-// A stretch is the routine events since the newest event of another kind, or the newest pause.
-type stretch struct {
+// A routineSeries tracks the consecutive routine events since the last event of another kind, or the last pause.
+type routineSeries struct {
 	events int
-	ms     float64 // the time of the newest
+	ms     float64 // the time of the newest event
 
-	// Of those that got no line:
-	set       tree // what they changed that no line has yet
+	// These fields cover the events that got no line of their own.
+	set       tree // their changes that are not in any line yet
 	committed int  // how many were the end of a transaction
 }
 
-// absorbs reports whether an event is left without a line.
-func (s *stretch) absorbs(e brokersim.Event, ms float64) bool {
+// absorbs adds a routine event to the series, and reports whether it gets no line of its own.
+func (s *routineSeries) absorbs(e brokersim.Event, ms float64) bool {
 	if !routine(e) {
 		return false
 	}
 	s.ms = ms
-	if s.events++; s.events <= mostRoutine {
+	if s.events++; s.events <= maxRoutineLines {
 		return false
 	}
 	if s.set == nil {
@@ -54,24 +55,24 @@ func (s *stretch) absorbs(e brokersim.Event, ms float64) bool {
 	return true
 }
 
-// endStretch adds the one line that stands for all events that got none.
-func (r *Recorder) endStretch(t *run) {
-	s := t.stretch
-	t.stretch = stretch{}
+// endSeries ends the current series, and adds one line that summarizes the events that got no line of their own.
+func (r *Recorder) endSeries(t *run) {
+	s := t.routineSeries
+	t.routineSeries = routineSeries{}
 	l := line{MS: s.ms, Set: s.set}
 	if s.committed > 0 {
 		l.Kind, l.Say = "transactions.committed", fmt.Sprintf("%d more transactions are committed", s.committed)
 		if s.committed == 1 {
 			l.Say = "1 more transaction is committed"
 		}
-		l.Why = "Each was begun, decided and marked like those before, and nothing else happened meanwhile."
+		l.Why = "Each of them began and was committed like the previous ones, and nothing else happened in between."
 	}
 	if l.Say != "" || l.Set != nil {
 		r.append(t, l)
 	}
 }
 
-// foldTransaction returns what a step of a transaction changes. Whoever tells of it is its broker.
+// foldTransaction returns the patch for a step of a transaction. The event's Node is the transaction coordinator.
 func foldTransaction(e brokersim.Event) tree {
 	outcome := "Abort"
 	if e.Data["commit"] == true {
@@ -84,5 +85,5 @@ func foldTransaction(e brokersim.Event) tree {
 	case event.TransactionEnded:
 		state = "Complete" + outcome
 	}
-	return one(tree{"state": state, "broker": numberOf(e.Node)}, "transactions", fmt.Sprint(e.Data["id"]))
+	return nest(tree{"state": state, "broker": numberOf(e.Node)}, "transactions", fmt.Sprint(e.Data["id"]))
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// A tree is a JSON object. What the page shows is one tree, and what changes it is another, applied
+// A tree is a JSON object. The viewer's state is a tree, and so is each change to it, which is applied
 // as a JSON merge patch (RFC 7396): objects are merged, null removes, anything else replaces.
 type tree = map[string]any
 
-// merge applies a patch. It shares the patch's values, which nobody changes.
+// merge applies a patch. The result shares the patch's leaf values, so they must not be modified.
 func merge(to, patch tree) {
 	for key, change := range patch {
 		switch change := change.(type) {
@@ -28,7 +28,7 @@ func merge(to, patch tree) {
 	}
 }
 
-// diff returns the patch that makes after of before; nil if they are equal.
+// diff returns the patch that turns before into after, or nil if they are equal.
 func diff(before, after tree) tree {
 	patch := tree{}
 	for key := range before {
@@ -55,7 +55,7 @@ func diff(before, after tree) tree {
 	return patch
 }
 
-// at returns what lies at a path of keys; nil if there is nothing.
+// at returns the value at a path of keys, or nil if there is none.
 func (t state) at(path ...string) any {
 	var here any = tree(t)
 	for _, key := range path {
@@ -68,8 +68,8 @@ func (t state) at(path ...string) any {
 	return here
 }
 
-// one returns the tree in which value lies at a path of keys.
-func one(value any, path ...string) tree {
+// nest returns a tree that contains only value, at a path of keys.
+func nest(value any, path ...string) tree {
 	for _, key := range slices.Backward(path) {
 		value = tree{key: value}
 	}

@@ -23,8 +23,8 @@ func trees(depth int) *rapid.Generator[tree] {
 	})
 }
 
-// The patch between two states makes the second one of the first, also if it is applied twice.
-func TestAPatchMakesTheNextState(t *testing.T) {
+// The diff of two states turns the first into the second, even if it is applied twice.
+func TestDiff_PatchTurnsBeforeIntoAfter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before, after := trees(3).Draw(t, "before"), trees(3).Draw(t, "after")
 		patch := diff(before, after)

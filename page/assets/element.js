@@ -2,7 +2,7 @@
 
 const $ = selector => document.querySelector(selector)
 
-/** Makes an element. What users wrote becomes text and never markup, since nothing here reads markup. */
+/** Creates an HTML element. String children become text nodes, so user-supplied text is never parsed as markup. */
 function element(tag, attributes = {}, ...children) {
   const e = document.createElement(tag)
   set(e, attributes)
@@ -10,7 +10,7 @@ function element(tag, attributes = {}, ...children) {
   return e
 }
 
-/** The same for a drawing. */
+/** Creates an SVG element in the same way. */
 function shape(tag, attributes = {}, ...children) {
   const e = document.createElementNS('http://www.w3.org/2000/svg', tag)
   set(e, attributes)
@@ -26,13 +26,13 @@ function set(e, attributes) {
   }
 }
 
-/** Changes a text only if it differs, so that a screen reader and the browser have nothing to do. */
-function say(e, text) {
+/** Sets an element's text only if it differs, to avoid needless layout and screen reader announcements. */
+function setText(e, text) {
   if (e.textContent !== text) e.textContent = text
 }
 
-/** Has parent contain one child for each key, in this order; those that were there stay. */
-function keep(parent, keys, make) {
+/** Updates parent to have one child for each key, in this order. It reuses existing children and calls make for new keys. */
+function syncChildren(parent, keys, make) {
   parent.made ??= new Map()
   for (const [key, child] of parent.made) {
     if (!keys.includes(key)) { child.remove(); parent.made.delete(key) }
@@ -45,8 +45,11 @@ function keep(parent, keys, make) {
   })
 }
 
-/** A time, in the unit in which one would say it. */
-function clock(ms) {
+/** Formats a count with its noun: "1 member", "2 members". */
+const plural = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`
+
+/** Formats a time in ms, s or min, depending on its size. */
+function formatTime(ms) {
   const amount = Math.abs(ms), sign = ms < -.05 ? '−' : ''
   if (amount < 10_000) return `${sign}${amount.toFixed(amount < 1000 ? 1 : 0)} ms`
   return amount < 600_000 ? `${sign}${(amount / 1000).toFixed(1)} s` : `${sign}${(amount / 60_000).toFixed(1)} min`

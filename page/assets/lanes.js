@@ -1,11 +1,11 @@
 'use strict'
 
-const mostCells = 60 // up to so many records are drawn one by one
-const mostLanes = 12
+const maxCells = 60 // records are drawn individually if at most this many are in view
+const maxLanes = 12
 
 const byName = new Intl.Collator('en', {numeric: true}).compare
 
-/** The names of all partitions in order, sorted anew only if there are others than before. */
+/** Caches the sorted names of all partitions, and sorts again only when the names change. */
 const partitions = {
   keys: [], sorted: [],
   of(state) {
@@ -18,7 +18,7 @@ const partitions = {
   },
 }
 
-/** The offsets between which the logs of a partition are drawn: wherever one of them ends can be seen. */
+/** Returns the offset range in which a partition's logs are drawn. It includes every replica's log end and high watermark. */
 function scaleOf(part) {
   const logs = Object.values(part.logs ?? {})
   const ends = logs.flatMap(log => [log.end ?? 0, log.hw ?? 0])
@@ -50,30 +50,30 @@ class Lane {
     this.element.classList.toggle('absent', absent || !log)
     this.element.classList.toggle('lit', false)
     this.role.className = ''
-    if (absent || !log) say(this.role, absent ? 'no copy here' : 'no copy yet')
+    if (absent || !log) setText(this.role, absent ? 'no copy here' : 'no copy yet')
     if (absent || !log) return
     const leads = part.leader === Number(broker), up = isUp(state.brokers[broker])
     const inSync = part.isr.includes(Number(broker)), eligible = part.elr.includes(Number(broker))
-    const role = leads ? (up ? 'leads' : 'was the leader') : inSync ? 'in sync' : eligible ? 'out of sync, has all' : 'out of sync'
+    const role = leads ? (up ? 'leads' : 'was the leader') : inSync ? 'in sync' : eligible ? 'out of sync, in ELR' : 'out of sync'
     const moves = part.adding?.includes(Number(broker)) ? ', arriving' : part.removing?.includes(Number(broker)) ? ', leaving' : ''
-    say(this.role, role + moves)
+    setText(this.role, role + moves)
     this.role.className = leads && up ? 'leads' : inSync ? 'in' : 'out'
     const concerned = step?.part === name && (step.on ? step.on === 'broker-' + broker : leads)
     this.element.classList.toggle('lit', concerned)
-    this.draw(part, log, leads && up ? reach(state, name) : undefined)
+    this.draw(part, log, leads && up ? lowestCommitted(state, name) : undefined)
   }
 
   draw(part, log, read) {
     const {from, to, x} = scaleOf(part), place = (e, a, b) => { e.style.left = x(a) + '%'; e.style.width = x(b) - x(a) + '%' }
-    this.bar.classList.toggle('cells', to - from <= mostCells)
+    this.bar.classList.toggle('cells', to - from <= maxCells)
     const begun = (log.epochs ?? []).filter(([, first], i, all) => (all[i + 1]?.[1] ?? log.end) > Math.max(first, from))
-    const segments = keep(this.bar, [...begun.map(([epoch]) => epoch), 'open', 'held', 'hw', 'reader'], key =>
+    const segments = syncChildren(this.bar, [...begun.map(([epoch]) => epoch), 'open', 'held', 'hw', 'reader'], key =>
       ({open: this.open, held: this.held, hw: this.hw, reader: this.reader})[key] ?? element('div', {class: `log e${key % 4}`}))
     begun.forEach(([epoch, first], i) => {
       const begin = Math.max(first, log.start ?? 0, from), end = begun[i + 1]?.[1] ?? log.end
       place(segments[i], begin, end)
       segments[i].style.setProperty('--cell', 100 / (end - begin) + '%')
-      say(segments[i], x(end) - x(begin) > 22 ? `epoch ${epoch}` : x(end) - x(begin) > 6 ? String(epoch) : '')
+      setText(segments[i], x(end) - x(begin) > 22 ? `epoch ${epoch}` : x(end) - x(begin) > 6 ? String(epoch) : '')
     })
     place(this.open, Math.min(log.hw, log.end), log.end)
     this.open.hidden = log.end <= log.hw
@@ -83,12 +83,12 @@ class Lane {
     const held = log.stable < log.hw
     this.held.hidden = !held
     if (held) place(this.held, log.stable, log.hw)
-    say(this.numbers, (held ? `last stable ${log.stable}, ` : '') + (log.end > log.hw ? `HW ${log.hw}, end ${log.end}` : `HW = end ${log.end}`))
+    setText(this.numbers, (held ? `last stable ${log.stable}, ` : '') + (log.end > log.hw ? `HW ${log.hw}, end ${log.end}` : `HW = end ${log.end}`))
   }
 }
 
-/** How far the slowest group has read a partition. */
-function reach(state, name) {
+/** Returns the lowest offset that any group has committed for a partition. */
+function lowestCommitted(state, name) {
   const read = Object.values(state.groups).map(group => group.read?.[name]).filter(offset => offset !== undefined)
   return read.length ? Math.min(...read) : undefined
 }
@@ -96,7 +96,7 @@ function reach(state, name) {
 const isUp = broker => broker?.process === 'running' || broker?.process === 'paused'
 
 const marks = {running: '', paused: '⏸ ', stopped: '■ ', killed: '✖ ', off: '⚡ ', failed: '✖ '}
-const words = {off: 'without power', failed: 'gave up'}
+const words = {off: 'powered off', failed: 'failed'}
 
 const processWords = process => (marks[process] ?? '') + (words[process] ?? process)
 
@@ -122,19 +122,19 @@ class Column {
     this.element.classList.toggle('down', !up)
     const apart = Object.values(state.faults).some(fault => fault.node === 'broker-' + broker)
     this.element.classList.toggle('apart', apart)
-    say(this.state, processWords(process) + (up && as !== 'unfenced' ? ', fenced' : '') + (apart ? ', at fault' : ''))
-    const lanes = keep(this.lanes, names, name => {
+    setText(this.state, processWords(process) + (up && as !== 'unfenced' ? ', fenced' : '') + (apart ? ', has a fault' : ''))
+    const lanes = syncChildren(this.lanes, names, name => {
       const lane = new Lane(name)
       lane.element.lane = lane
       return lane.element
     })
     this.lanes.classList.toggle('compact', names.length > 4)
     lanes.forEach((lane, i) => lane.lane.update(state, names[i], broker, step))
-    this.map.hidden = all.length <= mostLanes
+    this.map.hidden = all.length <= maxLanes
     if (!this.map.hidden) this.paint(state, broker, all)
   }
 
-  /** One small square for each partition: leads, in sync, out of sync, or nobody leads. */
+  /** Draws a small square for each partition. Its colour means: leader, in sync, out of sync, or no leader. */
   paint(state, broker, all) {
     const id = Number(broker), size = 3, across = 100
     const mine = this.drawn = all.filter(name => state.parts[name].on.includes(id))
@@ -155,7 +155,7 @@ class Column {
       pen.fillStyle = this.colours[i] = colour
       pen.fillRect(i % across * size, Math.floor(i / across) * size, size - 1, size - 1)
     })
-    this.map.setAttribute('aria-label', `${mine.length} partitions: leads ${count.leads}, out of sync in ${count.behind}, nobody leads ${count.orphans}`)
+    this.map.setAttribute('aria-label', `${plural(mine.length, 'partition')}: leads ${count.leads}, out of sync in ${count.behind}, no leader for ${count.orphans}`)
     this.map.title = this.map.getAttribute('aria-label')
   }
 }

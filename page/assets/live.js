@@ -1,34 +1,34 @@
 'use strict'
 
-// A live page follows the cluster, and acts on it with the lines that "brokersim up" reads.
+// The live viewer follows a running cluster, and controls it with the shell commands of "brokersim up".
 
 const acts = {
-  running: [['Kill', 'kill'], ['Power off', 'poweroff'], ['Pause', 'pause'], ['Cut off', 'isolate']],
+  running: [['Kill', 'kill'], ['Power off', 'poweroff'], ['Pause', 'pause'], ['Isolate', 'isolate']],
   paused: [['Resume', 'resume'], ['Kill', 'kill']],
 }
 
-/** One button for each thing that can be done to a broker. */
+/** Shows a button for each command that applies to a broker in its current state. */
 function updateControls(footer, node, process) {
   const now = acts[process] ?? [['Start', 'start']]
-  keep(footer, now.map(([, verb]) => verb), verb => {
+  syncChildren(footer, now.map(([, verb]) => verb), verb => {
     const line = `${verb} ${node.replace('broker-', '')}`
     return element('button', {title: line, onclick: () => command(line)}, [...Object.values(acts).flat(), ['Start', 'start']].find(([, v]) => v === verb)[0])
   })
 }
 
-/** Sends a line, and shows it, so that one learns what to type. */
+/** Sends a shell command, and displays it so that the user learns what to type. */
 async function command(line) {
-  say($('#typed'), `› ${line}`)
+  setText($('#typed'), `› ${line}`)
   go(Infinity)
   try {
     const answer = await fetch('do', {method: 'POST', body: line, headers: {'Brokersim-Token': recording.live.token}})
-    if (!answer.ok) say($('#typed'), `› ${line}: ${(await answer.text()).trim()}`)
+    if (!answer.ok) setText($('#typed'), `› ${line}: ${(await answer.text()).trim()}`)
   } catch {
-    say($('#typed'), `› ${line}: the cluster does not answer`)
+    setText($('#typed'), `› ${line}: the cluster does not respond`)
   }
 }
 
-/** Takes in lines as they come, and draws at most twenty times a second. A hidden tab draws nothing. */
+/** Receives lines from the server, and redraws at most twenty times a second. A hidden tab draws nothing. */
 function follow() {
   const lines = new EventSource(`lines?after=${run.lines.at(-1)?.n ?? 0}&server=${recording.live.server ?? ''}`)
   let drawn = true
@@ -37,7 +37,7 @@ function follow() {
     if (follows && !asking) go(predicting ? run.at : Infinity)
     else draw()
   }
-  const status = words => { say($('#live'), words); $('#live').className = words === 'live' ? '' : 'lost' }
+  const status = words => { setText($('#live'), words); $('#live').className = words === 'live' ? '' : 'lost' }
   lines.onopen = () => status('live')
   lines.onerror = () => {
     status('no connection')
@@ -51,12 +51,12 @@ function follow() {
   }
 }
 
-/** Does something to the chosen broker. */
+/** Sends a command for the selected broker. verb chooses the command from the state of the broker's process. */
 function act(verb) {
   if (run.state.brokers[chosen]) command(`${verb(run.state.brokers[chosen].process)} ${chosen}`)
 }
 
-/** Turns the page into a live one. */
+/** Enables the live controls and starts to follow the cluster. */
 function goLive() {
   document.body.classList.add('is-live')
   for (const id of ['live', 'save', 'newest', 'typed']) $('#' + id).hidden = false

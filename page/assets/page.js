@@ -1,7 +1,7 @@
 'use strict'
 
 /**
- * The page: one run at a time, and what one does with it.
+ * The viewer's main script: it shows one run at a time, and handles the controls.
  * @type {{title: string, at?: number, runs: {start: State, lines: Line[]}[], live?: {token: string, stories?: {name: string, shows: string}[]}}}
  */
 const recording = JSON.parse($('#recording').textContent)
@@ -16,9 +16,9 @@ function draw() {
   drawStep(step)
   drawQuorum(state)
   const all = partitions.of(state)
-  const names = all.length <= mostLanes ? all : all.filter(name => name === step?.part || pinned.has(name)).slice(0, mostLanes)
+  const names = all.length <= maxLanes ? all : all.filter(name => name === step?.part || pinned.has(name)).slice(0, maxLanes)
   const brokers = Object.keys(state.brokers)
-  keep($('#brokers'), brokers, broker => {
+  syncChildren($('#brokers'), brokers, broker => {
     const column = new Column(broker)
     column.element.column = column
     return column.element
@@ -46,13 +46,13 @@ function drawStep(step) {
   box.className = step?.kind === 'rule.broken' ? 'broken' : ''
   const root = run.steps[Math.min(...run.chain(run.at))]
   const caused = root && root !== step
-  $('#now time').replaceChildren(step ? clock(step.ms - (caused ? root.ms : zero)) : '', caused ? element('small', {}, `after: ${root.say}`) : '')
-  say($('#now h2'), step ? sentence(step.say) : 'Nothing has happened yet')
-  say($('#now p'), step?.why ?? '')
+  $('#now time').replaceChildren(step ? formatTime(step.ms - (caused ? root.ms : zero)) : '', caused ? element('small', {}, `after: ${root.say}`) : '')
+  setText($('#now h2'), step ? sentence(step.say) : 'Nothing has happened yet')
+  setText($('#now p'), step?.why ?? '')
   $('#answers').replaceChildren()
 }
 
-/** Begins with a capital letter, unless the first word is a name. */
+/** Capitalizes a line of narration, unless its first word is a name. */
 const sentence = words => /^(broker|coordinator|topic|group|transaction|transactional|client|fault|all|the) /.test(words) ? words[0].toUpperCase() + words.slice(1) : words
 
 function drawQuorum(state) {
@@ -64,14 +64,14 @@ function drawQuorum(state) {
     const line = `${isUp({process}) ? 'kill' : 'start'} coordinator-${id}`
     return element('button', {class: look, title: line, onclick: () => command(line)}, words)
   })
-  $('#quorum').replaceChildren(element('h2', {}, 'Coordinator'), ...nodes, state.active ? '' : element('b', {}, 'nobody decides'))
+  $('#quorum').replaceChildren(element('h2', {}, 'Coordinator'), ...nodes, state.active ? '' : element('b', {}, 'no active node'))
   const faults = Object.values(state.faults)
   $('#faults').hidden = faults.length === 0
   $('#faults').replaceChildren(element('h2', {}, 'Faults'), ...faults.map(fault => element('span', {class: 'node down'}, fault.what)),
     recording.live ? element('button', {title: 'heal', onclick: () => command('heal')}, 'Heal all') : '')
 }
 
-/** Shows a step. Whoever leaves the newest one of a live run stays where he is. */
+/** Shows a step. A live viewer follows new events only while it is at the newest step. */
 function go(step) {
   asking = false
   run.go(step)
@@ -79,7 +79,7 @@ function go(step) {
   draw()
 }
 
-/** One step on. Whoever predicts is asked first, if there is something to think about. */
+/** Moves one step forward. In predict mode it first asks the step's question, if there is one. */
 function forth() {
   const next = run.steps[run.at + 1]
   if (!next || asking) return
@@ -87,8 +87,8 @@ function forth() {
   stop()
   asking = true
   $('#now').className = 'asks'
-  say($('#now h2'), next.ask.text)
-  say($('#now p'), 'The answer is in what you see.')
+  setText($('#now h2'), next.ask.text)
+  setText($('#now p'), 'You can answer from the state that is shown.')
   $('#answers').replaceChildren(...next.ask.answers.map((answer, i) => element('button', {onclick: () => {
     go(run.at + 1)
     $('#now h2').prepend(i === next.ask.right ? 'Right: ' : `No, not “${answer}”: `)
@@ -104,9 +104,9 @@ function predict() {
   go(run.at)
 }
 
-const paces = {'-3': 'a thousandth', '-2': 'a hundredth', '-1': 'a tenth', 0: 'as it was', 1: 'tenfold'}
+const paces = {'-3': '0.001×', '-2': '0.01×', '-1': '0.1×', 0: '1×', 1: '10×'}
 
-/** Plays on, waiting as long as the run did, at the chosen speed; never long and never for nothing. */
+/** Starts or stops playback. The delay between steps is the recorded one at the chosen speed, limited to 350 ms to 3 s. */
 function play() {
   if (playing) return stop()
   const next = () => {
@@ -132,10 +132,10 @@ function resize(by) {
   draw()
 }
 
-function showPace() { say($('#pace'), paces[$('#speed').value]) }
+function showPace() { setText($('#pace'), paces[$('#speed').value]) }
 
 const keys = {
-  ArrowLeft: () => go(run.at - 1), ArrowRight: forth, PageUp: () => go(run.at - 1), PageDown: forth, // as a presenter's remote sends them
+  ArrowLeft: () => go(run.at - 1), ArrowRight: forth, PageUp: () => go(run.at - 1), PageDown: forth, // presentation remotes send PageUp and PageDown
   ' ': play, '.': play, c: toCause, p: predict, Home: () => go(0), End: () => { if (!predicting) go(Infinity) },
   '+': () => resize(.1), '-': () => resize(-.1), '?': () => $('#keys').showModal(),
 }
@@ -159,7 +159,7 @@ $('#help').onclick = () => $('#keys').showModal()
 $('#scrub').oninput = () => go(Number($('#scrub').value))
 $('#speed').oninput = showPace
 
-say($('#title'), recording.title)
+setText($('#title'), recording.title)
 document.title = `${recording.title}: brokersim`
 if (runs.length > 1) {
   const choice = $('#runs select')
@@ -170,6 +170,6 @@ if (runs.length > 1) {
 }
 showPace()
 const opening = run.byNumber.get(recording.at) ?? run.steps.length - 1
-zero = recording.live ? 0 : run.steps[Math.min(...run.chain(opening))]?.ms ?? 0 // what the opening step followed from
+zero = recording.live ? 0 : run.steps[Math.min(...run.chain(opening))]?.ms ?? 0 // the time of the opening step's root cause
 go(opening)
 if (recording.live) goLive()

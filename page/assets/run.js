@@ -5,7 +5,7 @@
  * @typedef {object} State
  * @property {Object<string, {process: string, as: string}>} brokers  by number
  * @property {Object<string, {process: string}>} nodes  of the coordinator, by number
- * @property {string} [active]  the node that decides
+ * @property {string} [active]  the active coordinator node
  * @property {number} [term]
  * @property {Object<string, Part>} parts  by name, as in "orders-0"
  * @property {Object<string, Group>} groups
@@ -13,13 +13,13 @@
  * @property {Object<string, {what: string, node: string}>} faults
  *
  * @typedef {object} Part
- * @property {number} leader  -1: nobody
+ * @property {number} leader  -1: no leader
  * @property {number} epoch
- * @property {number[]} on  its brokers
+ * @property {number[]} on  the brokers that have its replicas
  * @property {number[]} isr
  * @property {number[]} elr
- * @property {number[]} [adding] while it moves, the brokers that come
- * @property {number[]} [removing] and those that go
+ * @property {number[]} [adding] during a reassignment, the replicas that are added
+ * @property {number[]} [removing] during a reassignment, the replicas that are removed
  * @property {Object<string, {start: number, end: number, hw: number, stable?: number, epochs: [number, number][]}>} logs
  *   by broker; stable is a leader's last stable offset, while it is below the high watermark
  *
@@ -30,7 +30,7 @@
  * @property {Object<string, string>} owners  by partition
  * @property {Object<string, number>} read  committed offsets, by partition
  *
- * A line of a run. Those without words only say what changed between two events.
+ * A line of a run. A line without narration (say) only has the changes between two events.
  * @typedef {{n: number, seq?: number, ms: number, kind?: string, on?: string, part?: string, cause?: number,
  *   say?: string, why?: string, ask?: {text: string, answers: string[], right: number}, set?: object}} Line
  */
@@ -55,7 +55,7 @@ function merge(to, patch) {
 
 const put = (object, key, value) => Object.defineProperty(object, key, {value, enumerable: true, configurable: true, writable: true})
 
-/** A Run is the recording of one cluster, and a place in it. */
+/** A Run is the recording of one cluster, and the current position in it. */
 class Run {
   constructor(start, lines) {
     /** @type {State} */
@@ -64,10 +64,10 @@ class Run {
     /** @type {Line[]} */
     this.lines = []
     this.undo = []
-    this.done = 0 // how many lines the state has
-    /** @type {Line[]} those with words */
+    this.done = 0 // how many lines are applied to the state
+    /** @type {Line[]} the lines that have narration */
     this.steps = []
-    this.places = [] // of the steps among the lines
+    this.places = [] // the index of each step in lines
     this.byNumber = new Map() // the index of a step by its line's number
     this.at = -1 // the step that is shown
     this.add(lines)
@@ -85,7 +85,7 @@ class Run {
     }
   }
 
-  /** Brings the state to a step; the last one has all that followed it. */
+  /** Moves the state to a step. The last step also includes the lines that follow it. */
   go(step) {
     this.at = Math.max(0, Math.min(step, this.steps.length - 1))
     const to = this.at + 1 < this.steps.length ? this.places[this.at] + 1 : this.lines.length
@@ -95,10 +95,10 @@ class Run {
 
   get step() { return this.steps[this.at] }
 
-  /** The index of the step that caused one; -1 if none is known. */
+  /** Returns the index of the step that caused the given one, or -1 if none is known. */
   causeOf(step) { return this.byNumber.get(this.steps[step]?.cause) ?? -1 }
 
-  /** The indexes of a step and of all that it follows from. */
+  /** Returns the indexes of a step and of its direct and indirect causes. */
   chain(step) {
     const all = new Set()
     for (; step >= 0 && !all.has(step); step = this.causeOf(step)) all.add(step)

@@ -1,11 +1,11 @@
 'use strict'
 
 /**
- * Draws the steps around the present one, a row for each node, with arcs from cause to effect. Quiet times
- * are drawn short, so that half a millisecond of failover is as readable as half a second of waiting.
+ * Draws the steps around the current one, a row for each node, with arcs from cause to effect. Gaps are scaled
+ * logarithmically, so that half a millisecond of failover is as readable as half a second of waiting.
  * @param {Run} run
  */
-function drawTimeline(svg, run, blind, choose) {
+function drawTimeline(svg, run, hideFuture, choose) {
   const width = svg.clientWidth, height = svg.clientHeight, left = width * .09, around = Math.floor(width / 110)
   const rows = ['', ...Object.keys(run.state.brokers).map(id => 'broker-' + id)]
   const from = Math.max(0, Math.min(run.at - around, run.steps.length - 2 * around)), to = Math.min(run.steps.length, from + 2 * around)
@@ -20,7 +20,7 @@ function drawTimeline(svg, run, blind, choose) {
   const px = i => left + places.get(i) / (x + 30) * (width - left)
   const row = step => Math.max(0, rows.indexOf(step.on ?? ''))
   const py = step => height * (.08 + row(step) * .74 / Math.max(1, rows.length - 1))
-  const drawn = [], steps = [...places.keys()].filter(i => !blind || i <= run.at)
+  const drawn = [], steps = [...places.keys()].filter(i => !hideFuture || i <= run.at)
   rows.forEach((name, i) => {
     const y = height * (.08 + i * .74 / Math.max(1, rows.length - 1))
     drawn.push(shape('line', {x1: left, x2: width, y1: y, y2: y}), shape('text', {x: 0, y: y + 5}, name.replace('-', ' ') || 'coordinator'))
@@ -29,7 +29,7 @@ function drawTimeline(svg, run, blind, choose) {
   for (const i of steps) {
     if (px(i) < edge) continue
     edge = px(i) + 78
-    drawn.push(shape('text', {x: Math.min(px(i), width - 34), y: height - 2, 'text-anchor': 'middle'}, clock(run.steps[i].ms - zero)))
+    drawn.push(shape('text', {x: Math.min(px(i), width - 34), y: height - 2, 'text-anchor': 'middle'}, formatTime(run.steps[i].ms - zero)))
   }
   if (places.has(run.at)) drawn.push(shape('line', {class: 'cursor', x1: px(run.at), x2: px(run.at), y1: 0, y2: height * .85}))
   for (const i of chain) {

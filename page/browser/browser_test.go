@@ -1,5 +1,5 @@
-// Package browser tests the page in a real browser. It is a module of its own, so that nobody who uses
-// brokersim has to have one.
+// Package browser tests the viewer in a real browser. It is a separate module, so that users of
+// brokersim do not depend on a browser or its driver.
 package browser
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// browser is the one browser of all tests, since one takes seconds to start.
+// browser is shared by all tests, because starting one takes seconds.
 var browser context.Context
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -48,16 +48,16 @@ func run(m *testing.M) int {
 	return 1
 }
 
-// A tab is a page that a test looks at and acts on.
+// A tab is a browser tab that a test inspects and controls.
 type tab struct {
 	t   *testing.T
 	ctx context.Context
 
 	mu       sync.Mutex
-	requests []string // their addresses
+	requests []string // the URLs that the tab has requested
 }
 
-// open opens a page. A script that fails fails the test.
+// open opens a page in a new tab. An uncaught exception in a script fails the test.
 func open(t *testing.T, address string, width, height int64) *tab {
 	t.Helper()
 	ctx, cancel := chromedp.NewContext(browser)
@@ -97,7 +97,7 @@ func (p *tab) press(keys ...string) {
 	}
 }
 
-// text returns what can be read in the first element that a selector names.
+// text returns the visible text of the first element that matches a selector.
 func (p *tab) text(selector string) string {
 	p.t.Helper()
 	text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](fmt.Sprintf("document.querySelector(%q).innerText", selector)))
@@ -105,16 +105,16 @@ func (p *tab) text(selector string) string {
 	return text
 }
 
-// reads waits until an element contains some words.
-func (p *tab) reads(selector, words string) {
+// waitForText waits until the element that matches a selector contains the given words.
+func (p *tab) waitForText(selector, words string) {
 	p.t.Helper()
 	there := fmt.Sprintf("document.querySelector(%q)?.innerText.includes(%q)", selector, words)
 	_, err := chromedp.Run(p.ctx, chromedp.Poll[bool](there))
 	require.NoError(p.t, err, "%s does not say %q but %q", selector, words, p.text(selector))
 }
 
-// picture keeps what the tab shows among the test's artifacts, to be looked at.
-func (p *tab) picture(name string) {
+// screenshot saves an image of the tab in the test's artifact directory.
+func (p *tab) screenshot(name string) {
 	p.t.Helper()
 	image, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
 	require.NoError(p.t, err)

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// illegible lists what can hardly be read: text that is too small for the last row, or that stands out from
-// its ground by less than 4.5 to 1, and parts of the page that lie outside the window.
+// illegible is a script that lists text that is hard to read: too small to read from the back of a room, with a
+// contrast ratio below 4.5 to 1, or outside the window.
 const illegible = `(least => {
   const luminance = ([r, g, b]) => [r, g, b].map(c => c / 255).map(c => c <= .03928 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4)
     .reduce((sum, c, i) => sum + c * [.2126, .7152, .0722][i], 0)
@@ -40,7 +40,7 @@ func TestEverythingCanBeRead(t *testing.T) {
 			wrong, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](illegible+"("+size.least+")"))
 			require.NoError(t, err)
 			require.Empty(t, wrong)
-			p.picture(size.name)
+			p.screenshot(size.name)
 		})
 	}
 }

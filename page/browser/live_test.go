@@ -20,7 +20,7 @@ import (
 	"github.com/brokersim/brokersim/page/live"
 )
 
-// serve starts a cluster and its page. acted gets every line that the page sends.
+// serve starts a cluster and its viewer. acted receives every shell command that the viewer sends.
 func serve(t *testing.T, opts ...brokersim.Option) (c *brokersim.Cluster, s *live.Server, acted chan string) {
 	t.Helper()
 	recorder, acted := page.New("live"), make(chan string, 100)
@@ -44,11 +44,11 @@ func serve(t *testing.T, opts ...brokersim.Option) (c *brokersim.Cluster, s *liv
 	return c, s, acted
 }
 
-// By keyboard alone: kill the leader, see that producers go on, start it again, save.
-func TestHandsOn(t *testing.T) {
+// Using only the keyboard, a user kills the leader, sees that producers continue, restarts it, and saves the page.
+func TestKeyboardControlsALiveCluster(t *testing.T) {
 	c, s, acted := serve(t)
 	p := open(t, s.URL(), 1280, 720)
-	p.reads("#live", "live")
+	p.waitForText("#live", "live")
 	ctx, stop := context.WithTimeout(t.Context(), 30*time.Second)
 	defer stop()
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(20*time.Millisecond))
@@ -61,15 +61,15 @@ func TestHandsOn(t *testing.T) {
 	p.press(fmt.Sprint(leader.ID()))
 	require.Contains(t, p.text(".broker.chosen"), fmt.Sprint("Broker ", leader.ID()))
 	p.press("k")
-	p.reads("#typed", fmt.Sprint("kill ", leader.ID()))
+	p.waitForText("#typed", fmt.Sprint("kill ", leader.ID()))
 	require.Equal(t, fmt.Sprint("kill ", leader.ID()), <-acted)
-	p.reads("#story", "leads, epoch 1")
+	p.waitForText("#story", "leads, epoch 1")
 	produce()
-	p.reads("#story", "producers go on")
-	p.picture("killed")
+	p.waitForText("#story", "producers continue")
+	p.screenshot("killed")
 	p.press("k")
 	require.Equal(t, fmt.Sprint("start ", leader.ID()), <-acted)
-	p.reads("#story", "ISR grows to")
+	p.waitForText("#story", "ISR grows to")
 	require.NoError(t, c.Wait(ctx, brokersim.FullISR()))
 
 	resp, err := http.Get(s.URL() + "saved.html")
@@ -89,7 +89,7 @@ func TestHandsOn(t *testing.T) {
 	}
 }
 
-// What users call their groups and clients is text on the page, whatever it looks like.
+// Group names and client ids are shown as text, even if they look like HTML.
 func TestUsersTextStaysText(t *testing.T) {
 	c, s, _ := serve(t)
 	evil := `<img src=x onerror=alert(1)></script><script>alert(2)</script>`
@@ -101,15 +101,15 @@ func TestUsersTextStaysText(t *testing.T) {
 	go client.PollFetches(ctx)
 	require.NoError(t, c.Wait(ctx, brokersim.GroupStable(evil, 1)))
 	p := open(t, s.URL(), 1920, 1080)
-	p.reads("#groups", "Group "+evil)
-	p.reads("#story", evil)
-	p.picture("text")
+	p.waitForText("#groups", "Group "+evil)
+	p.waitForText("#story", evil)
+	p.screenshot("text")
 	for _, address := range p.requests {
 		require.True(t, strings.HasPrefix(address, s.URL()), address)
 	}
 }
 
-// A page from elsewhere cannot act on the cluster, by whatever means a page has.
+// A page from another site cannot send commands, whether by fetch, form or image.
 func TestAnotherSiteCannotAct(t *testing.T) {
 	c, s, acted := serve(t)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -123,7 +123,7 @@ fetch('%[1]sdo', {method: 'POST', mode: 'no-cors', body: 'kill 1'}).catch(() => 
 	}))
 	defer other.Close()
 	p := open(t, other.URL, 800, 600)
-	p.reads("#done", "tried")
+	p.waitForText("#done", "tried")
 	require.Empty(t, acted)
 	require.Equal(t, brokersim.Running, c.Broker(1).Process())
 }
@@ -132,10 +132,10 @@ fetch('%[1]sdo', {method: 'POST', mode: 'no-cors', body: 'kill 1'}).catch(() => 
 func TestWhatHappensIsSeenAtOnce(t *testing.T) {
 	c, s, _ := serve(t)
 	p := open(t, s.URL(), 1920, 1080)
-	p.reads("#live", "live")
+	p.waitForText("#live", "live")
 	began := time.Now()
 	require.NoError(t, c.Broker(2).Kill())
-	p.reads("#story", "broker 2 is killed")
+	p.waitForText("#story", "broker 2 is killed")
 	t.Logf("seen after %v", time.Since(began))
 	require.Less(t, time.Since(began), 5*time.Second) // 100 ms, on a machine that has nothing else to do
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// With ten thousand partitions, the page shows them all as small squares, and lanes for those that the
-// story is about. It goes on while a broker that led a third of them dies.
+// With ten thousand partitions, the viewer shows each as a small square, and draws logs only for the partition
+// of the current step. It keeps updating when a broker that led a third of them dies.
 func TestTenThousandPartitions(t *testing.T) {
 	c, s, _ := serve(t, brokersim.Topic("many", 3000, 3))
 	for i := range 2 {
 		require.NoError(t, c.CreateTopic(fmt.Sprint("more-", i), 3500, 3))
 	}
 	p := open(t, s.URL(), 1920, 1080)
-	p.reads("#live", "live")
+	p.waitForText("#live", "live")
 	led := "+document.querySelector('canvas').title.match(/leads (\\d+)/)?.[1]"
 	_, err := chromedp.Run(p.ctx, chromedp.Poll[bool](led+" > 3000"))
 	require.NoError(t, err)
@@ -28,7 +28,7 @@ func TestTenThousandPartitions(t *testing.T) {
 	_, err = chromedp.Run(p.ctx, chromedp.Poll[bool](led+" === 0"))
 	require.NoError(t, err)
 	t.Logf("shown after %v", time.Since(began))
-	p.picture("many")
+	p.screenshot("many")
 	took, err := chromedp.Run(p.ctx, chromedp.Evaluate[float64]("(() => { const t = performance.now(); for (let i = 0; i < 10; i++) { go(run.at - 1); document.body.offsetWidth } return (performance.now() - t) / 10 })()"))
 	require.NoError(t, err)
 	t.Logf("a step takes %.0f ms", took)

@@ -20,7 +20,7 @@ import (
 func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	_, first, _ := serve(t)
 	p := open(t, first.URL(), 1280, 720)
-	p.reads("#live", "live")
+	p.waitForText("#live", "live")
 	address, err := url.Parse(first.URL())
 	require.NoError(t, err)
 	port, err := strconv.Atoi(address.Port())
@@ -31,7 +31,7 @@ func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	require.NoError(t, err)
 	defer c.Close()
 	require.NoError(t, first.Close())
-	p.reads("#live", "no connection")
+	p.waitForText("#live", "no connection")
 	loaded, reloaded := context.WithCancel(p.ctx)
 	defer reloaded()
 	require.NoError(t, chromedp.Listen(p.ctx, func(e any) {
@@ -42,7 +42,7 @@ func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	next, err := live.Serve(port, recorder, nil)
 	require.NoError(t, err)
 	defer next.Close()
-	<-loaded.Done() // reads fails if the tab reloads meanwhile
-	p.reads("#title", "the next cluster")
-	p.reads("#live", "live")
+	<-loaded.Done() // waitForText fails if the tab reloads meanwhile
+	p.waitForText("#title", "the next cluster")
+	p.waitForText("#live", "live")
 }

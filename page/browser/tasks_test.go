@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/page"
 )
 
-// failoverPage tells the story of a failover and returns its page.
+// failoverPage runs the failover example, saves its page, and returns the file name.
 func failoverPage(t *testing.T) string {
 	t.Helper()
 	recorder := page.New("The leader dies")
@@ -26,8 +26,8 @@ func failoverPage(t *testing.T) string {
 	return name
 }
 
-// What a stranger must manage without being told how.
-func TestAStrangerFindsOut(t *testing.T) {
+// These are the tasks that a new user must be able to do without instructions.
+func TestANewUserCanExploreAFailover(t *testing.T) {
 	saved := failoverPage(t)
 
 	t.Run("who leads, and why", func(t *testing.T) { // without a click
@@ -37,7 +37,7 @@ func TestAStrangerFindsOut(t *testing.T) {
 		require.Contains(t, p.text("#now time"), "is killed")
 		require.Contains(t, p.text(".broker.down"), "killed")
 		require.Contains(t, p.text(".lane.lit"), "leads")
-		p.picture("elected")
+		p.screenshot("elected")
 		require.Len(t, p.requests, 1, "the page itself and nothing else")
 	})
 
@@ -50,7 +50,7 @@ func TestAStrangerFindsOut(t *testing.T) {
 		require.NotContains(t, p.text("#story"), "leads, epoch 1", "the future is hidden")
 		p.press(kb.ArrowRight)
 		require.Regexp(t, `^Broker \d is gone. Who will lead orders-\d\?$`, p.text("#now h2"))
-		p.picture("asked")
+		p.screenshot("asked")
 		p.press(kb.Tab, kb.Tab, kb.Enter) // "Nobody" is the last answer
 		require.Regexp(t, `^(No, not “Nobody”|Right): orders-\d: broker \d leads`, p.text("#now h2"))
 		require.Contains(t, p.text("#now p"), "every record")
@@ -71,8 +71,8 @@ func TestAStrangerFindsOut(t *testing.T) {
 	})
 }
 
-// A test has failed last night, and its page is opened from disk.
-func TestLastNightsFailure(t *testing.T) {
+// The saved page of a failed test opens at the violated invariant.
+func TestAFailedTestsPageOpensAtTheFailure(t *testing.T) {
 	recorder := page.New("TestOrdersOutliveTheirLeader")
 	_, err := failover.Run(t.Context(), io.Discard, recorder.Option())
 	require.NoError(t, err)
@@ -82,7 +82,7 @@ func TestLastNightsFailure(t *testing.T) {
 	p := file(t, name)
 	require.Equal(t, "orders-0: offset 127 was acknowledged and is gone", p.text("#now h2"))
 	require.Contains(t, p.text(".lane.lit"), "orders-0")
-	p.picture("failed")
+	p.screenshot("failed")
 	p.press(kb.ArrowLeft)
 	require.NotContains(t, p.text("#now h2"), "is gone")
 }

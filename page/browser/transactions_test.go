@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Among many ids and after many commits, the page shows the one transaction that holds readers back.
+// Among many ids and after many commits, the viewer shows the one open transaction that blocks consumers.
 func TestAnOpenTransactionStandsOut(t *testing.T) {
 	c, s, _ := serve(t, brokersim.Topic("priced", 1, 3))
 	producer := func(id string) *kgo.Client {
@@ -36,17 +36,17 @@ func TestAnOpenTransactionStandsOut(t *testing.T) {
 	}
 	const id = "slow <b>one"
 	slow := producer(id)
-	p.reads("#brokers", fmt.Sprintf("last stable %d,", write(slow)))
-	p.reads("#transactions", fmt.Sprintf("%s: open, at broker %d", id, c.TransactionBroker(id).ID()))
-	p.reads("#transactions", "and 7 more, 0 of them unfinished")
-	p.picture("open")
+	p.waitForText("#brokers", fmt.Sprintf("last stable %d,", write(slow)))
+	p.waitForText("#transactions", fmt.Sprintf("%s: open, at broker %d", id, c.TransactionBroker(id).ID()))
+	p.waitForText("#transactions", "and 7 more, 0 of them unfinished")
+	p.screenshot("open")
 	wrong, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](illegible+"(16)"))
 	require.NoError(t, err)
 	require.Empty(t, wrong)
 
 	require.NoError(t, slow.EndTransaction(t.Context(), kgo.TryAbort))
-	p.reads("#transactions", id+": aborted")
-	p.reads("#story", "more transactions are committed")
+	p.waitForText("#transactions", id+": aborted")
+	p.waitForText("#story", "more transactions are committed")
 	_, err = chromedp.Run(p.ctx, chromedp.Poll[bool]("!document.querySelector('#brokers').innerText.includes('last stable')"))
 	require.NoError(t, err)
 }

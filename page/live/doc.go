@@ -1,13 +1,14 @@
-// Package live serves the page of a running cluster to a browser on the same machine.
+// Package live serves the viewer for a running cluster to a browser on the same machine.
 //
-// The page is the one that package page saves. It gets each line as it is recorded, and sends the lines
-// that "brokersim up" takes on its standard input, such as "kill 2".
+// The viewer is the same HTML page that package page saves. It receives each line as it is recorded, and sends
+// the shell commands that "brokersim up" accepts on its standard input, such as "kill 2".
 //
-// # Who may use it
+// # Access control
 //
-// The server listens on 127.0.0.1 alone. What changes the cluster is a POST with a token that only the page
-// knows, from the page's own origin; a request for another host name is refused, so that no name that
-// somebody points at this machine leads here.
+// The server listens only on 127.0.0.1. A request that changes the cluster must be a POST from the viewer's own
+// origin, with a token that is embedded in the page. Requests for any other host name are rejected, which prevents
+// DNS rebinding.
 //
-// Programs on this machine, which can read the page and so its token, have a door under the same rules (door.go).
+// Programs on this machine could read the page and its token anyway. They get a control API under the same
+// rules (control.go).
 package live

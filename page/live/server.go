@@ -17,36 +17,36 @@ import (
 	"github.com/brokersim/brokersim/page"
 )
 
-// A Server serves the page. It ends with Close.
+// A Server serves the viewer until it is closed.
 type Server struct {
 	recorder *page.Recorder
 	act      func(line string) error
-	stories  *stories
+	examples *examples
 	token    string
-	id       string // tells the pages of this server from those of an earlier one on the same port
+	id       string // distinguishes this server's pages from those of an earlier server on the same port
 	addr     string
 	mux      *http.ServeMux
 	http     http.Server
-	life     context.Context
-	end      context.CancelFunc
+	ctx      context.Context
+	cancel   context.CancelFunc
 	serving  sync.WaitGroup
 }
 
-// Serve serves what a recorder records on a port of 127.0.0.1; 0 takes a free one. act carries out the
-// lines that the page sends.
+// Serve serves the viewer for a recorder on a port of 127.0.0.1; port 0 selects a free one. act runs the
+// shell commands that the viewer sends, and all lists the examples that the viewer offers.
 func Serve(port int, recorder *page.Recorder, act func(line string) error, all ...Story) (*Server, error) {
 	listener, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
 		return nil, fmt.Errorf("serve the page: %w", err)
 	}
 	s := &Server{recorder: recorder, act: act, token: rand.Text(), id: rand.Text(), addr: listener.Addr().String()}
-	s.life, s.end = context.WithCancel(context.Background())
-	s.stories = &stories{life: s.life, all: all}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.examples = &examples{ctx: s.ctx, all: all}
 	s.mux = http.NewServeMux()
 	s.mux.HandleFunc("GET /{$}", s.page)
 	s.mux.HandleFunc("GET /saved.html", s.saved)
 	s.mux.HandleFunc("GET /lines", s.lines)
-	s.mux.HandleFunc("GET /story/{name}", s.stories.serve)
+	s.mux.HandleFunc("GET /story/{name}", s.examples.serve)
 	s.mux.HandleFunc("POST /do", s.do)
 	s.http = http.Server{Handler: s.guard(http.NewCrossOriginProtection().Handler(s.mux)), ReadHeaderTimeout: 5 * time.Second}
 	s.serving.Go(func() { _ = s.http.Serve(listener) }) // it ends with ErrServerClosed
@@ -56,17 +56,17 @@ func Serve(port int, recorder *page.Recorder, act func(line string) error, all .
 // URL returns the address for the browser.
 func (s *Server) URL() string { return "http://" + s.addr + "/" }
 
-// Close ends the server and all that it has under way.
+// Close stops the server, its open requests and any running example.
 func (s *Server) Close() error {
-	s.end()
+	s.cancel()
 	err := s.http.Close()
 	s.serving.Wait()
-	s.stories.wait()
+	s.examples.wait()
 	return err
 }
 
-// guard refuses requests that were meant for another host, whose page is not ours even if its name leads to
-// this machine, and whatever other pages ask for, but for a link to the page itself.
+// guard rejects requests for another host name, even if that name resolves to this machine (DNS rebinding). It
+// also rejects requests that other sites initiate, except for a link to the viewer itself.
 func (s *Server) guard(next http.Handler) http.Handler {
 	_, port, _ := net.SplitHostPort(s.addr)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -76,7 +76,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			return
 		}
 		if from := r.Header.Get("Sec-Fetch-Site"); r.URL.Path != "/" && from != "" && from != "same-origin" && from != "none" {
-			http.Error(w, "begin at "+s.URL(), http.StatusForbidden)
+			http.Error(w, "open the viewer at "+s.URL(), http.StatusForbidden)
 			return
 		}
 		w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -88,7 +88,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 }
 
 func (s *Server) page(w http.ResponseWriter, _ *http.Request) {
-	send(w, s.recorder, &page.Live{Token: s.token, Server: s.id, Stories: s.stories.list()})
+	send(w, s.recorder, &page.Live{Token: s.token, Server: s.id, Stories: s.examples.list()})
 }
 
 func (s *Server) saved(w http.ResponseWriter, _ *http.Request) {
@@ -103,11 +103,11 @@ func send(w http.ResponseWriter, r *page.Recorder, live *page.Live) {
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = w.Write(text) // whoever has left misses nothing
+	_, _ = w.Write(text) // an error means that the client has disconnected
 }
 
 // lines sends the lines of the recording as server-sent events, whose ids are the lines' numbers. A browser
-// is told to load the page again if it was away too long, or if its page came from another server.
+// is told to reload if the lines that it needs are no longer kept, or if its page came from another server.
 func (s *Server) lines(w http.ResponseWriter, r *http.Request) {
 	last := r.Header.Get("Last-Event-ID")
 	if last == "" {
@@ -115,12 +115,12 @@ func (s *Server) lines(w http.ResponseWriter, r *http.Request) {
 	}
 	n, err := strconv.Atoi(last)
 	if err != nil || n < 0 {
-		http.Error(w, "after which line?", http.StatusBadRequest)
+		http.Error(w, "the after parameter must be a line number", http.StatusBadRequest)
 		return
 	}
 	ctx, stop := context.WithCancel(r.Context())
 	defer stop()
-	defer context.AfterFunc(s.life, stop)()
+	defer context.AfterFunc(s.ctx, stop)()
 	w.Header().Set("Content-Type", "text/event-stream")
 	out := http.NewResponseController(w)
 	if out.Flush() != nil {
@@ -138,22 +138,23 @@ func (s *Server) lines(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// do carries out a line such as "kill 2". What it causes shows in the recording.
+// do runs a shell command such as "kill 2". Its effects appear in the recording.
 func (s *Server) do(w http.ResponseWriter, r *http.Request) {
-	if s.carryOut(w, r, s.act) {
+	if s.runCommand(w, r, s.act) {
 		w.WriteHeader(http.StatusNoContent)
 	}
 }
 
-// carryOut gives act the line of a request that has the token. Unless that succeeds, it answers why not.
-func (s *Server) carryOut(w http.ResponseWriter, r *http.Request, act func(line string) error) bool {
+// runCommand checks a request's token and passes its body to act. On any failure it writes an error response
+// and returns false.
+func (s *Server) runCommand(w http.ResponseWriter, r *http.Request, act func(line string) error) bool {
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Brokersim-Token")), []byte(s.token)) != 1 {
-		http.Error(w, "only the page itself may do that", http.StatusForbidden)
+		http.Error(w, "missing or wrong token: only the viewer may send commands", http.StatusForbidden)
 		return false
 	}
 	line, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<10))
 	if err == nil && strings.ContainsAny(string(line), "\r\n") {
-		err = errors.New("one line at a time")
+		err = errors.New("send one command at a time")
 	}
 	if err == nil {
 		err = act(string(line))

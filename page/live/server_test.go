@@ -27,8 +27,8 @@ func serve(t *testing.T, act func(string) error, all ...Story) *Server {
 	return s
 }
 
-// ask sends a request, changed by change, and returns the answer.
-func ask(t *testing.T, s *Server, method, path, body string, change func(*http.Request)) (status int, text string) {
+// request sends an HTTP request, which change may modify first, and returns the response.
+func request(t *testing.T, s *Server, method, path, body string, change func(*http.Request)) (status int, text string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, s.URL()+path, strings.NewReader(body))
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func ask(t *testing.T, s *Server, method, path, body string, change func(*http.R
 	return resp.StatusCode, string(answer)
 }
 
-func TestOnlyThePageActs(t *testing.T) {
+func TestDo_AcceptsOnlyTheViewersRequests(t *testing.T) {
 	var acted []string
 	s := serve(t, func(line string) error {
 		acted = append(acted, line)
@@ -52,7 +52,7 @@ func TestOnlyThePageActs(t *testing.T) {
 		}
 		return nil
 	})
-	_, text := ask(t, s, "GET", "", "", nil)
+	_, text := request(t, s, "GET", "", "", nil)
 	token := regexp.MustCompile(`"token":"(\w{26})"`).FindStringSubmatch(text)[1]
 	own := func(r *http.Request) { r.Header.Set("Brokersim-Token", token) }
 	with := func(name, value string) func(*http.Request) {
@@ -72,17 +72,17 @@ func TestOnlyThePageActs(t *testing.T) {
 		"another port's name":    {"POST", func(r *http.Request) { own(r); r.Host = "127.0.0.1:1" }, http.StatusForbidden},
 		"a link":                 {"GET", own, http.StatusMethodNotAllowed},
 	} {
-		status, _ := ask(t, s, c.method, "do", "kill 2", c.change)
+		status, _ := request(t, s, c.method, "do", "kill 2", c.change)
 		require.Equal(t, c.status, status, what)
 		require.Empty(t, acted, what)
 	}
-	status, _ := ask(t, s, "POST", "do", "kill 2", own)
+	status, _ := request(t, s, "POST", "do", "kill 2", own)
 	require.Equal(t, http.StatusNoContent, status)
-	status, text = ask(t, s, "POST", "do", "explode", own)
+	status, text = request(t, s, "POST", "do", "explode", own)
 	require.Equal(t, http.StatusConflict, status)
 	require.Equal(t, "there is no such command\n", text)
 	for _, wrong := range []string{"kill 1\nkill 2", strings.Repeat("x", 2000)} {
-		status, _ = ask(t, s, "POST", "do", wrong, own)
+		status, _ = request(t, s, "POST", "do", wrong, own)
 		require.Equal(t, http.StatusConflict, status)
 	}
 	require.Equal(t, []string{"kill 2", "explode"}, acted)
@@ -104,7 +104,7 @@ func port(t *testing.T, s *Server) uint16 {
 	return uint16(addr.Port)
 }
 
-// A browser that reads nothing, or has left, holds up neither the cluster nor the end of the server.
+// A browser that has stopped reading or has disconnected blocks neither the cluster nor Server.Close.
 func TestLinesAreSentAsTheyCome(t *testing.T) {
 	recorder := page.New("test")
 	c, err := brokersim.New(t.Context(), recorder.Option())
@@ -131,12 +131,12 @@ func TestLinesAreSentAsTheyCome(t *testing.T) {
 
 	for _, wrong := range []string{"", "x", "-1"} {
 		s := serve(t, nil)
-		status, _ := ask(t, s, "GET", "lines?after="+wrong, "", nil)
+		status, _ := request(t, s, "GET", "lines?after="+wrong, "", nil)
 		require.Equal(t, http.StatusBadRequest, status)
 	}
 }
 
-// A browser connects again by itself when the next process serves the same port.
+// A browser reconnects automatically when a new process serves the same port.
 func TestATabOfAnEarlierServerIsToldToReload(t *testing.T) {
 	recorder := page.New("test")
 	c, err := brokersim.New(t.Context(), recorder.Option(), brokersim.Brokers(1), brokersim.Coordinators(1))
@@ -146,7 +146,7 @@ func TestATabOfAnEarlierServerIsToldToReload(t *testing.T) {
 	require.NoError(t, err)
 	defer s.Close()
 	idOf := func(s *Server) string {
-		_, text := ask(t, s, "GET", "", "", nil)
+		_, text := request(t, s, "GET", "", "", nil)
 		return regexp.MustCompile(`"server":"(\w+)"`).FindStringSubmatch(text)[1]
 	}
 	for query, want := range map[string]string{
@@ -162,10 +162,10 @@ func TestATabOfAnEarlierServerIsToldToReload(t *testing.T) {
 	}
 }
 
-func TestAStoryIsToldOnce(t *testing.T) {
-	told := 0
+func TestExample_RunsOnlyOnce(t *testing.T) {
+	runs := 0
 	s := serve(t, nil, Story{page.Story{Name: "short", Shows: "a short story"}, func(ctx context.Context, recorded brokersim.Option) error {
-		told++
+		runs++
 		c, err := brokersim.New(ctx, recorded)
 		if err != nil {
 			return err
@@ -173,14 +173,14 @@ func TestAStoryIsToldOnce(t *testing.T) {
 		return c.Close()
 	}}, Story{page.Story{Name: "broken"}, func(context.Context, brokersim.Option) error { return errors.New("no leader") }})
 	for range 2 {
-		status, text := ask(t, s, "GET", "story/short", "", nil)
+		status, text := request(t, s, "GET", "story/short", "", nil)
 		require.Equal(t, http.StatusOK, status)
 		require.Contains(t, text, "coordinator 1 is started")
 	}
-	require.Equal(t, 1, told)
-	status, text := ask(t, s, "GET", "story/broken", "", nil)
+	require.Equal(t, 1, runs)
+	status, text := request(t, s, "GET", "story/broken", "", nil)
 	require.Equal(t, http.StatusInternalServerError, status)
-	require.Equal(t, "broken broke off: no leader\n", text)
-	status, _ = ask(t, s, "GET", "story/none", "", nil)
+	require.Equal(t, "broken failed: no leader\n", text)
+	status, _ = request(t, s, "GET", "story/none", "", nil)
 	require.Equal(t, http.StatusNotFound, status)
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheDoorForProgramsKeepsThePagesRules(t *testing.T) {
+func TestControlAPI_EnforcesTheViewersAccessRules(t *testing.T) {
 	s := serve(t, nil)
 	s.Admit(nil, func(string, io.Writer) error { return nil })
 	post := func(name, value string) int {
-		status, _ := ask(t, s, "POST", "door/do", "heal", func(r *http.Request) {
+		status, _ := request(t, s, "POST", "door/do", "heal", func(r *http.Request) {
 			r.Header.Set(programHeader, "1")
 			r.Header.Set("Brokersim-Token", s.token)
 			r.Header.Set(name, value)
@@ -25,6 +25,6 @@ func TestTheDoorForProgramsKeepsThePagesRules(t *testing.T) {
 	} {
 		require.Equal(t, http.StatusForbidden, post(name, value), name)
 	}
-	status, _ := ask(t, s, "GET", "door", "", nil)
+	status, _ := request(t, s, "GET", "door", "", nil)
 	require.Equal(t, http.StatusForbidden, status)
 }
