@@ -14,34 +14,34 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// firstPatience is how long administer waits for a broker's answer at first. It waits twice as
-// long after each round.
-const firstPatience = 2 * time.Second
+// firstAdminTimeout is how long sendAdminRequest waits for a broker's response in the first round. The timeout
+// doubles after each round.
+const firstAdminTimeout = 2 * time.Second
 
-// administer asks one running broker after another, as a client would, until one gives a final answer
-// or ctx ends. result returns the error in an answer; unsure tells it that an earlier attempt may have
-// had its effect.
-func (c *Cluster) administer(ctx context.Context, what string, req kmsg.Request, result func(_ kmsg.Response, unsure bool) error) error {
-	unsure := false
-	for patience := firstPatience; ; patience = min(2*patience, c.patience()) {
-		err := errors.New("no broker runs")
+// sendAdminRequest sends req to one running broker after another, as a client would, until a broker returns success
+// or a non-retriable error, or ctx ends. result extracts the error from a response. Its maybeApplied argument is
+// true if an earlier attempt may already have taken effect.
+func (c *Cluster) sendAdminRequest(ctx context.Context, what string, req kmsg.Request, result func(_ kmsg.Response, maybeApplied bool) error) error {
+	maybeApplied := false
+	for timeout := firstAdminTimeout; ; timeout = min(2*timeout, c.stepTimeout()) {
+		err := errors.New("no broker is running")
 		for _, b := range c.brokers() {
 			if b.Process() != Running {
 				continue
 			}
 			var resp kmsg.Response
-			if resp, err = c.ask(ctx, patience, b.internal(), req); err == nil {
-				err = result(resp, unsure)
+			if resp, err = c.sendRequest(ctx, timeout, b.internalAddr(), req); err == nil {
+				err = result(resp, maybeApplied)
 			}
 			if err == nil || errors.As(err, new(*kerr.Error)) && !kerr.IsRetriable(err) {
 				return err
 			}
-			unsure = true
+			maybeApplied = true
 		}
 		select {
 		case <-ctx.Done():
 		case <-c.life.Done():
-		case <-time.After(lookAgain):
+		case <-time.After(pollInterval):
 			continue
 		}
 		if c.isClosing() {
@@ -51,12 +51,13 @@ func (c *Cluster) administer(ctx context.Context, what string, req kmsg.Request,
 	}
 }
 
-// ask sends a request to the broker at addr, which has to answer within patience, and a second for the way.
-func (c *Cluster) ask(ctx context.Context, patience time.Duration, addr string, req kmsg.Request) (kmsg.Response, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience+time.Second)
+// sendRequest sends a request to the broker at addr. The broker has timeout to respond, plus a second for the
+// network.
+func (c *Cluster) sendRequest(ctx context.Context, timeout time.Duration, addr string, req kmsg.Request) (kmsg.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
 	if timed, ok := req.(kmsg.SetTimeoutRequest); ok {
-		timed.SetTimeout(int32(min(patience.Milliseconds(), math.MaxInt32)))
+		timed.SetTimeout(int32(min(timeout.Milliseconds(), math.MaxInt32)))
 	}
 	client := wire.NewClient(wire.ClientConfig{
 		ClientID: "brokersim", OneAtATime: true,
@@ -66,8 +67,9 @@ func (c *Cluster) ask(ctx context.Context, patience time.Duration, addr string, 
 	return client.Do(ctx, req)
 }
 
-// answered returns the error that a broker has answered with, which wraps a *kerr.Error, or nil.
-func answered(what string, code int16, message *string) error {
+// responseError converts the error code and message of a response to an error that wraps a *kerr.Error. It returns
+// nil if the code is 0.
+func responseError(what string, code int16, message *string) error {
 	switch err := kerr.ErrorForCode(code); {
 	case err == nil:
 		return nil

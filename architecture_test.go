@@ -22,11 +22,12 @@ type row struct {
 	libraries []string // parts of their paths: kmsg stands for github.com/twmb/franz-go/pkg/kmsg
 }
 
-// free is what a row says of a package that all rows above it may import.
-const free = "every package may import it"
+// importableByAll is the phrase that marks a row whose package may be imported by all rows above it.
+const importableByAll = "every package may import it"
 
-// picture returns the table of packages, which is the only place that says who may import whom.
-func picture(t *testing.T) (rows []row) {
+// packageTable parses the table of packages in ARCHITECTURE.md, which is the only definition of the allowed
+// imports.
+func packageTable(t *testing.T) (rows []row) {
 	t.Helper()
 	_, section, _ := strings.Cut(document(t, "ARCHITECTURE.md"), "\n## The packages\n")
 	section, _, _ = strings.Cut(section, "\n## ")
@@ -35,7 +36,7 @@ func picture(t *testing.T) (rows []row) {
 			require.Len(t, cells, 6, line)
 			this := row{spans(cells[1])[0], spans(cells[3]), spans(cells[4])}
 			for i := range rows {
-				if strings.Contains(cells[2], free) {
+				if strings.Contains(cells[2], importableByAll) {
 					rows[i].ours = append(rows[i].ours, this.name)
 				}
 			}
@@ -46,7 +47,7 @@ func picture(t *testing.T) (rows []row) {
 	return rows
 }
 
-// spans returns what stands between backquotes.
+// spans returns the texts between backquotes.
 func spans(text string) (all []string) {
 	for _, m := range codeSpan.FindAllStringSubmatch(text, -1) {
 		all = append(all, m[1])
@@ -54,8 +55,8 @@ func spans(text string) (all []string) {
 	return all
 }
 
-func TestPackagesImportWhatThePictureAllows(t *testing.T) {
-	rows := picture(t)
+func TestImports_FollowArchitectureTable(t *testing.T) {
+	rows := packageTable(t)
 	for _, p := range packages(t) {
 		name := short(p.ImportPath)
 		from, ok := rowOf(rows, name)
@@ -71,12 +72,12 @@ func TestPackagesImportWhatThePictureAllows(t *testing.T) {
 	}
 }
 
-func TestArrowsGoDownOnly(t *testing.T) {
-	require.Empty(t, upward(picture(t)))
+func TestArchitectureTable_HasNoUpwardImports(t *testing.T) {
+	require.Empty(t, upward(packageTable(t)))
 	require.Equal(t, []string{"a -> c", "b -> a"}, upward([]row{{name: "a", ours: []string{"b", "c"}}, {name: "b", ours: []string{"a"}}}))
 }
 
-// upward lists the arrows that lead to no row below their own.
+// upward lists the allowed imports whose target is not a row further down in the table.
 func upward(rows []row) (wrong []string) {
 	for i, from := range rows {
 		for _, to := range from.ours {
@@ -149,9 +150,9 @@ func packages(t *testing.T) (all []listed) {
 	}
 }
 
-// The test itself must be able to fail.
-func TestPictureRefuses(t *testing.T) {
-	rows := picture(t)
+// The import check must reject forbidden imports; otherwise it could pass vacuously.
+func TestArchitectureTable_RejectsForbiddenImports(t *testing.T) {
+	rows := packageTable(t)
 	for _, c := range []struct {
 		from, to string
 		ok       bool

@@ -17,16 +17,16 @@ type Batch struct {
 	ProducerID    int64 // -1 unless its producer is idempotent
 	ProducerEpoch int16
 	Transactional bool
-	Marker        bool // it ends the producer's transaction, and no consumer is shown it
-	Commit        bool // of a marker: the transaction is committed, not aborted
+	Marker        bool // a control batch that ends the producer's transaction; consumers do not see it
+	Commit        bool // for a marker: true for a commit, false for an abort
 }
 
-// Batches describes what this broker's replica stores in [from, to), committed or not. It
-// reads the replica's log directly, not over the protocol, so the replica need not lead. The
-// first batch may begin before from; batches that end above to are left out, and to must not lie
-// within a batch. Replicas that agree return the same batches. The broker must be running: the disk of a paused broker does not answer.
+// Batches describes the batches that this broker's replica stores in the offset range [from, to), committed or not.
+// It reads the replica's log directly, not over the protocol, so the replica need not be the leader. The first
+// batch may begin before from. Batches that end above to are left out, and to must not lie within a batch. Replicas
+// that agree return the same batches. The broker must be running, because disk calls of a paused broker block.
 func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch, error) {
-	run, tp, err := b.readable(topic, partition)
+	run, tp, err := b.checkReadable(topic, partition)
 	if err != nil {
 		return nil, err
 	}
@@ -41,9 +41,10 @@ func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch
 	return batches, nil
 }
 
-// readable returns the broker's process and a partition that it knows, if its disk can be read.
-func (b *Broker) readable(topic string, partition int32) (_ *broker.Broker, tp metadata.TopicIDPartition, _ error) {
-	run, up := b.there().process.Current()
+// checkReadable returns the running broker and the partition's id. It fails if the broker is not running or does
+// not know the topic.
+func (b *Broker) checkReadable(topic string, partition int32) (_ *broker.Broker, tp metadata.TopicIDPartition, _ error) {
+	run, up := b.mustExist().process.Current()
 	if state := b.Process(); !up || state != Running {
 		return nil, tp, fmt.Errorf("%v cannot be read: it is %s", b.process, state)
 	}

@@ -16,15 +16,16 @@ import (
 // A Broker is one broker: a process with a disk and an address.
 type Broker struct {
 	holder
-	process   *machine.Process[*broker.Broker]
-	c         *Cluster
-	id        int32
-	rack      string
-	retired   atomic.Bool        // Decommission has ended it, and it must not register again
-	addresses []*machine.Address // one for each listener for clients
+	process        *machine.Process[*broker.Broker]
+	c              *Cluster
+	id             int32
+	rack           string
+	decommissioned atomic.Bool        // set once Decommission stops the broker, which must not register again
+	addresses      []*machine.Address // one for each client listener
 }
 
-// A holder lets the tests of this module reach a node's machine: see machine.Of.
+// A holder is embedded in Broker and Node so that tests in this module can get the node's simulated machine with
+// machine.Of.
 type holder = machine.Holder
 
 func newBroker(c *Cluster, roster machine.Roster, id int32) *Broker {
@@ -42,16 +43,16 @@ func newBroker(c *Cluster, roster machine.Roster, id int32) *Broker {
 }
 
 func (b *Broker) listen(host *network.Host) (all []net.Listener, err error) {
-	if b.retired.Load() {
+	if b.decommissioned.Load() {
 		return nil, errDecommissioned
 	}
-	internal, err := host.Listen(b.internal(), true)
+	internal, err := host.Listen(b.internalAddr(), true)
 	if err != nil {
 		return nil, err
 	}
 	all = append(all, internal)
 	for _, a := range b.addresses {
-		clients, err := a.Open(host, b.c.open)
+		clients, err := a.Open(host, b.c.clientsAllowed)
 		if err != nil {
 			return all, err
 		}
@@ -60,10 +61,11 @@ func (b *Broker) listen(host *network.Host) (all []net.Listener, err error) {
 	return all, nil
 }
 
-// internal returns the address at which other nodes reach the broker, and New before clients may.
-func (b *Broker) internal() string { return fmt.Sprintf("%s:%d", event.BrokerNode(b.id), rpcPort) }
+// internalAddr returns the address at which other nodes reach the broker. Admin requests use it too, because New
+// sends them before the client listeners accept connections.
+func (b *Broker) internalAddr() string { return fmt.Sprintf("%s:%d", event.BrokerNode(b.id), rpcPort) }
 
-// serve starts an incarnation of the broker.
+// serve starts a new process (incarnation) of the broker on the given listeners.
 func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (*broker.Broker, error) {
 	var coordinators []string
 	for _, p := range b.c.peers() {
@@ -91,50 +93,49 @@ func (b *Broker) address(listener string) *machine.Address {
 }
 
 // ID returns the broker's id.
-func (b *Broker) ID() int32 { return b.there().id }
+func (b *Broker) ID() int32 { return b.mustExist().id }
 
 // Name returns the broker's name in events and on the network, as in "broker-1".
-func (b *Broker) Name() string { return b.there().process.Name }
+func (b *Broker) Name() string { return b.mustExist().process.Name }
 
 // Addr returns the address at which clients reach the broker.
-func (b *Broker) Addr() string { return b.there().addresses[0].Advertised() }
+func (b *Broker) Addr() string { return b.mustExist().addresses[0].Advertised() }
 
 // Process returns the state of the broker's process.
-func (b *Broker) Process() Process { return Process(b.there().process.State()) }
+func (b *Broker) Process() Process { return Process(b.mustExist().process.State()) }
 
 // Start starts a broker that is down, with the same id, address and disk. It
 // returns as soon as the process serves requests. To see the broker back in the
 // cluster, wait for [Registered] or [FullISR].
-func (b *Broker) Start() error { return b.there().process.Start() }
+func (b *Broker) Start() error { return b.mustExist().process.Start() }
 
-// Stop shuts the broker down in an orderly way: the broker hands over the partitions
-// that it leads, leaves the ISRs, syncs its disk and ends. If the coordinator does
-// not let it go in time, the broker ends all the same, and the error says so. Kill and
-// PowerOff do not wait for a Stop that is under way: they end it.
+// Stop performs a controlled shutdown: the broker hands over the partitions that it leads, leaves the ISRs, syncs
+// its disk and exits. If the coordinator does not approve the shutdown in time, the broker exits anyway and Stop
+// returns an error. Kill and PowerOff interrupt a Stop that is in progress.
 func (b *Broker) Stop() error {
 	state := b.Process()
 	b.c.faults.noEffect.unlessRunning("stop", b.process, state)
 	return b.stop()
 }
 
-func (b *Broker) stop() error { return b.process.Stop(b.c.patience(), (*broker.Broker).Shutdown) }
+func (b *Broker) stop() error { return b.process.Stop(b.c.stepTimeout(), (*broker.Broker).Shutdown) }
 
-// Kill ends the broker's process at once: its port refuses connections, and what
-// it has written stays, as in a page cache.
+// Kill ends the broker's process at once, like SIGKILL. Its port refuses connections. Data that it has written is
+// kept even if it was not synced, as in a page cache.
 func (b *Broker) Kill() error {
-	err := b.there().process.Kill()
+	err := b.mustExist().process.Kill()
 	return b.c.faults.noEffect.report(err)
 }
 
-// PowerOff ends the broker silently, as a loss of power does: its peers hear
-// nothing more, and whatever was not synced is lost.
+// PowerOff simulates a power loss. The broker stops without closing its connections, so its peers only notice
+// silence. Data that was not synced is lost.
 func (b *Broker) PowerOff() error {
-	err := b.there().process.PowerOff()
+	err := b.mustExist().process.PowerOff()
 	return b.c.faults.noEffect.report(err)
 }
 
-// Pause holds every byte, disk call and timer of the broker until Resume, like
-// SIGSTOP or a long garbage collection. It does nothing unless the broker is running.
+// Pause blocks all network traffic, disk calls and timers of the broker until Resume, like SIGSTOP or a long
+// garbage collection. It does nothing unless the broker is running.
 func (b *Broker) Pause() {
 	state := b.Process()
 	b.c.faults.noEffect.unlessRunning("pause", b.process, state)
@@ -142,35 +143,34 @@ func (b *Broker) Pause() {
 }
 
 // Resume lets a paused broker continue.
-func (b *Broker) Resume() { b.there().process.Resume() }
+func (b *Broker) Resume() { b.mustExist().process.Resume() }
 
 // Wipe replaces the broker's disk with an empty one. The broker must be down.
 func (b *Broker) Wipe() error {
-	err := b.there().process.Wipe()
+	err := b.mustExist().process.Wipe()
 	return b.c.faults.noEffect.report(err)
 }
 
-// Isolate cuts the broker off from every other broker and from the coordinator. Its clients
-// stay connected on purpose: a leader that has been replaced without knowing it is only
-// interesting if somebody still writes to it. To cut off the clients too, use Net().Cut.
+// Isolate cuts the broker off from every other broker and from the coordinator (a network partition). Its clients
+// stay connected on purpose, so that a test can write to a leader that does not know it has been replaced. To cut
+// off the clients too, use Net().Cut.
 func (b *Broker) Isolate() *Fault {
-	b.there()
+	b.mustExist()
 	return b.c.isolate(b.process.Name)
 }
 
 // Disk returns the broker's disk, for injecting faults into it.
 func (b *Broker) Disk() *Disk {
-	b.there()
+	b.mustExist()
 	return &Disk{b.c, b.process.Machine}
 }
 
-// there returns b, and panics if it is nil. Methods that look for a node return nil if there is none
-// just now: a partition may have no leader, and the quorum no active node. A caller that goes on with
-// it learns which of these it was.
-func (b *Broker) there() *Broker {
+// mustExist returns b, or panics with an explanation if b is nil. Lookups such as Cluster.Leader return nil while
+// there is no such broker, and the message is more helpful than a nil dereference.
+func (b *Broker) mustExist() *Broker {
 	if b == nil {
 		panic("brokersim: there is no such broker (*Broker is nil): ids count from 1, and Cluster.Leader returns nil while " +
-			"nobody leads the partition; wait for HasLeader first, or look at Cluster.Dump")
+			"the partition has no leader; wait for HasLeader first, or look at Cluster.Dump")
 	}
 	return b
 }

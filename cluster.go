@@ -28,7 +28,7 @@ type Cluster struct {
 	id      string // Kafka's cluster id
 	started time.Time
 
-	data    *machine.DataDir // nil: memory
+	data    *machine.DataDir // nil if the disks are in memory
 	events  *event.Log
 	faults  *faults
 	network *network.Network
@@ -43,26 +43,26 @@ type Cluster struct {
 	nodeProcesses machine.Processes
 	members       members
 
-	company   sync.WaitGroup  // what options have run beside the cluster
-	dismiss   func()          // ends it
-	dismissed <-chan struct{} // closed by dismiss
-	begun     atomic.Bool     // New has started every node
-	open      chan struct{}   // closed when clients are let in
-	closing   sync.Once
-	life      context.Context // ends when Close begins
-	end       context.CancelCauseFunc
-	result    error
+	background        sync.WaitGroup  // counts the goroutines of TraceTo and Beside
+	stopBackground    func()          // cancels the context of the Beside functions
+	backgroundStopped <-chan struct{} // closed by stopBackground
+	nodesStarted      atomic.Bool     // New has started every node
+	clientsAllowed    chan struct{}   // closed when New is done and the client listeners accept connections
+	closing           sync.Once
+	life              context.Context // ends when Close begins
+	end               context.CancelCauseFunc
+	result            error
 
-	newest newest
-	groups groupBook
+	imageCache imageCache
+	groups     groupMetadataCache
 
 	policyChanged atomic.Bool // some cleanup.policy has changed while the cluster ran
 }
 
-// New starts a cluster and returns once every broker is unfenced and every [Topic]
-// has a leader and a full ISR. Clients that connect sooner wait until then. If a node
-// gives up meanwhile, New fails with the node's reason. If New fails or ctx ends first,
-// nothing is left running. The caller must Close the cluster; in tests, brokertest.Start does.
+// New starts a cluster and returns once every broker is unfenced and every [Topic] has a leader and a full ISR.
+// Clients that connect sooner wait until then. If a node fails during startup, New returns the node's error. If New
+// fails or ctx ends first, nothing is left running. The caller must Close the cluster; in tests, brokertest.Start
+// does that.
 func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 	cfg := defaults()
 	for _, o := range opts {
@@ -105,7 +105,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *Cluster {
 	c := &Cluster{
 		cfg: cfg, configs: configs, data: data, started: time.Now(),
-		events: event.NewLog(cfg.eventCapacity), open: make(chan struct{}),
+		events: event.NewLog(cfg.eventCapacity), clientsAllowed: make(chan struct{}),
 		members: members{roster: cfg.roster, changing: make(chan struct{}, 1), leaving: make(chan struct{}, 1)},
 	}
 	c.life, c.end = context.WithCancelCause(context.Background())
@@ -118,7 +118,7 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 		c.id = data.ClusterID()
 	}
 	c.faults = &faults{events: c.events, noEffect: noEffect{required: cfg.requireFaults}}
-	c.events.Tap(c.notePolicy)
+	c.events.Tap(c.recordPolicyChange)
 	c.network = network.New(c.seed("network"))
 	c.world = &machine.World{
 		Network: c.network, Events: c.events, Log: cfg.logger.Handler(), Label: fmt.Sprintf("%s@%p", c.id, c), Life: c.life,
@@ -137,24 +137,23 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 	return c
 }
 
-// patience is the timeout of a step that should take only a moment.
-func (c *Cluster) patience() time.Duration {
+// stepTimeout returns a generous timeout for an operation that normally finishes quickly, such as creating a topic.
+func (c *Cluster) stepTimeout() time.Duration {
 	return max(30*time.Second, 30*c.configs.SessionTimeout)
 }
 
-// Close ends the coordinator nodes, then stops all brokers together and in an
-// orderly way, without changing the ISRs. It returns when no goroutine of the
-// cluster is left. It may be called more than once.
+// Close stops the coordinator nodes, then stops all brokers cleanly and concurrently, without changing the ISRs. It
+// returns when no goroutine of the cluster is left. It may be called more than once.
 func (c *Cluster) Close() error {
 	c.closing.Do(func() {
-		c.events.Close() // nobody needs the events of a cluster that is closing
-		c.dismiss()
-		c.company.Wait() // it may look at the cluster until it ends
+		c.events.Close() // the shutdown itself emits no events
+		c.stopBackground()
+		c.background.Wait() // Beside functions may use the cluster until they return
 		c.end(ErrClosed)
 		c.faults.close()
-		c.members.changing <- struct{}{} // a broker that is just being added ends with the others
+		c.members.changing <- struct{}{} // wait for AddBroker, so that its broker is stopped with the others
 		defer func() { <-c.members.changing }()
-		// The coordinator ends first, so that nobody is left to fence the brokers that end next.
+		// The coordinator stops first, so that it cannot fence the brokers as they stop.
 		errs := []error{c.faults.noEffect.close(), c.nodeProcesses.Close(), c.brokerProcesses().Close()}
 		c.network.Close()
 		if c.data != nil {
@@ -165,10 +164,9 @@ func (c *Cluster) Close() error {
 	return c.result
 }
 
-// Goroutines returns the stacks of the goroutines that the cluster's nodes have started
-// and that still run. Goroutines with equal stacks share one entry, which says how many
-// they are. After Close there are none: it then waits, for five seconds at most, for those
-// that are just ending. Goroutines stops the world for a moment.
+// Goroutines returns the stacks of the running goroutines that the cluster's nodes have started. Goroutines with
+// equal stacks share one entry, which includes their count. After Close there should be none, so Goroutines then
+// waits up to five seconds for those that are still exiting. It stops the world briefly.
 func (c *Cluster) Goroutines() []string { return c.world.Goroutines() }
 
 // isClosing reports whether Close was called.
@@ -187,7 +185,7 @@ func (c *Cluster) Broker(id int32) *Broker {
 // Brokers returns every broker, ordered by id.
 func (c *Cluster) Brokers() []*Broker { return append([]*Broker(nil), c.brokers()...) }
 
-// Leader returns the broker that leads the partition, or nil while nobody does.
+// Leader returns the broker that leads the partition, or nil while the partition has no leader.
 func (c *Cluster) Leader(topic string, partition int32) *Broker {
 	return c.Broker(c.Partition(topic, partition).Leader)
 }
@@ -204,9 +202,26 @@ func (c *Cluster) Followers(topic string, partition int32) []*Broker {
 	return followers
 }
 
-// Coordinator returns the coordinator: the quorum of nodes that decides which
-// broker leads which partition.
+// Coordinator returns the coordinator (Kafka's controller): the quorum of nodes that decides which broker leads
+// which partition. See also [Cluster.GroupCoordinator] and [Cluster.TransactionCoordinator].
 func (c *Cluster) Coordinator() *Quorum { return &Quorum{c} }
+
+// GroupCoordinator returns the group coordinator of a consumer group: the broker that leads the group's partition of
+// __consumer_offsets. The group need not exist. It returns nil while that partition has no leader, and until the
+// first use of any group has caused the topic to be created.
+func (c *Cluster) GroupCoordinator(group string) *Broker {
+	return c.leaderForKey(metadata.OffsetsTopic, group)
+}
+
+// leaderForKey returns the leader of the internal topic's partition that a group id or transactional id hashes to,
+// or nil if there is none.
+func (c *Cluster) leaderForKey(topic, key string) *Broker {
+	t := c.latestImage().TopicByName(topic)
+	if t == nil {
+		return nil
+	}
+	return c.Broker(t.Partitions[metadata.GroupPartition(key, len(t.Partitions))].Leader)
+}
 
 // Net returns the network between all nodes and the clients.
 func (c *Cluster) Net() *Network { return &Network{c} }
@@ -223,16 +238,16 @@ func (c *Cluster) Heal() {
 	}
 }
 
-// Events yields every event after the one numbered since, or all that are still remembered
-// if since is 0. It then waits for more, until ctx ends or the cluster closes. A reader that
-// falls behind gets one event of kind event.Lost with the number of events that it missed.
+// Events yields every event after the sequence number since, or all retained events if since is 0. It then waits
+// for more, until ctx ends or the cluster closes. A reader that falls behind gets one event of kind event.Lost with
+// the number of events that it missed.
 func (c *Cluster) Events(ctx context.Context, since uint64) iter.Seq[Event] {
 	return c.events.Since(ctx, since)
 }
 
-// Progress yields the number of the newest event, and again whenever there is a newer one or a high
-// watermark has advanced, until ctx ends or the cluster closes. What happens while the caller is busy
-// counts once.
+// Progress yields the sequence number of the newest event. It yields again after each new event and each advance of
+// a high watermark, until ctx ends or the cluster closes. Changes that happen while the caller is busy are
+// coalesced into one yield.
 func (c *Cluster) Progress(ctx context.Context) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		defer c.events.WakeOn(event.HWAdvanced)()

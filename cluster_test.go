@@ -17,7 +17,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-func TestStartNeedsNothing(t *testing.T) {
+func TestStart_WorksWithoutOptions(t *testing.T) {
 	c := brokertest.Start(t)
 	s := c.Snapshot()
 	require.Len(t, s.Brokers, 3)
@@ -26,7 +26,7 @@ func TestStartNeedsNothing(t *testing.T) {
 	require.Len(t, c.Addrs(), 3)
 }
 
-// The first of four typical uses: a leader dies, another broker takes over, nothing is lost.
+// When a leader dies, another broker takes over and no record is lost.
 func TestFailover(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 	p := clustertest.Producer(t, c, kgo.RequiredAcks(kgo.AllISRAcks()))
@@ -44,8 +44,7 @@ func TestFailover(t *testing.T) {
 	require.Equal(t, []string{"before", "after"}, clustertest.Consume(t, c, 2))
 }
 
-// The second: a leader that is cut off is replaced, and later truncates its log
-// to the new leader's.
+// An isolated leader is replaced, and later truncates its log to match the new leader's.
 func TestZombieLeader(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -73,7 +72,7 @@ func TestZombieLeader(t *testing.T) {
 	})
 }
 
-// The third: Kafka's real lag limit of 30 s, in virtual time.
+// A slow follower leaves the ISR after Kafka's default lag limit of 30 s, in virtual time.
 func TestSlowFollowerLeavesISR(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3), brokersim.BrokerConfig("replica.lag.time.max.ms=30000"))
@@ -82,7 +81,7 @@ func TestSlowFollowerLeavesISR(t *testing.T) {
 		slow.Disk().Slow(45*time.Second, 0)
 		p.Produce(t.Context(), kgo.StringRecord("x"), nil)
 		time.Sleep(29 * time.Second)
-		require.Len(t, c.Partition("orders", 0).ISR, 3, "it is given its time")
+		require.Len(t, c.Partition("orders", 0).ISR, 3, "the lag limit has not passed yet")
 		c.Must(brokersim.NotInISR("orders", 0, slow.ID()))
 		c.Must(brokersim.Committed("orders", 0, 1))
 		time.Sleep(10 * time.Minute)
@@ -90,7 +89,7 @@ func TestSlowFollowerLeavesISR(t *testing.T) {
 	})
 }
 
-// The fourth: what a record costs.
+// BenchmarkProduceAcksAll measures the cost of producing with acks=all.
 func BenchmarkProduceAcksAll(b *testing.B) {
 	c := brokertest.Start(b, brokersim.Topic("orders", 6, 3))
 	p := clustertest.Producer(b, c)
@@ -116,18 +115,18 @@ func TestCreateTopicLater(t *testing.T) {
 	require.ErrorContains(t, c.Cluster.CreateTopic("orders", 1, 4), "start more brokers")
 }
 
-// One broker that cannot do it does not keep the others from creating a topic, and its answer does
-// not make a topic that was there before ours.
-func TestCreateTopicBesideABrokenBroker(t *testing.T) {
+// CreateTopic tries other brokers if one is unreachable. A retry must not hide TOPIC_ALREADY_EXISTS for a topic
+// that existed before the call.
+func TestCreateTopic_SucceedsDespiteBrokenBroker(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
-		for topic, hurt := range map[string]func() *brokersim.Fault{
+		for topic, fault := range map[string]func() *brokersim.Fault{
 			"isolated": c.Broker(1).Isolate,
 			"mute": func() *brokersim.Fault {
 				return c.Net().Cut([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.B(1)})
 			},
 		} {
-			f := hurt()
+			f := fault()
 			began := time.Now()
 			require.NoError(t, c.Cluster.CreateTopic(topic, 1, 2))
 			require.Less(t, time.Since(began), 5*time.Second)
@@ -176,6 +175,6 @@ func TestCloseTwiceAndAfterwards(t *testing.T) {
 	require.Error(t, c.Broker(1).Start())
 	require.Error(t, c.CreateTopic("late", 1, 1))
 	for range c.Events(t.Context(), c.Snapshot().Seq) {
-		t.Fatal("a closed cluster tells nothing more")
+		t.Fatal("a closed cluster must yield no events")
 	}
 }

@@ -16,26 +16,25 @@ import (
 // says what is missing, in words that fit after "waiting for".
 type Cond func(Snapshot) (ok bool, why string)
 
-// lookAgain is how long Wait can miss a change that no event reports, such as an
+// pollInterval is how often Wait rechecks its condition without an event. Some changes emit no event, such as an
 // append by a follower.
-const lookAgain = 10 * time.Millisecond
+const pollInterval = 10 * time.Millisecond
 
 // ErrClosed says that the cluster was closed while the caller was waiting.
 var ErrClosed = errors.New("the cluster is closed")
 
-// Wait blocks until cond holds, ctx ends or the cluster closes; in the last two cases the
-// error names what was missing. Every event makes Wait take a new snapshot and look again, but looking
-// takes no more than half of the time.
+// Wait blocks until cond holds, ctx ends or the cluster closes; in the last two cases the error says what was
+// missing. Wait checks cond against a new snapshot after every event, but spends at most half of its time checking.
 //
-// A topic, a group or a broker that does not exist may still come, so Wait waits for it. If it looks like
-// a typing error, Wait says so at once in a warning to the [Logger], and in its error.
+// Wait also waits for a topic, group or broker that does not exist, because it may be created later. If the name
+// looks like a typo, Wait logs a warning to the [Logger] at once and includes the hint in its error.
 func (c *Cluster) Wait(ctx context.Context, cond Cond) error {
 	warned := false
 	return c.await(ctx, func() (bool, string) {
 		s := c.Snapshot()
-		s.suspicion = new(suspicion)
+		s.typoFlag = new(typoFlag)
 		ok, why := cond(s)
-		if !ok && !warned && s.suspicion.raised.Load() {
+		if !ok && !warned && s.typoFlag.raised.Load() {
 			warned = true
 			c.cfg.logger.Warn("waiting for " + why)
 		}
@@ -43,27 +42,27 @@ func (c *Cluster) Wait(ctx context.Context, cond Cond) error {
 	})
 }
 
-// awaitTopic is Wait for a condition that looks at the brokers and one topic, or none if it is "".
+// awaitTopic is a cheaper Wait whose snapshots contain only the brokers and one topic, or no topic if topic is "".
 func (c *Cluster) awaitTopic(ctx context.Context, topic string, cond Cond) error {
 	return c.await(ctx, func() (bool, string) { return cond(c.snapshotOf(topic)) })
 }
 
-// await blocks until look returns true, ctx ends or the cluster closes.
-func (c *Cluster) await(ctx context.Context, look func() (ok bool, why string)) error {
+// await blocks until check returns true, ctx ends or the cluster closes.
+func (c *Cluster) await(ctx context.Context, check func() (ok bool, why string)) error {
 	defer c.events.WakeOn(event.HWAdvanced)()
-	var began time.Time // the wait
-	again := time.NewTicker(lookAgain)
+	var began time.Time // when the first check failed
+	again := time.NewTicker(pollInterval)
 	defer again.Stop()
 	for {
-		changed, looked := c.events.Changed(), time.Now() // taken before the look, so that no change is missed
-		ok, why := look()
+		changed, checkedAt := c.events.Changed(), time.Now() // subscribe before the check, so that no change is missed
+		ok, why := check()
 		if ok {
 			return nil
 		}
 		if began.IsZero() {
 			began = time.Now()
 		}
-		_ = clock.Sleep(ctx, time.Since(looked)) // a snapshot of thousands of partitions takes a while
+		_ = clock.Sleep(ctx, time.Since(checkedAt)) // sleep as long as the check took, because large snapshots are expensive
 		select {
 		case <-c.life.Done():
 			return fmt.Errorf("waiting for %s: %w", why, ErrClosed)
@@ -75,20 +74,21 @@ func (c *Cluster) await(ctx context.Context, look func() (ok bool, why string)) 
 	}
 }
 
-// FullISR holds when every broker is up and unfenced, every partition has a
-// leader that tells clients that it leads, and every assigned replica is in sync.
+// FullISR holds when every broker is up and unfenced, every partition has a leader that serves clients, and every
+// assigned replica is in sync.
 func FullISR() Cond {
 	return inSync(func(p PartitionState) bool { return len(p.ISR) == len(p.Assigned) })
 }
 
-// settled reports whether every replica is in sync that neither comes nor goes. New waits for no
-// more, since a move that an earlier cluster began may be throttled to take hours.
-func settled(p PartitionState) bool {
-	excused := slices.Concat(p.ISR, p.Adding, p.Removing)
-	return !slices.ContainsFunc(p.Assigned, func(id int32) bool { return !slices.Contains(excused, id) })
+// fullISRExceptMoves reports whether every replica is in sync, except those that a reassignment is adding or
+// removing. New waits only for this, because a throttled reassignment from an earlier run of the cluster may take
+// hours.
+func fullISRExceptMoves(p PartitionState) bool {
+	inSyncOrMoving := slices.Concat(p.ISR, p.Adding, p.Removing)
+	return !slices.ContainsFunc(p.Assigned, func(id int32) bool { return !slices.Contains(inSyncOrMoving, id) })
 }
 
-// inSync holds when every broker is up and unfenced, and every partition has a leader and an ISR that counts as full.
+// inSync holds when every broker is up and unfenced, and every partition has a leader and satisfies full.
 func inSync(full func(PartitionState) bool) Cond {
 	return func(s Snapshot) (bool, string) {
 		for _, b := range s.Brokers {
@@ -114,7 +114,7 @@ func ISR(topic string, partition int32, brokers ...int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		return slices.Equal(slices.Sorted(slices.Values(p.ISR)), want),
 			fmt.Sprintf("ISR %v of %s-%d: it is %v", want, topic, partition, p.ISR)
-	}).needing(brokers...)
+	}).withBrokerHint(brokers...)
 }
 
 // InISR holds when the broker is in the partition's ISR.
@@ -122,7 +122,7 @@ func InISR(topic string, partition int32, broker int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		return slices.Contains(p.ISR, broker),
 			fmt.Sprintf("broker %d to join the ISR of %s-%d: it is %v", broker, topic, partition, p.ISR)
-	}).needing(broker)
+	}).withBrokerHint(broker)
 }
 
 // NotInISR holds when the broker is not in the partition's ISR.
@@ -133,27 +133,27 @@ func NotInISR(topic string, partition int32, broker int32) Cond {
 	})
 }
 
-// NewLeader holds when a broker other than not leads the partition and tells clients that it does.
+// NewLeader holds when the partition has a leader that serves clients and whose id differs from the argument not.
 func NewLeader(topic string, partition int32, not int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		if p.Leader == not {
-			return false, fmt.Sprintf("another leader of %s-%d than broker %d", topic, partition, not)
+			return false, fmt.Sprintf("a leader of %s-%d other than broker %d", topic, partition, not)
 		}
 		return hasLeader(p)
 	})
 }
 
-// LedBy holds when the broker leads the partition and tells clients that it does.
+// LedBy holds when the broker leads the partition and serves clients as its leader.
 func LedBy(topic string, partition int32, broker int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
 		if p.Leader != broker {
 			return false, fmt.Sprintf("broker %d to lead %s-%d: broker %d does", broker, topic, partition, p.Leader)
 		}
 		return hasLeader(p)
-	}).needing(broker)
+	}).withBrokerHint(broker)
 }
 
-// HasLeader holds when some broker leads the partition and tells clients that it does.
+// HasLeader holds when some broker leads the partition and serves clients as its leader.
 func HasLeader(topic string, partition int32) Cond {
 	return onPartition(topic, partition, hasLeader)
 }
@@ -188,20 +188,20 @@ func Committed(topic string, partition int32, offset int64) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) { return committed(p, offset) })
 }
 
-// Registered holds when the coordinator has the broker in that state. A broker whose
-// process is down never counts as unfenced, even if the coordinator has not fenced it yet. Nor does one
-// that was started again, by the registration of the process before.
+// Registered holds when the broker's registration at the coordinator is in the given state. A broker whose process
+// is down never counts as unfenced, even if the coordinator has not fenced it yet. A restarted broker does not
+// count as unfenced while the registration is still that of its previous process.
 func Registered(broker int32, as Registration) Cond {
 	return func(s Snapshot) (bool, string) {
 		b, ok := s.Broker(broker)
 		if !ok {
-			return false, fmt.Sprintf("broker %d to be %s: %s", broker, as, s.noBroker(broker))
+			return false, fmt.Sprintf("broker %d to be %s: %s", broker, as, s.noBrokerHint(broker))
 		}
 		if as == Unfenced && !b.Process.Up() {
 			return false, strings.TrimSuffix(fmt.Sprintf("broker %d to be unfenced: its process is %s: %s", broker, b.Process, b.Failure), ": ")
 		}
 		if as == Unfenced && b.Registration == Unfenced && b.Offset < b.Epoch {
-			return false, fmt.Sprintf("broker %d to be unfenced: its process has not caught up with a registration of its own", broker)
+			return false, fmt.Sprintf("broker %d to be unfenced: its new process has not caught up with its own registration", broker)
 		}
 		return b.Registration == as, fmt.Sprintf("broker %d to be %s: it is %s", broker, as, b.Registration)
 	}
@@ -236,14 +236,13 @@ func Any(conds ...Cond) Cond {
 			whys = append(whys, why)
 		}
 		if len(conds) == 0 {
-			whys = []string{"one of no conditions"}
+			whys = []string{"Any() without conditions, which never holds"}
 		}
 		return false, strings.Join(whys, ", or ")
 	}
 }
 
-// Not holds when cond does not. what says in words what is missing until then,
-// for the error of [Cluster.Wait].
+// Not holds when cond does not. The argument what describes the awaited state, for the error of [Cluster.Wait].
 func Not(cond Cond, what string) Cond {
 	return func(s Snapshot) (bool, string) {
 		ok, _ := cond(s)
@@ -251,22 +250,22 @@ func Not(cond Cond, what string) Cond {
 	}
 }
 
-func onPartition(topic string, partition int32, look func(PartitionState) (bool, string)) Cond {
+func onPartition(topic string, partition int32, check func(PartitionState) (bool, string)) Cond {
 	return func(s Snapshot) (bool, string) {
 		p, ok := s.Partition(topic, partition)
 		if !ok {
 			return false, fmt.Sprintf("%s-%d to exist%s", topic, partition, s.partitionHint(topic))
 		}
-		return look(p)
+		return check(p)
 	}
 }
 
 func hasLeader(p PartitionState) (bool, string) {
 	if p.Leader < 0 {
-		return false, fmt.Sprintf("a leader of %s-%d: nobody leads", p.Topic, p.Partition)
+		return false, fmt.Sprintf("a leader of %s-%d: it has none", p.Topic, p.Partition)
 	}
 	if r, ok := p.Replica(p.Leader); !ok || !r.Leads || r.LeaderEpoch != p.LeaderEpoch || p.Unannounced {
-		return false, fmt.Sprintf("broker %d to take the lead of %s-%d in epoch %d", p.Leader, p.Topic, p.Partition, p.LeaderEpoch)
+		return false, fmt.Sprintf("broker %d to start leading %s-%d in epoch %d", p.Leader, p.Topic, p.Partition, p.LeaderEpoch)
 	}
 	return true, ""
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Each row of docs/limits.md has a limit's value, and the config or the constant that sets it: that is
-// where the value comes from.
+// Each row of docs/limits.md gives a limit and the config or constant that sets it. The documented value must match
+// the code.
 func TestDocumentedLimits(t *testing.T) {
 	defaults := map[string]string{}
 	for _, def := range metadata.ConfigDefs() {
@@ -27,7 +27,7 @@ func TestDocumentedLimits(t *testing.T) {
 	for line := range strings.Lines(document(t, "docs/limits.md")) {
 		cells := strings.Split(line, " | ")
 		if len(cells) != 4 || !strings.HasPrefix(cells[2], "`") {
-			require.NotRegexp(t, `^\| [^|]+ \| [0-9]`, line, "nobody sets this limit")
+			require.NotRegexp(t, `^\| [^|]+ \| [0-9]`, line, "the row names no config or constant")
 			continue
 		}
 		number, unit, _ := strings.Cut(cells[1], " ")

@@ -20,7 +20,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// What the documents say of the code stays true, as far as a test can tell.
+// These tests check that the documentation matches the code.
 
 // documents returns the name of every document.
 func documents(t *testing.T) (names []string) {
@@ -38,20 +38,20 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 	for _, name := range documents(t) {
 		prose, _ := split(document(t, name))
 		for _, span := range codeSpan.FindAllStringSubmatch(prose, -1) {
-			if wrong := untrue(t, path.Dir(name), span[1]); wrong != "" {
+			if wrong := checkCodeSpan(t, path.Dir(name), span[1]); wrong != "" {
 				t.Errorf("%s: `%s`: %s", name, span[1], wrong)
 			}
 		}
 		for _, link := range localLink.FindAllStringSubmatch(prose, -1) {
-			if wrong := broken(t, name, link[1]); wrong != "" {
+			if wrong := checkLink(t, name, link[1]); wrong != "" {
 				t.Errorf("%s: link to %s: %s", name, link[1], wrong)
 			}
 		}
 	}
 }
 
-// The test itself must be able to fail.
-func TestDocumentsNameWhatExistsRefuses(t *testing.T) {
+// The checks of code spans and links must reject bad references; otherwise they could pass vacuously.
+func TestDocumentChecks_RejectBadReferences(t *testing.T) {
 	for span, ok := range map[string]bool{
 		"cluster.go":                        true,
 		"cluster.go: New":                   true,
@@ -71,13 +71,13 @@ func TestDocumentsNameWhatExistsRefuses(t *testing.T) {
 		"partition/nothing/...":         false,
 		"broker/pia_*.go":               false,
 	} {
-		require.Equal(t, ok, untrue(t, ".", span) == "", "%s: %s", span, untrue(t, ".", span))
+		require.Equal(t, ok, checkCodeSpan(t, ".", span) == "", "%s: %s", span, checkCodeSpan(t, ".", span))
 	}
 	for link, ok := range map[string]bool{
 		"testing.md": true, "testing.md#virtual-time": true, "../README.md": true, "#faults": true,
 		"nothing.md": false, "testing.md#nothing": false, "#nothing": false,
 	} {
-		require.Equal(t, ok, broken(t, "docs/faults.md", link) == "", link)
+		require.Equal(t, ok, checkLink(t, "docs/faults.md", link) == "", link)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestDocumentedConfigs(t *testing.T) {
 		metadata.BoolConfig: "boolean", metadata.StringConfig: "string", metadata.IntConfig: "int",
 		metadata.ShortConfig: "short", metadata.LongConfig: "long", metadata.DoubleConfig: "double", metadata.ListConfig: "list",
 	}
-	var inTopics, want, listed []string // inTopics: broker configs that are listed beside the topic's
+	var inTopics, want, listed []string // inTopics: broker configs that are listed in the row of a topic config
 	for _, d := range metadata.ConfigDefs() {
 		switch {
 		case d.NoEffect:
@@ -140,15 +140,15 @@ func TestDocumentedConfigs(t *testing.T) {
 	require.Equal(t, want, listed)
 }
 
-// A package's book names files that exist.
-func TestBooksNameFilesThatExist(t *testing.T) {
+// Every Go file that a doc.go mentions exists.
+func TestPackageDocs_NameExistingFiles(t *testing.T) {
 	goFile := regexp.MustCompile(`[A-Za-z0-9_*./-]*[A-Za-z0-9_*]\.go\b`)
-	books := 0
+	packageDocs := 0
 	require.NoError(t, filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || path.Base(name) != "doc.go" {
 			return err
 		}
-		books++
+		packageDocs++
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.PackageClauseOnly)
 		require.NoError(t, err)
 		for _, mention := range goFile.FindAllString(file.Doc.Text(), -1) {
@@ -158,7 +158,7 @@ func TestBooksNameFilesThatExist(t *testing.T) {
 		}
 		return nil
 	}))
-	require.Greater(t, books, 12)
+	require.Greater(t, packageDocs, 12)
 }
 
 var (
@@ -170,8 +170,8 @@ var (
 	placeAt   = regexp.MustCompile(`^([\w-]+)(?:/[\w.-]+)+/?$`)
 )
 
-// untrue says what is wrong with a code span of a document in dir; "" if nothing is.
-func untrue(t *testing.T, dir, span string) string {
+// checkCodeSpan returns what is wrong with a code span of a document in dir, or "" if it is valid.
+func checkCodeSpan(t *testing.T, dir, span string) string {
 	span = strings.Join(strings.Fields(span), " ") // it may be broken over two lines
 	if m := goFileAt.FindStringSubmatch(span); m != nil {
 		file := m[1]
@@ -199,8 +199,8 @@ func untrue(t *testing.T, dir, span string) string {
 	return ""
 }
 
-// broken says what is wrong with a link of a document to a file or a heading; "" if nothing is.
-func broken(t *testing.T, name, link string) string {
+// checkLink returns what is wrong with a document's link to a file or a heading, or "" if it is valid.
+func checkLink(t *testing.T, name, link string) string {
 	file, anchor, _ := strings.Cut(link, "#")
 	to := path.Join(path.Dir(name), file)
 	if file == "" {
@@ -222,7 +222,7 @@ func broken(t *testing.T, name, link string) string {
 	return "there is no such heading"
 }
 
-// exists reports whether a path, or any for a pattern, is there.
+// exists reports whether any file matches the path or glob pattern.
 func exists(pattern string) bool {
 	found, err := filepath.Glob(strings.TrimSuffix(pattern, "/"))
 	return err == nil && len(found) > 0
@@ -268,8 +268,8 @@ func receiver(e ast.Expr) string {
 	return ""
 }
 
-// split parts a document into its prose and its fenced blocks by language; blocks
-// of one language are joined with two empty lines between them.
+// split separates a document into its prose and its fenced blocks by language. Blocks of one language are joined
+// with two empty lines between them.
 func split(text string) (prose string, blocks map[string]string) {
 	blocks = map[string]string{}
 	var out, block strings.Builder

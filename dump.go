@@ -2,6 +2,7 @@ package brokersim
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -13,19 +14,19 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Dump writes the state of the cluster as text, for failure messages: nodes, partitions
-// with their replicas, groups with their lag, transactions, faults. Of an internal topic it lists
-// only the partitions that lack a leader or a full ISR, and counts the others.
+// Dump writes the state of the cluster as text, for failure messages: nodes, partitions with their replicas, groups
+// with their lag, transactions and faults. For an internal topic it lists only the partitions that lack a leader or
+// a full ISR, and counts the others.
 func (c *Cluster) Dump(w io.Writer) {
 	s := c.Snapshot()
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "cluster %s, seed %d, metadata offset %d, event %d\n", c.id, c.cfg.seed, s.Offset, s.Seq)
 	dumpNodes(&b, s)
-	dumpPartitions(&b, worthALine(&b, s.Partitions))
+	dumpPartitions(&b, summarizeInternalTopics(&b, s.Partitions))
 	dumpGroups(&b, s)
 	dumpTransactions(&b, s)
 	c.dumpFaults(&b, s)
-	_, _ = w.Write(b.Bytes()) // a person reads the dump, and an error could be reported to nobody else
+	_, _ = w.Write(b.Bytes()) // the dump is only diagnostic, so a write error is ignored
 }
 
 func (c *Cluster) dumpFaults(w io.Writer, s Snapshot) {
@@ -57,7 +58,7 @@ func dumpPartitions(w io.Writer, partitions []PartitionState) {
 	for _, p := range partitions {
 		fmt.Fprintf(t, "%s-%d\tleader %d\tepoch %d.%d\treplicas %v\tISR %v\tELR %v\tlow %d\tHW %d\n",
 			p.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.Assigned, p.ISR, p.ELR, p.LowWatermark, p.HighWatermark)
-		if p.moves() {
+		if p.reassigning() {
 			fmt.Fprintf(t, "  moves\tto %v\tadding %v\tremoving %v\t\t\t\n", p.target(), p.Adding, p.Removing)
 		}
 		for _, r := range p.Replicas {
@@ -83,7 +84,7 @@ func (r ReplicaState) roles() (roles []string) {
 	return roles
 }
 
-// epochsText writes the newest epochs of a log, as in "3@120 4@131".
+// epochsText formats the newest leader epochs of a log with their start offsets, as in "3@120 4@131".
 func epochsText(starts []EpochStart) string {
 	const most = 5
 	var texts []string
@@ -96,27 +97,38 @@ func epochsText(starts []EpochStart) string {
 	return strings.Join(texts, " ")
 }
 
-// dumpGroups writes the groups, what their members own, and how far the groups are behind.
+// dumpGroups writes each group with its members, their assignments, and its lag.
 func dumpGroups(w io.Writer, s Snapshot) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, g := range s.Groups {
 		fmt.Fprintf(t, "group %s\t%s\tgeneration %d\tprotocol %q\tbroker %d\n", g.ID, g.State, g.Generation, g.Protocol, g.Broker)
 		for _, m := range g.Members {
-			fmt.Fprintf(t, "  member %s\t%s\tclient %s\tat %s\towns %s\n", m.ID, m.role(g), m.ClientID, m.Host, ownedText(m.Owns))
+			fmt.Fprintf(t, "  member %s\t%s\tclient %s\tat %s\towns %s\tid %s\n",
+				m.clientName(), m.role(g), m.ClientID, m.Host, ownedText(m.Owns), m.ID)
 		}
 		for _, tp := range slices.SortedFunc(maps.Keys(g.Offsets), byTopicAndNumber) {
 			p, ok := s.Partition(tp.Topic, tp.Partition)
 			if offset := g.Offsets[tp]; ok && p.HighWatermark >= 0 {
 				fmt.Fprintf(t, "  %v\tcommitted %d\tHW %d\tlag %d\n", tp, offset, p.HighWatermark, p.HighWatermark-offset)
 			} else {
-				fmt.Fprintf(t, "  %v\tcommitted %d\tnobody leads it\n", tp, offset)
+				fmt.Fprintf(t, "  %v\tcommitted %d\tno leader\n", tp, offset)
 			}
 		}
 		if g.Offsets == nil {
-			fmt.Fprintf(t, "  no broker knows what it has committed\n")
+			fmt.Fprintf(t, "  committed offsets unknown: no group coordinator has loaded them\n")
 		}
 	}
 	_ = t.Flush()
+}
+
+// clientName returns the name that a user is most likely to know the member by: its instance id, or else the name
+// of its Link, or else its client id. If it has none of these, clientName returns the member id.
+func (m GroupMember) clientName() string {
+	link, ok := strings.CutPrefix(m.Host, "/client-")
+	if !ok {
+		link = ""
+	}
+	return cmp.Or(m.Instance, link, m.ClientID, m.ID)
 }
 
 // role describes the member's part in its group: whether it is the group leader,
@@ -132,7 +144,15 @@ func (m GroupMember) role(g GroupState) string {
 	return strings.Join(roles, ", ")
 }
 
-// ownedText writes the owned partitions, as in "orders[0 1] bills[2]".
+// plural formats a count with a regular noun, as in "1 member" or "2 members".
+func plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// ownedText formats the owned partitions, as in "orders[0 1] bills[2]".
 func ownedText(owns map[string][]int32) string {
 	var texts []string
 	for _, topic := range slices.Sorted(maps.Keys(owns)) {
@@ -144,7 +164,7 @@ func ownedText(owns map[string][]int32) string {
 	return strings.Join(texts, " ")
 }
 
-// dumpTransactions writes the transactional ids, and where a transaction holds back readers.
+// dumpTransactions writes the transactional ids, and each open transaction that holds back a last stable offset.
 func dumpTransactions(w io.Writer, s Snapshot) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, x := range s.Transactions {
@@ -158,28 +178,28 @@ func dumpTransactions(w io.Writer, s Snapshot) {
 	for _, p := range s.Partitions {
 		leader, _ := p.Replica(p.Leader)
 		for _, open := range leader.Open {
-			fmt.Fprintf(w, "%s-%d: LSO %d, HW %d: %s is open from offset %d on\n", p.Topic, p.Partition, leader.LSO, leader.HW, s.whose(open), open.FirstOffset)
+			fmt.Fprintf(w, "%s-%d: LSO %d, HW %d: %s is open from offset %d on\n", p.Topic, p.Partition, leader.LSO, leader.HW, s.describeOpen(open), open.FirstOffset)
 		}
 	}
 }
 
-// worthALine returns the partitions that deserve lines of their own. For each internal topic
-// it leaves out those that have a leader and a full ISR, and writes one line that counts them.
-func worthALine(w io.Writer, all []PartitionState) (rest []PartitionState) {
-	inOrder, topics := map[string]int{}, map[string]int{}
+// summarizeInternalTopics writes one line for each internal topic that counts its partitions with a leader and a
+// full ISR. It returns all other partitions, which the caller lists individually.
+func summarizeInternalTopics(w io.Writer, all []PartitionState) (rest []PartitionState) {
+	healthy, topics := map[string]int{}, map[string]int{}
 	for _, p := range all {
 		led, _ := hasLeader(p)
 		if metadata.InternalTopic(p.Topic) {
 			topics[p.Topic]++
 			if led && len(p.ISR) == len(p.Assigned) {
-				inOrder[p.Topic]++
+				healthy[p.Topic]++
 				continue
 			}
 		}
 		rest = append(rest, p)
 	}
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		fmt.Fprintf(w, "%s: %d of %d partitions are led and in sync\n", topic, inOrder[topic], topics[topic])
+		fmt.Fprintf(w, "%s: %d of %s with a leader and a full ISR\n", topic, healthy[topic], plural(topics[topic], "partition"))
 	}
 	return rest
 }

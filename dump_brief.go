@@ -11,51 +11,51 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// DumpBrief is [Cluster.Dump] for what is amiss. One line sums up what is well: nodes that run and are
-// unfenced, partitions whose replicas are all in sync and equally long, stable groups that have committed
-// everything, transactions that have ended.
+// DumpBrief is like [Cluster.Dump], but lists only the unhealthy parts of the cluster. One line counts the healthy
+// ones: nodes that are running and unfenced, partitions whose replicas are all in sync and equally long, stable
+// groups without lag, and transactions that have ended.
 func (c *Cluster) DumpBrief(w io.Writer) {
 	s := c.Snapshot()
-	amiss := s
-	var well summary
-	amiss.Quorum.Nodes = sift(&well, "coordinator nodes", s.Quorum.Nodes, func(n NodeState) bool {
+	unhealthy := s
+	var healthy summary
+	unhealthy.Quorum.Nodes = filterUnhealthy(&healthy, "coordinator node", s.Quorum.Nodes, func(n NodeState) bool {
 		return n.Process == Running && s.Quorum.Active != ""
 	})
-	amiss.Brokers = sift(&well, "brokers", s.Brokers, func(b BrokerState) bool { return b.Process == Running && b.Registration == Unfenced })
-	partitions := sift(&well, "partitions", s.Partitions, PartitionState.well)
-	amiss.Groups = sift(&well, "groups", s.Groups, s.caughtUp)
-	amiss.Transactions = sift(&well, "transactional ids", s.Transactions, func(x TransactionState) bool { return !x.Open() })
+	unhealthy.Brokers = filterUnhealthy(&healthy, "broker", s.Brokers, func(b BrokerState) bool { return b.Process == Running && b.Registration == Unfenced })
+	partitions := filterUnhealthy(&healthy, "partition", s.Partitions, PartitionState.healthy)
+	unhealthy.Groups = filterUnhealthy(&healthy, "group", s.Groups, s.caughtUp)
+	unhealthy.Transactions = filterUnhealthy(&healthy, "transactional id", s.Transactions, func(x TransactionState) bool { return !x.Open() })
 
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "well: %s\n", strings.Join(well, ", "))
-	dumpEnds(&b, s.Partitions)
-	dumpNodes(&b, amiss)
+	fmt.Fprintf(&b, "healthy: %s\n", strings.Join(healthy, ", "))
+	dumpHighWatermarks(&b, s.Partitions)
+	dumpNodes(&b, unhealthy)
 	dumpSomePartitions(&b, partitions)
-	dumpGroups(&b, amiss)
-	dumpTransactions(&b, amiss)
+	dumpGroups(&b, unhealthy)
+	dumpTransactions(&b, unhealthy)
 	c.dumpFaults(&b, s)
 	_, _ = w.Write(b.Bytes()) // as in Dump
 }
 
-// A summary counts what is well, kind by kind.
+// A summary has one entry for each kind of object that says how many are healthy, as in "2 of 3 brokers".
 type summary []string
 
-// sift adds to the summary how many of all are well, and returns the others.
-func sift[T any](to *summary, kind string, all []T, well func(T) bool) []T {
-	amiss := slices.DeleteFunc(slices.Clone(all), well)
+// filterUnhealthy returns the unhealthy elements of all, and adds the count of the healthy ones to the summary.
+func filterUnhealthy[T any](to *summary, kind string, all []T, healthy func(T) bool) []T {
+	unhealthy := slices.DeleteFunc(slices.Clone(all), healthy)
 	if len(all) > 0 {
-		*to = append(*to, fmt.Sprintf("%d of %d %s", len(all)-len(amiss), len(all), kind))
+		*to = append(*to, fmt.Sprintf("%d of %s", len(all)-len(unhealthy), plural(len(all), kind)))
 	}
-	return amiss
+	return unhealthy
 }
 
-func (p PartitionState) well() bool {
+func (p PartitionState) healthy() bool {
 	led, _ := hasLeader(p)
-	return led && !p.moves() && len(p.ISR) == len(p.Assigned) &&
+	return led && !p.reassigning() && len(p.ISR) == len(p.Assigned) &&
 		!slices.ContainsFunc(p.Replicas, func(r ReplicaState) bool { return r.LEO != p.HighWatermark })
 }
 
-// caughtUp reports whether a group is stable and has committed all that its members own.
+// caughtUp reports whether a group is stable and has no lag in the partitions that its members own.
 func (s Snapshot) caughtUp(g GroupState) bool {
 	for _, m := range g.Members {
 		for topic, numbers := range m.Owns {
@@ -69,8 +69,9 @@ func (s Snapshot) caughtUp(g GroupState) bool {
 	return g.State == "Stable" && g.Offsets != nil
 }
 
-// dumpEnds writes in one line how far the users' partitions have come: did anything arrive at all?
-func dumpEnds(w io.Writer, all []PartitionState) {
+// dumpHighWatermarks writes the high watermarks of non-internal partitions on one line, which shows whether any
+// records arrived.
+func dumpHighWatermarks(w io.Writer, all []PartitionState) {
 	const most = 12
 	var ends []string
 	for _, p := range all {
@@ -86,16 +87,17 @@ func dumpEnds(w io.Writer, all []PartitionState) {
 	}
 }
 
-// dumpSomePartitions writes a few partitions of each topic and counts the rest, because one dead broker
-// ails them all alike. Those without a leader come first, and of an internal topic no others.
-func dumpSomePartitions(w io.Writer, amiss []PartitionState) {
+// dumpSomePartitions writes a few unhealthy partitions of each topic and counts the rest, because one dead broker
+// affects many partitions in the same way. Leaderless partitions come first. For an internal topic, only those are
+// listed.
+func dumpSomePartitions(w io.Writer, unhealthy []PartitionState) {
 	const most = 3
 	var some []PartitionState
 	shown, left := map[string]int{}, map[string]int{}
-	for _, turn := range []bool{false, true} {
-		for _, p := range amiss {
+	for _, withLeader := range []bool{false, true} {
+		for _, p := range unhealthy {
 			switch led, _ := hasLeader(p); {
-			case led != turn:
+			case led != withLeader:
 			case shown[p.Topic] == most || led && metadata.InternalTopic(p.Topic):
 				left[p.Topic]++
 			default:
@@ -106,6 +108,6 @@ func dumpSomePartitions(w io.Writer, amiss []PartitionState) {
 	}
 	dumpPartitions(w, some)
 	for _, topic := range slices.Sorted(maps.Keys(left)) {
-		fmt.Fprintf(w, "%s: amiss and not shown: %d of its partitions\n", topic, left[topic])
+		fmt.Fprintf(w, "%s: %s not shown\n", topic, plural(left[topic], "unhealthy partition"))
 	}
 }

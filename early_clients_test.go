@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A program that was there first, and tries until its record is written, neither disturbs the start
-// nor makes the topic itself.
-func TestStartBesideAClientThatRetries(t *testing.T) {
+// A client that starts before the cluster and retries until its record is written neither disturbs the startup nor
+// auto-creates the topic.
+func TestNew_UndisturbedByRetryingClient(t *testing.T) {
 	start := func(topic string, opts ...brokersim.Option) {
 		port := clustertest.FreePorts(t, 3)
 		client, err := kgo.NewClient(kgo.SeedBrokers(fmt.Sprintf("127.0.0.1:%d", port)), kgo.DefaultProduceTopic(topic),
@@ -35,10 +35,10 @@ func TestStartBesideAClientThatRetries(t *testing.T) {
 	for range 20 {
 		start("orders", brokersim.Topic("orders", 3, 3))
 	}
-	lasting := []brokersim.Option{brokersim.DataDir(t.TempDir())}
+	persistent := []brokersim.Option{brokersim.DataDir(t.TempDir())}
 	for i := range 3 { // each start has one topic more than the directory
 		topic := fmt.Sprintf("orders-%d", i)
-		lasting = append(lasting, brokersim.Topic(topic, 3, 3))
-		start(topic, lasting...)
+		persistent = append(persistent, brokersim.Topic(topic, 3, 3))
+		start(topic, persistent...)
 	}
 }

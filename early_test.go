@@ -17,9 +17,10 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// besideEarly starts a cluster while a client is connected already and has asked for orders, which
-// brokers make with one partition if they do not know it. started is called when a broker has started.
-func besideEarly(t *testing.T, ctx context.Context, started func(), opts ...Option) (*Cluster, net.Conn, error) {
+// startWithEarlyClient starts a cluster and, during startup, connects a client that requests metadata for orders. A
+// broker that served this request too early would auto-create the topic with one partition. started is called when
+// a broker has started.
+func startWithEarlyClient(t *testing.T, ctx context.Context, started func(), opts ...Option) (*Cluster, net.Conn, error) {
 	cfg := defaults()
 	for _, o := range append(opts, Topic("orders", 3, 3)) {
 		o.apply(&cfg)
@@ -54,9 +55,9 @@ func besideEarly(t *testing.T, ctx context.Context, started func(), opts ...Opti
 	return c, client, err
 }
 
-func TestEarlyClientsAreAnsweredLater(t *testing.T) {
+func TestEarlyClients_ServedOnceClusterIsReady(t *testing.T) {
 	served := func(t *testing.T, opts ...Option) {
-		_, client, err := besideEarly(t, t.Context(), func() {}, opts...)
+		_, client, err := startWithEarlyClient(t, t.Context(), func() {}, opts...)
 		require.NoError(t, err)
 		var head [8]byte // length and correlation id
 		_, err = io.ReadFull(client, head[:])
@@ -64,22 +65,22 @@ func TestEarlyClientsAreAnsweredLater(t *testing.T) {
 		body := make([]byte, binary.BigEndian.Uint32(head[:])-4)
 		_, err = io.ReadFull(client, body)
 		require.NoError(t, err)
-		answer := kmsg.NewPtrMetadataResponse()
-		answer.Version = 4
-		require.NoError(t, answer.ReadFrom(body))
-		require.Zero(t, answer.Topics[0].ErrorCode)
-		require.Len(t, answer.Topics[0].Partitions, 3)
+		resp := kmsg.NewPtrMetadataResponse()
+		resp.Version = 4
+		require.NoError(t, resp.ReadFrom(body))
+		require.Zero(t, resp.Topics[0].ErrorCode)
+		require.Len(t, resp.Topics[0].Partitions, 3)
 	}
 	t.Run("over TCP", func(t *testing.T) { served(t, Listen("127.0.0.1")) })
 	t.Run("over TCP at two addresses", func(t *testing.T) { served(t, Listen("127.0.0.1", "::1")) })
 	synctest.Test(t, func(t *testing.T) { served(t, InMemoryClients()) })
 }
 
-// If the start fails, nobody waits for an answer any more.
+// If startup fails, the connections of waiting clients are closed.
 func TestEarlyClientsOfAFailedStart(t *testing.T) {
 	hungUp := func(t *testing.T, opts ...Option) {
 		ctx, interrupt := context.WithCancel(t.Context())
-		c, client, err := besideEarly(t, ctx, interrupt, opts...)
+		c, client, err := startWithEarlyClient(t, ctx, interrupt, opts...)
 		require.ErrorIs(t, err, context.Canceled)
 		require.NoError(t, c.Close())
 		_, err = client.Read(make([]byte, 1))

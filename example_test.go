@@ -141,9 +141,9 @@ func ExampleCluster_Wait() {
 	}
 	defer c.Close()
 
-	hasty, cancel := context.WithCancel(ctx)
+	canceled, cancel := context.WithCancel(ctx)
 	cancel()
-	err = c.Wait(hasty, brokersim.NotInISR("orders", 0, 3))
+	err = c.Wait(canceled, brokersim.NotInISR("orders", 0, 3))
 	_, missing, _ := strings.Cut(err.Error(), " for ") // before that, it says how long it waited
 	fmt.Println(missing)
 	// Output: broker 3 to leave the ISR of orders-0: it is [1 2 3]: context canceled

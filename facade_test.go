@@ -101,16 +101,16 @@ func TestEverythingIsNarrated(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 		l := clustertest.StartLoad(t, c)
-		for _, hurt := range []struct{ lose, back func(*brokersim.Broker) }{
+		for _, fault := range []struct{ lose, back func(*brokersim.Broker) }{
 			{func(b *brokersim.Broker) { b.Kill() }, func(b *brokersim.Broker) { b.Start() }},
 			{func(b *brokersim.Broker) { b.PowerOff() }, func(b *brokersim.Broker) { b.Start() }},
 			{(*brokersim.Broker).Pause, (*brokersim.Broker).Resume},
 			{func(b *brokersim.Broker) { b.Isolate() }, func(*brokersim.Broker) { c.Heal() }},
 		} {
 			old := c.Leader("orders", 0)
-			hurt.lose(old)
+			fault.lose(old)
 			c.Must(brokersim.NewLeader("orders", 0, old.ID()))
-			hurt.back(old)
+			fault.back(old)
 			c.Must(brokersim.FullISR())
 		}
 		l.Stop()
@@ -150,7 +150,7 @@ func TestInterceptBetweenNodes(t *testing.T) {
 				f := c.Net().Intercept(brokers, nodes, kmsg.AlterPartition.Int16(), act)
 				away := c.Followers("orders", 0)[0]
 				require.NoError(t, away.Kill())
-				c.Must(brokersim.NotInISR("orders", 0, away.ID()) /* the coordinator needs nobody for that */)
+				c.Must(brokersim.NotInISR("orders", 0, away.ID()) /* fencing needs no AlterPartition */)
 				require.NoError(t, away.Start())
 				c.Must(brokersim.Registered(away.ID(), brokersim.Unfenced))
 				time.Sleep(10 * time.Second)
@@ -163,8 +163,8 @@ func TestInterceptBetweenNodes(t *testing.T) {
 	}
 }
 
-// A request that is answered by the network instead of the broker has no effect.
-func TestAnswerInsteadOfTheEffect(t *testing.T) {
+// A request that the Answer action fails never reaches the broker, so it has no effect.
+func TestAnswer_RequestHasNoEffect(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		var all []brokersim.End
@@ -191,7 +191,7 @@ func TestAnswerInsteadOfTheEffect(t *testing.T) {
 	})
 }
 
-// A narrow link delays large messages.
+// A bandwidth limit delays large messages.
 func TestBandwidth(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
@@ -213,8 +213,8 @@ func TestBandwidth(t *testing.T) {
 	})
 }
 
-// With Kafka's own timings a silent broker is replaced as late as there.
-func TestKafkaTimingsAreKafkas(t *testing.T) {
+// With KafkaTimings, a leader that loses power is replaced only after Kafka's default session timeout.
+func TestKafkaTimings_FailoverTakesSessionTimeout(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.KafkaTimings(), brokersim.Topic("orders", 1, 3))
 		old := c.Leader("orders", 0)
@@ -226,14 +226,15 @@ func TestKafkaTimingsAreKafkas(t *testing.T) {
 	})
 }
 
-// A broker that is killed is not found out, and its next process is refused until its session ends.
-func TestKafkaTimingsWaitForTheDead(t *testing.T) {
+// With KafkaTimings, a killed broker is not detected early, and its new process cannot register until the old
+// session expires.
+func TestKafkaTimings_KilledBrokerFencedAfterSessionTimeout(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.KafkaTimings(), brokersim.Topic("orders", 1, 3))
 		old := c.Leader("orders", 0)
 		began, since := time.Now(), c.Snapshot().Seq
 		require.NoError(t, old.Kill())
-		time.Sleep(1200 * time.Millisecond) // so that the session does not end in the instant of a new try to register
+		time.Sleep(1200 * time.Millisecond) // so that the session does not expire at the instant of a registration retry
 		require.NoError(t, old.Start())
 		c.Must(brokersim.NewLeader("orders", 0, old.ID()))
 		require.Greater(t, time.Since(began), 6900*time.Millisecond)
@@ -252,9 +253,9 @@ func TestKafkaTimingsWaitForTheDead(t *testing.T) {
 				break
 			}
 		}
-		require.Equal(t, killed.Seq, expired.Cause, "it is missed since it was killed, not since it is back")
+		require.Equal(t, killed.Seq, expired.Cause, "the cause of the expiry is the kill, not the restart")
 
-		// A broker that stops in good order has no session left to wait for.
+		// A controlled shutdown ends the session, so the restart does not wait for it.
 		next := c.Leader("orders", 0)
 		began = time.Now()
 		require.NoError(t, next.Stop())
@@ -264,7 +265,7 @@ func TestKafkaTimingsWaitForTheDead(t *testing.T) {
 	})
 }
 
-// No process of a cluster outlives it, so the next one does not wait for their sessions.
+// A cluster that is resumed from a data directory does not wait for the broker sessions of the previous run.
 func TestKafkaTimingsDoNotDelayTheNextCluster(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {

@@ -16,8 +16,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A program learns that its offset is gone, with fetch sessions and without them, and reads on
-// afterwards: the session has survived.
+// An injected fetch error reaches the consumer, with and without fetch sessions. The consumer keeps fetching
+// afterwards, so the session has survived.
 func TestAFailedFetchReachesTheProgram(t *testing.T) {
 	for name, opts := range map[string][]kgo.Opt{"with a session": nil, "without": {kgo.DisableFetchSessions()}} {
 		t.Run(name, func(t *testing.T) {
@@ -47,8 +47,7 @@ func nextFetches(t *testing.T, consumer *kgo.Client) kgo.Fetches {
 	return consumer.PollFetches(ctx)
 }
 
-// An answer to Metadata names the brokers even if there is something wrong with a topic. Otherwise
-// clients would forget them.
+// A Metadata response lists the brokers even if a topic has an error. Otherwise clients would forget them.
 func TestAFailedMetadataRequestKeepsTheBrokers(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 2, 3))
@@ -65,7 +64,7 @@ func TestAFailedMetadataRequestKeepsTheBrokers(t *testing.T) {
 			return resp.(*kmsg.MetadataResponse)
 		}
 		c.Broker(1).FailNext(kmsg.Metadata.Int16(), kerr.TopicAuthorizationFailed, 1)
-		ask() // there is no room for the error
+		ask() // without a topic, the response has no field for the error
 		topic := ask("orders").Topics[0]
 		require.Equal(t, kerr.TopicAuthorizationFailed.Code, topic.ErrorCode)
 		require.Empty(t, topic.Partitions)
@@ -82,9 +81,9 @@ func TestAFailedMetadataRequestKeepsTheBrokers(t *testing.T) {
 	})
 }
 
-// However long fetches fail, virtual time goes on, and so does everything else when they are healed.
-// Some clients, and some errors, allow no pause between two tries.
-func TestErrorsThatLast(t *testing.T) {
+// Virtual time advances however long fetches fail, and the cluster recovers when the fault is healed. This matters
+// because some clients retry some errors without a backoff.
+func TestPersistentFetchErrors_DoNotStopVirtualTime(t *testing.T) {
 	for _, failure := range []*kerr.Error{kerr.KafkaStorageError, kerr.OffsetOutOfRange, kerr.FetchSessionIDNotFound} {
 		t.Run(failure.Message, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {

@@ -20,18 +20,18 @@ import (
 
 // A Fault is in force until Heal or [Cluster.Heal] is called or the cluster closes.
 type Fault struct {
-	id    int
-	what  string
-	from  time.Time
-	heal  func()
-	owner *faults
-	err   error
-	spent func() bool // reports whether the fault has spent itself; nil: it lasts
+	id        int
+	what      string
+	from      time.Time
+	heal      func()
+	owner     *faults
+	err       error
+	exhausted func() bool // reports whether the fault is used up; nil if it lasts until healed
 }
 
 // Heal ends the fault. It may be called more than once, and from several goroutines.
 func (f *Fault) Heal() {
-	if f.owner.forget(f) {
+	if f.owner.remove(f) {
 		f.heal()
 		f.owner.events.Emit(event.Event{
 			Kind: event.FaultHealed, Part: -1, Because: []event.Key{event.FaultKey(f.id)},
@@ -54,7 +54,7 @@ type faults struct {
 
 	mu     sync.Mutex
 	next   int
-	now    []*Fault
+	active []*Fault
 	closed bool
 }
 
@@ -67,11 +67,11 @@ func (fs *faults) inject(node, what string, heal func()) *Fault {
 	if fs.closed {
 		fs.mu.Unlock()
 		heal()
-		return fs.impossible(fmt.Errorf("%s: %w", what, ErrClosed))
+		return fs.notInjected(fmt.Errorf("%s: %w", what, ErrClosed))
 	}
 	fs.next++
 	f := &Fault{id: fs.next, what: what, from: time.Now(), heal: heal, owner: fs}
-	fs.now = append(fs.now, f)
+	fs.active = append(fs.active, f)
 	fs.mu.Unlock()
 	e := event.Event{
 		Kind: event.FaultInjected, Node: node, Part: -1, Key: event.FaultKey(f.id),
@@ -84,38 +84,38 @@ func (fs *faults) inject(node, what string, heal func()) *Fault {
 	return f
 }
 
-// until sets the function that tells when the fault has spent itself. Heal may
-// still be called then.
-func (f *Fault) until(spent func() bool) *Fault {
+// until sets the function that reports whether the fault is used up, as FailNext is after n requests. Heal may
+// still be called afterwards.
+func (f *Fault) until(exhausted func() bool) *Fault {
 	f.owner.mu.Lock()
 	defer f.owner.mu.Unlock()
-	f.spent = spent
+	f.exhausted = exhausted
 	return f
 }
 
-// forget removes f from the faults in force and reports whether it was one of them.
-func (fs *faults) forget(f *Fault) bool {
+// remove deletes f from the active faults and reports whether it was one of them.
+func (fs *faults) remove(f *Fault) bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	i := slices.Index(fs.now, f)
+	i := slices.Index(fs.active, f)
 	if i < 0 {
 		return false
 	}
-	fs.now = slices.Delete(fs.now, i, i+1)
+	fs.active = slices.Delete(fs.active, i, i+1)
 	return true
 }
 
 // healAll ends every fault in force, newest first.
 func (fs *faults) healAll() {
 	fs.mu.Lock()
-	now := slices.Clone(fs.now)
+	active := slices.Clone(fs.active)
 	fs.mu.Unlock()
-	for _, f := range slices.Backward(now) {
+	for _, f := range slices.Backward(active) {
 		f.Heal()
 	}
 }
 
-// close ends every fault for good: there will be no new ones.
+// close heals every fault and makes inject reject new ones.
 func (fs *faults) close() {
 	fs.mu.Lock()
 	fs.closed = true
@@ -127,16 +127,16 @@ func (fs *faults) states() []FaultState {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	var states []FaultState
-	for _, f := range fs.now {
-		if f.spent == nil || !f.spent() {
+	for _, f := range fs.active {
+		if f.exhausted == nil || !f.exhausted() {
 			states = append(states, FaultState{ID: f.id, What: f.what, From: f.from})
 		}
 	}
 	return states
 }
 
-// impossible returns a fault that does nothing and whose Err is err.
-func (fs *faults) impossible(err error) *Fault {
+// notInjected reports a fault that could not be injected, and returns a no-op Fault whose Err is err.
+func (fs *faults) notInjected(err error) *Fault {
 	_ = fs.noEffect.report(err)
 	return &Fault{what: err.Error(), heal: func() {}, owner: fs, err: err}
 }
@@ -151,7 +151,7 @@ type Disk struct {
 // Slow makes each write and each sync take that much longer.
 func (d *Disk) Slow(write, fsync time.Duration) *Fault {
 	if write < 0 || fsync < 0 {
-		return d.c.faults.impossible(fmt.Errorf("Slow(%v, %v): time cannot be negative", write, fsync))
+		return d.c.faults.notInjected(fmt.Errorf("Slow(%v, %v): time cannot be negative", write, fsync))
 	}
 	return d.inject(fmt.Sprintf("slow disk: %v a write, %v a sync", write, fsync), d.on.Faults.SlowBy(write, fsync))
 }
@@ -159,11 +159,11 @@ func (d *Disk) Slow(write, fsync time.Duration) *Fault {
 // Full makes everything that needs more space fail with ENOSPC.
 func (d *Disk) Full() *Fault { return d.inject("full disk", d.on.Faults.Full()) }
 
-// Fail makes every write and sync fail with err. The node gives up at the first
-// failure, as a Kafka broker does when its last log directory fails.
+// Fail makes every write and sync fail with err. The node shuts down at the first failure, as a Kafka broker does
+// when its last log directory fails.
 func (d *Disk) Fail(err error) *Fault {
 	if err == nil {
-		return d.c.faults.impossible(errors.New("Fail(nil): name the error, as in syscall.EIO"))
+		return d.c.faults.notInjected(errors.New("Fail(nil): name the error, as in syscall.EIO"))
 	}
 	return d.inject(fmt.Sprintf("failing disk: %v", err), d.on.Faults.Fail(vfs.OpWrite|vfs.OpSync, "", err))
 }
@@ -172,12 +172,12 @@ func (d *Disk) inject(what string, heal func()) *Fault {
 	return d.c.faults.inject(d.on.Name, fmt.Sprintf("%v: %s", d.on, what), heal)
 }
 
-// Rot flips one bit of a partition's records on the broker's disk, whether the broker
-// runs or not, and says where. place, from 0 to 1, selects a byte among all bytes of
-// the partition's log files, oldest first. There is nothing to heal: the broker notices
-// the damage when it reads there, and gets the records from the other replicas.
+// Rot corrupts a partition's log (bit rot): it flips one bit on the broker's disk, whether the broker is running or
+// not, and returns the location. place, from 0 to 1, selects a byte among all bytes of the partition's log files,
+// oldest first. There is nothing to heal: the broker detects the corruption when it reads that batch, and fetches
+// the records from the other replicas.
 func (b *Broker) Rot(topic string, partition int32, place float64) (where string, err error) {
-	where, err = b.there().rot(fmt.Sprintf("%s-%d", topic, partition), place)
+	where, err = b.mustExist().rot(fmt.Sprintf("%s-%d", topic, partition), place)
 	return where, b.c.faults.noEffect.report(err)
 }
 
@@ -239,24 +239,23 @@ func flipBit(disk vfs.FS, name string, at int64) error {
 	return f.Sync()
 }
 
-// FailNext makes the broker answer the next n client requests with this API key with a Kafka error
-// instead of carrying them out. The error is where Kafka has it in such an answer: in each
-// partition, topic or group if it is about them, else in the top-level field. A request whose
-// answer has no room for an error is carried out and does not count. Requests of other nodes do not
-// count, either; for those, use Net().Intercept.
+// FailNext makes the next n client requests to the broker with this API key fail with a Kafka error, without being
+// executed. The error code is placed where Kafka puts it: in each partition, topic or group of the response, or
+// else in the top-level field. A request whose response has no field for an error is executed and does not count.
+// Requests from other nodes are not affected; for those, use Net().Intercept.
 func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
-	if b = b.there(); err == nil || n < 1 {
-		return b.c.faults.impossible(fmt.Errorf("FailNext(%s, err, %d): name an error and how often", keyName(apiKey), n))
+	if b = b.mustExist(); err == nil || n < 1 {
+		return b.c.faults.notInjected(fmt.Errorf("FailNext(%s, err, %d): pass an error and a count of at least 1", keyName(apiKey), n))
 	}
 	next := &countdown{left: n}
-	act := network.Answer(errorTakes, func(m network.Message) (answer []byte) {
+	act := network.Answer(errorDelay, func(m network.Message) (response []byte) {
 		next.take(func() bool {
-			answer = b.c.errorAnswer(m, err.Code)
-			return answer != nil
+			response = b.c.errorResponse(m, err.Code)
+			return response != nil
 		})
-		return answer
+		return response
 	})
-	what := fmt.Sprintf("the next %d %s requests to %v answered with %s", n, keyName(apiKey), b.process, err.Message)
+	what := fmt.Sprintf("the next %s to %v answered with %s", plural(n, keyName(apiKey)+" request"), b.process, err.Message)
 	heal := b.c.network.Intercept([]string{string(Clients)}, []string{b.process.Name}, apiKey, act)
 	return b.c.faults.inject("", what, func() {
 		heal()
@@ -266,9 +265,9 @@ func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
 	}).until(func() bool { return next.remaining() == 0 })
 }
 
-// errorTakes is how long an injected error takes to come. Some clients ask again at once, so without
-// this virtual time would stand still for as long as the errors last.
-const errorTakes = time.Millisecond
+// errorDelay delays every injected error. Some clients retry at once, so without a delay virtual time would not
+// advance while the errors last.
+const errorDelay = time.Millisecond
 
 // A countdown lets something happen a limited number of times.
 type countdown struct {
@@ -291,9 +290,9 @@ func (c *countdown) remaining() int {
 	return c.left
 }
 
-// errorAnswer returns the answer that the receiver of a request would give if the request failed
-// with code, as a frame without its length. It is nil if the answer has no room for an error.
-func (c *Cluster) errorAnswer(m network.Message, code int16) []byte {
+// errorResponse builds the response that the request's receiver would send if the request failed with code, as a
+// frame without the length prefix. It returns nil if the response has no field for an error.
+func (c *Cluster) errorResponse(m network.Message, code int16) []byte {
 	for _, b := range c.brokers() {
 		if run, up := b.process.Current(); up && b.process.Name == m.To {
 			return run.ErrorAnswer(m.Frame, listenerFor(m.From), code)

@@ -16,7 +16,8 @@ func RequireFaults() Option { return option(func(c *config) { c.requireFaults = 
 // maxNoEffect is how many faults without effect a cluster reports.
 const maxNoEffect = 20
 
-// noEffect reports the faults that did nothing. A test that believes in such a fault passes for the wrong reason.
+// noEffect collects and reports the faults that had no effect. A test that relies on such a fault passes for the
+// wrong reason.
 type noEffect struct {
 	required bool        // RequireFaults was given
 	warn     func(error) // may be nil
@@ -42,7 +43,7 @@ func (n *noEffect) report(err error) error {
 	return err
 }
 
-// unmatched reports a fault for single requests that has ended without meeting one.
+// unmatched reports a FailNext or Intercept fault that was healed before any request matched it.
 func (n *noEffect) unmatched(what string) { _ = n.report(fmt.Errorf("no request matched %q", what)) }
 
 // unlessRunning reports an action that needs a running node, if the node is in another state.
@@ -52,7 +53,8 @@ func (n *noEffect) unlessRunning(action string, node fmt.Stringer, state Process
 	}
 }
 
-// close ends the reports, because the test that gets the warnings may end. It returns the error of RequireFaults.
+// close stops further reports, because the test that receives the warnings may be over. With RequireFaults it
+// returns the collected errors.
 func (n *noEffect) close() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-func TestFaultsHealOnceAndTellSo(t *testing.T) {
+func TestFault_HealsOnceAndEmitsEvent(t *testing.T) {
 	log := event.NewLog(64)
 	fs := &faults{events: log}
 	healed := 0
@@ -36,12 +36,12 @@ func TestHealAllGoesBackwards(t *testing.T) {
 	require.Equal(t, []int{2, 1, 0}, order)
 }
 
-func TestSpentFaultsAreNotInForce(t *testing.T) {
+func TestFault_ExhaustedIsNotListed(t *testing.T) {
 	fs := &faults{events: event.Discard}
-	spent := false
-	f := fs.inject("", "the next request fails", func() {}).until(func() bool { return spent })
+	exhausted := false
+	f := fs.inject("", "the next request fails", func() {}).until(func() bool { return exhausted })
 	require.Len(t, fs.states(), 1)
-	spent = true
+	exhausted = true
 	require.Empty(t, fs.states())
 	f.Heal()
 }
@@ -61,7 +61,7 @@ func TestNoFaultsAfterClose(t *testing.T) {
 func TestImpossibleFaultDoesNothing(t *testing.T) {
 	log := event.NewLog(64)
 	fs := &faults{events: log}
-	f := fs.impossible(ErrClosed)
+	f := fs.notInjected(ErrClosed)
 	require.ErrorIs(t, f.Err(), ErrClosed)
 	f.Heal()
 	require.Zero(t, log.Last())

@@ -14,10 +14,9 @@ type feature struct {
 	level int
 }
 
-// Feature makes New finalize a level of one of Kafka's features. The one that has several levels here
-// is "transaction.version": at 2, the default, clients that know the transaction protocol of Kafka 4
-// speak it (KIP-890); at 1 or 0 all speak the older one. A cluster in a [DataDir] keeps its level
-// until it is given another one.
+// Feature makes New finalize a level of one of Kafka's feature flags. Only "transaction.version" has several levels
+// here. At 2, the default, clients that support the transaction protocol of Kafka 4 (KIP-890) use it; at 1 or 0 all
+// clients use the older protocol. A cluster in a [DataDir] keeps its level until it is given another one.
 func Feature(name string, level int) Option {
 	return option(func(c *config) { c.features = append(c.features, feature{name, level}) })
 }
@@ -38,19 +37,19 @@ func (c *Cluster) SetFeature(ctx context.Context, name string, level int) error 
 		return fmt.Errorf("set feature: %w", err)
 	}
 	update := kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: name, MaxVersionLevel: int16(level), UpgradeType: metadata.Upgrade}
-	if update.MaxVersionLevel < c.decided().FeatureLevel(name) {
+	if update.MaxVersionLevel < c.latestImage().FeatureLevel(name) {
 		update.UpgradeType = metadata.SafeDowngrade
 	}
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.Version, req.FeatureUpdates = 2, append(req.FeatureUpdates, update)
-	ctx, cancel := context.WithTimeout(ctx, c.patience())
+	ctx, cancel := context.WithTimeout(ctx, c.stepTimeout())
 	defer cancel()
-	err := c.administer(ctx, "set feature", req, func(resp kmsg.Response, _ bool) error {
+	err := c.sendAdminRequest(ctx, "set feature", req, func(resp kmsg.Response, _ bool) error {
 		r := resp.(*kmsg.UpdateFeaturesResponse)
-		return answered("set feature", r.ErrorCode, r.ErrorMessage)
+		return responseError("set feature", r.ErrorCode, r.ErrorMessage)
 	})
 	if err != nil {
 		return err
 	}
-	return c.Wait(ctx, everybodyKnows())
+	return c.Wait(ctx, metadataPropagated())
 }

@@ -40,6 +40,7 @@ func TestSnapshotShowsGroups(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 3, 3))
 		require.Empty(t, c.Snapshot().Groups)
+		require.Nil(t, c.GroupCoordinator("billing"))
 		p := clustertest.Producer(t, c, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 		clustertest.Produce(t, p, "a", "b", "c", "d", "e", "f")
 		a := member(t, c, "a")
@@ -62,6 +63,7 @@ func TestSnapshotShowsGroups(t *testing.T) {
 		if len(found.Coordinators) == 1 {
 			named = found.Coordinators[0].NodeID
 		}
+		require.Equal(t, named, c.GroupCoordinator("billing").ID())
 		require.Len(t, g.Members, 2)
 		first, second := g.Members[0], g.Members[1]
 		require.Equal(t, brokersim.GroupState{
@@ -79,7 +81,7 @@ func TestSnapshotShowsGroups(t *testing.T) {
 		clustertest.Produce(t, p, "g")
 		var dump bytes.Buffer
 		c.Dump(&dump)
-		for _, want := range []string{"group billing", "Stable", "leads the group", "instance second", "owns orders[0 1]", "lag 1", "__consumer_offsets: 50 of 50 partitions"} {
+		for _, want := range []string{"group billing", "Stable", "leads the group", "member second ", "instance second", "owns orders[0 1]", "lag 1", "__consumer_offsets: 50 of 50 partitions"} {
 			require.Contains(t, dump.String(), want)
 		}
 		a.Close()
@@ -92,8 +94,8 @@ func TestSnapshotShowsGroups(t *testing.T) {
 	})
 }
 
-// A client that commits without joining makes a group, too. The group is visible only while
-// a broker serves it, and a broker that the coordinator has replaced is not believed.
+// A client that commits without joining also creates a group. The snapshot shows the group only while a group
+// coordinator serves it, and ignores a group coordinator that has been replaced.
 func TestSnapshotShowsSimpleConsumers(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
@@ -107,8 +109,9 @@ func TestSnapshotShowsSimpleConsumers(t *testing.T) {
 		}, g)
 		c.Must(brokersim.GroupEmpty("simple"))
 
-		first := c.Broker(g.Broker)
-		defer first.Isolate().Heal() // it still believes that it is the group's broker
+		first := c.GroupCoordinator("simple")
+		require.Equal(t, g.Broker, first.ID())
+		defer first.Isolate().Heal() // it still believes that it is the group coordinator
 		c.Must(func(s brokersim.Snapshot) (bool, string) {
 			g, ok := s.Group("simple")
 			return ok && g.Broker != first.ID(), "another broker of group simple"

@@ -7,14 +7,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// newest holds the newest metadata image that any node has been seen with. So
-// the cluster's decisions stay visible while the nodes that know them are down.
-type newest struct {
+// imageCache holds the newest metadata image seen on any node, so that the metadata stays available while those
+// nodes are down.
+type imageCache struct {
 	mu    sync.Mutex
 	image *metadata.Image
 }
 
-func (n *newest) offer(im *metadata.Image) *metadata.Image {
+func (n *imageCache) offer(im *metadata.Image) *metadata.Image {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if im != nil && (n.image == nil || im.Offset() > n.image.Offset()) {
@@ -23,17 +23,17 @@ func (n *newest) offer(im *metadata.Image) *metadata.Image {
 	return n.image
 }
 
-// decided returns the newest metadata image that any running node has, or that was seen before.
-func (c *Cluster) decided() *metadata.Image {
-	image := c.newest.offer(metadata.NewImage(c.id))
+// latestImage returns the newest metadata image that any running node has, or the cached one if that is newer.
+func (c *Cluster) latestImage() *metadata.Image {
+	image := c.imageCache.offer(metadata.NewImage(c.id))
 	for _, n := range c.nodes {
 		if run, ok := n.process.Current(); ok {
-			image = c.newest.offer(run.Image())
+			image = c.imageCache.offer(run.Image())
 		}
 	}
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
-			image = c.newest.offer(run.Image())
+			image = c.imageCache.offer(run.Image())
 		}
 	}
 	return image
@@ -42,10 +42,10 @@ func (c *Cluster) decided() *metadata.Image {
 // Snapshot returns the state of the whole cluster.
 func (c *Cluster) Snapshot() Snapshot {
 	s := Snapshot{Time: time.Now(), Seq: c.events.Last(), Faults: c.faults.states()}
-	committed := c.committedOffsets() // before the replicas, so that no offset lies beyond the records that they are seen to have
-	transactions := c.transactions()  // likewise, so that they have the markers of what is seen to be complete
+	committed := c.committedOffsets() // read before the replicas, so that no committed offset is beyond their logs
+	transactions := c.transactions()  // also before, so that the replicas have the markers of completed transactions
 	replicas, brokers := c.replicas(), c.brokerStates()
-	image := c.decided() // after these, so that it contains every decision that they know of
+	image := c.latestImage() // read last, so that it is at least as new as the metadata of every broker
 	s.Offset = image.Offset()
 	configs := c.configs.In(image, metadata.AnyBroker)
 	for t := range image.Topics() {
@@ -57,17 +57,17 @@ func (c *Cluster) Snapshot() Snapshot {
 	}
 	s.Brokers = withRegistrations(brokers, image)
 	s.Quorum = c.quorumState()
-	c.lookAtGroups(&s, image, committed)
-	s.takeTransactions(image, transactions)
+	c.addGroups(&s, image, committed)
+	s.addTransactions(image, transactions)
 	s.Until = c.events.Last()
 	return s
 }
 
-// snapshotOf returns a snapshot of one topic and the brokers. Unlike that of everything it costs the same
-// however many topics there are.
+// snapshotOf returns a snapshot of one topic and the brokers. Unlike Snapshot, its cost does not grow with the
+// number of topics.
 func (c *Cluster) snapshotOf(topic string) Snapshot {
 	brokers := c.brokerStates()
-	image := c.decided()
+	image := c.latestImage()
 	s := Snapshot{Offset: image.Offset(), Brokers: withRegistrations(brokers, image)}
 	if t := image.TopicByName(topic); t != nil {
 		for i := range t.Partitions {
@@ -77,7 +77,7 @@ func (c *Cluster) snapshotOf(topic string) Snapshot {
 	return s
 }
 
-// brokerStates returns what the processes say of themselves.
+// brokerStates returns the state of each broker's process, without its registration.
 func (c *Cluster) brokerStates() []BrokerState {
 	brokers := c.brokers()
 	states := make([]BrokerState, len(brokers))
@@ -93,8 +93,9 @@ func (c *Cluster) brokerStates() []BrokerState {
 	return states
 }
 
-// withRegistrations adds what an image says that is not older than states. A process applies nothing before its
-// own registration, so its Offset is below Epoch if that is an earlier process's.
+// withRegistrations fills in each broker's registration from image, which must not be older than states. A process
+// applies no metadata until its own registration, so Offset < Epoch means that the registration belongs to an
+// earlier process.
 func withRegistrations(states []BrokerState, image *metadata.Image) []BrokerState {
 	for i, s := range states {
 		if r, ok := image.Broker(s.ID); ok {
@@ -106,7 +107,7 @@ func withRegistrations(states []BrokerState, image *metadata.Image) []BrokerStat
 
 func registration(b metadata.Broker) Registration {
 	switch {
-	case b.Fenced: // also after it has shut down
+	case b.Fenced: // a broker that has completed its shutdown is fenced too
 		return Fenced
 	case b.ShuttingDown:
 		return ShuttingDown

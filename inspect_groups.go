@@ -10,38 +10,36 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// groupBook caches the decoded facts of groups, since most groups do not change
-// from one snapshot to the next.
-type groupBook struct {
-	mu    sync.Mutex
-	facts map[string]knownFacts
+// groupMetadataCache caches decoded group metadata, because most groups do not change between snapshots.
+type groupMetadataCache struct {
+	mu   sync.Mutex
+	byID map[string]cachedGroup
 }
 
-type knownFacts struct {
-	offset int64 // metadata offset of the newest fact
-	facts  *consumergroup.Facts
+type cachedGroup struct {
+	offset int64 // metadata offset of the group's newest record
+	meta   *consumergroup.Facts
 }
 
-// of returns the facts of all groups of an image. Groups whose facts cannot be
-// decoded are left out.
-func (b *groupBook) of(im *metadata.Image) map[string]*consumergroup.Facts {
+// decodeAll returns the group metadata of all groups in an image. It omits groups whose metadata cannot be decoded.
+func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumergroup.Facts {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	facts, known := map[string]*consumergroup.Facts{}, map[string]knownFacts{}
+	metas, known := map[string]*consumergroup.Facts{}, map[string]cachedGroup{}
 	for _, id := range im.GroupIDs() {
-		kept, _ := im.Group(id)
-		k, ok := b.facts[id]
-		if !ok || k.offset != kept.Offset {
-			f, err := consumergroup.FactsOf(kept)
+		stored, _ := im.Group(id)
+		k, ok := b.byID[id]
+		if !ok || k.offset != stored.Offset {
+			f, err := consumergroup.FactsOf(stored)
 			if err != nil || f == nil {
 				continue
 			}
-			k = knownFacts{kept.Offset, f}
+			k = cachedGroup{stored.Offset, f}
 		}
-		facts[id], known[id] = k.facts, k
+		metas[id], known[id] = k.meta, k
 	}
-	b.facts = known
-	return facts
+	b.byID = known
+	return metas
 }
 
 // committedOffsets returns, by broker, what the running brokers know of committed offsets.
@@ -55,12 +53,12 @@ func (c *Cluster) committedOffsets() map[int32][]groups.OffsetsStatus {
 	return all
 }
 
-// lookAtGroups adds the groups to s: those that have facts, and those that have committed
-// offsets and nothing else. For a partition of __consumer_offsets it believes only the leader,
-// and only in the current leader epoch: a broker that was replaced may not know that yet.
-func (c *Cluster) lookAtGroups(s *Snapshot, im *metadata.Image, committed map[int32][]groups.OffsetsStatus) {
-	facts := c.groups.of(im)
-	if len(facts) == 0 && len(committed) == 0 {
+// addGroups adds the groups to s: those with group metadata, and those that only have committed offsets. It takes
+// offsets only from the leader of each __consumer_offsets partition in the current leader epoch, because a replaced
+// leader may not know yet that it was replaced.
+func (c *Cluster) addGroups(s *Snapshot, im *metadata.Image, committed map[int32][]groups.OffsetsStatus) {
+	metas := c.groups.decodeAll(im)
+	if len(metas) == 0 && len(committed) == 0 {
 		return
 	}
 	topic := im.TopicByName(metadata.OffsetsTopic)
@@ -68,30 +66,30 @@ func (c *Cluster) lookAtGroups(s *Snapshot, im *metadata.Image, committed map[in
 		return
 	}
 	offsets := map[string]groups.CommittedOffsets{}
-	s.served = make([]bool, len(topic.Partitions))
+	s.offsetsServed = make([]bool, len(topic.Partitions))
 	for id, partitions := range committed {
 		for _, p := range partitions {
 			if int(p.Partition) >= len(topic.Partitions) {
 				continue
 			}
 			if now := topic.Partitions[p.Partition]; now.Leader == id && now.LeaderEpoch == p.LeaderEpoch {
-				s.served[p.Partition] = true
+				s.offsetsServed[p.Partition] = true
 				maps.Copy(offsets, p.Groups)
 			}
 		}
 	}
-	ids := slices.Collect(maps.Keys(facts))
+	ids := slices.Collect(maps.Keys(metas))
 	for id := range offsets {
-		if facts[id] == nil {
+		if metas[id] == nil {
 			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		g := groupState(id, facts[id])
+		g := groupState(id, metas[id])
 		at := metadata.GroupPartition(id, len(topic.Partitions))
-		if g.Broker = topic.Partitions[at].Leader; s.served[at] {
-			g.take(offsets[id])
+		if g.Broker = topic.Partitions[at].Leader; s.offsetsServed[at] {
+			g.setOffsets(offsets[id])
 		}
 		s.Groups = append(s.Groups, g)
 	}
@@ -125,7 +123,7 @@ func groupMember(f *consumergroup.Facts, m consumergroup.Member) GroupMember {
 	return member
 }
 
-func (g *GroupState) take(o groups.CommittedOffsets) {
+func (g *GroupState) setOffsets(o groups.CommittedOffsets) {
 	g.Offsets, g.Pending = map[TopicPartition]int64{}, o.Pending
 	for p, offset := range o.Offsets {
 		g.Offsets[TopicPartition{p.Topic, p.Partition}] = offset

@@ -10,10 +10,10 @@ import (
 
 // Partition returns the state of one partition. If there is no such partition, its Leader is -1.
 func (c *Cluster) Partition(topic string, partition int32) PartitionState {
-	if known := c.decided().TopicByName(topic); known != nil {
+	if known := c.latestImage().TopicByName(topic); known != nil {
 		tp := metadata.TopicIDPartition{Topic: known.ID, Partition: partition}
 		replicas := c.replicasOf(tp)
-		image := c.decided() // after the replicas, as for a snapshot
+		image := c.latestImage() // read after the replicas, as in Snapshot
 		if _, ok := image.Partition(tp); ok {
 			t := image.TopicByID(tp.Topic)
 			return c.partitionState(t, tp, c.configs.In(image, metadata.AnyBroker).Topic(t.Configs), replicas)
@@ -25,37 +25,37 @@ func (c *Cluster) Partition(topic string, partition int32) PartitionState {
 	}
 }
 
-// A report is what a broker says of a replica that it hosts.
-type report struct {
-	broker int32
-	status broker.ReplicaStatus
-	shown  *metadata.Image // what the broker tells clients; it tells its replicas first
+// A replicaReport is the status of one replica, as reported by the broker that hosts it.
+type replicaReport struct {
+	broker    int32
+	status    broker.ReplicaStatus
+	published *metadata.Image // the image that the broker serves to clients; its replicas get each image earlier
 }
 
-func (c *Cluster) replicas() map[metadata.TopicIDPartition][]report {
-	all := map[metadata.TopicIDPartition][]report{}
+func (c *Cluster) replicas() map[metadata.TopicIDPartition][]replicaReport {
+	all := map[metadata.TopicIDPartition][]replicaReport{}
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			for _, r := range run.Replicas() {
-				all[r.ID] = append(all[r.ID], report{b.id, r, run.Image()})
+				all[r.ID] = append(all[r.ID], replicaReport{b.id, r, run.Image()})
 			}
 		}
 	}
 	return all
 }
 
-func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []report) {
+func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []replicaReport) {
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			if r, hosted := run.Replica(tp); hosted {
-				all = append(all, report{b.id, r, run.Image()})
+				all = append(all, replicaReport{b.id, r, run.Image()})
 			}
 		}
 	}
 	return all
 }
 
-func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition, config metadata.TopicConfig, replicas []report) PartitionState {
+func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition, config metadata.TopicConfig, replicas []replicaReport) PartitionState {
 	p := t.Partitions[tp.Partition]
 	state := PartitionState{
 		Topic: t.Name, Partition: tp.Partition,
@@ -67,39 +67,39 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		Compacted:     config.CleanupPolicy.Compact() || c.onceCompacted(replicas),
 		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
 	}
-	leader := func(h report) bool { return h.broker == p.Leader && h.status.Role == broker.Leading }
+	leader := func(h replicaReport) bool { return h.broker == p.Leader && h.status.Role == broker.Leading }
 	var followers []broker.FollowerStatus
 	if i := slices.IndexFunc(replicas, leader); i >= 0 {
 		l := replicas[i].status
 		state.HighWatermark, state.MaximalISR, followers = l.HighWatermark, slices.Clone(l.MaximalISR), l.Followers
 		state.LowWatermark, state.LastStable = l.LowWatermark, l.LastStableOffset
-		shown, ok := replicas[i].shown.Partition(tp)
-		state.Unannounced = !ok || shown.LeaderEpoch < p.LeaderEpoch
+		published, ok := replicas[i].published.Partition(tp)
+		state.Unannounced = !ok || published.LeaderEpoch < p.LeaderEpoch
 	}
 	for _, id := range p.Replicas {
-		if i := slices.IndexFunc(replicas, func(h report) bool { return h.broker == id }); i >= 0 {
+		if i := slices.IndexFunc(replicas, func(h replicaReport) bool { return h.broker == id }); i >= 0 {
 			state.Replicas = append(state.Replicas, replicaState(replicas[i], p, followers))
 		}
 	}
 	return state
 }
 
-// onceCompacted reports whether a topic that may not be compacted now once was. A follower takes whatever
-// gaps it is sent, so gaps prove that only if the policy can have been another one, in this process or in an
-// earlier one. Otherwise they are damage, which checks must see.
-func (c *Cluster) onceCompacted(replicas []report) bool {
+// onceCompacted reports whether the topic was compacted in the past, judging by offset gaps in its replicas. A
+// follower accepts any gaps that it is sent, so gaps count as evidence only if cleanup.policy may have been
+// different, in this process or an earlier one. Otherwise they are corruption, which the invariant checks must see.
+func (c *Cluster) onceCompacted(replicas []replicaReport) bool {
 	possible := c.policyChanged.Load() || c.data != nil && c.data.Continued()
-	return possible && slices.ContainsFunc(replicas, func(h report) bool { return h.status.Gaps })
+	return possible && slices.ContainsFunc(replicas, func(h replicaReport) bool { return h.status.Gaps })
 }
 
-// notePolicy tells onceCompacted of an event that changes a policy.
-func (c *Cluster) notePolicy(e Event) {
+// recordPolicyChange sets policyChanged, for onceCompacted, when an event changes a cleanup policy.
+func (c *Cluster) recordPolicyChange(e Event) {
 	if e.Kind == event.ConfigChanged && (e.Data["name"] == "cleanup.policy" || e.Data["name"] == "log.cleanup.policy") {
 		c.policyChanged.Store(true)
 	}
 }
 
-func replicaState(h report, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
+func replicaState(h replicaReport, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
 	r := ReplicaState{
 		Broker: h.broker, LogStart: h.status.LogStartOffset, LEO: h.status.LogEndOffset, HW: h.status.HighWatermark,
 		Leads: h.status.Role == broker.Leading, LeaderEpoch: h.status.LeaderEpoch, LSO: h.status.LastStableOffset,

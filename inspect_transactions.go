@@ -20,21 +20,21 @@ func (c *Cluster) transactions() map[int32][]broker.TransactionsStatus {
 	return all
 }
 
-// takeTransactions adds the transactional ids to s. As for groups, it believes only the leader of each
-// partition, and only in the current leader epoch.
-func (s *Snapshot) takeTransactions(im *metadata.Image, known map[int32][]broker.TransactionsStatus) {
+// addTransactions adds the transactional ids to s. Like addGroups, it uses only the leader of each partition in the
+// current leader epoch.
+func (s *Snapshot) addTransactions(im *metadata.Image, known map[int32][]broker.TransactionsStatus) {
 	topic := im.TopicByName(metadata.TransactionsTopic)
 	if topic == nil {
 		return
 	}
-	s.idsServed = make([]bool, len(topic.Partitions))
+	s.transactionsServed = make([]bool, len(topic.Partitions))
 	for id, shards := range known {
 		for _, shard := range shards {
 			p, ok := im.Partition(metadata.TopicIDPartition{Topic: topic.ID, Partition: shard.Partition})
 			if !ok || p.Leader != id || p.LeaderEpoch != shard.LeaderEpoch {
 				continue
 			}
-			s.idsServed[shard.Partition] = true
+			s.transactionsServed[shard.Partition] = true
 			for _, e := range shard.Entries {
 				s.Transactions = append(s.Transactions, transactionState(e, id))
 			}
@@ -54,12 +54,11 @@ func transactionState(e broker.TransactionEntry, on int32) TransactionState {
 	return t
 }
 
-// TransactionLog returns the states that transactional ids have been in, oldest first, as this broker's
-// replica of a partition of __transaction_state stores them in [from, to). If compaction has left gaps
-// it begins behind the last one, so that no step is missing between two states. It reads as
-// [Broker.Batches] does.
+// TransactionLog returns the states that transactional ids have been in, oldest first. It reads them from the
+// offset range [from, to) of this broker's replica of a __transaction_state partition. If compaction has left gaps,
+// it starts after the last gap, so that no transition is missing. It reads the log directly, like [Broker.Batches].
 func (b *Broker) TransactionLog(partition int32, from, to int64) ([]TransactionState, error) {
-	run, tp, err := b.readable(metadata.TransactionsTopic, partition)
+	run, tp, err := b.checkReadable(metadata.TransactionsTopic, partition)
 	if err != nil {
 		return nil, err
 	}

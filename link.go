@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/internal/network"
 )
 
-// A Link is one client's own way to the brokers and to the doors of [ZooKeeper], so that this client can
-// fail while the others go on. Faults that name [Clients] apply to it, too.
+// A Link is one client's own network path to the brokers and the [ZooKeeper] servers, so that a test can inject
+// faults into this client alone. Faults that name [Clients] apply to it, too.
 type Link struct {
 	c    *Cluster
 	name string
@@ -26,7 +26,7 @@ type Link struct {
 
 // links holds the newest link of each client.
 type links struct {
-	mu  sync.Mutex // held across the death and revival of a host, which do not wait
+	mu  sync.Mutex // held across Host.Kill and Host.Revive, which do not block
 	all map[End]*Link
 }
 
@@ -36,7 +36,7 @@ func (ls *links) ends() []End {
 	return slices.Sorted(maps.Keys(ls.all))
 }
 
-// killed returns the names of the clients that have no living link.
+// killed returns the names of the clients whose newest link is killed.
 func (ls *links) killed() (names []string) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
@@ -56,8 +56,8 @@ func (ls *links) killed() (names []string) {
 //	...
 //	ann.Kill()
 //
-// After a Kill it returns a fresh link, for the program's next start. That one meets the faults that are
-// still in force for the name, and the killed one stays dead.
+// After a Kill, Client returns a new link, which represents the restarted program. Faults that are still in force
+// for the name apply to the new link. The killed link stays unusable.
 func (c *Cluster) Client(name string) *Link {
 	c.links.mu.Lock()
 	defer c.links.mu.Unlock()
@@ -75,10 +75,10 @@ func (c *Cluster) Client(name string) *Link {
 // End returns the client's end of the [Network], for faults between it and some of the nodes.
 func (l *Link) End() End { return End(l.host.Name()) }
 
-// Addrs is [Cluster.Addrs]. With it a link can stand in for its cluster where a client is set up.
+// Addrs returns [Cluster.Addrs], so that a link can be passed in place of its cluster when setting up a client.
 func (l *Link) Addrs() []string { return l.c.Addrs() }
 
-// Dial is [Cluster.Dial] for this client. Once that is killed, the error wraps net.ErrClosed.
+// Dial is [Cluster.Dial] for this client. After Kill, it returns an error that wraps net.ErrClosed.
 func (l *Link) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	if l.life.Err() == nil {
 		alive, cancel := context.WithCancel(ctx)
@@ -92,14 +92,14 @@ func (l *Link) Dial(ctx context.Context, network, addr string) (net.Conn, error)
 			conn.Close()
 		}
 	}
-	clock.Sleep(ctx, errorTakes)
+	clock.Sleep(ctx, errorDelay)
 	return nil, fmt.Errorf("client %s is killed: %w", l.name, net.ErrClosed)
 }
 
-// Kill ends the client's process as far as the cluster can tell: its connections are reset and it gets
-// no others, so it cannot commit, abort or leave its group. Its goroutines go on until it is closed.
-// For a death that not even its connections show, Cut first. Kill emits event.ClientKilled, which is
-// the cause of the event for each member of the client whose session then times out.
+// Kill simulates a crash of the client's process. Its connections are reset and it cannot open new ones, so it
+// cannot commit, abort or leave its group. Its goroutines keep running until the client is closed. To simulate a
+// silent failure in which the brokers see no reset, call Cut first. Kill emits event.ClientKilled, which becomes
+// the cause of the event when the client's group session times out.
 func (l *Link) Kill() {
 	l.c.links.mu.Lock()
 	defer l.c.links.mu.Unlock()

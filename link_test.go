@@ -25,19 +25,19 @@ func TestOneClientFails(t *testing.T) {
 	test := func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.ZooKeeper(0))
 		apiVersions := new(kmsg.RequestFormatter).AppendRequest(nil, kmsg.NewPtrApiVersionsRequest(), 1)
-		for addr, question := range map[string][]byte{c.Addrs()[0]: apiVersions, c.ZooKeeperAddrs()[0]: []byte("ruok")} {
+		for addr, request := range map[string][]byte{c.Addrs()[0]: apiVersions, c.ZooKeeperAddrs()[0]: []byte("ruok")} {
 			dial := func(from franz.Cluster) net.Conn {
 				conn, err := from.Dial(t.Context(), "tcp", addr)
 				require.NoError(t, err)
 				t.Cleanup(func() { conn.Close() })
 				return conn
 			}
-			hear := func(conn net.Conn, limit time.Duration) error {
+			readResponse := func(conn net.Conn, limit time.Duration) error {
 				conn.SetReadDeadline(time.Now().Add(limit))
 				_, err := io.ReadFull(conn, make([]byte, 4))
 				return err
 			}
-			ask := func(conn net.Conn) net.Conn { conn.Write(question); return conn }
+			ask := func(conn net.Conn) net.Conn { conn.Write(request); return conn }
 			const moment, long = 20 * time.Millisecond, 20 * time.Second
 			ann, bob := c.Client("ann"), c.Client("bob")
 			require.Same(t, ann, c.Client("ann"))
@@ -46,37 +46,37 @@ func TestOneClientFails(t *testing.T) {
 				ann.Cut, func() *brokersim.Fault { return ann.Latency(time.Hour, 0) }, func() *brokersim.Fault { return ann.Bandwidth(1) },
 			} {
 				conn, fault := dial(ann), inject()
-				require.ErrorIs(t, hear(ask(conn), moment), os.ErrDeadlineExceeded, fault)
-				require.NoError(t, hear(ask(dial(bob)), long), fault)
-				require.NoError(t, hear(ask(dial(c)), long), fault)
+				require.ErrorIs(t, readResponse(ask(conn), moment), os.ErrDeadlineExceeded, fault)
+				require.NoError(t, readResponse(ask(dial(bob)), long), fault)
+				require.NoError(t, readResponse(ask(dial(c)), long), fault)
 				fault.Heal()
-				require.NoError(t, hear(conn, long), fault)
+				require.NoError(t, readResponse(conn, long), fault)
 			}
 
 			conn := dial(ann)
 			c.Net().Cut([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.B(1), brokersim.Q(1)})
-			require.ErrorIs(t, hear(ask(conn), moment), os.ErrDeadlineExceeded, "she is one of the clients")
+			require.ErrorIs(t, readResponse(ask(conn), moment), os.ErrDeadlineExceeded, "a fault for Clients applies to a link")
 			c.Heal()
 			c.Broker(1).Isolate()
-			require.NoError(t, hear(ask(dial(ann)), long), "and no node")
+			require.NoError(t, readResponse(ask(dial(ann)), long), "Isolate does not cut off a link")
 			c.Heal()
 
 			hers, his := dial(ann), dial(bob)
 			ann.Kill()
-			require.Error(t, hear(ask(hers), long))
-			require.NoError(t, hear(ask(his), long))
+			require.Error(t, readResponse(ask(hers), long))
+			require.NoError(t, readResponse(ask(his), long))
 			next := dial(c.Client("ann"))
 			_, err := ann.Dial(t.Context(), "tcp", addr)
 			require.ErrorIs(t, err, net.ErrClosed)
 			ann.Kill()
-			require.NoError(t, hear(ask(next), long), "her successor lives")
+			require.NoError(t, readResponse(ask(next), long), "killing the old link does not affect the new one")
 		}
 	}
 	t.Run("over TCP", test)
 	t.Run("in memory", func(t *testing.T) { brokertest.Virtual(t, test) })
 }
 
-func TestALinkMeetsInjectedErrorsAndLaterBrokers(t *testing.T) {
+func TestLink_FailNextAppliesAndCutCoversAddedBrokers(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))

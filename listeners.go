@@ -14,40 +14,39 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Listener gives each broker a further address, for clients that cannot use the first one, as when
-// some are inside of a container and some outside. Whatever the cluster tells a client about where
-// brokers are, it says in the addresses of the listener by which the client came. Listener may be
-// given several times. [Cluster.AddrsOf] returns the addresses.
+// Listener gives each broker an additional listener, for clients that cannot use the default one, for example when
+// some are inside a container and some outside. As in Kafka, responses contain the broker addresses of the listener
+// that the client connected to. The option may be given several times. [Cluster.AddrsOf] returns the addresses.
 //
-// hosts are the IP addresses to listen on, or nil for those of [Listen]. advertise is the host name
-// that clients are told, alone or with the port of broker 1, as in "localhost:19092"; each further
-// broker has the next port. If no port is named, the ports follow those of the listener before,
-// beginning with [Ports]. If that one has free ports, so has this one.
+// hosts are the IP addresses to listen on, or nil for those of [Listen]. advertise is the advertised host name,
+// optionally with the port of broker 1, as in "localhost:19092"; each further broker has the next port. Without a
+// port, the ports follow those of the previous listener, starting from [Ports]. If the previous listener picks free
+// ports, so does this one.
 func Listener(name string, hosts []string, advertise string) Option {
-	return option(func(c *config) { c.further = append(c.further, further{name, hosts, advertise}) })
+	return option(func(c *config) { c.extraListeners = append(c.extraListeners, extraListener{name, hosts, advertise}) })
 }
 
-// further is a Listener as given.
-type further struct {
+// extraListener holds the arguments of one Listener option.
+type extraListener struct {
 	name      string
 	hosts     []string
 	advertise string
 }
 
-func (f further) String() string {
+func (f extraListener) String() string {
 	return fmt.Sprintf("Listener(%q, %q, %q)", f.name, f.hosts, f.advertise)
 }
 
-const maxFurther = 14 // the coordinator accepts 16 listeners, and two are there anyway
+const maxExtraListeners = 14 // the coordinator accepts 16 listeners, and every broker has two built in
 
-// listeners returns every listener, first that of Listen, Advertise and Ports. The options must have
-// been checked, except for ports that overlap.
+// listeners returns every client listener, starting with the default one that Listen, Advertise and Ports
+// configure. The options must have been validated, except for overlapping ports.
 func (c *config) listeners() []machine.Listener {
 	if c.inMemory {
 		return []machine.Listener{{Name: metadata.ClientListener}}
 	}
 	all := []machine.Listener{{Name: metadata.ClientListener, Hosts: c.hosts, Advertise: c.advertise, FirstPort: c.firstPort}}
-	for _, f := range c.further {
+	for _, f := range c.extraListeners {
 		l := machine.Listener{Name: f.name, Hosts: f.hosts}
 		l.Advertise, l.FirstPort, _ = hostAndPort(f.advertise)
 		if l.Hosts == nil {
@@ -68,7 +67,7 @@ func (c *config) checkListeners() (errs []error) {
 	if c.inMemory && c.advertise != "" {
 		errs = append(errs, errors.New("Advertise and InMemoryClients contradict each other: in memory the names are fixed; leave one out"))
 	}
-	if c.inMemory && len(c.further) > 0 {
+	if c.inMemory && len(c.extraListeners) > 0 {
 		errs = append(errs, errors.New("Listener and InMemoryClients contradict each other: in memory every client can use the first address; leave one out"))
 	}
 	if last := c.firstPort + c.roster.Founders - 1; c.firstPort < 0 || last > maxPort {
@@ -77,13 +76,13 @@ func (c *config) checkListeners() (errs []error) {
 	if len(c.hosts) == 0 || slices.Contains(c.hosts, "") {
 		errs = append(errs, errors.New(`Listen: name at least one address, as in Listen("127.0.0.1"); for every interface that is "0.0.0.0"`))
 	}
-	if host, wrong := notToListenOn(c.hosts); wrong {
-		errs = append(errs, fmt.Errorf("Listen(%q): name an IP address without a port, as in \"127.0.0.1\"; what clients are told is set by Advertise", host))
+	if host, wrong := invalidListenHost(c.hosts); wrong {
+		errs = append(errs, fmt.Errorf("Listen(%q): name an IP address without a port, as in \"127.0.0.1\"; use Advertise to set the advertised host name", host))
 	}
 	if !isHost(c.advertise) {
 		errs = append(errs, fmt.Errorf("Advertise(%q): name a host alone, as in \"localhost\"; the ports are those of Ports", c.advertise))
 	}
-	if more := c.checkFurther(); len(more) > 0 || len(errs) > 0 {
+	if more := c.checkExtraListeners(); len(more) > 0 || len(errs) > 0 {
 		return append(errs, more...)
 	}
 	return append(c.checkPorts(), c.checkZooKeeper()...)
@@ -91,24 +90,24 @@ func (c *config) checkListeners() (errs []error) {
 
 var listenerName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)
 
-// checkFurther looks at each Listener by itself.
-func (c *config) checkFurther() (errs []error) {
-	if len(c.further) > maxFurther {
-		errs = append(errs, fmt.Errorf("Listener: %d are given; leave out all but %d", len(c.further), maxFurther))
+// checkExtraListeners validates the arguments of each Listener option.
+func (c *config) checkExtraListeners() (errs []error) {
+	if len(c.extraListeners) > maxExtraListeners {
+		errs = append(errs, fmt.Errorf("Listener: %d are given; leave out all but %d", len(c.extraListeners), maxExtraListeners))
 	}
 	taken := []string{metadata.InternalListener, metadata.ClientListener}
-	for _, f := range c.further {
+	for _, f := range c.extraListeners {
 		if !listenerName.MatchString(f.name) {
 			errs = append(errs, fmt.Errorf(`%v: name it with up to 100 letters, digits, "-" and "_", as in "docker"`, f))
 		} else if slices.ContainsFunc(taken, func(name string) bool { return strings.EqualFold(name, f.name) }) {
 			errs = append(errs, fmt.Errorf("%v: there is a listener %s already; choose another name", f, strings.ToUpper(f.name)))
 		}
 		taken = append(taken, f.name)
-		if host, wrong := notToListenOn(f.hosts); wrong || f.hosts != nil && len(f.hosts) == 0 || slices.Contains(f.hosts, "") {
-			errs = append(errs, fmt.Errorf("%v: %q is no address to listen on; name IP addresses without a port, or nil for those of Listen", f, host))
+		if host, wrong := invalidListenHost(f.hosts); wrong || f.hosts != nil && len(f.hosts) == 0 || slices.Contains(f.hosts, "") {
+			errs = append(errs, fmt.Errorf("%v: %q is not an address to listen on; name IP addresses without a port, or nil for those of Listen", f, host))
 		}
 		if host, _, err := hostAndPort(f.advertise); err != nil || host == "" || !isHost(host) {
-			errs = append(errs, fmt.Errorf(`%v: name the host that clients are told, alone or with the port of broker 1, as in "localhost:19092"`, f))
+			errs = append(errs, fmt.Errorf(`%v: name the advertised host, alone or with the port of broker 1, as in "localhost:19092"`, f))
 		}
 	}
 	return errs
@@ -116,26 +115,26 @@ func (c *config) checkFurther() (errs []error) {
 
 const maxPort = 65535
 
-// checkPorts makes sure that no two listeners are to have the same port.
+// checkPorts checks that the listeners' port ranges are valid and do not overlap.
 func (c *config) checkPorts() (errs []error) {
 	all := c.listeners()
 	for i, l := range all {
 		last := l.FirstPort + c.roster.Founders - 1
 		if last > maxPort {
-			errs = append(errs, fmt.Errorf("%v: its ports would be %d to %d, and the last possible one is 65535; name a lower one", c.further[i-1], l.FirstPort, last))
+			errs = append(errs, fmt.Errorf("%v: its ports would be %d to %d, and the last possible one is 65535; name a lower one", c.extraListeners[i-1], l.FirstPort, last))
 		}
 		for _, before := range all[:i] {
 			if end := before.FirstPort + c.roster.Founders; l.FirstPort > 0 && before.FirstPort > 0 && l.FirstPort < end && before.FirstPort <= last {
 				errs = append(errs, fmt.Errorf("%v: its ports %d to %d overlap with %d to %d of %s; name another one, such as %d",
-					c.further[i-1], l.FirstPort, last, before.FirstPort, end-1, before.Name, end))
+					c.extraListeners[i-1], l.FirstPort, last, before.FirstPort, end-1, before.Name, end))
 			}
 		}
 	}
 	return errs
 }
 
-// notToListenOn returns the first host that is neither an IP address nor localhost.
-func notToListenOn(hosts []string) (host string, found bool) {
+// invalidListenHost returns the first host that is neither an IP address nor localhost.
+func invalidListenHost(hosts []string) (host string, found bool) {
 	for _, host := range hosts {
 		if _, err := netip.ParseAddr(host); err != nil && host != "" && host != "localhost" {
 			return host, true
@@ -144,7 +143,7 @@ func notToListenOn(hosts []string) (host string, found bool) {
 	return "", false
 }
 
-// isHost reports whether a text is a host and nothing more.
+// isHost reports whether text is a bare host name or IP address, without a port or scheme.
 func isHost(text string) bool {
 	_, err := netip.ParseAddr(text)
 	return err == nil || !strings.ContainsAny(text, ": \t/,")
@@ -170,8 +169,8 @@ func hostAndPort(text string) (host string, port int, err error) {
 // bootstrap.servers. A broker keeps its address for life.
 func (c *Cluster) Addrs() []string { return c.AddrsOf(metadata.ClientListener) }
 
-// AddrsOf returns the addresses at which clients reach the brokers by a [Listener],
-// or nil if there is none with that name.
+// AddrsOf returns the brokers' advertised addresses for a [Listener], or nil if there is no listener with that
+// name.
 func (c *Cluster) AddrsOf(listener string) []string {
 	var addrs []string
 	for _, b := range c.brokers() {
@@ -182,7 +181,7 @@ func (c *Cluster) AddrsOf(listener string) []string {
 	return addrs
 }
 
-// Listeners returns the names that [Cluster.AddrsOf] knows.
+// Listeners returns the names of the client listeners, for use with [Cluster.AddrsOf].
 func (c *Cluster) Listeners() (names []string) {
 	for _, l := range c.cfg.listeners() {
 		names = append(names, l.Name)

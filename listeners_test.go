@@ -14,9 +14,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// Dial reaches a broker by the name that clients are told, whatever that name means on this machine.
+// Dial reaches a broker at its advertised address, even if nothing listens at that address on this machine.
 func TestDialKnowsWhatIsAdvertised(t *testing.T) {
-	const elsewhere = "127.0.0.9" // nobody listens there
+	const elsewhere = "127.0.0.9" // nothing listens there
 	c := brokertest.Start(t, brokersim.Advertise(elsewhere), brokersim.Topic("orders", 1, 3))
 	host, port, err := net.SplitHostPort(c.Addrs()[0])
 	require.NoError(t, err)
@@ -29,7 +29,7 @@ func TestDialKnowsWhatIsAdvertised(t *testing.T) {
 	clustertest.Produce(t, clustertest.Producer(t, c), "a")
 }
 
-// The addresses in every answer are those of the listener by which the client came.
+// Every response contains the addresses of the listener that the client connected to.
 func TestEachListenerHasItsAddresses(t *testing.T) {
 	port := clustertest.FreePorts(t, 3)
 	c := brokertest.Start(t, brokersim.Topic("orders", 1, 3), brokersim.Listen("127.0.0.1"),
@@ -50,19 +50,19 @@ func TestEachListenerHasItsAddresses(t *testing.T) {
 
 			known, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), client)
 			require.NoError(t, err)
-			var told []string
+			var advertised []string
 			for _, b := range known.Brokers {
-				told = append(told, fmt.Sprintf("%s:%d", b.Host, b.Port))
+				advertised = append(advertised, fmt.Sprintf("%s:%d", b.Host, b.Port))
 			}
-			require.ElementsMatch(t, want, told)
+			require.ElementsMatch(t, want, advertised)
 
 			described, err := kmsg.NewPtrDescribeClusterRequest().RequestWith(t.Context(), client)
 			require.NoError(t, err)
-			told = nil
+			advertised = nil
 			for _, b := range described.Brokers {
-				told = append(told, fmt.Sprintf("%s:%d", b.Host, b.Port))
+				advertised = append(advertised, fmt.Sprintf("%s:%d", b.Host, b.Port))
 			}
-			require.ElementsMatch(t, want, told)
+			require.ElementsMatch(t, want, advertised)
 
 			find := kmsg.NewPtrFindCoordinatorRequest()
 			find.CoordinatorKeys = []string{"billing"}
@@ -73,16 +73,16 @@ func TestEachListenerHasItsAddresses(t *testing.T) {
 			fetch := kmsg.NewPtrFetchRequest()
 			fetch.Topics = []kmsg.FetchRequestTopic{{Topic: "orders", TopicID: known.Topics[0].TopicID,
 				Partitions: []kmsg.FetchRequestTopicPartition{{CurrentLeaderEpoch: -1, LastFetchedEpoch: -1}}}}
-			answer, err := client.Broker(int(follower.ID())).Request(t.Context(), fetch)
+			resp, err := client.Broker(int(follower.ID())).Request(t.Context(), fetch)
 			require.NoError(t, err)
-			hints := answer.(*kmsg.FetchResponse).Brokers
+			hints := resp.(*kmsg.FetchResponse).Brokers
 			require.Len(t, hints, 1, "the follower says who leads")
 			require.Equal(t, want[leader-1], fmt.Sprintf("%s:%d", hints[0].Host, hints[0].Port))
 		})
 	}
 }
 
-// Ports that are not asked for follow those of the listener before, and no two listeners share one.
+// A listener without explicit ports uses those after the previous listener's, and no two listeners share a port.
 func TestPortsOfListeners(t *testing.T) {
 	port := clustertest.FreePorts(t, 6)
 	c := brokertest.Start(t, brokersim.Brokers(2), brokersim.Ports(port),

@@ -11,15 +11,15 @@ import (
 	"github.com/brokersim/brokersim/internal/machine"
 )
 
-// members are the brokers that the cluster has. Readers take no lock. The slots are no mutexes,
-// because their holders wait.
+// members holds the cluster's current brokers. Readers take no lock. Writers use channels as semaphores instead of
+// mutexes, because they wait while holding them, and a goroutine blocked on a mutex stops virtual time.
 type members struct {
-	list atomic.Pointer[[]*Broker] // by id; replaced, never changed
+	list atomic.Pointer[[]*Broker] // sorted by id; copied on write
 
-	changing chan struct{} // slot of whoever changes list, roster or the data directory
+	changing chan struct{} // semaphore for changes to list, roster or the data directory
 	roster   machine.Roster
 
-	leaving chan struct{} // slot of a Decommission, so that two do not move replicas to each other
+	leaving chan struct{} // semaphore for Decommission, so that two brokers do not move replicas to each other
 }
 
 // brokers returns the brokers that the cluster has just now. The caller must not change the slice.
@@ -34,21 +34,22 @@ func (c *Cluster) brokerProcesses() (all machine.Processes) {
 	return all
 }
 
-// holding calls f with a slot held, once New is done, unless the cluster closes first.
-func (c *Cluster) holding(slot chan struct{}, f func() error) error {
+// withSemaphore waits until New is done, then calls f while holding the semaphore. It returns ErrClosed if the
+// cluster closes first.
+func (c *Cluster) withSemaphore(semaphore chan struct{}, f func() error) error {
 	select {
-	case <-c.open:
-	case <-c.dismissed:
+	case <-c.clientsAllowed:
+	case <-c.backgroundStopped:
 		return ErrClosed
 	}
-	slot <- struct{}{}
-	defer func() { <-slot }()
+	semaphore <- struct{}{}
+	defer func() { <-semaphore }()
 	if c.isClosing() {
 		return ErrClosed
 	}
 	err := f()
 	if err != nil && c.isClosing() {
-		return ErrClosed // whatever f has made of nodes that ended under it
+		return ErrClosed // f probably failed because Close stopped the nodes
 	}
 	return err
 }
@@ -59,31 +60,31 @@ type BrokerOption struct{ rack string }
 // InRack puts the broker in a rack.
 func InRack(rack string) BrokerOption { return BrokerOption{rack: rack} }
 
-const longestRack = 255
+const maxRackBytes = 255
 
-// AddBroker starts one more broker, with an id that no broker of this cluster has had, and returns once it
-// is unfenced and every running broker knows it. As in Kafka it holds nothing until topics are created or
-// partitions are moved to it: see [Cluster.Reassign]. It has an address at every listener; with [Ports]
-// its port is the next one that no other broker has had.
+// AddBroker starts one more broker, with an id that this cluster has never used, and returns once it is unfenced
+// and every running broker knows it. As in Kafka, it has no replicas until topics are created or partitions are
+// moved to it: see [Cluster.Reassign]. It has an address at every listener; with [Ports] it gets the next port that
+// no broker has used.
 //
-// If a broker is returned with the error, it belongs to the cluster but is not unfenced yet, for example
-// because no coordinator node is active.
+// If AddBroker returns both a broker and an error, the broker belongs to the cluster but is not unfenced yet, for
+// example because no coordinator node is active.
 func (c *Cluster) AddBroker(opts ...BrokerOption) (b *Broker, err error) {
 	var j machine.Joiner
 	for _, o := range opts {
 		j.Rack = o.rack
 	}
-	if len(j.Rack) > longestRack || !utf8.ValidString(j.Rack) {
-		return nil, fmt.Errorf("add a broker: %.40q is no rack: name it with up to %d bytes of UTF-8", j.Rack, longestRack)
+	if len(j.Rack) > maxRackBytes || !utf8.ValidString(j.Rack) {
+		return nil, fmt.Errorf("add a broker: %.40q is not a valid rack name: use up to %d bytes of UTF-8", j.Rack, maxRackBytes)
 	}
-	err = c.holding(c.members.changing, func() (err error) {
+	err = c.withSemaphore(c.members.changing, func() (err error) {
 		b, err = c.join(j)
 		return err
 	})
 	if err == nil {
-		ctx, cancel := context.WithTimeout(c.life, c.patience())
+		ctx, cancel := context.WithTimeout(c.life, c.stepTimeout())
 		defer cancel()
-		err = c.awaitTopic(ctx, "", All(Registered(b.id, Unfenced), everybodyKnows()))
+		err = c.awaitTopic(ctx, "", All(Registered(b.id, Unfenced), metadataPropagated()))
 	}
 	if err != nil {
 		return b, fmt.Errorf("add a broker: %w", err)
@@ -91,8 +92,9 @@ func (c *Cluster) AddBroker(opts ...BrokerOption) (b *Broker, err error) {
 	return b, nil
 }
 
-// join starts a broker and makes it a member. Its ports are opened first, so that one that is taken
-// leaves no trace. The data directory knows the id before the coordinator can. The caller holds changing.
+// join starts a broker and adds it to the cluster. It opens the ports first, so that nothing has changed if a port
+// is in use. It records the id in the data directory before the broker can register. The caller holds
+// members.changing.
 func (c *Cluster) join(j machine.Joiner) (*Broker, error) {
 	if len(c.brokers()) >= machine.MaxBrokers {
 		return nil, fmt.Errorf("a cluster has at most %d brokers: decommission one first", machine.MaxBrokers)
@@ -119,8 +121,8 @@ func (c *Cluster) join(j machine.Joiner) (*Broker, error) {
 	return b, err
 }
 
-// forget takes a broker that has ended out of the cluster. The caller holds changing.
-func (c *Cluster) forget(b *Broker) error {
+// removeBroker removes a stopped broker from the cluster and discards its disk. The caller holds members.changing.
+func (c *Cluster) removeBroker(b *Broker) error {
 	if c.data != nil {
 		if err := c.data.Remove(b.id); err != nil {
 			return err

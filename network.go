@@ -20,75 +20,75 @@ import (
 // and clients share it, so one cut stops the traffic of all three.
 type Network struct{ c *Cluster }
 
-// An End names one end of a link.
+// An End is a network endpoint that a fault can name: a broker, a coordinator node, or clients.
 type End string
 
-// B returns the end of the broker with that id.
+// B returns the network endpoint of the broker with that id.
 func B(id int32) End { return End(event.BrokerNode(id)) }
 
-// Q returns the end of the coordinator node with that id. Coordinator nodes and
-// brokers both count from 1.
+// Q returns the network endpoint of the coordinator (quorum) node with that id. Coordinator nodes and brokers both
+// count from 1.
 func Q(id int32) End { return End(event.CoordinatorNode(id)) }
 
-// Clients is the end of everything outside the cluster, including the clients that have a [Link].
+// Clients is the endpoint of everything outside the cluster, including the clients that have a [Link].
 const Clients End = "clients"
 
 // AllNodes stands for every broker and coordinator node, including brokers that are added later.
 const AllNodes End = "all-nodes"
 
-// Cut holds back everything between a and b, in both directions. Connections
-// stay open, nothing arrives, and neither side is told.
+// Cut creates a network partition: it holds back all traffic between a and b, in both directions. Connections stay
+// open, nothing arrives, and neither side gets an error.
 func (n *Network) Cut(a, b []End) *Fault {
-	return n.link(fmt.Sprintf("%s cut from %s", ends(a), ends(b)), a, b, n.c.network.Cut)
+	return n.injectBetween(fmt.Sprintf("%s cut from %s", endsText(a), endsText(b)), a, b, n.c.network.Cut)
 }
 
 // OneWay holds back everything sent from from to to. What is sent the other way still arrives.
 func (n *Network) OneWay(from, to []End) *Fault {
-	return n.link(fmt.Sprintf("nothing gets from %s to %s", ends(from), ends(to)), from, to, n.c.network.OneWay)
+	return n.injectBetween(fmt.Sprintf("nothing gets from %s to %s", endsText(from), endsText(to)), from, to, n.c.network.OneWay)
 }
 
 // Latency delays what goes between a and b by d plus up to jitter, in each direction.
 func (n *Network) Latency(a, b []End, d, jitter time.Duration) *Fault {
 	if d < 0 || jitter < 0 {
-		return n.c.faults.impossible(fmt.Errorf("Latency(%v, %v): time cannot be negative", d, jitter))
+		return n.c.faults.notInjected(fmt.Errorf("Latency(%v, %v): time cannot be negative", d, jitter))
 	}
-	what := fmt.Sprintf("%v±%v between %s and %s", d, jitter, ends(a), ends(b))
-	return n.link(what, a, b, func(a, b []string) func() { return n.c.network.Latency(a, b, d, jitter) })
+	what := fmt.Sprintf("%v±%v between %s and %s", d, jitter, endsText(a), endsText(b))
+	return n.injectBetween(what, a, b, func(a, b []string) func() { return n.c.network.Latency(a, b, d, jitter) })
 }
 
-// Loss resets each connection between a and b with probability p per second,
-// which is what loss looks like on a stream of bytes.
+// Loss resets each connection between a and b with probability p per second, which is how packet loss appears on a
+// byte stream.
 func (n *Network) Loss(a, b []End, p float64) *Fault {
 	if !(p >= 0 && p <= 1) {
-		return n.c.faults.impossible(fmt.Errorf("Loss(%v): a probability lies between 0 and 1", p))
+		return n.c.faults.notInjected(fmt.Errorf("Loss(%v): a probability lies between 0 and 1", p))
 	}
-	what := fmt.Sprintf("connections between %s and %s reset, %v a second", ends(a), ends(b), p)
-	return n.link(what, a, b, func(a, b []string) func() { return n.c.network.Loss(a, b, p) })
+	what := fmt.Sprintf("connections between %s and %s reset, %v a second", endsText(a), endsText(b), p)
+	return n.injectBetween(what, a, b, func(a, b []string) func() { return n.c.network.Loss(a, b, p) })
 }
 
 // Bandwidth limits each link between an end in a and one in b to bytesPerSec in each direction. All
 // connections between the two ends share that.
 func (n *Network) Bandwidth(a, b []End, bytesPerSec int) *Fault {
 	if bytesPerSec <= 0 {
-		return n.c.faults.impossible(fmt.Errorf("Bandwidth(%d): use Cut to let nothing pass", bytesPerSec))
+		return n.c.faults.notInjected(fmt.Errorf("Bandwidth(%d): use Cut to let nothing pass", bytesPerSec))
 	}
-	what := fmt.Sprintf("%d bytes a second between %s and %s", bytesPerSec, ends(a), ends(b))
-	return n.link(what, a, b, func(a, b []string) func() { return n.c.network.Bandwidth(a, b, bytesPerSec) })
+	what := fmt.Sprintf("%d bytes a second between %s and %s", bytesPerSec, endsText(a), endsText(b))
+	return n.injectBetween(what, a, b, func(a, b []string) func() { return n.c.network.Bandwidth(a, b, bytesPerSec) })
 }
 
 // Intercept applies do to the Kafka requests with this API key that go from an
 // end in from to an end in to, and to the responses to them.
 func (n *Network) Intercept(from, to []End, apiKey int16, do Action) *Fault {
 	if do == nil {
-		return n.c.faults.impossible(fmt.Errorf("Intercept(%s): no action", keyName(apiKey)))
+		return n.c.faults.notInjected(fmt.Errorf("Intercept(%s): no action", keyName(apiKey)))
 	}
 	healed := make(chan struct{})
 	act, what, err := do.action(n.c, healed)
 	if err != nil {
-		return n.c.faults.impossible(fmt.Errorf("Intercept(%s): %w", keyName(apiKey), err))
+		return n.c.faults.notInjected(fmt.Errorf("Intercept(%s): %w", keyName(apiKey), err))
 	}
-	what = fmt.Sprintf("%s from %s to %s: %s", keyName(apiKey), ends(from), ends(to), what)
-	return n.link(what, from, to, func(a, b []string) func() {
+	what = fmt.Sprintf("%s from %s to %s: %s", keyName(apiKey), endsText(from), endsText(to), what)
+	return n.injectBetween(what, from, to, func(a, b []string) func() {
 		var matched atomic.Bool
 		stop := n.c.network.Intercept(a, b, apiKey, func(m network.Message) network.Verdict {
 			matched.Store(true)
@@ -104,20 +104,20 @@ func (n *Network) Intercept(from, to []End, apiKey int16, do Action) *Fault {
 	})
 }
 
-// link injects a fault between two groups of ends, all of which must exist.
-func (n *Network) link(what string, a, b []End, inject func(a, b []string) func()) *Fault {
-	if err := n.c.known(a, b); err != nil {
-		return n.c.faults.impossible(err)
+// injectBetween injects a fault between two groups of endpoints, all of which must exist.
+func (n *Network) injectBetween(what string, a, b []End, inject func(a, b []string) func()) *Fault {
+	if err := n.c.checkEnds(a, b); err != nil {
+		return n.c.faults.notInjected(err)
 	}
 	if len(a) == 0 || len(b) == 0 || len(a) == 1 && slices.Equal(a, b) && a[0] != AllNodes {
-		return n.c.faults.impossible(fmt.Errorf("there is no link between [%s] and [%s]", ends(a), ends(b)))
+		return n.c.faults.notInjected(fmt.Errorf("there is no link between [%s] and [%s]", endsText(a), endsText(b)))
 	}
 	return n.c.faults.inject("", what, inject(names(a), names(b)))
 }
 
 // isolate cuts a node off from all other nodes, also from those added later, but not from the clients.
 func (c *Cluster) isolate(name string) *Fault {
-	what := fmt.Sprintf("%s isolated from all other nodes", ends([]End{End(name)}))
+	what := fmt.Sprintf("%s isolated from all other nodes", endsText([]End{End(name)}))
 	return c.faults.inject(name, what, c.network.Isolate(name, string(Clients)))
 }
 
@@ -133,12 +133,12 @@ func (c *Cluster) ends() []End {
 	return append(all, c.links.ends()...)
 }
 
-func (c *Cluster) known(groups ...[]End) error {
+func (c *Cluster) checkEnds(groups ...[]End) error {
 	all := c.ends()
 	for _, group := range groups {
 		for _, e := range group {
 			if e != AllNodes && !slices.Contains(all, e) {
-				return fmt.Errorf("%q is no end of this network; there are %s%s", e, ends(all), nearest.Hint(string(e), names(all)))
+				return fmt.Errorf("%q is not an endpoint of this network; the endpoints are %s%s", e, endsText(all), nearest.Hint(string(e), names(all)))
 			}
 		}
 	}
@@ -153,8 +153,8 @@ func names(es []End) []string {
 	return ns
 }
 
-// ends names ends in words, as in "broker 1, clients".
-func ends(es []End) string {
+// endsText formats endpoints for messages, as in "broker 1, clients".
+func endsText(es []End) string {
 	words := names(es)
 	for i, name := range words {
 		words[i] = strings.Replace(name, "-", " ", 1)
@@ -173,7 +173,7 @@ func keyName(apiKey int16) string {
 // An Action is what Intercept does to a request or its response: Delay,
 // HoldRequest, HoldResponse, DropRequest, DropResponse or Answer.
 type Action interface {
-	// action returns what happens to each message until healed is closed, also in words.
+	// action returns the network action, which applies until healed is closed, and its description.
 	action(c *Cluster, healed <-chan struct{}) (do network.Action, what string, err error)
 }
 
@@ -190,9 +190,9 @@ func (d Delay) action(*Cluster, <-chan struct{}) (network.Action, string, error)
 type hold int
 
 const (
-	// HoldRequest holds requests back until the [Fault] is healed. Then they arrive, even if
-	// their senders have given up. So a test can decide what happens before a request has its
-	// effect. A connection keeps its order: later requests on the same connection wait, too.
+	// HoldRequest holds requests back until the [Fault] is healed. Then they arrive, even if their senders have
+	// given up. This lets a test decide what happens before a request takes effect. Later requests on the same
+	// connection wait too, so their order is kept.
 	HoldRequest hold = iota
 	// HoldResponse holds responses back until the [Fault] is healed. The requests have had
 	// their effect, but the senders do not know yet. Later responses on the same connection
@@ -224,16 +224,16 @@ func (d drop) action(*Cluster, <-chan struct{}) (network.Action, string, error) 
 	return network.DropRequest, "requests dropped", nil
 }
 
-// Answer returns an Action that answers requests with an error instead of passing them on. The
-// error is where the receiver itself would have it (see [Broker.FailNext]).
-func Answer(err *kerr.Error) Action { return answer{err} }
+// Answer returns an Action that responds to requests with an error instead of delivering them. The error code is
+// placed where the receiver itself would put it (see [Broker.FailNext]).
+func Answer(err *kerr.Error) Action { return errorAction{err} }
 
-type answer struct{ err *kerr.Error }
+type errorAction struct{ err *kerr.Error }
 
-func (a answer) action(c *Cluster, _ <-chan struct{}) (network.Action, string, error) {
+func (a errorAction) action(c *Cluster, _ <-chan struct{}) (network.Action, string, error) {
 	if a.err == nil {
 		return nil, "", errors.New("Answer(nil): name an error, as in kerr.NotController")
 	}
-	reply := func(m network.Message) []byte { return c.errorAnswer(m, a.err.Code) }
-	return network.Answer(errorTakes, reply), "answered with " + a.err.Message, nil
+	reply := func(m network.Message) []byte { return c.errorResponse(m, a.err.Code) }
+	return network.Answer(errorDelay, reply), "answered with " + a.err.Message, nil
 }

@@ -22,7 +22,7 @@ func TestFailNext(t *testing.T) {
 		f := c.Leader("orders", 0).FailNext(kmsg.Produce.Int16(), kerr.MessageTooLarge, 1)
 		err := p.ProduceSync(t.Context(), kgo.StringRecord("b")).FirstErr()
 		require.ErrorIs(t, err, kerr.MessageTooLarge)
-		require.Empty(t, c.Snapshot().Faults, "it has spent itself")
+		require.Empty(t, c.Snapshot().Faults, "the fault is used up")
 		f.Heal()
 		clustertest.Produce(t, p, "c")
 		require.Equal(t, []string{"a", "c"}, clustertest.Consume(t, c, 2))
@@ -65,8 +65,7 @@ func TestInterceptedMessages(t *testing.T) {
 		require.GreaterOrEqual(t, time.Since(began), 3*time.Second)
 		f.Heal()
 
-		// The answer is lost after the effect: the client sends the record
-		// again, and it is stored once.
+		// The response is lost after the append. The client resends the record, and it is stored only once.
 		f = c.Net().Intercept(clients, leader, key, brokersim.DropResponse)
 		time.AfterFunc(time.Second, f.Heal)
 		clustertest.Produce(t, p, "c")
@@ -78,7 +77,7 @@ func TestInterceptedMessages(t *testing.T) {
 	})
 }
 
-// A held request has its effect when the fault is healed. A held answer comes after the effect.
+// A held request takes effect when the fault is healed. With a held response, the request has already taken effect.
 func TestHeldMessages(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))

@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A program that relies on the creation of topics, but does not try again, works by default. With
-// Strict it fails as on Kafka.
+// A program that relies on automatic topic creation but does not retry works by default. With Strict it fails as on
+// Kafka.
 func TestTheFirstWriteToANewTopic(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		brokertest.Virtual(t, func(t *testing.T) {
@@ -35,10 +35,10 @@ func TestTheFirstWriteToANewTopic(t *testing.T) {
 	}
 }
 
-// A topic is made, and some of its leaders have a slow disk. The answer to its creation comes when all
-// of its partitions can be written to, so that a program which does not try again loses nothing. If that
-// takes longer than the request allows, the answer is the same, since the topic is there.
-func TestANewTopicTakesWritesWhenItsCreationIsAnswered(t *testing.T) {
+// Some leaders of a new topic have a slow disk. CreateTopics responds only when all partitions accept writes, so
+// that a program without retries loses nothing. If the request times out first, it still succeeds, because the
+// topic exists.
+func TestCreateTopics_RespondsWhenTopicIsWritable(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.KafkaTimings()) // a broker may lag behind for nine seconds
 		c.Broker(2).Disk().Slow(10*time.Millisecond, 100*time.Millisecond)
@@ -61,8 +61,8 @@ func TestANewTopicTakesWritesWhenItsCreationIsAnswered(t *testing.T) {
 	})
 }
 
-// A topic that cannot be made is refused with the reason, and not as one that may still come.
-func TestWhyATopicIsNotMadeByItself(t *testing.T) {
+// If a topic cannot be auto-created, the client gets the reason instead of a retriable unknown-topic error.
+func TestAutoCreateTopic_ReturnsReasonForFailure(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.BrokerConfig("default.replication.factor=2"))
 		client := clustertest.Client(t, c, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("fresh"))

@@ -35,10 +35,10 @@ func (q *Quorum) Node(id int32) *Node {
 // A Node is one coordinator node: a process with a disk.
 type Node struct {
 	holder
-	process *machine.Process[*coordinator.Node]
-	c       *Cluster
-	id      int32
-	door    *machine.Address // for ZooKeeper's clients; nil if there is none
+	process       *machine.Process[*coordinator.Node]
+	c             *Cluster
+	id            int32
+	zooKeeperAddr *machine.Address // address of the node's ZooKeeper server; nil if it has none
 }
 
 const (
@@ -47,10 +47,10 @@ const (
 )
 
 func newNode(c *Cluster, id int32) *Node {
-	n := &Node{c: c, id: id, door: c.cfg.door(id)}
+	n := &Node{c: c, id: id, zooKeeperAddr: c.cfg.zooKeeperAddr(id)}
 	on := c.machine(event.CoordinatorNode(id))
 	n.holder = on.Holder()
-	n.process = machine.NewProcess(on, machine.Program[*coordinator.Node]{ // at the cluster's end it ends as in a crash
+	n.process = machine.NewProcess(on, machine.Program[*coordinator.Node]{ // no Finish: Close stops the node as a crash would
 		Listen: n.listen, Start: n.serve,
 		Kinds: machine.Kinds{
 			Started: event.CoordinatorStarted, Killed: event.CoordinatorKilled, PoweredOff: event.CoordinatorPowerOff,
@@ -83,39 +83,40 @@ func (n *Node) listen(host *network.Host) ([]net.Listener, error) {
 		return []net.Listener{raft}, err
 	}
 	all := []net.Listener{raft, rpc}
-	if n.door == nil {
+	if n.zooKeeperAddr == nil {
 		return all, nil
 	}
-	door, err := n.door.Open(host, n.c.open)
+	zooKeeper, err := n.zooKeeperAddr.Open(host, n.c.clientsAllowed)
 	if err != nil {
 		return all, err
 	}
-	return append(all, door), nil
+	return append(all, zooKeeper), nil
 }
 
-// serve starts an incarnation of the node.
+// serve starts a new process (incarnation) of the node on the given listeners.
 func (n *Node) serve(in machine.Incarnation, on []net.Listener) (*coordinator.Node, error) {
 	name, database, founding := event.CoordinatorNode(n.id), "", n.c.configs
 	if n.c.data != nil {
 		database, founding = n.c.data.Database(name), n.c.data.Founding()
 	}
-	var door net.Listener
-	if n.door != nil {
-		door = on[2]
+	var zooKeeper net.Listener
+	if n.zooKeeperAddr != nil {
+		zooKeeper = on[2]
 	}
 	return coordinator.Start(coordinator.Config{
-		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1], ZooKeeper: door, Started: n.c.started,
+		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1], ZooKeeper: zooKeeper, Started: n.c.started,
 		Dial: in.Dial, FS: in.FS, Database: database, Gate: in.Gate, Events: in.Events,
 		Broker: n.c.configs, Founding: founding, Brokers: func() int { return len(n.c.brokers()) },
 		RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),
-		Elect: n.id == 1, Logger: in.Logger, Seed: n.c.seed(name), RandomIDs: !n.c.cfg.seeded, Recovered: n.c.oldNews, Failed: in.Failed,
+		Elect: n.id == 1, Logger: in.Logger, Seed: n.c.seed(name), RandomIDs: !n.c.cfg.seeded, Recovered: n.c.skipRecoveredEvents, Failed: in.Failed,
 	})
 }
 
-// oldNews makes the cluster's events begin after a metadata entry that existed
-// before the cluster started. It reports whether the entry did.
-func (c *Cluster) oldNews(index uint64) bool {
-	if c.begun.Load() {
+// skipRecoveredEvents is called with the index of the newest entry that a starting coordinator node finds in its log.
+// While New is starting the nodes, the entries up to index are from an earlier run of the cluster, so it suppresses
+// their events and returns true. For a node that is restarted later, it returns false.
+func (c *Cluster) skipRecoveredEvents(index uint64) bool {
+	if c.nodesStarted.Load() {
 		return false
 	}
 	c.events.EmitAt(int64(index))
@@ -123,26 +124,27 @@ func (c *Cluster) oldNews(index uint64) bool {
 }
 
 // ID returns the node's id. Coordinator nodes count from 1, as brokers do.
-func (n *Node) ID() int32 { return n.there().id }
+func (n *Node) ID() int32 { return n.mustExist().id }
 
 // Name returns the node's name in events and on the network, as in "coordinator-1".
-func (n *Node) Name() string { return n.there().process.Name }
+func (n *Node) Name() string { return n.mustExist().process.Name }
 
 // Process returns the state of the node's process.
-func (n *Node) Process() Process { return Process(n.there().process.State()) }
+func (n *Node) Process() Process { return Process(n.mustExist().process.State()) }
 
 // Start starts a node that is down, with the same disk.
-func (n *Node) Start() error { return n.there().process.Start() }
+func (n *Node) Start() error { return n.mustExist().process.Start() }
 
 // Kill ends the node's process at once. What it has written stays.
 func (n *Node) Kill() error {
-	err := n.there().process.Kill()
+	err := n.mustExist().process.Kill()
 	return n.c.faults.noEffect.report(err)
 }
 
-// PowerOff ends the node silently, as a loss of power does. Whatever was not synced is lost.
+// PowerOff simulates a power loss: the node stops without closing its connections, and data that was not synced is
+// lost.
 func (n *Node) PowerOff() error {
-	err := n.there().process.PowerOff()
+	err := n.mustExist().process.PowerOff()
 	return n.c.faults.noEffect.report(err)
 }
 
@@ -155,17 +157,17 @@ func (n *Node) Pause() {
 }
 
 // Resume lets a paused node continue.
-func (n *Node) Resume() { n.there().process.Resume() }
+func (n *Node) Resume() { n.mustExist().process.Resume() }
 
 // Isolate cuts the node off from every other node.
 func (n *Node) Isolate() *Fault {
-	n.there()
+	n.mustExist()
 	return n.c.isolate(n.process.Name)
 }
 
 // Disk returns the node's disk, for injecting faults into it.
 func (n *Node) Disk() *Disk {
-	n.there()
+	n.mustExist()
 	return &Disk{n.c, n.process.Machine}
 }
 
@@ -182,8 +184,8 @@ func (c *Cluster) active() (node *Node, term uint64) {
 	return node, term
 }
 
-// there returns n, and panics if it is nil.
-func (n *Node) there() *Node {
+// mustExist returns n, or panics with an explanation if n is nil.
+func (n *Node) mustExist() *Node {
 	if n == nil {
 		panic("brokersim: there is no such coordinator node (*Node is nil): ids count from 1, and Quorum.Active returns nil while " +
 			"no node is active; wait for ActiveCoordinator first, or look at Cluster.Dump")

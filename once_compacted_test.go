@@ -14,7 +14,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// The gaps that compaction has left are no damage to the check at the end of a test.
+// The invariant check at the end of a test accepts offset gaps from compaction, even after cleanup.policy has
+// changed.
 func TestATopicThatWasCompactedMayHaveGaps(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.BrokerConfig("log.cleaner.backoff.ms=500"),

@@ -19,33 +19,33 @@ import (
 // An Option changes how New builds a cluster. Every option has a default that works.
 type Option interface{ apply(*config) }
 
-// config holds what the options say, as given; resolve checks it.
+// config holds the values of the options, unvalidated. resolve validates them.
 type config struct {
-	brokers, coordinators         int
-	brokersSaid, coordinatorsSaid bool           // by an option
-	roster                        machine.Roster // at the start; resolve sets it
-	topics                        []topic
-	features                      []feature
-	kafkaTimings                  bool
-	strict                        bool
-	requireFaults                 bool
-	given                         []string // key=value, a later one wins
-	racks                         []string
-	firstPort                     int // 0: free ports
-	hosts                         []string
-	advertise                     string
-	further                       []further
-	zooKeeper                     *int // the first port; nil: no doors
-	inMemory                      bool
-	logger                        *slog.Logger
-	seed                          uint64
-	seeded                        bool // a seed was asked for
-	trace                         []io.Writer
-	beside                        []func(context.Context, *Cluster)
-	timescale                     float64
-	eventCapacity                 int
-	snapshotEvery                 int
-	dataDir                       *string // nil: memory
+	brokers, coordinators       int
+	brokersSet, coordinatorsSet bool           // whether an option set the count
+	roster                      machine.Roster // the nodes at startup; resolve sets it
+	topics                      []topic
+	features                    []feature
+	kafkaTimings                bool
+	strict                      bool
+	requireFaults               bool
+	brokerSettings              []string // key=value, a later one wins
+	racks                       []string
+	firstPort                   int // 0: free ports
+	hosts                       []string
+	advertise                   string
+	extraListeners              []extraListener
+	zooKeeper                   *int // the first port; nil: no ZooKeeper servers
+	inMemory                    bool
+	logger                      *slog.Logger
+	seed                        uint64
+	seeded                      bool // the Seed option was given
+	trace                       []io.Writer
+	beside                      []func(context.Context, *Cluster)
+	timescale                   float64
+	eventCapacity               int
+	snapshotEvery               int
+	dataDir                     *string // nil: memory
 }
 
 type topic struct {
@@ -65,13 +65,13 @@ type option func(*config)
 
 func (o option) apply(c *config) { o(c) }
 
-// Brokers sets the number of brokers; the default is 3. Their ids count from 1. A cluster that
-// is continued from a [DataDir] has the brokers that it had.
-func Brokers(n int) Option { return option(func(c *config) { c.brokers, c.brokersSaid = n, true }) }
+// Brokers sets the number of brokers; the default is 3. Their ids count from 1. A cluster that is resumed from a
+// [DataDir] keeps the brokers that it had.
+func Brokers(n int) Option { return option(func(c *config) { c.brokers, c.brokersSet = n, true }) }
 
 // Coordinators sets the number of coordinator nodes: 1, 3 or 5; the default is 3.
 func Coordinators(n int) Option {
-	return option(func(c *config) { c.coordinators, c.coordinatorsSaid = n, true })
+	return option(func(c *config) { c.coordinators, c.coordinatorsSet = n, true })
 }
 
 // Topic makes New create a topic with replication factor rf. Each cfg is a topic
@@ -84,29 +84,28 @@ func Topic(name string, partitions, rf int, cfg ...string) Option {
 // "replica.lag.time.max.ms=500". If a config is given twice, the later value wins.
 // Every config of Kafka 4 is accepted. One that has no effect here causes an [event.ConfigIgnored].
 func BrokerConfig(kv ...string) Option {
-	return option(func(c *config) { c.given = append(c.given, kv...) })
+	return option(func(c *config) { c.brokerSettings = append(c.brokerSettings, kv...) })
 }
 
 // Racks sets the racks of brokers 1, 2, and so on. Brokers beyond the last rack have none.
 func Racks(racks ...string) Option { return option(func(c *config) { c.racks = racks }) }
 
-// KafkaTimings uses Kafka's own defaults for the timings that are shorter here (session
-// 9 s, heartbeat 2 s, replica lag 30 s). Values set by [BrokerConfig] still win. A broker
-// that is killed is noticed as in Kafka, too: when its session ends, and not at once.
+// KafkaTimings uses Kafka's own defaults for the timings that are shorter here (session 9 s, heartbeat 2 s, replica
+// lag 30 s). Values set by [BrokerConfig] still win. As in Kafka, a killed broker is then fenced only when its
+// session times out, not at once.
 func KafkaTimings() Option { return option(func(c *config) { c.kafkaTimings = true }) }
 
-// Strict makes the cluster as unkind as Kafka wherever it is kinder by default, so that a
-// program which passes here does not break there. It includes [KafkaTimings].
-// docs/comparison.md lists the differences that it ends.
+// Strict makes the cluster as strict as Kafka wherever it is more lenient by default, so that a program which
+// passes here does not break on Kafka. It includes [KafkaTimings]. docs/comparison.md lists the differences that it
+// removes.
 func Strict() Option { return option(func(c *config) { c.kafkaTimings, c.strict = true, true }) }
 
 // Ports sets the TCP ports at which clients reach the brokers: first for broker 1,
 // first+1 for broker 2, and so on. Without Ports each broker takes a free port.
 func Ports(first int) Option { return option(func(c *config) { c.firstPort = first }) }
 
-// Listen sets the IP addresses on which brokers accept clients; the default is
-// 127.0.0.1. An address that this machine lacks, for example for want of IPv6,
-// is left out as long as another one works.
+// Listen sets the IP addresses on which brokers accept clients; the default is 127.0.0.1. An address that this
+// machine lacks, for example because it has no IPv6, is skipped as long as another one works.
 func Listen(hosts ...string) Option { return option(func(c *config) { c.hosts = hosts }) }
 
 // Advertise sets the host name that brokers tell clients to use; the default is
@@ -120,17 +119,17 @@ func InMemoryClients() Option { return option(func(c *config) { c.inMemory = tru
 // Logger sets the logger of the nodes; by default nothing is logged.
 func Logger(l *slog.Logger) Option { return option(func(c *config) { c.logger = l }) }
 
-// Seed sets the seed that jitter, placement and ids are drawn from. Without it the seed of
-// jitter and placement is 1, so leaders are the same in every run, and ids are random: a client
-// that outlives the cluster must not take a topic of the next one for its own.
+// Seed sets the random seed for jitter, replica placement and ids. Without it, jitter and placement use seed 1, so
+// leaders are the same in every run, but ids are random. That way a client that outlives the cluster does not
+// confuse a topic of the next cluster with the old one.
 func Seed(n uint64) Option { return option(func(c *config) { c.seed, c.seeded = n, true }) }
 
 // TraceTo writes every event to w, as one JSON object per line. A single
 // goroutine writes to w, until Close returns.
 func TraceTo(w io.Writer) Option { return option(func(c *config) { c.trace = append(c.trace, w) }) }
 
-// Beside runs f beside the cluster, from before the first node starts until f returns. Close ends ctx
-// and waits for f. So a monitor or a recorder sees everything, whoever starts the cluster.
+// Beside runs f in a background goroutine that starts before the first node does, so that a monitor or recorder
+// sees everything, even if other code calls New. Close cancels ctx and waits for f to return.
 func Beside(f func(ctx context.Context, c *Cluster)) Option {
 	return option(func(c *config) { c.beside = append(c.beside, f) })
 }
@@ -139,12 +138,12 @@ func Beside(f func(ctx context.Context, c *Cluster)) Option {
 // sets it. A factor of 10 gives slow motion, for teaching.
 func Timescale(f float64) Option { return option(func(c *config) { c.timescale = f }) }
 
-// DataDir keeps the cluster in a directory, which is created if it is missing. Without DataDir
-// all disks are in memory and end with the cluster. New continues the cluster that it finds in
-// the directory, with the same cluster id, topics, records and offsets, whether that cluster
-// was closed or its process was killed. The directory knows its nodes, also after [Cluster.AddBroker] and
-// [Broker.Decommission]: [Brokers] and [Coordinators] may be left out, and otherwise must say how many it has. A
-// [Topic] that exists must have what the option names, and keeps the configs that it leaves out.
+// DataDir keeps the cluster in a directory, which is created if it is missing. Without DataDir all disks are in
+// memory and end with the cluster. New resumes the cluster that it finds in the directory, with the same cluster
+// id, topics, records and offsets, whether that cluster was closed or its process was killed. The directory records
+// its nodes, also after [Cluster.AddBroker] and [Broker.Decommission]. [Brokers] and [Coordinators] may therefore
+// be omitted; if given, they must match. A [Topic] that already exists must match the option, and keeps any configs
+// that the option omits.
 //
 //	dir/cluster.json     which cluster this is
 //	dir/.lock            held while it runs
@@ -156,12 +155,12 @@ func Timescale(f float64) Option { return option(func(c *config) { c.timescale =
 // lacks a node, or has a node of another cluster, New leaves it as it is and returns
 // an error that says so. A node that Wipe emptied does not count as missing.
 //
-// Kill, PowerOff and Wipe do to these disks what they do to disks in memory. A power loss cuts each
-// file back to what was synced, and undoes changes of names that were not synced. It is always the
-// worst case, whereas a disk in memory draws one of the possible cases from the seed. What an
-// earlier process has written counts as synced when New finds it, unless the machine was restarted
-// in between: then every broker knows that it may have lost records. raft.db syncs by itself and
-// loses nothing in a power loss; the faults of a [Disk] hit each of its transactions as a whole.
+// Kill, PowerOff and Wipe affect these disks as they affect disks in memory. A power loss truncates each file to
+// what was synced, and undoes directory changes that were not synced. This is always the worst case, whereas a disk
+// in memory picks one of the possible outcomes at random. Data that an earlier process wrote counts as synced when
+// New finds it, unless the machine was rebooted in between: then every broker assumes that it may have lost
+// records. raft.db syncs by itself and loses nothing in a power loss; the faults of a [Disk] apply to each of its
+// transactions as a whole.
 func DataDir(dir string) Option { return option(func(c *config) { c.dataDir = &dir }) }
 
 // EventCapacity sets how many events are remembered for readers that fall behind
@@ -175,10 +174,10 @@ func SnapshotEvery(entries int) Option {
 	return option(func(c *config) { c.snapshotEvery = entries })
 }
 
-// resolve checks everything that the options say, in one place, and returns the
-// configuration of the nodes. The error names the mistakes, each with its remedy.
+// resolve validates all options and returns the configuration of the nodes. The error lists every mistake and how
+// to fix it.
 func (c *config) resolve() (*metadata.BrokerConfig, error) {
-	c.findNodes()
+	c.loadRoster()
 	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics(), c.checkFeatures())
 	kv, kvErrs := c.brokerConfigs()
 	errs = append(errs, kvErrs...)
@@ -194,18 +193,18 @@ func (c *config) resolve() (*metadata.BrokerConfig, error) {
 	return &scaled, nil
 }
 
-// findNodes sets the roster: that of the cluster in the data directory, if there is one.
-func (c *config) findNodes() {
+// loadRoster sets the roster from the data directory if that contains a cluster, and otherwise from the options.
+func (c *config) loadRoster() {
 	c.roster = machine.Roster{Founders: c.brokers, Coordinators: c.coordinators}
 	if c.dataDir == nil {
 		return
 	}
 	if found, ok := machine.RosterIn(*c.dataDir); ok {
 		c.roster = found
-		if !c.brokersSaid {
+		if !c.brokersSet {
 			c.brokers = len(found.Brokers())
 		}
-		if !c.coordinatorsSaid {
+		if !c.coordinatorsSet {
 			c.coordinators = found.Coordinators
 		}
 	}
@@ -219,7 +218,7 @@ func (c *config) checkNodes() (errs []error) {
 		errs = append(errs, fmt.Errorf("Coordinators(%d): a quorum has 1, 3 or 5 nodes; an even number survives no more crashes than the odd one below it", c.coordinators))
 	}
 	if len(c.racks) > max(c.brokers, c.roster.Founders) {
-		errs = append(errs, fmt.Errorf("Racks: %d racks for %d brokers; name one for each broker at most", len(c.racks), c.brokers))
+		errs = append(errs, fmt.Errorf("Racks: %s for %s; name at most one for each broker", plural(len(c.racks), "rack"), plural(c.brokers, "broker")))
 	}
 	if !(c.timescale > 0 && c.timescale <= 1e6) {
 		errs = append(errs, fmt.Errorf("Timescale(%v): the factor must be above 0 and at most a million", c.timescale))
@@ -242,14 +241,14 @@ func (c *config) checkNodes() (errs []error) {
 	return errs
 }
 
-// checkOpenFiles returns an error if a process that may open so many files cannot even start the cluster.
+// checkOpenFiles returns an error if the limit on open files is too low to start the cluster.
 func (c *config) checkOpenFiles(limit int) error {
-	least := 10 // the process's own, and a client's connection
+	least := 10 // for the process's own files and one client connection
 	for _, l := range c.listeners() {
 		least += c.brokers * len(l.Hosts)
 	}
 	if c.dataDir != nil {
-		least += c.coordinators + 2*(c.coordinators+c.brokers) // databases; a file and a directory at a time
+		least += c.coordinators + 2*(c.coordinators+c.brokers) // each Raft database, and one file and one directory per node
 	}
 	if limit < least {
 		return fmt.Errorf("this process may open %d files, and this cluster needs at least %d: raise the limit, see ulimit -n", limit, least)
@@ -298,7 +297,7 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 	if c.kafkaTimings {
 		maps.Copy(kv, metadata.KafkaTimings())
 	}
-	given, err := pairs(c.given)
+	given, err := pairs(c.brokerSettings)
 	if err != nil {
 		return nil, []error{fmt.Errorf("BrokerConfig: %w", err)}
 	}
@@ -314,7 +313,7 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 
 // ignoredConfigs returns an event for each broker config of the options that has no effect.
 func (c *config) ignoredConfigs() []Event {
-	given, _ := pairs(c.given) // resolve has checked them
+	given, _ := pairs(c.brokerSettings) // resolve has checked them
 	return event.IgnoredConfigs(metadata.AllBrokers, given)
 }
 
@@ -324,7 +323,7 @@ func pairs(texts []string) (map[string]string, error) {
 	for _, text := range texts {
 		key, value, ok := strings.Cut(text, "=")
 		if !ok || strings.TrimSpace(key) == "" {
-			return nil, fmt.Errorf("%w: %q is no key=value pair, as in \"min.insync.replicas=2\"", metadata.ErrInvalidConfig, text)
+			return nil, fmt.Errorf("%w: %q is not a key=value pair, as in \"min.insync.replicas=2\"", metadata.ErrInvalidConfig, text)
 		}
 		kv[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Each mistake is named with its remedy, and nothing is started.
+// New rejects each invalid option with an error that says how to fix it, and starts nothing.
 func TestWrongOptions(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts []Option
@@ -24,7 +24,7 @@ func TestWrongOptions(t *testing.T) {
 		"too many brokers":   {opts: []Option{Brokers(1000)}, want: "Brokers(1000)"},
 		"even quorum":        {opts: []Option{Coordinators(2)}, want: "a quorum has 1, 3 or 5 nodes"},
 		"no quorum":          {opts: []Option{Coordinators(0)}, want: "Coordinators(0)"},
-		"too many racks":     {opts: []Option{Brokers(1), Racks("a", "b")}, want: "2 racks for 1 brokers"},
+		"too many racks":     {opts: []Option{Brokers(1), Racks("a", "b")}, want: "2 racks for 1 broker;"},
 		"no time":            {opts: []Option{Timescale(0)}, want: "Timescale(0)"},
 		"no logger":          {opts: []Option{Logger(nil)}, want: "Logger(nil): leave the option out"},
 		"no writer":          {opts: []Option{TraceTo(nil)}, want: "TraceTo(nil): leave the option out"},
@@ -46,12 +46,12 @@ func TestWrongOptions(t *testing.T) {
 		"listener of nodes":  {opts: []Option{Listener("internal", nil, "localhost")}, want: "there is a listener INTERNAL already"},
 		"listener twice":     {opts: []Option{Listener("docker", nil, "localhost"), Listener("Docker", nil, "localhost")}, want: "there is a listener DOCKER already"},
 		"listener nowhere":   {opts: []Option{Listener("docker", []string{}, "localhost")}, want: "or nil for those of Listen"},
-		"listener at a name": {opts: []Option{Listener("docker", []string{"my laptop"}, "localhost")}, want: `"my laptop" is no address to listen on`},
-		"nothing to tell":    {opts: []Option{Listener("docker", nil, "")}, want: "name the host that clients are told"},
-		"only a port":        {opts: []Option{Listener("docker", nil, ":19092")}, want: "name the host that clients are told"},
-		"port zero":          {opts: []Option{Listener("docker", nil, "localhost:0")}, want: "name the host that clients are told"},
-		"port in words":      {opts: []Option{Listener("docker", nil, "localhost:kafka")}, want: "name the host that clients are told"},
-		"a URL":              {opts: []Option{Listener("docker", nil, "kafka://localhost:19092")}, want: "name the host that clients are told"},
+		"listener at a name": {opts: []Option{Listener("docker", []string{"my laptop"}, "localhost")}, want: `"my laptop" is not an address to listen on`},
+		"no advertised host": {opts: []Option{Listener("docker", nil, "")}, want: "name the advertised host"},
+		"only a port":        {opts: []Option{Listener("docker", nil, ":19092")}, want: "name the advertised host"},
+		"port zero":          {opts: []Option{Listener("docker", nil, "localhost:0")}, want: "name the advertised host"},
+		"port in words":      {opts: []Option{Listener("docker", nil, "localhost:kafka")}, want: "name the advertised host"},
+		"a URL":              {opts: []Option{Listener("docker", nil, "kafka://localhost:19092")}, want: "name the advertised host"},
 		"same ports":         {opts: []Option{Ports(9092), Listener("docker", nil, "localhost:9094")}, want: "its ports 9094 to 9096 overlap with 9092 to 9094 of CLIENTS; name another one, such as 9095"},
 		"ports from below":   {opts: []Option{Ports(9092), Listener("docker", nil, "localhost:9090")}, want: "its ports 9090 to 9092 overlap"},
 		"no ports left":      {opts: []Option{Ports(65533), Listener("docker", nil, "localhost")}, want: "its ports would be 65536 to 65538"},
@@ -63,11 +63,11 @@ func TestWrongOptions(t *testing.T) {
 		"topic twice":        {opts: []Option{Topic("orders", 1, 1), Topic("orders", 2, 1)}, want: "given twice"},
 		"topic config":       {opts: []Option{Topic("orders", 1, 1, "min.insync.replica=2")}, want: "min.insync.replica", is: metadata.ErrInvalidConfig},
 		"topic value":        {opts: []Option{Topic("orders", 1, 1, "min.insync.replicas=two")}, want: "two", is: metadata.ErrInvalidConfig},
-		"no pair":            {opts: []Option{Topic("orders", 1, 1, "compact")}, want: `"compact" is no key=value pair`, is: metadata.ErrInvalidConfig},
+		"no pair":            {opts: []Option{Topic("orders", 1, 1, "compact")}, want: `"compact" is not a key=value pair`, is: metadata.ErrInvalidConfig},
 		"broker config":      {opts: []Option{BrokerConfig("replica.lag.time=1")}, want: "replica.lag.time", is: metadata.ErrInvalidConfig},
 		"broker value":       {opts: []Option{BrokerConfig("replica.lag.time.max.ms=soon")}, want: "soon", is: metadata.ErrInvalidConfig},
 		"no such topic":      {opts: []Option{BrokerConfig("num.partitions=200000")}, want: "accepted is a whole number from 1 to 10000", is: metadata.ErrInvalidConfig},
-		"broker pair":        {opts: []Option{BrokerConfig("=1")}, want: "no key=value pair", is: metadata.ErrInvalidConfig},
+		"broker pair":        {opts: []Option{BrokerConfig("=1")}, want: "not a key=value pair", is: metadata.ErrInvalidConfig},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster, err := New(t.Context(), c.opts...)
@@ -117,32 +117,32 @@ func TestLaterBrokerConfigWins(t *testing.T) {
 	require.Equal(t, 7, resolved(t, BrokerConfig("num.partitions=5", "num.partitions = 7 ")).NumPartitions)
 }
 
-func TestNilOptionIsNone(t *testing.T) {
+func TestNilOption_IsIgnored(t *testing.T) {
 	require.Equal(t, slog.DiscardHandler, defaults().logger.Handler())
 	_, err := New(t.Context(), nil, Brokers(0))
 	require.ErrorContains(t, err, "Brokers(0)")
 }
 
-// A client that outlives a cluster must not find its topic's id in the next one. The leaders are the
-// same all the same.
+// Cluster and topic ids differ between runs, so that a client that outlives a cluster does not find its topic id in
+// the next one. The leaders are still the same.
 func TestIDsAreNotRepeated(t *testing.T) {
-	look := func(opts ...Option) (cluster string, topic metadata.UUID, leaders []int32) {
+	startCluster := func(opts ...Option) (cluster string, topic metadata.UUID, leaders []int32) {
 		c, err := New(t.Context(), append(opts, Topic("orders", 3, 1))...)
 		require.NoError(t, err)
 		defer c.Close()
-		orders := c.decided().TopicByName("orders")
+		orders := c.latestImage().TopicByName("orders")
 		for _, p := range orders.Partitions {
 			leaders = append(leaders, p.Leader)
 		}
 		return c.id, orders.ID, leaders
 	}
-	cluster, topic, leaders := look()
-	otherCluster, otherTopic, sameLeaders := look()
+	cluster, topic, leaders := startCluster()
+	otherCluster, otherTopic, sameLeaders := startCluster()
 	require.NotEqual(t, cluster, otherCluster)
 	require.NotEqual(t, topic, otherTopic)
 	require.Equal(t, leaders, sameLeaders)
 
-	_, topic, _ = look(Seed(7))
-	_, again, _ := look(Seed(7))
+	_, topic, _ = startCluster(Seed(7))
+	_, again, _ := startCluster(Seed(7))
 	require.Equal(t, topic, again, "a seed was asked for")
 }

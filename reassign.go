@@ -13,10 +13,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Reassign moves a partition to these brokers, as a client would; the first is its preferred leader. It
-// returns when the move has begun: wait for [Reassigned] to see it end. Added replicas copy the log and join
-// the ISR, and only then do the others leave. Without brokers, Reassign cancels the move that is under way.
-// An error that a broker answered with wraps a *kerr.Error.
+// Reassign starts a partition reassignment to these brokers, as a client would; the first is the preferred leader.
+// It returns when the reassignment has begun: wait for [Reassigned] to see it end. New replicas copy the log and
+// join the ISR before the old ones are removed. Without brokers, Reassign cancels the reassignment in progress. An
+// error from a broker's response wraps a *kerr.Error.
 func (c *Cluster) Reassign(topic string, partition int32, brokers ...int32) error {
 	if err := metadata.ValidateTopicName(topic); err != nil {
 		return fmt.Errorf("reassign: %w", err)
@@ -31,34 +31,35 @@ func (c *Cluster) Reassign(topic string, partition int32, brokers ...int32) erro
 	return err
 }
 
-// Reassigned holds when the partition does not move, and has a leader that knows that it leads. If brokers
-// are named they must be its replicas, in that order, which tells a completed move from a cancelled one.
+// Reassigned holds when the partition has no reassignment in progress and has a leader that serves clients. If
+// brokers are given, they must be its replicas, in that order, which distinguishes a completed reassignment from a
+// cancelled one.
 func Reassigned(topic string, partition int32, brokers ...int32) Cond {
 	return onPartition(topic, partition, func(p PartitionState) (bool, string) {
-		if p.moves() {
+		if p.reassigning() {
 			return false, fmt.Sprintf("the move of %s-%d to end: adding %v, removing %v, ISR %v", topic, partition, p.Adding, p.Removing, p.ISR)
 		}
 		if len(brokers) > 0 && !slices.Equal(p.Assigned, brokers) {
-			return false, fmt.Sprintf("%s-%d to be on brokers %v: it is on %v and does not move", topic, partition, brokers, p.Assigned)
+			return false, fmt.Sprintf("%s-%d to be on brokers %v: it is on %v and no reassignment is in progress", topic, partition, brokers, p.Assigned)
 		}
 		return hasLeader(p)
-	}).needing(brokers...)
+	}).withBrokerHint(brokers...)
 }
 
-func (p PartitionState) moves() bool { return len(p.Adding)+len(p.Removing) > 0 }
+func (p PartitionState) reassigning() bool { return len(p.Adding)+len(p.Removing) > 0 }
 
-// target returns the replicas that the partition has once it does not move any more.
+// target returns the replicas that the partition will have when its reassignment completes.
 func (p PartitionState) target() []int32 {
 	return slices.DeleteFunc(slices.Clone(p.Assigned), func(id int32) bool { return slices.Contains(p.Removing, id) })
 }
 
-// A move says where a partition is to be; nil: where it was.
+// A move is the reassignment of one partition. If to is nil, it cancels the reassignment in progress.
 type move struct {
 	TopicPartition
 	to []int32
 }
 
-// reassign begins moves, which are ordered by topic, with one request.
+// reassign starts the moves with one request. They must be sorted by topic.
 func (c *Cluster) reassign(moves []move) error {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	for i, m := range moves {
@@ -68,11 +69,11 @@ func (c *Cluster) reassign(moves []move) error {
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions, kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: m.Partition, Replicas: m.to})
 	}
-	ctx, cancel := context.WithTimeout(c.life, c.patience())
+	ctx, cancel := context.WithTimeout(c.life, c.stepTimeout())
 	defer cancel()
-	var unknown error // clients ask again after this answer, but from the coordinator it is final
-	err := c.administer(ctx, "reassign", req, func(resp kmsg.Response, unsure bool) error {
-		err := reassignResult(resp.(*kmsg.AlterPartitionAssignmentsResponse), unsure)
+	var unknown error // UNKNOWN_TOPIC_OR_PARTITION is normally retriable, but from the coordinator it is final
+	err := c.sendAdminRequest(ctx, "reassign", req, func(resp kmsg.Response, maybeApplied bool) error {
+		err := reassignResult(resp.(*kmsg.AlterPartitionAssignmentsResponse), maybeApplied)
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
 			unknown, err = err, nil
 		}
@@ -81,16 +82,16 @@ func (c *Cluster) reassign(moves []move) error {
 	return cmp.Or(err, unknown)
 }
 
-// reassignResult returns the first error in resp. That nothing is left to cancel is none if an earlier
-// attempt may have done it.
-func reassignResult(resp *kmsg.AlterPartitionAssignmentsResponse, unsure bool) error {
+// reassignResult returns the first error in resp. It ignores NO_REASSIGNMENT_IN_PROGRESS if an earlier attempt may
+// already have cancelled the reassignment.
+func reassignResult(resp *kmsg.AlterPartitionAssignmentsResponse, maybeApplied bool) error {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			if p.ErrorCode == 0 || unsure && p.ErrorCode == kerr.NoReassignmentInProgress.Code {
+			if p.ErrorCode == 0 || maybeApplied && p.ErrorCode == kerr.NoReassignmentInProgress.Code {
 				continue
 			}
-			return answered(fmt.Sprintf("reassign %s-%d", t.Topic, p.Partition), p.ErrorCode, p.ErrorMessage)
+			return responseError(fmt.Sprintf("reassign %s-%d", t.Topic, p.Partition), p.ErrorCode, p.ErrorMessage)
 		}
 	}
-	return answered("reassign", resp.ErrorCode, resp.ErrorMessage)
+	return responseError("reassign", resp.ErrorCode, resp.ErrorMessage)
 }

@@ -44,7 +44,7 @@ func TestHighWatermarksOnRequest(t *testing.T) {
 		p := clustertest.Producer(t, c)
 		since := c.Snapshot().Seq
 		clustertest.Produce(t, p, "unseen")
-		time.Sleep(time.Millisecond) // the leader would tell of it just after the ack
+		time.Sleep(time.Millisecond) // the leader would emit the event just after the ack
 		stop := c.Watch(event.HWAdvanced)
 		defer stop()
 		clustertest.Produce(t, p, "seen")
@@ -114,8 +114,8 @@ func TestRacksSpreadReplicas(t *testing.T) {
 }
 
 // The same seed gives the same ids and the same placement.
-func TestSeedDecides(t *testing.T) {
-	look := func(seed uint64) (placement [][]int32) {
+func TestSeed_DeterminesPlacement(t *testing.T) {
+	placementFor := func(seed uint64) (placement [][]int32) {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.Seed(seed), brokersim.Brokers(5), brokersim.Topic("orders", 6, 3))
 			for _, p := range c.Snapshot().Partitions {
@@ -124,11 +124,11 @@ func TestSeedDecides(t *testing.T) {
 		})
 		return placement
 	}
-	one := look(1)
-	require.Equal(t, one, look(1))
+	one := placementFor(1)
+	require.Equal(t, one, placementFor(1))
 	differs := false
 	for seed := uint64(2); seed < 6 && !differs; seed++ {
-		differs = !equal(one, look(seed))
+		differs = !equal(one, placementFor(seed))
 	}
 	require.True(t, differs)
 }
@@ -164,7 +164,7 @@ func TestWaitIsWokenByEvents(t *testing.T) {
 	})
 }
 
-// A broker that was stopped is shutting down until the coordinator lets it go, and fenced after that.
+// A broker is fenced once its controlled shutdown is complete.
 func TestAStoppedBrokerIsFenced(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))

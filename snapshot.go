@@ -23,23 +23,23 @@ type Event = event.Event
 // of groups and the transactions are read before the replicas, so neither is ahead of the records shown.
 type Snapshot struct {
 	Time         time.Time
-	Seq          uint64             // of the newest event when the snapshot was begun
-	Until        uint64             // of the newest event when it was complete; nothing has happened meanwhile if it is Seq
+	Seq          uint64             // sequence number of the newest event when the snapshot began
+	Until        uint64             // the same when it was complete; equal to Seq if no event happened meanwhile
 	Offset       int64              // metadata offset of the newest decision
 	Partitions   []PartitionState   // by topic and number
 	Brokers      []BrokerState      // by id
 	Groups       []GroupState       // by id
-	Transactions []TransactionState // by id; those that a broker serves
+	Transactions []TransactionState // by id; only ids whose transaction coordinator is available
 	Quorum       QuorumState
 	Faults       []FaultState // in force, oldest first
 
-	served    []bool // for each partition of __consumer_offsets, whether its leader knows what is committed
-	idsServed []bool // likewise for __transaction_state
+	offsetsServed      []bool // for each partition of __consumer_offsets, whether its leader has loaded the offsets
+	transactionsServed []bool // likewise for __transaction_state
 
-	suspicion *suspicion // of the Wait that took the snapshot, if one did
+	typoFlag *typoFlag // set by Wait; nil in other snapshots
 }
 
-// PartitionState is the cluster's decision about one partition, and its replicas.
+// PartitionState is the metadata of one partition and the state of its replicas.
 type PartitionState struct {
 	Topic           string
 	Partition       int32
@@ -47,19 +47,19 @@ type PartitionState struct {
 	LeaderEpoch     int32
 	PartitionEpoch  int32
 	Assigned        []int32 // in preference order
-	Adding          []int32 // while the partition moves: those of Assigned that come
-	Removing        []int32 // and those that go
+	Adding          []int32 // during a reassignment: the replicas in Assigned that are being added
+	Removing        []int32 // during a reassignment: the replicas in Assigned that are being removed
 	ISR, ELR        []int32
 	LastKnownLeader int32          // -1: not recorded
-	Compacted       bool           // the topic is compacted, or once was: replicas that agree may have left out different records
-	Recovering      bool           // the leader was elected uncleanly and has not said yet that it has recovered
+	Compacted       bool           // the topic is or was compacted, so consistent replicas may lack different records
+	Recovering      bool           // the leader was elected uncleanly and has not reported its recovery yet
 	MinISR          int            // effective: never more than the replication factor
 	HighWatermark   int64          // the leader's; -1 while no leader runs
 	LastStable      int64          // the leader's last stable offset, where read_committed consumers stop; -1 likewise
-	LowWatermark    int64          // no replica that counts has a record below it, as far as the leader knows; -1: not known
-	MaximalISR      []int32        // the ISR with any proposed change of it, as the leader counts it; nil while no leader runs
+	LowWatermark    int64          // lowest log start offset of the live replicas, as the leader knows it; -1: unknown
+	MaximalISR      []int32        // the ISR plus replicas proposed to join, as the leader sees it; nil while no leader runs
 	Replicas        []ReplicaState // of the running brokers, in order of Assigned
-	Unannounced     bool           // the leader has its role, but does not tell clients so yet
+	Unannounced     bool           // the replica leads, but its broker's Metadata responses do not show that yet
 }
 
 // Replica returns the partition's replica on a broker, if that broker runs one.
@@ -77,16 +77,16 @@ type ReplicaState struct {
 	Broker            int32
 	LogStart, LEO, HW int64
 	Leads             bool  // it believes that it leads, in LeaderEpoch
-	LeaderEpoch       int32 // the newest that it knows of
+	LeaderEpoch       int32 // the newest leader epoch that the replica knows
 	EpochStarts       []EpochStart
 	LSO               int64             // last stable offset
-	Open              []OpenTransaction // at the log end, oldest first
+	Open              []OpenTransaction // transactions that are open at the log end, oldest first
 
 	InSync       bool      // in the ISR that the coordinator committed
 	Eligible     bool      // in the ELR
-	KnownStart   int64     // the log start that its disk remembers, as far as the leader knows; -1 as for KnownLEO
+	KnownStart   int64     // its durable log start offset as far as the leader knows; -1 as for KnownLEO
 	KnownLEO     int64     // its log end as far as the leader knows; -1: it has not fetched in this leader epoch
-	LastCaughtUp time.Time // when the leader last noted that it has everything; a quiet partition gives no occasion. Zero: never
+	LastCaughtUp time.Time // when the leader last saw it caught up; not updated while the partition is idle; zero: never
 }
 
 // EpochStart is the offset at which a leader epoch begins in a log.
@@ -104,7 +104,7 @@ const (
 	Stopped Process = "stopped" // by controlled shutdown
 	Killed  Process = "killed"
 	Off     Process = "off"    // power loss
-	Failed  Process = "failed" // it gave up by itself, as when its disk failed
+	Failed  Process = "failed" // it stopped after a fatal error, such as a disk failure
 )
 
 // Up reports whether the process exists.
@@ -125,7 +125,7 @@ type BrokerState struct {
 	ID           int32
 	Rack         string
 	Process      Process
-	Failure      string // why the process gave up, if it is Failed
+	Failure      string // the fatal error, if Process is Failed
 	Registration Registration
 	Epoch        int64 // broker epoch of the newest registration; -1: never registered
 	Offset       int64 // metadata offset that the broker has applied; -1 while it is down
@@ -142,7 +142,7 @@ type QuorumState struct {
 type NodeState struct {
 	Name    string // "coordinator-1"
 	Process Process
-	Failure string // why the process gave up, if it is Failed
+	Failure string // the fatal error, if Process is Failed
 	Offset  int64  // metadata offset that the node has applied; -1 while it is down
 }
 
@@ -194,26 +194,26 @@ func byTopicAndNumber(a, b TopicPartition) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// GroupState is the committed state of a consumer group: its members and what each of them owns,
-// as the coordinator decided, and the offsets that it has committed, as the group's broker knows
-// them. A client that commits offsets without joining also makes a group, an Empty one.
+// GroupState is the committed state of a consumer group. Members and assignments come from the cluster metadata,
+// and committed offsets from the group coordinator. A client that commits offsets without joining also creates a
+// group, which is Empty.
 type GroupState struct {
 	ID           string
 	Kind         string        // "classic"
 	State        string        // Empty, PreparingRebalance, CompletingRebalance or Stable
 	Generation   int32         // 0: none was formed yet
-	ProtocolType string        // "consumer", or whatever else its members joined with; "" if nobody ever joined
-	Protocol     string        // the generation's way of assigning partitions; "" without members
+	ProtocolType string        // "consumer", or another type that its members joined with; "" if no member ever joined
+	Protocol     string        // the generation's assignment strategy; "" without members
 	Leader       string        // member id of the group leader; "" without members
-	Broker       int32         // the group's broker, which FindCoordinator names; -1: none
+	Broker       int32         // the group coordinator, as returned by FindCoordinator; -1: none
 	Members      []GroupMember // members that have been in a generation, in the order in which they joined
 
-	// Offsets are the offsets that the group has committed: in each partition,
-	// that of the next record to read. It is nil while no broker serves the group,
-	// because the group has no broker or its broker is still reading the offsets.
+	// Offsets are the offsets that the group has committed: for each partition, the offset of the next record to
+	// read. It is nil while the group has no group coordinator, or the group coordinator is still loading the
+	// offsets.
 	Offsets map[TopicPartition]int64
-	// Pending says that the newest commit in Offsets has not reached all in-sync
-	// replicas yet. No client has been told of this commit, and it can still be lost.
+	// Pending is true if the newest commit in Offsets has not reached all in-sync replicas yet. That commit has not
+	// been acknowledged and can still be lost.
 	Pending bool
 }
 
@@ -250,8 +250,8 @@ func (s Snapshot) Group(id string) (GroupState, bool) {
 	return s.Groups[i], true
 }
 
-// serves reports whether the group's broker knows everything that the group has
-// committed. Before __consumer_offsets exists, no group has committed anything.
+// serves reports whether the group coordinator has loaded the group's committed offsets. It is also true before
+// __consumer_offsets exists, because no group has committed anything then.
 func (s Snapshot) serves(group string) bool {
 	partitions := 0
 	for _, p := range s.Partitions {
@@ -259,5 +259,5 @@ func (s Snapshot) serves(group string) bool {
 			partitions++
 		}
 	}
-	return partitions == 0 || s.served[metadata.GroupPartition(group, partitions)]
+	return partitions == 0 || s.offsetsServed[metadata.GroupPartition(group, partitions)]
 }

@@ -8,18 +8,18 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// start starts the cluster, or returns why a node gave up meanwhile.
+// start starts the cluster. If a node fails during startup, it returns that node's error.
 func (c *Cluster) start(ctx context.Context) error {
-	intact, broken := context.WithCancelCause(ctx)
-	defer broken(nil)
+	startCtx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
 	c.events.Tap(func(e Event) {
 		if e.Kind == event.BrokerFailed || e.Kind == event.CoordinatorFailed {
-			broken(fmt.Errorf("%s gave up: %w", strings.Replace(e.Node, "-", " ", 1), e.Data["error"].(error)))
+			abort(fmt.Errorf("%s gave up: %w", strings.Replace(e.Node, "-", " ", 1), e.Data["error"].(error)))
 		}
 	})
-	err := c.becomeReady(intact)
-	if err != nil && ctx.Err() == nil && intact.Err() != nil {
-		return context.Cause(intact)
+	err := c.becomeReady(startCtx)
+	if err != nil && ctx.Err() == nil && startCtx.Err() != nil {
+		return context.Cause(startCtx)
 	}
 	return err
 }
@@ -29,28 +29,28 @@ func (c *Cluster) start(ctx context.Context) error {
 func (c *Cluster) becomeReady(ctx context.Context) error {
 	for _, w := range c.cfg.trace {
 		all := c.events.Follow()
-		c.company.Go(func() {
+		c.background.Go(func() {
 			if err := event.Trace(w, all); err != nil {
-				c.cfg.logger.Error("the trace ends early", "error", err)
+				c.cfg.logger.Error("cannot write the trace", "error", err)
 			}
 		})
 	}
-	beside, dismiss := context.WithCancel(c.life)
-	c.dismiss, c.dismissed = dismiss, beside.Done()
+	beside, stopBackground := context.WithCancel(c.life)
+	c.stopBackground, c.backgroundStopped = stopBackground, beside.Done()
 	for _, f := range c.cfg.beside {
-		c.company.Go(func() { f(beside, c) })
+		c.background.Go(func() { f(beside, c) })
 	}
 	c.events.Emit(c.cfg.ignoredConfigs()...)
-	patience := c.patience()
+	timeout := c.stepTimeout()
 	for _, t := range c.cfg.topics {
-		patience += t.making()
+		timeout += t.creationTime()
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := c.startNodes(ctx); err != nil {
 		return err
 	}
-	if err := c.Wait(ctx, inSync(settled)); err != nil {
+	if err := c.Wait(ctx, inSync(fullISRExceptMoves)); err != nil {
 		return err
 	}
 	missing, err := c.missingTopics()
@@ -65,20 +65,19 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := c.Wait(ctx, All(inSync(settled), everybodyKnows())); err != nil {
+	if err := c.Wait(ctx, All(inSync(fullISRExceptMoves), metadataPropagated())); err != nil {
 		return err
 	}
-	if err := context.Cause(ctx); err != nil { // Wait does not look at ctx if all is well at once
+	if err := context.Cause(ctx); err != nil { // Wait ignores ctx if the condition holds at once
 		return err
 	}
-	close(c.open)
+	close(c.clientsAllowed)
 	return nil
 }
 
-// startNodes opens the listeners of all nodes first, so that a port that is taken,
-// the commonest mistake, is found out before anything runs. The brokers start once
-// a coordinator node is active, which takes a few milliseconds. Brokers that
-// started sooner would find no active coordinator, and pause before they ask again.
+// startNodes opens the listeners of all nodes first, so that the most common mistake, a port that is in use, is
+// detected before anything runs. It starts the brokers only once a coordinator node is active, because they would
+// otherwise back off before trying to register again.
 func (c *Cluster) startNodes(ctx context.Context) error {
 	nodes, err := c.nodeProcesses.Prepare()
 	if err != nil {
@@ -104,7 +103,7 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 	if err := brokers.Start(); err != nil {
 		return err
 	}
-	c.begun.Store(true)
+	c.nodesStarted.Store(true)
 	if c.data == nil {
 		return nil
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// Kafka takes every death of a process for a loss of data (KIP-966). By default a disk that has lost
-// nothing speaks for its broker.
-func TestStrictDistrustsWhoDied(t *testing.T) {
+// Kafka treats every unclean shutdown as possible data loss (KIP-966), and so does Strict. By default, a killed
+// broker whose disk lost nothing registers as clean.
+func TestStrict_KilledBrokerRegistersAsUnclean(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		brokertest.Virtual(t, func(t *testing.T) {
 			opts := []brokersim.Option{brokersim.Topic("orders", 1, 3)}

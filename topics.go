@@ -14,30 +14,30 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// CreateTopic creates a topic, as a client would, and returns once every partition
-// has a leader that knows that it leads, and every running broker knows the topic.
-// Each cfg is a topic config under Kafka's name, as in "min.insync.replicas=2". An
-// error that a broker answered with wraps a *kerr.Error.
+// CreateTopic creates a topic, as a client would, and returns once every partition has a leader that serves clients
+// and every running broker knows the topic. Each cfg is a topic config under Kafka's name, as in
+// "min.insync.replicas=2". An error from a broker's response wraps a *kerr.Error.
 func (c *Cluster) CreateTopic(name string, partitions, rf int, cfg ...string) error {
 	t := topic{name, partitions, rf, cfg}
 	if err := t.check(len(c.brokers())); err != nil {
 		return fmt.Errorf("create topic %q: %w", name, err)
 	}
-	ctx, cancel := context.WithTimeout(c.life, c.patience()+t.making())
+	ctx, cancel := context.WithTimeout(c.life, c.stepTimeout()+t.creationTime())
 	defer cancel()
 	if err := c.createTopics(ctx, []topic{t}); err != nil {
 		return err
 	}
-	return c.awaitTopic(ctx, name, All(led(name), everybodyKnows()))
+	return c.awaitTopic(ctx, name, All(topicHasLeaders(name), metadataPropagated()))
 }
 
-// making returns how long brokers may need to make the topic's logs: a real disk has each of them synced.
-func (t topic) making() time.Duration {
+// creationTime returns how long the brokers may need to create the topic's logs. On a real disk each log needs an
+// fsync.
+func (t topic) creationTime() time.Duration {
 	return time.Duration(t.partitions*t.rf) * 10 * time.Millisecond
 }
 
-// missingTopics returns the topics given as options that the cluster lacks. A
-// continued cluster may have some of them already; those must have what the option says.
+// missingTopics returns the topics of the Topic options that do not exist yet. A cluster resumed from a data
+// directory may already have some of them; it is an error if those differ from the option.
 func (c *Cluster) missingTopics() (missing []topic, err error) {
 	if c.data == nil {
 		return c.cfg.topics, nil
@@ -53,8 +53,8 @@ func (c *Cluster) missingTopics() (missing []topic, err error) {
 			continue
 		}
 		if rf := len(ps[0].target()); len(ps) != t.partitions || rf != t.rf {
-			return nil, fmt.Errorf("Topic(%q, %d, %d): the cluster in %s has it with %d partitions and %d replicas: say so, or name another directory",
-				t.name, t.partitions, t.rf, *c.cfg.dataDir, len(ps), rf)
+			return nil, fmt.Errorf("Topic(%q, %d, %d): the cluster in %s has it with %s and %s: pass those numbers, or name another directory",
+				t.name, t.partitions, t.rf, *c.cfg.dataDir, plural(len(ps), "partition"), plural(rf, "replica"))
 		}
 		if err := c.sameConfigs(t); err != nil {
 			return nil, err
@@ -71,7 +71,7 @@ func (c *Cluster) sameConfigs(t topic) error {
 		return err
 	}
 	have := map[string]string{}
-	if known := c.decided().TopicByName(t.name); known != nil {
+	if known := c.latestImage().TopicByName(t.name); known != nil {
 		have = known.Configs
 	}
 	for _, key := range slices.Sorted(maps.Keys(kv)) {
@@ -92,7 +92,7 @@ func (c *Cluster) sameConfigs(t topic) error {
 // createTopics creates topics, with as many requests as their partitions need.
 func (c *Cluster) createTopics(ctx context.Context, topics []topic) error {
 	for len(topics) > 0 {
-		n := forOneRequest(topics)
+		n := topicsInFirstRequest(topics)
 		if err := c.createTogether(ctx, topics[:n]); err != nil {
 			return err
 		}
@@ -101,8 +101,9 @@ func (c *Cluster) createTopics(ctx context.Context, topics []topic) error {
 	return nil
 }
 
-// forOneRequest returns how many of the topics, and at least one, a single request may create.
-func forOneRequest(topics []topic) (n int) {
+// topicsInFirstRequest returns how many of the leading topics fit within the partition limit of one request, and at
+// least one.
+func topicsInFirstRequest(topics []topic) (n int) {
 	for partitions := 0; n < len(topics); n++ {
 		if partitions += topics[n].partitions; partitions > metadata.MaxNewPartitions {
 			return max(n, 1)
@@ -116,9 +117,9 @@ func (c *Cluster) createTogether(ctx context.Context, topics []topic) error {
 	if err := c.awaitTopic(ctx, "", anyUnfenced); err != nil {
 		return fmt.Errorf("create topics: %w", err)
 	}
-	before := c.decided()
-	return c.administer(ctx, "create topics", createRequest(topics), func(resp kmsg.Response, unsure bool) error {
-		return createResult(resp.(*kmsg.CreateTopicsResponse), func(topic string) bool { return unsure && before.TopicByName(topic) == nil })
+	before := c.latestImage()
+	return c.sendAdminRequest(ctx, "create topics", createRequest(topics), func(resp kmsg.Response, maybeApplied bool) error {
+		return createResult(resp.(*kmsg.CreateTopicsResponse), func(topic string) bool { return maybeApplied && before.TopicByName(topic) == nil })
 	})
 }
 
@@ -141,13 +142,14 @@ func createRequest(topics []topic) *kmsg.CreateTopicsRequest {
 	return req
 }
 
-// createResult returns the first error in resp. That a topic exists is none if it may be ours.
+// createResult returns the first error in resp. It ignores TOPIC_ALREADY_EXISTS if ours reports that an earlier
+// attempt may have created the topic.
 func createResult(resp *kmsg.CreateTopicsResponse, ours func(topic string) bool) error {
 	for _, t := range resp.Topics {
 		if t.ErrorCode == 0 || t.ErrorCode == kerr.TopicAlreadyExists.Code && ours(t.Topic) {
 			continue
 		}
-		return answered(fmt.Sprintf("create topic %q", t.Topic), t.ErrorCode, t.ErrorMessage)
+		return responseError(fmt.Sprintf("create topic %q", t.Topic), t.ErrorCode, t.ErrorMessage)
 	}
 	return nil
 }
@@ -160,8 +162,8 @@ func anyUnfenced(s Snapshot) (bool, string) {
 	}), "a broker that runs and is unfenced"
 }
 
-// led holds when every partition of the topic has a leader that tells clients that it leads.
-func led(name string) Cond {
+// topicHasLeaders holds when every partition of the topic has a leader that serves clients.
+func topicHasLeaders(name string) Cond {
 	return func(s Snapshot) (bool, string) {
 		found := false
 		for _, p := range s.Partitions {
@@ -177,13 +179,12 @@ func led(name string) Cond {
 	}
 }
 
-// everybodyKnows holds when every running, unfenced broker has applied
-// everything that the coordinator had decided.
-func everybodyKnows() Cond {
+// metadataPropagated holds when every running, unfenced broker has applied the newest metadata.
+func metadataPropagated() Cond {
 	return func(s Snapshot) (bool, string) {
 		for _, b := range s.Brokers {
 			if b.Process == Running && b.Registration == Unfenced && b.Offset < s.Offset {
-				return false, fmt.Sprintf("broker %d to learn of metadata offset %d: it knows %d", b.ID, s.Offset, b.Offset)
+				return false, fmt.Sprintf("broker %d to apply metadata offset %d: it is at %d", b.ID, s.Offset, b.Offset)
 			}
 		}
 		return true, ""

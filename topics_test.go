@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Only a data directory has topics of an earlier life to compare with. In memory a topic that
-// somebody else made first is refused by the broker, which says that it exists.
+// missingTopics compares with existing topics only if there is a data directory. Without one it returns every
+// topic, and the broker rejects a topic that already exists.
 func TestMissingTopicsWithoutADirectory(t *testing.T) {
 	c, err := New(t.Context(), Brokers(1), Coordinators(1), Topic("orders", 1, 1))
 	require.NoError(t, err)
@@ -28,6 +28,6 @@ func TestTopicsOfSeveralRequests(t *testing.T) {
 		for _, n := range x.partitions {
 			topics = append(topics, topic{partitions: n})
 		}
-		require.Equal(t, x.first, forOneRequest(topics), x.partitions)
+		require.Equal(t, x.first, topicsInFirstRequest(topics), x.partitions)
 	}
 }

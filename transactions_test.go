@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-func TestATransactionIsSeenFromOutside(t *testing.T) {
+func TestSnapshot_ShowsTransaction(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), clustertest.Orders(), brokersim.BrokerConfig("transaction.state.log.num.partitions=2"))
 		waitsFor := func(cond brokersim.Cond, want string) {
@@ -24,8 +24,8 @@ func TestATransactionIsSeenFromOutside(t *testing.T) {
 			require.False(t, ok)
 			require.Contains(t, why, want)
 		}
-		require.Nil(t, c.TransactionBroker("till"))
-		waitsFor(brokersim.TransactionEnded("till"), `a broker that knows transactional id "till"`)
+		require.Nil(t, c.TransactionCoordinator("till"))
+		waitsFor(brokersim.TransactionEnded("till"), `a transaction coordinator that knows transactional id "till"`)
 
 		clustertest.Produce(t, clustertest.Producer(t, c), "plain")
 		cl := clustertest.Producer(t, c, kgo.TransactionalID("till"), kgo.TransactionTimeout(time.Minute))
@@ -37,7 +37,7 @@ func TestATransactionIsSeenFromOutside(t *testing.T) {
 		require.WithinDuration(t, time.Now(), state.Started, 10*time.Second)
 		require.Equal(t, brokersim.TransactionState{
 			ID: "till", State: "Ongoing", ProducerID: id, Epoch: epoch, Partitions: []brokersim.TopicPartition{{Topic: "orders"}},
-			Started: state.Started, Timeout: time.Minute, Broker: c.TransactionBroker("till").ID(),
+			Started: state.Started, Timeout: time.Minute, Broker: c.TransactionCoordinator("till").ID(),
 		}, state)
 		waitsFor(brokersim.TransactionEnded("till"), "it is Ongoing in [orders-0]")
 		waitsFor(brokersim.LastStable("orders", 0, 2), `it is 1, held by the transaction of "till"`)
@@ -46,8 +46,9 @@ func TestATransactionIsSeenFromOutside(t *testing.T) {
 		require.Regexp(t, `transaction "till" +Ongoing .* of 1m0s in \[orders-0\]`, dump.String())
 		require.Contains(t, dump.String(), `orders-0: LSO 1, HW 3: the transaction of "till" is open from offset 1 on`)
 
-		// A broker that was replaced without knowing it is not believed.
-		old := c.TransactionBroker("till")
+		// The snapshot ignores a transaction coordinator that does not know it has been replaced.
+		old := c.TransactionCoordinator("till")
+		require.Same(t, old, c.TransactionBroker("till"))
 		old.Isolate()
 		c.Must(brokersim.All(brokersim.Registered(old.ID(), brokersim.Fenced), brokersim.TransactionsServed()))
 		require.Len(t, c.Snapshot().Transactions, 1)
@@ -90,7 +91,8 @@ func TestFaultsHitTransactions(t *testing.T) {
 	})
 }
 
-// With TV1, franz-go dials the dead broker of its id without a pause, until time has passed.
+// A failed dial must advance virtual time, because with transaction version 1 franz-go redials a dead transaction
+// coordinator without a backoff.
 func TestARefusedConnectionTakesTime(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Brokers(1))

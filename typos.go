@@ -8,23 +8,24 @@ import (
 	"github.com/brokersim/brokersim/internal/nearest"
 )
 
-// A suspicion is how a condition tells Wait that what it misses is probably mistyped. It travels in the
-// snapshot, since a Cond returns only text, and so it also passes through the conditions that users write.
-type suspicion struct{ raised atomic.Bool }
+// A typoFlag lets a condition notify Wait that a name is probably mistyped. It is stored in the snapshot because a
+// Cond returns only text. That way it also works inside conditions that users write.
+type typoFlag struct{ raised atomic.Bool }
 
-// suspect raises the suspicion unless hint is empty, and returns hint.
-func (s Snapshot) suspect(hint string) string {
-	if hint != "" && s.suspicion != nil {
-		s.suspicion.raised.Store(true)
+// flagTypo raises the snapshot's typoFlag unless hint is empty, and returns hint.
+func (s Snapshot) flagTypo(hint string) string {
+	if hint != "" && s.typoFlag != nil {
+		s.typoFlag.raised.Store(true)
 	}
 	return hint
 }
 
-// partitionHint ends a message about a partition of the topic that does not exist.
+// partitionHint returns a suffix for a message about a missing partition: the topic's last partition, or a similar
+// topic name.
 func (s Snapshot) partitionHint(topic string) string {
 	for _, p := range slices.Backward(s.Partitions) {
 		if p.Topic == topic {
-			return s.suspect(fmt.Sprintf(": the last partition is %s-%d", topic, p.Partition))
+			return s.flagTypo(fmt.Sprintf(": the last partition is %s-%d", topic, p.Partition))
 		}
 	}
 	return s.topicHint(topic)
@@ -32,28 +33,29 @@ func (s Snapshot) partitionHint(topic string) string {
 
 func (s Snapshot) topicHint(topic string) string {
 	names := column(s.Partitions, func(p PartitionState) string { return p.Topic })
-	return s.suspect(nearest.Hint(topic, slices.Compact(names)))
+	return s.flagTypo(nearest.Hint(topic, slices.Compact(names)))
 }
 
 func (s Snapshot) groupHint(id string) string {
-	return s.suspect(nearest.Hint(id, column(s.Groups, func(g GroupState) string { return g.ID })))
+	return s.flagTypo(nearest.Hint(id, column(s.Groups, func(g GroupState) string { return g.ID })))
 }
 
 func (s Snapshot) transactionHint(id string) string {
-	return s.suspect(nearest.Hint(id, column(s.Transactions, func(t TransactionState) string { return t.ID })))
+	return s.flagTypo(nearest.Hint(id, column(s.Transactions, func(t TransactionState) string { return t.ID })))
 }
 
-func (s Snapshot) noBroker(id int32) string {
-	return s.suspect(fmt.Sprintf("there is no broker %d, only %v", id, column(s.Brokers, func(b BrokerState) int32 { return b.ID })))
+func (s Snapshot) noBrokerHint(id int32) string {
+	return s.flagTypo(fmt.Sprintf("there is no broker %d, only %v", id, column(s.Brokers, func(b BrokerState) int32 { return b.ID })))
 }
 
-// needing returns the same condition, which while it does not hold also says if one of the brokers does not exist.
-func (cond Cond) needing(brokers ...int32) Cond {
+// withBrokerHint wraps cond so that, while cond does not hold, its message also says if one of the brokers does not
+// exist.
+func (cond Cond) withBrokerHint(brokers ...int32) Cond {
 	return func(s Snapshot) (bool, string) {
 		ok, why := cond(s)
 		for _, id := range brokers {
 			if _, exists := s.Broker(id); !ok && !exists {
-				return false, why + "; " + s.noBroker(id)
+				return false, why + "; " + s.noBrokerHint(id)
 			}
 		}
 		return ok, why

@@ -8,27 +8,27 @@ import (
 	"github.com/brokersim/brokersim/internal/machine"
 )
 
-// ZooKeeper opens a door for ZooKeeper's clients on each coordinator node. Through it they see the znodes
-// that Kafka kept there, and can have their own, with sessions, watches and locks.
+// ZooKeeper starts a ZooKeeper-compatible server on each coordinator node. Its clients see the znodes that Kafka
+// used to keep in ZooKeeper, and can create their own, with sessions, watches and locks.
 //
-// Node 1 listens on port, each further node on the next one; with 0 they take free ports. The doors are on
-// loopback whatever [Listen] says, or in memory with [InMemoryClients]. [Cluster.ZooKeeperAddrs] names
-// them, and [Cluster.Dial] reaches them.
+// Node 1 listens on port, and each further node on the next port; with 0 they take free ports. The servers listen
+// on loopback regardless of [Listen], or in memory with [InMemoryClients]. [Cluster.ZooKeeperAddrs] returns their
+// addresses, and [Cluster.Dial] reaches them.
 func ZooKeeper(port int) Option { return option(func(c *config) { c.zooKeeper = &port }) }
 
-// ZooKeeperAddrs returns the addresses of the doors that [ZooKeeper] has opened, that of node 1 first.
-// With commas between them they are a connect string.
+// ZooKeeperAddrs returns the addresses of the [ZooKeeper] servers, ordered by node id. Joined with commas, they
+// form a connect string.
 func (c *Cluster) ZooKeeperAddrs() (addrs []string) {
 	for _, n := range c.nodes {
-		if n.door != nil {
-			addrs = append(addrs, n.door.Advertised())
+		if n.zooKeeperAddr != nil {
+			addrs = append(addrs, n.zooKeeperAddr.Advertised())
 		}
 	}
 	return addrs
 }
 
-// door returns the address of a node's door, or nil if it has none.
-func (c *config) door(node int32) *machine.Address {
+// zooKeeperAddr returns the address of a node's ZooKeeper server, or nil if it has none.
+func (c *config) zooKeeperAddr(node int32) *machine.Address {
 	if c.zooKeeper == nil {
 		return nil
 	}

@@ -7,21 +7,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every method of a node that is nil says so, and names what to do.
-func TestMethodsOfNobody(t *testing.T) {
-	for want, nobody := range map[string]any{
+// Every method of a nil Broker or Node panics with a message that explains the cause and what to do.
+func TestNilNode_MethodsPanicWithAdvice(t *testing.T) {
+	for want, nilNode := range map[string]any{
 		"there is no such broker (*Broker is nil)":         (*Broker)(nil),
 		"there is no such coordinator node (*Node is nil)": (*Node)(nil),
 	} {
-		v := reflect.ValueOf(nobody)
+		v := reflect.ValueOf(nilNode)
 		require.Greater(t, v.NumMethod(), 5)
 		for i := range v.NumMethod() {
 			name, method := v.Type().Method(i).Name, v.Method(i)
 			t.Run(v.Type().String()+"."+name, func(t *testing.T) {
 				defer func() {
-					said, _ := recover().(string)
-					require.Contains(t, said, want)
-					require.Contains(t, said, "wait for")
+					message, _ := recover().(string)
+					require.Contains(t, message, want)
+					require.Contains(t, message, "wait for")
 				}()
 				args := make([]reflect.Value, method.Type().NumIn())
 				for i := range args {
