@@ -8,53 +8,52 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// CheckInvariants ends the test if the cluster breaks one of the rules of internal/invariant at
-// the moment. Logs agree below the high watermark, each epoch has one leader, the rules of ISR
-// and ELR hold, and no high watermark is above what its replicas hold. In groups, no partition
-// has two owners, each has one when a generation is Stable, and nothing is committed beyond a
-// high watermark. No transaction hangs, and none is committed in one partition and aborted in
-// another. No request handler has panicked. CheckInvariants may be called at any time, whether
-// faults are in force or not.
+// CheckInvariants fails the test if the cluster currently violates one of the rules of internal/invariant. Logs
+// must agree below the high watermark, each epoch must have one leader, the ISR and ELR must be valid, and no high
+// watermark may be above what its replicas hold. In groups, no partition may have two owners, each must have one
+// when a generation is Stable, and no offset may be committed beyond a high watermark. No transaction may hang, or
+// be committed in one partition and aborted in another. No request handler may have panicked. CheckInvariants may
+// be called at any time, whether faults are in force or not.
 func (c *C) CheckInvariants() {
 	c.tb.Helper()
-	if wrong := c.broken(); len(wrong) > 0 {
-		c.tb.Fatalf("%s", lines("the cluster breaks its rules:", wrong))
+	if violations := c.findViolations(); len(violations) > 0 {
+		c.tb.Fatalf("%s", lines("the cluster violates its invariants:", violations))
 	}
 }
 
-// broken returns an error for every rule that is broken.
-func (c *C) broken() (wrong []error) {
-	past := c.chronicle.soFar()
-	wrong = append(c.panics.take(), past.wrong...)
+// findViolations runs all checks and returns an error for each violation.
+func (c *C) findViolations() (violations []error) {
+	eventSummary := c.eventTracker.summary()
+	violations = append(c.panics.take(), eventSummary.violations...)
 	first, second := c.Snapshot(), c.Snapshot()
-	views := c.views(first, second, past.unclean)
+	views := c.views(first, second, eventSummary.unclean)
 	for _, v := range views {
-		wrong = append(wrong, invariant.Check(v)...)
+		violations = append(violations, invariant.Check(v)...)
 	}
-	wrong = append(wrong, c.brokenTransactions(first, second, views)...)
-	for _, g := range c.groups(past) {
-		wrong = append(wrong, invariant.CheckGroup(g)...)
+	violations = append(violations, c.transactionViolations(first, second, views)...)
+	for _, g := range c.groups(eventSummary) {
+		violations = append(violations, invariant.CheckGroup(g)...)
 	}
 	for group, h := range c.histories.all() {
-		for _, err := range kept(h, past.ended[group]) {
-			wrong = append(wrong, fmt.Errorf("group %s: %w", group, err))
+		for _, err := range checkGroupHistory(h, eventSummary.ended[group]) {
+			violations = append(violations, fmt.Errorf("group %s: %w", group, err))
 		}
 	}
-	return append(wrong, c.Records().Broken()...)
+	return append(violations, c.Records().Broken()...)
 }
 
-// views returns a view of every partition. The replicas of a snapshot are asked one
-// after another, so what a leader calls committed is taken from a first snapshot,
-// and what others hold from a second: a log that held a record then holds it still.
+// views returns an invariant.View of every partition. A snapshot reads the replicas one after another, so the
+// leader's high watermark comes from the first snapshot and the other logs from the second. A log that held a
+// committed record in the first snapshot still holds it in the second.
 func (c *C) views(first, second brokersim.Snapshot, unclean map[brokersim.TopicPartition]bool) []invariant.View {
-	inside := map[int32]bool{}
+	unfenced := map[int32]bool{}
 	for _, b := range second.Brokers {
-		inside[b.ID] = b.Registration != brokersim.Fenced && b.Registration != brokersim.Unknown
+		unfenced[b.ID] = b.Registration != brokersim.Fenced && b.Registration != brokersim.Unknown
 	}
 	var views []invariant.View
 	for _, p := range second.Partitions {
 		v := invariant.View{
-			Topic: p.Topic, Partition: p.Partition, MinISR: p.MinISR, Inside: inside,
+			Topic: p.Topic, Partition: p.Partition, MinISR: p.MinISR, Inside: unfenced,
 			Unclean: unclean[brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}], Compacted: p.Compacted,
 			Decided: invariant.Decided{
 				Replicas: p.Assigned, ISR: p.ISR, ELR: p.ELR, LastKnownLeader: p.LastKnownLeader,
@@ -64,10 +63,10 @@ func (c *C) views(first, second brokersim.Snapshot, unclean map[brokersim.TopicP
 		before, ok := first.Partition(p.Topic, p.Partition)
 		for _, r := range p.Replicas {
 			if r.Leads && (!ok || before.PartitionEpoch != p.PartitionEpoch) {
-				r.Leads = false // the ISR changed between the snapshots, so less is required of the leader
+				r.Leads = false // the partition changed between the snapshots, so skip the leader checks
 			}
 			if earlier, ok := before.Replica(r.Broker); ok && r.Leads {
-				r = asBefore(r, earlier)
+				r = withEarlierOffsets(r, earlier)
 			}
 			v.Replicas = append(v.Replicas, c.replica(p, r, before))
 		}
@@ -76,14 +75,15 @@ func (c *C) views(first, second brokersim.Snapshot, unclean map[brokersim.TopicP
 	return views
 }
 
-// asBefore takes what a leader calls committed from the earlier snapshot.
-func asBefore(now, earlier brokersim.ReplicaState) brokersim.ReplicaState {
+// withEarlierOffsets returns a leader's state with the high watermark and last stable offset of the earlier
+// snapshot.
+func withEarlierOffsets(now, earlier brokersim.ReplicaState) brokersim.ReplicaState {
 	now.HW, now.LSO, now.Leads = earlier.HW, earlier.LSO, earlier.Leads && earlier.LeaderEpoch == now.LeaderEpoch
 	return now
 }
 
-// mostRecords bounds how much of each log is compared: its newest part.
-const mostRecords = 1 << 16
+// maxComparedRecords limits the comparison of logs to this many offsets at the end of each.
+const maxComparedRecords = 1 << 16
 
 func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before brokersim.PartitionState) invariant.Replica {
 	v := invariant.Replica{
@@ -97,7 +97,7 @@ func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before
 			}
 		}
 	}
-	from := max(r.LogStart, r.HW-mostRecords)
+	from := max(r.LogStart, r.HW-maxComparedRecords)
 	host := c.Cluster.Broker(r.Broker)
 	if host == nil {
 		return v // decommissioned meanwhile
@@ -118,7 +118,7 @@ func (c *C) replica(p brokersim.PartitionState, r brokersim.ReplicaState, before
 // leaks returns the goroutines of a closed cluster that have not ended.
 func leaks(c *brokersim.Cluster) (errs []error) {
 	for _, stack := range c.Goroutines() {
-		errs = append(errs, fmt.Errorf("a goroutine is left: %s", stack))
+		errs = append(errs, fmt.Errorf("leaked goroutine: %s", stack))
 	}
 	return errs
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/brokersim/brokersim/internal/invariant"
 )
 
-// Unruly says that the clients of these groups do as they like: they may commit offsets that they
-// have not read, or assign partitions to nobody. What depends on the clients is then not checked,
-// but what the cluster promises is. Unruly may be called at any time before the test ends.
+// Unruly declares that the clients of these groups may misbehave: they may commit offsets that they have not read,
+// or leave partitions unassigned. The checks that depend on client behaviour are then skipped; the cluster's own
+// guarantees are still checked. Unruly may be called at any time before the test ends.
 func (c *C) Unruly(groups ...string) {
 	for _, g := range groups {
 		c.unruly.Store(g, true)
@@ -18,7 +18,7 @@ func (c *C) Unruly(groups ...string) {
 }
 
 // groups returns what the invariants need to know about every group.
-func (c *C) groups(past past) (groups []invariant.Group) {
+func (c *C) groups(eventSummary eventSummary) (groups []invariant.Group) {
 	s := c.Snapshot()
 	for _, g := range s.Groups {
 		v := invariant.Group{ID: g.ID, State: g.State, Generation: g.Generation, Leader: g.Leader, Partitions: map[string]int{}}
@@ -26,11 +26,11 @@ func (c *C) groups(past past) (groups []invariant.Group) {
 			v.Members = append(v.Members, invariant.Member{ID: m.ID, Instance: m.Instance, Subscribed: m.Subscribed, Owns: m.Owns})
 		}
 		if _, unruly := c.unruly.Load(g.ID); !unruly {
-			v.Covered = sharesAll(g)
-			v.Committed = committed(s, g, past)
+			v.Covered = assignsAllPartitions(g)
+			v.Committed = committed(s, g, eventSummary)
 		}
 		for _, p := range s.Partitions {
-			if c.wasThere(p.Topic, g.ID, past) {
+			if c.assignorKnewTopic(p.Topic, g.ID, eventSummary) {
 				v.Partitions[p.Topic]++
 			}
 		}
@@ -39,26 +39,24 @@ func (c *C) groups(past past) (groups []invariant.Group) {
 	return groups
 }
 
-// sharesAll reports whether a group uses one of the protocols, known to every
-// client, that give each partition to a member in each generation. Cooperative
-// protocols may take two generations for that.
-func sharesAll(g brokersim.GroupState) bool {
-	untold := func(m brokersim.GroupMember) bool { return m.Subscribed == nil }
-	return slices.Contains([]string{"range", "roundrobin", "sticky"}, g.Protocol) && !slices.ContainsFunc(g.Members, untold)
+// assignsAllPartitions reports whether a group uses one of the standard eager strategies, which assign every
+// partition in every generation, and all subscriptions are known. Cooperative strategies may need two generations.
+func assignsAllPartitions(g brokersim.GroupState) bool {
+	subscriptionUnknown := func(m brokersim.GroupMember) bool { return m.Subscribed == nil }
+	return slices.Contains([]string{"range", "roundrobin", "sticky"}, g.Protocol) && !slices.ContainsFunc(g.Members, subscriptionUnknown)
 }
 
-// staleMetadata is how long the member that assigns the partitions may not have
-// heard of a new topic.
+// staleMetadata is how long the group leader may be unaware of a new topic.
 const staleMetadata = 5 * time.Second
 
-// wasThere reports whether the member that assigned the group's generation must
-// have known the topic.
-func (c *C) wasThere(topic, group string, past past) bool {
-	if past.deleted[topic] {
+// assignorKnewTopic reports whether the group leader must have known the topic when it assigned the current
+// generation.
+func (c *C) assignorKnewTopic(topic, group string, eventSummary eventSummary) bool {
+	if eventSummary.deleted[topic] {
 		return false
 	}
-	created, ok := past.created[topic]
-	return !ok || c.first[topic] || created.Add(staleMetadata).Before(past.formed[group])
+	created, ok := eventSummary.created[topic]
+	return !ok || c.initialTopics[topic] || created.Add(staleMetadata).Before(eventSummary.formed[group])
 }
 
 // topics returns the topics that exist.
@@ -70,14 +68,14 @@ func topics(s brokersim.Snapshot) map[string]bool {
 	return topics
 }
 
-// committed returns those of a group's offsets that can be judged: where a leader
-// runs and has lost nothing. A leader that has just been elected may not know yet
-// how much is committed, so offsets up to where its epoch begins are allowed.
-func committed(s brokersim.Snapshot, g brokersim.GroupState, past past) (all []invariant.Committed) {
+// committed returns those of a group's offsets that can be checked: the partition must have a running leader and no
+// data loss from an unclean election or a deletion. A new leader's high watermark may lag, so offsets up to the
+// start of its epoch are allowed.
+func committed(s brokersim.Snapshot, g brokersim.GroupState, eventSummary eventSummary) (all []invariant.Committed) {
 	for tp, offset := range g.Offsets {
 		p, ok := s.Partition(tp.Topic, tp.Partition)
 		leader, leads := p.Replica(p.Leader)
-		if !ok || !leads || !leader.Leads || leader.LeaderEpoch != p.LeaderEpoch || past.unclean[tp] || past.deleted[tp.Topic] {
+		if !ok || !leads || !leader.Leads || leader.LeaderEpoch != p.LeaderEpoch || eventSummary.unclean[tp] || eventSummary.deleted[tp.Topic] {
 			continue
 		}
 		begins := leader.LEO

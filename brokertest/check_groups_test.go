@@ -30,9 +30,9 @@ func TestOffsetsBeyondTheRecordsAreFound(t *testing.T) {
 				commit(t, c, "billing", 1)
 				c.Must(brokersim.CommittedOffset("billing", "orders", 0, 1))
 			})
-			require.Equal(t, !unruly, f.failed, f.said)
-			said := strings.Join(f.said, "\n")
-			require.Equal(t, !unruly, strings.Contains(said, "group billing, Empty in generation 0: offset 1 of orders-0 is committed, and no record beyond 0 is"), said)
+			require.Equal(t, !unruly, f.failed, f.output)
+			output := strings.Join(f.output, "\n")
+			require.Equal(t, !unruly, strings.Contains(output, "group billing, Empty in generation 0: offset 1 of orders-0 is committed, but the committed records end at 0"), output)
 		})
 	}
 }
@@ -46,25 +46,25 @@ func commit(t *testing.T, c *C, group string, offset int64) {
 	require.NoError(t, kadm.NewClient(cl).CommitAllOffsets(context.WithoutCancel(t.Context()), group, offsets))
 }
 
-// Events are checked, too, and what later checks have to allow for is remembered.
-func TestWhatHappenedIsJudged(t *testing.T) {
+// The tracker checks events against the rules, and records those that later checks must allow for.
+func TestEventTracker_ChecksAndSummarizesEvents(t *testing.T) {
 	now := time.Unix(1000, 0)
 	at := func(kind event.Kind, topic string, data map[string]any) brokersim.Event {
 		return brokersim.Event{Time: now, Kind: kind, Topic: topic, Data: data}
 	}
 	generation := func(n int32) map[string]any { return map[string]any{"group": "billing", "generation": n} }
-	told := func(events ...brokersim.Event) past {
-		c := newChronicle()
+	total := func(events ...brokersim.Event) eventSummary {
+		c := newEventTracker()
 		for _, e := range events {
-			c.happened(e)
+			c.record(e)
 		}
-		return c.past
+		return c.eventSummary
 	}
-	require.Equal(t, past{
+	require.Equal(t, eventSummary{
 		unclean: map[brokersim.TopicPartition]bool{{Topic: "orders"}: true}, created: map[string]time.Time{"orders": now},
 		deleted: map[string]bool{"bills": true}, formed: map[string]time.Time{"billing": now},
 		ended: map[string][]sessionEnd{"billing": {{"ann", now}, {"bob", now}}},
-	}, told(
+	}, total(
 		at(event.TopicCreated, "orders", nil),
 		at(event.LeaderElected, "orders", map[string]any{"leader": int32(1), "epoch": int32(1), "unclean": true}),
 		at(event.LeaderElected, "bills", map[string]any{"leader": int32(1), "epoch": int32(1), "unclean": true}),
@@ -76,34 +76,34 @@ func TestWhatHappenedIsJudged(t *testing.T) {
 		at(event.GroupMemberExpired, "", map[string]any{"group": "billing", "member": "ann"}),
 		at(event.GroupMemberReplaced, "", map[string]any{"group": "billing", "member": "cay", "old": "bob"}),
 	))
-	require.Len(t, told(at(event.GroupGeneration, "", generation(2)), at(event.GroupGeneration, "", generation(2))).wrong, 1)
-	require.Len(t, told(
+	require.Len(t, total(at(event.GroupGeneration, "", generation(2)), at(event.GroupGeneration, "", generation(2))).violations, 1)
+	require.Len(t, total(
 		at(event.LeaderElected, "orders", map[string]any{"leader": int32(1), "epoch": int32(1)}),
 		at(event.LeaderElected, "orders", map[string]any{"leader": int32(2), "epoch": int32(1)}),
-	).wrong, 1)
+	).violations, 1)
 }
 
 // An assignment has to cover only the topics that the member that made it must have known.
-func TestAYoungTopicNeedsNoOwner(t *testing.T) {
+func TestNewTopic_NeedsNoOwnerYet(t *testing.T) {
 	made := time.Unix(1000, 0)
-	past := past{
+	eventSummary := eventSummary{
 		created: map[string]time.Time{"first": made, "young": made, "old": made.Add(-time.Minute), "gone": made.Add(-time.Minute)},
 		deleted: map[string]bool{"gone": true}, formed: map[string]time.Time{"billing": made.Add(time.Second)},
 	}
-	c := &C{first: map[string]bool{"first": true}}
+	c := &C{initialTopics: map[string]bool{"first": true}}
 	for topic, was := range map[string]bool{"first": true, "young": false, "old": true, "gone": false, "of another life": true} {
-		require.Equal(t, was, c.wasThere(topic, "billing", past), topic)
+		require.Equal(t, was, c.assignorKnewTopic(topic, "billing", eventSummary), topic)
 	}
 	g := brokersim.GroupState{Protocol: "range", Members: []brokersim.GroupMember{{Subscribed: []string{"orders"}}}}
-	require.True(t, sharesAll(g))
+	require.True(t, assignsAllPartitions(g))
 	g.Members = append(g.Members, brokersim.GroupMember{})
-	require.False(t, sharesAll(g), "one does not tell")
-	require.False(t, sharesAll(brokersim.GroupState{Protocol: "cooperative-sticky"}))
+	require.False(t, assignsAllPartitions(g), "one subscription is unknown")
+	require.False(t, assignsAllPartitions(brokersim.GroupState{Protocol: "cooperative-sticky"}))
 }
 
-// What clients tell about their group is checked when the test ends, with the
-// sessions that the cluster has ended.
-func TestHistoriesAreJudged(t *testing.T) {
+// The history that clients report for their group is checked when the test ends, together with the sessions that
+// the cluster has ended.
+func TestGroupHistory_CheckedWhenTestEnds(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		f := run(t, func(tb TB) {
 			c := Start(tb, small()...)
@@ -113,7 +113,7 @@ func TestHistoriesAreJudged(t *testing.T) {
 			h.Join("bob").Assigned("b-1", 2, map[string][]int32{"orders": {0}})
 		})
 		require.True(t, f.failed)
-		require.Contains(t, strings.Join(f.said, "\n"), "group billing: ann (generation 1) owned orders-0 still when bob (generation 2) did")
+		require.Contains(t, strings.Join(f.output, "\n"), "group billing: ann (generation 1) still owned orders-0 when bob (generation 2) did")
 	})
 }
 
@@ -136,7 +136,7 @@ func TestNoSessionEndIsForgotten(t *testing.T) {
 
 // join becomes the only member of a group, for one session, and returns the member's id.
 func join(t *testing.T, c *C, group string) string {
-	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.MaxVersions(kversion.V2_0_0())) // before a member had to ask for its id
+	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.MaxVersions(kversion.V2_0_0())) // in this version, JoinGroup needs no extra round trip for the member id
 	require.NoError(t, err)
 	defer cl.Close()
 	req := kmsg.NewPtrJoinGroupRequest()

@@ -9,52 +9,55 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// UnrulyTransactions says that the test breaks transactions on purpose, as one can on Kafka: it sets
-// transaction.partition.verification.enable=false, writes markers itself, or lets one of the older
-// protocol arrive in the next transaction. That a transaction hangs, or ends otherwise than was decided,
-// is then not reported. It may be called at any time before the test ends.
+// UnrulyTransactions declares that the test breaks transactions on purpose, in ways that Kafka also allows: it sets
+// transaction.partition.verification.enable=false, writes markers itself, or lets a delayed message of the older
+// protocol arrive during the next transaction. Hanging transactions, and markers that contradict the transaction
+// coordinator's decision, are then not reported. It may be called at any time before the test ends.
 func (c *C) UnrulyTransactions() { c.unrulyTransactions.Store(true) }
 
-// brokenTransactions returns an error for every rule of transactions that is broken. The views were made
-// of the two snapshots.
+// transactionViolations returns an error for each violated transaction rule. views must have been built from the
+// two snapshots.
 //
-// An unclean election may lose a marker or a decision, and then no rule holds. Whether an earlier
-// cluster in the same DataDir had one is not known, so what that wrote is not judged.
-func (c *C) brokenTransactions(first, second brokersim.Snapshot, views []invariant.View) []error {
+// An unclean election may lose a marker or a decision, so the rules do not apply after one. Records that an earlier
+// cluster wrote to the same DataDir are not checked, because it is unknown whether that cluster had such an
+// election.
+func (c *C) transactionViolations(first, second brokersim.Snapshot, views []invariant.View) []error {
 	if _, used := second.Partition(metadata.TransactionsTopic, 0); !used || c.unrulyTransactions.Load() {
 		return nil
 	}
 	decisions := c.decisions()
-	unclean := c.chronicle.soFar().unclean // after every look
+	unclean := c.eventTracker.summary().unclean // read last, to include elections during the reads above
 	for tp := range unclean {
 		if tp.Topic == metadata.TransactionsTopic {
 			return nil
 		}
 	}
-	judged := func(tp brokersim.TopicPartition, offset int64) bool { return !unclean[tp] && offset >= c.inherited[tp] }
+	checkable := func(tp brokersim.TopicPartition, offset int64) bool {
+		return !unclean[tp] && offset >= c.initialLogEnds[tp]
+	}
 
 	open := slices.DeleteFunc(openInBoth(first, second), func(o invariant.Open) bool {
-		return !judged(brokersim.TopicPartition(o.In), o.FirstOffset)
+		return !checkable(brokersim.TopicPartition(o.In), o.FirstOffset)
 	})
 	all, _ := brokersim.TransactionsServed()(second)
-	wrong := invariant.CheckOpen(open, transactions(second.Transactions), all)
+	violations := invariant.CheckOpen(open, transactions(second.Transactions), all)
 	for _, v := range views {
 		if len(v.Replicas) == 0 {
 			continue
 		}
 		tp := brokersim.TopicPartition{Topic: v.Topic, Partition: v.Partition}
 		batches := slices.MaxFunc(v.Replicas, func(a, b invariant.Replica) int { return cmp.Compare(a.HW, b.HW) }).Batches
-		if i := slices.IndexFunc(batches, func(b invariant.Batch) bool { return judged(tp, b.Base) }); i >= 0 {
+		if i := slices.IndexFunc(batches, func(b invariant.Batch) bool { return checkable(tp, b.Base) }); i >= 0 {
 			if err := decisions.Check(metadata.TopicPartition(tp), batches[i:]); err != nil {
-				wrong = append(wrong, err)
+				violations = append(violations, err)
 			}
 		}
 	}
-	return wrong
+	return violations
 }
 
-// openInBoth returns the transactions that one and the same leader has open in both snapshots. The
-// transactional ids of the second one were looked at in between.
+// openInBoth returns the transactions that the same leader has open in both snapshots. The second snapshot read its
+// transactional ids between those two observations.
 func openInBoth(first, second brokersim.Snapshot) (open []invariant.Open) {
 	for _, p := range second.Partitions {
 		before, _ := first.Partition(p.Topic, p.Partition)
@@ -84,12 +87,12 @@ func (c *C) decisions() invariant.Decisions {
 		if p.Topic != metadata.TransactionsTopic || !r.Leads || r.LeaderEpoch != p.LeaderEpoch {
 			continue
 		}
-		// Of a broker that is paused or has gone down meanwhile, no decision is known and none contradicted.
+		// If the broker is paused or has gone down meanwhile, its decisions are unknown and the check skips them.
 		host := c.Cluster.Broker(r.Broker)
 		if host == nil {
 			continue // decommissioned meanwhile
 		}
-		if states, err := host.TransactionLog(p.Partition, max(r.LogStart, r.LEO-mostRecords), r.LEO); err == nil {
+		if states, err := host.TransactionLog(p.Partition, max(r.LogStart, r.LEO-maxComparedRecords), r.LEO); err == nil {
 			decisions.Add(transactions(states))
 		}
 	}
@@ -107,7 +110,7 @@ func transactions(states []brokersim.TransactionState) (all []invariant.Transact
 	return all
 }
 
-// logEnds returns where the logs end that are not empty.
+// logEnds returns the leader's log end offset for each partition that is not empty.
 func logEnds(s brokersim.Snapshot) map[brokersim.TopicPartition]int64 {
 	ends := map[brokersim.TopicPartition]int64{}
 	for _, p := range s.Partitions {

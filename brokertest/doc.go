@@ -11,19 +11,18 @@
 //
 // # What it does for the test
 //
-//   - Whatever fails ends the test, so the methods of [C] itself return no errors.
-//   - Warnings of the nodes go to the test's own output, which shows with -v or on failure. So does
-//     a warning for each fault that had no effect; [brokersim.RequireFaults] makes that a failure.
-//   - When the test ends, every fault is healed, the invariants are checked
-//     (whatever the test was about, no two logs may differ below their high
-//     watermarks, and no transaction may hang or be committed in part), the cluster
-//     is closed, no goroutine of it may be left, and no request handler may have panicked.
-//   - The clients of a group may tell their history ([C.History]), which is checked with the
-//     rest: no two live members own a partition, no commit is forgotten, no record is skipped.
-//     So may producers and readers ([C.Records]): no record is lost, no transaction is read in part.
-//   - A test that failed prints what is amiss in the cluster, and its last 40 events.
-//     Under go test -artifacts the whole trace and the dump are kept as files.
-//   - A test that hangs prints state, events and the likely cause, shortly before go test gives up.
+//   - The methods of [C] itself return no errors: they fail the test instead.
+//   - Warnings of the nodes go to the test's own output, which shows with -v or on failure. So does a warning for
+//     each fault that had no effect; [brokersim.RequireFaults] makes that a failure.
+//   - When the test ends, every fault is healed, the invariants are checked, and the cluster is closed. No two logs
+//     may differ below their high watermarks, no transaction may hang or be partly committed, no goroutine of the
+//     cluster may be left, and no request handler may have panicked.
+//   - The clients of a group may report to a history ([C.History]), which is also checked: no two live members own
+//     a partition, no commit is lost, and no record is skipped. Producers and readers may report to [C.Records],
+//     which checks that no record is lost and no transaction is partly read.
+//   - A failed test prints the unhealthy parts of the cluster and its last 40 events. With go test -artifacts, the
+//     full trace and dump are saved as files.
+//   - A hanging test prints the state, the events and the likely cause shortly before go test times out.
 //
 // # Virtual time
 //
@@ -32,9 +31,8 @@
 // goroutine that waits on a socket stops virtual time for ever. Clients must dial
 // through Cluster.Dial. Subtests, t.Parallel and benchmarks are not possible inside.
 //
-// franz-go is special there in two ways. Its Close does not wait for its
-// goroutines, so Virtual lets a minute pass at the end. Its group consumer holds
-// locks while it waits, unless it is built with -tags synctests.
+// franz-go needs care in virtual time for two reasons. Its Close does not wait for its goroutines, so Virtual lets
+// a minute pass at the end. Its group consumer holds locks while it waits, unless it is built with -tags synctests.
 //
 // Start reading at start.go. watcher.go and hang.go explain a test that hangs.
 package brokertest

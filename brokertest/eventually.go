@@ -2,18 +2,18 @@ package brokertest
 
 import "time"
 
-// Eventually is Must for a condition of the test's own program: it calls holds until that returns true,
-// 30 seconds at most, and otherwise ends the test. what completes the words "waited 30s for".
+// Eventually is like [C.Must] for a condition on the program under test. It polls holds until that returns true,
+// and fails the test after 30 seconds. The argument what completes the message "waited 30s for".
 //
 //	c.Eventually("three bills", func() bool { return billing.Count() == 3 })
 //
-// holds runs in the caller's goroutine, beside the program, so it must read under the program's locks.
+// holds runs in the caller's goroutine, concurrently with the program, so it must take the program's locks.
 func (c *C) Eventually(what string, holds func() bool) {
 	c.tb.Helper()
-	c.Within(patience, what, holds)
+	c.Within(waitTimeout, what, holds)
 }
 
-// Within is [C.Eventually] with a limit of the test's own.
+// Within is [C.Eventually] with a custom timeout.
 func (c *C) Within(limit time.Duration, what string, holds func() bool) {
 	c.tb.Helper()
 	const pause = 5 * time.Millisecond

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWaitingForTheProgram(t *testing.T) {
+func TestEventually_WaitsAndTimesOut(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		var waited time.Duration
 		f := run(t, func(tb TB) {
@@ -16,7 +16,7 @@ func TestWaitingForTheProgram(t *testing.T) {
 			c.Eventually("a second", func() bool { return time.Since(began) >= time.Second })
 			c.Within(2*time.Second, "a bill", func() bool { return false })
 		})
-		require.Equal(t, "waited 2s for a bill", f.said[0])
+		require.Equal(t, "waited 2s for a bill", f.output[0])
 		require.Equal(t, 3*time.Second, waited)
 	})
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// A hang is what is known of a test that does not end.
+// A hang holds the data for diagnosing a test that does not finish.
 type hang struct {
-	test     int    // its goroutine
-	looks    []look // at least one
+	test     int         // id of the test's goroutine
+	dumps    []stackDump // at least one
 	journals []*journal
 }
 
@@ -19,18 +19,18 @@ const (
 	franzGo   = "github.com/twmb/franz-go/"
 	franzPoll = franzGo + "pkg/kgo.(*Client).Poll"
 
-	nobodyDialled = "no client has dialled through Cluster.Dial. In virtual time there is no other way to the cluster: " +
+	noDialHint = "no client has dialled through Cluster.Dial. In virtual time that is the only way to reach the cluster: " +
 		"give each client that function, as in kgo.Dialer(c.Dial)"
 )
 
 // causes returns the likely causes with their remedies, the likeliest first.
 func (h hang) causes() (causes []string) {
-	test := h.looks[0][h.test]
+	test := h.dumps[0][h.test]
 	bubble := h.bubbleOf(test)
 	causes = append(h.blockers(bubble), h.spinners(bubble)...)
 	causes = causes[:min(len(causes), 3)]
-	if bubble != 0 && slices.ContainsFunc(h.journals, (*journal).undialled) {
-		causes = append(causes, nobodyDialled)
+	if bubble != 0 && slices.ContainsFunc(h.journals, (*journal).neverDialed) {
+		causes = append(causes, noDialHint)
 	}
 	for _, j := range h.journals {
 		if e, ok := j.underMinISR(); ok {
@@ -42,33 +42,35 @@ func (h hang) causes() (causes []string) {
 	case len(causes) > 0:
 		return causes
 	case test.calls(franzPoll):
-		return []string{"the test polls for records that do not come. franz.Read gives up, and says how far it came"}
+		return []string{"the test polls for records that do not arrive. Use franz.Read, which times out and reports how many it got"}
 	case test.calls(franzGo + "pkg/kgo.(*Client).LeaveGroup"):
 		return []string{"a client cannot leave its group. If it is killed or cut off, cancel its kgo.WithContext before Close; " +
 			"if it blocks rebalances, use CloseAllowingRebalance"}
-	case slices.ContainsFunc(h.journals, func(j *journal) bool { return j.state() != allWell }):
+	case slices.ContainsFunc(h.journals, func(j *journal) bool { return j.state() != healthyState }):
 		return []string{"the test waits for something that the cluster cannot do in the state below"}
 	}
-	return []string{"none in the cluster. The test waits for something of its own, or needs a longer -timeout"}
+	return []string{"none in the cluster. The test waits for something in its own code, or needs a longer -timeout"}
 }
 
-// bubbleOf returns the bubble of g, or 0. While a goroutine works for the collector Go shows it without one, and
-// a look's own buffer may set the collector off: so any look may tell, or the goroutine that began it.
+// bubbleOf returns the id of g's synctest bubble, or 0. Go omits the bubble while a goroutine assists the garbage
+// collector, and allocating the dump buffer may trigger a collection. So bubbleOf checks every dump, and then g's
+// parent.
 func (h hang) bubbleOf(g goroutine) int {
-	for _, l := range h.looks {
+	for _, l := range h.dumps {
 		if bubble := l[g.id].bubble; bubble != 0 {
 			return bubble
 		}
 	}
-	if parent := h.looks[0][g.parent]; !parent.drivesClock() {
+	if parent := h.dumps[0][g.parent]; !parent.drivesClock() {
 		return parent.bubble
 	}
 	return 0
 }
 
-// in returns the goroutines of a bubble as the first look has them, by id, without the one that drives its clock.
+// in returns the bubble's goroutines in the first dump, sorted by id, except for the one that drives the bubble's
+// clock.
 func (h hang) in(bubble int) (some []goroutine) {
-	for _, g := range h.looks[0] {
+	for _, g := range h.dumps[0] {
 		if h.bubbleOf(g) == bubble && !g.drivesClock() {
 			some = append(some, g)
 		}
@@ -77,11 +79,12 @@ func (h hang) in(bubble int) (some []goroutine) {
 	return some
 }
 
-// blockers names the goroutines that stop a bubble's time by a wait that something outside might end.
+// blockers describes the goroutines that stop virtual time because they are blocked, but not durably (see
+// testing/synctest).
 func (h hang) blockers(bubble int) (causes []string) {
 	for _, g := range h.in(bubble) {
-		moved := func(l look) bool { return l[g.id].state != g.state || !slices.Equal(l[g.id].frames, g.frames) }
-		if bubble == 0 || g.durable || g.busy() || g.servesPoll() || slices.ContainsFunc(h.looks, moved) {
+		moved := func(l stackDump) bool { return l[g.id].state != g.state || !slices.Equal(l[g.id].frames, g.frames) }
+		if bubble == 0 || g.durable || g.busy() || g.servesPoll() || slices.ContainsFunc(h.dumps, moved) {
 			continue
 		}
 		what := "something from outside the bubble. Make channels, timers, contexts and WaitGroups inside Virtual"
@@ -89,32 +92,33 @@ func (h hang) blockers(bubble int) (causes []string) {
 		case mutex && g.calls(franzGo):
 			what = "a mutex in franz-go. Run go test with -tags synctests"
 		case g.calls("github.com/IBM/sarama.") || g.calls("github.com/rcrowley/go-metrics."):
-			what = "a mutex of sarama or the ticker of its metrics. sarama cannot live in virtual time: test it without Virtual"
+			what = "a mutex of sarama or the ticker of its metrics. sarama does not work in virtual time: test it without Virtual"
 		case mutex:
-			what = "a mutex, and whoever holds it waits, too. Hold no mutex across a wait, or test in real time"
+			what = "a mutex, and the goroutine that holds it is waiting too. Do not hold a mutex while waiting, or test in real time"
 		case g.state == "IO wait" || g.state == "syscall":
-			what = "a real socket or file. Clients must dial through Cluster.Dial, and other servers be in memory"
+			what = "a real socket or file. Clients must dial through Cluster.Dial, and other servers must be in memory"
 		}
 		causes = append(causes, fmt.Sprintf("virtual time stands still: goroutine %d waits for %s%s", g.id, what, g.where()))
 	}
 	return causes
 }
 
-// spinners names the goroutines that were at work in every look. Outside of a bubble those of other tests
-// cannot be told from this one's, so there it names only the test itself and those that poll.
+// spinners describes the goroutines that were busy in every dump. Outside a bubble, goroutines of other tests are
+// indistinguishable from this test's, so it then reports only the test's own goroutine and those that poll
+// franz-go.
 func (h hang) spinners(bubble int) (causes []string) {
 	working := h.working()
 	for _, g := range h.in(bubble) {
-		if working[g.id] < len(h.looks) || g.servesPoll() {
+		if working[g.id] < len(h.dumps) || g.servesPoll() {
 			continue
 		}
 		cause := fmt.Sprintf("goroutine %d never waits", g.id)
 		if bubble != 0 {
 			cause = "virtual time stands still: " + cause
 		}
-		if i := slices.IndexFunc(h.looks, func(l look) bool { return l[g.id].calls(franzPoll) }); i >= 0 {
+		if i := slices.IndexFunc(h.dumps, func(l stackDump) bool { return l[g.id].calls(franzPoll) }); i >= 0 {
 			causes = append(causes, cause+". Its polls return at once, as they do when the client is closed or the context has ended: "+
-				"leave the loop on fetches.IsClientClosed() and on ctx.Err()"+h.looks[i][g.id].where())
+				"leave the loop on fetches.IsClientClosed() and on ctx.Err()"+h.dumps[i][g.id].where())
 		} else if bubble != 0 || g.id == h.test {
 			causes = append(causes, cause+g.where())
 		}
@@ -122,10 +126,10 @@ func (h hang) spinners(bubble int) (causes []string) {
 	return causes
 }
 
-// working counts for each goroutine the looks in which it was busy, itself or through the helper of a poll.
+// working counts, for each goroutine, the dumps in which it or a goroutine started by its franz-go poll was busy.
 func (h hang) working() map[int]int {
 	count := map[int]int{}
-	for _, l := range h.looks {
+	for _, l := range h.dumps {
 		now := map[int]bool{}
 		for _, g := range l {
 			if g.busy() && g.servesPoll() {
@@ -141,8 +145,8 @@ func (h hang) working() map[int]int {
 	return count
 }
 
-// servesPoll reports whether a poll of franz-go has started the goroutine. A closed client that is polled
-// again and again starts them faster than they end.
+// servesPoll reports whether a franz-go poll started the goroutine. Polling a closed client in a loop starts such
+// goroutines faster than they exit.
 func (g goroutine) servesPoll() bool {
 	return len(g.frames) > 0 && strings.HasPrefix(g.frames[len(g.frames)-1].function, franzPoll+"Records.func")
 }

@@ -20,41 +20,41 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// hangs are tests that never end, and what each must say about that.
+// hangs are tests that never finish, each with a pattern that its diagnosis must match.
 var hangs = map[string]struct {
-	virtual, burns bool // burns: processor time, until the timeout
+	virtual, spins bool // spins: it uses CPU time until the timeout
 	test           func(*testing.T, *C)
-	says           string
+	want           string
 }{
 	"a mutex": {virtual: true, test: func(*testing.T, *C) {
 		var mu sync.Mutex
 		mu.Lock()
 		time.AfterFunc(time.Second, mu.Unlock)
 		mu.Lock()
-	}, says: `virtual time stands still: goroutine \d+ waits for a mutex,.*\n.*hang_test.go:\d+`},
+	}, want: `virtual time stands still: goroutine \d+ waits for a mutex,.*\n.*hang_test.go:\d+`},
 
 	"a socket": {virtual: true, test: func(t *testing.T, _ *C) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
 		l.Accept()
-	}, says: `virtual time stands still: goroutine \d+ waits for a real socket`},
+	}, want: `virtual time stands still: goroutine \d+ waits for a real socket`},
 
-	"a dialer of its own": {virtual: true, burns: true, test: func(t *testing.T, c *C) {
+	"a dialer of its own": {virtual: true, spins: true, test: func(t *testing.T, c *C) {
 		own := func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no such host") }
 		franz.Client(t, c, kgo.Dialer(own), kgo.ConsumeTopics("orders")).PollFetches(t.Context())
-	}, says: `no client has dialled through Cluster.Dial`},
+	}, want: `no client has dialled through Cluster.Dial`},
 
-	"closed in virtual time": {virtual: true, burns: true, test: closeWhilePolling,
-		says: `virtual time stands still: goroutine \d+ never waits.*IsClientClosed`},
+	"closed in virtual time": {virtual: true, spins: true, test: closeWhilePolling,
+		want: `virtual time stands still: goroutine \d+ never waits.*IsClientClosed`},
 
-	"closed in real time": {burns: true, test: closeWhilePolling, says: `goroutine \d+ never waits.*IsClientClosed`},
+	"closed in real time": {spins: true, test: closeWhilePolling, want: `goroutine \d+ never waits.*IsClientClosed`},
 
 	"a member that cannot leave": {test: func(t *testing.T, c *C) {
 		cl := franz.Client(t, c, kgo.ConsumerGroup("kitchen"), kgo.ConsumeTopics("orders"), kgo.BlockRebalanceOnPoll())
 		franz.Write(t, cl, "orders", "pizza")
 		franz.Read(t, cl, 1)
 		cl.Close()
-	}, says: `a client cannot leave its group`},
+	}, want: `a client cannot leave its group`},
 
 	"too few replicas in sync": {test: func(t *testing.T, c *C) {
 		second, err := c.AddBroker()
@@ -63,13 +63,13 @@ var hangs = map[string]struct {
 		second.Kill()
 		c.Must(brokersim.ISR("bills", 0, 1))
 		franz.Client(t, c).ProduceSync(t.Context(), &kgo.Record{Topic: "bills"})
-	}, says: `likely cause: bills-0 rejects writes with acks=all: its ISR is \{1\}, and min.insync.replicas is 2`},
+	}, want: `likely cause: bills-0 rejects writes with acks=all: its ISR is \{1\}, and min.insync.replicas is 2`},
 
 	"a dead broker": {test: func(t *testing.T, c *C) {
 		c.Client("ann").Cut().Heal()
 		c.Broker(1).Kill()
 		franz.Client(t, c, kgo.ConsumeTopics("orders")).PollFetches(t.Context())
-	}, says: `(?s)state: broker 1 is killed.*the newest events:.*hang_test.go.*the test polls for records that do not come`},
+	}, want: `(?s)state: broker 1 is killed.*the newest events:.*hang_test.go.*the test polls for records that do not arrive`},
 }
 
 func closeWhilePolling(t *testing.T, c *C) {
@@ -107,22 +107,23 @@ func TestATestThatHangsExplainsItself(t *testing.T) {
 		child.Env = append(os.Environ(), variable+"="+name, "GOMAXPROCS=1")
 		children.Go(func() {
 			t.Run(name, func(t *testing.T) {
-				if h.burns {
+				if h.spins {
 					testmain.OnlyWhole(t)
 				}
 				out, _ := child.CombinedOutput()
-				said, _, timedOut := strings.Cut(string(out), "panic: test timed out")
-				t.Log(said)
+				output, _, timedOut := strings.Cut(string(out), "panic: test timed out")
+				t.Log(output)
 				require.True(t, timedOut)
-				require.Equal(t, 1, strings.Count(said, "--- HANGS: TestATestThatHangsExplainsItself "))
-				require.Regexp(t, h.says, said)
-				require.Less(t, strings.Count(said, "\n"), 60)
+				require.Equal(t, 1, strings.Count(output, "--- HANGS: TestATestThatHangsExplainsItself "))
+				require.Regexp(t, h.want, output)
+				require.Less(t, strings.Count(output, "\n"), 60)
 			})
 		})
 	}
 }
 
-// Go shows a goroutine without its bubble while it works for the collector, which a look's own buffer may set off.
+// Go omits a goroutine's bubble while it assists the garbage collector, which allocating the dump buffer may
+// trigger.
 func TestASpinnerIsFoundWhileItCollectsGarbage(t *testing.T) {
 	const (
 		clock   = "goroutine 6 [synctest.Run, synctest bubble 1]:\ninternal/synctest.Run(0x1)\n\t/go/synctest.go:1\n\n"
@@ -132,21 +133,21 @@ func TestASpinnerIsFoundWhileItCollectsGarbage(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		id, parent int
-		looks      []string
+		dumps      []string
 		named      bool
 	}{
-		"a later look tells":            {id: 8, parent: 99, looks: []string{outside, inside}, named: true},
-		"its parent tells":              {id: 8, parent: 7, looks: []string{outside}, named: true},
-		"it is the test":                {id: 7, parent: 6, looks: []string{outside, inside}, named: true},
-		"it was begun before the clock": {id: 8, parent: 6, looks: []string{outside, outside}},
-		"it is another test's":          {id: 8, parent: 99, looks: []string{outside, outside}},
+		"bubble in a later dump":        {id: 8, parent: 99, dumps: []string{outside, inside}, named: true},
+		"bubble of its parent":          {id: 8, parent: 7, dumps: []string{outside}, named: true},
+		"it is the test":                {id: 7, parent: 6, dumps: []string{outside, inside}, named: true},
+		"it was begun before the clock": {id: 8, parent: 6, dumps: []string{outside, outside}},
+		"it is another test's":          {id: 8, parent: 99, dumps: []string{outside, outside}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := hang{test: 7}
-			for _, state := range c.looks {
+			for _, state := range c.dumps {
 				spins := fmt.Sprintf("goroutine %d [%s]:\nshop.spin()\n\t/shop/till.go:3\ncreated by shop.open in goroutine %d\n\t/shop/till.go:4\n",
 					c.id, state, c.parent)
-				h.looks = append(h.looks, parseStacks(clock+waits+spins))
+				h.dumps = append(h.dumps, parseStacks(clock+waits+spins))
 			}
 			want := "none in the cluster"
 			if c.named {
@@ -168,6 +169,6 @@ func FuzzStacks(f *testing.F) {
 	f.Add("goroutine 7 [runnable]:\n(\n\t\n\ngoroutine 99999999999999999999 [")
 	f.Fuzz(func(t *testing.T, text string) {
 		l := parseStacks(text)
-		require.NotEmpty(t, hang{test: 7, looks: []look{l, l}}.causes())
+		require.NotEmpty(t, hang{test: 7, dumps: []stackDump{l, l}}.causes())
 	})
 }

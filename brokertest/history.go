@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/history"
 )
 
-// histories are the histories that a test's clients tell.
+// histories holds the histories that a test's clients report to.
 type histories struct {
 	mu     sync.Mutex
 	groups map[string]*history.Group
@@ -15,9 +15,9 @@ type histories struct {
 	records history.Records
 }
 
-// History returns the history of a group, empty at first, for the group's
-// clients to tell; see package history. CheckInvariants and the end of the test
-// check it, with what the cluster knows about the sessions of members.
+// History returns the history of a group, initially empty, for the group's clients to report to; see package
+// history. It is checked by CheckInvariants and at the end of the test, taking into account which member sessions
+// the cluster has ended.
 func (c *C) History(group string) *history.Group {
 	c.histories.mu.Lock()
 	defer c.histories.mu.Unlock()
@@ -32,12 +32,12 @@ func (c *C) History(group string) *history.Group {
 	return h
 }
 
-// Records returns the history of the cluster's records, empty at first, for producers and readers
-// to tell; see package history. CheckInvariants and the end of the test check it.
+// Records returns the history of the cluster's records, initially empty, for producers and readers to report to;
+// see package history. It is checked by CheckInvariants and at the end of the test.
 func (c *C) Records() *history.Records { return &c.histories.records }
 
-// kept tells a history which sessions have ended, and returns the rules that it breaks.
-func kept(h *history.Group, ended []sessionEnd) []error {
+// checkGroupHistory adds the ended sessions to a history and returns its violations.
+func checkGroupHistory(h *history.Group, ended []sessionEnd) []error {
 	for _, e := range ended {
 		h.Expired(e.member, e.at)
 	}

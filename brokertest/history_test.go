@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRecordsAreJudgedWhenTheTestEnds(t *testing.T) {
+func TestRecords_CheckedWhenTestEnds(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		f := run(t, func(tb TB) {
 			c := Start(tb, small()...)
@@ -15,6 +15,6 @@ func TestRecordsAreJudgedWhenTheTestEnds(t *testing.T) {
 			c.Records().Reader("audit").Finished("orders")
 		})
 		require.True(t, f.failed)
-		require.Contains(t, strings.Join(f.said, "\n"), `lost: "order 1" of ann was acknowledged at offset 0 of orders-0`)
+		require.Contains(t, strings.Join(f.output, "\n"), `lost: "order 1" of ann was acknowledged at offset 0 of orders-0`)
 	})
 }

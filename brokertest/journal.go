@@ -12,84 +12,84 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// newest is how many events a test prints that fails or hangs. Everyday events of internal topics do not
-// count: they are in the trace.
-const newest = 40
+// maxJournalEntries is how many events a failed or hanging test prints. Routine events of internal topics are left
+// out; they are only in the trace.
+const maxJournalEntries = 40
 
-// A journal keeps what a person wants to know of a cluster's events. It can be read from outside the
-// cluster's bubble, and while the cluster hangs.
+// A journal keeps a cluster's recent events and current problems for failure reports. It can be read from outside
+// the cluster's synctest bubble, and while the cluster hangs.
 type journal struct {
-	mu     sync.Mutex
-	events []entry                    // the newest
-	told   int                        // how many entries there were since the cluster was ready
-	amiss  map[string]brokersim.Event // by subject: what has not been made good since
-	dials  func() int                 // nil until the cluster is ready
+	mu       sync.Mutex
+	events   []entry                    // the newest
+	total    int                        // how many entries there were since the cluster was ready
+	problems map[string]brokersim.Event // the event of each unresolved problem, by node, fault or partition
+	dials    func() int                 // nil until the cluster is ready
 }
 
-// An entry is an event, and how many like it followed for other partitions of its topic. One dead broker
-// would otherwise push its own death out of the journal.
+// An entry is an event, with a count of the similar events that followed for other partitions of its topic. Without
+// this folding, the elections after a broker's death would push the death itself out of the journal.
 type entry struct {
 	brokersim.Event
-	alike int
+	similar int
 }
 
-func (e entry) like(next brokersim.Event) bool {
+func (e entry) isSimilar(next brokersim.Event) bool {
 	return e.Cause != 0 && e.Cause == next.Cause && e.Kind == next.Kind && e.Topic == next.Topic && e.Part != next.Part
 }
 
-func newJournal() *journal { return &journal{amiss: map[string]brokersim.Event{}} }
+func newJournal() *journal { return &journal{problems: map[string]brokersim.Event{}} }
 
-// ready forgets the events of a start that went well.
+// ready discards the events of a successful startup.
 func (j *journal) ready(c *brokersim.Cluster) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.events, j.told, j.dials = nil, 0, c.Dials
+	j.events, j.total, j.dials = nil, 0, c.Dials
 }
 
-// happened takes note of an event.
-func (j *journal) happened(e brokersim.Event) {
+// record adds an event to the journal and updates the unresolved problems.
+func (j *journal) record(e brokersim.Event) {
 	if e.Everyday() {
 		return
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if n := len(j.events); n >= 2 && j.events[n-2].like(e) && j.events[n-1].like(e) {
-		j.events[n-1].alike++
+	if n := len(j.events); n >= 2 && j.events[n-2].isSimilar(e) && j.events[n-1].isSimilar(e) {
+		j.events[n-1].similar++
 	} else {
-		j.events = append(j.events[max(0, n+1-newest):], entry{Event: e})
-		j.told++
+		j.events = append(j.events[max(0, n+1-maxJournalEntries):], entry{Event: e})
+		j.total++
 	}
 	switch e.Kind {
 	case event.BrokerStopped, event.BrokerKilled, event.BrokerPoweredOff, event.BrokerPaused, event.BrokerFailed,
 		event.CoordinatorKilled, event.CoordinatorPowerOff, event.CoordinatorPaused, event.CoordinatorFailed:
-		j.amiss[e.Node] = e
+		j.problems[e.Node] = e
 	case event.BrokerStarted, event.BrokerResumed, event.BrokerDecommissioned, event.CoordinatorStarted, event.CoordinatorResumed:
-		delete(j.amiss, e.Node)
+		delete(j.problems, e.Node)
 	case event.FaultInjected:
-		j.amiss[fmt.Sprint(e.Data["fault"])] = e
+		j.problems[fmt.Sprint(e.Data["fault"])] = e
 	case event.FaultHealed:
-		delete(j.amiss, fmt.Sprint(e.Data["fault"]))
+		delete(j.problems, fmt.Sprint(e.Data["fault"]))
 	case event.LeaderLost:
-		j.amiss[fmt.Sprint(e.Topic, "/", e.Part)] = e
+		j.problems[fmt.Sprint(e.Topic, "/", e.Part)] = e
 	case event.LeaderElected:
-		delete(j.amiss, fmt.Sprint(e.Topic, "/", e.Part))
+		delete(j.problems, fmt.Sprint(e.Topic, "/", e.Part))
 	case event.UnderMinISR:
-		j.amiss[fmt.Sprint(e.Topic, "/", e.Part, "/isr")] = e
+		j.problems[fmt.Sprint(e.Topic, "/", e.Part, "/isr")] = e
 	case event.ISRGrown: // if the ISR is still too small, the next write causes a new event
-		delete(j.amiss, fmt.Sprint(e.Topic, "/", e.Part, "/isr"))
+		delete(j.problems, fmt.Sprint(e.Topic, "/", e.Part, "/isr"))
 	case event.ConfigChanged:
 		if e.Data["name"] == "min.insync.replicas" {
-			maps.DeleteFunc(j.amiss, func(_ string, was brokersim.Event) bool {
+			maps.DeleteFunc(j.problems, func(_ string, was brokersim.Event) bool {
 				return was.Kind == event.UnderMinISR && (e.Topic == "" || e.Topic == was.Topic)
 			})
 		}
 	case event.TopicDeleted:
-		maps.DeleteFunc(j.amiss, func(_ string, was brokersim.Event) bool { return was.Topic == e.Topic })
+		maps.DeleteFunc(j.problems, func(_ string, was brokersim.Event) bool { return was.Topic == e.Topic })
 	}
 }
 
-// undialled reports whether the cluster is ready and nobody has dialled through it.
-func (j *journal) undialled() bool {
+// neverDialed reports whether the cluster is ready and no client has called its Dial.
+func (j *journal) neverDialed() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.dials != nil && j.dials() == 0
@@ -99,7 +99,7 @@ func (j *journal) undialled() bool {
 func (j *journal) underMinISR() (newest brokersim.Event, ok bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	for _, e := range j.amiss {
+	for _, e := range j.problems {
 		if e.Kind == event.UnderMinISR && e.Seq > newest.Seq {
 			newest, ok = e, true
 		}
@@ -107,7 +107,7 @@ func (j *journal) underMinISR() (newest brokersim.Event, ok bool) {
 	return newest, ok
 }
 
-const allWell = "every node runs, every partition has a leader, no fault is in force"
+const healthyState = "every node runs, every partition has a leader, no fault is in force"
 
 // state names the nodes that do not run, the faults that were not healed and the partitions without a leader.
 func (j *journal) state() string {
@@ -118,32 +118,32 @@ func (j *journal) state() string {
 	if j.dials == nil {
 		lines = append(lines, "the cluster is still starting")
 	}
-	for _, e := range slices.SortedFunc(maps.Values(j.amiss), func(a, b brokersim.Event) int { return cmp.Compare(a.Seq, b.Seq) }) {
+	for _, e := range slices.SortedFunc(maps.Values(j.problems), func(a, b brokersim.Event) int { return cmp.Compare(a.Seq, b.Seq) }) {
 		lines = append(lines, event.Narrate(e))
 	}
 	if len(lines) > most {
 		lines = append(lines[:most], fmt.Sprintf("and %d more", len(lines)-most))
 	}
-	return cmp.Or(strings.Join(lines, "\n       "), allWell)
+	return cmp.Or(strings.Join(lines, "\n       "), healthyState)
 }
 
-// story tells the newest events, each with the number of its cause.
-func (j *journal) story() string {
+// recentEvents formats the newest events, each with the sequence number of its cause.
+func (j *journal) recentEvents() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.told == 0 && j.dials != nil {
+	if j.total == 0 && j.dials != nil {
 		return "no event since the cluster was ready\n"
 	}
 	var b strings.Builder
 	b.WriteString("the newest events:\n")
-	if j.told > newest {
-		fmt.Fprintf(&b, "  ...  %d lines before these\n", j.told-newest)
+	if j.total > maxJournalEntries {
+		fmt.Fprintf(&b, "  ...  earlier lines omitted: %d\n", j.total-maxJournalEntries)
 	}
 	var narrator event.Narrator
 	for _, e := range j.events {
 		fmt.Fprintf(&b, "%5d  %s", e.Seq, narrator.Line(e.Event))
-		if e.alike > 0 {
-			fmt.Fprintf(&b, " (and %d more of this kind)", e.alike)
+		if e.similar > 0 {
+			fmt.Fprintf(&b, " (and %d more of this kind)", e.similar)
 		}
 		if e.Cause != 0 {
 			fmt.Fprintf(&b, "  <- %d", e.Cause)

@@ -14,8 +14,8 @@ import (
 
 func TestFaultWithoutEffectIsReported(t *testing.T) {
 	clients, broker := []brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.B(1)}
-	for says, inject := range map[string]func(*C){
-		`"broker-7" is no end`:                  func(c *C) { c.Net().Cut(clients, []brokersim.End{brokersim.B(7)}) },
+	for want, inject := range map[string]func(*C){
+		`"broker-7" is not an endpoint`:         func(c *C) { c.Net().Cut(clients, []brokersim.End{brokersim.B(7)}) },
 		"time cannot be negative":               func(c *C) { c.Broker(1).Disk().Slow(-1, 0) },
 		"broker 1 is running":                   func(c *C) { c.Broker(1).Wipe() },
 		"broker 1 is not running":               func(c *C) { c.Broker(1).Kill(); c.Broker(1).PowerOff() },
@@ -26,18 +26,18 @@ func TestFaultWithoutEffectIsReported(t *testing.T) {
 		`no request matched "the next 2 Produc`: func(c *C) { c.Broker(1).FailNext(kmsg.Produce.Int16(), kerr.NotLeaderForPartition, 2) },
 		`no request matched "Produce from`:      func(c *C) { c.Net().Intercept(clients, broker, kmsg.Produce.Int16(), brokersim.DropRequest).Heal() },
 	} {
-		t.Run(says, func(t *testing.T) {
+		t.Run(want, func(t *testing.T) {
 			Virtual(t, func(t *testing.T) {
 				orders := brokersim.Topic("orders", 1, 1)
 				warned := run(t, func(tb TB) { inject(Start(tb, small(orders)...)) })
 				require.False(t, warned.failed)
-				require.Len(t, warned.said, 1)
-				require.Contains(t, warned.said[0], "warning: a fault had no effect: ")
-				require.Contains(t, warned.said[0], says)
+				require.Len(t, warned.output, 1)
+				require.Contains(t, warned.output[0], "warning: a fault had no effect: ")
+				require.Contains(t, warned.output[0], want)
 
 				required := run(t, func(tb TB) { inject(Start(tb, small(orders, brokersim.RequireFaults())...)) })
 				require.True(t, required.failed)
-				require.Contains(t, strings.Join(required.said, "\n"), says)
+				require.Contains(t, strings.Join(required.output, "\n"), want)
 			})
 		})
 	}

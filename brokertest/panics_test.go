@@ -28,7 +28,7 @@ func TestPanicInAHandlerFailsTheTest(t *testing.T) {
 			require.NoError(t, c.Broker(1).Start())
 		})
 		require.True(t, f.failed)
-		require.Regexp(t, `(?s)broker 1 panicked in its handler of DescribeACLs v\d.*planted\ngoroutine .*panics_test.go:\d+`, f.said[0])
-		require.Contains(t, f.said[1], "the newest events:", "the reason is printed first")
+		require.Regexp(t, `(?s)broker 1 panicked in its handler of DescribeACLs v\d.*planted\ngoroutine .*panics_test.go:\d+`, f.output[0])
+		require.Contains(t, f.output[1], "the newest events:", "the reason is printed first")
 	})
 }

@@ -12,15 +12,15 @@ import (
 	"github.com/brokersim/brokersim/page"
 )
 
-// A report is what a failed test leaves behind.
+// A report collects the output and artifacts of a failed test.
 type report struct {
 	tb       TB
 	virtual  bool
 	journal  *journal
-	text     string         // what capture has noted
+	text     string         // set by capture, printed by print
 	trace    *os.File       // nil unless artifacts are kept
 	recorder *page.Recorder // likewise
-	page     string         // the file that it is saved to; "" unless the test has failed
+	page     string         // path of the saved viewer page; "" unless the test has failed
 }
 
 func newReport(tb TB, virtual bool) *report {
@@ -28,7 +28,7 @@ func newReport(tb TB, virtual bool) *report {
 	if _, benchmark := tb.(interface{ Loop() bool }); !benchmark && keepsArtifacts() {
 		f, err := os.Create(filepath.Join(tb.ArtifactDir(), "trace.jsonl"))
 		if err != nil {
-			tb.Logf("no trace: %v", err)
+			tb.Logf("cannot create the trace file: %v", err)
 		} else {
 			r.trace, r.recorder = f, page.New(tb.Name())
 		}
@@ -53,25 +53,24 @@ func (r *report) options() []brokersim.Option {
 func (r *report) capture(c *brokersim.Cluster) {
 	var b strings.Builder
 	c.DumpBrief(&b)
-	b.WriteString(r.journal.story())
-	if r.virtual && r.journal.undialled() {
-		fmt.Fprintln(&b, nobodyDialled)
+	b.WriteString(r.journal.recentEvents())
+	if r.virtual && r.journal.neverDialed() {
+		fmt.Fprintln(&b, noDialHint)
 	}
 	if r.trace == nil {
-		r.text = b.String() + "for the whole state and trace, and a page to step through it, add -artifacts to go test"
+		r.text = b.String() + "for the full state, the trace and a viewer page, add -artifacts to go test"
 		return
 	}
-	var whole bytes.Buffer
-	c.Dump(&whole)
-	if err := os.WriteFile(filepath.Join(r.tb.ArtifactDir(), "dump.txt"), whole.Bytes(), 0o644); err != nil {
-		r.tb.Logf("the dump is not kept: %v", err)
+	var dump bytes.Buffer
+	c.Dump(&dump)
+	if err := os.WriteFile(filepath.Join(r.tb.ArtifactDir(), "dump.txt"), dump.Bytes(), 0o644); err != nil {
+		r.tb.Logf("cannot save the dump: %v", err)
 	}
 	r.page = filepath.Join(r.tb.ArtifactDir(), "page.html")
 	r.text = fmt.Sprintf("%sto step through it, open %s in a browser", &b, r.page)
 }
 
-// print prints what capture has noted, if anything. Callers defer it, so that the reason for the failure
-// stands above it.
+// print prints the captured text, if any. Callers defer it, so that the reason for the failure is printed first.
 func (r *report) print() {
 	if r.text != "" {
 		r.tb.Logf("%s", r.text)
@@ -79,9 +78,9 @@ func (r *report) print() {
 	}
 }
 
-// close ends the report once the cluster is closed. If the test has failed, its page opens at what was
-// wrong, or else at the event numbered at.
-func (r *report) close(at uint64, wrong ...error) {
+// close finishes the report after the cluster is closed. If the test has failed, close saves the viewer page, which
+// opens at the violations, or else at the event with the sequence number at.
+func (r *report) close(at uint64, violations ...error) {
 	if r.trace == nil {
 		return
 	}
@@ -89,7 +88,7 @@ func (r *report) close(at uint64, wrong ...error) {
 	if r.page == "" {
 		return
 	}
-	r.recorder.Fail(at, wrong...)
+	r.recorder.Fail(at, violations...)
 	if err := r.recorder.Save(r.page); err != nil {
 		r.tb.Logf("%v", err)
 	}

@@ -11,28 +11,29 @@ import (
 	"time"
 )
 
-// A look is all goroutines at one moment, by id.
-type look map[int]goroutine
+// A stackDump holds all goroutines at one moment, by id.
+type stackDump map[int]goroutine
 
-// A goroutine is one paragraph of runtime.Stack.
+// A goroutine is one parsed entry of the output of runtime.Stack.
 type goroutine struct {
 	id, parent int
 	bubble     int    // 0: none
 	state      string // as in "runnable" or "sync.Mutex.Lock"
-	durable    bool   // its wait lets virtual time pass
+	durable    bool   // it is durably blocked, which lets virtual time advance
 	frames     []frame
 }
 
 type frame struct{ function, place string }
 
-// looksFor takes up to ten looks within about d, and at least one. Of many thousand goroutines it misses some.
-func looksFor(d time.Duration) (looks []look) {
+// sampleStacks takes between one and ten stack dumps within about d. With many thousands of goroutines the dumps
+// are truncated.
+func sampleStacks(d time.Duration) (dumps []stackDump) {
 	const most = 10
 	buf := make([]byte, 8<<20)
 	for began := time.Now(); ; time.Sleep(d / (4 * most)) {
-		looks = append(looks, parseStacks(string(buf[:runtime.Stack(buf, true)])))
-		if len(looks) == most || time.Since(began) >= d {
-			return looks
+		dumps = append(dumps, parseStacks(string(buf[:runtime.Stack(buf, true)])))
+		if len(dumps) == most || time.Since(began) >= d {
+			return dumps
 		}
 	}
 }
@@ -48,9 +49,10 @@ func ownGoroutine() int {
 	return numberIn(string(buf[:runtime.Stack(buf, false)]), stackHead)
 }
 
-// parseStacks passes over what it does not understand: Go does not promise the format.
-func parseStacks(text string) look {
-	all := look{}
+// parseStacks parses the output of runtime.Stack. It skips what it does not understand, because Go does not
+// guarantee the format.
+func parseStacks(text string) stackDump {
+	all := stackDump{}
 	for paragraph := range strings.SplitSeq(text, "\n\n") {
 		lines := strings.Split(paragraph, "\n")
 		head := stackHead.FindStringSubmatch(lines[0])
@@ -80,10 +82,12 @@ func numberIn(text string, pattern *regexp.Regexp) (n int) {
 	return n
 }
 
-// drivesClock reports whether g has made its bubble, and so has had a life outside of it.
+// drivesClock reports whether g is the goroutine that created its bubble. It also ran outside the bubble before
+// that.
 func (g goroutine) drivesClock() bool { return g.calls("internal/synctest.Run") }
 
-// busy counts the waits for the runtime, too: a look itself holds up whoever would start a collection.
+// busy reports whether g is running or runnable. Waiting for the runtime counts too, because taking a dump blocks
+// any goroutine that wants to start a garbage collection.
 func (g goroutine) busy() bool {
 	return slices.Contains([]string{"running", "runnable", "preempted", "semacquire"}, g.state) || strings.HasPrefix(g.state, "GC ")
 }
@@ -92,14 +96,14 @@ func (g goroutine) calls(prefix string) bool {
 	return slices.ContainsFunc(g.frames, func(f frame) bool { return strings.HasPrefix(f.function, prefix) })
 }
 
-var plumbing = regexp.MustCompile(`^(runtime|internal|sync|syscall|testing)[./]|/brokertest\.Virtual\.`)
+var runtimeFrames = regexp.MustCompile(`^(runtime|internal|sync|syscall|testing)[./]|/brokertest\.Virtual\.`)
 
-// where returns the innermost and outermost calls of the goroutine, each on a further line.
+// where formats the innermost and outermost calls of the goroutine, each on a new line.
 func (g goroutine) where() string {
 	const each = 3
 	var lines []string
 	for _, f := range g.frames {
-		if !plumbing.MatchString(f.function) {
+		if !runtimeFrames.MatchString(f.function) {
 			lines = append(lines, fmt.Sprintf("\n\t%s  %s", path.Base(f.function), path.Base(f.place)))
 		}
 	}

@@ -35,37 +35,37 @@ type TB interface {
 // C is a Cluster whose methods end the test instead of returning an error.
 type C struct {
 	*brokersim.Cluster
-	tb      TB
-	report  *report
-	virtual bool
-	first   map[string]bool // topics that were there when the test began
-	unruly  sync.Map        // set by Unruly: groups, by id
+	tb            TB
+	report        *report
+	virtual       bool
+	initialTopics map[string]bool // topics that were there when the test began
+	unruly        sync.Map        // set of the group ids passed to Unruly
 
 	unrulyTransactions atomic.Bool
-	inherited          map[brokersim.TopicPartition]int64 // where the logs of a DataDir ended when the test began
+	initialLogEnds     map[brokersim.TopicPartition]int64 // where the logs of a DataDir ended when the test began
 
-	chronicle *chronicle
-	histories histories
-	panics    panics
+	eventTracker *eventTracker
+	histories    histories
+	panics       panics
 }
 
 // Start starts a cluster for a test; see the package comment for what that
 // includes. The given options win over Start's own.
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
-	c := &C{tb: tb, virtual: inBubble(), chronicle: newChronicle()}
+	c := &C{tb: tb, virtual: inBubble(), eventTracker: newEventTracker()}
 	c.report = newReport(tb, c.virtual)
 	if !c.virtual {
-		tb.Cleanup(watch(tb)) // it runs after the clean-ups that follow, which may hang, too
+		tb.Cleanup(watch(tb)) // runs after the cleanups registered later, which may hang too
 	}
-	tellWatcher(tb, c.report.journal)
+	registerWithWatcher(tb, c.report.journal)
 	own := []brokersim.Option{brokersim.Logger(slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})))}
 	if c.virtual {
 		own = append(own, brokersim.InMemoryClients())
 	}
 	own = append(own, c.report.options()...)
 	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{
-		Event: c.happened, NotReady: c.report.capture, Panicked: c.panics.add,
+		Event: c.record, NotReady: c.report.capture, Panicked: c.panics.add,
 		NoEffect: func(err error) { tb.Logf("warning: %v (brokersim.RequireFaults makes this a failure)", err) },
 	})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)
@@ -78,53 +78,53 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	c.Cluster = cluster
 	c.report.journal.ready(cluster)
 	s := c.Snapshot()
-	c.first, c.inherited = topics(s), logEnds(s)
+	c.initialTopics, c.initialLogEnds = topics(s), logEnds(s)
 	tb.Cleanup(c.cleanUp)
 	return c
 }
 
-func (c *C) happened(e brokersim.Event) {
-	c.chronicle.happened(e)
-	c.report.journal.happened(e)
+func (c *C) record(e brokersim.Event) {
+	c.eventTracker.record(e)
+	c.report.journal.record(e)
 }
 
-// cleanUp ends the cluster and reports everything that is wrong with it at once:
-// a failure in the middle would leave the rest undone.
+// cleanUp checks and closes the cluster. It reports all violations together at the end, because failing earlier
+// would skip the remaining steps.
 func (c *C) cleanUp() {
 	c.tb.Helper()
 	defer c.report.print()
 	last := c.Snapshot().Seq // the newest event that the test itself has seen
 	failed := c.tb.Failed()
 	if failed {
-		c.report.capture(c.Cluster) // with the faults that the test has failed under
+		c.report.capture(c.Cluster) // before Heal, so that the report shows the faults
 		c.report.print()            // at once, because what follows may hang
 	}
 	c.Heal()
-	wrong := c.broken()
-	if !failed && (c.tb.Failed() || len(wrong) > 0) {
+	violations := c.findViolations()
+	if !failed && (c.tb.Failed() || len(violations) > 0) {
 		c.report.capture(c.Cluster)
 	}
 	err := c.Close()
-	wrong = append(wrong, c.panics.take()...)
-	c.report.close(last, wrong...)
+	violations = append(violations, c.panics.take()...)
+	c.report.close(last, violations...)
 	if err != nil {
-		wrong = append(wrong, err)
+		violations = append(violations, err)
 	}
 	if !c.virtual { // a bubble finds leaked goroutines by itself
-		wrong = append(wrong, leaks(c.Cluster)...)
+		violations = append(violations, leaks(c.Cluster)...)
 	}
-	if len(wrong) > 0 {
-		c.tb.Fatalf("%s", lines("when the test ended:", wrong))
+	if len(violations) > 0 {
+		c.tb.Fatalf("%s", lines("when the test ended:", violations))
 	}
 }
 
-// patience is how long Must waits.
-const patience = 30 * time.Second
+// waitTimeout is how long Must and Eventually wait.
+const waitTimeout = 30 * time.Second
 
 // Must waits until cond holds, 30 seconds at most, and ends the test if it does not.
 func (c *C) Must(cond brokersim.Cond) {
 	c.tb.Helper()
-	ctx, cancel := context.WithTimeout(c.tb.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.tb.Context(), waitTimeout)
 	defer cancel()
 	if err := c.Wait(ctx, cond); err != nil {
 		c.tb.Fatalf("%v", err)
@@ -156,7 +156,7 @@ func (c *C) Broker(id int32) *brokersim.Broker {
 		if id >= 1 && id < last {
 			c.tb.Fatalf("there is no broker %d: it is decommissioned", id)
 		}
-		c.tb.Fatalf("there is no broker %d; they count from 1 to %d", id, last)
+		c.tb.Fatalf("there is no broker %d; broker ids range from 1 to %d", id, last)
 	}
 	return b
 }
@@ -183,7 +183,7 @@ func partitionHint(s brokersim.Snapshot, topic string) string {
 	if last < 0 {
 		return nearest.Hint(topic, slices.Sorted(maps.Keys(topics(s))))
 	}
-	return fmt.Sprintf("; they count from 0 to %d", last)
+	return fmt.Sprintf("; its partitions range from 0 to %d", last)
 }
 
 // CreateTopic creates a topic and waits until every partition has a leader.
@@ -194,7 +194,7 @@ func (c *C) CreateTopic(name string, partitions, rf int, cfg ...string) {
 	}
 }
 
-// AddrsOf returns the addresses at which clients reach the brokers by a brokersim.Listener.
+// AddrsOf returns the brokers' advertised addresses for a brokersim.Listener, which must exist.
 func (c *C) AddrsOf(listener string) []string {
 	c.tb.Helper()
 	addrs := c.Cluster.AddrsOf(listener)

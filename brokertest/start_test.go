@@ -19,12 +19,12 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// fakeTB is a test of another framework: it can fail without failing the real test.
+// fakeTB is a TB that can fail without failing the real test.
 type fakeTB struct {
 	testing.TB
 	ctx      context.Context
 	failed   bool
-	said     []string
+	output   []string
 	cleanups []func()
 	dir      string
 }
@@ -36,7 +36,7 @@ func (f *fakeTB) Cleanup(g func())          { f.cleanups = append(f.cleanups, g)
 func (f *fakeTB) Context() context.Context  { return f.ctx }
 func (f *fakeTB) Output() io.Writer         { return io.Discard }
 func (f *fakeTB) ArtifactDir() string       { return f.dir }
-func (f *fakeTB) Logf(s string, a ...any)   { f.said = append(f.said, fmt.Sprintf(s, a...)) }
+func (f *fakeTB) Logf(s string, a ...any)   { f.output = append(f.output, fmt.Sprintf(s, a...)) }
 func (f *fakeTB) Fatalf(s string, a ...any) { f.failed = true; f.Logf(s, a...); runtime.Goexit() }
 
 // run runs test with a fake TB, and then its clean-up, as package testing would.
@@ -69,7 +69,7 @@ func TestAPassingTestSaysNothing(t *testing.T) {
 	var c *C
 	f := run(t, func(tb TB) { c = Start(tb, small(brokersim.Topic("orders", 1, 1))...) })
 	require.False(t, f.failed)
-	require.Empty(t, f.said)
+	require.Empty(t, f.output)
 	require.Empty(t, c.Goroutines(), "the cluster is closed")
 }
 
@@ -80,14 +80,14 @@ func TestAFailedTestTellsWhatHappened(t *testing.T) {
 		tb.Fatalf("it does not work")
 	})
 	require.True(t, f.failed)
-	report := strings.Join(f.said, "\n")
+	report := strings.Join(f.output, "\n")
 	for _, want := range []string{"it does not work", "broker-1", "killed", "orders-0", "broker 1 is killed", "add -artifacts to go test"} {
 		require.Contains(t, report, want)
 	}
 }
 
-// With go test -artifacts a failed test leaves a page that opens at the last event that the test has seen.
-func TestAFailedTestLeavesItsPage(t *testing.T) {
+// With go test -artifacts, a failed test saves a viewer page that opens at the last event before the test ended.
+func TestFailedTest_SavesViewerPage(t *testing.T) {
 	artifacts := flag.Lookup("test.artifacts").Value
 	was := artifacts.String()
 	require.NoError(t, artifacts.Set("true"))
@@ -102,24 +102,24 @@ func TestAFailedTestLeavesItsPage(t *testing.T) {
 			c.Must(brokersim.FullISR())
 		})
 		name := filepath.Join(f.dir, "page.html")
-		require.Equal(t, fails, strings.Contains(strings.Join(f.said, "\n"), "open "+name+" in a browser"))
+		require.Equal(t, fails, strings.Contains(strings.Join(f.output, "\n"), "open "+name+" in a browser"))
 		text, err := os.ReadFile(name)
 		require.Equal(t, fails, err == nil)
 		if fails {
 			at := regexp.MustCompile(`"at":(\d+),`).FindStringSubmatch(string(text))
 			require.NotNil(t, at)
 			since := regexp.MustCompile(`(?s)"n":\d+,[^{]*"kind":"broker.killed".*`).FindString(string(text))
-			// The broker may tell of its epoch only as it dies.
+			// The broker may emit epoch.started only just as it is killed.
 			require.Regexp(t, `"n":`+at[1]+`,[^{]*"kind":"(broker.killed|epoch.started|broker.gone|broker.fenced|leader.lost|isr.shrunk|elr.changed)"`, since)
 		}
 	}
 }
 
-// A hurried test does not give a cluster any time to start. In virtual time a cluster
-// can need none, and yet it comes too late.
-type hurried struct{ TB }
+// An expiredTB has a context whose deadline has already passed. Start must fail with it even in virtual time, where
+// starting may take no time.
+type expiredTB struct{ TB }
 
-func (h hurried) Context() context.Context {
+func (h expiredTB) Context() context.Context {
 	ctx, cancel := context.WithTimeout(h.TB.Context(), 0)
 	h.Cleanup(cancel)
 	return ctx
@@ -127,11 +127,11 @@ func (h hurried) Context() context.Context {
 
 func TestAClusterThatIsNotReadyIsShown(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
-		f := run(t, func(tb TB) { Start(hurried{tb}, small()...) })
+		f := run(t, func(tb TB) { Start(expiredTB{tb}, small()...) })
 		require.True(t, f.failed)
-		require.Regexp(t, `broker-1 |^well: .* 1 of 1 brokers`, f.said[1], "it goes on starting until it is shown")
-		require.Contains(t, f.said[1], "the newest events:")
-		require.Contains(t, f.said[0], "deadline exceeded")
+		require.Regexp(t, `broker-1 |^healthy: .* 1 of 1 broker\b`, f.output[1], "it goes on starting until it is shown")
+		require.Contains(t, f.output[1], "the newest events:")
+		require.Contains(t, f.output[0], "deadline exceeded")
 	})
 }
 
@@ -141,7 +141,7 @@ func TestWrongOptionsEndTheTest(t *testing.T) {
 		panic("not reached")
 	})
 	require.True(t, f.failed)
-	require.Contains(t, f.said[0], "Brokers(-1)")
+	require.Contains(t, f.output[0], "Brokers(-1)")
 }
 
 func TestMustNamesWhatWasMissing(t *testing.T) {
@@ -151,24 +151,24 @@ func TestMustNamesWhatWasMissing(t *testing.T) {
 			c.Must(brokersim.NoLeader("orders", 0))
 		})
 		require.True(t, f.failed)
-		require.Contains(t, f.said[0], "waited 30s for orders-0 to lose its leader: broker 1 leads")
+		require.Contains(t, f.output[0], "waited 30s for orders-0 to lose its leader: broker 1 leads")
 	})
 }
 
 func TestMethodsOfCEndTheTest(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		for want, use := range map[string]func(*C){
-			"there is no broker 7":         func(c *C) { c.Broker(7) },
-			"there is no partition bills-": func(c *C) { c.Partition("bills", 0) },
-			`did you mean "bills"?`:        func(c *C) { c.CreateTopic("bills", 1, 1); c.Partition("bils", 0) },
-			"they count from 0 to 1":       func(c *C) { c.CreateTopic("bills", 2, 1); c.Partition("bills", 2) },
-			"; did you mean":               func(c *C) { c.AddrsOf(c.Listeners()[0] + "s") },
-			"bills-0 to exist":             func(c *C) { c.Leader("bills", 0) },
-			"invalid replication factor":   func(c *C) { c.CreateTopic("bills", 1, 3) },
+			"there is no broker 7":             func(c *C) { c.Broker(7) },
+			"there is no partition bills-":     func(c *C) { c.Partition("bills", 0) },
+			`did you mean "bills"?`:            func(c *C) { c.CreateTopic("bills", 1, 1); c.Partition("bils", 0) },
+			"its partitions range from 0 to 1": func(c *C) { c.CreateTopic("bills", 2, 1); c.Partition("bills", 2) },
+			"; did you mean":                   func(c *C) { c.AddrsOf(c.Listeners()[0] + "s") },
+			"bills-0 to exist":                 func(c *C) { c.Leader("bills", 0) },
+			"invalid replication factor":       func(c *C) { c.CreateTopic("bills", 1, 3) },
 		} {
 			f := run(t, func(tb TB) { use(Start(tb, small()...)) })
 			require.True(t, f.failed)
-			require.Contains(t, f.said[0], want)
+			require.Contains(t, f.output[0], want)
 		}
 	})
 }
@@ -183,7 +183,7 @@ func TestFaultsAreHealedAtTheEnd(t *testing.T) {
 			c.Broker(3).Disk().Slow(time.Hour, time.Hour)
 			c.Coordinator().Active().Pause()
 		})
-		require.False(t, f.failed, f.said)
+		require.False(t, f.failed, f.output)
 	})
 }
 

@@ -6,26 +6,25 @@ import (
 	"time"
 )
 
-// Virtual runs f in a bubble of virtual time, where a sleep takes only as long as the cluster needs
-// for its heartbeats and fetches meanwhile. An idle virtual hour of three brokers and three nodes takes
-// about a second of processor time with GOMAXPROCS=1; see [docs/performance.md].
+// Virtual runs f in a testing/synctest bubble, where time is virtual. A sleep takes only the CPU time that the
+// cluster needs for its heartbeats and fetches in that period; see [docs/performance.md].
 //
-// A goroutine that is left at the end fails the test. After the test's clean-up a minute of virtual time
-// passes, in which the goroutines of clients that do not wait for them can end.
+// A goroutine that is left at the end fails the test. After the test's cleanup a minute of virtual time passes, so
+// that goroutines can exit even if their client's Close does not wait for them.
 //
 // [docs/performance.md]: https://github.com/brokersim/brokersim/blob/main/docs/performance.md
 func Virtual(t *testing.T, f func(t *testing.T)) {
 	t.Helper()
-	defer watch(t)() // a bubble has neither the deadline nor the real time
+	defer watch(t)() // outside the bubble, because the test's deadline and real time are unavailable inside
 	synctest.Test(t, func(t *testing.T) {
-		tellWatcher(t)
+		registerWithWatcher(t)
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // the first clean-up to be registered is the last to run
 		f(t)
 	})
 }
 
-// inBubble reports whether the caller runs in virtual time. The only way to find
-// out is to do what is only allowed there.
+// inBubble reports whether the caller runs in virtual time. There is no API for this, so it calls synctest.Wait,
+// which panics outside a bubble.
 func inBubble() (yes bool) {
 	defer func() {
 		if recover() != nil {

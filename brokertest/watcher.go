@@ -10,27 +10,28 @@ import (
 	"time"
 )
 
-// A watcher explains a test that is still running shortly before go test gives up on it. It does not fail
-// the test, which may yet end in time. Its timer runs outside of any bubble and must not touch the
-// channels of one, and the cluster may be what hangs: so it reads only journals and stacks.
+// A watcher prints a diagnosis if a test is still running shortly before go test times out. It does not fail the
+// test, which may still finish in time. It reads only journals and stacks, because the cluster itself may hang, and
+// because its timer runs outside any bubble and must not use a bubble's channels.
 type watcher struct {
 	test            string
 	began, deadline time.Time
 
 	mu        sync.Mutex
-	goroutine int // the test's
+	goroutine int // id of the test's goroutine
 	journals  []*journal
 }
 
-// watchers holds the watcher of each running test by its name, which is all that a test has in common
-// with its double in a bubble.
+// watchers maps the name of each running test to its watcher. The name is the key because synctest.Test creates a
+// second testing.T with the same name.
 var watchers sync.Map
 
-// notice is how long before the deadline a watcher speaks, if the test has that much time to spare.
-const notice = 5 * time.Second
+// reportLeadTime is how long before the deadline a watcher prints its report. Tests with little time left get a
+// shorter one.
+const reportLeadTime = 5 * time.Second
 
-// watch gives the test a watcher, unless it has one or has no deadline. It must be called outside of a
-// bubble, and so must stop.
+// watch starts a watcher for the test, unless it already has one or has no deadline. Both watch and stop must be
+// called outside a bubble.
 func watch(tb TB) (stop func()) {
 	w := &watcher{test: tb.Name(), began: time.Now(), goroutine: ownGoroutine()}
 	if t, ok := tb.(interface{ Deadline() (time.Time, bool) }); ok {
@@ -43,7 +44,7 @@ func watch(tb TB) (stop func()) {
 		return func() {}
 	}
 	left, done := time.Until(w.deadline), make(chan struct{})
-	timer := time.AfterFunc(left-min(notice, left/3), func() {
+	timer := time.AfterFunc(left-min(reportLeadTime, left/3), func() {
 		defer close(done)
 		w.explain(os.Stderr) // the test's log is lost when go test panics
 	})
@@ -55,8 +56,8 @@ func watch(tb TB) (stop func()) {
 	}
 }
 
-// tellWatcher tells the test's watcher, if any, that the test goes on in this goroutine, with these clusters.
-func tellWatcher(tb TB, journals ...*journal) {
+// registerWithWatcher records the calling goroutine and these journals in the test's watcher, if it has one.
+func registerWithWatcher(tb TB, journals ...*journal) {
 	if found, ok := watchers.Load(tb.Name()); ok {
 		w := found.(*watcher)
 		w.mu.Lock()
@@ -65,23 +66,24 @@ func tellWatcher(tb TB, journals ...*journal) {
 	}
 }
 
-// explain writes first what is at hand, because the stacks can take longer than is left.
+// explain writes the diagnosis. It writes the journals first, because collecting stacks can take longer than the
+// remaining time.
 func (w *watcher) explain(to io.Writer) {
 	w.mu.Lock()
 	h := hang{test: w.goroutine, journals: slices.Clone(w.journals)}
 	w.mu.Unlock()
 
 	var b strings.Builder
-	fmt.Fprintf(&b, "--- HANGS: %s has run for %v, and go test gives up in %v\n",
+	fmt.Fprintf(&b, "--- HANGS: %s has run for %v, and go test times out in %v\n",
 		w.test, time.Since(w.began).Round(time.Millisecond), time.Until(w.deadline).Round(time.Millisecond))
 	for _, j := range h.journals {
-		fmt.Fprintf(&b, "state: %s\n%s", j.state(), j.story())
+		fmt.Fprintf(&b, "state: %s\n%s", j.state(), j.recentEvents())
 	}
 	fmt.Fprint(to, &b)
 
 	b.Reset()
-	h.looks = looksFor(time.Until(w.deadline) / 4)
-	fmt.Fprintf(&b, "%s is at:%s\n", w.test, h.looks[0][h.test].where())
+	h.dumps = sampleStacks(time.Until(w.deadline) / 4)
+	fmt.Fprintf(&b, "%s is at:%s\n", w.test, h.dumps[0][h.test].where())
 	for _, cause := range h.causes() {
 		fmt.Fprintf(&b, "likely cause: %s\n", cause)
 	}

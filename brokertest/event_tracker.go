@@ -11,52 +11,52 @@ import (
 	"github.com/brokersim/brokersim/internal/invariant"
 )
 
-// A chronicle is told every event of a cluster, which itself remembers only the newest, and keeps
-// of them what the checks need.
-type chronicle struct {
-	mu    sync.Mutex
-	past  past
-	rules invariant.History
+// An eventTracker receives every event of a cluster and keeps what the checks need. The cluster itself retains only
+// the newest events.
+type eventTracker struct {
+	mu           sync.Mutex
+	eventSummary eventSummary
+	rules        invariant.History
 }
 
-// A past is what the checks have to know about earlier events.
-type past struct {
-	unclean map[brokersim.TopicPartition]bool // partitions that have had an unclean election
-	created map[string]time.Time              // topics
-	deleted map[string]bool
-	formed  map[string]time.Time    // the newest generation of each group
-	ended   map[string][]sessionEnd // of the members of each group
-	wrong   []error                 // rules that the events themselves break
+// An eventSummary is what the checks need to know about earlier events.
+type eventSummary struct {
+	unclean    map[brokersim.TopicPartition]bool // partitions that have had an unclean election
+	created    map[string]time.Time              // creation time of each topic
+	deleted    map[string]bool
+	formed     map[string]time.Time    // when each group's newest generation was formed
+	ended      map[string][]sessionEnd // the ended member sessions of each group
+	violations []error                 // rules that the events themselves break
 }
 
-// A sessionEnd says when a member ceased to be one for the cluster.
+// A sessionEnd records when the cluster removed a member from its group.
 type sessionEnd struct {
 	member string
 	at     time.Time
 }
 
-func newChronicle() *chronicle {
-	return &chronicle{past: past{
+func newEventTracker() *eventTracker {
+	return &eventTracker{eventSummary: eventSummary{
 		unclean: map[brokersim.TopicPartition]bool{}, created: map[string]time.Time{}, deleted: map[string]bool{},
 		formed: map[string]time.Time{}, ended: map[string][]sessionEnd{},
 	}}
 }
 
-// soFar returns the past up to now.
-func (c *chronicle) soFar() past {
+// summary returns a copy of the summary of all events so far.
+func (c *eventTracker) summary() eventSummary {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := c.past
+	p := c.eventSummary
 	p.unclean, p.created, p.deleted = maps.Clone(p.unclean), maps.Clone(p.created), maps.Clone(p.deleted)
-	p.formed, p.ended, p.wrong = maps.Clone(p.formed), maps.Clone(p.ended), slices.Clone(p.wrong)
+	p.formed, p.ended, p.violations = maps.Clone(p.formed), maps.Clone(p.ended), slices.Clone(p.violations)
 	return p
 }
 
-// happened takes note of an event.
-func (c *chronicle) happened(e brokersim.Event) {
+// record checks an event and adds it to the summary.
+func (c *eventTracker) record(e brokersim.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := &c.past
+	p := &c.eventSummary
 	var err error
 	group, _ := e.Data["group"].(string)
 	switch e.Kind {
@@ -87,6 +87,6 @@ func (c *chronicle) happened(e brokersim.Event) {
 		c.rules.GroupDeleted(group)
 	}
 	if err != nil {
-		p.wrong = append(p.wrong, err)
+		p.violations = append(p.violations, err)
 	}
 }
