@@ -17,8 +17,8 @@ import (
 	"github.com/brokersim/brokersim/internal/nearest"
 )
 
-// Audit is [ReadAll], and reports to the history that this is all: a record that was acknowledged and is
-// not there is lost. Call it when the topic's producers are done.
+// Audit calls [ReadAll] and reports the records to the history as the topic's complete contents, so that an
+// acknowledged record that is missing counts as lost. Call it when the topic's producers are done.
 func Audit(tb TB, c Cluster, h *history.Records, id ID, topic string) []*kgo.Record {
 	tb.Helper()
 	records, audit := ReadAll(tb, c, topic), h.Reader("the audit")
@@ -33,9 +33,9 @@ func Audit(tb TB, c Cluster, h *history.Records, id ID, topic string) []*kgo.Rec
 // waits for leaders and for open transactions to end, 30 seconds at most.
 func ReadAll(tb TB, c Cluster, topic string) []*kgo.Record {
 	tb.Helper()
-	ctx, cancel := patient()
+	ctx, cancel := waitContext()
 	defer cancel()
-	// The last offset may be a marker's.
+	// Keep control records, because the last offset may be a transaction marker.
 	cl := Client(tb, c, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 	defer cl.Close()
 	records, err := readAll(ctx, cl, topic)
@@ -48,13 +48,13 @@ func ReadAll(tb TB, c Cluster, topic string) []*kgo.Record {
 var errNoTopic = errors.New("there is no such topic")
 
 func readAll(ctx context.Context, cl *kgo.Client, topic string) (records []*kgo.Record, err error) {
-	ends, err := endsOf(ctx, cl, topic)
-	for ; err != nil; ends, err = endsOf(ctx, cl, topic) {
+	ends, err := endOffsets(ctx, cl, topic)
+	for ; err != nil; ends, err = endOffsets(ctx, cl, topic) {
 		if errors.Is(err, errNoTopic) {
 			return nil, err
 		}
-		if clock.Sleep(ctx, pause) != nil {
-			return nil, fmt.Errorf("%w: not every partition has a leader that answers: %w", errGaveUp, err)
+		if clock.Sleep(ctx, retryBackoff) != nil {
+			return nil, fmt.Errorf("%w: not every partition has a leader that responds: %w", errGaveUp, err)
 		}
 	}
 	for len(ends) > 0 {
@@ -74,8 +74,8 @@ func readAll(ctx context.Context, cl *kgo.Client, topic string) (records []*kgo.
 	return records, nil
 }
 
-// endsOf returns the high watermarks of the partitions that are not empty.
-func endsOf(ctx context.Context, cl *kgo.Client, topic string) (map[int32]int64, error) {
+// endOffsets returns the high watermarks of the partitions that are not empty.
+func endOffsets(ctx context.Context, cl *kgo.Client, topic string) (map[int32]int64, error) {
 	const latest, earliest = -1, -2
 	t, err := describe(ctx, cl, topic)
 	if err != nil {
@@ -109,17 +109,17 @@ func listOffsets(ctx context.Context, cl *kgo.Client, t *kmsg.MetadataResponseTo
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: *t.Topic}}
 	for _, p := range t.Partitions {
-		ask := kmsg.NewListOffsetsRequestTopicPartition()
-		ask.Partition, ask.Timestamp = p.Partition, at
-		req.Topics[0].Partitions = append(req.Topics[0].Partitions, ask)
+		reqPartition := kmsg.NewListOffsetsRequestTopicPartition()
+		reqPartition.Partition, reqPartition.Timestamp = p.Partition, at
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, reqPartition)
 	}
 	resp, err := req.RequestWith(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
 	offsets := map[int32]int64{}
-	for _, answer := range resp.Topics {
-		for _, p := range answer.Partitions {
+	for _, respTopic := range resp.Topics {
+		for _, p := range respTopic.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return nil, fmt.Errorf("partition %d: %w", p.Partition, err)
 			}

@@ -22,25 +22,25 @@ type TB interface {
 	Cleanup(func())
 }
 
-// Reach returns the options with which a client finds the cluster, also in virtual time, and then more.
+// Reach returns the options that a client needs to connect to the cluster, also in virtual time, followed by more.
 // They include [Decompressor].
 func Reach(c Cluster, more ...kgo.Opt) []kgo.Opt {
 	return append([]kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.WithDecompressor(Decompressor())}, more...)
 }
 
 const (
-	pause   = 20 * time.Millisecond // between two attempts
-	timeout = time.Second           // of one
+	retryBackoff = 20 * time.Millisecond // between two attempts
+	timeout      = time.Second           // of one attempt
 )
 
-// Eager returns the options with which a client looks for a new leader at once. By default it waits 5 s
-// between two looks at the metadata, and that would be what a test measures.
+// Eager returns options that make a client look for a new leader at once. By default franz-go waits 5 s between
+// metadata refreshes, which would dominate the timing of a test.
 func Eager() []kgo.Opt {
-	return []kgo.Opt{kgo.MetadataMinAge(pause), kgo.RetryBackoffFn(func(int) time.Duration { return pause })}
+	return []kgo.Opt{kgo.MetadataMinAge(retryBackoff), kgo.RetryBackoffFn(func(int) time.Duration { return retryBackoff })}
 }
 
-// Opts returns the options of a client that does not sleep through a failover: [Reach], [Eager], short
-// timeouts, and then more, which win.
+// Opts returns the options for a client that reacts quickly to a failover: [Reach], [Eager] and short timeouts. The
+// options in more come last and override them.
 func Opts(c Cluster, more ...kgo.Opt) []kgo.Opt {
 	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -48,11 +48,11 @@ func Opts(c Cluster, more ...kgo.Opt) []kgo.Opt {
 		return c.Dial(ctx, network, addr)
 	}
 	return slices.Concat(Reach(c), Eager(), []kgo.Opt{
-		kgo.UnknownTopicRetries(500), // 10 s: a topic may be a while in the making
-		kgo.RequestRetries(100),      // 2 s: the usual 20 would be over before a broker's session is
-		kgo.AlwaysRetryEOF(),         // a broker that stops hangs up on new connections, too
+		kgo.UnknownTopicRetries(500), // 10 s, because creating a topic may take a while
+		kgo.RequestRetries(100),      // 2 s; the default of 20 retries would end before a broker session expires
+		kgo.AlwaysRetryEOF(),         // a broker that is stopping also closes new connections
 
-		// After a power loss nobody hangs up, and only a timeout ends the wait.
+		// A power loss does not close connections, so only a timeout ends the wait.
 		kgo.Dialer(dial), kgo.ProduceRequestTimeout(timeout), kgo.RequestTimeoutOverhead(timeout), kgo.FetchMaxWait(timeout / 2),
 	}, more)
 }
@@ -63,7 +63,7 @@ func Client(tb TB, c Cluster, more ...kgo.Opt) *kgo.Client {
 	life, end := lifetime()
 	cl, err := kgo.NewClient(append(Opts(c, life), more...)...)
 	if err != nil {
-		tb.Fatalf("franz-go refuses its options: %v", err)
+		tb.Fatalf("franz-go rejects the options: %v", err)
 	}
 	tb.Cleanup(func() { end(cl) })
 	return cl
@@ -76,14 +76,14 @@ func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
 	life, end := lifetime()
 	s, err := kgo.NewGroupTransactSession(append(Opts(c, life, kgo.FetchIsolationLevel(kgo.ReadCommitted())), more...)...)
 	if err != nil {
-		tb.Fatalf("franz-go refuses its options: %v", err)
+		tb.Fatalf("franz-go rejects the options: %v", err)
 	}
 	tb.Cleanup(func() { end(s.Client()) })
 	return s
 }
 
-// lifetime returns an option, and a function that closes the client that has it. A member that is killed
-// or cut off would try for a minute to commit and to leave its group; end gives it one timeout.
+// lifetime returns a context option for a client, and a function that closes that client. A group member that is
+// killed or cut off would try for a minute to commit and leave its group, so end cancels the context after timeout.
 func lifetime() (life kgo.Opt, end func(*kgo.Client)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	return kgo.WithContext(ctx), func(cl *kgo.Client) {

@@ -11,9 +11,9 @@ import (
 
 // Decompressor returns a decompressor for kgo.WithDecompressor that is safe in virtual time. [Reach] sets it.
 //
-// franz-go's own closes its zstd decoders in a finalizer. A finalizer runs outside the bubble that made the
-// decoder, so some later garbage collection ends the test binary with "close of synctest channel from outside
-// bubble". Use each decompressor in one bubble only.
+// franz-go's default decompressor closes its zstd decoders in a finalizer. A finalizer runs outside the bubble that
+// created the decoder, so a later garbage collection crashes the test binary with "close of synctest channel from
+// outside bubble". Use each decompressor in one bubble only.
 func Decompressor() kgo.Decompressor {
 	return &decompressor{
 		others:   kgo.DefaultDecompressor(),

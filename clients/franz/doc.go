@@ -7,9 +7,9 @@
 //	orders := franz.Read(t, franz.Client(t, c, kgo.ConsumeTopics("orders")), 2)
 //	franz.Audit(t, c, c.Records(), franz.ByValue, "orders")
 //
-// A program that makes its own client is given [Opts], or [Reach] if it is to keep its own timeouts.
-// Functions that take a [TB] end the test if they fail, so they are for the test's own goroutine.
-// In virtual time, build with -tags synctests.
+// If a program creates its own client, pass it [Opts], or [Reach] to keep its own timeouts. Functions that take a
+// [TB] call Fatalf on failure, so call them only from the test's goroutine. In virtual time, build with -tags
+// synctests.
 //
 // Start reading at client.go (settings), records.go (writing and reading) or report.go (histories).
 package franz

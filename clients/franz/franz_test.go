@@ -21,8 +21,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// alone runs a test with one broker in virtual time, and a history that the test judges itself.
-func alone(t *testing.T, test func(*testing.T, *brokertest.C, *history.Records)) {
+// withOneBroker runs a test with one broker in virtual time, and a history that the test checks itself.
+func withOneBroker(t *testing.T, test func(*testing.T, *brokertest.C, *history.Records)) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1), brokersim.Topic("bills", 3, 1))
@@ -30,47 +30,47 @@ func alone(t *testing.T, test func(*testing.T, *brokertest.C, *history.Records))
 	})
 }
 
-type doomed struct {
+type fatalRecorder struct {
 	franz.TB
-	said string
+	message string
 }
 
-func (d *doomed) Fatalf(format string, args ...any) {
-	d.said = fmt.Sprintf(format, args...)
+func (d *fatalRecorder) Fatalf(format string, args ...any) {
+	d.message = fmt.Sprintf(format, args...)
 	runtime.Goexit()
 }
 
-// lastWords returns the message with which f ends its test. It waits for what f has deferred: f may
-// close a client that the test's clean-up closes too.
-func lastWords(t *testing.T, f func(franz.TB)) string {
-	d, done := &doomed{TB: t}, make(chan struct{})
+// fatalMessage returns the message that f passes to Fatalf. It waits for f's deferred calls, because f may close a
+// client that the test's cleanup also closes.
+func fatalMessage(t *testing.T, f func(franz.TB)) string {
+	d, done := &fatalRecorder{TB: t}, make(chan struct{})
 	go func() {
 		defer close(done)
 		f(d)
 	}()
 	<-done
-	return d.said
+	return d.message
 }
 
 func TestReadingAndGivingUp(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, _ *history.Records) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, _ *history.Records) {
 		cl := franz.Client(t, c, kgo.ConsumeTopics("orders"))
 		franz.Write(t, cl, "orders", "a", "b", "c")
 		require.Equal(t, []string{"a", "b"}, franz.Values(franz.Read(t, cl, 2)))
-		require.Equal(t, `read 1 of 2 records of ["orders"]: gave up after 30s`, lastWords(t, func(tb franz.TB) { franz.Read(tb, cl, 2) }))
+		require.Equal(t, `read 1 of 2 records of ["orders"]: gave up after 30s`, fatalMessage(t, func(tb franz.TB) { franz.Read(tb, cl, 2) }))
 		require.Empty(t, franz.ReadAll(t, c, "bills"))
-		require.Contains(t, lastWords(t, func(tb franz.TB) { franz.ReadAll(tb, c, "ordres") }), `did you mean "orders"?`)
+		require.Contains(t, fatalMessage(t, func(tb franz.TB) { franz.ReadAll(tb, c, "ordres") }), `did you mean "orders"?`)
 
 		c.Net().Intercept([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.AllNodes}, kmsg.Produce.Int16(), brokersim.HoldResponse)
-		require.Contains(t, lastWords(t, func(tb franz.TB) { franz.Write(tb, cl, "orders", "d") }), `wrote 0 of 1 records to "orders"`)
+		require.Contains(t, fatalMessage(t, func(tb franz.TB) { franz.Write(tb, cl, "orders", "d") }), `wrote 0 of 1 records to "orders"`)
 		cl.Close()
 		_, err := franz.Poll(t.Context(), cl, 5)
 		require.ErrorIs(t, err, kgo.ErrClientClosed)
 	})
 }
 
-func TestLostAndDoubledRecordsAreNamed(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
+func TestAudit_ReportsLostAndDuplicateRecords(t *testing.T) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
 		franz.Write(t, franz.Client(t, c, franz.Report(h, "shop", franz.ByValue)), "orders", "pizza")
 		_, err := kadm.NewClient(franz.Client(t, c)).DeleteTopic(t.Context(), "orders")
 		require.NoError(t, err)
@@ -83,7 +83,7 @@ lost: "pizza" of shop was acknowledged at offset 0 of orders-0, and the audit ha
 }
 
 func TestGoroutinesThatShareAClientAreInOrder(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
 		cl, each := franz.Client(t, c, franz.Report(h, "shop", franz.ByKey)), 2000
 		var all sync.WaitGroup
 		for g := range 4 {
@@ -101,7 +101,7 @@ func TestGoroutinesThatShareAClientAreInOrder(t *testing.T) {
 }
 
 func TestWhatWasNotPromisedIsNotLost(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
 		shop := franz.Client(t, c, franz.Report(h, "shop", franz.ByValue), kgo.TransactionalID("shop"))
 		for _, commit := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
 			require.NoError(t, shop.BeginTransaction())
@@ -115,21 +115,21 @@ func TestWhatWasNotPromisedIsNotLost(t *testing.T) {
 }
 
 func TestADirtyReadIsNamed(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
 		tx := franz.ReportTransactions(h, "shop", franz.ByValue)
 		require.ErrorContains(t, tx.End(t.Context(), kgo.TryCommit), "to its options")
 		shop := franz.Client(t, c, tx, kgo.TransactionalID("shop"))
 		require.NoError(t, shop.BeginTransaction())
 		franz.Write(t, shop, "orders", "pizza")
 		franz.Read(t, franz.Client(t, c, franz.Report(h, "kitchen", franz.ByValue), kgo.ConsumeTopics("orders")), 1)
-		require.Contains(t, lastWords(t, func(tb franz.TB) { franz.ReadAll(tb, c, "orders") }), "is a transaction open")
+		require.Contains(t, fatalMessage(t, func(tb franz.TB) { franz.ReadAll(tb, c, "orders") }), "is a transaction open")
 		require.NoError(t, tx.End(t.Context(), kgo.TryAbort))
 		require.EqualError(t, errors.Join(h.Broken()...), `dirty read: kitchen read "pizza" at offset 0 of orders-0, though transaction 1 of shop was aborted`)
 	})
 }
 
 func TestASessionReportsItsInputs(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, h *history.Records) {
 		franz.Write(t, franz.Client(t, c), "orders", "pizza")
 		tx := franz.ReportTransactions(h, "billing", franz.ByValue)
 		s := franz.Session(t, c, tx, kgo.TransactionalID("billing"), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
@@ -153,7 +153,7 @@ func TestASessionReportsItsInputs(t *testing.T) {
 }
 
 func TestAMemberThatIsCutOffDoesNotHoldUpTheEnd(t *testing.T) {
-	alone(t, func(t *testing.T, c *brokertest.C, _ *history.Records) {
+	withOneBroker(t, func(t *testing.T, c *brokertest.C, _ *history.Records) {
 		var cut time.Time
 		t.Cleanup(func() { require.Less(t, time.Since(cut), 3*time.Second) })
 		cl := franz.Client(t, c.Client("ann"), kgo.ConsumerGroup("kitchen"), kgo.ConsumeTopics("orders"))

@@ -9,22 +9,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// patience is how long a function that takes a TB waits.
-const patience = 30 * time.Second
+// waitTimeout is how long a function that takes a TB waits.
+const waitTimeout = 30 * time.Second
 
-var errGaveUp = fmt.Errorf("gave up after %v", patience)
+var errGaveUp = fmt.Errorf("gave up after %v", waitTimeout)
 
-// patient does not build on the test's context, which has ended when a clean-up runs.
-func patient() (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(context.Background(), patience, errGaveUp)
+// waitContext returns a context that ends after waitTimeout. It is not derived from the test's context, which is
+// already canceled when cleanups run.
+func waitContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(context.Background(), waitTimeout, errGaveUp)
 }
 
 // Write produces a record for each value, and waits up to 30 seconds until all are acknowledged.
 func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
 	tb.Helper()
-	ctx, cancel := patient()
+	ctx, cancel := waitContext()
 	defer cancel()
-	// ProduceSync would outlast ctx: an idempotent client does not give up what it has sent.
+	// ProduceSync could block beyond ctx, because an idempotent client does not abandon records that it has sent.
 	results := make(chan error, len(values))
 	for _, v := range values {
 		cl.Produce(ctx, &kgo.Record{Topic: topic, Value: []byte(v)}, func(_ *kgo.Record, err error) { results <- err })
@@ -41,10 +42,10 @@ func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
 	}
 }
 
-// Read is [Poll] for 30 seconds at most.
+// Read calls [Poll] with a timeout of 30 seconds, and fails the test on an error.
 func Read(tb TB, cl *kgo.Client, n int) []*kgo.Record {
 	tb.Helper()
-	ctx, cancel := patient()
+	ctx, cancel := waitContext()
 	defer cancel()
 	records, err := Poll(ctx, cl, n)
 	if err != nil {
@@ -53,20 +54,20 @@ func Read(tb TB, cl *kgo.Client, n int) []*kgo.Record {
 	return records
 }
 
-// Poll returns the client's next n records, and leaves further ones for the next poll. It goes on after
-// errors, as the client does. If ctx ends or the client is closed first, Poll returns what it has, with
-// an error that names the client's last one.
+// Poll returns the client's next n records, and leaves further ones for the next poll. It continues after fetch
+// errors, as the client does. If ctx ends or the client is closed first, Poll returns the records so far and an
+// error that includes the last fetch error.
 func Poll(ctx context.Context, cl *kgo.Client, n int) (records []*kgo.Record, err error) {
 	var last string
 	for len(records) < n {
 		fetches := cl.PollRecords(ctx, n-len(records))
 		records = append(records, fetches.Records()...)
-		over := context.Cause(ctx)
+		stopErr := context.Cause(ctx)
 		if fetches.IsClientClosed() {
-			over = kgo.ErrClientClosed
+			stopErr = kgo.ErrClientClosed
 		}
-		if over != nil && len(records) < n {
-			return records, fmt.Errorf("read %d of %d records of %s: %w%s", len(records), n, consumed(cl), over, last)
+		if stopErr != nil && len(records) < n {
+			return records, fmt.Errorf("read %d of %d records of %s: %w%s", len(records), n, consumed(cl), stopErr, last)
 		}
 		if err := fetches.Err(); err != nil && !errors.Is(err, ctx.Err()) {
 			last = fmt.Sprintf("; the last error was: %v", err)

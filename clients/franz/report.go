@@ -8,7 +8,8 @@ import (
 	"github.com/brokersim/brokersim/history"
 )
 
-// An ID tells the records of a topic apart. Two with the same id are one record that is doubled.
+// An ID returns a string that identifies a record within its topic. Two records with the same id count as
+// duplicates.
 type ID func(*kgo.Record) string
 
 // ByKey is the ID of records whose keys differ.
@@ -17,29 +18,30 @@ func ByKey(r *kgo.Record) string { return string(r.Key) }
 // ByValue is the ID of records whose values differ.
 func ByValue(r *kgo.Record) string { return string(r.Value) }
 
-// Report returns an option for one client, which then tells the history under that name what it sends,
-// what is acknowledged, and what its polls return. Either all producers of a topic report, or none.
+// Report returns an option that makes one client report to the history, under that name, what it sends, what is
+// acknowledged, and what its polls return. Either all producers of a topic must report, or none.
 //
-// franz-go does not tell an option how a transaction ends, so each record of one counts as perhaps
-// committed: it can be found doubled, but not lost before it was read. See [ReportTransactions].
+// franz-go has no hook for the outcome of a transaction, so each transactional record counts as possibly committed.
+// The history can find that it is duplicated, but finds that it is lost only if it was read before. See
+// [ReportTransactions].
 func Report(h *history.Records, name string, id ID) kgo.Opt {
 	return kgo.WithHooks(newReporter(h, name, id))
 }
 
-// A reporter is the hooks of one client.
+// A reporter implements the kgo hooks of one client.
 type reporter struct {
-	producer *history.Producer
-	reader   *history.Reader
-	id       ID
-	toldEnds bool // of transactions
+	producer        *history.Producer
+	reader          *history.Reader
+	id              ID
+	reportsOutcomes bool // transaction outcomes are reported through Transactions
 
 	// Set before the client runs.
-	client                 *kgo.Client
-	group                  string
-	transactional, unacked bool
+	client                *kgo.Client
+	group                 string
+	transactional, noAcks bool
 
 	mu     sync.Mutex
-	sends  map[*kgo.Record]*history.Send // that wait for an answer
+	sends  map[*kgo.Record]*history.Send // records that await their acknowledgement
 	open   *history.Transaction          // nil until it has a record
 	polled []input                       // since the last transaction ended
 }
@@ -59,7 +61,7 @@ func (p *reporter) OnNewClient(cl *kgo.Client) {
 	p.client = cl
 	p.group, _ = cl.OptValue(kgo.ConsumerGroup).(string)
 	p.transactional, _ = cl.OptValues(kgo.TransactionalID)[1].(bool)
-	p.unacked = cl.OptValue(kgo.RequiredAcks) == kgo.NoAck()
+	p.noAcks = cl.OptValue(kgo.RequiredAcks) == kgo.NoAck()
 }
 
 // OnProduceRecordPartitioned implements [kgo.HookProduceRecordPartitioned]. The client calls it under the
@@ -71,12 +73,12 @@ func (p *reporter) OnProduceRecordPartitioned(r *kgo.Record, _ int32) {
 	switch {
 	case !p.transactional:
 		p.sends[r] = p.producer.Sending(r.Topic, id)
-	case p.toldEnds:
+	case p.reportsOutcomes:
 		p.sends[r] = p.openLocked().Sending(r.Topic, id)
 	default:
-		perhaps := p.producer.Begin()
-		p.sends[r] = perhaps.Sending(r.Topic, id)
-		perhaps.Committing()
+		tx := p.producer.Begin()
+		p.sends[r] = tx.Sending(r.Topic, id)
+		tx.Committing()
 	}
 }
 
@@ -84,7 +86,7 @@ func (p *reporter) OnProduceRecordPartitioned(r *kgo.Record, _ int32) {
 func (p *reporter) OnProduceRecordUnbuffered(r *kgo.Record, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s := p.sends[r]; s != nil && err == nil && !p.unacked {
+	if s := p.sends[r]; s != nil && err == nil && !p.noAcks {
 		s.Acked(r.Partition, r.Offset)
 	}
 	delete(p.sends, r)
@@ -96,7 +98,7 @@ func (p *reporter) OnFetchRecordUnbuffered(r *kgo.Record, polled bool) {
 		return
 	}
 	p.reader.Read(r.Topic, r.Partition, r.Offset, p.id(r))
-	if p.toldEnds {
+	if p.reportsOutcomes {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.polled = append(p.polled, input{r.Topic, r.Partition, r.Offset})

@@ -15,8 +15,8 @@ type Transactions struct {
 	reporter *reporter
 }
 
-// ReportTransactions is [Report] with the outcome of each transaction. So the history also finds lost
-// commits, dirty reads, half transactions, and the inputs that a session has skipped or repeated.
+// ReportTransactions is like [Report], but also reports the outcome of each transaction. The history can then also
+// find lost commits, dirty reads, partly committed transactions, and inputs that a session has skipped or repeated.
 //
 //	tx := franz.ReportTransactions(c.Records(), "shop", franz.ByValue)
 //	shop := franz.Client(t, c, tx, kgo.TransactionalID("shop"))
@@ -24,23 +24,23 @@ type Transactions struct {
 //	err := tx.End(ctx, kgo.TryCommit)
 func ReportTransactions(h *history.Records, name string, id ID) *Transactions {
 	p := newReporter(h, name, id)
-	p.toldEnds = true
+	p.reportsOutcomes = true
 	return &Transactions{Opt: kgo.WithHooks(p), reporter: p}
 }
 
-var errNotGiven = errors.New("the client does not report here: add the result of franz.ReportTransactions to its options")
+var errOptionMissing = errors.New("the client does not report here: add the result of franz.ReportTransactions to its options")
 
 // End flushes or aborts what the client has buffered, and calls its EndTransaction.
 func (t *Transactions) End(ctx context.Context, commit kgo.TransactionEndTry) error {
 	cl := t.reporter.client
 	if cl == nil {
-		return errNotGiven
+		return errOptionMissing
 	}
-	settle := cl.AbortBufferedRecords
+	emptyBuffer := cl.AbortBufferedRecords
 	if commit {
-		settle = cl.Flush
+		emptyBuffer = cl.Flush
 	}
-	if err := settle(ctx); err != nil {
+	if err := emptyBuffer(ctx); err != nil {
 		return err
 	}
 	tx, _ := t.reporter.ending(commit)
@@ -49,10 +49,11 @@ func (t *Transactions) End(ctx context.Context, commit kgo.TransactionEndTry) er
 	return err
 }
 
-// EndSession calls the session's End. What was polled since the last one is the transaction's input.
+// EndSession calls the session's End. The records polled since the previous call are reported as the transaction's
+// input.
 func (t *Transactions) EndSession(ctx context.Context, s *kgo.GroupTransactSession, commit kgo.TransactionEndTry) (committed bool, err error) {
 	if t.reporter.client != s.Client() {
-		return false, errNotGiven
+		return false, errOptionMissing
 	}
 	tx, inputs := t.reporter.ending(commit)
 	for _, in := range inputs {
@@ -75,8 +76,8 @@ func (p *reporter) ending(commit kgo.TransactionEndTry) (*history.Transaction, [
 	return tx, inputs
 }
 
-// ended reports the outcome if it is the one that was asked for. Any other stays unknown: a commit may
-// have come before the abort that follows its failure.
+// ended reports the outcome if it is the one that was requested. Otherwise the outcome stays unknown, because a
+// commit that seemed to fail may have taken effect before the abort that followed it.
 func (p *reporter) ended(tx *history.Transaction, commit kgo.TransactionEndTry, asAsked bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

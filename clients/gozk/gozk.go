@@ -1,5 +1,5 @@
-// Package gozk connects go-zookeeper/zk to the doors that brokersim.ZooKeeper opens, also in virtual time.
-// Over TCP zk.Connect does as well.
+// Package gozk connects go-zookeeper/zk to the ZooKeeper servers that brokersim.ZooKeeper starts, also in virtual
+// time. Over TCP, plain zk.Connect works too.
 package gozk
 
 import (
@@ -25,20 +25,21 @@ func Connect(d Dialer, addrs []string, sessionTimeout time.Duration) (*zk.Conn, 
 		defer cancel()
 		return d.Dial(ctx, network, addr)
 	}
-	return zk.Connect(addrs, sessionTimeout, zk.WithDialer(dial), zk.WithHostProvider(&inTurn{addrs: addrs}), zk.WithLogger(log.New(io.Discard, "", 0)))
+	return zk.Connect(addrs, sessionTimeout, zk.WithDialer(dial), zk.WithHostProvider(&roundRobinHosts{addrs: addrs}), zk.WithLogger(log.New(io.Discard, "", 0)))
 }
 
-// inTurn is a zk.HostProvider that has the client pause when all addresses have failed.
-type inTurn struct {
+// roundRobinHosts is a zk.HostProvider that tries the addresses in order, and makes the client pause after all have
+// failed.
+type roundRobinHosts struct {
 	addrs        []string
 	next, failed int
 }
 
-func (h *inTurn) Init([]string) error { return nil }
-func (h *inTurn) Len() int            { return len(h.addrs) }
-func (h *inTurn) Connected()          { h.failed = 0 }
+func (h *roundRobinHosts) Init([]string) error { return nil }
+func (h *roundRobinHosts) Len() int            { return len(h.addrs) }
+func (h *roundRobinHosts) Connected()          { h.failed = 0 }
 
-func (h *inTurn) Next() (addr string, pause bool) {
+func (h *roundRobinHosts) Next() (addr string, pause bool) {
 	addr, pause = h.addrs[h.next%len(h.addrs)], h.failed > 0 && h.failed%len(h.addrs) == 0
 	h.next++
 	h.failed++
