@@ -1,12 +1,12 @@
-// Package history records what clients were told, what they did and what they believed, and checks
-// whether all of that is possible. It knows no client and no cluster: programs report to it
-// themselves. [Records] is for producers, transactions and readers, [Group] for members of groups.
+// Package history records what clients did and what responses they got, and checks that this is consistent with
+// Kafka's guarantees. It depends on no client library and no cluster: programs report to it themselves. [Records]
+// is for producers, transactions and readers, and [Group] is for members of consumer groups.
 //
 // # Records
 //
-// What a program is about to do is reported before it (Sending, Committing), and what it was told
-// after it (Acked, Committed, Aborted, Read). What got no answer is not reported, and may have
-// happened or not. With franz-go, and keys that tell records apart:
+// Report an action before it starts (Sending, Committing), and its result after the response (Acked, Committed,
+// Aborted, Read). Report no result for a request without a response; it may or may not have taken effect. With
+// franz-go, and keys that identify records:
 //
 //	var h history.Records
 //	pricer := h.Producer("pricer")
@@ -26,29 +26,28 @@
 //	... audit.Read(r.Topic, r.Partition, r.Offset, string(r.Key)) for each record, and at the end
 //	audit.Finished("priced")
 //
-// [Records.Broken] names what is lost, doubled or reordered, dirty reads, half transactions, and
-// inputs that were skipped or repeated; see [ErrLost] and its neighbours. [Records.Count] gives the
-// figures. A million reports are judged in a second or two. In tests, brokertest's C.Records returns
-// a history that is judged when the test is over.
+// [Records.Broken] returns errors for lost, duplicated or reordered records, dirty reads, partly committed
+// transactions, and inputs that were skipped or repeated; see [ErrLost] and the errors declared with it.
+// [Records.Count] returns the totals. In tests, brokertest's C.Records returns a history that is checked when the
+// test ends.
 //
 // # Groups
 //
-// The members of a [Group] report to it themselves, each through its [Member], what happens to
-// them: a partition is assigned, a record delivered, a commit acknowledged, a partition revoked.
-// Nothing is judged while they do. [Group.Broken] judges, and names each promise that was not kept:
+// Each member of a [Group] reports through its [Member] when a partition is assigned or revoked, a record is
+// delivered, or a commit is acknowledged. Nothing is checked at that time. [Group.Broken] checks the following
+// guarantees and returns an error for each violation:
 //
 //   - In one generation a partition is given to one member.
-//   - No two live members believe at the same time that they own a partition. A belief
-//     ends when the member is told so (revoked, lost), when the member ends, or when its
-//     session does: a member that was cut off may still believe that it owns the
-//     partition, since it can do no harm.
-//   - A member that is given a partition begins no earlier than where the group had come to.
+//   - No two live members believe at the same time that they own a partition. Ownership ends when the member is
+//     notified (revoked, lost), when the member exits, or when its session expires. A member that was cut off may
+//     still believe that it owns the partition, since it can do no harm.
+//   - A member that is assigned a partition starts no earlier than the group's committed offset.
 //   - A committed offset goes back only if the partition's owner or a reset moves it.
 //   - Every record below a committed offset was delivered to some member.
 //
-// A commit that was sent twice is the one thing that they cannot tell. If the network keeps the first
-// copy until a later commit has been acknowledged, the group is set back when it arrives. Kafka allows
-// that, but here it counts as a forgotten commit. Only faults that hold or delay requests do this.
+// Members cannot report that a commit was sent twice. If the network delays the first copy until a later commit has
+// been acknowledged, the group's offset goes back when that copy arrives. Kafka allows this, but the checker
+// reports it as a lost commit. Only faults that hold or delay requests cause it.
 //
 // With franz-go it takes three callbacks and three calls:
 //
@@ -65,9 +64,9 @@
 //	... began := m.Committing() before a commit, and when that was acknowledged
 //	... m.Committed(began, topic, partition, offset) for each partition of it
 //
-// In tests, brokertest's C.History returns the history of a group. The cluster tells it which
-// sessions have ended, and it is judged when the test is over.
+// In tests, brokertest's C.History returns the history of a group. brokertest adds the sessions that have ended,
+// and checks the history when the test ends.
 //
-// Start reading at records.go or group.go (what is reported). What must hold is in the files whose
-// names end in "judge".
+// Start reading at records.go or group.go, which record the reports. The checks are in records_checker.go,
+// transaction_checker.go and group_checker.go.
 package history

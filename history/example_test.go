@@ -6,7 +6,7 @@ import (
 	"github.com/brokersim/brokersim/history"
 )
 
-// A program dies before its commit is answered, and its successor does the same work again.
+// A program crashes before it gets the response to its commit, and its successor repeats the work.
 func ExampleRecords() {
 	var h history.Records
 

@@ -6,16 +6,15 @@ import (
 	"time"
 )
 
-// A Group is the history of one consumer group. The zero value is the history of a group that
-// nobody has joined and that begins at offset 0 of every partition. The methods of a Group and of
-// its members are safe for concurrent use.
+// A Group is the history of one consumer group. The zero value is the history of a group without members that
+// starts at offset 0 of every partition. The methods of a Group and of its members are safe for concurrent use.
 type Group struct {
-	mu      sync.Mutex
-	clock   int // counts the reports
-	members []*Member
-	expired map[string]time.Time      // when sessions ended, by member id
-	moves   map[topicPartition][]move // in the order in which they were reported
-	read    map[topicPartition]map[int64]bool
+	mu            sync.Mutex
+	clock         int // logical clock that counts the reports
+	members       []*Member
+	expired       map[string]time.Time              // when sessions ended, by member id
+	offsetChanges map[topicPartition][]offsetChange // in the order in which they were reported
+	read          map[topicPartition]map[int64]bool
 }
 
 type topicPartition struct {
@@ -25,34 +24,34 @@ type topicPartition struct {
 
 func (p topicPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.partition) }
 
-// A move is a change of a group's offset in a partition: by a member's commit or by a reset.
-type move struct {
-	began, told int // on the history's clock; began is 0 if not known
-	at          time.Time
-	by          *Member // nil for a reset
-	offset      int64
+// An offsetChange is a change of a group's offset in a partition, by a member's commit or by a reset.
+type offsetChange struct {
+	began, reported int // on the history's clock; began is 0 if not known
+	at              time.Time
+	by              *Member // nil for a reset
+	offset          int64
 }
 
 // A Member is one client of a group, over all generations in which it takes part.
 type Member struct {
 	group *Group
 	name  string
-	left  time.Time // zero if it has not left
-	owns  []*belief // including beliefs that have ended
+	left  time.Time    // zero if it has not left
+	owns  []*ownership // including ownerships that have ended
 }
 
-// A belief is a member's belief that it owns a partition, from when the member was told so
-// until it was told otherwise.
-type belief struct {
+// An ownership is the period in which a member believes that it owns a partition, from the assignment until the
+// member is notified of the revocation or exits.
+type ownership struct {
 	member     *Member
-	id         string // member id that the group's broker gave out
+	id         string // member id that the group coordinator assigned
 	generation int32
-	place      topicPartition
+	partition  topicPartition
 
-	began, ended time.Time // ended is zero while it still believes
-	from, to     int       // the same on the history's clock; to is 0 while it still believes
-	first        int64     // offset of the first record delivered during the belief, -1 if there was none
-	again        bool      // whether that record had been delivered before
+	began, ended time.Time // ended is zero while the ownership lasts
+	from, to     int       // the same on the history's clock; to is 0 while the ownership lasts
+	first        int64     // offset of the first record delivered in this period, or -1
+	redelivered  bool      // whether that record had been delivered before
 }
 
 // Join begins the history of a client. The name is used in messages.
@@ -69,12 +68,12 @@ func (g *Group) Join(name string) *Member {
 func (m *Member) Assigned(id string, generation int32, partitions map[string][]int32) {
 	m.group.mu.Lock()
 	defer m.group.mu.Unlock()
-	now, told := time.Now(), m.group.tick()
+	now, reported := time.Now(), m.group.tick()
 	for topic, numbers := range partitions {
 		for _, n := range numbers {
 			at := topicPartition{topic, n}
-			if m.owner(at) == nil {
-				m.owns = append(m.owns, &belief{member: m, id: id, generation: generation, place: at, began: now, from: told, first: -1})
+			if m.currentOwnership(at) == nil {
+				m.owns = append(m.owns, &ownership{member: m, id: id, generation: generation, partition: at, began: now, from: reported, first: -1})
 			}
 		}
 	}
@@ -85,11 +84,11 @@ func (m *Member) Assigned(id string, generation int32, partitions map[string][]i
 func (m *Member) Revoked(partitions map[string][]int32) {
 	m.group.mu.Lock()
 	defer m.group.mu.Unlock()
-	now, told := time.Now(), m.group.tick()
+	now, reported := time.Now(), m.group.tick()
 	for topic, numbers := range partitions {
 		for _, n := range numbers {
-			if b := m.owner(topicPartition{topic, n}); b != nil {
-				b.ended, b.to = now, told
+			if b := m.currentOwnership(topicPartition{topic, n}); b != nil {
+				b.ended, b.to = now, reported
 			}
 		}
 	}
@@ -101,8 +100,8 @@ func (m *Member) Delivered(topic string, partition int32, offset int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	at := topicPartition{topic, partition}
-	if b := m.owner(at); b != nil && b.first < 0 {
-		b.first, b.again = offset, g.read[at][offset]
+	if b := m.currentOwnership(at); b != nil && b.first < 0 {
+		b.first, b.redelivered = offset, g.read[at][offset]
 	}
 	if g.read == nil {
 		g.read = map[topicPartition]map[int64]bool{}
@@ -113,8 +112,8 @@ func (m *Member) Delivered(topic string, partition int32, offset int64) {
 	g.read[at][offset] = true
 }
 
-// A Began says when a commit was begun. The zero value means that this is not known; such a commit
-// is judged less strictly.
+// A Began is the logical time at which a commit began. The zero value means unknown; such a commit is checked less
+// strictly.
 type Began int
 
 // Committing reports that the client is about to commit. Pass its result to Committed.
@@ -124,23 +123,23 @@ func (m *Member) Committing() Began {
 	return Began(m.group.tick())
 }
 
-// Committed reports that a commit of the client was acknowledged; offset is that of the next record
-// to read. Do not report a commit that got no answer: it may have happened or not.
+// Committed reports that a commit of the client was acknowledged; offset is that of the next record to read. Do not
+// report a commit that got no response, because it may or may not have taken effect.
 func (m *Member) Committed(began Began, topic string, partition int32, offset int64) {
 	m.group.mu.Lock()
 	defer m.group.mu.Unlock()
-	m.group.moved(topicPartition{topic, partition}, move{began: int(began), by: m, offset: offset})
+	m.group.recordOffsetChange(topicPartition{topic, partition}, offsetChange{began: int(began), by: m, offset: offset})
 }
 
-// Left reports that the client has ended, in good order or not. It no longer owns anything.
+// Left reports that the client has exited, cleanly or not. It no longer owns any partition.
 func (m *Member) Left() {
 	m.group.mu.Lock()
 	defer m.group.mu.Unlock()
-	now, told := time.Now(), m.group.tick()
+	now, reported := time.Now(), m.group.tick()
 	m.left = now
 	for _, b := range m.owns {
 		if b.to == 0 {
-			b.ended, b.to = now, told
+			b.ended, b.to = now, reported
 		}
 	}
 }
@@ -159,21 +158,21 @@ func (g *Group) Expired(id string, at time.Time) {
 	}
 }
 
-// Reset reports that the group's offset in a partition was set, by an administrator or by a member
-// that seeks. Records that are skipped need not be delivered. If a group does not begin at offset
-// 0, call Reset with the offset where it begins before anybody joins.
+// Reset reports that the group's offset in a partition was set, by an administrator or by a member that seeks.
+// Records that are skipped need not be delivered. If a group does not start at offset 0, call Reset with its start
+// offset before any member joins.
 func (g *Group) Reset(topic string, partition int32, offset int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.moved(topicPartition{topic, partition}, move{offset: offset})
+	g.recordOffsetChange(topicPartition{topic, partition}, offsetChange{offset: offset})
 }
 
-func (g *Group) moved(at topicPartition, m move) {
-	if g.moves == nil {
-		g.moves = map[topicPartition][]move{}
+func (g *Group) recordOffsetChange(at topicPartition, m offsetChange) {
+	if g.offsetChanges == nil {
+		g.offsetChanges = map[topicPartition][]offsetChange{}
 	}
-	m.told, m.at = g.tick(), time.Now()
-	g.moves[at] = append(g.moves[at], m)
+	m.reported, m.at = g.tick(), time.Now()
+	g.offsetChanges[at] = append(g.offsetChanges[at], m)
 }
 
 func (g *Group) tick() int {
@@ -181,10 +180,10 @@ func (g *Group) tick() int {
 	return g.clock
 }
 
-// owner returns the member's current belief that it owns a partition, or nil if there is none.
-func (m *Member) owner(at topicPartition) *belief {
+// currentOwnership returns the member's ownership of a partition, or nil if it does not own the partition now.
+func (m *Member) currentOwnership(at topicPartition) *ownership {
 	for _, b := range m.owns {
-		if b.place == at && b.to == 0 {
+		if b.partition == at && b.to == 0 {
 			return b
 		}
 	}

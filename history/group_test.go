@@ -8,39 +8,39 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A tale is a history of a group with two members, whose steps are a millisecond apart.
-type tale struct {
+// A fixture is the history of a group with two members, whose steps are a millisecond apart.
+type fixture struct {
 	g    *Group
 	a, b *Member
 }
 
-type step func(tale)
+type step func(fixture)
 
 func orders(partitions ...int32) map[string][]int32 { return map[string][]int32{"orders": partitions} }
 
 func assigned(b bool, id string, generation int32) step {
-	return func(t tale) { t.who(b).Assigned(id, generation, orders(0)) }
+	return func(t fixture) { t.who(b).Assigned(id, generation, orders(0)) }
 }
-func revoked(b bool) step { return func(t tale) { t.who(b).Revoked(orders(0)) } }
-func left(b bool) step    { return func(t tale) { t.who(b).Left() } }
+func revoked(b bool) step { return func(t fixture) { t.who(b).Revoked(orders(0)) } }
+func left(b bool) step    { return func(t fixture) { t.who(b).Left() } }
 func expired(id string) step {
-	return func(t tale) { t.g.Expired(id, time.Now()) }
+	return func(t fixture) { t.g.Expired(id, time.Now()) }
 }
-func reset(offset int64) step { return func(t tale) { t.g.Reset("orders", 0, offset) } }
+func reset(offset int64) step { return func(t fixture) { t.g.Reset("orders", 0, offset) } }
 func read(b bool, from, to int64) step {
-	return func(t tale) {
+	return func(t fixture) {
 		for o := from; o < to; o++ {
 			t.who(b).Delivered("orders", 0, o)
 		}
 	}
 }
 func committed(b bool, offset int64) step {
-	return func(t tale) { t.who(b).Committed(t.who(b).Committing(), "orders", 0, offset) }
+	return func(t fixture) { t.who(b).Committed(t.who(b).Committing(), "orders", 0, offset) }
 }
 
 // late returns a commit during which other things happen.
 func late(b bool, offset int64, meanwhile ...step) step {
-	return func(t tale) {
+	return func(t fixture) {
 		began := t.who(b).Committing()
 		for _, s := range meanwhile {
 			s(t)
@@ -49,7 +49,7 @@ func late(b bool, offset int64, meanwhile ...step) step {
 	}
 }
 
-func (t tale) who(b bool) *Member {
+func (t fixture) who(b bool) *Member {
 	if b {
 		return t.b
 	}
@@ -58,12 +58,12 @@ func (t tale) who(b bool) *Member {
 
 const ann, bob = false, true
 
-func tell(t *testing.T, steps []step) (broken []error) {
+func runSteps(t *testing.T, steps []step) (broken []error) {
 	synctest.Test(t, func(*testing.T) {
 		g := &Group{}
-		tale := tale{g, g.Join("ann"), g.Join("bob")}
+		fixture := fixture{g, g.Join("ann"), g.Join("bob")}
 		for _, s := range steps {
-			s(tale)
+			s(fixture)
 			time.Sleep(time.Millisecond)
 		}
 		broken = g.Broken()
@@ -71,24 +71,24 @@ func tell(t *testing.T, steps []step) (broken []error) {
 	return broken
 }
 
-// Each history breaks one promise; Broken must name that one and no other.
-func TestWrongHistoriesAreFound(t *testing.T) {
+// Each history violates one guarantee; Broken must report that one and no other.
+func TestGroup_ViolationsAreFound(t *testing.T) {
 	for want, steps := range map[string][]step{
-		"ann (generation 1) owned orders-0 still when bob (generation 2) did":                                {assigned(ann, "a-1", 1), assigned(bob, "b-1", 2), revoked(ann)},
-		"bob (generation 1) owned orders-0 still when ann (generation 2) did":                                {assigned(bob, "b-1", 1), assigned(ann, "a-1", 2)},
-		"ann (generation 1) owned orders-0 still when bob (generation 3) did":                                {assigned(ann, "a-1", 1), assigned(bob, "b-1", 3), expired("a-1")},
-		"orders-0 was given to ann and to bob in generation 1":                                               {assigned(ann, "a-1", 1), revoked(ann), assigned(bob, "b-1", 1)},
-		"bob, who does not own orders-0, committed 3 there after 5 was committed":                            {read(ann, 0, 5), assigned(ann, "a-1", 1), committed(ann, 5), committed(bob, 3)},
-		"ann, who does not own orders-0, committed 2 there after 5 was committed":                            {assigned(ann, "a-1", 1), read(ann, 0, 3), expired("a-1"), assigned(bob, "b-1", 2), read(bob, 0, 5), committed(bob, 5), committed(ann, 2)},
-		"ann, who does not own orders-0, committed 1 there after 4 was committed":                            {assigned(ann, "a-1", 1), read(ann, 0, 4), committed(ann, 4), revoked(ann), committed(ann, 1)},
-		"bob, who does not own orders-0, committed 2 there after 5 was committed":                            {assigned(ann, "a-1", 1), read(ann, 0, 5), committed(ann, 5), late(bob, 2, revoked(ann), assigned(bob, "b-1", 2))},
-		"bob began orders-0 at offset 2 in generation 2, though 5 had been committed":                        {assigned(ann, "a-1", 1), read(ann, 0, 5), committed(ann, 5), revoked(ann), assigned(bob, "b-1", 2), read(bob, 2, 6)},
-		"2 records of orders-0 below the committed offset 5 were delivered to nobody, the first at offset 3": {assigned(ann, "a-1", 1), read(ann, 0, 3), committed(ann, 5)},
-		"1 records of orders-0 below the committed offset 9 were delivered to nobody, the first at offset 7": {reset(7), assigned(ann, "a-1", 1), read(ann, 8, 9), committed(ann, 9)},
-		"1 records of orders-0 below the committed offset 4 were delivered to nobody, the first at offset 3": {assigned(ann, "a-1", 1), read(ann, 0, 3), committed(ann, 4), reset(0), read(ann, 0, 3)},
+		"ann (generation 1) still owned orders-0 when bob (generation 2) did":                                    {assigned(ann, "a-1", 1), assigned(bob, "b-1", 2), revoked(ann)},
+		"bob (generation 1) still owned orders-0 when ann (generation 2) did":                                    {assigned(bob, "b-1", 1), assigned(ann, "a-1", 2)},
+		"ann (generation 1) still owned orders-0 when bob (generation 3) did":                                    {assigned(ann, "a-1", 1), assigned(bob, "b-1", 3), expired("a-1")},
+		"orders-0 was given to ann and to bob in generation 1":                                                   {assigned(ann, "a-1", 1), revoked(ann), assigned(bob, "b-1", 1)},
+		"bob, who does not own orders-0, committed 3 there after 5 was committed":                                {read(ann, 0, 5), assigned(ann, "a-1", 1), committed(ann, 5), committed(bob, 3)},
+		"ann, who does not own orders-0, committed 2 there after 5 was committed":                                {assigned(ann, "a-1", 1), read(ann, 0, 3), expired("a-1"), assigned(bob, "b-1", 2), read(bob, 0, 5), committed(bob, 5), committed(ann, 2)},
+		"ann, who does not own orders-0, committed 1 there after 4 was committed":                                {assigned(ann, "a-1", 1), read(ann, 0, 4), committed(ann, 4), revoked(ann), committed(ann, 1)},
+		"bob, who does not own orders-0, committed 2 there after 5 was committed":                                {assigned(ann, "a-1", 1), read(ann, 0, 5), committed(ann, 5), late(bob, 2, revoked(ann), assigned(bob, "b-1", 2))},
+		"bob began orders-0 at offset 2 in generation 2, though 5 had been committed":                            {assigned(ann, "a-1", 1), read(ann, 0, 5), committed(ann, 5), revoked(ann), assigned(bob, "b-1", 2), read(bob, 2, 6)},
+		"orders-0: records below the committed offset 5 were never delivered: 2 in total, the first at offset 3": {assigned(ann, "a-1", 1), read(ann, 0, 3), committed(ann, 5)},
+		"orders-0: records below the committed offset 9 were never delivered: 1 in total, the first at offset 7": {reset(7), assigned(ann, "a-1", 1), read(ann, 8, 9), committed(ann, 9)},
+		"orders-0: records below the committed offset 4 were never delivered: 1 in total, the first at offset 3": {assigned(ann, "a-1", 1), read(ann, 0, 3), committed(ann, 4), reset(0), read(ann, 0, 3)},
 	} {
 		t.Run(want, func(t *testing.T) {
-			broken := tell(t, steps)
+			broken := runSteps(t, steps)
 			require.Len(t, broken, 1, "%v", broken)
 			require.EqualError(t, broken[0], want)
 		})
@@ -96,7 +96,7 @@ func TestWrongHistoriesAreFound(t *testing.T) {
 }
 
 // Histories that are legal must not be flagged.
-func TestRightHistoriesAreNot(t *testing.T) {
+func TestGroup_ValidHistoriesPass(t *testing.T) {
 	for name, steps := range map[string][]step{
 		"nothing":                             nil,
 		"a handover":                          {assigned(ann, "a-1", 1), read(ann, 0, 5), committed(ann, 5), revoked(ann), assigned(bob, "b-1", 2), read(bob, 5, 6)},
@@ -116,11 +116,11 @@ func TestRightHistoriesAreNot(t *testing.T) {
 		"a reset that an owner may have begun with":        {assigned(ann, "a-1", 1), read(ann, 0, 5), committed(ann, 5), revoked(ann), assigned(bob, "b-1", 2), reset(2), read(bob, 2, 6)},
 		"who commits without belonging, and does not harm": {committed(bob, 0)},
 	} {
-		t.Run(name, func(t *testing.T) { require.Empty(t, tell(t, steps)) })
+		t.Run(name, func(t *testing.T) { require.Empty(t, runSteps(t, steps)) })
 	}
 }
 
-// A commit whose beginning is not known is still held to everything that can be judged without it.
+// A commit with an unknown start time is still subject to all checks that do not need it.
 func TestCommitsWithoutABeginning(t *testing.T) {
 	g := &Group{}
 	m := g.Join("ann")

@@ -2,26 +2,26 @@ package history
 
 import "slices"
 
-// A Reader is a consumer, or all members of a group together. It is held to what read_committed
-// promises. It may read an offset more than once, as consumers do after a rebalance.
+// A Reader is a consumer, or all members of a group together. Its reads are checked against the guarantees of
+// read_committed. It may read an offset more than once, as consumers do after a rebalance.
 type Reader struct {
 	history *Records
 	name    string
 }
 
-// A sighting is one copy of a record in a log, however often it was read.
-type sighting struct {
+// A logCopy is one copy of a record at one position in a log, however often it was read.
+type logCopy struct {
 	record  *record
-	at      place
+	at      position
 	first   int       // when it was first read, on the history's clock
-	readers []*Reader // each once
-	before  *sighting // another record that was read in the same place
+	readers []*Reader // without duplicates
+	before  *logCopy  // a different record that was read earlier at the same position
 }
 
-// A finish is a reader's word that it has read all of a topic.
+// A finish records that a reader has read a topic to its end.
 type finish struct {
-	reader *Reader
-	told   int
+	reader   *Reader
+	reported int
 }
 
 // Reader begins the history of a reader. The name is used in messages.
@@ -32,10 +32,10 @@ func (r *Reader) Read(topic string, partition int32, offset int64, id string) {
 	h := r.history
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	rec, at := h.record(topic, id), place{partition, offset}
-	s := rec.sightingAt(at)
+	rec, at := h.record(topic, id), position{partition, offset}
+	s := rec.copyAt(at)
 	if s == nil {
-		s = &sighting{record: rec, at: at, first: h.tick(), before: rec.topic.log[at]}
+		s = &logCopy{record: rec, at: at, first: h.tick(), before: rec.topic.log[at]}
 		rec.topic.log[at] = s
 		h.sightings, rec.sightings = append(h.sightings, s), append(rec.sightings, s)
 	}
@@ -44,9 +44,10 @@ func (r *Reader) Read(topic string, partition int32, offset int64, id string) {
 	}
 }
 
-// Finished reports that the reader has read a topic from its start to its present end, and that no
-// transaction is open there. What was promised so far and is not among its reads is lost. Without
-// this report a record that nobody has read may be yet to come.
+// Finished reports that the reader has read a topic from its start to its current end, and that no transaction is
+// open there. Any record that was acknowledged (and committed, if transactional) before this call and that the
+// reader has not read counts as lost. Without this report, the checker assumes that an unread record may still be
+// read later.
 func (r *Reader) Finished(topic string) {
 	h := r.history
 	h.mu.Lock()
@@ -56,8 +57,8 @@ func (r *Reader) Finished(topic string) {
 	t.finishes = append(t.finishes, finish{r, h.tick()})
 }
 
-// sightingAt returns the record's copy in a place, or nil if nobody has read it there.
-func (r *record) sightingAt(at place) *sighting {
+// copyAt returns the record's copy at a position, or nil if no reader has read it there.
+func (r *record) copyAt(at position) *logCopy {
 	s := r.topic.log[at]
 	for s != nil && s.record != r {
 		s = s.before
@@ -65,6 +66,6 @@ func (r *record) sightingAt(at place) *sighting {
 	return s
 }
 
-func (s *sighting) readBy(r *Reader) bool { return s != nil && slices.Contains(s.readers, r) }
+func (s *logCopy) readBy(r *Reader) bool { return s != nil && slices.Contains(s.readers, r) }
 
-func (s *sighting) where() string { return s.record.topic.where(s.at) }
+func (s *logCopy) where() string { return s.record.topic.where(s.at) }

@@ -5,20 +5,18 @@ import (
 	"sync"
 )
 
-// Records is the history of the records of some topics: who sent them, in which transaction, and
-// who read them. The zero value is empty. Its methods, and those of all that it hands out, are safe
-// for concurrent use.
+// Records is the history of the records of some topics: who sent them, in which transaction, and who read them. The
+// zero value is empty. Its methods, and those of the values that it returns, are safe for concurrent use.
 //
-// A record is known by its topic and an id that both its producer and its readers can tell, such as
-// the number of an order. What is sent again, after an abort or a crash, has the same id, and must
-// still be there only once.
+// A record is identified by its topic and an id that both its producer and its readers can determine, such as an
+// order number. A record that is resent after an abort or a crash has the same id, and must still appear only once.
 type Records struct {
 	mu           sync.Mutex
-	clock        int // counts the reports
+	clock        int // logical clock that counts the reports
 	topics       map[string]*topic
 	sends        []*Send // like all lists here, in the order in which they were reported
 	acks         []*Send
-	sightings    []*sighting
+	sightings    []*logCopy
 	transactions []*Transaction
 	allowed      []error
 }
@@ -26,36 +24,36 @@ type Records struct {
 type topic struct {
 	name     string
 	records  map[string]*record // by id
-	log      map[place]*sighting
+	log      map[position]*logCopy
 	sent     bool // some producer reports what it sends here
 	finishes []finish
 }
 
-// A place is where a record is in its topic.
-type place struct {
+// A position is the partition and offset of a record within its topic.
+type position struct {
 	partition int32
 	offset    int64
 }
 
-func (t *topic) where(at place) string {
+func (t *topic) where(at position) string {
 	if at.offset < 0 {
 		return fmt.Sprint("some offset of ", topicPartition{t.name, at.partition})
 	}
 	return fmt.Sprintf("offset %d of %v", at.offset, topicPartition{t.name, at.partition})
 }
 
-// A record is all that was reported under one id.
+// A record collects all reports for one id in a topic.
 type record struct {
 	topic     *topic
 	id        string
 	sends     []*Send
-	sightings []*sighting
+	sightings []*logCopy
 
-	expendable bool // one of its sends is
+	expendable bool // Expendable was called for one of its sends
 }
 
-// A Producer sends one record after another, and expects each partition to keep that order.
-// Goroutines that share a client without taking turns are a Producer each.
+// A Producer sends one record after another, and expects each partition to keep that order. Goroutines that share a
+// client concurrently need one Producer each.
 type Producer struct {
 	history *Records
 	name    string
@@ -67,9 +65,9 @@ type Producer struct {
 type Send struct {
 	record       *record
 	by           *Producer
-	in           *Transaction // nil outside of one
+	in           *Transaction // nil if the send is not transactional
 	began, acked int          // on the history's clock; acked is 0 if it was not
-	at           place        // the offset is negative if it is not known
+	at           position     // the offset is negative if it is not known
 	expendable   bool
 }
 
@@ -84,7 +82,7 @@ func (p *Producer) sending(topic, id string, in *Transaction) *Send {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	r := h.record(topic, id)
-	s := &Send{record: r, by: p, in: in, began: h.tick(), at: place{offset: -1}}
+	s := &Send{record: r, by: p, in: in, began: h.tick(), at: position{offset: -1}}
 	h.sends, r.sends, r.topic.sent = append(h.sends, s), append(r.sends, s), true
 	if in != nil {
 		in.sends = append(in.sends, s)
@@ -92,20 +90,20 @@ func (p *Producer) sending(topic, id string, in *Transaction) *Send {
 	return s
 }
 
-// Acked reports that the record was acknowledged. The offset is -1 if the client does not tell it.
-// The first report counts.
+// Acked reports that the record was acknowledged. Pass offset -1 if the client does not provide it. Only the first
+// call counts.
 func (s *Send) Acked(partition int32, offset int64) {
 	h := s.by.history
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if s.acked == 0 {
-		s.acked, s.at = h.tick(), place{partition, offset}
+		s.acked, s.at = h.tick(), position{partition, offset}
 		h.acks = append(h.acks, s)
 	}
 }
 
-// Expendable reports that the record may vanish without being lost, because compaction, retention
-// or DeleteRecords may take it.
+// Expendable reports that the record may disappear without counting as lost, because compaction, retention or
+// DeleteRecords may remove it.
 func (s *Send) Expendable() {
 	h := s.by.history
 	h.mu.Lock()
@@ -119,7 +117,7 @@ func (h *Records) topic(name string) *topic {
 	}
 	t := h.topics[name]
 	if t == nil {
-		t = &topic{name: name, records: map[string]*record{}, log: map[place]*sighting{}}
+		t = &topic{name: name, records: map[string]*record{}, log: map[position]*logCopy{}}
 		h.topics[name] = t
 	}
 	return t

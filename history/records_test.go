@@ -13,9 +13,9 @@ import (
 	"github.com/brokersim/brokersim/history"
 )
 
-// tell makes a history of steps like "ann sends a 0", on partition 0 of the topics "out" and "in".
-// A send with an offset is acknowledged at once.
-func tell(t *testing.T, steps string) *history.Records {
+// parseHistory builds a history from steps like "ann sends a 0", on partition 0 of the topics "out" and "in". A
+// send with an offset is acknowledged at once.
+func parseHistory(t *testing.T, steps string) *history.Records {
 	type client struct {
 		*history.Producer
 		*history.Reader
@@ -67,8 +67,8 @@ func tell(t *testing.T, steps string) *history.Records {
 	return h
 }
 
-// These histories are possible, and so is each of their beginnings.
-func TestRecordsThatKeepThePromises(t *testing.T) {
+// These histories are valid, and so is every prefix of them.
+func TestRecords_ValidHistoriesPass(t *testing.T) {
 	for name, steps := range map[string]string{
 		"read again":                  "ann sends a 0, eve reads a 0, eve reads a 0, bob reads a 0, eve finishes",
 		"read before the ack":         "ann sends a, eve reads a 0, ann acked a 0, eve finishes",
@@ -92,12 +92,12 @@ func TestRecordsThatKeepThePromises(t *testing.T) {
 	} {
 		all := strings.Split(steps, ",")
 		for n := range all {
-			require.Empty(t, tell(t, strings.Join(all[:n+1], ",")).Broken(), "%s, after %q", name, all[n])
+			require.Empty(t, parseHistory(t, strings.Join(all[:n+1], ",")).Broken(), "%s, after %q", name, all[n])
 		}
 	}
 }
 
-func TestRecordsThatBreakThem(t *testing.T) {
+func TestRecords_ViolationsAreFound(t *testing.T) {
 	for _, c := range [][2]string{
 		{"ann sends a 0, eve finishes, bob finishes",
 			`lost: "a" of ann was acknowledged at offset 0 of out-0, and eve has read to the end without it`},
@@ -112,7 +112,7 @@ func TestRecordsThatBreakThem(t *testing.T) {
 		{"ann sends a 1, eve reads a 0, bob reads a 1", `doubled: "a" is at offset 0 of out-0 and again at offset 1 of out-0`},
 		{"ann sends a, ann sends b 0, ann acked a 1", `reordered: "b" of ann is at offset 0 of out-0, though it was sent after "a" of ann, which is at 1`},
 		{"ann sends a 1, bob sends b 0", `reordered: "b" of bob is at offset 0 of out-0, though it was sent after "a" of ann, which is at 1`},
-		{"ann sends a 0, eve reads \x1b 1", `phantom: eve read "\x1b" at offset 1 of out-0, which nobody sent`},
+		{"ann sends a 0, eve reads \x1b 1", `phantom: eve read "\x1b" at offset 1 of out-0, which no producer sent`},
 		{"ann begins, ann sends a 0, eve reads a 0, ann commits, eve finishes",
 			`dirty read: eve read "a" at offset 0 of out-0, though transaction 1 of ann had not asked to commit`},
 		{"ann begins, ann sends a, ann asks, ann aborts, ann begins, ann sends a 2, ann commits, eve reads a 0, eve reads a 2",
@@ -128,12 +128,12 @@ func TestRecordsThatBreakThem(t *testing.T) {
 		{"joe orders 1, ann begins, ann consumes g 0, ann consumes g 2, ann commits",
 			`skipped input: group g has moved past offset 1 of in-0, which no committed transaction consumed`},
 	} {
-		require.EqualError(t, errors.Join(tell(t, c[0]).Broken()...), c[1], c[0])
+		require.EqualError(t, errors.Join(parseHistory(t, c[0]).Broken()...), c[1], c[0])
 	}
 }
 
 func TestCounts(t *testing.T) {
-	h := tell(t, `joe orders 0, ann begins, ann sends a 0, ann aborts, ann begins, ann consumes g 0, ann sends b 2, ann sends c 3, ann commits,
+	h := parseHistory(t, `joe orders 0, ann begins, ann sends a 0, ann aborts, ann begins, ann consumes g 0, ann sends b 2, ann sends c 3, ann commits,
 		bob begins, bob consumes g 0, bob sends b 5, bob asks, eve reads a 0, eve reads b 2, eve reads b 5, eve finishes`)
 	require.Equal(t, history.Counts{Sent: 1, Acked: 1, Committed: 1, Unknown: 1, RepeatedInputs: 1}, h.Count("in"))
 	require.Equal(t, history.Counts{
@@ -143,7 +143,7 @@ func TestCounts(t *testing.T) {
 	require.Zero(t, h.Count("other"))
 }
 
-func TestManyErrorsAreFewLinesAndAllowedOnesNone(t *testing.T) {
+func TestBroken_TruncatesAndOmitsAllowedErrors(t *testing.T) {
 	var h history.Records
 	eve := h.Reader("eve")
 	for offset := range int64(26) {
@@ -175,7 +175,7 @@ func work(h *history.Records, eve *history.Reader, partition int32, records int6
 	}
 }
 
-func TestRecordsAreJudgedWhileManyReport(t *testing.T) {
+func TestRecords_CheckedDuringConcurrentReports(t *testing.T) {
 	var h history.Records
 	var all sync.WaitGroup
 	eve := h.Reader("eve")

@@ -5,16 +5,16 @@ import (
 	"fmt"
 )
 
-// A Transaction is one transaction of a producer. Until Committing is reported, none of its records
-// may be read. From then on its outcome is unknown, which is to say all or nothing, until Committed
-// or Aborted is reported. So a program that dies has nothing to report.
+// A Transaction is one transaction of a producer. Until Committing is reported, none of its records may be read.
+// From then until Committed or Aborted is reported, either outcome is allowed, but it must be atomic. A program
+// that crashes therefore needs to report nothing.
 type Transaction struct {
 	by     *Producer
 	number int // among those of its producer, from 1
 	sends  []*Send
 	inputs []input
 	// When these were first reported, on the history's clock; 0 if they were not.
-	asked, committed, aborted int
+	commitRequested, committed, aborted int
 }
 
 // A source is a partition as one group consumes it.
@@ -43,8 +43,8 @@ func (p *Producer) Begin() *Transaction {
 // Sending reports that a record of the transaction is about to be handed to the client.
 func (t *Transaction) Sending(topic, id string) *Send { return t.by.sending(topic, id, t) }
 
-// Consumed reports that the transaction works off the record at an offset: its commit moves the
-// group past that record. Report every record that a poll returned, also one that yields nothing.
+// Consumed reports that the transaction processes the record at an offset, so its commit moves the group past that
+// record. Report every record that a poll returned, even one that produces no output.
 func (t *Transaction) Consumed(group, topic string, partition int32, offset int64) {
 	h := t.by.history
 	h.mu.Lock()
@@ -53,14 +53,13 @@ func (t *Transaction) Consumed(group, topic string, partition int32, offset int6
 }
 
 // Committing reports that the client is about to be asked to commit.
-func (t *Transaction) Committing() { t.note(&t.asked) }
+func (t *Transaction) Committing() { t.note(&t.commitRequested) }
 
 // Committed reports that the commit was acknowledged.
-func (t *Transaction) Committed() { t.note(&t.asked); t.note(&t.committed) }
+func (t *Transaction) Committed() { t.note(&t.commitRequested); t.note(&t.committed) }
 
-// Aborted reports that the transaction is certain not to commit. An abort that follows a commit
-// without an answer gives no such certainty: the commit may have come first. Do not report it.
-// After Committed it does nothing.
+// Aborted reports that the transaction is certain not to commit. Do not call it for an abort that follows a commit
+// without a response, because that commit may have taken effect. After Committed it does nothing.
 func (t *Transaction) Aborted() { t.note(&t.aborted) }
 
 func (t *Transaction) note(when *int) {

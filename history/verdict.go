@@ -6,37 +6,39 @@ import (
 	"slices"
 )
 
-// What can be wrong with records. Each error of [Records.Broken] wraps one of these.
+// These are the kinds of violations. Each error of [Records.Broken] wraps one of them.
 var (
-	// ErrLost: a record was acknowledged, and committed if in a transaction, or it was read; and
-	// another one has taken its offset, or a reader that has finished was not given it.
+	// ErrLost means that a record was acknowledged (and committed, if transactional) or read, but later another
+	// record took its offset, or a finished reader did not get it.
 	ErrLost = errors.New("lost")
-	// ErrDoubled: a record is in two places of its topic.
+	// ErrDoubled means that a record is duplicated: it is at two positions in its topic.
 	ErrDoubled = errors.New("doubled")
-	// ErrReordered: a record stands before one that its producer had sent earlier, or before one
-	// that had been acknowledged when it was sent.
+	// ErrReordered means that a record precedes one that its producer had sent earlier, or one that had been
+	// acknowledged before it was sent.
 	ErrReordered = errors.New("reordered")
-	// ErrPhantom: nobody sent a record that was read. Topics without any reported send have none.
+	// ErrPhantom means that a record was read that no producer sent. It is not reported for topics without any
+	// reported send.
 	ErrPhantom = errors.New("phantom")
-	// ErrDirtyRead: a record was read of a transaction that was aborted, or before its commit was
-	// asked for.
+	// ErrDirtyRead means that a record was read although its transaction was aborted, or before the commit was
+	// requested.
 	ErrDirtyRead = errors.New("dirty read")
-	// ErrHalfTransaction: some records of a transaction are there, and others are not.
+	// ErrHalfTransaction means that a transaction was not atomic: some of its records are visible and others are
+	// missing.
 	ErrHalfTransaction = errors.New("half transaction")
-	// ErrSkippedInput: a group has moved past a record that no committed transaction consumed.
+	// ErrSkippedInput means that a group has moved past a record that no committed transaction consumed.
 	ErrSkippedInput = errors.New("skipped input")
-	// ErrRepeatedInput: two committed transactions consumed the same record for one group.
+	// ErrRepeatedInput means that two committed transactions consumed the same record for one group.
 	ErrRepeatedInput = errors.New("repeated input")
 )
 
-// Counts are the figures of a verdict. Fields may be added.
+// Counts are the totals of a checked history. Fields may be added.
 type Counts struct {
-	// Records, each id once. One of a transaction is Acked when the commit is acknowledged, too.
-	// What was read of an aborted or open transaction does not count as Read.
+	// These count records, each id once. A transactional record is Acked only when its commit is acknowledged too.
+	// Records of aborted or open transactions do not count as Read.
 	Sent, Acked, Read int
 	// Transactions, by what their producers have reported. Unknown includes those still open.
 	Committed, Aborted, Unknown int
-	// How often each error was found, allowed or not. Doubled counts the copies that are too many.
+	// These count the violations of each kind, including allowed ones. Doubled counts the surplus copies.
 	Lost, Doubled, Reordered, Phantoms int
 	DirtyReads, HalfTransactions       int
 	SkippedInputs, RepeatedInputs      int
@@ -44,49 +46,49 @@ type Counts struct {
 	_ struct{}
 }
 
-// Allow keeps kinds of errors out of Broken, such as ErrDoubled for a program that promises "at
-// least once". They are still counted.
+// Allow excludes kinds of errors from Broken, such as ErrDoubled for a program with at-least-once delivery. Count
+// still includes them.
 func (h *Records) Allow(kinds ...error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.allowed = append(h.allowed, kinds...)
 }
 
-// mostLines bounds how many errors of one kind are spelled out.
-const mostLines = 10
+// maxErrorsPerKind limits how many errors of one kind Broken returns individually.
+const maxErrorsPerKind = 10
 
-// Broken returns an error of one line for every promise that was not kept. After the first few of a
-// kind, one line says how many more there are. It may be called at any time: what is still under
-// way breaks no promise.
+// Broken checks the history and returns a one-line error for every violation. After the first few of a kind, one
+// error says how many more there are. It may be called at any time: operations in progress do not count as
+// violations.
 func (h *Records) Broken() []error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var broken, kinds []error
 	found := map[error]int{}
-	h.judge(func(kind error, _ *topic, format string, args ...any) {
+	h.check(func(kind error, _ *topic, format string, args ...any) {
 		if slices.Contains(h.allowed, kind) {
 			return
 		}
-		if found[kind]++; found[kind] <= mostLines {
+		if found[kind]++; found[kind] <= maxErrorsPerKind {
 			broken = append(broken, fmt.Errorf("%w: %s", kind, fmt.Sprintf(format, args...)))
-		} else if found[kind] == mostLines+1 {
+		} else if found[kind] == maxErrorsPerKind+1 {
 			kinds = append(kinds, kind)
 		}
 	})
 	for _, kind := range kinds {
-		broken = append(broken, fmt.Errorf("%w: and %d more", kind, found[kind]-mostLines))
+		broken = append(broken, fmt.Errorf("%w: and %d more", kind, found[kind]-maxErrorsPerKind))
 	}
 	return broken
 }
 
-// Count returns the figures of some topics, or of all if none is named. A transaction counts for
-// the topics that it wrote to or consumed; skipped and repeated inputs for the one consumed.
+// Count returns the totals for the given topics, or for all topics if none is given. A transaction counts for the
+// topics that it wrote to or consumed. Skipped and repeated inputs count for the consumed topic.
 func (h *Records) Count(topics ...string) Counts {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	named := func(t *topic) bool { return len(topics) == 0 || slices.Contains(topics, t.name) }
 	found := map[error]int{}
-	j := h.judge(func(kind error, in *topic, _ string, _ ...any) { found[kind] += oneIf(named(in)) })
+	j := h.check(func(kind error, in *topic, _ string, _ ...any) { found[kind] += oneIf(named(in)) })
 	c := Counts{
 		Lost: found[ErrLost], Doubled: found[ErrDoubled], Reordered: found[ErrReordered], Phantoms: found[ErrPhantom],
 		DirtyReads: found[ErrDirtyRead], HalfTransactions: found[ErrHalfTransaction],
@@ -98,8 +100,8 @@ func (h *Records) Count(topics ...string) Counts {
 		}
 		for _, r := range t.records {
 			c.Sent += oneIf(len(r.sends) > 0)
-			c.Acked += oneIf(slices.ContainsFunc(r.sends, func(s *Send) bool { return s.promised() != never }))
-			c.Read += oneIf(slices.ContainsFunc(r.sightings, j.stands))
+			c.Acked += oneIf(slices.ContainsFunc(r.sends, func(s *Send) bool { return s.guaranteedAt() != never }))
+			c.Read += oneIf(slices.ContainsFunc(r.sightings, j.isValid))
 		}
 	}
 	for _, t := range h.transactions {

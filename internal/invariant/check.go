@@ -11,14 +11,14 @@ import (
 // Check returns every rule that the view breaks, each as an error that names the partition.
 func Check(v View) []error {
 	c := checker{view: v}
-	c.decided()
+	c.checkMetadata()
 	for _, r := range v.Replicas {
 		c.replica(r)
 		if r.Leads {
 			c.leader(r)
 		}
 	}
-	c.complete()
+	c.checkCandidatesComplete()
 	for i, a := range v.Replicas {
 		for _, b := range v.Replicas[i+1:] {
 			if c.comparable(a) && c.comparable(b) {
@@ -41,8 +41,8 @@ func (c *checker) must(ok bool, format string, args ...any) {
 	}
 }
 
-// decided checks the coordinator's decisions.
-func (c *checker) decided() {
+// checkMetadata checks the partition's replica list, ISR, ELR and leader, as the coordinator decided them.
+func (c *checker) checkMetadata() {
 	p := c.view.Decided
 	for _, set := range []struct {
 		name string
@@ -89,13 +89,13 @@ func (c *checker) leader(r Replica) {
 	}
 	p := c.view.Decided
 	if r.LeaderEpoch != p.LeaderEpoch {
-		return // an earlier leader that has not heard of its successor yet
+		return // a former leader that has not learned of its successor yet
 	}
 	c.must(r.Broker == p.Leader, "broker %d leads in epoch %d, whose leader is %d", r.Broker, r.LeaderEpoch, p.Leader)
 }
 
-// complete checks that every replica that may lead next holds what is committed now.
-func (c *checker) complete() {
+// checkCandidatesComplete checks that every replica that may be elected next holds all committed records.
+func (c *checker) checkCandidatesComplete() {
 	p := c.view.Decided
 	i := slices.IndexFunc(c.view.Replicas, func(r Replica) bool {
 		return r.Leads && r.LeaderEpoch == p.LeaderEpoch && r.Broker == p.Leader
@@ -114,7 +114,8 @@ func (c *checker) complete() {
 	}
 }
 
-// comparable reports whether what r considers committed still counts.
+// comparable reports whether r's log may be compared with others. After an unclean election, only ISR members in
+// the current epoch may.
 func (c *checker) comparable(r Replica) bool {
 	return !c.view.Unclean || slices.Contains(c.view.Decided.ISR, r.Broker) && r.LeaderEpoch == c.view.Decided.LeaderEpoch
 }
@@ -125,7 +126,7 @@ func (c *checker) agree(a, b Replica) {
 	from := max(first(a), first(b))
 	as, bs := within(a.Batches, from, below), within(b.Batches, from, below)
 	if c.view.Compacted {
-		c.agreeInPlaces(a.Broker, as, b.Broker, bs)
+		c.agreeCompacted(a.Broker, as, b.Broker, bs)
 		return
 	}
 	for i := range min(len(as), len(bs)) {
@@ -138,9 +139,9 @@ func (c *checker) agree(a, b Replica) {
 	c.must(len(as) == len(bs), "below offset %d broker %d has %d batches, broker %d has %d", below, a.Broker, len(as), b.Broker, len(bs))
 }
 
-// agreeInPlaces checks that the batches that two compacted logs have in common are in the same
-// places. Either log may lack records that the other one has.
-func (c *checker) agreeInPlaces(a int32, as []Batch, b int32, bs []Batch) {
+// agreeCompacted checks that batches with the same base offset in two compacted logs also have the same last offset
+// and epoch. Either log may lack records that the other one has.
+func (c *checker) agreeCompacted(a int32, as []Batch, b int32, bs []Batch) {
 	for _, x := range as {
 		i, found := slices.BinarySearchFunc(bs, x.Base, func(b Batch, at int64) int { return cmp.Compare(b.Base, at) })
 		if found {

@@ -59,7 +59,7 @@ func TestCheckFinds(t *testing.T) {
 		"ELR beside a big ISR":   {func(v *View) { v.Decided.ISR = []int32{1, 2}; v.Decided.ELR = []int32{3} }, "yet the ELR is"},
 		"fenced in ISR":          {func(v *View) { v.Inside[2] = false }, "fenced and in the ISR"},
 		"leader outside":         {func(v *View) { v.Decided.Leader = 2; v.Decided.ISR = []int32{1, 3} }, "not in the ISR"},
-		"recovering in company":  {func(v *View) { v.Decided.Recovering = true }, "recovering"},
+		"recovering, larger ISR": {func(v *View) { v.Decided.Recovering = true }, "recovering"},
 		"offsets out of order":   {func(v *View) { v.Replicas[1].LEO = 9 }, "out of order"},
 		"stable but uncommitted": {func(v *View) { v.Replicas[1].LSO = 11 }, "last stable offset 11 is above"},
 		"gap":                    {func(v *View) { drop(&v.Replicas[1], 4) }, "does not follow"},
@@ -125,7 +125,7 @@ func TestHistory(t *testing.T) {
 	require.NoError(t, h.Elected("orders", 0, 0, 1))
 	require.NoError(t, h.Elected("orders", 0, 1, 2))
 	require.NoError(t, h.Elected("orders", 1, 0, 3), "another partition")
-	require.NoError(t, h.Elected("orders", 0, 1, 2), "told twice")
+	require.NoError(t, h.Elected("orders", 0, 1, 2), "the same election reported twice")
 	require.ErrorContains(t, h.Elected("orders", 0, 1, 3), "both elected in epoch 1")
 	require.NoError(t, h.Elected("orders", 0, 5, 3))
 	require.ErrorContains(t, h.Elected("orders", 0, 4, 3), "after epoch 5")

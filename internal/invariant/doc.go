@@ -1,11 +1,10 @@
 // Package invariant defines what must hold of a cluster at any moment, whatever has been done to
 // it. It checks plain values, collected by an observer that can see everything.
 //
-// The package knows no nodes, goroutines or clocks. A [View] is what was seen of one partition:
-// what the coordinator decided, and what each running replica held. [Check] returns every rule
-// that a View breaks; [CheckGroup] does the same for a [Group] of consumers. A [History]
-// remembers what no single look can show: which broker was elected in which epoch, and which
-// generations were formed.
+// The package has no nodes, goroutines or clocks. A [View] is an observation of one partition: the metadata from
+// the coordinator (Kafka's controller), and the contents of each running replica. [Check] returns every rule that a
+// View violates; [CheckGroup] does the same for a consumer [Group]. A [History] remembers what a single observation
+// cannot show: which broker was elected in which epoch, and which generations were formed.
 //
 // # The rules
 //
@@ -38,19 +37,19 @@
 // For transactions:
 //
 //   - no last stable offset is above its high watermark
-//   - a transaction that is open in a log is known, with that partition, to its id's broker ([CheckOpen])
-//   - records end as their id's broker has decided, so no partition has a commit where another one has
-//     an abort ([Decisions])
+//   - a transaction that is open in a log is known, with that partition, to its transaction coordinator
+//     ([CheckOpen])
+//   - markers match the transaction coordinator's decision, so no partition has a commit where another one has an
+//     abort ([Decisions])
 //
-// # What makes a look fair
+// # Observing a running cluster
 //
-// Replicas are looked at one after another while the cluster runs. All rules are such that they
-// hold regardless of when each replica is looked at: a log never changes below its high
-// watermark, and the log ends of in-sync replicas reach an offset before the high watermark does.
-// A replica that has to truncate after an unclean election may hold a high watermark that was
-// given up. The View of such a partition says so (View.Unclean), and the rules that compare
-// replicas then only apply to the ISR. Such an election may also lose a marker or a decision, so the
-// last two rules of transactions do not hold after it.
+// Replicas are read one after another while the cluster runs. The rules hold regardless of when each replica is
+// read, because a log never changes below its high watermark, and the log ends of in-sync replicas reach an offset
+// before the high watermark does. After an unclean election, a replica that has yet to truncate may have a high
+// watermark that covers lost records. View.Unclean marks such a partition, and the rules that compare replicas then
+// apply only to the ISR. Such an election may also lose a marker or a decision, so the last two transaction rules
+// do not hold after it.
 //
 // Start reading at view.go, group.go and transactions.go.
 package invariant

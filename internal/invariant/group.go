@@ -13,9 +13,8 @@ type Group struct {
 	Generation int32
 	Leader     string // member id
 	Members    []Member
-	// Covered says that the members have agreed to share all partitions of the topics that they
-	// subscribe to. While a group rebalances cooperatively, and where clients assign partitions as
-	// they like, some partitions may have no owner.
+	// Covered is true if every partition of the subscribed topics must have an owner. It is false for cooperative
+	// rebalancing and for custom assignors, which may leave partitions unassigned.
 	Covered bool
 	// Partitions is the number of partitions of each topic that existed before the generation did.
 	Partitions map[string]int
@@ -43,7 +42,7 @@ func CheckGroup(g Group) []error {
 	c.membership()
 	c.owners()
 	for _, o := range g.Committed {
-		c.must(0 <= o.Offset && o.Offset <= o.Limit, "offset %d of %s-%d is committed, and no record beyond %d is", o.Offset, o.Topic, o.Partition, o.Limit)
+		c.must(0 <= o.Offset && o.Offset <= o.Limit, "offset %d of %s-%d is committed, but the committed records end at %d", o.Offset, o.Topic, o.Partition, o.Limit)
 	}
 	return c.broken
 }
@@ -68,7 +67,7 @@ func (c *groupChecker) membership() {
 		ids[m.ID], instances[m.Instance] = true, true
 	}
 	if len(ids) > 0 {
-		c.must(ids[c.group.Leader], "its leader %q is no member", c.group.Leader)
+		c.must(ids[c.group.Leader], "its leader %q is not a member", c.group.Leader)
 	}
 	switch c.group.State {
 	case "Empty":
@@ -103,7 +102,7 @@ func (c *groupChecker) owners() {
 	}
 	for _, topic := range slices.Sorted(maps.Keys(subscribed)) {
 		for partition := range int32(c.group.Partitions[topic]) {
-			c.must(owner[place{topic, partition}] != "", "%s-%d belongs to nobody", topic, partition)
+			c.must(owner[place{topic, partition}] != "", "%s-%d has no owner", topic, partition)
 		}
 	}
 }

@@ -22,8 +22,9 @@ type Open struct {
 	FirstOffset int64
 }
 
-// CheckOpen returns an error for each transaction that no marker will ever end. They must have been open
-// both before and after the ids were looked at. all says that no id is missing for want of a broker.
+// CheckOpen returns an error for each hanging transaction: one that no marker will ever end. The transactions in
+// open must have been open both before and after ids was read. all is true if ids is complete, because every
+// transaction coordinator was available.
 func CheckOpen(open []Open, ids []Transaction, all bool) (broken []error) {
 	byProducer := map[int64]Transaction{}
 	for _, t := range ids {
@@ -44,39 +45,40 @@ func CheckOpen(open []Open, ids []Transaction, all bool) (broken []error) {
 	return broken
 }
 
-// Decisions are how the transactions of each producer were to end in each partition, in their order.
+// Decisions holds the commit and abort decisions of the transaction coordinators, in order, for each producer epoch
+// and partition.
 //
-// Nothing in a log numbers a transaction. With TV2 the epoch of its records does, but with TV1 one
-// epoch has many, each partition takes part in only some of them, and a marker may be there twice. So
-// partitions are not compared with each other, but each with what __transaction_state says.
-type Decisions map[share][]decision
+// Transactions have no number in a log. With transaction version 2 the producer epoch identifies one. With version
+// 1 an epoch has many transactions, each partition takes part in only some of them, and a marker may be duplicated.
+// So each partition is compared with __transaction_state, not with other partitions.
+type Decisions map[producerPartition][]decision
 
-// A share is what one producer, in one epoch, does in one partition.
-type share struct {
+// A producerPartition is the key for one producer, in one epoch, in one partition.
+type producerPartition struct {
 	metadata.Producer
 	metadata.TopicPartition
 }
 
 type decision struct {
 	id            string
-	commit, abort bool // what a marker may say: either, as long as the transaction is Ongoing
+	commit, abort bool // which markers are allowed; both while the transaction is Ongoing
 }
 
 func (d decision) allows(marker Batch) bool {
 	return marker.Commit && d.commit || !marker.Commit && d.abort
 }
 
-// Add takes the states in a partition of __transaction_state: without a gap up to the newest one, which
-// was read after the batches that will be checked.
+// Add records the decisions in the states of one __transaction_state partition. The states must be contiguous up to
+// the newest one, and must have been read after the batches that will be checked.
 func (d Decisions) Add(states []Transaction) {
 	first, last := map[string]Transaction{}, map[string]Transaction{}
 	note := func(t Transaction, commit, abort bool) {
-		// Of the epoch in which the states begin, earlier transactions may be missing.
+		// Skip the epoch in which the states begin, because its earlier transactions may be missing.
 		if f := first[t.ID]; t.State != "Ongoing" || t.Producer == f.Producer && f.State != "Empty" {
 			return
 		}
 		for _, p := range t.Partitions {
-			at := share{t.Producer, p}
+			at := producerPartition{t.Producer, p}
 			d[at] = append(d[at], decision{t.ID, commit, abort})
 		}
 	}
@@ -85,7 +87,7 @@ func (d Decisions) Add(states []Transaction) {
 			first[t.ID] = t
 		}
 		if commit, abort := t.State == "PrepareCommit", t.State == "PrepareAbort"; commit || abort {
-			note(last[t.ID], commit, abort) // the state before has the epoch of the records
+			note(last[t.ID], commit, abort) // the previous state has the producer epoch of the records
 		}
 		last[t.ID] = t
 	}
@@ -94,10 +96,10 @@ func (d Decisions) Add(states []Transaction) {
 	}
 }
 
-// Check returns an error if a partition has committed records that were to be aborted, or the reverse.
-// Each marker that ends records needs a decision of its own, later than that of the marker before.
-// Decisions may be passed over: a transaction need not write to a partition that it has added, and
-// retention or compaction may have removed what it wrote.
+// Check returns an error if a partition has committed records that were to be aborted, or the reverse. Each marker
+// that ends records must match its own decision, later than the decision of the previous marker. Decisions may be
+// skipped, because a transaction need not write to a partition that it has added, and retention or compaction may
+// have removed what it wrote.
 func (d Decisions) Check(in metadata.TopicPartition, batches []Batch) error {
 	open := map[int64]metadata.Producer{}
 	used := map[metadata.Producer]int{}
@@ -110,11 +112,11 @@ func (d Decisions) Check(in metadata.TopicPartition, batches []Batch) error {
 			continue
 		}
 		delete(open, p.ID)
-		all := d[share{p, in}]
+		all := d[producerPartition{p, in}]
 		if i := slices.IndexFunc(all[used[p]:], func(d decision) bool { return d.allows(b) }); i >= 0 {
 			used[p] += i + 1
 		} else if slices.ContainsFunc(all, func(d decision) bool { return !d.allows(b) }) {
-			return fmt.Errorf("%v: a transaction of %q, %v, has ended otherwise than was decided, at offset %d or before", in, all[0].id, p, b.Base)
+			return fmt.Errorf("%v: a transaction of %q, %v, has a marker that contradicts the transaction coordinator's decision, at offset %d or before", in, all[0].id, p, b.Base)
 		}
 	}
 	return nil

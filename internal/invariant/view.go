@@ -13,11 +13,10 @@ type View struct {
 	Decided Decided
 	MinISR  int            // the effective min ISR
 	Inside  map[int32]bool // brokers that are registered and not fenced; nil if not known
-	// Unclean says that a leader was elected that may not have held everything that was committed.
-	// Replicas outside the ISR may still hold what was given up.
+	// Unclean is true after an unclean election, whose leader may have lacked committed records. Replicas outside
+	// the ISR may still hold those records.
 	Unclean bool
-	// Compacted says that each replica leaves out records independently, so that logs may
-	// differ and still agree.
+	// Compacted is true if each replica removes records independently, so that consistent logs may differ.
 	Compacted bool
 
 	Replicas []Replica // of running brokers
@@ -33,8 +32,8 @@ type Replica struct {
 	HW          int64
 	LEO         int64
 	MaximalISR  []int32 // only for a leader: the replicas that must hold what it considers committed
-	// FollowerEnds are the log ends of a leader's maximal ISR, itself included, as the leader knew
-	// them at the moment of HW.
+	// FollowerEnds are the log end offsets of a leader's maximal ISR, including the leader, as the leader knew them
+	// when HW was read.
 	FollowerEnds map[int32]int64
 	Batches      []Batch // the batches below HW, or the newest of them
 }
@@ -49,5 +48,5 @@ type Batch struct {
 	Producer      metadata.Producer
 	Transactional bool
 	Marker        bool // it ends the producer's transaction
-	Commit        bool // of a marker: not as an abort
+	Commit        bool // for a marker: true for a commit, false for an abort
 }

@@ -6,42 +6,44 @@ import (
 	"slices"
 )
 
-// isolation judges a copy that stems from a transaction, for certain or at best.
-func (j *judge) isolation(s *sighting, t *Transaction, certain bool) {
+// checkIsolation checks that reading a copy written by t was not a dirty read. certain is false if t is only the
+// most lenient of several possible origins.
+func (j *checker) checkIsolation(s *logCopy, t *Transaction, certain bool) {
 	r := s.record
 	switch {
 	case t.aborted != 0:
 		j.found(ErrDirtyRead, r.topic, "%s read %q at %s, though %s was aborted", s.readers[0].name, r.id, s.where(), t.name())
-	case s.first < cmp.Or(t.asked, never):
+	case s.first < cmp.Or(t.commitRequested, never):
 		j.found(ErrDirtyRead, r.topic, "%s read %q at %s, though %s had not asked to commit", s.readers[0].name, r.id, s.where(), t.name())
-	case certain && j.shown[t] == nil:
-		j.shown[t] = s
+	case certain && j.commitEvidence[t] == nil:
+		j.commitEvidence[t] = s
 	}
-	if t.aborted != 0 || t.asked == 0 {
-		j.void[s] = true
+	if t.aborted != 0 || t.commitRequested == 0 {
+		j.uncommitted[s] = true
 	}
 }
 
-// halves finds transactions of which one record was read and another one is missing.
-func (j *judge) halves() {
+// checkAtomicity finds transactions of which one record was read and another one is missing.
+func (j *checker) checkAtomicity() {
 	for _, t := range j.transactions {
 		s, reader := j.missing(t)
 		if s == nil {
 			continue
 		}
 		j.absent[t] = true
-		if there := j.shown[t]; there != nil && there.record != s.record {
+		if there := j.commitEvidence[t]; there != nil && there.record != s.record {
 			j.found(ErrHalfTransaction, s.record.topic, "of %s, %q is at %s, but %s found no %q at %s",
 				t.name(), there.record.id, there.where(), reader.name, s.record.id, s.record.topic.where(s.at))
 		}
 	}
 }
 
-// missing returns an acknowledged record of a transaction that a reader has finished without, or nil.
-func (j *judge) missing(t *Transaction) (*Send, *Reader) {
+// missing returns an acknowledged send of the transaction that a finished reader did not get, and that reader, or
+// nils.
+func (j *checker) missing(t *Transaction) (*Send, *Reader) {
 	for _, s := range t.sends {
 		for _, f := range s.record.topic.finishes {
-			if max(cmp.Or(s.acked, never), s.readable()) < f.told && !s.expendable && !j.given(f.reader, s) {
+			if max(cmp.Or(s.acked, never), s.readableAt()) < f.reported && !s.expendable && !j.wasDelivered(f.reader, s) {
 				return s, f.reader
 			}
 		}
@@ -49,24 +51,26 @@ func (j *judge) missing(t *Transaction) (*Send, *Reader) {
 	return nil, nil
 }
 
-func (j *judge) hasCommitted(t *Transaction) bool { return t.committed != 0 || j.shown[t] != nil }
-
-func (j *judge) mayHaveCommitted(t *Transaction) bool {
-	return j.hasCommitted(t) || t.asked != 0 && t.aborted == 0 && !j.absent[t]
+func (j *checker) hasCommitted(t *Transaction) bool {
+	return t.committed != 0 || j.commitEvidence[t] != nil
 }
 
-// progress is what a group has made of a partition.
+func (j *checker) mayHaveCommitted(t *Transaction) bool {
+	return j.hasCommitted(t) || t.commitRequested != 0 && t.aborted == 0 && !j.absent[t]
+}
+
+// progress tracks which offsets of a partition a group has consumed in transactions.
 type progress struct {
 	source
-	// by holds the offsets that are known to have records, each with the transaction that has
-	// committed it, else one that may have, else nil.
+	// by maps each consumed offset to the transaction that committed it, or else to one that may have, or else to
+	// nil.
 	by map[int64]*Transaction
 	// from is the lowest offset that was consumed, and to the highest that was committed.
 	from, to int64
 }
 
-// inputs finds records that a group has worked off twice, or not at all.
-func (j *judge) inputs() {
+// checkInputs finds input records that a group has processed twice, or skipped.
+func (j *checker) checkInputs() {
 	var all []*progress
 	of := map[source]*progress{}
 	for _, t := range j.transactions {
@@ -80,18 +84,18 @@ func (j *judge) inputs() {
 		}
 	}
 	if len(all) > 0 {
-		j.skipped(all)
+		j.checkSkippedInputs(all)
 	}
 }
 
-func (j *judge) consume(p *progress, offset int64, t *Transaction) {
+func (j *checker) consume(p *progress, offset int64, t *Transaction) {
 	before := p.by[offset]
 	p.from = min(p.from, offset)
 	switch {
 	case j.hasCommitted(t):
 		if before != nil && before != t && j.hasCommitted(before) {
 			j.found(ErrRepeatedInput, p.topic, "group %s consumed %s in %s and again in %s",
-				p.group, p.topic.where(place{p.partition, offset}), before.name(), t.name())
+				p.group, p.topic.where(position{p.partition, offset}), before.name(), t.name())
 		}
 		p.by[offset], p.to = t, max(p.to, offset)
 	case j.mayHaveCommitted(t):
@@ -101,22 +105,22 @@ func (j *judge) consume(p *progress, offset int64, t *Transaction) {
 	}
 }
 
-// skipped finds gaps in what was committed. Markers and aborted records take offsets, too, so a gap
-// counts only where some report tells of a record.
-func (j *judge) skipped(all []*progress) {
+// checkSkippedInputs finds gaps in the committed inputs. Markers and aborted records also take offsets, so a gap
+// counts only if some report shows a record at that offset.
+func (j *checker) checkSkippedInputs(all []*progress) {
 	known := map[topicPartition][]int64{}
-	note := func(r *record, at place) {
+	note := func(r *record, at position) {
 		if in := (topicPartition{r.topic.name, at.partition}); !r.expendable && !j.lost[r] {
 			known[in] = append(known[in], at.offset)
 		}
 	}
 	for _, s := range j.acks {
-		if s.promised() != never && !j.gone[s] {
+		if s.guaranteedAt() != never && !j.gone[s] {
 			note(s.record, s.at)
 		}
 	}
 	for _, s := range j.sightings {
-		if j.stands(s) {
+		if j.isValid(s) {
 			note(s.record, s.at)
 		}
 	}
@@ -125,7 +129,7 @@ func (j *judge) skipped(all []*progress) {
 		offsets = slices.DeleteFunc(offsets, func(o int64) bool { return o < p.from || o > p.to || p.by[o] != nil })
 		slices.Sort(offsets)
 		for _, o := range slices.Compact(offsets) {
-			j.found(ErrSkippedInput, p.topic, "group %s has moved past %s, which no committed transaction consumed", p.group, p.topic.where(place{p.partition, o}))
+			j.found(ErrSkippedInput, p.topic, "group %s has moved past %s, which no committed transaction consumed", p.group, p.topic.where(position{p.partition, o}))
 		}
 	}
 }
