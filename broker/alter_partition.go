@@ -14,30 +14,30 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// An alterer carries the ISR changes that this broker's leaders propose to the coordinator. The
-// proposals that gather while one request is under way go out together in the next one (KIP-497). A
-// proposal names the partition epoch that it was made from, so sending it twice does no harm. The
-// alterer has no goroutine but the one that calls run.
-type alterer struct {
-	self    int32
-	epoch   func() int64
-	send    func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
-	image   func() *metadata.Image
-	replica func(metadata.TopicIDPartition) *replication.Replica
-	pass    func() error  // the gate
-	pause   time.Duration // before a proposal whose outcome is unknown is sent again
-	wake    chan struct{} // one slot
+// An alterPartitionManager sends the ISR changes that this broker's leaders propose to the coordinator. Proposals
+// that accumulate while one request is in flight are sent together in the next one (KIP-497). A proposal carries the
+// partition epoch that it is based on, so sending it twice is harmless. All sending happens on the goroutine that
+// calls run.
+type alterPartitionManager struct {
+	self         int32
+	epoch        func() int64
+	send         func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
+	image        func() *metadata.Image
+	replica      func(metadata.TopicIDPartition) *replication.Replica
+	passGate     func() error  // blocks while the broker is paused
+	retryBackoff time.Duration // delay before a proposal with an unknown outcome is sent again
+	wake         chan struct{} // capacity 1; signals that a proposal was queued
 
 	mu      sync.Mutex
 	pending map[metadata.TopicIDPartition]replication.Proposal
-	order   []metadata.TopicIDPartition // of pending, oldest first
+	order   []metadata.TopicIDPartition // the keys of pending, oldest first
 }
 
-func newAlterer(cfg Config, epoch func() int64, send func(context.Context, kmsg.Request) (kmsg.Response, error),
-	image func() *metadata.Image, replica func(metadata.TopicIDPartition) *replication.Replica) *alterer {
-	return &alterer{
-		self: cfg.ID, epoch: epoch, send: send, image: image, replica: replica, pass: cfg.Gate.Pass,
-		pause: cfg.config().HeartbeatInterval / 4, wake: make(chan struct{}, 1),
+func newAlterPartitionManager(cfg Config, epoch func() int64, send func(context.Context, kmsg.Request) (kmsg.Response, error),
+	image func() *metadata.Image, replica func(metadata.TopicIDPartition) *replication.Replica) *alterPartitionManager {
+	return &alterPartitionManager{
+		self: cfg.ID, epoch: epoch, send: send, image: image, replica: replica, passGate: cfg.Gate.Pass,
+		retryBackoff: cfg.config().HeartbeatInterval / 4, wake: make(chan struct{}, 1),
 		pending: map[metadata.TopicIDPartition]replication.Proposal{},
 	}
 }
@@ -45,14 +45,14 @@ func newAlterer(cfg Config, epoch func() int64, send func(context.Context, kmsg.
 // propose queues a proposal. It replaces an older one for the same partition that was not sent yet,
 // but not one for a newer state: proposals are made by many goroutines and may come in any order.
 // propose never blocks.
-func (a *alterer) propose(p replication.Proposal) {
+func (a *alterPartitionManager) propose(p replication.Proposal) {
 	a.mu.Lock()
 	a.enqueue(p)
 	a.mu.Unlock()
 	signal(a.wake)
 }
 
-func (a *alterer) enqueue(p replication.Proposal) {
+func (a *alterPartitionManager) enqueue(p replication.Proposal) {
 	waiting, ok := a.pending[p.ID]
 	if !ok {
 		a.order = append(a.order, p.ID)
@@ -62,9 +62,8 @@ func (a *alterer) enqueue(p replication.Proposal) {
 	}
 }
 
-// again puts back proposals whose outcome is not known, except for partitions that have a newer one
-// by now.
-func (a *alterer) again(proposals []replication.Proposal) {
+// requeue queues proposals with an unknown outcome again, except for partitions that already have a newer proposal.
+func (a *alterPartitionManager) requeue(proposals []replication.Proposal) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, p := range proposals {
@@ -75,7 +74,7 @@ func (a *alterer) again(proposals []replication.Proposal) {
 }
 
 // take empties the queue and returns what was in it, oldest first.
-func (a *alterer) take() []replication.Proposal {
+func (a *alterPartitionManager) take() []replication.Proposal {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	batch := make([]replication.Proposal, 0, len(a.order))
@@ -88,7 +87,7 @@ func (a *alterer) take() []replication.Proposal {
 }
 
 // run sends proposals until ctx ends.
-func (a *alterer) run(ctx context.Context) error {
+func (a *alterPartitionManager) run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -103,30 +102,29 @@ func (a *alterer) run(ctx context.Context) error {
 			if len(unknown) == 0 {
 				continue
 			}
-			if err := clock.Sleep(ctx, a.pause); err != nil {
+			if err := clock.Sleep(ctx, a.retryBackoff); err != nil {
 				return err
 			}
-			if err := a.pass(); err != nil {
+			if err := a.passGate(); err != nil {
 				return err
 			}
-			a.again(unknown)
+			a.requeue(unknown)
 		}
 	}
 }
 
-// deliver sends one request, passes the answers on to the replicas, and returns the proposals that
-// have to be sent again.
-func (a *alterer) deliver(ctx context.Context, batch []replication.Proposal) (unknown []replication.Proposal, err error) {
+// deliver sends one request, passes the results to the replicas, and returns the proposals that must be sent again.
+func (a *alterPartitionManager) deliver(ctx context.Context, batch []replication.Proposal) (unknown []replication.Proposal, err error) {
 	resp, err := a.send(ctx, alterRequest(a.self, a.epoch(), batch, a.image()))
 	if err != nil {
 		return nil, err
 	}
-	answers := alterAnswers(resp)
+	errorOf := alterPartitionErrors(resp)
 	now := time.Now()
 	for _, p := range batch {
-		err := answers(p.ID)
+		err := errorOf(p.ID)
 		if errors.Is(err, metadata.ErrNotController) {
-			if current(a.image(), p) {
+			if proposalIsCurrent(a.image(), p) {
 				unknown = append(unknown, p)
 				continue
 			}
@@ -139,8 +137,8 @@ func (a *alterer) deliver(ctx context.Context, batch []replication.Proposal) (un
 	return unknown, nil
 }
 
-// current reports whether the partition may still be in the state that the proposal was made from.
-func current(im *metadata.Image, p replication.Proposal) bool {
+// proposalIsCurrent reports whether the partition may still be in the state that the proposal is based on.
+func proposalIsCurrent(im *metadata.Image, p replication.Proposal) bool {
 	state, ok := im.Partition(p.ID)
 	return ok && state.LeaderEpoch == p.LeaderEpoch && state.PartitionEpoch <= p.PartitionEpoch
 }
@@ -179,10 +177,10 @@ func alterPartition(p replication.Proposal, im *metadata.Image) kmsg.AlterPartit
 	return part
 }
 
-// alterAnswers returns a function that tells each partition's error in an answer. For a partition
-// that the answer leaves out, this is the error of the whole answer, or ErrNotController if it has
-// none: the outcome is not known.
-func alterAnswers(resp kmsg.Response) func(metadata.TopicIDPartition) error {
+// alterPartitionErrors returns a function that looks up a partition's error in resp. For a partition that resp omits,
+// the function returns the top-level error, or, if there is none, ErrNotController, which means that the outcome is
+// unknown.
+func alterPartitionErrors(resp kmsg.Response) func(metadata.TopicIDPartition) error {
 	all := metadata.ErrNotController
 	codes := map[metadata.TopicIDPartition]int16{}
 	if r, ok := resp.(*kmsg.AlterPartitionResponse); ok {

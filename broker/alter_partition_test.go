@@ -13,38 +13,38 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// An alterStory scripts the coordinator that an alterer talks to.
-type alterStory struct {
-	image    *metadata.Image
-	topic    metadata.UUID
-	requests []*kmsg.AlterPartitionRequest
-	answer   func(n int, req *kmsg.AlterPartitionRequest) int16 // the error code of every partition
-	alterer  *alterer
+// An alterFixture is an alterPartitionManager with a scripted coordinator.
+type alterFixture struct {
+	image     *metadata.Image
+	topic     metadata.UUID
+	requests  []*kmsg.AlterPartitionRequest
+	errorCode func(n int, req *kmsg.AlterPartitionRequest) int16 // the error code of every partition
+	manager   *alterPartitionManager
 }
 
-func newAlterStory() *alterStory {
-	s := &alterStory{topic: newUUID()}
+func newAlterFixture() *alterFixture {
+	s := &alterFixture{topic: newUUID()}
 	topic := metadata.Topic{ID: s.topic, Name: "orders", Partitions: make([]metadata.Partition, 8)}
 	for i := range topic.Partitions {
 		topic.Partitions[i] = metadata.Partition{Replicas: []int32{1, 2}, ISR: []int32{1}, Leader: 1, LeaderEpoch: 3, PartitionEpoch: 7}
 	}
 	s.image = metadata.NewImage("c").Apply(1, []metadata.Delta{metadata.TopicCreated{Topic: topic}})
-	s.alterer = &alterer{
+	s.manager = &alterPartitionManager{
 		self: 1, epoch: func() int64 { return 31 }, image: func() *metadata.Image { return s.image },
-		replica: func(metadata.TopicIDPartition) *replication.Replica { return nil },
-		pass:    func() error { return nil }, pause: 50 * time.Millisecond, wake: make(chan struct{}, 1),
+		replica:  func(metadata.TopicIDPartition) *replication.Replica { return nil },
+		passGate: func() error { return nil }, retryBackoff: 50 * time.Millisecond, wake: make(chan struct{}, 1),
 		pending: map[metadata.TopicIDPartition]replication.Proposal{},
 		send: func(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 			r := req.(*kmsg.AlterPartitionRequest)
 			s.requests = append(s.requests, r)
 			time.Sleep(10 * time.Millisecond)
-			return s.answered(r, s.answer(len(s.requests), r)), ctx.Err()
+			return s.response(r, s.errorCode(len(s.requests), r)), ctx.Err()
 		},
 	}
 	return s
 }
 
-func (s *alterStory) answered(req *kmsg.AlterPartitionRequest, code int16) kmsg.Response {
+func (s *alterFixture) response(req *kmsg.AlterPartitionRequest, code int16) kmsg.Response {
 	resp := &kmsg.AlterPartitionResponse{}
 	for _, t := range req.Topics {
 		rt := kmsg.AlterPartitionResponseTopic{TopidID: t.TopicID}
@@ -56,20 +56,20 @@ func (s *alterStory) answered(req *kmsg.AlterPartitionRequest, code int16) kmsg.
 	return resp
 }
 
-func (s *alterStory) propose(partition, partitionEpoch int32, isr ...int32) {
+func (s *alterFixture) propose(partition, partitionEpoch int32, isr ...int32) {
 	p := replication.Proposal{ID: metadata.TopicIDPartition{Topic: s.topic, Partition: partition}, LeaderEpoch: 3, PartitionEpoch: partitionEpoch, Recovered: true}
 	for _, id := range isr {
 		p.ISR = append(p.ISR, replication.ISRMember{Broker: id, Epoch: 30 + int64(id)})
 	}
-	s.alterer.propose(p)
+	s.manager.propose(p)
 }
 
-// run lets the story run for a second of virtual time.
-func (s *alterStory) run(t *testing.T, tell func()) {
+// run starts the manager, calls script, and lets a second of virtual time pass.
+func (s *alterFixture) run(t *testing.T, script func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { defer close(done); s.alterer.run(ctx) }()
-	tell()
+	go func() { defer close(done); s.manager.run(ctx) }()
+	script()
 	time.Sleep(time.Second)
 	cancel()
 	<-done
@@ -84,10 +84,10 @@ func partitionsOf(req *kmsg.AlterPartitionRequest) (all []int32) {
 	return all
 }
 
-func TestAlterGathersWhileOneIsInFlight(t *testing.T) {
+func TestAlterPartition_BatchesWhileRequestInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newAlterStory()
-		s.answer = func(int, *kmsg.AlterPartitionRequest) int16 { return 0 }
+		s := newAlterFixture()
+		s.errorCode = func(int, *kmsg.AlterPartitionRequest) int16 { return 0 }
 		s.run(t, func() {
 			s.propose(0, 7, 1, 2)
 			synctest.Wait()
@@ -108,22 +108,22 @@ func TestAlterGathersWhileOneIsInFlight(t *testing.T) {
 	})
 }
 
-// A leader waits for the answer to its newest proposal. If an older one, which comes late, took its
-// place, the leader would wait for ever.
+// A leader waits for the response to its newest proposal. If an older proposal that arrives late replaced that one,
+// the leader would wait forever.
 func TestAlterKeepsTheNewerProposal(t *testing.T) {
-	s := newAlterStory()
+	s := newAlterFixture()
 	s.propose(0, 8, 1, 2)
 	s.propose(0, 7, 1, 2)
-	require.EqualValues(t, 8, s.alterer.take()[0].PartitionEpoch)
+	require.EqualValues(t, 8, s.manager.take()[0].PartitionEpoch)
 }
 
-// S13 and S25: a proposal of unknown outcome is sent again, but only until the metadata log has
-// moved past it.
-func TestAlterAsksAgainUntilTheLogSpeaks(t *testing.T) {
+// A proposal with an unknown outcome is sent again, but only until the metadata log has moved past it (cases S13 and
+// S25).
+func TestAlterPartition_RetriesUntilMetadataMovesOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newAlterStory()
-		s.answer = func(n int, _ *kmsg.AlterPartitionRequest) int16 {
-			if n == 3 { // the proposal was carried out all the same
+		s := newAlterFixture()
+		s.errorCode = func(n int, _ *kmsg.AlterPartitionRequest) int16 {
+			if n == 3 { // the proposal took effect despite the error
 				state, _ := s.image.Partition(metadata.TopicIDPartition{Topic: s.topic})
 				state.PartitionEpoch++
 				s.image = s.image.Apply(2, []metadata.Delta{metadata.PartitionChanged{TopicIDPartition: metadata.TopicIDPartition{Topic: s.topic}, State: state}})
@@ -136,20 +136,20 @@ func TestAlterAsksAgainUntilTheLogSpeaks(t *testing.T) {
 	})
 }
 
-func TestAlterForgetsWhatIsRefused(t *testing.T) {
+func TestAlterPartition_DropsRejectedProposal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newAlterStory()
-		s.answer = func(int, *kmsg.AlterPartitionRequest) int16 { return 95 } // INVALID_UPDATE_VERSION
+		s := newAlterFixture()
+		s.errorCode = func(int, *kmsg.AlterPartitionRequest) int16 { return 95 } // INVALID_UPDATE_VERSION
 		s.run(t, func() { s.propose(0, 7, 1, 2) })
 		require.Len(t, s.requests, 1)
 	})
 }
 
-func TestAlterAnswers(t *testing.T) {
+func TestAlterPartitionErrors(t *testing.T) {
 	id := metadata.TopicIDPartition{Topic: newUUID(), Partition: 1}
-	none := alterAnswers(&kmsg.AlterPartitionResponse{})
+	none := alterPartitionErrors(&kmsg.AlterPartitionResponse{})
 	require.ErrorIs(t, none(id), metadata.ErrNotController, "left out: not known")
-	all := alterAnswers(&kmsg.AlterPartitionResponse{ErrorCode: 77})
+	all := alterPartitionErrors(&kmsg.AlterPartitionResponse{ErrorCode: 77})
 	require.ErrorIs(t, all(id), metadata.ErrStaleBrokerEpoch)
-	require.ErrorIs(t, alterAnswers(&kmsg.FetchResponse{})(id), metadata.ErrNotController)
+	require.ErrorIs(t, alterPartitionErrors(&kmsg.FetchResponse{})(id), metadata.ErrNotController)
 }

@@ -1,13 +1,13 @@
 package broker
 
-// IncrementalAlterConfigs (key 44), versions 0 and 1, and AlterConfigs (key 33), versions 0 to 2: set and
-// delete configs of topics, of this broker, or of all brokers, while they run. The request is passed on to
-// the active coordinator. This broker then waits until its own image has the configs.
+// IncrementalAlterConfigs (key 44), versions 0 and 1, and AlterConfigs (key 33), versions 0 to 2: set and delete
+// configs of topics, of this broker, or of all brokers at run time. The request is forwarded to the active
+// coordinator. This broker then waits until its own image has the configs.
 //
-// The coordinator knows nothing of loggers, client metrics and groups: for them this broker gives the
-// answer (api_bare_configs.go).
+// The coordinator does not know loggers, client metrics and groups, so this broker fills in the results for those
+// resources (api_configless_resources.go).
 //
-// Versions: the last one of each is flexible.
+// Versions: the last version of each API is flexible.
 
 import (
 	"context"
@@ -20,12 +20,12 @@ import (
 )
 
 func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Response {
-	resp, ok := carryOut[kmsg.Response](ctx, b, req, req)
+	resp, ok := forwardAdmin[kmsg.Response](ctx, b, req, req)
 	changes, malformed, validateOnly := wire.ConfigChanges(req)
 	answers := wire.ConfigAnswers(resp)
 	for i, c := range changes {
-		if i < len(answers) && malformed[i] == nil && whyBare[kmsg.ConfigResourceType(c.Type)] != "" {
-			answers[i].Set(b.alterBare(c))
+		if i < len(answers) && malformed[i] == nil && whyNoConfigs[kmsg.ConfigResourceType(c.Type)] != "" {
+			answers[i].Set(b.alterConfigless(c))
 		}
 	}
 	if !ok || validateOnly {
@@ -33,7 +33,7 @@ func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Respon
 	}
 	b.awaitImage(ctx, func(im *metadata.Image) bool {
 		for i, c := range changes {
-			if i < len(answers) && answers[i].Done() && !made(im, c) {
+			if i < len(answers) && answers[i].Done() && !configChangeApplied(im, c) {
 				return false
 			}
 		}
@@ -42,8 +42,9 @@ func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Respon
 	return resp
 }
 
-// made reports whether a change has been made: then it would change nothing more.
-func made(im *metadata.Image, c metadata.ResourceChange) bool {
+// configChangeApplied reports whether im already contains the change c, that is, applying c again would change
+// nothing.
+func configChangeApplied(im *metadata.Image, c metadata.ResourceChange) bool {
 	now := im.Configs(c.ConfigResource)
 	after, err := c.Alter(now)
 	return err != nil || maps.Equal(now, after)

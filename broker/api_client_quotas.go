@@ -1,7 +1,7 @@
 package broker
 
-// DescribeClientQuotas (key 48) and AlterClientQuotas (49), versions 0 and 1 (KIP-546). Any broker
-// describes from its image; the active coordinator alters. What quotas do is in quotas.go.
+// DescribeClientQuotas (key 48) and AlterClientQuotas (49), versions 0 and 1 (KIP-546). Any broker describes quotas
+// from its image; changes are forwarded to the active coordinator. quotas.go enforces them.
 //
 // Versions: 1 flexible.
 
@@ -82,9 +82,9 @@ func describedQuotas(entity metadata.QuotaEntity, values map[string]float64) (en
 	return entry
 }
 
-// alterClientQuotas answers once this broker's own image has the quotas.
+// alterClientQuotas forwards the request, and responds once this broker's own image has the new quotas.
 func (b *Broker) alterClientQuotas(ctx context.Context, req *kmsg.AlterClientQuotasRequest) kmsg.Response {
-	resp, ok := carryOut[*kmsg.AlterClientQuotasResponse](ctx, b, req, req)
+	resp, ok := forwardAdmin[*kmsg.AlterClientQuotasResponse](ctx, b, req, req)
 	if !ok || req.ValidateOnly || len(resp.Entries) != len(req.Entries) {
 		return resp
 	}

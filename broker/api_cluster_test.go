@@ -40,14 +40,14 @@ type testBroker struct {
 func (b *testBroker) start() { b.Broker = b.c.start(b.id) }
 func (b *testBroker) kill()  { b.c.kill(b.c.brokers[b.id]) }
 
-// powerOff takes the broker's power, and returns when the others have dealt with what it had sent.
+// powerOff cuts the broker's power, and returns when the other nodes have processed what it had sent.
 func (b *testBroker) powerOff() {
 	b.c.powerOff(b.c.brokers[b.id])
 	synctest.Wait()
 }
 
-// startCluster starts a cluster in the bubble that it is called in, and returns once all n brokers
-// are unfenced. configs are "name=value".
+// startCluster starts a cluster in the caller's synctest bubble, and returns once all n brokers are unfenced. configs
+// are "name=value".
 func startCluster(t *testing.T, n int, configs ...string) *testCluster {
 	t.Helper()
 	settings := map[string]string{}
@@ -60,13 +60,13 @@ func startCluster(t *testing.T, n int, configs ...string) *testCluster {
 		for _, client := range c.clients {
 			client.Close()
 		}
-		c.nothingFailed()
+		c.requireNoFailures()
 		c.close()
 	})
 	for id, node := range c.cluster.brokers {
 		c.brokers[id] = &testBroker{node.broker, c.cluster, id}
 	}
-	c.unfenced()
+	c.awaitUnfenced()
 	return c
 }
 
@@ -75,7 +75,7 @@ func (c *testCluster) await(b *testBroker, what string, cond func(*metadata.Imag
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	if err := b.until(ctx, cond); err != nil {
+	if err := b.waitForImage(ctx, cond); err != nil {
 		c.t.Fatalf("broker %d never saw that %s: %v", b.id, what, err)
 	}
 }
@@ -96,16 +96,16 @@ func (c *testCluster) connect(from string, id int32, port int) *wire.Client {
 	return client
 }
 
-// ask sends a request and returns the answer, which must come within a minute.
-func ask[R kmsg.Response](t *testing.T, client *wire.Client, req kmsg.Request) R {
+// mustRequest sends a request and returns the response, which must arrive within a minute.
+func mustRequest[R kmsg.Response](t *testing.T, client *wire.Client, req kmsg.Request) R {
 	t.Helper()
-	resp, err := try(client, req)
+	resp, err := tryRequest(client, req)
 	require.NoError(t, err, "%s v%d", kmsg.NameForKey(req.Key()), req.GetVersion())
 	return resp.(R)
 }
 
-// try sends a request. An error means that the connection ended instead.
-func try(client *wire.Client, req kmsg.Request) (kmsg.Response, error) {
+// tryRequest sends a request. An error means that the connection ended without a response.
+func tryRequest(client *wire.Client, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	return client.Do(ctx, req)
@@ -128,7 +128,7 @@ func (c *testCluster) createTopic(name string, assignment [][]int32, configs ...
 	}
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Version, req.TimeoutMillis, req.Topics = 7, 10000, []kmsg.CreateTopicsRequestTopic{topic}
-	resp := ask[*kmsg.CreateTopicsResponse](c.t, c.client(1), req)
+	resp := mustRequest[*kmsg.CreateTopicsResponse](c.t, c.client(1), req)
 	require.Len(c.t, resp.Topics, 1)
 	if m := resp.Topics[0].ErrorMessage; m != nil {
 		require.FailNow(c.t, "creating "+name, *m)
@@ -137,7 +137,7 @@ func (c *testCluster) createTopic(name string, assignment [][]int32, configs ...
 		unaware := func(b *Broker) bool { return b.Image().TopicByName(name) == nil }
 		return !slices.ContainsFunc(c.live(), unaware) && c.settled(name, replicas)
 	})
-	synctest.Wait() // what waits for a leader's first news has them
+	synctest.Wait() // lets the goroutines that wait for the new leaders run
 	return c.brokers[1].Image().TopicByName(name)
 }
 
@@ -158,8 +158,8 @@ func (c *testCluster) kgo(opts ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// later runs f after d, in the background. The returned function waits for it.
-func later(d time.Duration, f func()) (wait func()) {
+// runAfter runs f after d, in the background. The returned function waits for f to finish.
+func runAfter(d time.Duration, f func()) (wait func()) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		time.Sleep(d)

@@ -1,7 +1,7 @@
 package broker
 
-// CreatePartitions (key 37), versions 0 to 3: more partitions for topics. The request is passed on to the
-// active coordinator. This broker then waits until its own image has the partitions.
+// CreatePartitions (key 37), versions 0 to 3: adds partitions to topics. The request is forwarded to the active
+// coordinator. This broker then waits until its own image has the partitions.
 //
 // Left out: authorization. Versions: 2 flexible.
 
@@ -14,7 +14,7 @@ import (
 )
 
 func (b *Broker) createPartitions(ctx context.Context, req *kmsg.CreatePartitionsRequest) kmsg.Response {
-	resp, ok := carryOut[*kmsg.CreatePartitionsResponse](ctx, b, req, req)
+	resp, ok := forwardAdmin[*kmsg.CreatePartitionsResponse](ctx, b, req, req)
 	if !ok || req.ValidateOnly {
 		return resp
 	}

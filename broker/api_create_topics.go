@@ -1,8 +1,7 @@
 package broker
 
-// CreateTopics (key 19), versions 2 to 7. Any broker takes the request and passes it on to the
-// active coordinator, which checks it, places the replicas and answers. This broker then waits
-// until its own image has the topics.
+// CreateTopics (key 19), versions 2 to 7. Any broker accepts the request and forwards it to the active coordinator,
+// which validates it and places the replicas. This broker then waits until its own image has the topics.
 //
 // Left out: authorization.
 //
@@ -26,13 +25,13 @@ import (
 const createTopicsVersion = 7
 
 func (b *Broker) createTopics(ctx context.Context, req *kmsg.CreateTopicsRequest) kmsg.Response {
-	ahead := *req
-	ahead.Version, ahead.TimeoutMillis = createTopicsVersion, min(req.TimeoutMillis, int32(maxAdminWait.Milliseconds()))
-	resp, ok := carryOut[*kmsg.CreateTopicsResponse](ctx, b, req, &ahead)
+	toForward := *req
+	toForward.Version, toForward.TimeoutMillis = createTopicsVersion, min(req.TimeoutMillis, int32(maxAdminWait.Milliseconds()))
+	resp, ok := forwardAdmin[*kmsg.CreateTopicsResponse](ctx, b, req, &toForward)
 	if !ok {
 		return resp
 	}
-	completeCreated(resp)
+	fillNullConfigs(resp)
 	if !req.ValidateOnly {
 		b.awaitImage(ctx, func(im *metadata.Image) bool { return hasCreated(im, resp) })
 	}
@@ -54,9 +53,9 @@ func hasCreated(im *metadata.Image, resp *kmsg.CreateTopicsResponse) bool {
 	})
 }
 
-// completeCreated makes sure that configs are never null: some clients fail on a null although the
-// topic was created.
-func completeCreated(resp *kmsg.CreateTopicsResponse) {
+// fillNullConfigs replaces null config lists with empty ones, because some clients fail on null even though the topic
+// was created.
+func fillNullConfigs(resp *kmsg.CreateTopicsResponse) {
 	for i := range resp.Topics {
 		if t := &resp.Topics[i]; t.Configs == nil {
 			t.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
@@ -64,8 +63,8 @@ func completeCreated(resp *kmsg.CreateTopicsResponse) {
 	}
 }
 
-// createTopic has a topic created with the default settings. Its success does not mean that this
-// broker's image has the topic yet.
+// createTopic creates a topic with the default settings. Success does not mean that this broker's image has the topic
+// yet.
 func (b *Broker) createTopic(name string) error {
 	resp, ok := b.createWithDefaults([]string{name}).(*kmsg.CreateTopicsResponse)
 	if !ok || len(resp.Topics) != 1 {

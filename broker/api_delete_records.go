@@ -3,12 +3,11 @@ package broker
 // DeleteRecords (key 21), versions 0 to 2 (KIP-107): makes the log of each partition start at an
 // offset; -1 stands for the high watermark.
 //
-// The leader moves its own log start while the request is handled, and its disk remembers it. The
-// answer then waits, in Reply.Later, until the other replicas have followed: every one that is
-// alive, and every one in the ELR, which could be elected without having heard of the deletion.
-// (Kafka waits only for those that are alive.) What was answered without an error stays deleted,
-// whichever broker dies, loses power or leads next. After REQUEST_TIMED_OUT the deletion may still
-// take effect later. The low watermark beside an error is -1.
+// The handler moves the leader's log start offset and writes it to disk. The response then waits, in Reply.Later,
+// until the other replicas have done the same: every live replica, and every replica in the ELR, which could
+// otherwise be elected without knowing of the deletion. (Kafka waits only for the live ones.) After a successful
+// response the records stay deleted, whichever broker dies, loses power or leads next. After REQUEST_TIMED_OUT the
+// deletion may still take effect later. A partition with an error has the low watermark -1.
 //
 // A partition that is named more than once is handled once, with the last offset, as in Kafka. Left
 // out: authorization.
@@ -31,7 +30,7 @@ import (
 // maxDeleteRecordsWait bounds the timeout that a client may ask for.
 const maxDeleteRecordsWait = 5 * time.Minute
 
-// deletion is one partition of a DeleteRecords request and what became of it.
+// A deletion is one partition of a DeleteRecords request and its result.
 type deletion struct {
 	metadata.TopicPartition
 	offset  int64
@@ -41,7 +40,7 @@ type deletion struct {
 	err     error
 }
 
-// deleteRecords deletes at once, and answers when the replicas have followed.
+// deleteRecords deletes on the leader immediately, and responds when the other replicas have deleted too.
 func (b *Broker) deleteRecords(ctx context.Context, req *kmsg.DeleteRecordsRequest) wire.Reply {
 	deadline := time.Now().Add(min(max(0, time.Duration(req.TimeoutMillis)*time.Millisecond), maxDeleteRecordsWait))
 	deletions := deletionsOf(req)

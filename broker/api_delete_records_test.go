@@ -24,8 +24,8 @@ func deleteRequest(version int16, topic string, timeout time.Duration, offsets .
 	return req
 }
 
-// deleted1 returns the answer for the only partition.
-func deleted1(t *testing.T, resp *kmsg.DeleteRecordsResponse) (low int64, code int16) {
+// onlyDeleteResult returns the result for the only partition of a response.
+func onlyDeleteResult(t *testing.T, resp *kmsg.DeleteRecordsResponse) (low int64, code int16) {
 	t.Helper()
 	require.Len(t, resp.Topics, 1)
 	require.Len(t, resp.Topics[0].Partitions, 1)
@@ -41,31 +41,31 @@ func TestDeleteRecordsInEveryVersion(t *testing.T) {
 		mustProduce(t, client, "orders", "a", "b", "c", "d", "e", "f")
 		began := time.Now()
 		for version := range int16(3) {
-			low, code := deleted1(t, ask[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(version, "orders", time.Second, int64(version)+1)))
+			low, code := onlyDeleteResult(t, mustRequest[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(version, "orders", time.Second, int64(version)+1)))
 			require.Equal(t, []int64{int64(version) + 1, 0}, []int64{low, int64(code)})
 		}
-		low, code := deleted1(t, ask[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, "orders", time.Second, 1)))
+		low, code := onlyDeleteResult(t, mustRequest[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, "orders", time.Second, 1)))
 		require.Equal(t, []int64{3, 0}, []int64{low, int64(code)}, "what is deleted stays so")
 		require.Less(t, time.Since(began), 100*time.Millisecond, "nobody sleeps on a long poll meanwhile")
 
 		// A client that reads below the log start is told where the log starts.
 		req := fetchRequest(12, topic, 0)
 		req.Topics[0].Partitions[0].FetchOffset = 2
-		p := fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+		p := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 		require.Equal(t, []int64{int64(kerr.OffsetOutOfRange.Code), 3}, []int64{int64(p.ErrorCode), p.LogStartOffset})
 		req.Topics[0].Partitions[0].FetchOffset = 3
-		p = fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+		p = onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 		require.Equal(t, []int64{0, 3}, []int64{int64(p.ErrorCode), p.LogStartOffset})
 		values, _ := valuesOf(t, p.RecordBatches)
 		require.Contains(t, values, "d")
 
-		low, code = deleted1(t, ask[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, "orders", time.Second, -1)))
+		low, code = onlyDeleteResult(t, mustRequest[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, "orders", time.Second, -1)))
 		require.Equal(t, []int64{6, 0}, []int64{low, int64(code)}, "-1 is the high watermark")
 		for timestamp, offset := range map[int64]int64{-1: 6, -2: 6, -3: -1, -4: 6, 0: -1} {
 			list := kmsg.NewPtrListOffsetsRequest()
 			list.Version, list.ReplicaID = 10, -1
 			list.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Timestamp: timestamp, CurrentLeaderEpoch: -1}}}}
-			at := ask[*kmsg.ListOffsetsResponse](t, client, list).Topics[0].Partitions[0]
+			at := mustRequest[*kmsg.ListOffsetsResponse](t, client, list).Topics[0].Partitions[0]
 			require.Equal(t, []int64{0, offset}, []int64{int64(at.ErrorCode), at.Offset}, "timestamp %d", timestamp)
 		}
 	})
@@ -91,7 +91,7 @@ func TestDeleteRecordsBadInput(t *testing.T) {
 			"unknown topic": {"ghosts", []int64{0}, []int16{kerr.UnknownTopicOrPartition.Code}},
 			"no name":       {"", []int64{-1}, []int16{kerr.UnknownTopicOrPartition.Code}},
 		} {
-			resp := ask[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, x.topic, time.Second, x.offsets...))
+			resp := mustRequest[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, x.topic, time.Second, x.offsets...))
 			var codes []int16
 			for _, p := range resp.Topics[0].Partitions {
 				codes = append(codes, p.ErrorCode)
@@ -107,12 +107,12 @@ func TestDeleteRecordsBadInput(t *testing.T) {
 		req := deleteRequest(0, "orders", time.Second, 3)
 		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.DeleteRecordsRequestTopicPartition{Offset: math.MaxInt64})
 		req.Topics = append(req.Topics, deleteRequest(0, "orders", 0, 1).Topics...)
-		low, code := deleted1(t, ask[*kmsg.DeleteRecordsResponse](t, client, req))
+		low, code := onlyDeleteResult(t, mustRequest[*kmsg.DeleteRecordsResponse](t, client, req))
 		require.Equal(t, []int64{1, 0}, []int64{low, int64(code)})
 
 		none := deleteRequest(1, "orders", time.Second)
 		none.Topics = nil
-		require.Empty(t, ask[*kmsg.DeleteRecordsResponse](t, client, none).Topics)
+		require.Empty(t, mustRequest[*kmsg.DeleteRecordsResponse](t, client, none).Topics)
 	})
 }
 
@@ -123,7 +123,7 @@ func TestDeleteRecordsOfManyPartitions(t *testing.T) {
 		c.createTopic("orders", [][]int32{{1}})
 		mustProduce(t, c.client(1), "orders", "a")
 		const many = 100_000
-		resp := ask[*kmsg.DeleteRecordsResponse](t, c.client(1), deleteRequest(2, "orders", time.Second, make([]int64, many)...))
+		resp := mustRequest[*kmsg.DeleteRecordsResponse](t, c.client(1), deleteRequest(2, "orders", time.Second, make([]int64, many)...))
 		require.Len(t, resp.Topics[0].Partitions, many)
 		for i, p := range resp.Topics[0].Partitions {
 			want := kerr.UnknownTopicOrPartition.Code
@@ -136,6 +136,6 @@ func TestDeleteRecordsOfManyPartitions(t *testing.T) {
 		for i := 1; i < many; i++ {
 			req.Topics = append(req.Topics, deleteRequest(2, fmt.Sprint("ghost-", i), 0, 0).Topics...)
 		}
-		require.Len(t, ask[*kmsg.DeleteRecordsResponse](t, c.client(1), req).Topics, many)
+		require.Len(t, mustRequest[*kmsg.DeleteRecordsResponse](t, c.client(1), req).Topics, many)
 	})
 }

@@ -1,8 +1,8 @@
 package broker
 
-// DeleteTopics (key 20), versions 1 to 6. The request is passed on to the active coordinator. This
-// broker then waits until its own image is without the topics. Each broker drops its replicas when
-// it learns of the deletion from the metadata log.
+// DeleteTopics (key 20), versions 1 to 6. The request is forwarded to the active coordinator. This broker then waits
+// until the topics are gone from its own image. Each broker drops its replicas when it reads the deletion in the
+// metadata log.
 //
 // Left out: delete.topic.enable, which is always on, and authorization.
 //
@@ -21,15 +21,15 @@ import (
 const deleteTopicsVersion = 6
 
 func (b *Broker) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsRequest) kmsg.Response {
-	ahead := *req
-	ahead.Version = deleteTopicsVersion
+	toForward := *req
+	toForward.Version = deleteTopicsVersion
 	for _, name := range req.TopicNames {
 		t := kmsg.NewDeleteTopicsRequestTopic()
 		t.Topic = &name
-		ahead.Topics = append(ahead.Topics, t)
+		toForward.Topics = append(toForward.Topics, t)
 	}
 	before := b.Image()
-	resp, ok := carryOut[*kmsg.DeleteTopicsResponse](ctx, b, req, &ahead)
+	resp, ok := forwardAdmin[*kmsg.DeleteTopicsResponse](ctx, b, req, &toForward)
 	if !ok {
 		return resp
 	}

@@ -3,8 +3,8 @@ package broker
 // DescribeConfigs (key 32), versions 0 to 4: the configs of topics and of this broker, where each
 // value comes from, and what it means. Only package metadata knows which configs there are.
 //
-// Left out: the configs of other brokers, which have to be asked themselves. Loggers, client metrics
-// and groups have none (api_bare_configs.go). Passwords are described without their values.
+// Left out: the configs of other brokers; a client must ask each broker for its own. Loggers, client metrics and
+// groups have no configs (api_configless_resources.go). Passwords are described without their values.
 //
 // Versions: 1 sources and synonyms; 3 types and documentation; 4 flexible.
 
@@ -55,8 +55,8 @@ func (b *Broker) describeConfigs(req *kmsg.DescribeConfigsRequest) kmsg.Response
 	return resp
 }
 
-// configsOf returns every config of a topic or of this broker. A broker without a name stands for
-// what is set at run time for all of them.
+// configsOf returns every config of a topic or of this broker. An empty broker name selects the dynamic cluster-wide
+// defaults.
 func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadata.ConfigEntry, error) {
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
@@ -72,13 +72,13 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 		if name == "" {
 			return b.Image().DescribeAllBrokers(), nil
 		}
-		if err := b.checkOwnName(name); err != nil {
+		if err := b.checkOwnBrokerID(name); err != nil {
 			return nil, err
 		}
 		return b.withIdentity(b.cfg.config().DescribeBroker()), nil
 	default:
-		if whyBare[kind] != "" {
-			return nil, b.checkBare(kind, name)
+		if whyNoConfigs[kind] != "" {
+			return nil, b.checkConfiglessName(kind, name)
 		}
 		return nil, fmt.Errorf("%w: no resource has type %d", metadata.ErrInvalidRequest, kind)
 	}

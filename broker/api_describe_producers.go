@@ -1,9 +1,9 @@
 package broker
 
-// DescribeProducers (key 61), version 0: the idempotent and transactional producers that a partition's
-// log knows, and where their open transactions begin (KIP-664). As in Kafka, every replica answers for
-// its own log, whether it leads or not. A partition that is named twice is answered once, so that a
-// small request cannot ask for a huge answer.
+// DescribeProducers (key 61), version 0: the idempotent and transactional producers that a partition's log knows, and
+// where their open transactions begin (KIP-664). As in Kafka, every replica responds from its own log, whether or not
+// it is the leader. A partition that is requested twice appears once in the response, so that a small request cannot
+// cause a huge response.
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -1,7 +1,7 @@
 package broker
 
-// DescribeTopicPartitions (key 75), version 0: topics with their partitions, in pages, and with the replicas
-// that may lead although they are out of sync. Metadata tells the rest in one answer.
+// DescribeTopicPartitions (key 75), version 0: a paginated description of topics and their partitions, including the
+// eligible leader replicas (ELR). Metadata returns the same without the ELR and without pagination.
 //
 // Left out: authorization, as for Metadata.
 
@@ -16,8 +16,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// mostDescribed is how many partitions an answer has at most: Kafka's max.request.partition.size.limit.
-const mostDescribed = 2000
+// maxDescribedPartitions limits the partitions in one response. It is Kafka's max.request.partition.size.limit.
+const maxDescribedPartitions = 2000
 
 func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req *kmsg.DescribeTopicPartitionsRequest) wire.Reply {
 	im, cursor := b.Image(), kmsg.DescribeTopicPartitionsRequestCursor{}
@@ -29,7 +29,7 @@ func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req
 		names = append(names, t.Topic)
 	}
 	if req.Cursor != nil && (cursor.Partition < 0 || len(names) > 0 && !slices.Contains(names, cursor.Topic)) {
-		return refusal(r, kerr.InvalidRequest.Code)
+		return reject(r, kerr.InvalidRequest.Code)
 	}
 	if len(names) == 0 {
 		for t := range im.Topics() {
@@ -42,7 +42,7 @@ func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req
 	resp := req.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
 	resp.Topics = []kmsg.DescribeTopicPartitionsResponseTopic{}
 	d := describer{image: im, listener: r.Conn.Listener()}
-	for room := min(max(req.ResponsePartitionLimit, 1), mostDescribed); len(names) > 0; names = names[1:] {
+	for room := min(max(req.ResponsePartitionLimit, 1), maxDescribedPartitions); len(names) > 0; names = names[1:] {
 		from := int32(0)
 		if names[0] == cursor.Topic {
 			from = cursor.Partition
@@ -70,7 +70,7 @@ func (d *describer) page(name string, from, room int32) kmsg.DescribeTopicPartit
 	t.Topic, t.Partitions = &name, []kmsg.DescribeTopicPartitionsResponseTopicPartition{}
 	known := d.image.TopicByName(name)
 	if known == nil {
-		absent := d.named(byName(name))
+		absent := d.requestedTopic(byName(name))
 		t.ErrorCode, t.IsInternal = absent.ErrorCode, absent.IsInternal
 		return t
 	}

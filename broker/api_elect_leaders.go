@@ -28,10 +28,10 @@ func (b *Broker) electLeaders(ctx context.Context, req *kmsg.ElectLeadersRequest
 	if req.ElectionType != preferredElection && req.ElectionType != uncleanElection {
 		return wire.ErrorAnswer(req, wire.Code(metadata.ErrInvalidRequest))
 	}
-	ahead := *req
-	ahead.Version = electLeadersVersion
+	toForward := *req
+	toForward.Version = electLeadersVersion
 	before := b.Image()
-	resp, ok := carryOut[*kmsg.ElectLeadersResponse](ctx, b, req, &ahead)
+	resp, ok := forwardAdmin[*kmsg.ElectLeadersResponse](ctx, b, req, &toForward)
 	if ok {
 		b.awaitImage(ctx, func(im *metadata.Image) bool { return hasElected(before, im, resp) })
 	}

@@ -3,22 +3,22 @@ package broker
 // Fetch (key 1), versions 4 to 18, for consumers and for followers: a follower is a consumer that
 // names its broker id and may read past the high watermark.
 //
-// A fetch is answered when MinBytes are there, when a partition has an error or diverges, or after
-// MaxWait. If there is no partition to read, neither in the request nor in its session, it is
-// answered at once: a Java consumer that closes ends its session with such a fetch. That of an idle follower
-// may stand for several (fetch_standing.go).
+// The response is sent when MinBytes are available, when a partition has an error or diverges, or after MaxWait. If
+// neither the request nor its session has a partition, the response is immediate: a Java consumer that closes ends
+// its session with such a fetch. One fetch of an idle follower may replace several consecutive ones
+// (fetch_standing.go).
 //
-// MaxBytes and each partition's limit hold (KIP-74), but the first batch of an answer is always
-// whole, however large it is. So are all others, except that a strict cluster cuts off the last one
-// at the limit, as Kafka does for consumers (fetch_cut.go). The partitions of a session (KIP-227) are
-// read in the order of its queue: one that gave records goes to the end of the queue, and one whose
-// records did not fit comes first the next time, so that none starves.
+// MaxBytes and each partition's limit are enforced (KIP-74), but the first batch of a response is always complete,
+// however large it is. So are all other batches, except that a strict cluster cuts off the last one at the limit, as
+// Kafka does for consumers (fetch_partial_batch.go). The partitions of a session (KIP-227) are read in queue order. A
+// partition that returned records moves to the end of the queue, and one whose records did not fit comes first next
+// time, so that none starves.
 //
-// A consumer with read_committed gets, and waits for, only what lies below the last stable offset. The
-// batches of aborted transactions are among that: the answer lists these, and the consumer drops them.
+// A read_committed consumer receives, and waits for, only records below the last stable offset. These include batches
+// of aborted transactions: the response lists those transactions, and the consumer drops their batches.
 //
-// With replica.selector.class, from version 11 on, followers answer consumers too, and the leader sends a
-// consumer to one in its rack (KIP-392). That and the leader's throttle are in fetch_read.go.
+// With replica.selector.class, from version 11 on, followers serve consumers too, and the leader redirects a consumer
+// to a replica in its rack (KIP-392). That and the leader's replication throttle are in fetch_read.go.
 //
 // Left out: the high watermark that KIP-1166 lets a fetcher send, which is ignored.
 //
@@ -55,14 +55,14 @@ var errFetchSessionTopicID = errors.New("fetch session topic id error")
 
 // A fetchServer answers the fetches of consumers and followers.
 type fetchServer struct {
-	cfg      Config
-	lookup   *lookup
-	quotas   *clientQuotas
-	sessions fetchSessions
-	buffers  recordBuffers
-	empties  recordBuffers // for answers without records, which would keep large buffers alive on an idle broker
-	throttle throttle
-	wide     wideAppends
+	cfg          Config
+	lookup       *lookup
+	quotas       *clientQuotas
+	sessions     fetchSessions
+	buffers      recordBuffers
+	emptyBuffers recordBuffers // for responses without records, so that they do not keep large buffers alive on an idle broker
+	throttle     throttle
+	wide         wideAppends
 }
 
 func newFetchServer(cfg Config, lookup *lookup, quotas *clientQuotas) *fetchServer {
@@ -72,15 +72,15 @@ func newFetchServer(cfg Config, lookup *lookup, quotas *clientQuotas) *fetchServ
 	return s
 }
 
-// fetch answers a fetch. It returns when the answer is complete.
+// fetch handles a Fetch request. It returns when the response is complete.
 func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	follower, epoch := fetcherOf(req)
 	if follower >= 0 && r.Conn.Listener() != metadata.InternalListener {
-		return refusedFetch(req, metadata.ErrClusterAuthorizationFailed)
+		return rejectFetch(req, metadata.ErrClusterAuthorizationFailed)
 	}
 	session, err := server.openSession(req, follower, epoch)
 	if err != nil {
-		return refusedFetch(req, err)
+		return rejectFetch(req, err)
 	}
 	f := &fetch{
 		server: server, session: session, followerEpoch: epoch,
@@ -88,7 +88,7 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 		noZstd:   req.Version < 10,
 		full:     req.SessionEpoch == newSessionEpoch || req.SessionEpoch == noSessionEpoch,
 		maxBytes: int(min(max(0, req.MaxBytes), maxFetchBytes)),
-		looked:   session.looked[:0],
+		visited:  session.visited[:0],
 	}
 	q, limited := server.quotas.of(r, metadata.ConsumerByteRate)
 	if limited {
@@ -97,27 +97,27 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 	f.minBytes = min(int(req.MinBytes), f.maxBytes)
 	maxWait := min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
 	if follower >= 0 {
-		f.hurry = r.Conn.Behind()
+		f.interrupt = r.Conn.Behind()
 		if wire.Standing(req) {
-			f.standing = standing{r.Conn, time.Now().Add(standsFor)}
+			f.standing = standingFetch{r.Conn, time.Now().Add(maxStandingTime)}
 		}
-		if !session.filled {
-			f.patience = min(maxWait, server.cfg.config().ReplicaLagTimeMax/4)
+		if !session.lastResponseFull {
+			f.wideWaitLeft = min(maxWait, server.cfg.config().ReplicaLagTimeMax/4)
 		}
 	}
 	defer f.finish() // even if the request ends in a panic
 	f.run(ctx, maxWait)
 	if limited && f.bytes > 0 {
 		if delay := server.quotas.charge(q, (*quota.Bucket).TakeIfFits, float64(f.bytes)); delay > 0 {
-			return wire.Reply{Response: f.withhold(req), Mute: delay}
+			return wire.Reply{Response: f.throttledResponse(req), Mute: delay}
 		}
 	}
 	return f.reply(r, req)
 }
 
-// refusedFetch answers a whole fetch with an error. Before version 7 the answer has no field for
-// that, so each partition has the error.
-func refusedFetch(req *kmsg.FetchRequest, err error) wire.Reply {
+// rejectFetch fails a whole fetch with err. Before version 7 the response has no top-level error, so the error is set
+// on each partition.
+func rejectFetch(req *kmsg.FetchRequest, err error) wire.Reply {
 	if req.Version < 7 {
 		return wire.Reply{Response: wire.ErrorAnswer(req, fetchCode(err))}
 	}
@@ -126,9 +126,9 @@ func refusedFetch(req *kmsg.FetchRequest, err error) wire.Reply {
 	return wire.Reply{Response: resp}
 }
 
-// openSession returns the session that the request belongs to, marked as in use and updated with
-// what the request says. A follower's session belongs to one broker epoch: under another one, its
-// partitions would not be looked at until they have news.
+// openSession returns the request's session, marked as in use and updated from the request. A follower's session is
+// valid for one broker epoch only. If it continued under a new epoch, the leader would not read its partitions, and
+// so not see the new epoch, until they change.
 func (server *fetchServer) openSession(req *kmsg.FetchRequest, follower int32, epoch int64) (*fetchSession, error) {
 	c, byID := &server.sessions, req.Version >= 13
 	switch req.SessionEpoch {
@@ -137,7 +137,7 @@ func (server *fetchServer) openSession(req *kmsg.FetchRequest, follower int32, e
 			c.remove(req.SessionID, follower)
 		}
 		s := newFetchSession(byID, follower)
-		s.registered, s.number = epoch, c.begun.Add(1)
+		s.followerEpoch, s.number = epoch, c.begun.Add(1)
 		s.update(req)
 		if req.SessionEpoch == newSessionEpoch && server.mayHaveSession(follower) {
 			s.watching = c.open(s, time.Now())
@@ -148,12 +148,12 @@ func (server *fetchServer) openSession(req *kmsg.FetchRequest, follower int32, e
 	if err != nil {
 		return nil, err
 	}
-	if s.registered != epoch {
+	if s.followerEpoch != epoch {
 		c.end(s, time.Now())
 		c.remove(s.id, follower)
 		return nil, metadata.ErrFetchSessionIDNotFound
 	}
-	if s.update(req); len(s.parts) == 0 { // as in Kafka, nothing is left to keep
+	if s.update(req); len(s.parts) == 0 { // as in Kafka, a session without partitions is removed
 		c.remove(s.id, follower)
 		s.id = 0
 	}
@@ -170,13 +170,13 @@ func (server *fetchServer) mayHaveSession(follower int32) bool {
 	return known
 }
 
-// update applies what a request says about the session's partitions, and queues those that it
-// names.
+// update applies the request's added, changed and forgotten partitions to the session, and queues the partitions that
+// the request lists.
 func (s *fetchSession) update(req *kmsg.FetchRequest) {
-	if committed := s.follower < 0 && req.IsolationLevel == readCommitted; committed != s.committed {
-		s.committed = committed
+	if committed := s.follower < 0 && req.IsolationLevel == readCommitted; committed != s.readCommitted {
+		s.readCommitted = committed
 		for _, p := range s.parts {
-			s.push(p) // there may be more to read, without any news
+			s.push(p) // the new isolation level may expose more records, although the partition is unchanged
 		}
 	}
 	for _, t := range req.ForgottenTopics {
@@ -187,14 +187,14 @@ func (s *fetchSession) update(req *kmsg.FetchRequest) {
 	for _, t := range req.Topics {
 		for i := range t.Partitions {
 			w := &t.Partitions[i]
-			p := s.want(s.key(t.Topic, t.TopicID, w.Partition))
+			p := s.getOrAdd(s.key(t.Topic, t.TopicID, w.Partition))
 			p.offset, p.logStart = w.FetchOffset, w.LogStartOffset
 			p.maxBytes = int(max(0, w.PartitionMaxBytes))
 			if s.follower >= 0 && p.currentEpoch != w.CurrentLeaderEpoch {
-				p.toldHW, p.toldLogStart = -1, -1 // it ignores an answer that comes after its epoch has ended
+				p.sentHW, p.sentLogStart = -1, -1 // a follower ignores a response from its previous leader epoch, so send these again
 			}
 			p.currentEpoch, p.lastEpoch = w.CurrentLeaderEpoch, w.LastFetchedEpoch
-			p.named = true
+			p.requested = true
 			s.push(p)
 		}
 	}
@@ -210,24 +210,23 @@ func (s *fetchSession) key(name string, id [16]byte, partition int32) fetchKey {
 	return fetchKey{name: name, partition: partition}
 }
 
-// finish queues the partitions that the next request must look at even without news, and gives the
-// session back.
+// finish queues the partitions that the next request must read even if they do not change, and releases the session.
 func (f *fetch) finish() {
 	s := f.session
-	for i := len(f.looked) - 1; i >= 0; i-- {
-		if p := f.looked[i]; p.look.starved {
+	for i := len(f.visited) - 1; i >= 0; i-- {
+		if p := f.visited[i]; p.read.starved {
 			s.pushFront(p)
 		}
 	}
-	for _, p := range f.looked {
-		if l := &p.look; l.err != nil || l.diverging != nil || l.redirected || len(l.records) > 0 {
+	for _, p := range f.visited {
+		if l := &p.read; l.err != nil || l.diverging != nil || l.redirected || len(l.records) > 0 {
 			s.push(p)
 		}
-		p.look = look{}
+		p.read = readState{}
 	}
-	clear(f.looked)
-	clear(s.answered)
-	s.looked, s.filled = f.looked, f.bytes > f.maxBytes/8*7
+	clear(f.visited)
+	clear(s.responsePartitions)
+	s.visited, s.lastResponseFull = f.visited, f.bytes > f.maxBytes/8*7
 	if s.id == 0 {
 		s.close()
 		return

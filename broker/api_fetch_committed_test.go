@@ -16,23 +16,23 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A heldPartition is orders-0 on brokers 1 and 2 of three. It has a plain record, at offset 1 the open
-// transaction of producer 7, and another plain record. No transaction's broker knows of it.
-type heldPartition struct {
+// An openTxnPartition is orders-0 on brokers 1 and 2 of three. It has a plain record, a record of producer 7's open
+// transaction at offset 1, and another plain record. No transaction coordinator knows the transaction.
+type openTxnPartition struct {
 	*testCluster
 	topic *metadata.Topic
 	log   *replication.Replica
-	ms    int64 // of the transaction's record, which is the newest
+	ms    int64 // timestamp of the transactional record, which is the largest
 }
 
-var holder = metadata.Producer{ID: 7, Epoch: 2}
+var txnProducer = metadata.Producer{ID: 7, Epoch: 2}
 
-func holdPartition(t *testing.T) heldPartition {
+func newOpenTxnPartition(t *testing.T) openTxnPartition {
 	c := startCluster(t, 3)
-	h := heldPartition{testCluster: c, topic: c.createTopic("orders", [][]int32{{1, 2}}), ms: time.Now().UnixMilli() + 1000}
+	h := openTxnPartition{testCluster: c, topic: c.createTopic("orders", [][]int32{{1, 2}}), ms: time.Now().UnixMilli() + 1000}
 	h.log = c.replica(c.brokers[1].Broker, "orders", 0)
-	records := []record.KeyValue{{Value: make([]byte, 2000)}} // enough to be lent
-	for _, b := range []record.Batch{record.BatchOf(records, h.ms-1), record.TransactionalBatchOf(records, h.ms, holder), record.BatchOf(records, h.ms-1)} {
+	records := []record.KeyValue{{Value: make([]byte, 2000)}} // large enough to be shared instead of copied
+	for _, b := range []record.Batch{record.BatchOf(records, h.ms-1), record.TransactionalBatchOf(records, h.ms, txnProducer), record.BatchOf(records, h.ms-1)} {
 		a, err := h.log.AppendTransactional(t.Context(), replication.AnyEpoch, b, replication.Unverified, -1, time.Now())
 		require.NoError(t, err)
 		require.NoError(t, h.log.AwaitCommitted(t.Context(), a))
@@ -40,23 +40,23 @@ func holdPartition(t *testing.T) heldPartition {
 	return h
 }
 
-func (h heldPartition) abort() {
-	if _, err := h.log.AppendMarker(h.t.Context(), replication.AnyEpoch, metadata.Marker{Producer: holder}, time.Now()); err != nil {
+func (h openTxnPartition) abort() {
+	if _, err := h.log.AppendMarker(h.t.Context(), replication.AnyEpoch, metadata.Marker{Producer: txnProducer}, time.Now()); err != nil {
 		h.t.Error(err)
 	}
 }
 
-func (h heldPartition) committedFrom(offset int64) *kmsg.FetchRequest {
+func (h openTxnPartition) committedFrom(offset int64) *kmsg.FetchRequest {
 	req := fetchRequest(13, h.topic, 0)
 	req.IsolationLevel, req.Topics[0].Partitions[0].FetchOffset = readCommitted, offset
 	return req
 }
 
 // idleSession returns the next request of a session that has read all that is stable.
-func (h heldPartition) idleSession(t *testing.T) *kmsg.FetchRequest {
+func (h openTxnPartition) idleSession(t *testing.T) *kmsg.FetchRequest {
 	req := h.committedFrom(1)
 	req.SessionEpoch = newSessionEpoch
-	req.SessionID = ask[*kmsg.FetchResponse](t, h.client(1), req).SessionID
+	req.SessionID = mustRequest[*kmsg.FetchResponse](t, h.client(1), req).SessionID
 	req.SessionEpoch, req.Topics = 1, nil
 	return req
 }
@@ -70,9 +70,9 @@ func baseOffsets(a kmsg.FetchResponseTopicPartition) (offsets []int64) {
 
 func TestReadCommittedEndsAtTheLastStableOffset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := holdPartition(t)
+		h := newOpenTxnPartition(t)
 		fetch := func(req *kmsg.FetchRequest) []int64 {
-			a := fetched1(t, ask[*kmsg.FetchResponse](t, h.client(1), req))
+			a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, h.client(1), req))
 			require.Equal(t, []int64{3, 1}, []int64{a.HighWatermark, a.LastStableOffset})
 			return baseOffsets(a)
 		}
@@ -93,38 +93,38 @@ func TestReadCommittedEndsAtTheLastStableOffset(t *testing.T) {
 func TestAMarkerWakesReadCommitted(t *testing.T) {
 	for _, inSession := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			h := holdPartition(t)
+			h := newOpenTxnPartition(t)
 			req := h.committedFrom(1)
 			if inSession {
 				req = h.idleSession(t)
 			}
 			req.MaxWaitMillis = 5000
 			began := time.Now()
-			defer later(100*time.Millisecond, h.abort)()
-			a := fetched1(t, ask[*kmsg.FetchResponse](t, h.client(1), req))
+			defer runAfter(100*time.Millisecond, h.abort)()
+			a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, h.client(1), req))
 			require.Equal(t, 100*time.Millisecond, time.Since(began))
 			require.Equal(t, []int64{1, 2, 3}, baseOffsets(a))
 			require.EqualValues(t, 4, a.LastStableOffset)
-			want := []kmsg.FetchResponseTopicPartitionAbortedTransaction{{ProducerID: holder.ID, FirstOffset: 1}}
+			want := []kmsg.FetchResponseTopicPartitionAbortedTransaction{{ProducerID: txnProducer.ID, FirstOffset: 1}}
 			require.Equal(t, want, a.AbortedTransactions)
 
 			h.brokers[1].kill()
 			next := h.replica(h.brokers[2].Broker, "orders", 0)
 			h.eventually("the follower leads", func() bool { _, _, err := next.EndOffset(-1); return err == nil })
-			require.Equal(t, want, fetched1(t, ask[*kmsg.FetchResponse](t, h.client(2), h.committedFrom(0))).AbortedTransactions)
+			require.Equal(t, want, onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, h.client(2), h.committedFrom(0))).AbortedTransactions)
 		})
 	}
 }
 
 func TestListOffsetsWithReadCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := holdPartition(t)
+		h := newOpenTxnPartition(t)
 		offsets := func(isolation int8) (found []int64) {
 			for _, timestamp := range []int64{earliestTimestamp, latestTimestamp, maxTimestamp, h.ms, 0} {
 				req := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1, IsolationLevel: isolation, Topics: []kmsg.ListOffsetsRequestTopic{{
 					Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: timestamp}},
 				}}}
-				a := ask[*kmsg.ListOffsetsResponse](t, h.client(1), req).Topics[0].Partitions[0]
+				a := mustRequest[*kmsg.ListOffsetsResponse](t, h.client(1), req).Topics[0].Partitions[0]
 				require.Zero(t, a.ErrorCode)
 				found = append(found, a.Offset)
 			}
@@ -140,7 +140,7 @@ func TestListOffsetsWithReadCommitted(t *testing.T) {
 
 func TestEveryReplicaDescribesItsProducers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := holdPartition(t)
+		h := newOpenTxnPartition(t)
 		req := &kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{
 			{Topic: "orders", Partitions: []int32{0, 0, 1}}, {Topic: "none", Partitions: []int32{0}}, {Topic: "no name", Partitions: []int32{0}},
 		}}

@@ -41,22 +41,22 @@ func TestFetchErrors(t *testing.T) {
 			"the epoch":             {topic, 13, 0, 0, epoch, 0},
 		} {
 			if x.epoch < -1 || name == "an old epoch" && epoch == 0 {
-				continue // there is none
+				continue // epoch 0 has no older epoch
 			}
 			req := fetchRequest(x.version, x.topic, x.partition)
 			req.MaxWaitMillis = 5000
 			req.Topics[0].Partitions[0].FetchOffset = x.offset
 			req.Topics[0].Partitions[0].CurrentLeaderEpoch = x.epoch
 			begin := time.Now()
-			a := fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+			a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 			require.Equal(t, x.code, a.ErrorCode, "%s: %v", name, kerr.ErrorForCode(a.ErrorCode))
-			require.LessOrEqual(t, time.Since(begin), refusing, "an error does not wait for records")
+			require.LessOrEqual(t, time.Since(begin), errorOnlyDelay, "an error does not wait for records")
 			require.NotNil(t, a.RecordBatches)
 		}
 	})
 }
 
-// KIP-320 in the fetch itself: the leader notices a history that is not its own.
+// KIP-320 within Fetch: the leader detects that the fetcher's log diverges from its own.
 func TestFetchDiverges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -67,7 +67,7 @@ func TestFetchDiverges(t *testing.T) {
 		req.MaxWaitMillis = 5000
 		p := &req.Topics[0].Partitions[0]
 		p.FetchOffset, p.LastFetchedEpoch = 2, epoch+3
-		a := fetched1(t, ask[*kmsg.FetchResponse](t, c.client(1), req))
+		a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, c.client(1), req))
 		require.Zero(t, a.ErrorCode)
 		require.Equal(t, epoch, a.DivergingEpoch.Epoch)
 		require.EqualValues(t, 2, a.DivergingEpoch.EndOffset)
@@ -75,9 +75,9 @@ func TestFetchDiverges(t *testing.T) {
 	})
 }
 
-// Some clients repeat a refused fetch at once, until they know better. In virtual time they would
-// never know: it stands still while they are busy.
-func TestTimePassesForWhoIsRefused(t *testing.T) {
+// Some clients retry a failed fetch immediately until their metadata changes. Virtual time stands still while they
+// are busy, so an error response must take some time, or the metadata would never change.
+func TestFetch_ErrorResponseAdvancesVirtualTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}})
@@ -86,7 +86,7 @@ func TestTimePassesForWhoIsRefused(t *testing.T) {
 		for time.Since(begin) < 20*time.Millisecond {
 			req := fetchRequest(12, topic, 0)
 			req.Topics[0].Partitions[0].FetchOffset = 7
-			require.Equal(t, kerr.OffsetOutOfRange.Code, fetched1(t, ask[*kmsg.FetchResponse](t, c.client(1), req)).ErrorCode)
+			require.Equal(t, kerr.OffsetOutOfRange.Code, onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, c.client(1), req)).ErrorCode)
 		}
 	})
 }
@@ -97,7 +97,7 @@ func TestG22_FetchNamesTheLeader(t *testing.T) {
 		c := startCluster(t, 3)
 		topic := c.createTopic("orders", [][]int32{{1, 2}, {1, 3}})
 		for version := int16(12); version <= 18; version++ {
-			resp := ask[*kmsg.FetchResponse](t, c.client(2), fetchRequest(version, topic, 0, 1))
+			resp := mustRequest[*kmsg.FetchResponse](t, c.client(2), fetchRequest(version, topic, 0, 1))
 			for _, a := range resp.Topics[0].Partitions {
 				require.Equal(t, kerr.NotLeaderForPartition.Code, a.ErrorCode)
 				if version < 16 {
@@ -121,22 +121,22 @@ func TestFetchOfARecreatedTopic(t *testing.T) {
 		open := func(version int16) *kmsg.FetchRequest {
 			req := fetchRequest(version, old, 0)
 			req.SessionEpoch = 0
-			resp := ask[*kmsg.FetchResponse](t, client, req)
+			resp := mustRequest[*kmsg.FetchResponse](t, client, req)
 			req.SessionID, req.SessionEpoch, req.Topics = resp.SessionID, 1, nil
 			return req
 		}
 		ids, names := open(13), open(12)
 		drop := kmsg.NewPtrDeleteTopicsRequest()
 		drop.Version, drop.TopicNames, drop.TimeoutMillis = 5, []string{"orders"}, 5000
-		require.Zero(t, ask[*kmsg.DeleteTopicsResponse](t, client, drop).Topics[0].ErrorCode)
+		require.Zero(t, mustRequest[*kmsg.DeleteTopicsResponse](t, client, drop).Topics[0].ErrorCode)
 
 		next := func(req *kmsg.FetchRequest, code int16) kmsg.FetchResponseTopicPartition {
 			t.Helper()
 			req.MaxWaitMillis = 1000
 			begin := time.Now()
-			a := fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+			a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 			require.Equal(t, code, a.ErrorCode, "%v", kerr.ErrorForCode(a.ErrorCode))
-			require.LessOrEqual(t, time.Since(begin), refusing, "an error does not wait for records")
+			require.LessOrEqual(t, time.Since(begin), errorOnlyDelay, "an error does not wait for records")
 			req.SessionEpoch++
 			return a
 		}
@@ -162,15 +162,15 @@ func TestFetchNoticesALostLeadership(t *testing.T) {
 
 		req := fetchRequest(18, topic, 0)
 		req.MaxWaitMillis = 60000
-		defer later(time.Second, func() {
+		defer runAfter(time.Second, func() {
 			elect := kmsg.NewPtrElectLeadersRequest()
 			elect.Version = 2
-			resp := ask[*kmsg.ElectLeadersResponse](t, c.client(1), elect)
+			resp := mustRequest[*kmsg.ElectLeadersResponse](t, c.client(1), elect)
 			require.Zero(t, resp.ErrorCode)
 		})()
 		begin := time.Now()
-		resp := ask[*kmsg.FetchResponse](t, c.client(1), req)
-		a := fetched1(t, resp)
+		resp := mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
+		a := onlyFetchPartition(t, resp)
 		require.Equal(t, kerr.NotLeaderForPartition.Code, a.ErrorCode)
 		require.EqualValues(t, 2, a.CurrentLeader.LeaderID)
 		require.Less(t, time.Since(begin), 2*time.Second)

@@ -37,7 +37,7 @@ func (f *fetcher) begin(partitions ...int32) *kmsg.FetchResponse {
 	return f.fetch(partitions...)
 }
 
-// fetch names these partitions with their present offsets, and moves on by what it gets.
+// fetch requests these partitions at their current offsets, and advances the offsets past the records it receives.
 func (f *fetcher) fetch(partitions ...int32) *kmsg.FetchResponse {
 	f.t.Helper()
 	req := fetchRequest(13, f.topic, partitions...)
@@ -49,7 +49,7 @@ func (f *fetcher) fetch(partitions ...int32) *kmsg.FetchResponse {
 		p := &req.Topics[0].Partitions[i]
 		p.FetchOffset = f.at[p.Partition]
 	}
-	resp := ask[*kmsg.FetchResponse](f.t, f.client, req)
+	resp := mustRequest[*kmsg.FetchResponse](f.t, f.client, req)
 	require.Zero(f.t, resp.ErrorCode)
 	f.id, f.epoch = resp.SessionID, f.epoch+1
 	for _, topic := range resp.Topics {
@@ -71,12 +71,12 @@ func partitionsIn(resp *kmsg.FetchResponse) (partitions []int32) {
 	return partitions
 }
 
-func TestG14_SessionAnswersOnlyNews(t *testing.T) {
+func TestG14_SessionReturnsOnlyChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}, {1}, {1}})
 		produce := func(partition int32) {
-			produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, partition, 1, one("x")))
+			produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, partition, 1, singleBatch("x")))
 		}
 		f := &fetcher{t: t, client: c.client(1), topic: topic, wait: 1000}
 		f.wait = 0
@@ -94,7 +94,7 @@ func TestG14_SessionAnswersOnlyNews(t *testing.T) {
 		require.Empty(t, f.fetch(1).Topics)
 		require.Equal(t, time.Second, time.Since(begin))
 
-		defer later(200*time.Millisecond, func() { produce(2) })()
+		defer runAfter(200*time.Millisecond, func() { produce(2) })()
 		begin = time.Now()
 		require.Equal(t, []int32{2}, partitionsIn(f.fetch()))
 		require.Equal(t, 200*time.Millisecond, time.Since(begin))
@@ -103,7 +103,7 @@ func TestG14_SessionAnswersOnlyNews(t *testing.T) {
 		forget.Topics[0].Partitions[0].FetchOffset = 1
 		forget.ForgottenTopics = []kmsg.FetchRequestForgottenTopic{{TopicID: topic.ID, Partitions: []int32{0}}}
 		forget.SessionID, forget.SessionEpoch = f.id, f.epoch
-		require.Empty(t, ask[*kmsg.FetchResponse](t, f.client, forget).Topics)
+		require.Empty(t, mustRequest[*kmsg.FetchResponse](t, f.client, forget).Topics)
 		f.epoch++
 		produce(0)
 		begin = time.Now()
@@ -122,7 +122,7 @@ func TestG14_SessionErrors(t *testing.T) {
 		code := func(id, epoch int32, version int16) int16 {
 			req := fetchRequest(version, topic, 0)
 			req.SessionID, req.SessionEpoch = id, epoch
-			return ask[*kmsg.FetchResponse](t, client, req).ErrorCode
+			return mustRequest[*kmsg.FetchResponse](t, client, req).ErrorCode
 		}
 		require.Equal(t, kerr.FetchSessionIDNotFound.Code, code(f.id+1, 1, 13))
 		require.Equal(t, kerr.FetchSessionIDNotFound.Code, code(0, 1, 13))
@@ -138,7 +138,7 @@ func TestG14_SessionErrors(t *testing.T) {
 		old := f.id
 		req := fetchRequest(13, topic, 0)
 		req.SessionID, req.SessionEpoch = old, 0
-		resp := ask[*kmsg.FetchResponse](t, client, req)
+		resp := mustRequest[*kmsg.FetchResponse](t, client, req)
 		require.NotEqual(t, old, resp.SessionID, "a new one in its place")
 		require.Equal(t, kerr.FetchSessionIDNotFound.Code, code(old, 1, 13))
 		clients, _ := c.brokers[1].fetches.sessions.count()
@@ -164,7 +164,7 @@ func TestSessionIsDeclinedWhenFull(t *testing.T) {
 	})
 }
 
-// An error is repeated in every answer until it ends, and its end is news.
+// An error is repeated in every response while it lasts, and the partition is included once more when it ends.
 func TestSessionRepeatsErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -172,10 +172,10 @@ func TestSessionRepeatsErrors(t *testing.T) {
 		mustProduce(t, c.client(1), "orders", "x")
 		f := &fetcher{t: t, client: c.client(1), topic: topic, wait: 1000}
 		f.at = map[int32]int64{0: 5}
-		require.Equal(t, kerr.OffsetOutOfRange.Code, fetched1(t, f.fetch(0)).ErrorCode)
-		require.Equal(t, kerr.OffsetOutOfRange.Code, fetched1(t, f.fetch()).ErrorCode)
+		require.Equal(t, kerr.OffsetOutOfRange.Code, onlyFetchPartition(t, f.fetch(0)).ErrorCode)
+		require.Equal(t, kerr.OffsetOutOfRange.Code, onlyFetchPartition(t, f.fetch()).ErrorCode)
 		f.at[0] = 1
-		a := fetched1(t, f.fetch(0))
+		a := onlyFetchPartition(t, f.fetch(0))
 		require.Zero(t, a.ErrorCode)
 		require.EqualValues(t, 1, a.HighWatermark)
 		require.Empty(t, f.fetch().Topics)
@@ -184,7 +184,7 @@ func TestSessionRepeatsErrors(t *testing.T) {
 
 // A follower that has to truncate ignores the rest of the answer. So the high watermark that came
 // with it must be sent again, or the follower of an idle partition would never learn it.
-func TestSessionTellsAgainAfterADivergence(t *testing.T) {
+func TestFetchSession_ResendsHighWatermarkAfterDivergence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}})
@@ -192,13 +192,13 @@ func TestSessionTellsAgainAfterADivergence(t *testing.T) {
 		ahead := fetchRequest(13, topic, 0)
 		ahead.SessionEpoch = 0
 		ahead.Topics[0].Partitions[0].FetchOffset, ahead.Topics[0].Partitions[0].LastFetchedEpoch = 1, 7
-		diverging := ask[*kmsg.FetchResponse](t, c.client(1), ahead)
-		require.EqualValues(t, 1, fetched1(t, diverging).DivergingEpoch.EndOffset)
+		diverging := mustRequest[*kmsg.FetchResponse](t, c.client(1), ahead)
+		require.EqualValues(t, 1, onlyFetchPartition(t, diverging).DivergingEpoch.EndOffset)
 
 		cut := fetchRequest(13, topic, 0)
 		cut.SessionID, cut.SessionEpoch = diverging.SessionID, 1
 		cut.Topics[0].Partitions[0].FetchOffset, cut.Topics[0].Partitions[0].LastFetchedEpoch = 1, 0
-		a := fetched1(t, ask[*kmsg.FetchResponse](t, c.client(1), cut))
+		a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, c.client(1), cut))
 		require.EqualValues(t, -1, a.DivergingEpoch.Epoch)
 		require.EqualValues(t, 1, a.HighWatermark)
 	})
@@ -216,7 +216,7 @@ func TestNoPartitionStarves(t *testing.T) {
 				if partition == 3 {
 					size = 3000 // fits only when it comes first
 				}
-				produced1(t, client, produceRequest(9, "orders", [16]byte{}, partition, 1, one(strings.Repeat("x", size))))
+				produceOne(t, client, produceRequest(9, "orders", [16]byte{}, partition, 1, singleBatch(strings.Repeat("x", size))))
 			}
 		}
 		f := &fetcher{t: t, client: client, topic: topic, bytes: 1500}
@@ -246,8 +246,8 @@ func TestNoPartitionStarves(t *testing.T) {
 	})
 }
 
-// A follower of very many partitions pays only for those with news.
-func TestSessionCostGrowsWithNews(t *testing.T) {
+// A session with very many partitions reads only those that have changed.
+func TestFetchSession_ReadsOnlyChangedPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		const partitions = 500
@@ -260,12 +260,12 @@ func TestSessionCostGrowsWithNews(t *testing.T) {
 		f := &fetcher{t: t, client: c.client(1), topic: topic}
 		f.begin(all...)
 		s := c.brokers[1].fetches.sessions.byID[f.id]
-		require.Zero(t, s.waiting(), "nothing has to be looked at")
-		produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 77, 1, one("x")))
-		require.Equal(t, 1, s.waiting())
+		require.Zero(t, s.queueLen(), "nothing has to be looked at")
+		produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 77, 1, singleBatch("x")))
+		require.Equal(t, 1, s.queueLen())
 		require.Equal(t, []int32{77}, partitionsIn(f.fetch()))
 		require.Empty(t, partitionsIn(f.fetch(77)))
-		require.Zero(t, s.waiting())
+		require.Zero(t, s.queueLen())
 	})
 }
 
@@ -279,17 +279,17 @@ func TestSessionInUse(t *testing.T) {
 		req := fetchRequest(13, topic)
 		req.SessionID, req.SessionEpoch, req.MaxWaitMillis = f.id, 1, 1000
 		done := make(chan *kmsg.FetchResponse)
-		go func() { done <- ask[*kmsg.FetchResponse](t, c.client(1), req) }()
+		go func() { done <- mustRequest[*kmsg.FetchResponse](t, c.client(1), req) }()
 		synctest.Wait()
 		second := *req
 		second.SessionEpoch = 2
-		require.Equal(t, kerr.InvalidFetchSessionEpoch.Code, ask[*kmsg.FetchResponse](t, f.client, &second).ErrorCode)
+		require.Equal(t, kerr.InvalidFetchSessionEpoch.Code, mustRequest[*kmsg.FetchResponse](t, f.client, &second).ErrorCode)
 		require.Zero(t, (<-done).ErrorCode)
 	})
 }
 
-// A consumer's session by topic names goes on when the topic is deleted and created again. The
-// consumer must hear that its offset makes no sense any more, or it would miss the first records.
+// A consumer's session that uses topic names continues when the topic is deleted and recreated. The consumer must get
+// an error for its old offset, or it would miss the first records.
 func TestASessionByNamesNoticesANewTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -297,20 +297,20 @@ func TestASessionByNamesNoticesANewTopic(t *testing.T) {
 		mustProduce(t, c.client(1), "orders", "a", "b", "c")
 		req := fetchRequest(12, topic, 0)
 		req.Topics[0].Partitions[0].FetchOffset, req.SessionEpoch = 3, 0
-		req.SessionID = ask[*kmsg.FetchResponse](t, c.client(1), req).SessionID
+		req.SessionID = mustRequest[*kmsg.FetchResponse](t, c.client(1), req).SessionID
 		req.Topics = nil
 
 		c.deleteTopic("orders")
 		c.createTopic("orders", [][]int32{{1}})
 		mustProduce(t, c.client(1), "orders", "new")
 		req.SessionEpoch = 1
-		require.Equal(t, kerr.OffsetOutOfRange.Code, fetched1(t, ask[*kmsg.FetchResponse](t, c.client(1), req)).ErrorCode)
+		require.Equal(t, kerr.OffsetOutOfRange.Code, onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, c.client(1), req)).ErrorCode)
 	})
 }
 
 // A fetch without partitions has nothing to wait for. In a session, however, such a fetch says that
 // nothing has changed, and waits like any other.
-func TestFetchOfNothing(t *testing.T) {
+func TestFetch_WithoutPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}})
@@ -340,7 +340,7 @@ func TestFetchOfNothing(t *testing.T) {
 				req.ForgottenTopics = []kmsg.FetchRequestForgottenTopic{{TopicID: topic.ID, Partitions: []int32{0}}}
 			}
 			began := time.Now()
-			resp := ask[*kmsg.FetchResponse](t, c.client(1), req)
+			resp := mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 			require.Zero(t, resp.ErrorCode, x.what)
 			require.Equal(t, x.wait, time.Since(began).Round(10*time.Millisecond), x.what)
 			require.Equal(t, x.keeps, resp.SessionID != 0, x.what)

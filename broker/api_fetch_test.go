@@ -33,8 +33,8 @@ func fetchRequest(version int16, topic *metadata.Topic, partitions ...int32) *km
 	return req
 }
 
-// fetched1 returns the answer for the only partition of a response.
-func fetched1(t *testing.T, resp *kmsg.FetchResponse) kmsg.FetchResponseTopicPartition {
+// onlyFetchPartition returns the only partition of a response.
+func onlyFetchPartition(t *testing.T, resp *kmsg.FetchResponse) kmsg.FetchResponseTopicPartition {
 	t.Helper()
 	require.Zero(t, resp.ErrorCode)
 	require.Len(t, resp.Topics, 1)
@@ -51,8 +51,8 @@ func TestFetchInEveryVersion(t *testing.T) {
 		for version := int16(4); version <= 18; version++ {
 			req := fetchRequest(version, topic, 0)
 			req.Topics[0].Partitions[0].FetchOffset = 1
-			resp := ask[*kmsg.FetchResponse](t, client, req)
-			a := fetched1(t, resp)
+			resp := mustRequest[*kmsg.FetchResponse](t, client, req)
+			a := onlyFetchPartition(t, resp)
 			require.Zero(t, a.ErrorCode, "version %d", version)
 			require.Equal(t, []int64{3, 3}, []int64{a.HighWatermark, a.LastStableOffset})
 			require.EqualValues(t, -1, a.PreferredReadReplica)
@@ -68,7 +68,7 @@ func TestFetchInEveryVersion(t *testing.T) {
 			}
 
 			req.Topics[0].Partitions[0].FetchOffset, req.IsolationLevel = 3, readCommitted
-			a = fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+			a = onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 			require.Empty(t, a.RecordBatches)
 			require.NotNil(t, a.RecordBatches, "null would fail some clients")
 			require.NotNil(t, a.AbortedTransactions)
@@ -86,7 +86,7 @@ func TestG15_AtLeastOneBatch(t *testing.T) {
 		big := batchOf([]string{strings.Repeat("x", 1000), strings.Repeat("y", 1000)})
 		for partition := range int32(2) {
 			for range 3 {
-				require.Zero(t, produced1(t, client, produceRequest(9, "orders", [16]byte{}, partition, -1, big)).ErrorCode)
+				require.Zero(t, produceOne(t, client, produceRequest(9, "orders", [16]byte{}, partition, -1, big)).ErrorCode)
 			}
 		}
 		for _, limits := range [][2]int32{{1, 1 << 20}, {1 << 20, 1}, {1, 1}, {0, 0}, {-5, -5}, {2500, 2500}} {
@@ -96,7 +96,7 @@ func TestG15_AtLeastOneBatch(t *testing.T) {
 				req.Topics[0].Partitions[i].PartitionMaxBytes = limits[1]
 				req.Topics[0].Partitions[i].FetchOffset = 3
 			}
-			resp := ask[*kmsg.FetchResponse](t, client, req)
+			resp := mustRequest[*kmsg.FetchResponse](t, client, req)
 			first, second := resp.Topics[0].Partitions[0], resp.Topics[0].Partitions[1]
 			values, next := valuesOf(t, first.RecordBatches)
 			require.Len(t, values, 2, "limits %v", limits)
@@ -112,10 +112,10 @@ func TestFetchKeepsItsLimits(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}, {1}, {1}})
 		client := c.client(1)
-		size := len(one(strings.Repeat("x", 900)))
+		size := len(singleBatch(strings.Repeat("x", 900)))
 		for partition := range int32(3) {
 			for range 10 {
-				produced1(t, client, produceRequest(9, "orders", [16]byte{}, partition, 1, one(strings.Repeat("x", 900))))
+				produceOne(t, client, produceRequest(9, "orders", [16]byte{}, partition, 1, singleBatch(strings.Repeat("x", 900))))
 			}
 		}
 		req := fetchRequest(12, topic, 0, 1, 2)
@@ -124,7 +124,7 @@ func TestFetchKeepsItsLimits(t *testing.T) {
 			req.Topics[0].Partitions[i].PartitionMaxBytes = int32(3*size + 10)
 		}
 		var got []int
-		for _, p := range ask[*kmsg.FetchResponse](t, client, req).Topics[0].Partitions {
+		for _, p := range mustRequest[*kmsg.FetchResponse](t, client, req).Topics[0].Partitions {
 			got = append(got, len(p.RecordBatches)/size)
 		}
 		require.Equal(t, []int{3, 2, 0}, got)
@@ -138,22 +138,22 @@ func TestFetchWaits(t *testing.T) {
 		req := fetchRequest(12, topic, 0, 1)
 		req.MaxWaitMillis = 700
 		begin := time.Now()
-		resp := ask[*kmsg.FetchResponse](t, c.client(1), req)
+		resp := mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 		require.Equal(t, 700*time.Millisecond, time.Since(begin), "nothing came")
 		require.Len(t, resp.Topics[0].Partitions, 2)
 
 		begin = time.Now()
-		defer later(300*time.Millisecond, func() {
-			produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 1, 1, one("x")))
+		defer runAfter(300*time.Millisecond, func() {
+			produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 1, 1, singleBatch("x")))
 		})()
-		resp = ask[*kmsg.FetchResponse](t, c.client(1), req)
+		resp = mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 		require.Equal(t, 300*time.Millisecond, time.Since(begin))
 		values, _ := valuesOf(t, resp.Topics[0].Partitions[1].RecordBatches)
 		require.Equal(t, []string{"x"}, values)
 
 		begin = time.Now()
 		req.MinBytes = 0
-		ask[*kmsg.FetchResponse](t, c.client(1), req)
+		mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 		require.Zero(t, time.Since(begin), "nothing is wanted")
 	})
 }
@@ -163,17 +163,17 @@ func TestFetchGathersMinBytes(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}, {1}})
 		client := c.client(1)
-		size := len(one("x"))
+		size := len(singleBatch("x"))
 		go func() {
 			for i := range 20 {
 				time.Sleep(20 * time.Millisecond)
-				produced1(t, client, produceRequest(9, "orders", [16]byte{}, int32(i%2), 1, one("x")))
+				produceOne(t, client, produceRequest(9, "orders", [16]byte{}, int32(i%2), 1, singleBatch("x")))
 			}
 		}()
 		req := fetchRequest(12, topic, 0, 1)
 		req.MaxWaitMillis, req.MinBytes = 10000, int32(10*size)
 		begin := time.Now()
-		resp := ask[*kmsg.FetchResponse](t, c.client(1), req)
+		resp := mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 		require.InDelta(t, 200, time.Since(begin).Milliseconds(), 10)
 		for _, p := range resp.Topics[0].Partitions {
 			values, next := valuesOf(t, p.RecordBatches)
@@ -181,30 +181,30 @@ func TestFetchGathersMinBytes(t *testing.T) {
 			require.EqualValues(t, 5, next)
 		}
 		req.MinBytes = int32(1000 * size)
-		resp = ask[*kmsg.FetchResponse](t, c.client(1), req)
+		resp = mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 		values, _ := valuesOf(t, resp.Topics[0].Partitions[0].RecordBatches)
 		require.Len(t, values, 10, "what there is, when the time is over")
 		time.Sleep(time.Second)
 	})
 }
 
-// An answer that has no room for the next batch is sent at once.
+// A response that has no room for the next batch is sent immediately.
 func TestFetchDoesNotWaitWhenFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}, {1}})
 		client := c.client(1)
-		size := len(one(strings.Repeat("x", 900)))
+		size := len(singleBatch(strings.Repeat("x", 900)))
 		for partition := range int32(2) {
 			for range 2 {
-				produced1(t, client, produceRequest(9, "orders", [16]byte{}, partition, 1, one(strings.Repeat("x", 900))))
+				produceOne(t, client, produceRequest(9, "orders", [16]byte{}, partition, 1, singleBatch(strings.Repeat("x", 900))))
 			}
 		}
 		for batches, partitions := range map[int][]int32{1: {0}, 3: {0, 1}} {
 			req := fetchRequest(12, topic, partitions...)
 			req.MaxWaitMillis, req.MaxBytes, req.MinBytes = 10000, int32(batches*size+100), int32(batches*size+100)
 			begin, got := time.Now(), 0
-			for _, p := range ask[*kmsg.FetchResponse](t, client, req).Topics[0].Partitions {
+			for _, p := range mustRequest[*kmsg.FetchResponse](t, client, req).Topics[0].Partitions {
 				got += len(p.RecordBatches) / size
 			}
 			require.Equal(t, batches, got)
@@ -213,7 +213,7 @@ func TestFetchDoesNotWaitWhenFull(t *testing.T) {
 	})
 }
 
-// A client that hangs up does not leave a request waiting behind.
+// A waiting fetch ends when its client disconnects.
 func TestFetchEndsWithItsConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An answer groups the news of several topics by topic, although it came mixed. Each partition gets
+// A response groups partitions by topic, even if the changes of several topics were interleaved. Each partition gets
 // its own records, whether they were copied or are shared.
 func TestRecordsOfSeveralTopicsStayApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -20,7 +20,7 @@ func TestRecordsOfSeveralTopicsStayApart(t *testing.T) {
 		req := fetchRequest(13, orders, 0, 1)
 		req.Topics = append(req.Topics, fetchRequest(13, returns, 0, 1).Topics...)
 		req.SessionEpoch = 0
-		resp := ask[*kmsg.FetchResponse](t, client, req)
+		resp := mustRequest[*kmsg.FetchResponse](t, client, req)
 		names := map[[16]byte]string{orders.ID: "orders", returns.ID: "returns"}
 		value := func(topic string, partition int32, size int) string {
 			return fmt.Sprintf("%s-%d-%s", topic, partition, strings.Repeat("x", size))
@@ -32,13 +32,13 @@ func TestRecordsOfSeveralTopicsStayApart(t *testing.T) {
 		}{{"returns", 1}, {"orders", 0}, {"returns", 0}, {"orders", 1}} {
 			size := []int{9000, 5, 12, 7000}[i]
 			sizes[fmt.Sprint(at.topic, at.partition)] = size
-			a := produced1(t, client, produceRequest(9, at.topic, [16]byte{}, at.partition, 1, one(value(at.topic, at.partition, size))))
+			a := produceOne(t, client, produceRequest(9, at.topic, [16]byte{}, at.partition, 1, singleBatch(value(at.topic, at.partition, size))))
 			require.Zero(t, a.ErrorCode)
 		}
 		next := kmsg.NewPtrFetchRequest()
 		next.Version, next.MaxBytes, next.MinBytes = 13, 50<<20, 1
 		next.SessionID, next.SessionEpoch = resp.SessionID, 1
-		resp = ask[*kmsg.FetchResponse](t, client, next)
+		resp = mustRequest[*kmsg.FetchResponse](t, client, next)
 		require.Len(t, resp.Topics, 2)
 		for _, topic := range resp.Topics {
 			require.Len(t, topic.Partitions, 2)

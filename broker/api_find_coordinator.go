@@ -1,9 +1,9 @@
 package broker
 
-// FindCoordinator (key 10), versions 0 to 6: which broker leads a group's partition of
-// __consumer_offsets, or a transactional id's of __transaction_state. The first request has that topic
-// created, and its answer waits for that; Kafka's, and with BrokerConfig.Strict this one, is
-// COORDINATOR_NOT_AVAILABLE. That is also the answer while the partition has no leader.
+// FindCoordinator (key 10), versions 0 to 6: finds a group coordinator or a transaction coordinator, that is, the
+// leader of the key's partition of __consumer_offsets or __transaction_state. The first request creates that topic
+// and waits for it. Kafka returns COORDINATOR_NOT_AVAILABLE instead of waiting, and so does this broker with
+// BrokerConfig.Strict. The same error is returned while the partition has no leader.
 //
 // Left out: share groups (version 6), refused with INVALID_REQUEST.
 //
@@ -29,7 +29,7 @@ const (
 
 func (b *Broker) findCoordinator(ctx context.Context, r *wire.Request, req *kmsg.FindCoordinatorRequest) wire.Reply {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
-	topic, err := b.topicOfKeys(ctx, req.CoordinatorType)
+	topic, err := b.topicForKeyType(ctx, req.CoordinatorType)
 	keys := req.CoordinatorKeys
 	if req.Version < 4 {
 		keys = []string{req.CoordinatorKey}
@@ -45,8 +45,8 @@ func (b *Broker) findCoordinator(ctx context.Context, r *wire.Request, req *kmsg
 	return wire.Reply{Response: resp}
 }
 
-// topicOfKeys returns the internal topic for a type of keys, once it exists.
-func (b *Broker) topicOfKeys(ctx context.Context, kind int8) (string, error) {
+// topicForKeyType returns the internal topic for a coordinator key type, and ensures that the topic exists.
+func (b *Broker) topicForKeyType(ctx context.Context, kind int8) (string, error) {
 	switch kind {
 	case groupKey:
 		return metadata.OffsetsTopic, b.groups.EnsureTopic(ctx)
@@ -56,7 +56,7 @@ func (b *Broker) topicOfKeys(ctx context.Context, kind int8) (string, error) {
 	return "", fmt.Errorf("%w: keys of type %d are not known here", metadata.ErrInvalidRequest, kind)
 }
 
-// coordinatorOf returns the answer for one key. If err is not nil, it is the answer.
+// coordinatorOf returns the result for one key. If err is not nil, the result carries that error.
 func (b *Broker) coordinatorOf(r *wire.Request, topic, key string, err error) kmsg.FindCoordinatorResponseCoordinator {
 	a := kmsg.NewFindCoordinatorResponseCoordinator()
 	a.Key = key
@@ -66,7 +66,7 @@ func (b *Broker) coordinatorOf(r *wire.Request, topic, key string, err error) km
 	if err == nil {
 		var ok bool
 		if id, ok = shards.BrokerOf(d.image, topic, key); ok {
-			_, endpoint, ok = d.reached(id)
+			_, endpoint, ok = d.liveEndpoint(id)
 		}
 		if !ok {
 			err = fmt.Errorf("%w: no broker leads the partition of %q in %s", metadata.ErrCoordinatorNotAvailable, key, topic)

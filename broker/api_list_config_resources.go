@@ -1,6 +1,6 @@
 package broker
 
-// ListConfigResources (key 74), versions 0 and 1: what configs can be set on.
+// ListConfigResources (key 74), versions 0 and 1: lists the resources that can have configs.
 //
 // Left out: groups and client metrics, which have no configs here; version 0 knows only the latter.
 //

@@ -4,11 +4,11 @@ package broker
 // that is not older than a timestamp, and the first record with the largest timestamp (-3). Only
 // committed records are found.
 //
-// The end is the high watermark. For read_committed it is the last stable offset, and a search that
-// leads there or beyond finds nothing. A leader that does not know yet how far its predecessor had
-// committed answers OFFSET_NOT_AVAILABLE (KIP-207; LEADER_NOT_AVAILABLE before version 5), so that the
-// end never goes back. Followers are answered like clients. A tool that debugs (replica id -2) may ask
-// any replica where its own log starts and ends.
+// The end is the high watermark. For read_committed it is the last stable offset, and a search that lands at or
+// beyond it finds nothing. A new leader that does not know the previous leader's high watermark yet returns
+// OFFSET_NOT_AVAILABLE (KIP-207; LEADER_NOT_AVAILABLE before version 5), so that the end never moves backwards.
+// Followers are treated like clients. A debugging tool (replica id -2) may ask any replica where its own log starts
+// and ends.
 //
 // There is no tiered storage: the earliest local offset (-4) is the earliest offset, and the newest
 // tiered one (-5) and the earliest pending upload (-6) do not exist and are -1. Other negative
@@ -124,13 +124,13 @@ func offsetAt(r *replication.Replica, timestamp int64, currentEpoch int32, versi
 	return at, err
 }
 
-// stableOnly turns what offsetAt has found into the answer for read_committed.
+// stableOnly adjusts the result of offsetAt for read_committed.
 func stableOnly(r *replication.Replica, p kmsg.ListOffsetsRequestTopicPartition, at partition.TimedOffset) (partition.TimedOffset, error) {
 	switch searched := p.Timestamp >= 0 || p.Timestamp == maxTimestamp; {
 	case p.Timestamp == latestTimestamp:
 		at.Offset = r.Log().LastStableOffset(at.Offset)
 	case searched && at.Offset >= r.LastStableOffset():
-		_, _, err := r.EndOffset(p.CurrentLeaderEpoch) // the record may have been stable for the leader before
+		_, _, err := r.EndOffset(p.CurrentLeaderEpoch) // fails if this leader is too new to know whether the record is already stable
 		return partition.NoTimedOffset, err
 	}
 	return at, nil

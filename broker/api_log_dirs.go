@@ -62,7 +62,7 @@ func (b *Broker) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) kmsg.
 			answer := kmsg.AlterReplicaLogDirsResponseTopic{Topic: t.Topic}
 			for _, n := range t.Partitions {
 				p := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
-				p.Partition, p.ErrorCode = n, b.moveTo(im, dir.Dir, t.Topic, n)
+				p.Partition, p.ErrorCode = n, b.checkLogDirMove(im, dir.Dir, t.Topic, n)
 				answer.Partitions = append(answer.Partitions, p)
 			}
 			resp.Topics = append(resp.Topics, answer)
@@ -71,8 +71,8 @@ func (b *Broker) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) kmsg.
 	return resp
 }
 
-// moveTo returns why a log cannot move to a directory, as Kafka's code; 0 if it is there.
-func (b *Broker) moveTo(im *metadata.Image, dir, topic string, partition int32) int16 {
+// checkLogDirMove returns Kafka's error code for moving a log to dir, or 0 if the log is already there.
+func (b *Broker) checkLogDirMove(im *metadata.Image, dir, topic string, partition int32) int16 {
 	t := im.TopicByName(topic)
 	switch {
 	case dir != b.logDir():

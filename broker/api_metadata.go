@@ -1,14 +1,13 @@
 package broker
 
-// Metadata (key 3), versions 0 to 13: brokers and topics, as this broker knows them. Addresses are
-// those of the listener that the request came on. Fenced brokers are not listed. If a partition's
-// leader is not listed, the partition has LEADER_NOT_AVAILABLE instead. Leader epochs are the real
-// ones, since clients discard what is older than they know. ControllerID names a broker, because
-// every broker takes admin requests and passes them on.
+// Metadata (key 3), versions 0 to 13: brokers and topics, as this broker knows them. Addresses are those of the
+// listener that received the request. Fenced brokers are not listed. A partition whose leader is not listed has
+// LEADER_NOT_AVAILABLE. Leader epochs are the real ones, since clients discard metadata with an older epoch than they
+// have seen. ControllerID names a broker, because every broker accepts admin requests and forwards them.
 //
-// A topic that is asked for by name and does not exist is created if the request and
-// auto.create.topics.enable allow it (auto_create.go). The answer waits a little for that, and has the
-// reason if the topic cannot be made. With Strict it does not wait, and says that the topic is not known.
+// A topic that is requested by name and does not exist is created if the request and auto.create.topics.enable allow
+// it (auto_create.go). The response waits briefly for the creation, and carries the error if it fails. With Strict
+// the response does not wait, and reports the topic as unknown.
 //
 // Left out: authorization; a client that asks for the allowed operations is told all of them.
 //
@@ -36,13 +35,13 @@ const (
 
 func (b *Broker) describeMetadata(_ context.Context, r *wire.Request, req *kmsg.MetadataRequest) wire.Reply {
 	if malformedMetadata(req) {
-		return refusal(r, kerr.InvalidRequest.Code)
+		return reject(r, kerr.InvalidRequest.Code)
 	}
 	im, refused := b.Image(), map[string]int16(nil)
 	if req.Version < 4 || req.AllowAutoTopicCreation {
-		im, refused = b.createAbsent(req, im)
+		im, refused = b.createMissingTopics(req, im)
 	}
-	resp := b.metadataAsIn(im, req, r.Conn.Listener())
+	resp := b.metadataResponse(im, req, r.Conn.Listener())
 	for i := range resp.Topics {
 		if t := &resp.Topics[i]; t.ErrorCode == kerr.UnknownTopicOrPartition.Code && t.Topic != nil && refused[*t.Topic] != 0 {
 			t.ErrorCode = refused[*t.Topic]
@@ -51,8 +50,8 @@ func (b *Broker) describeMetadata(_ context.Context, r *wire.Request, req *kmsg.
 	return wire.Reply{Response: resp}
 }
 
-// metadataAsIn answers a well-formed request from an image, for a client of one listener.
-func (b *Broker) metadataAsIn(im *metadata.Image, req *kmsg.MetadataRequest, listener string) *kmsg.MetadataResponse {
+// metadataResponse builds the response to a well-formed request from im, with the addresses of one listener.
+func (b *Broker) metadataResponse(im *metadata.Image, req *kmsg.MetadataRequest, listener string) *kmsg.MetadataResponse {
 	resp := req.ResponseKind().(*kmsg.MetadataResponse)
 	d := describer{image: im, listener: listener, version: req.Version, operations: req.IncludeTopicAuthorizedOperations}
 	resp.ClusterID = kmsg.StringPtr(b.cfg.ClusterID)
@@ -69,8 +68,8 @@ func (b *Broker) metadataAsIn(im *metadata.Image, req *kmsg.MetadataRequest, lis
 // before version 12.
 func malformedMetadata(req *kmsg.MetadataRequest) bool {
 	return slices.ContainsFunc(req.Topics, func(t kmsg.MetadataRequestTopic) bool {
-		named, byID := t.Topic != nil, t.TopicID != [16]byte{}
-		return !named && !byID || byID && req.Version < 12
+		requestedTopic, byID := t.Topic != nil, t.TopicID != [16]byte{}
+		return !requestedTopic && !byID || byID && req.Version < 12
 	})
 }
 
@@ -95,9 +94,9 @@ type describer struct {
 	operations bool // list the allowed operations
 }
 
-// reached returns an unfenced broker and its address on the listener. It returns false if there is
-// no such broker or address.
-func (d *describer) reached(id int32) (metadata.Broker, metadata.Endpoint, bool) {
+// liveEndpoint returns an unfenced broker and its address on the listener. It returns false if there is no such
+// broker or address.
+func (d *describer) liveEndpoint(id int32) (metadata.Broker, metadata.Endpoint, bool) {
 	broker, ok := d.image.Broker(id)
 	if !ok || broker.Fenced {
 		return broker, metadata.Endpoint{}, false
@@ -109,7 +108,7 @@ func (d *describer) reached(id int32) (metadata.Broker, metadata.Endpoint, bool)
 func (d *describer) brokers() []kmsg.MetadataResponseBroker {
 	brokers := []kmsg.MetadataResponseBroker{}
 	for _, known := range d.image.Brokers() {
-		if broker, e, ok := d.reached(known.ID); ok {
+		if broker, e, ok := d.liveEndpoint(known.ID); ok {
 			brokers = append(brokers, kmsg.MetadataResponseBroker{NodeID: broker.ID, Host: e.Host, Port: e.Port, Rack: rackOf(broker)})
 		}
 	}
@@ -137,27 +136,27 @@ func (d *describer) topics(req *kmsg.MetadataRequest) []kmsg.MetadataResponseTop
 		}
 		if n := (name{ref.id, ref.name}); !seen[n] {
 			seen[n] = true
-			topics = append(topics, d.named(ref))
+			topics = append(topics, d.requestedTopic(ref))
 		}
 	}
 	return topics
 }
 
-// named describes one topic that was asked for, which may not exist.
-func (d *describer) named(ref topicRef) kmsg.MetadataResponseTopic {
+// requestedTopic describes one topic that the request names. The topic may not exist.
+func (d *describer) requestedTopic(ref topicRef) kmsg.MetadataResponseTopic {
 	if !ref.byID {
 		if err := metadata.ValidateTopicName(ref.name); err != nil {
-			return d.absent(ref, err)
+			return d.topicError(ref, err)
 		}
 	}
 	t, err := ref.find(d.image)
 	if err != nil {
-		return d.absent(ref, err)
+		return d.topicError(ref, err)
 	}
 	return d.topic(t)
 }
 
-func (d *describer) absent(ref topicRef, err error) kmsg.MetadataResponseTopic {
+func (d *describer) topicError(ref topicRef, err error) kmsg.MetadataResponseTopic {
 	topic := kmsg.NewMetadataResponseTopic()
 	topic.ErrorCode, topic.TopicID = wire.Code(err), ref.id
 	if !ref.byID {
@@ -190,7 +189,7 @@ func (d *describer) partition(n int32, p *metadata.Partition) kmsg.MetadataRespo
 			a.OfflineReplicas = append(a.OfflineReplicas, id)
 		}
 	}
-	if _, _, ok := d.reached(p.Leader); !ok {
+	if _, _, ok := d.liveEndpoint(p.Leader); !ok {
 		a.Leader, a.ErrorCode = metadata.NoLeader, kerr.LeaderNotAvailable.Code
 	}
 	return a

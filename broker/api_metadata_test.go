@@ -23,9 +23,9 @@ func metadataRequest(version int16, names ...string) *kmsg.MetadataRequest {
 	return req
 }
 
-func askMetadata(t *testing.T, client *wire.Client, req *kmsg.MetadataRequest) *kmsg.MetadataResponse {
+func requestMetadata(t *testing.T, client *wire.Client, req *kmsg.MetadataRequest) *kmsg.MetadataResponse {
 	t.Helper()
-	return ask[*kmsg.MetadataResponse](t, client, req)
+	return mustRequest[*kmsg.MetadataResponse](t, client, req)
 }
 
 func TestMetadataInEveryVersion(t *testing.T) {
@@ -35,7 +35,7 @@ func TestMetadataInEveryVersion(t *testing.T) {
 		c.createTopic("returns", [][]int32{{1}})
 		for version := int16(0); version <= 13; version++ {
 			client := c.client(2)
-			resp := askMetadata(t, client, metadataRequest(version, "orders", "ghosts", "orders"))
+			resp := requestMetadata(t, client, metadataRequest(version, "orders", "ghosts", "orders"))
 			require.Len(t, resp.Brokers, 3)
 			require.Equal(t, []any{int32(1), "broker-1", int32(9092)}, []any{resp.Brokers[0].NodeID, resp.Brokers[0].Host, resp.Brokers[0].Port})
 			if version >= 1 {
@@ -67,11 +67,11 @@ func TestMetadataInEveryVersion(t *testing.T) {
 			all, none := metadataRequest(version), metadataRequest(version)
 			none.Topics = []kmsg.MetadataRequestTopic{}
 			if version == 0 {
-				require.Len(t, askMetadata(t, client, none).Topics, 2, "version 0 has no null")
+				require.Len(t, requestMetadata(t, client, none).Topics, 2, "version 0 has no null")
 				continue
 			}
-			require.Len(t, askMetadata(t, client, all).Topics, 2)
-			require.Empty(t, askMetadata(t, client, none).Topics)
+			require.Len(t, requestMetadata(t, client, all).Topics, 2)
+			require.Empty(t, requestMetadata(t, client, none).Topics)
 		}
 	})
 }
@@ -83,18 +83,18 @@ func TestG8_MetadataByID(t *testing.T) {
 		for _, version := range []int16{12, 13} {
 			req := metadataRequest(version)
 			req.Topics = []kmsg.MetadataRequestTopic{{TopicID: topic.ID}, {TopicID: [16]byte{1, 2}}}
-			resp := askMetadata(t, c.client(1), req)
+			resp := requestMetadata(t, c.client(1), req)
 			require.Equal(t, "orders", *resp.Topics[0].Topic)
 			require.Equal(t, kerr.UnknownTopicID.Code, resp.Topics[1].ErrorCode)
 			require.Nil(t, resp.Topics[1].Topic)
 			require.Equal(t, [16]byte{1, 2}, resp.Topics[1].TopicID)
 		}
-		for _, name := range askMetadata(t, c.client(1), metadataRequest(13)).Topics {
+		for _, name := range requestMetadata(t, c.client(1), metadataRequest(13)).Topics {
 			require.NotZero(t, name.TopicID, "a zero id makes clients go by names")
 		}
 		req := metadataRequest(11)
 		req.Topics = []kmsg.MetadataRequestTopic{{TopicID: topic.ID}}
-		require.Equal(t, kerr.InvalidRequest.Code, askMetadata(t, c.client(1), req).Topics[0].ErrorCode)
+		require.Equal(t, kerr.InvalidRequest.Code, requestMetadata(t, c.client(1), req).Topics[0].ErrorCode)
 	})
 }
 
@@ -102,8 +102,8 @@ func TestG8_MetadataByID(t *testing.T) {
 func TestMetadataNamesTheListenersAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
-		require.EqualValues(t, 9092, askMetadata(t, c.client(1), metadataRequest(9)).Brokers[0].Port)
-		require.EqualValues(t, 9090, askMetadata(t, c.peer(1), metadataRequest(9)).Brokers[0].Port)
+		require.EqualValues(t, 9092, requestMetadata(t, c.client(1), metadataRequest(9)).Brokers[0].Port)
+		require.EqualValues(t, 9090, requestMetadata(t, c.peer(1), metadataRequest(9)).Brokers[0].Port)
 	})
 }
 
@@ -115,7 +115,7 @@ func TestG18_ControllerAndBrokersAreAlive(t *testing.T) {
 		c.brokers[3].kill()
 		for _, id := range []int32{1, 2} {
 			c.await(c.brokers[id], "broker 3 is fenced", func(im *metadata.Image) bool { b, _ := im.Broker(3); return b.Fenced })
-			resp := askMetadata(t, c.client(id), metadataRequest(9, "lost", "moved"))
+			resp := requestMetadata(t, c.client(id), metadataRequest(9, "lost", "moved"))
 			require.Equal(t, id, resp.ControllerID)
 			require.Len(t, resp.Brokers, 2)
 			lost, moved := resp.Topics[0].Partitions[0], resp.Topics[1].Partitions[0]
@@ -135,7 +135,7 @@ func TestG27_LeaderEpochsRise(t *testing.T) {
 		c := startCluster(t, 2)
 		c.createTopic("orders", [][]int32{{2, 1}})
 		epoch := func() int32 {
-			return askMetadata(t, c.client(1), metadataRequest(9, "orders")).Topics[0].Partitions[0].LeaderEpoch
+			return requestMetadata(t, c.client(1), metadataRequest(9, "orders")).Topics[0].Partitions[0].LeaderEpoch
 		}
 		before := epoch()
 		c.brokers[2].kill()
@@ -148,17 +148,17 @@ func TestMetadataCreatesTopics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2, "num.partitions=3", "default.replication.factor=2")
 		forbid := metadataRequest(9, "orders")
-		require.Equal(t, kerr.UnknownTopicOrPartition.Code, askMetadata(t, c.client(1), forbid).Topics[0].ErrorCode)
+		require.Equal(t, kerr.UnknownTopicOrPartition.Code, requestMetadata(t, c.client(1), forbid).Topics[0].ErrorCode)
 
 		allow := metadataRequest(9, "orders", "bad name")
 		allow.AllowAutoTopicCreation = true
-		resp := askMetadata(t, c.client(1), allow)
+		resp := requestMetadata(t, c.client(1), allow)
 		require.Zero(t, resp.Topics[0].ErrorCode)
 		require.Len(t, resp.Topics[0].Partitions, 3)
 		require.Len(t, resp.Topics[0].Partitions[0].Replicas, 2)
 		require.Equal(t, kerr.InvalidTopicException.Code, resp.Topics[1].ErrorCode)
 
-		require.Zero(t, askMetadata(t, c.client(1), metadataRequest(3, "returns")).Topics[0].ErrorCode, "before version 4 it is always allowed")
+		require.Zero(t, requestMetadata(t, c.client(1), metadataRequest(3, "returns")).Topics[0].ErrorCode, "before version 4 it is always allowed")
 	})
 }
 
@@ -171,7 +171,7 @@ func TestMetadataCreatesATopicForMany(t *testing.T) {
 			go func() {
 				req := metadataRequest(9, "orders")
 				req.AllowAutoTopicCreation = true
-				answers <- askMetadata(t, c.client(int32(1+i%2)), req).Topics[0].ErrorCode
+				answers <- requestMetadata(t, c.client(int32(1+i%2)), req).Topics[0].ErrorCode
 			}()
 		}
 		for range cap(answers) {
@@ -185,7 +185,7 @@ func TestMetadataCreatesNothingWhenDisabled(t *testing.T) {
 		c := startCluster(t, 1, "auto.create.topics.enable=false")
 		req := metadataRequest(9, "orders")
 		req.AllowAutoTopicCreation = true
-		require.Equal(t, kerr.UnknownTopicOrPartition.Code, askMetadata(t, c.client(1), req).Topics[0].ErrorCode)
+		require.Equal(t, kerr.UnknownTopicOrPartition.Code, requestMetadata(t, c.client(1), req).Topics[0].ErrorCode)
 	})
 }
 
@@ -195,12 +195,12 @@ func TestMetadataBadNames(t *testing.T) {
 		for _, name := range []string{"", ".", "..", "a b", "a/b", "ä", strings.Repeat("x", 250)} {
 			req := metadataRequest(9, name)
 			req.AllowAutoTopicCreation = true
-			resp := askMetadata(t, c.client(1), req)
+			resp := requestMetadata(t, c.client(1), req)
 			require.Equal(t, kerr.InvalidTopicException.Code, resp.Topics[0].ErrorCode, "%q", name)
 		}
 		req := metadataRequest(12)
 		req.Topics = []kmsg.MetadataRequestTopic{{}}
-		require.Equal(t, kerr.InvalidRequest.Code, askMetadata(t, c.client(1), req).Topics[0].ErrorCode)
+		require.Equal(t, kerr.InvalidRequest.Code, requestMetadata(t, c.client(1), req).Topics[0].ErrorCode)
 	})
 }
 
@@ -209,24 +209,24 @@ func TestMetadataOperations(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}})
 		req := metadataRequest(9, "orders")
-		resp := askMetadata(t, c.client(1), req)
+		resp := requestMetadata(t, c.client(1), req)
 		require.EqualValues(t, -1<<31, resp.AuthorizedOperations)
 		require.EqualValues(t, -1<<31, resp.Topics[0].AuthorizedOperations)
 		req.IncludeClusterAuthorizedOperations, req.IncludeTopicAuthorizedOperations = true, true
-		resp = askMetadata(t, c.client(1), req)
+		resp = requestMetadata(t, c.client(1), req)
 		require.Positive(t, resp.AuthorizedOperations)
 		require.Positive(t, resp.Topics[0].AuthorizedOperations)
 	})
 }
 
-// A broker that has just come back does not deny topics that it has not heard of yet.
+// A broker that has just restarted waits for its metadata, instead of reporting existing topics as unknown.
 func TestStartedBrokerWaitsBeforeItAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
 		c.createTopic("orders", [][]int32{{1}, {2}})
 		c.brokers[2].kill()
 		c.brokers[2].start()
-		resp := askMetadata(t, c.client(2), metadataRequest(9, "orders"))
+		resp := requestMetadata(t, c.client(2), metadataRequest(9, "orders"))
 		require.Zero(t, resp.Topics[0].ErrorCode)
 		require.Len(t, resp.Topics[0].Partitions, 2)
 	})
@@ -241,7 +241,7 @@ func TestG19_DescribeCluster(t *testing.T) {
 			req := kmsg.NewPtrDescribeClusterRequest()
 			req.Version = version
 			change(req)
-			return ask[*kmsg.DescribeClusterResponse](t, c.client(1), req)
+			return mustRequest[*kmsg.DescribeClusterResponse](t, c.client(1), req)
 		}
 		for version := range int16(3) {
 			resp := describe(version, func(*kmsg.DescribeClusterRequest) {})
@@ -262,8 +262,8 @@ func TestG19_DescribeCluster(t *testing.T) {
 	})
 }
 
-// With Strict, the request that creates a topic is told that there is none, and does not wait. As
-// long as the creation is under way, asking again starts nothing new.
+// With Strict, the request that triggers a topic's creation does not wait, and reports the topic as unknown. While
+// the creation is in progress, a retry does not start another one.
 func TestStrictDoesNotWaitForANewTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -272,7 +272,7 @@ func TestStrictDoesNotWaitForANewTopic(t *testing.T) {
 		want := func() int16 {
 			req := metadataRequest(12, "fresh")
 			req.AllowAutoTopicCreation = true
-			return askMetadata(t, client, req).Topics[0].ErrorCode
+			return requestMetadata(t, client, req).Topics[0].ErrorCode
 		}
 		began := time.Now()
 		require.Equal(t, kerr.UnknownTopicOrPartition.Code, want())

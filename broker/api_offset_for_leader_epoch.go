@@ -4,7 +4,7 @@ package broker
 // (KIP-101, KIP-320). After a change of leader, clients ask whether what they have read was
 // truncated. Brokers of this cluster learn that from Fetch.
 //
-// Left out: nothing. Versions: 3 the asker's replica id, which changes no answer here; 4 flexible.
+// Left out: nothing. Versions: 3 the sender's replica id, which is ignored here; 4 flexible.
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"

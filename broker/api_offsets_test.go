@@ -23,7 +23,7 @@ func TestListOffsetsInEveryVersion(t *testing.T) {
 			p := kmsg.NewListOffsetsRequestTopicPartition()
 			p.Partition, p.Timestamp, p.CurrentLeaderEpoch = partition, timestamp, current
 			req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
-			resp := ask[*kmsg.ListOffsetsResponse](t, c.client(broker), req)
+			resp := mustRequest[*kmsg.ListOffsetsResponse](t, c.client(broker), req)
 			require.Equal(t, topic, resp.Topics[0].Topic)
 			require.Equal(t, partition, resp.Topics[0].Partitions[0].Partition)
 			return resp.Topics[0].Partitions[0]
@@ -72,7 +72,7 @@ func TestListOffsetsRefusesDuplicates(t *testing.T) {
 			{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{p, q}},
 			{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}},
 		}
-		resp := ask[*kmsg.ListOffsetsResponse](t, c.client(1), req)
+		resp := mustRequest[*kmsg.ListOffsetsResponse](t, c.client(1), req)
 		require.Equal(t, kerr.InvalidRequest.Code, resp.Topics[0].Partitions[0].ErrorCode)
 		require.Zero(t, resp.Topics[0].Partitions[1].ErrorCode)
 		require.Len(t, resp.Topics, 1, "it is answered once")
@@ -105,7 +105,7 @@ func TestOffsetForLeaderEpochInEveryVersion(t *testing.T) {
 				p := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 				p.CurrentLeaderEpoch, p.LeaderEpoch = x.current, x.of
 				req.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: x.topic, Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{p}}}
-				a := ask[*kmsg.OffsetForLeaderEpochResponse](t, c.client(x.broker), req).Topics[0].Partitions[0]
+				a := mustRequest[*kmsg.OffsetForLeaderEpochResponse](t, c.client(x.broker), req).Topics[0].Partitions[0]
 				require.Equal(t, []any{x.code, x.got, x.end}, []any{a.ErrorCode, a.LeaderEpoch, a.EndOffset}, "%+v", x)
 			}
 		}

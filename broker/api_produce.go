@@ -2,14 +2,13 @@ package broker
 
 // Produce (key 0), versions 3 to 13; ApiVersions says 0 to 13, see api_versions.go.
 //
-// Each partition's batch is appended while the request is handled, which fixes the order. With
-// acks=all the answer then waits, in Reply.Later, until the high watermark has passed the batch,
-// and meanwhile the connection's next request begins. With acks=1 the answer is sent after the
-// append. If the append owes a sync (flush.messages), the answer waits for that in the same way, so
-// that one sync can serve later appends too. With acks=0 there is no answer. An error then closes
-// the connection, which is all that such a producer can notice.
+// The handler appends each partition's batch before it returns, which fixes the order of batches. With acks=all the
+// response then waits, in Reply.Later, until the high watermark has passed the batch, while the connection's next
+// request begins. With acks=1 the response is sent after the append. If the append requires a sync (flush.messages),
+// the response waits for it in the same way, so that one sync can cover later appends too. With acks=0 there is no
+// response. An error then closes the connection, which is the only signal that such a producer can notice.
 //
-// The first batch of a transaction waits for the broker of its id (produce_transactional.go).
+// The first batch of a transaction waits for the transaction coordinator (produce_transactional.go).
 //
 // Versions: 3 record batches of format 2 only, exactly one for each partition; 7 zstd; 8 error
 // messages, and which records were bad; 9 flexible; 10 the leader's address beside
@@ -36,8 +35,8 @@ import (
 // maxProduceWait bounds the timeout that a producer may ask for.
 const maxProduceWait = 5 * time.Minute
 
-// produced is one partition of a produce request and what became of it.
-type produced struct {
+// A produceResult is one partition of a produce request and the result of its append.
+type produceResult struct {
 	batch     []byte
 	partition int32
 	tp        metadata.TopicIDPartition
@@ -46,11 +45,11 @@ type produced struct {
 	err       error
 }
 
-// produce appends each batch, and answers when the replicas that the producer asked for have it.
-// The batches alias the request, and none is used after produce returns.
+// produce appends each batch, and responds when the batch is replicated as acks requires. The batches alias the
+// request's memory, and none is used after produce returns.
 func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.ProduceRequest) wire.Reply {
 	if req.Acks < -1 || req.Acks > 1 {
-		return refusal(r, kerr.InvalidRequiredAcks.Code)
+		return reject(r, kerr.InvalidRequiredAcks.Code)
 	}
 	deadline := time.Now().Add(min(max(0, time.Duration(req.TimeoutMillis)*time.Millisecond), maxProduceWait))
 	results, appended, failed := b.appendAll(ctx, req)
@@ -78,8 +77,8 @@ func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.Produce
 
 // appendAll appends every batch of req. It reports whether any was appended, so that there is
 // something to wait for, and whether any failed.
-func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produced, appended, failed bool) {
-	results, now, named := b.findAll(req), time.Now(), maxNamedRecords
+func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produceResult, appended, failed bool) {
+	results, now, errorBudget := b.findReplicas(req), time.Now(), maxRecordErrors
 	var waiting []transactionalBatch
 	b.fetches.wide.each(results, req.Acks, func(i int) {
 		p := &results[i]
@@ -95,7 +94,7 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 			waiting = append(waiting, transactionalBatch{p.batch, i})
 		default:
 			p.appended, p.err = p.replica.Append(ctx, p.batch, req.Acks, now)
-			named = nameFewer(p.err, named)
+			errorBudget = limitRecordErrors(p.err, errorBudget)
 		}
 	})
 	if waiting != nil {
@@ -108,14 +107,14 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 	return results, appended, failed
 }
 
-// findAll finds the replica for each batch of req, in the order of the request.
-func (b *Broker) findAll(req *kmsg.ProduceRequest) (results []produced) {
+// findReplicas finds the replica for each batch of req, in request order.
+func (b *Broker) findReplicas(req *kmsg.ProduceRequest) (results []produceResult) {
 	im := b.Image()
 	for _, t := range req.Topics {
 		ref := topicRef{t.TopicID, t.Topic, req.Version >= 13}
 		results = slices.Grow(results, len(t.Partitions))
 		for _, p := range t.Partitions {
-			one := produced{batch: p.Records, partition: p.Partition}
+			one := produceResult{batch: p.Records, partition: p.Partition}
 			one.replica, one.tp, one.err = b.lookup.replica(im, ref, p.Partition)
 			results = append(results, one)
 		}
@@ -123,11 +122,12 @@ func (b *Broker) findAll(req *kmsg.ProduceRequest) (results []produced) {
 	return results
 }
 
-// maxNamedRecords is how many bad records an answer names at most. A small request can have many.
-const maxNamedRecords = 10_000
+// maxRecordErrors limits the invalid records that one response lists, because even a small request can have many.
+const maxRecordErrors = 10_000
 
-// nameFewer shortens the list of bad records in err to room, and returns how much room is left.
-func nameFewer(err error, room int) int {
+// limitRecordErrors shortens the list of invalid records in err to room entries (at least one), and returns the room
+// left.
+func limitRecordErrors(err error, room int) int {
 	bad, ok := errors.AsType[*record.Error](err)
 	if !ok {
 		return room
@@ -138,8 +138,7 @@ func nameFewer(err error, room int) int {
 	return max(0, room-len(bad.Records))
 }
 
-// The positions of the format and the attributes in a record batch, and the meaning of some of the
-// latter's bits.
+// The byte offsets of the magic and attributes fields in a record batch, and the compression bits of the attributes.
 const (
 	magicAt      = 16
 	attributesAt = 21
@@ -147,8 +146,8 @@ const (
 	zstdCodec    = 4
 )
 
-// checkBatch checks what only clients have to respect: what depends on the version of the request,
-// and that offsets are the leader's business. The log checks everything else.
+// checkBatch checks the rules that apply only to clients: those that depend on the request version, and that the base
+// offset is 0, since the leader assigns offsets. The log checks everything else.
 func checkBatch(batch []byte, version int16) error {
 	if len(batch) == 0 {
 		return fmt.Errorf("%w: no record batch", metadata.ErrInvalidRecord)
@@ -166,7 +165,7 @@ func checkBatch(batch []byte, version int16) error {
 	return nil
 }
 
-func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, results []produced) kmsg.Response {
+func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, results []produceResult) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.ProduceResponse)
 	hints := b.lookup.leaderHints(r)
 	for _, t := range req.Topics {
@@ -174,7 +173,7 @@ func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, resu
 		topic.Topic, topic.TopicID = t.Topic, t.TopicID
 		topic.Partitions = slices.Grow(topic.Partitions, len(t.Partitions))
 		for range t.Partitions {
-			topic.Partitions = append(topic.Partitions, results[0].answer(&hints, req.Version))
+			topic.Partitions = append(topic.Partitions, results[0].response(&hints, req.Version))
 			results = results[1:]
 		}
 		resp.Topics = append(resp.Topics, topic)
@@ -187,8 +186,8 @@ func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, resu
 	return resp
 }
 
-// answer returns the partition's part of the response.
-func (p *produced) answer(hints *leaderHints, version int16) kmsg.ProduceResponseTopicPartition {
+// response returns the partition's part of the Produce response.
+func (p *produceResult) response(hints *leaderHints, version int16) kmsg.ProduceResponseTopicPartition {
 	a := kmsg.NewProduceResponseTopicPartition()
 	a.Partition = p.partition
 	if p.err == nil {
@@ -204,7 +203,7 @@ func (p *produced) answer(hints *leaderHints, version int16) kmsg.ProduceRespons
 			a.ErrorRecords = append(a.ErrorRecords, kmsg.ProduceResponseTopicPartitionErrorRecord{RelativeOffset: r.Index, ErrorMessage: &r.Why})
 		}
 	}
-	if version >= 10 && hints.wanted(a.ErrorCode) {
+	if version >= 10 && hints.appliesTo(a.ErrorCode) {
 		a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.leader(p.tp)
 	}
 	return a

@@ -27,7 +27,7 @@ func TestProduceInEveryVersion(t *testing.T) {
 				if version >= 13 {
 					req.Topics[0].Topic, req.Topics[0].TopicID = "", topic.ID
 				}
-				resp := ask[*kmsg.ProduceResponse](t, client, req)
+				resp := mustRequest[*kmsg.ProduceResponse](t, client, req)
 				a := resp.Topics[0].Partitions[0]
 				require.Zero(t, a.ErrorCode, "version %d", version)
 				require.Equal(t, []int64{offset, -1}, []int64{a.BaseOffset, a.LogAppendTime})
@@ -50,7 +50,7 @@ func TestProduceStampsLogAppendTime(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}}, "message.timestamp.type=LogAppendTime")
 		time.Sleep(time.Minute)
-		a := produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, one("x")))
+		a := produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch("x")))
 		require.Equal(t, time.Now().UnixMilli(), a.LogAppendTime)
 	})
 }
@@ -60,11 +60,11 @@ func TestProduceBadInput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}, {1}}, "max.message.bytes=1000")
-		crc := one("x")
+		crc := singleBatch("x")
 		crc[len(crc)-1] ^= 1
-		magic := one("x")
+		magic := singleBatch("x")
 		magic[16] = 1
-		short := one("x")
+		short := singleBatch("x")
 		codec := func(n int16) func(*kmsg.RecordBatch) {
 			return func(b *kmsg.RecordBatch) { b.Attributes |= n }
 		}
@@ -77,8 +77,8 @@ func TestProduceBadInput(t *testing.T) {
 			"a byte":          {[]byte{7}, kerr.InvalidRecord.Code},
 			"cut off":         {short[:len(short)-1], kerr.InvalidRecord.Code},
 			"wrong CRC":       {crc, kerr.CorruptMessage.Code},
-			"several batches": {append(one("x"), one("y")...), kerr.InvalidRecord.Code},
-			"too large":       {one(strings.Repeat("x", 1000)), kerr.MessageTooLarge.Code},
+			"several batches": {append(singleBatch("x"), singleBatch("y")...), kerr.InvalidRecord.Code},
+			"too large":       {singleBatch(strings.Repeat("x", 1000)), kerr.MessageTooLarge.Code},
 			"old magic":       {magic, kerr.InvalidRecord.Code},
 			"count too high":  {batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.NumRecords, b.LastOffsetDelta = 2, 1 }), kerr.InvalidRecord.Code},
 			"count and delta": {batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.NumRecords = 2 }), kerr.InvalidRecord.Code},
@@ -91,8 +91,8 @@ func TestProduceBadInput(t *testing.T) {
 			"no sequence":     {batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.ProducerID, b.ProducerEpoch = 1, 0 }), kerr.InvalidRecord.Code},
 		} {
 			req := produceRequest(9, "orders", [16]byte{}, 0, -1, x.records)
-			req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ProduceRequestTopicPartition{Partition: 1, Records: one("fine")})
-			resp := ask[*kmsg.ProduceResponse](t, c.client(1), req)
+			req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ProduceRequestTopicPartition{Partition: 1, Records: singleBatch("fine")})
+			resp := mustRequest[*kmsg.ProduceResponse](t, c.client(1), req)
 			bad, good := resp.Topics[0].Partitions[0], resp.Topics[0].Partitions[1]
 			require.Equal(t, x.code, bad.ErrorCode, "%s: %v", name, kerr.ErrorForCode(bad.ErrorCode))
 			require.EqualValues(t, -1, bad.BaseOffset)
@@ -104,7 +104,7 @@ func TestProduceBadInput(t *testing.T) {
 	})
 }
 
-func TestProduceToWhatIsNotThere(t *testing.T) {
+func TestProduce_UnknownTopicOrPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		topic := c.createTopic("orders", [][]int32{{1}})
@@ -123,23 +123,23 @@ func TestProduceToWhatIsNotThere(t *testing.T) {
 			{"", [16]byte{}, 13, 0, kerr.UnknownTopicID.Code},
 			{"", topic.ID, 13, 1, kerr.UnknownTopicOrPartition.Code},
 		} {
-			a := produced1(t, c.client(1), produceRequest(x.version, x.name, x.id, x.partition, 1, one("x")))
+			a := produceOne(t, c.client(1), produceRequest(x.version, x.name, x.id, x.partition, 1, singleBatch("x")))
 			require.Equal(t, x.code, a.ErrorCode, "%+v", x)
 		}
 	})
 }
 
-func TestProduceRefusals(t *testing.T) {
+func TestProduce_RejectsBadAcksAndOldZstd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}})
 		for _, acks := range []int16{2, -2, 100} {
-			a := produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, acks, one("x")))
+			a := produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, acks, singleBatch("x")))
 			require.Equal(t, kerr.InvalidRequiredAcks.Code, a.ErrorCode)
 		}
 
 		zstd := batchOf([]string{"x"}, func(b *kmsg.RecordBatch) { b.Attributes = zstdCodec })
-		a := produced1(t, c.client(1), produceRequest(6, "orders", [16]byte{}, 0, -1, zstd))
+		a := produceOne(t, c.client(1), produceRequest(6, "orders", [16]byte{}, 0, -1, zstd))
 		require.Equal(t, kerr.UnsupportedCompressionType.Code, a.ErrorCode)
 		require.Zero(t, c.brokers[1].Replicas()[0].LogEndOffset)
 	})
@@ -160,7 +160,7 @@ func TestG9_AcksZero(t *testing.T) {
 		}
 		metadataRequest := kmsg.NewPtrMetadataRequest()
 		metadataRequest.Version = 1
-		send(1, produceRequest(9, "orders", [16]byte{}, 0, 0, one("x")))
+		send(1, produceRequest(9, "orders", [16]byte{}, 0, 0, singleBatch("x")))
 		send(2, metadataRequest)
 		answer := make([]byte, 8)
 		_, err = conn.Read(answer)
@@ -168,7 +168,7 @@ func TestG9_AcksZero(t *testing.T) {
 		require.EqualValues(t, 2, binary.BigEndian.Uint32(answer[4:]), "the first answer is the second request's")
 		require.EqualValues(t, 1, c.brokers[1].Replicas()[0].LogEndOffset)
 
-		send(3, produceRequest(9, "ghosts", [16]byte{}, 0, 0, one("x")))
+		send(3, produceRequest(9, "ghosts", [16]byte{}, 0, 0, singleBatch("x")))
 		rest := make([]byte, 4096)
 		for err == nil {
 			_, err = conn.Read(rest)
@@ -177,28 +177,28 @@ func TestG9_AcksZero(t *testing.T) {
 	})
 }
 
-// A silent follower shows the difference between acks=1 and acks=all.
-func TestAcksMeanWhatTheySay(t *testing.T) {
+// An unresponsive follower shows the difference between acks=1 and acks=all.
+func TestProduce_OnlyAcksAllWaitsForFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2, "replica.lag.time.max.ms=20000", "broker.session.timeout.ms=10000")
 		c.createTopic("orders", [][]int32{{1, 2}}, "min.insync.replicas=1")
-		c.brokers[2].powerOff() // silent: it stays in the ISR until its session ends
+		c.brokers[2].powerOff() // it stays in the ISR until its session times out
 		client := c.client(1)
 
 		begin := time.Now()
-		require.Zero(t, produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, 1, one("x"))).ErrorCode)
+		require.Zero(t, produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, 1, singleBatch("x"))).ErrorCode)
 		require.Zero(t, time.Since(begin))
 
-		req := produceRequest(9, "orders", [16]byte{}, 0, -1, one("y"))
+		req := produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch("y"))
 		req.TimeoutMillis = 1000
-		require.Equal(t, kerr.RequestTimedOut.Code, produced1(t, client, req).ErrorCode)
+		require.Equal(t, kerr.RequestTimedOut.Code, produceOne(t, client, req).ErrorCode)
 		require.Equal(t, time.Second, time.Since(begin))
 		require.EqualValues(t, 2, c.brokers[1].Replicas()[0].LogEndOffset, "it was appended all the same")
 		require.Zero(t, c.brokers[1].Replicas()[0].HighWatermark)
 
-		req = produceRequest(9, "orders", [16]byte{}, 0, -1, one("z"))
+		req = produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch("z"))
 		req.TimeoutMillis = 60000
-		require.Zero(t, produced1(t, client, req).ErrorCode, "the ISR shrank meanwhile")
+		require.Zero(t, produceOne(t, client, req).ErrorCode, "the ISR shrank meanwhile")
 		require.Greater(t, time.Since(begin), 5*time.Second)
 		require.EqualValues(t, 3, c.brokers[1].Replicas()[0].HighWatermark)
 	})
@@ -213,15 +213,14 @@ func TestProduceNeedsMinISR(t *testing.T) {
 			return len(im.TopicByName("orders").Partitions[0].ISR) == 1
 		})
 		client := c.client(1)
-		require.Equal(t, kerr.NotEnoughReplicas.Code, produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, one("x"))).ErrorCode)
+		require.Equal(t, kerr.NotEnoughReplicas.Code, produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch("x"))).ErrorCode)
 		require.Zero(t, c.brokers[1].Replicas()[0].LogEndOffset)
-		require.Zero(t, produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, 1, one("x"))).ErrorCode)
+		require.Zero(t, produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, 1, singleBatch("x"))).ErrorCode)
 	})
 }
 
-// While a produce waits for its replicas, the connection's next request begins. Answers keep their
-// order.
-func TestProduceWaitsBesideTheNext(t *testing.T) {
+// While a produce waits for its replicas, the connection's next request begins. Responses keep their order.
+func TestProduce_PipelinesWhileWaitingForReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2, "replica.lag.time.max.ms=20000", "broker.session.timeout.ms=10000")
 		c.createTopic("orders", [][]int32{{1, 2}}, "min.insync.replicas=1")
@@ -230,7 +229,7 @@ func TestProduceWaitsBesideTheNext(t *testing.T) {
 		require.NoError(t, err)
 		defer conn.Close()
 		for i := range int32(3) {
-			req := produceRequest(8, "orders", [16]byte{}, 0, -1, one("x"))
+			req := produceRequest(8, "orders", [16]byte{}, 0, -1, singleBatch("x"))
 			req.TimeoutMillis = 60000
 			_, err := conn.Write(appendFrame(i, req))
 			require.NoError(t, err)
@@ -257,8 +256,8 @@ func TestG22_ProduceNamesTheLeader(t *testing.T) {
 		c.createTopic("orders", [][]int32{{1, 2}, {1, 3}})
 		for version := int16(9); version <= 12; version++ {
 			for partition := range int32(2) { // one that broker 2 follows, one that it does not host
-				req := produceRequest(version, "orders", [16]byte{}, partition, -1, one("x"))
-				resp := ask[*kmsg.ProduceResponse](t, c.client(2), req)
+				req := produceRequest(version, "orders", [16]byte{}, partition, -1, singleBatch("x"))
+				resp := mustRequest[*kmsg.ProduceResponse](t, c.client(2), req)
 				a := resp.Topics[0].Partitions[0]
 				require.Equal(t, kerr.NotLeaderForPartition.Code, a.ErrorCode)
 				if version < 10 {
@@ -284,7 +283,7 @@ func TestG11_IdempotentProducer(t *testing.T) {
 			init := kmsg.NewPtrInitProducerIDRequest()
 			init.Version = version
 			for _, b := range []int32{1, 2} {
-				resp := ask[*kmsg.InitProducerIDResponse](t, c.client(b), init)
+				resp := mustRequest[*kmsg.InitProducerIDResponse](t, c.client(b), init)
 				require.Zero(t, resp.ErrorCode)
 				require.Zero(t, resp.ProducerEpoch)
 				require.False(t, ids[resp.ProducerID])
@@ -295,17 +294,17 @@ func TestG11_IdempotentProducer(t *testing.T) {
 			return batchOf([]string{"a", "b"}, func(b *kmsg.RecordBatch) { b.ProducerID, b.ProducerEpoch, b.FirstSequence = 7, 0, sequence })
 		}
 		for range 2 {
-			a := produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, batch(0)))
+			a := produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, batch(0)))
 			require.Zero(t, a.ErrorCode)
 			require.Zero(t, a.BaseOffset)
 		}
-		require.Equal(t, kerr.OutOfOrderSequenceNumber.Code, produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, batch(4))).ErrorCode)
-		require.EqualValues(t, 2, produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, batch(2))).BaseOffset)
+		require.Equal(t, kerr.OutOfOrderSequenceNumber.Code, produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, batch(4))).ErrorCode)
+		require.EqualValues(t, 2, produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, batch(2))).BaseOffset)
 		require.EqualValues(t, 4, c.brokers[1].Replicas()[0].LogEndOffset)
 	})
 }
 
-func TestInitProducerIDRefusals(t *testing.T) {
+func TestInitProducerID_RejectsInvalidRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		for _, x := range []struct {
@@ -322,24 +321,24 @@ func TestInitProducerIDRefusals(t *testing.T) {
 		} {
 			req := kmsg.NewPtrInitProducerIDRequest()
 			req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 5, x.id, x.pid, x.epoch
-			resp := ask[*kmsg.InitProducerIDResponse](t, c.client(1), req)
+			resp := mustRequest[*kmsg.InitProducerIDResponse](t, c.client(1), req)
 			require.Equal(t, x.code, resp.ErrorCode)
 			require.Equal(t, x.code == 0, resp.ProducerID >= 0)
 		}
 	})
 }
 
-// The largest batch that a topic takes by default, and one that is a byte too large.
+// A batch of the default max.message.bytes is accepted, and one that is a byte larger is rejected.
 func TestG21_MaxMessageBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}})
 		const limit = 1048588
-		overhead := len(one(strings.Repeat("x", 1<<20-100))) - (1<<20 - 100)
+		overhead := len(singleBatch(strings.Repeat("x", 1<<20-100))) - (1<<20 - 100)
 		value := strings.Repeat("x", limit-overhead)
-		require.Equal(t, limit, len(one(value)))
-		require.Zero(t, produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, one(value))).ErrorCode)
-		a := produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, one(value+"x")))
+		require.Equal(t, limit, len(singleBatch(value)))
+		require.Zero(t, produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch(value))).ErrorCode)
+		a := produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch(value+"x")))
 		require.Equal(t, kerr.MessageTooLarge.Code, a.ErrorCode)
 		require.Equal(t, "orders-0: refuse a batch: it is larger than max.message.bytes: message too large", *a.ErrorMessage)
 	})
@@ -349,7 +348,7 @@ func TestG21_RequestTooLargeClosesTheConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1, "socket.request.max.bytes=10000")
 		c.createTopic("orders", [][]int32{{1}})
-		_, err := try(c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, one(strings.Repeat("x", 10000))))
+		_, err := tryRequest(c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch(strings.Repeat("x", 10000))))
 		require.Error(t, err)
 		mustProduce(t, c.client(1), "orders", "x")
 	})

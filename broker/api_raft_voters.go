@@ -1,8 +1,8 @@
 package broker
 
-// AddRaftVoter (key 80), versions 0 and 1, and RemoveRaftVoter (key 81), version 0: change who the coordinator
-// nodes are (KIP-853). They are fixed here, as in a Kafka with a static quorum (kraft.version 0), which checks
-// the request and then answers UNSUPPORTED_VERSION. Nothing has to be decided, so the broker says so itself.
+// AddRaftVoter (key 80), versions 0 and 1, and RemoveRaftVoter (key 81), version 0: change the set of coordinator
+// nodes (KIP-853). That set is fixed here, as in Kafka with a static quorum (kraft.version 0), which validates the
+// request and then returns UNSUPPORTED_VERSION. The broker does the same without forwarding.
 //
 // Versions of AddRaftVoter: 1 whether the answer waits for the commit.
 
@@ -20,11 +20,11 @@ func (b *Broker) addRaftVoter(req *kmsg.AddRaftVoterRequest) kmsg.Response {
 	if err == nil && len(req.Listeners) == 0 {
 		err = fmt.Errorf("%w: a voter needs a listener", metadata.ErrInvalidRequest)
 	}
-	return refuseVoter(req, err)
+	return rejectVoterChange(req, err)
 }
 
 func (b *Broker) removeRaftVoter(req *kmsg.RemoveRaftVoterRequest) kmsg.Response {
-	return refuseVoter(req, b.checkVoter(req.ClusterID, req.VoterID, req.VoterDirectoryID))
+	return rejectVoterChange(req, b.checkVoter(req.ClusterID, req.VoterID, req.VoterDirectoryID))
 }
 
 func (b *Broker) checkVoter(cluster *string, id int32, directory [16]byte) error {
@@ -37,8 +37,9 @@ func (b *Broker) checkVoter(cluster *string, id int32, directory [16]byte) error
 	return nil
 }
 
-// refuseVoter answers with what is wrong with the request, or else that the quorum is static.
-func refuseVoter(req kmsg.Request, wrong error) kmsg.Response {
+// rejectVoterChange responds with the validation error wrong or, if that is nil, with the error that the quorum is
+// static.
+func rejectVoterChange(req kmsg.Request, wrong error) kmsg.Response {
 	if wrong == nil {
 		wrong = fmt.Errorf("%w: %s", metadata.ErrUnsupportedVersion, staticQuorum)
 	}

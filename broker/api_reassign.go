@@ -16,7 +16,7 @@ import (
 )
 
 func (b *Broker) reassign(ctx context.Context, req *kmsg.AlterPartitionAssignmentsRequest) kmsg.Response {
-	resp, ok := carryOut[*kmsg.AlterPartitionAssignmentsResponse](ctx, b, req, req)
+	resp, ok := forwardAdmin[*kmsg.AlterPartitionAssignmentsResponse](ctx, b, req, req)
 	if !ok {
 		return resp
 	}
@@ -32,8 +32,8 @@ func (b *Broker) reassign(ctx context.Context, req *kmsg.AlterPartitionAssignmen
 	return resp
 }
 
-// hasTargets reports whether im shows each partition at its target or on the way there, and at rest if
-// the target is nil.
+// hasTargets reports whether each partition in im has, or is being reassigned to, its target replicas. For a nil
+// target (a cancellation), no reassignment may be in progress.
 func hasTargets(im *metadata.Image, targets map[metadata.TopicPartition][]int32) bool {
 	for name, target := range targets {
 		t := im.TopicByName(name.Topic)

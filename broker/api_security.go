@@ -1,12 +1,12 @@
 package broker
 
-// The requests about who may do what, in a cluster where nobody authenticates and everybody may do
-// everything. Those about ACLs (keys 29 to 31) need no more than their lines in the table.
+// This file handles the security APIs. brokersim has no authentication and no authorization. The ACL requests (keys
+// 29 to 31) need only their rows in apiTable.
 //
-// Delegation tokens (keys 38 to 41) are refused as Kafka refuses them on a PLAINTEXT listener.
+// Delegation token requests (keys 38 to 41) are rejected as Kafka rejects them on a PLAINTEXT listener.
 //
-// DescribeUserScramCredentials and AlterUserScramCredentials (keys 50 and 51), version 0: no user has a
-// credential. Left out: storing one, which Kafka does even if no listener would ever ask for it.
+// DescribeUserScramCredentials and AlterUserScramCredentials (keys 50 and 51), version 0: no user has a credential.
+// Left out: storing credentials, which Kafka does even if no listener uses them.
 
 import (
 	"fmt"
@@ -17,8 +17,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// refuseToken answers any request about delegation tokens.
-func refuseToken(req kmsg.Request) kmsg.Response {
+// rejectTokenRequest rejects any delegation token request.
+func rejectTokenRequest(req kmsg.Request) kmsg.Response {
 	const never = -1
 	resp := wire.ErrorAnswer(req, kerr.DelegationTokenRequestNotAllowed.Code)
 	switch resp := resp.(type) {
@@ -39,7 +39,7 @@ func refuseToken(req kmsg.Request) kmsg.Response {
 }
 
 func describeCredentials(req *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
-	var users userRefusals
+	var users userErrors
 	for _, u := range req.Users {
 		users.add(u.Name, kerr.ResourceNotFound, noCredential)
 	}
@@ -51,7 +51,7 @@ func describeCredentials(req *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Res
 	return resp
 }
 
-// The mechanisms of SCRAM, and how often a password may be hashed.
+// The SCRAM mechanisms, and the allowed range of the iteration count.
 const (
 	scramSHA256, scramSHA512     = 1, 2
 	minIterations, maxIterations = 4096, 16384
@@ -60,7 +60,7 @@ const (
 const noCredential = "the user has no credential"
 
 func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
-	var users userRefusals
+	var users userErrors
 	refuse := func(user string, mechanism int8, with *kerr.Error, why string) {
 		switch {
 		case user == "":
@@ -68,7 +68,7 @@ func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response 
 		case mechanism != scramSHA256 && mechanism != scramSHA512:
 			with, why = kerr.UnsupportedSaslMechanism, fmt.Sprintf("no mechanism of SCRAM has the number %d", mechanism)
 		}
-		if _, refused := users.at[user]; !refused { // a user's first error stands
+		if _, refused := users.at[user]; !refused { // only a user's first error is reported
 			users.add(user, with, why)
 		}
 	}
@@ -87,14 +87,14 @@ func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response 
 	return resp
 }
 
-// userRefusals holds one error for each user, in the order in which they were named.
-type userRefusals struct {
+// userErrors holds one error for each user, in request order.
+type userErrors struct {
 	list []kmsg.AlterUserSCRAMCredentialsResponseResult
-	at   map[string]int // in list
+	at   map[string]int // each user's index in list
 }
 
-// add refuses a user. One that is there already is refused for being named twice.
-func (r *userRefusals) add(user string, with *kerr.Error, why string) {
+// add records an error for a user. If the user already has one, it is replaced with DUPLICATE_RESOURCE.
+func (r *userErrors) add(user string, with *kerr.Error, why string) {
 	if i, twice := r.at[user]; twice {
 		r.list[i].ErrorCode, r.list[i].ErrorMessage = kerr.DuplicateResource.Code, new("the user is named more than once")
 		return

@@ -24,21 +24,21 @@ func createRequest(version int16, name string, partitions int32, rf int16, chang
 	return req
 }
 
-func created1(t *testing.T, client *wire.Client, req *kmsg.CreateTopicsRequest) kmsg.CreateTopicsResponseTopic {
+func createOne(t *testing.T, client *wire.Client, req *kmsg.CreateTopicsRequest) kmsg.CreateTopicsResponseTopic {
 	t.Helper()
-	resp := ask[*kmsg.CreateTopicsResponse](t, client, req)
+	resp := mustRequest[*kmsg.CreateTopicsResponse](t, client, req)
 	require.Len(t, resp.Topics, len(req.Topics))
 	return resp.Topics[0]
 }
 
-// The broker that has answered knows the topic, so the next request to it finds the topic.
+// A broker responds only once it knows the new topic, so the next request to that broker finds the topic.
 func TestCreateTopicsInEveryVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
 		for version := int16(2); version <= 7; version++ {
 			name := "v" + string('0'+rune(version))
 			client := c.client(2)
-			a := created1(t, client, createRequest(version, name, 3, 2))
+			a := createOne(t, client, createRequest(version, name, 3, 2))
 			require.Zero(t, a.ErrorCode, "%v", a.ErrorMessage)
 			topic := c.brokers[2].Image().TopicByName(name)
 			require.NotNil(t, topic)
@@ -50,7 +50,7 @@ func TestCreateTopicsInEveryVersion(t *testing.T) {
 				require.EqualValues(t, 3, a.NumPartitions)
 				require.EqualValues(t, 2, a.ReplicationFactor)
 			}
-			a = created1(t, client, createRequest(version, name, 3, 2))
+			a = createOne(t, client, createRequest(version, name, 3, 2))
 			require.Equal(t, kerr.TopicAlreadyExists.Code, a.ErrorCode)
 			require.Contains(t, *a.ErrorMessage, name)
 		}
@@ -63,7 +63,7 @@ func TestG4_G5_CreatedConfigs(t *testing.T) {
 		c := startCluster(t, 1)
 		value := "2000"
 		for version := int16(5); version <= 7; version++ {
-			a := created1(t, c.client(1), createRequest(version, "v"+string('0'+rune(version)), 1, 1, func(t *kmsg.CreateTopicsRequestTopic) {
+			a := createOne(t, c.client(1), createRequest(version, "v"+string('0'+rune(version)), 1, 1, func(t *kmsg.CreateTopicsRequestTopic) {
 				t.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "max.message.bytes", Value: &value}}
 			}))
 			require.NotEmpty(t, a.Configs)
@@ -75,7 +75,7 @@ func TestG4_G5_CreatedConfigs(t *testing.T) {
 					require.EqualValues(t, 5, config.Source, config.Name)
 				}
 			}
-			a = created1(t, c.client(1), createRequest(version, "bad name", 1, 1))
+			a = createOne(t, c.client(1), createRequest(version, "bad name", 1, 1))
 			require.NotNil(t, a.Configs, "nor in a refusal")
 			require.EqualValues(t, -1, a.NumPartitions)
 		}
@@ -120,25 +120,25 @@ func TestCreateTopicsBadInput(t *testing.T) {
 			"config is no number": {createRequest(7, "x", 1, 1, config("segment.bytes", "soon")), kerr.InvalidConfig.Code, "segment.bytes"},
 			"config out of range": {createRequest(7, "x", 1, 1, config("min.insync.replicas", "0")), kerr.InvalidConfig.Code, "min.insync.replicas"},
 		} {
-			a := created1(t, c.client(1), x.req)
+			a := createOne(t, c.client(1), x.req)
 			require.Equal(t, x.code, a.ErrorCode, "%s: %v", what, kerr.ErrorForCode(a.ErrorCode))
 			require.NotNil(t, a.ErrorMessage, what)
 			require.Contains(t, *a.ErrorMessage, x.says, what)
 		}
 		twice := createRequest(7, "x", 1, 1)
 		twice.Topics = append(twice.Topics, twice.Topics[0], createRequest(7, "y", 1, 1).Topics[0])
-		resp := ask[*kmsg.CreateTopicsResponse](t, c.client(1), twice)
+		resp := mustRequest[*kmsg.CreateTopicsResponse](t, c.client(1), twice)
 		require.Equal(t, kerr.InvalidRequest.Code, resp.Topics[0].ErrorCode)
 		require.Zero(t, resp.Topics[1].ErrorCode, "the others are created")
 
 		only := createRequest(7, "z", 1, 1)
 		only.ValidateOnly = true
-		require.Zero(t, created1(t, c.client(1), only).ErrorCode)
+		require.Zero(t, createOne(t, c.client(1), only).ErrorCode)
 		require.Equal(t, 2, c.brokers[1].Image().TopicCount(), "a.b and y")
 	})
 }
 
-// A broker that has not heard yet that a topic was deleted does not take it for the new one.
+// A broker whose image still has a deleted topic does not mistake it for a new topic with the same name.
 func TestATopicIsKnownByItsID(t *testing.T) {
 	im := metadata.NewImage("c").Apply(1, []metadata.Delta{metadata.TopicCreated{Topic: metadata.Topic{ID: metadata.UUID{1}, Name: "orders"}}})
 	made := kmsg.CreateTopicsResponseTopic{Topic: "orders", TopicID: metadata.UUID{2}}
@@ -160,7 +160,7 @@ func TestDeleteTopicsInEveryVersion(t *testing.T) {
 			req.TopicNames = []string{"orders", "ghosts"}
 			names := []string{"orders", "ghosts"}
 			req.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: &names[0]}, {Topic: &names[1]}}
-			resp := ask[*kmsg.DeleteTopicsResponse](t, c.client(2), req)
+			resp := mustRequest[*kmsg.DeleteTopicsResponse](t, c.client(2), req)
 			require.Len(t, resp.Topics, 2)
 			require.Zero(t, resp.Topics[0].ErrorCode)
 			require.Equal(t, "orders", *resp.Topics[0].Topic)
@@ -171,7 +171,7 @@ func TestDeleteTopicsInEveryVersion(t *testing.T) {
 		req := kmsg.NewPtrDeleteTopicsRequest()
 		req.Version, req.TimeoutMillis = 6, 5000
 		req.Topics = []kmsg.DeleteTopicsRequestTopic{{TopicID: topic.ID}, {TopicID: [16]byte{4}}}
-		resp := ask[*kmsg.DeleteTopicsResponse](t, c.client(2), req)
+		resp := mustRequest[*kmsg.DeleteTopicsResponse](t, c.client(2), req)
 		require.Zero(t, resp.Topics[0].ErrorCode)
 		require.Equal(t, "orders", *resp.Topics[0].Topic)
 		require.Equal(t, kerr.UnknownTopicID.Code, resp.Topics[1].ErrorCode)
@@ -188,7 +188,7 @@ func TestAdminWithoutCoordinator(t *testing.T) {
 		begin := time.Now()
 		req := createRequest(7, "x", 1, 1)
 		req.TimeoutMillis = 3000
-		a := created1(t, c.client(1), req)
+		a := createOne(t, c.client(1), req)
 		require.NotZero(t, a.ErrorCode)
 		require.NotNil(t, a.Configs)
 		require.LessOrEqual(t, time.Since(begin), 4*time.Second)
@@ -209,7 +209,7 @@ func TestElectLeadersInEveryVersion(t *testing.T) {
 			req := kmsg.NewPtrElectLeadersRequest()
 			req.Version, req.TimeoutMillis = version, 5000
 			req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0, 1}}, {Topic: "ghosts", Partitions: []int32{0}}}
-			resp := ask[*kmsg.ElectLeadersResponse](t, c.client(1), req)
+			resp := mustRequest[*kmsg.ElectLeadersResponse](t, c.client(1), req)
 			require.Zero(t, resp.ErrorCode)
 			codes := map[string]map[int32]int16{}
 			for _, topic := range resp.Topics {
@@ -226,9 +226,9 @@ func TestElectLeadersInEveryVersion(t *testing.T) {
 		}
 		all := kmsg.NewPtrElectLeadersRequest()
 		all.Version = 2
-		require.Empty(t, ask[*kmsg.ElectLeadersResponse](t, c.client(1), all).Topics, "nothing to do anywhere")
+		require.Empty(t, mustRequest[*kmsg.ElectLeadersResponse](t, c.client(1), all).Topics, "nothing to do anywhere")
 		all.ElectionType = 7
-		require.Equal(t, kerr.InvalidRequest.Code, ask[*kmsg.ElectLeadersResponse](t, c.client(1), all).ErrorCode)
+		require.Equal(t, kerr.InvalidRequest.Code, mustRequest[*kmsg.ElectLeadersResponse](t, c.client(1), all).ErrorCode)
 	})
 }
 
@@ -249,7 +249,7 @@ func TestDescribeConfigsInEveryVersion(t *testing.T) {
 				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: ""},
 				{ResourceType: kmsg.ConfigResourceTypeBrokerLogger, ResourceName: "7"},
 			}
-			resp := ask[*kmsg.DescribeConfigsResponse](t, c.client(1), req)
+			resp := mustRequest[*kmsg.DescribeConfigsResponse](t, c.client(1), req)
 			require.Len(t, resp.Resources, len(req.Resources))
 			var codes []int16
 			for i, r := range resp.Resources {

@@ -1,8 +1,8 @@
 package broker
 
-// UnregisterBroker (key 64), version 0: the cluster forgets a broker. The request is passed on to the
-// active coordinator. This broker then waits until its own image shows it, unless it is the one that
-// is about to end.
+// UnregisterBroker (key 64), version 0: removes a broker's registration. The request is forwarded to the active
+// coordinator. This broker then waits until its own image shows the removal, unless it is itself the unregistered
+// broker, which is about to stop.
 //
 // Left out: nothing.
 
@@ -15,7 +15,7 @@ import (
 )
 
 func (b *Broker) unregisterBroker(ctx context.Context, req *kmsg.UnregisterBrokerRequest) kmsg.Response {
-	resp, _ := carryOut[*kmsg.UnregisterBrokerResponse](ctx, b, req, req)
+	resp, _ := forwardAdmin[*kmsg.UnregisterBrokerResponse](ctx, b, req, req)
 	if resp.ErrorCode == 0 && req.BrokerID != b.cfg.ID {
 		b.awaitImage(ctx, func(im *metadata.Image) bool {
 			_, known := im.Broker(req.BrokerID)

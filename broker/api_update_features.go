@@ -17,7 +17,7 @@ import (
 )
 
 func (b *Broker) updateFeatures(ctx context.Context, req *kmsg.UpdateFeaturesRequest) kmsg.Response {
-	resp, _ := carryOut[*kmsg.UpdateFeaturesResponse](ctx, b, req, req)
+	resp, _ := forwardAdmin[*kmsg.UpdateFeaturesResponse](ctx, b, req, req)
 	if resp.ErrorCode != 0 || req.ValidateOnly {
 		return resp
 	}

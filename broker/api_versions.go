@@ -1,11 +1,11 @@
 package broker
 
-// ApiVersions (key 18), versions 0 to 5: which requests this broker answers. It is the only request
-// that is answered before the broker has caught up with the cluster, and the only one that may come
-// in an unknown version: package wire then answers in version 0 (KIP-511).
+// ApiVersions (key 18), versions 0 to 5: lists the requests that this broker supports. It is handled even before the
+// broker has caught up with the metadata log, and it is the only request that may come in an unknown version: package
+// wire then responds in version 0 (KIP-511).
 //
-// Only features that are implemented are listed. That of groups is left out, so that clients keep to
-// the classic protocol.
+// Only implemented features are listed. The feature for groups is omitted, so that clients use the classic group
+// protocol.
 //
 // Versions: 3 flexible, with the client's name and features; 4 features whose lowest version is 0,
 // which 3 leaves out; 5 the cluster and node that the client believes it talks to (KIP-1242).
@@ -34,7 +34,7 @@ func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVe
 	if resp.ErrorCode = b.checkClient(req); resp.ErrorCode != 0 {
 		return wire.Reply{Response: resp}
 	}
-	for _, a := range b.apis.on(r.Conn.Listener()) {
+	for _, a := range b.apis.forListener(r.Conn.Listener()) {
 		k := kmsg.NewApiVersionsResponseApiKey()
 		k.ApiKey, k.MinVersion, k.MaxVersion = a.key.Int16(), a.low, a.high
 		if a.key == kmsg.Produce {
@@ -48,7 +48,8 @@ func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVe
 	return wire.Reply{Response: resp}
 }
 
-// checkClient returns the error code for a client that introduces itself wrongly, 0 for any other.
+// checkClient validates the client's software name and version, and the cluster and node ids that it expects. It
+// returns an error code, or 0.
 func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
 	if req.Version >= 3 && !(softwareName.MatchString(req.ClientSoftwareName) && softwareName.MatchString(req.ClientSoftwareVersion)) {
 		return kerr.InvalidRequest.Code
@@ -65,8 +66,8 @@ func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
 	return 0
 }
 
-// addFeatures adds the levels that are implemented, and those that are finalized. A broker that has not
-// caught up names none of these: its image may have a level that was given up long ago.
+// addFeatures adds the supported and the finalized feature levels. A broker that has not caught up omits the
+// finalized levels, because its image may contain an outdated level.
 func (b *Broker) addFeatures(resp *kmsg.ApiVersionsResponse) {
 	ready, im := b.ready.Load(), b.Image()
 	known := ready || b.registeredIn(im)

@@ -15,10 +15,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// served is the table of a broker.
-var served = new(Broker).table()
+// served is a broker's API table.
+var served = new(Broker).apiTable()
 
-func askVersions(version int16) *kmsg.ApiVersionsRequest {
+func apiVersionsRequest(version int16) *kmsg.ApiVersionsRequest {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = version, "some-client", "1.2.3"
 	return req
@@ -31,7 +31,7 @@ func TestG1_ProduceIsAdvertisedFromZero(t *testing.T) {
 		c := startCluster(t, 1)
 		client := c.client(1)
 		for version := range int16(6) {
-			resp := ask[*kmsg.ApiVersionsResponse](t, client, askVersions(version))
+			resp := mustRequest[*kmsg.ApiVersionsResponse](t, client, apiVersionsRequest(version))
 			require.Zero(t, resp.ErrorCode)
 			shown := map[int16][2]int16{}
 			for _, k := range resp.ApiKeys {
@@ -63,8 +63,8 @@ func TestG6_ApiVersions(t *testing.T) {
 		conn, err := c.net.Host("clients").DialContext(context.Background(), "tcp", "broker-1:9092")
 		require.NoError(t, err)
 		defer conn.Close()
-		for id := range int32(2) { // answered in version 0, and the connection stays open
-			_, err = conn.Write(appendFrame(id, askVersions(99)))
+		for id := range int32(2) { // the response has version 0, and the connection stays open
+			_, err = conn.Write(appendFrame(id, apiVersionsRequest(99)))
 			require.NoError(t, err)
 			resp := kmsg.NewPtrApiVersionsResponse()
 			answered, body := readFrame(t, conn)
@@ -76,15 +76,15 @@ func TestG6_ApiVersions(t *testing.T) {
 
 		client := c.client(1)
 		for _, bad := range []string{"", "-x", "x-", "a b", "x\n", "€"} {
-			for _, req := range []*kmsg.ApiVersionsRequest{askVersions(3), askVersions(4)} {
+			for _, req := range []*kmsg.ApiVersionsRequest{apiVersionsRequest(3), apiVersionsRequest(4)} {
 				req.ClientSoftwareName = bad
-				require.Equal(t, kerr.InvalidRequest.Code, ask[*kmsg.ApiVersionsResponse](t, client, req).ErrorCode, "%q", bad)
+				require.Equal(t, kerr.InvalidRequest.Code, mustRequest[*kmsg.ApiVersionsResponse](t, client, req).ErrorCode, "%q", bad)
 				req.ClientSoftwareName, req.ClientSoftwareVersion = "ok", bad
-				require.Equal(t, kerr.InvalidRequest.Code, ask[*kmsg.ApiVersionsResponse](t, client, req).ErrorCode, "%q", bad)
+				require.Equal(t, kerr.InvalidRequest.Code, mustRequest[*kmsg.ApiVersionsResponse](t, client, req).ErrorCode, "%q", bad)
 			}
 		}
 		for version, features := range map[int16]int{2: 0, 3: 1, 4: 2, 5: 2} {
-			resp := ask[*kmsg.ApiVersionsResponse](t, client, askVersions(version))
+			resp := mustRequest[*kmsg.ApiVersionsResponse](t, client, apiVersionsRequest(version))
 			require.Len(t, resp.SupportedFeatures, features, "version %d: a feature from 0 on is left out of 3", version)
 			require.Equal(t, version >= 3, len(resp.FinalizedFeatures) == 2 && resp.FinalizedFeaturesEpoch > 0)
 		}
@@ -92,7 +92,7 @@ func TestG6_ApiVersions(t *testing.T) {
 }
 
 // KIP-1242: a client that believes it talks to another broker or cluster has to bootstrap again.
-func TestG6_ApiVersionsKnowsItself(t *testing.T) {
+func TestG6_ApiVersionsChecksClusterAndNodeID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		other := "BBBBBBBBQBCBBBBBBBBBBQ"
@@ -108,9 +108,9 @@ func TestG6_ApiVersionsKnowsItself(t *testing.T) {
 			{&other, 1, kerr.RebootstrapRequired.Code},
 			{&c.id, 2, kerr.RebootstrapRequired.Code},
 		} {
-			req := askVersions(5)
+			req := apiVersionsRequest(5)
 			req.ClusterID, req.NodeID = x.cluster, x.node
-			require.Equal(t, x.code, ask[*kmsg.ApiVersionsResponse](t, c.client(1), req).ErrorCode, "%+v", x)
+			require.Equal(t, x.code, mustRequest[*kmsg.ApiVersionsResponse](t, c.client(1), req).ErrorCode, "%+v", x)
 		}
 	})
 }
@@ -122,29 +122,29 @@ func TestG7_NoHandshakeIsNeeded(t *testing.T) {
 		for _, version := range []int16{1, 0} {
 			req := kmsg.NewPtrMetadataRequest()
 			req.Version = version
-			require.Len(t, ask[*kmsg.MetadataResponse](t, c.client(1), req).Brokers, 1)
+			require.Len(t, mustRequest[*kmsg.MetadataResponse](t, c.client(1), req).Brokers, 1)
 		}
 	})
 }
 
-// A handler that panics leads to an answer and a line in the log, and the broker lives on.
-func TestPanicBecomesAnAnswer(t *testing.T) {
+// A panic in a handler causes an error response and a log line, and the broker keeps running.
+func TestHandlerPanic_ReturnsErrorResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		config, client := c.brokers[1].cfg.config, c.client(1)
-		ask[*kmsg.ApiVersionsResponse](t, client, askVersions(0))
-		synctest.Wait() // the broker's loops and the connection have read it by now
-		// DescribeConfigs stumbles on it.
+		mustRequest[*kmsg.ApiVersionsResponse](t, client, apiVersionsRequest(0))
+		synctest.Wait() // the broker's loops and the connection have read the config by now
+		// A nil config makes DescribeConfigs panic.
 		c.brokers[1].cfg.config = func() *metadata.BrokerConfig { return nil }
 		req := kmsg.NewPtrDescribeConfigsRequest()
 		req.Version, req.Resources = 4, []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"}}
-		resp := ask[*kmsg.DescribeConfigsResponse](t, client, req)
+		resp := mustRequest[*kmsg.DescribeConfigsResponse](t, client, req)
 		require.Equal(t, kerr.UnknownServerError.Code, resp.Resources[0].ErrorCode)
 		require.EqualValues(t, 1, c.brokers[1].Panics())
 		synctest.Wait()
 		c.brokers[1].cfg.config = config
 		c.brokers[1].panics.Store(0)
-		require.Zero(t, ask[*kmsg.DescribeConfigsResponse](t, client, req).Resources[0].ErrorCode)
+		require.Zero(t, mustRequest[*kmsg.DescribeConfigsResponse](t, client, req).Resources[0].ErrorCode)
 	})
 }
 
@@ -155,12 +155,12 @@ func TestSASLIsRefused(t *testing.T) {
 		for version := range int16(2) {
 			req := kmsg.NewPtrSASLHandshakeRequest()
 			req.Version, req.Mechanism = version, "PLAIN"
-			require.Equal(t, kerr.IllegalSaslState.Code, ask[*kmsg.SASLHandshakeResponse](t, c.client(1), req).ErrorCode)
+			require.Equal(t, kerr.IllegalSaslState.Code, mustRequest[*kmsg.SASLHandshakeResponse](t, c.client(1), req).ErrorCode)
 		}
 		for version := range int16(3) {
 			req := kmsg.NewPtrSASLAuthenticateRequest()
 			req.Version, req.SASLAuthBytes = version, []byte("\x00ann\x00secret")
-			require.Equal(t, kerr.IllegalSaslState.Code, ask[*kmsg.SASLAuthenticateResponse](t, c.client(1), req).ErrorCode)
+			require.Equal(t, kerr.IllegalSaslState.Code, mustRequest[*kmsg.SASLAuthenticateResponse](t, c.client(1), req).ErrorCode)
 		}
 
 		client := c.kgo(kgo.SASL(plain.Auth{User: "ann", Pass: "secret"}.AsMechanism()))

@@ -1,10 +1,10 @@
 package broker
 
-// WriteTxnMarkers (key 27), versions 1 and 2: ends transactions in partitions that this broker leads. It
-// comes from the broker of a transactional id, or from an operator who aborts a transaction that hangs.
-// The answer waits until the markers are committed.
+// WriteTxnMarkers (key 27), versions 1 and 2: ends transactions in partitions that this broker leads. The request
+// comes from a transaction coordinator, or from an operator who aborts a hanging transaction. The response waits
+// until the markers are committed.
 //
-// Versions: 2 says which protocol has ended the transaction, so that a late marker is known (KIP-1228).
+// Versions: 2 carries the transaction version, so that a late marker can be detected (KIP-1228).
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 )
 
 func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersRequest) kmsg.Response {
-	var results []produced
+	var results []produceResult
 	for _, m := range req.Markers {
 		marker := metadata.Marker{
 			Producer: metadata.Producer{ID: m.ProducerID, Epoch: m.ProducerEpoch}, Commit: m.Committed,
@@ -30,7 +30,7 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 		for _, t := range m.Topics {
 			meant := wire.MeantBy(&t.UnknownTags)
 			for _, partition := range t.Partitions {
-				var p produced
+				var p produceResult
 				p.replica, _, p.err = b.lookup.replica(b.Image(), topicRef{meant.Topic, t.Topic, !meant.Topic.IsZero()}, partition)
 				if p.err == nil {
 					p.appended, p.err = b.appendMarker(ctx, p.replica, meant.LeaderEpoch, marker)
@@ -57,12 +57,12 @@ func (b *Broker) appendMarker(ctx context.Context, r *replication.Replica, leade
 	}
 	a, err := b.groups.AppendMarker(ctx, r.ID().Partition, leaderEpoch, m)
 	if errors.Is(err, metadata.ErrCoordinatorLoadInProgress) || errors.Is(err, metadata.ErrNotCoordinator) {
-		err = metadata.ErrNotLeaderOrFollower // whoever sends markers knows only the errors of partitions
+		err = metadata.ErrNotLeaderOrFollower // the sender of markers understands only partition errors
 	}
 	return a, err
 }
 
-func markersResponse(req *kmsg.WriteTxnMarkersRequest, results []produced) kmsg.Response {
+func markersResponse(req *kmsg.WriteTxnMarkersRequest, results []produceResult) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.WriteTxnMarkersResponse)
 	for _, m := range req.Markers {
 		marker := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}

@@ -9,12 +9,12 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// What is marked as internal does not exist for clients.
+// An API that is flagged internalOnly is not served on client listeners.
 func TestClientsDoNotSeeInternalAPIs(t *testing.T) {
-	table := apis{{key: kmsg.WriteShareGroupState, high: 1, marks: internal}, {key: kmsg.Produce, high: 13, marks: prompt}}
+	table := apis{{key: kmsg.WriteShareGroupState, high: 1, flags: internalOnly}, {key: kmsg.Produce, high: 13, flags: inline}}
 	for listener, served := range map[string]bool{metadata.InternalListener: true, metadata.ClientListener: false, "EXTERNAL": false} {
-		_, _, ok := table.on(listener).versions(kmsg.WriteShareGroupState.Int16())
+		_, _, ok := table.forListener(listener).versions(kmsg.WriteShareGroupState.Int16())
 		require.Equal(t, served, ok, listener)
-		require.True(t, table.on(listener).prompt(kmsg.Produce.Int16()))
+		require.True(t, table.forListener(listener).isInline(kmsg.Produce.Int16()))
 	}
 }

@@ -11,16 +11,15 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// createAbsent creates the topics that a client asks for by name and that im does not have, if
-// auto.create.topics.enable is on. It returns the image to answer from. That is one with the new
-// topics, so that a client's first try succeeds, and refused has the codes for those that cannot be made.
-// With Strict it is im, because Kafka does not wait: there the client is told that there is no such topic,
-// and has to ask again.
-func (b *Broker) createAbsent(req *kmsg.MetadataRequest, im *metadata.Image) (_ *metadata.Image, refused map[string]int16) {
+// createMissingTopics creates the topics that req names and im does not have, if auto.create.topics.enable is on. It
+// returns the image to respond from, which includes the new topics so that a client's first attempt succeeds, and the
+// error codes of the topics that cannot be created. With Strict it returns im without waiting, as Kafka does: the
+// client sees an unknown topic and has to retry.
+func (b *Broker) createMissingTopics(req *kmsg.MetadataRequest, im *metadata.Image) (_ *metadata.Image, refused map[string]int16) {
 	if !b.cfg.config().AutoCreateTopics {
 		return im, nil
 	}
-	names := absent(req, im)
+	names := missingTopics(req, im)
 	if b.cfg.config().Strict {
 		if names = b.creation.begin(names); len(names) > 0 {
 			b.wg.Go(func() {
@@ -41,9 +40,9 @@ func (b *Broker) createAbsent(req *kmsg.MetadataRequest, im *metadata.Image) (_ 
 	return b.Image(), refused
 }
 
-// absent returns the names in a request that a topic could have and none in im has, each once, and no
-// more than can be created together.
-func absent(req *kmsg.MetadataRequest, im *metadata.Image) (names []string) {
+// missingTopics returns the valid topic names in req that im does not have, without duplicates, and at most as many
+// as one request can create.
+func missingTopics(req *kmsg.MetadataRequest, im *metadata.Image) (names []string) {
 	seen := map[string]bool{}
 	for _, t := range req.Topics {
 		if len(names) == metadata.MaxNewPartitions {
@@ -58,12 +57,12 @@ func absent(req *kmsg.MetadataRequest, im *metadata.Image) (names []string) {
 	return names
 }
 
-// autoCreateWait bounds how long a broker waits for a topic that it has created by itself.
+// autoCreateWait limits how long a broker waits for an automatically created topic.
 const autoCreateWait = 2 * time.Second
 
 // createWithDefaults creates topics with the default numbers of partitions and replicas.
 func (b *Broker) createWithDefaults(names []string) kmsg.Response {
-	ctx, cancel := context.WithTimeout(b.ctx, autoCreateWait+answerWait)
+	ctx, cancel := context.WithTimeout(b.ctx, autoCreateWait+responseWait)
 	defer cancel()
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.Version, create.TimeoutMillis = createTopicsVersion, int32(autoCreateWait.Milliseconds())
@@ -75,26 +74,26 @@ func (b *Broker) createWithDefaults(names []string) kmsg.Response {
 	return b.createTopics(ctx, create)
 }
 
-// maxUnderWay bounds how many topics are being created at a time. Clients ask for the others again.
-const maxUnderWay = 1000
+// maxAutoCreations limits how many topics are created in the background at a time. Clients retry for the others.
+const maxAutoCreations = 1000
 
-// An autoCreation knows which topics are being created while nobody waits for them, so that clients
-// which ask again start nothing new.
+// An autoCreation tracks the topics that are being created in the background, so that a client's retry does not start
+// a second creation.
 type autoCreation struct {
-	mu       sync.Mutex
-	underWay map[string]bool
+	mu         sync.Mutex
+	inProgress map[string]bool
 }
 
-// begin returns those names that were not under way, and are now.
+// begin marks names as being created, up to the limit, and returns those that were not marked before.
 func (c *autoCreation) begin(names []string) (begun []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.underWay == nil {
-		c.underWay = map[string]bool{}
+	if c.inProgress == nil {
+		c.inProgress = map[string]bool{}
 	}
 	for _, name := range names {
-		if !c.underWay[name] && len(c.underWay) < maxUnderWay {
-			c.underWay[name] = true
+		if !c.inProgress[name] && len(c.inProgress) < maxAutoCreations {
+			c.inProgress[name] = true
 			begun = append(begun, name)
 		}
 	}
@@ -105,6 +104,6 @@ func (c *autoCreation) end(names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range names {
-		delete(c.underWay, name)
+		delete(c.inProgress, name)
 	}
 }

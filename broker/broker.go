@@ -22,7 +22,7 @@ import (
 // A Listener is where a broker accepts connections. Host and Port are the address that the broker
 // tells others to use.
 type Listener struct {
-	Name string // metadata.InternalListener, metadata.ClientListener or that of a further one for clients
+	Name string // metadata.InternalListener, metadata.ClientListener, or the name of an additional client listener
 	net.Listener
 	Host string
 	Port int32
@@ -39,65 +39,64 @@ type Config struct {
 	Coordinators []string // RPC addresses of the coordinator nodes
 
 	FS     vfs.FS
-	Gate   *gate.Gate             // this incarnation's; nil is always open
+	Gate   *gate.Gate             // pauses or kills this process; nil never blocks
 	Events event.Sink             // nil discards
-	Config *metadata.BrokerConfig // what the options say
+	Config *metadata.BrokerConfig // the static configs, from the cluster's options
 	Logger *slog.Logger           // nil discards
 	Seed   uint64                 // for jitter and session ids
 
-	// Failed is called at most once, when the broker cannot go on: its disk failed, or the cluster
-	// refuses the broker or is not the one that it knows. It is called from one of the broker's
-	// goroutines, so it must leave closing the broker to another one.
+	// Failed is called at most once, when the broker cannot continue: its disk failed, the cluster rejects the
+	// broker, or the cluster is not the one that the broker belongs to. Failed runs on one of the broker's
+	// goroutines, so it must close the broker from another goroutine.
 	Failed func(error)
 	// Panicked, if it is not nil, is called for each panic that the broker recovers from in a request
 	// handler. The error includes the stack.
 	Panicked func(error)
 
-	// config returns the configs that hold now, which may change at any time. newBroker sets it.
+	// config returns the current configs, which may change at any time. newBroker sets it.
 	config func() *metadata.BrokerConfig
 }
 
-// A Broker hosts replicas and serves clients and other brokers. Close, Stop and Shutdown join all
-// of its goroutines:
+// A Broker hosts replicas and serves clients and other brokers. Close, Stop and Shutdown wait for all of its
+// goroutines:
 //
 //   - those of a wire.Server for each listener, which run the handlers;
-//   - the session, which registers the broker and sends heartbeats, on a connection of its own;
-//   - the metadata follower, which also instructs the replicas;
-//   - a fetcher for each broker that leads something this broker follows;
-//   - the alterer, which carries ISR changes to the coordinator;
-//   - the one that begins new roles, the ticker, the flusher, the checkpointer, the expirer of
-//     producers, the remover of old segments, the remover of dropped logs, the scrubber, and the
-//     cleaner;
-//   - for groups, one for each partition of __consumer_offsets that is being loaded, one for each
-//     request that is being relayed, the expirer of offsets, and the one that keeps members alive;
+//   - the lifecycleManager, which registers the broker and sends heartbeats on its own connection;
+//   - the metadata follower, which also applies changes to the replicas;
+//   - a fetcher for each broker that leads a partition that this broker follows;
+//   - the alterPartitionManager, which sends ISR changes to the coordinator;
+//   - one each for role changes, the ticker, the flusher, checkpoints, producer expiration, retention, the log
+//     remover, the scrubber and the cleaner;
+//   - for groups, one for each partition of __consumer_offsets that is being loaded, one for each request that is
+//     being relayed, one that expires offsets, and one that keeps members alive;
 //   - those of transactions.Transactions;
 //   - those of a wire.Client for each connection to another node.
 type Broker struct {
 	cfg  Config
-	node string // its name in events
+	node string // the broker's name in events
 
-	ctx    context.Context // ends with the broker
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-	ended  sync.Once // run by whichever of Stop and Close comes first
-	broken atomic.Bool
+	ctx      context.Context // ends with the broker
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	stopOnce sync.Once // run by whichever of Stop and Close comes first
+	broken   atomic.Bool
 
 	epoch       atomic.Int64 // broker epoch; -1 before the first registration
 	images      *images
-	configs     atomic.Pointer[metadata.BrokerConfig] // as they hold in images.learned
+	configs     atomic.Pointer[metadata.BrokerConfig] // the configs according to images.pending
 	replicas    *replicaTable
 	lookup      *lookup
 	checkpoints *checkpoints
 	logs        *logManager
 	disk        *brokerDisk
 	ticker      *ticker
-	session     *session
+	lifecycle   *lifecycleManager
 	requests    *coordinatorChannel // for clients' requests that need the coordinator
 	channels    []*coordinatorChannel
 	servers     []*wire.Server
 	loops       []loop
 
-	// What handlers need.
+	// The request handlers use the following fields.
 	apis         apis // what the listeners serve
 	fetches      *fetchServer
 	quotas       *clientQuotas
@@ -108,8 +107,8 @@ type Broker struct {
 	panics       atomic.Int64 // handlers that panicked; see Panics
 }
 
-// A loop runs in a goroutine of its own until its context ends. If it fails before that, the broker
-// goes down.
+// A loop is a background task that runs in its own goroutine until its context ends. If it fails before that, the
+// broker fails.
 type loop struct {
 	what string
 	run  func(context.Context) error
@@ -130,7 +129,7 @@ func Start(cfg Config) (*Broker, error) {
 		return nil, fmt.Errorf("starting %s: %w", b.node, err)
 	}
 	b.cfg.Logger.Info("starting", "clean", v.clean, "why", v.why, "last-epoch", v.epoch)
-	b.session.directory, b.session.previous, b.session.before = identity.directory, v.previousEpoch(), v.epoch
+	b.lifecycle.directory, b.lifecycle.cleanEpoch, b.lifecycle.lastKnownEpoch = identity.directory, v.previousEpoch(), v.epoch
 	b.serve()
 	for _, l := range b.loops {
 		b.wg.Go(func() {
@@ -142,7 +141,7 @@ func Start(cfg Config) (*Broker, error) {
 	return b, nil
 }
 
-// newBroker puts the parts of a broker together. Nothing runs yet.
+// newBroker assembles a broker without starting anything.
 func newBroker(cfg Config) *Broker {
 	if cfg.Events == nil {
 		cfg.Events = event.Discard
@@ -165,11 +164,11 @@ func newBroker(cfg Config) *Broker {
 // serve begins to accept connections on every listener.
 func (b *Broker) serve() {
 	for _, l := range b.cfg.Listeners {
-		served := b.apis.on(l.Name)
+		served := b.apis.forListener(l.Name)
 		server := wire.NewServer(wire.ServerConfig{
-			Listener: l.Listener, Name: l.Name, Handler: b, Versions: served.versions, Prompt: served.prompt,
+			Listener: l.Listener, Name: l.Name, Handler: b, Versions: served.versions, Prompt: served.isInline,
 			MaxRequestBytes: b.cfg.config().SocketRequestMaxBytes,
-			Logger:          b.cfg.Logger, OnFull: b.clientsWait, TurnAway: b.quotas.turnAway,
+			Logger:          b.cfg.Logger, OnFull: b.reportAcceptBlocked, TurnAway: b.quotas.throttleConnection,
 		})
 		b.servers = append(b.servers, server)
 		b.wg.Go(func() {
@@ -180,14 +179,14 @@ func (b *Broker) serve() {
 	}
 }
 
-// Shutdown has the broker's leaderships moved to others and then stops it. If ctx ends first, the
-// broker stops all the same, cleanly, and the error says so.
+// Shutdown performs a controlled shutdown: it has the broker's leaderships moved to other brokers and then stops it.
+// If ctx ends first, the broker still stops cleanly, and the error reports the unfinished handover.
 func (b *Broker) Shutdown(ctx context.Context) error {
-	b.session.wantShutdown.Store(true)
-	b.session.soon()
+	b.lifecycle.wantShutdown.Store(true)
+	b.lifecycle.heartbeatNow()
 	var handover error
 	select {
-	case <-b.session.mayStop:
+	case <-b.lifecycle.shutdownApproved:
 	case <-b.ctx.Done():
 	case <-ctx.Done():
 		handover = fmt.Errorf("stopping %s before its leaderships were handed over: %w", b.node, context.Cause(ctx))
@@ -195,13 +194,13 @@ func (b *Broker) Shutdown(ctx context.Context) error {
 	return errors.Join(handover, b.Stop())
 }
 
-// Stop ends the broker at once but cleanly: it syncs every log and records on the disk that it did.
-// It is for closing a whole cluster; ISRs stay as they are.
+// Stop ends the broker immediately but cleanly: it syncs every log and writes the clean-shutdown file. It is meant
+// for closing a whole cluster, and does not change any ISR.
 func (b *Broker) Stop() (err error) {
-	b.ended.Do(func() {
-		b.end()
+	b.stopOnce.Do(func() {
+		b.stopGoroutines()
 		if !b.broken.Load() {
-			err = b.disk.leave(b.session.unbroken())
+			err = b.disk.writeCleanShutdown(b.lifecycle.lastCleanEpoch())
 		}
 		b.logs.close()
 	})
@@ -211,15 +210,15 @@ func (b *Broker) Stop() (err error) {
 // Close ends the broker as a crash of its process would: nothing is written. It returns when every
 // goroutine has ended.
 func (b *Broker) Close() error {
-	b.ended.Do(func() {
-		b.end()
+	b.stopOnce.Do(func() {
+		b.stopGoroutines()
 		b.logs.close()
 	})
 	return nil
 }
 
-// end ends every goroutine and joins it. The files stay open.
-func (b *Broker) end() {
+// stopGoroutines stops every goroutine and waits for it to exit. The files stay open.
+func (b *Broker) stopGoroutines() {
 	b.cancel()
 	b.replicas.close()
 	for _, s := range b.servers {
@@ -229,10 +228,10 @@ func (b *Broker) end() {
 		c.Close()
 	}
 	b.wg.Wait()
-	b.replicas.close() // those that were made meanwhile
+	b.replicas.close() // closes the replicas that were created in the meantime
 }
 
-// fail tells the broker's owner, once, that the broker cannot go on.
+// fail reports to Config.Failed, at most once, that the broker cannot continue.
 func (b *Broker) fail(err error) {
 	if b.ctx.Err() != nil || errors.Is(err, gate.ErrShut) {
 		return // the broker is being closed, which ends its loops with an error
@@ -241,7 +240,7 @@ func (b *Broker) fail(err error) {
 		return // do not wait for the first caller, which writes to the disk
 	}
 	b.cfg.Logger.Error("the broker cannot go on", "error", err)
-	b.disk.distrust(err, max(b.epoch.Load(), b.session.before))
+	b.disk.markUnclean(err, max(b.epoch.Load(), b.lifecycle.lastKnownEpoch))
 	if b.cfg.Failed != nil {
 		b.cfg.Failed(fmt.Errorf("%s: %w", b.node, err))
 	}
@@ -268,19 +267,19 @@ func (b *Broker) Replica(tp metadata.TopicIDPartition) (replication.Status, bool
 	return r.Status(), true
 }
 
-// CommittedOffsets returns what groups have committed, for each partition of __consumer_offsets
-// whose groups this broker serves now. It is for those who look at a broker from outside its
-// protocol, and does not wait, even if the broker is paused.
+// CommittedOffsets returns the committed offsets in each partition of __consumer_offsets for which this broker is
+// currently the group coordinator. It is meant for inspection from outside the protocol, and does not block, even if
+// the broker is paused.
 func (b *Broker) CommittedOffsets() []groups.OffsetsStatus { return b.groups.Committed() }
 
-// Transactions returns what is committed about the transactional ids that this broker serves. Like
-// CommittedOffsets it does not wait.
+// Transactions returns the committed state of the transactional ids for which this broker is the transaction
+// coordinator. Like CommittedOffsets, it does not block.
 func (b *Broker) Transactions() []transactions.Status { return b.transactions.Committed() }
 
-// until waits until the image that this broker has applied satisfies cond. It fails if ctx or the
-// broker ends first.
-func (b *Broker) until(ctx context.Context, cond func(*metadata.Image) bool) error {
-	return b.images.until(ctx, b.ctx.Done(), cond)
+// waitForImage waits until the image that this broker has applied satisfies cond. It fails if ctx or the broker ends
+// first.
+func (b *Broker) waitForImage(ctx context.Context, cond func(*metadata.Image) bool) error {
+	return b.images.waitFor(ctx, b.ctx.Done(), cond)
 }
 
 var _ wire.Handler = (*Broker)(nil)

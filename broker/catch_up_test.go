@@ -15,25 +15,25 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A broker that is further behind than the coordinator nodes remember takes the whole image, and
-// goes on from there.
+// A broker that is behind the start of the coordinator nodes' metadata log fetches a snapshot, and continues from
+// there.
 func TestFarBehindBrokerTakesASnapshot(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
 		c.snapshots = 16
-		for id, n := range c.coordinators { // with the new setting
+		for id, n := range c.coordinators { // restart them with the new setting
 			c.kill(n)
 			c.startCoordinator(id, id == 1)
 		}
-		c.unfenced()
+		c.awaitUnfenced()
 		away := c.live()[2].ID()
 		c.createTopic("first", 1, 3)
 		c.kill(c.brokers[away])
-		c.fenced(away)
+		c.awaitFenced(away)
 		for i := range 40 {
 			c.createTopic(fmt.Sprintf("topic-%d", i), 1, 2)
 		}
 		time.Sleep(5 * time.Second)         // a snapshot is taken
-		for id, n := range c.coordinators { // which is all that they remember after a restart
+		for id, n := range c.coordinators { // after a restart they have only the snapshot
 			c.kill(n)
 			c.startCoordinator(id, id == 1)
 		}
@@ -44,25 +44,25 @@ func TestFarBehindBrokerTakesASnapshot(t *testing.T) {
 			return network.Verdict{}
 		})
 		c.start(away)
-		c.unfenced()
+		c.awaitUnfenced()
 		require.Positive(t, pieces.Load(), "FetchSnapshot")
 		c.eventually("the ISR is full", func() bool { return c.settled("first", 3) })
 		require.Equal(t, 41, c.brokers[away].broker.Image().TopicCount())
 		c.createTopic("last", 1, 3)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
 // Every broker arrives at the same image, however it learned of it.
 func TestBrokersAgreeOnTheImage(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 4, 3)
 		c.kill(c.brokers[2])
-		c.fenced(2)
+		c.awaitFenced(2)
 		c.createTopic("returns", 2, 2)
 		c.start(2)
-		c.unfenced()
+		c.awaitUnfenced()
 		c.eventually("every ISR is full", func() bool { return c.settled("orders", 12) && c.settled("returns", 4) })
 		c.eventually("all have come equally far", func() bool {
 			offset := c.live()[0].Image().Offset()
@@ -78,7 +78,7 @@ func TestBrokersAgreeOnTheImage(t *testing.T) {
 // High watermarks are written every few seconds, and a replica starts from them.
 func TestHighWatermarksSurviveACrash(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 1)
 		b := c.brokers[1].broker
 		c.write(b, "orders", 0, "one")
@@ -93,27 +93,27 @@ func TestHighWatermarksSurviveACrash(t *testing.T) {
 		forged := offsetCheckpoint{{Topic: "orders", Partition: 0}: 99}
 		require.NoError(t, vfs.WriteFileSynced(c.brokers[1].disk, highWatermarksFile, forged.encode()))
 		b = c.start(1)
-		c.unfenced()
+		c.awaitUnfenced()
 		require.Equal(t, int64(2), c.replica(b, "orders", 0).HighWatermark())
 	})
 }
 
-// A checkpoint that makes no sense is ignored: it is only a hint.
+// A malformed high watermark checkpoint is ignored, because the broker can start without it.
 func TestNonsenseInACheckpointIsIgnored(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 1)
 		c.write(c.brokers[1].broker, "orders", 0, "one")
 		c.kill(c.brokers[1])
 		require.NoError(t, vfs.WriteFileSynced(c.brokers[1].disk, highWatermarksFile, []byte("garbage")))
 		b := c.start(1)
-		c.unfenced()
+		c.awaitUnfenced()
 		c.eventually("it leads", func() bool { return c.leader("orders", 0) != nil })
 		require.Equal(t, int64(1), c.replica(b, "orders", 0).HighWatermark())
 	})
 }
 
-func TestStartRefusesTheDiskOfAnother(t *testing.T) {
+func TestStart_RejectsDiskOfAnotherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := network.New(1)
 		defer net.Close()
@@ -132,13 +132,12 @@ func TestStartRefusesTheDiskOfAnother(t *testing.T) {
 	})
 }
 
-// While the active coordinator is silent, brokers find the next one in time, so that none is
-// fenced.
-func TestSilentCoordinatorFencesNobody(t *testing.T) {
+// When the active coordinator stops responding, brokers find the next one in time, so that none is fenced.
+func TestUnresponsiveCoordinator_NoBrokerIsFenced(t *testing.T) {
 	for _, how := range []string{"paused", "cut"} {
 		t.Run(how, func(t *testing.T) {
 			inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-				c.unfenced()
+				c.awaitUnfenced()
 				time.Sleep(3 * time.Second)
 				for id, n := range c.coordinators {
 					if _, active := n.coordinator.Active(); !active {
@@ -170,8 +169,8 @@ func TestSilentCoordinatorFencesNobody(t *testing.T) {
 // If two processes run under one id, the second one keeps asking for a while and then gives up.
 func TestDuplicateBrokerGivesUp(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
-		second := c.place("broker-9", 99)
+		c.awaitUnfenced()
+		second := c.newNode("broker-9", 99)
 		first := c.brokers[1]
 		c.brokers[1] = second
 		c.start(1) // from another machine
@@ -189,7 +188,7 @@ func TestDuplicateBrokerGivesUp(t *testing.T) {
 func TestStartIsImmediate(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
 		began := time.Now()
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 3, 3)
 		require.Less(t, time.Since(began), 100*time.Millisecond)
 	})

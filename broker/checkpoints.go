@@ -19,43 +19,43 @@ const checkpointEvery = 5 * time.Second
 // log.flush.offset.checkpoint.interval.ms.
 const recoveryPointsEvery = time.Minute
 
-// recoveryPointsFile says up to which offset each log is durable, in Kafka's format, which is also
-// that of the high watermarks' file. It is there for Kafka and for people: our own recovery goes by
-// the snapshots beside each log, which cannot be ahead of the log.
+// recoveryPointsFile records up to which offset each log is durable, in the same Kafka format as the high watermark
+// checkpoint. It is written only for Kafka's tools and for people. Recovery here uses the snapshots in each log's
+// directory, which cannot be ahead of the log.
 const recoveryPointsFile = "recovery-point-offset-checkpoint"
 
-// checkpoints writes the files that say of every log what its own files do not. It has no goroutine
-// but the one that calls run. The other methods are safe for concurrent use.
+// checkpoints writes the broker's checkpoint files, which hold the offsets of each log that the log's own files do
+// not record. Periodic writes happen on the goroutine that calls run. The other methods are safe for concurrent use.
 type checkpoints struct {
 	replicas *replicaTable
-	failed   func(error) // the disk broke
+	failed   func(error) // reports a disk failure
 
 	highWatermarks highWatermarks
 	logStarts      logStarts
 	cleanerOffsets cleanerOffsets
-	recoveryPoints keptCheckpoint
+	recoveryPoints checkpointFile
 }
 
 func newCheckpoints(disk vfs.FS, replicas *replicaTable, failed func(error)) *checkpoints {
 	return &checkpoints{
 		replicas: replicas, failed: failed,
-		highWatermarks: highWatermarks{newKeptCheckpoint(disk, highWatermarksFile)},
-		logStarts:      logStarts{newKeptCheckpoint(disk, logStartsFile)},
-		cleanerOffsets: cleanerOffsets{keptCheckpoint: newKeptCheckpoint(disk, cleanerOffsetsFile)},
-		recoveryPoints: newKeptCheckpoint(disk, recoveryPointsFile),
+		highWatermarks: highWatermarks{newCheckpointFile(disk, highWatermarksFile)},
+		logStarts:      logStarts{newCheckpointFile(disk, logStartsFile)},
+		cleanerOffsets: cleanerOffsets{checkpointFile: newCheckpointFile(disk, cleanerOffsetsFile)},
+		recoveryPoints: newCheckpointFile(disk, recoveryPointsFile),
 	}
 }
 
 // run writes the high watermarks and the log starts every few seconds, if anything has happened, and
 // the recovery points every minute, until ctx ends.
-func (c *checkpoints) run(ctx context.Context, pass func() error, queue *tickQueue) error {
-	var turns uint64
-	var written time.Time // the recovery points
+func (c *checkpoints) run(ctx context.Context, passGate func() error, queue *tickQueue) error {
+	var version uint64
+	var written time.Time // when the recovery points were last written
 	for {
 		if err := clock.Sleep(ctx, checkpointEvery); err != nil {
 			return err
 		}
-		if err := pass(); err != nil {
+		if err := passGate(); err != nil {
 			return err
 		}
 		if now := time.Now(); now.Sub(written) >= recoveryPointsEvery {
@@ -64,8 +64,8 @@ func (c *checkpoints) run(ctx context.Context, pass func() error, queue *tickQue
 				return err
 			}
 		}
-		var something bool
-		if turns, something = queue.since(turns); !something {
+		var changed bool
+		if version, changed = queue.since(version); !changed {
 			continue
 		}
 		if err := c.SaveLogStarts(); err != nil {
@@ -89,7 +89,7 @@ func (c *checkpoints) writeAll() error {
 }
 
 func (c *checkpoints) writeRecoveryPoints() error {
-	defer c.recoveryPoints.hold()()
+	defer c.recoveryPoints.lock()()
 	return c.recoveryPoints.replace(c.replicas.offsets(func(h *hostedReplica) int64 { return h.log.RecoveryPoint() }))
 }
 
@@ -129,14 +129,14 @@ func (c *checkpoints) LowerLogStart(r *replication.Replica, offset int64, change
 		if err := change(); err != nil {
 			return err
 		}
-		r.SetDurableStart(offset) // the name of the log's first file remembers it
+		r.SetDurableStart(offset) // the name of the log's first segment file records the offset
 		return nil
 	})
 }
 
-// beforeRemoval drops what the checkpoints say of a log that is about to be removed.
+// beforeRemoval deletes the high watermark and cleaner entries of a log that is about to be removed.
 func (c *checkpoints) beforeRemoval(tp metadata.TopicPartition) error {
-	if c.highWatermarks.has(tp) { // one write forgets all logs that were dropped by now
+	if c.highWatermarks.has(tp) { // one write deletes the entries of all logs that have been dropped so far
 		if err := c.writeHighWatermarks(); err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func (c *checkpoints) beforeRemoval(tp metadata.TopicPartition) error {
 	return errors.Join(c.highWatermarks.forget(tp), c.cleanerOffsets.forget(tp))
 }
 
-// beforeCreation drops what the checkpoints say of an earlier log with the name of a new one.
+// beforeCreation deletes the entries of an earlier log that had the same name as a new one.
 func (c *checkpoints) beforeCreation(tp metadata.TopicPartition) error {
 	return errors.Join(c.logStarts.forget(tp), c.cleanerOffsets.forget(tp), c.highWatermarks.forget(tp))
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A cleaner compacts the logs of topics that ask for it, one at a time and the
-// dirtiest first. It has no goroutine but the one that calls run.
+// A cleaner compacts the logs of compacted topics, one at a time and the dirtiest first. It works on the goroutine
+// that calls run.
 type cleaner struct {
 	cfg      Config
 	replicas *replicaTable
 	offsets  *cleanerOffsets
 	memory   *partition.Cleaner
-	size     int64                   // of memory, at most
+	size     int64                   // the maximum size of memory, in bytes
 	damaged  map[*hostedReplica]bool // not compacted any more, until a restart
 	tried    map[*hostedReplica]bool // compacted without success since the last wait
-	wake     chan struct{}           // one slot: configs changed
+	wake     chan struct{}           // capacity 1; signals that configs changed
 }
 
 func newCleaner(cfg Config, replicas *replicaTable, offsets *cleanerOffsets) *cleaner {
@@ -33,7 +33,7 @@ func newCleaner(cfg Config, replicas *replicaTable, offsets *cleanerOffsets) *cl
 // run compacts logs until ctx ends. When there is none to compact it waits for
 // log.cleaner.backoff.ms.
 func (c *cleaner) run(ctx context.Context) error {
-	pass := func() error {
+	passGate := func() error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -48,21 +48,22 @@ func (c *cleaner) run(ctx context.Context) error {
 		}
 		clear(c.tried)
 		for more := true; more; {
-			if err := pass(); err != nil {
+			if err := passGate(); err != nil {
 				return err
 			}
 			var err error
-			if more, err = c.cleanDirtiest(time.Now(), pass); err != nil {
+			if more, err = c.cleanDirtiest(time.Now(), passGate); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// configured makes the cleaner look at its backoff again. It never blocks.
-func (c *cleaner) configured() { signal(c.wake) }
+// configChanged makes the cleaner read its backoff config again. It never blocks.
+func (c *cleaner) configChanged() { signal(c.wake) }
 
-// wait waits for log.cleaner.backoff.ms, or for what is left of it by the time that it changes.
+// wait sleeps for log.cleaner.backoff.ms. If that config changes during the sleep, the new value applies from the
+// start of the sleep.
 func (c *cleaner) wait(ctx context.Context) error {
 	for began := time.Now(); ; {
 		left := c.cfg.config().CleanerBackoff - time.Since(began)
@@ -80,18 +81,18 @@ func (c *cleaner) wait(ctx context.Context) error {
 
 // cleanDirtiest compacts the log that needs it most, if there is one. more reports whether there
 // may be another.
-func (c *cleaner) cleanDirtiest(now time.Time, pass func() error) (more bool, err error) {
+func (c *cleaner) cleanDirtiest(now time.Time, passGate func() error) (more bool, err error) {
 	h := c.dirtiest(now)
 	if h == nil {
 		return false, nil
 	}
 	from := c.offsets.begin(h.name())
-	done, err := h.replica.Compact(c.memory, now, from, pass)
+	done, err := h.replica.Compact(c.memory, now, from, passGate)
 	switch damage, damaged := errors.AsType[*partition.CorruptError](err); {
 	case err == nil:
 		return true, c.offsets.advance(done.To)
 	case damaged:
-		c.damaged[h] = true // what can be read of it is still served, and other reads are refused
+		c.damaged[h] = true // the readable part is still served, and reads of the damaged part fail
 		c.cfg.Logger.Warn("a damaged log is not compacted any more", "log", h.dir, "error", damage)
 	case errno.Is(err, syscall.ENOSPC):
 		c.cfg.Logger.Warn("no room to compact a log", "log", h.dir, "error", err)

@@ -13,8 +13,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// updated creates a topic and appends ten updates of one key, which fill several segments.
-func updated(t *testing.T, c *cluster, topic string) *Broker {
+// createUpdatedTopic creates a compacted topic and appends ten updates of one key, which fill several segments.
+func createUpdatedTopic(t *testing.T, c *cluster, topic string) *Broker {
 	t.Helper()
 	c.createTopic(topic, 1, 1, compactedTopic...)
 	b := c.leader(topic, 0)
@@ -35,8 +35,8 @@ var compactedTopic = []string{"cleanup.policy", "compact", "segment.bytes", "100
 
 func TestTheCleanerRemembersWhereItWas(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
-		log := c.replica(updated(t, c, "orders"), "orders", 0).Log()
+		c.awaitUnfenced()
+		log := c.replica(createUpdatedTopic(t, c, "orders"), "orders", 0).Log()
 		before := log.Size()
 		time.Sleep(16 * time.Second)
 		require.Less(t, log.Size(), before/2)
@@ -48,18 +48,17 @@ func TestTheCleanerRemembersWhereItWas(t *testing.T) {
 		again := c.start(1)
 		c.eventually("it hosts orders again", func() bool { return c.replica(again, "orders", 0) != nil })
 		require.EqualValues(t, 8, again.checkpoints.cleanerOffsets.of(metadata.TopicPartition{Topic: "orders", Partition: 0}))
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
-// A damaged log, and one for which the disk has no room, keep neither the other logs from being
-// compacted nor the broker from going on.
-func TestTheCleanerGoesRoundTrouble(t *testing.T) {
+// A damaged log, or a log for which the disk has no room, stops neither the compaction of other logs nor the broker.
+func TestCleaner_SkipsDamagedLogAndFullDisk(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		n, topics := c.brokers[1], []string{"damaged", "full", "well"}
 		for _, topic := range topics {
-			updated(t, c, topic)
+			createUpdatedTopic(t, c, topic)
 		}
 		b := c.leader("well", 0)
 		f, err := n.disk.Open("damaged-0/00000000000000000002.log")
@@ -80,6 +79,6 @@ func TestTheCleanerGoesRoundTrouble(t *testing.T) {
 			}
 		}
 		require.Equal(t, 1, damaged)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }

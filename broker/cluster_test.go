@@ -22,8 +22,8 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A cluster is three coordinator nodes and some brokers in one bubble, with disks and a network in
-// memory. The root package does the same and more, but this package must not import it.
+// A cluster is three coordinator nodes and some brokers in one synctest bubble, with in-memory disks and network. The
+// root package does the same and more, but this package must not import it.
 type cluster struct {
 	t            *testing.T
 	net          *network.Network
@@ -35,12 +35,12 @@ type cluster struct {
 	failures     chan error
 }
 
-// A node is one place in the cluster: what survives its incarnations, and the current incarnation.
+// A node is one machine of the cluster: the host and disk, which survive restarts, and the current process.
 type node struct {
 	host        *network.Host
 	disk        *vfs.Mem
 	faults      *vfs.Faults
-	counted     *operations // nil: what is done to the disk is not counted
+	counted     *operations // counts disk operations if it is not nil
 	gate        *gate.Gate
 	broker      *Broker
 	coordinator *coordinator.Node
@@ -56,7 +56,7 @@ func inBubble(t *testing.T, brokers int, settings map[string]string, f func(t *t
 	})
 }
 
-// newCluster starts a cluster in the bubble that it is called in; close ends it.
+// newCluster starts a cluster in the caller's synctest bubble; close ends it.
 func newCluster(t *testing.T, brokers int, settings map[string]string) *cluster {
 	t.Helper()
 	configs, err := metadata.NewBrokerConfig(settings)
@@ -66,10 +66,10 @@ func newCluster(t *testing.T, brokers int, settings map[string]string) *cluster 
 		coordinators: map[int32]*node{}, brokers: map[int32]*node{}, failures: make(chan error, 8),
 	}
 	for id := int32(1); id <= 3; id++ {
-		c.coordinators[id] = c.place(event.CoordinatorNode(id), uint64(id))
+		c.coordinators[id] = c.newNode(event.CoordinatorNode(id), uint64(id))
 	}
 	for id := int32(1); id <= int32(brokers); id++ {
-		c.brokers[id] = c.place(event.BrokerNode(id), uint64(10+id))
+		c.brokers[id] = c.newNode(event.BrokerNode(id), uint64(10+id))
 	}
 	for id := range c.coordinators {
 		c.startCoordinator(id, id == 1)
@@ -80,12 +80,12 @@ func newCluster(t *testing.T, brokers int, settings map[string]string) *cluster 
 	return c
 }
 
-func (c *cluster) place(name string, seed uint64) *node {
+func (c *cluster) newNode(name string, seed uint64) *node {
 	return &node{host: c.net.Host(name), disk: vfs.NewMem(seed), faults: &vfs.Faults{}}
 }
 
-// incarnate gives a node a fresh gate and a way to its disk.
-func (n *node) incarnate() vfs.FS {
+// newIncarnation prepares a node for a new process: it creates a new gate, and returns the disk behind that gate.
+func (n *node) newIncarnation() vfs.FS {
 	n.gate = gate.New()
 	n.host.Revive()
 	n.host.Attach(n.gate)
@@ -111,7 +111,7 @@ func (c *cluster) logger() *slog.Logger {
 
 func (c *cluster) startCoordinator(id int32, elect bool) {
 	n := c.coordinators[id]
-	disk := n.incarnate()
+	disk := n.newIncarnation()
 	var peers []coordinator.Peer
 	for peer := int32(1); peer <= 3; peer++ {
 		name := event.CoordinatorNode(peer)
@@ -130,7 +130,7 @@ func (c *cluster) startCoordinator(id int32, elect bool) {
 // start starts a broker's next incarnation.
 func (c *cluster) start(id int32) *Broker {
 	n := c.brokers[id]
-	disk := n.incarnate()
+	disk := n.newIncarnation()
 	name := n.host.Name()
 	var err error
 	n.broker, err = Start(Config{
@@ -154,7 +154,7 @@ func (c *cluster) kill(n *node) {
 	c.join(n)
 }
 
-// powerOff takes a node's power: it is silent, and what it has not synced is lost.
+// powerOff cuts a node's power: the node stops responding, and loses its unsynced data.
 func (c *cluster) powerOff(n *node) {
 	n.gate.Shut()
 	n.host.PowerOff()
@@ -202,7 +202,7 @@ func (c *cluster) live() (all []*Broker) {
 func (c *cluster) eventually(what string, cond func() bool) {
 	c.t.Helper()
 	for range 60_000 {
-		synctest.Wait() // or it may see half of a change
+		synctest.Wait() // otherwise cond may see a half-applied change
 		if cond() {
 			return
 		}
@@ -211,8 +211,8 @@ func (c *cluster) eventually(what string, cond func() bool) {
 	require.FailNow(c.t, "never: "+what)
 }
 
-// unfenced waits until every running broker sees all running brokers unfenced.
-func (c *cluster) unfenced() {
+// awaitUnfenced waits until every running broker sees all running brokers unfenced.
+func (c *cluster) awaitUnfenced() {
 	c.t.Helper()
 	c.eventually("every broker is unfenced", func() bool {
 		for _, b := range c.live() {
@@ -227,8 +227,8 @@ func (c *cluster) unfenced() {
 	})
 }
 
-// fenced waits until every running broker sees id fenced.
-func (c *cluster) fenced(id int32) {
+// awaitFenced waits until every running broker sees broker id fenced.
+func (c *cluster) awaitFenced(id int32) {
 	c.t.Helper()
 	c.eventually("the broker is fenced", func() bool {
 		for _, b := range c.live() {
@@ -240,8 +240,7 @@ func (c *cluster) fenced(id int32) {
 	})
 }
 
-// createTopic has a broker pass a CreateTopics request on, and waits until the topic has leaders
-// and followers.
+// createTopic forwards a CreateTopics request through a broker, and waits until the topic has leaders and followers.
 func (c *cluster) createTopic(name string, partitions int32, rf int16, configs ...string) {
 	c.t.Helper()
 	req := kmsg.NewPtrCreateTopicsRequest()
@@ -327,8 +326,8 @@ func (c *cluster) failure() error {
 	}
 }
 
-// nothingFailed checks that no broker has given up or panicked.
-func (c *cluster) nothingFailed() {
+// requireNoFailures checks that no broker has failed or panicked.
+func (c *cluster) requireNoFailures() {
 	c.t.Helper()
 	require.Empty(c.t, c.failures)
 	for _, b := range c.live() {

@@ -23,30 +23,30 @@ import (
 // one connection to each node, made when it is first needed, and starts no goroutine but those of
 // wire.Client. Do may be called concurrently.
 type coordinatorChannel struct {
-	nodes *coordinators
-	limit time.Duration // how long one node may take to answer; 0: see deliver
-	pass  func() error  // the gate
+	nodes    *coordinatorTracker
+	timeout  time.Duration // how long one node may take to respond; for 0, see deliver
+	passGate func() error  // blocks while the broker is paused
 
-	serial  bool           // see newSessionChannel
-	lease   *lease         // is told of vacancies; nil except for the session's channel
+	serial  bool           // see newHeartbeatChannel
+	lease   *lease         // notified when no coordinator is active; nil except on the heartbeat channel
 	clients []*wire.Client // one for each node
 
 	mu  sync.Mutex
 	rng *rand.Rand
 }
 
-func newCoordinatorChannel(cfg Config, q *coordinators, purpose uint64, limit time.Duration) *coordinatorChannel {
-	return (&coordinatorChannel{nodes: q, limit: limit}).connect(cfg, purpose)
+func newCoordinatorChannel(cfg Config, q *coordinatorTracker, purpose uint64, limit time.Duration) *coordinatorChannel {
+	return (&coordinatorChannel{nodes: q, timeout: limit}).connect(cfg, purpose)
 }
 
-// newSessionChannel returns a channel for one goroutine, whose answers have no fields of bytes. It reads them
-// itself, and a request that is under way ends with Close, not with its context.
-func newSessionChannel(cfg Config, q *coordinators, l *lease, purpose uint64, limit time.Duration) *coordinatorChannel {
-	return (&coordinatorChannel{nodes: q, limit: limit, serial: true, lease: l}).connect(cfg, purpose)
+// newHeartbeatChannel returns a channel for use by a single goroutine, which reads the responses itself. The
+// responses must not have byte-slice fields. A request in flight is ended by Close, not by its context.
+func newHeartbeatChannel(cfg Config, q *coordinatorTracker, l *lease, purpose uint64, limit time.Duration) *coordinatorChannel {
+	return (&coordinatorChannel{nodes: q, timeout: limit, serial: true, lease: l}).connect(cfg, purpose)
 }
 
 func (c *coordinatorChannel) connect(cfg Config, purpose uint64) *coordinatorChannel {
-	c.pass, c.rng = cfg.Gate.Pass, rand.New(rand.NewPCG(cfg.Seed, purpose))
+	c.passGate, c.rng = cfg.Gate.Pass, rand.New(rand.NewPCG(cfg.Seed, purpose))
 	for _, addr := range c.nodes.addrs {
 		c.clients = append(c.clients, wire.NewClient(wire.ClientConfig{
 			ClientID: event.BrokerNode(cfg.ID), OneAtATime: c.serial,
@@ -56,28 +56,27 @@ func (c *coordinatorChannel) connect(cfg Config, purpose uint64) *coordinatorCha
 	return c
 }
 
-// Do sends req to the active coordinator and returns its answer. If a node is not active, refuses
-// or resets the connection, or keeps silent, Do tries the next one, and pauses briefly once all
-// were tried. It gives up only when ctx ends; the error then includes the last failure. A request
-// may have been carried out even if no answer came, and may be sent more than once. A
-// forwardedRequest has its effect once all the same.
+// Do sends req to the active coordinator and returns its response. If a node is not active, refuses or resets the
+// connection, or times out, Do tries the next node, and backs off briefly once all were tried. It gives up only when
+// ctx ends; the error then includes the last failure. A request may have been executed even if no response arrived,
+// and may be sent more than once. A forwardedRequest still takes effect only once.
 func (c *coordinatorChannel) Do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if f, ok := req.(forwardedRequest); ok {
-		origin, giveBack, err := c.nodes.lanes.take(ctx)
+		origin, release, err := c.nodes.forwardingSlots.take(ctx)
 		if err != nil {
 			return nil, unreachable(err, nil)
 		}
-		defer giveBack()
+		defer release()
 		wire.PutOrigin(f.EnvelopeRequest, origin)
 		return c.deliver(ctx, f.EnvelopeRequest, 0)
 	}
-	return c.deliver(ctx, req, c.limit)
+	return c.deliver(ctx, req, c.timeout)
 }
 
-// deliver sends req until the active coordinator has answered. patience is how long one node may
-// take. If it is 0, the node may take until another one is active, or until it keeps silent on a
-// channel that is less patient, such as that of the heartbeats.
-func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, patience time.Duration) (kmsg.Response, error) {
+// deliver sends req until the active coordinator responds. nodeTimeout is how long one node may take. If it is 0,
+// deliver waits for a node until another node is found to be active, or until the node times out on another channel,
+// such as the heartbeat channel.
+func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, nodeTimeout time.Duration) (kmsg.Response, error) {
 	var last error
 	for {
 		tried := make([]bool, len(c.nodes.addrs))
@@ -88,13 +87,13 @@ func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, pati
 				break
 			}
 			tried[node] = true
-			limit := patience
+			limit := nodeTimeout
 			if probation {
-				limit /= 8 // it is tried, but must not hold up the others for long
+				limit /= 8 // a node that timed out recently must not delay the others for long
 			}
-			resp, err := c.try(ctx, node, req, limit)
+			resp, err := c.tryNode(ctx, node, req, limit)
 			if err == nil {
-				c.nodes.answered(node)
+				c.nodes.markActive(node)
 				return resp, nil
 			}
 			if ctx.Err() != nil {
@@ -108,9 +107,10 @@ func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, pati
 				standby++
 			}
 		}
-		// A silent node may be active, unless a majority is gone.
+		// No coordinator is active if every node is dead or a standby, or if a majority is dead. Otherwise a node
+		// that did not respond may be active.
 		if c.lease != nil && (gone+standby == len(tried) || 2*gone > len(tried)) {
-			c.lease.vacant(began, time.Now())
+			c.lease.noActiveCoordinator(began, time.Now())
 		}
 		if err := c.backOff(ctx); err != nil {
 			return nil, unreachable(err, last)
@@ -126,42 +126,41 @@ func unreachable(ended, last error) error {
 	return fmt.Errorf("%w: no coordinator answered: %w; the last one: %w", metadata.ErrBrokerNotAvailable, ended, last)
 }
 
-// try sends req to one node. It ends early when another node turns out to be active, since the
-// answer of this one would not count then.
-func (c *coordinatorChannel) try(ctx context.Context, node int, req kmsg.Request, limit time.Duration) (kmsg.Response, error) {
-	resp, err := c.ask(ctx, node, req, limit, c.nodes.era(node))
+// tryNode sends req to one node. It returns early when another node turns out to be active, since this node's
+// response would then be ignored.
+func (c *coordinatorChannel) tryNode(ctx context.Context, node int, req kmsg.Request, limit time.Duration) (kmsg.Response, error) {
+	resp, err := c.sendToNode(ctx, node, req, limit, c.nodes.term(node))
 	if err != nil {
 		return nil, err
 	}
-	if err := wire.Err(topCode(resp)); errors.Is(err, metadata.ErrNotController) {
+	if err := wire.Err(topLevelErrorCode(resp)); errors.Is(err, metadata.ErrNotController) {
 		return nil, fmt.Errorf("%s: %w", c.nodes.addrs[node], err)
 	}
 	return resp, nil
 }
 
-// ask sends req to one node and waits for the answer, until limit has passed (if it is not 0) or
-// era ends.
-func (c *coordinatorChannel) ask(ctx context.Context, node int, req kmsg.Request, limit time.Duration, era context.Context) (kmsg.Response, error) {
+// sendToNode sends req to one node and waits for the response, until limit has passed (if it is not 0) or term ends.
+func (c *coordinatorChannel) sendToNode(ctx context.Context, node int, req kmsg.Request, limit time.Duration, term context.Context) (kmsg.Response, error) {
 	client := c.clients[node]
-	resp, err := c.exchange(ctx, client, req, limit, era)
+	resp, err := c.exchange(ctx, client, req, limit, term)
 	switch {
 	case err == nil:
 		return resp, nil
 	case ctx.Err() == nil && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)):
-		// The peer may be gone without having closed the connection: a new one would tell.
-		c.nodes.unanswered(node, time.Now().Add(2*c.limit))
+		// The node may have died without closing the connection. Reconnecting detects that.
+		c.nodes.markUnresponsive(node, time.Now().Add(2*c.timeout))
 		client.Disconnect()
 	}
 	return nil, fmt.Errorf("%s: %w", c.nodes.addrs[node], err)
 }
 
-func (c *coordinatorChannel) exchange(ctx context.Context, client *wire.Client, req kmsg.Request, limit time.Duration, era context.Context) (kmsg.Response, error) {
+func (c *coordinatorChannel) exchange(ctx context.Context, client *wire.Client, req kmsg.Request, limit time.Duration, term context.Context) (kmsg.Response, error) {
 	if c.serial {
-		return client.DoWithin(era, req, limit-limit/9)
+		return client.DoWithin(term, req, limit-limit/9)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(era, cancel)()
+	defer context.AfterFunc(term, cancel)()
 	if limit > 0 {
 		var stop context.CancelFunc
 		ctx, stop = context.WithTimeout(ctx, limit)
@@ -179,7 +178,7 @@ func (c *coordinatorChannel) backOff(ctx context.Context) error {
 	if err := clock.Sleep(ctx, pause); err != nil {
 		return err
 	}
-	return c.pass()
+	return c.passGate()
 }
 
 // Close ends the requests that are under way and joins the clients' goroutines.
@@ -189,8 +188,8 @@ func (c *coordinatorChannel) Close() {
 	}
 }
 
-// topCode returns the error code for the whole of an answer of the coordinator.
-func topCode(resp kmsg.Response) int16 {
+// topLevelErrorCode returns the top-level error code of a response from the coordinator.
+func topLevelErrorCode(resp kmsg.Response) int16 {
 	switch r := resp.(type) {
 	case *kmsg.BrokerRegistrationResponse:
 		return r.ErrorCode

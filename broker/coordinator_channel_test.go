@@ -16,15 +16,15 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A scripted node is a coordinator node that answers heartbeats with one error code, or not at all.
-type scripted struct {
+// A scriptedNode is a fake coordinator node that responds to heartbeats with a fixed error code, or not at all.
+type scriptedNode struct {
 	code   atomic.Int32
 	silent atomic.Bool
 	asked  atomic.Int32
 	server *wire.Server
 }
 
-func (s *scripted) Handle(ctx context.Context, r *wire.Request) wire.Reply {
+func (s *scriptedNode) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 	s.asked.Add(1)
 	if s.silent.Load() {
 		<-ctx.Done()
@@ -37,14 +37,14 @@ func (s *scripted) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 const notController = 41
 
 // withChannel runs f with a channel to three scripted nodes; the first is active.
-func withChannel(t *testing.T, f func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scripted)) {
+func withChannel(t *testing.T, f func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scriptedNode)) {
 	synctest.Test(t, func(t *testing.T) {
 		net := network.New(1)
 		defer net.Close()
-		var nodes []*scripted
+		var nodes []*scriptedNode
 		var addrs []string
 		for id := int32(1); id <= 3; id++ {
-			s := &scripted{}
+			s := &scriptedNode{}
 			if id > 1 {
 				s.code.Store(notController)
 			}
@@ -58,14 +58,14 @@ func withChannel(t *testing.T, f func(t *testing.T, c *coordinatorChannel, net *
 			nodes, addrs = append(nodes, s), append(addrs, addr)
 		}
 		config := Config{ID: 1, Dial: net.Host("broker-1").DialContext, Seed: 1}
-		c := newCoordinatorChannel(config, newCoordinators(addrs), 1, 500*time.Millisecond)
+		c := newCoordinatorChannel(config, newCoordinatorTracker(addrs), 1, 500*time.Millisecond)
 		defer c.Close()
 		f(t, c, net, nodes)
 	})
 }
 
-// do sends one heartbeat and returns how long it took.
-func do(t *testing.T, c *coordinatorChannel) time.Duration {
+// timeHeartbeat sends one heartbeat and returns how long it took.
+func timeHeartbeat(t *testing.T, c *coordinatorChannel) time.Duration {
 	t.Helper()
 	began := time.Now()
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
@@ -76,7 +76,7 @@ func do(t *testing.T, c *coordinatorChannel) time.Duration {
 	return time.Since(began)
 }
 
-func asked(nodes []*scripted) (n [3]int32) {
+func requestCounts(nodes []*scriptedNode) (n [3]int32) {
 	for i, s := range nodes {
 		n[i] = s.asked.Load()
 	}
@@ -84,79 +84,79 @@ func asked(nodes []*scripted) (n [3]int32) {
 }
 
 func TestChannelFindsTheActiveNodeAndRemembersIt(t *testing.T) {
-	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scripted) {
+	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
 		nodes[0].code.Store(notController)
 		nodes[2].code.Store(0)
-		require.Zero(t, do(t, c))
-		require.Equal(t, [3]int32{1, 1, 1}, asked(nodes))
-		require.Zero(t, do(t, c))
-		require.Equal(t, [3]int32{1, 1, 2}, asked(nodes))
+		require.Zero(t, timeHeartbeat(t, c))
+		require.Equal(t, [3]int32{1, 1, 1}, requestCounts(nodes))
+		require.Zero(t, timeHeartbeat(t, c))
+		require.Equal(t, [3]int32{1, 1, 2}, requestCounts(nodes))
 	})
 }
 
 func TestChannelGoesRoundUntilThereIsAnActiveNode(t *testing.T) {
-	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scripted) {
+	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
 		nodes[0].code.Store(notController)
 		time.AfterFunc(time.Second, func() { nodes[1].code.Store(0) })
-		took := do(t, c)
+		took := timeHeartbeat(t, c)
 		require.GreaterOrEqual(t, took, time.Second)
 		require.Less(t, took, time.Second+50*time.Millisecond)
 		require.Less(t, nodes[0].asked.Load(), int32(60), "it pauses between rounds")
 	})
 }
 
-func TestChannelPassesRefusalsAtOnce(t *testing.T) {
-	withChannel(t, func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scripted) {
-		do(t, c)
+func TestChannel_SkipsDeadNodeImmediately(t *testing.T) {
+	withChannel(t, func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scriptedNode) {
+		timeHeartbeat(t, c)
 		net.Host("coordinator-1").Kill()
 		nodes[1].code.Store(0)
-		require.Zero(t, do(t, c))
+		require.Zero(t, timeHeartbeat(t, c))
 	})
 }
 
 // A node that is cut off or paused costs time only once, not with every request.
-func TestChannelPassesSilence(t *testing.T) {
+func TestChannel_SkipsUnresponsiveNode(t *testing.T) {
 	for _, how := range []string{"cut", "no answer"} {
 		t.Run(how, func(t *testing.T) {
-			withChannel(t, func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scripted) {
-				do(t, c)
+			withChannel(t, func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scriptedNode) {
+				timeHeartbeat(t, c)
 				if how == "cut" {
 					net.Cut([]string{"broker-1"}, []string{"coordinator-1"})
 				} else {
 					nodes[0].silent.Store(true)
 				}
 				nodes[1].code.Store(0)
-				require.Equal(t, 500*time.Millisecond, do(t, c))
-				require.Zero(t, do(t, c))
+				require.Equal(t, 500*time.Millisecond, timeHeartbeat(t, c))
+				require.Zero(t, timeHeartbeat(t, c))
 			})
 		})
 	}
 }
 
-// An active node that was slow once is asked again within the same session. If it were passed over
-// for longer, the session of a live broker would end.
+// An active node that timed out once is tried again within the session timeout. If it were skipped for longer, the
+// session of a live broker would expire.
 func TestChannelComesBackToANodeThatWasSilent(t *testing.T) {
-	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scripted) {
-		do(t, c)
+	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
+		timeHeartbeat(t, c)
 		nodes[0].silent.Store(true)
 		time.AfterFunc(600*time.Millisecond, func() { nodes[0].silent.Store(false) })
-		require.Less(t, do(t, c), 750*time.Millisecond)
-		require.Zero(t, do(t, c))
+		require.Less(t, timeHeartbeat(t, c), 750*time.Millisecond)
+		require.Zero(t, timeHeartbeat(t, c))
 	})
 }
 
 // When one channel learns of a new active node, the others stop waiting for the old one.
 func TestChannelStopsWaitingWhenAnotherNodeIsActive(t *testing.T) {
-	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scripted) {
+	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
 		nodes[0].silent.Store(true)
 		nodes[1].code.Store(0)
-		time.AfterFunc(100*time.Millisecond, func() { c.nodes.answered(1) })
-		require.Equal(t, 100*time.Millisecond, do(t, c))
+		time.AfterFunc(100*time.Millisecond, func() { c.nodes.markActive(1) })
+		require.Equal(t, 100*time.Millisecond, timeHeartbeat(t, c))
 	})
 }
 
 func TestChannelGivesUpWithItsContext(t *testing.T) {
-	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scripted) {
+	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
 		nodes[0].code.Store(notController)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -168,18 +168,19 @@ func TestChannelGivesUpWithItsContext(t *testing.T) {
 	})
 }
 
-// A request without a limit, as groups relay them, waits for a node that is cut off, and is only a
-// guess. It goes on as soon as a heartbeat has found the active node, old or new.
-func TestARelayDoesNotInsistOnAGuess(t *testing.T) {
+// A request without a timeout, such as a relayed group request, may be waiting for an unreachable node that is not
+// even active. It moves on as soon as a heartbeat has found the active node, whether that is the old one or a new
+// one.
+func TestChannel_RequestWithoutTimeoutMovesToActiveNode(t *testing.T) {
 	for _, active := range []int{0, 2} {
-		withChannel(t, func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scripted) {
+		withChannel(t, func(t *testing.T, c *coordinatorChannel, net *network.Network, nodes []*scriptedNode) {
 			relays := newCoordinatorChannel(Config{ID: 1, Dial: net.Host("broker-1").DialContext, Seed: 1}, c.nodes, 5, 0)
 			defer relays.Close()
 			net.Cut([]string{"broker-1"}, []string{"coordinator-2"})
 			nodes[0].code.Store(notController)
-			defer later(time.Second, func() {
+			defer runAfter(time.Second, func() {
 				nodes[active].code.Store(0)
-				do(t, c)
+				timeHeartbeat(t, c)
 			})()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()

@@ -72,7 +72,7 @@ func TestDescribeQuorumKnowsOnlyTheMetadataLog(t *testing.T) {
 				describeQuorumRequest("orders", 0), describeQuorumRequest(metadataTopic, 1), describeQuorumRequest(metadataTopic, 0, 1),
 			} {
 				req.Version = version
-				resp := ask[*kmsg.DescribeQuorumResponse](t, c.client(1), req)
+				resp := mustRequest[*kmsg.DescribeQuorumResponse](t, c.client(1), req)
 				require.Zero(t, resp.ErrorCode)
 				require.Len(t, resp.Topics[0].Partitions, len(req.Topics[0].Partitions))
 				for _, p := range resp.Topics[0].Partitions {

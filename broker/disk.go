@@ -12,34 +12,34 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A brokerDisk knows what the files at the top of a broker's disk say: whose disk it is, and how the
-// last run ended.
+// A brokerDisk manages the top-level files of a broker's disk, which record which broker the disk belongs to and how
+// the previous process ended.
 type brokerDisk struct {
 	cfg         Config
 	logs        *logManager
 	checkpoints *checkpoints
 }
 
-// open prepares the disk for this start of the broker: it makes sure that the disk is this broker's,
-// recovers every log, and decides what the restart means. If the broker dies before it registers,
-// what open has left on the disk leads to the same verdict again.
-func (d *brokerDisk) open() (metaProperties, verdict, error) {
-	identity, err := d.identify()
+// open prepares the disk for this start of the broker: it checks that the disk belongs to this broker, recovers every
+// log, and decides whether the restart is clean. If the broker dies before it registers, the files that open leaves
+// behind lead to the same verdict at the next start.
+func (d *brokerDisk) open() (metaProperties, restartVerdict, error) {
+	identity, err := d.loadIdentity()
 	if err != nil {
-		return identity, verdict{}, err
+		return identity, restartVerdict{}, err
 	}
-	last := readHint(d.cfg, lastRunFile, parseLastRun)
-	stopped := readHint(d.cfg, cleanShutdownFile, parseCleanShutdown)
+	last := readOptionalFile(d.cfg, lastRunFile, parseLastRun)
+	stopped := readOptionalFile(d.cfg, cleanShutdownFile, parseCleanShutdown)
 	logs, startsKnown, err := d.openLogs()
 	if err != nil {
-		return identity, verdict{}, err
+		return identity, restartVerdict{}, err
 	}
-	v := judge(last, stopped, d.knownSession(), logs)
-	if !startsKnown && v.clean { // the first start writes the file, and no log start counts before it is written
+	v := classifyRestart(last, stopped, d.trustedSession(), logs)
+	if !startsKnown && v.clean { // the first start writes the file, so a missing file means that it was lost
 		v.clean, v.why = false, "where its logs start is not known"
 	}
 	if v.epoch >= 0 {
-		session := "" // proves nothing
+		session := "" // an empty disk session makes the next restart unclean too
 		if v.clean {
 			session = d.cfg.FS.Session()
 		}
@@ -51,37 +51,37 @@ func (d *brokerDisk) open() (metaProperties, verdict, error) {
 	return identity, v, err
 }
 
-// openLogs recovers every log with the help of the checkpoints, and returns what each of them shows.
-// startsKnown is false if the checkpoint of the log starts is missing or makes no sense.
-func (d *brokerDisk) openLogs() (logs map[string]evidence, startsKnown bool, err error) {
-	if marks := readHint(d.cfg, highWatermarksFile, parseOffsetCheckpoint); marks != nil {
+// openLogs recovers every log with the help of the checkpoints, and returns what recovery found in each. startsKnown
+// is false if the log start checkpoint is missing or malformed.
+func (d *brokerDisk) openLogs() (logs map[string]logEvidence, startsKnown bool, err error) {
+	if marks := readOptionalFile(d.cfg, highWatermarksFile, parseOffsetCheckpoint); marks != nil {
 		d.logs.watermarks, d.checkpoints.highWatermarks.written = *marks, maps.Clone(*marks)
 	}
-	starts := readHint(d.cfg, logStartsFile, parseOffsetCheckpoint)
+	starts := readOptionalFile(d.cfg, logStartsFile, parseOffsetCheckpoint)
 	if starts != nil {
 		d.checkpoints.logStarts.written = *starts
 	}
 	if logs, err = d.logs.recover(); err != nil {
 		return nil, false, err
 	}
-	if err := d.checkpoints.logStarts.writeFound(starts != nil, d.logs.recovered); err != nil {
+	if err := d.checkpoints.logStarts.writeRecovered(starts != nil, d.logs.recovered); err != nil {
 		return nil, false, err
 	}
-	cleaned := readHint(d.cfg, cleanerOffsetsFile, parseOffsetCheckpoint)
+	cleaned := readOptionalFile(d.cfg, cleanerOffsetsFile, parseOffsetCheckpoint)
 	return logs, starts != nil, d.checkpoints.cleanerOffsets.restore(cleaned, d.logs.recovered)
 }
 
-// knownSession returns the disk's session as far as it counts as a proof. In Kafka it counts for
-// nothing: only a clean stop proves that a broker has lost nothing.
-func (d *brokerDisk) knownSession() string {
+// trustedSession returns the disk session, or "" with Strict. In Kafka only a clean shutdown proves that a broker has
+// lost no data, so Strict must not use an unchanged disk session as proof.
+func (d *brokerDisk) trustedSession() string {
 	if d.cfg.config().Strict {
 		return ""
 	}
 	return d.cfg.FS.Session()
 }
 
-// identify reads meta.properties, or writes it on a new disk.
-func (d *brokerDisk) identify() (metaProperties, error) {
+// loadIdentity reads meta.properties, or writes it on a new disk.
+func (d *brokerDisk) loadIdentity() (metaProperties, error) {
 	text, err := vfs.ReadFile(d.cfg.FS, metaPropertiesFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		m := metaProperties{d.cfg.ClusterID, d.cfg.ID, newUUID()}
@@ -96,9 +96,9 @@ func (d *brokerDisk) identify() (metaProperties, error) {
 	return m, m.check(d.cfg.ClusterID, d.cfg.ID)
 }
 
-// readHint reads a file that the broker can do without. It returns nil if the file does not exist
-// or makes no sense.
-func readHint[T any](cfg Config, name string, parse func([]byte) (T, error)) *T {
+// readOptionalFile reads and parses a file that the broker can start without. It returns nil if the file is missing,
+// unreadable or malformed.
+func readOptionalFile[T any](cfg Config, name string, parse func([]byte) (T, error)) *T {
 	text, err := vfs.ReadFile(cfg.FS, name)
 	if err == nil {
 		var v T
@@ -112,8 +112,8 @@ func readHint[T any](cfg Config, name string, parse func([]byte) (T, error)) *T 
 	return nil
 }
 
-// rememberEpoch records on the disk that this broker was registered under epoch.
-func (d *brokerDisk) rememberEpoch(epoch int64) error {
+// saveEpoch records on the disk that this broker was registered under epoch.
+func (d *brokerDisk) saveEpoch(epoch int64) error {
 	return d.writeLastRun(lastRun{epoch, d.cfg.FS.Session()})
 }
 
@@ -127,11 +127,11 @@ func (d *brokerDisk) writeLastRun(r lastRun) error {
 	return nil
 }
 
-// distrust records, as far as the disk still lets it, that err may have cost data that was written.
-// After a failed sync, the unsynced bytes may be gone although the disk's session is the same;
-// damaged data is gone. If the disk has no room for the record, distrust removes the old one, which
-// means the same. epoch is the newest under which the broker was registered.
-func (d *brokerDisk) distrust(err error, epoch int64) {
+// markUnclean makes the next restart unclean if err, a failed sync or corruption, may have lost written data. After a
+// failed sync, unsynced bytes may be gone although the disk session is unchanged. markUnclean rewrites lastRunFile
+// without a disk session. If that fails, for example on a full disk, it removes the file, which has the same effect.
+// epoch is the broker's newest epoch.
+func (d *brokerDisk) markUnclean(err error, epoch int64) {
 	_, damaged := errors.AsType[*partition.CorruptError](err)
 	if e, ok := errors.AsType[*fs.PathError](err); !damaged && (!ok || e.Op != "sync") {
 		return
@@ -156,9 +156,9 @@ func (d *brokerDisk) remove(name string) error {
 	return d.cfg.FS.SyncDir(".")
 }
 
-// leave makes everything durable and then records that it is.
-func (d *brokerDisk) leave(epoch int64) error {
-	ends, err := d.logs.leave()
+// writeCleanShutdown makes all logs and checkpoints durable, and then writes the clean-shutdown file.
+func (d *brokerDisk) writeCleanShutdown(epoch int64) error {
+	ends, err := d.logs.checkpointAll()
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (d *brokerDisk) leave(epoch int64) error {
 		return err
 	}
 	if epoch < 0 {
-		return nil // the cluster counts on nothing that is here
+		return nil // without an epoch, the cluster does not rely on any data on this disk
 	}
 	stopped := cleanShutdown{BrokerEpoch: epoch, Logs: ends}
 	if err := vfs.WriteFileSynced(d.cfg.FS, cleanShutdownFile, stopped.encode()); err != nil {

@@ -19,24 +19,24 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 	defer func() {
 		if p := recover(); p != nil {
 			b.panicked(r, p)
-			reply = refusal(r, kerr.UnknownServerError.Code)
+			reply = reject(r, kerr.UnknownServerError.Code)
 		}
 	}()
-	b.reportMissing(r)
+	b.reportUnsupported(r)
 	a := b.apis.find(r.Key)
-	if a.has(decided) && r.Size > maxDecided {
-		return b.refuseSize(r)
+	if a.has(writesMetadata) && r.Size > maxMetadataWriteBytes {
+		return b.rejectTooLarge(r)
 	}
-	if !a.has(early) {
+	if !a.has(beforeReady) {
 		b.awaitReady(ctx)
 	}
-	if b.quotas.apply(r.Conn) {
+	if b.quotas.appliesTo(r.Conn) {
 		reply = b.quotas.meter(r, func() wire.Reply { return a.handle(ctx, r) })
 	} else {
 		reply = a.handle(ctx, r)
 	}
 	if later := reply.Later; later != nil {
-		reply.Later = func() kmsg.Response { return b.guarded(r, later) }
+		reply.Later = func() kmsg.Response { return b.runRecovering(r, later) }
 	}
 	return reply
 }
@@ -47,12 +47,12 @@ const (
 	unfenceWait = time.Second      // from then until it is unfenced
 )
 
-// awaitReady waits until this broker has applied its own registration, and so everything before it.
-// If it answered earlier, it would deny topics that exist. If the coordinator cannot be reached for
-// readyWait, the broker answers from what it knows.
+// awaitReady waits until this broker has applied its own registration, and so all earlier metadata. Before that, the
+// broker would report existing topics as unknown. If the coordinator cannot be reached for readyWait, the broker
+// responds from the metadata that it has.
 //
-// Like Kafka, it then waits until the broker is unfenced, but for unfenceWait at most. Before that, the broker
-// leads nothing and is missing from Metadata, so a client would conclude that its groups do not exist.
+// Like Kafka, awaitReady then waits until the broker is unfenced, but for unfenceWait at most. A fenced broker leads
+// nothing and is missing from Metadata, so a client would conclude that its groups do not exist.
 func (b *Broker) awaitReady(ctx context.Context) {
 	if b.ready.Load() {
 		return
@@ -60,7 +60,7 @@ func (b *Broker) awaitReady(ctx context.Context) {
 	within := func(timeout time.Duration, cond func(*metadata.Image) bool) bool {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		return b.until(ctx, cond) == nil
+		return b.waitForImage(ctx, cond) == nil
 	}
 	if within(readyWait, b.registeredIn) && (within(unfenceWait, b.unfencedIn) || ctx.Err() == nil) {
 		b.ready.Store(true)
@@ -79,8 +79,8 @@ func (b *Broker) unfencedIn(im *metadata.Image) bool {
 	return b.registeredIn(im) && !me.Fenced
 }
 
-// guarded runs the part of a handler that waits, and treats a panic as Handle does.
-func (b *Broker) guarded(r *wire.Request, later func() kmsg.Response) (resp kmsg.Response) {
+// runRecovering runs the deferred part of a handler (Reply.Later), and recovers from a panic as Handle does.
+func (b *Broker) runRecovering(r *wire.Request, later func() kmsg.Response) (resp kmsg.Response) {
 	defer func() {
 		if p := recover(); p != nil {
 			b.panicked(r, p)
@@ -104,9 +104,9 @@ func (b *Broker) panicked(r *wire.Request, p any) {
 // defect of this package; tests expect none.
 func (b *Broker) Panics() int64 { return b.panics.Load() }
 
-// refusal answers every item of a request with code. A produce request that wants no answer gets
-// none: its connection is closed instead, as in Kafka.
-func refusal(r *wire.Request, code int16) wire.Reply {
+// reject returns a reply with code in every item of the request. A produce request with acks=0 gets no response: its
+// connection is closed instead, as in Kafka.
+func reject(r *wire.Request, code int16) wire.Reply {
 	if p, ok := r.Body.(*kmsg.ProduceRequest); ok && p.Acks == 0 {
 		return wire.Reply{None: true, Close: true}
 	}

@@ -1,27 +1,27 @@
 // Package broker is a Kafka server that hosts replicas.
 //
-// A broker owns a disk with the logs of its replicas and has two listeners: INTERNAL, for the other
-// nodes, and CLIENTS. Behind both stands one handler that speaks Kafka's protocol. A broker decides
-// nothing about the cluster: the active coordinator decides which replicas the broker hosts and
-// which of them lead, and the broker learns of it from the log __cluster_metadata. A broker decides
-// nothing about a partition either: package replication does. What is left for this package is to
-// carry bytes between those that decide, and to start and stop cleanly.
+// A broker owns a disk with the logs of its replicas. It has an INTERNAL listener for the other nodes, a CLIENTS
+// listener, and optionally more listeners for clients. One handler serves Kafka's protocol on all of them. A broker
+// makes no decisions about the cluster: the active coordinator (Kafka's controller) decides which replicas the broker
+// hosts and which of them lead, and the broker reads these decisions from the metadata log, __cluster_metadata. The
+// replication rules of a partition are in package replication. This package connects the two to the network and the
+// disk, and starts and stops the broker.
 //
 //	 clients, followers                            coordinator nodes
 //	       │                                    ▲      ▲      │      ▲
 //	       ▼ Produce, Fetch, ...     heartbeats │      │      │      │ admin requests,
 //	┌─────────────┐   ┌──────────────────────┐  │      │      │      │ producer ids
-//	│ wire.Server │   │ session              ├──┘      │      │      │
+//	│ wire.Server │   │ lifecycleManager     ├──┘      │      │      │
 //	└──────┬──────┘   └──────────────────────┘         │      │      │
 //	       ▼                                    AlterPartition│      │
 //	┌─────────────┐   forward                          │      │      │
-//	│ Handle      ├─────────────────────────────────────────────────-┘
+//	│ Handle      ├──────────────────────────────────────────────────┘
 //	│ (api_*.go)  │   ┌──────────────────────┐         │      ▼ __cluster_metadata
-//	└──────┬──────┘   │ alterer              ├─────────┘   ┌───────────────────┐
+//	└──────┬──────┘   │ alterPartitionManager├─────────┘   ┌───────────────────┐
 //	       │          └──────────▲───────────┘             │ metadata follower │
 //	       │                     │ proposals               └────┬──────────┬───┘
 //	       ▼                     │                              │          │ image
-//	┌────────────────────────────┴──┐  make, delete, instruct   │          ▼
+//	┌────────────────────────────┴──┐  create, update, delete   │          ▼
 //	│ replicas (replication.Replica)│◄──────────────────────────┘       handlers
 //	│ each with its partition.Log   │
 //	└───────▲───────────────────────┘
@@ -32,38 +32,35 @@
 //
 // # Rules
 //
-//   - A broker holds no pointer to another node, only a dial function and addresses. Each purpose
-//     has a connection of its own, so that a long poll delays no heartbeat and an admin request
-//     delays no ISR change.
-//   - Only the metadata log changes which replicas there are and what they do, in its order, and
-//     never before it contains the broker's own registration: an older state may have deleted
-//     topics whose names now belong to live logs.
-//   - An image is published after the replicas were told of it. So a client that is shown a new
-//     leader finds it leading.
-//   - The metadata follower waits for no partition's disk, except to make a new log. Roles that
-//     need the disk begin in another goroutine, and logs are deleted in another one (removals.go).
-//   - The disk remembers the epoch under which the broker is registered before the broker asks to
-//     be unfenced. At the next start that epoch, the disk's session and the clean-shutdown file
-//     tell whether anything that others count on can be lost (incarnation.go, KIP-966).
-//   - The disk remembers where a log starts before anybody is told: the client of a DeleteRecords,
-//     or the leader by a follower's fetch (log_starts.go). A disk that has forgotten it proves
-//     nothing.
-//   - A disk that fails takes the broker down, through Config.Failed. So does damage in the log of
-//     a leader that another replica can replace. Nothing is retried.
-//   - Whatever a timer starts passes the gate before it decides anything, so that a broker that was
-//     paused decides by what is true when it goes on.
+//   - A broker holds no pointer to another node, only a dial function and addresses. Each kind of request has its own
+//     connection, so a long poll does not delay a heartbeat and an admin request does not delay an ISR change.
+//   - Only the metadata log changes which replicas exist and what their roles are, in log order. Nothing is applied
+//     until the log contains the broker's own registration, because an older state may contain deleted topics whose
+//     names now belong to live logs.
+//   - A metadata image is published only after the replicas have applied it. So when a client sees a new leader, that
+//     replica already leads.
+//   - The metadata follower waits for the disk only to create a new log. Role changes that need the disk run in
+//     another goroutine, and so does the deletion of logs (log_remover.go).
+//   - The broker writes its broker epoch to disk before it asks to be unfenced. At the next start, that epoch, the
+//     disk session (which changes with a power loss) and the clean-shutdown file show whether acknowledged data may
+//     have been lost (incarnation.go, KIP-966).
+//   - A new log start offset is written to disk before it is reported, either to the client of a DeleteRecords or to
+//     the leader in a follower's fetch (log_starts.go). If that checkpoint is lost, the restart is unclean.
+//   - A disk failure stops the broker, through Config.Failed. So does corruption in the log of a leader that another
+//     replica can replace. Nothing is retried.
+//   - Work that a timer starts passes the gate (package internal/gate, which blocks while the broker is paused)
+//     before it decides anything. So a resumed broker acts on current state.
 //   - Package groups handles the requests of consumer groups.
-//   - Bad input leads to an error in the answer or to a closed connection.
+//   - Bad input leads to an error in the response or to a closed connection.
 //
-// # Life
+// # Lifecycle
 //
-// Start opens the disk, recovers every log, decides what the restart means, begins to serve, and
-// registers the broker in the background. The answer to the registration is the broker epoch. From
-// then on the broker follows the metadata log. Once it has come to its own registration there, it
-// makes its replicas, and its heartbeats ask for it to be unfenced. Requests wait briefly for that
-// (dispatch.go: awaitReady). Shutdown has leaderships moved
-// away first, Stop ends at once but cleanly, and Close ends like a crash. All three join every
-// goroutine.
+// Start opens the disk, recovers every log, decides whether the restart is clean, begins to serve, and registers the
+// broker in the background. The registration returns the broker epoch. From then on the broker follows the metadata
+// log. When it reaches its own registration there, it creates its replicas, and its heartbeats ask the coordinator to
+// unfence it. Requests wait briefly for that (dispatch.go: awaitReady). Shutdown first has the leaderships moved to
+// other brokers, Stop ends the broker immediately but cleanly, and Close ends it like a crash. All three wait for
+// every goroutine to exit.
 //
 // # The disk
 //
@@ -79,8 +76,8 @@
 //
 // # Where to start reading
 //
-// broker.go puts the parts together. Then follow a registration: registration.go, heartbeat.go,
-// coordinator_channel.go. Then a change of the cluster: metadata.go, replicas.go, fetchers.go. Then
-// a record: apis.go, dispatch.go, api_produce.go, api_fetch.go and, from the other side, peer.go. Then a
-// group: api_find_coordinator.go, and package groups.
+// broker.go and parts.go assemble the broker. For registration, read registration.go, heartbeat.go and
+// coordinator_channel.go. For metadata changes, read metadata.go, replicas.go and fetchers.go. For the path of a
+// record, read apis.go, dispatch.go, api_produce.go, api_fetch.go and, for the follower's side, peer.go. For consumer
+// groups, read api_find_coordinator.go and package groups.
 package broker

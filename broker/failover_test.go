@@ -45,7 +45,7 @@ func (c *cluster) write(b *Broker, topic string, partition int32, value string) 
 // A leader's process dies, another replica takes over, and the dead broker returns and rejoins.
 func TestKilledLeaderIsReplacedAndRejoins(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 3, 3)
 		dead := c.leader("orders", 0)
 		require.NotNil(t, dead)
@@ -69,7 +69,7 @@ func TestKilledLeaderIsReplacedAndRejoins(t *testing.T) {
 		require.Equal(t, int64(1), at.BaseOffset)
 
 		back := c.start(dead.ID())
-		c.unfenced()
+		c.awaitUnfenced()
 		require.Greater(t, back.Epoch(), epoch)
 		c.eventually("every ISR is full", func() bool { return c.settled("orders", 9) })
 		r := c.replica(back, "orders", 0)
@@ -78,18 +78,18 @@ func TestKilledLeaderIsReplacedAndRejoins(t *testing.T) {
 		c.eventually("the high watermark arrives too", func() bool { return r.HighWatermark() == 2 })
 		require.Contains(t, c.kinds(), event.BrokerGone)
 		require.Contains(t, c.kinds(), event.LogRecovered)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
 // After a process crash the restart is clean, after a power loss it is not (KIP-966): then the
 // broker loses its place in the ISR and in the ELR.
-func TestWhatARestartMeans(t *testing.T) {
+func TestRestart_CleanAfterKillUncleanAfterPowerLoss(t *testing.T) {
 	for _, power := range []bool{false, true} {
 		name := map[bool]string{false: "killed", true: "power lost"}[power]
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-				c.unfenced()
+				c.awaitUnfenced()
 				c.createTopic("orders", 1, 1)
 				b := c.leader("orders", 0)
 				c.write(b, "orders", 0, "one")
@@ -100,7 +100,7 @@ func TestWhatARestartMeans(t *testing.T) {
 				}
 				time.Sleep(5 * time.Second)
 				b = c.start(1)
-				c.unfenced()
+				c.awaitUnfenced()
 				c.eventually("it leads again", func() bool { return c.leader("orders", 0) != nil })
 				unclean := false
 				for _, e := range c.events.Newest(4096) {
@@ -120,7 +120,7 @@ func TestWhatARestartMeans(t *testing.T) {
 // Stop is clean: if the whole cluster loses power afterwards, it has lost nothing.
 func TestStoppedClusterSurvivesPowerLoss(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 3, 3)
 		for p := range int32(3) {
 			c.write(c.leader("orders", p), "orders", p, "kept")
@@ -139,7 +139,7 @@ func TestStoppedClusterSurvivesPowerLoss(t *testing.T) {
 		for id := range c.brokers {
 			c.start(id)
 		}
-		c.unfenced()
+		c.awaitUnfenced()
 		c.eventually("every ISR is full", func() bool { return c.settled("orders", 9) })
 		for p := range int32(3) {
 			r := c.replica(c.leader("orders", p), "orders", p)
@@ -158,7 +158,7 @@ func TestStoppedClusterSurvivesPowerLoss(t *testing.T) {
 // KIP-841: a broker that shuts down hands its leaderships over first.
 func TestShutdownHandsLeadershipsOver(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 6, 3)
 		leaving := c.leader("orders", 0)
 		began := time.Now()
@@ -182,7 +182,7 @@ func TestShutdownHandsLeadershipsOver(t *testing.T) {
 
 func TestShutdownWithoutCoordinatorIsCleanAllTheSame(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		for _, n := range c.coordinators {
 			c.kill(n)
 		}
@@ -198,7 +198,7 @@ func TestShutdownWithoutCoordinatorIsCleanAllTheSame(t *testing.T) {
 // Clients can write without an active coordinator, and ISRs change again once there is one.
 func TestCoordinatorFailover(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		leader := c.leader("orders", 0)
 		for id, n := range c.coordinators {
@@ -223,15 +223,15 @@ func TestCoordinatorFailover(t *testing.T) {
 		}
 		require.NotContains(t, c.kinds(), event.SessionExpired)
 		require.NotContains(t, c.kinds(), event.BrokerFenced)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
-// S27: a paused broker is fenced because it is silent. When it wakes up it believes that it still
-// leads, learns that it does not, and rejoins under the same registration.
+// A paused broker is fenced because it sends no heartbeats. When it resumes, it believes that it still leads, learns
+// that it does not, and rejoins under the same registration (case S27).
 func TestPausedBrokerIsFencedAndReturns(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		paused := c.leader("orders", 0)
 		c.brokers[paused.ID()].gate.Pause()
@@ -248,25 +248,25 @@ func TestPausedBrokerIsFencedAndReturns(t *testing.T) {
 		require.Contains(t, c.kinds(), event.SessionExpired)
 		time.Sleep(10 * time.Second)
 		c.brokers[paused.ID()].gate.Resume()
-		c.unfenced()
+		c.awaitUnfenced()
 		c.eventually("every ISR is full", func() bool { return c.settled("orders", 3) })
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
-// S33: a topic was deleted and created again while a broker was away. The log in the directory of
-// that name is not the new topic's.
+// A topic is deleted and recreated while a broker is down. The log in the directory with that name must not be used
+// for the new topic (case S33).
 func TestStaleLogOfADeletedTopicIsRemoved(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		c.write(c.leader("orders", 0), "orders", 0, "old")
 		away := c.live()[2].ID()
 		c.kill(c.brokers[away])
-		c.fenced(away)
+		c.awaitFenced(away)
 		c.deleteTopic("orders")
 		c.start(away)
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		require.Equal(t, int64(0), c.replica(c.brokers[away].broker, "orders", 0).Log().LogEndOffset())
 		at := c.write(c.leader("orders", 0), "orders", 0, "new")
@@ -276,7 +276,7 @@ func TestStaleLogOfADeletedTopicIsRemoved(t *testing.T) {
 		c.deleteTopic("orders")
 		c.createTopicOn("orders", []int32{c.live()[0].ID(), away})
 		c.start(away)
-		c.unfenced()
+		c.awaitUnfenced()
 		c.eventually("the ISR is full", func() bool { return c.settled("orders", 2) })
 		require.Equal(t, int64(0), c.replica(c.brokers[away].broker, "orders", 0).Log().LogEndOffset())
 	})
@@ -284,7 +284,7 @@ func TestStaleLogOfADeletedTopicIsRemoved(t *testing.T) {
 
 func TestDeletedTopicLeavesTheDisk(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 2, 1)
 		c.deleteTopic("orders")
 		c.eventually("the directories are gone", func() bool {
@@ -293,7 +293,7 @@ func TestDeletedTopicLeavesTheDisk(t *testing.T) {
 			return !slices.Contains(names, "orders-0/") && !slices.Contains(names, "orders-1/")
 		})
 		c.createTopic("orders", 2, 1)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
@@ -338,7 +338,7 @@ func (c *cluster) createTopicOn(name string, replicas []int32) {
 // A disk that fails takes the broker down, and the broker reports that once.
 func TestFailedDiskTakesTheBrokerDown(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		leader := c.leader("orders", 0)
 		broken := c.brokers[leader.ID()]
@@ -352,11 +352,11 @@ func TestFailedDiskTakesTheBrokerDown(t *testing.T) {
 	})
 }
 
-// Coordinator nodes that have lost their log are not those that this broker knows. If it followed
-// them, it would delete everything.
+// A broker fails instead of following coordinator nodes that have lost their log. If it followed them, it would
+// delete all its logs.
 func TestMetadataThatGoesBackwardsIsRefused(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		for i := range 4 {
 			c.createTopic(string(rune('a'+i)), 1, 1)
 		}

@@ -10,20 +10,20 @@ import (
 
 // readForFollower reads as much as the leader's throttle allows.
 func (f *fetch) readForFollower(p *fetchPartition, r *replication.Replica, req replication.ReadRequest, left int) {
-	if p.toldHW < 0 && f.server.cfg.config().NearestReplica {
-		f.ready = true // consumers are about to be sent to it, and it serves none before its first answer
+	if p.sentHW < 0 && f.server.cfg.config().NearestReplica {
+		f.ready = true // consumers will be redirected to this follower, which cannot serve them before its first response
 	}
 	throttle, now := &f.server.throttle, time.Now()
 	if !throttle.On() || !r.ThrottledFor(req.Follower, now) {
 		f.include(p, r.Read(f.buffer.bytes, req, now), left)
 		return
 	}
-	if req.MaxBytes, f.held = throttle.Allow(req.MaxBytes, now); f.held > 0 {
+	if req.MaxBytes, f.throttleDelay = throttle.Allow(req.MaxBytes, now); f.throttleDelay > 0 {
 		f.readNoRecords(p, r, req)
 		return
 	}
 	f.include(p, r.Read(f.buffer.bytes, req, now), left)
-	throttle.Count(slab.Size(p.look.records), now)
+	throttle.Count(slab.Size(p.read.records), now)
 }
 
 // readForConsumer reads, or sends the consumer to a replica in its rack.
@@ -31,19 +31,19 @@ func (f *fetch) readForConsumer(p *fetchPartition, r *replication.Replica, req r
 	if f.anyReplica {
 		if nearest, ok := r.Nearest(f.rack, p.offset); ok {
 			f.readNoRecords(p, r, req)
-			p.look.nearest, p.look.redirected, f.ready = nearest, true, true
+			p.read.nearest, p.read.redirected, f.ready = nearest, true, true
 			return
 		}
 	}
 	if f.server.cfg.config().Strict {
-		f.include(p, readCut(r, f.buffer.bytes, req, time.Now()), left)
+		f.include(p, readWithPartialBatch(r, f.buffer.bytes, req, time.Now()), left)
 		return
 	}
 	f.include(p, r.Read(f.buffer.bytes, req, time.Now()), left)
 }
 
-// readNoRecords makes the checks of a read and takes its offsets. The records that it leaves behind are
-// no sign that the answer is full.
+// readNoRecords validates the fetch and reads the partition's offsets, but no records. The unread records do not mark
+// the response as full.
 func (f *fetch) readNoRecords(p *fetchPartition, r *replication.Replica, req replication.ReadRequest) {
 	req.MaxBytes, req.AtLeastOne = 0, false
 	f.include(p, r.Read(f.buffer.bytes, req, time.Now()), math.MaxInt)

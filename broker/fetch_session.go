@@ -8,43 +8,43 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A fetchSession remembers between the requests of one fetcher which partitions it wants (KIP-227),
-// and which of them may have news: those are in the queue. A replica that changes puts its
-// partition into the queue, and a request looks only at what is queued. So a follower of ten
-// thousand partitions pays only for the few that change.
+// A fetchSession remembers, between the requests of one fetcher, which partitions it wants (KIP-227). It also has a
+// queue of the partitions that may have changed. A replica that changes adds its partition to the queue, and a
+// request reads only queued partitions. So the cost of a fetch depends on the partitions that change, not on the size
+// of the session.
 //
 // A fetch without a session uses one too, for as long as the request lasts.
 //
 // One request uses a session at a time. Only the queue is shared with the replicas, and mu guards
 // it. Nothing outside this file is called with mu held.
 type fetchSession struct {
-	id         int32 // 0: it lasts for one request only
-	byID       bool  // its topics have ids (Fetch version 13 and above)
-	follower   int32 // the broker that fetches; -1: a consumer
-	registered int64 // the follower's broker epoch, -1 if it gives none
-	number     int64 // counts this broker's sessions, in the order in which they began
+	id            int32 // 0: it lasts for one request only
+	byID          bool  // its topics have ids (Fetch version 13 and above)
+	follower      int32 // the broker that fetches; -1: a consumer
+	followerEpoch int64 // the follower's broker epoch, -1 if it gives none
+	number        int64 // sequence number among this broker's sessions, in order of creation
 
 	// Guarded by fetchSessions.mu.
 	epoch   int32 // the session epoch that the next request must have
 	busy    bool  // a request is using it
-	gone    bool  // removed while busy: the request that uses it closes it
+	removed bool  // removed while busy: the request that uses it closes it
 	created time.Time
 	used    time.Time // when the last request ended
 	size    int       // partitions, as of the last request
 
-	// Memory of the request that uses the session, which the next one uses again.
-	alarm            alarm
-	looked, answered []*fetchPartition
+	// These fields are reused from one request to the next, to avoid allocations.
+	wakeTimer                   wakeTimer
+	visited, responsePartitions []*fetchPartition
 
-	parts     map[fetchKey]*fetchPartition
-	committed bool          // the newest request was a consumer's with read_committed
-	filled    bool          // the newest answer was about as large as it could be: the fetcher is behind
-	watching  bool          // the replicas report their news
-	wake      chan struct{} // one slot: something was queued
+	parts            map[fetchKey]*fetchPartition
+	readCommitted    bool          // the latest request came from a read_committed consumer
+	lastResponseFull bool          // the latest response was almost full, so the fetcher is behind
+	watching         bool          // the partitions are subscribed to changes of their replicas
+	wake             chan struct{} // capacity 1; signals that a partition was queued
 
 	mu    sync.Mutex
 	queue []*fetchPartition
-	head  int // where the queue begins; what lies before is free
+	head  int // index of the first queued element; earlier elements are free
 }
 
 // A fetchKey names a partition as the session's requests do.
@@ -59,23 +59,23 @@ type fetchPartition struct {
 	session *fetchSession
 	key     fetchKey
 
-	// As the fetcher has asked.
+	// These fields come from the fetcher's requests.
 	offset       int64
 	logStart     int64 // the follower's
 	maxBytes     int
-	currentEpoch int32 // -1: not said
-	lastEpoch    int32 // of the record before offset; -1: not said
+	currentEpoch int32 // -1 if the request has none
+	lastEpoch    int32 // leader epoch of the record before offset; -1 if the request has none
 
-	// What the fetcher was told last; -1 after an error or a divergence, so that the end of that is
-	// news, and in a follower's next leader epoch.
-	toldHW, toldLogStart int64
+	// The offsets that were last sent to the fetcher. They are reset to -1 after an error or a divergence, and when a
+	// follower's leader epoch changes, so that the partition counts as changed and they are sent again.
+	sentHW, sentLogStart int64
 
 	name    string               // the topic's name, if it was ever known
-	replica *replication.Replica // the replica that reports news; nil if none is hosted
+	replica *replication.Replica // the replica that this partition is subscribed to; nil if none is hosted
 
-	look look // of the request that is being answered
+	read readState // what the current request has read
 
-	named bool // a request has named it, and it was not read since without an error
+	requested bool // a request listed the partition, and no read of it has succeeded since
 
 	queued    bool // guarded by session.mu
 	forgotten bool // guarded by session.mu; it may still be in the queue
@@ -88,11 +88,11 @@ func newFetchSession(byID bool, follower int32) *fetchSession {
 	}
 }
 
-// want returns the partition with this key, and adds it if there is none.
-func (s *fetchSession) want(key fetchKey) *fetchPartition {
+// getOrAdd returns the partition with this key, and adds it if there is none.
+func (s *fetchSession) getOrAdd(key fetchKey) *fetchPartition {
 	p := s.parts[key]
 	if p == nil {
-		p = &fetchPartition{session: s, key: key, name: key.name, toldHW: -1, toldLogStart: -1}
+		p = &fetchPartition{session: s, key: key, name: key.name, sentHW: -1, sentLogStart: -1}
 		s.parts[key] = p
 	}
 	return p
@@ -114,7 +114,7 @@ func (s *fetchSession) forget(key fetchKey) {
 // close ends every subscription to a replica. No request may be using the session.
 func (s *fetchSession) close() {
 	s.watching = false
-	s.alarm.stop()
+	s.wakeTimer.stop()
 	for _, p := range s.parts {
 		p.watch(nil)
 	}
@@ -133,10 +133,9 @@ func (p *fetchPartition) watch(r *replication.Replica) {
 	}
 }
 
-// News queues the partition and wakes a request that waits for news. The goroutine that changed the
-// replica calls it. The log end does not matter to consumers, which may read only what is
-// committed. The high watermark is no reason to wake followers, which learn it with the next
-// answer.
+// News is the replica's change notification, called by the goroutine that changed the replica. It queues the
+// partition and wakes a waiting request. For consumers it ignores a move of the log end, since they read only
+// committed records. A move of the high watermark does not wake followers, which get it with the next response.
 func (p *fetchPartition) News(_ *replication.Replica, what replication.Change) {
 	s := p.session
 	consumer := s.follower < 0
@@ -158,7 +157,7 @@ func (s *fetchSession) push(p *fetchPartition) {
 		return
 	}
 	p.queued = true
-	if s.head > len(s.queue)/2 { // at most half of it is free space
+	if s.head > len(s.queue)/2 { // compact the slice, so that at most half of it is free space
 		s.queue = s.queue[:copy(s.queue, s.queue[s.head:])]
 		s.head = 0
 	}
@@ -199,8 +198,8 @@ func (s *fetchSession) pop() *fetchPartition {
 	return nil
 }
 
-// waiting returns the length of the queue.
-func (s *fetchSession) waiting() int {
+// queueLen returns the length of the queue.
+func (s *fetchSession) queueLen() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.queue) - s.head

@@ -43,12 +43,12 @@ func (s *fetchSession) order() (partitions []int32) {
 	return partitions
 }
 
-// Partitions are looked at once, in the order in which they were asked for; those with news come
-// after them.
+// Each partition is queued once, in request order. Partitions that change later are queued in the order of their
+// changes.
 func TestSessionQueueKeepsOrder(t *testing.T) {
 	s := sessionOf(-1, 3, 1, 2)
 	s.update(fetchOf(1)) // 1 is queued already
-	require.Equal(t, 3, s.waiting())
+	require.Equal(t, 3, s.queueLen())
 	require.Equal(t, []int32{3, 1, 2}, s.order())
 
 	first, third := s.parts[s.key("orders", [16]byte{}, 1)], s.parts[s.key("orders", [16]byte{}, 3)]
@@ -67,7 +67,7 @@ func TestSessionForgets(t *testing.T) {
 	p := s.parts[s.key("orders", [16]byte{}, 2)]
 	s.update(req)
 	require.Len(t, s.parts, 2)
-	p.News(nil, replication.HighWatermarkMoved) // news that was under way
+	p.News(nil, replication.HighWatermarkMoved) // a notification that was already in flight
 	require.Equal(t, []int32{1, 3}, s.order())
 	s.update(fetchOf(2))
 	require.Equal(t, []int32{2}, s.order(), "it can come back")
@@ -80,7 +80,7 @@ func TestSessionQueueIsAQueue(t *testing.T) {
 		var model []int32
 		for range rapid.IntRange(0, 200).Draw(t, "steps") {
 			n := rapid.Int32Range(0, 9).Draw(t, "partition")
-			p := s.want(s.key("orders", [16]byte{}, n))
+			p := s.getOrAdd(s.key("orders", [16]byte{}, n))
 			switch rapid.IntRange(0, 3).Draw(t, "action") {
 			case 0, 1:
 				if s.push(p); !slices.Contains(model, n) {
@@ -99,7 +99,7 @@ func TestSessionQueueIsAQueue(t *testing.T) {
 				require.Equal(t, model[0], got.key.partition)
 				model = model[1:]
 			}
-			require.Equal(t, len(model), s.waiting())
+			require.Equal(t, len(model), s.queueLen())
 		}
 	})
 }
@@ -184,7 +184,7 @@ func TestSessionRemovedWhileBusy(t *testing.T) {
 	s := sessionOf(-1, 0)
 	require.True(t, c.open(s, now))
 	c.remove(s.id, 7)
-	require.False(t, s.gone, "it is not that fetcher's")
+	require.False(t, s.removed, "it is not that fetcher's")
 	s.watching = true
 	c.remove(s.id, -1)
 	require.True(t, s.watching, "its request goes on")
@@ -218,9 +218,9 @@ func TestSessionIDsDifferBetweenIncarnations(t *testing.T) {
 	}
 }
 
-// A record moves first the log end and then the high watermark. Each of the two wakes only those
-// that wait for it.
-func TestNewsWakesWhomItConcerns(t *testing.T) {
+// An append moves first the log end offset and then the high watermark. Each move wakes only the fetchers that wait
+// for it.
+func TestFetchSession_ChangeWakesOnlyAffectedFetchers(t *testing.T) {
 	for _, c := range []struct {
 		follower      int32
 		what          replication.Change
@@ -236,7 +236,7 @@ func TestNewsWakesWhomItConcerns(t *testing.T) {
 		s := sessionOf(c.follower, 0)
 		s.order()
 		s.parts[s.key("orders", [16]byte{}, 0)].News(nil, c.what)
-		require.Equal(t, c.queued, s.waiting(), "%+v", c)
+		require.Equal(t, c.queued, s.queueLen(), "%+v", c)
 		require.Len(t, s.wake, c.woken, "%+v", c)
 	}
 }

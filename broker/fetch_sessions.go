@@ -13,13 +13,13 @@ import (
 // Kafka's limits for the sessions of clients.
 const (
 	maxClientSessions = 1000
-	sessionIdleMax    = 2 * time.Minute // idle or old for this long, a session may be evicted
+	sessionIdleMax    = 2 * time.Minute // a session that has been idle for this long, or is this old, may be evicted
 )
 
 // Session epochs with a special meaning.
 const (
-	newSessionEpoch int32 = 0  // begin a session, end the one that is named
-	noSessionEpoch  int32 = -1 // no session, end the one that is named
+	newSessionEpoch int32 = 0  // creates a session, and closes the one that the request names
+	noSessionEpoch  int32 = -1 // uses no session, and closes the one that the request names
 )
 
 // fetchSessions holds the fetch sessions of one broker. Clients share 1000 slots. A new session
@@ -123,7 +123,7 @@ func (c *fetchSessions) begin(id, epoch int32, byID bool, follower int32) (*fetc
 func (c *fetchSessions) end(s *fetchSession, now time.Time) {
 	c.mu.Lock()
 	s.busy, s.used, s.size = false, now, len(s.parts)
-	gone := s.gone
+	gone := s.removed
 	c.mu.Unlock()
 	if gone {
 		s.close()
@@ -157,7 +157,7 @@ func (c *fetchSessions) removeLocked(s *fetchSession) *fetchSession {
 	} else if c.followers[s.follower] == s {
 		delete(c.followers, s.follower)
 	}
-	s.gone = true
+	s.removed = true
 	if s.busy {
 		return nil
 	}

@@ -7,24 +7,27 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// An empty answer, and the same fetch once more, tell neither broker anything: a follower's lag begins with an
-// append, not with its silence. So the leader leaves this round trip out where nothing could come of it. It
-// decides that each time the answer is due, and so a fault, an interceptor or a pause meets the next fetch when
-// it would have anyway. That takes a fifth off an idle hour (TestAnIdleHourIsCheap in bench).
+// A standing fetch lets the leader skip the empty round trips of an idle follower. An empty response followed by the
+// same request gives neither broker any information, because a follower's lag starts with an append, not with its
+// last fetch. So the leader keeps the fetch waiting instead. It decides this each time the response is due, so a
+// fault, an interceptor or a pause affects the next fetch at the same time as without this optimization.
+// TestAnIdleHourIsCheap in bench measures the cost of an idle cluster.
 
-// standsFor is how long one fetch may stand for several. It counts towards the follower's patience.
-const standsFor = fetchPatience / 3
+// maxStandingTime limits how long the leader holds one standing fetch. This time counts towards the follower's
+// replicaSocketTimeout.
+const maxStandingTime = replicaSocketTimeout / 3
 
-// A standing is a follower's leave to repeat its fetch for it. The zero value gives none.
-type standing struct {
+// A standingFetch is a follower's permission for the leader to renew its fetch without responding. The zero value
+// gives no permission.
+type standingFetch struct {
 	conn  *wire.Conn
 	until time.Time
 }
 
-// repeats is called when the fetch has waited its time. If it need not be answered, repeats returns how long
-// the follower's next one would wait.
-func (f *fetch) repeats(now time.Time) (wait time.Duration, ok bool) {
-	if f.standing.conn == nil || len(f.looked) > 0 || f.session.waiting() > 0 {
+// renewStanding is called when the fetch's wait has expired. If the empty response can be skipped, ok is true, and
+// wait is how long the follower's next fetch would have waited.
+func (f *fetch) renewStanding(now time.Time) (wait time.Duration, ok bool) {
+	if f.standing.conn == nil || len(f.visited) > 0 || f.session.queueLen() > 0 {
 		return 0, false
 	}
 	wait = clock.InStep(f.server.cfg.config().ReplicaFetchWaitMax, now)

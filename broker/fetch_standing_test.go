@@ -35,9 +35,9 @@ func idlePair(t *testing.T, test func(t *testing.T, c *testCluster, fetches func
 	})
 }
 
-func TestAFetchStandsForSeveralUntilSomebodyCouldTell(t *testing.T) {
+func TestStandingFetch_SkipsRoundTripsUnlessIntercepted(t *testing.T) {
 	idlePair(t, func(t *testing.T, c *testCluster, fetches func(time.Duration) int32) {
-		require.EqualValues(t, 3, fetches(3*standsFor))
+		require.EqualValues(t, 3, fetches(3*maxStandingTime))
 		c.net.Intercept([]string{"broker-2"}, []string{"broker-1"}, kmsg.Fetch.Int16(), network.Delay(0))
 		for range 4 {
 			require.EqualValues(t, 1, fetches(500*time.Millisecond))
@@ -45,22 +45,22 @@ func TestAFetchStandsForSeveralUntilSomebodyCouldTell(t *testing.T) {
 	})
 }
 
-func TestAStandingFetchDelaysNoNews(t *testing.T) {
+func TestStandingFetch_DoesNotDelayReplication(t *testing.T) {
 	idlePair(t, func(t *testing.T, c *testCluster, _ func(time.Duration) int32) {
 		began := time.Now()
-		produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, one("x")))
+		produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch("x")))
 		require.Zero(t, time.Since(began))
 		time.Sleep(1001 * time.Millisecond)
 		require.EqualValues(t, 1, c.replica(c.brokers[2].Broker, "orders", 0).HighWatermark())
 	})
 }
 
-func TestSilenceEndsAStandingFetch(t *testing.T) {
+func TestStandingFetch_TimesOutWhenLinkIsCut(t *testing.T) {
 	idlePair(t, func(t *testing.T, c *testCluster, _ func(time.Duration) int32) {
 		c.net.Cut([]string{"broker-2"}, []string{"broker-1"})
-		time.Sleep(fetchPatience - standsFor)
+		time.Sleep(replicaSocketTimeout - maxStandingTime)
 		require.NotContains(t, c.kinds(), event.FetcherFailed)
-		time.Sleep(standsFor + fetchPatience/7)
+		time.Sleep(maxStandingTime + replicaSocketTimeout/7)
 		require.Contains(t, c.kinds(), event.FetcherFailed)
 	})
 }

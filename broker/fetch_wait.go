@@ -15,88 +15,87 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A fetch is one request on its way through a session: it looks at what is queued, and if that is
-// not enough, it waits for news and looks again. It runs in the connection's own goroutine and
-// starts no other.
+// A fetch is the state of one Fetch request. It reads the session's queued partitions, and if that yields too little,
+// it waits for changes and reads again. It runs on the connection's goroutine and starts no other.
 type fetch struct {
 	server  *fetchServer
 	session *fetchSession
 
-	noZstd        bool   // the fetcher knows no zstd
+	noZstd        bool   // the request version does not support zstd
 	anyReplica    bool   // a consumer that may read from followers
-	rack          string // the consumer's
-	full          bool   // the answer has every partition, not only those with news
+	rack          string // the consumer's rack
+	full          bool   // the response lists every partition, not only the changed ones
 	minBytes      int    // how many bytes of records to wait for
-	maxBytes      int    // of records in the answer; only a first batch may be larger
+	maxBytes      int    // limit on the records in the response; only the first batch may exceed it
 	followerEpoch int64
-	hurry         <-chan struct{} // the follower has more to ask; nil for clients
-	patience      time.Duration   // how much longer it makes way for wideAppends
-	standing      standing
+	interrupt     <-chan struct{} // signals that the follower has sent another request; nil for consumers
+	wideWaitLeft  time.Duration   // how much longer this fetch may wait for wide produce requests; see wideAppends
+	standing      standingFetch
 
-	looks  int
-	looked []*fetchPartition // the partitions that the answer may have, in the order of the queue
-	buffer *recordBuffer     // holds the records; nil while there are none
-	bytes  int               // of records
-	ready  bool              // the answer must not wait: an error, a divergence, the limit
-	held   time.Duration     // how long the throttle holds records back; 0: it does not
+	passes        int
+	visited       []*fetchPartition // the partitions that the response may include, in queue order
+	buffer        *recordBuffer     // holds the records; nil while there are none
+	bytes         int               // size of the records read so far
+	ready         bool              // respond without waiting, for example after an error, a divergence or reaching the size limit
+	throttleDelay time.Duration     // how long the replication throttle withholds records; 0 if it does not
 }
 
-// A look is what one request saw of a partition.
-type look struct {
-	taken         bool // the partition is in fetch.looked
-	heard         bool // the replica has taken in what the request says of the follower
-	tp            metadata.TopicIDPartition
-	records       []slab.Span
-	aborted       []partition.Aborted // among the records, for read_committed
-	highWatermark int64               // -1: not known
-	lastStable    int64               // -1: not known
-	logStart      int64               // -1: not known
-	diverging     *partition.EpochEnd
-	err           error
-	starved       bool // records are there, but none fitted
-	redirected    bool // the consumer is to read from nearest
-	nearest       int32
+// A readState is what one request has read from a partition.
+type readState struct {
+	visited          bool // the partition is in fetch.visited
+	positionRecorded bool // the replica has recorded the follower's position from this request
+	tp               metadata.TopicIDPartition
+	records          []slab.Span
+	aborted          []partition.Aborted // the aborted transactions among the records, for read_committed
+	highWatermark    int64               // -1: not known
+	lastStable       int64               // -1: not known
+	logStart         int64               // -1: not known
+	diverging        *partition.EpochEnd
+	err              error
+	starved          bool // records are available, but none fit into the response
+	redirected       bool // the consumer is redirected to the replica on broker nearest
+	nearest          int32
 }
 
-// run looks and waits until there is an answer, maxWait has passed or ctx ends. Without partitions
-// there is nothing to wait for.
+// run reads and waits until the response is ready, maxWait has passed or ctx ends. It does not wait if the session
+// has no partitions.
 func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
-	f.look()
-	if f.refusesAll() {
-		clock.Sleep(ctx, refusing)
+	f.readQueued()
+	if f.hasOnlyErrors() {
+		clock.Sleep(ctx, errorOnlyDelay)
 	}
 	if f.done() || maxWait <= 0 || len(f.session.parts) == 0 {
 		return
 	}
-	if f.held > 0 {
-		maxWait = min(maxWait, f.held)
+	if f.throttleDelay > 0 {
+		maxWait = min(maxWait, f.throttleDelay)
 	}
 	end := time.Now().Add(maxWait)
-	if !f.session.watching { // no session: subscribe now, and look at what was missed
+	if !f.session.watching { // a fetch without a session subscribes only now, and rereads to catch changes since the first read
 		f.session.watching = true
-		f.lookAtAll()
+		f.readAll()
 	}
 	for !f.done() {
 		f.release()
 		select {
 		case <-f.session.wake:
-			if f.bytes > 0 && !gather(ctx, end) {
+			if f.bytes > 0 && !waitToAccumulate(ctx, end) {
 				return
 			}
-			f.lookAgain()
-		case <-f.hurry:
+			f.readAgain()
+		case <-f.interrupt:
 			return
-		case <-f.session.alarm.by(end):
-			now := f.session.alarm.rang()
+		case <-f.session.wakeTimer.fireBy(end):
+			now := f.session.wakeTimer.markFired()
 			if now.Before(end) {
 				continue
 			}
-			if wait, ok := f.repeats(now); ok {
+			if wait, ok := f.renewStanding(now); ok {
 				end = now.Add(wait)
 				continue
 			}
 			if f.session.follower >= 0 && f.server.cfg.config().NearestReplica {
-				f.lookAgain() // its readers wait for the high watermark, whose moves wake no follower
+				f.readAgain() // the follower's consumers need the high watermark, whose moves do not wake this fetch
 			}
 			return
 		case <-ctx.Done():
@@ -105,28 +104,27 @@ func (f *fetch) run(ctx context.Context, maxWait time.Duration) {
 	}
 }
 
-// refusing is how long a client waits for an answer that has nothing but errors. Some clients ask
-// again at once until they know the new leader. Without a network to slow them down they would keep
-// a processor busy. In virtual time, which stands still while any goroutine is busy, they would
-// never get to know the new leader.
-const refusing = time.Millisecond
+// errorOnlyDelay delays a response to a consumer that has only errors. Some clients retry immediately until they know
+// the new leader, and without network latency they would keep a CPU busy. Virtual time stands still while any
+// goroutine is busy, so there they would never learn the new leader.
+const errorOnlyDelay = time.Millisecond
 
-// refusesAll reports whether the answer tells a client of an error and has no records.
-func (f *fetch) refusesAll() bool { return f.ready && f.bytes == 0 && f.session.follower < 0 }
+// hasOnlyErrors reports whether the response goes to a consumer, is ready early (as after an error), and has no
+// records.
+func (f *fetch) hasOnlyErrors() bool { return f.ready && f.bytes == 0 && f.session.follower < 0 }
 
 func (f *fetch) done() bool { return f.ready || f.bytes >= f.minBytes }
 
-// gathering is how long a fetch that waits for more bytes lets them gather before it reads
-// everything again.
-const gathering = 5 * time.Millisecond
+// accumulateDelay is how long a fetch that needs more bytes lets appends accumulate before it reads everything again.
+const accumulateDelay = 5 * time.Millisecond
 
-// gather waits that long. It returns false if ctx or the time of the fetch ends first.
-func gather(ctx context.Context, end time.Time) bool {
+// waitToAccumulate sleeps for accumulateDelay. It returns false if ctx ends or the deadline end is reached first.
+func waitToAccumulate(ctx context.Context, end time.Time) bool {
 	left := time.Until(end)
-	return clock.Sleep(ctx, min(gathering, left)) == nil && left > gathering
+	return clock.Sleep(ctx, min(accumulateDelay, left)) == nil && left > accumulateDelay
 }
 
-// release gives the buffer back if nothing is in it.
+// release returns the buffer to the pool if it holds no records.
 func (f *fetch) release() {
 	if f.bytes == 0 {
 		f.server.buffers.put(f.buffer)
@@ -134,40 +132,40 @@ func (f *fetch) release() {
 	}
 }
 
-// lookAgain looks at the partitions that have news. It also reads those again that gave records
-// before, so that all records lie in one buffer.
-func (f *fetch) lookAgain() {
+// readAgain reads the partitions that have changed. It also rereads those that have already returned records, so that
+// all records are in one buffer.
+func (f *fetch) readAgain() {
 	if f.bytes > 0 {
-		f.buffer.startOver()
+		f.buffer.reset()
 		f.bytes = 0
-		for i := len(f.looked) - 1; i >= 0; i-- {
-			if p := f.looked[i]; len(p.look.records) > 0 {
-				p.look.records, p.look.aborted = nil, nil
+		for i := len(f.visited) - 1; i >= 0; i-- {
+			if p := f.visited[i]; len(p.read.records) > 0 {
+				p.read.records, p.read.aborted = nil, nil
 				f.session.pushFront(p)
 			}
 		}
 	}
-	f.look()
+	f.readQueued()
 }
 
-// lookAtAll looks again at every partition of the session, in the same order as before.
-func (f *fetch) lookAtAll() {
-	for _, p := range f.looked {
-		p.look.records, p.look.aborted = nil, nil
+// readAll rereads every partition of the session, in the same order as before.
+func (f *fetch) readAll() {
+	for _, p := range f.visited {
+		p.read.records, p.read.aborted = nil, nil
 		f.session.push(p)
 	}
 	if f.buffer != nil {
-		f.buffer.startOver()
+		f.buffer.reset()
 		f.bytes = 0
 	}
-	f.look()
+	f.readQueued()
 }
 
-// look reads the queued partitions until the limit is reached. If the answer must name every
-// partition, look then goes on without records.
-func (f *fetch) look() {
-	f.patience = f.server.wide.await(f.patience)
-	for n := f.session.waiting(); n > 0; n-- {
+// readQueued reads the queued partitions until the size limit is reached. If the response must list every partition,
+// it then continues without reading records.
+func (f *fetch) readQueued() {
+	f.wideWaitLeft = f.server.wide.await(f.wideWaitLeft)
+	for n := f.session.queueLen(); n > 0; n-- {
 		if !f.full && f.bytes > 0 && f.bytes >= f.maxBytes {
 			break
 		}
@@ -175,38 +173,38 @@ func (f *fetch) look() {
 		if p == nil {
 			break
 		}
-		if len(p.look.records) == 0 { // else it has been read for this answer
-			f.read(p)
+		if len(p.read.records) == 0 { // otherwise it has already been read for this response
+			f.readPartition(p)
 		}
 		if f.fullAt(p) {
 			break
 		}
 	}
-	f.looks++
+	f.passes++
 }
 
-// fullAt reports whether a follower's answer had no room left for p. A smaller batch might still fit, but to
-// look for one among thousands of partitions costs more than the next fetch.
+// fullAt reports whether a follower's response had no room left for p. A smaller batch might still fit, but searching
+// thousands of partitions for one costs more than another fetch.
 func (f *fetch) fullAt(p *fetchPartition) bool {
-	return p.look.starved && f.session.follower >= 0 && !f.full && f.ready && f.bytes > 0 && f.maxBytes-f.bytes < p.maxBytes
+	return p.read.starved && f.session.follower >= 0 && !f.full && f.ready && f.bytes > 0 && f.maxBytes-f.bytes < p.maxBytes
 }
 
-// read looks at one partition.
-func (f *fetch) read(p *fetchPartition) {
-	if !p.look.taken {
-		f.looked = append(f.looked, p)
+// readPartition reads one partition into p.read.
+func (f *fetch) readPartition(p *fetchPartition) {
+	if !p.read.visited {
+		f.visited = append(f.visited, p)
 	}
-	p.look = look{taken: true, heard: p.look.heard, highWatermark: -1, lastStable: -1, logStart: -1}
+	p.read = readState{visited: true, positionRecorded: p.read.positionRecorded, highWatermark: -1, lastStable: -1, logStart: -1}
 	r, err := f.find(p)
 	if f.session.watching {
 		p.watch(r) // before the read, so that nothing is missed after it
 	}
 	if err != nil {
-		p.look.err, f.ready = err, true
+		p.read.err, f.ready = err, true
 		return
 	}
-	// A partition that is as the fetcher was last told need not be read, unless that was an error.
-	if !p.named && (f.looks > 0 || p.toldHW >= 0) && f.nothingNew(p, r) {
+	// Skip the read if the partition has no new records, unless the last response had an error for it.
+	if !p.requested && (f.passes > 0 || p.sentHW >= 0) && f.nothingNew(p, r) {
 		return
 	}
 	if f.buffer == nil {
@@ -216,8 +214,8 @@ func (f *fetch) read(p *fetchPartition) {
 	req := replication.ReadRequest{
 		Offset: p.offset, MaxBytes: min(p.maxBytes, left), AtLeastOne: f.bytes == 0,
 		CurrentLeaderEpoch: p.currentEpoch, LastFetchedEpoch: p.lastEpoch,
-		Follower: f.session.follower, FollowerEpoch: f.followerEpoch, FollowerLogStart: p.logStart, Again: p.look.heard,
-		FollowerSession: f.session.number, Committed: f.session.committed, AnyReplica: f.anyReplica, LendTo: f.buffer.spans,
+		Follower: f.session.follower, FollowerEpoch: f.followerEpoch, FollowerLogStart: p.logStart, Again: p.read.positionRecorded,
+		FollowerSession: f.session.number, Committed: f.session.readCommitted, AnyReplica: f.anyReplica, LendTo: f.buffer.spans,
 	}
 	if f.session.follower < 0 {
 		f.readForConsumer(p, r, req, left)
@@ -226,32 +224,32 @@ func (f *fetch) read(p *fetchPartition) {
 	f.readForFollower(p, r, req, left)
 }
 
-// include takes the result of a read into the answer. left is how many bytes of records still fitted.
+// include adds the result of a read to the response. left is how many bytes of records still fit before that read.
 func (f *fetch) include(p *fetchPartition, res replication.ReadResult, left int) {
-	l := &p.look
+	l := &p.read
 	l.highWatermark, l.lastStable, l.logStart = res.HighWatermark, res.LastStableOffset, res.LogStartOffset
 	l.diverging, l.err = res.Diverging, res.Err
 	if l.err != nil || l.diverging != nil {
 		f.ready = true
 		return
 	}
-	p.named, l.heard = false, true
+	p.requested, l.positionRecorded = false, true
 	l.records, l.aborted = f.buffer.add(res), res.Aborted
-	if f.noZstd && !f.beforeZstd(l) {
+	if f.noZstd && !f.truncateAtZstd(l) {
 		return
 	}
 	f.bytes += slab.Size(l.records)
-	f.ready = f.ready || f.startIsNews(p)
+	f.ready = f.ready || f.logStartAdvanced(p)
 	end := f.readable(l, res.LogEndOffset)
 	l.starved = len(l.records) == 0 && p.offset < end
-	if left < p.maxBytes && !f.done() { // the answer may be as full as it gets
-		f.ready = f.ready || following(l.records, p.offset) < end
+	if left < p.maxBytes && !f.done() { // the response's size limit may have cut this read short
+		f.ready = f.ready || offsetAfter(l.records, p.offset) < end
 	}
 }
 
-// beforeZstd leaves out the first batch that is compressed with zstd and everything behind it. If
-// nothing is left, it sets an error and returns false.
-func (f *fetch) beforeZstd(l *look) bool {
+// truncateAtZstd drops the first zstd-compressed batch and everything after it. If nothing is left, it sets an error
+// and returns false.
+func (f *fetch) truncateAtZstd(l *readState) bool {
 	for i, span := range l.records {
 		readable := 0
 		for batch := range record.Batches(span.Bytes()) {
@@ -278,8 +276,8 @@ func (f *fetch) beforeZstd(l *look) bool {
 	return true
 }
 
-// following returns the offset after the last of records, or offset if there are none.
-func following(records []slab.Span, offset int64) int64 {
+// offsetAfter returns the offset after the last of records, or offset if there are none.
+func offsetAfter(records []slab.Span, offset int64) int64 {
 	if len(records) == 0 {
 		return offset
 	}
@@ -290,42 +288,42 @@ func following(records []slab.Span, offset int64) int64 {
 }
 
 // readable returns the end of what this fetcher may read.
-func (f *fetch) readable(l *look, logEnd int64) int64 {
+func (f *fetch) readable(l *readState, logEnd int64) int64 {
 	switch {
 	case f.session.follower >= 0:
 		return logEnd
-	case f.session.committed && guard.ReadStable.Holds():
+	case f.session.readCommitted && guard.ReadStable.Holds():
 		return l.lastStable
 	}
 	return l.highWatermark
 }
 
-// nothingNew reports, without a read, whether there are no new records: at most the high watermark
-// or the log start has moved. A follower's read also tells the leader that the follower is alive,
-// and one request must not say that twice.
+// nothingNew reports, without reading the log, that there are no new records; the high watermark or the log start
+// offset may still have moved. Avoiding the read matters for a follower, because a read also records that the
+// follower is alive, and one request must not record that twice.
 func (f *fetch) nothingNew(p *fetchPartition, r *replication.Replica) bool {
 	epoch, leading := r.Leading()
 	if !leading || p.currentEpoch >= 0 && p.currentEpoch != epoch {
 		return false
 	}
-	p.look.highWatermark, p.look.logStart = r.HighWatermark(), r.Log().LogStartOffset()
-	p.look.lastStable = r.Log().LastStableOffset(p.look.highWatermark)
-	f.ready = f.ready || f.startIsNews(p)
+	p.read.highWatermark, p.read.logStart = r.HighWatermark(), r.Log().LogStartOffset()
+	p.read.lastStable = r.Log().LastStableOffset(p.read.highWatermark)
+	f.ready = f.ready || f.logStartAdvanced(p)
 	end := r.Log().LogEndOffset()
-	return p.offset >= f.readable(&p.look, end) && p.offset <= end // else a read says what is wrong
+	return p.offset >= f.readable(&p.read, end) && p.offset <= end // an offset beyond the end needs a read, which returns the error
 }
 
-// startIsNews reports whether a follower must hear at once that the log starts later than its own:
-// it was not told yet, and a DeleteRecords may be waiting for it.
-func (f *fetch) startIsNews(p *fetchPartition) bool {
-	return f.session.follower >= 0 && p.look.logStart > max(p.logStart, 0) && p.look.logStart != p.toldLogStart
+// logStartAdvanced reports whether the leader's log start offset is above the follower's and has not been sent yet.
+// The response must then go out immediately, because a DeleteRecords may be waiting for the follower.
+func (f *fetch) logStartAdvanced(p *fetchPartition) bool {
+	return f.session.follower >= 0 && p.read.logStart > max(p.logStart, 0) && p.read.logStart != p.sentLogStart
 }
 
 // find returns the replica that the partition is fetched from.
 func (f *fetch) find(p *fetchPartition) (*replication.Replica, error) {
 	im := f.server.lookup.image()
 	r, tp, err := f.server.lookup.replica(im, topicRef{p.key.id, p.key.name, f.session.byID}, p.key.partition)
-	p.look.tp = tp
+	p.read.tp = tp
 	if err == nil && p.name == "" {
 		p.name = r.Topic()
 	}

@@ -30,23 +30,23 @@ type fetchers struct {
 	starts   replication.LogStartStore
 	throttle replication.Throttle
 
-	running map[int32]*fetching
+	running map[int32]*runningFetcher
 }
 
-type fetching struct {
-	fetcher *replication.Fetcher
-	stop    context.CancelFunc
-	members int  // replicas that are fetched
-	queued  bool // something was queued since the last wake
+type runningFetcher struct {
+	fetcher      *replication.Fetcher
+	stop         context.CancelFunc
+	replicaCount int  // number of replicas that this fetcher fetches
+	queued       bool // something was queued since the last wake
 }
 
-func (f *fetching) queue(id metadata.TopicIDPartition, r *replication.Replica) {
+func (f *runningFetcher) queue(id metadata.TopicIDPartition, r *replication.Replica) {
 	f.fetcher.Queue(id, r)
 	f.queued = true
 }
 
-// follow has a replica fetched from its leader from now on. A replica that leads, or has no leader,
-// is not fetched.
+// follow assigns a replica to the fetcher for its leader. A replica that is the leader, or has no leader, is removed
+// from its fetcher.
 func (f *fetchers) follow(h *hostedReplica, p metadata.Partition) {
 	if p.Leader == f.cfg.ID || p.Leader == metadata.NoLeader {
 		f.unfollow(h)
@@ -57,7 +57,7 @@ func (f *fetchers) follow(h *hostedReplica, p metadata.Partition) {
 	}
 	if h.leader != p.Leader {
 		f.unfollow(h)
-		f.from(p.Leader).members++
+		f.fetcherFor(p.Leader).replicaCount++
 	}
 	h.leader, h.epoch = p.Leader, p.LeaderEpoch
 	f.running[h.leader].queue(h.replica.ID(), h.replica)
@@ -70,17 +70,17 @@ func (f *fetchers) unfollow(h *hostedReplica) {
 	}
 	from := f.running[h.leader]
 	from.queue(h.replica.ID(), nil)
-	from.members--
+	from.replicaCount--
 	h.leader = metadata.NoLeader
 }
 
-// from returns the fetcher for a leader, and starts it if there is none.
-func (f *fetchers) from(leader int32) *fetching {
+// fetcherFor returns the fetcher for a leader, and starts it if there is none.
+func (f *fetchers) fetcherFor(leader int32) *runningFetcher {
 	if running := f.running[leader]; running != nil {
 		return running
 	}
 	ctx, stop := context.WithCancel(f.ctx)
-	running := &fetching{stop: stop, fetcher: replication.NewFetcher(replication.FetcherConfig{
+	running := &runningFetcher{stop: stop, fetcher: replication.NewFetcher(replication.FetcherConfig{
 		Leader:            leader,
 		Endpoint:          newPeer(f.cfg, leader, f.epoch, f.image),
 		MaxWait:           f.cfg.config().ReplicaFetchWaitMax,
@@ -101,15 +101,15 @@ func (f *fetchers) from(leader int32) *fetching {
 	return running
 }
 
-// wake has the fetchers act at once on what was queued. It stops those that have nothing left to
-// fetch, without waiting for them to end.
+// wake makes the fetchers apply their queued changes immediately. It stops the fetchers that have no replicas left,
+// without waiting for them to exit.
 func (f *fetchers) wake() {
 	for leader, running := range f.running {
 		if running.queued {
 			running.queued = false
 			running.fetcher.Wake()
 		}
-		if running.members == 0 {
+		if running.replicaCount == 0 {
 			running.stop()
 			delete(f.running, leader)
 		}

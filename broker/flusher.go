@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// A flusher implements flush.ms: it syncs a record at most that long after the record was written,
-// give or take a quarter. Topics that do not set flush.ms, which is the default, cost nothing. The
-// flusher has no goroutine but the one that calls run.
+// A flusher implements flush.ms: it syncs a record at most that long after the record was written, give or take a
+// quarter of the interval. Topics without flush.ms, which is the default, cause no work. The flusher works on the
+// goroutine that calls run.
 type flusher struct {
-	pass       func() error               // the gate
-	configured *workQueue[*hostedReplica] // those that may have another flush.ms
+	passGate   func() error               // blocks while the broker is paused
+	configured *workQueue[*hostedReplica] // replicas whose flush.ms may have changed
 
-	logs map[*hostedReplica]unsynced // those that have one
+	logs map[*hostedReplica]flushState // the replicas that have flush.ms set
 }
 
-// unsynced is what the flusher knows of a log with records that it has not synced.
-type unsynced struct {
+// A flushState tracks the records of a log that the flusher has not synced yet.
+type flushState struct {
 	end   int64     // everything below is synced
 	since time.Time // when records from end on were first seen; zero if there are none
 }
 
-func newFlusher(pass func() error) *flusher {
-	return &flusher{pass: pass, configured: newWorkQueue[*hostedReplica](), logs: map[*hostedReplica]unsynced{}}
+func newFlusher(passGate func() error) *flusher {
+	return &flusher{passGate: passGate, configured: newWorkQueue[*hostedReplica](), logs: map[*hostedReplica]flushState{}}
 }
 
 // run syncs logs until ctx ends or a sync fails.
@@ -37,10 +37,10 @@ func (f *flusher) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-f.configured.wake:
-			f.follow(f.configured.all())
+			f.updateConfigs(f.configured.all())
 		case <-due:
 		}
-		if err := f.pass(); err != nil {
+		if err := f.passGate(); err != nil {
 			return err
 		}
 		if err := f.flush(time.Now()); err != nil {
@@ -49,16 +49,16 @@ func (f *flusher) run(ctx context.Context) error {
 	}
 }
 
-// maxFlushInterval is the value from which on flush.ms means never.
+// A flush.ms of maxFlushInterval or more means never.
 const maxFlushInterval = 365 * 24 * time.Hour
 
-// follow takes over the configs of replicas.
-func (f *flusher) follow(replicas []*hostedReplica) {
+// updateConfigs starts or stops tracking each replica, according to its current flush.ms.
+func (f *flusher) updateConfigs(replicas []*hostedReplica) {
 	for _, h := range replicas {
 		if h.flushInterval() >= maxFlushInterval {
 			delete(f.logs, h)
 		} else if _, known := f.logs[h]; !known {
-			f.logs[h] = unsynced{}
+			f.logs[h] = flushState{}
 		}
 	}
 }
@@ -88,7 +88,7 @@ func (f *flusher) flush(now time.Time) error {
 			if err := h.log.Sync(); err != nil {
 				return fmt.Errorf("syncing the log %s: %w", h.dir, err)
 			}
-			state = unsynced{end: end}
+			state = flushState{end: end}
 		}
 		f.logs[h] = state
 	}

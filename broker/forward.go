@@ -13,22 +13,22 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Bounds on how long an admin request may take, whatever timeout it asks for. Too short a time
-// would only make the outcome unknown.
+// Bounds on how long an admin request may take, whatever timeout it asks for. There is a minimum because a very short
+// timeout would only leave the outcome unknown.
 const (
 	minAdminWait     = time.Second
 	maxAdminWait     = time.Minute
 	defaultAdminWait = 30 * time.Second // for requests that name no timeout: Kafka's request.timeout.ms
-	imageWait        = 5 * time.Second  // for this broker's own image
-	answerWait       = time.Second / 2  // for the answer of a coordinator that has used up the timeout
+	imageWait        = 5 * time.Second  // for this broker's own image to show the change
+	responseWait     = time.Second / 2  // extra time for the response of a coordinator that uses the whole timeout
 )
 
-// forwarded makes a handler of a function that has the active coordinator carry out a request. Its
-// context has the timeout that the client asks for, and outlives the connection: the request is
-// carried out even if its client does not wait for the answer.
+// forwarded adapts a function that forwards a request to the active coordinator to a handler. The function's context
+// has the timeout that the client asks for, and outlives the connection, so the request is executed even if the
+// client disconnects.
 func forwarded[Q kmsg.Request](b *Broker, f func(context.Context, Q) kmsg.Response) handler[Q] {
 	return func(_ context.Context, _ *wire.Request, req Q) wire.Reply {
-		ctx, cancel := context.WithTimeout(b.ctx, adminWait(req)+answerWait)
+		ctx, cancel := context.WithTimeout(b.ctx, adminWait(req)+responseWait)
 		defer cancel()
 		return wire.Reply{Response: f(ctx, req)}
 	}
@@ -41,43 +41,42 @@ func adminWait(req kmsg.Request) time.Duration {
 	return defaultAdminWait
 }
 
-// passOn forwards a request as it is, and returns the coordinator's answer.
-func (b *Broker) passOn(ctx context.Context, req kmsg.Request) kmsg.Response {
-	resp, _ := carryOut[kmsg.Response](ctx, b, req, req)
+// forwardUnchanged forwards a request as it is, and returns the coordinator's response.
+func (b *Broker) forwardUnchanged(ctx context.Context, req kmsg.Request) kmsg.Response {
+	resp, _ := forwardAdmin[kmsg.Response](ctx, b, req, req)
 	return resp
 }
 
-// carryOut has the active coordinator carry out ahead, which is a client's request req in the version
-// that brokers forward. It returns the answer in the client's version. If there is none, ok is false,
-// and the answer has the error in every item that the request names.
-func carryOut[R kmsg.Response](ctx context.Context, b *Broker, req, ahead kmsg.Request) (answer R, ok bool) {
-	resp, err := b.forward(ctx, ahead)
-	if answer, ok = resp.(R); ok {
-		answer.SetVersion(req.GetVersion())
-		return answer, true
+// forwardAdmin sends toForward, which is the client's request req in the version that brokers forward, to the active
+// coordinator. It returns the response in the client's version. If forwarding fails, ok is false, and the response
+// has the error in every item of the request.
+func forwardAdmin[R kmsg.Response](ctx context.Context, b *Broker, req, toForward kmsg.Request) (response R, ok bool) {
+	resp, err := b.forward(ctx, toForward)
+	if response, ok = resp.(R); ok {
+		response.SetVersion(req.GetVersion())
+		return response, true
 	}
 	code := kerr.RequestTimedOut.Code
 	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		b.cfg.Logger.Warn("an admin request failed", "api", kmsg.NameForKey(req.Key()), "error", err)
 		code = wire.Code(err)
 	}
-	answer, _ = wire.ErrorAnswer(req, code).(R)
-	return answer, false
+	response, _ = wire.ErrorAnswer(req, code).(R)
+	return response, false
 }
 
-// awaitImage waits until this broker's own image shows what the coordinator did, so that the next
-// request to this broker finds it. If that takes too long, awaitImage gives up: the answer is true
-// all the same.
-func (b *Broker) awaitImage(ctx context.Context, shows func(*metadata.Image) bool) {
+// awaitImage waits until this broker's own image contains the coordinator's change, so that the client's next request
+// to this broker sees it. After imageWait it gives up, since the response is correct anyway.
+func (b *Broker) awaitImage(ctx context.Context, applied func(*metadata.Image) bool) {
 	ctx, cancel := context.WithTimeout(ctx, imageWait)
 	defer cancel()
-	if err := b.until(ctx, shows); err != nil {
+	if err := b.waitForImage(ctx, applied); err != nil {
 		b.cfg.Logger.Warn("the metadata log is late", "error", err)
 	}
 }
 
-// A forwardedRequest is an Envelope around a client's request. The coordinator carries it out once,
-// even if it has to be sent again. While the coordinator is alive, its answer is waited for.
+// A forwardedRequest is a client's request in an Envelope. The coordinator executes it only once, even if it is sent
+// again. The broker waits for the response as long as the coordinator is alive.
 type forwardedRequest struct{ *kmsg.EnvelopeRequest }
 
 // forward sends a client's request, whose version must be set, to the active coordinator, and returns
@@ -85,7 +84,7 @@ type forwardedRequest struct{ *kmsg.EnvelopeRequest }
 // does its answer. forward tries until ctx ends, and then returns metadata.ErrBrokerNotAvailable; req
 // may have been carried out all the same.
 func (b *Broker) forward(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	frame := wire.AppendRequest(nil, wire.Header{}, req) // one request, one answer: no correlation id is needed
+	frame := wire.AppendRequest(nil, wire.Header{}, req) // an envelope holds one request, so no correlation id is needed
 	envelope := kmsg.NewPtrEnvelopeRequest()
 	envelope.RequestData = frame[4:]
 	resp, err := b.requests.Do(ctx, forwardedRequest{envelope})
@@ -98,15 +97,15 @@ func (b *Broker) forward(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 	}
 	switch err := wire.Err(r.ErrorCode); {
 	case errors.Is(err, metadata.ErrStaleBrokerEpoch):
-		// The broker had to register anew while it waited. An earlier copy may have been carried out.
+		// The broker registered again while it waited. An earlier copy of the request may have been executed.
 		return nil, fmt.Errorf("%w: forwarding %s: %w", metadata.ErrRequestTimedOut, kmsg.NameForKey(req.Key()), err)
 	case err != nil:
 		return nil, fmt.Errorf("forwarding %s: %w", kmsg.NameForKey(req.Key()), err)
 	}
-	answer := req.ResponseKind()
-	answer.SetVersion(req.GetVersion())
-	if _, err := wire.DecodeResponse(r.ResponseData, answer); err != nil {
+	response := req.ResponseKind()
+	response.SetVersion(req.GetVersion())
+	if _, err := wire.DecodeResponse(r.ResponseData, response); err != nil {
 		return nil, fmt.Errorf("%w: the answer in an envelope: %w", metadata.ErrUnknownServer, err)
 	}
-	return answer, nil
+	return response, nil
 }

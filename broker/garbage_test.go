@@ -39,7 +39,7 @@ func samples(topic *metadata.Topic, version func(key kmsg.Key) int16) []kmsg.Req
 	records.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: topic.Name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: 1, Offset: -1}}}}
 	return []kmsg.Request{
 		v(produce), v(fetch), v(list), v(epochs), v(elect), v(drop), v(records), v(configs), v(metadataRequest(0, topic.Name)),
-		v(createRequest(0, "other", 1, 1)), v(kmsg.NewPtrInitProducerIDRequest()), v(askVersions(0)), v(kmsg.NewPtrDescribeClusterRequest()),
+		v(createRequest(0, "other", 1, 1)), v(kmsg.NewPtrInitProducerIDRequest()), v(apiVersionsRequest(0)), v(kmsg.NewPtrDescribeClusterRequest()),
 	}
 }
 
@@ -61,7 +61,7 @@ func TestGarbageIsAnAnswer(t *testing.T) {
 				for port, from := range map[string]string{"9092": "clients", "9090": "coordinator-2"} {
 					conn, err := c.net.Host(from).DialContext(context.Background(), "tcp", "broker-1:"+port)
 					require.NoError(t, err)
-					frame := spoil(rng, appendFrame(1, req))
+					frame := corrupt(rng, appendFrame(1, req))
 					_, err = conn.Write(frame)
 					require.NoError(t, err)
 					synctest.Wait()
@@ -76,14 +76,14 @@ func TestGarbageIsAnAnswer(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.Greater(t, answered, 300, "most of it was close enough to be understood")
 		require.Zero(t, c.brokers[1].Panics())
-		resp := ask[*kmsg.FetchResponse](t, c.client(1), fetchRequest(12, topic, 0))
-		values, _ := valuesOf(t, fetched1(t, resp).RecordBatches)
+		resp := mustRequest[*kmsg.FetchResponse](t, c.client(1), fetchRequest(12, topic, 0))
+		values, _ := valuesOf(t, onlyFetchPartition(t, resp).RecordBatches)
 		require.Equal(t, "kept", values[0])
 	})
 }
 
-// spoil changes a frame somewhere after its API key and version.
-func spoil(rng *rand.Rand, frame []byte) []byte {
+// corrupt returns a copy of a frame with random changes after its API key and version.
+func corrupt(rng *rand.Rand, frame []byte) []byte {
 	frame = bytes.Clone(frame)
 	const fixed = 8 // length, key, version
 	for range 1 + rng.IntN(3) {

@@ -10,11 +10,11 @@ import (
 )
 
 func TestGroupVersionsOfFindCoordinator(t *testing.T) {
-	inEveryVersion(t, kmsg.FindCoordinator, func(q *caller, v int16) {
+	inEveryVersion(t, kmsg.FindCoordinator, func(q *groupClient, v int16) {
 		find := func(kind int8, keys ...string) (found []kmsg.FindCoordinatorResponseCoordinator) {
 			req := kmsg.NewPtrFindCoordinatorRequest()
 			req.Version, req.CoordinatorType, req.CoordinatorKeys, req.CoordinatorKey = v, kind, keys, keys[0]
-			resp := ask[*kmsg.FindCoordinatorResponse](q.T, q.clients[1], req)
+			resp := mustRequest[*kmsg.FindCoordinatorResponse](q.T, q.clients[1], req)
 			if v < 4 {
 				require.Empty(q, resp.Coordinators)
 				return []kmsg.FindCoordinatorResponseCoordinator{{NodeID: resp.NodeID, Host: resp.Host, Port: resp.Port, ErrorCode: resp.ErrorCode, ErrorMessage: resp.ErrorMessage}}
@@ -26,7 +26,7 @@ func TestGroupVersionsOfFindCoordinator(t *testing.T) {
 			return resp.Coordinators
 		}
 		for _, c := range find(0, "a", "", "b") {
-			q.code(nil, c.ErrorCode)
+			q.requireCode(nil, c.ErrorCode)
 			require.Contains(q, []int32{1, 2}, c.NodeID)
 			require.True(q, strings.HasPrefix(c.Host, "broker-"))
 			require.EqualValues(q, 9092, c.Port)
@@ -41,22 +41,22 @@ func TestGroupVersionsOfFindCoordinator(t *testing.T) {
 			require.EqualValues(q, -1, c.Port)
 			require.Empty(q, c.Host)
 		}
-		q.code(kerr.InvalidRequest, find(9, "a")[0].ErrorCode)
+		q.requireCode(kerr.InvalidRequest, find(9, "a")[0].ErrorCode)
 	})
 }
 
 func TestGroupVersionsOfJoinGroup(t *testing.T) {
-	inEveryVersion(t, kmsg.JoinGroup, func(q *caller, v int16) {
-		group := named("join", v)
+	inEveryVersion(t, kmsg.JoinGroup, func(q *groupClient, v int16) {
+		group := groupName("join", v)
 		join := func(change func(*kmsg.JoinGroupRequest)) *kmsg.JoinGroupResponse {
 			req := joinRequest(v, group, "")
 			change(req)
-			return ask[*kmsg.JoinGroupResponse](q.T, q.at(req.Group), req)
+			return mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(req.Group), req)
 		}
 		refused := func(want *kerr.Error, member string, change func(*kmsg.JoinGroupRequest)) {
 			q.Helper()
 			resp := join(change)
-			q.code(want, resp.ErrorCode)
+			q.requireCode(want, resp.ErrorCode)
 			require.Equal(q, member, resp.MemberID)
 			require.EqualValues(q, -1, resp.Generation)
 			require.Empty(q, resp.LeaderID)
@@ -73,19 +73,19 @@ func TestGroupVersionsOfJoinGroup(t *testing.T) {
 		refused(kerr.UnknownMemberID, "me", func(r *kmsg.JoinGroupRequest) { r.MemberID = "me" })
 		refused(kerr.InconsistentGroupProtocol, "", func(r *kmsg.JoinGroupRequest) { r.Protocols = nil })
 		refused(kerr.InconsistentGroupProtocol, "", func(r *kmsg.JoinGroupRequest) { r.ProtocolType = "" })
-		other := ask[*kmsg.JoinGroupResponse](q.T, q.other(group), joinRequest(v, group, ""))
-		q.code(kerr.NotCoordinator, other.ErrorCode)
+		other := mustRequest[*kmsg.JoinGroupResponse](q.T, q.nonCoordinatorClient(group), joinRequest(v, group, ""))
+		q.requireCode(kerr.NotCoordinator, other.ErrorCode)
 
 		member := ""
 		if v >= 4 {
 			first := join(func(*kmsg.JoinGroupRequest) {})
-			q.code(kerr.MemberIDRequired, first.ErrorCode)
+			q.requireCode(kerr.MemberIDRequired, first.ErrorCode)
 			require.True(q, strings.HasPrefix(first.MemberID, "test-"), first.MemberID)
 			require.EqualValues(q, -1, first.Generation)
 			member = first.MemberID
 		}
 		resp := join(func(r *kmsg.JoinGroupRequest) { r.MemberID = member })
-		q.code(nil, resp.ErrorCode)
+		q.requireCode(nil, resp.ErrorCode)
 		require.EqualValues(q, 1, resp.Generation)
 		require.Equal(q, kmsg.StringPtr("range"), resp.Protocol)
 		if v >= 7 {
@@ -101,22 +101,22 @@ func TestGroupVersionsOfJoinGroup(t *testing.T) {
 }
 
 // joinStatic tests how static members join.
-func joinStatic(q *caller, v int16) {
-	group := named("static", v)
+func joinStatic(q *groupClient, v int16) {
+	group := groupName("static", v)
 	join := func(member string) *kmsg.JoinGroupResponse {
 		req := joinRequest(v, group, member)
 		req.InstanceID = kmsg.StringPtr("i")
-		return ask[*kmsg.JoinGroupResponse](q.T, q.at(group), req)
+		return mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(group), req)
 	}
 	first := join("")
-	q.code(nil, first.ErrorCode, "a static member needs no id first")
+	q.requireCode(nil, first.ErrorCode, "a static member needs no id first")
 	require.True(q, strings.HasPrefix(first.MemberID, "i-"), first.MemberID)
 	require.Equal(q, kmsg.StringPtr("i"), first.Members[0].InstanceID)
 	sync := kmsg.NewPtrSyncGroupRequest()
 	sync.Version, sync.Group, sync.MemberID, sync.Generation = 3, group, first.MemberID, first.Generation
-	q.code(nil, ask[*kmsg.SyncGroupResponse](q.T, q.at(group), sync).ErrorCode)
+	q.requireCode(nil, mustRequest[*kmsg.SyncGroupResponse](q.T, q.coordinatorClient(group), sync).ErrorCode)
 	second := join("")
-	q.code(nil, second.ErrorCode)
+	q.requireCode(nil, second.ErrorCode)
 	require.Equal(q, first.Generation, second.Generation)
 	require.NotEqual(q, first.MemberID, second.MemberID)
 	if v >= 9 {
@@ -128,13 +128,13 @@ func joinStatic(q *caller, v int16) {
 		require.Empty(q, second.Members)
 	}
 	fenced := join(first.MemberID)
-	q.code(kerr.FencedInstanceID, fenced.ErrorCode)
+	q.requireCode(kerr.FencedInstanceID, fenced.ErrorCode)
 	require.Equal(q, first.MemberID, fenced.MemberID)
 }
 
 func TestGroupVersionsOfSyncGroup(t *testing.T) {
-	inEveryVersion(t, kmsg.SyncGroup, func(q *caller, v int16) {
-		group := named("sync", v)
+	inEveryVersion(t, kmsg.SyncGroup, func(q *groupClient, v int16) {
+		group := groupName("sync", v)
 		member, generation := q.join(group)
 		sync := func(change func(*kmsg.SyncGroupRequest)) *kmsg.SyncGroupResponse {
 			req := kmsg.NewPtrSyncGroupRequest()
@@ -142,12 +142,12 @@ func TestGroupVersionsOfSyncGroup(t *testing.T) {
 			req.ProtocolType, req.Protocol = kmsg.StringPtr("consumer"), kmsg.StringPtr("range")
 			req.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: member, MemberAssignment: []byte("all")}}
 			change(req)
-			return ask[*kmsg.SyncGroupResponse](q.T, q.at(req.Group), req)
+			return mustRequest[*kmsg.SyncGroupResponse](q.T, q.coordinatorClient(req.Group), req)
 		}
 		refused := func(want *kerr.Error, change func(*kmsg.SyncGroupRequest)) {
 			q.Helper()
 			resp := sync(change)
-			q.code(want, resp.ErrorCode)
+			q.requireCode(want, resp.ErrorCode)
 			require.Equal(q, []byte{}, resp.MemberAssignment)
 			require.Nil(q, resp.ProtocolType)
 			require.Nil(q, resp.Protocol)
@@ -167,7 +167,7 @@ func TestGroupVersionsOfSyncGroup(t *testing.T) {
 			}
 		}
 		resp := sync(func(*kmsg.SyncGroupRequest) {})
-		q.code(nil, resp.ErrorCode)
+		q.requireCode(nil, resp.ErrorCode)
 		require.Equal(q, []byte("all"), resp.MemberAssignment)
 		if v >= 5 {
 			require.Equal(q, kmsg.StringPtr("consumer"), resp.ProtocolType)

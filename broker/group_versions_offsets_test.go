@@ -12,13 +12,13 @@ import (
 )
 
 func TestGroupVersionsOfOffsetCommit(t *testing.T) {
-	inEveryVersion(t, kmsg.OffsetCommit, func(q *caller, v int16) {
-		group := named("commit", v)
+	inEveryVersion(t, kmsg.OffsetCommit, func(q *groupClient, v int16) {
+		group := groupName("commit", v)
 		id := q.c.brokers[1].Image().TopicByName("orders").ID
 		commitTo := func(client func(string) *wire.Client, group string, change func(*kmsg.OffsetCommitRequest)) (codes []int16) {
 			req := commitRequest(v, group, id, 7)
 			change(req)
-			resp := ask[*kmsg.OffsetCommitResponse](q.T, client(group), req)
+			resp := mustRequest[*kmsg.OffsetCommitResponse](q.T, client(group), req)
 			require.Len(q, resp.Topics, len(req.Topics))
 			for i, t := range resp.Topics {
 				if v < 10 {
@@ -36,7 +36,7 @@ func TestGroupVersionsOfOffsetCommit(t *testing.T) {
 		}
 		commit := func(want *kerr.Error, group string, change func(*kmsg.OffsetCommitRequest)) {
 			q.Helper()
-			q.code(want, commitTo(q.at, group, change)[0])
+			q.requireCode(want, commitTo(q.coordinatorClient, group, change)[0])
 		}
 		as := func(member string, generation int32) func(*kmsg.OffsetCommitRequest) {
 			return func(r *kmsg.OffsetCommitRequest) { r.MemberID, r.Generation = member, generation }
@@ -44,15 +44,15 @@ func TestGroupVersionsOfOffsetCommit(t *testing.T) {
 		nobody := as("", -1)
 		commit(nil, group, nobody)
 		commit(nil, "", nobody) // the group of a simple consumer may have no name
-		require.Empty(q, commitTo(q.at, group, func(r *kmsg.OffsetCommitRequest) { r.Topics = nil }))
-		q.code(kerr.NotCoordinator, commitTo(q.other, group, nobody)[0])
+		require.Empty(q, commitTo(q.coordinatorClient, group, func(r *kmsg.OffsetCommitRequest) { r.Topics = nil }))
+		q.requireCode(kerr.NotCoordinator, commitTo(q.nonCoordinatorClient, group, nobody)[0])
 		if v < 9 {
 			commit(kerr.IllegalGeneration, "nobody", as("me", 1))
 		} else {
 			commit(kerr.GroupIDNotFound, "nobody", as("me", 1))
 		}
-		commit(nil, named("simple", v), as("me", -1)) // as in Kafka: a commit without a generation needs no group
-		codes := commitTo(q.at, group, func(r *kmsg.OffsetCommitRequest) {
+		commit(nil, groupName("simple", v), as("me", -1)) // as in Kafka: a commit without a generation needs no group
+		codes := commitTo(q.coordinatorClient, group, func(r *kmsg.OffsetCommitRequest) {
 			ps := &r.Topics[0].Partitions
 			*ps = append(*ps, (*ps)[0], (*ps)[0], (*ps)[0])
 			(*ps)[1].Partition = 9
@@ -67,7 +67,7 @@ func TestGroupVersionsOfOffsetCommit(t *testing.T) {
 			missing = kerr.UnknownTopicID
 		}
 		for i, want := range []*kerr.Error{nil, kerr.UnknownTopicOrPartition, kerr.OffsetMetadataTooLarge, nil, missing} {
-			q.code(want, codes[i], i)
+			q.requireCode(want, codes[i], i)
 		}
 		member, generation := q.join(group)
 		commit(kerr.RebalanceInProgress, group, as(member, generation))
@@ -86,8 +86,8 @@ func TestGroupVersionsOfOffsetCommit(t *testing.T) {
 }
 
 func TestGroupVersionsOfOffsetFetch(t *testing.T) {
-	inEveryVersion(t, kmsg.OffsetFetch, func(q *caller, v int16) {
-		group := named("fetch", v)
+	inEveryVersion(t, kmsg.OffsetFetch, func(q *groupClient, v int16) {
+		group := groupName("fetch", v)
 		q.commit(group, 7)
 		q.commit("", 3)
 		id := q.c.brokers[1].Image().TopicByName("orders").ID
@@ -102,7 +102,7 @@ func TestGroupVersionsOfOffsetFetch(t *testing.T) {
 			if topics != nil && req.Topics == nil {
 				req.Topics = []kmsg.OffsetFetchRequestTopic{}
 			}
-			resp := ask[*kmsg.OffsetFetchResponse](q.T, client, req)
+			resp := mustRequest[*kmsg.OffsetFetchResponse](q.T, client, req)
 			if v >= 8 {
 				require.Len(q, resp.Groups, 1)
 				require.Equal(q, group, resp.Groups[0].Group)
@@ -133,7 +133,7 @@ func TestGroupVersionsOfOffsetFetch(t *testing.T) {
 		}
 		found := func(g kmsg.OffsetFetchResponseGroup, want ...kmsg.OffsetFetchResponseGroupTopicPartition) {
 			q.Helper()
-			q.code(nil, g.ErrorCode)
+			q.requireCode(nil, g.ErrorCode)
 			require.Len(q, g.Topics, 1)
 			if v < 10 {
 				require.Equal(q, "orders", g.Topics[0].Topic)
@@ -142,49 +142,49 @@ func TestGroupVersionsOfOffsetFetch(t *testing.T) {
 			}
 			require.Equal(q, want, g.Topics[0].Partitions)
 		}
-		found(fetch(q.at(group), group, named("orders", id, 0, 1, 9)), committed(7), none(1), none(9))
-		found(fetch(q.at(""), "", named("orders", id, 0)), committed(3))
-		found(fetch(q.at("nobody"), "nobody", named("orders", id, 0)), none(0))
-		require.Empty(q, fetch(q.at(group), group, []kmsg.OffsetFetchRequestGroupTopic{}).Topics)
-		unknown := fetch(q.at(group), group, named("nosuch", [16]byte{9}, 0)).Topics[0].Partitions[0]
+		found(fetch(q.coordinatorClient(group), group, named("orders", id, 0, 1, 9)), committed(7), none(1), none(9))
+		found(fetch(q.coordinatorClient(""), "", named("orders", id, 0)), committed(3))
+		found(fetch(q.coordinatorClient("nobody"), "nobody", named("orders", id, 0)), none(0))
+		require.Empty(q, fetch(q.coordinatorClient(group), group, []kmsg.OffsetFetchRequestGroupTopic{}).Topics)
+		unknown := fetch(q.coordinatorClient(group), group, named("nosuch", [16]byte{9}, 0)).Topics[0].Partitions[0]
 		if v >= 10 {
-			q.code(kerr.UnknownTopicID, unknown.ErrorCode)
+			q.requireCode(kerr.UnknownTopicID, unknown.ErrorCode)
 		} else {
 			require.Equal(q, none(0), unknown)
 		}
-		astray := fetch(q.other(group), group, named("orders", id, 0))
+		misdirected := fetch(q.nonCoordinatorClient(group), group, named("orders", id, 0))
 		if v < 2 {
-			require.Len(q, astray.Topics, 1)
+			require.Len(q, misdirected.Topics, 1)
 			want := none(0)
 			want.ErrorCode = kerr.NotCoordinator.Code
-			require.Equal(q, want, astray.Topics[0].Partitions[0])
+			require.Equal(q, want, misdirected.Topics[0].Partitions[0])
 			return // before version 2, null does not ask for all partitions
 		}
-		q.code(kerr.NotCoordinator, astray.ErrorCode)
-		require.Empty(q, astray.Topics)
-		found(fetch(q.at(group), group, nil), committed(7))
-		all := fetch(q.at("nobody"), "nobody", nil)
-		q.code(nil, all.ErrorCode)
+		q.requireCode(kerr.NotCoordinator, misdirected.ErrorCode)
+		require.Empty(q, misdirected.Topics)
+		found(fetch(q.coordinatorClient(group), group, nil), committed(7))
+		all := fetch(q.coordinatorClient("nobody"), "nobody", nil)
+		q.requireCode(nil, all.ErrorCode)
 		require.Empty(q, all.Topics)
 	})
 }
 
 func TestGroupVersionsOfOffsetDelete(t *testing.T) {
-	inEveryVersion(t, kmsg.OffsetDelete, func(q *caller, v int16) {
+	inEveryVersion(t, kmsg.OffsetDelete, func(q *groupClient, v int16) {
 		del := func(client *wire.Client, group string, topics ...string) *kmsg.OffsetDeleteResponse {
 			req := kmsg.NewPtrOffsetDeleteRequest()
 			req.Version, req.Group = v, group
 			for _, t := range topics {
 				req.Topics = append(req.Topics, kmsg.OffsetDeleteRequestTopic{Topic: t, Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{Partition: 0}, {Partition: 9}}})
 			}
-			return ask[*kmsg.OffsetDeleteResponse](q.T, client, req)
+			return mustRequest[*kmsg.OffsetDeleteResponse](q.T, client, req)
 		}
 		for group, want := range map[string]*kerr.Error{"": kerr.InvalidGroupID, "nobody": kerr.GroupIDNotFound} {
-			resp := del(q.at(group), group, "orders")
-			q.code(want, resp.ErrorCode)
+			resp := del(q.coordinatorClient(group), group, "orders")
+			q.requireCode(want, resp.ErrorCode)
 			require.Empty(q, resp.Topics)
 		}
-		q.code(kerr.NotCoordinator, del(q.other("nobody"), "nobody", "orders").ErrorCode)
+		q.requireCode(kerr.NotCoordinator, del(q.nonCoordinatorClient("nobody"), "nobody", "orders").ErrorCode)
 
 		q.commit("simple", 7)
 		answer := func(topic string, codes ...*kerr.Error) kmsg.OffsetDeleteResponseTopic {
@@ -199,19 +199,19 @@ func TestGroupVersionsOfOffsetDelete(t *testing.T) {
 			return t
 		}
 		missing := kerr.UnknownTopicOrPartition
-		resp := del(q.at("simple"), "simple", "orders", "nosuch")
-		q.code(nil, resp.ErrorCode)
+		resp := del(q.coordinatorClient("simple"), "simple", "orders", "nosuch")
+		q.requireCode(nil, resp.ErrorCode)
 		require.Equal(q, []kmsg.OffsetDeleteResponseTopic{answer("orders", nil, missing), answer("nosuch", missing, missing)}, resp.Topics)
 
 		member, _ := q.stable("members")
-		resp = del(q.at("members"), "members", "orders")
-		q.code(nil, resp.ErrorCode)
+		resp = del(q.coordinatorClient("members"), "members", "orders")
+		q.requireCode(nil, resp.ErrorCode)
 		require.Equal(q, []kmsg.OffsetDeleteResponseTopic{answer("orders", kerr.GroupSubscribedToTopic, missing)}, resp.Topics)
 		q.leave("members", member)
-		q.code(nil, del(q.at("members"), "members", "orders").Topics[0].Partitions[0].ErrorCode)
+		q.requireCode(nil, del(q.coordinatorClient("members"), "members", "orders").Topics[0].Partitions[0].ErrorCode)
 		workers := joinRequest(3, "workers", "")
 		workers.ProtocolType = "connect"
-		q.code(nil, ask[*kmsg.JoinGroupResponse](q.T, q.at("workers"), workers).ErrorCode)
-		q.code(kerr.NonEmptyGroup, del(q.at("workers"), "workers", "orders").ErrorCode)
+		q.requireCode(nil, mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient("workers"), workers).ErrorCode)
+		q.requireCode(kerr.NonEmptyGroup, del(q.coordinatorClient("workers"), "workers", "orders").ErrorCode)
 	})
 }

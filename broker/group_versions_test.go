@@ -16,24 +16,23 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// The group_versions tests send the requests of groups in every version and check every field of
-// the answers against what Kafka answers in that version, down to the difference between null and
-// "".
+// The group_versions tests send the group requests in every version, and compare every field of the responses with
+// Kafka's for that version, down to the difference between null and "".
 
-// A caller sends requests about groups to the brokers, in a bubble of its own.
-type caller struct {
+// A groupClient sends group requests to the brokers of a test cluster.
+type groupClient struct {
 	*testing.T
 	c       *testCluster
 	clients map[int32]*wire.Client
 }
 
 // inEveryVersion runs f with each version of an API that brokers serve, all on one cluster.
-func inEveryVersion(t *testing.T, api kmsg.Key, f func(q *caller, version int16)) {
+func inEveryVersion(t *testing.T, api kmsg.Key, f func(q *groupClient, version int16)) {
 	t.Helper()
 	low, high, ok := served.versions(api.Int16())
 	require.True(t, ok)
 	synctest.Test(t, func(t *testing.T) {
-		q := newCaller(t)
+		q := newGroupClient(t)
 		for v := low; v <= high; v++ {
 			f(q, v)
 			if t.Failed() {
@@ -43,13 +42,13 @@ func inEveryVersion(t *testing.T, api kmsg.Key, f func(q *caller, version int16)
 	})
 }
 
-// newCaller starts a cluster with the topics orders and __consumer_offsets.
-func newCaller(t *testing.T) *caller {
+// newGroupClient starts a cluster with the topics orders and __consumer_offsets.
+func newGroupClient(t *testing.T) *groupClient {
 	t.Helper()
 	c := startCluster(t, 2)
 	c.createTopic("orders", [][]int32{{1, 2}, {2, 1}})
-	q := &caller{t, c, map[int32]*wire.Client{1: c.client(1), 2: c.client(2)}}
-	q.at("any")
+	q := &groupClient{t, c, map[int32]*wire.Client{1: c.client(1), 2: c.client(2)}}
+	q.coordinatorClient("any")
 	c.eventually("every group has a broker", func() bool {
 		served := 0
 		for _, b := range c.brokers {
@@ -61,14 +60,14 @@ func newCaller(t *testing.T) *caller {
 	return q
 }
 
-// at returns a client of the group's broker, once that broker serves the group.
-func (q *caller) at(group string) *wire.Client {
+// coordinatorClient returns a client of the group coordinator, once that broker has loaded the group.
+func (q *groupClient) coordinatorClient(group string) *wire.Client {
 	q.Helper()
 	id := int32(-1)
 	q.c.eventually("group "+group+" has a broker", func() bool {
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.CoordinatorKey = group
-		resp := ask[*kmsg.FindCoordinatorResponse](q.T, q.clients[1], req)
+		resp := mustRequest[*kmsg.FindCoordinatorResponse](q.T, q.clients[1], req)
 		if id = resp.NodeID; resp.ErrorCode != 0 {
 			return false
 		}
@@ -79,32 +78,32 @@ func (q *caller) at(group string) *wire.Client {
 	return q.clients[id]
 }
 
-// apart is like at, but the client has a connection of its own, for a request that has to wait.
-func (q *caller) apart(group string) *wire.Client {
-	if q.at(group) == q.clients[1] {
+// newCoordinatorClient is like coordinatorClient, but opens a new connection, for a request that will block.
+func (q *groupClient) newCoordinatorClient(group string) *wire.Client {
+	if q.coordinatorClient(group) == q.clients[1] {
 		return q.c.client(1)
 	}
 	return q.c.client(2)
 }
 
-// other returns a client of a broker that is not the group's.
-func (q *caller) other(group string) *wire.Client {
-	if q.at(group) == q.clients[1] {
+// nonCoordinatorClient returns a client of a broker that is not the group coordinator.
+func (q *groupClient) nonCoordinatorClient(group string) *wire.Client {
+	if q.coordinatorClient(group) == q.clients[1] {
 		return q.clients[2]
 	}
 	return q.clients[1]
 }
 
-// code compares an error code by name.
-func (q *caller) code(want *kerr.Error, code int16, what ...any) {
+// requireCode asserts that code is the wanted error. It compares names, so that a failure is readable.
+func (q *groupClient) requireCode(want *kerr.Error, requireCode int16, what ...any) {
 	q.Helper()
 	name := "NONE"
 	if want != nil {
 		name = want.Message
 	}
 	got := "NONE"
-	if code != 0 {
-		got = kerr.ErrorForCode(code).(*kerr.Error).Message
+	if requireCode != 0 {
+		got = kerr.ErrorForCode(requireCode).(*kerr.Error).Message
 	}
 	require.Equal(q.T, name, got, what...)
 }
@@ -126,35 +125,35 @@ func subscription(topics ...string) []byte {
 }
 
 // join adds the only member of a group, which is not synced yet.
-func (q *caller) join(group string) (member string, generation int32) {
+func (q *groupClient) join(group string) (member string, generation int32) {
 	q.Helper()
 	req := joinRequest(5, group, "")
-	q.at(group)
-	first := ask[*kmsg.JoinGroupResponse](q.T, q.at(group), req)
-	q.code(kerr.MemberIDRequired, first.ErrorCode)
+	q.coordinatorClient(group)
+	first := mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(group), req)
+	q.requireCode(kerr.MemberIDRequired, first.ErrorCode)
 	req.MemberID = first.MemberID
-	second := ask[*kmsg.JoinGroupResponse](q.T, q.at(group), req)
-	q.code(nil, second.ErrorCode)
+	second := mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(group), req)
+	q.requireCode(nil, second.ErrorCode)
 	return second.MemberID, second.Generation
 }
 
 // stable adds the only member of a group, which is Stable then.
-func (q *caller) stable(group string) (member string, generation int32) {
+func (q *groupClient) stable(group string) (member string, generation int32) {
 	q.Helper()
 	member, generation = q.join(group)
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.Version, req.Group, req.MemberID, req.Generation = 3, group, member, generation
 	req.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: member, MemberAssignment: []byte("all")}}
-	q.code(nil, ask[*kmsg.SyncGroupResponse](q.T, q.at(group), req).ErrorCode)
+	q.requireCode(nil, mustRequest[*kmsg.SyncGroupResponse](q.T, q.coordinatorClient(group), req).ErrorCode)
 	return member, generation
 }
 
 // commit commits an offset of orders-0 without a member, for a group that has none.
-func (q *caller) commit(group string, offset int64) {
+func (q *groupClient) commit(group string, offset int64) {
 	q.Helper()
 	req := commitRequest(8, group, q.c.brokers[1].Image().TopicByName("orders").ID, offset)
-	resp := ask[*kmsg.OffsetCommitResponse](q.T, q.at(group), req)
-	q.code(nil, resp.Topics[0].Partitions[0].ErrorCode)
+	resp := mustRequest[*kmsg.OffsetCommitResponse](q.T, q.coordinatorClient(group), req)
+	q.requireCode(nil, resp.Topics[0].Partitions[0].ErrorCode)
 }
 
 // commitRequest returns a commit for orders-0 without a member.
@@ -170,21 +169,21 @@ func commitRequest(version int16, group string, topic [16]byte, offset int64) *k
 	return req
 }
 
-// named returns the name of a group for one version of a test.
-func named(what string, version int16) string { return fmt.Sprintf("%s-%d", what, version) }
+// groupName returns the name of a group for one version of a test.
+func groupName(what string, version int16) string { return fmt.Sprintf("%s-%d", what, version) }
 
 // leave has these members leave their group.
-func (q *caller) leave(group string, members ...string) {
+func (q *groupClient) leave(group string, members ...string) {
 	q.Helper()
 	for _, m := range members {
 		req := kmsg.NewPtrLeaveGroupRequest()
 		req.Group, req.MemberID = group, m
-		q.code(nil, ask[*kmsg.LeaveGroupResponse](q.T, q.at(group), req).ErrorCode)
+		q.requireCode(nil, mustRequest[*kmsg.LeaveGroupResponse](q.T, q.coordinatorClient(group), req).ErrorCode)
 	}
 }
 
-// meanwhile is like ask, but does not wait for the answer.
-func meanwhile[R kmsg.Response](client *wire.Client, req kmsg.Request) <-chan R {
+// requestAsync is like mustRequest, but returns a channel instead of waiting for the response.
+func requestAsync[R kmsg.Response](client *wire.Client, req kmsg.Request) <-chan R {
 	answer := make(chan R, 1)
 	go func() {
 		resp, err := client.Do(context.Background(), req)

@@ -13,17 +13,17 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// beat sends heartbeats. It returns nil if the coordinator knows this broker under another epoch,
-// so that the broker has to register again, and an error if ctx ends or the broker cannot go on. A
-// broker that was merely fenced goes on: its heartbeats get it unfenced once it has caught up.
-func (s *session) beat(ctx context.Context) error {
+// sendHeartbeats sends heartbeats in a loop. It returns nil if the broker epoch is stale, so that the broker must
+// register again, and an error if ctx ends or the broker cannot continue. A broker that is only fenced keeps sending
+// heartbeats, which get it unfenced once it has caught up.
+func (s *lifecycleManager) sendHeartbeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-s.hurry:
+		case <-s.heartbeatDue:
 		case <-timer.C:
 			if err := s.cfg.Gate.Pass(); err != nil {
 				return err
@@ -34,40 +34,41 @@ func (s *session) beat(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		answer, ok := resp.(*kmsg.BrokerHeartbeatResponse)
+		response, ok := resp.(*kmsg.BrokerHeartbeatResponse)
 		if !ok {
 			return fmt.Errorf("%w: %T answers a heartbeat", metadata.ErrUnknownServer, resp)
 		}
-		if again, err := s.heard(answer); again || err != nil {
+		if again, err := s.handleHeartbeatResponse(response); again || err != nil {
 			return err
 		}
-		s.channel.lease.answered(sent, answer.IsFenced)
+		s.channel.lease.heartbeatAcked(sent, response.IsFenced)
 		timer.Reset(clock.InStep(s.cfg.config().HeartbeatInterval, time.Now()))
 	}
 }
 
-// heartbeat returns the next one. A node that was given up may still be reading the one before.
-func (s *session) heartbeat() *kmsg.BrokerHeartbeatRequest {
+// heartbeat builds a new request each time, because a node that timed out may still be reading the previous one.
+func (s *lifecycleManager) heartbeat() *kmsg.BrokerHeartbeatRequest {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 1
 	req.BrokerID = s.cfg.ID
 	req.BrokerEpoch = s.epoch.Load()
 	req.CurrentMetadataOffset = s.applied()
-	req.WantFence = req.CurrentMetadataOffset < req.BrokerEpoch // its replicas are not made yet
+	req.WantFence = req.CurrentMetadataOffset < req.BrokerEpoch // the broker has not created its replicas yet
 	req.WantShutdown = s.wantShutdown.Load()
 	return req
 }
 
-// heard handles the answer to a heartbeat. again says that the broker has to register again.
-func (s *session) heard(answer *kmsg.BrokerHeartbeatResponse) (again bool, err error) {
-	err = wire.Err(answer.ErrorCode)
+// handleHeartbeatResponse handles the response to a heartbeat. again is true if the broker must register again.
+func (s *lifecycleManager) handleHeartbeatResponse(response *kmsg.BrokerHeartbeatResponse) (again bool, err error) {
+	err = wire.Err(response.ErrorCode)
 	switch {
 	case err == nil:
 	case errors.Is(err, metadata.ErrStaleBrokerEpoch):
 		s.cfg.Logger.Info("registering again", "why", err)
 		return true, nil
 	case errors.Is(err, metadata.ErrBrokerIDNotRegistered):
-		// To register again would undo what the operator did, or follow a log that lacks every topic.
+		// Registering again would either undo the operator's action, or make the broker follow a metadata log that
+		// has lost every topic.
 		return false, fmt.Errorf("%w: it was unregistered while it ran, and joins again if it is started; or else: %w", err, errLogLost)
 	case errors.Is(err, metadata.ErrInconsistentClusterID):
 		return false, err
@@ -75,29 +76,29 @@ func (s *session) heard(answer *kmsg.BrokerHeartbeatResponse) (again bool, err e
 		s.cfg.Logger.Warn("heartbeat refused", "error", err)
 		return false, nil
 	}
-	if was := s.fenced.Swap(answer.IsFenced); was != answer.IsFenced {
-		s.cfg.Logger.Info("fencing changed", "fenced", answer.IsFenced)
+	if was := s.fenced.Swap(response.IsFenced); was != response.IsFenced {
+		s.cfg.Logger.Info("fencing changed", "fenced", response.IsFenced)
 	}
-	if answer.ShouldShutdown && s.wantShutdown.Load() {
-		closeOnce(s.mayStop)
+	if response.ShouldShutdown && s.wantShutdown.Load() {
+		closeOnce(s.shutdownApproved)
 	}
 	return false, nil
 }
 
-// advanced is called when the broker has applied more metadata. If that is awaited, because this
-// broker is fenced or any broker is shutting down, the next heartbeat reports it at once.
-func (s *session) advanced(im *metadata.Image) {
+// onMetadataAdvanced is called when the broker has applied more metadata. If the coordinator is waiting for that,
+// because this broker is fenced or any broker is shutting down, a heartbeat reports it immediately.
+func (s *lifecycleManager) onMetadataAdvanced(im *metadata.Image) {
 	awaited := s.fenced.Load()
 	for _, b := range im.Brokers() {
 		awaited = awaited || b.ShuttingDown && !b.Fenced
 	}
 	if awaited {
-		s.soon()
+		s.heartbeatNow()
 	}
 }
 
-// soon makes the next heartbeat due now.
-func (s *session) soon() { signal(s.hurry) }
+// heartbeatNow makes the next heartbeat due immediately.
+func (s *lifecycleManager) heartbeatNow() { signal(s.heartbeatDue) }
 
 // closeOnce closes c if it is open. Only one goroutine may call it for the same channel.
 func closeOnce(c chan struct{}) {

@@ -8,20 +8,19 @@ import "github.com/brokersim/brokersim/metadata"
 // shows that the log has lost something (incarnation.go), and is clamped.
 const highWatermarksFile = "replication-offset-checkpoint"
 
-// highWatermarks keeps highWatermarksFile. A log that ends below its high watermark counts as one
-// that has lost something, so no entry may outlive its log. Its methods are safe for concurrent
-// use.
-type highWatermarks struct{ keptCheckpoint }
+// highWatermarks maintains highWatermarksFile. A log that ends below its checkpointed high watermark is considered to
+// have lost data, so an entry must be removed together with its log. The methods are safe for concurrent use.
+type highWatermarks struct{ checkpointFile }
 
-// write updates the file with what collect returns. collect is called when nobody else can write
-// any more, since a log may be removed while write waits.
+// write updates the file with the result of collect. It calls collect only once it holds the lock, because a log may
+// be removed while write waits for the lock.
 func (f *highWatermarks) write(collect func() offsetCheckpoint) error {
-	defer f.hold()()
+	defer f.lock()()
 	return f.replace(collect())
 }
 
 func (f *highWatermarks) has(tp metadata.TopicPartition) bool {
-	defer f.hold()()
+	defer f.lock()()
 	_, there := f.written[tp]
 	return there
 }

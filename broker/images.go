@@ -11,11 +11,11 @@ import (
 
 var errClosed = errors.New("the broker is closed")
 
-// images holds the newest states of the cluster that the broker knows. A change is learned first:
-// from then on the replicas may use it. It is published when all replicas were told of it: from
-// then on everybody may see it. So a client that is shown a new leader finds it leading.
+// images holds the broker's newest metadata images. A new image is first stored in pending, where the replicas can
+// use it. It is published, and so becomes visible to request handlers, once all replicas have applied it. So when a
+// client sees a new leader, that replica already leads.
 type images struct {
-	learned   atomic.Pointer[metadata.Image]
+	pending   atomic.Pointer[metadata.Image]
 	published atomic.Pointer[metadata.Image]
 
 	mu      sync.Mutex
@@ -24,12 +24,12 @@ type images struct {
 
 func newImages(empty *metadata.Image) *images {
 	s := &images{changed: make(chan struct{})}
-	s.learned.Store(empty)
+	s.pending.Store(empty)
 	s.published.Store(empty)
 	return s
 }
 
-// publish makes im the image that everybody sees, and wakes all that wait for news.
+// publish makes im visible to request handlers, and wakes all goroutines that wait for a new image.
 func (s *images) publish(im *metadata.Image) {
 	s.published.Store(im)
 	s.mu.Lock()
@@ -38,23 +38,23 @@ func (s *images) publish(im *metadata.Image) {
 	s.changed = make(chan struct{})
 }
 
-// news returns a channel that the next publish closes.
-func (s *images) news() <-chan struct{} {
+// nextPublish returns a channel that the next call of publish closes.
+func (s *images) nextPublish() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.changed
 }
 
-// until waits until a published image satisfies cond. If ctx ends first, it returns the cause, and
-// if done is closed first, errClosed.
-func (s *images) until(ctx context.Context, done <-chan struct{}, cond func(*metadata.Image) bool) error {
+// waitFor waits until a published image satisfies cond. It returns the cause if ctx ends first, and errClosed if done
+// is closed first.
+func (s *images) waitFor(ctx context.Context, done <-chan struct{}, cond func(*metadata.Image) bool) error {
 	for {
-		news := s.news()
+		nextPublish := s.nextPublish()
 		if cond(s.published.Load()) {
 			return nil
 		}
 		select {
-		case <-news:
+		case <-nextPublish:
 		case <-done:
 			return errClosed
 		case <-ctx.Done():

@@ -59,11 +59,11 @@ func (m metaProperties) check(cluster string, id int32) error {
 	return nil
 }
 
-// lastRun is written and synced after each registration and before the broker may be unfenced. So
-// if the cluster counts on this broker under an epoch, the disk remembers that epoch.
+// lastRun is the content of lastRunFile. It is written and synced after each registration, before the broker can be
+// unfenced. So whenever the cluster relies on this broker under an epoch, that epoch is on the disk.
 type lastRun struct {
 	epoch   int64  // broker epoch
-	session string // the disk's, vfs.FS.Session; "" if it is not known
+	session string // the disk session (vfs.FS.Session); "" if it is unknown
 }
 
 func (r lastRun) encode() []byte {
@@ -106,18 +106,18 @@ func parseCleanShutdown(text []byte) (cleanShutdown, error) {
 	return c, nil
 }
 
-// recovered is what opening one log found.
-type evidence struct {
+// logEvidence is what recovery found in one log, as far as it can indicate data loss.
+type logEvidence struct {
 	end       int64 // log end offset
-	corrupt   bool  // more was wrong than a torn tail
-	garbled   bool  // what was cut off its end was not an unfinished write
+	corrupt   bool  // the log has damage other than a torn tail
+	garbled   bool  // the bytes that recovery cut off the end were corrupt, not just an unfinished write
 	committed int64 // high watermark, as it was checkpointed
 }
 
-// lacks says what shows that the log has lost something, "" if nothing does. A process that dies
-// may leave its last write cut short, but never complete and wrong, and what was committed lies
-// below the log's end.
-func (r evidence) lacks() string {
+// lossReason describes why the log must have lost data, or returns "" if there is no sign of loss. A crash can leave
+// the last write incomplete, but it cannot leave a complete write with wrong content, or a log that ends below its
+// high watermark.
+func (r logEvidence) lossReason() string {
 	switch {
 	case r.corrupt || r.garbled:
 		return "is damaged"
@@ -127,45 +127,44 @@ func (r evidence) lacks() string {
 	return ""
 }
 
-// A verdict says what a restart means (KIP-966).
-type verdict struct {
+// A restartVerdict says whether a restart is clean, that is, whether the broker has provably lost no data (KIP-966).
+type restartVerdict struct {
 	clean bool
-	epoch int64  // the last one that the disk remembers, clean or not; -1 for none
-	why   string // for people: the broker logs it
+	epoch int64  // the last broker epoch on the disk, clean or not; -1 if there is none
+	why   string // the reason, for the broker's log output
 }
 
 // previousEpoch returns the epoch to present when registering, -1 if something may be lost.
-func (v verdict) previousEpoch() int64 {
+func (v restartVerdict) previousEpoch() int64 {
 	if !v.clean {
 		return -1
 	}
 	return v.epoch
 }
 
-// judge decides whether the disk still holds everything that the broker ever told anyone under its
-// last epoch. A clean-shutdown file proves it if every log ends where the file says. An unchanged
-// disk session proves it by itself: nothing that was written is lost, and a write that the dying
-// process left unfinished was never reported to anybody. A log that has lost something disproves
-// both.
-func judge(last *lastRun, stopped *cleanShutdown, session string, logs map[string]evidence) verdict {
-	v := verdict{epoch: -1}
+// classifyRestart decides whether the disk still holds all data that the broker acknowledged under its last epoch. A
+// clean-shutdown file proves this if every log ends where the file says. An unchanged disk session also proves it: no
+// written data was lost, and a write that the dying process left unfinished was never acknowledged. A log that shows
+// signs of data loss overrides both proofs.
+func classifyRestart(last *lastRun, stopped *cleanShutdown, session string, logs map[string]logEvidence) restartVerdict {
+	v := restartVerdict{epoch: -1}
 	if last != nil {
 		v.epoch = last.epoch
 	}
 	if stopped != nil && stopped.BrokerEpoch < v.epoch {
-		stopped = nil // of an earlier run
+		stopped = nil // the file is left over from an earlier process
 	}
 	if stopped != nil {
 		v.epoch = stopped.BrokerEpoch
 	}
-	v.clean, v.why = proof(last, stopped, session, logs)
+	v.clean, v.why = proveNoLoss(last, stopped, session, logs)
 	return v
 }
 
-func proof(last *lastRun, stopped *cleanShutdown, session string, logs map[string]evidence) (clean bool, why string) {
+func proveNoLoss(last *lastRun, stopped *cleanShutdown, session string, logs map[string]logEvidence) (clean bool, why string) {
 	for _, dir := range slices.Sorted(maps.Keys(logs)) {
-		if lacks := logs[dir].lacks(); lacks != "" {
-			return false, "the log " + dir + " " + lacks
+		if lossReason := logs[dir].lossReason(); lossReason != "" {
+			return false, "the log " + dir + " " + lossReason
 		}
 	}
 	if stopped != nil {
@@ -187,7 +186,7 @@ func proof(last *lastRun, stopped *cleanShutdown, session string, logs map[strin
 
 // matches reports whether every listed log is there and ends as listed. If not, it returns the
 // directory of one that does not.
-func (c *cleanShutdown) matches(logs map[string]evidence) (string, bool) {
+func (c *cleanShutdown) matches(logs map[string]logEvidence) (string, bool) {
 	for _, dir := range slices.Sorted(maps.Keys(c.Logs)) {
 		if l, ok := logs[dir]; !ok || l.end != c.Logs[dir] {
 			return dir, false

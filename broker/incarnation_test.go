@@ -8,20 +8,21 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// What a restart means (KIP-966): each row is one way to end and start again.
-func TestJudge(t *testing.T) {
+// Each row is one way for a broker to stop and start again, with the previous epoch that it may then register with
+// (KIP-966).
+func TestClassifyRestart(t *testing.T) {
 	ran := &lastRun{epoch: 7, session: "s1"}
 	stopped := &cleanShutdown{BrokerEpoch: 7, Logs: map[string]int64{"orders-0": 42, "orders-1": 0}}
-	whole := map[string]evidence{"orders-0": {end: 42}, "orders-1": {end: 0}}
-	short := map[string]evidence{"orders-0": {end: 41}, "orders-1": {end: 0}}
-	damaged := map[string]evidence{"orders-0": {end: 42, corrupt: true}, "orders-1": {end: 0}}
+	whole := map[string]logEvidence{"orders-0": {end: 42}, "orders-1": {end: 0}}
+	short := map[string]logEvidence{"orders-0": {end: 41}, "orders-1": {end: 0}}
+	damaged := map[string]logEvidence{"orders-0": {end: 42, corrupt: true}, "orders-1": {end: 0}}
 
 	for _, c := range []struct {
 		name    string
 		last    *lastRun
 		stopped *cleanShutdown
 		session string
-		logs    map[string]evidence
+		logs    map[string]logEvidence
 		want    int64
 	}{
 		{"a new disk", nil, nil, "s1", nil, -1},
@@ -30,23 +31,23 @@ func TestJudge(t *testing.T) {
 		{"power lost", ran, nil, "s2", whole, -1},
 		{"killed on a disk that knows no sessions", &lastRun{epoch: 7}, nil, "", whole, -1},
 		{"killed, and a log is damaged", ran, nil, "s1", damaged, -1},
-		{"killed, and the end of a log is wrong", ran, nil, "s1", map[string]evidence{"orders-0": {end: 41, garbled: true}}, -1},
-		{"killed, and what was committed is gone", ran, nil, "s1", map[string]evidence{"orders-0": {end: 41, committed: 42}}, -1},
-		{"killed, and a log is gone", ran, nil, "s1", map[string]evidence{"orders-0": {committed: 42}}, -1},
-		{"killed, and nobody knows better", ran, nil, "s1", map[string]evidence{"orders-0": {end: 41, committed: 41}}, 7},
+		{"killed, and the end of a log is wrong", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, garbled: true}}, -1},
+		{"killed, and what was committed is gone", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 42}}, -1},
+		{"killed, and a log is gone", ran, nil, "s1", map[string]logEvidence{"orders-0": {committed: 42}}, -1},
+		{"killed, and nobody knows better", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 41}}, 7},
 		{"stopped cleanly", ran, stopped, "s1", whole, 7},
 		{"stopped cleanly, then power lost", ran, stopped, "s2", whole, 7},
 		{"stopped cleanly on a disk that knows no sessions", &lastRun{epoch: 7}, stopped, "", whole, 7},
 		{"stopped cleanly, yet a log is short", ran, stopped, "s2", short, -1},
 		{"stopped cleanly, yet a log is short in the same session", ran, stopped, "s1", short, -1},
-		{"stopped cleanly, yet a log is gone", ran, stopped, "s1", map[string]evidence{"orders-0": {end: 42}}, -1},
+		{"stopped cleanly, yet a log is gone", ran, stopped, "s1", map[string]logEvidence{"orders-0": {end: 42}}, -1},
 		{"stopped cleanly, yet a log is damaged", ran, stopped, "s1", damaged, -1},
 		{"unclean once and never registered since", &lastRun{epoch: 7}, nil, "s1", whole, -1},
 		{"a clean-shutdown file of an earlier run", &lastRun{epoch: 9, session: "s1"}, stopped, "s2", whole, -1},
 		{"only the clean-shutdown file is left", nil, stopped, "s2", whole, 7},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := judge(c.last, c.stopped, c.session, c.logs)
+			v := classifyRestart(c.last, c.stopped, c.session, c.logs)
 			require.Equal(t, c.want, v.previousEpoch(), v.why)
 		})
 	}

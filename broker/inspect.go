@@ -12,8 +12,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// This file is for those who look at a broker from outside its protocol: the cluster's snapshots,
-// and the checks that tests end with.
+// This file lets callers inspect a broker from outside its protocol. The cluster's snapshots and the checks at the
+// end of a test use it.
 
 // A ReplicaStatus is what one replica knows at one moment.
 type ReplicaStatus = replication.Status
@@ -49,8 +49,8 @@ func (b *Broker) Batches(tp metadata.TopicIDPartition, from, to int64) (batches 
 	return batches, err
 }
 
-// TransactionLog returns the states that a partition of __transaction_state stores in [from, to), behind
-// the last record that is missing there.
+// TransactionLog returns the transaction states that a partition of __transaction_state stores in [from, to). If
+// records are missing in that range, it returns only the states after the last gap.
 func (b *Broker) TransactionLog(tp metadata.TopicIDPartition, from, to int64) (entries []TransactionEntry, err error) {
 	next := from
 	err = b.scan(tp, from, to, func(batch record.Batch) {
@@ -59,7 +59,7 @@ func (b *Broker) TransactionLog(tp metadata.TopicIDPartition, from, to int64) (e
 				entries = nil
 			}
 			next = kv.Offset + 1
-			// The record with which each leader begins is no state.
+			// Skip the record that each new leader writes first, which is not a transaction state.
 			if e, err := transaction.Read(kv.Key, kv.Value); err == nil && e.State != transaction.Dead {
 				entries = append(entries, e)
 			}
@@ -68,7 +68,8 @@ func (b *Broker) TransactionLog(tp metadata.TopicIDPartition, from, to int64) (e
 	return entries, err
 }
 
-// scan shows visit each stored batch that holds records in [from, to). Its bytes are used again.
+// scan calls visit for each stored batch that holds records in [from, to). The batch's memory is reused after visit
+// returns.
 func (b *Broker) scan(tp metadata.TopicIDPartition, from, to int64, visit func(record.Batch)) error {
 	r := b.replicas.replica(tp)
 	if r == nil {
@@ -105,9 +106,8 @@ func describe(b record.Batch) Batch {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ErrorResponse returns an answer to a request that has code in every item that the request names,
-// and nothing else. Both are frames without their length. It returns nil if the request cannot be
-// read.
+// ErrorResponse returns a response that has code in every item of the request, and no other content. Request and
+// response are frames without their length prefix. It returns nil if the request cannot be decoded.
 func ErrorResponse(request []byte, code int16) []byte {
 	return wire.ErrorAnswerFrame(request, code)
 }

@@ -15,7 +15,7 @@ import (
 // that was killed.
 const kafkaFiles = "../partition/testdata/kafka-4.1"
 
-// The files that Kafka keeps beside its logs are read as Kafka means them.
+// The checkpoints and meta.properties that Kafka wrote are parsed correctly.
 func TestKafkasFilesBesideTheLogs(t *testing.T) {
 	for _, stopped := range []string{"clean", "killed"} {
 		dir := filepath.Join(kafkaFiles, stopped)
@@ -59,8 +59,8 @@ func TestKafkasFilesBesideTheLogs(t *testing.T) {
 	}
 }
 
-// Kafka's clean-shutdown file names no log ends, so it proves nothing here.
-func TestKafkasCleanShutdownIsNoProof(t *testing.T) {
+// Kafka's clean-shutdown file has no log end offsets, so it does not count as proof of a clean shutdown here.
+func TestKafkaCleanShutdownFile_IsNotAccepted(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(kafkaFiles, "clean", cleanShutdownFile))
 	require.NoError(t, err)
 	_, err = parseCleanShutdown(text)

@@ -60,7 +60,7 @@ func TestKgoProducesAndConsumesAcrossAFailover(t *testing.T) {
 	})
 }
 
-// The requests that kadm sends for an admin.
+// The broker handles the admin requests that kadm sends.
 func TestKadmDescribesTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
@@ -122,6 +122,6 @@ func TestKgoFallsBackToTheClassicProtocol(t *testing.T) {
 		fetches := consumer.PollFetches(ctx)
 		require.NoError(t, fetches.Err())
 		require.Equal(t, 1, fetches.NumRecords())
-		require.Contains(t, c.refusals(), "group.protocol=consumer")
+		require.Contains(t, c.rejectedFeatures(), "group.protocol=consumer")
 	})
 }

@@ -5,33 +5,34 @@ import (
 	"time"
 )
 
-// A lease is the time in which a broker cannot have been fenced for silence, so that it may answer for its
-// groups by itself. It lasts a session from the newest heartbeat that was answered.
+// A lease is the period during which the broker cannot have been fenced for missed heartbeats, so that it may respond
+// as a group coordinator without asking the active coordinator. It lasts for one session timeout from when the newest
+// acknowledged heartbeat was sent.
 type lease struct {
-	session time.Duration
+	sessionTimeout time.Duration
 
 	mu     sync.Mutex
 	until  time.Time
-	fenced bool // by the newest answer
+	fenced bool // according to the newest heartbeat response
 }
 
-// answered notes the answer to a heartbeat.
-func (l *lease) answered(sent time.Time, fenced bool) {
+// heartbeatAcked records the response to a heartbeat that was sent at the time sent.
+func (l *lease) heartbeatAcked(sent time.Time, fenced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.fenced = fenced; !fenced && sent.Add(l.session).After(l.until) { // it may have waited through a vacancy
-		l.until = sent.Add(l.session)
+	if l.fenced = fenced; !fenced && sent.Add(l.sessionTimeout).After(l.until) { // never shorten it: noActiveCoordinator may have extended it since
+		l.until = sent.Add(l.sessionTimeout)
 	}
 }
 
-// vacant notes that the nodes were asked between began and now, and none was active. Whichever becomes active
-// gives every broker a full session, so the lease goes on. But one that has run out stays so: the broker may
-// have been fenced before the vacancy.
-func (l *lease) vacant(began, now time.Time) {
+// noActiveCoordinator records that the nodes were tried between began and now, and none was active. The next active
+// coordinator gives every broker a full session, so the lease is extended. An expired lease is not renewed, because
+// the broker may have been fenced while a coordinator was still active.
+func (l *lease) noActiveCoordinator(began, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.fenced && now.Before(l.until) {
-		l.until = began.Add(l.session)
+		l.until = began.Add(l.sessionTimeout)
 	}
 }
 

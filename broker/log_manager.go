@@ -11,64 +11,63 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A logManager finds the logs that are on the disk, makes new ones, and has them removed. After the
-// start, only the replicaManager's goroutine changes which logs are still to be claimed.
+// A logManager recovers the logs on the disk, creates new ones, and passes dropped ones to the logRemover. After
+// startup, only the replicaManager's goroutine modifies the set of recovered logs.
 type logManager struct {
 	cfg         Config
 	replicas    *replicaTable
 	checkpoints *checkpoints
-	removals    *removals
+	remover     *logRemover
 	tails       *partition.Tails // bounds the memory of the logs' tails
 	commons     *partition.Commons
 
-	recovered  map[string]*recoveredLog // logs from before the start that no topic has claimed yet, by directory
-	watermarks offsetCheckpoint         // high watermarks as they were checkpointed before the start
+	recovered  map[string]*recoveredLog // logs found at startup that no replica has claimed yet, by directory
+	watermarks offsetCheckpoint         // the checkpointed high watermarks found at startup
 }
 
-// tailMemory bounds the memory in which a broker keeps the tails of its logs, for those who read
-// near the ends.
+// tailMemory limits the memory in which a broker caches the tails of its logs, for fetchers that read near the end.
 const tailMemory = 64 << 20
 
 func newLogManager(cfg Config, replicas *replicaTable, checkpoints *checkpoints, failed func(error)) *logManager {
 	return &logManager{
-		cfg: cfg, replicas: replicas, checkpoints: checkpoints, removals: newRemovals(cfg.FS, checkpoints.beforeRemoval, failed),
+		cfg: cfg, replicas: replicas, checkpoints: checkpoints, remover: newLogRemover(cfg.FS, checkpoints.beforeRemoval, failed),
 		tails: partition.NewTails(tailMemory), commons: new(partition.Commons), recovered: map[string]*recoveredLog{},
 	}
 }
 
-// An assignedLog is the log of a replica, and what its replica has to know of it.
+// An assignedLog is a replica's log, together with the offsets that the replica starts from.
 type assignedLog struct {
 	*partition.Log
 	highWatermark int64
-	unread        int64 // what lies below was not read by recovery
+	unreadBelow   int64 // recovery did not read the log below this offset
 }
 
 // open returns the log for a replica: the one that was found on the disk, or else a new one.
 func (m *logManager) open(name metadata.TopicPartition, topic metadata.UUID, config partition.Config, state metadata.Partition) (assignedLog, error) {
 	mark := m.watermarks[name]
-	if err := m.missing(name, topic, state, mark); err != nil {
+	if err := m.checkTopicIdentity(name, topic, state, mark); err != nil {
 		return assignedLog{}, err
 	}
-	delete(m.watermarks, name) // a later log of this name is another topic's
+	delete(m.watermarks, name) // a later log with this name belongs to another topic
 	found := m.claim(name.String(), topic)
 	if found == nil {
 		log, err := m.create(name, config)
-		return assignedLog{Log: log}, err // if there was a high watermark, it was another topic's
+		return assignedLog{Log: log}, err // a checkpointed high watermark belonged to another topic, so it is ignored
 	}
-	if err := m.complete(name, found, state); err != nil {
+	if err := m.repairMissingStart(name, found, state); err != nil {
 		return assignedLog{}, err
 	}
 	log := assignedLog{found.log, mark, found.log.RecoveryPoint()}
 	log.SetConfig(config)
-	if !found.sure {
+	if !found.topicVerified {
 		return log, log.ConfirmTopic()
 	}
 	return log, nil
 }
 
-// create makes a new log. This is the only place where the metadata follower waits for the disk.
+// create creates a new log. This is the only place where the metadata follower waits for the disk.
 func (m *logManager) create(name metadata.TopicPartition, config partition.Config) (*partition.Log, error) {
-	m.removals.wait(name.String())
+	m.remover.wait(name.String())
 	if err := m.checkpoints.beforeCreation(name); err != nil {
 		return nil, err
 	}
@@ -83,8 +82,8 @@ func (m *logManager) create(name metadata.TopicPartition, config partition.Confi
 	return log, nil
 }
 
-// discard has a log removed. If its topic is still in im, the partition has moved away: then the
-// removal does not wait for others to gather, and is told when it is done.
+// discard schedules the removal of a log. If its topic is still in im, the partition was reassigned to other brokers.
+// The removal then starts without the usual delay, and emits an event when it is done.
 func (m *logManager) discard(im *metadata.Image, topic metadata.UUID, dir string, log *partition.Log) {
 	r := removal{dir: dir, log: log}
 	if im.TopicByID(topic) != nil {
@@ -96,10 +95,10 @@ func (m *logManager) discard(im *metadata.Image, topic metadata.UUID, dir string
 			})
 		}
 	}
-	m.removals.add(r)
+	m.remover.add(r)
 }
 
-// config returns a topic's config as its logs need it.
+// config converts a topic's config to the config of its logs.
 func (m *logManager) config(topic *metadata.TopicConfig, id metadata.UUID) partition.Config {
 	c := partition.ConfigOf(*topic)
 	c.ProducerIDExpiration = m.cfg.config().ProducerIDExpiration
@@ -114,9 +113,9 @@ func (m *logManager) close() {
 	}
 }
 
-// leave makes every log durable, so that the next start need not read it, and returns where each one
-// ends.
-func (m *logManager) leave() (map[string]int64, error) {
+// checkpointAll makes every log durable, so that the next start need not read it, and returns the log end offsets by
+// directory.
+func (m *logManager) checkpointAll() (map[string]int64, error) {
 	ends, now := map[string]int64{}, time.Now()
 	for dir, log := range m.all() {
 		if err := log.Checkpoint(now); err != nil {

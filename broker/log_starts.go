@@ -7,19 +7,19 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// logStartsFile records where each log starts, in the same format as the file of the high
-// watermarks; a start at 0 is left out. An entry that is wrong would hide records, so none may
-// outlive its log. An entry that is missing would bring deleted records back, so a broker that
-// finds no such file, or cannot read it, has lost something (disk.go).
+// logStartsFile records each log's start offset, in the same format as the high watermark checkpoint; a start offset
+// of 0 is omitted. A stale entry would hide the records of a new log with the same name, so it must be removed before
+// that log is created. A missing entry would bring deleted records back, so a restart is unclean if the file is
+// missing or unreadable (disk.go).
 const logStartsFile = "log-start-offset-checkpoint"
 
-// logStarts keeps logStartsFile. Its methods are safe for concurrent use.
-type logStarts struct{ keptCheckpoint }
+// logStarts maintains logStartsFile. Its methods are safe for concurrent use.
+type logStarts struct{ checkpointFile }
 
-// write updates the file with what collect returns, and then calls kept with the same. Logs that
-// collect does not name keep their entries, since no topic may have claimed them yet.
+// write updates the file with the result of collect, and then passes that result to kept. Logs that collect omits
+// keep their entries, since they may be recovered logs that no replica has claimed yet.
 func (s *logStarts) write(collect func() offsetCheckpoint, kept func(offsetCheckpoint)) error {
-	defer s.hold()()
+	defer s.lock()()
 	starts := collect()
 	now := offsetCheckpoint{}
 	maps.Copy(now, s.written)
@@ -32,10 +32,10 @@ func (s *logStarts) write(collect func() offsetCheckpoint, kept func(offsetCheck
 	return nil
 }
 
-// lower lowers the entry of tp to offset, if it is higher, and then calls change, which makes the
-// log start there. Nobody else writes the file meanwhile.
+// lower lowers the entry of tp to offset, if it is higher, and then calls change, which makes the log start there. It
+// holds the file's lock throughout.
 func (s *logStarts) lower(tp metadata.TopicPartition, offset int64, change func() error) error {
-	defer s.hold()()
+	defer s.lock()()
 	if s.written[tp] > offset {
 		now := maps.Clone(s.written)
 		if now[tp] = offset; offset == 0 {
@@ -48,9 +48,8 @@ func (s *logStarts) lower(tp metadata.TopicPartition, offset int64, change func(
 	return change()
 }
 
-// restore makes a log that was found on the disk start where it did before. If a power loss has cut
-// off the log below its start, nothing is left that may be read, and the log begins anew at its
-// start.
+// restore sets a recovered log's start offset from the checkpoint. If a power loss has left the log ending below that
+// offset, no readable records remain, and the log is reset to be empty at that offset.
 func (s *logStarts) restore(tp metadata.TopicPartition, log *partition.Log) error {
 	start := s.written[tp]
 	if start > log.LogEndOffset() {
@@ -59,12 +58,12 @@ func (s *logStarts) restore(tp metadata.TopicPartition, log *partition.Log) erro
 	return log.SetLogStart(start)
 }
 
-// writeFound writes the checkpoint with the starts of all logs that were found on the disk, whether
-// their own files or the checkpoint told them. If no checkpoint was known, even an empty one is
-// written.
-func (s *logStarts) writeFound(known bool, logs map[string]*recoveredLog) error {
+// writeRecovered writes the checkpoint with the start offsets of all recovered logs, whether these came from the
+// logs' own files or from the old checkpoint. If there was no valid checkpoint (known is false), it writes the file
+// even if it is empty.
+func (s *logStarts) writeRecovered(known bool, logs map[string]*recoveredLog) error {
 	if !known {
-		s.written = nil // writes even an empty one
+		s.written = nil // forces the write, even of an empty checkpoint
 	}
 	collect := func() offsetCheckpoint {
 		c := offsetCheckpoint{}

@@ -17,11 +17,11 @@ import (
 // topic of the same name that is created later starts at 0.
 func TestLogStartsAreRemembered(t *testing.T) {
 	inBubble(t, 2, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 2)
 		leader := c.leader("orders", 0)
 		write := func(value string) {
-			a, err := c.replica(leader, "orders", 0).Append(t.Context(), one(value), -1, time.Now())
+			a, err := c.replica(leader, "orders", 0).Append(t.Context(), singleBatch(value), -1, time.Now())
 			require.NoError(t, err)
 			require.NoError(t, c.replica(leader, "orders", 0).AwaitCommitted(t.Context(), a))
 		}
@@ -48,10 +48,10 @@ func TestLogStartsAreRemembered(t *testing.T) {
 	})
 }
 
-func TestAnEntryDoesNotOutliveItsLog(t *testing.T) {
+func TestLogStarts_EntryRemovedWithItsLog(t *testing.T) {
 	disk := vfs.NewMem(0)
-	s, orders, cups := &logStarts{newKeptCheckpoint(disk, logStartsFile)}, metadata.TopicPartition{Topic: "orders", Partition: 0}, metadata.TopicPartition{Topic: "cups", Partition: 3}
-	on := func() string {
+	s, orders, cups := &logStarts{newCheckpointFile(disk, logStartsFile)}, metadata.TopicPartition{Topic: "orders", Partition: 0}, metadata.TopicPartition{Topic: "cups", Partition: 3}
+	onDisk := func() string {
 		text, err := vfs.ReadFile(disk, logStartsFile)
 		require.NoError(t, err)
 		return string(text)
@@ -63,9 +63,9 @@ func TestAnEntryDoesNotOutliveItsLog(t *testing.T) {
 	}
 	write(offsetCheckpoint{orders: 7, cups: 9})
 	write(offsetCheckpoint{cups: 0})
-	require.Equal(t, "0\n1\norders 0 7\n", on(), "of orders nothing was said: it may not be claimed yet")
+	require.Equal(t, "0\n1\norders 0 7\n", onDisk(), "of orders nothing was said: it may not be claimed yet")
 	require.NoError(t, s.forget(orders))
-	require.Equal(t, "0\n0\n", on())
+	require.Equal(t, "0\n0\n", onDisk())
 
 	// A log that a power loss has cut off below its start goes on at its start.
 	s.written = offsetCheckpoint{orders: 7}
@@ -79,14 +79,14 @@ func TestAnEntryDoesNotOutliveItsLog(t *testing.T) {
 
 // Without this checkpoint a broker does not know what was deleted. It leaves the ISR as after a
 // power loss, and comes back with its leader's log start.
-func TestALostCheckpointOfLogStartsIsNoProof(t *testing.T) {
-	for name, spoil := range map[string]func(disk vfs.FS) error{
+func TestLogStarts_LostCheckpointMakesRestartUnclean(t *testing.T) {
+	for name, corrupt := range map[string]func(disk vfs.FS) error{
 		"missing": func(disk vfs.FS) error { return disk.Remove(logStartsFile) },
 		"torn":    func(disk vfs.FS) error { return vfs.WriteFileSynced(disk, logStartsFile, []byte("0\n1\norders 0")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 2, nil, func(t *testing.T, c *cluster) {
-				c.unfenced()
+				c.awaitUnfenced()
 				c.createTopic("orders", 1, 2)
 				leader := c.leader("orders", 0)
 				r := c.replica(leader, "orders", 0)
@@ -102,10 +102,10 @@ func TestALostCheckpointOfLogStartsIsNoProof(t *testing.T) {
 				id := 3 - leader.ID()
 				n := c.brokers[id]
 				c.kill(n)
-				require.NoError(t, spoil(n.disk))
-				c.fenced(id)
+				require.NoError(t, corrupt(n.disk))
+				c.awaitFenced(id)
 				again := c.start(id)
-				c.unfenced()
+				c.awaitUnfenced()
 				registered := slices.DeleteFunc(c.events.Newest(4096), func(e event.Event) bool {
 					return e.Kind != event.BrokerRegistered || e.Data["broker"] != id
 				})
@@ -121,11 +121,11 @@ func TestALostCheckpointOfLogStartsIsNoProof(t *testing.T) {
 	}
 }
 
-// A log is reset to a lower start, and the broker loses power right after. The checkpoint must not
-// hide what the log has fetched since.
+// A log is reset to a lower start offset, and the broker loses power right after. The old checkpoint entry must not
+// hide the records that the log has fetched since.
 func TestALowerLogStartIsOnTheDiskFirst(t *testing.T) {
 	inBubble(t, 2, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 2)
 		leader := c.leader("orders", 0)
 		r := c.replica(leader, "orders", 0)

@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A topicRef is how a request names a topic: by id in new versions, by name in old ones. byID says
-// that the id counts, because it is set or because the version has nothing else.
+// A topicRef is how a request identifies a topic: by id in new versions, by name in old ones. byID is true if the id
+// is to be used, because it is set or because the request version has no name.
 type topicRef struct {
 	id   metadata.UUID
 	name string
@@ -32,7 +32,7 @@ func (t topicRef) find(im *metadata.Image) (*metadata.Topic, error) {
 	return im.FindTopic(t.id, t.name, t.byID)
 }
 
-// A lookup finds what requests name.
+// A lookup resolves the topics and partitions in a request to this broker's replicas.
 type lookup struct {
 	self     int32
 	images   *images
@@ -42,8 +42,8 @@ type lookup struct {
 // image returns the newest state of the cluster that this broker has applied.
 func (l *lookup) image() *metadata.Image { return l.images.published.Load() }
 
-// replica returns the replica of a partition that this broker hosts. The error is Kafka's for a
-// partition that does not exist or has no replica here.
+// replica returns this broker's replica of a partition. If the partition does not exist or has no replica here, it
+// returns the corresponding Kafka error.
 func (l *lookup) replica(im *metadata.Image, ref topicRef, partition int32) (*replication.Replica, metadata.TopicIDPartition, error) {
 	if tp := (metadata.TopicIDPartition{Topic: ref.id, Partition: partition}); ref.byID {
 		if r := l.replicas.replica(tp); r != nil {
@@ -65,11 +65,11 @@ func (l *lookup) replica(im *metadata.Image, ref topicRef, partition int32) (*re
 	return r, tp, nil
 }
 
-// leaderHints gathers what an answer says about leaders that are elsewhere (KIP-951), so that
-// clients can turn to them without asking for metadata first.
+// leaderHints collects the current leaders and their addresses for a response (KIP-951), so that a client can go to
+// the new leader without requesting metadata first.
 type leaderHints struct {
 	image    *metadata.Image
-	listener string // that the request came on
+	listener string // the listener that received the request
 	nodes    []hintedNode
 }
 
@@ -79,20 +79,19 @@ type hintedNode struct {
 	rack     *string
 }
 
-// leaderHints returns the hints for one answer, still empty. They come from the newest image that
-// the replicas know: a replica that was just told to follow refuses requests before that image is
-// published.
+// leaderHints returns an empty set of hints for one response. The hints come from the pending image, because a
+// replica that has just become a follower rejects requests before that image is published.
 func (l *lookup) leaderHints(r *wire.Request) leaderHints {
-	return leaderHints{image: l.images.learned.Load(), listener: r.Conn.Listener()}
+	return leaderHints{image: l.images.pending.Load(), listener: r.Conn.Listener()}
 }
 
-// wanted reports whether an error means that the client should look for the leader elsewhere.
-func (*leaderHints) wanted(code int16) bool {
+// appliesTo reports whether an error code means that the client should go to another leader.
+func (*leaderHints) appliesTo(code int16) bool {
 	return code == kerr.NotLeaderForPartition.Code || code == kerr.FencedLeaderEpoch.Code
 }
 
-// leader returns the leader of a partition and its epoch, and remembers the address of that broker.
-// It returns -1 and -1 if there is nothing to say.
+// leader returns the leader of a partition and its epoch, and adds that broker's address to the hints. It returns -1
+// and -1 if the leader or its address is unknown.
 func (h *leaderHints) leader(tp metadata.TopicIDPartition) (id, epoch int32) {
 	p, ok := h.image.Partition(tp)
 	if !ok || p.Leader == metadata.NoLeader {

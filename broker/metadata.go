@@ -26,36 +26,35 @@ const (
 	maxSnapshotBytes   = 1 << 30
 )
 
-// A metadataFollower keeps the broker's image of the cluster up to date. It fetches
-// __cluster_metadata by long poll from a coordinator node, the active one if possible, and applies
-// the deltas in order. If it is far behind, it takes a whole image first. It has no goroutine but
-// the one that calls run.
+// A metadataFollower keeps the broker's image of the cluster up to date. It fetches __cluster_metadata by long poll
+// from a coordinator node, the active one if possible, and applies the deltas in order. If it is far behind, it
+// fetches a snapshot (a full image) first. It works on the goroutine that calls run.
 type metadataFollower struct {
 	self    int32
 	cluster string
 	channel *coordinatorChannel
-	wait    time.Duration // long poll
-	epoch   func() int64  // this broker's
+	wait    time.Duration // the maximum wait of a long poll
+	epoch   func() int64  // this broker's epoch
 	logger  *slog.Logger
 
-	images     *images
-	next       *metadata.Image // the newest image that was read, perhaps not in images yet
-	registered <-chan struct{} // closed once epoch is known
-	changed    func(change)
-	shown      func(*metadata.Image) // called after an image was published
-	quiet      int                   // polls in a row that had no news
+	images      *images
+	next        *metadata.Image // the newest image that was read, perhaps not in images yet
+	registered  <-chan struct{} // closed once epoch is known
+	changed     func(metadataChange)
+	onPublished func(*metadata.Image) // called after an image was published
+	emptyPolls  int                   // consecutive polls that returned no entries
 }
 
-// A change is a step from one image to the next.
-type change struct {
+// A metadataChange is the step from one image to the next.
+type metadataChange struct {
 	before, after *metadata.Image
-	deltas        []metadata.Delta // that lead from one to the other
-	whole         bool             // the deltas are not known: anything may differ
+	deltas        []metadata.Delta // the deltas that lead from before to after
+	fullImage     bool             // the deltas are unknown, so anything may differ
 }
 
 // losesTopics reports whether topics may have been deleted.
-func (c change) losesTopics() bool {
-	return c.whole || slices.ContainsFunc(c.deltas, func(d metadata.Delta) bool { _, gone := d.(metadata.TopicDeleted); return gone })
+func (c metadataChange) losesTopics() bool {
+	return c.fullImage || slices.ContainsFunc(c.deltas, func(d metadata.Delta) bool { _, gone := d.(metadata.TopicDeleted); return gone })
 }
 
 // run follows the metadata log until ctx ends, once the broker is registered.
@@ -88,22 +87,22 @@ func (f *metadataFollower) run(ctx context.Context) error {
 	}
 }
 
-// After quietPolls without news, a poll of the active node waits longPoll times as long. It need not
-// notice that node's silence: the heartbeats do, and end its era.
-const quietPolls, longPoll = 10, 20
+// After emptyPollLimit empty polls, a poll of the active node waits longPollFactor times as long. The poll need not
+// detect an unresponsive node itself: the heartbeats do, and end the node's presumed term, which cancels the poll.
+const emptyPollLimit, longPollFactor = 10, 20
 
 // poll asks one node for the entries that come next, and applies them.
 func (f *metadataFollower) poll(ctx context.Context, node int) error {
-	active, era := f.channel.nodes.believed()
+	active, term := f.channel.nodes.presumedActive()
 	wait := f.wait
-	if f.quiet >= quietPolls && node == active {
-		wait *= longPoll
+	if f.emptyPolls >= emptyPollLimit && node == active {
+		wait *= longPollFactor
 	}
-	quiet := f.quiet
-	f.quiet = 0
-	resp, err := f.channel.ask(ctx, node, f.request(wait), f.channel.limit+wait-f.wait, era)
+	emptyPolls := f.emptyPolls
+	f.emptyPolls = 0
+	resp, err := f.channel.sendToNode(ctx, node, f.request(wait), f.channel.timeout+wait-f.wait, term)
 	if err != nil {
-		if era.Err() != nil && ctx.Err() == nil {
+		if term.Err() != nil && ctx.Err() == nil {
 			return nil // another node may be active now, and is preferred
 		}
 		return err
@@ -117,13 +116,13 @@ func (f *metadataFollower) poll(ctx context.Context, node int) error {
 		if err != nil || im.Offset() <= f.next.Offset() {
 			return err
 		}
-		f.advance(change{after: im, whole: true})
+		f.advance(metadataChange{after: im, fullImage: true})
 		return nil
 	}
 	if len(p.RecordBatches) == 0 {
-		f.quiet = quiet + 1
+		f.emptyPolls = emptyPolls + 1
 	}
-	return f.take(p)
+	return f.applyEntries(p)
 }
 
 func (f *metadataFollower) request(wait time.Duration) *kmsg.FetchRequest {
@@ -158,10 +157,10 @@ func onlyPartition(resp kmsg.Response) (*kmsg.FetchResponseTopicPartition, error
 	return p, wire.Err(p.ErrorCode)
 }
 
-// take applies the entries of a response and publishes one image for all of them. Each entry is applied at its
-// own offset, as on the coordinator nodes: the image records the offset of each group's last change, and
+// applyEntries applies the entries of a response and publishes one image for all of them. Each entry is applied at
+// its own offset, as on the coordinator nodes: the image records the offset of each group's last change, and
 // DeleteGroups is a compare-and-set on it.
-func (f *metadataFollower) take(p *kmsg.FetchResponseTopicPartition) error {
+func (f *metadataFollower) applyEntries(p *kmsg.FetchResponseTopicPartition) error {
 	var deltas []metadata.Delta
 	im := f.next
 	for e, err := range wire.ReadMetadataBatches(p.RecordBatches) {
@@ -179,39 +178,38 @@ func (f *metadataFollower) take(p *kmsg.FetchResponseTopicPartition) error {
 		im = im.Apply(e.Offset, d)
 	}
 	if im == f.next && p.HighWatermark-1 > im.Offset() {
-		// Not every metadata offset has an entry. That the answer is empty means that there is none
-		// up to the high watermark.
+		// Not every metadata offset has an entry. An empty response means that there is no entry up to the high
+		// watermark.
 		im = im.Apply(p.HighWatermark-1, nil)
 	}
 	if im != f.next {
-		f.advance(change{after: im, deltas: deltas})
+		f.advance(metadataChange{after: im, deltas: deltas})
 	}
 	return nil
 }
 
-// advance goes on to the next image. Nothing is published before it contains this broker's own
-// registration: an older image may have topics that are deleted by now, and whose names are those
-// of logs on the disk.
-func (f *metadataFollower) advance(c change) {
+// advance applies and publishes the next image. It does neither until the image contains this broker's own
+// registration, because an older image may contain deleted topics with the same names as live logs on the disk.
+func (f *metadataFollower) advance(c metadataChange) {
 	f.next = c.after
-	c.before = f.images.learned.Load()
+	c.before = f.images.pending.Load()
 	if c.before.Offset() == 0 {
 		if c.after.Offset() < f.epoch() {
 			return
 		}
-		c.whole = true
+		c.fullImage = true
 	}
-	f.images.learned.Store(c.after)
+	f.images.pending.Store(c.after)
 	f.changed(c)
 	f.images.publish(c.after)
-	f.shown(c.after)
+	f.onPublished(c.after)
 }
 
-// snapshot fetches a whole image from node, in pieces.
+// snapshot fetches a full image from node, in chunks.
 func (f *metadataFollower) snapshot(ctx context.Context, node int, id kmsg.FetchResponseTopicPartitionSnapshotID) (*metadata.Image, error) {
 	var image []byte
 	for size := int64(1); int64(len(image)) < size; {
-		p, err := f.piece(ctx, node, id, int64(len(image)))
+		p, err := f.fetchSnapshotChunk(ctx, node, id, int64(len(image)))
 		if err != nil {
 			return nil, err
 		}
@@ -232,7 +230,7 @@ func (f *metadataFollower) snapshot(ctx context.Context, node int, id kmsg.Fetch
 	return im, nil
 }
 
-func (f *metadataFollower) piece(ctx context.Context, node int, id kmsg.FetchResponseTopicPartitionSnapshotID, at int64) (*kmsg.FetchSnapshotResponseTopicPartition, error) {
+func (f *metadataFollower) fetchSnapshotChunk(ctx context.Context, node int, id kmsg.FetchResponseTopicPartitionSnapshotID, at int64) (*kmsg.FetchSnapshotResponseTopicPartition, error) {
 	p := kmsg.NewFetchSnapshotRequestTopicPartition()
 	p.SnapshotID.EndOffset, p.SnapshotID.Epoch = id.EndOffset, id.Epoch
 	p.CurrentLeaderEpoch = -1
@@ -245,7 +243,7 @@ func (f *metadataFollower) piece(ctx context.Context, node int, id kmsg.FetchRes
 	req.ReplicaID = f.self
 	req.MaxBytes = metadataFetchBytes
 	req.Topics = append(req.Topics, t)
-	resp, err := f.channel.ask(ctx, node, req, f.channel.limit, context.Background())
+	resp, err := f.channel.sendToNode(ctx, node, req, f.channel.timeout, context.Background())
 	if err != nil {
 		return nil, err
 	}

@@ -74,27 +74,27 @@ func parseLogDir(name string) (metadata.TopicPartition, bool) {
 	return metadata.TopicPartition{}, false
 }
 
-// A keptCheckpoint is a checkpoint file whose content is known, so that it is written only when it
-// changes.
-type keptCheckpoint struct {
+// A checkpointFile is an offset checkpoint file together with a copy of its content, so that the file is written only
+// when the content changes.
+type checkpointFile struct {
 	disk    vfs.FS
 	name    string
-	slot    chan struct{}    // guards written, also during disk calls
-	written offsetCheckpoint // nil: the next replace writes in any case
+	sem     chan struct{}    // a lock that guards written, and is held during disk calls
+	written offsetCheckpoint // the file's content; nil forces the next replace to write
 }
 
-func newKeptCheckpoint(disk vfs.FS, name string) keptCheckpoint {
-	return keptCheckpoint{disk, name, make(chan struct{}, 1), offsetCheckpoint{}}
+func newCheckpointFile(disk vfs.FS, name string) checkpointFile {
+	return checkpointFile{disk, name, make(chan struct{}, 1), offsetCheckpoint{}}
 }
 
-// hold takes the file until release is called.
-func (k *keptCheckpoint) hold() (release func()) {
-	k.slot <- struct{}{}
-	return func() { <-k.slot }
+// lock gives the caller exclusive access to the file until it calls release.
+func (k *checkpointFile) lock() (release func()) {
+	k.sem <- struct{}{}
+	return func() { <-k.sem }
 }
 
-// replace durably replaces the content of the file, if it has changed. The caller holds the file.
-func (k *keptCheckpoint) replace(now offsetCheckpoint) error {
+// replace durably replaces the content of the file, if it has changed. The caller must hold the lock.
+func (k *checkpointFile) replace(now offsetCheckpoint) error {
 	if k.written != nil && maps.Equal(now, k.written) {
 		return nil
 	}
@@ -105,10 +105,10 @@ func (k *keptCheckpoint) replace(now offsetCheckpoint) error {
 	return nil
 }
 
-// remove removes the entry of a log. The caller holds the file.
-func (k *keptCheckpoint) remove(tp metadata.TopicPartition) error {
+// remove removes the entry of a log. The caller must hold the lock.
+func (k *checkpointFile) remove(tp metadata.TopicPartition) error {
 	if _, there := k.written[tp]; !there && k.written != nil {
-		return nil // new logs have none, and copying ten thousand entries for each would be slow
+		return nil // the usual case for a new log; copying all entries for each new log would be slow
 	}
 	rest := maps.Clone(k.written)
 	delete(rest, tp)
@@ -116,7 +116,7 @@ func (k *keptCheckpoint) remove(tp metadata.TopicPartition) error {
 }
 
 // forget removes the entry of a log that no longer exists, before another log takes its name.
-func (k *keptCheckpoint) forget(tp metadata.TopicPartition) error {
-	defer k.hold()()
+func (k *checkpointFile) forget(tp metadata.TopicPartition) error {
+	defer k.lock()()
 	return k.remove(tp)
 }

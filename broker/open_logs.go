@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// An openedLog is a log and what opening it found.
+// An openedLog is a log and the result of its recovery.
 type openedLog struct {
 	log      *partition.Log
 	recovery partition.Recovery
@@ -19,7 +19,7 @@ type openedLog struct {
 // openLogs opens the logs in these directories, as many at a time as there are processors, since
 // recovery spends most of its time on checksums. If one cannot be opened, none stays open.
 func (m *logManager) openLogs(dirs []string) (map[string]openedLog, error) {
-	// The configs of the topics are not known before the metadata log tells them.
+	// Use the default config, because the topics' configs are unknown until the metadata log has been read.
 	config := m.config(&m.cfg.config().TopicDefaults, metadata.UUID{})
 	logs, errs := make([]openedLog, len(dirs)), make([]error, len(dirs))
 	var next atomic.Int64

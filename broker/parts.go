@@ -12,16 +12,16 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// connectParts makes the parts of the broker, each from those before it.
+// connectParts creates the broker's components in dependency order and wires them together.
 func (b *Broker) connectParts() {
-	cfg, nodes := b.cfg, newCoordinators(b.cfg.Coordinators)
+	cfg, nodes := b.cfg, newCoordinatorTracker(b.cfg.Coordinators)
 	session := cfg.config().SessionTimeout
 	channel := func(limit time.Duration) *coordinatorChannel {
 		c := newCoordinatorChannel(cfg, nodes, uint64(len(b.channels)+1), limit)
 		b.channels = append(b.channels, c)
 		return c
 	}
-	heartbeats := newSessionChannel(cfg, nodes, &lease{session: session}, 1, session/2)
+	heartbeats := newHeartbeatChannel(cfg, nodes, &lease{sessionTimeout: session}, 1, session/2)
 	b.channels = append(b.channels, heartbeats)
 	following, altering := channel(cfg.config().ReplicaFetchWaitMax+session/2), channel(session)
 	b.requests = channel(session)
@@ -33,7 +33,7 @@ func (b *Broker) connectParts() {
 	b.fetches = newFetchServer(cfg, b.lookup, b.quotas)
 	host := shards.Broker{
 		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
-		Replica: b.replicas.replica, Image: b.Image, Until: b.until, CreateTopic: b.createTopic,
+		Replica: b.replicas.replica, Image: b.Image, Until: b.waitForImage, CreateTopic: b.createTopic,
 	}
 	b.transactions = transactions.New(b.ctx, transactions.Config{
 		Broker: host, ProducerID: newProducerIDs(cfg.ID, b.epoch.Load, b.requests.Do).next,
@@ -42,18 +42,18 @@ func (b *Broker) connectParts() {
 	})
 	b.groups = groups.New(b.ctx, groups.Config{
 		Broker: host, Relays: relays, Beats: beats, LeaseEnd: heartbeats.lease.end,
-		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.guarded,
+		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.runRecovering,
 	})
-	b.apis = b.table()
+	b.apis = b.apiTable()
 
-	b.session = newSession(cfg, heartbeats, &b.epoch, b.images, b.disk.rememberEpoch)
+	b.lifecycle = newLifecycleManager(cfg, heartbeats, &b.epoch, b.images, b.disk.saveEpoch)
 	follower := &metadataFollower{
 		self: cfg.ID, cluster: cfg.ClusterID, channel: following, wait: cfg.config().ReplicaFetchWaitMax,
-		epoch: b.epoch.Load, logger: cfg.Logger, images: b.images, next: b.images.learned.Load(),
-		registered: b.session.registered, changed: func(c change) { b.changed(manager, c) }, shown: b.published,
+		epoch: b.epoch.Load, logger: cfg.Logger, images: b.images, next: b.images.pending.Load(),
+		registered: b.lifecycle.registered, changed: func(c metadataChange) { b.applyChange(manager, c) }, onPublished: b.onPublished,
 	}
 	b.loops = append(b.loops,
-		loop{"the session", b.session.run},
+		loop{"the session", b.lifecycle.run},
 		loop{"following the metadata log", follower.run},
 		loop{"forgetting offsets", b.groups.Expire},
 		loop{"keeping members alive", b.groups.KeepAlive},
@@ -61,23 +61,24 @@ func (b *Broker) connectParts() {
 	)
 }
 
-// changed takes over a change of the cluster: first the configs, by which everything else is done.
-func (b *Broker) changed(manager *replicaManager, c change) {
+// applyChange applies a metadata change to the broker's components. The configs come first, because the other steps
+// read them.
+func (b *Broker) applyChange(manager *replicaManager, c metadataChange) {
 	b.configs.Store(b.cfg.config().In(c.after, b.cfg.ID))
-	manager.changed(c)
+	manager.applyChange(c)
 	b.groups.Follow(c.after, c.losesTopics())
 	b.transactions.Follow(c.after)
 }
 
-// published is called after im has become the image that requests see.
-func (b *Broker) published(im *metadata.Image) {
+// onPublished is called after im has become visible to request handlers.
+func (b *Broker) onPublished(im *metadata.Image) {
 	if b.unfencedIn(im) {
 		b.ready.Store(true)
 	}
-	b.session.advanced(im)
+	b.lifecycle.onMetadataAdvanced(im)
 }
 
-// connectReplicas makes what looks after the replicas, their logs and their files.
+// connectReplicas creates the components that manage the replicas, their logs and their files.
 func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	cfg := b.cfg
 	b.replicas = new(replicaTable)
@@ -86,29 +87,29 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	b.disk = &brokerDisk{cfg: cfg, logs: b.logs, checkpoints: b.checkpoints}
 	b.ticker = newTicker(cfg, b.replicas)
 	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
-	alterer := newAlterer(cfg, b.epoch.Load, altering.Do, b.images.learned.Load, b.replicas.replica)
+	isrChanges := newAlterPartitionManager(cfg, b.epoch.Load, altering.Do, b.images.pending.Load, b.replicas.replica)
 	m := &replicaManager{
 		cfg: cfg, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints, ticker: b.ticker,
 		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: newWorkQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
 		fetchers: &fetchers{
 			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
-			image: b.images.learned.Load, starts: b.checkpoints, running: map[int32]*fetching{},
+			image: b.images.pending.Load, starts: b.checkpoints, running: map[int32]*runningFetcher{},
 			throttle: &throttle{rate: func() int64 { return cfg.config().FollowerThrottledRate }},
 		},
 	}
 	m.shared = replication.ReplicaConfig{
-		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.learned.Load, Propose: alterer.propose,
+		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.pending.Load, Propose: isrChanges.propose,
 		LagTimeMax: func() time.Duration { return cfg.config().ReplicaLagTimeMax },
 		Starts:     b.checkpoints, Events: cfg.Events, Node: b.node, Failed: b.fail,
 	}
 	b.loops = append(b.loops,
-		loop{"changing ISRs", alterer.run},
+		loop{"changing ISRs", isrChanges.run},
 		loop{"ticking", b.ticker.run},
 		loop{"deleting old segments", retention.run},
 		loop{"compacting", m.cleaner.run},
 		loop{"writing checkpoints", func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
 		loop{"expiring producers", retention.expireProducers},
-		loop{"removing logs", b.logs.removals.run},
+		loop{"removing logs", b.logs.remover.run},
 		loop{"beginning roles", m.beginRoles},
 		loop{"scrubbing logs", m.scrubs.run},
 		loop{"flushing", m.flusher.run},

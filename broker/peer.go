@@ -23,27 +23,26 @@ import (
 // fetchVersion is the version of Fetch that brokers speak to each other.
 const fetchVersion = 18
 
-// A peer is another broker as a fetcher sees it: a replication.LeaderEndpoint that speaks Kafka's
-// Fetch over a connection of its own. To the leader, a follower is a consumer that names its broker
-// id and may read past the high watermark.
+// A peer is a fetcher's client for a leader broker: a replication.LeaderEndpoint that sends Kafka's Fetch requests
+// over its own connection. To the leader, a follower is a consumer that sends its broker id and may read past the
+// high watermark.
 //
-// An answer may come late, over a slow link. If it takes longer than fetchPatience, the connection
-// is given up.
+// If a response is more than replicaSocketTimeout late, for example on a slow link, the connection is closed.
 type peer struct {
 	self    int32
-	epoch   func() int64 // this broker's
+	epoch   func() int64 // this broker's epoch
 	client  *wire.Client
-	session sessionBook
-	request *kmsg.FetchRequest // the newest one; the next one reuses its memory
+	session fetchSessionState
+	request *kmsg.FetchRequest // the latest request; the next one reuses its memory
 
-	// The newest answer, in borrowed memory, and its partitions.
+	// The latest response, whose memory is borrowed until release, and its partitions.
 	newest     wire.Fetched
 	partitions []replication.FetchedPartition
 }
 
-// fetchPatience is how long a leader may take to answer beyond the wait that it
-// was asked for: Kafka's replica.socket.timeout.ms.
-const fetchPatience = 30 * time.Second
+// replicaSocketTimeout is how long a leader may take to respond beyond the request's MaxWait. It is Kafka's
+// replica.socket.timeout.ms.
+const replicaSocketTimeout = 30 * time.Second
 
 // dialBroker connects to a broker's listener for other brokers.
 func (cfg Config) dialBroker(ctx context.Context, im *metadata.Image, id int32) (net.Conn, error) {
@@ -59,7 +58,7 @@ func (cfg Config) dialBroker(ctx context.Context, im *metadata.Image, id int32) 
 // connection, since it may have changed when the broker comes back.
 func newPeer(cfg Config, leader int32, epoch func() int64, image func() *metadata.Image) *peer {
 	dial := func(ctx context.Context) (net.Conn, error) { return cfg.dialBroker(ctx, image(), leader) }
-	// A fetcher has one request under way at a time, and reads the answer itself.
+	// A fetcher has one request in flight at a time, and reads the response on its own goroutine.
 	client := wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: event.BrokerNode(cfg.ID), OneAtATime: true})
 	return &peer{self: cfg.ID, epoch: epoch, client: client, request: new(kmsg.FetchRequest)}
 }
@@ -72,59 +71,59 @@ func (p *peer) Fetch(ctx context.Context, req replication.FetchRequest) (replica
 	if err != nil {
 		return replication.FetchResponse{}, err
 	}
-	if len(req.Partitions) == 0 { // nothing has happened since the last one
+	if len(req.Partitions) == 0 { // the follower is idle, so align its wakeups with the other periodic timers
 		early := req.MaxWait - clock.InStep(req.MaxWait, time.Now())
 		req.MaxWait -= early.Truncate(time.Millisecond)
 	}
-	p.ask(id, epoch, req)
-	got, err := p.client.Fetch(ctx, p.request, req.MaxWait+fetchPatience)
+	p.buildRequest(id, epoch, req)
+	got, err := p.client.Fetch(ctx, p.request, req.MaxWait+replicaSocketTimeout)
 	if err == nil {
 		p.newest = got
-		var answer replication.FetchResponse
-		if answer, err = p.answered(got); err == nil {
-			return answer, nil
+		var response replication.FetchResponse
+		if response, err = p.handleResponse(got); err == nil {
+			return response, nil
 		}
 	}
-	p.session.lost()
+	p.session.onUnknownOutcome()
 	p.request = new(kmsg.FetchRequest) // the leader may still be reading it
 	return replication.FetchResponse{}, err
 }
 
-// release lets the memory of the previous answer be used again.
+// release frees the memory of the previous response for reuse.
 func (p *peer) release() {
 	p.newest.GiveBack()
 	clear(p.partitions)
 	p.partitions = p.partitions[:0]
 }
 
-// answered returns what an answer says, and keeps the session up to date.
-func (p *peer) answered(got wire.Fetched) (replication.FetchResponse, error) {
+// handleResponse converts a response for package replication, and updates the session state.
+func (p *peer) handleResponse(got wire.Fetched) (replication.FetchResponse, error) {
 	r := got.Response
 	if err := wire.Err(r.ErrorCode); err != nil {
-		p.session.refused(err)
+		p.session.onError(err)
 		return replication.FetchResponse{}, err
 	}
-	p.session.answered(r.SessionID)
+	p.session.onResponse(r.SessionID)
 	p.partitions = appendFetched(p.partitions, r, got.Records)
 	return replication.FetchResponse{Partitions: p.partitions}, nil
 }
 
-// Hurry has the leader answer the fetch that is under way at once.
+// Hurry interrupts the fetch that is in flight, so that the leader responds immediately.
 func (p *peer) Hurry() { p.client.Hurry() }
 
 // Close closes the connection. A request that is under way fails.
 func (p *peer) Close() error { return p.client.Close() }
 
-// A sessionBook is what a follower remembers of its fetch session (KIP-227): its id, and the epoch
-// of the next request.
-type sessionBook struct {
+// A fetchSessionState is the follower's side of a fetch session (KIP-227): the session id, and the epoch of the next
+// request.
+type fetchSessionState struct {
 	id    int32 // 0: none
 	epoch int32 // of the next request; 0 begins a session
 }
 
 // begin returns the id and epoch that the next request must carry. A full
 // request begins a new session and replaces the old one.
-func (s *sessionBook) begin(full bool) (id, epoch int32, err error) {
+func (s *fetchSessionState) begin(full bool) (id, epoch int32, err error) {
 	if full {
 		s.epoch = 0
 		return s.id, 0, nil
@@ -135,9 +134,9 @@ func (s *sessionBook) begin(full bool) (id, epoch int32, err error) {
 	return s.id, s.epoch, nil
 }
 
-// answered notes that the request was answered within session id; 0 means that
-// the leader declined to keep one.
-func (s *sessionBook) answered(id int32) {
+// onResponse records a successful response with the given session id. An id of 0 means that the leader declined to
+// create a session.
+func (s *fetchSessionState) onResponse(id int32) {
 	if s.id = id; id == 0 {
 		s.epoch = 0
 		return
@@ -147,19 +146,19 @@ func (s *sessionBook) answered(id int32) {
 	}
 }
 
-// refused notes that the leader did not accept the request.
-func (s *sessionBook) refused(err error) {
+// onError records that the leader rejected the request. The next request must be a full one.
+func (s *fetchSessionState) onError(err error) {
 	s.epoch = 0
 	if errors.Is(err, metadata.ErrFetchSessionIDNotFound) {
 		s.id = 0
 	}
 }
 
-// lost notes that it is not known whether the request arrived.
-func (s *sessionBook) lost() { s.epoch = 0 }
+// onUnknownOutcome records that the request may not have arrived. The next request must be a full one.
+func (s *fetchSessionState) onUnknownOutcome() { s.epoch = 0 }
 
-// ask turns req into the request of a session.
-func (p *peer) ask(id, epoch int32, req replication.FetchRequest) {
+// buildRequest fills p.request from req, with the given session id and epoch.
+func (p *peer) buildRequest(id, epoch int32, req replication.FetchRequest) {
 	out := p.request
 	topics := out.Topics[:0]
 	*out = kmsg.NewFetchRequest()
@@ -205,7 +204,7 @@ func peerPartition(p replication.FetchPartition) kmsg.FetchRequestTopicPartition
 	return out
 }
 
-// appendFetched appends what an answer says of each partition. records has the records of each, in
+// appendFetched converts each partition of r and appends it to dst. records holds the records of each partition, in
 // the same order.
 func appendFetched(dst []replication.FetchedPartition, r *kmsg.FetchResponse, records [][]slab.Span) []replication.FetchedPartition {
 	dst = slices.Grow(dst, len(records))

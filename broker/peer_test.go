@@ -15,8 +15,8 @@ import (
 
 // The follower's side of a fetch session (KIP-227): the id and the epoch that it sends at each
 // step.
-func TestSessionBook(t *testing.T) {
-	var s sessionBook
+func TestFetchSessionState(t *testing.T) {
+	var s fetchSessionState
 	begin := func(full bool, id, epoch int32) {
 		t.Helper()
 		gotID, gotEpoch, err := s.begin(full)
@@ -31,39 +31,39 @@ func TestSessionBook(t *testing.T) {
 
 	lost() // no session was begun yet
 	begin(true, 0, 0)
-	s.answered(77)
+	s.onResponse(77)
 	begin(false, 77, 1)
-	s.answered(77)
+	s.onResponse(77)
 	begin(false, 77, 2)
-	s.lost() // the answer never came: the next request replaces the session
+	s.onUnknownOutcome() // the response never came, so the next request replaces the session
 	lost()
 	begin(true, 77, 0)
-	s.answered(78)
+	s.onResponse(78)
 	begin(false, 78, 1)
-	s.refused(metadata.ErrInvalidFetchSessionEpoch)
+	s.onError(metadata.ErrInvalidFetchSessionEpoch)
 	lost()
 	begin(true, 78, 0)
-	s.answered(79)
-	s.refused(metadata.ErrFetchSessionIDNotFound)
+	s.onResponse(79)
+	s.onError(metadata.ErrFetchSessionIDNotFound)
 	begin(true, 0, 0)
-	s.answered(0) // declined: every request must be full
+	s.onResponse(0) // declined: every request must be full
 	lost()
 	begin(true, 0, 0)
-	s.answered(80)
+	s.onResponse(80)
 	s.epoch = math.MaxInt32
 	begin(false, 80, math.MaxInt32)
-	s.answered(80)
+	s.onResponse(80)
 	begin(false, 80, 1)
 }
 
 func TestPeerTranslatesFetch(t *testing.T) {
 	orders, returns := newUUID(), newUUID()
 	p := peer{request: new(kmsg.FetchRequest), self: 2, epoch: func() int64 { return 31 }}
-	p.ask(77, 3, replication.FetchRequest{Partitions: []replication.FetchPartition{ // nothing of this request may be left in the next one
+	p.buildRequest(77, 3, replication.FetchRequest{Partitions: []replication.FetchPartition{ // nothing of this request may be left in the next one
 		{ID: metadata.TopicIDPartition{Topic: returns, Partition: 7}}, {ID: metadata.TopicIDPartition{Topic: returns, Partition: 8}},
 		{ID: metadata.TopicIDPartition{Topic: returns, Partition: 9}}, {ID: metadata.TopicIDPartition{Topic: orders, Partition: 9}},
 	}})
-	p.ask(77, 4, replication.FetchRequest{
+	p.buildRequest(77, 4, replication.FetchRequest{
 		MaxWait: 500e6, MinBytes: 1, MaxBytes: 1000,
 		Partitions: []replication.FetchPartition{
 			{ID: metadata.TopicIDPartition{Topic: orders, Partition: 0}, CurrentLeaderEpoch: 3, FetchOffset: 10, LastFetchedEpoch: 2, LogStartOffset: 1, MaxBytes: 100},
@@ -88,16 +88,16 @@ func TestPeerTranslatesFetch(t *testing.T) {
 	require.Equal(t, []int32{5, 6}, read.ForgottenTopics[0].Partitions)
 }
 
-func TestPeerTranslatesAnswers(t *testing.T) {
+func TestPeerTranslatesResponses(t *testing.T) {
 	orders := newUUID()
 	topic := kmsg.NewFetchResponseTopic()
 	topic.TopicID = orders
-	news, parted, refused := kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition()
-	news.HighWatermark, news.LogStartOffset = 9, 2
+	changed, diverged, refused := kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition()
+	changed.HighWatermark, changed.LogStartOffset = 9, 2
 	batches := []slab.Span{slab.Borrow([]byte("batches"))}
-	parted.Partition, parted.DivergingEpoch.Epoch, parted.DivergingEpoch.EndOffset = 1, 4, 0
+	diverged.Partition, diverged.DivergingEpoch.Epoch, diverged.DivergingEpoch.EndOffset = 1, 4, 0
 	refused.Partition, refused.ErrorCode, refused.HighWatermark = 2, 74, -1
-	topic.Partitions = append(topic.Partitions, news, parted, refused)
+	topic.Partitions = append(topic.Partitions, changed, diverged, refused)
 
 	got := appendFetched(nil, &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{topic}}, [][]slab.Span{batches, nil, nil})
 	require.Len(t, got, 3)

@@ -15,20 +15,21 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A transactionalBatch is one of a produce request that waits to be admitted.
+// A transactionalBatch is a batch of a produce request that must be admitted to its transaction before it is
+// appended.
 type transactionalBatch struct {
 	record.Batch
-	result int // its place in the request
+	result int // its index in the request's results
 }
 
-// transactional reports whether a client's bytes claim to be records of a transaction.
+// transactional reports whether an unvalidated batch is marked as transactional and is not a control batch.
 func transactional(batch record.Batch) bool {
 	return len(batch) >= record.HeaderSize && batch[magicAt] == 2 && batch.Transactional() && !batch.Control()
 }
 
-// appendTransactional appends those batches that the id's broker admits. The connection's next request
-// waits meanwhile, so that no batch overtakes another.
-func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceRequest, batches []transactionalBatch, results []produced) {
+// appendTransactional appends the batches that the transaction coordinator admits (KIP-890). The connection's next
+// request waits in the meantime, so that batches stay in order.
+func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceRequest, batches []transactionalBatch, results []produceResult) {
 	if err := checkTransactional(req, batches); err != nil {
 		for _, batch := range batches {
 			results[batch.result].err = err
@@ -40,12 +41,12 @@ func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceReque
 		admissions[i] = transactions.Admission{Replica: results[batch.result].replica, Sequence: batch.BaseSequence()}
 	}
 	b.transactions.Admit(*req.TransactionID, batches[0].Producer(), wire.TransactionVersion(req), admissions)
-	now, named := time.Now(), maxNamedRecords
+	now, errorBudget := time.Now(), maxRecordErrors
 	for i, a := range admissions {
 		switch p := &results[batches[i].result]; {
 		case a.Err == nil:
 			p.appended, p.err = p.replica.AppendTransactional(ctx, replication.AnyEpoch, batches[i].Batch, a.Ticket, req.Acks, now)
-			named = nameFewer(p.err, named)
+			errorBudget = limitRecordErrors(p.err, errorBudget)
 		case errors.Is(a.Err, metadata.ErrTransactionAbortable) && req.Version < 11:
 			p.err = fmt.Errorf("%w: %w", metadata.ErrInvalidTxnState, a.Err)
 		default:
@@ -54,7 +55,7 @@ func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceReque
 	}
 }
 
-// checkTransactional returns an error unless the batches are those of one transactional producer.
+// checkTransactional returns an error unless all batches belong to one transactional producer.
 func checkTransactional(req *kmsg.ProduceRequest, batches []transactionalBatch) error {
 	for _, batch := range batches {
 		switch p := batch.Producer(); {

@@ -10,11 +10,10 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// awaitSynced begins to wait for the syncs that are owed, each in a goroutine of its own: the
-// goroutine that waits for a sync may have to do it, and the sync must not wait until the
-// connection's earlier requests are answered. The function that awaitSynced returns joins these
-// goroutines; it is nil if no sync is owed.
-func awaitSynced(results []produced) (join func()) {
+// awaitSynced starts a goroutine for each append that still needs a sync. The goroutine that waits for a sync may
+// have to perform it, and the sync must not be delayed until the connection's earlier requests have their responses.
+// The returned function waits for these goroutines; it is nil if no sync is needed.
+func awaitSynced(results []produceResult) (join func()) {
 	var waits *sync.WaitGroup
 	for i := range results {
 		p := &results[i]
@@ -30,8 +29,9 @@ func awaitSynced(results []produced) (join func()) {
 	return join
 }
 
-// committedAlready reports whether there is nothing to wait for. If so, results have the outcome.
-func committedAlready(results []produced) bool {
+// committedAlready reports whether every append is already committed or has failed. If so, results holds the
+// outcomes.
+func committedAlready(results []produceResult) bool {
 	for i := range results {
 		p := &results[i]
 		if p.err != nil {
@@ -45,16 +45,17 @@ func committedAlready(results []produced) bool {
 	return true
 }
 
-// A produceDeadline is the context under which a connection's answer has waited last. The next ones begin
-// under it, too, if it ends before their own would: nearly all are done by then, and need no timer.
+// A produceDeadline is the context that a connection's last produce response waited with. Later responses wait with
+// it first if it expires no later than their own deadline. Nearly all finish by then, and so need no timer of their
+// own.
 type produceDeadline struct {
 	context.Context
 	cancel context.CancelFunc // its parent ends with the connection
 	at     time.Time
 }
 
-// awaitProduced is awaitCommitted with a deadline. Only the connection's writer calls it.
-func awaitProduced(ctx context.Context, conn *wire.Conn, results []produced, deadline time.Time) {
+// awaitProduced is awaitCommitted with a deadline. Only the connection's writer goroutine calls it.
+func awaitProduced(ctx context.Context, conn *wire.Conn, results []produceResult, deadline time.Time) {
 	if last, ok := conn.State().(*produceDeadline); ok {
 		if p := &results[0]; len(results) == 1 && p.err == nil && !last.at.After(deadline) {
 			if err := p.replica.AwaitCommitted(last.Context, p.appended); !errors.Is(err, metadata.ErrRequestTimedOut) {
@@ -70,7 +71,7 @@ func awaitProduced(ctx context.Context, conn *wire.Conn, results []produced, dea
 }
 
 // awaitCommitted waits until everything that was appended is committed, or until ctx ends.
-func awaitCommitted(ctx context.Context, results []produced) {
+func awaitCommitted(ctx context.Context, results []produceResult) {
 	for i := range results {
 		if p := &results[i]; p.err == nil {
 			p.err = p.replica.AwaitCommitted(ctx, p.appended)

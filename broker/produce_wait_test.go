@@ -17,9 +17,9 @@ func TestEachProduceOfAConnectionHasItsOwnTimeout(t *testing.T) {
 		client, leader, follower := c.client(1), []string{"broker-1"}, []string{"broker-2"}
 		c.net.Latency(leader, follower, time.Millisecond, 0)
 		produce := func(timeout int32) int16 {
-			req := produceRequest(9, "orders", [16]byte{}, 0, -1, one("x"))
+			req := produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch("x"))
 			req.TimeoutMillis = timeout
-			return ask[*kmsg.ProduceResponse](t, client, req).Topics[0].Partitions[0].ErrorCode
+			return mustRequest[*kmsg.ProduceResponse](t, client, req).Topics[0].Partitions[0].ErrorCode
 		}
 		for _, timeout := range []int32{100, 1000, 3000} {
 			require.Zero(t, produce(1000))

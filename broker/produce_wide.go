@@ -7,26 +7,28 @@ import (
 	"time"
 )
 
-// widePartitions is from how many partitions on a produce request is wide.
+// widePartitions is the number of partitions from which a produce request counts as wide.
 const widePartitions = 256
 
-// wideAppends arranges the appends of wide requests. The logs of thousands of partitions fit into no
-// cache, so what they cost is how often each is visited, and in which order (BenchmarkManyPartitions in
-// bench). Followers let such a request end before they fetch, instead of trailing it: then they get
-// more of a partition in one visit, and the producer, answered for more at once, sends larger batches.
+// wideAppends schedules the appends of wide produce requests. The logs of thousands of partitions do not fit into the
+// CPU caches, so their cost depends on how often each is accessed, and in which order (BenchmarkManyPartitions in
+// bench). A follower's fetch therefore waits until such a request has been appended completely. The follower then
+// gets more records from each partition at once, and the producer, which gets more acknowledgments at once, sends
+// larger batches.
 type wideAppends struct {
-	underWay atomic.Int32 // changed under mu
+	inProgress atomic.Int32 // wide requests that are being appended; modified under mu
 
 	mu   sync.Mutex
-	over chan struct{} // closed when none is under way any more
+	over chan struct{} // closed when inProgress drops to zero
 }
 
-// each calls do with the index of each batch of a request. For a wide one it goes by partition: so
-// the replicas were made and lie in memory, and followers are then told in the same order. Batches
+// each calls do with the index of each batch of a request. For a wide request it goes by partition number, which is
+// the order in which the replicas were allocated in memory. Followers are then notified in the same order. Batches
 // for one partition keep their order.
 //
-// Followers wait only for producers that wait for them in turn. Others could leave them behind.
-func (w *wideAppends) each(batches []produced, acks int16, do func(i int)) {
+// Followers wait only for requests with acks=all, whose producers wait for the followers in turn. Other producers
+// could make the followers fall behind.
+func (w *wideAppends) each(batches []produceResult, acks int16, do func(i int)) {
 	if len(batches) < widePartitions {
 		for i := range batches {
 			do(i)
@@ -50,7 +52,7 @@ func (w *wideAppends) each(batches []produced, acks int16, do func(i int)) {
 func (w *wideAppends) begin() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.underWay.Add(1) == 1 {
+	if w.inProgress.Add(1) == 1 {
 		w.over = make(chan struct{})
 	}
 }
@@ -58,20 +60,20 @@ func (w *wideAppends) begin() {
 func (w *wideAppends) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.underWay.Add(-1) == 0 {
+	if w.inProgress.Add(-1) == 0 {
 		close(w.over)
 	}
 }
 
-// await waits until no wide request is being appended, and returns what is left of its patience: the
-// disk may be slow.
-func (w *wideAppends) await(patience time.Duration) (left time.Duration) {
-	if w.underWay.Load() == 0 || patience <= 0 {
-		return patience
+// await waits until no wide request is being appended, but at most for timeout, since the disk may be slow. It
+// returns the unused part of timeout.
+func (w *wideAppends) await(timeout time.Duration) (left time.Duration) {
+	if w.inProgress.Load() == 0 || timeout <= 0 {
+		return timeout
 	}
-	began, late := time.Now(), time.NewTimer(patience)
+	began, late := time.Now(), time.NewTimer(timeout)
 	defer late.Stop()
-	for w.underWay.Load() > 0 {
+	for w.inProgress.Load() > 0 {
 		w.mu.Lock()
 		over := w.over
 		w.mu.Unlock()
@@ -81,5 +83,5 @@ func (w *wideAppends) await(patience time.Duration) (left time.Duration) {
 			return 0
 		}
 	}
-	return patience - time.Since(began)
+	return timeout - time.Since(began)
 }

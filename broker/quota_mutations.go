@@ -1,10 +1,11 @@
 package broker
 
-// controller_mutation_rate (KIP-599) counts the partitions that a client creates and deletes. Kafka
-// counts them in its controller; here the broker that forwards does, which knows the client.
+// controller_mutation_rate (KIP-599) limits the partitions that a client creates and deletes. Kafka counts them in
+// its controller. Here the forwarding broker counts them, because it knows the client.
 //
-// One topic may overdraw the quota. The topics after it are refused with THROTTLING_QUOTA_EXCEEDED, in
-// the versions that know this error; older ones succeed and are muted. A topic that fails costs nothing.
+// One topic may exceed the quota. The topics after it are rejected with THROTTLING_QUOTA_EXCEEDED in the request
+// versions that have this error. In older versions they succeed, and the connection is muted. A topic that fails is
+// not charged.
 
 import (
 	"context"
@@ -19,58 +20,58 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// mutations is what one request costs.
-type mutations struct {
-	quotas  *clientQuotas
-	quota   quota.Quota
-	strict  bool           // the client knows the error
-	paid    map[string]int // by topic
-	refused []string
+// mutationCharges tracks what one request is charged against controller_mutation_rate.
+type mutationCharges struct {
+	quotas   *clientQuotas
+	quota    quota.Quota
+	strict   bool           // the request version supports THROTTLING_QUOTA_EXCEEDED
+	paid     map[string]int // partitions charged, by topic
+	rejected []string
 }
 
-// mutating is forwarded for a request that the quota counts. If there is one, metered is called in
-// place of plain.
-func mutating[Q kmsg.Request](b *Broker, strictFrom int16, plain func(context.Context, Q) kmsg.Response,
-	metered func(context.Context, Q, *mutations) kmsg.Response,
+// withMutationQuota is like forwarded, for a request that counts against the mutation quota. The handler calls
+// metered if the client has such a quota, and plain otherwise.
+func withMutationQuota[Q kmsg.Request](b *Broker, strictFrom int16, plain func(context.Context, Q) kmsg.Response,
+	metered func(context.Context, Q, *mutationCharges) kmsg.Response,
 ) handler[Q] {
 	return func(ctx context.Context, r *wire.Request, req Q) wire.Reply {
 		q, ok := b.quotas.of(r, metadata.ControllerMutationRate)
 		if !ok {
 			return forwarded(b, plain)(ctx, r, req)
 		}
-		m := &mutations{quotas: b.quotas, quota: q, strict: r.Version >= strictFrom, paid: map[string]int{}}
+		m := &mutationCharges{quotas: b.quotas, quota: q, strict: r.Version >= strictFrom, paid: map[string]int{}}
 		reply := forwarded(b, func(ctx context.Context, req Q) kmsg.Response { return metered(ctx, req, m) })(ctx, r, req)
 		reply.Mute = m.delay()
 		return reply
 	}
 }
 
-// refuses pays for the partitions of a topic, or reports that the quota does not allow it. A topic that
-// is named again passes, so that the coordinator can object to that.
-func (m *mutations) refuses(topic string, partitions int) bool {
+// chargeOrReject charges the quota for the partitions of a topic, and returns true if the topic is rejected instead.
+// A duplicate topic is let through, so that the coordinator can report the duplicate.
+func (m *mutationCharges) chargeOrReject(topic string, partitions int) bool {
 	if partitions <= 0 || m.paid[topic] > 0 {
 		return false
 	}
 	if !m.strict {
 		m.quotas.charge(m.quota, (*quota.Bucket).Take, float64(partitions))
 	} else if m.quotas.charge(m.quota, (*quota.Bucket).TakeUnlessOver, float64(partitions)) > 0 {
-		m.refused = append(m.refused, topic)
+		m.rejected = append(m.rejected, topic)
 		return true
 	}
 	m.paid[topic] = partitions
 	return false
 }
 
-// ended gives back what was paid for a topic, if it is known to have failed.
-func (m *mutations) ended(topic string, code int16) {
+// refundIfFailed refunds the charge for a topic if code shows that the operation definitely failed.
+func (m *mutationCharges) refundIfFailed(topic string, code int16) {
 	if n := m.paid[topic]; n > 0 && code != 0 && code != kerr.RequestTimedOut.Code {
 		m.quotas.charge(m.quota, (*quota.Bucket).Take, -float64(n))
 		delete(m.paid, topic)
 	}
 }
 
-func (m *mutations) delay() time.Duration {
-	if m.strict && len(m.refused) == 0 {
+func (m *mutationCharges) delay() time.Duration {
+	if m.strict && len(m.rejected) == 0 {
 		return 0
 	}
 	return m.quotas.charge(m.quota, (*quota.Bucket).Take, 0)
@@ -80,7 +81,7 @@ func mutationsExceeded() (code int16, message *string) {
 	return kerr.ThrottlingQuotaExceeded.Code, kmsg.StringPtr("controller_mutation_rate is exceeded: try again after the throttle time")
 }
 
-func (b *Broker) createTopicsMetered(ctx context.Context, req *kmsg.CreateTopicsRequest, m *mutations) kmsg.Response {
+func (b *Broker) createTopicsMetered(ctx context.Context, req *kmsg.CreateTopicsRequest, m *mutationCharges) kmsg.Response {
 	im := b.Image()
 	req.Topics = slices.DeleteFunc(req.Topics, func(t kmsg.CreateTopicsRequestTopic) bool {
 		n := int(t.NumPartitions)
@@ -89,33 +90,33 @@ func (b *Broker) createTopicsMetered(ctx context.Context, req *kmsg.CreateTopics
 		} else if n == -1 {
 			n = b.cfg.config().NumPartitions
 		}
-		return im.TopicByName(t.Topic) == nil && n <= metadata.MaxNewPartitions && m.refuses(t.Topic, n)
+		return im.TopicByName(t.Topic) == nil && n <= metadata.MaxNewPartitions && m.chargeOrReject(t.Topic, n)
 	})
 	resp := b.createTopics(ctx, req).(*kmsg.CreateTopicsResponse)
 	for _, t := range resp.Topics {
-		m.ended(t.Topic, t.ErrorCode)
+		m.refundIfFailed(t.Topic, t.ErrorCode)
 	}
-	for _, name := range m.refused {
+	for _, name := range m.rejected {
 		t := kmsg.NewCreateTopicsResponseTopic()
 		t.Topic = name
 		t.ErrorCode, t.ErrorMessage = mutationsExceeded()
 		resp.Topics = append(resp.Topics, t)
 	}
-	completeCreated(resp)
+	fillNullConfigs(resp)
 	return resp
 }
 
-func (b *Broker) createPartitionsMetered(ctx context.Context, req *kmsg.CreatePartitionsRequest, m *mutations) kmsg.Response {
+func (b *Broker) createPartitionsMetered(ctx context.Context, req *kmsg.CreatePartitionsRequest, m *mutationCharges) kmsg.Response {
 	im := b.Image()
 	req.Topics = slices.DeleteFunc(req.Topics, func(want kmsg.CreatePartitionsRequestTopic) bool {
 		t := im.TopicByName(want.Topic)
-		return t != nil && m.refuses(t.Name, min(int(want.Count)-len(t.Partitions), metadata.MaxNewPartitions))
+		return t != nil && m.chargeOrReject(t.Name, min(int(want.Count)-len(t.Partitions), metadata.MaxNewPartitions))
 	})
 	resp := b.createPartitions(ctx, req).(*kmsg.CreatePartitionsResponse)
 	for _, t := range resp.Topics {
-		m.ended(t.Topic, t.ErrorCode)
+		m.refundIfFailed(t.Topic, t.ErrorCode)
 	}
-	for _, name := range m.refused {
+	for _, name := range m.rejected {
 		t := kmsg.CreatePartitionsResponseTopic{Topic: name}
 		t.ErrorCode, t.ErrorMessage = mutationsExceeded()
 		resp.Topics = append(resp.Topics, t)
@@ -123,7 +124,7 @@ func (b *Broker) createPartitionsMetered(ctx context.Context, req *kmsg.CreatePa
 	return resp
 }
 
-func (b *Broker) deleteTopicsMetered(ctx context.Context, req *kmsg.DeleteTopicsRequest, m *mutations) kmsg.Response {
+func (b *Broker) deleteTopicsMetered(ctx context.Context, req *kmsg.DeleteTopicsRequest, m *mutationCharges) kmsg.Response {
 	im := b.Image()
 	find := func(name *string, id metadata.UUID) *metadata.Topic {
 		if name != nil {
@@ -131,16 +132,16 @@ func (b *Broker) deleteTopicsMetered(ctx context.Context, req *kmsg.DeleteTopics
 		}
 		return im.TopicByID(id)
 	}
-	refuses := func(t *metadata.Topic) bool { return t != nil && m.refuses(t.Name, len(t.Partitions)) }
-	req.TopicNames = slices.DeleteFunc(req.TopicNames, func(name string) bool { return refuses(im.TopicByName(name)) })
-	req.Topics = slices.DeleteFunc(req.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return refuses(find(t.Topic, t.TopicID)) })
+	chargeOrReject := func(t *metadata.Topic) bool { return t != nil && m.chargeOrReject(t.Name, len(t.Partitions)) }
+	req.TopicNames = slices.DeleteFunc(req.TopicNames, func(name string) bool { return chargeOrReject(im.TopicByName(name)) })
+	req.Topics = slices.DeleteFunc(req.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return chargeOrReject(find(t.Topic, t.TopicID)) })
 	resp := b.deleteTopics(ctx, req).(*kmsg.DeleteTopicsResponse)
 	for _, answer := range resp.Topics {
 		if t := find(answer.Topic, answer.TopicID); t != nil {
-			m.ended(t.Name, answer.ErrorCode)
+			m.refundIfFailed(t.Name, answer.ErrorCode)
 		}
 	}
-	for _, name := range m.refused {
+	for _, name := range m.rejected {
 		t := kmsg.DeleteTopicsResponseTopic{Topic: &name, TopicID: im.TopicByName(name).ID}
 		t.ErrorCode, t.ErrorMessage = mutationsExceeded()
 		resp.Topics = append(resp.Topics, t)

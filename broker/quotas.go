@@ -1,8 +1,8 @@
 package broker
 
-// Client quotas. A request is carried out and answered at once; the answer names a delay, and the
-// connection's next request waits for that long (KIP-219). Each broker counts by itself, and never on
-// the listener for brokers.
+// This file enforces client quotas. A request over quota is still executed and gets its response immediately. The
+// response carries a throttle time, and the connection's next request waits for that long (KIP-219). Each broker
+// counts separately, and never on the INTERNAL listener.
 
 import (
 	"net/netip"
@@ -19,11 +19,11 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// requestCost is what a request counts for request_percentage, in percent of a second: 100 µs. It is not
-// measured: in virtual time work takes none, and in real time a test would depend on its machine.
+// requestCost is the fixed charge of one request against request_percentage, in percent of a second: 100 µs. The real
+// time is not measured, because work takes no virtual time, and in real time a test would depend on its machine.
 const requestCost = 0.01
 
-// clientQuotas counts what clients use of this broker.
+// clientQuotas tracks the clients' usage of this broker against their quotas.
 type clientQuotas struct {
 	images *images
 	events event.Sink
@@ -33,14 +33,14 @@ type clientQuotas struct {
 	ledger quota.Ledger
 }
 
-// apply reports whether any quota may count for a connection. A cluster without quotas asks no more.
-func (c *clientQuotas) apply(conn *wire.Conn) bool {
+// appliesTo reports whether any quota may apply to a connection. In a cluster without quotas, this is the only check.
+func (c *clientQuotas) appliesTo(conn *wire.Conn) bool {
 	return c.images.published.Load().HasQuotas() && conn.Listener() != metadata.InternalListener
 }
 
-// of returns the quota with this key that counts for a request, if there is one.
+// of returns the quota with this key that applies to a request, if there is one.
 func (c *clientQuotas) of(r *wire.Request, key string) (quota.Quota, bool) {
-	if !c.apply(r.Conn) {
+	if !c.appliesTo(r.Conn) {
 		return quota.Quota{}, false
 	}
 	client := ""
@@ -50,20 +50,20 @@ func (c *clientQuotas) of(r *wire.Request, key string) (quota.Quota, bool) {
 	return quota.OfClient(c.images.published.Load(), key, client)
 }
 
-// charge counts n units and returns the delay.
+// charge charges n units against q and returns the throttle time.
 func (c *clientQuotas) charge(q quota.Quota, take quota.Rule, n float64) time.Duration {
 	c.mu.Lock()
-	delay, news := c.ledger.Charge(q, take, n, time.Now())
+	delay, report := c.ledger.Charge(q, take, n, time.Now())
 	c.mu.Unlock()
-	if news {
+	if report {
 		c.events.Emit(event.Event{Kind: event.ClientThrottled, Node: c.node, Part: -1,
 			Data: map[string]any{"client": q.Client, "quota": q.Party.Key, "delay": delay}})
 	}
 	return delay
 }
 
-// meter has a request handled, counts it, and puts the longest of its delays into the reply. What only
-// a handler can count, the handler has left in Reply.Mute.
+// meter calls handle, charges the request against its quotas, and puts the longest throttle time into the reply. For
+// quotas that only the handler can charge, the handler passes the throttle time in Reply.Mute.
 func (c *clientQuotas) meter(r *wire.Request, handle func() wire.Reply) (reply wire.Reply) {
 	var delay time.Duration
 	if r.Key == kmsg.Produce.Int16() {
@@ -74,7 +74,7 @@ func (c *clientQuotas) meter(r *wire.Request, handle func() wire.Reply) (reply w
 	if delay == 0 || guard.EffectBeforeThrottle.Holds() {
 		reply = handle()
 	} else {
-		reply = refusal(r, kerr.RequestTimedOut.Code)
+		reply = reject(r, kerr.RequestTimedOut.Code)
 	}
 	if q, ok := c.of(r, metadata.RequestPercentage); ok && !reply.None { // as in Kafka, acks=0 is exempt
 		delay = max(delay, c.charge(q, (*quota.Bucket).TakeForgiving, requestCost))
@@ -96,10 +96,11 @@ func withThrottle(resp kmsg.Response, delay time.Duration) kmsg.Response {
 	return resp
 }
 
-// turnAway counts a new connection. If its address has made too many, it returns how long to hold it
-// before it is closed (KIP-612). Clients in memory have no address, and count as 127.0.0.1.
-func (c *clientQuotas) turnAway(conn *wire.Conn) time.Duration {
-	if !c.apply(conn) {
+// throttleConnection charges a new connection against the connection rate quota of its IP address. If that is
+// exceeded, it returns how long to hold the connection before closing it (KIP-612). In-memory clients have no IP
+// address, and count as 127.0.0.1.
+func (c *clientQuotas) throttleConnection(conn *wire.Conn) time.Duration {
+	if !c.appliesTo(conn) {
 		return 0
 	}
 	ip := "127.0.0.1"

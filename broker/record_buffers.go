@@ -10,23 +10,23 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// recordBuffers lends the memory that fetched records are copied into, if they have to be copied.
-// The memory is used again, since touching fresh memory costs more than the copy.
+// recordBuffers is a pool of the buffers that fetched records are copied into, if they have to be copied. Buffers are
+// reused because touching fresh memory costs more than the copy.
 type recordBuffers struct{ pool sync.Pool }
 
-// A recordBuffer is lent to one request, and holds its answer.
+// A recordBuffer is used by one fetch request at a time, and holds its response.
 type recordBuffer struct {
 	bytes   []byte        // the records that were copied
-	spans   []slab.Span   // all records that were read, in bytes or in shared memory
-	records [][]slab.Span // those of each partition of the answer
+	spans   []slab.Span   // all records that were read; each span points into bytes or into shared memory
+	records [][]slab.Span // the spans of each partition of the response
 
 	response   kmsg.FetchResponse
-	partitions []kmsg.FetchResponseTopicPartition // room for those of the response
-	release    func()                             // puts the buffer back
+	partitions []kmsg.FetchResponseTopicPartition // backing array for the partitions of response
+	release    func()                             // returns the buffer to its pool
 }
 
-// keepBuffer is the size above which a buffer is left to the garbage collector.
-const keepBuffer = 8 << 20
+// maxPooledBuffer is the size above which a buffer is left to the garbage collector instead of being pooled.
+const maxPooledBuffer = 8 << 20
 
 func (p *recordBuffers) get() *recordBuffer {
 	if b, ok := p.pool.Get().(*recordBuffer); ok {
@@ -38,34 +38,35 @@ func (p *recordBuffers) get() *recordBuffer {
 }
 
 func (p *recordBuffers) put(b *recordBuffer) {
-	if b != nil && cap(b.bytes) <= keepBuffer {
+	if b != nil && cap(b.bytes) <= maxPooledBuffer {
 		b.empty()
 		p.pool.Put(b)
 	}
 }
 
-// startOver gives back what was read, since it is to be read again.
-func (b *recordBuffer) startOver() {
+// reset releases the records that were read and empties the buffer, so that they can be read again.
+func (b *recordBuffer) reset() {
 	for _, s := range b.spans {
 		s.GiveBack()
 	}
 	b.empty()
 }
 
-// empty also lets go of lent memory, which must not be kept alive from here.
+// empty empties the buffer. It also clears the references to borrowed memory, so that the buffer does not keep that
+// memory alive.
 func (b *recordBuffer) empty() {
 	clear(b.spans)
 	clear(b.records)
 	b.bytes, b.spans, b.records = b.bytes[:0], b.spans[:0], b.records[:0]
 }
 
-// roomFor returns room for so many partitions of an answer.
+// roomFor returns a reused slice for n partitions of a response.
 func (b *recordBuffer) roomFor(n int) []kmsg.FetchResponseTopicPartition {
 	b.partitions = slices.Grow(b.partitions[:0], n)
 	return b.partitions[:n]
 }
 
-// add takes over the result of a read, for which bytes and spans had room, and returns its records.
+// add records the result of a read that appended to b.bytes or b.spans, and returns the records of that read.
 func (b *recordBuffer) add(res replication.ReadResult) []slab.Span {
 	before, copied := len(b.spans), len(b.bytes)
 	switch {

@@ -37,7 +37,7 @@ func batchOf(values []string, change ...func(*kmsg.RecordBatch)) []byte {
 	return raw
 }
 
-func one(value string) []byte { return batchOf([]string{value}) }
+func singleBatch(value string) []byte { return batchOf([]string{value}) }
 
 // valuesOf returns the values of all records in whole batches, and the offset after them. It checks
 // that offsets are dense.
@@ -68,7 +68,7 @@ func valuesOf(t *testing.T, records []byte) (values []string, next int64) {
 	return values, next
 }
 
-func TestBatchOfIsWhatItReads(t *testing.T) {
+func TestBatchOf_RoundTrips(t *testing.T) {
 	long := strings.Repeat("x", 300)
 	values, next := valuesOf(t, batchOf([]string{"a", "", long}))
 	require.Equal(t, []string{"a", "", long}, values)
@@ -83,10 +83,10 @@ func produceRequest(version int16, topic string, id [16]byte, partition int32, a
 	return req
 }
 
-// produced1 sends a produce request and returns the answer for its only partition.
-func produced1(t *testing.T, client *wire.Client, req *kmsg.ProduceRequest) kmsg.ProduceResponseTopicPartition {
+// produceOne sends a produce request and returns the response for its only partition.
+func produceOne(t *testing.T, client *wire.Client, req *kmsg.ProduceRequest) kmsg.ProduceResponseTopicPartition {
 	t.Helper()
-	resp := ask[*kmsg.ProduceResponse](t, client, req)
+	resp := mustRequest[*kmsg.ProduceResponse](t, client, req)
 	require.Len(t, resp.Topics, 1)
 	require.Len(t, resp.Topics[0].Partitions, 1)
 	return resp.Topics[0].Partitions[0]
@@ -96,7 +96,7 @@ func produced1(t *testing.T, client *wire.Client, req *kmsg.ProduceRequest) kmsg
 func mustProduce(t *testing.T, client *wire.Client, topic string, values ...string) {
 	t.Helper()
 	for _, v := range values {
-		a := produced1(t, client, produceRequest(9, topic, [16]byte{}, 0, -1, one(v)))
+		a := produceOne(t, client, produceRequest(9, topic, [16]byte{}, 0, -1, singleBatch(v)))
 		require.Zero(t, a.ErrorCode, "%v", a.ErrorMessage)
 	}
 }

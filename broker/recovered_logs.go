@@ -14,19 +14,19 @@ import (
 
 // A recoveredLog is a log that was on the disk when the broker started.
 type recoveredLog struct {
-	topic   metadata.UUID // the zero id if the directory does not say
-	sure    bool          // topic has a checksum that is right
-	log     *partition.Log
-	missing int64 // how many records it lacks at the front; see complete
+	topic          metadata.UUID // the zero id if the directory does not say
+	topicVerified  bool          // the topic id has a valid checksum
+	log            *partition.Log
+	missingRecords int64 // how many records are missing at the start of the log; see repairMissingStart
 }
 
 // start returns where the log starts, or would if nothing were missing.
-func (f *recoveredLog) start() int64 { return f.log.LogStartOffset() - f.missing }
+func (f *recoveredLog) start() int64 { return f.log.LogStartOffset() - f.missingRecords }
 
-// recover opens every log on the disk and returns what it found, by directory. A log that is
-// missing although its high watermark was checkpointed counts as an empty one. What is left of logs
-// that were being removed is removed. The first error of the disk itself ends recover.
-func (m *logManager) recover() (map[string]evidence, error) {
+// recover opens every log on the disk and returns what recovery found, by directory. A log that is missing although
+// its high watermark was checkpointed counts as empty. The remains of logs that were being removed are deleted.
+// recover stops at the first I/O error.
+func (m *logManager) recover() (map[string]logEvidence, error) {
 	names, err := m.cfg.FS.List(".")
 	if err != nil {
 		return nil, fmt.Errorf("listing the logs: %w", err)
@@ -36,7 +36,7 @@ func (m *logManager) recover() (map[string]evidence, error) {
 		dir, isDir := strings.CutSuffix(name, "/")
 		if _, isLog := parseLogDir(dir); isDir && isLog {
 			dirs = append(dirs, dir)
-		} else if isDir && isDoomed(dir) {
+		} else if isDir && isDeleteDir(dir) {
 			if err := vfs.RemoveAll(m.cfg.FS, dir); err != nil {
 				return nil, fmt.Errorf("removing what is left of a log: %w", err)
 			}
@@ -46,10 +46,10 @@ func (m *logManager) recover() (map[string]evidence, error) {
 	if err != nil {
 		return nil, err
 	}
-	for dir, o := range opened { // so that close closes them
+	for dir, o := range opened { // register them first, so that logManager.close closes them after an error
 		m.recovered[dir] = &recoveredLog{log: o.log}
 	}
-	results := map[string]evidence{}
+	results := map[string]logEvidence{}
 	for _, dir := range dirs {
 		tp, _ := parseLogDir(dir)
 		result, err := m.recoverLog(dir, tp, opened[dir])
@@ -60,46 +60,46 @@ func (m *logManager) recover() (map[string]evidence, error) {
 	}
 	for tp, committed := range m.watermarks {
 		if _, there := results[tp.String()]; !there {
-			results[tp.String()] = evidence{committed: committed}
+			results[tp.String()] = logEvidence{committed: committed}
 		}
 	}
 	return results, nil
 }
 
-func (m *logManager) recoverLog(dir string, tp metadata.TopicPartition, opened openedLog) (evidence, error) {
-	id, sure, err := partition.ReadTopicID(m.cfg.FS, dir)
+func (m *logManager) recoverLog(dir string, tp metadata.TopicPartition, opened openedLog) (logEvidence, error) {
+	id, topicVerified, err := partition.ReadTopicID(m.cfg.FS, dir)
 	if err != nil {
-		return evidence{}, err
+		return logEvidence{}, err
 	}
 	log, recovery := opened.log, opened.recovery
-	m.recovered[dir] = &recoveredLog{topic: id, sure: sure, log: log}
+	m.recovered[dir] = &recoveredLog{topic: id, topicVerified: topicVerified, log: log}
 	if err := m.checkpoints.logStarts.restore(tp, log); err != nil {
-		return evidence{}, err
+		return logEvidence{}, err
 	}
-	if err := m.examine(tp, m.recovered[dir], &recovery); err != nil {
-		return evidence{}, err
+	if err := m.checkMetadataFiles(tp, m.recovered[dir], &recovery); err != nil {
+		return logEvidence{}, err
 	}
 	for _, c := range recovery.Corrupt {
 		m.cfg.Logger.Warn("damage found in a log", "log", dir, "error", c)
 		m.emit(event.LogDamaged, tp, map[string]any{"error": c})
 	}
 	m.emit(event.LogRecovered, tp, map[string]any{"leo": recovery.LogEndOffset, "torn": recovery.TornBytes})
-	return evidence{end: recovery.LogEndOffset, corrupt: len(recovery.Corrupt) > 0, garbled: recovery.Garbled, committed: m.watermarks[tp]}, nil
+	return logEvidence{end: recovery.LogEndOffset, corrupt: len(recovery.Corrupt) > 0, garbled: recovery.Garbled, committed: m.watermarks[tp]}, nil
 }
 
-// examine looks for damage that shows only in the files around a log.
-func (m *logManager) examine(tp metadata.TopicPartition, found *recoveredLog, r *partition.Recovery) error {
+// checkMetadataFiles adds to r the damage that only the log start checkpoint or the topic id file reveals.
+func (m *logManager) checkMetadataFiles(tp metadata.TopicPartition, found *recoveredLog, r *partition.Recovery) error {
 	damage := func(file, why string) {
 		r.Corrupt = append(r.Corrupt, &partition.CorruptError{File: file, Why: why})
 	}
 	switch {
 	case r.Missing == 0:
-	case m.checkpoints.logStarts.written[tp] > r.LogStartOffset-r.Missing: // they were deleted on purpose
+	case m.checkpoints.logStarts.written[tp] > r.LogStartOffset-r.Missing: // the missing records were deleted on purpose
 		if err := found.log.AcceptStart(); err != nil {
 			return err
 		}
 	default:
-		found.missing = r.Missing
+		found.missingRecords = r.Missing
 		damage(tp.String(), fmt.Sprintf("its first %d records are missing", r.Missing))
 	}
 	if found.topic.IsZero() && r.LogEndOffset > 0 {
@@ -117,16 +117,16 @@ func (m *logManager) emit(kind event.Kind, tp metadata.TopicPartition, data map[
 	})
 }
 
-// missing returns an error if this broker would begin a partition anew although others count on it.
-// This is so if the broker is in the ISR or the ELR, or is the last known leader, and remembers
-// committed records, but the log that it has found under that name does not say that it is this
-// topic's. That log would be removed, and with it everything that the other replicas have. Only if
-// the log is for certain another topic's, which was deleted, the new topic has nothing here to lose.
-func (m *logManager) missing(name metadata.TopicPartition, topic metadata.UUID, state metadata.Partition, committed int64) error {
+// checkTopicIdentity returns an error if this broker would replace a log with an empty one while the cluster relies
+// on its data. That is the case if the broker is in the ISR or the ELR or is the last known leader, has checkpointed
+// committed records, and the recovered log with that name does not carry this topic's id. The log would be removed,
+// and the other replicas would then truncate their copies. There is no error if a valid checksum proves that the log
+// belongs to another, deleted topic, because then the new topic has no data here to lose.
+func (m *logManager) checkTopicIdentity(name metadata.TopicPartition, topic metadata.UUID, state metadata.Partition, committed int64) error {
 	found := m.recovered[name.String()]
 	self := m.cfg.ID
 	counted := slices.Contains(state.ISR, self) || slices.Contains(state.ELR, self) || state.LastKnownLeader == self
-	if found == nil || found.topic == topic || found.sure || committed == 0 || !counted {
+	if found == nil || found.topic == topic || found.topicVerified || committed == 0 || !counted {
 		return nil
 	}
 	why := fmt.Sprintf("it names the topic %s instead of %s", found.topic, topic)
@@ -136,11 +136,10 @@ func (m *logManager) missing(name metadata.TopicPartition, topic metadata.UUID, 
 	return &partition.CorruptError{File: name.String() + "/" + partition.TopicFile, Why: why}
 }
 
-// complete deals with a log that lacks its first records. If another replica has what is
-// committed, the log is emptied, so that it fetches everything again. If not, what is left is all
-// that there is, and the log goes on with it.
-func (m *logManager) complete(name metadata.TopicPartition, found *recoveredLog, state metadata.Partition) error {
-	if found.missing == 0 {
+// repairMissingStart handles a log whose first records are missing. If another replica has the committed records, the
+// log is emptied, so that it fetches everything again. Otherwise the log continues with the records that remain.
+func (m *logManager) repairMissingStart(name metadata.TopicPartition, found *recoveredLog, state metadata.Partition) error {
+	if found.missingRecords == 0 {
 		return nil
 	}
 	another := func(broker int32) bool { return broker != m.cfg.ID && broker != metadata.NoLeader }
@@ -148,7 +147,7 @@ func (m *logManager) complete(name metadata.TopicPartition, found *recoveredLog,
 		return found.log.AcceptStart()
 	}
 	start := found.start()
-	return errors.Join(found.log.Reset(start), m.checkpoints.cleanerOffsets.cut(name, start))
+	return errors.Join(found.log.Reset(start), m.checkpoints.cleanerOffsets.truncated(name, start))
 }
 
 // claim returns the log that was found in dir, if it belongs to the topic with that id. A log of
@@ -164,23 +163,23 @@ func (m *logManager) claim(dir string, topic metadata.UUID) *recoveredLog {
 		return found
 	}
 	m.cfg.Logger.Info("removing the log of a deleted topic", "log", dir, "topic-id", found.topic)
-	m.removals.add(removal{dir: dir, log: found.log})
+	m.remover.add(removal{dir: dir, log: found.log})
 	return nil
 }
 
-// discardDeleted removes the found logs whose topic names are not in im. Call it before any log is
-// created: on a disk that ignores case, a topic with a similar name needs the same directory.
+// discardDeleted removes the recovered logs whose topic names are not in im. Call it before any log is created: on a
+// case-insensitive disk, a new topic whose name differs only in case needs the same directory.
 func (m *logManager) discardDeleted(im *metadata.Image) {
 	for dir, found := range m.recovered {
 		if tp, _ := parseLogDir(dir); im.TopicByName(tp.Topic) == nil {
 			m.cfg.Logger.Info("removing the log of a deleted topic", "log", dir, "topic-id", found.topic)
-			m.removals.add(removal{dir: dir, log: found.log})
+			m.remover.add(removal{dir: dir, log: found.log})
 			delete(m.recovered, dir)
 		}
 	}
 }
 
-// discardUnclaimed removes the found logs that are no longer assigned to this broker.
+// discardUnclaimed removes the recovered logs that are no longer assigned to this broker.
 func (m *logManager) discardUnclaimed(im *metadata.Image) {
 	for dir, found := range m.recovered {
 		m.cfg.Logger.Info("removing a log that is not assigned to this broker", "log", dir)

@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A broker that has refused to begin a partition anew may hear more of the partition before it
-// ends. It must refuse again, or it would remove the log after all.
-func TestALogThatIsNotGivenUpIsNotGivenUpLater(t *testing.T) {
+// A broker that has failed to open a log because its topic id does not match may process more changes to the
+// partition before it stops. Each attempt must fail, or the broker would remove the log after all.
+func TestLogManager_TopicMismatchFailsEveryTime(t *testing.T) {
 	name := metadata.TopicPartition{Topic: "orders", Partition: 0}
 	logs := &logManager{
 		cfg:        Config{ID: 1},
@@ -29,11 +29,11 @@ func TestALogThatIsNotGivenUpIsNotGivenUpLater(t *testing.T) {
 	}
 }
 
-// A topic is deleted and created again on the same broker, which is paused and then killed before
-// it hears of either. The new topic counts on that broker, and the log that it finds is the old one.
-func TestATopicIsCreatedAgainBehindItsBrokersBack(t *testing.T) {
+// A topic is deleted and recreated on the same broker, which is paused and then killed before it learns of either.
+// The new topic relies on that broker, but the log that the broker finds belongs to the old topic.
+func TestTopicRecreatedWhileBrokerIsPaused(t *testing.T) {
 	inBubble(t, 2, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopicOn("orders", []int32{2})
 		c.eventually("it leads", func() bool { return c.leader("orders", 0) != nil })
 		n := c.brokers[2]
@@ -41,7 +41,7 @@ func TestATopicIsCreatedAgainBehindItsBrokersBack(t *testing.T) {
 		time.Sleep(2 * checkpointEvery)
 		n.gate.Pause()
 		paused := n.broker
-		n.broker = nil // nobody waits for it
+		n.broker = nil // hides it from the helpers that wait for every live broker
 		c.deleteTopic("orders")
 		c.createTopicOn("orders", []int32{2})
 
@@ -50,15 +50,15 @@ func TestATopicIsCreatedAgainBehindItsBrokersBack(t *testing.T) {
 		c.start(2)
 		c.eventually("it leads the new topic", func() bool { return c.leader("orders", 0) != nil })
 		require.Zero(t, c.write(n.broker, "orders", 0, "new").BaseOffset)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }
 
-// A log that names its topic without a checksum, as Kafka's and our older ones do, gets one as soon as
-// it is known to be that topic's.
-func TestTheNameOfATopicGetsItsChecksum(t *testing.T) {
+// A topic id file without a checksum, as Kafka and older versions of brokersim write it, gets a checksum as soon as
+// the metadata confirms the id.
+func TestTopicIDFile_GetsChecksumOnRestart(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopicOn("orders", []int32{1})
 		c.eventually("it leads", func() bool { return c.leader("orders", 0) != nil })
 		n := c.brokers[1]

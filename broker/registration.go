@@ -14,55 +14,55 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A session keeps the broker registered with the coordinator, and sends the heartbeats that keep
-// the registration alive. It has a connection of its own, because the coordinator takes the end of
-// that connection as news of the broker's process. It has no goroutine but the one that calls run.
-type session struct {
-	cfg       Config
-	channel   *coordinatorChannel
-	process   metadata.UUID // the incarnation id: one for each start of the broker
-	directory metadata.UUID
-	previous  int64                   // epoch of an earlier process since which the disk has lost nothing, -1 for none
-	before    int64                   // newest epoch that an earlier process had, -1 for none
-	remember  func(epoch int64) error // stores and syncs the epoch
-	images    *images                 // what the broker has applied of the metadata log
-	epoch     *atomic.Int64           // of the newest registration; set by register
+// A lifecycleManager registers the broker with the coordinator, and sends the heartbeats that keep the broker's
+// session alive. It has its own connection, because the coordinator treats the closing of that connection as a sign
+// that the broker's process may have died. It works on the goroutine that calls run.
+type lifecycleManager struct {
+	cfg            Config
+	channel        *coordinatorChannel
+	incarnationID  metadata.UUID // a new one for each start of the broker
+	directory      metadata.UUID
+	cleanEpoch     int64                   // the epoch of an earlier process, if the disk has lost nothing since; otherwise -1
+	lastKnownEpoch int64                   // newest epoch that an earlier process had, -1 for none
+	saveEpoch      func(epoch int64) error // stores and syncs the epoch
+	images         *images                 // what the broker has applied of the metadata log
+	epoch          *atomic.Int64           // the broker epoch of the newest registration; set by register
 
-	wantShutdown atomic.Bool   // leaderships should move away
-	fenced       atomic.Bool   // as of the last answer
-	registered   chan struct{} // closed by the first registration
-	hurry        chan struct{} // one slot: a heartbeat is due now
-	mayStop      chan struct{} // closed when the coordinator lets a broker go that wants to shut down
+	wantShutdown     atomic.Bool   // a controlled shutdown was requested
+	fenced           atomic.Bool   // according to the last heartbeat response
+	registered       chan struct{} // closed by the first registration
+	heartbeatDue     chan struct{} // capacity 1; signals that a heartbeat is due now
+	shutdownApproved chan struct{} // closed when the coordinator allows the controlled shutdown to finish
 }
 
-func newSession(cfg Config, channel *coordinatorChannel, epoch *atomic.Int64, im *images, remember func(int64) error) *session {
-	s := &session{
-		cfg: cfg, channel: channel, process: newUUID(), previous: -1, before: -1, epoch: epoch, remember: remember,
-		images: im, registered: make(chan struct{}), hurry: make(chan struct{}, 1), mayStop: make(chan struct{}),
+func newLifecycleManager(cfg Config, channel *coordinatorChannel, epoch *atomic.Int64, im *images, saveEpoch func(int64) error) *lifecycleManager {
+	s := &lifecycleManager{
+		cfg: cfg, channel: channel, incarnationID: newUUID(), cleanEpoch: -1, lastKnownEpoch: -1, epoch: epoch, saveEpoch: saveEpoch,
+		images: im, registered: make(chan struct{}), heartbeatDue: make(chan struct{}, 1), shutdownApproved: make(chan struct{}),
 	}
 	s.fenced.Store(true)
-	channel.nodes.lanes = newLanes(cfg.ID, epoch, s.registered)
+	channel.nodes.forwardingSlots = newForwardingSlots(cfg.ID, epoch, s.registered)
 	return s
 }
 
 // run keeps the broker registered until ctx ends. Any other error means that the broker cannot be
 // registered.
-func (s *session) run(ctx context.Context) error {
+func (s *lifecycleManager) run(ctx context.Context) error {
 	for {
 		if err := s.register(ctx); err != nil {
 			return err
 		}
-		if err := s.beat(ctx); err != nil {
+		if err := s.sendHeartbeats(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// register obtains a broker epoch, and stores it on the disk before anything is done under it. A
-// process that asks twice, because an answer was lost, gets the same epoch twice.
-func (s *session) register(ctx context.Context) error {
-	known := max(s.epoch.Load(), s.before, s.applied())
-	resp, err := s.admitted(ctx)
+// register obtains a broker epoch, and writes it to disk before the broker uses it. A process that registers twice,
+// because a response was lost, gets the same epoch both times.
+func (s *lifecycleManager) register(ctx context.Context) error {
+	known := max(s.epoch.Load(), s.lastKnownEpoch, s.applied())
+	resp, err := s.requestRegistration(ctx)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *session) register(ctx context.Context) error {
 		return fmt.Errorf("registered at metadata offset %d, although this broker knows the log up to %d: %w",
 			resp.BrokerEpoch, known, errLogLost)
 	}
-	if err := s.remember(resp.BrokerEpoch); err != nil {
+	if err := s.saveEpoch(resp.BrokerEpoch); err != nil {
 		return err
 	}
 	s.epoch.Store(resp.BrokerEpoch)
@@ -81,47 +81,47 @@ func (s *session) register(ctx context.Context) error {
 	return nil
 }
 
-// unbroken returns the newest epoch since which the disk has lost nothing, -1 for none.
-func (s *session) unbroken() int64 {
+// lastCleanEpoch returns the newest epoch since which the disk has lost nothing, or -1 if there is none.
+func (s *lifecycleManager) lastCleanEpoch() int64 {
 	if epoch := s.epoch.Load(); epoch >= 0 {
 		return epoch
 	}
-	return s.previous
+	return s.cleanEpoch
 }
 
 // applied returns the newest metadata offset that the broker has applied.
-func (s *session) applied() int64 { return s.images.published.Load().Offset() }
+func (s *lifecycleManager) applied() int64 { return s.images.published.Load().Offset() }
 
-// isRegistered reports whether the metadata log, as far as the broker has applied it, has this
-// process registered under epoch. This happens if an earlier request of this process was carried
-// out late, after that of a previous process.
-func (s *session) isRegistered(epoch int64) bool {
+// isRegistered reports whether the metadata that the broker has applied shows this process as registered under epoch.
+// That happens if the coordinator executed an earlier request of this process late, after a request of a previous
+// process.
+func (s *lifecycleManager) isRegistered(epoch int64) bool {
 	b, ok := s.images.published.Load().Broker(s.cfg.ID)
-	return ok && b.Epoch == epoch && b.Incarnation == s.process
+	return ok && b.Epoch == epoch && b.Incarnation == s.incarnationID
 }
 
-// errLogLost means that the coordinator nodes are not those that this broker knew. If it followed
-// them, it would delete every topic that they have not heard of.
+// errLogLost means that the coordinator nodes do not have the metadata log that this broker has followed. If the
+// broker followed them, it would delete every topic that they do not know.
 var errLogLost = fmt.Errorf("%w: the coordinator nodes have lost their log, or are another cluster's", metadata.ErrInconsistentClusterID)
 
-// admitted asks the coordinator to register the broker until it does. While another process is
-// registered under the same id, admitted asks again for the length of a few sessions: a process
-// that died in silence has been given up by then.
-func (s *session) admitted(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
+// requestRegistration sends BrokerRegistration until the coordinator accepts it. While another process is registered
+// under the same id, it retries for a few session timeouts, which is long enough for the session of a dead process to
+// expire.
+func (s *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
 	var refused time.Time
 	for {
 		resp, err := s.channel.Do(ctx, s.request())
 		if err != nil {
 			return nil, err
 		}
-		answer, ok := resp.(*kmsg.BrokerRegistrationResponse)
+		response, ok := resp.(*kmsg.BrokerRegistrationResponse)
 		if !ok {
 			return nil, fmt.Errorf("%w: %T answers a registration", metadata.ErrUnknownServer, resp)
 		}
-		err = wire.Err(answer.ErrorCode)
+		err = wire.Err(response.ErrorCode)
 		switch now := time.Now(); {
 		case err == nil:
-			return answer, nil
+			return response, nil
 		case !errors.Is(err, metadata.ErrDuplicateBrokerRegistration):
 			return nil, fmt.Errorf("registering broker %d: %w", s.cfg.ID, err)
 		case refused.IsZero():
@@ -139,14 +139,14 @@ func (s *session) admitted(ctx context.Context) (*kmsg.BrokerRegistrationRespons
 	}
 }
 
-func (s *session) request() *kmsg.BrokerRegistrationRequest {
+func (s *lifecycleManager) request() *kmsg.BrokerRegistrationRequest {
 	req := kmsg.NewPtrBrokerRegistrationRequest()
 	req.Version = 4
 	req.BrokerID = s.cfg.ID
 	req.ClusterID = s.cfg.ClusterID
-	req.IncarnationID = s.process
+	req.IncarnationID = s.incarnationID
 	req.LogDirs = [][16]byte{s.directory}
-	req.PreviousBrokerEpoch = s.unbroken()
+	req.PreviousBrokerEpoch = s.lastCleanEpoch()
 	if s.cfg.Rack != "" {
 		req.Rack = &s.cfg.Rack
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A registrar is an active coordinator that gives everybody the same broker epoch.
+// A registrar is a fake active coordinator that returns the same broker epoch for every registration.
 type registrar int64
 
 func (e registrar) Handle(_ context.Context, r *wire.Request) wire.Reply {
@@ -26,8 +26,8 @@ func (e registrar) Handle(_ context.Context, r *wire.Request) wire.Reply {
 	return wire.Reply{Response: resp}
 }
 
-// withSession runs f with the session of broker 1, whose registration is answered with epoch.
-func withSession(t *testing.T, epoch int64, f func(t *testing.T, s *session)) {
+// withLifecycleManager runs f with the lifecycleManager of broker 1, whose registration returns epoch.
+func withLifecycleManager(t *testing.T, epoch int64, f func(t *testing.T, s *lifecycleManager)) {
 	synctest.Test(t, func(t *testing.T) {
 		world := network.New(1)
 		defer world.Close()
@@ -43,20 +43,20 @@ func withSession(t *testing.T, epoch int64, f func(t *testing.T, s *session)) {
 				return world.Host("broker-1").DialContext(ctx, n, addr)
 			},
 		}
-		c := newSessionChannel(cfg, newCoordinators([]string{"coordinator-1:9090"}), &lease{}, 1, time.Second)
+		c := newHeartbeatChannel(cfg, newCoordinatorTracker([]string{"coordinator-1:9090"}), &lease{}, 1, time.Second)
 		defer c.Close()
-		f(t, newSession(cfg, c, new(atomic.Int64), newImages(metadata.NewImage("c")), func(int64) error { return nil }))
+		f(t, newLifecycleManager(cfg, c, new(atomic.Int64), newImages(metadata.NewImage("c")), func(int64) error { return nil }))
 	})
 }
 
 // A registration is a new entry of the metadata log. If the broker already knows the entry at that
 // offset, the registration was made in another log.
-func TestARegistrationInALogThatIsNotOurs(t *testing.T) {
-	withSession(t, 63, func(t *testing.T, s *session) {
+func TestRegistration_DetectsLostMetadataLog(t *testing.T) {
+	withLifecycleManager(t, 63, func(t *testing.T, s *lifecycleManager) {
 		s.images.publish(s.images.published.Load().Apply(63, nil))
 		require.ErrorIs(t, s.register(t.Context()), errLogLost)
 	})
-	withSession(t, 63, func(t *testing.T, s *session) {
+	withLifecycleManager(t, 63, func(t *testing.T, s *lifecycleManager) {
 		other := metadata.Broker{ID: 1, Epoch: 63, Incarnation: metadata.UUID{1}}
 		s.images.publish(s.images.published.Load().Apply(63, []metadata.Delta{metadata.BrokerRegistered{Broker: other}}))
 		require.ErrorIs(t, s.register(t.Context()), errLogLost)
@@ -68,9 +68,9 @@ func TestARegistrationInALogThatIsNotOurs(t *testing.T) {
 // When this process asks again, it gets that epoch, and has already seen the registration in the
 // metadata log.
 func TestARegistrationThatWasCarriedOutLate(t *testing.T) {
-	withSession(t, 63, func(t *testing.T, s *session) {
+	withLifecycleManager(t, 63, func(t *testing.T, s *lifecycleManager) {
 		s.epoch.Store(57)
-		mine := metadata.Broker{ID: 1, Epoch: 63, Incarnation: s.process}
+		mine := metadata.Broker{ID: 1, Epoch: 63, Incarnation: s.incarnationID}
 		s.images.publish(s.images.published.Load().Apply(63, []metadata.Delta{metadata.BrokerRegistered{Broker: mine}}))
 		require.NoError(t, s.register(t.Context()))
 		require.EqualValues(t, 63, s.epoch.Load())

@@ -13,19 +13,20 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A hostedReplica lives on this broker's disk.
+// A hostedReplica is a replica on this broker, with its log and its topic's config.
 type hostedReplica struct {
 	replica *replication.Replica
 	log     *partition.Log
 	dir     string
 	config  atomic.Pointer[metadata.TopicConfig]
 
-	// Where the replica is fetched from. Only the replicaManager's goroutine uses these.
-	leader int32 // NoLeader: from nowhere
+	// The leader and leader epoch that the replica fetches from. Only the replicaManager's goroutine uses these
+	// fields.
+	leader int32 // NoLeader if the replica is not fetching
 	epoch  int32
 
 	round   uint64      // the last round of the ticker that ticked this replica; only the ticker uses it
-	dropped atomic.Bool // it is not in the table any more
+	dropped atomic.Bool // the replica was removed from the table
 }
 
 func (h *hostedReplica) name() metadata.TopicPartition {
@@ -35,17 +36,18 @@ func (h *hostedReplica) name() metadata.TopicPartition {
 // flushInterval returns flush.ms of the replica's topic; 0 means as soon as possible.
 func (h *hostedReplica) flushInterval() time.Duration { return h.config.Load().FlushInterval }
 
-// A replicaTable holds the replicas that this broker hosts. Only the replicaManager changes which
-// these are. Any goroutine may look at them.
+// A replicaTable holds the replicas that this broker hosts. Only the replicaManager adds and removes replicas. Any
+// goroutine may read the table.
 type replicaTable struct {
 	topics   sync.Map    // metadata.UUID -> *hostedTopic
 	complete atomic.Bool // every replica that the metadata log assigns to this broker is there
 }
 
-// A hostedTopic has its replicas by partition. A request that names thousands finds them side by side.
+// A hostedTopic holds a topic's replicas in a slice indexed by partition, so that a request for thousands of
+// partitions reads adjacent memory.
 type hostedTopic struct {
 	replicas []atomic.Pointer[hostedReplica]
-	hosted   int // only for the replicaManager
+	hosted   int // number of non-nil replicas; only the replicaManager uses it
 }
 
 func (t *replicaTable) topic(id metadata.UUID) *hostedTopic {
@@ -54,7 +56,7 @@ func (t *replicaTable) topic(id metadata.UUID) *hostedTopic {
 	return topic
 }
 
-// get returns the replica of tp with what belongs to it, or nil.
+// get returns the hostedReplica for tp, or nil.
 func (t *replicaTable) get(tp metadata.TopicIDPartition) *hostedReplica {
 	if topic := t.topic(tp.Topic); topic != nil && tp.Partition >= 0 && int(tp.Partition) < len(topic.replicas) {
 		return topic.replicas[tp.Partition].Load()
@@ -108,7 +110,7 @@ func (t *replicaTable) each() iter.Seq[*hostedReplica] {
 	}
 }
 
-// offsets returns an offset of every replica, as checkpoints have it.
+// offsets returns a checkpoint that maps each replica to the result of calling of on it.
 func (t *replicaTable) offsets(of func(*hostedReplica) int64) offsetCheckpoint {
 	c := offsetCheckpoint{}
 	for h := range t.each() {
@@ -129,7 +131,7 @@ func (t *replicaTable) status() []replication.Status {
 	return all
 }
 
-// close closes every replica, which wakes everybody who waits for one.
+// close closes every replica, which wakes all goroutines that wait on one.
 func (t *replicaTable) close() {
 	for h := range t.each() {
 		h.replica.Close()

@@ -10,9 +10,9 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A replicaManager makes, deletes and instructs the replicas that the metadata log assigns to this
-// broker, and has each follower fetched from its leader. changed is called by one goroutine, the
-// metadata follower's, and its cost depends only on the size of the change.
+// A replicaManager creates, updates and deletes the replicas that the metadata log assigns to this broker, and
+// assigns each follower to a fetcher. Only the metadata follower's goroutine calls applyChange, whose cost depends
+// only on the size of the change.
 type replicaManager struct {
 	cfg         Config
 	images      *images
@@ -22,21 +22,21 @@ type replicaManager struct {
 	ticker      *ticker
 	flusher     *flusher
 	cleaner     *cleaner
-	roles       *workQueue[*replication.Replica] // those whose new role needs the disk
+	roles       *workQueue[*replication.Replica] // replicas whose role change needs the disk
 	scrubs      *scrubber
 	fetchers    *fetchers
-	failed      func(error) // the disk broke
+	failed      func(error) // reports a disk failure
 
-	shared replication.ReplicaConfig // what is the same for all replicas, so that they hold no copies of its functions
+	shared replication.ReplicaConfig // the config common to all replicas, so that they share its closures
 }
 
-// changed brings the replicas in line with the metadata log.
-func (m *replicaManager) changed(c change) {
+// applyChange updates the replicas to match a metadata change.
+func (m *replicaManager) applyChange(c metadataChange) {
 	var err error
-	if c.whole {
-		err = m.followImage(c.after)
+	if c.fullImage {
+		err = m.applyImage(c.after)
 	} else {
-		err = m.followDeltas(c)
+		err = m.applyDeltas(c)
 	}
 	m.fetchers.wake()
 	if err != nil {
@@ -44,15 +44,15 @@ func (m *replicaManager) changed(c change) {
 	}
 }
 
-// followImage brings every replica in line with im.
-func (m *replicaManager) followImage(im *metadata.Image) error {
+// applyImage updates every replica to match im.
+func (m *replicaManager) applyImage(im *metadata.Image) error {
 	for h := range m.replicas.each() {
 		if !hosts(im, h.replica.ID(), m.cfg.ID) {
 			m.drop(h)
 		}
 	}
 	m.logs.discardDeleted(im)
-	relax := m.configure(slices.Collect(im.Topics()))
+	lowerMinISR := m.configure(slices.Collect(im.Topics()))
 	for topic := range im.Topics() {
 		for p := range topic.Partitions {
 			if err := m.update(im, metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(p)}); err != nil {
@@ -60,16 +60,15 @@ func (m *replicaManager) followImage(im *metadata.Image) error {
 			}
 		}
 	}
-	relax()
+	lowerMinISR()
 	m.replicas.complete.Store(true)
 	m.logs.discardUnclaimed(im)
 	return nil
 }
 
-// followDeltas looks only at what has changed. A partition that has changed more than once goes to
-// its newest state in one step. Deletions come first, since a new topic may have the name of a
-// deleted one.
-func (m *replicaManager) followDeltas(c change) error {
+// applyDeltas updates only the replicas that the deltas affect. A partition that changed more than once goes to its
+// newest state in one step. Deletions come first, since a new topic may have the name of a deleted one.
+func (m *replicaManager) applyDeltas(c metadataChange) error {
 	var touched []metadata.TopicIDPartition
 	var configured []*metadata.Topic
 	for _, d := range c.deltas {
@@ -98,7 +97,7 @@ func (m *replicaManager) followDeltas(c change) error {
 	}
 	if len(configured) > 0 {
 		defer m.configure(configured)()
-		m.cleaner.configured()
+		m.cleaner.configChanged()
 	}
 	done := make(map[metadata.TopicIDPartition]bool, len(touched))
 	for _, tp := range touched {
@@ -125,7 +124,7 @@ func (m *replicaManager) update(im *metadata.Image, tp metadata.TopicIDPartition
 	state, _ := im.Partition(tp)
 	if h == nil {
 		var err error
-		if h, err = m.host(im.TopicByID(tp.Topic), tp, state); err != nil {
+		if h, err = m.createReplica(im.TopicByID(tp.Topic), tp, state); err != nil {
 			return err
 		}
 	}
@@ -136,8 +135,8 @@ func (m *replicaManager) update(im *metadata.Image, tp metadata.TopicIDPartition
 	return nil
 }
 
-// beginRoles has replicas take on the roles that the metadata log gave them, if that needs the disk: a
-// new leader syncs what its log still owes. The metadata follower must not wait for that.
+// beginRoles completes the role changes that need the disk: a new leader must first finish its log's pending syncs.
+// This runs in its own goroutine, so that the metadata follower does not wait for the disk.
 func (m *replicaManager) beginRoles(ctx context.Context) error {
 	for {
 		replicas, err := m.roles.take(ctx)
@@ -156,8 +155,8 @@ func hosts(im *metadata.Image, tp metadata.TopicIDPartition, broker int32) bool 
 	return ok && slices.Contains(p.Replicas, broker)
 }
 
-// host makes the replica of tp.
-func (m *replicaManager) host(topic *metadata.Topic, tp metadata.TopicIDPartition, state metadata.Partition) (*hostedReplica, error) {
+// createReplica opens the log of tp and creates its replica.
+func (m *replicaManager) createReplica(topic *metadata.Topic, tp metadata.TopicIDPartition, state metadata.Partition) (*hostedReplica, error) {
 	name := metadata.TopicPartition{Topic: topic.Name, Partition: tp.Partition}
 	config := m.cfg.config().Topic(topic.Configs)
 	log, err := m.logs.open(name, topic.ID, m.logs.config(&config, topic.ID), state)
@@ -171,26 +170,26 @@ func (m *replicaManager) host(topic *metadata.Topic, tp metadata.TopicIDPartitio
 	own.HighWatermark = log.highWatermark
 	own.Config = func() metadata.TopicConfig { return *h.config.Load() }
 	own.OnTickNeeded = func() { m.ticker.queue.add(h) }
-	own.Cut = func(to int64) error { return m.checkpoints.cleanerOffsets.cut(name, to) }
+	own.Cut = func(to int64) error { return m.checkpoints.cleanerOffsets.truncated(name, to) }
 	h.replica = replication.NewReplica(own)
 	m.replicas.add(h)
-	m.scrubs.add(h, log.unread)
+	m.scrubs.add(h, log.unreadBelow)
 	if config.FlushInterval < maxFlushInterval {
 		m.flusher.configured.add(h)
 	}
 	return h, nil
 }
 
-// configure gives the replicas of topics their configs. It leaves a smaller min.insync.replicas to
-// relax, to be called when the partitions are in their new state, too: a leader that does not know yet
-// that it is deposed would otherwise commit what its successor lacks. Then the replicas look at their
-// configs, before any client can see them.
-func (m *replicaManager) configure(topics []*metadata.Topic) (relax func()) {
+// configure applies the configs of topics to their replicas, except for a decrease of min.insync.replicas. The
+// returned function applies that decrease, and must be called after the partitions have their new state. Otherwise a
+// leader that does not know yet that it was replaced could commit records that the new leader lacks. The function
+// then makes the replicas act on their new configs, before any client can see them.
+func (m *replicaManager) configure(topics []*metadata.Topic) (lowerMinISR func()) {
 	var smaller []func()
 	var configured []*hostedReplica
 	for _, topic := range topics {
 		if topic == nil {
-			continue // it is deleted
+			continue // the topic has been deleted
 		}
 		config := m.cfg.config().Topic(topic.Configs)
 		for p := range topic.Partitions {
@@ -233,11 +232,11 @@ func (m *replicaManager) dropTopic(topic *metadata.Topic) {
 	}
 }
 
-// drop ends a replica and has its log removed.
+// drop closes a replica and schedules the removal of its log.
 func (m *replicaManager) drop(h *hostedReplica) {
 	m.replicas.remove(h)
 	h.dropped.Store(true)
 	m.fetchers.unfollow(h)
 	h.replica.Close()
-	m.logs.discard(m.images.learned.Load(), h.replica.ID().Topic, h.dir, h.log)
+	m.logs.discard(m.images.pending.Load(), h.replica.ID().Topic, h.dir, h.log)
 }

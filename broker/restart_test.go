@@ -32,13 +32,13 @@ func TestARestartedBrokerRecognisesRetries(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-				c.unfenced()
+				c.awaitUnfenced()
 				c.createTopic("orders", 1, 1, "segment.bytes", "1048576", "retention.bytes", "1")
 				n := c.brokers[1]
 				send := func(sequence int32) kmsg.ProduceResponseTopicPartition {
 					client := c.dial(1)
 					defer client.Close()
-					return produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, idempotent(sequence)))
+					return produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1, idempotent(sequence)))
 				}
 				for sequence := range int32(7) {
 					a := send(sequence)
@@ -59,7 +59,7 @@ func TestARestartedBrokerRecognisesRetries(t *testing.T) {
 				}
 				require.Equal(t, kerr.OutOfOrderSequenceNumber.Code, send(9).ErrorCode)
 				require.EqualValues(t, 7, send(7).BaseOffset)
-				c.nothingFailed()
+				c.requireNoFailures()
 			})
 		})
 	}
@@ -79,24 +79,24 @@ func (c *cluster) dial(id int32) *wire.Client {
 	}})
 }
 
-// The file of the recovery points is written, for Kafka and for people.
+// The recovery point checkpoint is written, although only Kafka's tools and people read it.
 func TestRecoveryPointsAreWritten(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 2, 1)
 		n := c.brokers[1]
-		on := func() string {
+		onDisk := func() string {
 			text, err := vfs.ReadFile(n.disk, recoveryPointsFile)
 			require.NoError(t, err)
 			return string(text)
 		}
 		time.Sleep(recoveryPointsEvery + checkpointEvery)
-		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", on())
+		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", onDisk())
 		c.write(n.broker, "orders", 1, "a")
 		time.Sleep(recoveryPointsEvery + checkpointEvery)
-		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", on(), "nobody has synced it")
+		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", onDisk(), "nobody has synced it")
 		require.NoError(t, n.broker.Stop())
-		require.Equal(t, "0\n2\norders 0 0\norders 1 1\n", on())
+		require.Equal(t, "0\n2\norders 0 0\norders 1 1\n", onDisk())
 		c.kill(n)
 		c.start(1)
 		c.eventually("it leads again", func() bool { return c.leader("orders", 1) != nil })

@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// retention removes what is too old to be kept. It has no goroutine but those that call run and
+// retention deletes old segments and expires idle producers. It works on the goroutines that call run and
 // expireProducers.
 type retention struct {
 	cfg         Config

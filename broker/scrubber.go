@@ -7,17 +7,16 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// A scrubber reads, once after a start, what recovery had no need to read because it was durable
-// long ago. If a bit has flipped there, the first client that asks for it would otherwise be the
-// one to find out, perhaps when this replica is the last one. Kafka has no such thing. A scrubber
-// works slowly, and has no goroutine but the one that calls run.
+// A scrubber verifies, once after each start, the parts of the logs that recovery skipped because they were already
+// durable. Otherwise a flipped bit there would be found only when a client reads it, perhaps when this is the last
+// replica. Kafka has no equivalent. The scrubber is rate-limited, and works on the goroutine that calls run.
 type scrubber struct {
-	pass  func() error // the gate
-	queue *workQueue[unread]
+	passGate func() error // blocks while the broker is paused
+	queue    *workQueue[scrubRange]
 }
 
-// unread is the part of a log below an offset.
-type unread struct {
+// A scrubRange is the part of a log, below the offset upTo, that is to be verified.
+type scrubRange struct {
 	log  *hostedReplica
 	upTo int64
 }
@@ -29,14 +28,14 @@ const (
 	scrubPause = 10 * time.Millisecond
 )
 
-func newScrubber(pass func() error) *scrubber {
-	return &scrubber{pass: pass, queue: newWorkQueue[unread]()}
+func newScrubber(passGate func() error) *scrubber {
+	return &scrubber{passGate: passGate, queue: newWorkQueue[scrubRange]()}
 }
 
-// add has the log of a replica scrubbed below upTo. It never blocks.
+// add schedules the replica's log to be scrubbed below upTo. It never blocks.
 func (s *scrubber) add(h *hostedReplica, upTo int64) {
 	if upTo > h.log.LogStartOffset() {
-		s.queue.add(unread{h, upTo})
+		s.queue.add(scrubRange{h, upTo})
 	}
 }
 
@@ -50,7 +49,7 @@ func (s *scrubber) run(ctx context.Context) error {
 		buf, read := make([]byte, 0, scrubBytes), 0
 		for _, u := range queue {
 			for from := int64(0); from < u.upTo; {
-				if err := s.pass(); err != nil {
+				if err := s.passGate(); err != nil {
 					return err
 				}
 				next, n, err := u.log.replica.Scrub(buf, from, u.upTo)

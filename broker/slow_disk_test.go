@@ -15,7 +15,7 @@ import (
 // follower, but neither the metadata log nor the heartbeats wait for that.
 func TestSlowDiskDelaysOnlyItsRoles(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		old := c.leader("orders", 0)
 		next := c.brokers[c.state(old, "orders", 0).Replicas[1]]
@@ -29,7 +29,7 @@ func TestSlowDiskDelaysOnlyItsRoles(t *testing.T) {
 		b := next.broker
 		c.eventually("it knows that it leads", func() bool { return c.state(b, "orders", 0).Leader == b.ID() })
 		offset := b.Image().Offset()
-		// This does not call Leading, which helps the role along and may wait for the disk.
+		// This avoids Replica.Leading, which tries to complete the role change and may wait for the disk.
 		leads := func() bool { return c.replica(b, "orders", 0).Status().Role == replication.Leading }
 		require.False(t, leads(), "the record is not written yet")
 
@@ -44,6 +44,6 @@ func TestSlowDiskDelaysOnlyItsRoles(t *testing.T) {
 		c.eventually("it leads", leads)
 		c.write(b, "orders", 0, "at last")
 		require.NotEqual(t, metadata.NoLeader, c.state(b, "orders", 0).Leader)
-		c.nothingFailed()
+		c.requireNoFailures()
 	})
 }

@@ -15,7 +15,7 @@ import (
 func TestAStartAfterACleanStopLeavesTheLogsAlone(t *testing.T) {
 	const logs = 40 // of each broker, half of which have a record
 	inBubble(t, 2, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", logs, 2)
 		for p := range int32(logs / 2) {
 			c.write(c.leader("orders", p), "orders", p, "a")
@@ -29,7 +29,7 @@ func TestAStartAfterACleanStopLeavesTheLogsAlone(t *testing.T) {
 				n.counted = &operations{n: map[string]int{}}
 				c.start(id)
 			}
-			c.unfenced()
+			c.awaitUnfenced()
 			c.eventually("each replica has its role", func() bool { return c.settled("orders", 2*logs) })
 			for _, n := range c.brokers {
 				did := n.counted.counts()
@@ -47,7 +47,7 @@ type operations struct {
 	n  map[string]int
 }
 
-func (o *operations) did(what string) {
+func (o *operations) count(what string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.n[what]++
@@ -65,25 +65,25 @@ type countedDisk struct {
 }
 
 func (d countedDisk) Open(name string) (vfs.File, error) {
-	d.did("open")
+	d.count("open")
 	f, err := d.FS.Open(name)
 	return countedFile{f, d.operations}, err
 }
 
 func (d countedDisk) Create(name string) (vfs.File, error) {
-	d.did("create")
+	d.count("create")
 	f, err := d.FS.Create(name)
 	return countedFile{f, d.operations}, err
 }
 
-func (d countedDisk) Remove(name string) error          { d.did("remove"); return d.FS.Remove(name) }
-func (d countedDisk) Rename(from, to string) error      { d.did("rename"); return d.FS.Rename(from, to) }
-func (d countedDisk) List(dir string) ([]string, error) { d.did("list"); return d.FS.List(dir) }
-func (d countedDisk) SyncDir(dir string) error          { d.did("sync"); return d.FS.SyncDir(dir) }
+func (d countedDisk) Remove(name string) error          { d.count("remove"); return d.FS.Remove(name) }
+func (d countedDisk) Rename(from, to string) error      { d.count("rename"); return d.FS.Rename(from, to) }
+func (d countedDisk) List(dir string) ([]string, error) { d.count("list"); return d.FS.List(dir) }
+func (d countedDisk) SyncDir(dir string) error          { d.count("sync"); return d.FS.SyncDir(dir) }
 
 type countedFile struct {
 	vfs.File
 	*operations
 }
 
-func (f countedFile) Sync() error { f.did("sync"); return f.File.Sync() }
+func (f countedFile) Sync() error { f.count("sync"); return f.File.Sync() }

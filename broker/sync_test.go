@@ -17,7 +17,7 @@ func slowSyncs(t *testing.T, n int, replicas [][]int32) (*testCluster, net.Conn)
 	c := startCluster(t, n, "replica.lag.time.max.ms=20000", "broker.session.timeout.ms=10000")
 	c.createTopic("orders", replicas, "min.insync.replicas=1", "flush.messages=1")
 	for p := range replicas { // the first append also creates files
-		require.Zero(t, produced1(t, c.client(1), produceRequest(8, "orders", [16]byte{}, int32(p), -1, one("first"))).ErrorCode)
+		require.Zero(t, produceOne(t, c.client(1), produceRequest(8, "orders", [16]byte{}, int32(p), -1, singleBatch("first"))).ErrorCode)
 	}
 	c.cluster.brokers[1].faults.SlowBy(0, time.Second)
 	conn, err := c.net.Host("clients").DialContext(context.Background(), "tcp", "broker-1:9092")
@@ -26,7 +26,7 @@ func slowSyncs(t *testing.T, n int, replicas [][]int32) (*testCluster, net.Conn)
 	return c, conn
 }
 
-// leo returns the log end offset that the first broker shows for a partition.
+// leo returns the visible log end offset of a partition on the first broker.
 func (c *testCluster) leo(partition int32) int64 {
 	return c.replica(c.brokers[1].Broker, "orders", partition).Log().LogEndOffset()
 }
@@ -39,7 +39,7 @@ func TestOneConnectionSharesSyncs(t *testing.T) {
 			c, conn := slowSyncs(t, 1, [][]int32{{1}})
 			began := time.Now()
 			for i := range int32(5) {
-				_, err := conn.Write(appendFrame(i, produceRequest(8, "orders", [16]byte{}, 0, acks, one("x"))))
+				_, err := conn.Write(appendFrame(i, produceRequest(8, "orders", [16]byte{}, 0, acks, singleBatch("x"))))
 				require.NoError(t, err)
 				synctest.Wait()
 			}
@@ -62,7 +62,7 @@ func TestOneConnectionSharesSyncs(t *testing.T) {
 func TestAcksZeroIsSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, conn := slowSyncs(t, 1, [][]int32{{1}})
-		_, err := conn.Write(appendFrame(1, produceRequest(8, "orders", [16]byte{}, 0, 0, one("x"))))
+		_, err := conn.Write(appendFrame(1, produceRequest(8, "orders", [16]byte{}, 0, 0, singleBatch("x"))))
 		require.NoError(t, err)
 		require.NoError(t, conn.Close())
 		synctest.Wait()
@@ -75,12 +75,12 @@ func TestAcksZeroIsSynced(t *testing.T) {
 }
 
 // A batch is synced even if the connection's previous answer is not ready yet.
-func TestASyncDoesNotWaitForItsTurnToBeAnswered(t *testing.T) {
+func TestSync_DoesNotWaitForEarlierResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, conn := slowSyncs(t, 3, [][]int32{{1, 2}, {1, 3}})
-		c.brokers[2].powerOff() // silent: partition 0 waits until its session ends
+		c.brokers[2].powerOff() // partition 0 now waits until this broker's session times out
 		for partition := range int32(2) {
-			req := produceRequest(8, "orders", [16]byte{}, partition, -1, one("x"))
+			req := produceRequest(8, "orders", [16]byte{}, partition, -1, singleBatch("x"))
 			req.TimeoutMillis = 60000
 			_, err := conn.Write(appendFrame(partition, req))
 			require.NoError(t, err)

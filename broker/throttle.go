@@ -8,13 +8,13 @@ import (
 	"github.com/brokersim/brokersim/quota"
 )
 
-// throttleRecheck is how long a throttled replica waits at most before it asks again: the rate may
-// have been raised.
+// throttleRecheck is the longest that a throttled replica waits before it checks the throttle again, since the rate
+// may have been raised.
 const throttleRecheck = 250 * time.Millisecond
 
-// A throttle is a replication.Throttle. A broker has one as a leader and one as a follower.
+// A throttle implements replication.Throttle. A broker has one for its leaders and one for its followers.
 type throttle struct {
-	rate func() int64 // bytes a second, as the configs say now
+	rate func() int64 // the currently configured bytes per second
 
 	mu     sync.Mutex
 	bucket quota.Bucket

@@ -2,13 +2,13 @@ package broker
 
 import "sync"
 
-// A tickQueue holds the replicas in which something has happened since they were last ticked. The
-// ticker looks at no others, and the checkpointer writes nothing while there are none. So an idle
-// broker costs the same however many logs it has.
+// A tickQueue holds the replicas that have changed since they were last ticked. The ticker's regular rounds visit
+// only these, and the high watermark and log start checkpoints are not written while there are none. So the cost of
+// an idle broker does not depend on how many logs it has.
 type tickQueue struct {
-	mu    sync.Mutex
-	list  []*hostedReplica
-	turns uint64 // grows whenever the list does and whenever it is taken
+	mu      sync.Mutex
+	list    []*hostedReplica
+	version uint64 // incremented by each add, and by each take that returns replicas
 }
 
 // add adds a replica. A replica calls it once, and not again until it is ticked. add never blocks.
@@ -16,7 +16,7 @@ func (s *tickQueue) add(h *hostedReplica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.list = append(s.list, h)
-	s.turns++
+	s.version++
 }
 
 // take returns the replicas that were added since the last call.
@@ -25,16 +25,15 @@ func (s *tickQueue) take() []*hostedReplica {
 	defer s.mu.Unlock()
 	list := s.list
 	if len(list) > 0 {
-		s.list, s.turns = nil, s.turns+1
+		s.list, s.version = nil, s.version+1
 	}
 	return list
 }
 
-// since reports whether anything may have happened since an earlier call returned turns, and
-// returns the value to pass the next time. It must be called before the caller looks at what has
-// happened.
-func (s *tickQueue) since(turns uint64) (now uint64, something bool) {
+// since reports whether any replica may have changed since the call that returned version, and returns the version to
+// pass next time. Call it before reading the replicas' state, so that no change is missed.
+func (s *tickQueue) since(version uint64) (now uint64, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.turns, s.turns != turns || len(s.list) > 0
+	return s.version, s.version != version || len(s.list) > 0
 }

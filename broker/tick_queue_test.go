@@ -7,42 +7,42 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A caller of since misses nothing that has happened, and hears of nothing twice.
-func TestStirred(t *testing.T) {
+// since reports every change, and stops reporting it once the replica has been ticked.
+func TestTickQueue_SinceReportsEachChange(t *testing.T) {
 	var s tickQueue
-	turns, something := s.since(0)
-	require.False(t, something)
+	version, changed := s.since(0)
+	require.False(t, changed)
 	one, two := new(hostedReplica), new(hostedReplica)
 	s.add(one)
-	turns, something = s.since(turns)
-	require.True(t, something)
-	turns, something = s.since(turns)
-	require.True(t, something, "it may stir on until it is ticked, and says so only once")
+	version, changed = s.since(version)
+	require.True(t, changed)
+	version, changed = s.since(version)
+	require.True(t, changed, "it may stir on until it is ticked, and says so only once")
 	require.Equal(t, []*hostedReplica{one}, s.take())
-	turns, something = s.since(turns)
-	require.True(t, something, "what it did before it was ticked")
-	turns, something = s.since(turns)
-	require.False(t, something)
+	version, changed = s.since(version)
+	require.True(t, changed, "what it did before it was ticked")
+	version, changed = s.since(version)
+	require.False(t, changed)
 	s.add(two)
 	require.Equal(t, []*hostedReplica{two}, s.take())
 	require.Empty(t, s.take())
-	turns, something = s.since(turns)
-	require.True(t, something)
-	_, something = s.since(turns)
-	require.False(t, something)
+	version, changed = s.since(version)
+	require.True(t, changed)
+	_, changed = s.since(version)
+	require.False(t, changed)
 }
 
-// An idle broker has no replica to look at. One that was written to is looked at until all replicas
-// have what was written, and its tail is given back in the round after that.
+// An idle broker has no replicas to tick. A replica that was written to is ticked until all followers have the
+// records, and its log's tail is freed in the next round.
 func TestIdleReplicasAreLeftAlone(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 20, 3)
-		c.eventually("everything is quiet", func() bool { return c.stirring() == 0 })
+		c.eventually("everything is quiet", func() bool { return c.queuedForTick() == 0 })
 		b := c.leader("orders", 7)
 		c.write(b, "orders", 7, "one")
-		require.Positive(t, c.stirring())
-		c.eventually("it is quiet again", func() bool { return c.stirring() == 0 })
+		require.Positive(t, c.queuedForTick())
+		c.eventually("it is quiet again", func() bool { return c.queuedForTick() == 0 })
 
 		// A follower that cannot fetch is still noticed in time.
 		var follower int32 = 1
@@ -61,8 +61,8 @@ func TestIdleReplicasAreLeftAlone(t *testing.T) {
 	})
 }
 
-// stirring returns how many replicas wait to be ticked.
-func (c *cluster) stirring() (n int) {
+// queuedForTick returns how many replicas are waiting to be ticked.
+func (c *cluster) queuedForTick() (n int) {
 	for _, b := range c.live() {
 		s := b.ticker.queue
 		s.mu.Lock()
@@ -73,12 +73,12 @@ func (c *cluster) stirring() (n int) {
 }
 
 // A replica that was overlooked is ticked together with all others, after a minute at the latest.
-func TestALostCueIsMadeUpFor(t *testing.T) {
+func TestTicker_SweepCatchesMissedReplica(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.unfenced()
+		c.awaitUnfenced()
 		c.createTopic("orders", 1, 3)
 		time.Sleep(2 * c.configs.ReplicaLagTimeMax)
-		c.eventually("everything is quiet", func() bool { return c.stirring() == 0 })
+		c.eventually("everything is quiet", func() bool { return c.queuedForTick() == 0 })
 		b := c.leader("orders", 0)
 		follower := int32(1)
 		if b.ID() == 1 {

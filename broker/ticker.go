@@ -7,32 +7,31 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// sweepEvery is how often the ticker looks at every replica, queued or not, in case one was
-// overlooked. Ten thousand replicas take 20 ms of a core.
+// sweepEvery is how often the ticker ticks every replica, queued or not, in case one was missed. It is long because
+// the cost of a sweep grows with the number of replicas.
 const sweepEvery = time.Minute
 
-// A ticker has replicas look at the time: a leader then drops followers from the ISR that have fallen
-// behind, and takes in those that may join now. It has no goroutine but the one that calls run.
+// A ticker periodically calls Tick on replicas. A leader then removes lagging followers from the ISR, and adds
+// followers that may now join. The ticker works on the goroutine that calls run.
 type ticker struct {
 	cfg      Config
 	replicas *replicaTable
 	queue    *tickQueue
-	now      chan struct{} // one slot: all replicas should be ticked now
+	now      chan struct{} // capacity 1; signals that all replicas should be ticked now
 
 	rounds uint64
 	before []*hostedReplica // the replicas that were queued at the last round
-	swept  time.Time        // when every replica was last looked at
+	swept  time.Time        // when the last sweep ran
 }
 
 func newTicker(cfg Config, replicas *replicaTable) *ticker {
 	return &ticker{cfg: cfg, replicas: replicas, queue: new(tickQueue), now: make(chan struct{}, 1)}
 }
 
-// tickAll has all replicas ticked now, since brokers have changed. It never blocks.
+// tickAll requests an immediate tick of all replicas, after a broker has registered or unregistered. It never blocks.
 func (t *ticker) tickAll() { signal(t.now) }
 
-// run ticks replicas twice in replica.lag.time.max.ms until ctx ends, but only those in which
-// something has happened or is under way.
+// run ticks the queued replicas twice per replica.lag.time.max.ms, until ctx ends.
 func (t *ticker) run(ctx context.Context) error {
 	every := max(t.cfg.config().ReplicaLagTimeMax/2, time.Millisecond)
 	timer := time.NewTimer(every)
@@ -55,16 +54,15 @@ func (t *ticker) run(ctx context.Context) error {
 	}
 }
 
-// all ticks every replica. Those that are queued are ticked again in the next round, which also
-// lets their logs rest.
+// all ticks every replica. The queued ones are ticked again in the next round, which also calls Rest on their logs.
 func (t *ticker) all() {
 	for h := range t.replicas.each() {
 		h.replica.Tick(time.Now())
 	}
 }
 
-// round ticks the replicas that are queued. A log gives its tail back if nothing was appended to
-// it from one round to the next, so the logs of the previous round are let rest once more.
+// round ticks the queued replicas. Log.Rest frees a log's in-memory tail only if nothing was appended since the
+// previous call, so round calls Rest once more on the logs of the previous round.
 func (t *ticker) round() {
 	t.rounds++
 	if now := time.Now(); now.Sub(t.swept) >= sweepEvery {

@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// A workQueue passes work to the goroutine that does it.
+// A workQueue is an unbounded queue that passes work to one worker goroutine.
 type workQueue[T any] struct {
-	wake chan struct{} // one slot: something was added
+	wake chan struct{} // capacity 1; signals that work was added
 
 	mu    sync.Mutex
 	queue []T
@@ -15,7 +15,7 @@ type workQueue[T any] struct {
 
 func newWorkQueue[T any]() *workQueue[T] { return &workQueue[T]{wake: make(chan struct{}, 1)} }
 
-// add never blocks.
+// add queues work. It never blocks.
 func (q *workQueue[T]) add(work T) {
 	q.mu.Lock()
 	q.queue = append(q.queue, work)
@@ -34,7 +34,7 @@ func (q *workQueue[T]) take(ctx context.Context) ([]T, error) {
 	return q.all(), nil
 }
 
-// all returns what was added and not taken yet. Whoever has received from wake calls it.
+// all empties the queue and returns its content. Call it after receiving from wake.
 func (q *workQueue[T]) all() []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -43,7 +43,7 @@ func (q *workQueue[T]) all() []T {
 	return queue
 }
 
-// signal fills the slot of a channel that has one. It never blocks.
+// signal sends on a channel of capacity 1, unless a signal is already pending. It never blocks.
 func signal(slot chan<- struct{}) {
 	select {
 	case slot <- struct{}{}:

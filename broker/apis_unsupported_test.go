@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What belongs to a missing feature gets Kafka's error in every version, and each feature is told once.
-func TestAdministrationOfWhatIsMissing(t *testing.T) {
+// A request for an unsupported feature gets Kafka's error in every version, and each feature is reported once.
+func TestUnsupportedAdminAPIs_ReturnKafkaErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		client := c.client(1)
@@ -34,25 +34,25 @@ func TestAdministrationOfWhatIsMissing(t *testing.T) {
 				for version := low; version <= high; version++ {
 					req := key.Request()
 					req.SetVersion(version)
-					ask[kmsg.Response](t, client, req) // one that names nothing is answered, too
-					name(reflect.ValueOf(req).Elem())
-					resp := ask[kmsg.Response](t, client, req)
-					require.True(t, tells(reflect.ValueOf(resp), want.Code), "%s v%d: %+v", key.Name(), version, resp)
+					mustRequest[kmsg.Response](t, client, req) // an empty request gets a response too
+					fillRequest(reflect.ValueOf(req).Elem())
+					resp := mustRequest[kmsg.Response](t, client, req)
+					require.True(t, hasErrorCode(reflect.ValueOf(resp), want.Code), "%s v%d: %+v", key.Name(), version, resp)
 				}
 			}
 		}
 		require.ElementsMatch(t, []string{
 			"ACLs", "delegation tokens", "SCRAM credentials", "a change of the quorum", "share groups", "group.protocol=streams",
-		}, c.refusals())
+		}, c.rejectedFeatures())
 		require.Zero(t, c.brokers[1].Panics())
 
 		// Java's client pairs results with what it asked by position, or by name.
-		acls := ask[*kmsg.CreateACLsResponse](t, client, &kmsg.CreateACLsRequest{Version: 3, Creations: make([]kmsg.CreateACLsRequestCreation, 2)})
+		acls := mustRequest[*kmsg.CreateACLsResponse](t, client, &kmsg.CreateACLsRequest{Version: 3, Creations: make([]kmsg.CreateACLsRequestCreation, 2)})
 		require.Len(t, acls.Results, 2)
 		require.Contains(t, *acls.Results[1].ErrorMessage, "no authorizer")
-		groups := ask[*kmsg.ConsumerGroupDescribeResponse](t, client, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"a", "b"}}).Groups
+		groups := mustRequest[*kmsg.ConsumerGroupDescribeResponse](t, client, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"a", "b"}}).Groups
 		require.Equal(t, []string{"a", "b"}, []string{groups[0].Group, groups[1].Group})
-		shares := ask[*kmsg.ShareGroupDescribeResponse](t, client, &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: []string{"a"}}).Groups
+		shares := mustRequest[*kmsg.ShareGroupDescribeResponse](t, client, &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: []string{"a"}}).Groups
 		require.Equal(t, "a", shares[0].GroupID)
 	})
 }
@@ -72,7 +72,7 @@ func TestTheQuorumIsStatic(t *testing.T) {
 	}
 }
 
-func TestNobodyHasACredential(t *testing.T) {
+func TestSCRAM_NoUserHasCredentials(t *testing.T) {
 	var got []any
 	described := describeCredentials(&kmsg.DescribeUserSCRAMCredentialsRequest{
 		Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{{Name: "ann"}, {Name: "bob"}, {Name: "ann"}},

@@ -13,25 +13,25 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Whatever a broker is asked, an answer that is to be an error says so, in every version.
-func TestEveryErrorAnswerHasItsError(t *testing.T) {
+// The error response to every request carries the error code, in every version.
+func TestErrorResponse_HasCodeInEveryVersion(t *testing.T) {
 	for _, api := range served {
 		for version := api.low; version <= api.high; version++ {
 			req := api.key.Request()
-			name(reflect.ValueOf(req).Elem())
+			fillRequest(reflect.ValueOf(req).Elem())
 			req.SetVersion(version)
 			frame := wire.AppendRequest(nil, wire.Header{CorrelationID: 5}, req)
 			resp := req.ResponseKind()
 			_, err := wire.DecodeResponse(wire.ErrorAnswerFrame(frame[4:], kerr.PolicyViolation.Code), resp)
 			require.NoError(t, err, "%s v%d", api.key.Name(), version)
-			require.True(t, tells(reflect.ValueOf(resp).Elem(), kerr.PolicyViolation.Code), "%s v%d: %+v", api.key.Name(), version, resp)
+			require.True(t, hasErrorCode(reflect.ValueOf(resp).Elem(), kerr.PolicyViolation.Code), "%s v%d: %+v", api.key.Name(), version, resp)
 		}
 	}
-	require.False(t, tells(reflect.ValueOf(kmsg.FetchResponse{}), kerr.PolicyViolation.Code))
+	require.False(t, hasErrorCode(reflect.ValueOf(kmsg.FetchResponse{}), kerr.PolicyViolation.Code))
 }
 
-// name makes every list of a request name one thing.
-func name(v reflect.Value) {
+// fillRequest gives every list in a request one element, and sets every pointer and string.
+func fillRequest(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		if d, ok := v.Addr().Interface().(interface{ Default() }); ok {
@@ -39,43 +39,43 @@ func name(v reflect.Value) {
 		}
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.IsExported() && f.Name != "Version" && f.Name != "UnknownTags" {
-				name(v.Field(i))
+				fillRequest(v.Field(i))
 			}
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		name(v.Index(0))
+		fillRequest(v.Index(0))
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		name(v.Elem())
+		fillRequest(v.Elem())
 	case reflect.String:
 		v.SetString("x")
 	}
 }
 
-// tells reports whether an answer has an error code somewhere.
-func tells(v reflect.Value, code int16) bool {
+// hasErrorCode reports whether any ErrorCode field in a response equals code.
+func hasErrorCode(v reflect.Value, code int16) bool {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if v.Type().Field(i).Name == "ErrorCode" && v.Field(i).Int() == int64(code) || tells(v.Field(i), code) {
+			if v.Type().Field(i).Name == "ErrorCode" && v.Field(i).Int() == int64(code) || hasErrorCode(v.Field(i), code) {
 				return true
 			}
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			if tells(v.Index(i), code) {
+			if hasErrorCode(v.Index(i), code) {
 				return true
 			}
 		}
 	case reflect.Pointer:
-		return !v.IsNil() && tells(v.Elem(), code)
+		return !v.IsNil() && hasErrorCode(v.Elem(), code)
 	}
 	return false
 }
 
-// In a session a request names only what has changed. An injected error is on every partition all
-// the same, the session goes on, and the end of the error is news.
+// An incremental fetch lists only changed partitions. An injected error is still set on every partition of the
+// session, the session stays open, and the next response reports that the error has ended.
 func TestAnInjectedErrorIsOnEachPartitionOfTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)

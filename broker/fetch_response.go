@@ -8,23 +8,23 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// reply returns the answer, which lies in the buffer until it is written.
+// reply builds the response. It uses the memory of f.buffer, which is released after the response is written.
 func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	if f.buffer == nil {
-		f.buffer = f.server.empties.get()
+		f.buffer = f.server.emptyBuffers.get()
 	}
 	resp := &f.buffer.response
 	*resp = kmsg.FetchResponse{Version: req.Version, SessionID: f.session.id, Topics: resp.Topics[:0]}
 	hints := f.server.lookup.leaderHints(r)
-	answered := f.answered()
-	room := f.buffer.roomFor(len(answered))
-	for i, p := range answered {
+	responsePartitions := f.responsePartitions()
+	room := f.buffer.roomFor(len(responsePartitions))
+	for i, p := range responsePartitions {
 		if n := len(resp.Topics); n == 0 || p.key.topic() != (fetchKey{name: resp.Topics[n-1].Topic, id: resp.Topics[n-1].TopicID}) {
 			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{Topic: p.key.name, TopicID: p.key.id, Partitions: room[i:i]})
 		}
 		t := &resp.Topics[len(resp.Topics)-1]
-		t.Partitions = append(t.Partitions, p.answer(&hints, req.Version))
-		f.buffer.records = append(f.buffer.records, p.look.records)
+		t.Partitions = append(t.Partitions, p.response(&hints, req.Version))
+		f.buffer.records = append(f.buffer.records, p.read.records)
 	}
 	for _, n := range hints.nodes {
 		node := kmsg.NewFetchResponseBroker()
@@ -34,37 +34,37 @@ func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	return wire.Reply{Response: resp, Records: f.buffer.records, Release: f.buffer.release}
 }
 
-// answered returns the partitions that the answer names, grouped by topic and otherwise in the order in
-// which they were looked at.
-func (f *fetch) answered() []*fetchPartition {
-	answered, topics := f.session.answered[:0], 0
-	for _, p := range f.looked {
-		if f.full || p.news() {
-			if len(answered) == 0 || answered[len(answered)-1].key.topic() != p.key.topic() {
+// responsePartitions returns the partitions to include in the response, grouped by topic and otherwise in the order
+// in which they were read.
+func (f *fetch) responsePartitions() []*fetchPartition {
+	responsePartitions, topics := f.session.responsePartitions[:0], 0
+	for _, p := range f.visited {
+		if f.full || p.hasChanges() {
+			if len(responsePartitions) == 0 || responsePartitions[len(responsePartitions)-1].key.topic() != p.key.topic() {
 				topics++
 			}
-			answered = append(answered, p)
+			responsePartitions = append(responsePartitions, p)
 		}
 	}
-	f.session.answered = answered
+	f.session.responsePartitions = responsePartitions
 	if topics > 2 { // a topic may come twice
 		first := map[fetchKey]int{} // index of each topic's first partition
-		for i, p := range slices.Backward(answered) {
+		for i, p := range slices.Backward(responsePartitions) {
 			first[p.key.topic()] = i
 		}
 		if len(first) < topics {
-			slices.SortStableFunc(answered, func(a, b *fetchPartition) int { return first[a.key.topic()] - first[b.key.topic()] })
+			slices.SortStableFunc(responsePartitions, func(a, b *fetchPartition) int { return first[a.key.topic()] - first[b.key.topic()] })
 		}
 	}
-	return answered
+	return responsePartitions
 }
 
-// news reports whether the fetcher has to hear of the partition. The last stable offset moves only with
-// the high watermark or the log start.
-func (p *fetchPartition) news() bool {
-	l := &p.look
+// hasChanges reports whether an incremental response must include the partition. The last stable offset needs no
+// check, because it moves only with the high watermark or the log start offset.
+func (p *fetchPartition) hasChanges() bool {
+	l := &p.read
 	return l.err != nil || l.diverging != nil || l.redirected || len(l.records) > 0 ||
-		l.highWatermark != p.toldHW || l.logStart != p.toldLogStart
+		l.highWatermark != p.sentHW || l.logStart != p.sentLogStart
 }
 
 // Empty instead of null, since some clients fail on null.
@@ -73,37 +73,37 @@ var (
 	noAborted = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 )
 
-// answer returns the partition's part of the response, and remembers what the fetcher was told.
-func (p *fetchPartition) answer(hints *leaderHints, version int16) kmsg.FetchResponseTopicPartition {
-	l := &p.look
+// response returns the partition's part of the response, and records the offsets that were sent.
+func (p *fetchPartition) response(hints *leaderHints, version int16) kmsg.FetchResponseTopicPartition {
+	l := &p.read
 	a := kmsg.NewFetchResponseTopicPartition()
 	a.Partition = p.key.partition
 	a.HighWatermark, a.LastStableOffset, a.LogStartOffset = l.highWatermark, l.lastStable, l.logStart
 	a.RecordBatches = noRecords
-	if p.session.committed {
+	if p.session.readCommitted {
 		a.AbortedTransactions = l.abortedTransactions()
 	}
-	p.toldHW, p.toldLogStart = l.highWatermark, l.logStart
+	p.sentHW, p.sentLogStart = l.highWatermark, l.logStart
 	switch {
 	case l.err != nil:
 		a.ErrorCode = fetchCode(l.err)
 		a.HighWatermark, a.LastStableOffset = -1, -1
-		p.toldHW, p.toldLogStart = -1, -1
-		if version >= 16 && hints.wanted(a.ErrorCode) {
+		p.sentHW, p.sentLogStart = -1, -1
+		if version >= 16 && hints.appliesTo(a.ErrorCode) {
 			a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.leader(l.tp)
 		}
 	case l.diverging != nil:
 		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = l.diverging.Epoch, l.diverging.Offset
-		p.toldHW, p.toldLogStart = -1, -1 // a follower that has to truncate ignores the rest
+		p.sentHW, p.sentLogStart = -1, -1 // a follower that has to truncate ignores the rest
 	case l.redirected:
 		a.PreferredReadReplica = l.nearest
-		p.toldHW, p.toldLogStart = -1, -1 // if it stays, the choice is made anew
+		p.sentHW, p.sentLogStart = -1, -1 // if the consumer keeps fetching here, its replica is chosen again
 	}
 	return a
 }
 
 // abortedTransactions returns the list for a consumer with read_committed, which is never null.
-func (l *look) abortedTransactions() []kmsg.FetchResponseTopicPartitionAbortedTransaction {
+func (l *readState) abortedTransactions() []kmsg.FetchResponseTopicPartitionAbortedTransaction {
 	list := make([]kmsg.FetchResponseTopicPartitionAbortedTransaction, len(l.aborted))
 	for i, a := range l.aborted {
 		list[i].ProducerID, list[i].FirstOffset = a.ProducerID, a.FirstOffset
@@ -111,15 +111,15 @@ func (l *look) abortedTransactions() []kmsg.FetchResponseTopicPartitionAbortedTr
 	return list
 }
 
-// withhold returns the answer for a consumer whose quota has no room for what was read: an empty one.
-// A session looks at the same partitions next time. One that was to begin does not, since its first
-// answer has to name them all.
-func (f *fetch) withhold(req *kmsg.FetchRequest) kmsg.Response {
+// throttledResponse returns an empty response for a consumer whose quota does not allow the records that were read.
+// An existing session reads the same partitions again next time. A new session is discarded, because its first
+// response must list all partitions.
+func (f *fetch) throttledResponse(req *kmsg.FetchRequest) kmsg.Response {
 	s := f.session
-	f.buffer.startOver()
+	f.buffer.reset()
 	f.bytes = 0
 	f.release()
-	for _, p := range f.looked {
+	for _, p := range f.visited {
 		s.push(p)
 	}
 	if f.full && s.id != 0 {

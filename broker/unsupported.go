@@ -1,7 +1,7 @@
 package broker
 
-// This file tells people what a client wants that this cluster does not have. Some clients wait for
-// ever in such a case, and others report an error that does not name the reason.
+// This file emits events when a client uses a feature that this cluster does not support. They help the user, because
+// some clients hang in that case and others report an error that does not name the reason.
 
 import (
 	"errors"
@@ -22,8 +22,8 @@ import (
 // maxIdle is Kafka's default of connections.max.idle.ms.
 const maxIdle = 10 * time.Minute
 
-// longestID is how much of a client id is told, in bytes.
-const longestID = 100
+// maxReportedClientID is how many bytes of a client id an event includes.
+const maxReportedClientID = 100
 
 // MaxIdle implements [wire.Host]. Only Strict closes idle connections, and only those of clients.
 func (b *Broker) MaxIdle(listener string) time.Duration {
@@ -33,7 +33,7 @@ func (b *Broker) MaxIdle(listener string) time.Duration {
 	return 0
 }
 
-// Refused implements [wire.Host]: it emits an event that tells of the refusal.
+// Refused implements [wire.Host]: it emits an event that reports the rejected request.
 func (b *Broker) Refused(c *wire.Conn, r wire.Refusal) {
 	address := c.RemoteAddr().String()
 	host, _, err := net.SplitHostPort(address)
@@ -42,7 +42,7 @@ func (b *Broker) Refused(c *wire.Conn, r wire.Refusal) {
 	}
 	client, id := address, ""
 	if r.ClientID != nil && *r.ClientID != "" {
-		id = (*r.ClientID)[:min(len(*r.ClientID), longestID)]
+		id = (*r.ClientID)[:min(len(*r.ClientID), maxReportedClientID)]
 		client = fmt.Sprintf("%s (%s)", address, id)
 	}
 	b.cfg.Events.Emit(event.Event{
@@ -51,8 +51,8 @@ func (b *Broker) Refused(c *wire.Conn, r wire.Refusal) {
 	})
 }
 
-// clientsWait tells that no connection can be accepted for now.
-func (b *Broker) clientsWait(err error) {
+// reportAcceptBlocked emits an event when a listener temporarily cannot accept connections.
+func (b *Broker) reportAcceptBlocked(err error) {
 	why := err.Error()
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		why = openfiles.Explain(errno).Error()
@@ -62,22 +62,22 @@ func (b *Broker) clientsWait(err error) {
 	})
 }
 
-// maxDecided is the size of the largest request that becomes an entry of the metadata log, in bytes. While
-// the coordinator nodes pass on a much larger one, they take each other for dead.
-const maxDecided = 8 << 20
+// maxMetadataWriteBytes limits the size of a request that becomes an entry of the metadata log. Replicating a much
+// larger entry takes so long that the coordinator nodes consider each other dead.
+const maxMetadataWriteBytes = 8 << 20
 
-// refuseSize answers a request that is larger than that.
-func (b *Broker) refuseSize(r *wire.Request) wire.Reply {
+// rejectTooLarge rejects a request that is larger than maxMetadataWriteBytes.
+func (b *Broker) rejectTooLarge(r *wire.Request) wire.Reply {
 	b.Refused(r.Conn, wire.Refusal{
 		ClientID: r.ClientID, What: kmsg.NameForKey(r.Key) + " for so much",
-		Why: fmt.Sprintf("it has %d bytes, and %d are allowed; send several requests", r.Size, maxDecided),
+		Why: fmt.Sprintf("it has %d bytes, and %d are allowed; send several requests", r.Size, maxMetadataWriteBytes),
 	})
-	return refusal(r, kerr.PolicyViolation.Code)
+	return reject(r, kerr.PolicyViolation.Code)
 }
 
-// reportMissing reports a request that is refused because it belongs to a feature that is missing.
-func (b *Broker) reportMissing(r *wire.Request) {
-	if what, why := missing(r.Body); what != "" {
+// reportUnsupported emits an event if the request belongs to an unsupported feature.
+func (b *Broker) reportUnsupported(r *wire.Request) {
+	if what, why := unsupportedFeature(r.Body); what != "" {
 		b.Refused(r.Conn, wire.Refusal{ClientID: r.ClientID, What: what, Why: why})
 	}
 }
@@ -85,15 +85,15 @@ func (b *Broker) reportMissing(r *wire.Request) {
 // shareKey is the type of FindCoordinator's keys that name a share group.
 const shareKey = 2
 
-// Reasons that answers give, too.
+// These reasons appear both in events and in the error messages of responses.
 const (
 	noAuthentication = "nobody has to authenticate here"
 	staticQuorum     = "the coordinator nodes are fixed; choose their number when the cluster is made"
 )
 
-// missing returns the missing feature that a request belongs to, and what to do about it; "" if it
-// belongs to none. ConsumerGroupDescribe belongs to none: clients try it first for every group.
-func missing(req kmsg.Request) (what, why string) {
+// unsupportedFeature returns the unsupported feature that a request belongs to, and advice for the user; "" if there
+// is none. ConsumerGroupDescribe is not reported, because clients try it first for every group.
+func unsupportedFeature(req kmsg.Request) (what, why string) {
 	const (
 		shareGroups = "share groups"
 		noShares    = "there are only consumer groups here"

@@ -12,12 +12,12 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Nobody gets a lane before the broker is registered, or while another request has it. So each
-// request has an origin of its own, and its lane's next one has a higher number.
-func TestEachRequestHasALaneToItself(t *testing.T) {
+// take blocks until the broker is registered and a slot is free. So each request has a unique origin, and the next
+// request in the same slot has a higher number.
+func TestForwardingSlots_OneRequestPerSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		epoch, registered := new(atomic.Int64), make(chan struct{})
-		l := newLanes(1, epoch, registered)
+		l := newForwardingSlots(1, epoch, registered)
 		soon := func() context.Context {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			t.Cleanup(cancel)
@@ -30,17 +30,17 @@ func TestEachRequestHasALaneToItself(t *testing.T) {
 
 		seen := map[metadata.Origin]bool{}
 		var newest metadata.Origin
-		var giveBack func()
+		var release func()
 		for range metadata.Lanes {
 			o, done, err := l.take(soon())
 			require.NoError(t, err)
 			require.EqualValues(t, 7, o.BrokerEpoch)
 			require.False(t, seen[o])
-			seen[o], newest, giveBack = true, o, done
+			seen[o], newest, release = true, o, done
 		}
 		_, _, err = l.take(soon())
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		giveBack()
+		release()
 		next, _, err := l.take(soon())
 		require.NoError(t, err)
 		newest.Number++

@@ -7,10 +7,10 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// readCut reads for a consumer as Kafka does, which sends a piece of its file: what the limit leaves
-// over holds the beginning of the next batch, which the client has to recognize and throw away. Only
-// a strict broker does this.
-func readCut(r *replication.Replica, buf []byte, req replication.ReadRequest, now time.Time) replication.ReadResult {
+// readWithPartialBatch reads for a consumer as Kafka does. Kafka sends a byte range of its segment file, so the
+// response may end with an incomplete batch, which the client must recognize and discard. Only a strict broker does
+// this.
+func readWithPartialBatch(r *replication.Replica, buf []byte, req replication.ReadRequest, now time.Time) replication.ReadResult {
 	req.LendTo = nil
 	res := r.Read(buf, req, now)
 	end := len(buf) + req.MaxBytes
@@ -26,7 +26,7 @@ func readCut(r *replication.Replica, buf []byte, req replication.ReadRequest, no
 		Committed: req.Committed, AnyReplica: req.AnyReplica,
 	}, now)
 	if len(more.Records) <= end {
-		end = len(res.Records) // a batch that fits has come meanwhile, and res does not say whether it is aborted
+		end = len(res.Records) // a batch that fits was appended since the first read; omit it, since res does not say whether it is aborted
 	}
 	res.Records = more.Records[:end]
 	return res

@@ -20,9 +20,9 @@ func TestProduceNamesTheBadRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}})
-		bad := spoiledRecord(t)
+		bad := batchWithBadRecord(t)
 		for version := int16(3); version <= 12; version++ {
-			a := produced1(t, c.client(1), produceRequest(version, "orders", [16]byte{}, 0, -1, bad))
+			a := produceOne(t, c.client(1), produceRequest(version, "orders", [16]byte{}, 0, -1, bad))
 			require.Equal(t, kerr.InvalidRecord.Code, a.ErrorCode, "version %d", version)
 			if version < 8 {
 				require.Empty(t, a.ErrorRecords)
@@ -33,12 +33,12 @@ func TestProduceNamesTheBadRecord(t *testing.T) {
 			require.NotEmpty(t, *a.ErrorRecords[0].ErrorMessage)
 			require.NotEmpty(t, *a.ErrorMessage)
 		}
-		a := produced1(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, nil))
+		a := produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, nil))
 		require.Empty(t, a.ErrorRecords, "of no record in particular")
 	})
 }
 
-// All bad records are named, but no more than an answer may have.
+// The response lists the invalid records of every partition, up to maxRecordErrors.
 func TestProduceNamesTheBadRecordsOfAllPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -49,7 +49,7 @@ func TestProduceNamesTheBadRecordsOfAllPartitions(t *testing.T) {
 			req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ProduceRequestTopicPartition{Partition: n + 1, Records: batchOf(keyless)})
 		}
 		named := []int{}
-		for _, a := range ask[*kmsg.ProduceResponse](t, c.client(1), req).Topics[0].Partitions {
+		for _, a := range mustRequest[*kmsg.ProduceResponse](t, c.client(1), req).Topics[0].Partitions {
 			require.Equal(t, kerr.InvalidRecord.Code, a.ErrorCode)
 			named = append(named, len(a.ErrorRecords))
 			last := a.ErrorRecords[len(a.ErrorRecords)-1]
@@ -60,20 +60,19 @@ func TestProduceNamesTheBadRecordsOfAllPartitions(t *testing.T) {
 	})
 }
 
-// spoiledRecord returns a batch whose second record has a wrong offset.
-func spoiledRecord(t *testing.T) []byte {
+// batchWithBadRecord returns a batch whose second record has a wrong offset.
+func batchWithBadRecord(t *testing.T) []byte {
 	t.Helper()
 	b := batchtest.NewBatch("a", "b")
-	const header, offsetDelta = 61, 3 // behind length, attributes and timestamp delta
+	const header, offsetDelta = 61, 3 // the offset delta follows length, attributes and timestamp delta
 	second := header + 1 + int(b[header]>>1)
 	require.EqualValues(t, 2, b[second+offsetDelta], "the zigzag of 1")
 	b[second+offsetDelta] = 8
 	return batchtest.Seal(b)
 }
 
-// A client that fetches in a version from before zstd (KIP-110) gets the batches that it can read,
-// and an error where a batch with zstd comes next. The same holds if each batch comes as a piece of
-// its own.
+// A client that fetches in a version without zstd (KIP-110) gets the batches that it can read, and an error when the
+// next batch uses zstd. The same holds if each batch is in a separate span.
 func TestFetchBeforeZstd(t *testing.T) {
 	for _, size := range []int{10, 10_000} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { fetchBeforeZstd(t, size) }) })
@@ -89,13 +88,13 @@ func fetchBeforeZstd(t *testing.T, size int) {
 	_, _ = rng.Read(value)
 	mustProduce(t, client, "orders", string(value))
 	for _, codec := range []codec.Type{codec.ZSTD, codec.None} {
-		a := produced1(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1,
+		a := produceOne(t, client, produceRequest(9, "orders", [16]byte{}, 0, -1,
 			batchtest.Spec{Codec: codec, Records: batchtest.Values(string(value), "too")}.Bytes()))
 		require.Zero(t, a.ErrorCode)
 	}
 	for version := int16(4); version <= 12; version++ {
 		req := fetchRequest(version, topic, 0)
-		p := fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+		p := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 		require.Zero(t, p.ErrorCode, "version %d", version)
 		batches := 1
 		if version >= 10 {
@@ -103,7 +102,7 @@ func fetchBeforeZstd(t *testing.T, size int) {
 		}
 		require.Len(t, batchesIn(p.RecordBatches), batches, "version %d", version)
 		req.Topics[0].Partitions[0].FetchOffset = 1
-		p = fetched1(t, ask[*kmsg.FetchResponse](t, client, req))
+		p = onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 		if version >= 10 {
 			require.Zero(t, p.ErrorCode)
 			continue

@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// refusals returns what clients were refused, in order.
-func (c *testCluster) refusals() (what []string) {
+// rejectedFeatures returns what each ClientRefused event says was rejected, in order.
+func (c *testCluster) rejectedFeatures() (what []string) {
 	for _, e := range c.events.Newest(4096) {
 		if e.Kind == event.ClientRefused {
 			what = append(what, e.Data["what"].(string))
@@ -24,8 +24,8 @@ func (c *testCluster) refusals() (what []string) {
 	return what
 }
 
-// What clients want and do not get is told once, however often and wherever they try again.
-func TestMissingFeaturesAreToldOnce(t *testing.T) {
+// Each unsupported feature is reported once, however often and on whichever broker the client retries.
+func TestUnsupportedFeatures_ReportedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
 		find := kmsg.NewPtrFindCoordinatorRequest()
@@ -35,20 +35,19 @@ func TestMissingFeaturesAreToldOnce(t *testing.T) {
 		for range 3 {
 			for _, id := range []int32{1, 2} {
 				client := c.client(id)
-				ask[*kmsg.SASLHandshakeResponse](t, client, kmsg.NewPtrSASLHandshakeRequest())
-				ask[*kmsg.FindCoordinatorResponse](t, client, find)
-				require.Equal(t, kerr.UnsupportedVersion.Code, ask[*kmsg.ConsumerGroupHeartbeatResponse](t, client, group).ErrorCode)
-				require.Equal(t, kerr.UnsupportedVersion.Code, ask[*kmsg.ShareGroupHeartbeatResponse](t, client, share).ErrorCode)
+				mustRequest[*kmsg.SASLHandshakeResponse](t, client, kmsg.NewPtrSASLHandshakeRequest())
+				mustRequest[*kmsg.FindCoordinatorResponse](t, client, find)
+				require.Equal(t, kerr.UnsupportedVersion.Code, mustRequest[*kmsg.ConsumerGroupHeartbeatResponse](t, client, group).ErrorCode)
+				require.Equal(t, kerr.UnsupportedVersion.Code, mustRequest[*kmsg.ShareGroupHeartbeatResponse](t, client, share).ErrorCode)
 				_, err := client.Do(context.Background(), kmsg.NewPtrShareFetchRequest())
 				require.Error(t, err)
 			}
 		}
-		require.Equal(t, []string{"SASL", "share groups", "group.protocol=consumer", "ShareFetch"}, c.refusals())
+		require.Equal(t, []string{"SASL", "share groups", "group.protocol=consumer", "ShareFetch"}, c.rejectedFeatures())
 	})
 }
 
-// With Strict, a client's connection is closed when nothing has happened on it for ten minutes. An
-// answer counts like a request.
+// With Strict, a client's connection is closed after ten idle minutes. A response counts as activity, like a request.
 func TestStrictClosesIdleConnections(t *testing.T) {
 	for _, strict := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -59,7 +58,7 @@ func TestStrictClosesIdleConnections(t *testing.T) {
 			defer conn.Close()
 			for range testmain.Amount(1, 4) {
 				time.Sleep(9 * time.Minute)
-				_, err = conn.Write(appendFrame(1, askVersions(0)))
+				_, err = conn.Write(appendFrame(1, apiVersionsRequest(0)))
 				require.NoError(t, err)
 				readFrame(t, conn)
 			}

@@ -1,7 +1,7 @@
 package broker
 
-// This file answers requests with an error that somebody injects. The answer is what this broker
-// itself would say if it had failed, so a client cannot tell the difference.
+// This file builds the responses for injected errors. Each is what the broker would send for a real failure, so a
+// client cannot tell the difference.
 
 import (
 	"cmp"
@@ -16,9 +16,9 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// ErrorAnswer returns the answer to a request on one of this broker's listeners if it fails with
-// code. Both are frames without their length. The result is nil if the request cannot be read, or
-// if its answer has no room for an error. ErrorAnswer never waits.
+// ErrorAnswer returns the error response that this broker would send on listener if request failed with code. Request
+// and response are frames without their length prefix. The result is nil if the request cannot be decoded, or if its
+// response has no field for an error. ErrorAnswer never blocks.
 func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte {
 	h, req, err := wire.DecodeRequest(request)
 	if err != nil {
@@ -27,9 +27,9 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 	var resp kmsg.Response
 	switch req := req.(type) {
 	case *kmsg.FetchRequest:
-		resp = b.fetches.failed(req, code)
+		resp = b.fetches.errorResponse(req, code)
 	case *kmsg.MetadataRequest:
-		resp = b.failedMetadata(req, listener, code)
+		resp = b.metadataErrorResponse(req, listener, code)
 	default:
 		resp = wire.ErrorAnswer(req, code)
 	}
@@ -39,18 +39,18 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 	return wire.AppendResponse(nil, h.CorrelationID, resp)[4:]
 }
 
-// failed answers every partition of a fetch with an error. In a session, a request names only
-// what has changed, so the partitions are those of the session, which goes on.
-func (server *fetchServer) failed(req *kmsg.FetchRequest, code int16) kmsg.Response {
+// errorResponse returns a response with code on every partition of a fetch. An incremental request lists only the
+// changed partitions, so the partitions are taken from the session, which stays open.
+func (server *fetchServer) errorResponse(req *kmsg.FetchRequest, code int16) kmsg.Response {
 	if wire.ConcernsWholeFetch(code) {
 		return wire.ErrorAnswer(req, code)
 	}
 	follower, epoch := fetcherOf(req)
 	s, err := server.openSession(req, follower, epoch)
 	if err != nil {
-		return refusedFetch(req, err).Response
+		return rejectFetch(req, err).Response
 	}
-	f := &fetch{server: server, session: s, full: true, looked: s.looked[:0]}
+	f := &fetch{server: server, session: s, full: true, visited: s.visited[:0]}
 	defer f.finish()
 	resp := req.ResponseKind().(*kmsg.FetchResponse)
 	resp.SessionID, resp.Topics = s.id, []kmsg.FetchResponseTopic{}
@@ -59,8 +59,8 @@ func (server *fetchServer) failed(req *kmsg.FetchRequest, code int16) kmsg.Respo
 			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{Topic: p.key.name, TopicID: p.key.id})
 		}
 		t := &resp.Topics[len(resp.Topics)-1]
-		t.Partitions = append(t.Partitions, p.failed(code))
-		s.push(p) // that it no longer fails is news
+		t.Partitions = append(t.Partitions, p.errorResponse(code))
+		s.push(p) // the next response must report that the error has ended
 	}
 	return resp
 }
@@ -73,12 +73,12 @@ func fetcherOf(req *kmsg.FetchRequest) (id int32, epoch int64) {
 	return max(req.ReplicaID, -1), -1
 }
 
-// failed returns the partition's part of a response that says nothing but code.
-func (p *fetchPartition) failed(code int16) kmsg.FetchResponseTopicPartition {
+// errorResponse returns the partition's part of a response that carries only the error code.
+func (p *fetchPartition) errorResponse(code int16) kmsg.FetchResponseTopicPartition {
 	a := kmsg.NewFetchResponseTopicPartition()
 	a.Partition, a.ErrorCode, a.HighWatermark = p.key.partition, code, -1
 	a.AbortedTransactions, a.RecordBatches = noAborted, noRecords
-	p.toldHW, p.toldLogStart = -1, -1
+	p.sentHW, p.sentLogStart = -1, -1
 	return a
 }
 
@@ -86,13 +86,13 @@ func byTopic(a, b *fetchPartition) int {
 	return cmp.Or(strings.Compare(a.key.name, b.key.name), slices.Compare(a.key.id[:], b.key.id[:]), cmp.Compare(a.key.partition, b.key.partition))
 }
 
-// failedMetadata names the brokers as ever, and has the error on the topics: on each of their
-// partitions if it is about the partition's leader. It returns nil if the request is about no topic.
-func (b *Broker) failedMetadata(req *kmsg.MetadataRequest, listener string, code int16) kmsg.Response {
+// metadataErrorResponse lists the brokers as usual, and sets code on each topic, or on each partition if the error
+// concerns the partition's leader. It returns nil if the response has no topic.
+func (b *Broker) metadataErrorResponse(req *kmsg.MetadataRequest, listener string, code int16) kmsg.Response {
 	if malformedMetadata(req) {
 		return wire.ErrorAnswer(req, kerr.InvalidRequest.Code)
 	}
-	resp := b.metadataAsIn(b.Image(), req, listener)
+	resp := b.metadataResponse(b.Image(), req, listener)
 	if code == kerr.RebootstrapRequired.Code && req.Version >= 13 {
 		resp.ErrorCode = code
 		return resp
