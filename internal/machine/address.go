@@ -12,30 +12,30 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Listener is a way by which clients come in. It has one port at each broker.
+// A Listener is a named endpoint for clients, like one of Kafka's listeners. It has one port on each broker.
 type Listener struct {
-	Name      string   // as the coordinator knows it
+	Name      string   // the name under which it is registered with the coordinator
 	Hosts     []string // to listen on; nil: clients connect in memory
-	Advertise string   // host that clients are told; "": the first of Hosts that this machine has
+	Advertise string   // host advertised to clients; "": the first of Hosts that this machine has
 	FirstPort int      // port of broker 1, each further broker has the next one; 0: free ports
 }
 
 // An Address is where one broker accepts the clients of one listener. The broker's first incarnation
-// settles the hosts and the port, and later ones use them again.
+// determines the hosts and the port, and later ones reuse them.
 type Address struct {
 	listener string
 	reserved func(port int) bool
 
-	settled    bool
+	resolved   bool
 	hosts      []string // to listen on; nil if clients connect in memory
 	port       int      // 0: any that is not reserved
-	advertised string   // host that clients are told; "": the first of hosts
+	advertised string   // host advertised to clients; "": the first of hosts
 }
 
 const memoryClientPort = 9092
 
-// NewAddress returns the address of a broker at a listener. If it may take any free port, it takes
-// none that is reserved for another address.
+// NewAddress returns a broker's address for a listener. If the listener has no fixed ports, the address
+// avoids those for which reserved returns true.
 func NewAddress(broker int32, l Listener, reserved func(port int) bool) *Address {
 	a := &Address{listener: l.Name, reserved: reserved, hosts: l.Hosts, advertised: l.Advertise}
 	if l.FirstPort > 0 {
@@ -50,31 +50,31 @@ func NewAddress(broker int32, l Listener, reserved func(port int) bool) *Address
 // Listener returns the name of the listener.
 func (a *Address) Listener() string { return a.listener }
 
-// Host returns the host that clients are told.
+// Host returns the host that is advertised to clients.
 func (a *Address) Host() string {
 	if a.advertised != "" {
 		return a.advertised
 	}
-	return reachable(a.hosts[0])
+	return dialHost(a.hosts[0])
 }
 
-// Port returns the port, which clients are told, too. It is 0 before the first incarnation has taken a free one.
+// Port returns the port, both bound and advertised. If none is fixed, it is 0 until the first incarnation has chosen one.
 func (a *Address) Port() int { return a.port }
 
-// Advertised returns the address that clients are told.
+// Advertised returns the address that is advertised to clients.
 func (a *Address) Advertised() string { return net.JoinHostPort(a.Host(), strconv.Itoa(a.port)) }
 
-// Bound returns an address that the broker listens on, whatever clients are told.
+// Bound returns an address that the broker listens on, which may differ from the advertised one.
 func (a *Address) Bound() string {
 	if a.hosts == nil {
 		return a.Advertised()
 	}
-	return net.JoinHostPort(reachable(a.hosts[0]), strconv.Itoa(a.port))
+	return net.JoinHostPort(dialHost(a.hosts[0]), strconv.Itoa(a.port))
 }
 
-// reachable returns the host to dial for a host that is listened on. The unspecified
+// dialHost returns the host to dial for a host that is listened on. The unspecified
 // address, which stands for every interface, cannot be dialed, so loopback replaces it.
-func reachable(host string) string {
+func dialHost(host string) string {
 	ip := net.ParseIP(host)
 	switch {
 	case ip == nil || !ip.IsUnspecified():
@@ -85,19 +85,19 @@ func reachable(host string) string {
 	return "::1"
 }
 
-// Open makes the broker's host listen on the address. Clients can connect at once, and are served from
-// when admit is closed. The first call settles the address, before anybody can ask for it.
+// Open makes the broker's host listen on the address. Clients can connect at once, but are accepted only after
+// admit is closed. The first call fixes the hosts and the port; it happens before any other code reads them.
 func (a *Address) Open(on *network.Host, admit <-chan struct{}) (net.Listener, error) {
 	l, err := a.open(on)
 	if err != nil {
 		return nil, err
 	}
-	return newHeldListener(l, admit), nil
+	return newDeferredListener(l, admit), nil
 }
 
 func (a *Address) open(on *network.Host) (net.Listener, error) {
 	if a.hosts == nil {
-		return on.Listen(a.Advertised(), a.kafka())
+		return on.Listen(a.Advertised(), a.speaksKafka())
 	}
 	ls, hosts, err := a.listen(on)
 	// A port that is free on the first host may be taken on the second: try others.
@@ -107,8 +107,8 @@ func (a *Address) open(on *network.Host) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !a.settled {
-		a.settled, a.hosts, a.port = true, hosts, portOf(ls[0])
+	if !a.resolved {
+		a.resolved, a.hosts, a.port = true, hosts, portOf(ls[0])
 	}
 	return mergeListeners(ls), nil
 }
@@ -118,7 +118,7 @@ func (a *Address) listen(on *network.Host) (ls []net.Listener, hosts []string, e
 	port := a.port
 	var missing error
 	for _, host := range a.hosts {
-		l, err := on.ListenTCP(net.JoinHostPort(host, strconv.Itoa(port)), a.kafka())
+		l, err := on.ListenTCP(net.JoinHostPort(host, strconv.Itoa(port)), a.speaksKafka())
 		if noSuchAddress(err) {
 			missing = err
 			continue
@@ -132,7 +132,7 @@ func (a *Address) listen(on *network.Host) (ls []net.Listener, hosts []string, e
 		}
 		if err != nil {
 			closeAll(ls)
-			return nil, nil, a.explain(host, port, err)
+			return nil, nil, a.listenError(host, port, err)
 		}
 	}
 	if len(ls) == 0 {
@@ -148,15 +148,15 @@ func noSuchAddress(err error) bool {
 	return errno.Is(err, syscall.EADDRNOTAVAIL) || errno.Is(err, syscall.EAFNOSUPPORT)
 }
 
-func (a *Address) explain(host string, port int, err error) error {
+func (a *Address) listenError(host string, port int, err error) error {
 	if errno.Is(err, syscall.EADDRINUSE) {
 		with := "Ports"
-		if !a.kafka() {
+		if !a.speaksKafka() {
 			with = "ZooKeeper"
 		} else if a.listener != metadata.ClientListener {
 			with = fmt.Sprintf("Listener(%q)", a.listener)
 		}
-		return fmt.Errorf("port %d of %s is taken: end who uses it, or choose others with %s: %w", port, host, with, err)
+		return fmt.Errorf("port %d of %s is taken: stop the program that uses it, or choose other ports with %s: %w", port, host, with, err)
 	}
 	return fmt.Errorf("listen on %s: %w", net.JoinHostPort(host, strconv.Itoa(port)), err)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/brokersim/brokersim/internal/network"
 )
 
-// A host that this machine lacks is neither told to clients nor dialed.
-func TestAMissingHostIsNotTold(t *testing.T) {
+// A host that this machine lacks is neither advertised to clients nor dialed.
+func TestAddress_MissingHostIsNotAdvertised(t *testing.T) {
 	n := network.New(1)
 	defer n.Close()
 	a := &Address{hosts: []string{"192.0.2.1", "127.0.0.1"}, reserved: func(int) bool { return false }}
@@ -20,7 +20,7 @@ func TestAMissingHostIsNotTold(t *testing.T) {
 	require.Equal(t, l.Addr().String(), a.Bound())
 }
 
-// A free port is none that another address is to have.
+// An address that takes a free port avoids the ports that are reserved for other addresses.
 func TestAFreePortIsNotReserved(t *testing.T) {
 	n := network.New(1)
 	defer n.Close()

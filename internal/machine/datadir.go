@@ -19,41 +19,42 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A DataDir is the locked directory that a cluster lives in.
+// A DataDir is the locked directory that stores a cluster's data.
 type DataDir struct {
-	dir      string
-	made     bool // this process created the directory, and the cluster has not begun to use it
-	found    bool // it held a cluster already
-	lock     io.Closer
-	files    *openfiles.Cache
-	identity identity
-	founding *metadata.BrokerConfig    // what identity.Configs say
-	disks    map[string]*vfs.Directory // by node
-	wiped    []string                  // markers to remove once the nodes run
+	dir            string
+	createdUnused  bool // this process created the directory, and the cluster has not begun to use it
+	hadCluster     bool // it held a cluster already
+	lock           io.Closer
+	files          *openfiles.Cache
+	identity       clusterIdentity
+	initialConfigs *metadata.BrokerConfig    // the parsed form of identity.Configs
+	disks          map[string]*vfs.Directory // by node
+	wipedMarkers   []string                  // markers to remove once the nodes run
 }
 
-// An identity says which cluster a directory holds.
-type identity struct {
+// A clusterIdentity is the content of cluster.json. It says which cluster a directory holds.
+type clusterIdentity struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"cluster.id"`
 	Roster
-	// Configs are the broker configs that decided elections and the making of topics when the cluster
-	// was made. They never change: with them Raft's log is replayed up to the first entry that says
-	// what the options are.
+	// Configs are the broker configs that affect elections and topic creation, as they were when the cluster was
+	// created. They never change, because the Raft log is replayed with them up to the first entry that
+	// records the options.
 	Configs map[string]string `json:"configs"`
 	// Started is true once every node has run. From then on the directory of each node must exist.
 	Started bool `json:"started"`
 }
 
-// dataVersion is the format of what New writes. It opens older formats too, and from then on the
-// directory has this one. In format 1 Raft's log and snapshots hold no answers to forwarded requests,
-// and __consumer_offsets has a min.insync.replicas of its own. Up to format 2 they do not say what the
-// options were, which therefore had to stay as they were when the cluster was made. Format 4 adds
-// transactions: markers and .txnindex files in logs, open transactions in their snapshots,
-// __transaction_state, and levels of features in Raft's log; also moves of partitions,
-// brokers that were added or decommissioned, and the znodes and sessions of ZooKeeper's clients.
-// Format 5 adds configs of metadata.ConfigEdition 2, which an older release would reject when it replays
-// Raft's log, and stores in each Raft entry which node wrote it.
+// dataVersion is the format that New writes. New also opens older formats, and upgrades the directory to this one.
+//
+//   - In format 1, the Raft log and snapshots hold no responses to forwarded requests, and __consumer_offsets has
+//     its own min.insync.replicas.
+//   - Up to format 2, they do not record the options, which therefore could not change after the cluster was created.
+//   - Format 4 adds transactions: markers and .txnindex files in logs, open transactions in their snapshots,
+//     __transaction_state, and feature levels in the Raft log. It also adds partition reassignments, added and
+//     decommissioned brokers, and ZooKeeper znodes and sessions.
+//   - Format 5 adds the configs of metadata.ConfigEdition 2, which an older release would reject when it replays
+//     the Raft log, and stores in each Raft entry which node wrote it.
 const dataVersion = 5
 
 // MaxBrokers is the size of the largest cluster.
@@ -71,8 +72,8 @@ const (
 	restoreOrMove = "restore it, or name another directory"
 )
 
-// OpenDataDir finds out whose directory it is and locks it for a cluster of so many nodes, whose disks
-// share files. If the cluster may not use the directory, nothing in it is changed.
+// OpenDataDir locks a directory and checks that it is empty or holds a cluster with these numbers of nodes. The nodes'
+// disks share the cache of open files. If the cluster cannot use the directory, nothing in it is changed.
 func OpenDataDir(path string, brokers, coordinators int, configs *metadata.BrokerConfig, files *openfiles.Cache) (*DataDir, error) {
 	dir, err := filepath.Abs(path)
 	if err != nil || path == "" {
@@ -91,7 +92,7 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 		if err := os.MkdirAll(d.dir, 0o755); err != nil {
 			return err
 		}
-		d.made = true
+		d.createdUnused = true
 	}
 	if _, err := d.readIdentity(); err != nil { // a directory that is not ours gets no lock file
 		return err
@@ -107,15 +108,15 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 		return err
 	}
 	if found == nil {
-		d.identity = identity{dataVersion, newClusterID(), Roster{Founders: brokers, Coordinators: coordinators}, configs.Deciding(), false}
+		d.identity = clusterIdentity{dataVersion, newClusterID(), Roster{Founders: brokers, Coordinators: coordinators}, configs.Deciding(), false}
 	} else {
-		d.identity, d.found = *found, true
+		d.identity, d.hadCluster = *found, true
 		d.identity.Version = dataVersion
 	}
 	if err := d.check(brokers, coordinators); err != nil {
 		return err
 	}
-	if d.founding, err = metadata.NewBrokerConfig(d.identity.Configs); err != nil || !maps.Equal(d.founding.Deciding(), d.identity.Configs) {
+	if d.initialConfigs, err = metadata.NewBrokerConfig(d.identity.Configs); err != nil || !maps.Equal(d.initialConfigs.Deciding(), d.identity.Configs) {
 		return fmt.Errorf("the configs in %s are damaged: %s", identityFile, restoreOrMove)
 	}
 	return nil
@@ -125,14 +126,14 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 func (d *DataDir) ClusterID() string { return d.identity.ClusterID }
 
 // Continued reports whether the directory held the cluster already when it was opened.
-func (d *DataDir) Continued() bool { return d.found }
+func (d *DataDir) Continued() bool { return d.hadCluster }
 
-// Founding returns the configs that decided when the cluster was made.
-func (d *DataDir) Founding() *metadata.BrokerConfig { return d.founding }
+// Founding returns the initial configs that affect elections and topic creation, as of the cluster's creation.
+func (d *DataDir) Founding() *metadata.BrokerConfig { return d.initialConfigs }
 
 // Disk returns the disk of a node.
 func (d *DataDir) Disk(node string) Disk {
-	return &lasting{d.directory(node), d.marker(node)}
+	return &directoryDisk{d.directory(node), d.wipedMarkerPath(node)}
 }
 
 func (d *DataDir) directory(node string) *vfs.Directory {
@@ -142,8 +143,8 @@ func (d *DataDir) directory(node string) *vfs.Directory {
 	return d.disks[node]
 }
 
-// marker returns the path of the file which says that a node's disk is empty on purpose.
-func (d *DataDir) marker(node string) string { return d.path("." + node + wipedSuffix) }
+// wipedMarkerPath returns the path of the file that marks a node's disk as intentionally empty.
+func (d *DataDir) wipedMarkerPath(node string) string { return d.path("." + node + wipedSuffix) }
 
 // Database returns the path of a coordinator node's database.
 func (d *DataDir) Database(node string) string { return filepath.Join(d.path(node), databaseFile) }
@@ -166,28 +167,28 @@ func (d *DataDir) nodes() (names []string) {
 }
 
 // readIdentity returns which cluster the directory holds, or nil if the directory is empty.
-func (d *DataDir) readIdentity() (*identity, error) {
+func (d *DataDir) readIdentity() (*clusterIdentity, error) {
 	text, err := os.ReadFile(d.path(identityFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, d.mustBeEmpty()
 	} else if err != nil {
 		return nil, err
 	}
-	var id identity
+	var id clusterIdentity
 	if err := json.Unmarshal(text, &id); err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w): %s", identityFile, err, restoreOrMove)
 	}
 	switch {
 	case id.Version > dataVersion:
 		return nil, fmt.Errorf("a newer brokersim made it, in format %d; this one knows formats up to %d: use the newer one, or name another directory", id.Version, dataVersion)
-	case id.Version < 1 || id.ClusterID == "" || !id.possible():
+	case id.Version < 1 || id.ClusterID == "" || !id.valid():
 		return nil, fmt.Errorf("%s is damaged: %s", identityFile, restoreOrMove)
 	}
 	return &id, nil
 }
 
-// mustBeEmpty allows for what a first start leaves behind that was cut off before cluster.json was there,
-// and for the files that the Finder and the Explorer put into directories.
+// mustBeEmpty returns an error unless the directory is empty. It ignores the leftovers of a first start that was
+// interrupted before cluster.json was written, and the files that macOS Finder and Windows Explorer create.
 func (d *DataDir) mustBeEmpty() error {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
@@ -204,7 +205,7 @@ func (d *DataDir) mustBeEmpty() error {
 // Mount writes the cluster's identity into the directory and mounts the disks,
 // before any node runs.
 func (d *DataDir) Mount() error {
-	d.made = false
+	d.createdUnused = false
 	if err := d.writeIdentity(); err != nil {
 		return fmt.Errorf("DataDir: %w", err)
 	}
@@ -226,10 +227,10 @@ func (d *DataDir) MarkStarted() error {
 		d.identity.Started = true
 		err = d.writeIdentity()
 	}
-	for _, marker := range d.wiped {
+	for _, marker := range d.wipedMarkers {
 		err = cmp.Or(err, os.Remove(marker))
 	}
-	d.wiped = nil
+	d.wipedMarkers = nil
 	if err != nil {
 		return fmt.Errorf("DataDir: %w", err)
 	}
@@ -255,12 +256,12 @@ func (d *DataDir) Close() error {
 	}
 	// The lock file is removed while it is held, so that no other process locks it in between. Windows
 	// does not allow that, but for the same reason it is safe there to remove the file afterwards.
-	stays := d.made && os.Remove(d.path(lockFile)) != nil
+	removeAfterUnlock := d.createdUnused && os.Remove(d.path(lockFile)) != nil
 	err := d.lock.Close()
-	if stays {
+	if removeAfterUnlock {
 		_ = os.Remove(d.path(lockFile))
 	}
-	if d.made {
+	if d.createdUnused {
 		_ = os.Remove(d.dir)
 	}
 	return err

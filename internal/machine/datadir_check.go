@@ -11,8 +11,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// check returns an error if the directory does not hold a cluster of so many
-// nodes, or not all of it.
+// check returns an error if the directory's cluster has different numbers of nodes, or if
+// the files of one of its nodes are missing or damaged.
 func (d *DataDir) check(brokers, coordinators int) error {
 	id := d.identity
 	if n := len(id.Brokers()); n != brokers {
@@ -33,9 +33,9 @@ func (d *DataDir) check(brokers, coordinators int) error {
 // checkNode checks that the directory of one node is there and belongs to the node.
 func (d *DataDir) checkNode(node string) error {
 	text, err := os.ReadFile(filepath.Join(d.path(node), nodeFile))
-	marker := d.marker(node)
-	if _, wiped := os.Stat(marker); wiped == nil {
-		d.wiped = append(d.wiped, marker)
+	marker := d.wipedMarkerPath(node)
+	if _, statErr := os.Stat(marker); statErr == nil {
+		d.wipedMarkers = append(d.wipedMarkers, marker)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}

@@ -15,23 +15,23 @@ type Disk interface {
 	Wipe() error
 }
 
-// MemoryDisk returns a disk in memory, which ends with the cluster. What a power loss leaves of it
-// is drawn from seed.
-func MemoryDisk(seed uint64) Disk { return memory{vfs.NewMem(seed)} }
+// MemoryDisk returns a disk in memory, which ends with the cluster. seed determines which unsynced data
+// survives a power loss.
+func MemoryDisk(seed uint64) Disk { return memoryDisk{vfs.NewMem(seed)} }
 
-type memory struct{ *vfs.Mem }
+type memoryDisk struct{ *vfs.Mem }
 
-func (m memory) PowerLoss() error { m.Mem.PowerLoss(); return nil }
-func (m memory) Wipe() error      { m.Mem.Wipe(); return nil }
+func (m memoryDisk) PowerLoss() error { m.Mem.PowerLoss(); return nil }
+func (m memoryDisk) Wipe() error      { m.Mem.Wipe(); return nil }
 
-// lasting is a disk below DataDir.
-type lasting struct {
+// A directoryDisk is a persistent disk in a subdirectory of a DataDir.
+type directoryDisk struct {
 	*vfs.Directory
-	wiped string // path of the marker file which says that the disk was wiped on purpose
+	wipedMarker string // path of the marker file which says that the disk was wiped on purpose
 }
 
-func (l *lasting) Wipe() error {
-	if err := os.WriteFile(l.wiped, nil, 0o644); err != nil {
+func (l *directoryDisk) Wipe() error {
+	if err := os.WriteFile(l.wipedMarker, nil, 0o644); err != nil {
 		return err
 	}
 	return l.Directory.Wipe()

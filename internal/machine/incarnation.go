@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// An Incarnation is what a node is given to run with. All of it is behind one gate, so that nothing
-// of an incarnation acts any more once its gate is shut.
+// An Incarnation holds the resources for one run of a node. They all go through one gate, so that the run has no
+// further effect once its gate is shut.
 type Incarnation struct {
 	Gate   *gate.Gate
 	FS     vfs.FS
@@ -21,7 +21,7 @@ type Incarnation struct {
 	Failed func(error) // to be called when the node cannot go on
 }
 
-func (m *Machine) incarnate(g *gate.Gate, failed func(error)) Incarnation {
+func (m *Machine) newIncarnation(g *gate.Gate, failed func(error)) Incarnation {
 	return Incarnation{
 		Gate:   g,
 		FS:     vfs.Gated(vfs.WithFaults(m.Disk, &m.Faults), g),
@@ -50,7 +50,7 @@ func (s gatedSink) EmitAt(offset int64, events ...event.Event) {
 	}
 }
 
-// A gatedHandler logs until its node has ended: the complaints of an ended node help nobody.
+// A gatedHandler drops log records once its node has ended, because errors during teardown are only noise.
 type gatedHandler struct {
 	slog.Handler
 	ended func() bool

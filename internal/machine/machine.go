@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// A Machine is what one node runs on, incarnation after incarnation.
+// A Machine is the network host and the disk of one node. It persists across the node's restarts.
 type Machine struct {
 	*World
 	Name   string // of the node, as in "broker-2"
@@ -26,9 +26,9 @@ func (w *World) Machine(name string, disk Disk) *Machine {
 // String returns the node's name in words: "broker 2" for "broker-2".
 func (m *Machine) String() string { return strings.Replace(m.Name, "-", " ", 1) }
 
-// labelled runs f with profiler labels that name the cluster and the node. Every
+// withProfilerLabels runs f with profiler labels that name the cluster and the node. Every
 // goroutine that f starts, directly or not, inherits them, so profiles show the
 // names and the leak check finds the goroutines.
-func (m *Machine) labelled(f func()) {
+func (m *Machine) withProfilerLabels(f func()) {
 	pprof.Do(context.Background(), pprof.Labels(clusterLabel, m.Label, "node", m.Name), func(context.Context) { f() })
 }

@@ -50,7 +50,7 @@ func (m *multiListener) accept(l net.Listener) {
 			return
 		}
 		if errors.Is(err, net.ErrClosed) {
-			return // any other error may pass, and whoever accepts decides how long to wait
+			return // other errors may be temporary, and the caller of Accept decides how long to back off
 		}
 	}
 }

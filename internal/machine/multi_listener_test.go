@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A tired listener fails once, as when the process has too many files open.
-type tired struct {
+// A failOnceListener fails one Accept, as when the process has too many files open.
+type failOnceListener struct {
 	net.Listener
 	failed bool
 }
 
-func (l *tired) Accept() (net.Conn, error) {
+func (l *failOnceListener) Accept() (net.Conn, error) {
 	if !l.failed {
 		l.failed = true
 		return nil, &net.OpError{Op: "accept", Net: "tcp", Err: syscall.EMFILE}
@@ -22,14 +22,14 @@ func (l *tired) Accept() (net.Conn, error) {
 	return l.Listener.Accept()
 }
 
-func TestJoinedListenersOutliveAnError(t *testing.T) {
+func TestMergeListeners_KeepsAcceptingAfterAnError(t *testing.T) {
 	var ls [2]net.Listener
 	for i := range ls {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
 		ls[i] = l
 	}
-	both := mergeListeners([]net.Listener{&tired{Listener: ls[0]}, ls[1]})
+	both := mergeListeners([]net.Listener{&failOnceListener{Listener: ls[0]}, ls[1]})
 	defer both.Close()
 	_, err := both.Accept()
 	require.ErrorIs(t, err, syscall.EMFILE)

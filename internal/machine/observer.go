@@ -12,7 +12,7 @@ type Observer[C any] struct {
 	Event    func(event.Event) // called with every event, from the first one on; see event.Log.Tap
 	NotReady func(C)           // called before New closes a cluster that was not ready in time
 	Panicked func(error)       // called when a broker recovers from a panic in a request handler, also during Close
-	NoEffect func(error)       // called for a fault that could not be injected, or that met no request
+	NoEffect func(error)       // called for a fault that could not be injected, or that matched no request
 }
 
 type observerKey[C any] struct{}

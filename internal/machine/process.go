@@ -15,35 +15,35 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// A Process is one node's life on one machine: one incarnation of the node after another. R is the
-// type of what runs. A node ends in one of four ways:
+// A Process manages the successive incarnations (runs) of one node on its machine. R is the type of the running
+// node. An incarnation ends in one of four ways:
 //
-//	          peers see         the disk keeps     so it returns
-//	Stop      a farewell        everything         clean
-//	Kill      refused dials     what was written   clean
-//	PowerOff  silence           what was synced    unclean
-//	(failed)  refused dials     what was written   as its disk allows
+//	          peers see             the disk keeps     the next start is
+//	Stop      a graceful shutdown   everything         clean
+//	Kill      refused dials         what was written   clean
+//	PowerOff  no response           what was synced    unclean
+//	(failed)  refused dials         what was written   clean or not, depending on the disk
 //
-// Each incarnation reaches disk, network and events through a gate of its own.
-// Ending an incarnation means shutting its gate first, so that nothing of it can
-// act any more, and then waiting for its goroutines.
+// Each incarnation reaches the disk, the network and the events through its own gate.
+// To end an incarnation, the Process first shuts that gate, so that the incarnation has no
+// further effect, and then waits for its goroutines.
 type Process[R io.Closer] struct {
 	*Machine
 	program Program[R]
 
-	// verb is a slot held by whichever operation (start, kill, pause and so on) is changing
-	// the process. It is not a mutex, because waiting for an incarnation to end takes time.
-	verb chan struct{}
+	// opLock is a one-slot semaphore, held by the operation (start, kill, pause and so on) that is changing
+	// the process. It is not a mutex, because it is held while waiting for an incarnation to end.
+	opLock chan struct{}
 
-	mu        sync.Mutex
-	state     State
-	why       error // the newest failure
-	gate      *gate.Gate
-	run       R
-	urgent    int    // how many operations wait in seize
-	interrupt func() // makes the operation that holds verb give up; nil: it ends soon anyway
+	mu           sync.Mutex
+	state        State
+	failure      error // the newest failure
+	gate         *gate.Gate
+	run          R
+	pendingKills int    // how many operations are waiting in preempt
+	interrupt    func() // aborts the operation that holds opLock; nil if that operation ends soon anyway
 
-	failing sync.WaitGroup // incarnations that gave up and are being ended
+	failing sync.WaitGroup // counts the failed incarnations that are still being ended
 }
 
 // A Program says how a node runs.
@@ -53,12 +53,12 @@ type Program[R io.Closer] struct {
 	// Start starts an incarnation that serves the listeners and owns them from then on, even if
 	// Start fails.
 	Start func(Incarnation, []net.Listener) (R, error)
-	// Finish puts things in order before the whole cluster ends; nil: there is nothing to do.
+	// Finish shuts a node down cleanly before the whole cluster closes. It may be nil.
 	Finish func(R) error
 	Kinds  Kinds
 }
 
-// Kinds are the kinds of the events about one sort of node.
+// Kinds holds the event kinds that report the lifecycle of one type of node.
 type Kinds struct{ Started, Stopped, Killed, PoweredOff, Paused, Resumed, Failed event.Kind }
 
 // State is the state of a process.
@@ -67,10 +67,10 @@ type State string
 const (
 	Running State = "running"
 	Paused  State = "paused"
-	Stopped State = "stopped" // in good order, or never started
+	Stopped State = "stopped" // shut down gracefully, or never started
 	Killed  State = "killed"
 	Off     State = "off"    // power loss
-	Failed  State = "failed" // it gave up by itself
+	Failed  State = "failed" // ended itself after a fatal error
 )
 
 // up reports whether the process exists.
@@ -78,13 +78,13 @@ func (s State) up() bool { return s == Running || s == Paused }
 
 // NewProcess returns a process that does not run yet.
 func NewProcess[R io.Closer](m *Machine, p Program[R]) *Process[R] {
-	return &Process[R]{Machine: m, program: p, verb: make(chan struct{}, 1), state: Stopped}
+	return &Process[R]{Machine: m, program: p, opLock: make(chan struct{}, 1), state: Stopped}
 }
 
 // Start begins a new incarnation with the same name, address and disk.
 func (p *Process[R]) Start() error {
-	defer p.hold()()
-	if err := context.Cause(p.Life); err != nil { // if not, Close waits for verb, and then ends what is started here
+	defer p.lock()()
+	if err := context.Cause(p.Life); err != nil { // a later Close waits for opLock, and then ends what is started here
 		return fmt.Errorf("start %v: %w", p, err)
 	}
 	if state := p.State(); state.up() {
@@ -98,47 +98,47 @@ func (p *Process[R]) Start() error {
 }
 
 // launch begins a prepared incarnation.
-func (p *Process[R]) launch(r ready) error {
-	defer p.hold()()
+func (p *Process[R]) launch(r preparedIncarnation) error {
+	defer p.lock()()
 	return p.begin(r)
 }
 
-// A ready incarnation has open listeners but does not run yet: whoever connects waits.
-type ready struct {
+// A preparedIncarnation has open listeners but does not run yet, so incoming connections wait.
+type preparedIncarnation struct {
 	gate      *gate.Gate
 	listeners []net.Listener
 }
 
 // prepare opens the listeners of a new incarnation. When many nodes start together, all
 // of them are prepared before any begins, so that none finds another one's port closed.
-func (p *Process[R]) prepare() (r ready, err error) {
+func (p *Process[R]) prepare() (r preparedIncarnation, err error) {
 	r.gate = gate.New()
 	p.Host.Revive()
 	p.Host.Attach(r.gate)
-	p.labelled(func() { r.listeners, err = p.program.Listen(p.Host) })
+	p.withProfilerLabels(func() { r.listeners, err = p.program.Listen(p.Host) })
 	if err != nil {
 		closeAll(r.listeners)
 		r.gate.Shut()
 		p.Host.Kill()
-		return ready{}, fmt.Errorf("start %v: %w", p, openfiles.Explain(err))
+		return preparedIncarnation{}, fmt.Errorf("start %v: %w", p, openfiles.Explain(err))
 	}
 	return r, nil
 }
 
-// begin starts a prepared incarnation. The caller holds verb.
-func (p *Process[R]) begin(r ready) error {
+// begin starts a prepared incarnation. The caller holds opLock.
+func (p *Process[R]) begin(r preparedIncarnation) error {
 	p.emit(p.program.Kinds.Started, nil)
-	in := p.incarnate(r.gate, func(err error) { p.gaveUp(r.gate, err) })
+	in := p.newIncarnation(r.gate, func(err error) { p.onFailure(r.gate, err) })
 	var run R
 	var err error
-	p.labelled(func() { run, err = p.program.Start(in, r.listeners) })
+	p.withProfilerLabels(func() { run, err = p.program.Start(in, r.listeners) })
 	if err != nil {
 		err = openfiles.Explain(err)
 		r.gate.Shut()
 		p.Host.Kill()
 		p.emit(p.program.Kinds.Failed, err)
 		p.mu.Lock()
-		p.state, p.why = Failed, err
+		p.state, p.failure = Failed, err
 		p.mu.Unlock()
 		return fmt.Errorf("start %v: %w", p, err)
 	}
@@ -148,16 +148,16 @@ func (p *Process[R]) begin(r ready) error {
 	return nil
 }
 
-// gaveUp ends the incarnation behind gate g, which has reported that it cannot go on. gaveUp is
-// called on one of the incarnation's own goroutines, so it leaves the waiting to another one.
-func (p *Process[R]) gaveUp(g *gate.Gate, err error) {
+// onFailure ends the incarnation with gate g, which has reported a fatal error. It is called on one of the
+// incarnation's own goroutines, so it has to wait for the incarnation's end in a new goroutine.
+func (p *Process[R]) onFailure(g *gate.Gate, err error) {
 	err = openfiles.Explain(err)
 	p.failing.Go(func() {
-		defer p.hold()()
+		defer p.lock()()
 		p.mu.Lock()
-		current := p.gate == g && p.state.up() && p.urgent == 0 // else it may only have been cut off by seize
+		current := p.gate == g && p.state.up() && p.pendingKills == 0 // otherwise preempt may have caused the error
 		if current {
-			p.why = err
+			p.failure = err
 		}
 		p.mu.Unlock()
 		if current {
@@ -167,33 +167,33 @@ func (p *Process[R]) gaveUp(g *gate.Gate, err error) {
 	})
 }
 
-// Stop ends the process in good order: shutdown may take as long as patience. Kill and PowerOff do
-// not wait for a Stop that is under way: they end it.
-func (p *Process[R]) Stop(patience time.Duration, shutdown func(R, context.Context) error) error {
-	defer p.hold()()
+// Stop shuts the process down gracefully, and gives shutdown up to timeout for that. Kill and PowerOff do
+// not wait for a Stop in progress; they abort it.
+func (p *Process[R]) Stop(timeout time.Duration, shutdown func(R, context.Context) error) error {
+	defer p.lock()()
 	if state := p.State(); state != Running {
-		return fmt.Errorf("%v cannot stop in good order: it is %s", p, state)
+		return fmt.Errorf("%v cannot stop gracefully: it is %s", p, state)
 	}
 	run, _ := p.Current()
-	ctx, cancel := context.WithTimeout(p.Life, patience)
+	ctx, cancel := context.WithTimeout(p.Life, timeout)
 	defer cancel()
-	ctx, done := p.untilSeized(ctx)
-	late := shutdown(run, ctx)
+	ctx, done := p.untilPreempted(ctx)
+	shutdownErr := shutdown(run, ctx)
 	done()
-	if errors.Is(context.Cause(ctx), errSeized) {
-		return fmt.Errorf("stop %v: %w", p, errSeized)
+	if errors.Is(context.Cause(ctx), errPreempted) {
+		return fmt.Errorf("stop %v: %w", p, errPreempted)
 	}
 	err := p.end(Stopped, p.Host.Kill)
-	p.emit(p.program.Kinds.Stopped, late)
-	if late != nil {
-		return fmt.Errorf("stop %v: %w", p, late)
+	p.emit(p.program.Kinds.Stopped, shutdownErr)
+	if shutdownErr != nil {
+		return fmt.Errorf("stop %v: %w", p, shutdownErr)
 	}
 	return err
 }
 
 // Kill ends the process as SIGKILL would.
 func (p *Process[R]) Kill() error {
-	defer p.seize()()
+	defer p.preempt()()
 	if err := p.mustBeUp(); err != nil {
 		return err
 	}
@@ -201,50 +201,52 @@ func (p *Process[R]) Kill() error {
 	return p.end(Killed, p.Host.Kill)
 }
 
-// PowerOff takes the machine its power: its peers hear nothing more, and whatever was not synced is gone.
+// PowerOff simulates a power loss: peers get no further response, and all unsynced data is lost.
 func (p *Process[R]) PowerOff() error {
-	defer p.seize()()
+	defer p.preempt()()
 	if err := p.mustBeUp(); err != nil {
 		return err
 	}
 	p.emit(p.program.Kinds.PoweredOff, nil)
 	err := p.end(Off, p.Host.PowerOff)
-	lost := p.Disk.PowerLoss() // after the last goroutine that could write is gone
-	if err == nil && lost != nil {
-		err = fmt.Errorf("the disk of %v in a power loss: %w", p, lost)
+	diskErr := p.Disk.PowerLoss() // after the last goroutine that could write is gone
+	if err == nil && diskErr != nil {
+		err = fmt.Errorf("the disk of %v in a power loss: %w", p, diskErr)
 	}
 	return err
 }
 
-// end cuts the incarnation off from the world and waits until it has ended. The caller holds verb.
-func (p *Process[R]) end(as State, leave func()) error {
+// end shuts the incarnation's gate, disconnects it and waits until it has ended. The caller holds opLock.
+func (p *Process[R]) end(as State, disconnect func()) error {
 	p.mu.Lock()
 	g, run := p.gate, p.run
 	p.state = as
 	p.mu.Unlock()
 	g.Shut()
-	leave()
+	disconnect()
 	if err := run.Close(); err != nil {
 		return fmt.Errorf("end %v: %w", p, err)
 	}
 	return nil
 }
 
-// Pause holds every byte, disk call and timer of the process until Resume.
-func (p *Process[R]) Pause() { p.freeze(Running, Paused, p.program.Kinds.Paused, (*gate.Gate).Pause) }
+// Pause suspends the network traffic, disk calls and timers of the process until Resume.
+func (p *Process[R]) Pause() {
+	p.transition(Running, Paused, p.program.Kinds.Paused, (*gate.Gate).Pause)
+}
 
 // Resume lets a paused process continue.
 func (p *Process[R]) Resume() {
-	p.freeze(Paused, Running, p.program.Kinds.Resumed, (*gate.Gate).Resume)
+	p.transition(Paused, Running, p.program.Kinds.Resumed, (*gate.Gate).Resume)
 }
 
-// freeze takes the process from state from to state to and applies act to its
+// transition takes the process from state from to state to and applies act to its
 // gate. In any other state it does nothing.
-func (p *Process[R]) freeze(from, to State, kind event.Kind, act func(*gate.Gate)) {
+func (p *Process[R]) transition(from, to State, kind event.Kind, act func(*gate.Gate)) {
 	if p.State() != from {
-		return // without waiting for whatever is going on
+		return // does not wait for an operation that holds opLock
 	}
-	defer p.hold()()
+	defer p.lock()()
 	p.mu.Lock()
 	g, ok := p.gate, p.state == from
 	if ok {
@@ -259,9 +261,9 @@ func (p *Process[R]) freeze(from, to State, kind event.Kind, act func(*gate.Gate
 
 // Wipe gives the machine an empty disk. The process must be down.
 func (p *Process[R]) Wipe() error {
-	defer p.hold()()
+	defer p.lock()()
 	if state := p.State(); state.up() {
-		return fmt.Errorf("%v is %s: end it before its disk is taken away", p, state)
+		return fmt.Errorf("%v is %s: stop or kill it before wiping its disk", p, state)
 	}
 	if err := p.Disk.Wipe(); err != nil {
 		return fmt.Errorf("wiping the disk of %v: %w", p, err)
@@ -269,9 +271,9 @@ func (p *Process[R]) Wipe() error {
 	return nil
 }
 
-// Close ends the process for good, and returns when nothing of it is left.
+// Close ends the process permanently, and returns when all of its goroutines have ended.
 func (p *Process[R]) Close() error {
-	release := p.hold()
+	release := p.lock()
 	p.mu.Lock()
 	g, run, state := p.gate, p.run, p.state
 	if state.up() {
@@ -280,7 +282,7 @@ func (p *Process[R]) Close() error {
 	p.mu.Unlock()
 	var err error
 	if state.up() {
-		if state == Running && p.program.Finish != nil { // a paused node cannot put anything in order
+		if state == Running && p.program.Finish != nil { // a paused node cannot run its shutdown code
 			err = p.program.Finish(run)
 		}
 		g.Shut()
@@ -308,14 +310,14 @@ func (p *Process[R]) State() State {
 	return p.state
 }
 
-// Failure returns why the node gave up, or "" if it did not.
+// Failure returns why the node has failed, or "" if it has not.
 func (p *Process[R]) Failure() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state != Failed {
 		return ""
 	}
-	return p.why.Error()
+	return p.failure.Error()
 }
 
 // emit emits an event about the process. err says what went wrong, if anything did.

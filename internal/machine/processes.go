@@ -8,8 +8,8 @@ import (
 
 // Processes are processes that start together, and end together.
 type Processes []interface {
-	prepare() (ready, error)
-	launch(ready) error
+	prepare() (preparedIncarnation, error)
+	launch(preparedIncarnation) error
 	Close() error
 }
 
@@ -30,27 +30,27 @@ func (ps Processes) Prepare() (*Prepared, error) {
 
 // Close ends all processes for good.
 func (ps Processes) Close() error {
-	return together(len(ps), func(i int) error { return ps[i].Close() })
+	return runConcurrently(len(ps), func(i int) error { return ps[i].Close() })
 }
 
-// Prepared processes have open listeners but do not run yet: whoever connects waits.
+// Prepared processes have open listeners but do not run yet, so incoming connections wait.
 type Prepared struct {
 	processes Processes
-	ready     []ready
-	listeners []net.Listener // nobody else closes them yet
+	ready     []preparedIncarnation
+	listeners []net.Listener // owned by the Prepared until Start
 }
 
 // Start starts the processes.
 func (p *Prepared) Start() error {
 	p.listeners = nil
-	return together(len(p.ready), func(i int) error { return p.processes[i].launch(p.ready[i]) })
+	return runConcurrently(len(p.ready), func(i int) error { return p.processes[i].launch(p.ready[i]) })
 }
 
 // Dismiss closes the listeners, unless the processes have been started.
 func (p *Prepared) Dismiss() { closeAll(p.listeners) }
 
-// together calls f for 0 to n-1 concurrently and returns when every call has returned.
-func together(n int, f func(int) error) error {
+// runConcurrently calls f for 0 to n-1 concurrently and returns when every call has returned.
+func runConcurrently(n int, f func(int) error) error {
 	errs := make([]error, n)
 	var wg sync.WaitGroup
 	for i := range n {

@@ -2,9 +2,9 @@ package machine
 
 import "slices"
 
-// A Roster says which nodes a cluster has, and which brokers it had. Ids of brokers count from 1, first
-// through the founders and then through those that were added, so none is given twice. A Roster is a
-// value: no method changes it.
+// A Roster lists the nodes that a cluster has, and the brokers that it has decommissioned. Broker ids count from 1,
+// first through the initial brokers (the founders) and then through the added ones, so no id is reused. A Roster is
+// immutable: its methods return modified copies.
 type Roster struct {
 	Founders     int      `json:"brokers"` // how many brokers the cluster was made with
 	Coordinators int      `json:"coordinators"`
@@ -42,7 +42,7 @@ func (r Roster) Without(id int32) Roster {
 	return r
 }
 
-// Rack returns the rack of a broker, given those of the founders.
+// Rack returns the rack of a broker. founders holds the racks of the initial brokers.
 func (r Roster) Rack(id int32, founders []string) string {
 	switch i := int(id) - 1; {
 	case i >= r.Founders:
@@ -53,9 +53,9 @@ func (r Roster) Rack(id int32, founders []string) string {
 	return ""
 }
 
-// Addresses returns the address of a broker at each listener. The ports of one listener may follow
-// right after those that the founders have at another, so an added broker skips the ports that brokers
-// before it have or had. That depends on nothing but its id: it finds the same ports at every start.
+// Addresses returns a broker's address for each listener. The port range of one listener may directly follow the
+// initial brokers' ports of another, so an added broker skips the ports that brokers with lower ids have or had.
+// The result depends only on the broker's id, so the broker gets the same ports at every start.
 func (r Roster) Addresses(id int32, listeners []Listener) (all []*Address) {
 	given := map[int]bool{}
 	for broker := int32(1); broker <= r.Last(); broker++ {
@@ -75,8 +75,8 @@ func (r Roster) Addresses(id int32, listeners []Listener) (all []*Address) {
 	return all
 }
 
-// possible reports whether a cluster can have come to this roster.
-func (r Roster) possible() bool {
+// valid reports whether this roster is one that a real cluster can have.
+func (r Roster) valid() bool {
 	if r.Founders < 1 || r.Founders > MaxBrokers || !slices.Contains(QuorumSizes, r.Coordinators) {
 		return false
 	}

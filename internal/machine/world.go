@@ -19,19 +19,19 @@ type World struct {
 	Events  *event.Log
 	Log     slog.Handler
 	Label   string          // profiler label of every goroutine that the nodes start
-	Life    context.Context // ends when the cluster begins to close, with the error that nodes then refuse to start with
+	Life    context.Context // ends when the cluster begins to close; from then on, starting a node fails with its cause
 }
 
 // clusterLabel is the key of [World.Label]. A second label, "node", names the node.
 const clusterLabel = "brokersim"
 
-// lingering is how long a goroutine that has been waited for may still take to end, on a busy machine.
-const lingering = 5 * time.Second
+// exitGracePeriod is how long a goroutine may take to exit on a busy machine after it has signalled that it is done.
+const exitGracePeriod = 5 * time.Second
 
 // Goroutines returns the stacks of the goroutines that the nodes have started and that still run.
-// Goroutines with equal stacks share one entry. Once Life has ended, only those count that outlast lingering.
+// Goroutines with equal stacks share one entry. Once Life has ended, it waits up to exitGracePeriod for them to exit.
 func (w *World) Goroutines() []string {
-	stacks, end := w.stacks(), time.Now().Add(lingering)
+	stacks, end := w.stacks(), time.Now().Add(exitGracePeriod)
 	for pause := time.Millisecond; len(stacks) > 0 && w.Life.Err() != nil && time.Now().Before(end); pause *= 2 {
 		time.Sleep(min(pause, time.Until(end)))
 		stacks = w.stacks()
@@ -45,9 +45,9 @@ func (w *World) stacks() []string {
 		return []string{err.Error()}
 	}
 	var stacks []string
-	mark := fmt.Sprintf("%q:%q", clusterLabel, w.Label)
+	label := fmt.Sprintf("%q:%q", clusterLabel, w.Label)
 	for stack := range strings.SplitSeq(profile.String(), "\n\n") {
-		if strings.Contains(stack, mark) {
+		if strings.Contains(stack, label) {
 			stacks = append(stacks, stack)
 		}
 	}

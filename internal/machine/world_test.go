@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOnlyGoroutinesThatStayAreLeftOfAClosedWorld(t *testing.T) {
+func TestGoroutines_ReportsOnlyLeakedOnesAfterClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		life, end := context.WithCancel(t.Context())
 		w := &World{Label: t.Name(), Life: life}
@@ -18,11 +18,11 @@ func TestOnlyGoroutinesThatStayAreLeftOfAClosedWorld(t *testing.T) {
 			pprof.Do(life, pprof.Labels(clusterLabel, w.Label), func(context.Context) { go time.Sleep(d) })
 		}
 		lasts(10 * time.Millisecond)
-		require.Len(t, w.Goroutines(), 1, "a living world does not wait")
+		require.Len(t, w.Goroutines(), 1, "Goroutines does not wait while the cluster runs")
 		end()
 		require.Empty(t, w.Goroutines(), "it was about to end")
-		lasts(2 * lingering)
+		lasts(2 * exitGracePeriod)
 		require.Len(t, w.Goroutines(), 1)
-		time.Sleep(2 * lingering)
+		time.Sleep(2 * exitGracePeriod)
 	})
 }
