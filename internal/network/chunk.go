@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Bytes under way are kept in chunks of two sizes, which are reused: touching fresh memory for the
-// first time costs more than everything else that a connection does.
+// Bytes in flight are stored in pooled chunks of two sizes, because the page faults of freshly allocated memory
+// would cost more than everything else that a connection does.
 const (
 	smallChunk = 2 << 10
 	largeChunk = 64 << 10
@@ -17,7 +17,7 @@ var (
 	largeChunks = sync.Pool{New: func() any { return new([largeChunk]byte) }}
 )
 
-// A chunk is a stretch of bytes on its way, or the end of the stream. Bytes that are neither
+// A chunk is a run of bytes in flight, or the end of the stream. Bytes that are neither
 // delayed nor held may share a chunk with those before them.
 type chunk struct {
 	buf  []byte // of one of the two sizes; nil for the end of the stream
@@ -25,7 +25,7 @@ type chunk struct {
 	end  error  // io.EOF or ECONNRESET; nothing follows
 
 	hold
-	transit *transit // through the link's bandwidth and latency; nil: it arrives at once
+	transit *transit // the delay from the link's bandwidth and latency; nil if the chunk arrives at once
 }
 
 // A hold says for how long an interceptor keeps a message back.
@@ -34,7 +34,7 @@ type hold struct {
 	until     <-chan struct{} // closed when the message may go on; nil: no condition
 }
 
-func (h hold) free() bool { return h.until == nil && h.notBefore.IsZero() }
+func (h hold) isZero() bool { return h.until == nil && h.notBefore.IsZero() }
 
 func newChunk(want int) chunk {
 	if want <= smallChunk {
@@ -54,11 +54,11 @@ func (c *chunk) recycle() {
 	c.buf = nil
 }
 
-// arrives returns the time from which the chunk may be read, unless an interceptor still holds it.
-func (c *chunk) arrives() time.Time {
+// arrivalTime returns the time from which the chunk may be read, unless an interceptor still holds it.
+func (c *chunk) arrivalTime() time.Time {
 	at := c.notBefore
-	if c.transit != nil && c.transit.arrives().After(at) {
-		at = c.transit.arrives()
+	if c.transit != nil && c.transit.arrivalTime().After(at) {
+		at = c.transit.arrivalTime()
 	}
 	return at
 }
@@ -79,6 +79,6 @@ func (c *chunk) released() bool {
 
 // arrived reports whether the chunk has reached the reader's end.
 func (c *chunk) arrived() bool {
-	at := c.arrives()
+	at := c.arrivalTime()
 	return c.released() && (at.IsZero() || !time.Now().Before(at))
 }

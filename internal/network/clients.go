@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Clients is the host of every client that has none of its own. In a fault it stands for all clients.
+// Clients is the shared host of all clients that have no host of their own. In a fault, it matches all clients.
 const Clients = "clients"
 
-// Nodes stands in a fault for every host that is no client's, including those that do not exist yet.
+// Nodes matches, in a fault, every host that is not a client, including hosts that do not exist yet.
 const Nodes = "all-nodes"
 
 const clientPrefix = "client-"
@@ -29,7 +29,7 @@ type clientAddr struct {
 // HostName returns the name of the client's host, as in "client-ann".
 func (a clientAddr) HostName() string { return a.host }
 
-// covers reports whether a name in a fault stands for the host.
-func covers(name, host string) bool {
+// matchesHost reports whether a name in a fault, which may be Clients or Nodes, matches the host.
+func matchesHost(name, host string) bool {
 	return name == host || name == Clients && IsClient(host) || name == Nodes && !IsClient(host)
 }

@@ -18,7 +18,7 @@ type conn struct {
 	gate          *gate.Gate
 	local, remote addr
 	number        int
-	active        bool // this end dialed
+	isDialer      bool // this end dialed
 	in, out       *pipe
 	peer          *conn
 	closed        atomic.Bool
@@ -27,13 +27,13 @@ type conn struct {
 // connect returns both ends of a new connection. The caller registers each end with its host.
 func connect(from, to *Host, toAddr string, framed bool, port int, there, back *link) (client, server *conn) {
 	up, down := newPipe(there, back), newPipe(back, there)
-	client = &conn{host: from, number: port, active: true, in: down, out: up,
+	client = &conn{host: from, number: port, isDialer: true, in: down, out: up,
 		local: addr(net.JoinHostPort(from.name, strconv.Itoa(port))), remote: addr(toAddr)}
 	server = &conn{host: to, number: port, in: up, out: down, local: client.remote, remote: client.local}
 	client.peer, server.peer = server, client
 	if framed {
-		x := &exchange{reset: client.hangUp, inject: down.inject}
-		up.frames, down.frames = &scanner{exchange: x}, &scanner{exchange: x, response: true}
+		x := &requestTracker{reset: client.resetAfterPending, inject: down.inject}
+		up.frames, down.frames = &scanner{tracker: x}, &scanner{tracker: x, response: true}
 	}
 	return client, server
 }
@@ -47,7 +47,7 @@ func (c *conn) setGate(g *gate.Gate) {
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.in.read(b)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = c.failed("read", err)
+		err = c.ioError("read", err)
 	}
 	return n, err
 }
@@ -56,26 +56,26 @@ func (c *conn) Read(b []byte) (int, error) {
 func (c *conn) Write(b []byte) (int, error) {
 	n, err := c.out.write(b)
 	if err != nil {
-		err = c.failed("write", err)
+		err = c.ioError("write", err)
 	}
 	return n, err
 }
 
-// WriteBuffers writes a message that consists of several pieces, with nothing between them. Copying
-// the pieces together first would cost up to 17 % (BenchmarkProduce in bench).
+// WriteBuffers writes a message that consists of several pieces, without interleaving other writes. This avoids
+// copying the pieces into one buffer first (see BenchmarkProduce in bench).
 func (c *conn) WriteBuffers(pieces net.Buffers) error {
 	if err := c.out.writePieces(pieces); err != nil {
-		return c.failed("write", err)
+		return c.ioError("write", err)
 	}
 	return nil
 }
 
 // Close ends both directions. The peer reads what was written and then EOF. If the incarnation has
 // ended, the peer learns nothing until Host.Kill or Host.Revive resets the connection. If it is
-// paused, the connection is closed when it goes on.
+// paused, the connection is closed when it resumes.
 func (c *conn) Close() error {
 	if c.gate.IsShut() {
-		c.silence()
+		c.failLocally()
 		return nil
 	}
 	if c.gate.Paused() {
@@ -98,19 +98,19 @@ func (c *conn) abort() {
 	c.host.forget(c)
 }
 
-// hangUp resets the connection at both ends, after the bytes that are under way.
-func (c *conn) hangUp() { cutShort(c.out, c.in) }
+// resetAfterPending resets the connection at both ends, after the bytes in flight have been delivered.
+func (c *conn) resetAfterPending() { resetAfterQueued(c.out, c.in) }
 
-func (c *conn) silence() {
+func (c *conn) failLocally() {
 	if c.closed.Swap(true) {
-		return // it ended earlier, and the peer may have been told
+		return // the connection ended earlier, and the peer may already know
 	}
-	c.out.sever(net.ErrClosed)
+	c.out.dropAndFailWriter(net.ErrClosed)
 	c.in.closeRead(net.ErrClosed, nil)
 }
 
 func (c *conn) route() (from, to string) { return c.host.name, c.peer.host.name }
-func (c *conn) dialed() bool             { return c.active }
+func (c *conn) dialed() bool             { return c.isDialer }
 func (c *conn) serial() int              { return c.number }
 
 // LocalAddr implements [net.Conn].
@@ -141,9 +141,9 @@ func (c *conn) setError(err error) error {
 	return err
 }
 
-// failed returns the error of a read or a write. A paused process learns of it when it goes on: its
-// timeouts, too, are held.
-func (c *conn) failed(op string, err error) error {
+// ioError wraps the error of a read or a write. It blocks while the process is paused, so that a paused process
+// sees errors, including timeouts, only after it resumes.
+func (c *conn) ioError(op string, err error) error {
 	_ = c.gate.Pass() // if the incarnation ends instead, err is still true
 	return c.opError(op, err)
 }

@@ -56,7 +56,7 @@ func TestConnections(t *testing.T) {
 				if shaped {
 					n.Latency([]string{Clients}, []string{"broker-1"}, time.Microsecond, 0)
 				}
-				check(t, server, client) // the end that is examined first is ours
+				check(t, server, client) // the first argument is the end that this package implements
 			})
 		}
 	}
@@ -167,7 +167,7 @@ func checkReadDeadline(t *testing.T, a, b net.Conn) {
 	requireTimeout(t, err)
 	require.NoError(t, a.SetDeadline(time.Time{}))
 	_, err = a.Read(make([]byte, 1))
-	require.NoError(t, err, "what came is still there")
+	require.NoError(t, err, "the received bytes can still be read")
 	_, err = a.Write([]byte("y"))
 	require.NoError(t, err)
 }
@@ -183,7 +183,7 @@ func checkWriteDeadline(t *testing.T, a, b net.Conn) {
 	requireTimeout(t, err)
 	go b.Write([]byte("x"))
 	_, err = a.Read(make([]byte, 1))
-	require.NoError(t, err, "reading is not concerned")
+	require.NoError(t, err, "the write deadline does not affect reads")
 }
 
 func checkDeadlineMoves(t *testing.T, a, b net.Conn) {
@@ -198,7 +198,7 @@ func checkDeadlineMoves(t *testing.T, a, b net.Conn) {
 	waits := make(chan error)
 	go func() { _, err := a.Read(make([]byte, 1)); waits <- err }()
 	time.Sleep(10 * time.Millisecond)
-	require.NoError(t, a.SetReadDeadline(time.Unix(1, 0)), "also for who waits already")
+	require.NoError(t, a.SetReadDeadline(time.Unix(1, 0)), "also for a Read that is already waiting")
 	requireTimeout(t, <-waits)
 }
 
@@ -218,7 +218,7 @@ func checkDeadlineAfterClose(t *testing.T, a, b net.Conn) {
 func checkBrokenPipe(t *testing.T, a, b net.Conn) {
 	require.NoError(t, b.Close())
 	var err error
-	for range 1000 { // a real socket learns of the close from the answer to its first write
+	for range 1000 { // a real socket learns of the close from the reset that its first write causes
 		if _, err = a.Write(make([]byte, 64<<10)); err != nil {
 			break
 		}

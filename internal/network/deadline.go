@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A deadline ends the waits on one condition, whose mutex guards the deadline's fields.
+// A deadline wakes the goroutines that wait on a sync.Cond when its time passes. The Cond's mutex guards its fields.
 type deadline struct {
 	wake   *sync.Cond
 	at     time.Time

@@ -10,13 +10,13 @@ import (
 )
 
 func TestLatencyKeepsTheOrder(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		heal := n.Latency(clients, broker, 100*time.Millisecond, 50*time.Millisecond)
 		got := watch(server)
 		want := ""
 		for i := range 100 {
-			say(t, client, string(rune('A'+i%26)))
+			writeString(t, client, string(rune('A'+i%26)))
 			want += string(rune('A' + i%26))
 			time.Sleep(time.Millisecond)
 		}
@@ -49,11 +49,11 @@ func TestLatencyKeepsTheOrder(t *testing.T) {
 }
 
 func TestHealedLatencyDeliversWhatIsUnderWay(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		got := watch(server)
 		heal := n.Latency(clients, broker, time.Hour, 0)
-		say(t, client, "late")
+		writeString(t, client, "late")
 		time.Sleep(time.Second)
 		require.Empty(t, got.list())
 		heal()
@@ -67,12 +67,12 @@ func TestHealingOneOfTwoDelaysDeliversWhatIsUnderWay(t *testing.T) {
 		"bandwidth": func(n *Network) func() { return n.Bandwidth(clients, broker, 4_000) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, n *Network) {
+			inVirtualTime(t, func(t *testing.T, n *Network) {
 				client, server := pairOn(t, n, "memory")
 				got := watch(server)
 				other(n)
 				heal := n.Latency(clients, broker, time.Hour, time.Minute)
-				say(t, client, "late")
+				writeString(t, client, "late")
 				time.Sleep(time.Second)
 				heal()
 				time.Sleep(time.Millisecond)
@@ -82,12 +82,12 @@ func TestHealingOneOfTwoDelaysDeliversWhatIsUnderWay(t *testing.T) {
 	}
 }
 
-func TestAnotherLatencyMakesNothingUnderWayLater(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+func TestLatency_AddedLaterDoesNotDelayBytesInFlight(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		got := watch(server)
 		n.Latency(clients, broker, time.Second, 0)
-		say(t, client, "first")
+		writeString(t, client, "first")
 		time.Sleep(time.Second / 2)
 		n.Latency(clients, broker, time.Hour, 0)()
 		n.Latency(clients, broker, time.Hour, 0)
@@ -96,16 +96,16 @@ func TestAnotherLatencyMakesNothingUnderWayLater(t *testing.T) {
 	})
 }
 
-func TestAHealedBandwidthBesideALatency(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+func TestBandwidth_HealedWhileALatencyRemains(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		got := watch(server)
 		n.Latency(clients, broker, time.Second, 0)
 		heal := n.Bandwidth(clients, broker, 1)
-		say(t, client, string(make([]byte, 4000)))
+		writeString(t, client, string(make([]byte, 4000)))
 		time.Sleep(time.Minute)
 		heal()
-		say(t, client, "next")
+		writeString(t, client, "next")
 		time.Sleep(time.Second)
 		list := got.list()
 		require.NotEmpty(t, list)
@@ -113,18 +113,18 @@ func TestAHealedBandwidthBesideALatency(t *testing.T) {
 	})
 }
 
-// What waits for its turn when a limit changes goes on at the new rate.
-func TestAnotherBandwidthConcernsWhatIsUnderWay(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+// Bytes that are still queued when the limit changes are sent at the new rate.
+func TestBandwidth_ChangeAppliesToBytesInFlight(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		got := watch(server)
 		n.Bandwidth(clients, broker, 10)
-		say(t, client, string(make([]byte, 100)))
+		writeString(t, client, string(make([]byte, 100)))
 		time.Sleep(5 * time.Second) // half of it
 		heal := n.Bandwidth(clients, broker, 1)
 		time.Sleep(10 * time.Second) // ten bytes more
 		heal()
-		say(t, client, "ten bytes.")
+		writeString(t, client, "ten bytes.")
 		time.Sleep(time.Minute)
 		list := got.list()
 		require.Len(t, list, 2)
@@ -134,7 +134,7 @@ func TestAnotherBandwidthConcernsWhatIsUnderWay(t *testing.T) {
 }
 
 func TestOtherFaultsDoNotLiftABandwidth(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		n.Bandwidth(clients, broker, 100_000)
 		began := time.Now()
@@ -154,7 +154,7 @@ func TestOtherFaultsDoNotLiftABandwidth(t *testing.T) {
 }
 
 func TestBandwidthIsSharedByTheLink(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		n.Bandwidth(clients, broker, 1<<20)
 		began := time.Now()
 		var wg sync.WaitGroup

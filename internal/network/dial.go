@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/internal/gate"
 )
 
-// connectTimeout bounds how long a dial waits for an answer, as in Linux.
+// connectTimeout limits how long a dial waits for the peer. The value is Linux's default.
 const connectTimeout = 127 * time.Second
 
 // DialContext connects to a memory address, or through a real socket if address names localhost or
@@ -42,7 +42,7 @@ func (h *Host) dial(ctx context.Context, name, address string) (*conn, error) {
 		return nil, err
 	}
 	for {
-		c, changed, err := h.try(g, name, address, there, back)
+		c, changed, err := h.tryConnect(g, name, address, there, back)
 		if changed == nil {
 			if err == nil {
 				err = g.Pass()
@@ -63,19 +63,19 @@ func (h *Host) dial(ctx context.Context, name, address string) (*conn, error) {
 	}
 }
 
-// try connects if the network allows it now. If it returns a channel, nobody answers: the caller
-// waits until the channel is closed, then tries again.
-func (h *Host) try(g *gate.Gate, name, address string, there, back *link) (*conn, <-chan struct{}, error) {
+// tryConnect connects if the network allows it now. If the target does not respond, it returns a channel, and the
+// caller tries again once that channel is closed.
+func (h *Host) tryConnect(g *gate.Gate, name, address string, there, back *link) (*conn, <-chan struct{}, error) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	target := n.hosts[name]
 	switch {
-	case n.closed || h.power != running || h.gate != g || g.IsShut():
+	case n.closed || h.state != running || h.gate != g || g.IsShut():
 		return nil, nil, net.ErrClosed
 	case target == nil:
 		return nil, nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
-	case target.power == off || there.held() || back.held():
+	case target.state == off || there.isCut() || back.isCut():
 		return nil, n.changed, nil
 	}
 	l := n.listeners[address]
@@ -83,7 +83,7 @@ func (h *Host) try(g *gate.Gate, name, address string, there, back *link) (*conn
 		return nil, nil, syscall.ECONNREFUSED
 	}
 	if l.gate.IsShut() || len(l.queue) == cap(l.queue) {
-		l.starved = true
+		l.dialWaiting = true
 		return nil, n.changed, nil
 	}
 	n.ports++
@@ -91,7 +91,7 @@ func (h *Host) try(g *gate.Gate, name, address string, there, back *link) (*conn
 	client.setGate(g)
 	server.setGate(l.gate)
 	h.ends[client], target.ends[server] = struct{}{}, struct{}{}
-	l.queue <- server // only try sends, under the lock, and there is room
+	l.queue <- server // cannot block: only tryConnect sends, under the lock, and there is room
 	return client, nil, nil
 }
 
@@ -101,8 +101,8 @@ func (h *Host) currentGate() *gate.Gate {
 	return h.gate
 }
 
-// awaitHandshake waits until a packet has gone there and back. If a latency is healed meanwhile, that takes
-// less time. If ctx ends first, awaitHandshake returns the cause.
+// awaitHandshake waits for one round trip on the links. The wait is shortened if a latency fault is healed
+// meanwhile. If ctx ends first, awaitHandshake returns the cause.
 func (n *Network) awaitHandshake(ctx context.Context, there, back *link) error {
 	d := there.delay() + back.delay()
 	if d <= 0 {
@@ -110,8 +110,8 @@ func (n *Network) awaitHandshake(ctx context.Context, there, back *link) error {
 	}
 	began := time.Now()
 	for {
-		changed := n.change() // taken before the shapes are read, so that no change is missed
-		d = min(d, there.shape.Load().longest()+back.shape.Load().longest())
+		changed := n.changeSignal() // taken before the fault states are read, so that no change is missed
+		d = min(d, there.faultState.Load().maxLatency()+back.faultState.Load().maxLatency())
 		left := d - time.Since(began)
 		if left <= 0 || ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -120,8 +120,8 @@ func (n *Network) awaitHandshake(ctx context.Context, there, back *link) error {
 	}
 }
 
-// change returns the channel that is closed with the next change that may concern a dial.
-func (n *Network) change() <-chan struct{} {
+// changeSignal returns a channel that is closed at the next change of the network that may affect a dial.
+func (n *Network) changeSignal() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.changed

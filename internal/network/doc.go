@@ -1,5 +1,5 @@
-// Package network is the network between the nodes. Every byte that leaves a node passes through
-// it, so any network fault can be caused with one line of Go.
+// Package network simulates the network between the nodes. Every byte that leaves a node passes through
+// it, so any network fault can be injected with one line of Go.
 //
 // # What it is
 //
@@ -24,13 +24,13 @@
 //	  gate of the writer    │ at  │ at   │ until        gate of the reader
 //	conn.Read  ◄─ pipe: ...                        ◄─ conn.Write
 //
-// A connection is two pipes. A pipe is a queue of chunks and has no goroutine. Each chunk has a time
-// of arrival. The reader waits for that time, for the link not to be cut, and for its own
-// incarnation not to be paused. The end of the stream and a reset are entries in the queue too, so
+// A connection is two pipes. A pipe is a queue of chunks and has no goroutine. Each chunk has an arrival
+// time. The reader waits until that time has come, the link is not cut, and its own incarnation (one run
+// of a node) is not paused. The end of the stream and a reset are entries in the queue too, so
 // faults delay and hold them like bytes. A full pipe makes its writer wait.
 //
-// While no fault, interceptor or pause concerns a memory connection, a request and its answer may cross it as
-// Go values instead (parcel.go). Each message is a parcel only if its bytes would have arrived at once.
+// While no fault, interceptor or pause affects a memory connection, a request and its response may cross it as direct
+// messages, which are unencoded Go values (direct.go). That happens only if the bytes would have arrived at once.
 //
 // A real socket is used directly until a fault touches its links. From then on each of its
 // directions also goes through a pipe, with one goroutine between pipe and socket.
@@ -38,18 +38,18 @@
 // # Rules
 //
 //   - Kill: listeners close first, then connections are reset; dials are refused. PowerOff: peers
-//     learn nothing and dials hang; real sockets stay open and mute. Revive resets the connections
+//     learn nothing and dials hang; real sockets stay open but silent. Revive resets the connections
 //     that have survived, and the host may listen again.
-//   - An incarnation whose gate is shut can tell nobody anything: closing its connections and
-//     listeners is silent, and Kill, PowerOff and Revive decide what the peers learn.
-//   - An incarnation whose gate is paused tells nobody anything either, until it goes on: neither its
-//     bytes nor the end of a connection that it closes.
-//   - A cut holds bytes and loses none, like retransmission. It also holds resets and the end of a
-//     stream. Unlike in TCP, a connection never gives up by itself, however long the cut lasts.
+//   - An incarnation whose gate is shut sends nothing. Its peers do not notice when it closes connections and
+//     listeners; Kill, PowerOff and Revive determine what they see.
+//   - An incarnation whose gate is paused sends nothing until it resumes: neither bytes nor
+//     the end of a connection that it closes.
+//   - A cut holds bytes back and loses none, as TCP's retransmission would. It also holds resets and the end of a
+//     stream. Unlike in TCP, a connection never times out by itself, however long the cut lasts.
 //   - Every fault returns its heal function; calling that again does nothing.
-//   - Interceptors see whole Kafka messages. A message that is held or late makes everything behind
-//     it on the connection late. Responses are matched to requests by correlation
-//     id, because nodes answer each other in any order.
+//   - Interceptors see whole Kafka messages. A held or delayed message delays all later ones
+//     on its connection. Responses are matched to requests by correlation id, because nodes
+//     respond to each other out of order.
 //   - The package runs in a testing/synctest bubble (memory connections only): all waits are on
 //     conditions, channels and timers, no mutex is held during a wait, and the only goroutines are
 //     those that a fault on a real socket, a held message or a pause needs. [Network.Close] joins them.
@@ -57,6 +57,6 @@
 // # Where to start reading
 //
 // Read network.go and host.go for the types, pipe.go and pipe_write.go for how bytes
-// travel, fault.go for the faults, scanner.go and exchange.go for interception, and tcpconn.go for
+// travel, fault.go for the faults, scanner.go and request_tracker.go for interception, and tcpconn.go for
 // real sockets.
 package network

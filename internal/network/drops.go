@@ -5,31 +5,31 @@ import (
 	"time"
 )
 
-// Virtual time stands still while any goroutine is busy. A client that answers each reset by trying again at once
-// would stop it for good, and so never see the end of the fault. So once a link has dropped freeDrops messages
-// in one instant, each further one takes dropTakes.
+// Virtual time advances only while all goroutines are blocked. A client that retries immediately after each reset
+// would freeze it, and the fault would never end. So once a link has dropped maxInstantDrops messages
+// at the same instant, each further drop takes dropDelay.
 const (
-	freeDrops = 100
-	dropTakes = time.Millisecond
+	maxInstantDrops = 100
+	dropDelay       = time.Millisecond
 )
 
-// drops are those of a link that have followed each other without a pause.
-type drops struct {
+// A dropThrottle counts the messages that a link has dropped back to back, with no time passing in between.
+type dropThrottle struct {
 	mu    sync.Mutex
 	count int
 	until time.Time // when the newest one ends
 }
 
-// next returns how long a drop takes that begins now.
-func (d *drops) next(now time.Time) (takes time.Duration) {
+// next records a drop that begins now, and returns how long it has to take.
+func (d *dropThrottle) next(now time.Time) (delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if now.After(d.until) {
 		d.count = 0
 	}
-	if d.count++; d.count > freeDrops {
-		takes = dropTakes
+	if d.count++; d.count > maxInstantDrops {
+		delay = dropDelay
 	}
-	d.until = now.Add(takes)
-	return takes
+	d.until = now.Add(delay)
+	return delay
 }

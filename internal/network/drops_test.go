@@ -13,12 +13,12 @@ import (
 func TestTimePassesForAClientThatNeverPauses(t *testing.T) {
 	for name, drop := range map[string]Action{"request": DropRequest, "response": DropResponse} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, n *Network) {
+			inVirtualTime(t, func(t *testing.T, n *Network) {
 				l, err := n.Host("broker-1").Listen("broker-1:9092", true)
 				require.NoError(t, err)
 				n.Intercept(clients, broker, metadataKey, drop)
-				try := func() {
-					k := &talk{t: t, net: n}
+				tryConnect := func() {
+					k := &kafkaConn{t: t, net: n}
 					k.client, err = n.Host(Clients).DialContext(t.Context(), "tcp", l.Addr().String())
 					require.NoError(t, err)
 					defer k.client.Close()
@@ -32,14 +32,14 @@ func TestTimePassesForAClientThatNeverPauses(t *testing.T) {
 				tries := func(count int) time.Duration {
 					began := time.Now()
 					for range count {
-						try()
+						tryConnect()
 					}
 					return time.Since(began)
 				}
-				require.Zero(t, tries(freeDrops))
-				require.Equal(t, 5*dropTakes, tries(5))
+				require.Zero(t, tries(maxInstantDrops))
+				require.Equal(t, 5*dropDelay, tries(5))
 				time.Sleep(time.Nanosecond)
-				require.Zero(t, tries(freeDrops), "after any pause of its own")
+				require.Zero(t, tries(maxInstantDrops), "after any pause of its own")
 			})
 		})
 	}

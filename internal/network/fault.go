@@ -11,33 +11,33 @@ import (
 // A fault is a rule that is in force on the links that it matches.
 type fault struct {
 	matches func(from, to string) bool
-	apply   func(*shape)
+	apply   func(*faultState)
 	end     func() // called when the fault ends
 }
 
 // Cut holds every byte between a and b, in both directions. Nothing is lost: as with TCP, what was
 // sent arrives after the heal. Dials hang.
 func (n *Network) Cut(a, b []string) (heal func()) {
-	return n.add(&fault{matches: between(a, b), apply: func(s *shape) { s.held = true }})
+	return n.add(&fault{matches: between(a, b), apply: func(s *faultState) { s.cut = true }})
 }
 
 // Isolate is a Cut between a host and all others but one, including hosts that do not exist yet.
 func (n *Network) Isolate(host, except string) (heal func()) {
 	matches := func(from, to string) bool {
-		return (from == host) != (to == host) && !covers(except, from) && !covers(except, to)
+		return (from == host) != (to == host) && !matchesHost(except, from) && !matchesHost(except, to)
 	}
-	return n.add(&fault{matches: matches, apply: func(s *shape) { s.held = true }})
+	return n.add(&fault{matches: matches, apply: func(s *faultState) { s.cut = true }})
 }
 
 // OneWay holds every byte on its way from one side to the other, but not back. Dials hang.
 func (n *Network) OneWay(from, to []string) (heal func()) {
-	return n.add(&fault{matches: along(from, to), apply: func(s *shape) { s.held = true }})
+	return n.add(&fault{matches: inDirection(from, to), apply: func(s *faultState) { s.cut = true }})
 }
 
 // Latency delays every byte between a and b by d plus up to jitter, in each direction. The order is
 // kept. Several latencies add up.
 func (n *Network) Latency(a, b []string, d, jitter time.Duration) (heal func()) {
-	return n.add(&fault{matches: between(a, b), apply: func(s *shape) {
+	return n.add(&fault{matches: between(a, b), apply: func(s *faultState) {
 		s.delay += max(d, 0)
 		s.jitter += max(jitter, 0)
 	}})
@@ -47,7 +47,7 @@ func (n *Network) Latency(a, b []string, d, jitter time.Duration) (heal func()) 
 // less. Of several limits the smallest applies.
 func (n *Network) Bandwidth(a, b []string, bytesPerSec int) (heal func()) {
 	limit := max(bytesPerSec, 1)
-	return n.add(&fault{matches: between(a, b), apply: func(s *shape) {
+	return n.add(&fault{matches: between(a, b), apply: func(s *faultState) {
 		if s.bytesPerSec == 0 || limit < s.bytesPerSec {
 			s.bytesPerSec = limit
 		}
@@ -59,16 +59,16 @@ func (n *Network) Bandwidth(a, b []string, bytesPerSec int) (heal func()) {
 // connections, and of memory connections whose listener is framed.
 func (n *Network) Intercept(from, to []string, apiKey int16, do Action) (heal func()) {
 	hook := &interceptor{key: apiKey, do: do}
-	return n.add(&fault{matches: along(from, to), apply: func(s *shape) { s.hooks = append(s.hooks, hook) }})
+	return n.add(&fault{matches: inDirection(from, to), apply: func(s *faultState) { s.interceptors = append(s.interceptors, hook) }})
 }
 
-// lossTick is the interval at which Loss draws.
+// lossTick is the interval at which Loss randomly picks connections to reset.
 const lossTick = 100 * time.Millisecond
 
 // Loss resets each connection between a and b with probability perSecond in every second.
 func (n *Network) Loss(a, b []string, perSecond float64) (heal func()) {
 	matches := between(a, b)
-	rng := rand.New(rand.NewPCG(n.seed, 0x1055+n.losses.Add(1)<<32)) // each fault draws anew
+	rng := rand.New(rand.NewPCG(n.seed, 0x1055+n.losses.Add(1)<<32)) // each fault has its own random sequence
 	p := 1 - math.Pow(1-min(max(perSecond, 0), 1), lossTick.Seconds())
 
 	var mu sync.Mutex // guards ended, timer and rng
@@ -90,7 +90,7 @@ func (n *Network) Loss(a, b []string, perSecond float64) (heal func()) {
 	mu.Lock()
 	timer = time.AfterFunc(lossTick, tick)
 	mu.Unlock()
-	return n.add(&fault{matches: matches, apply: func(*shape) {}, end: func() {
+	return n.add(&fault{matches: matches, apply: func(*faultState) {}, end: func() {
 		mu.Lock()
 		defer mu.Unlock()
 		ended = true
@@ -111,27 +111,27 @@ func (n *Network) add(f *fault) (heal func()) {
 	}
 	n.faults = append(n.faults, f)
 	n.mu.Unlock()
-	n.reshape()
+	n.applyFaults()
 	return sync.OnceFunc(func() {
 		n.mu.Lock()
 		n.faults = slices.DeleteFunc(n.faults, func(g *fault) bool { return g == f })
 		n.mu.Unlock()
 		f.end()
-		n.reshape()
+		n.applyFaults()
 	})
 }
 
-// reshape recomputes the shape of every link. It wakes the waiting dials, and the readers and
+// applyFaults recomputes the faultState of every link. It wakes the waiting dials, and the readers and
 // writers on links that have or had a fault.
-func (n *Network) reshape() {
+func (n *Network) applyFaults() {
 	n.mu.Lock()
 	var touched []*link
 	for _, l := range n.links {
-		now := n.shapeLocked(l.from, l.to)
-		if now == nil && l.shape.Load() == nil {
+		now := n.faultStateLocked(l.from, l.to)
+		if now == nil && l.faultState.Load() == nil {
 			continue
 		}
-		l.shape.Store(now)
+		l.faultState.Store(now)
 		touched = append(touched, l)
 	}
 	n.wakeDialsLocked()
@@ -141,13 +141,13 @@ func (n *Network) reshape() {
 	}
 }
 
-// shapeLocked returns the sum of the faults on one direction, nil if there are none.
-func (n *Network) shapeLocked(from, to string) *shape {
-	var s *shape
+// faultStateLocked returns the combined effect of the faults on one direction, or nil if there are none.
+func (n *Network) faultStateLocked(from, to string) *faultState {
+	var s *faultState
 	for _, f := range n.faults {
 		if f.matches(from, to) {
 			if s == nil {
-				s = &shape{}
+				s = &faultState{}
 			}
 			f.apply(s)
 		}
@@ -156,11 +156,11 @@ func (n *Network) shapeLocked(from, to string) *shape {
 }
 
 // matching returns one end of every connection whose route matches, in a fixed order, so that the
-// same seed always leads to the same draws.
-func (n *Network) matching(matches func(from, to string) bool) []end {
+// same seed always selects the same connections.
+func (n *Network) matching(matches func(from, to string) bool) []endpoint {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	var ends []end
+	var ends []endpoint
 	for _, h := range n.hosts {
 		for e := range h.ends {
 			if from, to := e.route(); e.dialed() && matches(from, to) {
@@ -168,19 +168,19 @@ func (n *Network) matching(matches func(from, to string) bool) []end {
 			}
 		}
 	}
-	slices.SortFunc(ends, func(a, b end) int { return a.serial() - b.serial() })
+	slices.SortFunc(ends, func(a, b endpoint) int { return a.serial() - b.serial() })
 	return ends
 }
 
-func along(from, to []string) func(from, to string) bool {
+func inDirection(from, to []string) func(from, to string) bool {
 	from, to = slices.Clone(from), slices.Clone(to)
 	among := func(names []string, host string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return covers(name, host) })
+		return slices.ContainsFunc(names, func(name string) bool { return matchesHost(name, host) })
 	}
 	return func(a, b string) bool { return among(from, a) && among(to, b) }
 }
 
 func between(a, b []string) func(from, to string) bool {
-	there, back := along(a, b), along(b, a)
+	there, back := inDirection(a, b), inDirection(b, a)
 	return func(from, to string) bool { return there(from, to) || back(from, to) }
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// bubble runs f on a fresh network in virtual time.
-func bubble(t *testing.T, f func(t *testing.T, n *Network)) {
+// inVirtualTime runs f on a fresh network in a synctest bubble.
+func inVirtualTime(t *testing.T, f func(t *testing.T, n *Network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		n := New(1)
@@ -71,7 +71,7 @@ func (a *arrivals) end() error {
 	return a.err
 }
 
-func say(t *testing.T, c net.Conn, what string) {
+func writeString(t *testing.T, c net.Conn, what string) {
 	t.Helper()
 	_, err := c.Write([]byte(what))
 	require.NoError(t, err)
@@ -80,12 +80,12 @@ func say(t *testing.T, c net.Conn, what string) {
 var clients, broker = []string{Clients}, []string{"broker-1"}
 
 func TestCutHoldsAndHealDelivers(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		atServer, atClient := watch(server), watch(client)
 		heal := n.Cut(clients, broker)
-		say(t, client, "hello")
-		say(t, server, "you")
+		writeString(t, client, "hello")
+		writeString(t, server, "you")
 		client.Close() // the end of the stream is held too
 		time.Sleep(time.Minute)
 		require.Empty(t, atServer.list())
@@ -98,12 +98,12 @@ func TestCutHoldsAndHealDelivers(t *testing.T) {
 }
 
 func TestOneWayCutsOneWay(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		atServer, atClient := watch(server), watch(client)
 		heal := n.OneWay(broker, clients)
-		say(t, client, "hello")
-		say(t, server, "you")
+		writeString(t, client, "hello")
+		writeString(t, server, "you")
 		time.Sleep(time.Second)
 		require.Len(t, atServer.list(), 1)
 		require.Empty(t, atClient.list())
@@ -113,11 +113,11 @@ func TestOneWayCutsOneWay(t *testing.T) {
 }
 
 func TestCutsOverlap(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		atServer := watch(server)
 		first, second := n.Cut(clients, broker), n.Cut(broker, clients)
-		say(t, client, "hello")
+		writeString(t, client, "hello")
 		first()
 		first() // healing twice does not heal the other cut
 		require.Empty(t, atServer.list())
@@ -127,7 +127,7 @@ func TestCutsOverlap(t *testing.T) {
 }
 
 func TestAFullPipeMakesItsWriterWaitThroughACut(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		heal := n.Cut(clients, broker)
 		written := make(chan int)
@@ -147,9 +147,9 @@ func TestAFullPipeMakesItsWriterWaitThroughACut(t *testing.T) {
 	})
 }
 
-func TestLossResetsAndItsSeedDecides(t *testing.T) {
+func TestLoss_ResetsConnectionsDependingOnTheSeed(t *testing.T) {
 	lives := func(t *testing.T) (lived time.Duration) {
-		bubble(t, func(t *testing.T, n *Network) {
+		inVirtualTime(t, func(t *testing.T, n *Network) {
 			client, server := pairOn(t, n, "memory")
 			heal := n.Loss(clients, broker, 0.5)
 			began := time.Now()
@@ -169,9 +169,9 @@ func TestLossResetsAndItsSeedDecides(t *testing.T) {
 	require.Less(t, first, time.Minute)
 }
 
-func TestEachLossDrawsAnew(t *testing.T) {
+func TestLoss_EachFaultHasItsOwnRandomSequence(t *testing.T) {
 	lives := func(t *testing.T) (all []bool) {
-		bubble(t, func(t *testing.T, n *Network) {
+		inVirtualTime(t, func(t *testing.T, n *Network) {
 			client, _ := pairOn(t, n, "memory")
 			for range 40 {
 				heal := n.Loss(clients, broker, 0.1)
@@ -190,10 +190,10 @@ func TestEachLossDrawsAnew(t *testing.T) {
 }
 
 func TestADialWaitsForTheHeal(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		_, err := n.Host("broker-1").Listen("broker-1:9092", false)
 		require.NoError(t, err)
-		heal := n.OneWay(broker, clients) // the answer is held
+		heal := n.OneWay(broker, clients) // the reply to the handshake is held
 		time.AfterFunc(3*time.Second, heal)
 		began := time.Now()
 		c, err := n.Host(Clients).DialContext(t.Context(), "tcp", "broker-1:9092")
@@ -204,7 +204,7 @@ func TestADialWaitsForTheHeal(t *testing.T) {
 }
 
 func TestADialIsOverWhenItsLatencyIsHealed(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		_, err := n.Host("broker-1").Listen("broker-1:9092", false)
 		require.NoError(t, err)
 		n.Latency(clients, broker, time.Second, 0)
@@ -220,7 +220,7 @@ func TestADialIsOverWhenItsLatencyIsHealed(t *testing.T) {
 }
 
 func TestAFullAcceptQueueMakesDialsWait(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		l, err := n.Host("broker-1").Listen("broker-1:9092", false)
 		require.NoError(t, err)
 		var open []net.Conn
@@ -241,7 +241,7 @@ func TestAFullAcceptQueueMakesDialsWait(t *testing.T) {
 		require.NoError(t, dial(time.Minute))
 		require.NoError(t, l.Close())
 		_, err = open[5].Read(make([]byte, 1))
-		require.ErrorIs(t, err, syscall.ECONNRESET, "nobody has accepted it, nobody will")
+		require.ErrorIs(t, err, syscall.ECONNRESET, "the connection was never accepted")
 	})
 }
 
@@ -272,11 +272,11 @@ func TestWrongAddresses(t *testing.T) {
 }
 
 func TestWhatHasArrivedOutlivesAReset(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
-		say(t, server, "arrived,")
+		writeString(t, server, "arrived,")
 		n.Latency(clients, broker, time.Second, 0)
-		say(t, server, "under way")
+		writeString(t, server, "under way")
 		n.Host("broker-1").Kill()
 		got := make([]byte, 100)
 		m, err := client.Read(got)

@@ -18,25 +18,25 @@ type Host struct {
 
 	// Guarded by net.mu.
 	gate  *gate.Gate
-	power power
-	ends  map[end]struct{} // the ends of connections on this host
+	state hostState
+	ends  map[endpoint]struct{} // the ends of connections on this host
 	tcp   map[*tcpListener]struct{}
 }
 
-type power int
+type hostState int
 
 const (
-	running power = iota
-	dead          // its process is gone; connections are refused
-	off           // it is without power and silent; dials hang
+	running hostState = iota
+	dead              // its process is gone; connections are refused
+	off               // it is without power and silent; dials hang
 )
 
-// An end is one side of a connection, as its host sees it.
-type end interface {
+// An endpoint is one side of a connection, as its host sees it.
+type endpoint interface {
 	abort()                   // resets the connection; the peer learns of it if the links allow
-	silence()                 // makes this end fail; the peer learns nothing
+	failLocally()             // makes this end fail; the peer learns nothing
 	route() (from, to string) // from this host to the peer's host
-	dialed() bool             // whether this end counts where each connection counts once
+	dialed() bool             // true for exactly one endpoint of a connection, so that Loss counts it once
 	serial() int
 }
 
@@ -54,7 +54,7 @@ func (h *Host) Attach(g *gate.Gate) {
 // Kill ends the host's process: its listeners close, then its connections are reset. Dials are
 // refused until the host is revived and listens again.
 func (h *Host) Kill() {
-	ends := h.fall(dead)
+	ends := h.goDown(dead)
 	for _, e := range ends {
 		e.abort()
 	}
@@ -63,35 +63,35 @@ func (h *Host) Kill() {
 // PowerOff silences the host: its connections fail only at its own end, and dials to it hang until
 // Revive.
 func (h *Host) PowerOff() {
-	ends := h.fall(off)
+	ends := h.goDown(off)
 	for _, e := range ends {
-		e.silence()
+		e.failLocally()
 	}
 }
 
 // Revive lets the host listen and dial again. Connections that the peers still have after a
 // PowerOff are reset, as a rebooted machine resets connections that it does not know.
 func (h *Host) Revive() {
-	ends := h.fall(dead)
+	ends := h.goDown(dead)
 	for _, e := range ends {
 		e.abort()
 	}
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
-	h.power = running
+	h.state = running
 	h.net.wakeDialsLocked()
 }
 
-// fall sets the host's power, closes its listeners, and returns the ends of its connections, oldest
-// first.
-func (h *Host) fall(to power) []end {
+// goDown sets the host's state to dead or off, closes its listeners, and returns the endpoints of its connections,
+// oldest first.
+func (h *Host) goDown(to hostState) []endpoint {
 	n := h.net
 	n.mu.Lock()
-	if h.power == off && to == off {
+	if h.state == off && to == off {
 		n.mu.Unlock()
 		return nil
 	}
-	h.power = to
+	h.state = to
 	var memory []*listener
 	for addr, l := range n.listeners {
 		if l.host == h {
@@ -108,7 +108,7 @@ func (h *Host) fall(to power) []end {
 
 	for _, l := range sockets {
 		if to == off {
-			l.silence()
+			l.stopAccepting()
 		} else {
 			l.shut()
 		}
@@ -119,12 +119,12 @@ func (h *Host) fall(to power) []end {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	ends := slices.Collect(maps.Keys(h.ends))
-	slices.SortFunc(ends, func(a, b end) int { return a.serial() - b.serial() })
+	slices.SortFunc(ends, func(a, b endpoint) int { return a.serial() - b.serial() })
 	return ends
 }
 
-// closeLater closes a connection of a paused process as soon as that goes on or ends. Whoever closes a
-// connection may hold a lock, so Close cannot wait.
+// closeLater closes a connection of a paused process as soon as the process resumes or ends. Close itself cannot wait
+// for that, because its caller may hold a lock.
 func (h *Host) closeLater(c net.Conn, g *gate.Gate) {
 	h.net.wg.Go(func() {
 		_ = g.Pass() // Close distinguishes the cases
@@ -132,7 +132,7 @@ func (h *Host) closeLater(c net.Conn, g *gate.Gate) {
 	})
 }
 
-func (h *Host) forget(e end) {
+func (h *Host) forget(e endpoint) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	delete(h.ends, e)

@@ -59,7 +59,7 @@ func TestKill(t *testing.T) {
 }
 
 func TestAResetBehindACutIsHeldToo(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, _ := pairOn(t, n, "memory")
 		got := watch(client)
 		heal := n.Cut(clients, broker)
@@ -72,7 +72,7 @@ func TestAResetBehindACutIsHeldToo(t *testing.T) {
 }
 
 func TestPowerOffIsSilent(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		h := n.Host("broker-1")
 		g := gate.New()
@@ -83,7 +83,7 @@ func TestPowerOffIsSilent(t *testing.T) {
 		_, err := server.Read(make([]byte, 1))
 		require.ErrorIs(t, err, net.ErrClosed)
 		server.Close()
-		say(t, client, "anybody there?")
+		writeString(t, client, "anybody there?")
 		time.Sleep(time.Hour)
 		require.Empty(t, got.list())
 
@@ -103,8 +103,8 @@ func TestPowerOffIsSilent(t *testing.T) {
 	})
 }
 
-func TestAnEndedIncarnationTellsNobody(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+func TestEndedIncarnation_DoesNotNotifyPeers(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		h := n.Host("broker-1")
 		g := gate.New()
 		h.Attach(g)
@@ -115,7 +115,7 @@ func TestAnEndedIncarnationTellsNobody(t *testing.T) {
 		require.ErrorIs(t, err, gate.ErrShut)
 		require.NoError(t, server.Close())
 		time.Sleep(time.Minute)
-		require.Empty(t, got.list(), "no EOF of somebody whose power is gone")
+		require.Empty(t, got.list(), "a host without power must not send EOF")
 		h.PowerOff()
 		time.Sleep(time.Minute)
 		require.Empty(t, got.list())
@@ -124,9 +124,8 @@ func TestAnEndedIncarnationTellsNobody(t *testing.T) {
 	})
 }
 
-// A node that was paused finds all its timeouts passed when it goes on. Before that nobody hears of
-// them.
-func TestAPausedNodeHangsUpWhenItGoesOn(t *testing.T) {
+// A paused node's timeouts have all expired when it resumes. Its peers see the resulting closes only then.
+func TestPausedNode_ClosesConnectionsOnResume(t *testing.T) {
 	for name, c := range map[string]struct {
 		leave func(h *Host, g *gate.Gate)
 		err   error
@@ -136,7 +135,7 @@ func TestAPausedNodeHangsUpWhenItGoesOn(t *testing.T) {
 		"power off": {func(h *Host, g *gate.Gate) { g.Shut(); h.PowerOff() }, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, n *Network) {
+			inVirtualTime(t, func(t *testing.T, n *Network) {
 				h, g := n.Host("broker-1"), gate.New()
 				h.Attach(g)
 				client, server := pairOn(t, n, "memory")
@@ -144,7 +143,7 @@ func TestAPausedNodeHangsUpWhenItGoesOn(t *testing.T) {
 				g.Pause()
 				require.NoError(t, server.Close())
 				require.NoError(t, server.Close())
-				say(t, client, "still there?")
+				writeString(t, client, "still there?")
 				time.Sleep(time.Minute)
 				require.Empty(t, got.list())
 				c.leave(h, g)
@@ -162,7 +161,7 @@ func TestATimeoutWaitsForTheEndOfAPause(t *testing.T) {
 		"write": func(c net.Conn) error { _, err := c.Write(make([]byte, 2*pipeLimit)); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, n *Network) {
+			inVirtualTime(t, func(t *testing.T, n *Network) {
 				g := gate.New()
 				n.Host("broker-1").Attach(g)
 				_, server := pairOn(t, n, "memory")
@@ -178,7 +177,7 @@ func TestATimeoutWaitsForTheEndOfAPause(t *testing.T) {
 }
 
 func TestPauseHoldsEveryByte(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		h := n.Host("broker-1")
 		g := gate.New()
 		h.Attach(g)
@@ -186,7 +185,7 @@ func TestPauseHoldsEveryByte(t *testing.T) {
 		atServer, atClient := watch(server), watch(client)
 		var wrote atomic.Bool
 		g.Pause()
-		say(t, client, "hello")
+		writeString(t, client, "hello")
 		go func() {
 			server.Write([]byte("you"))
 			wrote.Store(true)

@@ -2,13 +2,13 @@ package network
 
 import "time"
 
-// A Message is one Kafka request or response on its way.
+// A Message is one Kafka request or response in flight.
 type Message struct {
 	From, To      string
 	Key, Version  int16
 	CorrelationID int32
 	Response      bool
-	Settled       bool   // an earlier interceptor has dropped or answered it
+	Settled       bool   // an earlier interceptor has dropped it or supplied its response
 	Frame         []byte // header and body, without the length field; only valid during the call
 }
 
@@ -16,15 +16,15 @@ type Message struct {
 // message and must not block. To hold a message, return a Verdict with Until.
 type Action func(Message) Verdict
 
-// A Verdict says what happens to a message. The zero Verdict lets the message pass. Everything that
-// follows a late message on the same connection is late too, because a connection keeps its order.
+// A Verdict says what happens to a message. The zero Verdict lets the message pass. Delaying a message
+// also delays all later ones on the same connection, because a connection preserves order.
 type Verdict struct {
 	Delay time.Duration
 	Until <-chan struct{} // hold the message until this is closed
 
-	// Drop swallows the message and resets the connection.
+	// Drop discards the message and resets the connection.
 	Drop bool
-	// Answer swallows a request and sends this frame (without its length) as the response, after
+	// Answer discards a request and sends this frame (without its length) as the response, after
 	// the responses that the client already waits for.
 	Answer []byte
 	// OnResponse decides what happens to the response to this request.
@@ -49,18 +49,18 @@ func HoldResponse(until <-chan struct{}) Action {
 	}
 }
 
-// DropRequest swallows the request, which therefore has no effect, and resets the connection.
+// DropRequest discards the request, which therefore has no effect, and resets the connection.
 func DropRequest(Message) Verdict { return Verdict{Drop: true} }
 
-// DropResponse lets the request have its effect, but swallows the response and resets the
+// DropResponse lets the request have its effect, but discards the response and resets the
 // connection.
 func DropResponse(Message) Verdict {
 	return Verdict{OnResponse: func(Message) Verdict { return Verdict{Drop: true} }}
 }
 
-// Answer swallows each request and answers, so much later, with the frame that reply returns for it,
-// without its length. If that is nil, the request passes. A request that another interceptor has
-// dropped or answered is left alone.
+// Answer discards each request and, after the delay later, responds with the frame that reply returns (without the
+// length field). If reply returns nil, the request passes. Answer ignores a request that another interceptor has
+// already dropped or responded to.
 func Answer(later time.Duration, reply func(request Message) []byte) Action {
 	return func(m Message) Verdict {
 		if m.Settled {
@@ -79,8 +79,8 @@ type interceptor struct {
 	do  Action
 }
 
-// An answer is a response that an interceptor made up: a frame with its length.
-type answer struct {
+// An injectedResponse is a response that an interceptor has supplied. Its frame includes the length field.
+type injectedResponse struct {
 	frame []byte
 	hold  hold
 }
@@ -94,8 +94,8 @@ func holdOf(v Verdict) hold {
 	return h
 }
 
-// writeMessagesLocked writes b message by message. It keeps a message back until the message is
-// whole, so that the interceptors can judge it.
+// writeMessagesLocked writes b message by message. It buffers each message until it is
+// complete, so that the interceptors can inspect it.
 func (p *pipe) writeMessagesLocked(b []byte) (n int, err error) {
 	whole := len(b)
 	for len(b) > 0 {
@@ -107,9 +107,9 @@ func (p *pipe) writeMessagesLocked(b []byte) (n int, err error) {
 		if verdict.Drop {
 			p.mu.Unlock()
 			time.Sleep(p.link.drops.next(time.Now()))
-			p.frames.exchange.reset()
+			p.frames.tracker.reset()
 			p.mu.Lock()
-			return whole, nil // the writer learns of the reset later, as of any other
+			return whole, nil // as with any reset, the writer finds out on a later call
 		}
 		if len(piece) > 0 {
 			h := holdOf(verdict)
@@ -122,40 +122,40 @@ func (p *pipe) writeMessagesLocked(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// watchLocked begins a goroutine that wakes the reader when until is closed. The goroutine ends
-// with the reader's end at the latest.
+// watchLocked starts a goroutine that wakes the reader when until is closed. The goroutine also exits
+// when the reader's end of the pipe is closed.
 func (p *pipe) watchLocked(until <-chan struct{}) {
 	if until == nil || p.readErr != nil {
 		return
 	}
-	if p.gone == nil {
-		p.gone = make(chan struct{})
+	if p.readerClosed == nil {
+		p.readerClosed = make(chan struct{})
 	}
-	gone := p.gone
+	readerClosed := p.readerClosed
 	p.link.network.wg.Go(func() {
 		select {
 		case <-until:
 			p.wakeReaders()
-		case <-gone:
+		case <-readerClosed:
 		}
 	})
 }
 
-// inject queues answers between two messages of the pipe.
-func (p *pipe) inject(answers []answer) {
-	if len(answers) == 0 {
+// inject queues an interceptor's responses between two messages of the pipe.
+func (p *pipe) inject(responses []injectedResponse) {
+	if len(responses) == 0 {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.injected = append(p.injected, answers...)
+	p.injected = append(p.injected, responses...)
 	if !p.writing {
 		p.flushInjectedLocked()
-		p.announceLocked()
+		p.wakeReaderLocked()
 	}
 }
 
-// flushInjectedLocked queues the waiting answers, if no message is half written. It exceeds the
+// flushInjectedLocked queues the injected responses, if no message is half written. It exceeds the
 // pipe's limit rather than wait.
 func (p *pipe) flushInjectedLocked() {
 	if p.frames != nil && len(p.frames.due) > 0 {

@@ -39,9 +39,9 @@ func withLength(frame []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...)
 }
 
-// A talk is a Kafka connection whose server answers each request with the request's own body and
-// remembers which requests had their effect.
-type talk struct {
+// A kafkaConn is a Kafka connection whose server responds to each request with the request's own body and
+// records which requests it has processed.
+type kafkaConn struct {
 	t      *testing.T
 	net    *Network
 	client net.Conn
@@ -50,14 +50,14 @@ type talk struct {
 	done   []string
 }
 
-func newTalk(t *testing.T, n *Network, transport string) *talk {
-	k := &talk{t: t, net: n}
+func newKafkaConn(t *testing.T, n *Network, transport string) *kafkaConn {
+	k := &kafkaConn{t: t, net: n}
 	k.client, k.server = pairOn(t, n, transport)
 	go k.serve()
 	return k
 }
 
-func (k *talk) serve() {
+func (k *kafkaConn) serve() {
 	for {
 		frame, err := readFrame(k.server)
 		if err != nil {
@@ -69,7 +69,7 @@ func (k *talk) serve() {
 		k.mu.Lock()
 		k.done = append(k.done, body)
 		k.mu.Unlock()
-		if unanswered(m) {
+		if isAcksZeroProduce(m) {
 			continue
 		}
 		k.server.Write(withLength(frameOf(m.CorrelationID, "re: "+body)))
@@ -86,68 +86,68 @@ func readFrame(r io.Reader) ([]byte, error) {
 	return frame, err
 }
 
-func (k *talk) ask(key int16, id int32, body string) {
+func (k *kafkaConn) sendRequest(key int16, id int32, body string) {
 	_, err := k.client.Write(request(key, id, body))
 	require.NoError(k.t, err)
 }
 
-func (k *talk) hears(id int32, body string) {
+func (k *kafkaConn) requireResponse(id int32, body string) {
 	k.t.Helper()
 	frame, err := readFrame(k.client)
 	require.NoError(k.t, err)
 	require.Equal(k.t, frameOf(id, body), frame)
 }
 
-func (k *talk) isReset() {
+func (k *kafkaConn) requireReset() {
 	k.t.Helper()
 	_, err := k.client.Read(make([]byte, 1))
 	require.ErrorIs(k.t, err, syscall.ECONNRESET)
 }
 
-func (k *talk) effects() []string {
+func (k *kafkaConn) effects() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.done
 }
 
-// talks runs f over memory in a bubble, and over real sockets.
-func talks(t *testing.T, f func(k *talk)) {
+// overEachTransport runs f over a memory connection in virtual time, and over real sockets.
+func overEachTransport(t *testing.T, f func(k *kafkaConn)) {
 	t.Run("memory", func(t *testing.T) {
-		bubble(t, func(t *testing.T, n *Network) { f(newTalk(t, n, "memory")) })
+		inVirtualTime(t, func(t *testing.T, n *Network) { f(newKafkaConn(t, n, "memory")) })
 	})
 	t.Run("tcp", func(t *testing.T) {
 		n := New(1)
 		defer n.Close()
-		f(newTalk(t, n, "tcp"))
+		f(newKafkaConn(t, n, "tcp"))
 	})
 }
 
 func TestDropRequest(t *testing.T) {
-	talks(t, func(k *talk) {
-		k.ask(metadataKey, 1, "before")
-		k.hears(1, "re: before")
+	overEachTransport(t, func(k *kafkaConn) {
+		k.sendRequest(metadataKey, 1, "before")
+		k.requireResponse(1, "re: before")
 		k.net.Intercept(clients, broker, metadataKey, DropRequest)
-		k.ask(fetchKey, 2, "another key")
-		k.hears(2, "re: another key")
-		k.ask(metadataKey, 3, "lost")
-		k.isReset()
+		k.sendRequest(fetchKey, 2, "another key")
+		k.requireResponse(2, "re: another key")
+		k.sendRequest(metadataKey, 3, "lost")
+		k.requireReset()
 		require.Equal(k.t, []string{"before", "another key"}, k.effects())
 	})
 }
 
 func TestDropResponse(t *testing.T) {
-	talks(t, func(k *talk) {
+	overEachTransport(t, func(k *kafkaConn) {
 		k.net.Intercept(clients, broker, metadataKey, DropResponse)
-		k.ask(fetchKey, 1, "first")
-		k.ask(metadataKey, 2, "done but not told")
-		k.hears(1, "re: first")
-		k.isReset()
+		k.sendRequest(fetchKey, 1, "first")
+		k.sendRequest(metadataKey, 2, "done but not told")
+		k.requireResponse(1, "re: first")
+		k.requireReset()
 		require.Equal(k.t, []string{"first", "done but not told"}, k.effects())
 	})
 }
 
 func TestAnswerKeepsTheOrder(t *testing.T) {
-	talks(t, func(k *talk) {
+	overEachTransport(t, func(k *kafkaConn) {
 		heal := k.net.Intercept(clients, broker, metadataKey, Answer(0, func(request Message) []byte {
 			return frameOf(request.CorrelationID, "made up")
 		}))
@@ -157,51 +157,51 @@ func TestAnswerKeepsTheOrder(t *testing.T) {
 		}
 		for len(all) > 0 { // in pieces that do not match the messages
 			m := min(5, len(all))
-			say(k.t, k.client, string(all[:m]))
+			writeString(k.t, k.client, string(all[:m]))
 			all = all[m:]
 		}
 		for id := range int32(6) {
-			k.hears(id, []string{fmt.Sprint("re: ", id), "made up"}[id%2])
+			k.requireResponse(id, []string{fmt.Sprint("re: ", id), "made up"}[id%2])
 		}
 		require.Equal(k.t, []string{"0", "2", "4"}, k.effects())
 		heal()
-		k.ask(metadataKey, 7, "real")
-		k.hears(7, "re: real")
+		k.sendRequest(metadataKey, 7, "real")
+		k.requireResponse(7, "re: real")
 	})
 }
 
 // acksZero is the body of a produce request that gets no response.
 const acksZero = "\xff\xff\x00\x00rest"
 
-func TestAnswerBehindAProduceWithoutOne(t *testing.T) {
-	talks(t, func(k *talk) {
+func TestAnswer_AfterAProduceWithAcksZero(t *testing.T) {
+	overEachTransport(t, func(k *kafkaConn) {
 		k.net.Intercept(clients, broker, metadataKey, Answer(0, func(Message) []byte { return frameOf(2, "made up") }))
-		k.ask(produceKey, 1, acksZero)
-		k.ask(metadataKey, 2, "m")
-		k.hears(2, "made up")
+		k.sendRequest(produceKey, 1, acksZero)
+		k.sendRequest(metadataKey, 2, "m")
+		k.requireResponse(2, "made up")
 	})
 }
 
 func TestDelayDelaysWhatFollows(t *testing.T) {
-	talks(t, func(k *talk) {
+	overEachTransport(t, func(k *kafkaConn) {
 		k.net.Intercept(clients, broker, metadataKey, Delay(50*time.Millisecond))
 		began := time.Now()
-		k.ask(fetchKey, 1, "a")
-		k.hears(1, "re: a")
+		k.sendRequest(fetchKey, 1, "a")
+		k.requireResponse(1, "re: a")
 		quick := time.Since(began)
-		k.ask(metadataKey, 2, "b")
-		k.ask(fetchKey, 3, "c")
-		k.hears(2, "re: b")
+		k.sendRequest(metadataKey, 2, "b")
+		k.sendRequest(fetchKey, 3, "c")
+		k.requireResponse(2, "re: b")
 		require.GreaterOrEqual(k.t, time.Since(began), 50*time.Millisecond)
 		require.Less(k.t, quick, 50*time.Millisecond)
-		k.hears(3, "re: c")
+		k.requireResponse(3, "re: c")
 	})
 }
 
 func TestHoldAndRelease(t *testing.T) {
 	for _, what := range []string{"request", "response"} {
 		t.Run(what, func(t *testing.T) {
-			talks(t, func(k *talk) {
+			overEachTransport(t, func(k *kafkaConn) {
 				release, seen := make(chan struct{}), make(chan Message, 1)
 				once := sync.Once{}
 				hold := func(m Message) (v Verdict) {
@@ -217,11 +217,11 @@ func TestHoldAndRelease(t *testing.T) {
 				} else {
 					k.net.Intercept(clients, broker, metadataKey, func(Message) Verdict { return Verdict{OnResponse: hold} })
 				}
-				k.ask(metadataKey, 1, "held")
+				k.sendRequest(metadataKey, 1, "held")
 				m := <-seen
 				require.Equal(k.t, int32(1), m.CorrelationID)
 				require.Equal(k.t, what == "response", m.Response)
-				k.ask(metadataKey, 2, "behind")
+				k.sendRequest(metadataKey, 2, "behind")
 				require.NoError(k.t, k.client.SetReadDeadline(time.Now().Add(30*time.Millisecond)))
 				_, err := k.client.Read(make([]byte, 1))
 				requireTimeout(k.t, err)
@@ -230,27 +230,27 @@ func TestHoldAndRelease(t *testing.T) {
 					require.Empty(k.t, k.effects())
 				}
 				close(release)
-				k.hears(1, "re: held")
-				k.hears(2, "re: behind")
+				k.requireResponse(1, "re: held")
+				k.requireResponse(2, "re: behind")
 			})
 		})
 	}
 }
 
-// Nodes answer each other in any order, and each answer has the verdict of its own request.
+// Nodes respond to each other in any order, and each response gets the verdict of its own request.
 func TestAnOvertakenResponseIsStillIntercepted(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, server := pairOn(t, n, "memory")
 		release := make(chan struct{})
 		n.Intercept(clients, broker, metadataKey, HoldResponse(release))
 		n.Intercept(clients, broker, produceKey, DropResponse)
 		for id, key := range []int16{produceKey, metadataKey, fetchKey, fetchKey} {
-			say(t, client, string(request(key, int32(id), "")))
+			writeString(t, client, string(request(key, int32(id), "")))
 			_, err := readFrame(server)
 			require.NoError(t, err)
 		}
 		got := watch(client)
-		answer := func(id int32) { say(t, server, string(withLength(frameOf(id, "")))) }
+		answer := func(id int32) { writeString(t, server, string(withLength(frameOf(id, "")))) }
 		answer(3)
 		require.Len(t, got.list(), 1)
 		answer(2)
@@ -265,40 +265,40 @@ func TestAnOvertakenResponseIsStillIntercepted(t *testing.T) {
 	})
 }
 
-// A request may never be answered, and nobody can tell. What an interceptor remembers of it is bounded.
+// The network cannot know that a request will never get a response, so it tracks only a limited number of requests.
 func TestRequestsThatAreNeverAnsweredAreForgotten(t *testing.T) {
-	x := &exchange{inject: func([]answer) {}}
+	x := &requestTracker{inject: func([]injectedResponse) {}}
 	action := Action(func(Message) Verdict { return Verdict{} })
-	for id := range int32(3 * maxCalls) {
-		x.asked(call{id: id, onResponse: action})
+	for id := range int32(3 * maxPending) {
+		x.addRequest(pendingRequest{id: id, onResponse: action})
 		if id%2 == 1 {
-			do, _, _ := x.answered(id)
+			do, _, _ := x.matchResponse(id)
 			require.NotNil(t, do)
 		}
 	}
-	require.Len(t, x.overtaken, maxCalls)
-	require.EqualValues(t, maxCalls, x.special.Load())
-	for id := range int32(3 * maxCalls) {
-		x.answered(id)
+	require.Len(t, x.overtaken, maxPending)
+	require.EqualValues(t, maxPending, x.intercepted.Load())
+	for id := range int32(3 * maxPending) {
+		x.matchResponse(id)
 	}
-	require.False(t, x.armed())
+	require.False(t, x.hasIntercepted())
 }
 
 func TestAHeldMessageDoesNotOutliveTheNetwork(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
-		k := newTalk(t, n, "memory")
+	inVirtualTime(t, func(t *testing.T, n *Network) {
+		k := newKafkaConn(t, n, "memory")
 		n.Intercept(clients, broker, metadataKey, func(Message) Verdict { return Verdict{Until: make(chan struct{})} })
-		k.ask(metadataKey, 1, "held for ever")
-		synctest.Wait() // Close joins the goroutine that waits, or the bubble complains
+		k.sendRequest(metadataKey, 1, "held for ever")
+		synctest.Wait() // Close must join the waiting goroutine, or synctest reports a deadlock
 	})
 }
 
-func TestInterceptorsLookOneWay(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
-		k := newTalk(t, n, "memory")
+func TestIntercept_AppliesToOneDirection(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
+		k := newKafkaConn(t, n, "memory")
 		n.Intercept(broker, clients, metadataKey, DropRequest) // requests of the broker: there are none
-		k.ask(metadataKey, 1, "a")
-		k.hears(1, "re: a")
+		k.sendRequest(metadataKey, 1, "a")
+		k.requireResponse(1, "re: a")
 	})
 }
 
@@ -310,7 +310,7 @@ func TestStreamsThatAreNotKafkasPass(t *testing.T) {
 		"ends too soon": {0, 0, 1, 0, 9},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, n *Network) {
+			inVirtualTime(t, func(t *testing.T, n *Network) {
 				client, server := pairOn(t, n, "memory")
 				n.Intercept(clients, broker, metadataKey, DropRequest)
 				go func() {
@@ -320,7 +320,7 @@ func TestStreamsThatAreNotKafkasPass(t *testing.T) {
 				}()
 				want := len(stream)
 				if name == "ends too soon" {
-					want = 0 // it is still being gathered
+					want = 0 // it is still being buffered
 				}
 				got := make([]byte, len(stream))
 				require.NoError(t, server.SetReadDeadline(time.Now().Add(time.Second)))
@@ -339,11 +339,11 @@ func FuzzScanner(f *testing.F) {
 		n := New(1)
 		defer n.Close()
 		l := n.link("a", "b")
-		x := &exchange{reset: func() {}, inject: func([]answer) {}}
+		x := &requestTracker{reset: func() {}, inject: func([]injectedResponse) {}}
 		if hooked {
 			n.Intercept([]string{"a"}, []string{"b"}, metadataKey, func(Message) Verdict { return Verdict{Delay: 1} })
 		}
-		for _, s := range []*scanner{{exchange: x}, {exchange: x, response: true}} {
+		for _, s := range []*scanner{{tracker: x}, {tracker: x, response: true}} {
 			var passed []byte
 			for rest := stream; len(rest) > 0; {
 				m := min(int(step)+1, len(rest))
@@ -355,8 +355,8 @@ func FuzzScanner(f *testing.F) {
 					passed = append(passed, piece...)
 				}
 			}
-			passed = append(passed, s.gathered...)
-			require.Equal(t, len(stream), len(passed), "no byte is lost or made")
+			passed = append(passed, s.buffered...)
+			require.Equal(t, len(stream), len(passed), "no byte is lost or added")
 		}
 	})
 }

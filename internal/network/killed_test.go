@@ -12,7 +12,7 @@ import (
 
 // A dying process closes its connections before or after its host is killed. Either way the peer
 // learns of the reset.
-func TestPeerHearsOfAKilledProcess(t *testing.T) {
+func TestKill_PeerSeesTheReset(t *testing.T) {
 	for name, closedFirst := range map[string]bool{"closed, then killed": true, "killed, then closed": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestPeerHearsOfAKilledProcess(t *testing.T) {
 					require.ErrorIs(t, err, syscall.ECONNRESET)
 				default:
 					s.Close()
-					require.Fail(t, "the peer heard nothing")
+					require.Fail(t, "the peer did not see the reset")
 				}
 			})
 		})

@@ -12,81 +12,83 @@ import (
 // A link is one direction between two hosts. All connections between the two share it, and with it
 // the faults in force and the bandwidth.
 type link struct {
-	network  *Network
-	from, to string
-	shape    atomic.Pointer[shape] // nil if no fault is in force, the usual case
-	drops    drops
+	network    *Network
+	from, to   string
+	faultState atomic.Pointer[faultState] // nil if no fault is in force, the usual case
+	drops      dropThrottle
 
-	mu    sync.Mutex
-	pipes map[*pipe]struct{}
-	busy  turn // of the bytes accepted so far
-	rng   *rand.Rand
+	mu        sync.Mutex
+	pipes     map[*pipe]struct{}
+	busyUntil sendTime // when the bandwidth limit will have let through all bytes accepted so far
+	rng       *rand.Rand
 }
 
-// A shape is the sum of the faults in force on a link. It is immutable.
-type shape struct {
-	held        bool
-	delay       time.Duration
-	jitter      time.Duration
-	bytesPerSec int // 0: no limit
-	hooks       []*interceptor
+// A faultState is the combined effect of the faults in force on a link. It is immutable.
+type faultState struct {
+	cut          bool
+	delay        time.Duration
+	jitter       time.Duration
+	bytesPerSec  int // 0: no limit
+	interceptors []*interceptor
 }
 
-// slow reports whether the shape makes bytes arrive late.
-func (s *shape) slow() bool { return s != nil && (s.delay > 0 || s.jitter > 0 || s.bytesPerSec > 0) }
+// slow reports whether the faults delay bytes, through latency or a bandwidth limit.
+func (s *faultState) slow() bool {
+	return s != nil && (s.delay > 0 || s.jitter > 0 || s.bytesPerSec > 0)
+}
 
 // limit returns the bandwidth; 0 means that there is no limit.
-func (s *shape) limit() int {
+func (s *faultState) limit() int {
 	if s == nil {
 		return 0
 	}
 	return s.bytesPerSec
 }
 
-// longest returns the longest latency that a packet may meet.
-func (s *shape) longest() time.Duration {
+// maxLatency returns the highest possible latency of a packet, including jitter.
+func (s *faultState) maxLatency() time.Duration {
 	if s == nil {
 		return 0
 	}
 	return s.delay + s.jitter
 }
 
-// held reports whether the link is cut, so that no byte arrives.
-func (l *link) held() bool {
-	s := l.shape.Load()
-	return s != nil && s.held
+// isCut reports whether the link is cut, so that no byte arrives.
+func (l *link) isCut() bool {
+	s := l.faultState.Load()
+	return s != nil && s.cut
 }
 
-// hooks returns the interceptors for the messages of this direction.
-func (l *link) hooks() []*interceptor {
-	if s := l.shape.Load(); s != nil {
-		return s.hooks
+// interceptors returns the interceptors for the messages of this direction.
+func (l *link) interceptors() []*interceptor {
+	if s := l.faultState.Load(); s != nil {
+		return s.interceptors
 	}
 	return nil
 }
 
-// transit returns the way of n bytes that are sent now; nil means that they arrive at once.
+// transit reserves bandwidth for n bytes that are sent now, and returns their delay, or nil if they arrive at once.
 func (l *link) transit(n int) *transit {
-	s := l.shape.Load()
+	s := l.faultState.Load()
 	if !s.slow() {
 		return nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	l.busy.adapt(s.bytesPerSec, now)
-	if l.busy.at.Before(now) {
-		l.busy.at = now
+	l.busyUntil.adapt(s.bytesPerSec, now)
+	if l.busyUntil.at.Before(now) {
+		l.busyUntil.at = now
 	}
 	if s.bytesPerSec > 0 {
-		l.busy.at = l.busy.at.Add(time.Duration(float64(n) / float64(s.bytesPerSec) * float64(time.Second)))
+		l.busyUntil.at = l.busyUntil.at.Add(time.Duration(float64(n) / float64(s.bytesPerSec) * float64(time.Second)))
 	}
-	return &transit{sent: l.busy, delay: l.delayLocked(s)}
+	return &transit{sent: l.busyUntil, delay: l.delayLocked(s)}
 }
 
-// delay draws how long one packet that is sent now takes.
+// delay returns the latency of a packet that is sent now, with random jitter.
 func (l *link) delay() time.Duration {
-	s := l.shape.Load()
+	s := l.faultState.Load()
 	if s == nil {
 		return 0
 	}
@@ -95,7 +97,7 @@ func (l *link) delay() time.Duration {
 	return l.delayLocked(s)
 }
 
-func (l *link) delayLocked(s *shape) time.Duration {
+func (l *link) delayLocked(s *faultState) time.Duration {
 	d := s.delay
 	if s.jitter > 0 {
 		d += time.Duration(l.rng.Int64N(int64(s.jitter)))
@@ -115,13 +117,13 @@ func (l *link) remove(p *pipe) {
 	delete(l.pipes, p)
 }
 
-// changed applies the link's new shape to everything under way.
+// changed applies the link's new faultState to all bytes in flight.
 func (l *link) changed() {
 	l.mu.Lock()
-	l.busy.adapt(l.shape.Load().limit(), time.Now())
+	l.busyUntil.adapt(l.faultState.Load().limit(), time.Now())
 	pipes := slices.Collect(maps.Keys(l.pipes))
 	l.mu.Unlock()
 	for _, p := range pipes {
-		p.reshape()
+		p.applyFaults()
 	}
 }

@@ -21,7 +21,7 @@ type listener struct {
 	done   chan struct{}
 	once   sync.Once
 
-	starved bool // a dial waits for room in the queue; guarded by the network's mu
+	dialWaiting bool // a dial waits for room in the queue; guarded by the network's mu
 }
 
 // Listen listens on a memory address of this host, such as "broker-1:9090". If framed is set, the
@@ -38,7 +38,7 @@ func (h *Host) Listen(address string, framed bool) (net.Listener, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
-	case n.closed || h.power != running || h.gate.IsShut():
+	case n.closed || h.state != running || h.gate.IsShut():
 		return nil, opError("listen", address, net.ErrClosed)
 	case n.listeners[address] != nil:
 		return nil, opError("listen", address, syscall.EADDRINUSE)
@@ -74,8 +74,8 @@ func (l *listener) wakeDials() {
 	n := l.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if l.starved {
-		l.starved = false
+	if l.dialWaiting {
+		l.dialWaiting = false
 		n.wakeDialsLocked()
 	}
 }
@@ -86,7 +86,7 @@ func (l *listener) closedError() error { return opError("accept", string(l.addr)
 func (l *listener) Addr() net.Addr { return l.addr }
 
 // Close implements [net.Listener]. It resets the connections that were not accepted yet, unless the
-// incarnation has ended: then they are left to the host.
+// incarnation has ended: then Host.Kill, Host.PowerOff or Host.Revive deals with them.
 func (l *listener) Close() error {
 	n := l.host.net
 	n.mu.Lock()
@@ -113,7 +113,7 @@ func (l *listener) shut() {
 		select {
 		case c := <-l.queue:
 			if l.host.isOff() {
-				c.silence()
+				c.failLocally()
 			} else {
 				c.abort()
 			}
@@ -126,5 +126,5 @@ func (l *listener) shut() {
 func (h *Host) isOff() bool {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
-	return h.power == off
+	return h.state == off
 }

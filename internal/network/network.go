@@ -12,7 +12,7 @@ import (
 // no goroutine of its own; Close joins those that faults need.
 type Network struct {
 	seed   uint64
-	losses atomic.Uint64 // how many Loss faults there have been; each has its own draws
+	losses atomic.Uint64 // how many Loss faults there have been; gives each its own random sequence
 	wg     sync.WaitGroup
 
 	mu        sync.Mutex
@@ -48,7 +48,7 @@ func (n *Network) Host(name string) *Host {
 func (n *Network) hostLocked(name string) *Host {
 	h := n.hosts[name]
 	if h == nil {
-		h = &Host{net: n, name: name, ends: make(map[end]struct{}), tcp: make(map[*tcpListener]struct{})}
+		h = &Host{net: n, name: name, ends: make(map[endpoint]struct{}), tcp: make(map[*tcpListener]struct{})}
 		n.hosts[name] = h
 	}
 	return h
@@ -66,7 +66,7 @@ func (n *Network) Close() error {
 	for _, f := range faults {
 		f.end()
 	}
-	n.reshape()
+	n.applyFaults()
 	for _, h := range hosts {
 		h.Kill()
 	}
@@ -87,7 +87,7 @@ func (n *Network) linkLocked(from, to string) *link {
 	if l == nil {
 		l = &link{network: n, from: from, to: to, pipes: make(map[*pipe]struct{}),
 			rng: rand.New(rand.NewPCG(n.seed, uint64(len(n.links))))}
-		l.shape.Store(n.shapeLocked(from, to))
+		l.faultState.Store(n.faultStateLocked(from, to))
 		n.links[key] = l
 	}
 	return l

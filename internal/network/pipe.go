@@ -8,7 +8,7 @@ import (
 	"github.com/brokersim/brokersim/internal/gate"
 )
 
-// pipeLimit is how many bytes may be under way before a writer has to wait.
+// pipeLimit is how many bytes may be in flight before a writer has to wait.
 const pipeLimit = 512 << 10
 
 // A pipe carries the bytes of one direction of a connection. It is a queue of chunks, each with its
@@ -17,7 +17,7 @@ const pipeLimit = 512 << 10
 // waits for room. The end of the stream and a reset travel in the queue like bytes.
 type pipe struct {
 	link *link // carries the bytes
-	back *link // carries the news that the reader's end is closed
+	back *link // the reverse link; while it is cut, the writer does not learn that the reader's end is closed
 
 	// The gates of the incarnations at the two ends; nil where the kernel is at that end.
 	readerGate, writerGate *gate.Gate
@@ -31,14 +31,14 @@ type pipe struct {
 	head     int // queue[:head] has been read
 	size     int // bytes in the queue
 
-	// See parcel.go.
-	awaited  bool // a read waits
-	accept   func(any) bool
-	returned any // has arrived, and comes before the queue
+	// These fields are for direct messages; see direct.go.
+	readWaiting    bool // a read waits
+	acceptDirect   func(any) bool
+	directResponse any // a response that has arrived, and precedes the bytes in the queue
 
-	unread   bool     // something was queued for which no reader was woken yet
-	writing  bool     // a write is under way; others wait, so that writes do not mix
-	injected []answer // interceptors' answers that wait for the end of a message
+	needsWakeup bool               // something was queued for which no reader was woken yet
+	writing     bool               // a write is under way; others wait, so that writes do not mix
+	injected    []injectedResponse // responses of interceptors that wait for the end of the current message
 
 	readErr    error // what Read returns, once the reader's end is closed
 	writeErr   error // what Write returns, once the writer's end is closed
@@ -46,7 +46,7 @@ type pipe struct {
 
 	readDeadline, writeDeadline deadline
 	arrival                     *time.Timer   // wakes the reader when the first chunk arrives
-	gone                        chan struct{} // closed with the reader's end; created only for holds
+	readerClosed                chan struct{} // closed with the reader's end; created only for holds
 }
 
 func newPipe(l, back *link) *pipe {
@@ -79,9 +79,9 @@ func (p *pipe) read(b []byte) (int, error) {
 			if len(b) == 0 || p.arrivedLocked() {
 				break
 			}
-			p.awaited = true
+			p.readWaiting = true
 			p.readable.Wait()
-			p.awaited = false
+			p.readWaiting = false
 		}
 		if p.readerGate.Paused() { // the reader was paused while it waited
 			p.mu.Unlock()
@@ -96,14 +96,14 @@ func (p *pipe) read(b []byte) (int, error) {
 // arrivedLocked reports whether the first chunk may be read now. If only the chunk's time of
 // arrival is still ahead, a timer wakes the reader.
 func (p *pipe) arrivedLocked() bool {
-	if p.head == len(p.queue) || p.link.held() {
+	if p.head == len(p.queue) || p.link.isCut() {
 		return false
 	}
 	c := &p.queue[p.head]
 	if !c.released() {
 		return false
 	}
-	at := c.arrives()
+	at := c.arrivalTime()
 	if at.IsZero() {
 		return true
 	}
@@ -129,7 +129,7 @@ func (p *pipe) takeLocked(b []byte) (n int, err error) {
 			break
 		}
 		m := copy(b[n:], c.buf[c.r:c.w])
-		p.readLocked(c, m)
+		p.consumeLocked(c, m)
 		n += m
 	}
 	if n > 0 && p.size < pipeLimit/2 {
@@ -138,8 +138,8 @@ func (p *pipe) takeLocked(b []byte) (n int, err error) {
 	return n, err
 }
 
-// readLocked records that m bytes of c, the first chunk, have been read.
-func (p *pipe) readLocked(c *chunk, m int) {
+// consumeLocked records that m bytes of c, the first chunk, have been read.
+func (p *pipe) consumeLocked(c *chunk, m int) {
 	c.r += m
 	p.size -= m
 	if c.r < c.w {
@@ -152,11 +152,11 @@ func (p *pipe) readLocked(c *chunk, m int) {
 	}
 }
 
-// reshape applies the new shape of the link, after its faults have changed.
-func (p *pipe) reshape() {
+// applyFaults updates the arrival times of the queued chunks after the link's faults have changed.
+func (p *pipe) applyFaults() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s, now := p.link.shape.Load(), time.Now()
+	s, now := p.link.faultState.Load(), time.Now()
 	for i := p.head; i < len(p.queue); i++ {
 		if c := &p.queue[i]; !s.slow() {
 			c.transit = nil

@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// This file holds the ways in which a pipe ends: in order, by a reset, or silently, from either end.
+// This file holds the ways in which either end can close a pipe: normally, with a reset, or silently.
 
 // finish ends the stream after what has been written. The writer's end fails with err from then on.
 func (p *pipe) finish(err error) {
@@ -19,24 +19,24 @@ func (p *pipe) finish(err error) {
 	p.endLocked(io.EOF)
 }
 
-// reset drops what is under way. The reader gets the bytes that have already arrived, then
+// reset drops the bytes in flight. The reader gets the bytes that have already arrived, then
 // ECONNRESET once the reset has come over the link. The writer's end fails with err.
 func (p *pipe) reset(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closeWriteLocked(err)
 	from := p.head
-	for from < len(p.queue) && !p.link.held() && p.queue[from].arrived() {
+	for from < len(p.queue) && !p.link.isCut() && p.queue[from].arrived() {
 		from++
 	}
 	p.dropFromLocked(from)
 	p.endLocked(syscall.ECONNRESET)
 }
 
-// cutShort ends both directions of a connection with resets that do not overtake what is under way.
-// Pipes may be nil. All writers' ends fail first: whoever hears of a reset may close its end, and the
-// other side must not read EOF then.
-func cutShort(pipes ...*pipe) {
+// resetAfterQueued ends both directions of a connection with resets that are delivered after the bytes in flight.
+// Pipes may be nil. It first makes all writers fail, because a side that sees a reset may close its end, and the
+// other side must then get a reset rather than EOF.
+func resetAfterQueued(pipes ...*pipe) {
 	cut := slices.DeleteFunc(pipes, func(p *pipe) bool { return p == nil || !p.stopWriting() })
 	for _, p := range cut {
 		p.end(syscall.ECONNRESET)
@@ -60,10 +60,9 @@ func (p *pipe) end(with error) {
 	p.endLocked(with)
 }
 
-// sever makes the writer's end fail with err and drops what is under way; the reader learns
-// nothing. It does nothing if the stream has ended or was reset before, because the reader is to
-// learn of that.
-func (p *pipe) sever(err error) {
+// dropAndFailWriter makes the writer's end fail with err and drops the bytes in flight, without notifying the reader.
+// It does nothing if the stream has already ended or been reset, because the reader must still see that.
+func (p *pipe) dropAndFailWriter(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.writeErr != nil {
@@ -73,9 +72,9 @@ func (p *pipe) sever(err error) {
 	p.dropLocked()
 }
 
-// closeRead makes the reader's end fail with err. The writer's end fails with word, once the news
-// can come over the link; if word is nil, the writer never learns of it.
-func (p *pipe) closeRead(err, word error) {
+// closeRead makes the reader's end fail with err. Writes fail with writerErr as soon as the reverse link is not
+// cut. If writerErr is nil, the writer is never notified.
+func (p *pipe) closeRead(err, writerErr error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.readErr == nil {
@@ -84,13 +83,13 @@ func (p *pipe) closeRead(err, word error) {
 		if p.arrival != nil {
 			p.arrival.Stop()
 		}
-		if p.gone != nil {
-			close(p.gone)
+		if p.readerClosed != nil {
+			close(p.readerClosed)
 		}
 		p.readable.Broadcast()
 	}
-	if p.readerGone == nil && word != nil {
-		p.readerGone = word
+	if p.readerGone == nil && writerErr != nil {
+		p.readerGone = writerErr
 		p.dropLocked()
 		p.room.Broadcast()
 	}

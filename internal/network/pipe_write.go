@@ -7,31 +7,31 @@ import "os"
 
 // write queues all of b. It waits for room, and for other writers.
 func (p *pipe) write(b []byte) (n int, err error) {
-	if err := p.beginLocked(); err != nil {
+	if err := p.beginWriteLocked(); err != nil {
 		return 0, err
 	}
 	defer p.mu.Unlock()
-	defer p.doneLocked()
-	return p.passLocked(b)
+	defer p.endWriteLocked()
+	return p.writeLocked(b)
 }
 
 // writePieces queues all pieces, with nothing of other writers between them.
 func (p *pipe) writePieces(pieces [][]byte) error {
-	if err := p.beginLocked(); err != nil {
+	if err := p.beginWriteLocked(); err != nil {
 		return err
 	}
 	defer p.mu.Unlock()
-	defer p.doneLocked()
+	defer p.endWriteLocked()
 	for _, b := range pieces {
-		if _, err := p.passLocked(b); err != nil {
+		if _, err := p.writeLocked(b); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// beginLocked waits for its turn to write. It returns with the pipe locked, unless it fails.
-func (p *pipe) beginLocked() error {
+// beginWriteLocked waits until no other write is in progress. It returns with the pipe locked, unless it fails.
+func (p *pipe) beginWriteLocked() error {
 	if err := p.writerGate.Pass(); err != nil {
 		return err
 	}
@@ -47,8 +47,8 @@ func (p *pipe) beginLocked() error {
 	return nil
 }
 
-// passLocked queues b, message by message if interceptors want to see the messages.
-func (p *pipe) passLocked(b []byte) (n int, err error) {
+// writeLocked queues b, message by message if interceptors want to see the messages.
+func (p *pipe) writeLocked(b []byte) (n int, err error) {
 	switch {
 	case p.frames == nil:
 		return p.putLocked(b, hold{})
@@ -59,12 +59,12 @@ func (p *pipe) passLocked(b []byte) (n int, err error) {
 	return p.writeMessagesLocked(b)
 }
 
-// doneLocked ends a write. It queues the answers of interceptors, unless a message is half written,
+// endWriteLocked ends a write. It queues the injected responses, unless a message is half written,
 // and lets the next writer begin.
-func (p *pipe) doneLocked() {
+func (p *pipe) endWriteLocked() {
 	p.writing = false
 	p.flushInjectedLocked()
-	p.announceLocked()
+	p.wakeReaderLocked()
 	p.room.Broadcast()
 }
 
@@ -73,7 +73,7 @@ func (p *pipe) writableLocked() error {
 	switch {
 	case p.writeErr != nil:
 		return p.writeErr
-	case p.readerGone != nil && !p.back.held():
+	case p.readerGone != nil && !p.back.isCut():
 		return p.readerGone
 	case p.writeDeadline.passed:
 		return os.ErrDeadlineExceeded
@@ -87,7 +87,7 @@ func (p *pipe) putLocked(b []byte, h hold) (n int, err error) {
 		return 0, err
 	}
 	for n < len(b) {
-		room, err := p.roomLocked()
+		room, err := p.waitForRoomLocked()
 		if err != nil {
 			return n, err
 		}
@@ -98,11 +98,11 @@ func (p *pipe) putLocked(b []byte, h hold) (n int, err error) {
 	return n, nil
 }
 
-// roomLocked waits until there is room and the writer is not paused. It returns how many
+// waitForRoomLocked waits until there is room and the writer is not paused. It returns how many
 // bytes may be queued.
-func (p *pipe) roomLocked() (room int, err error) {
+func (p *pipe) waitForRoomLocked() (room int, err error) {
 	for p.size >= pipeLimit || p.writerGate.Paused() {
-		p.announceLocked()
+		p.wakeReaderLocked()
 		if p.writerGate.Paused() {
 			p.mu.Unlock()
 			err := p.writerGate.Pass()
@@ -120,15 +120,15 @@ func (p *pipe) roomLocked() (room int, err error) {
 	return pipeLimit - p.size, nil
 }
 
-// appendLocked queues all of b, whether there is room or not. announceLocked wakes the reader.
+// appendLocked queues all of b, whether there is room or not. The caller wakes the reader with wakeReaderLocked.
 func (p *pipe) appendLocked(b []byte, h hold) {
 	for len(b) > 0 {
 		m := min(len(b), largeChunk)
-		way := p.link.transit(m)
-		c := p.tailLocked(way, h)
+		transit := p.link.transit(m)
+		c := p.tailLocked(transit, h)
 		if c == nil {
 			fresh := newChunk(m)
-			fresh.hold, fresh.transit = h, way
+			fresh.hold, fresh.transit = h, transit
 			c = p.pushLocked(fresh)
 		}
 		m = copy(c.buf[c.w:], b[:m])
@@ -136,26 +136,26 @@ func (p *pipe) appendLocked(b []byte, h hold) {
 		p.size += m
 		b = b[m:]
 	}
-	p.unread = true
+	p.needsWakeup = true
 }
 
-// announceLocked wakes a reader if something was queued. A writer calls it when it has to wait or
+// wakeReaderLocked wakes a reader if something was queued. A writer calls it when it has to wait or
 // is done, so a message in pieces wakes the reader only once.
-func (p *pipe) announceLocked() {
-	if p.unread {
-		p.unread = false
+func (p *pipe) wakeReaderLocked() {
+	if p.needsWakeup {
+		p.needsWakeup = false
 		p.readable.Signal()
 	}
 }
 
 // tailLocked returns the last chunk if more bytes may be added to it: there is room, and neither
 // the chunk nor the new bytes are delayed or held. Otherwise it returns nil.
-func (p *pipe) tailLocked(way *transit, h hold) *chunk {
-	if len(p.queue) == p.head || way != nil || !h.free() {
+func (p *pipe) tailLocked(transit *transit, h hold) *chunk {
+	if len(p.queue) == p.head || transit != nil || !h.isZero() {
 		return nil
 	}
 	c := &p.queue[len(p.queue)-1]
-	if c.w == len(c.buf) || c.end != nil || !c.free() || c.transit != nil {
+	if c.w == len(c.buf) || c.end != nil || !c.isZero() || c.transit != nil {
 		return nil
 	}
 	return c

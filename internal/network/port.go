@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	firstPort       = 10_000
-	ephemeralAnyway = 32_768 // assumed start of the kernel's range if it cannot be read
-	portTries       = 64
+	firstPort             = 10_000
+	defaultEphemeralStart = 32_768 // assumed start of the kernel's range if it cannot be read
+	portTries             = 64
 )
 
 // listenFree listens on a free port of ip outside the range from which the kernel takes ports for
@@ -32,11 +32,11 @@ func listenFree(network, ip string) (net.Listener, error) {
 func ephemeralStart() int {
 	b, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range")
 	if err != nil {
-		return ephemeralAnyway
+		return defaultEphemeralStart
 	}
 	var low, high int
 	if _, err := fmt.Sscan(string(b), &low, &high); err != nil || low <= 0 {
-		return ephemeralAnyway
+		return defaultEphemeralStart
 	}
 	return low
 }

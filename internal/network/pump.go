@@ -8,24 +8,24 @@ import (
 	"syscall"
 )
 
-// pumpIn moves what the last direct read has returned, and then what comes from the socket, into p
-// until either ends.
+// pumpIn copies the incoming bytes of the socket into p until either is closed. It begins with first and err, the
+// result of the last read that bypassed the pipe.
 func (c *tcpConn) pumpIn(p *pipe, first []byte, err error) {
-	if !c.passIn(p, first, err) {
+	if !c.forwardRead(p, first, err) {
 		return
 	}
 	buf := newChunk(largeChunk)
 	defer buf.recycle()
 	for {
 		n, err := c.raw.Read(buf.buf)
-		if !c.passIn(p, buf.buf[:n], err) {
+		if !c.forwardRead(p, buf.buf[:n], err) {
 			return
 		}
 	}
 }
 
-// passIn moves the outcome of one read into p. It returns false if nothing can follow.
-func (c *tcpConn) passIn(p *pipe, b []byte, err error) bool {
+// forwardRead passes the result of one socket read to p. It returns false if the stream has ended.
+func (c *tcpConn) forwardRead(p *pipe, b []byte, err error) bool {
 	if len(b) > 0 {
 		if _, err := p.write(b); err != nil {
 			return false
@@ -38,7 +38,7 @@ func (c *tcpConn) passIn(p *pipe, b []byte, err error) bool {
 	case errors.Is(err, io.EOF):
 		p.finish(net.ErrClosed)
 	default:
-		cutShort(p) // the kernel, too, still delivers what came before a reset
+		resetAfterQueued(p) // the kernel, too, still delivers what came before a reset
 	}
 	return false
 }
@@ -52,7 +52,7 @@ func (c *tcpConn) pumpOut(p *pipe) {
 		if n > 0 {
 			if _, err := c.raw.Write(buf.buf[:n]); err != nil {
 				p.closeRead(errReset, syscall.EPIPE)
-				if !errors.Is(err, os.ErrDeadlineExceeded) { // it is to stay open
+				if !errors.Is(err, os.ErrDeadlineExceeded) { // an expired deadline means that the socket must stay open
 					c.shutRaw(true)
 				}
 				return

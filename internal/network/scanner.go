@@ -11,49 +11,49 @@ const (
 	maxFrame = 128 << 20
 )
 
-// A scanner follows the Kafka messages in one direction of a connection. Bytes pass it untouched,
-// unless an interceptor is in force when a message begins: then the message is gathered and judged
-// as a whole. Only the current writer uses a scanner.
+// A scanner finds the boundaries of the Kafka messages in one direction of a connection. Bytes pass through unchanged,
+// unless an interceptor is in force when a message begins. Then the scanner buffers the whole message and passes it
+// to the interceptors. Only the current writer uses a scanner.
 type scanner struct {
-	exchange *exchange
+	tracker  *requestTracker
 	response bool
 
-	opaque bool // the stream is not Kafka's
-	head   [headBytes]byte
-	have   int // how many bytes of the current message are in head
-	left   int // how many bytes of the current message are to come, once its length is known
-	noted  bool
+	opaque  bool // the stream is not Kafka's
+	head    [headBytes]byte
+	have    int // how many bytes of the current message are in head
+	left    int // how many bytes of the current message are to come, once its length is known
+	tracked bool
 
-	gathering bool
-	gathered  []byte
-	due       []answer // made-up answers that became due with a response
+	buffering bool
+	buffered  []byte
+	due       []injectedResponse // injected responses that may be sent now that a real response has passed
 }
 
 // between reports whether the stream is between two messages.
-func (s *scanner) between() bool { return !s.opaque && s.have == 0 && len(s.gathered) == 0 }
+func (s *scanner) between() bool { return !s.opaque && s.have == 0 && len(s.buffered) == 0 }
 
-// intercepting reports whether messages must be gathered for interceptors.
+// intercepting reports whether messages must be buffered for interceptors.
 func (s *scanner) intercepting(l *link) bool {
 	switch {
 	case s.opaque:
 		return false
-	case s.gathering:
+	case s.buffering:
 		return true
 	case s.response:
-		return s.exchange.armed()
+		return s.tracker.hasIntercepted()
 	}
-	return len(l.hooks()) > 0
+	return len(l.interceptors()) > 0
 }
 
-// observe follows bytes that pass untouched.
+// observe tracks the message boundaries in bytes that are not intercepted.
 func (s *scanner) observe(b []byte) {
 	for len(b) > 0 && !s.opaque {
 		b = b[s.step(b):]
 	}
 }
 
-// step follows b at most to the end of the current message, or of its length field, and returns how
-// many bytes that took.
+// step scans b up to the end of the current message, or of its length field, and returns the number
+// of bytes that it has consumed.
 func (s *scanner) step(b []byte) int {
 	if s.have < 4 {
 		n := copy(s.head[s.have:4], b)
@@ -66,9 +66,9 @@ func (s *scanner) step(b []byte) int {
 	n := min(len(b), s.left)
 	s.have += copy(s.head[s.have:], b[:n])
 	s.left -= n
-	if !s.noted && (s.left == 0 || s.have == headBytes) {
-		s.noted = true
-		s.note(s.head[4:s.have])
+	if !s.tracked && (s.left == 0 || s.have == headBytes) {
+		s.tracked = true
+		s.trackMessage(s.head[4:s.have])
 	}
 	s.ended()
 	return n
@@ -76,7 +76,7 @@ func (s *scanner) step(b []byte) int {
 
 func (s *scanner) ended() {
 	if s.left == 0 {
-		s.have, s.noted = 0, false
+		s.have, s.tracked = 0, false
 	}
 }
 
@@ -90,16 +90,16 @@ func (s *scanner) length(b []byte) int {
 	return int(n)
 }
 
-// note records in the exchange that a message passes.
-func (s *scanner) note(frame []byte) {
+// trackMessage reports a request or response that is not intercepted to the requestTracker.
+func (s *scanner) trackMessage(frame []byte) {
 	m, ok := s.parse(frame)
 	switch {
 	case !ok:
 	case s.response:
-		_, before, after := s.exchange.answered(m.CorrelationID)
+		_, before, after := s.tracker.matchResponse(m.CorrelationID)
 		s.due = append(append(s.due, before...), after...)
-	case !unanswered(m):
-		s.exchange.asked(call{id: m.CorrelationID})
+	case !isAcksZeroProduce(m):
+		s.tracker.addRequest(pendingRequest{id: m.CorrelationID})
 	}
 }
 
@@ -129,80 +129,80 @@ func (s *scanner) next(b []byte, l *link) (piece []byte, v Verdict, rest []byte)
 	if s.opaque {
 		return b, v, nil
 	}
-	if !s.gathering && s.have > 0 { // a message that began before the interceptor
+	if !s.buffering && s.have > 0 { // a message that began before the interceptor
 		n := s.step(b)
 		return b[:n], v, b[n:]
 	}
-	s.gathering = true
+	s.buffering = true
 	for len(b) > 0 {
 		want := 4
-		if len(s.gathered) >= 4 {
+		if len(s.buffered) >= 4 {
 			want = 4 + s.left
 		}
-		n := min(want-len(s.gathered), len(b))
-		s.gathered = append(s.gathered, b[:n]...)
+		n := min(want-len(s.buffered), len(b))
+		s.buffered = append(s.buffered, b[:n]...)
 		b = b[n:]
-		if len(s.gathered) < want {
+		if len(s.buffered) < want {
 			return nil, v, nil
 		}
 		if want == 4 {
-			if s.left = s.length(s.gathered); s.opaque {
+			if s.left = s.length(s.buffered); s.opaque {
 				return s.release(), v, b
 			}
 			if s.left > 0 {
 				continue
 			}
 		}
-		piece, v = s.judge(s.release(), l)
+		piece, v = s.applyInterceptors(s.release(), l)
 		return piece, v, b
 	}
 	return nil, v, nil
 }
 
-// release returns the gathered bytes and prepares for the next message.
+// release returns the buffered bytes and prepares for the next message.
 func (s *scanner) release() []byte {
-	piece := s.gathered
-	s.gathering, s.left = false, 0
-	s.gathered = s.gathered[:0]
-	if cap(s.gathered) > 1<<20 {
-		s.gathered = nil
+	piece := s.buffered
+	s.buffering, s.left = false, 0
+	s.buffered = s.buffered[:0]
+	if cap(s.buffered) > 1<<20 {
+		s.buffered = nil
 	}
 	return piece
 }
 
-// judge asks the interceptors about a whole message and keeps the exchange up to date. It returns
-// the bytes that pass.
-func (s *scanner) judge(whole []byte, l *link) ([]byte, Verdict) {
+// applyInterceptors runs the interceptors on a complete message and updates the requestTracker. It returns
+// the bytes to deliver.
+func (s *scanner) applyInterceptors(whole []byte, l *link) ([]byte, Verdict) {
 	m, ok := s.parse(whole[4:])
 	if !ok {
 		return whole, Verdict{}
 	}
 	m.From, m.To = l.from, l.to
 	if s.response {
-		return s.judgeResponse(whole, m)
+		return s.interceptResponse(whole, m)
 	}
 	v := Verdict{}
-	for _, h := range l.hooks() {
+	for _, h := range l.interceptors() {
 		if h.key == m.Key {
 			v = merge(v, h.do(m))
 			m.Settled = v.Drop || v.Answer != nil
 		}
 	}
-	switch silent := unanswered(m); {
-	case v.Drop, v.Answer != nil && silent:
+	switch noResponse := isAcksZeroProduce(m); {
+	case v.Drop, v.Answer != nil && noResponse:
 		return nil, v
 	case v.Answer != nil:
 		frame := append(binary.BigEndian.AppendUint32(nil, uint32(len(v.Answer))), v.Answer...)
-		s.exchange.asked(call{id: m.CorrelationID, answer: &answer{frame: frame, hold: holdOf(v)}})
+		s.tracker.addRequest(pendingRequest{id: m.CorrelationID, injected: &injectedResponse{frame: frame, hold: holdOf(v)}})
 		return nil, v
-	case !silent:
-		s.exchange.asked(call{id: m.CorrelationID, onResponse: v.OnResponse})
+	case !noResponse:
+		s.tracker.addRequest(pendingRequest{id: m.CorrelationID, onResponse: v.OnResponse})
 	}
 	return whole, v
 }
 
-func (s *scanner) judgeResponse(whole []byte, m Message) ([]byte, Verdict) {
-	do, before, after := s.exchange.answered(m.CorrelationID)
+func (s *scanner) interceptResponse(whole []byte, m Message) ([]byte, Verdict) {
+	do, before, after := s.tracker.matchResponse(m.CorrelationID)
 	s.due = append(s.due, after...)
 	v := Verdict{}
 	if do != nil {
@@ -235,9 +235,9 @@ func merge(a, b Verdict) Verdict {
 	return a
 }
 
-// unanswered reports whether m is a produce request with acks=0, which gets no
+// isAcksZeroProduce reports whether m is a produce request with acks=0, which gets no
 // response.
-func unanswered(m Message) bool {
+func isAcksZeroProduce(m Message) bool {
 	const produce = 0
 	if m.Response || m.Key != produce || len(m.Frame) < 10 {
 		return false

@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/internal/gate"
 )
 
-// quiet requires that c delivers nothing for a while.
-func quiet(t *testing.T, c net.Conn) {
+// requireSilent requires that c delivers nothing for a while.
+func requireSilent(t *testing.T, c net.Conn) {
 	t.Helper()
 	require.NoError(t, c.SetReadDeadline(time.Now().Add(50*time.Millisecond)))
 	_, err := c.Read(make([]byte, 1))
@@ -39,9 +39,9 @@ func TestSocketsObeyCuts(t *testing.T) {
 	got := make([]byte, 5)
 	waiting := readInSocket(server, got)
 	heal := n.Cut(clients, broker)
-	say(t, client, "hello")
-	say(t, server, "you")
-	quiet(t, client)
+	writeString(t, client, "hello")
+	writeString(t, server, "you")
+	requireSilent(t, client)
 	select {
 	case <-waiting:
 		require.Fail(t, "bytes came through a cut")
@@ -51,7 +51,7 @@ func TestSocketsObeyCuts(t *testing.T) {
 	require.NoError(t, <-waiting)
 	require.Equal(t, "hello", string(got))
 	expect(t, client, "you")
-	say(t, client, "again")
+	writeString(t, client, "again")
 	expect(t, server, "again")
 }
 
@@ -70,7 +70,7 @@ func TestSocketsEndBehindACut(t *testing.T) {
 			require.Error(t, <-read)
 			_, err := server.Write([]byte("x"))
 			require.Error(t, err)
-			quiet(t, client)
+			requireSilent(t, client)
 			heal()
 			_, err = client.Read(make([]byte, 1))
 			if name == "closed" {
@@ -92,7 +92,7 @@ func TestAResetWhileAFaultBegins(t *testing.T) {
 	require.ErrorIs(t, <-read, syscall.ECONNRESET)
 }
 
-// What a client sent arrives, even if it has given up and left unread answers behind.
+// A client's bytes arrive even if it has closed its socket with responses unread, which causes a reset.
 func TestAResetDoesNotOvertakeWhatIsHeld(t *testing.T) {
 	n := New(1)
 	defer n.Close()
@@ -100,10 +100,10 @@ func TestAResetDoesNotOvertakeWhatIsHeld(t *testing.T) {
 	release := make(chan struct{})
 	n.Intercept(clients, broker, metadataKey, HoldRequest(release))
 	held := request(metadataKey, 1, "held")
-	say(t, client, string(held))
-	quiet(t, server)
+	writeString(t, client, string(held))
+	requireSilent(t, server)
 	reset(t, client)
-	quiet(t, server)
+	requireSilent(t, server)
 	close(release)
 	expect(t, server, string(held))
 	_, err := server.Read(make([]byte, 1))
@@ -127,12 +127,12 @@ func TestSocketsOfAHostWithoutPower(t *testing.T) {
 	_, err := server.Read(make([]byte, 1))
 	require.ErrorIs(t, err, net.ErrClosed)
 	server.Close()
-	say(t, client, "anybody there?")
-	quiet(t, client)
-	late, err := net.Dial("tcp", address) // the kernel connects; nobody speaks
+	writeString(t, client, "anybody there?")
+	requireSilent(t, client)
+	late, err := net.Dial("tcp", address) // the kernel accepts, but the host never responds
 	require.NoError(t, err)
-	say(t, late, "hello?")
-	quiet(t, late)
+	writeString(t, late, "hello?")
+	requireSilent(t, late)
 
 	h.Revive()
 	for _, c := range []net.Conn{client, late} {
@@ -161,10 +161,10 @@ func TestSocketsOfAnEndedIncarnationAreSilent(t *testing.T) {
 	g.Shut()
 	server.Close()
 	l.Close()
-	quiet(t, client)
+	requireSilent(t, client)
 	late, err := net.Dial("tcp", l.Addr().String())
 	require.NoError(t, err, "not a refusal")
-	quiet(t, late)
+	requireSilent(t, late)
 	h.Kill()
 	_, err = client.Read(make([]byte, 1))
 	require.ErrorIs(t, err, syscall.ECONNRESET)
@@ -184,13 +184,13 @@ func TestPausedSockets(t *testing.T) {
 		server.Write(b)
 	}()
 	g.Pause()
-	say(t, client, "hello")
-	quiet(t, client)
+	writeString(t, client, "hello")
+	requireSilent(t, client)
 	g.Resume()
 	expect(t, client, "hello")
 	g.Pause()
 	require.NoError(t, server.Close())
-	quiet(t, client)
+	requireSilent(t, client)
 	g.Resume()
 	_, err := client.Read(make([]byte, 1))
 	require.Equal(t, io.EOF, err)
@@ -203,7 +203,7 @@ func TestSocketsObeyLatencyAndBandwidth(t *testing.T) {
 	go io.Copy(server, server)
 	began := time.Now()
 	heal := n.Latency(clients, broker, 30*time.Millisecond, 0)
-	say(t, client, "there and back")
+	writeString(t, client, "there and back")
 	expect(t, client, "there and back")
 	require.GreaterOrEqual(t, time.Since(began), 60*time.Millisecond)
 	heal()
@@ -215,7 +215,7 @@ func TestSocketsObeyLatencyAndBandwidth(t *testing.T) {
 	require.GreaterOrEqual(t, time.Since(began), 100*time.Millisecond)
 }
 
-func TestAFreePortIsNotOneTheKernelGivesAway(t *testing.T) {
+func TestFreePort_IsOutsideTheEphemeralRange(t *testing.T) {
 	n := New(1)
 	defer n.Close()
 	for range 10 {
@@ -234,8 +234,8 @@ func TestAFreePortIsNotOneTheKernelGivesAway(t *testing.T) {
 	require.Error(t, err)
 }
 
-// readInSocket begins to fill b, and returns when that waits in the socket, so that a fault that
-// begins now finds it there.
+// readInSocket starts a Read into b, and returns once that Read is blocked in the socket, so that the test can
+// inject a fault during the Read.
 func readInSocket(c net.Conn, b []byte) (done <-chan error) {
 	read := make(chan error)
 	go func() {

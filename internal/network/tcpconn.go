@@ -17,22 +17,22 @@ import (
 // have, and a goroutine that moves bytes between pipe and socket. Both stay for the rest of the
 // connection.
 type tcpConn struct {
-	raw            *net.TCPConn
-	host           *Host
-	gate           *gate.Gate
-	toHost, toPeer *link
-	number         int
-	exchange       *exchange
-	asks, answers  *scanner
+	raw                 *net.TCPConn
+	host                *Host
+	gate                *gate.Gate
+	toHost, toPeer      *link
+	number              int
+	tracker             *requestTracker
+	requests, responses *scanner
 
-	slot chan struct{} // held while the socket is written directly
-	in   atomic.Pointer[pipe]
-	out  atomic.Pointer[pipe]
-	fail atomic.Pointer[failure]
+	writeLock chan struct{} // held while the socket is written directly
+	in        atomic.Pointer[pipe]
+	out       atomic.Pointer[pipe]
+	fail      atomic.Pointer[failure]
 
 	mu                          sync.Mutex
 	readDeadline, writeDeadline time.Time
-	parked                      bool // reset behind a cut; a goroutine waits to tell the peer
+	resetPending                bool // it was reset while the link was cut; a goroutine waits to notify the peer
 }
 
 // A failure says why a connection's end may no longer be used.
@@ -40,16 +40,16 @@ type failure struct{ err error }
 
 func newTCPConn(h *Host, g *gate.Gate, raw *net.TCPConn, toHost, toPeer *link, number int) *tcpConn {
 	c := &tcpConn{raw: raw, host: h, gate: g, toHost: toHost, toPeer: toPeer, number: number,
-		slot: make(chan struct{}, 1)}
-	c.exchange = &exchange{reset: c.hangUp, inject: c.inject}
-	c.asks = &scanner{exchange: c.exchange}
-	c.answers = &scanner{exchange: c.exchange, response: true}
+		writeLock: make(chan struct{}, 1)}
+	c.tracker = &requestTracker{reset: c.resetAfterPending, inject: c.inject}
+	c.requests = &scanner{tracker: c.tracker}
+	c.responses = &scanner{tracker: c.tracker, response: true}
 	return c
 }
 
-// shaped reports whether a fault touches the connection.
-func (c *tcpConn) shaped() bool {
-	return c.toHost.shape.Load() != nil || c.toPeer.shape.Load() != nil || c.exchange.armed()
+// hasFaults reports whether a fault or an interceptor affects the connection.
+func (c *tcpConn) hasFaults() bool {
+	return c.toHost.faultState.Load() != nil || c.toPeer.faultState.Load() != nil || c.tracker.hasIntercepted()
 }
 
 // Read implements [net.Conn].
@@ -57,13 +57,13 @@ func (c *tcpConn) Read(b []byte) (int, error) {
 	if err := c.gate.Pass(); err != nil {
 		return 0, err
 	}
-	if c.in.Load() == nil && !c.shaped() {
+	if c.in.Load() == nil && !c.hasFaults() {
 		n, err := c.raw.Read(b)
 		if f := c.fail.Load(); f != nil {
 			return 0, f.err
 		}
-		if !c.shaped() {
-			c.asks.observe(b[:n])
+		if !c.hasFaults() {
+			c.requests.observe(b[:n])
 			if err := c.gate.Pass(); err != nil {
 				return 0, err
 			}
@@ -72,9 +72,9 @@ func (c *tcpConn) Read(b []byte) (int, error) {
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			err = nil // the pipe has the deadline now
 		}
-		c.shapeIn(b[:n], err) // a fault began meanwhile, and also applies to what came, even an EOF
+		c.inPipe(b[:n], err) // a fault began during the read, and also applies to its result, even an EOF
 	}
-	return c.shapeIn(nil, nil).read(b)
+	return c.inPipe(nil, nil).read(b)
 }
 
 // Write implements [net.Conn].
@@ -85,18 +85,18 @@ func (c *tcpConn) Write(b []byte) (int, error) {
 	if p := c.out.Load(); p != nil {
 		return p.write(b)
 	}
-	c.slot <- struct{}{}
-	if c.out.Load() == nil && !c.shaped() {
-		c.answers.observe(b)
+	c.writeLock <- struct{}{}
+	if c.out.Load() == nil && !c.hasFaults() {
+		c.responses.observe(b)
 		n, err := c.raw.Write(b)
-		<-c.slot
+		<-c.writeLock
 		if f := c.fail.Load(); f != nil && err != nil {
 			err = f.err
 		}
 		return n, err
 	}
-	p := c.shapeOut()
-	<-c.slot
+	p := c.outPipe()
+	<-c.writeLock
 	return p.write(b)
 }
 
@@ -109,44 +109,44 @@ func (c *tcpConn) WriteBuffers(pieces net.Buffers) error {
 	if p := c.out.Load(); p != nil {
 		return p.writePieces(pieces)
 	}
-	c.slot <- struct{}{}
-	if c.out.Load() == nil && !c.shaped() {
+	c.writeLock <- struct{}{}
+	if c.out.Load() == nil && !c.hasFaults() {
 		for _, b := range pieces {
-			c.answers.observe(b)
+			c.responses.observe(b)
 		}
 		_, err := pieces.WriteTo(c.raw)
-		<-c.slot
+		<-c.writeLock
 		if f := c.fail.Load(); f != nil && err != nil {
 			err = f.err
 		}
 		return err
 	}
-	p := c.shapeOut()
-	<-c.slot
+	p := c.outPipe()
+	<-c.writeLock
 	return p.writePieces(pieces)
 }
 
-// inject sends made-up answers to the client.
-func (c *tcpConn) inject(answers []answer) {
-	c.slot <- struct{}{}
-	p := c.shapeOut()
-	<-c.slot
-	p.inject(answers)
+// inject sends an interceptor's responses to the client.
+func (c *tcpConn) inject(responses []injectedResponse) {
+	c.writeLock <- struct{}{}
+	p := c.outPipe()
+	<-c.writeLock
+	p.inject(responses)
 }
 
-// shapeIn returns the pipe of incoming bytes. The first call creates it; first and err are what a read
-// from the socket has already returned. A socket tells of a reset only once.
-func (c *tcpConn) shapeIn(first []byte, err error) *pipe {
+// inPipe returns the pipe of incoming bytes, which the first call creates. first and err are the result of a socket
+// read that has already returned. They must be passed on, because a socket reports a reset only once.
+func (c *tcpConn) inPipe(first []byte, err error) *pipe {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.in.Load(); p != nil {
 		return p
 	}
 	p := newPipe(c.toHost, c.toPeer)
-	p.readerGate, p.frames = c.gate, c.asks
+	p.readerGate, p.frames = c.gate, c.requests
 	c.in.Store(p)
 	if f := c.fail.Load(); f != nil {
-		p.sever(f.err)
+		p.dropAndFailWriter(f.err)
 		p.closeRead(f.err, nil)
 		return p
 	}
@@ -157,19 +157,19 @@ func (c *tcpConn) shapeIn(first []byte, err error) *pipe {
 	return p
 }
 
-// shapeOut returns the pipe of outgoing bytes. The first call creates it. A caller that is about to
-// write holds the slot, so that no direct write is under way.
-func (c *tcpConn) shapeOut() *pipe {
+// outPipe returns the pipe of outgoing bytes, which the first call creates. A caller that is about to
+// write holds writeLock, so that no direct write to the socket is in progress.
+func (c *tcpConn) outPipe() *pipe {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.out.Load(); p != nil {
 		return p
 	}
 	p := newPipe(c.toPeer, c.toHost)
-	p.writerGate, p.frames = c.gate, c.answers
+	p.writerGate, p.frames = c.gate, c.responses
 	c.out.Store(p)
 	if f := c.fail.Load(); f != nil {
-		p.sever(f.err)
+		p.dropAndFailWriter(f.err)
 		p.closeRead(f.err, nil)
 		return p
 	}
@@ -183,26 +183,26 @@ func (c *tcpConn) shapeOut() *pipe {
 // For an incarnation that has ended or is paused, see conn.Close.
 func (c *tcpConn) Close() error {
 	if c.gate.IsShut() {
-		c.silence()
+		c.failLocally()
 		return nil
 	}
 	if c.gate.Paused() {
 		c.host.closeLater(c, c.gate)
 		return nil
 	}
-	if c.toPeer.held() {
-		c.shapeOut() // so that the peer hears of it when the link heals
+	if c.toPeer.isCut() {
+		c.outPipe() // so that the peer sees the close only when the link heals
 	}
 	first := c.failWith(net.ErrClosed)
 	if in := c.in.Load(); in != nil {
-		in.sever(net.ErrClosed)
+		in.dropAndFailWriter(net.ErrClosed)
 		in.closeRead(net.ErrClosed, syscall.EPIPE)
 	}
 	if !first {
 		return nil
 	}
 	if out := c.out.Load(); out != nil {
-		c.raw.SetReadDeadline(past) // the socket stays open, but nobody reads it any more
+		c.raw.SetReadDeadline(pastDeadline) // the socket stays open, but is no longer read
 		out.finish(net.ErrClosed)
 		return nil
 	}
@@ -215,41 +215,41 @@ func (c *tcpConn) Close() error {
 func (c *tcpConn) abort() {
 	c.failWith(errReset)
 	c.stopPipes()
-	if !c.toPeer.held() {
+	if !c.toPeer.isCut() {
 		c.shutRaw(true)
 		return
 	}
-	c.raw.SetDeadline(past)
+	c.raw.SetDeadline(pastDeadline)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.parked {
-		c.parked = true
-		word := newPipe(c.toPeer, c.toHost)
-		word.reset(net.ErrClosed)
-		c.host.net.wg.Go(func() { c.pumpOut(word) })
+	if !c.resetPending {
+		c.resetPending = true
+		resetPipe := newPipe(c.toPeer, c.toHost)
+		resetPipe.reset(net.ErrClosed)
+		c.host.net.wg.Go(func() { c.pumpOut(resetPipe) })
 	}
 }
 
-// hangUp resets the connection after what is under way.
-func (c *tcpConn) hangUp() {
+// resetAfterPending resets the connection after the bytes in flight have been delivered.
+func (c *tcpConn) resetAfterPending() {
 	out := c.out.Load()
 	if out == nil {
 		c.abort()
 		return
 	}
 	c.failWith(errReset)
-	cutShort(c.in.Load(), out)
+	resetAfterQueued(c.in.Load(), out)
 }
 
-// silence fails the connection at this end only; the socket stays open.
-func (c *tcpConn) silence() {
+// failLocally fails the connection at this end only; the socket stays open.
+func (c *tcpConn) failLocally() {
 	c.failWith(net.ErrClosed)
 	c.stopPipes()
-	c.raw.SetDeadline(past)
+	c.raw.SetDeadline(pastDeadline)
 }
 
 // failWith sets why the connection may no longer be used, and reports whether this was the first
-// failure. After it, shapeIn and shapeOut begin no goroutine.
+// failure. After it, inPipe and outPipe start no goroutine.
 func (c *tcpConn) failWith(err error) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -259,7 +259,7 @@ func (c *tcpConn) failWith(err error) bool {
 func (c *tcpConn) stopPipes() {
 	for _, p := range []*pipe{c.in.Load(), c.out.Load()} {
 		if p != nil {
-			p.sever(net.ErrClosed)
+			p.dropAndFailWriter(net.ErrClosed)
 			p.closeRead(net.ErrClosed, nil)
 		}
 	}

@@ -7,13 +7,13 @@ import (
 	"strconv"
 )
 
-// A tcpDial tells a listener which host a real socket comes from. Faults act at the accepting end, where
-// the kernel names nothing but an address. It is kept until the socket is accepted or never will be.
+// A tcpDial records which host has dialed a real socket. Faults are applied at the accepting end, where the kernel
+// provides only the peer's address. The record is kept until the socket is accepted or can no longer be.
 type tcpDial struct {
-	host  string
-	port  string // that is dialed
-	local string // the dialing end's address; "" until it is connected
-	over  bool
+	host     string
+	port     string // that is dialed
+	local    string // the dialing end's address; "" until it is connected
+	finished bool
 }
 
 // DialTCP connects through a real socket. If a host of this network listens there, the connection obeys
@@ -35,7 +35,7 @@ func (h *Host) DialTCP(ctx context.Context, network, address string) (net.Conn, 
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	d.over = true
+	d.finished = true
 	n.wakeDialsLocked()
 	if err != nil || !n.listensLocked(port) {
 		n.forgetDialLocked(d)
@@ -44,7 +44,7 @@ func (h *Host) DialTCP(ctx context.Context, network, address string) (net.Conn, 
 		return nil, err
 	}
 	d.local = raw.LocalAddr().String()
-	if n.closed || h.power != running {
+	if n.closed || h.state != running {
 		raw.Close()
 		return nil, opError("dial", address, net.ErrClosed)
 	}
@@ -54,8 +54,8 @@ func (h *Host) DialTCP(ctx context.Context, network, address string) (net.Conn, 
 	return s, nil
 }
 
-// dialerOf returns the host that an accepted socket comes from. The kernel may tell the listener before
-// it tells the dialer, so dialerOf waits for the dials to this port that are under way.
+// dialerOf returns the host that an accepted socket comes from. Accept may return before the peer's dial
+// does, so dialerOf waits for the dials to this port that are in progress.
 func (n *Network) dialerOf(accepted net.Conn) string {
 	port, peer := portOf(accepted.LocalAddr()), accepted.RemoteAddr().String()
 	n.mu.Lock()
@@ -66,7 +66,7 @@ func (n *Network) dialerOf(accepted net.Conn) string {
 			n.forgetDialLocked(dials[i])
 			return dials[i].host
 		}
-		if !slices.ContainsFunc(dials, func(d *tcpDial) bool { return !d.over }) {
+		if !slices.ContainsFunc(dials, func(d *tcpDial) bool { return !d.finished }) {
 			return Clients
 		}
 		changed := n.changed
@@ -91,17 +91,17 @@ func (n *Network) forgetDialLocked(d *tcpDial) {
 	n.tcpDials = slices.DeleteFunc(n.tcpDials, func(other *tcpDial) bool { return other == d })
 }
 
-// forgetDials forgets the sockets that a closed listener has not accepted. Others will get their addresses.
+// forgetDials removes the dials that a closed listener has not accepted, because the kernel may reuse their addresses.
 func (n *Network) forgetDials(listener net.Addr) {
 	port := portOf(listener)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.tcpDials = slices.DeleteFunc(n.tcpDials, func(d *tcpDial) bool { return d.over && d.port == port })
+	n.tcpDials = slices.DeleteFunc(n.tcpDials, func(d *tcpDial) bool { return d.finished && d.port == port })
 }
 
 func portOf(a net.Addr) string { return strconv.Itoa(a.(*net.TCPAddr).Port) }
 
-// A socket is the dialing end of a real connection. Its host knows it only to end it.
+// A socket is the dialing end of a real connection. Its host tracks it only to close it when the host goes down.
 type socket struct {
 	net.Conn
 	host   *Host
@@ -121,7 +121,7 @@ func (s *socket) abort() {
 	s.Close()
 }
 
-func (s *socket) silence()                 { s.SetDeadline(past) }
+func (s *socket) failLocally()             { s.SetDeadline(pastDeadline) }
 func (s *socket) route() (from, to string) { return s.host.name, "" }
 func (s *socket) dialed() bool             { return false } // the accepting end counts
 func (s *socket) serial() int              { return s.number }

@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// past is a deadline that wakes every goroutine that waits on a socket.
-var past = time.Unix(1, 0)
+// pastDeadline is an expired deadline. Setting it wakes every goroutine that waits on a socket.
+var pastDeadline = time.Unix(1, 0)
 
 // A tcpListener accepts real sockets. Their connections obey the faults between their host and
 // the one that has dialed, which is Clients for all that did not use DialTCP.
@@ -42,7 +42,7 @@ func (h *Host) ListenTCP(address string, kafka bool) (net.Listener, error) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.closed || h.power != running || h.gate.IsShut() {
+	if n.closed || h.state != running || h.gate.IsShut() {
 		raw.Close()
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: raw.Addr(), Err: net.ErrClosed}
 	}
@@ -60,30 +60,30 @@ func (l *tcpListener) Accept() (net.Conn, error) {
 		raw, err := l.raw.AcceptTCP()
 		if l.failed.Load() {
 			if err == nil {
-				l.adopt(raw) // so that this peer is treated like the host's others
+				l.register(raw) // so that this peer is treated like the host's others
 			}
 			return nil, &net.OpError{Op: "accept", Net: "tcp", Addr: l.raw.Addr(), Err: net.ErrClosed}
 		}
 		if err != nil {
 			return nil, err
 		}
-		if c := l.adopt(raw); c != nil && l.gate.Pass() == nil {
+		if c := l.register(raw); c != nil && l.gate.Pass() == nil {
 			return c, nil
 		}
 	}
 }
 
-// adopt registers a connection with its host. If the host is dead or off by then, the connection is
-// reset or silenced like the host's others, and adopt returns nil.
-func (l *tcpListener) adopt(raw *net.TCPConn) *tcpConn {
+// register adds a connection to its host. If the host is dead or off by then, the connection is
+// reset or silenced like the host's others, and register returns nil.
+func (l *tcpListener) register(raw *net.TCPConn) *tcpConn {
 	h, n := l.host, l.host.net
 	peer := n.dialerOf(raw)
 	toHost, toPeer := n.link(peer, h.name), n.link(h.name, peer)
 	n.mu.Lock()
 	n.ports++
 	c := newTCPConn(h, l.gate, raw, toHost, toPeer, n.ports)
-	c.asks.opaque, c.answers.opaque = !l.kafka, !l.kafka
-	power := h.power
+	c.requests.opaque, c.responses.opaque = !l.kafka, !l.kafka
+	power := h.state
 	if h.gate != l.gate || n.closed {
 		power = dead
 	}
@@ -93,7 +93,7 @@ func (l *tcpListener) adopt(raw *net.TCPConn) *tcpConn {
 	case dead:
 		c.abort()
 	case off:
-		c.silence()
+		c.failLocally()
 	default:
 		return c
 	}
@@ -104,10 +104,10 @@ func (l *tcpListener) adopt(raw *net.TCPConn) *tcpConn {
 func (l *tcpListener) Addr() net.Addr { return l.raw.Addr() }
 
 // Close implements [net.Listener]. If the incarnation has ended, the socket stays open until the
-// host is killed or revived, because clients must not take a power loss for a refusal.
+// host is killed or revived, because after a power loss dials must hang instead of being refused.
 func (l *tcpListener) Close() error {
 	if l.gate.IsShut() {
-		l.silence()
+		l.stopAccepting()
 		return nil
 	}
 	l.shut()
@@ -124,9 +124,9 @@ func (l *tcpListener) shut() {
 	l.host.net.forgetDials(l.Addr())
 }
 
-// silence makes Accept fail and leaves the socket open: the kernel still establishes connections,
-// but nobody speaks on them.
-func (l *tcpListener) silence() {
+// stopAccepting makes Accept fail and leaves the socket open: the kernel still establishes connections,
+// but they never get a response.
+func (l *tcpListener) stopAccepting() {
 	l.failed.Store(true)
-	l.raw.SetDeadline(past)
+	l.raw.SetDeadline(pastDeadline)
 }

@@ -2,29 +2,29 @@ package network
 
 import "time"
 
-// A transit is the way of a chunk over a link that is slow. Its parts are kept apart, so that a change
-// of the link's faults only concerns what has changed.
+// A transit is the delay of a chunk on a slow link. The bandwidth and latency parts are stored separately, so that
+// a change of one fault adjusts only its own part.
 type transit struct {
-	sent  turn          // when the link's bandwidth has let the chunk through
+	sent  sendTime      // when the link's bandwidth has let the chunk through
 	delay time.Duration // the latency after that
 }
 
-func (t *transit) arrives() time.Time { return t.sent.at.Add(t.delay) }
+func (t *transit) arrivalTime() time.Time { return t.sent.at.Add(t.delay) }
 
-// adapt applies a new shape of the link. A longer latency does not concern what is under way.
-func (t *transit) adapt(s *shape, now time.Time) {
+// adapt applies the link's new faultState. A lower latency applies to the chunk, but a higher one does not.
+func (t *transit) adapt(s *faultState, now time.Time) {
 	t.sent.adapt(s.bytesPerSec, now)
-	t.delay = min(t.delay, s.longest())
+	t.delay = min(t.delay, s.maxLatency())
 }
 
-// A turn is the time by which a link has let some bytes through.
-type turn struct {
+// A sendTime is the time at which a link's bandwidth limit has let some bytes through.
+type sendTime struct {
 	at   time.Time
 	rate int // the bandwidth that at was calculated with; 0: no limit
 }
 
 // adapt applies a new bandwidth to the bytes that have not been let through yet.
-func (t *turn) adapt(rate int, now time.Time) {
+func (t *sendTime) adapt(rate int, now time.Time) {
 	if rate == t.rate {
 		return
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/brokersim/brokersim/internal/gate"
 )
 
-// parcels returns a connection whose server reads for ever, and takes every parcel.
-func parcels(t *testing.T, n *Network) (client, server *conn) {
+// directPair returns a connection whose server reads continuously and accepts every direct message.
+func directPair(t *testing.T, n *Network) (client, server *conn) {
 	n.Host(Clients).Attach(gate.New())
 	n.Host("broker-1").Attach(gate.New())
 	a, b := pairOn(t, n, "memory")
@@ -27,7 +27,7 @@ func parcels(t *testing.T, n *Network) (client, server *conn) {
 	return client, server
 }
 
-func TestADisturbedConnectionTakesNoParcels(t *testing.T) {
+func TestDirectMessage_RejectedOnADisturbedConnection(t *testing.T) {
 	for name, disturb := range map[string]func(*Network, *conn){
 		"cut":        func(n *Network, _ *conn) { n.Cut(clients, broker) },
 		"latency":    func(n *Network, _ *conn) { n.Latency(clients, broker, 1, 0) },
@@ -40,8 +40,8 @@ func TestADisturbedConnectionTakesNoParcels(t *testing.T) {
 		"close":      func(_ *Network, c *conn) { c.Close() },
 	} {
 		for end := range 2 {
-			bubble(t, func(t *testing.T, n *Network) {
-				client, server := parcels(t, n)
+			inVirtualTime(t, func(t *testing.T, n *Network) {
+				client, server := directPair(t, n)
 				defer server.gate.Resume()
 				disturb(n, []*conn{client, server}[end])
 				require.False(t, client.SendParcel(2), name)
@@ -51,9 +51,9 @@ func TestADisturbedConnectionTakesNoParcels(t *testing.T) {
 	}
 }
 
-func TestAParcelKeepsItsPlaceInTheStream(t *testing.T) {
-	bubble(t, func(t *testing.T, n *Network) {
-		client, server := parcels(t, n)
+func TestDirectMessage_KeepsItsPlaceInTheStream(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, n *Network) {
+		client, server := directPair(t, n)
 		require.True(t, server.ReturnParcel(1))
 		require.NoError(t, server.WriteBuffers(net.Buffers{[]byte("by"), []byte("tes")}))
 		client.gate.Pause()
