@@ -7,10 +7,10 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// chunkSize is the unit in which a memory file has its own memory, except for smaller pieces.
+// chunkSize is the unit in which a memory file allocates its own (unshared) memory. Small files use smallSizes.
 const chunkSize = 64 << 10
 
-// smallSizes are the capacities that an own piece grows through if no chunk
+// smallSizes are the capacities through which an unshared piece grows if no chunk
 // precedes it, so that a checkpoint of a few bytes does not cost a whole chunk.
 var smallSizes = [...]int{64, 256, 4 << 10, 16 << 10}
 
@@ -39,9 +39,9 @@ func (p *chunkPool) filled(b []byte) []byte {
 // zeros is what gaps in files are filled with.
 var zeros [chunkSize]byte
 
-// withRoom returns a copy of b, which is no longer than a chunk. Its capacity is
+// copyWithCapacity returns a copy of b, which is no longer than a chunk. Its capacity is
 // the smallest of smallSizes that has room for that many bytes, or else a chunk's.
-func (p *chunkPool) withRoom(b []byte, room int) []byte {
+func (p *chunkPool) copyWithCapacity(b []byte, room int) []byte {
 	for _, s := range smallSizes {
 		if room <= s {
 			c := make([]byte, len(b), s)
@@ -74,7 +74,7 @@ func (p *chunkPool) take() []byte {
 	return c
 }
 
-// put takes back memory that nobody uses any more. Anything but a whole chunk is
+// put returns unused memory to the pool. Anything but a whole chunk is
 // left to the garbage collector.
 func (p *chunkPool) put(c []byte) {
 	if cap(c) != chunkSize {

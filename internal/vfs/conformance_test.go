@@ -16,8 +16,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// every runs f on each kind of disk: what a node sees must not depend on the kind.
-func every(t *testing.T, f func(t *testing.T, disk vfs.FS)) {
+// forEachDisk runs f on each kind of disk, because all kinds must behave the same.
+func forEachDisk(t *testing.T, f func(t *testing.T, disk vfs.FS)) {
 	t.Run("memory", func(t *testing.T) { f(t, vfs.NewMem(1)) })
 	t.Run("directory", func(t *testing.T) {
 		disk, err := vfs.NewOS(t.TempDir())
@@ -26,13 +26,13 @@ func every(t *testing.T, f func(t *testing.T, disk vfs.FS)) {
 	})
 	for _, n := range []int{1, 2, 100} {
 		t.Run(fmt.Sprintf("directory that can lose power, with %d open files", n), func(t *testing.T) {
-			f(t, mountWith(t, t.TempDir(), keeping(n)))
+			f(t, mountWith(t, t.TempDir(), cacheKeeping(n)))
 		})
 	}
 	t.Run("wrapped", func(t *testing.T) { f(t, wrapped(vfs.NewMem(1))) })
 }
 
-// wrapped returns a disk as a node is given it.
+// wrapped wraps a disk with a gate and faults, as is done for a node.
 func wrapped(disk vfs.FS) vfs.FS { return vfs.Gated(vfs.WithFaults(disk, new(vfs.Faults)), gate.New()) }
 
 func write(t testing.TB, disk vfs.FS, name, content string) {
@@ -52,7 +52,7 @@ func read(t testing.TB, disk vfs.FS, name string) string {
 }
 
 func TestFiles(t *testing.T) {
-	every(t, func(t *testing.T, disk vfs.FS) {
+	forEachDisk(t, func(t *testing.T, disk vfs.FS) {
 		f, err := disk.Create("a")
 		require.NoError(t, err)
 		n, err := f.WriteAt([]byte("hello"), 0)
@@ -108,7 +108,7 @@ func TestFiles(t *testing.T) {
 }
 
 func TestNames(t *testing.T) {
-	every(t, func(t *testing.T, disk vfs.FS) {
+	forEachDisk(t, func(t *testing.T, disk vfs.FS) {
 		require.NoError(t, disk.MkdirAll("x/y"))
 		require.NoError(t, disk.MkdirAll("x/y"))
 		write(t, disk, "x/f", "1")
@@ -174,7 +174,7 @@ func TestNames(t *testing.T) {
 }
 
 func TestWriteFileSynced(t *testing.T) {
-	every(t, func(t *testing.T, disk vfs.FS) {
+	forEachDisk(t, func(t *testing.T, disk vfs.FS) {
 		require.NoError(t, disk.MkdirAll("d"))
 		for _, content := range []string{"one", "", "three"} {
 			require.NoError(t, vfs.WriteFileSynced(disk, "d/f", []byte(content)))
@@ -222,6 +222,6 @@ func TestGate(t *testing.T) {
 	for name, call := range calls {
 		require.True(t, errors.Is(call(), gate.ErrShut), name)
 	}
-	require.NoError(t, f.Close(), "it may always let go")
+	require.NoError(t, f.Close(), "Close works even when the gate is shut")
 	require.Equal(t, "a", read(t, disk, "f"))
 }

@@ -11,7 +11,7 @@ import (
 // Copying a smaller one costs less than one more piece that holds on to a slab.
 const minShared = 512
 
-// content is the bytes of a file: pieces that follow each other without a gap, none of them empty.
+// content holds the bytes of a file as contiguous, non-empty pieces, each either the file's own or shared with a slab.
 //
 //	├ own ┤├─── shared ───┤├─────── shared ───────┤├ own, with room ┄┄┤
 //	0                                                            size
@@ -53,7 +53,7 @@ func (c *content) writeAt(pool *chunkPool, p []byte, off int64) {
 	c.append(pool, p[n:])
 }
 
-// shareAt is writeAt, but shares s instead of copying it if it may and if that pays: at the end.
+// shareAt is like writeAt, but shares s instead of copying it if s may be kept, goes at the end, and is large enough.
 func (c *content) shareAt(pool *chunkPool, s slab.Span, off int64) {
 	c.grow(pool, off)
 	if !s.Lasts() || off < c.size || !c.share(s) {
@@ -83,7 +83,7 @@ func (c *content) overwrite(pool *chunkPool, p []byte, off int64) {
 	if len(p) == 0 {
 		return
 	}
-	c.own(pool, off, off+int64(len(p)))
+	c.makeOwned(pool, off, off+int64(len(p)))
 	n := 0
 	for i := c.find(off); n < len(p); i++ {
 		piece := &c.pieces[i]
@@ -91,9 +91,9 @@ func (c *content) overwrite(pool *chunkPool, p []byte, off int64) {
 	}
 }
 
-// own makes the range [from, to), which exists and is not empty, the file's own
-// bytes, so that they may be written to. It copies what is shared of the range.
-func (c *content) own(pool *chunkPool, from, to int64) {
+// makeOwned replaces the shared bytes in the range [from, to) with copies, so that they may be written to.
+// The range must exist and not be empty.
+func (c *content) makeOwned(pool *chunkPool, from, to int64) {
 	i, end := c.find(from), c.find(to-1)+1
 	if !slices.ContainsFunc(c.pieces[i:end], func(p piece) bool { return p.isShared() }) {
 		return
@@ -117,7 +117,7 @@ func (c *content) append(pool *chunkPool, p []byte) {
 		b := p[:min(len(p), chunkSize)]
 		next := piece{at: c.size}
 		if last := c.last(); last == nil || last.isShared() {
-			next.mem = pool.withRoom(b, len(b))
+			next.mem = pool.copyWithCapacity(b, len(b))
 		} else {
 			next.mem = pool.filled(b)[:len(b)]
 		}

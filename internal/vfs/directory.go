@@ -15,64 +15,64 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// A Directory is a disk in a directory of the real machine. Like Mem it can lose power, while the
-// machine runs on. It knows how long each file was at its last sync and which names have changed
-// since the last SyncDir. A power loss cuts the files back and undoes the changes. It always takes
+// A Directory is a disk in a directory of the real machine. Like Mem, it can simulate a power loss. It tracks the
+// length of each file at its last sync, and which names have changed since the last SyncDir. A power loss
+// truncates the files to that length and undoes the changes. It always simulates
 // the worst case: nothing that was not synced survives, except for bytes written over synced ones.
 //
 // What a Directory finds when it is mounted counts as synced. So a Directory that
 // is mounted again after a crash of the process has lost nothing. If the machine
 // itself lost power meanwhile, Session shows that by the kernel's boot id.
 //
-// A Directory needs a second directory on the same file system, for the session, and for
-// files that were removed or replaced, until that is durable. It is safe for concurrent
-// use. Its lock is a slot, and is never held while a file is written or synced.
+// A Directory needs a backup directory on the same file system. That holds the session file, and hard links to
+// removed or replaced files until the change is durable. A Directory is safe for concurrent use. Its lock is
+// a one-slot channel, and is never held while a file is written or synced.
 //
 // A file that is open may be closed for a while and opened again, by the name that it has then: see
 // package openfiles.
 type Directory struct {
 	osFS
-	aside string
-	files *openfiles.Cache
+	backupDir string
+	files     *openfiles.Cache
 
-	life    atomic.Int64 // number of power losses and wipes: open files of an earlier life are dead
-	renewed atomic.Pointer[string]
+	generation    atomic.Int64 // number of power losses and wipes; files opened in an earlier generation are unusable
+	sessionSuffix atomic.Pointer[string]
 
-	slot    chan struct{} // guards what follows
+	lock    chan struct{} // guards what follows
 	root    *treeNode
 	changes int64 // number of changes of names so far
-	asides  int64 // number of files put aside so far
+	backups int64 // number of backup links created so far
 }
 
-// What the second directory holds.
+// These are the names of the files in the backup directory.
 const (
-	sessionFile = "session"
-	keptPrefix  = "gone-" // of the files that were put aside
+	sessionFile  = "session"
+	backupPrefix = "gone-" // begins the name of each link to a removed or replaced file
 )
 
-// NewDirectory returns the disk that is the directory dir, with aside as its second
+// NewDirectory returns the disk that is stored in dir, with backupDir as its backup
 // directory. It touches neither of them. Mount must be called before anything else.
-func NewDirectory(dir, aside string, files *openfiles.Cache) *Directory {
-	d := &Directory{osFS: osFS{dir, bootID()}, aside: aside, files: files, slot: make(chan struct{}, 1), root: new(treeNode)}
-	d.renewed.Store(new(string))
+func NewDirectory(dir, backupDir string, files *openfiles.Cache) *Directory {
+	d := &Directory{osFS: osFS{dir, bootID()}, backupDir: backupDir, files: files, lock: make(chan struct{}, 1), root: new(treeNode)}
+	d.sessionSuffix.Store(new(string))
 	return d
 }
 
-// Mount creates the directories where they are missing, and deletes the files
-// that an earlier process had put aside.
+// Mount creates the directories if they are missing, and deletes the backups
+// that an earlier process has left.
 func (d *Directory) Mount() error {
-	for _, dir := range []string{d.dir, d.aside} {
+	for _, dir := range []string{d.dir, d.backupDir} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
 	}
-	text, err := os.ReadFile(filepath.Join(d.aside, sessionFile))
+	text, err := os.ReadFile(filepath.Join(d.backupDir, sessionFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	renewed := strings.TrimSpace(string(text))
-	d.renewed.Store(&renewed)
-	return d.forget()
+	sessionSuffix := strings.TrimSpace(string(text))
+	d.sessionSuffix.Store(&sessionSuffix)
+	return d.removeBackups()
 }
 
 // Session changes with PowerLoss, Wipe and the machine's own restarts. On systems that do not
@@ -81,16 +81,16 @@ func (d *Directory) Session() string {
 	if d.session == "" {
 		return ""
 	}
-	return d.session + *d.renewed.Load()
+	return d.session + *d.sessionSuffix.Load()
 }
 
 // NameRules returns the rules of the file system that the mounted directory is on.
 func (d *Directory) NameRules() NameRules { return nameRulesAt(d.dir) }
 
-// hold takes the slot until release is called.
-func (d *Directory) hold() (release func()) {
-	d.slot <- struct{}{}
-	return func() { <-d.slot }
+// acquire takes d.lock until release is called.
+func (d *Directory) acquire() (release func()) {
+	d.lock <- struct{}{}
+	return func() { <-d.lock }
 }
 
 // Open opens an existing file.
@@ -121,19 +121,19 @@ func (d *Directory) handle(op, name string, flag int) (File, error) {
 	f := &directoryFile{disk: d, name: name}
 	var file *os.File
 	err = d.files.Try(func() (err error) {
-		defer d.hold()()
+		defer d.acquire()()
 		if file, err = os.OpenFile(at, flag, 0o644); err != nil {
 			return err
 		}
 		if flag&os.O_CREATE != 0 {
-			d.changed(name, undo{kind: made})
+			d.recordChange(name, undo{kind: created})
 		}
 		size, err := osFile{file}.Size()
 		if err != nil {
 			file.Close()
 			return err
 		}
-		f.tracked, f.life = d.track(name, size), d.life.Load()
+		f.trackedFile, f.generation = d.track(name, size), d.generation.Load()
 		return nil
 	})
 	if err != nil {
@@ -143,13 +143,13 @@ func (d *Directory) handle(op, name string, flag int) (File, error) {
 	return f, nil
 }
 
-// track returns what is known of a file of that size. If it has not been used yet, all of it counts as
-// synced. The caller holds the slot.
-func (d *Directory) track(name string, size int64) *tracked {
+// track returns the trackedFile for a name. A file that is seen for the first time counts as synced up
+// to size. The caller holds d.lock.
+func (d *Directory) track(name string, size int64) *trackedFile {
 	p := d.root.at(name)
 	if p.file == nil {
-		p.file = &tracked{synced: size, File: d.files.NewFile(func() (*os.File, error) {
-			defer d.hold()()
+		p.file = &trackedFile{synced: size, File: d.files.NewFile(func() (*os.File, error) {
+			defer d.acquire()()
 			return os.OpenFile(filepath.Join(d.dir, p.path()), os.O_RDWR, 0)
 		})}
 	}
@@ -158,7 +158,7 @@ func (d *Directory) track(name string, size int64) *tracked {
 
 // MkdirAll creates a directory and those above it, where they are missing.
 func (d *Directory) MkdirAll(name string) error {
-	defer d.hold()()
+	defer d.acquire()()
 	names, err := split("mkdir", name)
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (d *Directory) MkdirAll(name string) error {
 		if err := os.Mkdir(at, 0o755); err != nil {
 			return err
 		}
-		d.changed(part, undo{kind: made})
+		d.recordChange(part, undo{kind: created})
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (d *Directory) Remove(name string) error {
 }
 
 func (d *Directory) remove(name string) error {
-	defer d.hold()()
+	defer d.acquire()()
 	at, err := d.path("remove", name)
 	if err != nil {
 		return err
@@ -191,22 +191,22 @@ func (d *Directory) remove(name string) error {
 	if at == d.dir {
 		return pathError("remove", name, fs.ErrInvalid)
 	}
-	u := undo{kind: gone}
+	u := undo{kind: removed}
 	info, err := os.Lstat(at)
 	if err != nil {
 		return err
 	}
 	if !info.IsDir() {
-		if err := d.putAside(at, name, info.Size(), &u); err != nil {
+		if err := d.backUp(at, name, info.Size(), &u); err != nil {
 			return err
 		}
 	}
 	if err := remove(at); err != nil {
-		d.drop(u)
+		d.discardUndo(u)
 		return err
 	}
-	u.was = d.root.detach(name)
-	d.changed(name, u)
+	u.previous = d.root.detach(name)
+	d.recordChange(name, u)
 	return nil
 }
 
@@ -216,24 +216,24 @@ func (d *Directory) Rename(from, to string) error {
 }
 
 func (d *Directory) rename(from, to string) error {
-	defer d.hold()()
+	defer d.acquire()()
 	u := undo{kind: renamed, from: from}
 	if target, err := d.path("rename", to); err == nil && from != to && d.exists(from) {
 		if info, err := os.Lstat(target); err == nil && !info.IsDir() {
-			if err := d.putAside(target, to, info.Size(), &u); err != nil {
+			if err := d.backUp(target, to, info.Size(), &u); err != nil {
 				return err
 			}
 		}
 	}
 	if err := d.osFS.Rename(from, to); err != nil || from == to {
-		d.drop(u)
+		d.discardUndo(u)
 		return err
 	}
-	u.was = d.root.detach(to)
+	u.previous = d.root.detach(to)
 	u.source = d.root.at(path.Dir(from))
 	u.from = path.Base(from)
 	moved := d.root.detach(from)
-	d.changed(to, u)
+	d.recordChange(to, u)
 	d.root.attach(to, moved)
 	return nil
 }
@@ -257,89 +257,89 @@ func (d *Directory) List(name string) (names []string, err error) {
 
 // SyncDir makes the names in a directory durable.
 func (d *Directory) SyncDir(name string) error {
-	release := d.hold()
+	release := d.acquire()
 	p, upTo := d.root.at(name), d.changes
 	release()
 	if err := d.files.Try(func() error { return d.osFS.SyncDir(name) }); err != nil {
 		return err
 	}
-	defer d.hold()()
+	defer d.acquire()()
 	d.forgetUndo(p, upTo)
 	return nil
 }
 
-// forgetUndo forgets how to undo the changes of a directory's names up to the one numbered upTo.
+// forgetUndo discards the undo records of a directory's name changes, up to the change numbered upTo.
 func (d *Directory) forgetUndo(p *treeNode, upTo int64) {
 	n := 0
 	for n < len(p.pending) && p.pending[n].number <= upTo {
-		d.drop(p.pending[n])
+		d.discardUndo(p.pending[n])
 		n++
 	}
 	p.pending = append([]undo(nil), p.pending[n:]...)
 }
 
-// changed remembers how to undo what just happened to name. The caller holds the slot.
-func (d *Directory) changed(name string, u undo) {
+// recordChange records how to undo the change that was just made to name. The caller holds d.lock.
+func (d *Directory) recordChange(name string, u undo) {
 	d.changes++
 	u.number, u.name = d.changes, path.Base(name)
 	in := d.root.at(path.Dir(name))
 	in.pending = append(in.pending, u)
-	if u.lost {
+	if u.backupFailed {
 		d.forgetUndo(in, d.changes) // the change cannot be undone, so it and those before it count as durable
 	}
 }
 
-// putAside puts the file at a path aside before its name is removed or given to another file.
-func (d *Directory) putAside(at, name string, size int64, u *undo) error {
+// backUp links a file into the backup directory before its name is removed or given to another file.
+func (d *Directory) backUp(at, name string, size int64, u *undo) error {
 	if err := d.track(name, size).Unlink(func() (*os.File, error) { return os.OpenFile(at, os.O_RDWR, 0) }); err != nil {
 		return err
 	}
-	d.asides++
-	u.aside = filepath.Join(d.aside, fmt.Sprint(keptPrefix, d.asides))
-	if os.Link(at, u.aside) != nil {
-		u.aside, u.lost = "", true
+	d.backups++
+	u.backupPath = filepath.Join(d.backupDir, fmt.Sprint(backupPrefix, d.backups))
+	if os.Link(at, u.backupPath) != nil {
+		u.backupPath, u.backupFailed = "", true
 	}
 	return nil
 }
 
-// drop lets go of what a change had put aside, when the change will not be undone any more.
-func (d *Directory) drop(u undo) {
-	if u.aside != "" {
-		_ = remove(u.aside) // the next Mount removes a file that stays
+// discardUndo deletes the backups of a change that will no longer be undone.
+func (d *Directory) discardUndo(u undo) {
+	if u.backupPath != "" {
+		_ = remove(u.backupPath) // the next Mount removes a file that stays
 	}
-	if u.was != nil {
-		d.forgetUndo(u.was, d.changes)
+	if u.previous != nil {
+		d.forgetUndo(u.previous, d.changes)
 	}
 }
 
-// forget deletes every file that was put aside.
-func (d *Directory) forget() error {
-	entries, err := os.ReadDir(d.aside)
+// removeBackups deletes all backups of removed or replaced files.
+func (d *Directory) removeBackups() error {
+	entries, err := os.ReadDir(d.backupDir)
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), keptPrefix) {
-			err = cmp.Or(err, remove(filepath.Join(d.aside, e.Name())))
+		if strings.HasPrefix(e.Name(), backupPrefix) {
+			err = cmp.Or(err, remove(filepath.Join(d.backupDir, e.Name())))
 		}
 	}
 	return err
 }
 
-// renew begins a new session, durably.
-func (d *Directory) renew() error {
-	renewed := "." + rand.Text()
-	d.renewed.Store(&renewed)
-	d.life.Add(1)
-	return WriteFileSynced(osFS{dir: d.aside}, sessionFile, []byte(renewed+"\n"))
+// newSession durably begins a new session, and makes all open files unusable.
+func (d *Directory) newSession() error {
+	sessionSuffix := "." + rand.Text()
+	d.sessionSuffix.Store(&sessionSuffix)
+	d.generation.Add(1)
+	return WriteFileSynced(osFS{dir: d.backupDir}, sessionFile, []byte(sessionSuffix+"\n"))
 }
 
 // Wipe deletes everything, like a new disk.
 func (d *Directory) Wipe() error {
-	defer d.hold()()
-	err := d.renew()
+	defer d.acquire()()
+	err := d.newSession()
 	d.root = new(treeNode)
 	names, e := d.List(".")
 	err = cmp.Or(err, e)
 	for _, name := range names {
 		err = cmp.Or(err, RemovePath(filepath.Join(d.dir, name)))
 	}
-	return cmp.Or(err, d.forget())
+	return cmp.Or(err, d.removeBackups())
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// TestOpenFilesAgainstModel does anything to open files and to their names, on a disk that can keep
-// few of them open, while another disk takes their places away at any moment. Nobody may notice: a
-// handle reads and writes the file that it was opened for, whatever that is called by now.
+// TestOpenFilesAgainstModel applies random operations to open files and to their names, on a disk that can keep
+// only a few open, while a neighbouring disk evicts them from the shared cache at any moment. That must be invisible:
+// a handle reads and writes the file that it was opened for, even after a rename.
 func TestOpenFilesAgainstModel(t *testing.T) {
 	all, n := t.TempDir(), 0
 	rapid.Check(t, func(t *rapid.T) {
 		n++
-		files := keeping(rapid.IntRange(1, 3).Draw(t, "open"))
+		files := cacheKeeping(rapid.IntRange(1, 3).Draw(t, "open"))
 		mount := func(name string) *vfs.Directory {
 			dir := path.Join(all, fmt.Sprint(n), name)
 			disk := vfs.NewDirectory(dir, dir+"-aside", files)
@@ -156,7 +156,7 @@ func (m *openModel) remove(t *rapid.T) {
 	}
 }
 
-// check looks at all open files, and lets the neighbour use some during the next operation.
+// check compares all open files with the model, and lets the neighbouring disk use files during the next operation.
 func (m *openModel) check(t *rapid.T) {
 	m.meanwhile.Wait()
 	defer m.meanwhile.Go(func() {

@@ -16,41 +16,41 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// A treeNode is a name in a Directory that was used: a file, or a directory with
-// the changes of its names that are not durable yet.
+// A treeNode represents a name that has been used in a Directory. It is a file, or a directory with
+// the undo records of its name changes that are not durable yet.
 type treeNode struct {
-	name    string
-	in      *treeNode            // nil: it is the root, or detached
-	below   map[string]*treeNode // of a directory
-	pending []undo
-	file    *tracked // nil: a directory
+	name     string
+	parent   *treeNode            // nil: it is the root, or detached
+	children map[string]*treeNode // of a directory
+	pending  []undo
+	file     *trackedFile // nil: a directory
 }
 
-// A tracked file knows how much of it is durable.
-type tracked struct {
+// A trackedFile records how much of a file is durable.
+type trackedFile struct {
 	*openfiles.File
-	mu     sync.Mutex
-	synced int64 // length
-	cuts   int   // how often it was made shorter
+	mu          sync.Mutex
+	synced      int64 // the durable length
+	truncations int   // how often the file was truncated
 }
 
-// undo says how to take back one change of a directory's names.
+// An undo records how to revert one change of a directory's names.
 type undo struct {
-	kind   changeKind
-	number int64     // of the change, in the order of all changes
-	name   string    // the name that was made or removed, or that a renaming gave
-	aside  string    // path where the file that had the name before is put aside; "": none
-	lost   bool      // that file could not be put aside
-	was    *treeNode // what had the name before; nil: nothing
-	source *treeNode // renamed: the directory that it came from
-	from   string    // renamed: its name there
+	kind         changeKind
+	number       int64     // of the change, in the order of all changes
+	name         string    // the name that was made or removed, or that a renaming gave
+	backupPath   string    // the backup of the file that had the name before; "": none
+	backupFailed bool      // that backup could not be created
+	previous     *treeNode // what had the name before; nil: nothing
+	source       *treeNode // renamed: the directory that it came from
+	from         string    // renamed: its name there
 }
 
 type changeKind int
 
 const (
-	made changeKind = iota
-	gone
+	created changeKind = iota
+	removed
 	renamed
 )
 
@@ -60,7 +60,7 @@ func (p *treeNode) at(name string) *treeNode {
 		return p
 	}
 	for base := range strings.SplitSeq(name, "/") {
-		next := p.below[base]
+		next := p.children[base]
 		if next == nil {
 			next = &treeNode{}
 			p.put(base, next)
@@ -71,20 +71,20 @@ func (p *treeNode) at(name string) *treeNode {
 }
 
 func (p *treeNode) put(base string, child *treeNode) {
-	if p.below == nil {
-		p.below = map[string]*treeNode{}
+	if p.children == nil {
+		p.children = map[string]*treeNode{}
 	}
-	child.name, child.in = base, p
-	p.below[base] = child
+	child.name, child.parent = base, p
+	p.children[base] = child
 }
 
 // detach takes a name out of the tree and returns its node, or nil if the name was never used.
 func (p *treeNode) detach(name string) *treeNode {
 	in := p.at(path.Dir(name))
-	child := in.below[path.Base(name)]
+	child := in.children[path.Base(name)]
 	if child != nil {
-		delete(in.below, path.Base(name))
-		child.in = nil
+		delete(in.children, path.Base(name))
+		child.parent = nil
 	}
 	return child
 }
@@ -97,30 +97,30 @@ func (p *treeNode) attach(name string, child *treeNode) {
 
 // path returns the node's path below the root.
 func (p *treeNode) path() string {
-	if p.in == nil {
+	if p.parent == nil {
 		return ""
 	}
-	return filepath.Join(p.in.path(), p.name)
+	return filepath.Join(p.parent.path(), p.name)
 }
 
-// all yields p, everything below it, and everything that pending changes have taken out of there.
+// all yields p, its descendants, and the nodes that pending changes have removed from them.
 func (p *treeNode) all(yield func(*treeNode)) {
 	yield(p)
-	for _, child := range p.below {
+	for _, child := range p.children {
 		child.all(yield)
 	}
 	for _, u := range p.pending {
-		if u.was != nil {
-			u.was.all(yield)
+		if u.previous != nil {
+			u.previous.all(yield)
 		}
 	}
 }
 
-// PowerLoss discards what was not synced. Every open file is dead afterwards.
-// Whoever could still write must be gone before the call.
+// PowerLoss discards what was not synced, and makes every open file unusable.
+// All goroutines that could still write must have ended before the call.
 func (d *Directory) PowerLoss() error {
-	defer d.hold()()
-	errs := []error{d.renew()} // before anything is lost
+	defer d.acquire()()
+	errs := []error{d.newSession()} // before anything is lost
 	type change struct {
 		in *treeNode
 		undo
@@ -133,50 +133,50 @@ func (d *Directory) PowerLoss() error {
 	})
 	slices.SortFunc(changes, func(a, b change) int { return cmp.Compare(b.number, a.number) }) // the newest first
 	for _, c := range changes {
-		errs = append(errs, d.takeBack(c.in, c.undo))
+		errs = append(errs, d.undoChange(c.in, c.undo))
 	}
 	d.root.all(func(p *treeNode) {
 		if p.file != nil {
-			errs = append(errs, p.file.cut(filepath.Join(d.dir, p.path())))
+			errs = append(errs, p.file.truncateToSynced(filepath.Join(d.dir, p.path())))
 		}
 	})
 	d.root = new(treeNode)
-	return errors.Join(append(errs, d.forget())...)
+	return errors.Join(append(errs, d.removeBackups())...)
 }
 
-// takeBack undoes one change of a name in a directory.
-func (d *Directory) takeBack(in *treeNode, u undo) error {
+// undoChange reverts one change of a name in a directory.
+func (d *Directory) undoChange(in *treeNode, u undo) error {
 	here := filepath.Join(d.dir, in.path(), u.name)
 	var err error
 	switch u.kind {
-	case made:
+	case created:
 		err = RemovePath(here)
-		delete(in.below, u.name)
-	case gone:
-		if u.aside == "" {
+		delete(in.children, u.name)
+	case removed:
+		if u.backupPath == "" {
 			err = os.Mkdir(here, 0o755)
 		}
 	case renamed:
 		err = rename(here, filepath.Join(d.dir, u.source.path(), u.from))
-		if child := in.below[u.name]; child != nil {
-			delete(in.below, u.name)
+		if child := in.children[u.name]; child != nil {
+			delete(in.children, u.name)
 			u.source.put(u.from, child)
 		}
 	}
-	if u.aside != "" {
-		err = cmp.Or(err, rename(u.aside, here))
+	if u.backupPath != "" {
+		err = cmp.Or(err, rename(u.backupPath, here))
 	}
-	if u.was != nil {
-		in.put(u.name, u.was)
+	if u.previous != nil {
+		in.put(u.name, u.previous)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // a later change took it elsewhere, durably
+		return nil // a later change has durably moved or removed the file
 	}
 	return err
 }
 
-// cut discards what was not synced of the file at a path.
-func (t *tracked) cut(at string) error {
+// truncateToSynced discards the unsynced tail of the file, whose current path is at.
+func (t *trackedFile) truncateToSynced(at string) error {
 	t.mu.Lock()
 	synced := t.synced
 	t.mu.Unlock()
@@ -192,93 +192,93 @@ func (t *tracked) cut(at string) error {
 
 // directoryFile is an open file of a Directory.
 type directoryFile struct {
-	*tracked
-	disk   *Directory
-	name   string
-	life   int64
-	closed atomic.Bool
+	*trackedFile
+	disk       *Directory
+	name       string
+	generation int64
+	closed     atomic.Bool
 }
 
-func (f *directoryFile) alive(op string) error {
-	if f.closed.Load() || f.life != f.disk.life.Load() {
+func (f *directoryFile) checkOpen(op string) error {
+	if f.closed.Load() || f.generation != f.disk.generation.Load() {
 		return pathError(op, f.name, fs.ErrClosed)
 	}
 	return nil
 }
 
 func (f *directoryFile) ReadAt(p []byte, off int64) (int, error) {
-	if err := f.alive("read"); err != nil {
+	if err := f.checkOpen("read"); err != nil {
 		return 0, err
 	}
-	return f.tracked.ReadAt(p, off)
+	return f.trackedFile.ReadAt(p, off)
 }
 
 func (f *directoryFile) WriteAt(p []byte, off int64) (int, error) {
-	if err := f.alive("write"); err != nil {
+	if err := f.checkOpen("write"); err != nil {
 		return 0, err
 	}
-	return f.tracked.WriteAt(p, off)
+	return f.trackedFile.WriteAt(p, off)
 }
 
-// Truncate may shorten the file at once and for good, like a disk that was quick.
+// Truncate treats a shorter length as durable at once, which a real disk may also do.
 func (f *directoryFile) Truncate(size int64) error {
-	if err := f.alive("truncate"); err != nil {
+	if err := f.checkOpen("truncate"); err != nil {
 		return err
 	}
-	if err := f.tracked.Truncate(size); err != nil {
+	if err := f.trackedFile.Truncate(size); err != nil {
 		return err
 	}
-	f.shorten(size)
+	f.recordTruncate(size)
 	return nil
 }
 
 func (f *directoryFile) Sync() error {
-	if err := f.alive("sync"); err != nil {
+	if err := f.checkOpen("sync"); err != nil {
 		return err
 	}
-	cuts := f.shorten(math.MaxInt64)
-	size, err := f.tracked.Size()
+	truncations := f.recordTruncate(math.MaxInt64)
+	size, err := f.trackedFile.Size()
 	if err == nil {
-		err = f.tracked.Sync()
+		err = f.trackedFile.Sync()
 	}
 	if err == nil {
-		f.durable(size, cuts)
+		f.recordSync(size, truncations)
 	}
 	return err
 }
 
 func (f *directoryFile) Size() (int64, error) {
-	if err := f.alive("size"); err != nil {
+	if err := f.checkOpen("size"); err != nil {
 		return 0, err
 	}
-	return f.tracked.Size()
+	return f.trackedFile.Size()
 }
 
 func (f *directoryFile) Close() error {
 	if f.closed.Swap(true) {
 		return pathError("close", f.name, fs.ErrClosed)
 	}
-	return f.tracked.Close()
+	return f.trackedFile.Close()
 }
 
-// shorten notes that the file is no longer than size, unless that is
-// math.MaxInt64. It returns how often the file was made shorter so far.
-func (t *tracked) shorten(size int64) (cuts int) {
+// recordTruncate records that the file was truncated to size, and returns the number of truncations so far.
+// With math.MaxInt64, it only returns that number.
+func (t *trackedFile) recordTruncate(size int64) (truncations int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if size != math.MaxInt64 {
 		t.synced = min(t.synced, size)
-		t.cuts++
+		t.truncations++
 	}
-	return t.cuts
+	return t.truncations
 }
 
-// durable notes that the file was synced when it was size bytes long. If the file was made
-// shorter meanwhile it notes nothing, because nobody knows which bytes the sync still covered.
-func (t *tracked) durable(size int64, cuts int) {
+// recordSync records that the file was synced when it was size bytes long. If the file was truncated
+// meanwhile it records nothing, because it is unknown which bytes the sync covered.
+func (t *trackedFile) recordSync(size int64, truncations int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.cuts == cuts {
+	if t.truncations == truncations {
 		t.synced = max(t.synced, size)
 	}
 }

@@ -15,10 +15,10 @@ import (
 )
 
 // mount returns the disk that is the directory "disk" below dir. It keeps one file open.
-func mount(t testing.TB, dir string) *vfs.Directory { return mountWith(t, dir, keeping(1)) }
+func mount(t testing.TB, dir string) *vfs.Directory { return mountWith(t, dir, cacheKeeping(1)) }
 
-// keeping returns a cache that keeps n files open.
-func keeping(n int) *openfiles.Cache { return openfiles.NewCache(2 * n) }
+// cacheKeeping returns a cache that keeps n files open.
+func cacheKeeping(n int) *openfiles.Cache { return openfiles.NewCache(2 * n) }
 
 func mountWith(t testing.TB, dir string, files *openfiles.Cache) *vfs.Directory {
 	t.Helper()
@@ -191,9 +191,9 @@ func TestALockIsTakenOnce(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// A path is no pattern: a directory forgets what was put aside for itself, and nothing of others.
+// A path must not be treated as a glob pattern: a Directory deletes its own backups, and not those of others.
 func TestADirectoryMayHaveAnyName(t *testing.T) {
-	const kept = "gone-1" // as a file is called that was put aside
+	const kept = "gone-1" // the name of a backup file
 	for name, other := range map[string]string{"data[12]": "data1", "data[": "data"} {
 		t.Run(name, func(t *testing.T) {
 			all := t.TempDir()

@@ -32,10 +32,10 @@ const (
 	AnyOp Op = 1<<iota - 1
 )
 
-// NeedsRoom are the operations that a full disk refuses.
+// NeedsRoom are the operations that fail on a full disk.
 const NeedsRoom = OpCreate | OpWrite | OpMkdir
 
-// Faults is what is wrong with a disk at present. The zero value is a healthy
+// Faults is the set of faults that are currently injected into a disk. The zero value is a healthy
 // disk. Each fault lasts until its heal function is called, and several faults
 // add up. Faults is safe for concurrent use and must not be copied.
 type Faults struct {
@@ -48,30 +48,30 @@ type Fault struct {
 	Ops   Op
 	Name  string // pattern of the file's name, as for Fail
 	Err   error
-	Keep  int // bytes of a failing write that arrive all the same
-	After int // how many matching operations succeed before the fault strikes
-	Times int // how often the fault strikes at most; 0: until it is healed
+	Keep  int // how many bytes of a failing write are still written
+	After int // how many matching operations succeed before the fault triggers
+	Times int // how often the fault triggers at most; 0: until it is healed
 }
 
 // A fault is a Fault in force.
 type fault struct {
 	Fault
-	delay  time.Duration // before the operation has its effect
-	held   chan struct{} // closed when an operation is held; nil: the fault holds none
-	once   sync.Once     // to close held
-	met    atomic.Int64  // operations that matched so far
-	healed chan struct{} // closed when the fault is healed
-	over   sync.Once     // to close healed
+	delay    time.Duration // before the operation has its effect
+	held     chan struct{} // closed when an operation is held; nil: the fault holds none
+	once     sync.Once     // to close held
+	matched  atomic.Int64  // operations that matched so far
+	healed   chan struct{} // closed when the fault is healed
+	healOnce sync.Once     // to close healed
 }
 
 // SlowBy makes every write take longer by write, and every sync by sync. An
 // operation that is under way when the fault is healed continues at once. One
-// that is under way when the incarnation ends is given up.
+// that is under way when the incarnation ends is aborted.
 func (f *Faults) SlowBy(write, sync time.Duration) (heal func()) {
 	return f.add(&fault{Fault: Fault{Ops: OpWrite}, delay: write}, &fault{Fault: Fault{Ops: OpSync | OpSyncDir}, delay: sync})
 }
 
-// Inject makes a fault strike until it is healed, or has struck often enough.
+// Inject activates a fault until it is healed, or has triggered Fault.Times times.
 func (f *Faults) Inject(what Fault) (heal func()) { return f.add(&fault{Fault: what}) }
 
 // Hold makes operations wait, before they have any effect, until release is called or
@@ -121,7 +121,7 @@ func (f *Faults) add(more ...*fault) (heal func()) {
 	})
 }
 
-func (x *fault) heal() { x.over.Do(func() { close(x.healed) }) }
+func (x *fault) heal() { x.healOnce.Do(func() { close(x.healed) }) }
 
 func (f *Faults) change(edit func([]*fault) []*fault) {
 	f.mu.Lock()
@@ -137,21 +137,21 @@ func (f *Faults) change(edit func([]*fault) []*fault) {
 	f.list.Store(&list)
 }
 
-// strike waits as long as op on name is to be slow, and passes g again if it had to wait. It
-// returns the error that op has to fail with, and how many bytes of a write arrive all the same.
-func (f *Faults) strike(g *gate.Gate, op Op, name string) (keep int, err error) {
+// applyFaults waits out the delays that apply to op on name, and passes g again if it had to wait. It
+// returns the error that op has to fail with, and how many bytes of a failing write are still written.
+func (f *Faults) applyFaults(g *gate.Gate, op Op, name string) (keep int, err error) {
 	list := f.list.Load()
 	if list == nil {
 		return 0, nil
 	}
 	slow := false
 	for _, x := range *list {
-		if x.Ops&op == 0 || !x.matches(name) || !x.due() {
+		if x.Ops&op == 0 || !x.matches(name) || !x.shouldTrigger() {
 			continue
 		}
 		if x.delay > 0 || x.held != nil {
 			slow = true
-			x.linger(g)
+			x.wait(g)
 		}
 		if err == nil && x.Err != nil {
 			keep, err = x.Keep, x.Err
@@ -165,25 +165,25 @@ func (f *Faults) strike(g *gate.Gate, op Op, name string) (keep int, err error) 
 	return keep, err
 }
 
-// due counts an operation and reports whether the fault strikes it.
-func (x *fault) due() bool {
-	n := int(x.met.Add(1)) - x.After
+// shouldTrigger counts a matching operation and reports whether the fault applies to it.
+func (x *fault) shouldTrigger() bool {
+	n := int(x.matched.Add(1)) - x.After
 	return n > 0 && (x.Times == 0 || n <= x.Times)
 }
 
-// linger waits for the delay, or until a held operation is released, but no
+// wait waits for the delay, or until a held operation is released, but no
 // longer than the fault and the incarnation last. The caller holds no lock.
-func (x *fault) linger(g *gate.Gate) {
-	var over <-chan time.Time
+func (x *fault) wait(g *gate.Gate) {
+	var timeout <-chan time.Time
 	if x.held != nil {
 		x.once.Do(func() { close(x.held) })
 	} else {
 		timer := time.NewTimer(x.delay)
 		defer timer.Stop()
-		over = timer.C
+		timeout = timer.C
 	}
 	select {
-	case <-over:
+	case <-timeout:
 	case <-x.healed:
 	case <-g.Done():
 	}

@@ -80,7 +80,7 @@ func TestFullDiskAndShortWrites(t *testing.T) {
 }
 
 // A write of shared memory meets the same faults as any other write.
-func TestKeepingMeetsTheFaultsOfWrites(t *testing.T) {
+func TestShareAt_IsSubjectToWriteFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		mem, g := vfs.NewMem(1), gate.New()
@@ -141,13 +141,13 @@ func TestASlowDiskTakesVirtualTime(t *testing.T) {
 		var slow sync.WaitGroup
 		slow.Go(func() { require.NoError(t, f.Sync()) })
 		time.Sleep(time.Minute)
-		require.Equal(t, "ab", read(t, disk, "f"), "nobody waits for a sync but who asked for it")
+		require.Equal(t, "ab", read(t, disk, "f"), "a slow sync blocks only its caller")
 		slow.Wait()
 	})
 }
 
-// An operation that waits for a slow disk is let go when the disk is healed or its node ends.
-func TestNobodyWaitsForASlownessThatIsOver(t *testing.T) {
+// An operation that waits for a slow disk stops waiting when the disk is healed or its node ends.
+func TestSlowBy_StopsWaitingWhenHealedOrShut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		g := gate.New()
@@ -203,7 +203,7 @@ func TestASlowWriteOfADeadIncarnationNeverArrives(t *testing.T) {
 }
 
 // A fault can let some operations pass first, and can be over after a few.
-func TestAFaultStrikesTheNthOperation(t *testing.T) {
+func TestFault_AffectsTheNthOperation(t *testing.T) {
 	var faults vfs.Faults
 	mem := vfs.NewMem(1)
 	disk := vfs.WithFaults(mem, &faults)
@@ -223,7 +223,7 @@ func TestAFaultStrikesTheNthOperation(t *testing.T) {
 }
 
 // A held operation waits for its release. If its incarnation ends first, it has no effect.
-func TestWhatIsHeldNeverArrivesLate(t *testing.T) {
+func TestHold_NoEffectAfterTheIncarnationEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		mem, g := vfs.NewMem(1), gate.New()

@@ -51,9 +51,9 @@ func ReadFile(disk FS, name string) ([]byte, error) {
 	return b[:n], nil
 }
 
-// WriteFileSynced replaces the content of a file durably and atomically: whoever
-// reads the file later, even after a power loss in the middle, sees the old content
-// or the new one. It writes a temporary file beside it, whose name ends in ".tmp".
+// WriteFileSynced replaces the content of a file durably and atomically: a later read sees either the old
+// content or the new one, even after a power loss during the call. It writes a temporary file in the same
+// directory, whose name ends in ".tmp".
 func WriteFileSynced(disk FS, name string, content []byte) error {
 	tmp := name + ".tmp"
 	f, err := disk.Create(tmp)

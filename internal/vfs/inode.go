@@ -9,10 +9,10 @@ import (
 // An inode is one file of a Mem, whatever its names are. Besides its bytes it knows which of
 // them were synced, and it keeps the synced bytes that have been overwritten or cut off since.
 type inode struct {
-	mu      sync.RWMutex
-	content content
-	synced  int64            // the file's length when it was last synced
-	older   map[int64][]byte // by chunk of the file: the synced bytes as they were, if they were changed since; made when first needed
+	mu           sync.RWMutex
+	content      content
+	synced       int64            // the file's length when it was last synced
+	syncedChunks map[int64][]byte // by chunk index, the synced content of chunks that have changed since; allocated lazily
 
 	refs    int // number of names, now and synced, and of open files; guarded by the Mem
 	handles int // number of open files; guarded by the Mem
@@ -20,37 +20,37 @@ type inode struct {
 
 // write writes s at off, and may share it.
 func (n *inode) write(pool *chunkPool, s slab.Span, off int64) {
-	n.keepSynced(pool, off, off+int64(s.Len()))
+	n.saveSyncedChunks(pool, off, off+int64(s.Len()))
 	n.content.shareAt(pool, s, off)
 }
 
 func (n *inode) truncate(pool *chunkPool, size int64) {
-	n.keepSynced(pool, size, n.content.size)
+	n.saveSyncedChunks(pool, size, n.content.size)
 	n.content.truncate(pool, size)
 }
 
 func (n *inode) sync(pool *chunkPool) {
-	for _, c := range n.older {
+	for _, c := range n.syncedChunks {
 		pool.put(c)
 	}
-	clear(n.older)
+	clear(n.syncedChunks)
 	n.synced = n.content.size
 }
 
-// keepSynced copies the synced bytes of the chunks that [from, to) touches,
+// saveSyncedChunks copies the synced bytes of the chunks that [from, to) touches,
 // before they are changed for the first time.
-func (n *inode) keepSynced(pool *chunkPool, from, to int64) {
+func (n *inode) saveSyncedChunks(pool *chunkPool, from, to int64) {
 	to = min(to, n.synced, n.content.size)
 	for i := from / chunkSize; i*chunkSize < to && from < to; i++ {
-		if _, ok := n.older[i]; ok {
+		if _, ok := n.syncedChunks[i]; ok {
 			continue
 		}
-		if n.older == nil {
-			n.older = map[int64][]byte{}
+		if n.syncedChunks == nil {
+			n.syncedChunks = map[int64][]byte{}
 		}
 		c := pool.get()
 		n.content.readAt(c, i*chunkSize)
-		n.older[i] = c
+		n.syncedChunks[i] = c
 	}
 }
 

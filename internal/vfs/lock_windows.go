@@ -9,7 +9,7 @@ import (
 
 const sharingViolation = syscall.Errno(32)
 
-// lock opens the file in a way that lets nobody else open it.
+// lock opens the file exclusively, so that any other attempt to open it fails.
 func lock(path string) (io.Closer, error) {
 	name, err := syscall.UTF16PtrFromString(path)
 	if err != nil {

@@ -22,14 +22,14 @@ type Mem struct {
 
 	mu   sync.Mutex // guards the tree: names, not bytes
 	root *dir
-	rng  *rand.Rand // draws what a power loss leaves; nil: exactly what was synced
+	rng  *rand.Rand // decides which unsynced data survives a power loss; nil: none does
 
-	handles int         // number of open files
-	windows func(error) // see ImitateWindows; nil: the disk follows the rules of Linux
+	handles            int         // number of open files
+	reportWindowsError func(error) // see ImitateWindows; nil: the disk follows the rules of Linux
 }
 
-// NewMem returns an empty disk. seed decides what a power loss leaves of what
-// was not synced; with 0 it leaves nothing of that.
+// NewMem returns an empty disk. seed determines which unsynced data survives a
+// power loss; with 0, none does.
 func NewMem(seed uint64) *Mem {
 	m := &Mem{seed: seed, root: newDir()}
 	if seed != 0 {
@@ -101,7 +101,7 @@ func (m *Mem) Remove(name string) error {
 	if err := m.checkClosed("remove", name, e); err != nil {
 		return err
 	}
-	m.change(d, change{gone: base})
+	m.change(d, change{removed: base})
 	return nil
 }
 
@@ -133,10 +133,10 @@ func (m *Mem) Rename(from, to string) error {
 	case isDir && (strings.HasPrefix(to, from+"/") || sub == target):
 		return pathError("rename", to, syscall.EINVAL) // into itself
 	case d == target:
-		m.change(d, change{gone: base, name: newBase, entry: e})
+		m.change(d, change{removed: base, name: newBase, entry: e})
 	default:
 		m.change(target, change{name: newBase, entry: e})
-		m.change(d, change{gone: base})
+		m.change(d, change{removed: base})
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (m *Mem) MkdirAll(name string) error {
 	}
 	d := m.root
 	for _, base := range names {
-		switch e := d.now[m.stored(d, base)].(type) {
+		switch e := d.now[m.storedName(d, base)].(type) {
 		case *dir:
 			d = e
 		case *inode:
@@ -228,7 +228,7 @@ func (m *Mem) parent(op, name string) (*dir, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return d, m.stored(d, names[len(names)-1]), nil
+	return d, m.storedName(d, names[len(names)-1]), nil
 }
 
 func (m *Mem) dir(op, name string) (*dir, error) {
@@ -242,7 +242,7 @@ func (m *Mem) dir(op, name string) (*dir, error) {
 func (m *Mem) walk(op, name string, names []string) (*dir, error) {
 	d := m.root
 	for _, base := range names {
-		switch e := d.now[m.stored(d, base)].(type) {
+		switch e := d.now[m.storedName(d, base)].(type) {
 		case *dir:
 			d = e
 		case *inode:
@@ -257,7 +257,7 @@ func (m *Mem) walk(op, name string, names []string) (*dir, error) {
 // split splits a name into its elements, and rejects one that the disk reserves. The caller holds m.mu.
 func (m *Mem) split(op, name string) ([]string, error) {
 	names, err := split(op, name)
-	if m.windows != nil && slices.ContainsFunc(names, deviceName.MatchString) {
+	if m.reportWindowsError != nil && slices.ContainsFunc(names, deviceName.MatchString) {
 		return nil, pathError(op, name, fs.ErrInvalid)
 	}
 	return names, err

@@ -12,9 +12,9 @@ type dir struct {
 
 // A change removes one name, adds one, or does both at once, which is a rename.
 type change struct {
-	gone  string
-	name  string
-	entry entry
+	removed string
+	name    string
+	entry   entry
 }
 
 func newDir() *dir { return &dir{now: map[string]entry{}, synced: map[string]entry{}} }
@@ -28,9 +28,9 @@ func (m *Mem) change(d *dir, c change) {
 
 func (m *Mem) apply(names map[string]entry, c change) {
 	m.retain(c.entry)
-	if c.gone != "" {
-		m.release(names[c.gone])
-		delete(names, c.gone)
+	if c.removed != "" {
+		m.release(names[c.removed])
+		delete(names, c.removed)
 	}
 	if c.name != "" {
 		m.release(names[c.name])

@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// memFile is an open file of a Mem. It is dead once the disk's session is over.
+// A memFile is an open file of a Mem. It becomes unusable when the disk loses power or is wiped.
 type memFile struct {
 	mem     *Mem
 	node    *inode

@@ -14,10 +14,10 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// TestMemAgainstModel does anything to files and names, with power losses in between; a
-// process crash would change nothing. It compares a disk that loses exactly what was not
-// synced with maps of strings. Beside it runs a disk that tears, whose synced bytes must
-// be there all the same. Both keep spans of the same slabs, which must stay as they are.
+// TestMemAgainstModel applies random operations to files and names, with power losses in between; a process crash
+// would change nothing. It compares a disk that loses exactly the unsynced data with a model made of maps.
+// A second disk has torn writes, and must still keep all synced bytes. Both disks share spans of the same
+// slabs, which must never be modified.
 func TestMemAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{now: map[string]*file{}, synced: map[string]*file{}}
@@ -28,7 +28,7 @@ func TestMemAgainstModel(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"create":    m.create,
 			"write":     m.write,
-			"keep":      m.keep,
+			"keep":      m.share,
 			"truncate":  m.truncate,
 			"sync":      m.sync,
 			"rename":    m.rename,
@@ -107,8 +107,8 @@ func (f *file) write(content string, off int) {
 	f.now = f.now[:off] + content + f.now[min(off+len(content), len(f.now)):]
 }
 
-// keep writes spans of a slab, each following the one before in the slab and in the file.
-func (m *model) keep(t *rapid.T) {
+// share writes spans of a slab, each following the one before in the slab and in the file.
+func (m *model) share(t *rapid.T) {
 	name := m.name(t)
 	s := rapid.SampledFrom(m.slabs).Draw(t, "slab")
 	from := rapid.SampledFrom([]int{0, 1, 600, 64 << 10}).Draw(t, "from")
@@ -196,7 +196,7 @@ func (m *model) powerLoss(t *rapid.T) {
 		clean = clean && f.now == f.synced
 	}
 	for name, f := range m.now {
-		if clean { // nothing was at stake, so nothing may differ
+		if clean { // everything was synced, so nothing may differ
 			b, err := vfs.ReadFile(m.torn, name)
 			require.NoError(t, err)
 			require.True(t, f.synced == string(b))
@@ -223,7 +223,7 @@ func (m *model) adopt(t *rapid.T) {
 
 func (m *model) check(t *rapid.T) {
 	for _, s := range m.slabs {
-		require.True(t, bytes.Equal(aPattern[:len(s.Memory())], s.Memory()), "somebody wrote into a slab of %d bytes", len(s.Memory()))
+		require.True(t, bytes.Equal(aPattern[:len(s.Memory())], s.Memory()), "a shared slab of %d bytes was modified", len(s.Memory()))
 	}
 	for _, disk := range []*vfs.Mem{m.exact, m.torn} {
 		names, err := disk.List(".")

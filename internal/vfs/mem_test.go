@@ -67,7 +67,7 @@ func TestPowerLossTakesExactlyWhatWasNotSynced(t *testing.T) {
 	require.Empty(t, names)
 }
 
-func TestWhatIsTornDependsOnTheSeedOnly(t *testing.T) {
+func TestPowerLoss_TornWritesDependOnlyOnTheSeed(t *testing.T) {
 	outcome := func(seed uint64) string {
 		m := vfs.NewMem(seed)
 		for i := range 10 {

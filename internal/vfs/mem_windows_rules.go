@@ -21,7 +21,7 @@ var ErrOpen = errors.New("a file is open, so Windows would not allow that")
 func (m *Mem) ImitateWindows(report func(error)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.windows = report
+	m.reportWindowsError = report
 }
 
 // OpenFiles returns how many files were opened and not closed, including those that a power loss has
@@ -36,7 +36,7 @@ func (m *Mem) OpenFiles() int {
 func (m *Mem) NameRules() NameRules {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.windows == nil {
+	if m.reportWindowsError == nil {
 		return NameRules{}
 	}
 	return NameRules{IgnoresCase: true, Reserved: deviceName.MatchString}
@@ -45,10 +45,10 @@ func (m *Mem) NameRules() NameRules {
 // deviceName matches the names that Windows 10 reserves.
 var deviceName = regexp.MustCompile(`(?i)^(con|prn|aux|nul|com[1-9]|lpt[1-9])(\.|$)`)
 
-// stored returns the name under which d has the entry that base leads to, or base if there is no such
-// entry. The caller holds m.mu.
-func (m *Mem) stored(d *dir, base string) string {
-	if m.windows != nil && d.now[base] == nil {
+// storedName returns the spelling under which d stores the entry base, which may differ in case if the disk imitates
+// Windows. It returns base if there is no such entry. The caller holds m.mu.
+func (m *Mem) storedName(d *dir, base string) string {
+	if m.reportWindowsError != nil && d.now[base] == nil {
 		for name := range d.now {
 			if strings.EqualFold(name, base) {
 				return name
@@ -61,11 +61,11 @@ func (m *Mem) stored(d *dir, base string) string {
 // checkClosed returns ErrOpen if the disk imitates Windows and e is an open file or holds one. The
 // caller holds m.mu.
 func (m *Mem) checkClosed(op, name string, e entry) error {
-	if m.windows == nil || !isOpen(e) {
+	if m.reportWindowsError == nil || !isOpen(e) {
 		return nil
 	}
 	err := pathError(op, name, ErrOpen)
-	m.windows(err)
+	m.reportWindowsError(err)
 	return err
 }
 

@@ -2,8 +2,8 @@ package vfs
 
 import "github.com/brokersim/brokersim/internal/slab"
 
-// A piece is a stretch of a file's bytes. They are the file's own, or they are
-// shared: then others have them too, and nobody may write to them.
+// A piece is a contiguous range of a file's bytes. They are either the file's own, or they are
+// shared with other users of a slab, and then must not be modified.
 type piece struct {
 	at     int64     // where it begins in the file
 	mem    []byte    // own bytes; what lies between its length and its capacity is undefined
@@ -33,15 +33,15 @@ func (p *piece) cut(from, to int) piece {
 func (p *piece) extend(pool *chunkPool, b []byte) int {
 	used := len(p.mem)
 	if room := used + len(b); room > cap(p.mem) && cap(p.mem) < chunkSize {
-		p.mem = pool.withRoom(p.mem, room)
+		p.mem = pool.copyWithCapacity(p.mem, room)
 	}
 	n := min(len(b), cap(p.mem)-used)
 	p.mem = append(p.mem, b[:n]...)
 	return n
 }
 
-// appendOwned appends to pieces what p becomes when [from, to) of the file is about to be
-// written to. An own piece stays as it is. Of a shared piece, the chunks that [from, to) touches,
+// appendOwned appends to pieces the pieces that replace p before the file's range [from, to) is written
+// (copy on write). An own piece stays as it is. Of a shared piece, the chunks that [from, to) touches,
 // counted from the piece's beginning, are copied, and what is left on both sides stays shared.
 func (p *piece) appendOwned(pieces []piece, pool *chunkPool, from, to int64) []piece {
 	if !p.isShared() {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// PowerLoss discards what was not synced, except for what the seed lets survive.
-// Every open file is dead afterwards.
+// PowerLoss discards unsynced data, except for a random part that the seed determines.
+// Every open file is unusable afterwards.
 func (m *Mem) PowerLoss() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.session.Add(1) // from here on, no open file changes anything
 	old := m.root
-	a := aftermath{m, map[*inode]*inode{}}
+	a := powerLossRebuilder{m, map[*inode]*inode{}}
 	m.root = a.dir(old)
 	a.discard(old)
 }
@@ -23,18 +23,18 @@ func (m *Mem) Wipe() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.session.Add(1)
-	aftermath{mem: m}.discard(m.root)
+	powerLossRebuilder{mem: m}.discard(m.root)
 	m.root = newDir()
 }
 
-// An aftermath builds the tree that a power loss leaves. It gives each file that
-// survives a new inode, so that open files lead nowhere.
-type aftermath struct {
+// A powerLossRebuilder builds the directory tree that remains after a power loss. It gives each surviving file
+// a new inode, so that files that were open before cannot reach it.
+type powerLossRebuilder struct {
 	mem   *Mem
 	files map[*inode]*inode
 }
 
-func (a aftermath) dir(old *dir) *dir {
+func (a powerLossRebuilder) dir(old *dir) *dir {
 	survive := 0
 	if a.mem.rng != nil {
 		survive = a.mem.rng.IntN(len(old.pending) + 1)
@@ -57,21 +57,21 @@ func (a aftermath) dir(old *dir) *dir {
 	return d
 }
 
-func (a aftermath) file(old *inode) *inode {
+func (a powerLossRebuilder) file(old *inode) *inode {
 	if n, ok := a.files[old]; ok {
 		return n // the file had two names
 	}
 	old.mu.Lock()
 	defer old.mu.Unlock()
-	n := &inode{content: old.content, synced: old.synced, older: old.older}
-	old.content, old.synced, old.older = content{}, 0, nil
+	n := &inode{content: old.content, synced: old.synced, syncedChunks: old.syncedChunks}
+	old.content, old.synced, old.syncedChunks = content{}, 0, nil
 	n.losePower(&a.mem.chunks, a.mem.rng)
 	a.files[old] = n
 	return n
 }
 
 // discard gives back the memory of whatever did not survive.
-func (a aftermath) discard(d *dir) {
+func (a powerLossRebuilder) discard(d *dir) {
 	drop := func(e entry) {
 		switch e := e.(type) {
 		case *dir:
@@ -104,12 +104,12 @@ func (n *inode) losePower(pool *chunkPool, rng *rand.Rand) {
 		n.content.grow(pool, n.synced)
 	}
 	for i := range (n.synced + chunkSize - 1) / chunkSize {
-		if c, ok := n.older[i]; ok {
+		if c, ok := n.syncedChunks[i]; ok {
 			n.restore(pool, c, i, changed, rng)
 		}
 	}
 	if n.content.size > n.synced {
-		n.tear(pool, rng)
+		n.tearUnsyncedTail(pool, rng)
 	}
 	n.sync(pool)
 }
@@ -129,14 +129,14 @@ func (n *inode) restore(pool *chunkPool, c []byte, i, changed int64, rng *rand.R
 	}
 }
 
-// tear decides what becomes of the bytes beyond the synced length.
-func (n *inode) tear(pool *chunkPool, rng *rand.Rand) {
+// tearUnsyncedTail randomly discards, truncates or partly zeroes the bytes beyond the synced length.
+func (n *inode) tearUnsyncedTail(pool *chunkPool, rng *rand.Rand) {
 	tail := n.content.size - n.synced
-	fate := 0
+	outcome := 0
 	if rng != nil {
-		fate = rng.IntN(4)
+		outcome = rng.IntN(4)
 	}
-	switch fate {
+	switch outcome {
 	case 0, 1: // gone
 		n.content.truncate(pool, n.synced)
 	case 2: // cut anywhere; half of the time the length had reached the disk without the rest
@@ -145,8 +145,8 @@ func (n *inode) tear(pool *chunkPool, rng *rand.Rand) {
 		if rng.IntN(2) == 0 {
 			n.content.truncate(pool, cut)
 		}
-	case 3: // the length is there, and some sectors are
-		n.content.own(pool, n.synced, n.content.size) // all at once, because some of each piece is zeroed
+	case 3: // the new length survives, but only some of the sectors do
+		n.content.makeOwned(pool, n.synced, n.content.size) // all at once, because some of each piece is zeroed
 		for at := n.synced; at < n.content.size; at = (at/sector + 1) * sector {
 			if rng.IntN(2) == 0 {
 				n.content.zero(pool, at, min((at/sector+1)*sector, n.content.size))

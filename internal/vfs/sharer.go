@@ -2,24 +2,23 @@ package vfs
 
 import "github.com/brokersim/brokersim/internal/slab"
 
-// A Sharer is a File that can hold shared bytes, which nobody changes any more,
-// instead of a copy of them. Files of a memory disk do, and so do their wrappers.
-// It is a part of what package slab earns.
+// A Sharer is a File that can reference immutable shared bytes instead of copying them. Files of a memory disk
+// are Sharers, and so are their wrappers. This is one of the copies that package slab avoids.
 type Sharer interface {
 	File
 	// SharesMemory reports whether ShareAt does more than WriteAt.
 	SharesMemory() bool
-	// ShareAt is WriteAt, but may share s if it lasts.
+	// ShareAt is like WriteAt, but may reference s instead of copying it, if s may be kept (slab.Span.Lasts).
 	ShareAt(s slab.Span, off int64) (int, error)
 }
 
-// SharesMemory reports whether it pays to write f from shared memory.
+// SharesMemory reports whether f can reference shared memory, so that writing spans to it saves a copy.
 func SharesMemory(f File) bool {
 	k, ok := f.(Sharer)
 	return ok && k.SharesMemory()
 }
 
-// WriteSpanAt writes s at off. A Sharer shares s if it lasts.
+// WriteSpanAt writes s at off. If f is a Sharer and s may be kept (slab.Span.Lasts), f may reference s without a copy.
 func WriteSpanAt(f File, s slab.Span, off int64) (int, error) {
 	if k, ok := f.(Sharer); ok && s.Lasts() {
 		return k.ShareAt(s, off)

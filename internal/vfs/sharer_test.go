@@ -13,8 +13,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// kept returns a file that was written in that many spans, which together cover s.
-func kept(t testing.TB, disk vfs.FS, s *slab.Slab, spans int) vfs.File {
+// fileSharing returns a file that was written in that many spans, which together cover s.
+func fileSharing(t testing.TB, disk vfs.FS, s *slab.Slab, spans int) vfs.File {
 	t.Helper()
 	f, err := disk.Create("f")
 	require.NoError(t, err)
@@ -29,8 +29,8 @@ func kept(t testing.TB, disk vfs.FS, s *slab.Slab, spans int) vfs.File {
 	return f
 }
 
-// Whatever happens to a file, others still have what it has kept as it was.
-func TestWhatIsKeptIsNeverWrittenTo(t *testing.T) {
+// No operation on a file modifies the bytes that it shares with others.
+func TestSharedBytes_AreNeverModified(t *testing.T) {
 	for name, harm := range map[string]func(*vfs.Mem, vfs.File) error{
 		"over the beginning": func(_ *vfs.Mem, f vfs.File) error { _, err := f.WriteAt([]byte{0}, 0); return err },
 		"over most of it":    func(_ *vfs.Mem, f vfs.File) error { _, err := f.WriteAt(make([]byte, 250_000), 1000); return err },
@@ -61,8 +61,8 @@ func TestWhatIsKeptIsNeverWrittenTo(t *testing.T) {
 			for seed := range uint64(8) { // several, because the seed decides what a power loss tears
 				s := slab.Of(want)
 				harmed, whole := vfs.NewMem(seed), vfs.NewMem(seed)
-				f := kept(t, harmed, s, 4)
-				kept(t, whole, s, 1)
+				f := fileSharing(t, harmed, s, 4)
+				fileSharing(t, whole, s, 1)
 				require.NoError(t, harm(harmed, f))
 				require.True(t, bytes.Equal(want, s.Memory()))
 				require.True(t, string(want) == read(t, whole, "f"))
@@ -71,8 +71,8 @@ func TestWhatIsKeptIsNeverWrittenTo(t *testing.T) {
 	}
 }
 
-// lossAfterAChange makes a power loss restore synced bytes over what is kept,
-// and tear other bytes out of it.
+// lossAfterAChange causes a power loss that restores synced bytes over shared ones,
+// and tears other shared bytes.
 func lossAfterAChange(m *vfs.Mem, f vfs.File) error {
 	if err := f.Sync(); err != nil {
 		return err
@@ -91,11 +91,11 @@ func lossAfterAChange(m *vfs.Mem, f vfs.File) error {
 	return nil
 }
 
-// Only the chunks of a kept piece that are written to become the file's own.
-func TestWritingOverWhatIsKeptCostsAChunk(t *testing.T) {
+// A write to a shared piece copies only the chunks that it touches.
+func TestSharedBytes_OverwritingCopiesOneChunk(t *testing.T) {
 	s := slab.Of(pattern(8 << 20))
 	m := vfs.NewMem(0)
-	f := kept(t, m, s, 8)
+	f := fileSharing(t, m, s, 8)
 	require.Less(t, allocated(func() {
 		_, err := f.WriteAt([]byte("damage"), 5_000_000)
 		require.NoError(t, err)
@@ -105,9 +105,9 @@ func TestWritingOverWhatIsKeptCostsAChunk(t *testing.T) {
 	require.True(t, string(want) == read(t, m, "f"))
 }
 
-// A file that keeps what it is given takes no memory for that, and little for
-// what is written in between.
-func TestKeepingTakesNoMemory(t *testing.T) {
+// A file allocates no memory for the spans that it shares, and little for
+// the bytes that are written between them.
+func TestSharedBytes_TakeNoMemory(t *testing.T) {
 	s := slab.Of(pattern(8 << 20))
 	f, err := vfs.NewMem(0).Create("f")
 	require.NoError(t, err)
@@ -120,7 +120,7 @@ func TestKeepingTakesNoMemory(t *testing.T) {
 			require.NoError(t, err)
 		}
 	}), uint64(3<<20), "256 bytes for each header, two pieces, and what a list of pieces grows through")
-	require.Less(t, allocated(func() { kept(t, vfs.NewMem(0), s, 2000) }), uint64(64<<10), "spans that join are one piece")
+	require.Less(t, allocated(func() { fileSharing(t, vfs.NewMem(0), s, 2000) }), uint64(64<<10), "spans that join are one piece")
 }
 
 // allocated returns how many bytes f allocates on the heap.
@@ -134,7 +134,7 @@ func allocated(f func()) uint64 {
 
 // Borrowed bytes will be used for something else, so no file may keep them.
 func TestBorrowedBytesAreCopied(t *testing.T) {
-	every(t, func(t *testing.T, disk vfs.FS) {
+	forEachDisk(t, func(t *testing.T, disk vfs.FS) {
 		f, err := disk.Create("f")
 		require.NoError(t, err)
 		b := bytes.Repeat([]byte{'a'}, 100_000)
@@ -148,7 +148,7 @@ func TestBorrowedBytesAreCopied(t *testing.T) {
 }
 
 func TestSpansAreWrittenLikeBytes(t *testing.T) {
-	every(t, func(t *testing.T, disk vfs.FS) {
+	forEachDisk(t, func(t *testing.T, disk vfs.FS) {
 		s := slab.Of(pattern(200_000))
 		f, err := disk.Create("f")
 		require.NoError(t, err)
@@ -184,7 +184,7 @@ func TestSpansAreWrittenLikeBytes(t *testing.T) {
 		n, err := vfs.WriteSpanAt(f, s.Span(3, 3), 1_000_000)
 		require.NoError(t, err)
 		require.Zero(t, n)
-		require.True(t, string(want) == read(t, disk, "f"), "nothing is written nowhere")
+		require.True(t, string(want) == read(t, disk, "f"), "an empty write has no effect")
 		require.NoError(t, f.Close())
 		_, err = vfs.WriteSpanAt(f, s.Span(0, 1), 0)
 		require.ErrorIs(t, err, fs.ErrClosed)
@@ -192,9 +192,9 @@ func TestSpansAreWrittenLikeBytes(t *testing.T) {
 	})
 }
 
-func TestADeadFileKeepsNothing(t *testing.T) {
+func TestShareAt_FailsOnADeadFile(t *testing.T) {
 	m, s := vfs.NewMem(0), slab.Of(pattern(1000))
-	f := kept(t, m, s, 1)
+	f := fileSharing(t, m, s, 1)
 	require.NoError(t, f.Sync())
 	m.PowerLoss()
 	_, err := vfs.WriteSpanAt(f, s.Span(0, 1000), 1000)
@@ -202,7 +202,7 @@ func TestADeadFileKeepsNothing(t *testing.T) {
 	require.Equal(t, string(pattern(1000)), read(t, m, "f"))
 }
 
-func TestWhichDisksKeep(t *testing.T) {
+func TestSharesMemory_ForEachDisk(t *testing.T) {
 	machine, err := vfs.NewOS(t.TempDir())
 	require.NoError(t, err)
 	for _, c := range []struct {
