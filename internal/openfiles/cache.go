@@ -6,34 +6,34 @@ import (
 	"time"
 )
 
-// A Cache is the files that are open, so that not too many are. If there are, it closes one that was not
-// used for long: one that is synced already, if there is one. More are open only while they are in use.
+// A Cache limits the number of open files. When there are too many, it closes one that has not been used recently,
+// preferring one without unsynced writes. The limit is exceeded only by files that are in use.
 type Cache struct {
 	limit int // of the process
 
-	mu    sync.Mutex // nothing is waited for under it
-	clean list.List  // the least recently used first, as far as the cache has looked
-	dirty list.List  // the same, of those that were found to be unsynced
+	mu    sync.Mutex // is never held while blocking
+	clean list.List  // open files in approximate LRU order, least recently used first
+	dirty list.List  // likewise, the files that were found to have unsynced writes
 }
 
 // NewCache returns the cache of a process that may open limit files. It keeps up to half of them open. The
 // others are for connections.
 func NewCache(limit int) *Cache { return &Cache{limit: limit} }
 
-// OfProcess returns the cache of this process, which has one limit, whatever runs in it.
+// OfProcess returns the process-wide cache. All clusters share it, because they share the limit of open files.
 var OfProcess = sync.OnceValue(func() *Cache { return NewCache(Limit()) })
 
 // Limit returns how many files the process may open.
 func (c *Cache) Limit() int { return c.limit }
 
-// patience is for how many milliseconds in all Try waits.
-const patience = 1000
+// maxWaitMillis is the total time in milliseconds that Try waits for a free file descriptor.
+const maxWaitMillis = 1000
 
-// Try calls open, which opens a file. As long as it finds that no file is left, others are closed for it. If
-// all are in use, Try waits a little.
+// Try calls open, which opens a file. While that fails for lack of file descriptors, Try closes a cached file and calls
+// open again. If all cached files are in use, it waits for up to maxWaitMillis.
 func (c *Cache) Try(open func() error) error {
 	err := open()
-	for waited := 0; exhausted(err) && waited < patience; {
+	for waited := 0; isTooManyOpenFiles(err) && waited < maxWaitMillis; {
 		if !c.closeOne(0) {
 			time.Sleep(time.Millisecond)
 			waited++
@@ -43,29 +43,29 @@ func (c *Cache) Try(open func() error) error {
 	return err
 }
 
-// shrink closes files until there are not too many.
+// shrink closes files until at most half of the process's limit are open, or all remaining ones are in use.
 func (c *Cache) shrink() {
 	for c.closeOne(c.limit / 2) {
 	}
 }
 
-// closeOne closes a file if more than most are open, unless all are in use.
-func (c *Cache) closeOne(most int) bool {
-	f := c.choose(most)
+// closeOne closes a file that is not in use if more than keep are open, and reports whether it did.
+func (c *Cache) closeOne(keep int) bool {
+	f := c.pickVictim(keep)
 	if f != nil {
 		f.evict()
 	}
 	return f != nil
 }
 
-// choose takes out the file to be closed next, and locks it.
-func (c *Cache) choose(most int) *File {
+// pickVictim removes the next file to be closed from the lists, and returns it locked.
+func (c *Cache) pickVictim(keep int) *File {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.clean.Len()+c.dirty.Len() <= most {
+	if c.clean.Len()+c.dirty.Len() <= keep {
 		return nil
 	}
-	for range 2 { // a file that was used since the last look gets a second chance
+	for range 2 { // a file that was used since the last scan gets a second chance
 		for _, files := range []*list.List{&c.clean, &c.dirty} {
 			for range files.Len() {
 				f := files.Front().Value.(*File)
@@ -73,8 +73,8 @@ func (c *Cache) choose(most int) *File {
 				case files == &c.clean && f.unsynced.Load():
 					c.removeLocked(f)
 					c.addLocked(f)
-				case f.recent.Swap(false) || !f.mayClose():
-					files.MoveToBack(f.place)
+				case f.recent.Swap(false) || !f.tryLockForEviction():
+					files.MoveToBack(f.element)
 				default:
 					c.removeLocked(f)
 					return f
@@ -93,11 +93,11 @@ func (c *Cache) add(f *File) {
 }
 
 func (c *Cache) addLocked(f *File) {
-	f.in = &c.clean
+	f.lru = &c.clean
 	if f.unsynced.Load() {
-		f.in = &c.dirty
+		f.lru = &c.dirty
 	}
-	f.place = f.in.PushBack(f)
+	f.element = f.lru.PushBack(f)
 }
 
 // remove removes a file that is about to be closed.
@@ -107,13 +107,13 @@ func (c *Cache) remove(f *File) {
 	c.removeLocked(f)
 }
 
-func (c *Cache) removeLocked(f *File) { f.in.Remove(f.place) }
+func (c *Cache) removeLocked(f *File) { f.lru.Remove(f.element) }
 
 // synced notes that an open file was synced.
 func (c *Cache) synced(f *File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if f.in == &c.dirty {
+	if f.lru == &c.dirty {
 		c.removeLocked(f)
 		c.addLocked(f)
 	}

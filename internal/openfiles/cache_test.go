@@ -16,15 +16,15 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// A counted file knows how often it was opened.
-type counted struct {
+// A countingFile counts how often it was opened.
+type countingFile struct {
 	*openfiles.File
 	opened int
 }
 
-func open(t *testing.T, c *openfiles.Cache, path string) *counted {
+func open(t *testing.T, c *openfiles.Cache, path string) *countingFile {
 	t.Helper()
-	f := new(counted)
+	f := new(countingFile)
 	again := func() (*os.File, error) {
 		f.opened++
 		return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
@@ -36,15 +36,15 @@ func open(t *testing.T, c *openfiles.Cache, path string) *counted {
 	return f
 }
 
-func use(t *testing.T, f *counted) {
+func use(t *testing.T, f *countingFile) {
 	t.Helper()
 	_, err := f.Size()
 	require.NoError(t, err)
 }
 
-func TestTheFileThatWasNotUsedForLongIsClosed(t *testing.T) {
+func TestCache_ClosesTheLeastRecentlyUsedFile(t *testing.T) {
 	c, dir := openfiles.NewCache(6), t.TempDir() // three at a time
-	var all []*counted
+	var all []*countingFile
 	for i := range 4 {
 		all = append(all, open(t, c, filepath.Join(dir, fmt.Sprint(i))))
 	}
@@ -60,7 +60,7 @@ func TestTheFileThatWasNotUsedForLongIsClosed(t *testing.T) {
 func TestSyncedFilesAreClosedFirst(t *testing.T) {
 	c, dir := openfiles.NewCache(4), t.TempDir() // two at a time
 	dirty, clean := open(t, c, filepath.Join(dir, "dirty")), open(t, c, filepath.Join(dir, "clean"))
-	for _, f := range []*counted{dirty, clean} {
+	for _, f := range []*countingFile{dirty, clean} {
 		_, err := f.WriteAt([]byte("a"), 0)
 		require.NoError(t, err)
 	}
@@ -72,25 +72,25 @@ func TestSyncedFilesAreClosedFirst(t *testing.T) {
 	require.Equal(t, 2, clean.opened)
 }
 
-// null is a file that can be written but not synced.
-func null(t *testing.T) string {
+// unsyncablePath returns the path of a file that can be written but not synced.
+func unsyncablePath(t *testing.T) string {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs a /dev/null that cannot be synced")
 	}
 	return "/dev/null"
 }
 
-// What a cache fails to sync, the owner of the file hears of as if he had synced it.
+// If the cache's own sync of a file fails, the file's owner gets the error, as if the owner had called Sync.
 func TestAFailedSyncReachesTheOwner(t *testing.T) {
-	for name, next := range map[string]func(*counted) error{
-		"write":    func(f *counted) error { _, err := f.WriteAt([]byte("a"), 0); return err },
-		"truncate": func(f *counted) error { return f.Truncate(0) },
-		"sync":     func(f *counted) error { return f.Sync() },
-		"close":    func(f *counted) error { return f.Close() },
+	for name, next := range map[string]func(*countingFile) error{
+		"write":    func(f *countingFile) error { _, err := f.WriteAt([]byte("a"), 0); return err },
+		"truncate": func(f *countingFile) error { return f.Truncate(0) },
+		"sync":     func(f *countingFile) error { return f.Sync() },
+		"close":    func(f *countingFile) error { return f.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := openfiles.NewCache(2)
-			f := open(t, c, null(t))
+			f := open(t, c, unsyncablePath(t))
 			_, err := f.WriteAt([]byte("a"), 0)
 			require.NoError(t, err)
 			open(t, c, filepath.Join(t.TempDir(), "another"))
@@ -104,9 +104,11 @@ func TestAFailedSyncReachesTheOwner(t *testing.T) {
 	}
 }
 
-func TestOthersAreClosedWhenNoFileIsLeft(t *testing.T) { synctest.Test(t, noFileIsLeft) }
+func TestCache_ClosesOtherFilesWhenDescriptorsRunOut(t *testing.T) {
+	synctest.Test(t, testDescriptorsRunOut)
+}
 
-func noFileIsLeft(t *testing.T) {
+func testDescriptorsRunOut(t *testing.T) {
 	c, dir := openfiles.NewCache(100), t.TempDir()
 	a, b := open(t, c, filepath.Join(dir, "a")), open(t, c, filepath.Join(dir, "b"))
 	missing := 1

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 )
 
-// A File is a file of the machine, whatever its name is and whether or not it is open just now. All who
-// have opened it share it.
+// A File is a real file, independent of its current name and of whether it currently has a descriptor. All callers
+// that have opened the file, its owners, share one File.
 type File struct {
 	cache *Cache
 	open  func() (*os.File, error) // opens it by the name that it has now
@@ -18,22 +18,22 @@ type File struct {
 	use      sync.RWMutex // held for reading while the file is used, and for writing while it is opened or closed
 	file     *os.File     // nil while it is closed
 	owners   int          // how many have opened it and not closed it yet
-	nameless bool         // it has no name by which it could be opened again
+	unlinked bool         // it has no name by which it could be opened again
 
 	unsynced atomic.Bool           // it was changed since its last sync
-	failed   atomic.Pointer[error] // of a sync: nobody knows what the disk holds, so nothing more is written
-	recent   atomic.Bool           // it was used since the cache last looked
+	failed   atomic.Pointer[error] // the error of a failed sync; the disk's state is then unknown, so writes fail
+	recent   atomic.Bool           // it was used since the cache's last scan
 
 	// Where it is in the cache while it is open. Guarded by the cache's mu.
-	in    *list.List
-	place *list.Element
+	lru     *list.List
+	element *list.Element
 }
 
-// NewFile returns a file that nobody has opened yet. open opens it by the name that it has at that
+// NewFile returns a file without owners. open opens it by the name that it has at that
 // moment. It is called without a lock.
 func (c *Cache) NewFile(open func() (*os.File, error)) *File { return &File{cache: c, open: open} }
 
-// Add adds an owner, who has opened file by the name that f had.
+// Add registers one more owner, and takes over the descriptor that this owner has opened for f.
 func (f *File) Add(file *os.File) {
 	f.use.Lock()
 	f.owners++
@@ -44,7 +44,7 @@ func (f *File) Add(file *os.File) {
 	f.cache.shrink() // closes others, since f is in use
 }
 
-// keepLocked keeps file open, unless f is open already.
+// keepLocked makes file the descriptor of f. If f has one already, it closes file instead.
 func (f *File) keepLocked(file *os.File) {
 	if f.file != nil {
 		_ = file.Close()
@@ -55,8 +55,8 @@ func (f *File) keepLocked(file *os.File) {
 	f.cache.add(f)
 }
 
-// Unlink says that f is about to lose its name, so it stays open for as long as it has owners. open
-// opens it by that name.
+// Unlink must be called before f's name is removed. Since f cannot be reopened afterwards, it then stays open for as
+// long as it has owners. open opens it by its current name.
 func (f *File) Unlink(open func() (*os.File, error)) error {
 	f.use.Lock()
 	defer f.use.Unlock()
@@ -67,11 +67,11 @@ func (f *File) Unlink(open func() (*os.File, error)) error {
 		}
 		f.keepLocked(file)
 	}
-	f.nameless = true
+	f.unlinked = true
 	return nil
 }
 
-// Close takes an owner away. The last one closes the file, synced or not.
+// Close removes an owner. For the last owner it closes the file, without syncing it.
 func (f *File) Close() error {
 	f.use.Lock()
 	defer f.use.Unlock()
@@ -120,30 +120,30 @@ func (f *File) reopen() error {
 	return nil
 }
 
-// mayClose locks f.use for writing, unless the file is in use or could not be opened again.
-func (f *File) mayClose() bool {
+// tryLockForEviction locks f.use for writing and returns true, unless the file is in use or could not be reopened.
+func (f *File) tryLockForEviction() bool {
 	if !f.use.TryLock() {
 		return false
 	}
-	if f.nameless {
+	if f.unlinked {
 		f.use.Unlock()
 		return false
 	}
 	return true
 }
 
-// evict closes the file for now, after mayClose.
+// evict syncs and closes the descriptor, and releases the lock that tryLockForEviction has taken.
 func (f *File) evict() {
 	defer f.use.Unlock()
 	if f.unsynced.Swap(false) && f.failure() == nil {
-		_ = f.note(f.file.Sync())
+		_ = f.recordError(f.file.Sync())
 	}
-	_ = f.note(f.file.Close())
+	_ = f.recordError(f.file.Close())
 	f.file = nil
 }
 
-// note keeps the error of a sync for everybody who uses the file: the machine tells it once.
-func (f *File) note(err error) error {
+// recordError keeps the error of a sync for all owners of the file, because the kernel reports it only once.
+func (f *File) recordError(err error) error {
 	if err != nil {
 		f.failed.CompareAndSwap(nil, &err)
 	}
@@ -170,7 +170,7 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 // WriteAt implements [io.WriterAt].
 func (f *File) WriteAt(p []byte, off int64) (n int, err error) {
 	err = f.change(func(file *os.File) error {
-		reserve(file, off, len(p))
+		preallocate(file, off, len(p))
 		n, err = file.WriteAt(p, off)
 		return err
 	})
@@ -207,7 +207,7 @@ func (f *File) Sync() error {
 		return err
 	}
 	f.unsynced.Store(false)
-	err = f.note(file.Sync())
+	err = f.recordError(file.Sync())
 	f.cache.synced(f)
 	return err
 }

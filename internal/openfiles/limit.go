@@ -7,24 +7,24 @@ import (
 	"syscall"
 )
 
-// exhausted reports whether an error says that the process, or the whole machine, has no file left.
-func exhausted(err error) bool {
+// isTooManyOpenFiles reports whether err says that the process, or the whole machine, is out of file descriptors.
+func isTooManyOpenFiles(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// Scarce reports whether hardly any file is left. A listener asks before it accepts a connection. If it did
-// not, it would take each file that a [Cache] closes in order to open another one.
+// Scarce reports whether the process is almost out of file descriptors. A listener checks this before it accepts a
+// connection, because connections would otherwise take each descriptor that a [Cache] frees to open another file.
 func Scarce() bool {
 	f, err := os.Open(os.DevNull)
 	if err != nil {
-		return exhausted(err)
+		return isTooManyOpenFiles(err)
 	}
 	defer f.Close()
 	limit := OfProcess().Limit()
-	return int(f.Fd()) >= limit-limit/8 // its number is the lowest that was free
+	return int(f.Fd()) >= limit-limit/8 // the kernel assigns the lowest free descriptor
 }
 
-// Explain adds to an error what the limit is, if the error is that there is no file left.
+// Explain adds the limit and a remedy to an error about too many open files. It returns other errors unchanged.
 func Explain(err error) error {
 	switch {
 	case errors.Is(err, syscall.EMFILE):

@@ -4,5 +4,5 @@ package openfiles
 
 import "math"
 
-// Limit returns how many files the process may open: as many as it likes.
+// Limit returns how many files the process may open, which is unlimited on this system.
 func Limit() int { return math.MaxInt32 }

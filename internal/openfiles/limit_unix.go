@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// Limit returns how many files the process may open. Go has raised that as far as the process may.
+// Limit returns how many files the process may open. Go has already raised this soft limit as far as it is allowed to.
 func Limit() int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

@@ -5,10 +5,10 @@ import (
 	"syscall"
 )
 
-// reserve allocates the space of a large write in one step. ext4 would account for it block by block, which
-// is a sixth of the write. Other file systems are left alone: btrfs, for one, would not compress it. The file
-// does not grow, so a crash before the write leaves no zeros.
-func reserve(file *os.File, off int64, n int) {
+// preallocate allocates the space for a large write in one step, because ext4 would otherwise account for it block by
+// block, which slows the write. It skips other file systems; btrfs, for example, would not compress preallocated
+// space. The file's size does not change, so a crash before the write leaves no zeros.
+func preallocate(file *os.File, off int64, n int) {
 	const large, ext4, keepSize = 512 << 10, 0xef53, 1
 	var disk syscall.Statfs_t
 	if n >= large && syscall.Fstatfs(int(file.Fd()), &disk) == nil && disk.Type == ext4 {

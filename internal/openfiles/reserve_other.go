@@ -4,4 +4,4 @@ package openfiles
 
 import "os"
 
-func reserve(*os.File, int64, int) {}
+func preallocate(*os.File, int64, int) {}
