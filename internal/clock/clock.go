@@ -1,5 +1,5 @@
-// Package clock waits for a time without outliving its owner. There is no clock here that a test could turn: the
-// whole project uses package time, and tests that need another time run in a bubble of testing/synctest.
+// Package clock has helpers for waiting. It provides no fake clock: the whole project uses package time directly, and
+// tests that need virtual time run in a testing/synctest bubble.
 package clock
 
 import (
@@ -9,7 +9,7 @@ import (
 
 // Sleep waits for d. If ctx ends first, it returns the cause.
 func Sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 { // a timer that is due at once would be one more for the race detector to stumble over; see .ci/race
+	if d <= 0 { // avoids a timer that fires at once, which can trip up the race detector; see .ci/race
 		return context.Cause(ctx)
 	}
 	timer := time.NewTimer(d)
@@ -22,9 +22,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// InStep returns how long to wait for the next turn of something periodic: the period, or up to an eighth
-// less, so that within eight turns they fall on its multiples. Then the nodes of an idle cluster wake their
-// process together, which takes a seventh off its share of a core (BenchmarkIdleCluster in bench).
+// InStep returns how long a periodic task should wait for its next tick. The result is the period, shortened by up to
+// an eighth so that within eight ticks they align with multiples of the period. The nodes of an idle cluster then wake
+// up together, which saves CPU time (see BenchmarkIdleCluster in bench).
 func InStep(period time.Duration, now time.Time) time.Duration {
 	return period - min(time.Duration(now.UnixNano())%max(period, 1), period/8)
 }

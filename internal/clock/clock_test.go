@@ -23,7 +23,7 @@ func TestSleepEndsWithItsTimeOrItsContext(t *testing.T) {
 	})
 }
 
-func TestTurnsFallInStepAndAreNeverLate(t *testing.T) {
+func TestInStep_AlignsTicksAndNeverExceedsThePeriod(t *testing.T) {
 	const period, work = 200 * time.Millisecond, 100 * time.Microsecond
 	for phase := time.Duration(0); phase < period; phase += 7 * time.Millisecond {
 		now := time.Unix(1000, 0).Add(phase)

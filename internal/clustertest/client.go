@@ -17,8 +17,8 @@ import (
 	"github.com/brokersim/brokersim/clients/franz"
 )
 
-// Client returns a franz-go client that looks for new leaders at once. It keeps franz-go's
-// timeouts and limits, so that no retry hides what a broker has done.
+// Client returns a franz-go client that refreshes its metadata without delay. It keeps franz-go's default
+// timeouts and retry limits, so that extra retries do not hide a broker's errors.
 func Client(t testing.TB, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	return client(t, opts, franz.Reach(c))
@@ -32,14 +32,14 @@ func client(t testing.TB, opts, reach []kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// Producer returns a Client that writes to orders.
+// Producer returns a Client whose default topic is "orders".
 func Producer(t testing.TB, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	return Client(t, c, append(opts, kgo.DefaultProduceTopic("orders"))...)
 }
 
-// ClientWithout returns a Client that cannot reach one broker. kgo draws whom it asks for metadata, and
-// would lose a whole timeout at a broker that is silent.
+// ClientWithout returns a Client whose dials to broker b fail at once. kgo picks a random broker for metadata requests,
+// and would otherwise waste a whole timeout on one that does not respond.
 func ClientWithout(t testing.TB, c *brokertest.C, b *brokersim.Broker, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -51,7 +51,7 @@ func ClientWithout(t testing.TB, c *brokertest.C, b *brokersim.Broker, opts ...k
 	return client(t, opts, franz.Reach(c, kgo.Dialer(dial)))
 }
 
-// NeedVirtualClients skips a test with group members in virtual time, unless kgo is built for that.
+// NeedVirtualClients skips a test that runs group members in virtual time, unless it was built with -tags synctests.
 func NeedVirtualClients(t testing.TB) {
 	t.Helper()
 	if !VirtualClients {
@@ -75,8 +75,8 @@ func Values(prefix string, n int) (all []string) {
 	return all
 }
 
-// Consume reads n values of orders from its start. Unlike franz.Read it bears no error, and returns a
-// surplus, too.
+// Consume reads at least n values from the start of "orders". Unlike franz.Read, it fails the test on any fetch error,
+// and it also returns any further values that arrive with the last fetch.
 func Consume(t testing.TB, c *brokertest.C, n int) (values []string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -90,7 +90,7 @@ func Consume(t testing.TB, c *brokertest.C, n int) (values []string) {
 	return values
 }
 
-// Remaining reads all records of orders-0 that are left of those that were written.
+// Remaining reads all records that orders-0 still has, for example after compaction or retention.
 func Remaining(t testing.TB, c *brokertest.C) (records []*kgo.Record) {
 	t.Helper()
 	end := committedEnd(c)

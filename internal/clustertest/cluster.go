@@ -40,8 +40,8 @@ func BrokerState(t testing.TB, c *brokertest.C, b *brokersim.Broker) brokersim.B
 	return state
 }
 
-// GaveUp waits until a broker has given up, and requires that the snapshot and
-// the dump give the reason in these words.
+// GaveUp waits until a broker has failed, and requires that the reason in both the snapshot and
+// the dump contains all of these words.
 func GaveUp(t testing.TB, c *brokertest.C, b *brokersim.Broker, words ...string) {
 	t.Helper()
 	c.Must(func(s brokersim.Snapshot) (bool, string) {
@@ -56,9 +56,9 @@ func GaveUp(t testing.TB, c *brokertest.C, b *brokersim.Broker, words ...string)
 	}
 }
 
-// EverybodyKnows holds when every broker that runs has applied every decision. Until then, a client may ask
-// one that does not know yet what another one has answered.
+// EverybodyKnows is a condition that holds when every running broker has applied the whole metadata log. Until then,
+// one broker may return older metadata than another has already returned.
 func EverybodyKnows(s brokersim.Snapshot) (bool, string) {
 	behind := slices.ContainsFunc(s.Brokers, func(b brokersim.BrokerState) bool { return b.Process.Up() && b.Offset != s.Offset })
-	return !behind, "every broker to know every decision"
+	return !behind, "every broker to apply the whole metadata log"
 }

@@ -23,9 +23,9 @@ func OnDisks(t *testing.T, f func(t *testing.T, c *brokertest.C), opts ...broker
 	}
 }
 
-// OnDisk runs f in virtual time on a cluster with disks of one kind, in parallel
-// with the other cases of its test: cases with real files mostly wait for the disk.
-// Of those a sample is run, since a broker decides the same on both kinds of disk.
+// OnDisk runs f in virtual time on a cluster with one kind of disk. It runs in parallel with the test's other cases,
+// because cases with real files mostly wait for the disk. Only a sample of the cases with real files is run, since
+// a broker's logic is the same on both kinds of disk.
 func OnDisk(t *testing.T, kind string, f func(t *testing.T, c *brokertest.C), opts ...brokersim.Option) {
 	t.Helper()
 	t.Parallel()

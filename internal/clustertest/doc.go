@@ -1,6 +1,6 @@
-// Package clustertest is what the tests of whole clusters share, in the root directory and below
-// scenarios/: clients, a client at work and the proof that nothing of its work is lost, clusters on
-// disks of each kind, and questions about what has happened. Only tests import it.
+// Package clustertest has helpers for the tests of whole clusters, in the root directory and below scenarios/:
+// clients, a background producer with checks that none of its records is lost, clusters on each kind of disk, and
+// queries of the event log. Only tests import it.
 //
-// Most functions are about the topic that [Orders] creates.
+// Most functions use the topic "orders", which [Orders] creates.
 package clustertest

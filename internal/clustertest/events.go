@@ -49,7 +49,7 @@ func UncleanElections(t testing.TB, c *brokertest.C) (unclean []brokersim.Event)
 	return unclean
 }
 
-// Registration returns the first registration of a broker with a broker epoch beyond after.
+// Registration returns the event of b's first registration whose broker epoch is greater than after.
 func Registration(t testing.TB, c *brokertest.C, b *brokersim.Broker, after int64) (first brokersim.Event) {
 	t.Helper()
 	for _, e := range Events(t, c) {

@@ -13,7 +13,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// A Load is a client at work: it writes one order after another to orders-0 and waits
+// A Load is a background producer. It writes records ("orders") to orders-0 one at a time and waits
 // for each ack, whatever happens to the cluster, until it is stopped.
 type Load struct {
 	c    *brokertest.C
@@ -23,7 +23,7 @@ type Load struct {
 
 	// The results may be read once the load is stopped.
 	Acked   []string
-	Failed  []error       // produces that the client gave up; their orders are neither lost nor duplicates
+	Failed  []error       // errors of failed produce calls; whether those records are in the log is unknown
 	Slowest time.Duration // the longest wait for an ack
 }
 
@@ -70,8 +70,7 @@ func startLoad(t testing.TB, c *brokertest.C, pause time.Duration) *Load {
 	return l
 }
 
-// Stop ends the client's work once it has an answer to its last order. It may be
-// called twice.
+// Stop stops the producer once its last record has a result. It may be called more than once.
 func (l *Load) Stop() {
 	l.once.Do(func() { close(l.end) })
 	<-l.done
@@ -118,7 +117,7 @@ func (l *Load) EqualAgain(t testing.TB) {
 		p, _ := s.Partition("orders", 0)
 		for _, r := range p.Replicas {
 			if r.LEO != p.Replicas[0].LEO || r.HW != r.LEO {
-				return false, "all replicas to be level"
+				return false, "all replicas to have the same log end offset and high watermark"
 			}
 		}
 		return len(p.Replicas) == len(p.Assigned), "every replica"

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// FreePorts returns the first of n neighbouring ports of 127.0.0.1 that are free just now. They are
-// drawn, so that tests which run at the same time do not find the same ones free.
+// FreePorts returns the first of n consecutive ports of 127.0.0.1 that are currently free. It picks them
+// at random, so that concurrent tests are unlikely to choose the same ones.
 func FreePorts(t testing.TB, n int) int {
 	t.Helper()
 	for range 1000 {

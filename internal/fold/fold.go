@@ -3,12 +3,12 @@ package fold
 
 import "strings"
 
-// Columns is the width that the lines of the command and of the examples fit.
+// Columns is the maximum line width of the output of the command and the examples.
 const Columns = 100
 
-// Text breaks each line of text that is wider than width, at a space if there is one. The rest goes
-// on below the line's last column, so that times and tables stay easy to read. Tabs become two
-// spaces, and each rune counts as one column.
+// Text wraps each line of text that is wider than width, at a space if there is one. Continuation lines are indented
+// to the start of the line's last table column, so that timestamps and tables stay readable. Tabs become two
+// spaces, and each rune has a width of one.
 func Text(text string, width int) string {
 	width = max(width, 1)
 	var folded []string
@@ -30,7 +30,8 @@ func Text(text string, width int) string {
 	return strings.Join(folded, "\n")
 }
 
-// lastColumn returns where the last column begins that leaves room for words. Two spaces part columns.
+// lastColumn returns the start of the last table column that leaves enough room for text. Columns are separated by at
+// least two spaces.
 func lastColumn(line []rune, width int) int {
 	for i := min(width*3/5, len(line)-1); i >= 2; i-- {
 		if line[i] != ' ' && line[i-1] == ' ' && line[i-2] == ' ' {
@@ -40,7 +41,7 @@ func lastColumn(line []rune, width int) int {
 	return min(3, width/2)
 }
 
-// breakAt returns how much of a line stays in room, which it does not fit.
+// breakAt returns the index at which to break a line that is longer than room.
 func breakAt(line []rune, room int) int {
 	for i := room; i > room/3; i-- {
 		if line[i] == ' ' {

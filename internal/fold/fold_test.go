@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheRestGoesOnBelowTheLastColumn(t *testing.T) {
+func TestText_IndentsWrappedLinesToTheLastColumn(t *testing.T) {
 	require.Equal(t, "1 ms  broker 2 is\n      killed\n\nshort\n", Text("1 ms  broker 2 is killed\n\nshort\n", 20))
 }
 

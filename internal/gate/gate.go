@@ -1,9 +1,8 @@
-// Package gate is the only way from an incarnation of a node to the world.
+// Package gate pauses or ends all side effects of an incarnation (one run) of a node.
 //
-// Each time a node is started it gets a new Gate. Whatever the node does to its disk, its
-// network and the event stream has to pass this gate, and so does every decision that a
-// timer starts. Pause makes all of that wait, like SIGSTOP. Shut makes it fail, so that
-// whatever a killed incarnation still has in flight can no longer reach anything.
+// A node gets a new Gate each time it starts. Every access to its disk, the network and the event stream goes
+// through the gate, and so does every action that a timer triggers. Pause makes calls of Pass block, like SIGSTOP.
+// Shut makes them fail, so that the remaining goroutines of a killed incarnation have no further effect.
 package gate
 
 import (
@@ -12,7 +11,7 @@ import (
 	"sync/atomic"
 )
 
-// ErrShut is the error of whatever an ended incarnation still tries to do.
+// ErrShut is returned for any operation of an incarnation that has ended.
 var ErrShut = errors.New("this incarnation of the node has ended")
 
 // A Gate is open, paused or shut. A nil Gate is always open. Its methods are

@@ -50,7 +50,7 @@ func TestShutFailsForEver(t *testing.T) {
 	<-g.Done()
 }
 
-func TestShutReleasesWhoWaits(t *testing.T) {
+func TestShutReleasesWaiters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := New()
 		g.Pause()

@@ -1,4 +1,4 @@
-// Package nearest finds the name that somebody probably meant to type.
+// Package nearest suggests the name that a user probably meant to type ("did you mean ...?").
 package nearest
 
 import (
@@ -6,27 +6,26 @@ import (
 	"strings"
 )
 
-// maxSlips bounds the slips in a name however long it is.
-const maxSlips = 3
+// maxEdits is the largest edit distance at which a name is still suggested, however long it is.
+const maxEdits = 3
 
-// To returns the name that is fewest slips away from typed, if one is near enough: a slip
-// for every three letters, and three at most. A slip is a letter too many, missing, wrong
-// or swapped with its neighbour. Letter case and spaces around typed are no slips. Of names
-// that are equally near it returns the first in the alphabet.
+// To returns the name with the smallest edit distance from typed, if that is small enough: one edit per three
+// letters, and three at most. An edit inserts, deletes or replaces a letter, or swaps two adjacent ones.
+// Letter case and surrounding spaces are ignored. Of equally close names, To returns the first in the alphabet.
 func To(typed string, names []string) (name string, ok bool) {
-	letters := fold(typed)
-	fewest := maxSlips + 1
+	letters := normalize(typed)
+	fewest := maxEdits + 1
 	for _, candidate := range names {
 		if candidate == typed {
 			return typed, true
 		}
-		other := fold(candidate)
+		other := normalize(candidate)
 		longer, shorter := max(len(letters), len(other)), min(len(letters), len(other))
-		allowed := min(longer/3, maxSlips)
+		allowed := min(longer/3, maxEdits)
 		if longer-shorter > allowed {
 			continue
 		}
-		if n := slips(letters, other); n <= allowed && (n < fewest || n == fewest && candidate < name) {
+		if n := editDistance(letters, other); n <= allowed && (n < fewest || n == fewest && candidate < name) {
 			name, fewest, ok = candidate, n, true
 		}
 	}
@@ -43,10 +42,10 @@ func Hint(typed string, names []string) string {
 	return fmt.Sprintf("; did you mean %q?", name)
 }
 
-func fold(name string) []rune { return []rune(strings.ToLower(strings.TrimSpace(name))) }
+func normalize(name string) []rune { return []rune(strings.ToLower(strings.TrimSpace(name))) }
 
-// slips is the optimal string alignment distance, of whose table it keeps three rows.
-func slips(a, b []rune) int {
+// editDistance returns the optimal string alignment distance. It keeps only the last three rows of the table.
+func editDistance(a, b []rune) int {
 	older, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j

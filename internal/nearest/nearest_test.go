@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheNearestName(t *testing.T) {
+func TestTo_ReturnsTheClosestName(t *testing.T) {
 	names := []string{"orders", "kill", "fill", "up", "min.insync.replicas", "größe"}
 	for typed, want := range map[string]string{
 		"order": "orders", "odrers": "orders", "orderss": "orders", " ORDERS ": "orders",
@@ -18,7 +18,7 @@ func TestTheNearestName(t *testing.T) {
 	}
 }
 
-func TestAHintNamesAnotherNameOrNothing(t *testing.T) {
+func TestHint_SuggestsAnotherNameOrIsEmpty(t *testing.T) {
 	for typed, want := range map[string]string{"Orders": `; did you mean "orders"?`, "orders": "", "bills": ""} {
 		if got := Hint(typed, []string{"orders"}); got != want {
 			t.Errorf("Hint(%q) = %q, want %q", typed, got, want)

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// Whole reports whether BROKERSIM_WHOLE asks for every case of every test, as `make whole` does.
+// Whole reports whether this is a full run, in which BROKERSIM_WHOLE requests every case of every test (`make whole`).
 func Whole() bool { return os.Getenv("BROKERSIM_WHOLE") != "" }
 
-// Amount returns whole in a run that is Whole, and else sample.
+// Amount returns whole in a full run (see Whole), and sample otherwise.
 func Amount[T any](sample, whole T) T {
 	if Whole() {
 		return whole
@@ -30,8 +30,8 @@ func Rand(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, 0))
 }
 
-// OneIn skips all but about one in n of the cases that call it; their names decide which. None is
-// skipped in a run that is Whole, or whose tests are chosen with -run.
+// OneIn skips all but about one in n of the cases that call it, chosen by a hash of their names. It skips
+// none in a full run (see Whole), or if tests are selected with -run.
 func OneIn(t *testing.T, n uint32) {
 	t.Helper()
 	name := fnv.New32a()
@@ -41,10 +41,10 @@ func OneIn(t *testing.T, n uint32) {
 	}
 }
 
-// OnlyWhole skips a test, unless the run is Whole or its tests are chosen with -run.
+// OnlyWhole skips a test, unless this is a full run (see Whole) or tests are selected with -run.
 func OnlyWhole(t *testing.T) {
 	t.Helper()
-	if !Whole() && !given("test.run") {
+	if !Whole() && !flagChanged("test.run") {
 		t.Skip("not in the sample: `make whole` runs it")
 	}
 }
