@@ -14,7 +14,7 @@ import (
 
 var terminalToken = regexp.MustCompile(`(?s)\x1b\[(\d*)([A-Z])|.`)
 
-// seen returns the rows that a terminal shows after the given output.
+// renderScreen returns the rows that a terminal shows after the given output.
 func renderScreen(output string) []string {
 	rows, x, y := []string{""}, 0, 0
 	for _, m := range terminalToken.FindAllStringSubmatch(output, -1) {
