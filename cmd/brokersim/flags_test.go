@@ -47,7 +47,7 @@ func TestMessagesNameFlagsAndNoOptions(t *testing.T) {
 		"-c retention":              "--config: ",
 		"--feature x=1":             `--feature "x=1": `,
 		"--listener a=b@there":      `--listener "a=b@there": `,
-		"-n 1 --racks a,b":          "--racks: 2 racks for 1 brokers",
+		"-n 1 --racks a,b":          "--racks: 2 racks for 1 broker;",
 		"--racks a,,b":              "--racks",
 		"--listen there":            "--advertise",
 		"--data-dir /dev/null":      `--data-dir "/dev/null": `,

@@ -89,10 +89,10 @@ func TestShell_NodeCommands(t *testing.T) {
 		{"poweroff broker 1", "broker 1 loses power"},
 		{"  start   broker-1\r", "broker 1 is started"},
 		{"pause coordinator-2", "coordinator 2 is paused"},
-		{"resume coordinator 2", "coordinator 2 goes on"},
+		{"resume coordinator 2", "coordinator 2 resumes"},
 		{"isolate 3", "fault 1: broker 3 isolated"},
 		{"pause 2", "broker 2 is paused"},
-		{"heal", "broker 2 goes on"},
+		{"heal", "broker 2 resumes"},
 		{"Restart 2", "broker 2 is started"},
 		{"kill coordinator-3", "coordinator 3 is killed"},
 		{"dump", "coordinator-3  killed"},
@@ -161,7 +161,7 @@ func TestShell_SlowCommandDoesNotBlockTheNext(t *testing.T) {
 		s.send(t, line)
 	}
 	s.out.waitFor(t, "coordinator 1 is started")
-	s.out.waitFor(t, "broker 2 is stopped, having handed over what it led")
+	s.out.waitFor(t, "broker 2 is stopped after a controlled shutdown")
 	s.end(t)
 	require.Empty(t, s.errs.String())
 }
