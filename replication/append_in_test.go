@@ -13,16 +13,16 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An append whose caller has decided by what the log held in leader epoch 4 must not happen in
-// epoch 6, though this broker leads again: another broker has led meanwhile, and has written what
-// the caller did not see. The append waits for the slot while that happens.
-func TestAnAppendOfOneLeadershipIsNoneOfAnother(t *testing.T) {
+// An append that was decided on the log of leader epoch 4 must fail in epoch 6, even though this broker leads
+// again: another broker led in between and wrote records that the caller did not see. The append waits for the
+// write lock during these changes.
+func TestAppendIn_FailsInALaterEpoch(t *testing.T) {
 	late := func(t *testing.T) (wrong string) {
 		synctest.Test(t, func(t *testing.T) {
 			r := standalone(t, vfs.NewMem(1), 0)
 			r.Apply(led(4, 2), time.Now())
 			r.mustAppend(t, acksAll, "a")
-			require.NoError(t, r.slot.take(t.Context())) // as if another append were under way
+			require.NoError(t, r.writeLock.acquire(t.Context())) // as if another append were under way
 			appended := make(chan error, 1)
 			go func() {
 				_, err := r.AppendIn(t.Context(), 4, newBatch(time.Now(), nil, "b"), acksAll, time.Now())
@@ -31,10 +31,10 @@ func TestAnAppendOfOneLeadershipIsNoneOfAnother(t *testing.T) {
 			synctest.Wait()
 			r.Apply(following(1, 5), time.Now())
 			r.Apply(led(6, 2), time.Now())
-			r.release()
+			r.releaseWriteLock()
 			err := <-appended
 			if end := r.Log().LogEndOffset(); err == nil || end != 1 {
-				wrong = fmt.Sprintf("what was decided in leader epoch 4 is in the log of epoch 6 (it ends at %d, and the append with %v)", end, err)
+				wrong = fmt.Sprintf("an append for leader epoch 4 was written in epoch 6 (log end %d, append error %v)", end, err)
 				return
 			}
 			require.ErrorIs(t, err, metadata.ErrNotLeaderOrFollower)
@@ -49,6 +49,6 @@ func TestAnAppendOfOneLeadershipIsNoneOfAnother(t *testing.T) {
 	require.Empty(t, late(t))
 	defer guard.AppendInEpoch.Remove()()
 	wrong := late(t)
-	require.NotEmpty(t, wrong, "it is told as if the rule were there")
+	require.NotEmpty(t, wrong, "the test must fail when the guard is disabled")
 	t.Log(wrong)
 }

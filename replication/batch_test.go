@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A producer is what an idempotent producer adds to a batch.
+// A producer holds the batch header fields of an idempotent producer.
 type producer struct {
 	id       int64
 	epoch    int16
@@ -44,15 +44,15 @@ func newBatch(now time.Time, p *producer, values ...string) []byte {
 	return raw
 }
 
-// A stored is one batch as it is in a log.
-type stored struct {
+// A storedBatch is one batch as it is stored in a log.
+type storedBatch struct {
 	base   int64
 	epoch  int32
 	values []string
 }
 
 // String returns the first offset, the values and the leader epoch: 7:a,b/e2.
-func (s stored) String() string {
+func (s storedBatch) String() string {
 	values := strings.Join(s.values, ",")
 	if n := len(s.values); n > 4 {
 		values = fmt.Sprintf("%s..%s", s.values[0], s.values[n-1])
@@ -61,11 +61,11 @@ func (s stored) String() string {
 }
 
 // readBatches decodes whole batches.
-func readBatches(raw []byte) ([]stored, error) {
-	var all []stored
+func readBatches(raw []byte) ([]storedBatch, error) {
+	var all []storedBatch
 	for len(raw) > 0 {
 		if len(raw) < 61 {
-			return all, fmt.Errorf("%d bytes are no batch", len(raw))
+			return all, fmt.Errorf("%d bytes are too few for a batch", len(raw))
 		}
 		n := 12 + int(binary.BigEndian.Uint32(raw[8:]))
 		if n > len(raw) {
@@ -75,7 +75,7 @@ func readBatches(raw []byte) ([]stored, error) {
 		if err := b.ReadFrom(raw[:n]); err != nil {
 			return all, err
 		}
-		s := stored{base: b.FirstOffset, epoch: b.PartitionLeaderEpoch}
+		s := storedBatch{base: b.FirstOffset, epoch: b.PartitionLeaderEpoch}
 		for records := b.Records; len(records) > 0; {
 			length, k := binary.Varint(records)
 			var r kmsg.Record
@@ -98,5 +98,5 @@ func inLog(batch []byte, offset int64, epoch int32) []byte {
 	return batch
 }
 
-// borrowed returns batches as a leader's answer has them if they were copied, not lent.
+// borrowed wraps batches as the records of a fetch response that were copied instead of shared with the log.
 func borrowed(batches []byte) []slab.Span { return []slab.Span{slab.Borrow(batches)} }

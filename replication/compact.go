@@ -10,16 +10,15 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// Dirtiness returns how much of the log could be compacted now, whatever the replica's role. Only
-// records that this replica knows to be committed count. firstDirty is where the last compaction
-// ended.
+// Dirtiness returns how much of the log could be compacted now, in any role. It counts only records that this
+// replica knows to be committed. firstDirty is the offset where the last compaction ended.
 func (r *Replica) Dirtiness(now time.Time, firstDirty int64) partition.Dirtiness {
 	return r.cfg.Log.Dirtiness(now, r.compaction(firstDirty))
 }
 
-// Compact compacts the log with cleaner. It does not take the replica's slot, and the replica waits
-// for it only in the moment in which a new segment replaces old ones. A full disk (syscall.ENOSPC)
-// does not fail the replica. Damage is treated as it is when a reader finds it.
+// Compact compacts the log with cleaner. It does not take the replica's write lock, and blocks the replica only
+// while a new segment replaces old ones. A full disk (syscall.ENOSPC) does not fail the replica. Corruption is
+// handled in the same way as when a read finds it.
 func (r *Replica) Compact(cleaner *partition.Cleaner, now time.Time, firstDirty int64, check func() error) (partition.Compacted, error) {
 	how := r.compaction(firstDirty)
 	how.Check = check

@@ -11,9 +11,9 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// ReplicaConfig.Cut, by which the broker remembers how far a log is compacted, is called before
-// anything can be appended in place of what was cut off.
-func TestCutsAreToldOf(t *testing.T) {
+// ReplicaConfig.Cut, which the broker uses to correct its compaction checkpoint, is called before anything is
+// appended in place of the truncated records.
+func TestCut_CalledBeforeTheNextAppend(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer FetchedPartition
 		to     int64
@@ -25,7 +25,7 @@ func TestCutsAreToldOf(t *testing.T) {
 			r := standalone(t, vfs.NewMem(1), 0)
 			var cuts []int64
 			r.cfg.Cut = func(to int64) error {
-				require.False(t, r.slot.tryTake(), "nobody else changes the log now")
+				require.False(t, r.writeLock.tryAcquire(), "the write lock is held during the call")
 				require.Equal(t, to, r.cfg.Log.LogEndOffset())
 				cuts = append(cuts, to)
 				return nil
@@ -42,14 +42,13 @@ func TestCutsAreToldOf(t *testing.T) {
 			if name == "reset" {
 				r.cfg.Log.Truncate(2)
 			}
-			require.NoError(t, r.applyAnswer(t.Context(), pos, c.answer))
+			require.NoError(t, r.applyResponse(t.Context(), pos, c.answer))
 			require.Equal(t, []int64{c.to}, cuts)
 		})
 	}
 }
 
-// A replica compacts what it knows to be committed, whatever its role, and the slot may be taken
-// meanwhile.
+// A replica compacts the records that it knows to be committed, in any role, even while its write lock is held.
 func TestAReplicaCompactsWhatIsCommitted(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	r.Apply(led(4, 1, 2), time.Now())
@@ -63,9 +62,9 @@ func TestAReplicaCompactsWhatIsCommitted(t *testing.T) {
 	require.EqualValues(t, 3, r.HighWatermark())
 	require.EqualValues(t, 3, r.Dirtiness(time.Now(), 0).End)
 
-	require.NoError(t, r.slot.take(t.Context()))
+	require.NoError(t, r.writeLock.acquire(t.Context()))
 	done, err := r.Compact(partition.NewCleaner(1<<10), time.Now(), 0, nil)
-	r.release()
+	r.releaseWriteLock()
 	require.NoError(t, err)
 	require.Equal(t, [2]int64{3, 0}, [2]int64{done.RecordsBefore, done.RecordsAfter}, "they have no keys")
 	require.EqualValues(t, 3, done.To)

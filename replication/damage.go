@@ -11,24 +11,23 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// readFailed deals with a failed read of the replica's own log in leader epoch `epoch`, and returns
-// the error to answer with.
+// readFailed handles a failed read of the replica's own log in the given leader epoch, and returns the error for
+// the response.
 //
-// A disk that fails takes the broker down. So does a disk that returns what was never written to
-// it, as soon as another replica can lead: the broker stops, checks everything on its disk at its
-// next start, and fetches again what is damaged, while clients go on with the new leader. A leader
-// whose log nobody can replace has the best one there is. It goes on, and answers CORRUPT_MESSAGE
-// where the damage is and nowhere else. So does a follower that has no leader.
+// A disk failure stops the broker. Corrupt data also stops it, as soon as another replica can lead: the broker
+// checks its whole disk at the next start and fetches the damaged records again, while clients use the new leader.
+// A leader that no other replica can replace keeps running, because its log is the best one available. It returns
+// CORRUPT_MESSAGE only for the damaged offsets. A follower without a leader keeps running in the same way.
 func (r *Replica) readFailed(err error, epoch int32) error {
 	damage, ok := errors.AsType[*partition.CorruptError](err)
 	switch {
 	case !ok:
-		if diskBroke(err) {
-			r.failed(err)
+		if isStorageError(err) {
+			r.fail(err)
 		}
 	case r.mayResign(epoch):
 		r.reportDamage(damage, epoch, false)
-		r.failed(damage)
+		r.fail(damage)
 		return fmt.Errorf("%s: %w: %s", r, metadata.ErrStorage, damage.Error()) // this makes the client look for the next leader
 	default:
 		r.reportDamage(damage, epoch, true)
@@ -36,28 +35,28 @@ func (r *Replica) readFailed(err error, epoch int32) error {
 	return fmt.Errorf("%s: %w", r, err)
 }
 
-// distrust makes the next start read and check all of the log, if err says that the log is damaged:
-// the log might not do so by itself.
-func (r *Replica) distrust(err error) error {
+// markForRecovery makes the next start read and check the whole log if err reports corruption. Without the mark,
+// the log might skip that check.
+func (r *Replica) markForRecovery(err error) error {
 	if _, damaged := errors.AsType[*partition.CorruptError](err); !damaged {
 		return err
 	}
 	return errors.Join(err, r.cfg.Log.Distrust())
 }
 
-// resignIfDamaged ends a replica that went on in spite of damage, since there was no better one, as
-// soon as the partition can do without it.
+// resignIfDamaged fails a replica that kept running with a corrupt log, as soon as the partition no longer needs
+// it.
 func (r *Replica) resignIfDamaged() {
 	r.mu.Lock()
 	damage, epoch := r.damage, r.state.LeaderEpoch
 	r.mu.Unlock()
 	if damage != nil && r.mayResign(epoch) {
-		r.failed(damage)
+		r.fail(damage)
 	}
 }
 
-// mayResign reports whether the partition can do without this replica in this epoch: it leads and
-// another replica can take over, or it follows an active leader.
+// mayResign reports whether the partition stays available without this replica in this epoch: either the replica
+// leads and another one can take over, or it follows an active leader.
 func (r *Replica) mayResign(epoch int32) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -73,8 +72,8 @@ func (r *Replica) mayResign(epoch int32) bool {
 	return false
 }
 
-// reportDamage remembers damage, and emits an event unless it was known. stays says whether the
-// replica goes on.
+// reportDamage records the corruption and emits an event, unless the same corruption was the last one reported.
+// stays is true if the replica keeps running.
 func (r *Replica) reportDamage(damage *partition.CorruptError, epoch int32, stays bool) {
 	r.mu.Lock()
 	known := r.damage != nil && *r.damage == *damage
@@ -86,10 +85,9 @@ func (r *Replica) reportDamage(damage *partition.CorruptError, epoch int32, stay
 	}
 }
 
-// MayResign reports whether the partition gets another leader if this one stops now: whether
-// another member of the committed ISR or of the ELR, which has everything that is committed, is on
-// an active broker. If only those of the ELR are left, they could not return to the ISR otherwise:
-// the damage lies between them and the end of the log.
+// MayResign reports whether the partition would get another leader if this one stopped now. That requires another
+// member of the committed ISR or of the ELR on an active broker; both have all committed records. ELR members count
+// because they could not rejoin the ISR under this leader: they would have to fetch the corrupt part of its log.
 func (l *Leader) MayResign(at Moment) bool {
 	for _, f := range l.followers {
 		eligible := l.inISR(f.broker) || slices.Contains(l.state.ELR, f.broker)

@@ -17,8 +17,8 @@ type deletion struct {
 	done    Deleted
 }
 
-// delete makes a broker delete records, and its disk remember that before anything else happens,
-// unless the step says keep=no.
+// delete makes a broker delete records and immediately checkpoint its log start offset, unless the step says
+// keep=no.
 func (s *scenario) delete(d *datadriven.TestData) []string {
 	n := s.broker(d)
 	done, err := n.replica.DeleteRecords(context.Background(), int64(s.number(d.CmdArgs[2].Key)))
@@ -32,7 +32,7 @@ func (s *scenario) delete(d *datadriven.TestData) []string {
 	return []string{fmt.Sprintf("below %d; waits", done.Before)}
 }
 
-// resolveDeletions checks which deletions have an answer by now, and counts those that succeeded.
+// resolveDeletions checks which deletions have completed, and counts those that succeeded.
 func (w *world) resolveDeletions() (succeeded int) {
 	ended, end := context.WithCancel(context.Background())
 	end()
@@ -73,8 +73,8 @@ func (n *node) LowerLogStart(r *Replica, offset int64, change func() error) erro
 
 var _ LogStartStore = (*node)(nil)
 
-// delete deletes records at a broker, usually at one that believes that it leads. The disk may be
-// too slow to remember it before a crash; then no client is answered.
+// delete deletes records at a broker, usually at one that believes that it leads. The broker may crash before it
+// checkpoints the new log start offset; then the client gets no response.
 func (s *simulation) delete(n *node) {
 	for range 3 {
 		if n.up && n.replica.Status().Role == Leading {

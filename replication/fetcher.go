@@ -14,15 +14,15 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A FetcherConfig says what a Fetcher fetches, and how.
+// A FetcherConfig configures a Fetcher.
 type FetcherConfig struct {
 	Leader            int32
 	Endpoint          LeaderEndpoint
 	MaxWait           time.Duration // replica.fetch.wait.max.ms
-	MaxBytes          int           // of one answer
-	PartitionMaxBytes int           // replica.fetch.max.bytes: of one partition in an answer
+	MaxBytes          int           // limit for a whole response
+	PartitionMaxBytes int           // replica.fetch.max.bytes: limit for one partition in a response
 	Backoff           time.Duration // after an error of one partition or of the connection
-	Starts            LogStartStore // nil: log starts need not be remembered
+	Starts            LogStartStore // nil: log start offsets are not checkpointed
 	Throttle          Throttle      // nil: none
 	Gate              *gate.Gate
 	Events            event.Sink
@@ -30,31 +30,31 @@ type FetcherConfig struct {
 	Seed              uint64 // for the jitter of Backoff
 }
 
-// A Fetcher copies all partitions that this broker follows from one other broker. It has one
-// goroutine, that of Run's caller. A round costs as much as there is news in its request and in its
-// answer; a partition where nothing happens costs nothing.
+// A Fetcher replicates all partitions that this broker follows from one other broker, on the goroutine that calls
+// Run. The cost of a round depends only on the changed partitions in its request and response, so idle partitions
+// cost nothing.
 //
 // Add and Remove may be called from any goroutine, even before Run and after it has returned.
 type Fetcher struct {
 	cfg  FetcherConfig
-	wake chan struct{} // holds a token when there is news
+	wake chan struct{} // Wake puts a token here
 
-	mu     sync.Mutex
-	queued map[metadata.TopicIDPartition]*Replica // added since the last round; nil: removed
-	urgent bool                                   // news must not wait for the end of a fetch
-	asking bool                                   // a fetch is under way
+	mu       sync.Mutex
+	queued   map[metadata.TopicIDPartition]*Replica // added since the last round; nil: removed
+	urgent   bool                                   // queued changes must interrupt the fetch in progress
+	fetching bool                                   // a fetch is in progress
 
-	// Only for Run's goroutine.
-	copies           map[metadata.TopicIDPartition]*remoteCopy
-	look             []*remoteCopy    // to look at before the next request
-	looked           []*remoteCopy    // looked at before the newest request; reused for the next look
-	asked            []FetchPartition // named by the newest request; reused for the next one
-	backoffs         []backoff        // after errors or for the throttle, in the order of their ends; some were ended early
-	backingOff       int              // how many partitions back off
-	gone             []metadata.TopicIDPartition
+	// Only the goroutine of Run uses the following fields.
+	partitions       map[metadata.TopicIDPartition]*fetchedReplica
+	dirty            []*fetchedReplica // partitions to check before the next request
+	spareDirty       []*fetchedReplica // the previous dirty list, kept to reuse its memory
+	sentPartitions   []FetchPartition  // the partitions of the latest request, kept to reuse the memory
+	backoffs         []backoff         // after errors or throttling, sorted by end time; may hold stale entries
+	backingOff       int               // number of partitions in backoff
+	forgotten        []metadata.TopicIDPartition
 	full             bool // the next request begins a session
-	startsNotDurable bool // a log starts later than the disk remembers
-	outage           bool // the leader could not be reached last time
+	startsNotDurable bool // some log's start offset is ahead of its checkpoint
+	outage           bool // the last fetch could not reach the leader
 	rand             *rand.Rand
 }
 
@@ -65,42 +65,42 @@ func NewFetcher(cfg FetcherConfig) *Fetcher {
 	}
 	return &Fetcher{
 		cfg: cfg, wake: make(chan struct{}, 1), full: true,
-		queued: map[metadata.TopicIDPartition]*Replica{},
-		copies: map[metadata.TopicIDPartition]*remoteCopy{},
-		rand:   rand.New(rand.NewPCG(cfg.Seed, uint64(cfg.Leader))),
+		queued:     map[metadata.TopicIDPartition]*Replica{},
+		partitions: map[metadata.TopicIDPartition]*fetchedReplica{},
+		rand:       rand.New(rand.NewPCG(cfg.Seed, uint64(cfg.Leader))),
 	}
 }
 
-// Add begins to fetch for a replica, or looks at it again. Call it, after Apply, whenever a leader
-// epoch begins in which the replica follows this leader. The fetch under way is cut short, so that a
-// new leader is asked at once.
+// Add starts fetching for a replica, or rechecks its position. Call it after Apply whenever a leader epoch begins
+// in which the replica follows this leader. It interrupts the fetch in progress, so that the first fetch from a new
+// leader is not delayed.
 func (f *Fetcher) Add(r *Replica) {
 	f.Queue(r.ID(), r)
 	f.Wake()
 }
 
-// Remove stops fetching a partition. An answer that has arrived already may still be appended after
-// the call, as if it had come before.
+// Remove stops fetching a partition. A response that has already arrived may still be appended after Remove
+// returns.
 func (f *Fetcher) Remove(id metadata.TopicIDPartition) {
 	f.Queue(id, nil)
 	f.Wake()
 }
 
-// Queue is Add, or Remove if r is nil, without cutting short the fetch under way. A caller with many
-// changes calls it for each of them, and then Wake once.
+// Queue is like Add, or like Remove if r is nil, but does not interrupt the fetch in progress. A caller with many
+// changes calls Queue for each of them and then Wake once.
 func (f *Fetcher) Queue(id metadata.TopicIDPartition, r *Replica) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.queued[id] = r
 }
 
-// Wake makes the Fetcher act at once on everything that was queued.
+// Wake makes the Fetcher apply all queued changes immediately.
 func (f *Fetcher) Wake() {
 	f.mu.Lock()
 	f.urgent = len(f.queued) > 0 // otherwise the Fetcher has applied it already
-	hurry := f.urgent && f.asking
+	interrupt := f.urgent && f.fetching
 	f.mu.Unlock()
-	if hurry {
+	if interrupt {
 		f.cfg.Endpoint.Hurry()
 	}
 	select {
@@ -109,8 +109,8 @@ func (f *Fetcher) Wake() {
 	}
 }
 
-// Run fetches until ctx ends or the gate is shut, then closes the endpoint. It
-// returns why it ended.
+// Run fetches until ctx ends or the process's gate is shut, then closes the endpoint. It returns the reason why it
+// stopped.
 func (f *Fetcher) Run(ctx context.Context) error {
 	defer f.cfg.Endpoint.Close()
 	ctx, done := context.WithCancel(ctx)
@@ -122,7 +122,7 @@ func (f *Fetcher) Run(ctx context.Context) error {
 	}
 }
 
-// round sends one request and does what the answer asks for.
+// round sends one fetch request and applies the response.
 func (f *Fetcher) round(ctx context.Context) error {
 	if err := errors.Join(ctx.Err(), f.cfg.Gate.Pass()); err != nil {
 		return err
@@ -131,25 +131,25 @@ func (f *Fetcher) round(ctx context.Context) error {
 	f.applyQueued()
 	f.endBackoffs(now)
 	req := f.request(now)
-	if f.backingOff == len(f.copies) { // there is nothing to ask the leader for
-		f.gone = req.Forgotten
-		return f.awaitNews(ctx, f.untilBackoffEnds(now))
+	if f.backingOff == len(f.partitions) { // there is nothing to ask the leader for
+		f.forgotten = req.Forgotten
+		return f.awaitWake(ctx, f.untilBackoffEnds(now))
 	}
-	f.setAsking(true)
-	ans, err := f.cfg.Endpoint.Fetch(ctx, req)
-	f.setAsking(false)
+	f.setFetching(true)
+	resp, err := f.cfg.Endpoint.Fetch(ctx, req)
+	f.setFetching(false)
 	if err != nil {
-		return f.broken(ctx, err)
+		return f.handleFetchError(ctx, err)
 	}
 	f.full, f.outage = false, false
-	for i := range ans.Partitions {
-		f.answered(ctx, &ans.Partitions[i])
+	for i := range resp.Partitions {
+		f.handleResponse(ctx, &resp.Partitions[i])
 	}
 	return f.saveStarts()
 }
 
-// saveStarts makes the disk remember where the logs start now, before the next request tells the
-// leader.
+// saveStarts checkpoints the log start offsets, so that they are durable before the next request reports them to
+// the leader.
 func (f *Fetcher) saveStarts() error {
 	if !f.startsNotDurable || f.cfg.Starts == nil || !guard.DurableStart.Holds() {
 		return nil
@@ -158,39 +158,39 @@ func (f *Fetcher) saveStarts() error {
 	return f.cfg.Starts.SaveLogStarts()
 }
 
-// setAsking notes whether a fetch is under way. One that begins with urgent news in the queue must
-// not wait for others.
-func (f *Fetcher) setAsking(asking bool) {
+// setFetching records whether a fetch is in progress. If urgent changes are already queued when a fetch begins, it
+// interrupts that fetch.
+func (f *Fetcher) setFetching(fetching bool) {
 	f.mu.Lock()
-	f.asking = asking
-	hurry := asking && f.urgent
+	f.fetching = fetching
+	interrupt := fetching && f.urgent
 	f.mu.Unlock()
-	if hurry {
+	if interrupt {
 		f.cfg.Endpoint.Hurry()
 	}
 }
 
-// answered does what the leader's answer for one partition asks for.
-func (f *Fetcher) answered(ctx context.Context, ans *FetchedPartition) {
-	c := f.copies[ans.ID]
+// handleResponse applies the leader's response for one partition.
+func (f *Fetcher) handleResponse(ctx context.Context, resp *FetchedPartition) {
+	c := f.partitions[resp.ID]
 	if c == nil || !c.inSession {
 		return
 	}
-	f.count(c, ans)
-	if err := c.replica.applyAnswer(ctx, c.sent, *ans); err != nil {
+	f.recordThrottledBytes(c, resp)
+	if err := c.replica.applyResponse(ctx, c.sent, *resp); err != nil {
 		f.backOff(c, f.cfg.Backoff)
 		return
 	}
-	f.lookAt(c)
+	f.markDirty(c)
 	if c.replica.startNotDurable() {
 		f.startsNotDurable = true
 	} else {
-		c.next, c.fresh = c.replica.position(f.cfg.Leader) // while the replica is in the cache
+		c.next, c.nextValid = c.replica.position(f.cfg.Leader) // computed now, while the replica is in the CPU cache
 	}
 }
 
-// broken deals with a request that got no answer. The next request must name everything again.
-func (f *Fetcher) broken(ctx context.Context, err error) error {
+// handleFetchError handles a fetch that failed as a whole. The next request must list all partitions again.
+func (f *Fetcher) handleFetchError(ctx context.Context, err error) error {
 	again := f.full // the session did not even begin
 	f.full = true
 	switch {
@@ -204,8 +204,8 @@ func (f *Fetcher) broken(ctx context.Context, err error) error {
 		f.cfg.Events.Emit(event.Event{Kind: event.FetcherFailed, Node: f.cfg.Node, Part: -1,
 			Data: map[string]any{"leader": f.cfg.Leader, "error": err.Error()}})
 	}
-	// Wait for between half and all of the backoff, so that the followers of a dead leader do not
-	// come back in step.
+	// Wait for a random 50 to 100 % of the backoff, so that the followers of a dead leader do not all retry at the
+	// same time.
 	return clock.Sleep(ctx, f.cfg.Backoff/2+time.Duration(f.rand.Int64N(int64(f.cfg.Backoff/2)+1)))
 }
 
@@ -213,8 +213,8 @@ func sessionLost(err error) bool {
 	return errors.Is(err, metadata.ErrFetchSessionIDNotFound) || errors.Is(err, metadata.ErrInvalidFetchSessionEpoch)
 }
 
-// awaitNews waits for news, but no longer than d if a partition backs off.
-func (f *Fetcher) awaitNews(ctx context.Context, d time.Duration) error {
+// awaitWake waits for a call of Wake, but no longer than d if a partition is in backoff.
+func (f *Fetcher) awaitWake(ctx context.Context, d time.Duration) error {
 	if len(f.backoffs) == 0 {
 		select {
 		case <-f.wake:

@@ -8,45 +8,45 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A remoteCopy is one partition of a Fetcher.
-type remoteCopy struct {
+// A fetchedReplica is a Fetcher's state for one partition.
+type fetchedReplica struct {
 	id        metadata.TopicIDPartition
 	replica   *Replica
-	sent      FetchPartition // what the leader was last told
-	next      FetchPartition // where the newest answer has left the replica
-	fresh     bool           // next is still to be sent
+	sent      FetchPartition // the position last sent to the leader
+	next      FetchPartition // the position after the latest response
+	nextValid bool           // next is up to date, so the replica need not be queried again
 	inSession bool           // the leader's session has the partition
-	looking   bool           // it is in Fetcher.look
+	dirty     bool           // it is in Fetcher.dirty
 	until     time.Time      // when its backoff ends; zero if it does not back off
 	removed   bool
 }
 
-// A backoff is an entry in Fetcher.backoffs. It is void if c does not back off until then any more.
+// A backoff is an entry in Fetcher.backoffs. The entry is stale if until no longer equals c.until.
 type backoff struct {
-	c     *remoteCopy
+	c     *fetchedReplica
 	until time.Time
 }
 
-// applyQueued takes in the changes that Add, Remove and Queue have left.
+// applyQueued applies the changes queued by Add, Remove and Queue.
 func (f *Fetcher) applyQueued() {
 	for id, r := range f.takeQueued() {
-		c := f.copies[id]
+		c := f.partitions[id]
 		if c != nil && c.replica != r {
 			f.forget(c)
 			f.endBackoff(c)
 			c.removed = true
-			delete(f.copies, id)
+			delete(f.partitions, id)
 			c = nil
 		}
 		if r == nil {
 			continue
 		}
 		if c == nil {
-			c = &remoteCopy{id: id, replica: r}
-			f.copies[id] = c
+			c = &fetchedReplica{id: id, replica: r}
+			f.partitions[id] = c
 		}
-		f.endBackoff(c) // the new epoch may be what it waited for
-		f.lookAt(c)
+		f.endBackoff(c) // the new leader epoch may have fixed the error
+		f.markDirty(c)
 	}
 }
 
@@ -63,28 +63,28 @@ func (f *Fetcher) takeQueued() map[metadata.TopicIDPartition]*Replica {
 	return queued
 }
 
-// endBackoffs ends those backoffs that have lasted long enough.
+// endBackoffs ends the backoffs that have expired.
 func (f *Fetcher) endBackoffs(now time.Time) {
 	for len(f.backoffs) > 0 && !f.backoffs[0].until.After(now) {
 		if r := f.backoffs[0]; r.c.until.Equal(r.until) {
 			f.endBackoff(r.c)
-			f.lookAt(r.c)
+			f.markDirty(r.c)
 		}
 		f.backoffs = f.backoffs[1:]
 	}
 }
 
-func (f *Fetcher) lookAt(c *remoteCopy) {
-	c.fresh = false
-	if !c.looking && !c.removed {
-		c.looking = true
-		f.look = append(f.look, c)
+func (f *Fetcher) markDirty(c *fetchedReplica) {
+	c.nextValid = false
+	if !c.dirty && !c.removed {
+		c.dirty = true
+		f.dirty = append(f.dirty, c)
 	}
 }
 
-// backOff leaves a partition alone for a while. The leader must forget it, or it would repeat the
-// error at once.
-func (f *Fetcher) backOff(c *remoteCopy, d time.Duration) {
+// backOff stops fetching a partition for d. It also removes the partition from the fetch session, or the leader
+// would repeat the error immediately.
+func (f *Fetcher) backOff(c *fetchedReplica, d time.Duration) {
 	if c.removed || !c.until.IsZero() {
 		return
 	}
@@ -95,39 +95,39 @@ func (f *Fetcher) backOff(c *remoteCopy, d time.Duration) {
 	f.backoffs = slices.Insert(f.backoffs, i, backoff{c, c.until})
 }
 
-func (f *Fetcher) endBackoff(c *remoteCopy) {
+func (f *Fetcher) endBackoff(c *fetchedReplica) {
 	if !c.until.IsZero() {
 		f.backingOff--
 		c.until = time.Time{}
 	}
 }
 
-func (f *Fetcher) forget(c *remoteCopy) {
+func (f *Fetcher) forget(c *fetchedReplica) {
 	if c.inSession {
 		c.inSession = false
-		f.gone = append(f.gone, c.id)
+		f.forgotten = append(f.forgotten, c.id)
 	}
 }
 
-// request returns the next request: what is new since the previous one.
+// request builds the next request, which lists the changes since the previous one.
 func (f *Fetcher) request(now time.Time) FetchRequest {
-	req := FetchRequest{MinBytes: 1, MaxBytes: f.cfg.MaxBytes, Full: f.full, Partitions: f.asked[:0]}
+	req := FetchRequest{MinBytes: 1, MaxBytes: f.cfg.MaxBytes, Full: f.full, Partitions: f.sentPartitions[:0]}
 	if f.full {
-		for _, c := range f.copies {
+		for _, c := range f.partitions {
 			c.inSession = false
 			if c.until.IsZero() {
-				f.lookAt(c)
+				f.markDirty(c)
 			}
 		}
-		f.gone = f.gone[:0]
+		f.forgotten = f.forgotten[:0]
 	}
-	f.look, f.looked = f.looked[:0], f.look
-	for _, c := range f.looked {
-		c.looking = false
+	f.dirty, f.spareDirty = f.spareDirty[:0], f.dirty
+	for _, c := range f.spareDirty {
+		c.dirty = false
 		if c.removed || !c.until.IsZero() {
 			continue
 		}
-		pos, ok := c.next, c.fresh
+		pos, ok := c.next, c.nextValid
 		if !ok {
 			pos, ok = c.replica.position(f.cfg.Leader)
 		}
@@ -136,7 +136,7 @@ func (f *Fetcher) request(now time.Time) FetchRequest {
 			continue
 		}
 		var wait time.Duration
-		if pos.MaxBytes, wait = f.allow(c, now); wait > 0 {
+		if pos.MaxBytes, wait = f.allowedBytes(c, now); wait > 0 {
 			f.backOff(c, wait)
 			continue
 		}
@@ -146,9 +146,9 @@ func (f *Fetcher) request(now time.Time) FetchRequest {
 		c.sent, c.inSession = pos, true
 		req.Partitions = append(req.Partitions, pos)
 	}
-	clear(f.looked) // or it would keep removed replicas alive
-	f.asked = req.Partitions
-	req.Forgotten, f.gone = f.gone, nil
+	clear(f.spareDirty) // or it would keep removed replicas alive
+	f.sentPartitions = req.Partitions
+	req.Forgotten, f.forgotten = f.forgotten, nil
 	req.MaxWait = min(f.cfg.MaxWait, f.untilBackoffEnds(now))
 	req.Standing = len(req.Partitions)+len(req.Forgotten)+len(f.backoffs) == 0
 	return req

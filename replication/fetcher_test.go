@@ -22,14 +22,14 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A scriptedLeader answers fetches as a test wants, and remembers the requests.
+// A scriptedLeader responds to fetches as the test specifies, and records the requests.
 type scriptedLeader struct {
-	mu       sync.Mutex
-	requests []FetchRequest
-	answer   func(ctx context.Context, n int, req FetchRequest) (FetchResponse, error) // n counts from 1
-	closed   bool
-	early    context.CancelCauseFunc // of the newest request
-	hurried  bool                    // before there was one
+	mu          sync.Mutex
+	requests    []FetchRequest
+	answer      func(ctx context.Context, n int, req FetchRequest) (FetchResponse, error) // n counts from 1
+	closed      bool
+	early       context.CancelCauseFunc // interrupts the latest request
+	interrupted bool                    // Hurry was called before there was a request to interrupt
 }
 
 func (s *scriptedLeader) Fetch(ctx context.Context, req FetchRequest) (FetchResponse, error) {
@@ -38,9 +38,9 @@ func (s *scriptedLeader) Fetch(ctx context.Context, req FetchRequest) (FetchResp
 	s.requests = append(s.requests, req)
 	n, answer := len(s.requests), s.answer
 	ctx, s.early = context.WithCancelCause(ctx)
-	if s.hurried {
+	if s.interrupted {
 		s.early(errHurried)
-		s.hurried = false
+		s.interrupted = false
 	}
 	s.mu.Unlock()
 	got, err := answer(ctx, n, req)
@@ -52,11 +52,11 @@ func (s *scriptedLeader) Fetch(ctx context.Context, req FetchRequest) (FetchResp
 
 var errHurried = errors.New("the fetcher has more to ask")
 
-// Hurry cuts the request under way short, or else the next one.
+// Hurry interrupts the request in progress, or else the next one.
 func (s *scriptedLeader) Hurry() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.hurried = s.early == nil; !s.hurried {
+	if s.interrupted = s.early == nil; !s.interrupted {
 		s.early(errHurried)
 	}
 }
@@ -75,7 +75,7 @@ func (s *scriptedLeader) last() FetchRequest {
 
 func (s *scriptedLeader) Close() error { s.closed = true; return nil }
 
-// poll is the long poll: the answer of a leader that has no news.
+// poll simulates the long poll of a leader that has no changes to report.
 func poll(ctx context.Context, req FetchRequest) (FetchResponse, error) {
 	select {
 	case <-time.After(req.MaxWait):
@@ -162,7 +162,7 @@ func fetching(t *testing.T, leader *scriptedLeader, sink event.Sink, g *gate.Gat
 	return f
 }
 
-func TestAFetcherSaysOnlyWhatIsNew(t *testing.T) {
+func TestFetcher_SendsOnlyChangedPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(1)
 		a, b := standalone(t, disk, 0), standalone(t, disk, 1)
@@ -190,8 +190,8 @@ func TestAFetcherSaysOnlyWhatIsNew(t *testing.T) {
 	})
 }
 
-// A replica that is no longer fetched is not kept alive: its log may hold much memory.
-func TestARemovedReplicaIsLetGo(t *testing.T) {
+// A removed replica must become unreachable for the garbage collector, because its log may hold much memory.
+func TestFetcher_ReleasesRemovedReplica(t *testing.T) {
 	leader := &scriptedLeader{answer: func(context.Context, int, FetchRequest) (FetchResponse, error) { return FetchResponse{}, nil }}
 	f := NewFetcher(FetcherConfig{Leader: 1, Endpoint: leader, MaxWait: time.Second, Backoff: time.Second, Gate: gate.New()})
 	disk := vfs.NewMem(1)
@@ -225,7 +225,7 @@ func TestANewLeaderIsAskedAtOnce(t *testing.T) {
 		synctest.Wait()
 		require.Len(t, leader.sent(), 2)
 		require.False(t, leader.sent()[1].Full)
-		require.Len(t, leader.sent()[1].Partitions, 1, "the session goes on, so the other one costs nothing")
+		require.Len(t, leader.sent()[1].Partitions, 1, "the session continues, so the other partition is not sent again")
 
 		time.Sleep(600 * time.Millisecond)
 		f.Remove(a.ID())
@@ -234,7 +234,7 @@ func TestANewLeaderIsAskedAtOnce(t *testing.T) {
 	})
 }
 
-func TestAnErrorRestsOnePartitionOnly(t *testing.T) {
+func TestFetcher_ErrorBacksOffOnePartitionOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(1)
 		a, b := standalone(t, disk, 0), standalone(t, disk, 1)
@@ -277,7 +277,7 @@ func TestAnErrorRestsOnePartitionOnly(t *testing.T) {
 	})
 }
 
-func TestAnOutageIsToldOnce(t *testing.T) {
+func TestFetcher_ReportsOutageOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dead atomic.Bool
 		dead.Store(true)
@@ -303,7 +303,7 @@ func TestAnOutageIsToldOnce(t *testing.T) {
 	})
 }
 
-func TestALostSessionBeginsAnewWithoutAPause(t *testing.T) {
+func TestFetcher_ReopensLostSessionWithoutBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leader := &scriptedLeader{answer: func(ctx context.Context, n int, req FetchRequest) (FetchResponse, error) {
 			if n == 2 {
@@ -341,8 +341,7 @@ func TestAPausedBrokerFetchesNothing(t *testing.T) {
 	})
 }
 
-// BenchmarkFetcherRound measures a round in which one partition has news, and up to 10,000 others
-// have none.
+// BenchmarkFetcherRound measures a round in which one partition changes and up to 10,000 others are idle.
 func BenchmarkFetcherRound(b *testing.B) {
 	for _, idle := range []int{10, 10_000} {
 		b.Run(fmt.Sprintf("idle=%d", idle), func(b *testing.B) {
@@ -357,7 +356,7 @@ func BenchmarkFetcherRound(b *testing.B) {
 			}
 			f := NewFetcher(FetcherConfig{Leader: 1, Endpoint: leader, MaxWait: time.Second, Backoff: time.Second})
 			f.Add(busy)
-			// The idle ones share one log: only what the fetcher does with them is measured.
+			// The idle replicas share one log, because only the fetcher's cost for them is measured.
 			for i := range idle {
 				cfg := busy.cfg
 				cfg.ID.Partition = int32(i) + 1

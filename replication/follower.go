@@ -9,9 +9,8 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A Follower decides for a replica that copies the leader's log: what to ask for, and what to do
-// with the answer. It reads the log but never changes it; its caller does. It is not safe for
-// concurrent use.
+// A Follower is the state machine of a follower replica: it decides what to fetch and what to do with the response.
+// It only reads the log; its caller makes the changes. It is not safe for concurrent use.
 type Follower struct {
 	epoch int32 // leader epoch
 	hw    int64
@@ -29,7 +28,7 @@ type EpochLog interface {
 type Step struct {
 	Kind StepKind
 	To   int64  // TruncateTo, ResetTo: the new log end offset
-	Why  string // for people
+	Why  string // human-readable reason
 	Err  error  // TryLater: the reason
 }
 
@@ -37,7 +36,7 @@ type Step struct {
 type StepKind int8
 
 const (
-	// AppendRecords: append the records, then take over the high watermark.
+	// AppendRecords: append the records, then adopt the leader's high watermark.
 	AppendRecords StepKind = iota
 	// TruncateTo: truncate the log and ask again.
 	TruncateTo
@@ -45,12 +44,12 @@ const (
 	ResetTo
 	// TryLater: the leader cannot serve this partition now.
 	TryLater
-	// Ignore: the answer is out of date; ask again.
+	// Ignore: the response is stale; fetch again.
 	Ignore
 )
 
-// Begin starts to follow in a leader epoch. The log stays as it is: fetching finds out what part of
-// it is not the leader's.
+// Begin starts following in a leader epoch. It does not truncate the log: the next fetches find where the log
+// diverges from the leader's.
 func (f *Follower) Begin(epoch int32, hw int64) { f.epoch, f.hw = epoch, hw }
 
 // Position returns where the follower continues: at the end of its log, with the epoch of the
@@ -60,39 +59,37 @@ func (f *Follower) Position(log EpochLog) FetchPartition {
 		CurrentLeaderEpoch: f.epoch,
 		FetchOffset:        log.LogEndOffset(),
 		LastFetchedEpoch:   log.LatestEpoch(),
-		LogStartOffset:     log.LogStartOffset(), // Replica.position lowers it to what the disk remembers
+		LogStartOffset:     log.LogStartOffset(), // Replica.position lowers it to the durable log start offset
 	}
 }
 
-// Answer decides what to do with the leader's answer to req.
-func (f *Follower) Answer(req FetchPartition, ans FetchedPartition, log EpochLog) Step {
+// Answer decides what to do with the leader's response to req.
+func (f *Follower) Answer(req FetchPartition, resp FetchedPartition, log EpochLog) Step {
 	switch {
 	case req.CurrentLeaderEpoch != f.epoch || req.FetchOffset != log.LogEndOffset():
 		return Step{Kind: Ignore}
-	case ans.Err != nil:
-		return onError(ans, log)
-	case ans.Diverging != nil:
-		return diverge(*ans.Diverging, log)
+	case resp.Err != nil:
+		return onError(resp, log)
+	case resp.Diverging != nil:
+		return diverge(*resp.Diverging, log)
 	}
 	return Step{Kind: AppendRecords}
 }
 
-// onError decides what to do about an error. A leader whose log starts after the end of the
-// follower's has deleted the records that the follower lacks, so the follower must start over.
-// Every other error may pass.
-func onError(ans FetchedPartition, log EpochLog) Step {
-	if isOutOfRange(ans.Err) && ans.LogStartOffset > log.LogEndOffset() {
-		return Step{Kind: ResetTo, To: ans.LogStartOffset,
-			Why: fmt.Sprintf("the leader's log starts at %d only", ans.LogStartOffset)}
+// onError decides how to handle a partition error. If the leader's log starts after the end of the follower's, the
+// missing records were deleted, so the follower resets its log. All other errors are retried later.
+func onError(resp FetchedPartition, log EpochLog) Step {
+	if isOutOfRange(resp.Err) && resp.LogStartOffset > log.LogEndOffset() {
+		return Step{Kind: ResetTo, To: resp.LogStartOffset,
+			Why: fmt.Sprintf("the leader's log starts at %d only", resp.LogStartOffset)}
 	}
-	return Step{Kind: TryLater, Err: ans.Err}
+	return Step{Kind: TryLater, Err: resp.Err}
 }
 
-// diverge finds where to truncate the log. The leader has named the newest epoch that it has, up to
-// the follower's last one, and where that epoch ends in its log. If the follower knows the epoch,
-// both logs agree up to the smaller of the two ends. If not, the leader has nothing of the
-// follower's later epochs. The follower then truncates its log to the end of its own newest epoch
-// below the one that was named, and asks again with that one (KIP-279).
+// diverge finds the truncation offset. The leader has returned its latest epoch that is not above the follower's
+// last one, and the end offset of that epoch. If the follower has this epoch too, the logs match up to the smaller
+// of the two end offsets. If not, the leader has no records of the follower's later epochs. The follower then
+// truncates to the end of its own latest epoch below the returned one, and fetches again with that epoch (KIP-279).
 func diverge(leader partition.EpochEnd, log EpochLog) Step {
 	end := log.LogEndOffset()
 	own := log.EndOffsetForEpoch(leader.Epoch)
@@ -111,9 +108,9 @@ func diverge(leader partition.EpochEnd, log EpochLog) Step {
 // HighWatermark returns the high watermark as far as this replica knows it.
 func (f *Follower) HighWatermark() int64 { return f.hw }
 
-// Advance takes over the leader's high watermark, as far as the replica's own log goes, and reports
-// whether that moved its own. The high watermark does not go back when a new leader knows less:
-// what is committed stays committed.
+// Advance adopts the leader's high watermark, capped at the replica's own log end, and reports whether the
+// replica's high watermark moved. It never moves back, even if a new leader reports a lower one, because committed
+// records stay committed.
 func (f *Follower) Advance(leaderHW, logEnd int64) bool {
 	hw := min(leaderHW, logEnd)
 	if hw <= f.hw {
@@ -150,8 +147,8 @@ func divergence(req ReadRequest, log EpochLog) *partition.EpochEnd {
 	default:
 		return nil
 	}
-	parted := end // only this copy has to outlive the call
-	return &parted
+	result := end // copy, so that end escapes to the heap only on this path
+	return &result
 }
 
 // isOutOfRange reports whether err is ErrOffsetOutOfRange.

@@ -8,23 +8,23 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A catchUp is what the leader's answers have shown in one leader epoch in which this replica follows.
+// A catchUp tracks a follower's state relative to its leader during one leader epoch, based on fetch responses.
 type catchUp struct {
-	behind, done bool
-	level        bool  // the newest answer left nothing committed to fetch
-	agrees       bool  // the log is a prefix of the leader's
-	confirmed    int64 // this leader has called everything before it committed, and the log has it
+	behind, done    bool
+	hasAllCommitted bool  // the latest response left no committed records to fetch
+	matchesLeader   bool  // the log is a prefix of the leader's
+	confirmedHW     int64 // offsets below it are in this log, and this leader reported them as committed
 }
 
-// confirm takes in an answer without a divergence, and reports whether consumers may read further.
+// confirm records a response without a divergence, and reports whether consumers may now read further.
 func (c *catchUp) confirm(end, leaderHW int64) (further bool) {
-	before := c.confirmed
-	c.agrees, c.level, c.confirmed = true, end >= leaderHW, max(before, min(end, leaderHW))
-	return c.confirmed > before
+	before := c.confirmedHW
+	c.matchesLeader, c.hasAllCommitted, c.confirmedHW = true, end >= leaderHW, max(before, min(end, leaderHW))
+	return c.confirmedHW > before
 }
 
-// answered detects, once, the moment when a replica that was behind has everything that is committed.
-func (c *catchUp) answered(from, end, leaderHW int64) (caughtUp bool) {
+// justCaughtUp returns true once per leader epoch, when a replica that was behind first has all committed records.
+func (c *catchUp) justCaughtUp(from, end, leaderHW int64) (caughtUp bool) {
 	c.behind = c.behind || from < leaderHW
 	if c.done || end < leaderHW {
 		return false
@@ -33,10 +33,9 @@ func (c *catchUp) answered(from, end, leaderHW int64) (caughtUp bool) {
 	return c.behind
 }
 
-// position returns where this replica continues to fetch from the given leader. ok is false if it
-// does not follow that leader, or not yet. The position tells the leader how far this log goes, so
-// anything that still owes a sync, from the time as a leader or from before a crash, is synced
-// first.
+// position returns the position from which this replica fetches from the given leader. The bool is false if the
+// replica does not follow that leader, or not yet. The position tells the leader how far this log goes, so position
+// first fsyncs any batches that still need it, left from a leadership or from before a crash.
 func (r *Replica) position(leader int32) (FetchPartition, bool) {
 	r.mu.Lock()
 	ok := r.role == Following && r.state.Leader == leader
@@ -46,7 +45,7 @@ func (r *Replica) position(leader int32) (FetchPartition, bool) {
 		return FetchPartition{}, false
 	}
 	if err := r.cfg.Log.Flush(); err != nil {
-		r.failed(err)
+		r.fail(err)
 		return FetchPartition{}, false
 	}
 	pos := follower.Position(r.cfg.Log)
@@ -55,13 +54,13 @@ func (r *Replica) position(leader int32) (FetchPartition, bool) {
 	return pos, true
 }
 
-// applyAnswer does to the log what the leader's answer to req asks for. An error means that the
-// partition should be left alone for a while.
-func (r *Replica) applyAnswer(ctx context.Context, req FetchPartition, ans FetchedPartition) error {
-	if err := r.slot.take(ctx); err != nil {
+// applyResponse applies the leader's response to req to the log. After an error, the caller should back off from
+// this partition.
+func (r *Replica) applyResponse(ctx context.Context, req FetchPartition, resp FetchedPartition) error {
+	if err := r.writeLock.acquire(ctx); err != nil {
 		return err
 	}
-	defer r.release()
+	defer r.releaseWriteLock()
 	r.beginRole()
 	r.mu.Lock()
 	following, follower := r.role == Following, r.follower
@@ -69,11 +68,11 @@ func (r *Replica) applyAnswer(ctx context.Context, req FetchPartition, ans Fetch
 	if !following {
 		return nil
 	}
-	switch step := follower.Answer(req, ans, r.cfg.Log); step.Kind {
+	switch step := follower.Answer(req, resp, r.cfg.Log); step.Kind {
 	case AppendRecords:
-		return r.appendCopy(req, ans)
+		return r.appendFetched(req, resp)
 	case TruncateTo, ResetTo:
-		return r.cut(step, req.CurrentLeaderEpoch)
+		return r.truncateOrReset(step, req.CurrentLeaderEpoch)
 	case TryLater:
 		return fmt.Errorf("%s: %w", r, step.Err)
 	default: // Ignore
@@ -81,62 +80,62 @@ func (r *Replica) applyAnswer(ctx context.Context, req FetchPartition, ans Fetch
 	}
 }
 
-// appendCopy writes the leader's bytes and takes over its high watermark and log start.
-func (r *Replica) appendCopy(req FetchPartition, ans FetchedPartition) error {
+// appendFetched appends the fetched records and adopts the leader's high watermark and log start offset.
+func (r *Replica) appendFetched(req FetchPartition, resp FetchedPartition) error {
 	log := r.cfg.Log
-	if end := log.LogEndOffset(); ans.LogStartOffset >= end {
-		// The leader's log starts where this one ends, or later, so no record here counts any more.
-		// The leader's next batch may begin below that end (partition/start_within_batch.go), and this log
-		// makes room for it only if it starts at its end.
+	if end := log.LogEndOffset(); resp.LogStartOffset >= end {
+		// The leader's log starts at or after the end of this one, so all local records are obsolete. The leader's
+		// next batch may begin below the local log end (partition/start_within_batch.go), and the log accepts such
+		// a batch only if its start offset equals its end offset.
 		if err := r.moveLogStart(end, req.CurrentLeaderEpoch, startsLater); err != nil {
 			return fmt.Errorf("%s: %w", r, err)
 		}
 	}
-	for _, records := range ans.Records {
+	for _, records := range resp.Records {
 		if _, err := log.AppendSpanAsFollower(records, req.CurrentLeaderEpoch); err != nil {
-			if diskBroke(err) {
-				r.failed(err)
+			if isStorageError(err) {
+				r.fail(err)
 			}
 			return err // it names the partition already
 		}
 	}
 	end := log.LogEndOffset()
 	r.mu.Lock()
-	advanced := r.follower.Advance(ans.HighWatermark, end)
-	further := r.catchUp.confirm(end, ans.HighWatermark)
-	caughtUp := r.catchUp.answered(req.FetchOffset, end, ans.HighWatermark)
+	advanced := r.follower.Advance(resp.HighWatermark, end)
+	further := r.catchUp.confirm(end, resp.HighWatermark)
+	caughtUp := r.catchUp.justCaughtUp(req.FetchOffset, end, resp.HighWatermark)
 	hw := r.follower.HighWatermark()
 	r.mu.Unlock()
 
 	log.Settle(hw)
-	if err := r.moveLogStart(min(ans.LogStartOffset, hw), req.CurrentLeaderEpoch, startsLater); err != nil {
+	if err := r.moveLogStart(min(resp.LogStartOffset, hw), req.CurrentLeaderEpoch, startsLater); err != nil {
 		return fmt.Errorf("%s: %w", r, err)
 	}
 	if caughtUp {
 		r.emit(event.CaughtUp, req.CurrentLeaderEpoch, map[string]any{"leo": end})
 	}
-	r.carryOut(Consequence{Advanced: advanced})
-	if advanced || further || slab.Size(ans.Records) > 0 {
+	r.applyConsequence(Consequence{Advanced: advanced})
+	if advanced || further || slab.Size(resp.Records) > 0 {
 		r.notify(anyChange)
 	}
 	return nil
 }
 
-// startsLater is the reason why a follower's log start moves.
+// startsLater is the reason that the LogStartMoved event gives when a follower's log start offset moves.
 const startsLater = "the leader's starts there or later"
 
-// cut truncates or resets the log, as step says.
-func (r *Replica) cut(step Step, epoch int32) error {
+// truncateOrReset truncates or resets the log, as step says.
+func (r *Replica) truncateOrReset(step Step, epoch int32) error {
 	log := r.cfg.Log
 	reset := step.Kind == ResetTo || step.To < log.LogStartOffset()
 	from := log.LogEndOffset()
 	r.mu.Lock()
-	r.catchUp = catchUp{behind: true, done: r.catchUp.done} // no consumer is served during the cut
+	r.catchUp = catchUp{behind: true, done: r.catchUp.done} // stop serving consumers during the truncation
 	r.mu.Unlock()
 	var err error
 	switch {
 	case reset && step.To < log.LogStartOffset():
-		err = r.lower(step.To)
+		err = r.resetBelowStart(step.To)
 	case reset:
 		err = log.Reset(step.To)
 	default:
@@ -146,7 +145,7 @@ func (r *Replica) cut(step Step, epoch int32) error {
 		err = r.cfg.Cut(step.To)
 	}
 	if err != nil {
-		r.failed(err)
+		r.fail(err)
 		return fmt.Errorf("%s: %w", r, err)
 	}
 	r.mu.Lock()
@@ -158,7 +157,7 @@ func (r *Replica) cut(step Step, epoch int32) error {
 	} else {
 		r.follower.Truncated(step.To)
 	}
-	r.damage = nil // the damage may have been cut off
+	r.damage = nil // the truncation may have removed the corrupt part
 	r.mu.Unlock()
 	switch {
 	case reset:
@@ -170,8 +169,8 @@ func (r *Replica) cut(step Step, epoch int32) error {
 	return nil
 }
 
-// lower resets the log to an offset below its start.
-func (r *Replica) lower(to int64) error {
+// resetBelowStart resets the log to an offset below its current start offset.
+func (r *Replica) resetBelowStart(to int64) error {
 	change := func() error { return r.cfg.Log.Reset(to) }
 	if r.cfg.Starts == nil {
 		return change()

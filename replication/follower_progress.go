@@ -2,17 +2,17 @@ package replication
 
 import "time"
 
-// The followers are what a leader knows of the assigned replicas other than itself, in order.
+// followers holds the leader's view of the other assigned replicas, in assignment order.
 type followers []follower
 
-// A follower is what the leader knows of another replica.
+// A follower is the leader's view of another replica.
 type follower struct {
 	broker      int32
-	brokerEpoch int64     // of its newest fetch; -1: none in this leader epoch
-	session     int64     // likewise
+	brokerEpoch int64     // from its latest fetch; -1: no fetch in this leader epoch
+	session     int64     // fetch session number of its latest fetch
 	logEnd      int64     // its newest fetch offset; -1: none in this leader epoch
-	logStart    int64     // that its disk remembers, according to its newest fetch; -1: none in this leader epoch
-	caughtUp    time.Time // when it last had everything, or when the epoch began with it in the ISR; zero: neither
+	logStart    int64     // durable log start offset from its latest fetch; -1: no fetch in this leader epoch
+	caughtUp    time.Time // when it was last caught up, or when the epoch began if it was in the ISR; zero: neither
 
 	fetched         time.Time // when its newest fetch came
 	leaderEndBefore int64     // the leader's log end at that moment
@@ -22,7 +22,7 @@ func unknownFollower(broker int32) follower {
 	return follower{broker: broker, brokerEpoch: -1, logEnd: -1, logStart: -1}
 }
 
-// of returns what is known of a broker, or nil if it is no follower.
+// of returns the follower on the given broker, or nil if there is none.
 func (all followers) of(broker int32) *follower {
 	for i := range all {
 		if all[i].broker == broker {
@@ -32,7 +32,7 @@ func (all followers) of(broker int32) *follower {
 	return nil
 }
 
-// assigned returns the followers for these replicas. One that was assigned before keeps its
+// assigned returns the followers for a new replica assignment. A follower that was already assigned keeps its
 // progress.
 func (all followers) assigned(replicas []int32, self int32) followers {
 	next := make(followers, 0, len(replicas))
@@ -49,22 +49,21 @@ func (all followers) assigned(replicas []int32, self int32) followers {
 	return next
 }
 
-// A FollowerFetch is a fetch of a follower whose log is known to agree with the leader's up to
-// Offset.
+// A FollowerFetch describes a fetch by a follower whose log is known to match the leader's up to Offset.
 type FollowerFetch struct {
 	Broker      int32
 	BrokerEpoch int64
-	Session     int64 // a later one has a larger number
+	Session     int64 // fetch session number; later sessions have larger numbers
 	Offset      int64 // the follower's log end offset
-	LogStart    int64 // that its disk remembers
+	LogStart    int64 // the follower's durable log start offset
 }
 
-// progress records a fetch. A follower has caught up when it asks for what is not there yet. It had
-// caught up at its previous fetch if it now asks for what was not there then: on a busy partition
-// the log end moves between any two fetches.
+// progress records a fetch. A follower is caught up now if it fetches at the leader's log end. It was caught up at
+// its previous fetch if it has now reached the log end of that time. The second rule is needed on a busy partition,
+// where the log end moves between any two fetches.
 func (f *follower) progress(fetch FollowerFetch, leaderEnd int64, now time.Time) {
 	if fetch.BrokerEpoch != f.brokerEpoch && f.brokerEpoch >= 0 {
-		*f = unknownFollower(f.broker) // it is another process, and perhaps another log
+		*f = unknownFollower(f.broker) // the broker has restarted, and its log may have changed
 	}
 	switch {
 	case fetch.Offset >= leaderEnd:

@@ -60,10 +60,10 @@ func converge(leader, follower history) (cuts []int64, end history, err error) {
 		var f Follower
 		f.Begin(9, 0)
 		req := f.Position(follower)
-		ans := FetchedPartition{Diverging: divergence(ReadRequest{
+		resp := FetchedPartition{Diverging: divergence(ReadRequest{
 			Offset: req.FetchOffset, LastFetchedEpoch: req.LastFetchedEpoch, Follower: 2,
 		}, leader)}
-		step := f.Answer(req, ans, follower)
+		step := f.Answer(req, resp, follower)
 		switch step.Kind {
 		case TruncateTo:
 			if step.To > follower.LogEndOffset() || step.To < 0 {
@@ -83,7 +83,7 @@ func converge(leader, follower history) (cuts []int64, end history, err error) {
 	return cuts, follower, fmt.Errorf("no end")
 }
 
-func TestWhereAFollowerCuts(t *testing.T) {
+func TestFollower_TruncationOffset(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader, follower history
 		cuts             []int64
@@ -107,11 +107,11 @@ func TestWhereAFollowerCuts(t *testing.T) {
 	}
 }
 
-// TestAFollowerKeepsWhatIsShared draws histories as leaders would have written them. It expects
-// every follower to end up with the leader's, without ever cutting off what both have.
+// TestAFollowerKeepsWhatIsShared generates random logs as a sequence of leaders would have written them. Every
+// follower must end up with the leader's log, without truncating records that both have.
 func TestAFollowerKeepsWhatIsShared(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		logs := make([][]entry, 3) // the values tell records of one epoch apart, by whoever wrote them
+		logs := make([][]entry, 3) // the values identify the writer, to distinguish records of the same epoch
 		for epoch := range int32(rapid.IntRange(1, 6).Draw(t, "epochs")) {
 			leader := rapid.IntRange(0, 2).Draw(t, "leader")
 			for i := range rapid.IntRange(0, 4).Draw(t, "records") {
@@ -161,7 +161,7 @@ func sharedPrefix(a, b []entry) int {
 	return n
 }
 
-func TestWhatAFollowerDoesWithAnAnswer(t *testing.T) {
+func TestFollower_StepForResponse(t *testing.T) {
 	log := of(0, 10)
 	var f Follower
 	f.Begin(3, 7)

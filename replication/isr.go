@@ -9,60 +9,58 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// StateCommitted takes over a newer state of the partition in the same leader epoch. This ends a
-// proposal in flight: if the state does not contain it, it was made for an older partition epoch
-// and can never be accepted any more. An older or equal state changes nothing.
+// StateCommitted applies a newer partition state of the same leader epoch. This ends any proposal in flight: either
+// the state contains it, or it was made for an older partition epoch and can no longer be accepted. A state that is
+// not newer is ignored.
 func (l *Leader) StateCommitted(state metadata.Partition, at Moment) Consequence {
 	if state.PartitionEpoch <= l.state.PartitionEpoch {
 		return Consequence{}
 	}
-	l.state, l.proposed = state, proposed{}
+	l.state, l.proposed = state, pendingISR{}
 	l.followers = l.followers.assigned(state.Replicas, l.self)
 	return l.advanceAndExpand(at)
 }
 
-// Answered takes the coordinator's answer to a proposal. That the proposal was accepted counts only
-// once the metadata log shows it. An answer to an older proposal changes nothing.
+// Answered handles the coordinator's response to a proposal (AlterPartition). An accepted proposal takes effect
+// only when it appears in the metadata log. A response to an older proposal is ignored.
 func (l *Leader) Answered(p Proposal, err error, at Moment) Consequence {
-	if !l.proposed.isAnsweredBy(p) {
+	if !l.proposed.matchesInFlight(p) {
 		return Consequence{}
 	}
 	switch {
 	case err == nil:
 	case errors.Is(err, metadata.ErrIneligibleReplica):
-		return Consequence{Propose: l.refused(at)}
-	case awaitsMetadata(err):
-		// The state has moved on, perhaps to this very proposal, which was sent twice. Until the
-		// metadata log shows the state, the high watermark goes on waiting for every proposed
-		// member.
+		return Consequence{Propose: l.proposalRejected(at)}
+	case isStaleStateError(err):
+		// The partition state has changed, possibly through a duplicate of this proposal. Until the metadata log
+		// delivers the new state, the high watermark keeps waiting for every proposed member.
 	default:
-		l.proposed.resend = true // nobody knows whether it took effect: ask again
+		l.proposed.resend = true // the outcome is unknown, so send the proposal again
 	}
 	return Consequence{}
 }
 
-// refused gives up the proposal in flight, but goes on waiting for its members. A proposal that was
-// sent again for want of an answer arrives twice, at any time: refused while a member was fenced,
-// it may still be accepted when the member is back, and the member may be elected. So the leader
-// proposes the ISR that there is. Once that is accepted, the partition epoch has risen, and every
-// proposal for a lower one is void. If the refused proposal was itself of this kind, the next tick
-// makes another one.
-func (l *Leader) refused(at Moment) *Proposal {
-	before := len(l.proposed.doubted)
+// proposalRejected drops the proposal in flight, but the high watermark keeps waiting for its members. A proposal
+// that was resent for lack of a response can arrive twice. If one copy is rejected while a member is fenced, the
+// other may still be accepted once the member is back, and the member may then be elected. So the leader proposes
+// the current ISR: when that is accepted, the partition epoch rises, which invalidates every older proposal. If
+// such a proposal is itself rejected, the next tick makes another one.
+func (l *Leader) proposalRejected(at Moment) *Proposal {
+	before := len(l.proposed.inDoubt)
 	for _, m := range l.proposed.inFlight.ISR {
-		if m.Broker != l.self && !l.inISR(m.Broker) && !slices.Contains(l.proposed.doubted, m.Broker) {
-			l.proposed.doubted = append(l.proposed.doubted, m.Broker)
+		if m.Broker != l.self && !l.inISR(m.Broker) && !slices.Contains(l.proposed.inDoubt, m.Broker) {
+			l.proposed.inDoubt = append(l.proposed.inDoubt, m.Broker)
 		}
 	}
 	l.proposed.inFlight = nil
-	if len(l.proposed.doubted) == before {
+	if len(l.proposed.inDoubt) == before {
 		return nil
 	}
 	return l.propose(at, false)
 }
 
-// awaitsMetadata reports whether an answer says that the leader's state is out of date.
-func awaitsMetadata(err error) bool {
+// isStaleStateError reports whether err means that the leader's partition state is out of date.
+func isStaleStateError(err error) bool {
 	for _, stale := range []error{
 		metadata.ErrInvalidUpdateVersion, metadata.ErrFencedLeaderEpoch, metadata.ErrNewLeaderElected,
 		metadata.ErrInvalidRequest, metadata.ErrUnknownTopicOrPartition, metadata.ErrUnknownTopicID,
@@ -74,8 +72,8 @@ func awaitsMetadata(err error) bool {
 	return false
 }
 
-// Tick reacts to the passing of time: followers that lag leave the ISR, followers that have become
-// eligible join it, and a proposal of unknown outcome is sent again.
+// Tick runs the periodic checks: it proposes to remove lagging followers from the ISR and to add eligible ones, and
+// resends a proposal whose outcome is unknown.
 func (l *Leader) Tick(at Moment) Consequence {
 	if l.proposed.inFlight != nil {
 		if !l.proposed.resend {
@@ -89,16 +87,16 @@ func (l *Leader) Tick(at Moment) Consequence {
 	return Consequence{Advanced: advanced, Propose: l.propose(at, true)}
 }
 
-// propose returns a proposal for the ISR that should be: with every replica that may join and, if
-// shrink is set, without those that lag. It returns nil if that is the ISR that there is and the
-// partition epoch need not rise, or if another proposal is in flight.
+// propose returns a proposal that adds every replica that may join the ISR and, if shrink is set, removes lagging
+// ones. It returns nil if another proposal is in flight, or if the ISR would not change and the partition epoch
+// need not rise.
 func (l *Leader) propose(at Moment, shrink bool) *Proposal {
 	if l.proposed.inFlight != nil {
 		return nil
 	}
-	changed := l.state.Recovering || len(l.proposed.doubted) > 0
+	changed := l.state.Recovering || len(l.proposed.inDoubt) > 0
 	if !changed && !shrink && len(l.state.ISR) == len(l.state.Replicas) {
-		return nil // nobody is left to join
+		return nil // all replicas are in the ISR already
 	}
 	isr := make([]ISRMember, 0, 8) // does not escape unless something changed
 	for _, broker := range l.state.Replicas {
@@ -127,34 +125,32 @@ func (l *Leader) propose(at Moment, shrink bool) *Proposal {
 	return &p
 }
 
-// mayJoin reports whether a follower that is not in the ISR may join it:
-//   - it has fetched in this leader epoch, so its log is known to be a prefix of the leader's;
-//   - it has everything that is committed. A new leader may not know how much that is, but it is
-//     nothing past the start of its epoch (KAFKA-7128);
-//   - below min ISR, where the high watermark stands still and says little, it must not lag either,
-//     or it would be removed again at once (KAFKA-19996);
-//   - it has deleted what the leader has deleted. Otherwise, once elected, it would bring back
-//     records for which a DeleteRecords was answered;
-//   - its broker is active, and still has the registration with which it fetched (KIP-841,
-//     KIP-903);
-//   - no proposal with it is in doubt.
+// mayJoin reports whether a follower outside the ISR may join it. All of these must hold:
+//   - It has fetched in this leader epoch, so its log is known to be a prefix of the leader's.
+//   - It has all committed records. A new leader's high watermark may be too low, so the follower must also have
+//     reached the start of the leader's epoch (KAFKA-7128).
+//   - If the ISR is below min.insync.replicas, where the high watermark is frozen, the follower does not lag.
+//     Otherwise it would be removed again immediately (KAFKA-19996).
+//   - It has deleted the records that the leader has deleted. Otherwise its election would bring back records after
+//     a successful DeleteRecords.
+//   - Its broker is active and still has the broker epoch that it fetched with (KIP-841, KIP-903).
+//   - It is not part of a rejected proposal that may still be accepted (see proposalRejected).
 func (l *Leader) mayJoin(f *follower, at Moment) bool {
 	return f.logEnd >= l.hw && f.brokerEpoch >= 0 &&
 		(f.logEnd >= l.epochStart || !guard.PastEpochStart.Holds()) &&
 		(f.logStart >= l.logStart || !guard.JoinTrimmed.Holds()) &&
 		(!l.UnderMinISR() || !l.lags(f, at)) &&
-		eligible(f, at.Brokers) && !slices.Contains(l.proposed.doubted, f.broker)
+		eligible(f, at.Brokers) && !slices.Contains(l.proposed.inDoubt, f.broker)
 }
 
-// joinsSoon reports whether the high watermark should wait for a follower that is not in the ISR,
-// since it has caught up and nothing keeps it out. Without this, the high watermark would run away
-// from a follower that is always one fetch behind. A broker that is shutting down is not waited for
-// (KAFKA-15021).
-func (l *Leader) joinsSoon(f *follower, at Moment) bool {
+// aboutToJoin reports whether the high watermark should wait for a follower outside the ISR, because the follower
+// has caught up and is eligible. Otherwise a follower that is always one fetch behind would never reach the high
+// watermark. The leader does not wait for a broker that is shutting down (KAFKA-15021).
+func (l *Leader) aboutToJoin(f *follower, at Moment) bool {
 	return !f.caughtUp.IsZero() && !l.lags(f, at) && eligible(f, at.Brokers)
 }
 
-// lags reports whether a follower lacks records, and has done so for too long.
+// lags reports whether a follower is behind and has not caught up for more than replica.lag.time.max.ms.
 func (l *Leader) lags(f *follower, at Moment) bool {
 	return f.logEnd != l.logEnd && at.Now.Sub(f.caughtUp) > l.settings.LagTimeMax
 }
@@ -168,9 +164,9 @@ func eligible(f *follower, brokers Brokers) bool {
 
 func (l *Leader) inISR(broker int32) bool { return slices.Contains(l.state.ISR, broker) }
 
-// inMaximalISR reports whether the broker is in the ISR or proposed for it. A proposal may have
-// been accepted, and its member elected, before the leader hears of either. So the high watermark
-// never passes a proposed member (KIP-497).
+// inMaximalISR reports whether the broker is in the ISR or proposed for it. The coordinator may accept a proposal
+// and elect the new member before the leader learns of either, so the high watermark never passes a proposed
+// member's log end (KIP-497).
 func (l *Leader) inMaximalISR(broker int32) bool {
 	if l.inISR(broker) {
 		return true

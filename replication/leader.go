@@ -9,9 +9,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Leader decides for the leader of one partition: how far its followers are, where the high
-// watermark stands, and which replicas the ISR should contain. It is told what happens and returns
-// what is to be done; it does nothing itself.
+// A Leader is the state machine of a partition's leader. It tracks the followers' positions and decides on the high
+// watermark and the ISR. Its methods take events and return the actions for the caller to perform.
 //
 // One Leader serves all leaderships of a replica; Begin starts each. It is not safe for concurrent
 // use.
@@ -20,24 +19,24 @@ type Leader struct {
 	id       metadata.TopicIDPartition
 	settings LeaderSettings
 
-	state      metadata.Partition // committed: as the metadata log has it
+	state      metadata.Partition // the committed state, from the metadata log
 	epochStart int64              // log end offset when the leader epoch began
 	logStart   int64
 	logEnd     int64
 	hw         int64
 	followers  followers
 
-	proposed proposed
+	proposed pendingISR
 }
 
-// LeaderSettings is what a Leader's decisions depend on besides the partition's state.
+// LeaderSettings holds the inputs of a Leader's decisions other than the partition state.
 type LeaderSettings struct {
 	MinISR     int           // effective min.insync.replicas
 	LagTimeMax time.Duration // replica.lag.time.max.ms
 	SelfEpoch  int64         // the leader's own broker epoch
 }
 
-// A Moment is when something happens, and what is known of the brokers then.
+// A Moment is the context of an event: the current time and the broker registrations at that time.
 type Moment struct {
 	Now     time.Time
 	Brokers Brokers
@@ -48,14 +47,14 @@ type Brokers interface {
 	Broker(id int32) (metadata.Broker, bool)
 }
 
-// A Consequence is what the caller of a Leader has to act on after an event.
+// A Consequence lists the actions that the caller of a Leader must perform after an event.
 type Consequence struct {
 	Advanced bool      // the high watermark moved
 	Trimmed  bool      // a follower's log start moved
 	Propose  *Proposal // to send to the coordinator
 }
 
-// NewLeader returns the Leader of a partition for broker self. It leads nothing yet.
+// NewLeader returns the Leader of a partition for broker self. Call Begin to start a leadership.
 func NewLeader(self int32, id metadata.TopicIDPartition) *Leader {
 	return &Leader{self: self, id: id}
 }
@@ -67,7 +66,7 @@ func (l *Leader) Configure(s LeaderSettings) { l.settings = s }
 // epoch begins. hw is the high watermark as far as the replica knows it, and becomes the leader's
 // first one.
 func (l *Leader) Begin(state metadata.Partition, logEnd, hw int64, at Moment) Consequence {
-	l.state, l.proposed = state, proposed{}
+	l.state, l.proposed = state, pendingISR{}
 	l.epochStart, l.logEnd, l.hw = logEnd, logEnd, min(hw, logEnd)
 	l.followers = l.followers.assigned(state.Replicas, l.self)
 	if guard.FetchedInEpoch.Holds() {
@@ -76,7 +75,7 @@ func (l *Leader) Begin(state metadata.Partition, logEnd, hw int64, at Moment) Co
 		}
 	}
 	for i := range l.followers {
-		// The members of the ISR get a full lag time to find their new leader.
+		// ISR members get a full replica.lag.time.max.ms to start fetching from the new leader.
 		if f := &l.followers[i]; slices.Contains(state.ISR, f.broker) {
 			f.caughtUp = at.Now
 		}
@@ -93,8 +92,7 @@ func (l *Leader) Appended(logEnd int64, at Moment) Consequence {
 		return Consequence{}
 	}
 	for i := range l.followers {
-		// Until now this follower had everything, so its lag begins here, however long ago it last
-		// had a reason to fetch.
+		// This follower had all records until now, so its lag starts now, even if its last fetch was long ago.
 		if f := &l.followers[i]; f.logEnd >= l.logEnd {
 			f.caughtUp = at.Now
 		}
@@ -103,11 +101,11 @@ func (l *Leader) Appended(logEnd int64, at Moment) Consequence {
 	return Consequence{Advanced: l.advance(at)}
 }
 
-// Fetched notes how far a follower is. Errors:
-//   - ErrUnknownLeaderEpoch: the broker is not among the replicas. Either it or the leader knows a
-//     newer assignment, and the other will hear of it.
-//   - ErrNotLeaderOrFollower: an earlier incarnation of the broker sent the fetch, or a later fetch
-//     has overtaken it. What it says is out of date.
+// Fetched records a follower's position. Errors:
+//   - ErrUnknownLeaderEpoch: the broker is not a replica. Either it or the leader has a stale assignment, which the
+//     metadata log will update.
+//   - ErrNotLeaderOrFollower: the fetch is stale. An earlier incarnation of the broker sent it, or a later fetch
+//     arrived first.
 func (l *Leader) Fetched(f FollowerFetch, at Moment) (Consequence, error) {
 	r := l.followers.of(f.Broker)
 	if r == nil {
@@ -123,8 +121,8 @@ func (l *Leader) Fetched(f FollowerFetch, at Moment) (Consequence, error) {
 			f.Broker, f.Session, r.session, metadata.ErrNotLeaderOrFollower)
 	}
 	if f.BrokerEpoch == r.brokerEpoch && f.BrokerEpoch >= 0 && f.Offset < r.logEnd {
-		// A fetch that opens a session has no number before it arrives. But once a log agrees with
-		// the leader's, it only grows.
+		// The session check above misses a delayed fetch that opens a session, because it gets its number on
+		// arrival. A log that matches the leader's only grows, so a lower offset shows that the fetch is stale.
 		return Consequence{}, fmt.Errorf("broker %d fetches from %d, known to have everything up to %d: %w",
 			f.Broker, f.Offset, r.logEnd, metadata.ErrNotLeaderOrFollower)
 	}
@@ -151,9 +149,9 @@ func (l *Leader) HighWatermark() int64 { return l.hw }
 // EpochStart returns the log end offset at which the leader epoch began.
 func (l *Leader) EpochStart() int64 { return l.epochStart }
 
-// EndOffset returns the end of the partition as clients may know it. Until the high watermark has
-// reached the start of the leader's epoch, it fails with ErrOffsetNotAvailable: the previous leader
-// may have reported a higher end (KIP-207).
+// EndOffset returns the end offset that clients may see. It fails with ErrOffsetNotAvailable until the high
+// watermark reaches the start of the leader's epoch, because the previous leader may have reported a higher offset
+// (KIP-207).
 func (l *Leader) EndOffset() (int64, error) {
 	if l.hw < l.epochStart && guard.EpochReached.Holds() {
 		return -1, fmt.Errorf("high watermark %d has not reached %d, where leader epoch %d begins: %w",
@@ -162,10 +160,10 @@ func (l *Leader) EndOffset() (int64, error) {
 	return l.hw, nil
 }
 
-// advance moves the high watermark to the smallest log end offset among the maximal ISR and the
-// followers that are about to join it, but never back. It stands still while the ISR is smaller
-// than min.insync.replicas (KIP-966): a replica that leaves the ISR then still has everything that
-// is committed, which is what makes the ELR eligible.
+// advance raises the high watermark to the smallest log end offset among the maximal ISR and the followers that are
+// about to join, and reports whether it moved. The high watermark is frozen while the ISR is smaller than
+// min.insync.replicas (KIP-966). So a replica that leaves the ISR during that time keeps all committed records and
+// can be in the ELR.
 func (l *Leader) advance(at Moment) bool {
 	if l.UnderMinISR() {
 		return false
@@ -173,7 +171,7 @@ func (l *Leader) advance(at Moment) bool {
 	hw := l.logEnd
 	for i := range l.followers {
 		f := &l.followers[i]
-		if f.logEnd < hw && (l.inMaximalISR(f.broker) || l.joinsSoon(f, at)) {
+		if f.logEnd < hw && (l.inMaximalISR(f.broker) || l.aboutToJoin(f, at)) {
 			hw = f.logEnd
 		}
 	}
@@ -187,8 +185,8 @@ func (l *Leader) advance(at Moment) bool {
 // UnderMinISR reports whether the committed ISR is too small for acks=all.
 func (l *Leader) UnderMinISR() bool { return len(l.state.ISR) < l.settings.MinISR }
 
-// Short reports whether even the maximal ISR is too small. That is what a producer is told of after
-// its record is committed.
+// Short reports whether even the maximal ISR is smaller than min.insync.replicas. A producer then gets
+// NOT_ENOUGH_REPLICAS_AFTER_APPEND although its batch is committed.
 func (l *Leader) Short() bool {
 	return l.UnderMinISR() && len(l.MaximalISR()) < l.settings.MinISR
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Tick reacts to the passing of time, to the topic's config and to the state of the brokers. It
-// must be called every half of replica.lag.time.max.ms if ReplicaConfig.OnTickNeeded was called
-// since the previous Tick, and whenever the registration of a broker has changed.
+// Tick runs the checks that depend on time, the topic's config and the state of the brokers. Call it every half of
+// replica.lag.time.max.ms if ReplicaConfig.OnTickNeeded was called since the previous Tick, and whenever a broker's
+// registration changes.
 func (r *Replica) Tick(now time.Time) {
 	r.tickRequested.Store(false)
 	r.BeginPendingRole()
@@ -24,8 +24,8 @@ func (r *Replica) Tick(now time.Time) {
 	}
 }
 
-// Reconfigure has a leader go by the topic's config, and must be called when that has changed. It is the
-// part of Tick that never waits for the disk.
+// Reconfigure makes a leader use the topic's current config. Call it when the config changes. It is the part of
+// Tick that never waits for the disk.
 func (r *Replica) Reconfigure(now time.Time) {
 	r.withLeader(now, func(l *Leader, at Moment) Consequence {
 		l.Configure(r.settingsLocked())
@@ -33,13 +33,13 @@ func (r *Replica) Reconfigure(now time.Time) {
 	})
 }
 
-// Answered takes the coordinator's answer to a proposal. Success counts only once the metadata log
-// shows it.
+// Answered handles the coordinator's response to a proposal (AlterPartition). An accepted proposal takes effect
+// only when it appears in the metadata log.
 func (r *Replica) Answered(p Proposal, err error, now time.Time) {
 	r.withLeader(now, func(l *Leader, at Moment) Consequence { return l.Answered(p, err, at) })
 }
 
-// withLeader calls what with the Leader, if this replica leads, and carries out the consequence.
+// withLeader calls what with the Leader, if this replica leads, and applies the resulting Consequence.
 func (r *Replica) withLeader(now time.Time, what func(*Leader, Moment) Consequence) {
 	r.mu.Lock()
 	at := r.momentLocked(now)
@@ -53,7 +53,7 @@ func (r *Replica) withLeader(now time.Time, what func(*Leader, Moment) Consequen
 	r.publishLowLocked(at)
 	needsTick := r.leader.NeedsTick(at)
 	r.mu.Unlock()
-	r.carryOut(c)
+	r.applyConsequence(c)
 	if c.Advanced {
 		r.notify(HighWatermarkMoved)
 	}
@@ -65,12 +65,12 @@ func (r *Replica) withLeader(now time.Time, what func(*Leader, Moment) Consequen
 // publishLowLocked publishes the low watermark to the callers that wait for it.
 func (r *Replica) publishLowLocked(at Moment) {
 	if r.role == Leading {
-		r.lowWatermark.set(mark{open: true, epoch: r.state.LeaderEpoch, offset: r.lowWatermarkLocked(at)})
+		r.lowWatermark.set(watermarkState{leading: true, epoch: r.state.LeaderEpoch, offset: r.lowWatermarkLocked(at)})
 	}
 }
 
-// carryOut carries out a Consequence. The caller holds no lock.
-func (r *Replica) carryOut(c Consequence) {
+// applyConsequence emits the high watermark event and sends the proposal of c, if any. The caller must not hold mu.
+func (r *Replica) applyConsequence(c Consequence) {
 	if c.Advanced && r.cfg.Events.Wants(event.HWAdvanced) {
 		r.mu.Lock()
 		epoch, hw := r.state.LeaderEpoch, r.highWatermarkLocked()
@@ -108,13 +108,13 @@ func (r *Replica) reportUnderMinISR() {
 	})
 }
 
-// momentLocked reads the brokers under the lock, so that no decision goes by older ones than a Tick before it
-// did: a change of a broker is ticked for only once.
+// momentLocked returns the Moment for now. It reads the broker registrations under the lock, so that no decision
+// uses older ones than an earlier Tick did. This matters because a broker change triggers only one Tick.
 func (r *Replica) momentLocked(now time.Time) Moment { return Moment{Now: now, Brokers: r.cfg.Image()} }
 
-// settingsLocked returns what the leader is to go by. They are read under the lock so that they are not
-// older than the state: by a smaller min.insync.replicas of the past, a leader would commit what the
-// replicas lack that have become eligible since.
+// settingsLocked returns the leader's current settings. It reads them under the lock so that they are at least as
+// new as the partition state. With a stale, smaller min.insync.replicas, the leader could commit records that
+// members of the ELR do not have.
 func (r *Replica) settingsLocked() LeaderSettings {
 	config := r.cfg.Config()
 	return LeaderSettings{
@@ -124,14 +124,13 @@ func (r *Replica) settingsLocked() LeaderSettings {
 	}
 }
 
-// failed ends the replica and reports err, which names the log, to the broker: a disk that lost a
-// write cannot be trusted with the next one. If the replica is closed already, err is ignored, since
-// the log may be closed, too.
-func (r *Replica) failed(err error) {
-	if !r.end() {
+// fail closes the replica and reports err, which names the log, to the broker, because a disk that lost one write
+// may lose the next. If the replica is already closed, fail ignores err, since the log may be closed too.
+func (r *Replica) fail(err error) {
+	if !r.closeOnce() {
 		return
 	}
-	err = r.distrust(err)
+	err = r.markForRecovery(err)
 	if r.cfg.Failed != nil {
 		r.cfg.Failed(err)
 	}

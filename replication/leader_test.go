@@ -27,8 +27,8 @@ func threeBrokers() registered {
 
 const lagTime = 30 * time.Second
 
-// A lead is a Leader with a clock.
-type lead struct {
+// A testLeader is a Leader with a fake clock.
+type testLeader struct {
 	*Leader
 	t       *testing.T
 	now     time.Time
@@ -36,17 +36,17 @@ type lead struct {
 }
 
 // leading returns broker 1 as the leader of replicas 1, 2, 3 in epoch 5.
-func leading(t *testing.T, minISR int, logEnd, hw int64, isr ...int32) *lead {
-	l := &lead{Leader: NewLeader(1, metadata.TopicIDPartition{}), t: t, now: time.Unix(1000, 0), brokers: threeBrokers()}
+func leading(t *testing.T, minISR int, logEnd, hw int64, isr ...int32) *testLeader {
+	l := &testLeader{Leader: NewLeader(1, metadata.TopicIDPartition{}), t: t, now: time.Unix(1000, 0), brokers: threeBrokers()}
 	l.Configure(LeaderSettings{MinISR: minISR, LagTimeMax: lagTime, SelfEpoch: 10})
 	state := metadata.Partition{Replicas: []int32{1, 2, 3}, ISR: isr, Leader: 1, LeaderEpoch: 5, PartitionEpoch: 7}
 	require.Zero(t, l.Begin(state, logEnd, hw, l.at()))
 	return l
 }
 
-func (l *lead) at() Moment { return Moment{Now: l.now, Brokers: l.brokers} }
+func (l *testLeader) at() Moment { return Moment{Now: l.now, Brokers: l.brokers} }
 
-func (l *lead) fetch(broker int32, offset int64) Consequence {
+func (l *testLeader) fetch(broker int32, offset int64) Consequence {
 	l.t.Helper()
 	c, err := l.Fetched(FollowerFetch{Broker: broker, BrokerEpoch: l.brokers[broker].Epoch, Offset: offset}, l.at())
 	require.NoError(l.t, err)
@@ -64,7 +64,7 @@ func members(p *Proposal) []int32 {
 	return ids
 }
 
-func (l *lead) commit(isr ...int32) Consequence {
+func (l *testLeader) commit(isr ...int32) Consequence {
 	state := l.state
 	state.ISR, state.PartitionEpoch = isr, state.PartitionEpoch+1
 	return l.StateCommitted(state, l.at())
@@ -83,7 +83,7 @@ func TestTheHighWatermarkIsTheSmallestLogEndInSync(t *testing.T) {
 	require.EqualValues(t, 10, l.HighWatermark(), "the leader's own log counts too")
 }
 
-func TestAFollowerOnABusyPartitionCounts(t *testing.T) {
+func TestLeader_FollowerOneBatchBehindStaysInISR(t *testing.T) {
 	// Broker 2 is always one batch behind when it fetches. It still counts as caught up, since it
 	// asks for the log end of the time when it fetched before.
 	l := leading(t, 1, 0, 0, 1, 2, 3)
@@ -106,7 +106,7 @@ func TestAnIdlePartitionDoesNotLoseItsFollowersAtTheNextAppend(t *testing.T) {
 	l.fetch(2, 0)
 	l.fetch(3, 0)
 	l.now = l.now.Add(time.Hour)
-	require.Nil(t, l.Tick(l.at()).Propose, "nobody misses anything")
+	require.Nil(t, l.Tick(l.at()).Propose, "no follower is behind")
 	l.Appended(1, l.at())
 	l.now = l.now.Add(lagTime)
 	require.Nil(t, l.Tick(l.at()).Propose, "the lag began with the append")
@@ -120,7 +120,7 @@ func TestANewLeaderGivesItsISRTimeToFindIt(t *testing.T) {
 	require.Nil(t, l.Tick(l.at()).Propose)
 	l.now = l.now.Add(time.Millisecond)
 	require.Equal(t, []int32{1}, members(l.Tick(l.at()).Propose))
-	require.Zero(t, l.Followers()[0].LastCaughtUp, "for people it never was")
+	require.Zero(t, l.Followers()[0].LastCaughtUp, "the status does not report it as ever caught up")
 }
 
 func TestOneProposalAtATime(t *testing.T) {
@@ -129,11 +129,11 @@ func TestOneProposalAtATime(t *testing.T) {
 	require.Equal(t, &Proposal{LeaderEpoch: 5, PartitionEpoch: 7, Recovered: true, ISR: []ISRMember{{1, 10}, {2, 20}}}, first)
 	require.Nil(t, l.fetch(3, 10).Propose, "broker 3 waits for its turn")
 	require.Equal(t, []int32{1, 2}, l.MaximalISR())
-	require.Nil(t, l.Answered(*first, nil, l.at()).Propose, "success is believed from the metadata log only")
+	require.Nil(t, l.Answered(*first, nil, l.at()).Propose, "an accepted proposal takes effect only through the metadata log")
 	require.Equal(t, []int32{1, 2, 3}, members(l.commit(1, 2).Propose))
 }
 
-func TestWhatAnAnswerMeans(t *testing.T) {
+func TestLeader_HandlesAlterPartitionErrors(t *testing.T) {
 	type outcome struct {
 		settle []int32 // what is proposed at once
 		again  []int32 // what the next tick sends
@@ -158,9 +158,8 @@ func TestWhatAnAnswerMeans(t *testing.T) {
 	}
 }
 
-// While the coordinator refuses every proposal, the leader proposes again at each tick, not at
-// once.
-func TestSettlingWhatWasRefusedIsRefused(t *testing.T) {
+// While the coordinator rejects every proposal, the leader proposes again at each tick, not immediately.
+func TestLeader_RetriesRejectedProposalOncePerTick(t *testing.T) {
 	l := leading(t, 1, 10, 10, 1)
 	p := l.fetch(2, 10).Propose
 	for range 3 {
@@ -186,7 +185,7 @@ func TestAnAnswerToAnOlderProposalIsIgnored(t *testing.T) {
 	require.Equal(t, []int32{1, 2, 3}, l.MaximalISR())
 }
 
-func TestWhoMayJoin(t *testing.T) {
+func TestLeader_ConditionsForJoiningISR(t *testing.T) {
 	for name, c := range map[string]struct {
 		broker metadata.Broker
 		offset int64
@@ -214,7 +213,7 @@ func TestWhoMayJoin(t *testing.T) {
 }
 
 func TestAnUncleanLeaderSaysThatItHasRecovered(t *testing.T) {
-	l := &lead{Leader: NewLeader(1, metadata.TopicIDPartition{}), t: t, brokers: threeBrokers()}
+	l := &testLeader{Leader: NewLeader(1, metadata.TopicIDPartition{}), t: t, brokers: threeBrokers()}
 	l.Configure(LeaderSettings{MinISR: 1, LagTimeMax: lagTime, SelfEpoch: 10})
 	p := l.Begin(metadata.Partition{Replicas: []int32{1, 2}, ISR: []int32{1}, Leader: 1, Recovering: true}, 0, 0, l.at()).Propose
 	require.NotNil(t, p)
@@ -222,7 +221,7 @@ func TestAnUncleanLeaderSaysThatItHasRecovered(t *testing.T) {
 	require.Equal(t, []int32{1}, members(p))
 }
 
-func TestFetchesThatSayNothing(t *testing.T) {
+func TestLeader_RejectsInvalidFetches(t *testing.T) {
 	l := leading(t, 1, 10, 0, 1, 2)
 	_, err := l.Fetched(FollowerFetch{Broker: 4, Offset: 10}, l.at())
 	require.ErrorIs(t, err, metadata.ErrUnknownLeaderEpoch)
@@ -233,9 +232,8 @@ func TestFetchesThatSayNothing(t *testing.T) {
 	require.EqualValues(t, 4, l.HighWatermark())
 }
 
-// A fetch that was overtaken by one of a newer session no longer counts: what it says is out of
-// date.
-func TestAnOvertakenFetchSaysNothing(t *testing.T) {
+// A delayed fetch from an older session is rejected, because its position is stale.
+func TestLeader_RejectsFetchOfOlderSession(t *testing.T) {
 	l := leading(t, 1, 10, 0, 1, 2)
 	fetch := func(session, offset int64) error {
 		_, err := l.Fetched(FollowerFetch{Broker: 2, BrokerEpoch: 20, Session: session, Offset: offset}, l.at())
@@ -248,23 +246,23 @@ func TestAnOvertakenFetchSaysNothing(t *testing.T) {
 	require.EqualValues(t, 8, l.Followers()[0].LogEndOffset)
 	require.NoError(t, fetch(7, 9))
 	require.EqualValues(t, 9, l.HighWatermark())
-	require.ErrorIs(t, fetch(8, 5), metadata.ErrNotLeaderOrFollower, "it was to open a session before the others, and came late")
+	require.ErrorIs(t, fetch(8, 5), metadata.ErrNotLeaderOrFollower, "a delayed fetch that opens a session is stale")
 	require.EqualValues(t, 9, l.Followers()[0].LogEndOffset)
 	require.NoError(t, fetch(7, 10))
 }
 
-func TestABrokerThatRestartedBeginsAnew(t *testing.T) {
+func TestLeader_ResetsProgressOfRestartedBroker(t *testing.T) {
 	l := leading(t, 1, 10, 10, 1)
 	l.brokers[2] = metadata.Broker{ID: 2, Epoch: 20, Fenced: true}
 	l.fetch(2, 10)
 	l.brokers[2] = metadata.Broker{ID: 2, Epoch: 21}
-	require.Nil(t, l.Tick(l.at()).Propose, "what its last process fetched says nothing")
+	require.Nil(t, l.Tick(l.at()).Propose, "the position of its previous incarnation does not count")
 	l.fetch(2, 3)
 	l.Appended(20, l.at())
-	require.EqualValues(t, 20, l.HighWatermark(), "nobody waits for it, it is far behind")
+	require.EqualValues(t, 20, l.HighWatermark(), "the high watermark does not wait for a follower that is far behind")
 }
 
-func TestTheHighWatermarkWaitsForWhoIsAboutToJoin(t *testing.T) {
+func TestHighWatermark_WaitsForFollowerAboutToJoin(t *testing.T) {
 	l := leading(t, 1, 10, 10, 1)
 	l.brokers[2] = metadata.Broker{ID: 2, Epoch: 20, Fenced: true}
 	l.fetch(2, 10)
@@ -304,7 +302,7 @@ func BenchmarkLeaderFetched(b *testing.B) {
 func TestMayResign(t *testing.T) {
 	require.True(t, leading(t, 2, 5, 5, 1, 2, 3).MayResign(Moment{Brokers: threeBrokers()}))
 	require.True(t, leading(t, 2, 5, 5, 1, 3).MayResign(Moment{Brokers: threeBrokers()}))
-	require.False(t, leading(t, 2, 5, 5, 1).MayResign(Moment{Brokers: threeBrokers()}), "alone in the ISR, whoever else lives")
+	require.False(t, leading(t, 2, 5, 5, 1).MayResign(Moment{Brokers: threeBrokers()}), "the leader is the only ISR member, although other brokers are alive")
 	alone := leading(t, 2, 5, 5, 1)
 	alone.state.ELR = []int32{3}
 	require.True(t, alone.MayResign(Moment{Brokers: threeBrokers()}), "out of sync, but broker 3 has all that is committed")

@@ -19,19 +19,19 @@ type Deleted struct {
 	Epoch  int32 // leader epoch
 }
 
-// DeleteRecords makes the leader's log start at offset, or at the high watermark (KIP-107). A log
-// that starts there already, or later, stays as it is. The followers hear of the new start with
-// their next fetch; AwaitLowWatermark waits for them. Errors:
+// DeleteRecords advances the leader's log start offset to offset, or to the high watermark (KIP-107). It never
+// moves the start back. Followers learn the new start with their next fetch; AwaitLowWatermark waits for them.
+// Errors:
 //   - ErrNotLeaderOrFollower: this broker does not lead.
 //   - ErrPolicyViolation: the topic's cleanup.policy does not include delete.
 //   - ErrOffsetOutOfRange: offset is negative or above the high watermark.
-//   - ErrRequestTimedOut: ctx ended while others wrote; nothing was deleted.
+//   - ErrRequestTimedOut: ctx ended while waiting for the write lock; nothing was deleted.
 //   - ErrStorage: the disk failed.
 func (r *Replica) DeleteRecords(ctx context.Context, offset int64) (Deleted, error) {
-	if err := r.slot.take(ctx); err != nil {
+	if err := r.writeLock.acquire(ctx); err != nil {
 		return Deleted{}, fmt.Errorf("%s: waiting for the log: %w", r, metadata.ErrRequestTimedOut)
 	}
-	defer r.release()
+	defer r.releaseWriteLock()
 	r.beginRole()
 	d, err := r.mayDelete(offset)
 	if err != nil {
@@ -63,21 +63,22 @@ func (r *Replica) mayDelete(offset int64) (Deleted, error) {
 	return Deleted{Before: offset, Epoch: r.leader.state.LeaderEpoch}, nil
 }
 
-// moveLogStart moves the log start up to offset, if it is below. The caller holds the slot.
+// moveLogStart raises the log start offset to offset, if it is lower. The caller holds the write lock.
 func (r *Replica) moveLogStart(offset int64, epoch int32, why string) error {
 	from := r.cfg.Log.LogStartOffset()
 	if offset <= from {
 		return nil
 	}
 	if err := r.cfg.Log.SetLogStart(offset); err != nil {
-		r.failed(err)
+		r.fail(err)
 		return err
 	}
 	r.logStartMoved(from, epoch, why)
 	return nil
 }
 
-// logStartMoved tells everybody that the log now starts later than from, if it does.
+// logStartMoved emits an event and notifies the Leader and the subscribers, if the log start offset is now above
+// from.
 func (r *Replica) logStartMoved(from int64, epoch int32, why string) {
 	start := r.cfg.Log.LogStartOffset()
 	if start <= from {
@@ -87,29 +88,29 @@ func (r *Replica) logStartMoved(from int64, epoch int32, why string) {
 	if r.cfg.Starts == nil {
 		r.SetDurableStart(start)
 	} else {
-		r.withLeader(time.Now(), nothing) // which replicas may join the ISR depends on it
+		r.withLeader(time.Now(), noChange) // which replicas may join the ISR depends on it
 	}
 	r.notify(anyChange)
 }
 
-func nothing(*Leader, Moment) Consequence { return Consequence{} }
+func noChange(*Leader, Moment) Consequence { return Consequence{} }
 
-// AwaitLowWatermark waits until no replica that may lead next, or that is alive, has a record that
-// was deleted, or could find it on its disk again. It returns the low watermark. Errors:
+// AwaitLowWatermark waits until the deletion is durable on every replica that is alive or could be elected next. It
+// returns the low watermark. Errors:
 //   - ErrNotLeaderOrFollower: the leadership in which the records were deleted is over.
 //   - ErrRequestTimedOut: ctx ended first.
 //
 // After either error the records are deleted here, and may be deleted everywhere later.
 func (r *Replica) AwaitLowWatermark(ctx context.Context, d Deleted) (low int64, err error) {
-	r.withLeader(time.Now(), nothing) // brokers may have come or gone since the last look
+	r.withLeader(time.Now(), noChange) // recompute the low watermark: brokers may have come or gone
 	if err := r.lowWatermark.Wait(ctx, d.Epoch, d.Before); err != nil {
 		return -1, fmt.Errorf("%s: deleting the records below %d, leader epoch %d: %w", r, d.Before, d.Epoch, err)
 	}
 	return max(r.LowWatermark(), d.Before), nil
 }
 
-// LowWatermark returns the smallest log start offset of the replicas that count, as far as their
-// leader knows. It is -1 if this replica does not lead, or has not heard from all of them.
+// LowWatermark returns the smallest durable log start offset among the live or electable replicas, as far as the
+// leader knows. It is -1 if this replica does not lead, or if one of them has not fetched yet.
 func (r *Replica) LowWatermark() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -123,9 +124,8 @@ func (r *Replica) lowWatermarkLocked(at Moment) int64 {
 	return r.leader.LowWatermark(r.DurableStart(), at)
 }
 
-// DurableStart returns the log start offset that the disk remembers, which is what a follower
-// reports to its leader. A start that is only in memory could be forgotten, which would bring back
-// what was deleted.
+// DurableStart returns the checkpointed log start offset, which a follower reports to its leader. A start offset
+// that is only in memory could be lost in a crash, which would bring back deleted records.
 func (r *Replica) DurableStart() int64 {
 	if !guard.DurableStart.Holds() {
 		return r.cfg.Log.LogStartOffset()
@@ -133,24 +133,23 @@ func (r *Replica) DurableStart() int64 {
 	return min(r.durableStart.Load(), r.cfg.Log.LogStartOffset())
 }
 
-// SetDurableStart notes that the disk remembers that the log starts at offset.
+// SetDurableStart records that the log start offset has been checkpointed as offset.
 func (r *Replica) SetDurableStart(offset int64) {
 	if r.durableStart.Swap(offset) != offset {
-		r.withLeader(time.Now(), nothing)
+		r.withLeader(time.Now(), noChange)
 	}
 }
 
-// startNotDurable reports whether the log starts later than the disk remembers.
+// startNotDurable reports whether the log start offset is ahead of its checkpoint.
 func (r *Replica) startNotDurable() bool { return r.durableStart.Load() < r.cfg.Log.LogStartOffset() }
 
-// A LogStartStore makes the disk remember where logs start, which their files do not tell. Its
-// methods are safe for concurrent use and may wait for the disk.
+// A LogStartStore checkpoints log start offsets, which the segment files do not record. Its methods are safe for
+// concurrent use and may wait for the disk.
 type LogStartStore interface {
-	// SaveLogStarts makes the disk remember the log start of every replica, and calls
-	// SetDurableStart on each.
+	// SaveLogStarts checkpoints the log start offset of every replica, and calls SetDurableStart on each.
 	SaveLogStarts() error
-	// LowerLogStart makes the disk remember that r's log starts at offset at the latest. Then it
-	// calls change, which makes that so, and SetDurableStart. Nothing else is remembered meanwhile:
-	// a start above the log's new records would hide them after a crash.
+	// LowerLogStart checkpoints a log start offset of at most offset for r. Then it calls change, which resets the
+	// log, and SetDurableStart. No other checkpoint is written in between, because a checkpointed start above the
+	// log's new records would hide them after a crash.
 	LowerLogStart(r *Replica, offset int64, change func() error) error
 }

@@ -38,25 +38,25 @@ func TestOnlyTopicsThatDeleteMayBeDeletedFrom(t *testing.T) {
 	}
 }
 
-func TestDeletingWaitsForTheLogNoLongerThanItsClient(t *testing.T) {
+func TestDeleteRecords_TimesOutWaitingForWriteLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := alone(t, vfs.NewMem(1))
-		require.NoError(t, r.slot.take(t.Context()))
+		require.NoError(t, r.writeLock.acquire(t.Context()))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := r.DeleteRecords(ctx, 1)
 		require.ErrorIs(t, err, metadata.ErrRequestTimedOut)
-		r.release()
+		r.releaseWriteLock()
 		require.Zero(t, r.Log().LogStartOffset())
 	})
 }
 
-// A caller that waits for the low watermark is woken by a fetch, by the disk that remembers a log
-// start, and by the end of the leadership. Each wait belongs to one leadership.
-func TestWhoWaitsForTheLowWatermarkIsWoken(t *testing.T) {
+// A caller that waits for the low watermark is woken by a fetch, by a checkpoint of the log start offset, and by
+// the end of the leadership. Each wait belongs to one leadership.
+func TestLowWatermark_WakesWaiters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := alone(t, vfs.NewMem(1))
-		keeper := &forgetful{}
+		keeper := &fakeStartStore{}
 		r.cfg.Starts = keeper
 		r.Apply(metadata.Partition{Replicas: []int32{1, 2}, ISR: []int32{2, 1}, Leader: 2, LeaderEpoch: 4, PartitionEpoch: 9}, time.Now())
 		d, err := r.DeleteRecords(t.Context(), 2)
@@ -75,7 +75,7 @@ func TestWhoWaitsForTheLowWatermarkIsWoken(t *testing.T) {
 		}
 		fetch(1)
 		fetch(2)
-		require.EqualValues(t, 0, r.LowWatermark(), "its own disk does not know yet")
+		require.EqualValues(t, 0, r.LowWatermark(), "the leader has not checkpointed its own log start yet")
 		r.SetDurableStart(2)
 		require.NoError(t, <-answers)
 		require.EqualValues(t, 2, r.LowWatermark())
@@ -95,12 +95,12 @@ func TestWhoWaitsForTheLowWatermarkIsWoken(t *testing.T) {
 	})
 }
 
-// forgetful is a disk that remembers only what the test says.
-type forgetful struct{ lowered []int64 }
+// fakeStartStore is a LogStartStore that saves no checkpoints and records the calls of LowerLogStart.
+type fakeStartStore struct{ lowered []int64 }
 
-func (*forgetful) SaveLogStarts() error { return nil }
+func (*fakeStartStore) SaveLogStarts() error { return nil }
 
-func (f *forgetful) LowerLogStart(r *Replica, offset int64, change func() error) error {
+func (f *fakeStartStore) LowerLogStart(r *Replica, offset int64, change func() error) error {
 	f.lowered = append(f.lowered, offset)
 	if err := change(); err != nil {
 		return err
@@ -109,19 +109,19 @@ func (f *forgetful) LowerLogStart(r *Replica, offset int64, change func() error)
 	return nil
 }
 
-// Before a log is reset to an offset below its start, the disk must forget the higher start. Before
-// a reset to a higher offset, it need not.
-func TestALowerStartIsRememberedFirst(t *testing.T) {
+// Before a log is reset to an offset below its start, the checkpointed start offset must be lowered. A reset to a
+// higher offset does not need that.
+func TestReset_CheckpointsLowerStartFirst(t *testing.T) {
 	r := alone(t, vfs.NewMem(1))
-	keeper := &forgetful{}
+	keeper := &fakeStartStore{}
 	r.cfg.Starts = keeper
 	_, err := r.DeleteRecords(t.Context(), 2)
 	require.NoError(t, err)
 	r.SetDurableStart(2)
-	require.NoError(t, r.cut(Step{Kind: TruncateTo, To: 1}, 5))
+	require.NoError(t, r.truncateOrReset(Step{Kind: TruncateTo, To: 1}, 5))
 	require.Equal(t, []int64{1}, keeper.lowered)
 	require.Equal(t, []int64{1, 1}, []int64{r.Log().LogStartOffset(), r.DurableStart()})
-	require.NoError(t, r.cut(Step{Kind: ResetTo, To: 7}, 5))
+	require.NoError(t, r.truncateOrReset(Step{Kind: ResetTo, To: 7}, 5))
 	require.Equal(t, []int64{1}, keeper.lowered)
 	require.Equal(t, []int64{7, 1}, []int64{r.Log().LogStartOffset(), r.DurableStart()})
 	require.True(t, r.startNotDurable())

@@ -77,9 +77,9 @@ func manyAtOnce(t *testing.T, r *Replica) {
 		all.Go(func() {
 			at, last := int64(0), int32(-1)
 			var buf []byte
-			news := make(bell, 1)
-			r.Subscribe(news)
-			for ; ctx.Err() == nil; news.wait(ctx) {
+			changes := make(changeSignal, 1)
+			r.Subscribe(changes)
+			for ; ctx.Err() == nil; changes.wait(ctx) {
 				res := r.Read(buf[:0], followerRead(broker, at, epoch.Load(), last), time.Now())
 				buf = res.Records
 				switch {
@@ -89,7 +89,7 @@ func manyAtOnce(t *testing.T, r *Replica) {
 					at, last = res.Diverging.Offset, res.Diverging.Epoch
 				}
 				if res.Diverging != nil || len(res.Records) > 0 {
-					news.News(r, anyChange) // there may be more
+					changes.News(r, anyChange) // there may be more
 				}
 				got, err := readBatches(res.Records)
 				if err != nil {
@@ -105,10 +105,10 @@ func manyAtOnce(t *testing.T, r *Replica) {
 		})
 	}
 	all.Go(func() {
-		news := make(bell, 1)
-		r.Subscribe(news)
-		for ; ctx.Err() == nil; news.wait(ctx) {
-			var s counted
+		changes := make(changeSignal, 1)
+		r.Subscribe(changes)
+		for ; ctx.Err() == nil; changes.wait(ctx) {
+			var s countingSubscriber
 			r.Subscribe(&s)
 			_ = r.Status()
 			r.Tick(time.Now())

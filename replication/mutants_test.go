@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// killers has, for each guard, the story that goes wrong without it.
+// killers maps each guard (a protocol rule that tests can disable) to the scenario that fails without it.
 var killers = map[guard.Guard]string{
 	guard.TruncateByEpoch:       "S01_KIP101_TruncateToHWLosesAckedWrite",
 	guard.StepBack:              "S04_KIP279_FastFailover",
@@ -37,31 +37,30 @@ var killers = map[guard.Guard]string{
 	guard.EpochReached:          "S23_KIP207_ListOffsetsAfterElection",
 }
 
-// TestMutantsAreKilled removes one guard at a time and runs every story again. The one that is
-// about the guard must go wrong. With -v the test prints the whole matrix: which other stories
-// notice.
+// TestMutantsAreKilled disables one guard at a time and runs every scenario again. The scenario for that guard must
+// fail. With -v the test also prints which other scenarios fail.
 func TestMutantsAreKilled(t *testing.T) {
-	stories := map[string][]datadriven.TestData{}
+	scenarios := map[string][]datadriven.TestData{}
 	for _, path := range scenarioFiles(t) {
-		stories[strings.TrimSuffix(filepath.Base(path), ".txt")] = steps(t, path)
+		scenarios[strings.TrimSuffix(filepath.Base(path), ".txt")] = steps(t, path)
 	}
 	for _, g := range slices.Sorted(maps.Keys(killers)) {
 		t.Run(fmt.Sprintf("m%d %s", g, g), func(t *testing.T) {
 			defer g.Remove()()
-			for _, story := range slices.Sorted(maps.Keys(stories)) {
-				died := difference(t, stories[story])
-				if died != "" {
-					t.Logf("%s: %s", story, died)
+			for _, file := range slices.Sorted(maps.Keys(scenarios)) {
+				failure := difference(t, scenarios[file])
+				if failure != "" {
+					t.Logf("%s: %s", file, failure)
 				}
-				if story == killers[g] {
-					require.NotEmpty(t, died, "%s is told as if nothing were missing", story)
+				if file == killers[g] {
+					require.NotEmpty(t, failure, "%s passes although its guard is disabled", file)
 				}
 			}
 		})
 	}
 }
 
-// steps reads a story without running it.
+// steps parses a scenario file without running it.
 func steps(t *testing.T, path string) (all []datadriven.TestData) {
 	datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string {
 		all = append(all, *d)
@@ -70,13 +69,12 @@ func steps(t *testing.T, path string) (all []datadriven.TestData) {
 	return all
 }
 
-// difference runs a story and returns the first step that does not end as it should, or "" if there
-// is none.
-func difference(t *testing.T, story []datadriven.TestData) (where string) {
+// difference runs a scenario and returns the first step with unexpected output, or "" if there is none.
+func difference(t *testing.T, script []datadriven.TestData) (where string) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &scenario{}
 		defer s.close()
-		for _, d := range story {
+		for _, d := range script {
 			if got := s.attempt(&d); got != d.Expected {
 				where = fmt.Sprintf("%s\nshould be\n%s\nis\n%s", d.Pos, indent(d.Expected), indent(got))
 				return
@@ -86,7 +84,7 @@ func difference(t *testing.T, story []datadriven.TestData) (where string) {
 	return where
 }
 
-// attempt runs one step of a world that may break.
+// attempt runs one step of a scenario that may fail because a guard is disabled.
 func (s *scenario) attempt(d *datadriven.TestData) (out string) {
 	type broken struct{ why string }
 	defer func() {

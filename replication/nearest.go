@@ -1,9 +1,9 @@
 package replication
 
-// Consumers may read from followers (KIP-392). A follower serves what the leader of the present epoch
-// has called committed, in an answer that found the two logs to agree. Its own high watermark would not
-// do: after an unclean election that may cover records which are about to be cut off. Logs that agree
-// are not truncated within an epoch, so a read that begins and ends in one is from one history.
+// Consumers may read from followers (KIP-392). A follower serves only offsets that the current leader reported as
+// committed, in a response without a divergence. The follower's own high watermark is not safe for this: after an
+// unclean election it may cover records that are about to be truncated. A log that matches the leader's is not
+// truncated within an epoch, so a read that begins and ends in the same epoch is consistent.
 
 import (
 	"cmp"
@@ -11,9 +11,9 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// Nearest returns the follower that a consumer in a rack should read an offset from. ok is false if it
-// should stay with the leader. Of the members of the ISR in that rack which have the offset, the longest
-// log wins, then the one that caught up last, then the highest id.
+// Nearest returns the preferred read replica for a consumer in rack that reads at offset. ok is false if the
+// consumer should stay with the leader. Among the ISR members in the rack that have the offset, it picks the
+// longest log, then the most recently caught up, then the highest id.
 func (l *Leader) Nearest(rack string, offset int64, brokers Brokers) (broker int32, ok bool) {
 	inRack := func(id int32) bool {
 		b, known := brokers.Broker(id)
@@ -38,7 +38,7 @@ func (l *Leader) Nearest(rack string, offset int64, brokers Brokers) (broker int
 	return best.broker, true
 }
 
-// Nearest is Leader.Nearest. A replica that does not lead names nobody.
+// Nearest calls Leader.Nearest. ok is false if this replica does not lead.
 func (r *Replica) Nearest(rack string, offset int64) (broker int32, ok bool) {
 	brokers := r.cfg.Image()
 	r.mu.Lock()
@@ -49,37 +49,37 @@ func (r *Replica) Nearest(rack string, offset int64) (broker int32, ok bool) {
 	return r.leader.Nearest(rack, offset, brokers)
 }
 
-// A service is the role in which a replica answers a read.
-type service struct {
+// A readRole is the role, leader epoch and high watermark with which a replica serves a read.
+type readRole struct {
 	role  Role
 	epoch int32
 	hw    int64
 }
 
-// serviceFor returns the role in which this replica may answer req.
-func (r *Replica) serviceFor(req *ReadRequest) (service, error) {
-	epoch, hw, err := r.leadership(req.CurrentLeaderEpoch)
+// readRoleFor returns the role in which this replica may serve req.
+func (r *Replica) readRoleFor(req *ReadRequest) (readRole, error) {
+	epoch, hw, err := r.checkLeadership(req.CurrentLeaderEpoch)
 	if err == nil || !req.AnyReplica {
-		return service{Leading, epoch, hw}, err
+		return readRole{Leading, epoch, hw}, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	epoch = r.state.LeaderEpoch
-	if r.role != Following || !r.catchUp.agrees || req.CurrentLeaderEpoch >= 0 && req.CurrentLeaderEpoch != epoch {
-		return service{}, err
+	if r.role != Following || !r.catchUp.matchesLeader || req.CurrentLeaderEpoch >= 0 && req.CurrentLeaderEpoch != epoch {
+		return readRole{}, err
 	}
 	if !guard.FollowerServesCommitted.Holds() {
-		return service{Following, epoch, r.cfg.Log.LogEndOffset()}, nil
+		return readRole{Following, epoch, r.cfg.Log.LogEndOffset()}, nil
 	}
-	return service{Following, epoch, r.catchUp.confirmed}, nil
+	return readRole{Following, epoch, r.catchUp.confirmedHW}, nil
 }
 
-// stillServes reports whether a service has lasted until now.
-func (r *Replica) stillServes(s service) bool {
+// stillHasReadRole reports whether the replica can still serve reads in the role and leader epoch of s.
+func (r *Replica) stillHasReadRole(s readRole) bool {
 	if s.role == Leading {
 		return r.stillLeads(s.epoch)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.role == Following && r.state.LeaderEpoch == s.epoch && r.catchUp.agrees
+	return r.role == Following && r.state.LeaderEpoch == s.epoch && r.catchUp.matchesLeader
 }

@@ -23,25 +23,25 @@ type node struct {
 	disk *vfs.Mem
 
 	// The state of the process.
-	up      bool
-	deaf    bool // the metadata log does not reach it
-	image   atomic.Pointer[metadata.Image]
-	epoch   atomic.Int64 // broker epoch
-	log     *partition.Log
-	replica *Replica
-	stirred bool // the replica has asked for a Tick
+	up              bool
+	metadataBlocked bool // the metadata log does not reach it
+	image           atomic.Pointer[metadata.Image]
+	epoch           atomic.Int64 // broker epoch
+	log             *partition.Log
+	replica         *Replica
+	tickRequested   bool // the replica has asked for a Tick
 
-	// What is on the disk beside the log.
+	// State on disk other than the log.
 	previous   int64 // the broker epoch that was stored; -1 if none
 	session    string
 	checkpoint int64 // high watermark
 	logStart   int64 // what the checkpoint of log starts says
 
-	// Messages on their way.
-	proposals []Proposal // not yet at the coordinator
-	last      *Proposal  // delivered most recently
-	answers   []answer   // from the coordinator
-	asked     *exchange  // a fetch and its answer
+	// Messages in flight.
+	proposals []Proposal      // not yet at the coordinator
+	last      *Proposal       // delivered most recently
+	answers   []alterResponse // from the coordinator
+	asked     *exchange       // a fetch and its response
 }
 
 // register registers a new process of the broker.
@@ -65,7 +65,7 @@ func (n *node) fence(reason string) {
 
 // boot starts the process, which learns the metadata and opens its replica.
 func (n *node) boot() {
-	n.up, n.deaf = true, false
+	n.up, n.metadataBlocked = true, false
 	n.learn()
 }
 
@@ -92,7 +92,7 @@ func (n *node) host() {
 		LagTimeMax:   func() time.Duration { return n.w.lag },
 		Propose:      func(p Proposal) { n.proposals = append(n.proposals, p) },
 		Starts:       n,
-		OnTickNeeded: func() { n.stirred = true },
+		OnTickNeeded: func() { n.tickRequested = true },
 		Events:       n, Node: event.BrokerNode(n.id),
 		Failed: func(err error) { n.w.fail("broker %d: %v", n.id, err) },
 	})
@@ -107,7 +107,7 @@ func (n *node) unhost() {
 	}
 }
 
-// learn brings the broker up to the newest metadata.
+// learn applies the latest metadata to the broker.
 func (n *node) learn() {
 	image := n.w.state.Image()
 	old := n.image.Swap(image)
@@ -144,8 +144,8 @@ func (n *node) crash() {
 	n.image.Store(nil)
 }
 
-// start starts a new process on the same disk. The restart rule decides whether it may count as the
-// process before.
+// start starts a new process on the same disk. The clean restart check decides whether the broker may claim to have
+// all data of its previous process.
 func (n *node) start() error {
 	previous := n.previous
 	if n.disk.Session() != n.session {
@@ -158,19 +158,19 @@ func (n *node) start() error {
 	return res.Err
 }
 
-// An askHow says how a follower fetches.
-type askHow struct {
+// fetchOptions says how a follower fetches.
+type fetchOptions struct {
 	maxBytes    int
 	from        int32 // the broker to ask; 0: the leader that the follower knows
 	brokerEpoch int64 // the broker epoch to name; 0: its own
 }
 
-// ask makes a follower fetch from the broker that it believes to be the leader. The answer is then
-// on its way.
-func (n *node) ask(how askHow) error {
+// ask makes a follower fetch from the broker that it believes to be the leader. The response stays in flight until
+// deliver.
+func (n *node) ask(how fetchOptions) error {
 	p, ok := n.image.Load().Partition(n.w.tp)
 	if !ok || p.Leader == metadata.NoLeader || p.Leader == n.id {
-		return errors.New("it follows nobody")
+		return errors.New("it has no leader to follow")
 	}
 	if n.replica.startNotDurable() && guard.DurableStart.Holds() {
 		_ = n.SaveLogStarts() // as a Fetcher does
@@ -196,24 +196,24 @@ func (n *node) ask(how askHow) error {
 		Follower: n.id, FollowerEpoch: brokerEpoch, FollowerLogStart: req.LogStartOffset,
 		LendTo: []slab.Span{},
 	}, time.Now())
-	n.asked = &exchange{replica: n.replica, from: leader.id, req: req, ans: FetchedPartition{
+	n.asked = &exchange{replica: n.replica, from: leader.id, req: req, resp: FetchedPartition{
 		ID: req.ID, HighWatermark: res.HighWatermark, LogStartOffset: res.LogStartOffset,
 		Records: append(res.Lent, borrowed(res.Records)...), Diverging: res.Diverging, Err: res.Err,
 	}}
 	return nil
 }
 
-// deliver gives the follower the answer that is on its way.
+// deliver gives the follower the fetch response that is in flight.
 func (n *node) deliver() error {
 	x := n.asked
 	n.asked = nil
 	if x == nil || x.replica != n.replica {
-		return errors.New("no answer is on its way")
+		return errors.New("no response is in flight")
 	}
-	return n.replica.applyAnswer(context.Background(), x.req, x.ans)
+	return n.replica.applyResponse(context.Background(), x.req, x.resp)
 }
 
-// decide makes the coordinator decide on a proposal. The answer is then on its way.
+// decide makes the coordinator process a proposal. The response is then in flight.
 func (n *node) decide(p Proposal) error {
 	change := state.PartitionChange{
 		TopicIDPartition: p.ID, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, Recovered: p.Recovered,
@@ -227,7 +227,7 @@ func (n *node) decide(p Proposal) error {
 		err = res.Partitions[0].Err
 	}
 	n.last = &p
-	n.answers = append(n.answers, answer{p, err})
+	n.answers = append(n.answers, alterResponse{p, err})
 	return err
 }
 
@@ -251,11 +251,11 @@ func (n *node) EmitAt(int64, ...event.Event) {}
 func (n *node) Wants(event.Kind) bool        { return false }
 
 // batches reads a log from its start to its end.
-func (n *node) batches() []stored { return n.batchesFrom(n.log.LogStartOffset()) }
+func (n *node) batches() []storedBatch { return n.batchesFrom(n.log.LogStartOffset()) }
 
-func (n *node) batchesFrom(at int64) []stored {
+func (n *node) batchesFrom(at int64) []storedBatch {
 	end := n.log.LogEndOffset()
-	var all []stored
+	var all []storedBatch
 	for at < end {
 		raw, err := n.log.Read(nil, at, end, 1<<20, true)
 		if err != nil {

@@ -7,10 +7,9 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// OffsetForTime answers ListOffsets for a timestamp: with the first committed record that is not
-// older than ms, or partition.NoTimedOffset if there is none. Errors as for Read, and
-// ErrOffsetNotAvailable if there is none while a new leader does not know yet how much is committed
-// (KIP-207).
+// OffsetForTime serves ListOffsets for a timestamp. It returns the first committed record whose timestamp is at
+// least ms, or partition.NoTimedOffset if there is none. It returns the same errors as Read, and
+// ErrOffsetNotAvailable if it finds no record while a new leader does not yet know how much is committed (KIP-207).
 func (r *Replica) OffsetForTime(currentLeaderEpoch int32, ms int64) (partition.TimedOffset, error) {
 	return r.searchByTime(currentLeaderEpoch, func(int64) (partition.TimedOffset, error) { return r.cfg.Log.OffsetForTime(ms) })
 }
@@ -25,12 +24,12 @@ func (r *Replica) OffsetOfMaxTime(currentLeaderEpoch int32) (partition.TimedOffs
 }
 
 // searchByTime looks something up in the leader's log, below the high watermark.
-func (r *Replica) searchByTime(currentLeaderEpoch int32, look func(hw int64) (partition.TimedOffset, error)) (partition.TimedOffset, error) {
-	epoch, hw, err := r.leadership(currentLeaderEpoch)
+func (r *Replica) searchByTime(currentLeaderEpoch int32, search func(hw int64) (partition.TimedOffset, error)) (partition.TimedOffset, error) {
+	epoch, hw, err := r.checkLeadership(currentLeaderEpoch)
 	if err != nil {
 		return partition.NoTimedOffset, err
 	}
-	found, err := look(hw)
+	found, err := search(hw)
 	if err != nil {
 		return partition.NoTimedOffset, r.readFailed(err, epoch)
 	}

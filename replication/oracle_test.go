@@ -9,50 +9,50 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// An oracle sees all replicas at once and remembers what was promised.
+// An oracle checks invariants across all replicas, and records what clients were told.
 type oracle struct {
-	w          *world
-	promised   map[int64]promise // acks=all, by offset
-	leaders    map[int32]int32   // who led, by leader epoch
-	watermarks map[int32]int64   // the leader's high watermark, by leader epoch
-	consumed   map[int64]string  // what consumers were given
-	deleted    int64             // clients were told that everything below is deleted
-	end        int64             // the highest end that ListOffsets has returned
-	lossy      bool              // an unclean election happened: acked records may be gone
+	w            *world
+	ackedRecords map[int64]ackedRecord // acks=all, by offset
+	leaders      map[int32]int32       // who led, by leader epoch
+	watermarks   map[int32]int64       // the leader's high watermark, by leader epoch
+	consumed     map[int64]string      // what consumers were given
+	deleted      int64                 // clients were told that everything below is deleted
+	end          int64                 // the highest end that ListOffsets has returned
+	lossy        bool                  // an unclean election happened: acked records may be gone
 }
 
-// A promise is a record that was acked with acks=all.
-type promise struct {
+// An ackedRecord is a record that was acked with acks=all.
+type ackedRecord struct {
 	value string
 	epoch int32
 }
 
 func (g *oracle) init(w *world) {
-	*g = oracle{w: w, promised: map[int64]promise{}, leaders: map[int32]int32{}, watermarks: map[int32]int64{}, consumed: map[int64]string{}}
+	*g = oracle{w: w, ackedRecords: map[int64]ackedRecord{}, leaders: map[int32]int32{}, watermarks: map[int32]int64{}, consumed: map[int64]string{}}
 }
 
-// decided is told of every change of the partition.
+// decided is called for every change of the partition state.
 func (g *oracle) decided(before, after metadata.Partition, res state.Result) {
 	for _, e := range res.Elections {
 		if e.Unclean {
 			g.lossy = true
-			// The loss was announced, and everything begins anew.
-			g.promised, g.consumed, g.end, g.deleted = map[int64]promise{}, map[int64]string{}, 0, 0
+			// An unclean election may lose records, so the oracle resets its expectations.
+			g.ackedRecords, g.consumed, g.end, g.deleted = map[int64]ackedRecord{}, map[int64]string{}, 0, 0
 		}
 	}
 }
 
-// acked is told of every produce that was answered without an error.
+// acked is called for every successful produce.
 func (g *oracle) acked(p *produced) {
 	if p.acks != acksAll {
 		return
 	}
 	for i, value := range p.values {
-		g.promised[p.at.BaseOffset+int64(i)] = promise{value, p.at.Epoch}
+		g.ackedRecords[p.at.BaseOffset+int64(i)] = ackedRecord{value, p.at.Epoch}
 	}
 }
 
-// read is told of every answer to a consumer.
+// read is called for every response to a consumer.
 func (g *oracle) read(raw []byte) (wrong []string) {
 	batches, err := readBatches(raw)
 	if err != nil {
@@ -67,8 +67,8 @@ func (g *oracle) read(raw []byte) (wrong []string) {
 	return wrong
 }
 
-// told is told of every answer to ListOffsets.
-func (g *oracle) told(end int64) (wrong []string) {
+// listed is called for every ListOffsets response.
+func (g *oracle) listed(end int64) (wrong []string) {
 	if end < g.end {
 		wrong = append(wrong, fmt.Sprintf("the end of the partition went back from %d to %d", g.end, end))
 	}
@@ -76,7 +76,7 @@ func (g *oracle) told(end int64) (wrong []string) {
 	return wrong
 }
 
-// check looks at everything and returns what is wrong.
+// check checks all invariants and returns the violations.
 func (g *oracle) check() []string {
 	var wrong []string
 	bad := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
@@ -99,13 +99,13 @@ func (g *oracle) check() []string {
 		}
 	}
 	g.checkMatching(alive, logs, bad)
-	g.checkPromises(logs, bad)
+	g.checkAcked(logs, bad)
 	return wrong
 }
 
-// checkLeader checks that an epoch has only one leader, and that the leader's high watermark never
-// goes back. Wherever it moves, every member of the maximal ISR must have been there. (Later they
-// may have less: a broker that lost power comes back with less, and leaves the ISR for it.)
+// checkLeader checks that an epoch has only one leader, and that the leader's high watermark never decreases. When
+// it advances, every member of the maximal ISR must have reached it. (A member may have less later: a broker that
+// lost power restarts with a shorter log, and is removed from the ISR.)
 func (g *oracle) checkLeader(s Status, n *node, logs map[int32]map[int64]entry, bad func(string, ...any)) {
 	if other, ok := g.leaders[s.LeaderEpoch]; ok && other != n.id {
 		bad("brokers %d and %d both lead in epoch %d", other, n.id, s.LeaderEpoch)
@@ -132,7 +132,7 @@ func (g *oracle) checkLeader(s Status, n *node, logs map[int32]map[int64]entry, 
 	}
 }
 
-// checkEpochs checks that what a log says about its epochs is what its records say.
+// checkEpochs checks that a log's leader epoch cache matches the epochs of its records.
 func (g *oracle) checkEpochs(s Status, n *node, bad func(string, ...any)) {
 	last := int32(-1)
 	for _, b := range n.batches() {
@@ -157,28 +157,28 @@ func (g *oracle) checkMatching(alive []*node, logs map[int32]map[int64]entry, ba
 			from := max(a.log.LogStartOffset(), b.log.LogStartOffset())
 			to := min(a.log.LogEndOffset(), b.log.LogEndOffset())
 			committed := min(a.replica.HighWatermark(), b.replica.HighWatermark())
-			parted := int64(-1)
+			divergedAt := int64(-1)
 			for at := from; at < to; at++ {
 				x, y := logs[a.id][at], logs[b.id][at]
 				switch {
-				case x == y && parted >= 0:
-					bad("brokers %d and %d share offset %d of epoch %d, but not %d", a.id, b.id, at, x.epoch, parted)
+				case x == y && divergedAt >= 0:
+					bad("brokers %d and %d share offset %d of epoch %d, but not %d", a.id, b.id, at, x.epoch, divergedAt)
 				case x != y && x.epoch == y.epoch:
 					bad("brokers %d and %d have %q and %q at offset %d of epoch %d", a.id, b.id, x.value, y.value, at, x.epoch)
 				case x != y && at < committed && !g.lossy:
 					bad("brokers %d and %d differ at offset %d, committed on both", a.id, b.id, at)
 				}
-				if x != y && parted < 0 {
-					parted = at
+				if x != y && divergedAt < 0 {
+					divergedAt = at
 				}
 			}
 		}
 	}
 }
 
-// checkPromises checks that the leader in the newest epoch has every record that was acked or that
-// a consumer got, and none that was deleted.
-func (g *oracle) checkPromises(logs map[int32]map[int64]entry, bad func(string, ...any)) {
+// checkAcked checks that the leader of the latest epoch has every record that was acked or consumed, and none that
+// was deleted.
+func (g *oracle) checkAcked(logs map[int32]map[int64]entry, bad func(string, ...any)) {
 	p := g.w.partition()
 	if p.Leader == metadata.NoLeader || logs[p.Leader] == nil {
 		return
@@ -187,9 +187,9 @@ func (g *oracle) checkPromises(logs map[int32]map[int64]entry, bad func(string, 
 	if start := leader.log.LogStartOffset(); start < g.deleted {
 		bad("broker %d leads from offset %d on, and everything below %d was deleted", leader.id, start, g.deleted)
 	}
-	for at, promised := range g.promised {
-		if got := logs[leader.id][at]; got.value != promised.value && at >= leader.log.LogStartOffset() {
-			bad("broker %d leads without %q, acked at offset %d in epoch %d; it has %q", leader.id, promised.value, at, promised.epoch, got.value)
+	for at, record := range g.ackedRecords {
+		if got := logs[leader.id][at]; got.value != record.value && at >= leader.log.LogStartOffset() {
+			bad("broker %d leads without %q, acked at offset %d in epoch %d; it has %q", leader.id, record.value, at, record.epoch, got.value)
 		}
 	}
 	for at, value := range g.consumed {
@@ -205,7 +205,7 @@ type entry struct {
 	epoch int32
 }
 
-func entries(batches []stored, bad func(string, ...any), broker int32) map[int64]entry {
+func entries(batches []storedBatch, bad func(string, ...any), broker int32) map[int64]entry {
 	all := map[int64]entry{}
 	next := int64(-1)
 	for _, b := range batches {

@@ -8,9 +8,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Proposal is a leader's request to change the ISR: the content of an AlterPartition. The
-// coordinator accepts it only if the partition is still at PartitionEpoch, and only the metadata
-// log says that it was accepted.
+// A Proposal is a leader's request to change the ISR: the content of an AlterPartition. The coordinator accepts it
+// only if the partition is still at PartitionEpoch. The leader treats it as accepted only when the metadata log
+// shows the change.
 type Proposal struct {
 	ID             metadata.TopicIDPartition
 	LeaderEpoch    int32
@@ -21,8 +21,7 @@ type Proposal struct {
 	Recovered bool
 }
 
-// An ISRMember is a broker of a proposed ISR, with the registration that the leader means
-// (KIP-903).
+// An ISRMember is a broker in a proposed ISR, with the broker epoch that the leader has seen (KIP-903).
 type ISRMember struct {
 	Broker int32
 	Epoch  int64 // -1: it has not fetched in this leader epoch, so the leader cannot tell
@@ -39,21 +38,21 @@ func (p Proposal) String() string {
 	return fmt.Sprintf("ISR [%s] at partition epoch %d", b.String(), p.PartitionEpoch)
 }
 
-// A leader has proposed what the metadata log has not decided yet. Each of its members may be in the
-// ISR already.
-type proposed struct {
+// A pendingISR holds the ISR changes that a leader has proposed and whose outcome is not yet in the metadata log.
+// Each proposed member may already be in the ISR.
+type pendingISR struct {
 	inFlight *Proposal // the metadata log has not shown its outcome yet
 	resend   bool      // inFlight is to be sent once more
-	doubted  []int32   // refused at this partition epoch, but may still be accepted
+	inDoubt  []int32   // members whose proposal was rejected at this partition epoch; a duplicate may still be accepted
 }
 
-// isAnsweredBy reports whether an answer to p is one to the proposal in flight.
-func (s *proposed) isAnsweredBy(p Proposal) bool {
+// matchesInFlight reports whether p has the same epochs as the proposal in flight.
+func (s *pendingISR) matchesInFlight(p Proposal) bool {
 	return s.inFlight != nil && p.LeaderEpoch == s.inFlight.LeaderEpoch && p.PartitionEpoch == s.inFlight.PartitionEpoch
 }
 
 // includes reports whether a broker was proposed as a member of the ISR.
-func (s *proposed) includes(broker int32) bool {
+func (s *pendingISR) includes(broker int32) bool {
 	member := func(m ISRMember) bool { return m.Broker == broker }
-	return s.inFlight != nil && slices.ContainsFunc(s.inFlight.ISR, member) || slices.Contains(s.doubted, broker)
+	return s.inFlight != nil && slices.ContainsFunc(s.inFlight.ISR, member) || slices.Contains(s.inDoubt, broker)
 }

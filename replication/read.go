@@ -20,7 +20,7 @@ type ReadRequest struct {
 	Offset             int64
 	MaxBytes           int
 	AtLeastOne         bool  // return the first batch whole even if it is larger than MaxBytes
-	CurrentLeaderEpoch int32 // that the reader knows; -1: not known
+	CurrentLeaderEpoch int32 // the leader epoch that the reader knows; -1: not known
 	LastFetchedEpoch   int32 // epoch of the record before Offset; -1: none or not known
 	Follower           int32 // broker id, or Consumer
 	FollowerEpoch      int64 // the follower's broker epoch
@@ -29,22 +29,22 @@ type ReadRequest struct {
 	// Committed says that a consumer reads with read_committed: below the last stable offset, and
 	// with the aborted transactions.
 	Committed bool
-	// AnyReplica says that a follower may answer this consumer (nearest.go).
+	// AnyReplica is true if a follower may serve this consumer (nearest.go).
 	AnyReplica bool
-	// Again says that Read was called for the same request before, without an error, and that the
-	// request then waited. What it says about the follower was noted then, and may be out of date.
+	// Again is true if this request was already read once without an error and then waited for data. The follower's
+	// position was recorded the first time and may be stale now, so Read does not record it again.
 	Again bool
-	// LendTo, if not nil, receives the records without a copy if partition.Log.Lend has them: a
-	// part of what package slab earns.
+	// LendTo, if not nil, receives the records without a copy if partition.Log.Lend has them in memory (see package
+	// slab).
 	LendTo []slab.Span
 }
 
-// A ReadResult is the answer to a ReadRequest. If Err is set, the offsets are -1, except for the
-// log start offset with ErrOffsetOutOfRange.
+// A ReadResult is the result of a ReadRequest. If Err is set, the offsets are -1, except for the log start offset
+// with ErrOffsetOutOfRange.
 type ReadResult struct {
 	Records          []byte              // the buffer given to Read, with records appended
 	Lent             []slab.Span         // ReadRequest.LendTo with records appended; nil if they were not lent
-	Aborted          []partition.Aborted // that overlap with the records, if ReadRequest.Committed is set
+	Aborted          []partition.Aborted // aborted transactions that overlap the records, if ReadRequest.Committed is set
 	HighWatermark    int64
 	LastStableOffset int64
 	LogStartOffset   int64
@@ -53,18 +53,18 @@ type ReadResult struct {
 	Err              error
 }
 
-// Read appends to buf whole batches from an offset on: for a consumer those below the high
-// watermark, for a follower those up to the log end. A follower's read also tells the leader how
-// far the follower is, unless req.Again is set, provided that the follower's log agrees with the
-// leader's up to there. Errors:
-//   - ErrNotLeaderOrFollower: this broker does not lead, or has just ceased to, and may not answer as
-//     a follower.
-//   - ErrFencedLeaderEpoch, ErrUnknownLeaderEpoch: the reader is behind, or this broker is.
+// Read appends whole batches to buf, starting at req.Offset. A consumer gets batches below the high watermark, a
+// follower up to the log end. A follower's read also records its position, if its log matches the leader's and
+// req.Again is not set. Errors:
+//   - ErrNotLeaderOrFollower: this broker does not lead, or has just lost the leadership, and may not serve the
+//     read as a follower.
+//   - ErrFencedLeaderEpoch, ErrUnknownLeaderEpoch: the reader's leader epoch is older, or newer, than this
+//     broker's.
 //   - ErrOffsetOutOfRange: the offset is below the log's start, or (consumers) above its end.
 func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
-	as, err := r.serviceFor(&req)
+	as, err := r.readRoleFor(&req)
 	if err != nil {
-		return refused(buf, err)
+		return failedRead(buf, err)
 	}
 	log, epoch, hw := r.cfg.Log, as.epoch, as.hw
 	res := ReadResult{Records: buf, HighWatermark: hw, LogStartOffset: log.LogStartOffset(), LogEndOffset: log.LogEndOffset()}
@@ -80,7 +80,7 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 	}
 	if req.Offset < res.LogStartOffset || req.Offset > res.LogEndOffset {
 		start := res.LogStartOffset
-		res = refused(buf, fmt.Errorf("%s: offset %d is not within %d to %d: %w",
+		res = failedRead(buf, fmt.Errorf("%s: offset %d is not within %d to %d: %w",
 			r, req.Offset, start, res.LogEndOffset, metadata.ErrOffsetOutOfRange))
 		res.LogStartOffset = start
 		return res
@@ -89,7 +89,7 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 	if req.Follower != Consumer {
 		if !req.Again {
 			if res.HighWatermark, err = r.trackFollower(req, epoch, now); err != nil {
-				return refused(buf, err)
+				return failedRead(buf, err)
 			}
 			res.LastStableOffset = log.LastStableOffset(res.HighWatermark)
 		}
@@ -108,17 +108,18 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 		err = res.read(log, buf, req, limit)
 	}
 	if err != nil {
-		return refused(buf, r.readFailed(err, epoch))
+		return failedRead(buf, r.readFailed(err, epoch))
 	}
-	// While this replica serves, its log only grows. So if it still does, everything that was read
-	// is from one history.
-	if !r.stillServes(as) {
-		return refused(buf, fmt.Errorf("%s: leader epoch %d ended during the read: %w", r, epoch, metadata.ErrNotLeaderOrFollower))
+	// The log only grows while the replica keeps its role and epoch. So if both are unchanged, no truncation
+	// happened during the read.
+	if !r.stillHasReadRole(as) {
+		return failedRead(buf, fmt.Errorf("%s: leader epoch %d ended during the read: %w", r, epoch, metadata.ErrNotLeaderOrFollower))
 	}
 	return res
 }
 
-// read returns the records below limit in res: lent, if possible, and otherwise copied to buf.
+// read stores the records below limit in res. It shares the log's memory if possible, and otherwise copies them to
+// buf.
 func (res *ReadResult) read(log *partition.Log, buf []byte, req ReadRequest, limit int64) (err error) {
 	if req.LendTo != nil {
 		lent, ok := log.Lend(req.LendTo, req.Offset, limit, req.MaxBytes, req.AtLeastOne)
@@ -131,7 +132,7 @@ func (res *ReadResult) read(log *partition.Log, buf []byte, req ReadRequest, lim
 	return err
 }
 
-// readCommitted is read, with the aborted transactions among the records.
+// readCommitted is like read, and also collects the aborted transactions that overlap the records.
 func (res *ReadResult) readCommitted(log *partition.Log, buf []byte, req ReadRequest, limit int64) (err error) {
 	res.Aborted = log.WithAborted(req.Offset, func() (next int64) {
 		res.Records, res.Lent = buf, nil
@@ -148,7 +149,7 @@ func (res *ReadResult) readCommitted(log *partition.Log, buf []byte, req ReadReq
 	return err
 }
 
-func refused(buf []byte, err error) ReadResult {
+func failedRead(buf []byte, err error) ReadResult {
 	return ReadResult{Records: buf, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1, LogEndOffset: -1, Err: err}
 }
 
@@ -161,7 +162,7 @@ func (r *Replica) divergence(req ReadRequest) *partition.EpochEnd {
 	return divergence(req, r.cfg.Log)
 }
 
-// trackFollower notes how far a follower is, and returns the high watermark after that.
+// trackFollower records a follower's position, and returns the resulting high watermark.
 func (r *Replica) trackFollower(req ReadRequest, epoch int32, now time.Time) (hw int64, err error) {
 	r.mu.Lock()
 	at := r.momentLocked(now)
@@ -187,16 +188,16 @@ func (r *Replica) trackFollower(req ReadRequest, epoch int32, now time.Time) (hw
 	if needsTick {
 		r.requestTick()
 	}
-	r.carryOut(c)
+	r.applyConsequence(c)
 	if c.Advanced {
 		r.notify(HighWatermarkMoved)
 	}
 	return hw, nil
 }
 
-// leadership checks that this replica leads in the epoch that a request names, or leads at all if
-// that is -1, and returns the epoch and the high watermark.
-func (r *Replica) leadership(asked int32) (epoch int32, hw int64, err error) {
+// checkLeadership checks that this replica leads in the requested epoch, or in any epoch if asked is -1. It returns
+// the epoch and the high watermark.
+func (r *Replica) checkLeadership(asked int32) (epoch int32, hw int64, err error) {
 	if r.isPending() {
 		r.BeginPendingRole()
 	}
@@ -218,7 +219,7 @@ func (r *Replica) leadership(asked int32) (epoch int32, hw int64, err error) {
 
 // Leading reports whether this replica leads, and in which leader epoch.
 func (r *Replica) Leading() (epoch int32, ok bool) {
-	epoch, _, err := r.leadership(-1)
+	epoch, _, err := r.checkLeadership(-1)
 	return epoch, err == nil
 }
 
@@ -226,7 +227,7 @@ func (r *Replica) Leading() (epoch int32, ok bool) {
 // leader epoch. Errors as for Read, and ErrOffsetNotAvailable while a new leader
 // does not know yet how much is committed (KIP-207).
 func (r *Replica) EndOffset(currentLeaderEpoch int32) (offset int64, epoch int32, err error) {
-	if epoch, _, err = r.leadership(currentLeaderEpoch); err != nil {
+	if epoch, _, err = r.checkLeadership(currentLeaderEpoch); err != nil {
 		return -1, -1, err
 	}
 	r.mu.Lock()
@@ -240,16 +241,16 @@ func (r *Replica) EndOffset(currentLeaderEpoch int32) (offset int64, epoch int32
 // StartOffset answers ListOffsets for the earliest offset, with the leader epoch of the record
 // there, or -1 if there is none. Errors as for Read.
 func (r *Replica) StartOffset(currentLeaderEpoch int32) (offset int64, epoch int32, err error) {
-	if _, _, err = r.leadership(currentLeaderEpoch); err != nil {
+	if _, _, err = r.checkLeadership(currentLeaderEpoch); err != nil {
 		return -1, -1, err
 	}
 	return r.OwnOffset(currentLeaderEpoch, false)
 }
 
-// OwnOffset returns the start or the end of this replica's log with its leader epoch, whatever the role
-// and however much is committed. It fails if the caller knows another leader epoch.
+// OwnOffset returns the start or end offset of this replica's log with its leader epoch, regardless of the role and
+// the high watermark. It fails if currentLeaderEpoch is set and differs from the replica's.
 func (r *Replica) OwnOffset(currentLeaderEpoch int32, end bool) (offset int64, epoch int32, err error) {
-	if _, _, err = r.leadership(currentLeaderEpoch); err != nil && !errors.Is(err, metadata.ErrNotLeaderOrFollower) {
+	if _, _, err = r.checkLeadership(currentLeaderEpoch); err != nil && !errors.Is(err, metadata.ErrNotLeaderOrFollower) {
 		return -1, -1, err
 	}
 	if end {
@@ -267,7 +268,7 @@ func (r *Replica) OwnOffset(currentLeaderEpoch int32, end bool) (offset int64, e
 // EndOffsetForEpoch answers OffsetForLeaderEpoch: where the newest epoch up to
 // the given one ends in the leader's log. Errors as for Read.
 func (r *Replica) EndOffsetForEpoch(currentLeaderEpoch, epoch int32) (partition.EpochEnd, error) {
-	if _, _, err := r.leadership(currentLeaderEpoch); err != nil {
+	if _, _, err := r.checkLeadership(currentLeaderEpoch); err != nil {
 		return partition.EpochEnd{Epoch: -1, Offset: -1}, err
 	}
 	return r.cfg.Log.EndOffsetForEpoch(epoch), nil

@@ -11,8 +11,8 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A ReplicaConfig is what a replica is made from. Its functions are called often, from any
-// goroutine, and never while a mutex is held; they must not block.
+// A ReplicaConfig configures a Replica. Its functions are called often and from any goroutine, and must not block.
+// SelfEpoch, Image, Config and LagTimeMax may be called with the replica's mutex held; the others never are.
 type ReplicaConfig struct {
 	Topic         string
 	ID            metadata.TopicIDPartition
@@ -21,17 +21,16 @@ type ReplicaConfig struct {
 	Log           *partition.Log
 	HighWatermark int64 // the checkpointed one
 	Image         func() *metadata.Image
-	Config        func() metadata.TopicConfig // as it is now; called under a lock, like the two functions beside it
+	Config        func() metadata.TopicConfig // the topic's current config
 	LagTimeMax    func() time.Duration        // replica.lag.time.max.ms
-	Propose       func(Proposal)              // sends a proposal to the coordinator; the answer goes to Answered
-	Starts        LogStartStore               // nil: only the log's own files tell where it starts
+	Propose       func(Proposal)              // sends a proposal to the coordinator; the response goes to Answered
+	Starts        LogStartStore               // nil: only the segment files determine the log start offset
 	Events        event.Sink
-	Node          string      // of events
+	Node          string      // the node name in events
 	Failed        func(error) // the disk failed or is damaged: the broker must go down
 
-	// OnTickNeeded is called when Tick has something to look at, so that idle replicas cost nothing:
-	// 30,000 of them use about 1 % of a core (idle-% of BenchmarkManyPartitions in bench). If it is nil,
-	// Tick is called in any case.
+	// OnTickNeeded is called when Tick has work to do, so that the broker can skip idle replicas (idle-% of
+	// BenchmarkManyPartitions in bench). If it is nil, the owner must call Tick unconditionally.
 	OnTickNeeded func()
 
 	// Cut, if not nil, is called when the log was truncated or reset to an offset, before anything
@@ -43,25 +42,23 @@ type ReplicaConfig struct {
 // A Replica is one broker's copy of a partition: a log, the role that the metadata log gives it,
 // and the callers that wait for it. It has no goroutine. All methods are safe for concurrent use.
 //
-// A mutex and a slot keep it in order. The mutex guards what is known, and is never held during a
-// disk call. The slot is held by the goroutine that changes the log, for as long as its disk calls
-// take, or that changes the role. So a batch that is being written when the role changes ends up
-// wholly in the old leadership, and the new one starts after it. An append is staged while the slot
-// is held, but waits without the slot for its write and for the sync that it owes, so that more can
-// be written together. A new role waits until everything that was staged in the old one is written,
-// and syncs what that still owed.
+// A Replica has two locks. The mutex guards the in-memory state and is never held during disk I/O. The write lock
+// is held by the goroutine that changes the log, including its disk I/O, or that changes the role. So a batch that
+// is being written during a role change belongs entirely to the old leadership, and the new one starts after it. An
+// append is staged under the write lock, but waits for its write and fsync without it, so that several appends can
+// share them. A new role waits until all batches staged in the old role are written, and fsyncs those that still
+// need it.
 type Replica struct {
 	cfg           ReplicaConfig
-	slot          slot         // held while the log or the role is being changed
-	durableStart  atomic.Int64 // the log start that the disk remembers
+	writeLock     writeLock    // held while the log or the role is being changed
+	durableStart  atomic.Int64 // the checkpointed log start offset
 	subscribers   subscribers
 	tickRequested atomic.Bool // ReplicaConfig.OnTickNeeded was called since the last Tick
 
-	roleState // what is known, guarded by its mutex
+	roleState // the in-memory state, guarded by its mutex
 }
 
-// NewReplica returns a replica without a role. The checkpointed high watermark counts only as far
-// as the log still goes.
+// NewReplica returns a replica without a role. It limits the checkpointed high watermark to the log's offset range.
 func NewReplica(cfg ReplicaConfig) *Replica {
 	if cfg.Events == nil {
 		cfg.Events = event.Discard
@@ -83,11 +80,10 @@ func (r *Replica) Topic() string { return r.cfg.Topic }
 // retention and compaction remove.
 func (r *Replica) Log() *partition.Log { return r.cfg.Log }
 
-// Apply takes over the newest state of the partition from the metadata log; an older one changes
-// nothing. It never waits for the disk. If a new leader epoch has begun, the old role serves nobody
-// from now on, and the new role begins at once if that needs no disk and the slot is free.
-// Otherwise Apply returns false, and the role is begun by the goroutine that holds the slot, by the
-// next request, or by BeginPendingRole.
+// Apply applies the latest partition state from the metadata log, and ignores older states. It never waits for the
+// disk. If the leader epoch has changed, the old role stops serving requests immediately. The new role begins
+// during the call if it needs no disk I/O and the write lock is free. Otherwise Apply returns false, and the holder
+// of the write lock, the next request or BeginPendingRole begins the role.
 func (r *Replica) Apply(state metadata.Partition, now time.Time) (begun bool) {
 	r.mu.Lock()
 	switch {
@@ -116,24 +112,24 @@ func (r *Replica) Apply(state metadata.Partition, now time.Time) (begun bool) {
 	r.mu.Unlock()
 	r.notify(anyChange)
 
-	if state.Leader == r.cfg.Self || !r.slot.tryTake() {
+	if state.Leader == r.cfg.Self || !r.writeLock.tryAcquire() {
 		return false
 	}
 	r.beginRole()
-	r.release()
+	r.releaseWriteLock()
 	return !r.isPending()
 }
 
-// BeginPendingRole begins a role that Apply left pending, unless the slot is taken. It may wait for
-// the disk. Every request does the same, so calling BeginPendingRole only saves time.
+// BeginPendingRole begins a role that Apply left pending, unless the write lock is held. It may wait for the disk.
+// Every request does the same, so calling BeginPendingRole only saves time.
 func (r *Replica) BeginPendingRole() {
-	if r.mayBeginRole() && r.slot.tryTake() {
+	if r.mayBeginRole() && r.writeLock.tryAcquire() {
 		r.beginRole()
-		r.release()
+		r.releaseWriteLock()
 	}
 }
 
-// beginRole begins the pending role, if it may begin. The caller holds the slot.
+// beginRole begins the pending role, if it may begin. The caller holds the write lock.
 func (r *Replica) beginRole() {
 	for r.mayBeginRole() {
 		r.mu.Lock()
@@ -141,7 +137,7 @@ func (r *Replica) beginRole() {
 		r.mu.Unlock()
 		leading := state.Leader == r.cfg.Self
 		if err := r.prepare(state, leading); err != nil {
-			r.failed(err)
+			r.fail(err)
 			return
 		}
 		end := r.cfg.Log.LogEndOffset()
@@ -169,14 +165,14 @@ func (r *Replica) beginRole() {
 		if leading {
 			r.emit(event.EpochStarted, state.LeaderEpoch, map[string]any{"epoch": state.LeaderEpoch, "offset": end})
 		}
-		r.carryOut(c)
+		r.applyConsequence(c)
 		r.notify(anyChange)
 		return
 	}
 }
 
-// prepare does to the log what a role needs before it begins. A leader notes where its epoch
-// begins. A follower's log stays as it is (before KIP-101 it was truncated to the high watermark).
+// prepare readies the log for a new role. A leader records the start offset of its epoch. A follower leaves its log
+// unchanged (before KIP-101, Kafka truncated it to the high watermark).
 func (r *Replica) prepare(state metadata.Partition, leading bool) error {
 	if leading {
 		return r.cfg.Log.StartEpoch(state.LeaderEpoch)
@@ -190,10 +186,10 @@ func (r *Replica) prepare(state metadata.Partition, leading bool) error {
 
 // Close ends the role for good and wakes every waiter with ErrNotLeaderOrFollower.
 // It does not close the log.
-func (r *Replica) Close() { r.end() }
+func (r *Replica) Close() { r.closeOnce() }
 
-// end is Close, and reports whether this was the first call.
-func (r *Replica) end() (first bool) {
+// closeOnce implements Close, and reports whether this was the first call.
+func (r *Replica) closeOnce() (first bool) {
 	r.mu.Lock()
 	first = !r.closed
 	if r.role == Leading {
@@ -207,5 +203,5 @@ func (r *Replica) end() (first bool) {
 	return first
 }
 
-// String returns the partition's name for people: orders-0.
+// String returns the partition's name, such as orders-0.
 func (r *Replica) String() string { return fmt.Sprintf("%s-%d", r.cfg.Topic, r.cfg.ID.Partition) }

@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// led returns a state in which broker 2 leads, which has the replicas of these tests.
+// led returns a partition state in which broker 2, the host of the replicas in these tests, is the leader.
 func led(epoch int32, isr ...int32) metadata.Partition {
 	return metadata.Partition{Replicas: []int32{1, 2, 3}, ISR: isr, Leader: 2, LeaderEpoch: epoch, PartitionEpoch: epoch}
 }
@@ -60,13 +60,13 @@ func TestARoleChangeDoesNotWaitForTheDisk(t *testing.T) {
 		_, ok := r.position(1)
 		require.False(t, ok, "its log end is not certain yet")
 		r.Tick(time.Now())
-		require.Zero(t, time.Since(began), "nothing of this waited")
+		require.Zero(t, time.Since(began), "none of these calls blocked")
 
 		require.ErrorIs(t, <-appended, metadata.ErrNotLeaderOrFollower, "written, but too late to be acked")
 		require.Equal(t, 45*time.Second, time.Since(began))
 		heal()
 		pos, ok := r.position(1)
-		require.True(t, ok, "who held the log has taken the new role")
+		require.True(t, ok, "the holder of the write lock has begun the new role")
 		require.EqualValues(t, 2, pos.FetchOffset)
 	})
 }
@@ -96,21 +96,21 @@ func TestABatchBeingWrittenBelongsToTheOldEpoch(t *testing.T) {
 	})
 }
 
-func TestWhoWaitsForTheLogGivesUpInTime(t *testing.T) {
+func TestAppend_TimesOutWaitingForWriteLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := standalone(t, vfs.NewMem(1), 0)
 		r.Apply(led(4, 2), time.Now())
-		require.NoError(t, r.slot.take(t.Context()))
+		require.NoError(t, r.writeLock.acquire(t.Context()))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := r.Append(ctx, newBatch(time.Now(), nil, "a"), 1, time.Now())
 		require.ErrorIs(t, err, metadata.ErrRequestTimedOut)
-		r.release()
+		r.releaseWriteLock()
 		require.EqualValues(t, 0, r.Log().LogEndOffset())
 	})
 }
 
-func TestClosingWakesEverybody(t *testing.T) {
+func TestClose_WakesAllWaiters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := standalone(t, vfs.NewMem(1), 0)
 		r.Apply(led(4, 1, 2), time.Now())
@@ -127,20 +127,20 @@ func TestClosingWakesEverybody(t *testing.T) {
 }
 
 // A counted is a Subscriber that counts its calls.
-type counted struct{ n atomic.Int64 }
+type countingSubscriber struct{ n atomic.Int64 }
 
-func (c *counted) News(*Replica, Change) { c.n.Add(1) }
+func (c *countingSubscriber) News(*Replica, Change) { c.n.Add(1) }
 
-func TestSubscribersHearOfEverything(t *testing.T) {
+func TestSubscribers_NotifiedOfEveryChange(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
-	var news, other counted
-	r.Subscribe(&news)
+	var changes, other countingSubscriber
+	r.Subscribe(&changes)
 	r.Subscribe(&other)
 	r.Unsubscribe(&other)
 	r.Unsubscribe(&other) // a second time does no harm
 	heard := func(what string) {
 		t.Helper()
-		require.Positive(t, news.n.Swap(0), what)
+		require.Positive(t, changes.n.Swap(0), what)
 	}
 	r.Apply(led(4, 1, 2), time.Now())
 	heard("the old role ended")
@@ -151,19 +151,19 @@ func TestSubscribersHearOfEverything(t *testing.T) {
 	require.NoError(t, r.Read(nil, followerRead(1, 1, 4, 4), time.Now()).Err)
 	heard("the high watermark moved")
 	require.NoError(t, r.Read(nil, followerRead(1, 1, 4, 4), time.Now()).Err)
-	require.Zero(t, news.n.Load(), "nothing happened")
+	require.Zero(t, changes.n.Load(), "nothing happened")
 	r.Apply(following(1, 5), time.Now())
 	heard("deposed")
 	pos, ok := r.position(1)
 	require.True(t, ok)
-	require.NoError(t, r.applyAnswer(t.Context(), pos, FetchedPartition{Records: borrowed(inLog(newBatch(time.Now(), nil, "b"), 1, 5)), HighWatermark: 2}))
+	require.NoError(t, r.applyResponse(t.Context(), pos, FetchedPartition{Records: borrowed(inLog(newBatch(time.Now(), nil, "b"), 1, 5)), HighWatermark: 2}))
 	heard("copied")
 	r.Close()
 	heard("closed")
 	require.Zero(t, other.n.Load())
 }
 
-func TestWhatIsReadAndByWhom(t *testing.T) {
+func TestRead_ConsumersAndFollowers(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	r.Apply(led(4, 1, 2), time.Now())
 	r.mustAppend(t, acksAll, "a", "b")
@@ -179,7 +179,7 @@ func TestWhatIsReadAndByWhom(t *testing.T) {
 	res = r.Read(nil, consumerRead(1), at)
 	got, err := readBatches(res.Records)
 	require.NoError(t, err)
-	require.Equal(t, []stored{{base: 0, epoch: 4, values: []string{"a", "b"}}}, got, "the whole batch around an offset, and not past the high watermark")
+	require.Equal(t, []storedBatch{{base: 0, epoch: 4, values: []string{"a", "b"}}}, got, "the whole batch around an offset, and not past the high watermark")
 	require.Empty(t, r.Read(nil, consumerRead(3), at).Records)
 	require.NoError(t, r.Read(nil, consumerRead(3), at).Err, "the end is in range")
 
@@ -205,9 +205,9 @@ func TestWhatIsReadAndByWhom(t *testing.T) {
 	require.EqualValues(t, 2, r.HighWatermark(), "and that was no progress")
 }
 
-// When there is news, Read is called again for a fetch that waits. By then the follower may be
-// further, by another fetch, and what the first one said is out of date.
-func TestAFetchThatWaitedSaysNothingNewOfItsFollower(t *testing.T) {
+// After a change, Read is called again for a waiting fetch. Another fetch may have advanced the follower by then,
+// so the position in the waiting fetch is stale.
+func TestRead_RepeatedFetchDoesNotUpdateFollower(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	r.Apply(led(4, 1, 2), time.Now())
 	waiting := followerRead(1, 0, 4, -1)
@@ -220,17 +220,17 @@ func TestAFetchThatWaitedSaysNothingNewOfItsFollower(t *testing.T) {
 	require.EqualValues(t, 1, r.HighWatermark())
 }
 
-// A bell is a Subscriber that a goroutine can wait for.
-type bell chan struct{}
+// A changeSignal is a Subscriber that a goroutine can wait for.
+type changeSignal chan struct{}
 
-func (b bell) News(*Replica, Change) {
+func (b changeSignal) News(*Replica, Change) {
 	select {
 	case b <- struct{}{}:
 	default:
 	}
 }
 
-func (b bell) wait(ctx context.Context) {
+func (b changeSignal) wait(ctx context.Context) {
 	select {
 	case <-b:
 	case <-ctx.Done():

@@ -8,14 +8,13 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// Retain removes the oldest segments of the log as the topic's configs ask for it, whatever the
-// replica's role. It removes only what this replica knows to be committed. It waits for the slot
-// until ctx ends.
+// Retain deletes the oldest segments according to the topic's retention configs, in any role. It deletes only
+// records that this replica knows to be committed. It waits for the write lock until ctx ends.
 func (r *Replica) Retain(ctx context.Context, now time.Time) error {
-	if err := r.slot.take(ctx); err != nil {
+	if err := r.writeLock.acquire(ctx); err != nil {
 		return err
 	}
-	defer r.release()
+	defer r.releaseWriteLock()
 	r.beginRole()
 	log, config := r.cfg.Log, r.cfg.Config()
 	before := log.LogStartOffset()
@@ -23,7 +22,7 @@ func (r *Replica) Retain(ctx context.Context, now time.Time) error {
 		Delete: config.CleanupPolicy.Delete(), Time: config.Retention, Bytes: config.RetentionBytes,
 	})
 	if err != nil {
-		r.failed(err)
+		r.fail(err)
 		return fmt.Errorf("%s: %w", r, err)
 	}
 	r.logStartMoved(before, r.leaderEpoch(), "retention")

@@ -32,8 +32,8 @@ func (r Role) String() string {
 	}
 }
 
-// A roleState is what a replica knows of its partition, and the role that follows from that. It
-// decides without the log: none of its methods waits for a disk.
+// A roleState is a replica's in-memory view of its partition and the resulting role. Its methods do not use the
+// log, so they never wait for the disk.
 type roleState struct {
 	highWatermark Watermark // for callers that wait
 	lowWatermark  Watermark // likewise
@@ -41,13 +41,13 @@ type roleState struct {
 	mu       sync.Mutex         // only the mutexes of the watermarks are taken under it
 	state    metadata.Partition // the newest that was applied
 	applied  bool               // a state was applied
-	pending  atomic.Bool        // the role that state gives has not begun yet; may be read without mu
+	pending  atomic.Bool        // the role assigned by state has not begun yet; may be read without mu
 	closed   bool
 	role     Role // NoRole while pending
 	leader   *Leader
 	follower Follower
 	catchUp  catchUp
-	damage   *partition.CorruptError // the newest that was reported
+	damage   *partition.CorruptError // the corruption that was last reported
 }
 
 // leaderEpoch returns the leader epoch of the newest state.
@@ -84,7 +84,7 @@ func (r *roleState) mayAppend(acks int16, in int32) (epoch int32, err error) {
 	return r.leader.state.LeaderEpoch, nil
 }
 
-// needsTickLocked reports whether time alone may change something here.
+// needsTickLocked reports whether a Tick may have work to do even if no other event occurs.
 func (r *roleState) needsTickLocked(at Moment) bool {
 	return r.isPending() || r.damage != nil || r.role == Leading && r.leader.NeedsTick(at)
 }
@@ -92,9 +92,9 @@ func (r *roleState) needsTickLocked(at Moment) bool {
 // publishLocked publishes the current state to the callers that wait for the high watermark.
 func (r *roleState) publishLocked() {
 	if r.role != Leading {
-		r.highWatermark.set(mark{})
-		r.lowWatermark.set(mark{})
+		r.highWatermark.set(watermarkState{})
+		r.lowWatermark.set(watermarkState{})
 		return
 	}
-	r.highWatermark.set(mark{open: true, epoch: r.state.LeaderEpoch, offset: r.leader.HighWatermark(), short: r.leader.Short()})
+	r.highWatermark.set(watermarkState{leading: true, epoch: r.state.LeaderEpoch, offset: r.leader.HighWatermark(), underMinISR: r.leader.Short()})
 }

@@ -57,7 +57,7 @@ func (s *scenario) client(d *datadriven.TestData) []string {
 		if err != nil {
 			return []string{name(err)}
 		}
-		return append([]string{fmt.Sprintf("the end is %d, epoch %d", offset, epoch)}, s.w.oracle.told(offset)...)
+		return append([]string{fmt.Sprintf("the end is %d, epoch %d", offset, epoch)}, s.w.oracle.listed(offset)...)
 	}
 	res := s.broker(d).replica.Read(nil, ReadRequest{
 		Offset: int64(s.number(d.CmdArgs[1].Key)), MaxBytes: 1 << 20, AtLeastOne: true, Follower: Consumer,
@@ -88,7 +88,7 @@ func (s *scenario) values(text string) []string {
 // fetch carries out the commands of followers.
 func (s *scenario) fetch(d *datadriven.TestData) {
 	n := s.broker(d)
-	how := askHow{maxBytes: 1 << 20, from: int32(s.arg(d, "from", 0)), brokerEpoch: int64(s.arg(d, "broker-epoch", 0))}
+	how := fetchOptions{maxBytes: 1 << 20, from: int32(s.arg(d, "from", 0)), brokerEpoch: int64(s.arg(d, "broker-epoch", 0))}
 	if s.arg(d, "batches", 0) == 1 {
 		how.maxBytes = 1
 	}
@@ -98,7 +98,7 @@ func (s *scenario) fetch(d *datadriven.TestData) {
 			return false
 		}
 		x := n.asked
-		s.w.say("asks %d for %d on, its last epoch is %d: %s", x.from, x.req.FetchOffset, x.req.LastFetchedEpoch, s.answer(x.ans))
+		s.w.say("asks %d for %d on, its last epoch is %d: %s", x.from, x.req.FetchOffset, x.req.LastFetchedEpoch, s.answer(x.resp))
 		return true
 	}
 	deliver := func() bool {
@@ -120,7 +120,7 @@ func (s *scenario) fetch(d *datadriven.TestData) {
 			if !ask() {
 				break
 			}
-			done := n.asked.ans.Err != nil || n.asked.ans.Diverging == nil && slab.Size(n.asked.ans.Records) == 0
+			done := n.asked.resp.Err != nil || n.asked.resp.Diverging == nil && slab.Size(n.asked.resp.Records) == 0
 			if !deliver() || done {
 				break
 			}
@@ -151,7 +151,7 @@ func (s *scenario) records(raw []byte) string {
 	return fmt.Sprint(batches)
 }
 
-// isr carries out what a leader does about its ISR.
+// isr runs the commands that concern a leader's ISR proposals.
 func (s *scenario) isr(d *datadriven.TestData) {
 	n := s.broker(d)
 	switch d.Cmd {
@@ -161,7 +161,7 @@ func (s *scenario) isr(d *datadriven.TestData) {
 		answers := n.answers
 		s.w.say("%v arrives once more", n.last)
 		s.w.say("answer: %s", name(n.decide(*n.last)))
-		n.answers = answers // nobody waits for this one
+		n.answers = answers // the response to this duplicate is dropped
 	case "answer":
 		for _, a := range n.answers {
 			n.replica.Answered(a.p, a.err, time.Now())
@@ -177,7 +177,7 @@ func (s *scenario) isr(d *datadriven.TestData) {
 			}
 			switch {
 			case d.HasArg("lose-request"), d.HasArg("lose-answer"):
-				n.answers = append(n.answers, answer{p, metadata.ErrRequestTimedOut})
+				n.answers = append(n.answers, alterResponse{p, metadata.ErrRequestTimedOut})
 				fallthrough
 			case !d.HasArg("hold-answer"):
 				a := n.answers[len(n.answers)-1]
@@ -191,7 +191,7 @@ func (s *scenario) isr(d *datadriven.TestData) {
 	}
 }
 
-// coordinate carries out what the coordinator does, by itself or on request.
+// coordinate runs the commands that make the coordinator change its state.
 func (s *scenario) coordinate(d *datadriven.TestData) []string {
 	switch d.Cmd {
 	case "fence":
@@ -205,14 +205,14 @@ func (s *scenario) coordinate(d *datadriven.TestData) []string {
 			return []string{name(err)}
 		}
 	case "decree":
-		s.decree(d)
+		s.forceAssignment(d)
 	}
 	return nil
 }
 
-// decree changes the assignment, once for each list of replicas, in one metadata entry: the brokers
-// see only the last state. A replica that is removed leaves the ISR, and the leader epoch rises.
-func (s *scenario) decree(d *datadriven.TestData) {
+// forceAssignment changes the assignment once for each list of replicas, all in one metadata entry, so the brokers
+// see only the last state. A removed replica leaves the ISR, and the leader epoch rises.
+func (s *scenario) forceAssignment(d *datadriven.TestData) {
 	var deltas []metadata.Delta
 	p := s.w.partition()
 	for _, arg := range d.CmdArgs {
@@ -230,17 +230,17 @@ func (s *scenario) decree(d *datadriven.TestData) {
 		p.ISR = slices.DeleteFunc(slices.Clone(p.ISR), func(id int32) bool { return !stays(id) })
 		deltas = append(deltas, metadata.PartitionChanged{TopicIDPartition: s.w.tp, State: p})
 	}
-	s.w.decree(deltas)
+	s.w.forceDeltas(deltas)
 }
 
-// life carries out what happens to processes and disks.
-func (s *scenario) life(d *datadriven.TestData) []string {
+// lifecycle runs the commands that affect processes and disks.
+func (s *scenario) lifecycle(d *datadriven.TestData) []string {
 	n := s.broker(d)
 	switch d.Cmd {
 	case "deaf":
-		n.deaf = true
+		n.metadataBlocked = true
 	case "hear":
-		n.deaf = false
+		n.metadataBlocked = false
 		n.learn()
 	case "kill":
 		n.crash()
@@ -269,13 +269,13 @@ func (s *scenario) life(d *datadriven.TestData) []string {
 	case "checkpoint":
 		n.checkpoint = n.replica.HighWatermark()
 	default:
-		s.fatal("nobody knows what %q means", d.Cmd)
+		s.fatal("unknown command %q", d.Cmd)
 	}
 	return nil
 }
 
-// look shows logs or replicas, or compares the logs.
-func (s *scenario) look(d *datadriven.TestData) (out []string) {
+// inspect prints logs or replicas, or compares the logs.
+func (s *scenario) inspect(d *datadriven.TestData) (out []string) {
 	var logs []string
 	for _, n := range s.w.nodes {
 		switch {

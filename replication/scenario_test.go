@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestScenarios runs the files in testdata. They are stories about one partition, orders-0. Each
-// names the Kafka improvement or bug that it is about, and opens with what happens and what would
-// go wrong without the rule. Run the test with -rewrite to write the outcomes anew, then read the
-// difference: it is the specification.
+// TestScenarios runs the data-driven tests in testdata, which all use one partition, orders-0. Each file is named
+// after a KIP or Kafka bug, and begins with a description of the scenario and of what would go wrong without the
+// rule. Run the test with -rewrite to regenerate the expected output, and review the diff, because that output is
+// the specification.
 //
 // These are the commands. A broker is a number; the coordinator's state machine, the logs, the
 // disks and the replicas are the real ones.
@@ -24,14 +24,14 @@ import (
 //
 //	produce 1 p a b c [acks=all|1] [producer=7:0:0] one batch, called p; the producer is id:epoch:sequence;
 //	produce 1 p a*50                                ... of a0 to a49
-//	produce 1 p a unhurried                         ... whose request does not look how far it is before it is awaited
-//	await p                                         tells what its sender knows
+//	produce 1 p a unhurried                         ... whose request does not check for completion until await
+//	await p                                         prints the result that the producer sees
 //	fetch 2 [batches=1]                             broker 2 fetches once, from the broker that it believes to lead
 //	fetch 2 until-done                              ... until there is nothing more to get
-//	ask 2 | deliver 2 | drop 2                      the same in two steps: the answer is held, taken, lost
+//	ask 2 | deliver 2 | drop 2                      the same in two steps: the response is held, delivered, lost
 //	fetch 2 from=3 | fetch 2 broker-epoch=1         it asks another broker; under an older registration
 //	delete 1 p 5 [keep=no]                          a client has everything below 5 deleted; -1: all that is committed
-//	keep 2                                          broker 2's disk remembers where its log starts
+//	keep 2                                          broker 2 checkpoints its log start offset
 //	consume 1 0 [epoch=2] [last=1]                  a consumer reads at an offset
 //	list 1 [epoch=2]                                a client asks for the latest offset
 //
@@ -47,13 +47,13 @@ import (
 //	kill 2 | power-off 2                            a process ends; the disk also loses what was not synced
 //	start 2 [too-soon] [fenced]                     a new process, after the end of its previous session (or before)
 //	wipe 2                                          the disk of a stopped broker is replaced by an empty one
-//	sync 2 | checkpoint 2                           fsync of the log; the high watermark is written down
+//	sync 2 | checkpoint 2                           fsync of the log; checkpoint of the high watermark
 //	decree replicas=(1,2) replicas=(1,2,3)          the assignment changes, twice in one metadata entry
 //
 //	logs | show | agree                             every log; every replica; whether all logs are equal
 //
-// The outcome of each step also has what the brokers did by themselves, which produces were
-// answered, and every invariant that no longer holds.
+// The output of each step also lists the brokers' own actions, the produces that completed, and every violated
+// invariant.
 func TestScenarios(t *testing.T) {
 	for _, path := range scenarioFiles(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
@@ -75,7 +75,7 @@ func scenarioFiles(t *testing.T) []string {
 	return files
 }
 
-// A scenario is a world that is driven by the commands of a story.
+// A scenario is a world that is driven by the commands of a data-driven test.
 type scenario struct {
 	w     *world
 	fatal func(string, ...any)
@@ -103,8 +103,8 @@ func (s *scenario) run(fatal func(string, ...any), d *datadriven.TestData) strin
 	for _, wrong := range s.w.oracle.check() {
 		s.w.say("WRONG: %s", wrong)
 	}
-	lines := s.w.said
-	s.w.said = nil
+	lines := s.w.output
+	s.w.output = nil
 	if len(lines) == 0 {
 		return "ok\n"
 	}
@@ -130,9 +130,9 @@ func (s *scenario) step(d *datadriven.TestData) (out []string) {
 	case "fence", "shutdown", "elect", "decree":
 		return s.coordinate(d)
 	case "logs", "show", "agree":
-		return s.look(d)
+		return s.inspect(d)
 	default:
-		return s.life(d)
+		return s.lifecycle(d)
 	}
 	return out
 }

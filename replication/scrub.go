@@ -9,11 +9,10 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// Scrub reads a piece of the log only to check it: from one offset on and below another, as much as
-// fits into buf. The start of a broker does not read what was durable, and a bit that has flipped
-// there should be found before a client asks for it. Scrub returns where to continue, which is `to`
-// at the end, and how many bytes it has read. Damage is treated as it is when a reader finds it.
-// After damage, or if the disk fails, there is nothing more to do here.
+// Scrub verifies the log by reading as much of the range [from, to) as fits into buf. A starting broker does not
+// read data that was already durable, so Scrub finds corruption there before a client does. It returns the offset
+// at which to continue and the number of bytes read. That offset equals to at the end of the range, after
+// corruption and after a disk failure. Corruption is handled in the same way as when a read finds it.
 func (r *Replica) Scrub(buf []byte, from, to int64) (next int64, read int, err error) {
 	log, epoch := r.cfg.Log, r.leaderEpoch()
 	from, to = max(from, log.LogStartOffset()), min(to, log.LogEndOffset())

@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// min.insync.replicas rises to 2, and then the ISR shrinks to the leader, who is being ticked at that
-// moment. It must not commit by the old number what the replica that left, and is eligible, lacks.
-func TestALeaderGoesByConfigsAsNewAsItsState(t *testing.T) {
+// min.insync.replicas rises to 2, and then the ISR shrinks to the leader while a Tick is running. The leader must
+// not use the old value to commit records that the removed replica, now in the ELR, lacks.
+func TestLeader_ConfigIsAsNewAsState(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	var config atomic.Pointer[metadata.TopicConfig]
 	config.Store(topicConfig(t))

@@ -9,9 +9,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// This file holds what can happen in a simulation.
+// This file holds the random steps of a simulation.
 
-// step lets one thing happen.
+// step performs one random action.
 func (s *simulation) step() {
 	s.done.steps++
 	n := s.nodes[s.rng.IntN(len(s.nodes))]
@@ -33,11 +33,11 @@ func (s *simulation) step() {
 		time.Sleep(pause)
 		s.observe("%v pass", pause)
 	case roll < 90:
-		n.deaf = n.up && !n.deaf && s.rng.IntN(3) == 0
-		if n.up && !n.deaf {
+		n.metadataBlocked = n.up && !n.metadataBlocked && s.rng.IntN(3) == 0
+		if n.up && !n.metadataBlocked {
 			n.learn()
 		}
-		s.observe("broker %d deaf: %v", n.id, n.deaf)
+		s.observe("broker %d deaf: %v", n.id, n.metadataBlocked)
 	case roll < 93:
 		s.session(n)
 	case roll < 95:
@@ -79,7 +79,7 @@ func (s *simulation) consume(n *node) {
 	// This client knows the newest epoch. One that does not may be told an older end.
 	end, _, err := n.replica.EndOffset(s.partition().LeaderEpoch)
 	if err == nil {
-		for _, wrong := range s.oracle.told(end) {
+		for _, wrong := range s.oracle.listed(end) {
 			s.violated("%s", wrong)
 		}
 	}
@@ -107,7 +107,7 @@ func (s *simulation) send(n *node) {
 	s.observe("produce %v to %d, acks=%d: %d %v", values, n.id, acks, p.at.BaseOffset, p.err)
 }
 
-// copy moves a follower's fetch one step on.
+// copy advances a follower's fetch by one step.
 func (s *simulation) copy(n *node) {
 	if !n.up {
 		return
@@ -130,14 +130,14 @@ func (s *simulation) copy(n *node) {
 	}
 }
 
-func (s *simulation) how() askHow {
+func (s *simulation) how() fetchOptions {
 	if s.rng.IntN(2) == 0 {
-		return askHow{maxBytes: 1} // one batch at a time
+		return fetchOptions{maxBytes: 1} // one batch at a time
 	}
-	return askHow{maxBytes: 1 << 20}
+	return fetchOptions{maxBytes: 1 << 20}
 }
 
-// alter moves proposals and answers one step on.
+// alter advances the ISR proposals and their responses by one step.
 func (s *simulation) alter(n *node) {
 	switch {
 	case !n.up:
@@ -153,7 +153,7 @@ func (s *simulation) alter(n *node) {
 		p := n.proposals[0]
 		n.proposals = n.proposals[1:]
 		if s.rng.IntN(5) == 0 {
-			n.answers = append(n.answers, answer{p, metadata.ErrRequestTimedOut})
+			n.answers = append(n.answers, alterResponse{p, metadata.ErrRequestTimedOut})
 			s.observe("%v of broker %d is lost", p, n.id)
 			return
 		}
@@ -172,27 +172,27 @@ func (s *simulation) tickAll() {
 			s.tick(n)
 		}
 	}
-	s.observe("everybody looks at the clock")
+	s.observe("all replicas are ticked")
 }
 
 // tick ticks a replica. If the replica does not ask for another tick, there must be nothing for it
 // to do, however late the tick comes.
 func (s *simulation) tick(n *node) {
-	n.stirred = false
+	n.tickRequested = false
 	n.replica.Tick(time.Now())
-	if n.stirred {
+	if n.tickRequested {
 		return
 	}
 	before, proposals := n.replica.Status(), len(n.proposals)
-	high, low := n.replica.highWatermark.mark, n.replica.lowWatermark.mark
+	high, low := n.replica.highWatermark.state, n.replica.lowWatermark.state
 	n.replica.Tick(time.Now().Add(time.Hour))
 	if after := n.replica.Status(); len(n.proposals) > proposals || !reflect.DeepEqual(before, after) ||
-		high != n.replica.highWatermark.mark || low != n.replica.lowWatermark.mark || n.stirred {
-		s.fail("broker %d had not asked for a tick, and it made %+v of %+v", n.id, after, before)
+		high != n.replica.highWatermark.state || low != n.replica.lowWatermark.state || n.tickRequested {
+		s.fail("broker %d had not requested a tick, but the tick changed its status to %+v from %+v", n.id, after, before)
 	}
 }
 
-// session ends a broker's session or brings it back, whatever its process does.
+// session fences or unfences a broker, regardless of the state of its process.
 func (s *simulation) session(n *node) {
 	b, _ := s.state.Image().Broker(n.id)
 	switch {
@@ -205,8 +205,8 @@ func (s *simulation) session(n *node) {
 	}
 }
 
-// crashOrStart ends a process or begins one. At most min ISR - 1 brokers may have
-// lost power at a time: that is what acks=all promises to survive.
+// crashOrStart crashes or starts a process. At most min ISR - 1 brokers may have lost power at a time, which is
+// what acks=all guarantees to survive.
 func (s *simulation) crashOrStart(n *node) {
 	switch {
 	case !n.up:
@@ -229,32 +229,32 @@ func (s *simulation) crashOrStart(n *node) {
 	}
 }
 
-// recover ends all faults and expects everything to be well in the end.
+// recover ends all faults and expects the partition to become healthy.
 func (s *simulation) recover() {
 	for _, n := range s.nodes {
 		if !n.up {
 			s.crashOrStart(n)
 		}
-		n.deaf = false
+		n.metadataBlocked = false
 		n.learn()
 		n.unfence()
 	}
-	s.observe("all is well again")
+	s.observe("all faults have ended")
 	for range 12 {
 		for _, n := range s.nodes {
 			n.asked = nil
 			for range 1000 {
 				before := n.log.LogEndOffset()
-				if n.ask(askHow{maxBytes: 1 << 20}) != nil {
+				if n.ask(fetchOptions{maxBytes: 1 << 20}) != nil {
 					break
 				}
-				diverging := n.asked.ans.Diverging != nil
+				diverging := n.asked.resp.Diverging != nil
 				if n.deliver() != nil || !diverging && n.log.LogEndOffset() == before {
 					break
 				}
 			}
 		}
-		s.observe("everybody has copied what there is")
+		s.observe("all followers have caught up")
 		for _, n := range s.nodes {
 			for len(n.proposals)+len(n.answers) > 0 {
 				s.settleProposals(n)
@@ -267,22 +267,22 @@ func (s *simulation) recover() {
 		s.tickAll()
 	}
 	p := s.partition()
-	s.expect(len(p.ISR) == len(s.nodes), "all is well, and the ISR is %v of %v", p.ISR, p.Replicas)
+	s.expect(len(p.ISR) == len(s.nodes), "after recovery, the ISR is %v of %v", p.ISR, p.Replicas)
 	start := int64(0)
 	for _, n := range s.nodes {
 		start = max(start, n.log.LogStartOffset())
 	}
 	first := fmt.Sprint(s.nodes[0].batchesFrom(start))
 	for _, n := range s.nodes {
-		s.expect(fmt.Sprint(n.batchesFrom(start)) == first, "all is well, and the logs of brokers 1 and %d differ", n.id)
+		s.expect(fmt.Sprint(n.batchesFrom(start)) == first, "after recovery, the logs of brokers 1 and %d differ", n.id)
 		end, hw := n.log.LogEndOffset(), n.replica.HighWatermark()
-		s.expect(end == hw, "all is well, and the high watermark of broker %d is %d of %d", n.id, hw, end)
+		s.expect(end == hw, "after recovery, the high watermark of broker %d is %d of %d", n.id, hw, end)
 	}
 	for _, d := range s.deletes {
-		s.violated("all is well, and %s still waits", d.name)
+		s.violated("after recovery, %s still waits", d.name)
 	}
 	for _, p := range s.produces {
-		s.expect(p.resolved, "all is well, and %s still waits", p.name)
+		s.expect(p.resolved, "after recovery, %s still waits", p.name)
 	}
 	s.done.elections = int(p.LeaderEpoch)
 }
@@ -297,5 +297,5 @@ func (s *simulation) settleProposals(n *node) {
 		n.proposals = n.proposals[1:]
 		_ = n.decide(p)
 	}
-	s.observe("broker %d proposes what it has to", n.id)
+	s.observe("broker %d sends its pending proposals", n.id)
 }

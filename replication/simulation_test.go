@@ -17,13 +17,13 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// TestSimulation lets random things happen to a partition and checks everything after each of them.
-// A failure names its seed:
+// TestSimulation applies random actions and faults to a partition, and checks all invariants after each step. A
+// failure prints its seed:
 //
 //	REPLICATION_SEED=17 go test ./replication -run TestSimulation -v
 //
-// prints that run step by step. REPLICATION_SEEDS=10000 makes 10000 runs, from a random seed on,
-// instead of the first 100, or the sample of them.
+// prints that run step by step. REPLICATION_SEEDS=10000 makes 10000 runs starting at a random seed, instead of the
+// first 100 seeds or a sample of them.
 func TestSimulation(t *testing.T) {
 	first, n := uint64(1), testmain.Amount[uint64](25, 100)
 	if s := os.Getenv("REPLICATION_SEED"); s != "" {
@@ -31,7 +31,7 @@ func TestSimulation(t *testing.T) {
 	} else if s := os.Getenv("REPLICATION_SEEDS"); s != "" {
 		first, n = rand.Uint64N(1<<40), parseSeed(t, s)
 	}
-	var total simulated
+	var total simulationStats
 	for seed := first; seed < first+n; seed++ {
 		log := t.Logf
 		if n > 1 {
@@ -42,7 +42,7 @@ func TestSimulation(t *testing.T) {
 		total.add(done)
 	}
 	t.Logf("%d runs: %+v", n, total)
-	if n >= 100 { // otherwise the schedule gets nowhere near what it should test
+	if n >= 100 { // a smaller sample may not cover the cases checked here
 		require.Greater(t, total.acked, int(5*n))
 		require.Greater(t, total.deleted, int(n/2))
 		require.Greater(t, total.elections, int(3*n))
@@ -51,9 +51,9 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// simulationKills has the guards whose absence random schedules notice, and after how many runs at
-// the latest. What the other guards prevent takes too rare a chain of events: it shows in their
-// stories.
+// simulationKills lists the guards whose removal the random simulation detects, with the maximum number of runs
+// needed. The other guards prevent sequences of events that are too rare for it; the scenarios in testdata cover
+// them.
 var simulationKills = map[guard.Guard]uint64{
 	guard.TruncateByEpoch:       20,
 	guard.StepBack:              200,
@@ -67,8 +67,8 @@ var simulationKills = map[guard.Guard]uint64{
 	guard.DurableStart:          50,
 }
 
-// TestSimulationKillsMutants shows that the simulation can fail: without one of these guards it
-// does, sooner or later.
+// TestSimulationKillsMutants shows that the simulation finds bugs: it must fail when one of these guards is
+// disabled.
 func TestSimulationKillsMutants(t *testing.T) {
 	testmain.OnlyWhole(t)
 	for _, g := range slices.Sorted(maps.Keys(simulationKills)) {
@@ -91,10 +91,10 @@ func parseSeed(t *testing.T, s string) uint64 {
 	return n
 }
 
-// A simulated counts what happened.
-type simulated struct{ steps, acked, deleted, elections, truncations, powerLosses, kills int }
+// simulationStats counts the events of simulation runs.
+type simulationStats struct{ steps, acked, deleted, elections, truncations, powerLosses, kills int }
 
-func (s *simulated) add(o simulated) {
+func (s *simulationStats) add(o simulationStats) {
 	s.steps += o.steps
 	s.acked += o.acked
 	s.deleted += o.deleted
@@ -111,14 +111,14 @@ type simulation struct {
 	minISR int
 	lossy  map[int32]bool // lost power and is not back in the ISR
 	values int
-	done   simulated
+	done   simulationStats
 }
 
 // A violation is what a simulation panics with.
 type violation string
 
 // simulate runs one schedule. The error says what went wrong, and when.
-func simulate(t *testing.T, seed uint64, log func(string, ...any)) (done simulated, err error) {
+func simulate(t *testing.T, seed uint64, log func(string, ...any)) (done simulationStats, err error) {
 	synctest.Test(t, func(*testing.T) {
 		s := &simulation{log: log, lossy: map[int32]bool{}}
 		defer func() {
@@ -170,13 +170,13 @@ func (s *simulation) observe(f string, a ...any) {
 		s.say("%s: %s", p.name, outcome(p))
 	}
 	s.done.deleted += s.resolveDeletions()
-	for _, said := range s.said {
+	for _, said := range s.output {
 		s.log("    %s", said)
 		if strings.Contains(said, " truncated from ") {
 			s.done.truncations++
 		}
 	}
-	s.said = nil
+	s.output = nil
 	for _, id := range s.partition().ISR {
 		if s.node(id).up {
 			delete(s.lossy, id)

@@ -7,13 +7,13 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A Status is what one replica knows at one moment.
+// A Status is a snapshot of one replica's state.
 type Status struct {
 	Topic          string
 	ID             metadata.TopicIDPartition
 	Broker         int32
 	Role           Role
-	Leader         int32 // that it knows of; metadata.NoLeader if none
+	Leader         int32 // the leader according to this replica; metadata.NoLeader if none
 	LeaderEpoch    int32
 	PartitionEpoch int32
 	LogStartOffset int64
@@ -36,8 +36,8 @@ type Status struct {
 // A FollowerStatus is what a leader knows of one follower.
 type FollowerStatus struct {
 	Broker       int32
-	LogStart     int64     // that its disk remembers; -1: it has not fetched in this leader epoch
-	LogEndOffset int64     // -1 likewise
+	LogStart     int64     // durable log start offset; -1: it has not fetched in this leader epoch
+	LogEndOffset int64     // -1: it has not fetched in this leader epoch
 	LastCaughtUp time.Time // zero: never in this leader epoch
 	InSync       bool      // in the committed ISR
 }
@@ -49,8 +49,8 @@ func (r *Replica) HighWatermark() int64 {
 	return r.highWatermarkLocked()
 }
 
-// Status returns what the replica knows, for people, tests and invariants. The log may change while
-// it is read.
+// Status returns a snapshot of the replica's state, for display, tests and invariant checks. The snapshot is not
+// atomic: the log may change while it is taken.
 func (r *Replica) Status() Status {
 	s := Status{Topic: r.cfg.Topic, ID: r.cfg.ID, Broker: r.cfg.Self, Leader: metadata.NoLeader}
 	r.mu.Lock()
@@ -66,7 +66,7 @@ func (r *Replica) Status() Status {
 	log := r.cfg.Log
 	s.LogStartOffset, s.LogEndOffset, s.EpochStarts = log.LogStartOffset(), log.LogEndOffset(), log.Epochs()
 	s.Gaps = log.Gaps()
-	if s.Role != Leading { // a log that is just being reset has its new start already
+	if s.Role != Leading { // during a reset, the log already has its new start offset
 		s.HighWatermark = max(s.HighWatermark, s.LogStartOffset)
 	}
 	s.LastStableOffset, s.Open = log.LastStableOffset(s.HighWatermark), log.OpenTransactions()

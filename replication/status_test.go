@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// While a log is being reset, which may take a disk long, it starts beyond what its follower knows to
-// be committed. The status does not show that.
+// During a reset, which may be slow, the log starts above the follower's high watermark. Status must not expose
+// that.
 func TestTheStatusOfALogThatIsReset(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	r.Apply(following(1, 5), time.Now())

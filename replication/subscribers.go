@@ -5,15 +5,16 @@ import (
 	"sync/atomic"
 )
 
-// A Subscriber is told that a replica's log end, high watermark, log start or role has changed.
-// News is called by the goroutine that made the change, which holds no mutex, and must not block.
+// A Subscriber is notified when a replica's log end offset, high watermark, log start offset or role changes. News
+// is the change notification. The goroutine that made the change calls it without holding a mutex, and it must not
+// block.
 type Subscriber interface {
 	News(r *Replica, what Change)
 }
 
-// A Change says what has changed, so that a subscriber need not wake anybody whom this does not
-// concern: each record on a leader moves first the log end and later the high watermark, and hardly
-// anybody waits for both. That is 6 % of an ack from three replicas (BenchmarkAckInTurns in bench/peers).
+// A Change says what has changed, so that a subscriber wakes only the requests that wait for it. Each record on a
+// leader moves first the log end offset and later the high watermark, and few requests wait for both
+// (BenchmarkAckInTurns in bench/peers measures the gain).
 type Change uint8
 
 // What may have changed. One Change may combine several.
@@ -25,13 +26,12 @@ const (
 	anyChange = LogEndMoved | HighWatermarkMoved | othersChanged
 )
 
-// Subscribe makes the replica tell s of changes. What has changed before the call, s must look up
-// itself.
+// Subscribe makes the replica notify s of changes. s is not notified of changes made before the call.
 func (r *Replica) Subscribe(s Subscriber) {
 	r.subscribers.edit(func(all []Subscriber) []Subscriber { return append(slices.Clone(all), s) })
 }
 
-// Unsubscribe ends what Subscribe began. A call of News that has begun may still be under way.
+// Unsubscribe removes s. A call of News that has already begun may still be running when it returns.
 func (r *Replica) Unsubscribe(s Subscriber) {
 	r.subscribers.edit(func(all []Subscriber) []Subscriber {
 		i := slices.Index(all, s)
@@ -51,8 +51,7 @@ func (r *Replica) notify(what Change) {
 	}
 }
 
-// The subscribers of a replica are read without a lock. A list that readers may have is never
-// changed.
+// subscribers is a copy-on-write list, so that it can be read without a lock.
 type subscribers struct{ list atomic.Pointer[[]Subscriber] }
 
 // edit replaces the list.

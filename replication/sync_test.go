@@ -30,12 +30,12 @@ func syncing(t *testing.T, faults *vfs.Faults) *Replica {
 	return r
 }
 
-func TestNothingIsToldBeforeItsSync(t *testing.T) {
+func TestAppend_InvisibleUntilSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		r := syncing(t, &faults)
-		news := make(bell, 1)
-		r.Subscribe(news)
+		changes := make(changeSignal, 1)
+		r.Subscribe(changes)
 		began := time.Now()
 		var committed atomic.Int32
 		for i := range 3 {
@@ -49,15 +49,15 @@ func TestNothingIsToldBeforeItsSync(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
-		require.Zero(t, time.Since(began), "nobody waits to write")
-		for shown := range int64(2) {
+		require.Zero(t, time.Since(began), "appends do not wait for the sync")
+		for visible := range int64(2) {
 			for _, req := range []ReadRequest{followerRead(1, 0, 4, -1), consumerRead(0)} {
 				res := r.Read(nil, req, time.Now())
 				require.NoError(t, res.Err)
-				require.Equal(t, shown, res.LogEndOffset)
-				require.Equal(t, shown > 0 && req.Follower != Consumer, len(res.Records) > 0)
+				require.Equal(t, visible, res.LogEndOffset)
+				require.Equal(t, visible > 0 && req.Follower != Consumer, len(res.Records) > 0)
 			}
-			require.Equal(t, int(shown), len(news))
+			require.Equal(t, int(visible), len(changes))
 			require.Zero(t, r.HighWatermark())
 			time.Sleep(time.Second)
 			synctest.Wait()
@@ -70,8 +70,8 @@ func TestNothingIsToldBeforeItsSync(t *testing.T) {
 	})
 }
 
-// A leader that is deposed during a sync acks nothing, and syncs what it owes before it tells the
-// new leader how far its log goes.
+// A leader that loses the leadership during an fsync acks nothing, and finishes its pending fsyncs before it
+// reports its log end offset to the new leader.
 func TestDeposedDuringASync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
@@ -107,7 +107,7 @@ func TestElectedAgainDuringASync(t *testing.T) {
 	})
 }
 
-func TestAFailedSyncIsToldOnce(t *testing.T) {
+func TestFailedSync_ReportedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		r := syncing(t, &faults)
@@ -129,7 +129,7 @@ func TestAFailedSyncIsToldOnce(t *testing.T) {
 	})
 }
 
-// A write takes longer than a follower may lag. The follower has had everything until then, so it
+// A write takes longer than replica.lag.time.max.ms. The follower was caught up until the write completed, so it
 // stays in the ISR.
 func TestASlowWriteIsNoLagOfTheFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A replica asks to be ticked as long as time alone may change something, and only then.
+// A replica requests ticks only while a Tick may have work to do.
 func TestAReplicaAsksForTicks(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	asked := 0
@@ -24,7 +24,7 @@ func TestAReplicaAsksForTicks(t *testing.T) {
 	r.Apply(led(4, 1, 2, 3), time.Now())
 	r.BeginPendingRole()
 	require.Equal(t, 1, asked, "a new role")
-	require.True(t, tick(), "nobody has fetched yet")
+	require.True(t, tick(), "no follower has fetched yet")
 	fetch := func(broker int32, offset int64, last int32) {
 		require.NoError(t, r.Read(nil, followerRead(broker, offset, 4, last), time.Now()).Err)
 	}
@@ -48,9 +48,9 @@ func TestAReplicaAsksForTicks(t *testing.T) {
 	require.False(t, tick(), "followers have nothing to decide")
 }
 
-// A broker is unfenced, and all replicas are ticked for it, just when its first fetch has looked at the
-// brokers. In a quiet partition neither a fetch nor a tick follows, so one of these two must let it join.
-func TestAFetchThatCrossesItsBrokersUnfencing(t *testing.T) {
+// A broker is unfenced, which ticks all replicas, just after its first fetch has read the broker registrations. An
+// idle partition gets no further fetch or tick, so one of these two must add the broker to the ISR.
+func TestFetch_RacesWithUnfencing(t *testing.T) {
 	r := standalone(t, vfs.NewMem(1), 0)
 	r.Apply(led(4, 2), time.Now())
 	r.BeginPendingRole()

@@ -8,35 +8,35 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A Ticket admits the first batch of a transaction, unless a marker has come since it was taken. The
-// zero value is none.
+// A Ticket is a verification guard (KIP-890). It allows the first batch of a transaction to be appended, unless a
+// marker was written after the guard was taken. The zero value means no guard.
 type Ticket = partition.Ticket
 
-// Unverified is a ticket that is always accepted.
+// Unverified is a verification guard that is always accepted.
 var Unverified = partition.Unverified
 
-// TicketFor returns the ticket that the caller takes before it asks the transaction's broker about a
-// batch. sequence is the batch's first, or -1. The zero Ticket says that nobody has to be asked: the
-// transaction is open here, or the batch is a duplicate. It waits for no append. Errors:
-// ErrNotLeaderOrFollower, ErrInvalidProducerEpoch.
+// TicketFor returns the verification guard that the caller takes before it verifies a batch with the transaction
+// coordinator. sequence is the batch's first sequence number, or -1. The zero Ticket means that no verification is
+// needed: the transaction is already open in this partition, or the batch is a duplicate. TicketFor does not wait
+// for appends. Errors: ErrNotLeaderOrFollower, ErrInvalidProducerEpoch.
 func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
-	if _, _, err := r.leadership(AnyEpoch); err != nil {
+	if _, _, err := r.checkLeadership(AnyEpoch); err != nil {
 		return Ticket{}, err
 	}
 	return r.cfg.Log.TicketFor(p, sequence, v, now)
 }
 
-// AppendTransactional is AppendIn for a batch of a transaction. It fails with ErrInvalidTxnState if the
-// transaction is not open here and the ticket does not stand. A batch without sequence numbers is never
-// taken for a duplicate.
+// AppendTransactional is like AppendIn for a transactional batch. It fails with ErrInvalidTxnState if the
+// transaction is not open in this partition and the verification guard t is not valid. A batch without sequence
+// numbers is never treated as a duplicate.
 func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, batch []byte, t Ticket, acks int16, now time.Time) (Appended, error) {
 	return r.append(ctx, acks, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
 		return r.cfg.Log.StageWithTicket(batch, t, epoch, now)
 	})
 }
 
-// AppendMarker is AppendIn with acks=all for a marker; the caller goes on with AwaitCommitted. It fails
-// with ErrInvalidProducerEpoch or ErrTransactionCoordinatorFenced if the marker comes too late.
+// AppendMarker is like AppendIn with acks=all for a transaction marker; the caller then calls AwaitCommitted. It
+// fails with ErrInvalidProducerEpoch or ErrTransactionCoordinatorFenced if the marker has a stale epoch.
 func (r *Replica) AppendMarker(ctx context.Context, leaderEpoch int32, m metadata.Marker, now time.Time) (Appended, error) {
 	return r.append(ctx, acksAll, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
 		r.cfg.Log.Settle(r.HighWatermark())
@@ -44,6 +44,6 @@ func (r *Replica) AppendMarker(ctx context.Context, leaderEpoch int32, m metadat
 	})
 }
 
-// LastStableOffset returns the offset below which this replica knows every transaction to be decided,
-// whatever its role. It moves only with the high watermark or the log start, so subscribers hear of it.
+// LastStableOffset returns the offset below which this replica knows the outcome of every transaction, in any role.
+// It moves only with the high watermark or the log start offset, so subscribers are notified when it does.
 func (r *Replica) LastStableOffset() int64 { return r.cfg.Log.LastStableOffset(r.HighWatermark()) }

@@ -8,44 +8,42 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Watermark is a replica's high or low watermark as the callers that wait for it see it. It
-// belongs to one leader epoch at a time, and so does each wait: that offset 42 is committed in
-// leader epoch 3 says nothing about a record that was written there in epoch 2. The zero value is
-// closed. A Watermark is safe for concurrent use.
+// A Watermark lets callers wait for a replica's high or low watermark. Each value and each wait belongs to one
+// leader epoch, because a committed offset 42 in epoch 3 says nothing about a record written at that offset in
+// epoch 2. The zero value represents a replica that does not lead. A Watermark is safe for concurrent use.
 type Watermark struct {
-	mu     sync.Mutex // a leaf: no other lock is taken and nothing is waited for under it
-	mark   mark
-	waited chan struct{} // closed when mark changes; nil while nobody waits
+	mu      sync.Mutex // a leaf: no other lock is taken and nothing is waited for under it
+	state   watermarkState
+	changed chan struct{} // closed when state changes; nil while there are no waiters
 }
 
-// A mark is one state of a Watermark.
-type mark struct {
-	open   bool  // this replica leads
-	epoch  int32 // in this leader epoch
-	offset int64
-	short  bool // even the maximal ISR is smaller than min.insync.replicas
+// A watermarkState is one state of a Watermark.
+type watermarkState struct {
+	leading     bool  // this replica leads
+	epoch       int32 // in this leader epoch
+	offset      int64
+	underMinISR bool // even the maximal ISR is smaller than min.insync.replicas
 }
 
 // set publishes a new state and wakes every waiter.
-func (w *Watermark) set(m mark) {
+func (w *Watermark) set(m watermarkState) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.mark == m {
+	if w.state == m {
 		return
 	}
-	w.mark = m
-	if w.waited != nil {
-		close(w.waited)
-		w.waited = nil
+	w.state = m
+	if w.changed != nil {
+		close(w.changed)
+		w.changed = nil
 	}
 }
 
-// Wait returns nil once everything before offset is committed in the given leader epoch. While the
-// ISR is too small, the watermark stands still and Wait goes on: the replicas may come back, and
-// nobody can say before that whether the records will stay. Errors: ErrNotLeaderOrFollower when the
-// epoch is over, ErrNotEnoughReplicasAfterAppend when the ISR is below min.insync.replicas although
-// the offset is reached, ErrRequestTimedOut when ctx ends first. A condition that already holds wins
-// over an ended ctx.
+// Wait returns nil once everything before offset is committed in the given leader epoch. While the ISR is too
+// small, the watermark does not move and Wait keeps waiting, because the replicas may return and the fate of the
+// records is unknown until then. Errors: ErrNotLeaderOrFollower when the epoch is over,
+// ErrNotEnoughReplicasAfterAppend when the offset is reached but the ISR is below min.insync.replicas,
+// ErrRequestTimedOut when ctx ends first. A result that is already known takes precedence over an ended ctx.
 func (w *Watermark) Wait(ctx context.Context, epoch int32, offset int64) error {
 	return w.wait(ctx, epoch, offset, guard.MinISRAfterAppend.Holds())
 }
@@ -56,10 +54,10 @@ func (w *Watermark) WaitPassed(ctx context.Context, epoch int32, offset int64) e
 }
 
 func (w *Watermark) wait(ctx context.Context, epoch int32, offset int64, minISR bool) error {
-	g := goal{epoch, offset, minISR}
+	g := waitTarget{epoch, offset, minISR}
 	for {
-		m, changed := w.look(epoch, offset)
-		if ends, err := g.ends(m); ends {
+		m, changed := w.snapshot(epoch, offset)
+		if ends, err := g.waitResult(m); ends {
 			return err
 		}
 		select {
@@ -70,41 +68,41 @@ func (w *Watermark) wait(ctx context.Context, epoch int32, offset int64, minISR 
 	}
 }
 
-// ended reports whether a wait for g would end at once, and how.
-func (w *Watermark) ended(g goal) (ended bool, err error) {
+// poll reports whether a wait for g would end immediately, and with which error.
+func (w *Watermark) poll(g waitTarget) (poll bool, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return g.ends(w.mark)
+	return g.waitResult(w.state)
 }
 
-// A goal is what a caller waits for.
-type goal struct {
+// A waitTarget is the condition that a caller waits for.
+type waitTarget struct {
 	epoch  int32
 	offset int64
 	minISR bool // once the offset is reached, the ISR must be large enough
 }
 
-// ends reports whether a wait for g ends in this state, and how.
-func (g goal) ends(m mark) (ends bool, err error) {
+// waitResult reports whether a wait for g ends in state m, and with which error.
+func (g waitTarget) waitResult(m watermarkState) (waitResult bool, err error) {
 	switch {
-	case (!m.open || m.epoch != g.epoch) && guard.WaitInEpoch.Holds():
+	case (!m.leading || m.epoch != g.epoch) && guard.WaitInEpoch.Holds():
 		return true, metadata.ErrNotLeaderOrFollower
-	case (!m.open || m.offset < g.offset) && guard.AckAfterCommit.Holds():
+	case (!m.leading || m.offset < g.offset) && guard.AckAfterCommit.Holds():
 		return false, nil
-	case m.short && g.minISR:
+	case m.underMinISR && g.minISR:
 		return true, metadata.ErrNotEnoughReplicasAfterAppend
 	}
 	return true, nil
 }
 
-// look returns the current state and, if the offset may still be reached in this epoch, a channel
-// that is closed when the state changes.
-func (w *Watermark) look(epoch int32, offset int64) (mark, <-chan struct{}) {
+// snapshot returns the current state and, if the offset may still be reached in this epoch, a channel that is
+// closed when the state changes.
+func (w *Watermark) snapshot(epoch int32, offset int64) (watermarkState, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	mayCome := w.mark.open && w.mark.epoch == epoch && w.mark.offset < offset || !guard.WaitInEpoch.Holds()
-	if w.waited == nil && mayCome {
-		w.waited = make(chan struct{})
+	reachable := w.state.leading && w.state.epoch == epoch && w.state.offset < offset || !guard.WaitInEpoch.Holds()
+	if w.changed == nil && reachable {
+		w.changed = make(chan struct{})
 	}
-	return w.mark, w.waited
+	return w.state, w.changed
 }

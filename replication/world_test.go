@@ -12,10 +12,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A world is everything that one partition needs, all of it real except for the network: the
-// coordinator's state machine, and for each broker a disk that can crash, a log and a replica.
-// Messages between them are values that wait until they are delivered, lost, or delivered twice. A
-// story or a random schedule drives it step by step.
+// A world is a test cluster for one partition. All parts are real except the network: the coordinator's state
+// machine and, for each broker, a disk that can crash, a log and a replica. Messages are values that wait until
+// they are delivered, lost or duplicated. A data-driven test or the random simulation drives it step by step.
 type world struct {
 	state    *state.State
 	offset   int64 // the metadata offset of the newest entry
@@ -25,26 +24,26 @@ type world struct {
 	lag      time.Duration
 	tp       metadata.TopicIDPartition
 	nodes    []*node
-	fail     func(format string, args ...any) // the world itself is broken
+	fail     func(format string, args ...any) // reports a failure of the test setup
 
 	produces []*produced
 	deletes  []*deletion
 	oracle   oracle
-	said     []string // what happened since the last look, for people
+	output   []string // output lines since the last step
 }
 
-// An answer is the coordinator's answer to a proposal, on its way back.
-type answer struct {
+// An alterResponse is the coordinator's response to a proposal, while it is in flight.
+type alterResponse struct {
 	p   Proposal
 	err error
 }
 
-// An exchange is a follower's fetch and the leader's answer, on its way back.
+// An exchange is a follower's fetch with the leader's response, while the response is in flight.
 type exchange struct {
-	replica *Replica // the one that asked; after a restart there is another
+	replica *Replica // the replica that sent the fetch; a restart creates a new one
 	from    int32
 	req     FetchPartition
-	ans     FetchedPartition
+	resp    FetchedPartition
 }
 
 // A produced is a batch that a client has sent, and what is known about it.
@@ -58,7 +57,7 @@ type produced struct {
 	err      error
 	resolved bool
 
-	unhurried bool // its request has not looked yet how far the record is
+	unhurried bool // the request has not yet checked whether the batch is committed
 }
 
 const (
@@ -117,7 +116,7 @@ func (w *world) node(id int32) *node {
 }
 
 func (w *world) say(format string, args ...any) {
-	w.said = append(w.said, fmt.Sprintf(format, args...))
+	w.output = append(w.output, fmt.Sprintf(format, args...))
 }
 
 // partition returns the partition as the coordinator has it.
@@ -126,7 +125,7 @@ func (w *world) partition() metadata.Partition {
 	return p
 }
 
-// apply makes the coordinator carry out a command, and the brokers hear of it.
+// apply applies a command on the coordinator, and passes the changes to the brokers.
 func (w *world) apply(c state.Command) state.Result {
 	w.offset++
 	before, had := w.state.Image().Partition(w.tp)
@@ -136,15 +135,15 @@ func (w *world) apply(c state.Command) state.Result {
 		w.say("coordinator: %s", describe(before, after))
 	}
 	for _, n := range w.nodes {
-		if n.up && !n.deaf {
+		if n.up && !n.metadataBlocked {
 			n.learn()
 		}
 	}
 	return res
 }
 
-// decree makes a metadata entry that no command makes.
-func (w *world) decree(deltas []metadata.Delta) {
+// forceDeltas writes a metadata entry directly, for changes that no command produces.
+func (w *world) forceDeltas(deltas []metadata.Delta) {
 	w.offset++
 	before := w.partition()
 	image := w.state.Image().Apply(w.offset, deltas)
@@ -155,7 +154,7 @@ func (w *world) decree(deltas []metadata.Delta) {
 	w.state = decreed
 	w.say("coordinator: %s", describe(before, w.partition()))
 	for _, n := range w.nodes {
-		if n.up && !n.deaf {
+		if n.up && !n.metadataBlocked {
 			n.learn()
 		}
 	}
@@ -195,7 +194,7 @@ func (w *world) produce(name string, to int32, acks int16, idempotent *producer,
 	return p
 }
 
-// resolve checks which produces have an answer by now, as their waiters would.
+// resolve checks which produces have completed, as their waiting requests would.
 func (w *world) resolve() (answered []*produced) {
 	ended, end := context.WithCancel(context.Background())
 	end()

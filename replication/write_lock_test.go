@@ -9,27 +9,27 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheSlotGoesToThoseWhoStillWaitInOrder(t *testing.T) {
+func TestWriteLock_GrantedToRemainingWaitersInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var s slot
+		var s writeLock
 		var order []int
-		require.True(t, s.tryTake())
+		require.True(t, s.tryAcquire())
 		for i, patience := range []time.Duration{time.Hour, time.Second, time.Hour} {
 			go func() {
 				ctx, cancel := context.WithTimeout(t.Context(), patience)
 				defer cancel()
-				if s.take(ctx) == nil {
+				if s.acquire(ctx) == nil {
 					order = append(order, i)
-					s.giveBack()
+					s.unlock()
 				}
 			}()
 			synctest.Wait()
 		}
 		time.Sleep(time.Minute)
-		require.False(t, s.tryTake())
-		s.giveBack()
+		require.False(t, s.tryAcquire())
+		s.unlock()
 		synctest.Wait()
 		require.Equal(t, []int{0, 2}, order)
-		require.True(t, s.tryTake())
+		require.True(t, s.tryAcquire())
 	})
 }

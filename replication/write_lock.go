@@ -6,16 +6,17 @@ import (
 	"sync"
 )
 
-// A slot is held by the one goroutine that changes a replica's log or role. It is a channel with room for one,
-// except that it lies within its replica: among thousands, each further place in memory is a cache miss.
-type slot struct {
+// A writeLock is held by the one goroutine that changes a replica's log or role. It works like a channel with
+// capacity one, but is stored inside the Replica: with thousands of replicas, each separate allocation costs a
+// cache miss.
+type writeLock struct {
 	mu      sync.Mutex
 	held    bool
-	waiting []chan struct{} // oldest first; closing one hands the slot over
+	waiting []chan struct{} // oldest first; closing a channel passes the lock to its waiter
 }
 
-// take waits for the slot. The caller must then call Replica.release.
-func (s *slot) take(ctx context.Context) error {
+// acquire waits for the lock until ctx ends. After a success, the caller must call Replica.releaseWriteLock.
+func (s *writeLock) acquire(ctx context.Context) error {
 	s.mu.Lock()
 	if !s.held {
 		s.held = true
@@ -34,20 +35,20 @@ func (s *slot) take(ctx context.Context) error {
 	defer s.mu.Unlock()
 	i := slices.Index(s.waiting, turn)
 	if i < 0 {
-		return nil // it was handed over meanwhile
+		return nil // the lock was passed to this caller just as ctx ended
 	}
 	s.waiting = slices.Delete(s.waiting, i, i+1)
 	return ctx.Err()
 }
 
-func (s *slot) tryTake() (ok bool) {
+func (s *writeLock) tryAcquire() (ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ok, s.held = !s.held, true
 	return ok
 }
 
-func (s *slot) giveBack() {
+func (s *writeLock) unlock() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held = len(s.waiting) > 0; s.held {
@@ -56,13 +57,13 @@ func (s *slot) giveBack() {
 	}
 }
 
-// release gives the slot back and begins a role that became pending meanwhile. BeginPendingRole,
-// and Apply for a follower's role, try the slot only after the role was marked as pending. So
-// either they get the slot, or release sees the pending role.
-func (r *Replica) release() {
+// releaseWriteLock releases the write lock and begins a role that became pending in the meantime. BeginPendingRole,
+// and Apply for a follower role, try the lock only after the role is marked as pending. So either they get the
+// lock, or releaseWriteLock sees the pending role.
+func (r *Replica) releaseWriteLock() {
 	for {
-		r.slot.giveBack()
-		if !r.mayBeginRole() || !r.slot.tryTake() {
+		r.writeLock.unlock()
+		if !r.mayBeginRole() || !r.writeLock.tryAcquire() {
 			return
 		}
 		r.beginRole()
