@@ -7,13 +7,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An api is what kmsg knows about one API key. kmsg itself answers such questions only through a
-// new message, which costs too much for every header.
+// An api caches what kmsg knows about one API key. kmsg offers this information only on an allocated message, which
+// is too expensive for every header.
 type api struct {
 	maxVersion    int16
 	firstFlexible int16 // the first version whose header and body have tags; math.MaxInt16 if none has
 
-	// The layouts of the messages, by version; nil until layoutOf has found them out.
+	// The layouts of the messages, by version; nil until layoutOf has computed them.
 	requests, responses []atomic.Pointer[layout]
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// BenchmarkRoundTrip measures a request and its response between two nodes: encode, carry, decode,
-// handle, and back. Lent records go to a client that takes them over without a copy.
+// BenchmarkRoundTrip measures a request and its response between two nodes, including encoding, transfer, decoding
+// and handling. Shared records reach the client without a copy.
 func BenchmarkRoundTrip(b *testing.B) {
 	records := make([]byte, 64<<10)
 	fetched := func(records []byte) kmsg.Response {

@@ -22,11 +22,10 @@ type ClientConfig struct {
 	Dial     func(ctx context.Context) (net.Conn, error)
 	ClientID string
 
-	// OneAtATime promises that each request is made after the previous one has returned. The caller
-	// then reads the answer itself instead of being woken by a reader, and the client has no
-	// goroutines. If the ctx of a request ends, the connection is closed. With all that such a
-	// client reuses for the next request, this takes an eighth off the time of an acknowledgement
-	// from three replicas (BenchmarkExchange in bench).
+	// OneAtATime declares that each request is made after the previous one has returned. The calling goroutine then
+	// reads the response itself, the client has no goroutines, and it reuses memory between requests. This lowers
+	// the latency of replicated writes (BenchmarkExchange in bench). If the ctx of a request ends, the connection
+	// is closed.
 	OneAtATime bool
 }
 
@@ -35,15 +34,15 @@ type ClientConfig struct {
 // While it is connected it has two goroutines, unless it is for one request at a time; Close joins
 // them. Its methods are safe for concurrent use.
 type Client struct {
-	cfg     ClientConfig
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
-	dialing chan struct{} // one slot, held during a dial
-	hurry   hurry
+	cfg       ClientConfig
+	ctx       context.Context // ends with Close
+	cancel    context.CancelFunc
+	wg        sync.WaitGroup
+	dialing   chan struct{} // one slot, held during a dial
+	interrupt interruptState
 
 	mu     sync.Mutex
-	link   *clientConn // the newest connection, which may be broken; nil if there was none
+	conn   *clientConn // the newest connection, which may be broken; nil if there was none
 	closed bool
 }
 
@@ -69,62 +68,63 @@ func (c *Client) Do(ctx context.Context, req kmsg.Request) (kmsg.Response, error
 func (c *clientConn) decode(req kmsg.Request, frame []byte) (kmsg.Response, error) {
 	resp := req.ResponseKind()
 	if _, err := DecodeResponse(frame, resp); err != nil {
-		c.fail(err) // after such an answer the stream cannot be trusted
+		c.fail(err) // after a malformed response the stream cannot be trusted
 		return nil, err
 	}
 	return resp, nil
 }
 
-// DoWithin is Do for a client with one request at a time, and for a response without fields of bytes. It
-// fails with os.ErrDeadlineExceeded or context.DeadlineExceeded if that takes longer than within, or up to an
-// eighth longer. It costs no context and no frame (TestAnIdleHourIsCheap in bench). req may travel as a parcel:
-// after an error the server may still be reading it, so the caller must never change it again.
+// DoWithin is like Do with a timeout. It requires OneAtATime and a response without byte fields. It fails with
+// os.ErrDeadlineExceeded or context.DeadlineExceeded after within, or up to an eighth later. It allocates no
+// context and no frame (TestAnIdleHourIsCheap in bench). req may be sent as a direct message, so after an error the
+// server may still be reading it, and the caller must never modify it again.
 func (c *Client) DoWithin(ctx context.Context, req kmsg.Request, within time.Duration) (kmsg.Response, error) {
-	reply, err := c.borrow(ctx, req, within)
+	reply, err := c.doBorrowed(ctx, req, within)
 	if reply.Release != nil {
 		reply.Release()
 	}
 	return reply.Response, err
 }
 
-// borrow returns the reply to a request that has one, whether it has come as a parcel or in a frame.
-func (c *Client) borrow(ctx context.Context, req kmsg.Request, within time.Duration) (Reply, error) {
+// doBorrowed sends a request that expects a response, as a direct message if possible. The reply's memory is valid
+// until its Release is called.
+func (c *Client) doBorrowed(ctx context.Context, req kmsg.Request, within time.Duration) (Reply, error) {
 	conn, got, err := c.exchange(ctx, req, within, true)
 	switch {
 	case err != nil:
 		return Reply{}, err
-	case got.parcel != nil:
-		return got.parcel.reply, nil
+	case got.direct != nil:
+		return got.direct.reply, nil
 	}
 	resp, err := conn.decode(req, *got.frame)
-	return Reply{Response: resp, Release: func() { giveBuffer(got.frame) }}, err
+	return Reply{Response: resp, Release: func() { putBuffer(got.frame) }}, err
 }
 
-// exchange sends a request, as a parcel if it may and can, and returns its answer. That is empty if the request
-// has none.
-func (c *Client) exchange(ctx context.Context, req kmsg.Request, within time.Duration, asParcel bool) (conn *clientConn, got arrival, err error) {
+// exchange sends a request and returns the undecoded response, which is empty if the request has none. It sends a
+// direct message if direct is set and the connection allows it.
+func (c *Client) exchange(ctx context.Context, req kmsg.Request, within time.Duration, direct bool) (conn *clientConn, got incoming, err error) {
 	if c.cfg.OneAtATime {
 		c.detachOldContext(ctx)
 	}
 	if conn, err = c.connected(ctx, within); err == nil {
 		if c.cfg.OneAtATime {
-			got, err = conn.roundTripSerial(ctx, req, within, asParcel)
+			got, err = conn.roundTripSerial(ctx, req, within, direct)
 		} else {
 			got.frame, err = conn.roundTrip(ctx, req)
 		}
 	}
 	if err != nil {
-		return nil, arrival{}, fmt.Errorf("%s: %w", keyName(req.Key()), err)
+		return nil, incoming{}, fmt.Errorf("%s: %w", keyName(req.Key()), err)
 	}
 	return conn, got, nil
 }
 
-// detachOldContext makes the connection independent of an earlier request's context, unless that is
-// ctx. If the earlier context has ended, it waits until this has closed the connection, so that the
-// new request connects again instead of failing.
+// detachOldContext detaches the connection from an earlier request's context, unless that is ctx. If the earlier
+// context has ended, it waits until the connection is closed, so that the new request reconnects instead of
+// failing.
 func (c *Client) detachOldContext(ctx context.Context) {
 	c.mu.Lock()
-	conn := c.link
+	conn := c.conn
 	c.mu.Unlock()
 	if conn != nil && conn.onDone.ctx != ctx {
 		conn.detachContext()
@@ -149,9 +149,9 @@ func (c *Client) connected(ctx context.Context, within time.Duration) (*clientCo
 		return conn, err // another caller has dialled
 	}
 	if within > 0 {
-		var late context.CancelFunc
-		ctx, late = context.WithTimeout(ctx, within)
-		defer late()
+		var cancelTimeout context.CancelFunc
+		ctx, cancelTimeout = context.WithTimeout(ctx, within)
+		defer cancelTimeout()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -172,22 +172,22 @@ func (c *Client) current() (*clientConn, error) {
 	if c.closed {
 		return nil, ErrClientClosed
 	}
-	if c.link == nil || c.link.broken() {
+	if c.conn == nil || c.conn.broken() {
 		return nil, nil
 	}
-	return c.link, nil
+	return c.conn, nil
 }
 
 func (c *Client) adopt(nc net.Conn) (*clientConn, error) {
 	conn := newClientConn(nc, c.cfg.ClientID)
-	conn.hurry = &c.hurry
+	conn.interrupt = &c.interrupt
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		nc.Close()
 		return nil, ErrClientClosed
 	}
-	c.link = conn
+	c.conn = conn
 	if c.cfg.OneAtATime {
 		return conn, nil
 	}
@@ -200,7 +200,7 @@ func (c *Client) adopt(nc net.Conn) (*clientConn, error) {
 // connects again.
 func (c *Client) Disconnect() {
 	c.mu.Lock()
-	conn := c.link
+	conn := c.conn
 	c.mu.Unlock()
 	if conn != nil {
 		conn.fail(net.ErrClosed)
@@ -212,7 +212,7 @@ func (c *Client) Disconnect() {
 func (c *Client) Close() error {
 	c.mu.Lock()
 	c.closed = true
-	conn := c.link
+	conn := c.conn
 	c.mu.Unlock()
 	c.cancel()
 	if conn != nil {

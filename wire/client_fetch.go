@@ -9,18 +9,18 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// Fetched is the answer to a fetch, in memory that is reused after GiveBack.
+// Fetched is a fetch response whose memory is reused after GiveBack.
 type Fetched struct {
 	Response *kmsg.FetchResponse
 
-	// Records has a list for each partition, in the order of the response, whose own RecordBatches must be
-	// ignored. Spans that last (slab.Span.Lasts) may be kept.
+	// Records has one list for each partition, in the order of the response. The response's own RecordBatches must
+	// be ignored. A span for which slab.Span.Lasts is true may be kept.
 	Records [][]slab.Span
 
 	release func()
 }
 
-// GiveBack lets the memory be reused, and empties f. Calling it is optional.
+// GiveBack releases the memory for reuse, and clears f. Calling it is optional.
 func (f *Fetched) GiveBack() {
 	for _, records := range f.Records {
 		for _, s := range records {
@@ -33,10 +33,10 @@ func (f *Fetched) GiveBack() {
 	*f = Fetched{}
 }
 
-// Fetch is DoWithin for a fetch; 0 is no limit. If the answer comes as a parcel, the records are the very memory
-// that the server's handler gave.
+// Fetch is like DoWithin for a fetch; a timeout of 0 means no limit. If the response is a direct message, the
+// records share the memory that the server's handler returned.
 func (c *Client) Fetch(ctx context.Context, req *kmsg.FetchRequest, within time.Duration) (Fetched, error) {
-	reply, err := c.borrow(ctx, req, within)
+	reply, err := c.doBorrowed(ctx, req, within)
 	if err != nil {
 		return Fetched{}, err
 	}

@@ -10,37 +10,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// roundTripSerial is roundTrip for a client with one request at a time: the caller also reads the
-// answer. The exchange fails if it takes longer than limit allows; within is 0 if there is no
-// limit.
-func (c *clientConn) roundTripSerial(ctx context.Context, req kmsg.Request, within time.Duration, asParcel bool) (arrival, error) {
+// roundTripSerial is roundTrip for a OneAtATime client: the calling goroutine also reads the response. within is
+// the timeout (see setTimeout), or 0 for none.
+func (c *clientConn) roundTripSerial(ctx context.Context, req kmsg.Request, within time.Duration, direct bool) (incoming, error) {
 	if ctx.Err() != nil {
-		return arrival{}, context.Cause(ctx)
+		return incoming{}, context.Cause(ctx)
 	}
 	c.closeOnDoneOf(ctx)
-	err := c.limit(within)
-	var got arrival
+	err := c.setTimeout(within)
+	var got incoming
 	if err == nil {
-		got, err = c.exchange(req, asParcel)
+		got, err = c.exchange(req, direct)
 	}
 	if err != nil {
 		c.fail(err)
 	}
 	ended := ctx.Err() != nil
-	if !ended && !c.broken() { // if broken, perhaps by Close, the frame may be what the server answers a client that has gone
+	if !ended && !c.broken() { // if Close broke the connection, the frame may be the server's response to a departed client
 		return got, nil
 	}
 	c.detachContext()
-	giveBuffer(got.frame)
+	putBuffer(got.frame)
 	if ended {
-		return arrival{}, context.Cause(ctx)
+		return incoming{}, context.Cause(ctx)
 	}
-	return arrival{}, c.err
+	return incoming{}, c.err
 }
 
-// limit makes the connection fail if the exchange that begins now takes longer than within, or up
-// to an eighth longer: setting a deadline costs a timer, so one deadline serves many exchanges.
-func (c *clientConn) limit(within time.Duration) error {
+// setTimeout makes the next exchange fail after within, or up to an eighth later. The slack lets one deadline serve
+// many exchanges, because setting a deadline costs a timer.
+func (c *clientConn) setTimeout(within time.Duration) error {
 	if within <= 0 {
 		if c.deadline.IsZero() {
 			return nil
@@ -63,8 +62,8 @@ type closeOnDone struct {
 	ended chan struct{} // closed once ctx has ended and the connection has failed
 }
 
-// closeOnDoneOf makes the end of ctx close the connection. Client.detachOldContext has detached any
-// other context before. This one stays for later requests with the same ctx.
+// closeOnDoneOf closes the connection when ctx ends. Client.detachOldContext has already detached any other
+// context. ctx stays attached for later requests that use it.
 func (c *clientConn) closeOnDoneOf(ctx context.Context) {
 	if c.onDone.ctx == ctx {
 		return
@@ -86,80 +85,80 @@ func (c *clientConn) detachContext() {
 	c.onDone = closeOnDone{}
 }
 
-func (c *clientConn) exchange(req kmsg.Request, asParcel bool) (got arrival, err error) {
+func (c *clientConn) exchange(req kmsg.Request, direct bool) (got incoming, err error) {
 	h := Header{CorrelationID: c.nextID, ClientID: c.clientID}
 	c.nextID++
-	if asParcel = asParcel && c.sendParcel(h, req); !asParcel {
-		if err := c.write(h, req); err != nil || silent(req) {
+	if direct = direct && c.sendDirect(h, req); !direct {
+		if err := c.write(h, req); err != nil || expectsNoResponse(req) {
 			return got, err
 		}
 	}
-	c.hurry.waits.Store(true)
-	defer c.hurry.waits.Store(false)
-	c.hurryUp()
-	if asParcel && c.carrier.AwaitParcel() != nil {
-		return arrival{parcel: &c.parcel}, nil
+	c.interrupt.waiting.Store(true)
+	defer c.interrupt.waiting.Store(false)
+	c.sendInterrupt()
+	if direct && c.directConn.AwaitParcel() != nil {
+		return incoming{direct: &c.direct}, nil
 	}
-	got.frame, err = c.readAnswer(h.CorrelationID)
+	got.frame, err = c.readResponse(h.CorrelationID)
 	return got, err
 }
 
 func (c *clientConn) write(h Header, req kmsg.Request) error {
-	c.asked = AppendRequest(c.asked[:0], h, req)
-	_, err := c.nc.Write(c.asked)
-	if cap(c.asked) > keptBuffer {
-		c.asked = nil
+	c.encoded = AppendRequest(c.encoded[:0], h, req)
+	_, err := c.nc.Write(c.encoded)
+	if cap(c.encoded) > maxKeptBuffer {
+		c.encoded = nil
 	}
 	return err
 }
 
-func (c *clientConn) readAnswer(id int32) (*[]byte, error) {
+func (c *clientConn) readResponse(id int32) (*[]byte, error) {
 	frame, err := readFrame(c.reader, maxResponseBytes, &c.head)
 	if err != nil {
 		return nil, err
 	}
 	if len(*frame) < 4 {
-		err = errCutOff
+		err = errTruncated
 	} else if got := int32(binary.BigEndian.Uint32(*frame)); got != id {
-		err = fmt.Errorf("response to no request: correlation id %d", got)
+		err = fmt.Errorf("response with unknown correlation id %d", got)
 	}
 	if err != nil {
-		giveBuffer(frame)
+		putBuffer(frame)
 		return nil, err
 	}
 	return frame, nil
 }
 
-// A hurry asks for an early answer to the one request that is under way.
-type hurry struct {
-	wanted atomic.Bool // and the server was not told yet
-	waits  atomic.Bool // the request has been written, and its answer has not come
+// An interruptState tracks a caller's wish to end the long poll of the request in progress.
+type interruptState struct {
+	wanted  atomic.Bool // Hurry was called, and the server has not been notified yet
+	waiting atomic.Bool // the request has been written, and its response has not arrived
 }
 
-// Hurry makes the server answer a follower's fetch with what it has instead of waiting for more: see
-// Conn.Behind. If the request has not been written yet, that follows as soon as it is. Only a client
-// with one request at a time may be hurried, by any goroutine.
+// Hurry interrupts a follower's fetch: the server responds with the data that it has instead of waiting for more
+// (see Conn.Behind). If the request has not been written yet, the interrupt is sent right after it. Hurry requires
+// OneAtATime, and may be called from any goroutine.
 func (c *Client) Hurry() {
-	c.hurry.wanted.Store(true)
-	if !c.hurry.waits.Load() {
+	c.interrupt.wanted.Store(true)
+	if !c.interrupt.waiting.Load() {
 		return
 	}
 	if conn, _ := c.current(); conn != nil {
-		conn.hurryUp()
+		conn.sendInterrupt()
 	}
 }
 
-// hurryUp sends a request that asks for nothing and has no answer, if that is wanted.
-func (c *clientConn) hurryUp() {
-	if c.hurry.wanted.Load() && c.hurry.wanted.Swap(false) {
-		nothing := kmsg.NewPtrProduceRequest()
-		nothing.Version = 9
-		_, _ = c.nc.Write(AppendRequest(nil, Header{ClientID: c.clientID}, nothing)) // whoever reads the answer hears of a failure
+// sendInterrupt sends an empty acks=0 produce request, which has no response, if Hurry has asked for an interrupt.
+func (c *clientConn) sendInterrupt() {
+	if c.interrupt.wanted.Load() && c.interrupt.wanted.Swap(false) {
+		empty := kmsg.NewPtrProduceRequest()
+		empty.Version = 9
+		_, _ = c.nc.Write(AppendRequest(nil, Header{ClientID: c.clientID}, empty)) // the reader of the response will see any failure
 	}
 }
 
-// Release is Close for the goroutine that makes the requests of a client with one at a time. It also lets go of
-// the newest request's context, which may live much longer.
+// Release is like Close, for the goroutine that makes the requests of a OneAtATime client. It also detaches from
+// the latest request's context, which may live much longer than the client.
 func (c *Client) Release() {
 	c.Close()
 	c.detachOldContext(c.ctx)

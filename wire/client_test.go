@@ -64,14 +64,14 @@ func TestClientCancelsOneRequest(t *testing.T) {
 		defer cancel()
 		_, err := client.Do(ctx, ask("given up"))
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		resp, err := client.Do(r.t.Context(), ask("next")) // on the same connection: its answer comes second
+		resp, err := client.Do(r.t.Context(), ask("next")) // on the same connection, so its response comes second
 		require.NoError(t, err)
 		require.Equal(t, "next", topicOf(resp))
 		require.Len(t, r.server.Conns(), 1)
 	})
 }
 
-func TestClientConnectsAnew(t *testing.T) {
+func TestClient_Reconnects(t *testing.T) {
 	inBubble(t, ServerConfig{Handler: HandlerFunc(func(ctx context.Context, r *Request) Reply {
 		if *r.Body.(*kmsg.MetadataRequest).Topics[0].Topic == "bad" {
 			return Reply{None: true, Close: true}
@@ -96,7 +96,7 @@ func TestClientConnectsAnew(t *testing.T) {
 	})
 }
 
-func TestClientCloseFailsWhatWaits(t *testing.T) {
+func TestClient_CloseFailsPendingRequests(t *testing.T) {
 	inBubble(t, ServerConfig{Handler: HandlerFunc(func(ctx context.Context, r *Request) Reply {
 		<-ctx.Done()
 		return Reply{Response: named(r)}
@@ -125,7 +125,7 @@ func TestClientCloseFailsWhatWaits(t *testing.T) {
 	})
 }
 
-func TestClientRejectsAnswersToNothing(t *testing.T) {
+func TestClient_RejectsUnknownCorrelationID(t *testing.T) {
 	near, far := net.Pipe()
 	client := NewClient(ClientConfig{Dial: func(context.Context) (net.Conn, error) { return near, nil }})
 	go func() {
@@ -137,7 +137,7 @@ func TestClientRejectsAnswersToNothing(t *testing.T) {
 	require.NoError(t, client.Close())
 }
 
-func TestAcksZeroHasNoAnswer(t *testing.T) {
+func TestAcksZero_HasNoResponse(t *testing.T) {
 	var got atomic.Int32
 	inBubble(t, ServerConfig{Handler: HandlerFunc(func(ctx context.Context, r *Request) Reply {
 		got.Add(1)
@@ -154,8 +154,7 @@ func TestAcksZeroHasNoAnswer(t *testing.T) {
 	})
 }
 
-// A client for one request at a time has no goroutines, and gives up a connection if it has not
-// waited for an answer there.
+// A OneAtATime client has no goroutines, and closes its connection when it stops waiting for a response.
 func TestClientOneAtATime(t *testing.T) {
 	handler := HandlerFunc(func(ctx context.Context, r *Request) Reply {
 		switch *r.Body.(*kmsg.MetadataRequest).Topics[0].Topic {

@@ -17,8 +17,8 @@ import (
 const (
 	// queuedRequests is how many requests may wait for the writer before Do waits.
 	queuedRequests = 16
-	// maxAbandoned is how many responses may be owed to callers that have given up before the
-	// connection counts as broken.
+	// maxAbandoned is how many responses may be outstanding for canceled requests before the connection is
+	// considered broken.
 	maxAbandoned = 1000
 )
 
@@ -28,16 +28,16 @@ type clientConn struct {
 	clientID *string
 	queue    chan *[]byte  // encoded frames, in the order in which they are written
 	done     chan struct{} // closed when the connection is broken
-	reader   io.Reader     // only for the goroutine that reads the answers
-	head     [4]byte       // for the length of the frame that it reads
+	reader   io.Reader     // only for the goroutine that reads the responses
+	head     [4]byte       // buffer for the length prefix of the frame being read
 
-	// If there is one request at a time, these belong to its caller.
-	asked    []byte    // the newest request, encoded
-	parcel   parcel    // or as it is
-	carrier  carrier   // nc, if it is one
-	deadline time.Time // that is set on nc; zero if none is
-	onDone   closeOnDone
-	hurry    *hurry // the client's
+	// With OneAtATime, only the calling goroutine uses these fields.
+	encoded    []byte        // the latest request, encoded
+	direct     directMessage // the latest request, if sent as a direct message
+	directConn directConn    // nc, if it supports direct messages
+	deadline   time.Time     // the deadline set on nc; zero if none
+	onDone     closeOnDone
+	interrupt  *interruptState // shared with the Client
 
 	mu        sync.Mutex
 	err       error // why the connection is broken; nil if it is not
@@ -51,7 +51,7 @@ func newClientConn(nc net.Conn, clientID string) *clientConn {
 	c := &clientConn{nc: nc, clientID: &clientID, queue: make(chan *[]byte, queuedRequests),
 		done: make(chan struct{}), calls: make(map[int32]chan *[]byte)}
 	c.reader = bufio.NewReaderSize(nc, readBuffer)
-	c.carrier, _ = nc.(carrier)
+	c.directConn, _ = nc.(directConn)
 	return c
 }
 
@@ -61,54 +61,54 @@ func (c *clientConn) roundTrip(ctx context.Context, req kmsg.Request) (*[]byte, 
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
-	silent := silent(req)
-	id, answered := c.register(silent)
-	buf := takeBuffer(0)
+	noResponse := expectsNoResponse(req)
+	id, response := c.register(noResponse)
+	buf := getBuffer(0)
 	*buf = AppendRequest(*buf, Header{CorrelationID: id, ClientID: c.clientID}, req)
 	select {
 	case c.queue <- buf:
 	case <-ctx.Done():
 		c.forget(id)
-		giveBuffer(buf)
+		putBuffer(buf)
 		return nil, context.Cause(ctx)
 	case <-c.done:
 		return nil, c.err
 	}
-	if silent {
+	if noResponse {
 		return nil, nil
 	}
 	select {
-	case frame := <-answered:
+	case frame := <-response:
 		return frame, nil
 	case <-ctx.Done():
 		c.abandon(id)
 		return nil, context.Cause(ctx)
 	case <-c.done:
 	}
-	select { // the answer may have come just before the connection broke
-	case frame := <-answered:
+	select { // the response may have arrived just before the connection broke
+	case frame := <-response:
 		return frame, nil
 	default:
 		return nil, c.err
 	}
 }
 
-// silent reports whether a request has no answer.
-func silent(req kmsg.Request) bool {
+// expectsNoResponse reports whether req is a produce request with acks=0.
+func expectsNoResponse(req kmsg.Request) bool {
 	produce, ok := req.(*kmsg.ProduceRequest)
 	return ok && produce.Acks == 0
 }
 
-func (c *clientConn) register(silent bool) (int32, chan *[]byte) {
+func (c *clientConn) register(noResponse bool) (int32, chan *[]byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	id := c.nextID
 	c.nextID++
-	answered := make(chan *[]byte, 1)
-	if !silent {
-		c.calls[id] = answered
+	response := make(chan *[]byte, 1)
+	if !noResponse {
+		c.calls[id] = response
 	}
-	return id, answered
+	return id, response
 }
 
 // forget drops a call that was never sent.
@@ -128,7 +128,7 @@ func (c *clientConn) abandon(id int32) {
 	tooMany := c.abandoned > maxAbandoned
 	c.mu.Unlock()
 	if tooMany {
-		c.fail(errors.New("too many requests without an answer"))
+		c.fail(errors.New("too many requests without a response"))
 	}
 }
 
@@ -137,7 +137,7 @@ func (c *clientConn) writeRequests() {
 		select {
 		case buf := <-c.queue:
 			_, err := c.nc.Write(*buf)
-			giveBuffer(buf)
+			putBuffer(buf)
 			if err != nil {
 				c.fail(err)
 				return
@@ -155,7 +155,7 @@ func (c *clientConn) readResponses() {
 			err = c.deliver(buf)
 		}
 		if err != nil {
-			giveBuffer(buf)
+			putBuffer(buf)
 			c.fail(err)
 			return
 		}
@@ -165,23 +165,23 @@ func (c *clientConn) readResponses() {
 // deliver hands a response to its caller.
 func (c *clientConn) deliver(frame *[]byte) error {
 	if len(*frame) < 4 {
-		return errCutOff
+		return errTruncated
 	}
 	id := int32(binary.BigEndian.Uint32(*frame))
 	c.mu.Lock()
-	answered, ok := c.calls[id]
+	response, ok := c.calls[id]
 	delete(c.calls, id)
-	if ok && answered == nil {
+	if ok && response == nil {
 		c.abandoned--
 	}
 	c.mu.Unlock()
 	switch {
 	case !ok:
-		return fmt.Errorf("response to no request: correlation id %d", id)
-	case answered == nil:
-		giveBuffer(frame)
+		return fmt.Errorf("response with unknown correlation id %d", id)
+	case response == nil:
+		putBuffer(frame)
 	default:
-		answered <- frame // never blocks: the channel has room for one
+		response <- frame // never blocks: the channel has room for one
 	}
 	return nil
 }

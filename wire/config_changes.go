@@ -8,21 +8,21 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A ConfigAnswer is where a response says how the change of a resource went.
+// A ConfigAnswer refers to the error code and message of one resource in a response that alters configs.
 type ConfigAnswer struct {
 	code    *int16
 	message **string
 }
 
-// Set says how it went.
+// Set stores the code and message of err; nil means success.
 func (a ConfigAnswer) Set(err error) { *a.code, *a.message = Code(err), Message(err) }
 
-// Done reports whether the change was made, or would have been.
+// Done reports whether the change succeeded, or would have without ValidateOnly.
 func (a ConfigAnswer) Done() bool { return *a.code == 0 }
 
-// ConfigChanges returns what a request asks for that alters configs: IncrementalAlterConfigs, or the older
-// AlterConfigs, which replaces whatever is set on a resource. refused has an error for each resource whose
-// changes contradict each other.
+// ConfigChanges returns the changes in an IncrementalAlterConfigs request, or in the older AlterConfigs, which
+// replaces all configs of a resource. refused has one entry for each change: an error if the request is invalid for
+// that resource, and otherwise nil.
 func ConfigChanges(req kmsg.Request) (changes []metadata.ResourceChange, refused []error, validateOnly bool) {
 	switch req := req.(type) {
 	case *kmsg.IncrementalAlterConfigsRequest:
@@ -57,7 +57,8 @@ func ConfigChanges(req kmsg.Request) (changes []metadata.ResourceChange, refused
 	return changes, refused, validateOnly
 }
 
-// ConfigAnswers returns the answers in the response to such a request, in the order of its resources.
+// ConfigAnswers returns the result fields of an IncrementalAlterConfigs or AlterConfigs response, in the order of
+// its resources.
 func ConfigAnswers(resp kmsg.Response) (answers []ConfigAnswer) {
 	switch resp := resp.(type) {
 	case *kmsg.IncrementalAlterConfigsResponse:
@@ -74,7 +75,7 @@ func ConfigAnswers(resp kmsg.Response) (answers []ConfigAnswer) {
 
 type resourceChange struct {
 	metadata.ResourceChange
-	named map[string]bool // configs
+	named map[string]bool // the config names seen so far
 	err   error
 }
 

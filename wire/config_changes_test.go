@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A request may name very many resources and configs. Each is looked at once.
+// A request may list very many resources and configs, so each must be processed only once.
 func TestManyConfigChanges(t *testing.T) {
 	const many = 60_000
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()

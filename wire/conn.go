@@ -16,19 +16,19 @@ const (
 	// maxOutOfOrder is how many replies with OutOfOrder set may be under way before the
 	// connection's next request waits.
 	maxOutOfOrder = 16 << 10
-	// readBuffer is the size of the buffer that gathers small frames. Larger frames bypass it.
+	// readBuffer is the size of the read buffer for small frames. Larger frames bypass it.
 	readBuffer = 8 << 10
-	// drainTime is how much time is left, after a client has ended the connection, for the
-	// requests that it sent before, and for a slow client to take its last replies.
+	// drainTime is how long, after a client has closed its side, the server keeps handling the requests that it
+	// already received and writing the last replies.
 	drainTime = time.Second
 )
 
 // A Conn is a connection of a [Server].
 type Conn struct {
-	server  *Server
-	nc      net.Conn
-	carrier carrier      // nc, if it is one
-	state   atomic.Value // stateBox
+	server     *Server
+	nc         net.Conn
+	directConn directConn   // nc, if it supports direct messages
+	state      atomic.Value // stateBox
 
 	life     context.Context // ends when this side closes the connection
 	end      context.CancelFunc
@@ -36,22 +36,22 @@ type Conn struct {
 	cancel   context.CancelFunc
 	draining atomic.Pointer[draining] // for requests that came before the client ended
 
-	idle *idle
+	idle *idleTracker
 
 	// Only for the goroutine that handles requests at the moment.
 	clientID   *string   // of the newest request
 	mutedUntil time.Time // zero: not muted
-	request    *Request  // memory for the next one
+	request    *Request  // reused for the next request
 
-	frames     chan arrival  // that were read ahead
-	queued     atomic.Int64  // frames that handleRequests has, or will have
-	behind     chan struct{} // one slot: see Behind
-	replies    chan pending
-	owed       atomic.Int64   // replies that the writer has, or will have
-	writeSlot  chan struct{}  // one slot, held while a response is written
-	outOfOrder chan struct{}  // one slot for each reply under way with OutOfOrder set
-	waiting    sync.WaitGroup // for the goroutines of these replies
-	last       atomic.Bool    // no further reply will come
+	frames      chan incoming // requests that were read ahead
+	queued      atomic.Int64  // number of requests queued for or being handled by handleRequests
+	behind      chan struct{} // one slot: see Behind
+	replies     chan pendingReply
+	outstanding atomic.Int64   // number of replies queued for or being written by the writer
+	writeSlot   chan struct{}  // one slot, held while a response is written
+	outOfOrder  chan struct{}  // one slot for each reply under way with OutOfOrder set
+	waiting     sync.WaitGroup // for the goroutines of these replies
+	last        atomic.Bool    // no further reply will come
 }
 
 // A draining is the context for the requests that are still handled after the client has ended the
@@ -61,22 +61,22 @@ type draining struct {
 	cancel context.CancelFunc
 }
 
-// A pending reply waits to be written.
-type pending struct {
+// A pendingReply waits to be written.
+type pendingReply struct {
 	Reply
-	header  Header
-	arrival // the request's memory
+	header   Header
+	incoming // the request's memory
 }
 
 type stateBox struct{ v any }
 
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{
-		server: s, nc: nc, frames: make(chan arrival, 1), request: new(Request), replies: make(chan pending, pendingReplies),
-		behind: make(chan struct{}, 1), writeSlot: make(chan struct{}, 1), outOfOrder: make(chan struct{}, maxOutOfOrder), idle: newIdle(s),
+		server: s, nc: nc, frames: make(chan incoming, 1), request: new(Request), replies: make(chan pendingReply, pendingReplies),
+		behind: make(chan struct{}, 1), writeSlot: make(chan struct{}, 1), outOfOrder: make(chan struct{}, maxOutOfOrder), idle: newIdleTracker(s),
 	}
-	if c.carrier, _ = nc.(carrier); c.carrier != nil && !s.encodeAll {
-		c.carrier.AcceptParcels(c.acceptParcel)
+	if c.directConn, _ = nc.(directConn); c.directConn != nil && !s.encodeAll {
+		c.directConn.AcceptParcels(c.acceptDirect)
 	}
 	c.life, c.end = context.WithCancel(s.ctx)
 	c.ctx, c.cancel = context.WithCancel(c.life)
@@ -98,8 +98,8 @@ func (c *Conn) State() any {
 // SetState stores what a handler wants to remember about the connection.
 func (c *Conn) SetState(v any) { c.state.Store(stateBox{v}) }
 
-// Behind returns a channel with room for one token, which is there when a request has come while an
-// earlier one was being handled. A handler that merely waits for more to tell may make way then.
+// Behind returns a channel with capacity one, which receives a token when another request arrives while an earlier
+// one is being handled. A handler that is only long-polling can then return early.
 func (c *Conn) Behind() <-chan struct{} { return c.behind }
 
 // Close closes the connection and ends the contexts of its handlers. It does not wait for them.

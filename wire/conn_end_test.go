@@ -46,7 +46,7 @@ func TestTheEndOfAConnectionCancelsAParkedHandler(t *testing.T) {
 	}
 }
 
-func TestWhatHasArrivedBeforeTheEndIsStillBegun(t *testing.T) {
+func TestConn_HandlesReceivedRequestsAfterDisconnect(t *testing.T) {
 	for name, end := range map[string]func(r *rig, nc net.Conn){
 		"closed": func(r *rig, nc net.Conn) { nc.Close() },
 		"reset":  func(r *rig, nc net.Conn) { r.net.Host("clients").Kill() },

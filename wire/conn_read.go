@@ -11,9 +11,9 @@ import (
 	"github.com/brokersim/brokersim/internal/errno"
 )
 
-// readAhead reads frames ahead of the handler, and so notices at once when the client goes away. It
-// handles a prompt request (ServerConfig.Prompt) itself if no earlier one is waiting or being
-// handled: that saves waking another goroutine.
+// readAhead reads frames ahead of the handler, so it notices immediately when the client disconnects. It handles a
+// non-blocking request (ServerConfig.Prompt) itself if no earlier request is queued or being handled, which saves
+// waking another goroutine.
 func (c *Conn) readAhead() {
 	defer close(c.frames)
 	r := bufio.NewReaderSize(c.nc, readBuffer)
@@ -26,22 +26,22 @@ func (c *Conn) readAhead() {
 		}
 		if err != nil {
 			if e, ok := errors.AsType[*FrameError](err); ok {
-				c.refuseLength(e, *head, r)
+				c.rejectLength(e, *head, r)
 			}
 			c.readEnded(err)
 			return
 		}
 		if c.queued.Load() == 0 && !c.muted() && c.server.prompt(*frame) {
-			if last := c.begin(arrival{frame: frame}); last {
+			if last := c.begin(incoming{frame: frame}); last {
 				return
 			}
 			continue
 		}
 		c.countQueued()
 		select {
-		case c.frames <- arrival{frame: frame}:
+		case c.frames <- incoming{frame: frame}:
 		case <-c.life.Done():
-			giveBuffer(frame)
+			putBuffer(frame)
 			return
 		}
 	}
@@ -50,28 +50,28 @@ func (c *Conn) readAhead() {
 // countQueued is called before a request is queued for handleRequests.
 func (c *Conn) countQueued() {
 	if c.queued.Add(1) > 1 {
-		c.tellBehind()
+		c.signalBehind()
 	}
 }
 
-// tellBehind puts a token into behind, if there is none.
-func (c *Conn) tellBehind() {
+// signalBehind puts a token into behind, if there is none.
+func (c *Conn) signalBehind() {
 	select {
 	case c.behind <- struct{}{}:
 	default:
 	}
 }
 
-// readEnded ends the context of the handlers, which wait on behalf of a client that has gone.
-// Requests that have arrived whole are still begun and answered, for drainTime: a producer with
-// acks=0 may well send and leave. If it leaves answers unread, that is a reset.
+// readEnded cancels the handlers' context after the client has disconnected. Requests that arrived completely are
+// still handled for drainTime, because a producer with acks=0 may send and close immediately. That includes a
+// connection reset, which occurs if the client closes with unread responses.
 func (c *Conn) readEnded(err error) {
 	_, oversized := errors.AsType[*FrameError](err)
 	died := errno.Is(err, syscall.ECONNRESET) || errors.Is(err, io.ErrUnexpectedEOF)
 	if !errors.Is(err, io.EOF) && c.life.Err() == nil {
 		level := slog.LevelWarn
 		if died || errors.Is(err, errIdle) {
-			level = slog.LevelDebug // there is nothing to repair here
+			level = slog.LevelDebug // a routine disconnect, not worth a warning
 		}
 		c.log(level, "connection broke", "error", err)
 	}

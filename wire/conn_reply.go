@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// finishLater leaves a reply to another goroutine.
-func (c *Conn) finishLater(p pending) {
+// finishLater hands a reply to the writer goroutine, or to a goroutine of its own if it is OutOfOrder.
+func (c *Conn) finishLater(p pendingReply) {
 	if p.OutOfOrder && p.Later != nil {
 		c.outOfOrder <- struct{}{}
 		own := p // only this copy goes to the heap
@@ -20,7 +20,7 @@ func (c *Conn) finishLater(p pending) {
 		})
 		return
 	}
-	c.owed.Add(1)
+	c.outstanding.Add(1)
 	c.replies <- p // the writer takes every reply, even after a failure
 }
 
@@ -30,13 +30,13 @@ func (c *Conn) writeReplies() {
 	defer c.Close()
 	for p := range c.replies {
 		c.finish(&p)
-		c.owed.Add(-1)
+		c.outstanding.Add(-1)
 	}
 	c.waiting.Wait()
 }
 
 // finish waits for the response of a reply, writes it, and releases the reply.
-func (c *Conn) finish(p *pending) {
+func (c *Conn) finish(p *pendingReply) {
 	resp := p.Response
 	if p.Later != nil {
 		resp = p.Later()
@@ -48,7 +48,7 @@ func (c *Conn) finish(p *pending) {
 			c.log(slog.LevelWarn, "no response", "api", keyName(p.header.Key))
 			c.end()
 		}
-	case c.sendBack(p, resp):
+	case c.respondDirect(p, resp):
 		return
 	default:
 		c.write(p.header, resp, p.Records)
@@ -56,13 +56,13 @@ func (c *Conn) finish(p *pending) {
 	if p.Release != nil {
 		p.Release()
 	}
-	giveBuffer(p.frame)
+	putBuffer(p.frame)
 }
 
-// write encodes a response and sends it, with one call if the connection can.
+// write encodes a response and sends it, with a single call if the connection supports that.
 func (c *Conn) write(h Header, resp kmsg.Response, records [][]slab.Span) {
-	f := takeResponseFrame()
-	defer giveResponseFrame(f)
+	f := getResponseFrame()
+	defer putResponseFrame(f)
 	if err := f.write(h, resp, records); err != nil {
 		c.log(slog.LevelError, "response not encoded", "api", keyName(h.Key), "error", err)
 		c.Close()

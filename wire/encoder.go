@@ -12,7 +12,7 @@ func (e *encoder) int16(v int16) { e.b = binary.BigEndian.AppendUint16(e.b, uint
 func (e *encoder) int32(v int32) { e.b = binary.BigEndian.AppendUint32(e.b, uint32(v)) }
 func (e *encoder) int64(v int64) { e.b = binary.BigEndian.AppendUint64(e.b, uint64(v)) }
 
-// length appends the length of a list or of bytes; that of null is -1.
+// length appends the length of a list or a bytes field; -1 means null.
 func (e *encoder) length(n int) { e.b = appendLength(e.b, n, e.flexible) }
 
 func (e *encoder) text(s string) {

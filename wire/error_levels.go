@@ -7,10 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// placeError removes an error from where Kafka never has it. resp has the error at every level where
-// there is room for one. Clients look first at the level of the whole answer, and treat what they
-// find there quite differently: an error of a fetch as a whole, for example, ends the session, and
-// the program never hears of it.
+// placeError takes a response that has the error code at every level, and removes the code from the levels where
+// Kafka never sets it. The level matters to clients, which check the top-level error first. For example, a
+// top-level Fetch error ends the fetch session and never reaches the application.
 func placeError(resp kmsg.Response, code int16) {
 	switch r := resp.(type) {
 	case *kmsg.ProduceResponse:
@@ -39,13 +38,13 @@ func placeError(resp kmsg.Response, code int16) {
 		r.ProducerID, r.ProducerEpoch = -1, -1
 	case *kmsg.EndTxnResponse:
 		r.ProducerID, r.ProducerEpoch = -1, -1
-	case *kmsg.AddPartitionsToTxnResponse: // only from version 4 on is there room for an error of the whole
+	case *kmsg.AddPartitionsToTxnResponse: // the top-level error code exists only from version 4 on
 		if isOneOf(code, kerr.ClusterAuthorizationFailed, kerr.UnsupportedVersion, kerr.UnknownServerError) {
 			r.Transactions = []kmsg.AddPartitionsToTxnResponseTransaction{}
 		} else {
 			r.ErrorCode = 0
 		}
-	case *kmsg.ElectLeadersResponse: // an error of the whole request is in each partition, too
+	case *kmsg.ElectLeadersResponse: // a top-level error is repeated in each partition
 		if isOneOf(code, kerr.PreferredLeaderNotAvailable, kerr.EligibleLeadersNotAvailable, kerr.ElectionNotNeeded, kerr.UnknownTopicOrPartition) {
 			r.ErrorCode = 0
 		}
@@ -75,15 +74,14 @@ func placeError(resp kmsg.Response, code int16) {
 	}
 }
 
-// ConcernsWholeFetch reports whether an error is one of the fetch session, or of the request as a
-// whole, and not one of its partitions.
+// ConcernsWholeFetch reports whether an error code applies to the fetch session or the whole request, rather than
+// to a partition.
 func ConcernsWholeFetch(code int16) bool {
 	return isOneOf(code, kerr.FetchSessionIDNotFound, kerr.InvalidFetchSessionEpoch, kerr.FetchSessionTopicIDError,
 		kerr.ClusterAuthorizationFailed, kerr.InvalidRequest, kerr.UnsupportedVersion)
 }
 
-// placeErrorInFetch is placeError for a Fetch answer, which has no room for one of the whole before
-// version 7.
+// placeErrorInFetch is placeError for a Fetch response, which has no top-level error code before version 7.
 func placeErrorInFetch(r *kmsg.FetchResponse, code int16) {
 	if r.Version >= 7 && ConcernsWholeFetch(code) {
 		r.Topics = []kmsg.FetchResponseTopic{}
@@ -97,9 +95,9 @@ func placeErrorInFetch(r *kmsg.FetchResponse, code int16) {
 	}
 }
 
-// placeErrorInOffsetFetch is placeError for an OffsetFetch answer: in the partitions before version
-// 2, then in the whole answer, and from version 8 on in each group. A few errors are always those
-// of partitions.
+// placeErrorInOffsetFetch is placeError for an OffsetFetch response. The error goes in the partitions before
+// version 2, at the top level up to version 7, and in each group from version 8 on. A few errors always go in the
+// partitions.
 func placeErrorInOffsetFetch(r *kmsg.OffsetFetchResponse, code int16) {
 	ofPartition := r.Version < 2 || isOneOf(code, kerr.UnstableOffsetCommit, kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID)
 	if ofPartition {

@@ -10,14 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Each answer has an error where Kafka's own has it, and nowhere else.
+// Each error response has the error at the same level as Kafka's, and nowhere else.
 func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 	const partition = "Topics.Partitions"
 	for _, x := range []struct {
 		req     kmsg.Request
 		version int16
 		err     *kerr.Error
-		where   string // "": the error is that of the whole answer
+		where   string // "": a top-level error
 	}{
 		{kmsg.NewPtrProduceRequest(), 9, kerr.NotLeaderForPartition, partition},
 		{kmsg.NewPtrFetchRequest(), 6, kerr.OffsetOutOfRange, partition},
@@ -57,7 +57,7 @@ func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 		{kmsg.NewPtrListTransactionsRequest(), 2, kerr.CoordinatorLoadInProgress, ""},
 		{kmsg.NewPtrUpdateFeaturesRequest(), 1, kerr.InvalidUpdateVersion, ""},
 	} {
-		nameOne(reflect.ValueOf(x.req).Elem())
+		fillListsWithOneItem(reflect.ValueOf(x.req).Elem())
 		x.req.SetVersion(x.version)
 		frame := AppendRequest(nil, Header{}, x.req)
 		resp := x.req.ResponseKind()
@@ -81,19 +81,19 @@ func TestAnInjectedUnsupportedApiVersions(t *testing.T) {
 	require.Equal(t, []kmsg.ApiVersionsResponseApiKey{{ApiKey: apiVersions, MaxVersion: 3}}, resp.ApiKeys)
 }
 
-// nameOne makes every list of a request name one thing.
-func nameOne(v reflect.Value) {
+// fillListsWithOneItem gives every list of a request one item.
+func fillListsWithOneItem(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		setDefaults(v)
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.IsExported() && f.Name != "Version" && f.Name != "UnknownTags" {
-				nameOne(v.Field(i))
+				fillListsWithOneItem(v.Field(i))
 			}
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		nameOne(v.Index(0))
+		fillListsWithOneItem(v.Index(0))
 	}
 }
 

@@ -104,24 +104,25 @@ var errorByCode = func() map[int16]error {
 	return m
 }()
 
-// Code returns Kafka's code for err: 0 for nil, and UNKNOWN_SERVER_ERROR for an error without a
-// code. Of several errors with codes that err wraps, the outermost counts, and of two side by side
-// the first: whoever wrapped an error last knows what the client should be told.
+// Code returns Kafka's error code for err: 0 for nil, and UNKNOWN_SERVER_ERROR for an error without a code. If err
+// wraps several errors with codes, the outermost wins, and the first among siblings. The caller that wrapped last
+// has the most context on what the client should see.
 func Code(err error) int16 {
 	if err == nil {
 		return 0
 	}
-	if code := outermost(err); code != 0 {
+	if code := outermostCode(err); code != 0 {
 		return code
 	}
 	return kerr.UnknownServerError.Code
 }
 
-// maxMessage is how much of an error's text an answer carries, in bytes. What a client has sent may be
-// in it, and quoted it may be longer than any string of the protocol.
+// maxMessage is the maximum length of an error message in a response, in bytes. A message may quote client input,
+// which could make it longer than the protocol's string limit.
 const maxMessage = 2000
 
-// Message returns an error's text in the form that answers carry; nil if there is no error.
+// Message returns an error's text for the ErrorMessage field of a response, truncated if necessary. It returns nil
+// if err is nil.
 func Message(err error) *string {
 	if err == nil {
 		return nil
@@ -133,10 +134,10 @@ func Message(err error) *string {
 	return &text
 }
 
-// outermost returns the first code on the way from err to its causes, or 0.
+// outermostCode returns the first Kafka error code found while unwrapping err, or 0.
 //
-//nolint:errorlint // every error on the way is looked at by itself
-func outermost(err error) int16 {
+//nolint:errorlint // each error in the chain is compared on its own
+func outermostCode(err error) int16 {
 	for _, row := range errorTable {
 		if err == row.err {
 			return row.kafka.Code
@@ -146,10 +147,10 @@ func outermost(err error) int16 {
 	case *kerr.Error:
 		return err.Code
 	case interface{ Unwrap() error }:
-		return outermost(err.Unwrap())
+		return outermostCode(err.Unwrap())
 	case interface{ Unwrap() []error }:
 		for _, e := range err.Unwrap() {
-			if code := outermost(e); code != 0 {
+			if code := outermostCode(e); code != 0 {
 				return code
 			}
 		}

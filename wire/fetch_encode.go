@@ -11,14 +11,13 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// Responses to Fetch are encoded here, and not by kmsg, which would copy the records into them. The bytes
-// are the same in every version (TestPiecesAreTheFrame), except that unknown tags are left out, which no
-// such response has.
+// Fetch responses are encoded here because kmsg would copy the records. The bytes equal kmsg's in every version
+// (TestResponseFrame_MatchesKmsg), except that unknown tags are left out; our Fetch responses have none.
 
-// lentFrom is the number of bytes of records from which on it pays to leave them where they are.
-const lentFrom = 1 << 10
+// minZeroCopyBytes is the total record size from which referencing the records is cheaper than copying them.
+const minZeroCopyBytes = 1 << 10
 
-// fetch makes f the frame of a response to Fetch. The response has its version.
+// fetch encodes a Fetch response into f. The version must already be set on resp.
 func (f *responseFrame) fetch(h Header, resp *kmsg.FetchResponse, records [][]slab.Span) error {
 	partitions, size := 0, 0
 	for p := range partitionsOf(resp) {
@@ -33,7 +32,7 @@ func (f *responseFrame) fetch(h Header, resp *kmsg.FetchResponse, records [][]sl
 		return fmt.Errorf("records of %d partitions, in a response of %d", len(records), partitions)
 	}
 	e := fetchEncoder{encoder: encoder{beginResponse(f.head[:0], h.CorrelationID, resp), resp.IsFlexible()}, version: resp.Version,
-		gaps: f.gaps, lent: f.lent, lend: size >= lentFrom}
+		gaps: f.gaps, lent: f.lent, zeroCopy: size >= minZeroCopyBytes}
 	e.response(resp, records)
 	f.head, f.gaps, f.lent = e.b, e.gaps, e.lent
 	binary.BigEndian.PutUint32(f.head, uint32(len(f.head)-4+slab.Size(f.lent)))
@@ -53,14 +52,14 @@ func partitionsOf(fetch *kmsg.FetchResponse) iter.Seq[*kmsg.FetchResponseTopicPa
 	}
 }
 
-// A fetchEncoder appends a response to Fetch to b. If lend is set, it leaves the records out, and
-// notes where they belong.
+// A fetchEncoder appends a Fetch response to b. If zeroCopy is set, it leaves the records out and notes their
+// positions in gaps.
 type fetchEncoder struct {
 	encoder
-	version int16
-	lend    bool
-	lent    []slab.Span
-	gaps    []gap // in b; the spans are in lent
+	version  int16
+	zeroCopy bool
+	lent     []slab.Span
+	gaps     []gap // positions in b; the records are in lent
 }
 
 func (e *fetchEncoder) response(r *kmsg.FetchResponse, records [][]slab.Span) {
@@ -124,11 +123,11 @@ func (e *fetchEncoder) partition(p *kmsg.FetchResponseTopicPartition) {
 	}
 }
 
-// records appends records and gives them back, or leaves a gap for them.
+// records copies the records into b and releases them, or leaves a gap for them.
 func (e *fetchEncoder) records(spans []slab.Span) {
 	size := slab.Size(spans)
 	e.length(size)
-	if !e.lend || size == 0 {
+	if !e.zeroCopy || size == 0 {
 		e.b = slab.AppendTo(e.b, spans)
 		for _, s := range spans {
 			s.GiveBack()
@@ -140,7 +139,7 @@ func (e *fetchEncoder) records(spans []slab.Span) {
 	e.gaps = append(e.gaps, gap{at: len(e.b), from: from, to: len(e.lent)})
 }
 
-// ownRecords appends records that the response itself has.
+// ownRecords appends the records from the response's own RecordBatches field.
 func (e *fetchEncoder) ownRecords(b []byte) {
 	if b == nil {
 		e.length(-1)

@@ -14,17 +14,17 @@ const (
 	// DefaultMaxRequestBytes is Kafka's socket.request.max.bytes.
 	DefaultMaxRequestBytes = 100 << 20
 
-	// frameStep is how much memory a frame gets before its bytes arrive. After that its memory
-	// grows with what has arrived, by frameGrowth and up to the next size of the pools.
+	// frameStep is the most memory allocated for a frame before its bytes arrive. After that the buffer grows to
+	// frameGrowth times the bytes received, rounded up to a pool size.
 	frameStep   = 64 << 10
 	frameGrowth = 8
 
-	// keptBuffer is the size of the largest buffer that a connection or a response keeps for itself.
-	keptBuffer = 4 << 20
+	// maxKeptBuffer is the size of the largest buffer that a connection or a response keeps for itself.
+	maxKeptBuffer = 4 << 20
 
-	// pooledBuffer is that of the largest one in the pools, which the garbage collector empties. A producer
-	// with thousands of partitions sends its whole buffer at once.
-	pooledBuffer = 32 << 20
+	// maxPooledBuffer is the size of the largest buffer in the pools, which the garbage collector empties. It is
+	// large because a producer with thousands of partitions sends its whole buffer in one request.
+	maxPooledBuffer = 32 << 20
 )
 
 // A FrameError reports a frame whose length is negative or above the limit.
@@ -46,18 +46,18 @@ func readFrame(r io.Reader, limit int, head *[4]byte) (*[]byte, error) {
 		return nil, err
 	}
 	first := min(length, frameStep)
-	buf := takeBuffer(first)
-	*buf, err = readOn(r, first, *buf)
+	buf := getBuffer(first)
+	*buf, err = readUpTo(r, first, *buf)
 	if err == nil && length > first {
-		if larger := takeBuffer(length); cap(*larger) > cap(*buf) { // nobody gets that for a length alone
+		if larger := getBuffer(length); cap(*larger) > cap(*buf) { // only now: a length prefix alone must not claim a large buffer
 			*larger = append(*larger, *buf...)
-			giveBuffer(buf)
+			putBuffer(buf)
 			buf = larger
 		}
-		*buf, err = readOn(r, length, *buf)
+		*buf, err = readUpTo(r, length, *buf)
 	}
 	if err != nil {
-		giveBuffer(buf)
+		putBuffer(buf)
 		return nil, err
 	}
 	return buf, nil
@@ -74,12 +74,12 @@ func readLength(r io.Reader, limit int, head []byte) (int, error) {
 	return int(length), nil
 }
 
-// readOn reads until buf holds length bytes. It returns buf even if it fails.
-func readOn(r io.Reader, length int, buf []byte) ([]byte, error) {
+// readUpTo reads until buf holds length bytes. It returns buf even if it fails.
+func readUpTo(r io.Reader, length int, buf []byte) ([]byte, error) {
 	for len(buf) < length {
 		have := len(buf)
 		if have == cap(buf) {
-			room := roomFor(min(length, max(have*frameGrowth, frameStep)))
+			room := roundUpToPoolSize(min(length, max(have*frameGrowth, frameStep)))
 			buf = append(slab.Uncleared(room)[:0], buf...)
 		}
 		buf = buf[:min(length, cap(buf))]
@@ -93,15 +93,14 @@ func readOn(r io.Reader, length int, buf []byte) ([]byte, error) {
 	return buf, nil
 }
 
-// buffers holds the buffers that no frame or response uses at the moment, each in the pool of the
-// largest size that it has room for. Otherwise a short frame could take a long frame's buffer, and
-// the next long frame would have to grow out of a short one.
+// buffers holds the unused buffers, each in the pool of the largest size that fits into it. With a single pool, a
+// small frame could take a large buffer, and the next large frame would have to grow a small one.
 var buffers [len(bufferSizes)]sync.Pool
 
-var bufferSizes = [...]int{1 << 10, 4 << 10, 16 << 10, 64 << 10, 128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20, 4 << 20, 16 << 20, pooledBuffer}
+var bufferSizes = [...]int{1 << 10, 4 << 10, 16 << 10, 64 << 10, 128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20, 4 << 20, 16 << 20, maxPooledBuffer}
 
-// roomFor rounds a size up to that of a pool, unless it is above all of them.
-func roomFor(size int) int {
+// roundUpToPoolSize rounds size up to the next pool size. It returns size itself if that exceeds all pool sizes.
+func roundUpToPoolSize(size int) int {
 	for _, room := range bufferSizes {
 		if size <= room {
 			return room
@@ -110,8 +109,8 @@ func roomFor(size int) int {
 	return size
 }
 
-// takeBuffer returns an empty buffer. It has room for size bytes if the pool for that size had one.
-func takeBuffer(size int) *[]byte {
+// getBuffer returns an empty buffer. It has room for size bytes if the pool for that size had one.
+func getBuffer(size int) *[]byte {
 	for i, room := range bufferSizes {
 		if size > room && i+1 < len(bufferSizes) {
 			continue
@@ -119,15 +118,15 @@ func takeBuffer(size int) *[]byte {
 		if b, ok := buffers[i].Get().(*[]byte); ok {
 			return b
 		}
-		if room < keptBuffer { // of the largest buffers there are few, and any will do
+		if room < maxKeptBuffer { // the largest buffers are rare, so among them also try the larger pools
 			break
 		}
 	}
 	return new([]byte)
 }
 
-func giveBuffer(b *[]byte) {
-	if b == nil || cap(*b) > pooledBuffer {
+func putBuffer(b *[]byte) {
+	if b == nil || cap(*b) > maxPooledBuffer {
 		return
 	}
 	*b = (*b)[:0]

@@ -60,7 +60,7 @@ func TestFrameMemoryFollowsItsBytes(t *testing.T) {
 func TestFrameUsesMemoryAgain(t *testing.T) {
 	frame := append([]byte{0, 0, 0, 3}, "abc"...)
 	old := make([]byte, 0, 100)
-	got, err := readOn(bytes.NewReader(frame[4:]), 3, old)
+	got, err := readUpTo(bytes.NewReader(frame[4:]), 3, old)
 	require.NoError(t, err)
 	require.Same(t, &old[:1][0], &got[0])
 }
@@ -72,7 +72,7 @@ func TestHeadersAgreeWithKmsg(t *testing.T) {
 	id := "me"
 	forEveryVersion(func(req kmsg.Request) {
 		if req.Key() == 7 && req.GetVersion() == 0 {
-			return // it has a header of its own, and no broker takes it today
+			return // it has a different header, and current brokers do not accept it
 		}
 		want := format.AppendRequest(nil, req, 77)
 		require.Equal(t, want, AppendRequest(nil, Header{CorrelationID: 77, ClientID: &id}, req))
@@ -88,7 +88,7 @@ func TestHeadersAgreeWithKmsg(t *testing.T) {
 	})
 }
 
-func TestResponsesGoThereAndBack(t *testing.T) {
+func TestResponses_RoundTrip(t *testing.T) {
 	forEveryVersion(func(req kmsg.Request) {
 		resp := req.ResponseKind()
 		fill(resp)
@@ -120,21 +120,21 @@ func forEveryVersion(f func(kmsg.Request)) {
 
 // A peer that has only sent a length does not get the large buffer of an earlier frame.
 func TestALengthAloneGetsNoLargeBuffer(t *testing.T) {
-	large := make([]byte, 0, keptBuffer)
-	giveBuffer(&large)
-	r := &asked{Reader: bytes.NewReader([]byte{0, 0x30, 0, 0})} // 3 MiB
+	large := make([]byte, 0, maxKeptBuffer)
+	putBuffer(&large)
+	r := &sizeRecorder{Reader: bytes.NewReader([]byte{0, 0x30, 0, 0})} // 3 MiB
 	_, err := readFrame(r, DefaultMaxRequestBytes, new([4]byte))
 	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
 	require.Equal(t, []int{4, frameStep}, r.room)
 }
 
-// An asked reader remembers how many bytes there was room for in each Read.
-type asked struct {
+// A sizeRecorder is a reader that records the size of the buffers passed to Read.
+type sizeRecorder struct {
 	io.Reader
 	room []int
 }
 
-func (r *asked) Read(p []byte) (int, error) {
+func (r *sizeRecorder) Read(p []byte) (int, error) {
 	r.room = append(r.room, len(p))
 	return r.Reader.Read(p)
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// apiVersions is the API key of ApiVersions. The header of its response never has tags, so that a
-// client and a broker that know nothing of each other can begin.
+// apiVersions is the API key of ApiVersions. Its response header never has tags, so that a client can parse it
+// before versions are negotiated.
 const apiVersions = 18
 
-var errCutOff = errors.New("message ends early")
+var errTruncated = errors.New("message ends early")
 
 // A Header is the header of a request.
 type Header struct {
@@ -33,20 +33,20 @@ func ParseHeader(frame []byte) (h Header, body []byte, ok bool, err error) {
 // still the same.
 func parseHeader(frame []byte, known *string) (h Header, body []byte, ok bool, err error) {
 	if len(frame) < 8 {
-		return h, nil, false, errCutOff
+		return h, nil, false, errTruncated
 	}
 	h.Key = int16(binary.BigEndian.Uint16(frame))
 	h.Version = int16(binary.BigEndian.Uint16(frame[2:]))
 	h.CorrelationID = int32(binary.BigEndian.Uint32(frame[4:]))
 	body = frame[8:]
 	if len(body) < 2 {
-		return h, nil, true, errCutOff
+		return h, nil, true, errTruncated
 	}
 	n := int(int16(binary.BigEndian.Uint16(body)))
 	body = body[2:]
 	if n >= 0 {
 		if len(body) < n {
-			return h, nil, true, errCutOff
+			return h, nil, true, errTruncated
 		}
 		if h.ClientID = known; known == nil || *known != string(body[:n]) {
 			id := string(body[:n])
@@ -69,7 +69,7 @@ func skipTags(b []byte) ([]byte, error) {
 			size, b, err = uvarint(b)
 		}
 		if err == nil && uint32(len(b)) < size {
-			err = errCutOff
+			err = errTruncated
 		}
 		if err == nil {
 			b = b[size:]
@@ -83,7 +83,7 @@ func uvarint(b []byte) (uint32, []byte, error) {
 	v, n := binary.Uvarint(b)
 	switch {
 	case n == 0:
-		return 0, nil, errCutOff
+		return 0, nil, errTruncated
 	case n < 0 || n > 5 || v > 1<<32-1:
 		return 0, nil, errors.New("varint too long")
 	}
@@ -107,7 +107,7 @@ func AppendRequest(dst []byte, h Header, req kmsg.Request) []byte {
 	if req.IsFlexible() {
 		dst = append(dst, 0)
 	}
-	return seal(req.AppendTo(dst), start)
+	return setFrameLength(req.AppendTo(dst), start)
 }
 
 // AppendResponse appends a whole frame, length included: the header, and resp in the version that
@@ -116,11 +116,11 @@ func AppendResponse(dst []byte, correlationID int32, resp kmsg.Response) []byte 
 	start := len(dst)
 	dst = beginResponse(dst, correlationID, resp)
 	if produced, ok := resp.(*kmsg.ProduceResponse); ok {
-		if b, ok := appendAcks(dst, produced); ok {
-			return seal(b, start)
+		if b, ok := appendProduceResponse(dst, produced); ok {
+			return setFrameLength(b, start)
 		}
 	}
-	return seal(resp.AppendTo(dst), start)
+	return setFrameLength(resp.AppendTo(dst), start)
 }
 
 // beginResponse appends the header of a response, after room for the length of the frame.
@@ -133,8 +133,8 @@ func beginResponse(dst []byte, correlationID int32, resp kmsg.Response) []byte {
 	return dst
 }
 
-// seal writes the length of the frame that begins at start.
-func seal(dst []byte, start int) []byte {
+// setFrameLength writes the length prefix of the frame that begins at start.
+func setFrameLength(dst []byte, start int) []byte {
 	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-4))
 	return dst
 }
@@ -155,7 +155,7 @@ func DecodeRequest(frame []byte) (Header, kmsg.Request, error) {
 // the correlation id. Byte fields share the frame's memory.
 func DecodeResponse(frame []byte, resp kmsg.Response) (int32, error) {
 	if len(frame) < 4 {
-		return 0, errCutOff
+		return 0, errTruncated
 	}
 	id, body := int32(binary.BigEndian.Uint32(frame)), frame[4:]
 	if resp.IsFlexible() && resp.Key() != apiVersions {

@@ -12,32 +12,32 @@ import (
 // errIdle ends a connection on which nothing has happened for too long.
 var errIdle = errors.New("the connection was idle for too long")
 
-// An idle watches how long nothing has happened on a connection. It has no timer but the deadline of
-// the read that is under way anyway. A nil idle lets a connection be idle for ever.
-type idle struct {
+// An idleTracker tracks the time since a connection's last activity. It uses the read deadline instead of a timer.
+// A nil idleTracker never times out.
+type idleTracker struct {
 	limit time.Duration
 	began time.Time
 	last  atomic.Int64 // when something happened last, as a time.Duration since began
 }
 
-// newIdle returns the idle for a connection of s.
-func newIdle(s *Server) *idle {
+// newIdleTracker returns the tracker for a connection of s, or nil if there is no idle timeout.
+func newIdleTracker(s *Server) *idleTracker {
 	if s.host == nil || s.host.MaxIdle(s.cfg.Name) <= 0 {
 		return nil
 	}
-	return &idle{limit: s.host.MaxIdle(s.cfg.Name), began: time.Now()}
+	return &idleTracker{limit: s.host.MaxIdle(s.cfg.Name), began: time.Now()}
 }
 
-// touch notes that something has happened.
-func (i *idle) touch() {
+// touch records activity on the connection.
+func (i *idleTracker) touch() {
 	if i != nil {
 		i.last.Store(int64(time.Since(i.began)))
 	}
 }
 
-// await waits for the first byte of a frame. It fails if nothing happens on the connection for too
-// long, as in Kafka even if an answer is owed.
-func (i *idle) await(nc net.Conn, r *bufio.Reader) error {
+// await waits for the first byte of a frame. It fails if the connection is idle for too long, even if a response is
+// outstanding, as in Kafka.
+func (i *idleTracker) await(nc net.Conn, r *bufio.Reader) error {
 	if i == nil {
 		return nil
 	}

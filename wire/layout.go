@@ -12,15 +12,14 @@ import (
 // memory.
 const maxItems = 1 << 20
 
-// maxString is the length of the longest string of the protocol, in bytes. Kafka closes the connection
-// of a client that sends a longer one, which only flexible versions have room for.
+// maxString is the protocol's maximum string length, in bytes. Only flexible versions can encode a longer string,
+// and Kafka closes the connection of a client that sends one.
 const maxString = math.MaxInt16
 
-// A layout says where the counts of a message are. kmsg trusts counts: it makes room for as many
-// items as a list claims to have, as long as the message has one byte for each, and it loops over
-// four billion tags even if none of them is there. So every body is checked against its layout
-// before kmsg decodes it. Nor does kmsg mind a null where the protocol has none, which Kafka
-// answers by closing the connection.
+// A layout describes where the lengths and counts of a message are, so that a body can be validated before kmsg
+// decodes it. kmsg trusts counts: it allocates as many items as a list claims, as long as the message has one byte
+// for each, and it loops over four billion tags even if none is present. kmsg also accepts a null in a non-nullable
+// field, for which Kafka closes the connection.
 type layout struct {
 	flexible bool
 	bare     bool // a list item that is not a structure, and so has no tags
@@ -43,7 +42,7 @@ type fieldLayout struct {
 	kind      fieldKind
 	size      int     // in bytes, of a fixed field
 	of        *layout // of a structure, or of a list's items
-	heavy     bool    // a list of structures, which count towards maxItems
+	ofStructs bool    // a list of structures, which count towards maxItems
 	nullable  bool    // a string, bytes or a list that may be null
 	itemBytes int     // the fewest bytes that an item of a list can take
 }
@@ -57,10 +56,10 @@ func (l *layout) add(f fieldLayout) {
 	l.fields = append(l.fields, f)
 }
 
-// least returns the smallest number of bytes that a structure with this layout can take.
-func (l *layout) least() (n int) {
+// minSize returns the smallest number of bytes that a structure with this layout can take.
+func (l *layout) minSize() (n int) {
 	for _, f := range l.fields {
-		n += f.least(l.flexible)
+		n += f.minSize(l.flexible)
 	}
 	if l.flexible && !l.bare {
 		n++
@@ -68,12 +67,12 @@ func (l *layout) least() (n int) {
 	return n
 }
 
-func (f fieldLayout) least(flexible bool) int {
+func (f fieldLayout) minSize(flexible bool) int {
 	switch {
 	case f.kind == fixedField:
 		return f.size
 	case f.kind == structField:
-		return f.of.least()
+		return f.of.minSize()
 	case f.kind == optionalField || flexible:
 		return 1
 	case f.kind == stringField:
@@ -83,7 +82,7 @@ func (f fieldLayout) least(flexible bool) int {
 }
 
 var (
-	errCount   = errors.New("a count that the message cannot hold")
+	errCount   = errors.New("a count is too large for the message")
 	errNull    = errors.New("null where the protocol has none")
 	errString  = fmt.Errorf("a string of more than %d bytes", maxString)
 	errTooMany = fmt.Errorf("more than %d items", maxItems)
@@ -131,7 +130,7 @@ func (w *walker) walkTags(l *layout) error {
 			return err
 		}
 		if int(size) > len(w.b) {
-			return errCutOff
+			return errTruncated
 		}
 		rest := w.b[size:]
 		if f, ok := l.tags[key]; ok {
@@ -168,7 +167,7 @@ func (w *walker) field(f *fieldLayout, flexible bool) error {
 		return w.walk(f.of)
 	case optionalField:
 		if len(w.b) == 0 {
-			return errCutOff
+			return errTruncated
 		}
 		present := int8(w.b[0]) != -1
 		w.b = w.b[1:]
@@ -189,7 +188,7 @@ func (w *walker) list(f *fieldLayout, flexible bool) error {
 	if n > len(w.b)/f.itemBytes {
 		return errCount
 	}
-	if f.heavy {
+	if f.ofStructs {
 		if w.items += max(n, 0); w.items > maxItems {
 			return errTooMany
 		}
@@ -214,7 +213,7 @@ func (w *walker) length(f *fieldLayout, flexible bool, width int) (n int, err er
 		}
 		n = int(more) - 1
 	case len(w.b) < width:
-		return 0, errCutOff
+		return 0, errTruncated
 	case width == 2:
 		n = int(int16(binary.BigEndian.Uint16(w.b)))
 		w.b = w.b[width:]
@@ -235,7 +234,7 @@ func (w *walker) uvarint() (v uint32, err error) {
 
 func (w *walker) skip(n int) error {
 	if n > len(w.b) {
-		return errCutOff
+		return errTruncated
 	}
 	w.b = w.b[n:]
 	return nil

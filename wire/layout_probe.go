@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// layoutOf returns the layout of a message in its version. The layout is found out once, from kmsg's
-// encoder: a field is on the wire if changing it changes the encoding, and the change in length
-// tells a plain field from a tagged one. The fields of kmsg's structs are in the order of the wire.
+// layoutOf returns the layout of a message in its version. It derives the layout once by probing kmsg's encoder: a
+// field is on the wire if changing it changes the encoding, and the change in length distinguishes a plain field
+// from a tagged one. kmsg declares struct fields in wire order.
 func layoutOf(m message) *layout {
 	known := apis[m.Key()].responses
 	if _, ok := m.(kmsg.Request); ok {
@@ -21,7 +21,7 @@ func layoutOf(m message) *layout {
 	}
 	pr := prober{message: reflect.TypeOf(m).Elem(), version: m.GetVersion(), flexible: m.IsFlexible()}
 	l := pr.structure(pr.message, func(root reflect.Value) reflect.Value { return root })
-	at.Store(l) // a goroutine that probes it at the same time finds the same
+	at.Store(l) // a concurrent probe computes the same layout
 	return l
 }
 
@@ -32,7 +32,7 @@ type prober struct {
 	flexible bool
 }
 
-// A fieldOf finds the value under examination in a message, and creates it if the message is fresh.
+// A fieldOf returns the probed field within a message, and creates its parent structures if they are missing.
 type fieldOf func(root reflect.Value) reflect.Value
 
 // encode returns the encoding of a message that has only defaults, apart from what change does to
@@ -160,11 +160,11 @@ func (pr prober) list(item reflect.Type, here fieldOf) fieldLayout {
 	}
 	list := fieldLayout{kind: listField, nullable: pr.nullable(here)}
 	if item.Kind() == reflect.Struct {
-		list.of, list.heavy = pr.structure(item, first), true
+		list.of, list.ofStructs = pr.structure(item, first), true
 	} else {
 		list.of = &layout{flexible: pr.flexible, bare: true, fields: []fieldLayout{pr.field(item, first)}}
 	}
-	list.itemBytes = max(list.of.least(), 1)
+	list.itemBytes = max(list.of.minSize(), 1)
 	return list
 }
 
@@ -182,9 +182,9 @@ func (pr prober) nullable(here fieldOf) bool {
 	return !bytes.Equal(null, empty)
 }
 
-// anchored returns a fieldOf like here that gives a tagged structure a value other than its default:
-// otherwise the structure would not be encoded at all while its fields are tried one by one.
-// Numbers only grow, so one that setExample then changes too still differs from its default.
+// anchored wraps here so that a tagged structure gets a non-default value. Otherwise kmsg would omit the structure
+// while its fields are probed one by one. Both anchored and setExample only increase numbers, so their changes
+// cannot cancel out.
 func (pr prober) anchored(t reflect.Type, here fieldOf) fieldOf {
 	if t.Kind() != reflect.Struct {
 		return here
@@ -200,8 +200,8 @@ func (pr prober) anchored(t reflect.Type, here fieldOf) fieldOf {
 	}
 }
 
-// setExample leaves v at zero or its default (0), changes it to something else (1), or to more of
-// that (2).
+// setExample gives v a probe value: the zero or default value (n = 0), a different value (1), or a larger or longer
+// one (2).
 func setExample(v reflect.Value, n int) {
 	switch v.Kind() {
 	case reflect.Slice:

@@ -6,11 +6,11 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// muted reports whether the newest reply has left something to wait out (Reply.Mute).
+// muted reports whether the latest reply has throttled the connection (Reply.Mute).
 func (c *Conn) muted() bool { return !c.mutedUntil.IsZero() }
 
-// awaitUnmuted waits until the next request may begin, or the client has gone. Meanwhile two more
-// frames are read at most; the rest stays in the network.
+// awaitUnmuted waits until the throttle time is over or the client has disconnected. At most two more frames are
+// read in the meantime; the rest stays in the network.
 func (c *Conn) awaitUnmuted() {
 	if c.muted() {
 		clock.Sleep(c.ctx, time.Until(c.mutedUntil))
@@ -18,8 +18,9 @@ func (c *Conn) awaitUnmuted() {
 	}
 }
 
-// turnedAway holds a connection that ServerConfig.TurnAway refuses, and closes it unread.
-func (c *Conn) turnedAway() bool {
+// rejectIfThrottled asks ServerConfig.TurnAway about a new connection. If the result is a delay, it waits that
+// long, closes the connection without reading from it, and returns true.
+func (c *Conn) rejectIfThrottled() bool {
 	if c.server.cfg.TurnAway == nil {
 		return false
 	}

@@ -8,13 +8,13 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Tags of our own, which Kafka's nodes would skip.
+// Private tags, which Kafka's nodes would skip.
 const (
-	tagOrigin   = 10_002 // of an Envelope: a metadata.Origin
-	tagPresumed = 10_003 // of DeleteGroups in an Envelope: a metadata offset
+	tagOrigin     = 10_002 // of an Envelope: a metadata.Origin
+	tagSeenOffset = 10_003 // of DeleteGroups in an Envelope: a metadata offset
 )
 
-// PutOrigin adds to an envelope what makes another copy of it recognizable.
+// PutOrigin adds a request identifier to an envelope, so that the coordinator can detect a duplicate.
 func PutOrigin(env *kmsg.EnvelopeRequest, o metadata.Origin) {
 	e := metadata.Encoder{}
 	e.Origin(o)
@@ -27,20 +27,20 @@ func OriginOf(env *kmsg.EnvelopeRequest) (o metadata.Origin, ok bool, err error)
 	return readTag(&env.UnknownTags, tagOrigin, (*metadata.Decoder).Origin)
 }
 
-// PutPresumed adds to a request that deletes one group, in a flexible version, the metadata offset of
-// the newest change of the group that the sender has seen.
+// PutPresumed adds a precondition to a request that deletes one group: the metadata offset of the group's latest
+// change that the sender has seen. The request must have a flexible version.
 func PutPresumed(req *kmsg.DeleteGroupsRequest, offset int64) {
 	e := metadata.Encoder{}
 	e.Int(offset)
-	req.UnknownTags.Set(tagPresumed, e.Buf)
+	req.UnknownTags.Set(tagSeenOffset, e.Buf)
 }
 
 // PresumedBy returns the offset that PutPresumed has added to a request. Without one, the request is
 // an ErrInvalidRequest.
 func PresumedBy(req *kmsg.DeleteGroupsRequest) (int64, error) {
-	offset, ok, err := readTag(&req.UnknownTags, tagPresumed, (*metadata.Decoder).Int)
+	offset, ok, err := readTag(&req.UnknownTags, tagSeenOffset, (*metadata.Decoder).Int)
 	if !ok {
-		err = fmt.Errorf("%w: it does not say which change of the group it has seen", metadata.ErrInvalidRequest)
+		err = fmt.Errorf("%w: the request lacks the metadata offset of the group's latest change", metadata.ErrInvalidRequest)
 	}
 	return offset, err
 }

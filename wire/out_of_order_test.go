@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// parked answers a Heartbeat only once the channel of its group is closed, and out of order if its
-// member is called apart. It answers everything else at once.
+// parked responds to a Heartbeat only once the channel of its group is closed, and out of order if its member id is
+// "apart". It responds to all other requests immediately.
 func parked(until map[string]chan struct{}) Handler {
 	return HandlerFunc(func(ctx context.Context, r *Request) Reply {
 		req, ok := r.Body.(*kmsg.HeartbeatRequest)
@@ -35,7 +35,7 @@ func parkedHeartbeat(group, member string) kmsg.Request {
 
 func anyVersion(int16) (low, high int16, ok bool) { return 0, 18, true }
 
-func TestAReplyApartHoldsNobodyBack(t *testing.T) {
+func TestOutOfOrderReply_DelaysNoOtherReply(t *testing.T) {
 	until := map[string]chan struct{}{}
 	inBubble(t, ServerConfig{Handler: parked(until), Versions: anyVersion}, func(r *rig) {
 		for _, group := range []string{"a", "b", "c"} {
@@ -47,7 +47,7 @@ func TestAReplyApartHoldsNobodyBack(t *testing.T) {
 		r.send(nc, 2, parkedHeartbeat("b", "apart"))
 		r.send(nc, 3, kmsg.NewPtrApiVersionsRequest())
 		require.EqualValues(t, 3, r.receive(nc, kmsg.NewPtrApiVersionsResponse()))
-		r.send(nc, 4, parkedHeartbeat("c", "in turn")) // even a reply that waits in its turn holds back none that is apart
+		r.send(nc, 4, parkedHeartbeat("c", "in turn")) // even a waiting in-order reply does not delay an out-of-order one
 		synctest.Wait()
 		close(until["b"])
 		require.EqualValues(t, 2, r.receive(nc, kmsg.NewPtrHeartbeatResponse()))
@@ -58,7 +58,7 @@ func TestAReplyApartHoldsNobodyBack(t *testing.T) {
 	})
 }
 
-func TestTheEndOfAConnectionEndsRepliesApart(t *testing.T) {
+func TestOutOfOrderReply_EndsWithConnection(t *testing.T) {
 	inBubble(t, ServerConfig{Handler: parked(nil), Versions: anyVersion}, func(r *rig) {
 		nc := r.raw()
 		for id := range int32(10) {
@@ -77,8 +77,8 @@ func TestTheEndOfAConnectionEndsRepliesApart(t *testing.T) {
 	})
 }
 
-// Many answers are written at once, and each is whole.
-func TestRepliesApartDoNotMix(t *testing.T) {
+// Responses that are written concurrently do not interleave.
+func TestOutOfOrderReplies_DoNotInterleave(t *testing.T) {
 	until := map[string]chan struct{}{}
 	inBubble(t, ServerConfig{Handler: parked(until), Versions: anyVersion}, func(r *rig) {
 		until["a"] = make(chan struct{}) // made in the bubble

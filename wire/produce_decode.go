@@ -6,8 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// readProduce decodes the usual Produce request in one pass, where its layout and kmsg take two. ok is false
-// for one that is not flexible, has tags or nothing to produce, or is wrong: these two decide about it.
+// readProduce is the fast path for Produce requests: it decodes in one pass, where the layout check and kmsg need
+// two. ok is false if the request is not flexible, has tags, has an empty field, or is malformed. The caller then
+// falls back to the layout check and kmsg.
 func readProduce(version int16, body []byte) (req *kmsg.ProduceRequest, ok bool) {
 	const leastTopic, leastPartition = 3, 6 // bytes
 
@@ -40,11 +41,11 @@ func readProduce(version int16, body []byte) (req *kmsg.ProduceRequest, ok bool)
 	return req, !d.unusual && len(d.b) == 0
 }
 
-// A decoder takes the fields of a flexible message off the front of b. Once it has met something unusual, all
-// fields are empty.
+// A decoder reads the fields of a flexible message from the front of b. After input that the fast path does not
+// support, it sets unusual and returns zero values.
 type decoder struct {
 	b       []byte
-	items   int // how many more the lists may have
+	items   int // how many more list items are allowed
 	unusual bool
 }
 
@@ -84,7 +85,7 @@ func (d *decoder) null() (is bool) {
 	return is
 }
 
-// length takes that of a field which is neither null nor empty.
+// length reads the length of a field that is neither null nor empty.
 func (d *decoder) length() int {
 	more, rest, err := uvarint(d.b)
 	if !d.expect(err == nil && more > 1 && int64(more)-1 <= int64(len(rest))) {
@@ -94,7 +95,7 @@ func (d *decoder) length() int {
 	return int(more - 1)
 }
 
-// count takes the length of a list whose items have at least so many bytes.
+// count reads the length of a list whose items each take at least the given number of bytes.
 func (d *decoder) count(least int) int {
 	n := d.length()
 	if d.items -= n; !d.expect(n <= len(d.b)/least && d.items >= 0) {

@@ -15,7 +15,8 @@ func usualProduce(version int16) *kmsg.ProduceRequest {
 	}}
 }
 
-// decodesAsByKmsg reports whether readProduce takes a body. If so, the layout must take it too, and kmsg find the same in it.
+// decodesAsByKmsg reports whether readProduce accepts a body. If it does, the layout check must accept it too, and
+// kmsg must decode the same request.
 func decodesAsByKmsg(t *testing.T, version int16, body []byte) bool {
 	got, ok := readProduce(version, body)
 	if ok {
@@ -26,7 +27,7 @@ func decodesAsByKmsg(t *testing.T, version int16, body []byte) bool {
 	return ok
 }
 
-func TestOnlyTheUsualProduceIsDecodedByHand(t *testing.T) {
+func TestReadProduce_AcceptsOnlyTheCommonForm(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*kmsg.ProduceRequest)
 		usual  bool

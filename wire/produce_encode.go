@@ -2,9 +2,9 @@ package wire
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// appendAcks appends a response to Produce as kmsg would, but without reflection for each partition. ok is
-// false unless the response has a flexible version and nothing to explain.
-func appendAcks(dst []byte, r *kmsg.ProduceResponse) (b []byte, ok bool) {
+// appendProduceResponse encodes a Produce response as kmsg would, but without reflection for each partition. ok is
+// false unless the response has a flexible version and no error messages, record errors, leader hints or tags.
+func appendProduceResponse(dst []byte, r *kmsg.ProduceResponse) (b []byte, ok bool) {
 	const nothingElse = "\x01\x00\x00" // no bad records, no message, no tags
 	ok = r.IsFlexible() && len(r.Brokers)+r.UnknownTags.Len() == 0
 	e := encoder{b: dst, flexible: true}

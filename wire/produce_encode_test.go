@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestAcksAreEncodedAsByKmsg(t *testing.T) {
+func TestProduceResponse_MatchesKmsg(t *testing.T) {
 	type partition = kmsg.ProduceResponseTopicPartition
 	for name, change := range map[string]func(*kmsg.ProduceResponse, *partition){
 		"usual":   func(*kmsg.ProduceResponse, *partition) {},
@@ -26,8 +26,8 @@ func TestAcksAreEncodedAsByKmsg(t *testing.T) {
 		}}
 		change(r, &r.Topics[0].Partitions[0])
 		for r.Version = range r.MaxVersion() + 1 {
-			require.Equal(t, seal(r.AppendTo(beginResponse(nil, 8, r)), 0), AppendResponse(nil, 8, r), "%s, version %d", name, r.Version)
-			_, ok := appendAcks(nil, r)
+			require.Equal(t, setFrameLength(r.AppendTo(beginResponse(nil, 8, r)), 0), AppendResponse(nil, 8, r), "%s, version %d", name, r.Version)
+			_, ok := appendProduceResponse(nil, r)
 			require.Equal(t, name == "usual" && r.IsFlexible(), ok)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A prompt request, which the goroutine that reads the connection handles, keeps its place among
-// the others: it is begun after the requests that came before it, and answered after them.
+// A Prompt request, which the reading goroutine handles itself, stays in order: it starts after the earlier
+// requests, and its response follows theirs.
 func TestPromptRequestsKeepTheirPlace(t *testing.T) {
 	var mu sync.Mutex
 	var begun []string
@@ -50,7 +50,7 @@ func TestPromptRequestsKeepTheirPlace(t *testing.T) {
 		}
 		synctest.Wait()
 		mu.Lock()
-		require.Equal(t, []string{"produce 500", "produce 1", "metadata"}, begun, "none begins beside one that is not prompt")
+		require.Equal(t, []string{"produce 500", "produce 1", "metadata"}, begun, "no request starts while a non-Prompt request is being handled")
 		mu.Unlock()
 		for i, req := range all {
 			resp := req.ResponseKind()
@@ -66,7 +66,7 @@ func TestPromptRequestsKeepTheirPlace(t *testing.T) {
 
 // A prompt reply may close the connection like any other, and the server notices that a client has
 // gone while replies to it are waiting.
-func TestPromptRequestsAndTheEnd(t *testing.T) {
+func TestPromptRequests_CloseAndDisconnect(t *testing.T) {
 	ended := make(chan time.Duration, 1)
 	prompt := func(int16) bool { return true }
 	t.Run("by the server", func(t *testing.T) {

@@ -9,9 +9,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Relay is what a group's broker adds to a request of the group when it passes the request on to
-// the active coordinator. It travels in a tagged field of the Envelope that Kafka does not know and
-// would skip.
+// A Relay is the data that a group coordinator adds to a group request when it forwards the request to the active
+// coordinator (Kafka's controller). It is sent in a private tagged field of the Envelope, which Kafka would skip.
 type Relay struct {
 	// Broker leads the group's partition of __consumer_offsets in LeaderEpoch, or so
 	// it believes.
@@ -21,18 +20,18 @@ type Relay struct {
 	// relayed for the first time, and stays the same when the request is relayed again.
 	NewMemberID string
 	ClientHost  string // the client's address as Kafka writes it: "/127.0.0.1"
-	// Age is how long the broker has held back the sign of life that a Heartbeat reports.
+	// Age is how long ago the broker received the member heartbeat that a forwarded Heartbeat reports.
 	Age time.Duration
 }
 
-// EnvelopeRoom is more than an Envelope adds to the request in it. The longest part is a new member's
-// id, because it begins with the client's id.
+// EnvelopeRoom is an upper bound on the bytes that an Envelope adds to its request. The largest part is a new
+// member's id, because it begins with the client id.
 const EnvelopeRoom = 64 << 10
 
-// Tags of our own in Envelope, far from Kafka's.
+// Private tags of Envelope, far above Kafka's.
 const (
-	tagRelay     = 10_000 // of a request: a Relay
-	tagShownUpTo = 10_001 // of a response: a metadata offset
+	tagRelay         = 10_000 // of a request: a Relay
+	tagVisibleOffset = 10_001 // of a response: a metadata offset
 )
 
 const relayVersion = 2
@@ -58,17 +57,17 @@ func RelayOf(env *kmsg.EnvelopeRequest) (r Relay, ok bool, err error) {
 	})
 }
 
-// PutShownUpTo adds to an answer the metadata offset up to which it shows committed facts. The
-// group's broker passes the answer on once it has replayed the metadata log up to there.
+// PutShownUpTo adds to a response the metadata offset of the committed group metadata that the response reflects.
+// The group coordinator holds the response until it has applied the metadata log up to that offset.
 func PutShownUpTo(env *kmsg.EnvelopeResponse, offset int64) {
 	e := metadata.Encoder{}
 	e.Int(offset)
-	env.UnknownTags.Set(tagShownUpTo, e.Buf)
+	env.UnknownTags.Set(tagVisibleOffset, e.Buf)
 }
 
-// ShownUpTo returns the offset that PutShownUpTo has added to an answer, or 0 if there is none.
+// ShownUpTo returns the offset that PutShownUpTo has added to a response, or 0 if there is none.
 func ShownUpTo(env *kmsg.EnvelopeResponse) (int64, error) {
-	offset, _, err := readTag(&env.UnknownTags, tagShownUpTo, (*metadata.Decoder).Int)
+	offset, _, err := readTag(&env.UnknownTags, tagVisibleOffset, (*metadata.Decoder).Int)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", metadata.ErrUnknownServer, err)
 	}

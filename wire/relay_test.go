@@ -39,7 +39,7 @@ func TestRelayTravelsInTheEnvelope(t *testing.T) {
 	require.Equal(t, int64(1<<40), offset)
 }
 
-func TestMalformedRelayIsAnAnswer(t *testing.T) {
+func TestMalformedRelay_ReturnsError(t *testing.T) {
 	env := kmsg.NewPtrEnvelopeRequest()
 	PutRelay(env, Relay{NewMemberID: "a-1"})
 	var whole []byte
@@ -51,7 +51,7 @@ func TestMalformedRelayIsAnAnswer(t *testing.T) {
 		require.ErrorIs(t, err, metadata.ErrInvalidRequest)
 	}
 	resp := kmsg.NewPtrEnvelopeResponse()
-	resp.UnknownTags.Set(tagShownUpTo, nil)
+	resp.UnknownTags.Set(tagVisibleOffset, nil)
 	_, err := ShownUpTo(resp)
 	require.Error(t, err)
 }

@@ -16,7 +16,7 @@ type Request struct {
 	Header
 	Body kmsg.Request
 	Conn *Conn
-	Size int // of the frame, in bytes; 0 for a parcel
+	Size int // of the frame, in bytes; 0 for a direct message
 }
 
 // A Reply is what a handler returns. The replies of a connection are written in the order of its
@@ -30,19 +30,17 @@ type Reply struct {
 	// RecordBatches are sent.
 	Records [][]slab.Span
 
-	// Later, if set, returns the response instead. While it waits, the connection's next request is
-	// begun. It is called exactly once, by the connection's writer, even if None is set. Whatever
-	// it waits for must end with the handler's ctx, or be a disk call. A nil response closes the
-	// connection, unless None is set.
+	// Later, if set, returns the response instead of Response. While it waits, the connection's next request is
+	// started. The connection's writer calls it exactly once, even if None is set. It may only wait for disk I/O or
+	// for something that ends with the handler's ctx. A nil response closes the connection, unless None is set.
 	Later func() kmsg.Response
 
-	// OutOfOrder, together with Later, takes the response out of order: it is written as soon as it
-	// is known, and holds no other back. This is only for a peer that tells answers apart by their
-	// correlation ids, as another node does and a Kafka client does not. Later is then called on a
-	// goroutine of its own.
+	// OutOfOrder, together with Later, writes the response as soon as it is ready, without delaying other
+	// responses. Use it only for peers that match responses by correlation id: other nodes do, Kafka clients do
+	// not. Later then runs on its own goroutine.
 	OutOfOrder bool
 
-	// Mute is how long the connection's next request waits before it is begun (KIP-219).
+	// Mute is how long the connection is throttled before its next request is started (KIP-219).
 	Mute time.Duration
 
 	// None means that no response is sent, as for a produce request with acks=0.
@@ -51,16 +49,15 @@ type Reply struct {
 	// Close closes the connection once this reply and all earlier ones are written.
 	Close bool
 
-	// Release, if set, is called once, when the response has been written or never will be.
-	// It can give buffers back. For a parcel it is the client that calls it, or nobody if that has gone.
+	// Release, if set, is called once, when the response has been written or never will be. It can return buffers
+	// to their pools. For a direct message the client calls it, so it is not called if the client has disconnected.
 	Release func()
 }
 
-// A Handler answers requests. The requests of one connection are passed to Handle in order, each
-// after Handle has returned for the previous one; those of different connections are handled
-// concurrently. ctx ends when the connection does, even while Handle waits, since the next frame is
-// read ahead. The exception is a prompt request (ServerConfig.Prompt): until its Handle has
-// returned, nobody notices that the client has closed the connection.
+// A Handler handles requests. The requests of one connection are passed to Handle in order, each after Handle has
+// returned for the previous one. Different connections are handled concurrently. ctx ends when the connection does,
+// even while Handle waits, because the next frame is read ahead. The exception is a ServerConfig.Prompt request:
+// the server notices a disconnect only after its Handle has returned.
 type Handler interface {
 	Handle(ctx context.Context, r *Request) Reply
 }

@@ -10,26 +10,26 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A responseFrame is a response as it is sent: one frame, in pieces. So the records of a fetch need
-// not be copied once more, into the frame between the fields of their response.
+// A responseFrame is one encoded response, held in pieces so that the records of a fetch need not be copied into
+// the frame.
 type responseFrame struct {
-	head    []byte      // the frame without what was left out of it
-	gaps    []gap       // where that belongs
-	lent    []slab.Span // what belongs there
+	head    []byte      // the encoded frame without the referenced records
+	gaps    []gap       // the positions in head where records belong
+	lent    []slab.Span // the referenced records
 	pieces  []slab.Span
-	buffers net.Buffers // the pieces, as a connection takes them
+	buffers net.Buffers // the pieces, in the form that WriteBuffers takes
 }
 
-// A gap is a place in a frame whose bytes are missing: they are in the spans [from, to).
+// A gap is a position in responseFrame.head where the spans lent[from:to] belong.
 type gap struct{ at, from, to int }
 
-// responseFrames holds those that are not in use.
+// responseFrames pools unused response frames.
 var responseFrames = sync.Pool{New: func() any { return new(responseFrame) }}
 
-func takeResponseFrame() *responseFrame { return responseFrames.Get().(*responseFrame) }
+func getResponseFrame() *responseFrame { return responseFrames.Get().(*responseFrame) }
 
-func giveResponseFrame(f *responseFrame) {
-	if cap(f.head) > keptBuffer {
+func putResponseFrame(f *responseFrame) {
+	if cap(f.head) > maxKeptBuffer {
 		return
 	}
 	clear(f.lent)
@@ -38,7 +38,7 @@ func giveResponseFrame(f *responseFrame) {
 	responseFrames.Put(f)
 }
 
-// write makes f the frame of a response. records is Reply.Records; only a fetch has them.
+// write encodes a response into f. records is Reply.Records, which only a fetch has.
 func (f *responseFrame) write(h Header, resp kmsg.Response, records [][]slab.Span) error {
 	resp.SetVersion(h.Version)
 	f.pieces, f.buffers, f.gaps, f.lent = f.pieces[:0], f.buffers[:0], f.gaps[:0], f.lent[:0]
@@ -66,15 +66,15 @@ func appendLength(dst []byte, n int, flexible bool) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(n))
 }
 
-// A buffersWriter is a connection that takes a message in pieces and sends it as one. Copying the
-// pieces together would cost up to 17 % (BenchmarkProduce in bench).
+// A buffersWriter is a connection that takes a message in pieces and sends it as one, which saves copying the
+// pieces together (BenchmarkProduce in bench).
 type buffersWriter interface {
 	WriteBuffers(pieces net.Buffers) error
 }
 
 // send writes the frame, with one call if the connection supports that.
 func (f *responseFrame) send(nc net.Conn) error {
-	defer f.giveBack()
+	defer f.release()
 	if len(f.pieces) > 1 {
 		if nc, ok := nc.(buffersWriter); ok {
 			for _, piece := range f.pieces {
@@ -91,8 +91,8 @@ func (f *responseFrame) send(nc net.Conn) error {
 	return nil
 }
 
-// giveBack gives back the records, after they were copied into the connection.
-func (f *responseFrame) giveBack() {
+// release releases the records after the connection has copied them.
+func (f *responseFrame) release() {
 	for _, piece := range f.pieces {
 		piece.GiveBack()
 	}

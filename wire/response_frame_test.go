@@ -16,8 +16,8 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A response in pieces is, byte for byte, the frame that kmsg writes in one.
-func TestPiecesAreTheFrame(t *testing.T) {
+// The pieces of a response frame add up to exactly the bytes that kmsg encodes.
+func TestResponseFrame_MatchesKmsg(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	l := new(responseFrame) // reused, as connections do
 	most := kmsg.NewPtrFetchResponse().MaxVersion()
@@ -30,15 +30,15 @@ func TestPiecesAreTheFrame(t *testing.T) {
 			require.NoError(t, l.write(Header{Key: 1, Version: version, CorrelationID: 77}, resp, nil))
 			require.Equal(t, want, slab.AppendTo(nil, l.pieces), "version %d", version)
 			require.Equal(t, whole, total(resp), "the response is as it was")
-			if whole >= lentFrom {
+			if whole >= minZeroCopyBytes {
 				require.Greater(t, len(l.pieces), 1)
-				require.Less(t, len(l.head), len(want)-whole+lentFrom, "the records are not in it")
+				require.Less(t, len(l.head), len(want)-whole+minZeroCopyBytes, "the records are not in it")
 			}
 		}
 	}
 }
 
-// So is one with a value in every field.
+// The frame also matches kmsg's if every field of the response is set.
 func TestEveryFieldOfAFetchIsThere(t *testing.T) {
 	resp := kmsg.NewPtrFetchResponse()
 	fill(resp)
@@ -52,7 +52,7 @@ func TestEveryFieldOfAFetchIsThere(t *testing.T) {
 
 // Records that are given as spans make the same frame, and are not copied if there are enough of
 // them.
-func TestSpansAreTheFrame(t *testing.T) {
+func TestResponseFrame_SpansMatchKmsg(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	l := new(responseFrame)
 	most := kmsg.NewPtrFetchResponse().MaxVersion()
@@ -85,7 +85,7 @@ func TestSpansAreTheFrame(t *testing.T) {
 					sent = append(sent, s)
 				}
 			}
-			if slab.Size(all) < lentFrom {
+			if slab.Size(all) < minZeroCopyBytes {
 				require.Len(t, l.pieces, 1)
 				continue
 			}
@@ -111,8 +111,7 @@ func spansOf(rng *rand.Rand, b []byte) (spans []slab.Span) {
 	return spans
 }
 
-// A sink is a connection that keeps what is written to it. The other two kinds take pieces and
-// spans.
+// A sink is a connection that keeps what is written to it. A pieceSink also implements WriteBuffers.
 type sink struct {
 	net.Conn
 	got   bytes.Buffer
@@ -132,7 +131,7 @@ func (s *pieceSink) WriteBuffers(pieces net.Buffers) error {
 	return err
 }
 
-func TestAFrameIsSentAsTheConnectionLikes(t *testing.T) {
+func TestResponseFrame_UsesWriteBuffersIfAvailable(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	l := new(responseFrame)
 	for range 30 {
@@ -199,19 +198,19 @@ func fetched(rng *rand.Rand) *kmsg.FetchResponse {
 }
 
 // A buffer serves frames that it has room for, and goes back to the pool for its size.
-func TestBuffersComeBackBySize(t *testing.T) {
+func TestBuffers_PooledBySize(t *testing.T) {
 	for i, room := range bufferSizes {
-		require.Equal(t, room, roomFor(room))
+		require.Equal(t, room, roundUpToPoolSize(room))
 		if i > 0 {
-			require.Equal(t, room, roomFor(bufferSizes[i-1]+1))
+			require.Equal(t, room, roundUpToPoolSize(bufferSizes[i-1]+1))
 		}
 	}
 	b := make([]byte, 10, 300<<10)
-	giveBuffer(&b)
+	putBuffer(&b)
 	for range 100 { // a pool may lose buffers, but never mistakes one size for another
-		require.Less(t, cap(*takeBuffer(0)), 1<<10)
+		require.Less(t, cap(*getBuffer(0)), 1<<10)
 	}
-	if got := takeBuffer(200 << 10); cap(*got) > 0 {
+	if got := getBuffer(200 << 10); cap(*got) > 0 {
 		require.GreaterOrEqual(t, cap(*got), 200<<10)
 		require.Empty(t, *got)
 	}
@@ -234,16 +233,16 @@ func TestNoRecordsAreNotNull(t *testing.T) {
 	}
 }
 
-func TestRecordsThatAreSentAreGivenBack(t *testing.T) {
+func TestResponseFrame_ReleasesSentRecords(t *testing.T) {
 	var free atomic.Int32
 	s := slab.Reused(5_000, func() { free.Add(1) })
 	for _, to := range []net.Conn{&sink{}, &pieceSink{}} {
-		l := takeResponseFrame()
-		for _, size := range []int{5_000, lentFrom - 1} { // the smaller records are copied into the frame
+		l := getResponseFrame()
+		for _, size := range []int{5_000, minZeroCopyBytes - 1} { // the smaller records are copied into the frame
 			require.NoError(t, l.write(Header{Version: 12}, partitions(2), [][]slab.Span{{s.Span(0, size)}, nil}))
 			require.NoError(t, l.send(to))
 		}
-		giveResponseFrame(l)
+		putResponseFrame(l)
 	}
 	s.Retire()
 	require.EqualValues(t, 1, free.Load())

@@ -25,33 +25,33 @@ type ServerConfig struct {
 	// served. If it is nil, everything that kmsg can decode is accepted.
 	Versions func(key int16) (low, high int16, ok bool)
 
-	// Prompt reports whether Handle, for requests with this key, waits for nothing but this node's
-	// own disk. Such requests may be handled by the goroutine that reads the connection, which
-	// reads nothing meanwhile: that saves waking another one for each record, a twelfth of the
-	// processor time (BenchmarkExchange/rf=1 in bench). If Prompt is nil, there are no such keys.
+	// Prompt reports whether requests with this key are non-blocking: Handle waits for nothing but this node's own
+	// disk. The goroutine that reads the connection may handle such requests itself, and reads nothing meanwhile.
+	// That saves one goroutine wakeup per request (BenchmarkExchange/rf=1 in bench). If Prompt is nil, no key
+	// qualifies.
 	Prompt func(key int16) bool
 
-	// TurnAway, if set, is asked about each new connection. If it returns more than 0, the connection is
-	// held for that long and closed.
+	// TurnAway, if set, is called for each new connection and can reject it, for example for a connection quota. If
+	// it returns a positive duration, the server holds the connection for that long and closes it.
 	TurnAway func(*Conn) time.Duration
 
 	MaxRequestBytes int          // default DefaultMaxRequestBytes
 	Logger          *slog.Logger // default: discard
-	OnClose         func(*Conn)  // called when all goroutines of a connection have ended but the calling one
-	OnFull          func(error)  // called again and again while no connection can be accepted, with the reason
+	OnClose         func(*Conn)  // called by a connection's last goroutine, after the others have ended
+	OnFull          func(error)  // called with the reason each time that Accept fails temporarily
 }
 
-// A Server speaks Kafka's protocol on one listener. Each connection has three goroutines: one reads
-// ahead and handles prompt requests, one handles all other requests, and one writes. Serve runs in
-// its caller's goroutine. Close joins them all.
+// A Server serves Kafka's protocol on one listener. Each connection has three goroutines: one reads ahead and
+// handles ServerConfig.Prompt requests, one handles all other requests, and one writes. Serve runs in its caller's
+// goroutine. Close waits for all of them.
 type Server struct {
 	cfg    ServerConfig
-	host   Host            // the handler, if it is one
+	host   Host            // the handler, if it implements Host
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // for the connections, and for Serve
 
-	encodeAll bool // the server accepts no parcels
+	encodeAll bool // the server accepts no direct messages
 
 	mu     sync.Mutex
 	conns  map[*Conn]struct{}
@@ -145,7 +145,7 @@ func (s *Server) start(nc net.Conn) {
 	}
 	s.conns[c] = struct{}{}
 	s.wg.Go(func() {
-		if !c.turnedAway() {
+		if !c.rejectIfThrottled() {
 			c.serve()
 		}
 		s.mu.Lock()

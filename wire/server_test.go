@@ -19,8 +19,8 @@ import (
 	"github.com/brokersim/brokersim/internal/network"
 )
 
-// A rig is a server on a network, with methods to connect and talk to it. It lives in a bubble,
-// which finds every goroutine that is left.
+// A rig is a test server on a simulated network, with methods to connect and send requests. It runs in a synctest
+// bubble, which detects leaked goroutines.
 type rig struct {
 	t      *testing.T
 	net    *network.Network
@@ -76,7 +76,7 @@ func (r *rig) closed(nc net.Conn) {
 	require.Equal(r.t, io.EOF, err)
 }
 
-// named answers a Metadata request with the client's topics, so that answers can be told apart.
+// named responds to a Metadata request with the requested topics, so that responses can be distinguished.
 func named(r *Request) kmsg.Response {
 	resp := kmsg.NewPtrMetadataResponse()
 	for _, topic := range r.Body.(*kmsg.MetadataRequest).Topics {
@@ -89,7 +89,7 @@ func ask(topic string) *kmsg.MetadataRequest {
 	return &kmsg.MetadataRequest{Version: 9, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
 }
 
-func TestRequestsAreBegunAndAnsweredInOrder(t *testing.T) {
+func TestRequests_StartAndRespondInOrder(t *testing.T) {
 	gates := map[string]chan struct{}{"a": make(chan struct{}), "c": make(chan struct{})}
 	var mu sync.Mutex
 	var begun []string
@@ -195,7 +195,7 @@ func TestBadInput(t *testing.T) {
 				nc := r.raw()
 				_, err := nc.Write(append(bytes.Clone(good), c.send...))
 				require.NoError(t, err)
-				require.Equal(t, int32(1), r.receive(nc, &kmsg.MetadataResponse{Version: 9}), "what came before it is answered")
+				require.Equal(t, int32(1), r.receive(nc, &kmsg.MetadataResponse{Version: 9}), "earlier requests get their responses")
 				if c.leaves {
 					nc.Close()
 				} else {
@@ -258,8 +258,8 @@ func TestReplyKinds(t *testing.T) {
 	})
 }
 
-// Behind tells of later requests only, even if a request has come before the last one was quite done.
-func TestNoRequestIsBehindItself(t *testing.T) {
+// Behind signals only later requests, even if a request arrives before the previous one has completely finished.
+func TestBehind_SignalsOnlyLaterRequests(t *testing.T) {
 	var behind atomic.Int32
 	inBubble(t, ServerConfig{Handler: HandlerFunc(func(_ context.Context, r *Request) Reply {
 		select {

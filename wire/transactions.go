@@ -6,8 +6,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// TransactionVersion returns the protocol of transactions that a request speaks, which its version
-// says (KIP-890).
+// TransactionVersion returns the transaction protocol that a request uses, which follows from its API version
+// (KIP-890).
 func TransactionVersion(req kmsg.Request) metadata.TransactionVersion {
 	switch key, v := kmsg.Key(req.Key()), req.GetVersion(); {
 	case key == kmsg.Produce && v >= 12, key == kmsg.AddPartitionsToTxn && v >= 4, key == kmsg.EndTxn && v >= 5, key == kmsg.TxnOffsetCommit && v >= 5:
@@ -16,10 +16,11 @@ func TransactionVersion(req kmsg.Request) metadata.TransactionVersion {
 	return metadata.TV0
 }
 
-// tagMeant is that of a topic in AddPartitionsToTxn and WriteTxnMarkers: a Meant.
-const tagMeant = 10_004
+// tagExpectedTopic is a private tag of a topic in AddPartitionsToTxn and WriteTxnMarkers. Its value is a Meant.
+const tagExpectedTopic = 10_004
 
-// Meant says what a broker means by a topic that a request can only name.
+// Meant holds the topic id and leader epoch that the sender expects, for requests whose standard fields carry only
+// the topic name.
 type Meant struct {
 	Topic       metadata.UUID
 	LeaderEpoch int32 // of the partitions; -1: any
@@ -30,12 +31,12 @@ func PutMeant(tags *kmsg.Tags, m Meant) {
 	e := metadata.Encoder{Buf: make([]byte, 0, 24)}
 	e.UUID(m.Topic)
 	e.Int(int64(m.LeaderEpoch))
-	tags.Set(tagMeant, e.Buf)
+	tags.Set(tagExpectedTopic, e.Buf)
 }
 
 // MeantBy returns what PutMeant has added. Without that, the id is zero and the epoch -1.
 func MeantBy(tags *kmsg.Tags) Meant {
-	m, ok, err := readTag(tags, tagMeant, func(d *metadata.Decoder) Meant { return Meant{d.UUID(), d.Int32()} })
+	m, ok, err := readTag(tags, tagExpectedTopic, func(d *metadata.Decoder) Meant { return Meant{d.UUID(), d.Int32()} })
 	if !ok || err != nil {
 		return Meant{LeaderEpoch: -1}
 	}

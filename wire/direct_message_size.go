@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// admits reports whether the server would accept the bytes of a parcel. If not, the client sends the bytes, so the
-// server rejects a request in one place only.
-func (s *Server) admits(p *parcel) bool {
+// acceptsDirect reports whether the server would accept the encoded form of a direct message. If not, the client
+// sends the encoded form, so that requests are rejected in one place only.
+func (s *Server) acceptsDirect(p *directMessage) bool {
 	low, high, ok := s.versions(p.header.Key)
 	if !ok || p.header.Version < low || p.header.Version > high {
 		return false
@@ -16,14 +16,14 @@ func (s *Server) admits(p *parcel) bool {
 	if fetch, ok := p.request.(*kmsg.FetchRequest); ok {
 		return maxFetchFrame(p.header, fetch) <= s.cfg.MaxRequestBytes
 	}
-	buf := takeBuffer(0)
-	defer giveBuffer(buf)
+	buf := getBuffer(0)
+	defer putBuffer(buf)
 	*buf = AppendRequest(*buf, p.header, p.request)
 	return len(*buf)-4 <= s.cfg.MaxRequestBytes // the length itself does not count
 }
 
-// maxFetchFrame returns an upper bound on the size of a fetch in any version. Each acknowledged record waits for a
-// fetch, so its size is not found by encoding it.
+// maxFetchFrame returns an upper bound on the encoded size of a fetch in any version. It avoids encoding the
+// request, because every acks=all write waits for a fetch.
 func maxFetchFrame(h Header, req *kmsg.FetchRequest) int {
 	const fixed, perTopic, perPartition = 128, 32, 80 // without strings and unknown tags
 	size := fixed + len(req.Rack) + maxTagBytes(&req.UnknownTags) + maxTagBytes(&req.ReplicaState.UnknownTags)

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A strictHost notes what is refused.
+// A strictHost records the rejections that it is notified of.
 type strictHost struct {
 	HandlerFunc
 	idle time.Duration
@@ -42,8 +42,8 @@ func framed(message string) string {
 	return string(binary.BigEndian.AppendUint32(nil, uint32(len(message)))) + message
 }
 
-// Whatever else speaks to a broker's port is recognised, and its connection closed.
-func TestWhatIsRefusedIsExplained(t *testing.T) {
+// The server recognizes other protocols on a broker's port, and closes the connection.
+func TestRejection_ReportsReason(t *testing.T) {
 	const clientHello, header = "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "\x00\x00\x00\x07\x00\x03web"
 	for _, x := range []struct{ sent, told string }{
 		{clientHello, "somebody TLS: this port speaks"},
@@ -77,9 +77,8 @@ func TestWhatIsRefusedIsExplained(t *testing.T) {
 	}
 }
 
-// As in Kafka, a null where the protocol has none closes the connection. kmsg would take it for an
-// empty value.
-func TestANullWhereThereIsNone(t *testing.T) {
+// As in Kafka, a null in a non-nullable field closes the connection. kmsg would treat it as an empty value.
+func TestNullInNonNullableField_ClosesConnection(t *testing.T) {
 	const null = "\xff\xff"
 	for _, x := range []struct {
 		name, sent string
@@ -102,7 +101,7 @@ func TestANullWhereThereIsNone(t *testing.T) {
 	}
 }
 
-// A connection on which nothing happens is closed. Requests, answers and single bytes count.
+// An idle connection is closed. Requests, responses and single bytes count as activity.
 func TestIdleConnectionsAreClosed(t *testing.T) {
 	inBubble(t, ServerConfig{Handler: newStrictHost(10 * time.Minute)}, func(r *rig) {
 		nc := r.raw()

@@ -31,7 +31,8 @@ func partitions(n int) *kmsg.FetchResponse {
 	return resp
 }
 
-// A follower fetches from a server that answers after a second, or when it is hurried, with reused memory.
+// A follower fetches from a server that responds after a second or when it is interrupted, and that reuses its
+// memory.
 type follower struct {
 	*rig
 	client          *Client
@@ -41,7 +42,7 @@ type follower struct {
 }
 
 func (f *follower) Handle(ctx context.Context, r *Request) Reply {
-	if silent(r.Body) {
+	if expectsNoResponse(r.Body) {
 		return Reply{None: true}
 	}
 	f.askedByParcel.Store(r.Body == f.req)
@@ -56,13 +57,13 @@ func (f *follower) Handle(ctx context.Context, r *Request) Reply {
 	return Reply{Response: partitions(2), Records: [][]slab.Span{nil, {records}}, Release: func() { f.released.Add(1) }}
 }
 
-// A trip is how a fetch went.
+// A trip records how a fetch was transported.
 type trip struct {
-	there, back bool // as a parcel
+	there, back bool // whether the request, and the response, was a direct message
 	took        time.Duration
 }
 
-// fetch requires the same answer, given back once, whichever way it has come.
+// fetch requires the same response, released exactly once, whether it was encoded or direct.
 func (f *follower) fetch() trip {
 	synctest.Wait()
 	began := time.Now()
@@ -73,7 +74,7 @@ func (f *follower) fetch() trip {
 	require.Equal(f.t, "records", string(slab.AppendTo(nil, got.Records[1])))
 	back := got.Records[1][0].Shared()
 	if synctest.Wait(); back {
-		require.Zero(f.t, f.freed.Load()+f.released.Load(), "the client still looks at it")
+		require.Zero(f.t, f.freed.Load()+f.released.Load(), "the client still uses the memory")
 	}
 	got.GiveBack()
 	got.GiveBack()
@@ -99,7 +100,7 @@ func followingWith(t *testing.T, cfg ServerConfig, test func(*follower)) {
 
 var here, there = []string{"clients"}, []string{"broker-1"}
 
-func TestNoParcelEscapesAFault(t *testing.T) {
+func TestDirectMessage_NeverBypassesAFault(t *testing.T) {
 	const s = time.Second
 	following(t, func(f *follower) {
 		t := f.t
@@ -122,7 +123,7 @@ func TestNoParcelEscapesAFault(t *testing.T) {
 	})
 }
 
-func TestAParcelIsAwaitedNoLongerThanBytes(t *testing.T) {
+func TestDirectMessage_TimesOutLikeEncodedRequest(t *testing.T) {
 	for want, happen := range map[error]func(*follower){
 		os.ErrDeadlineExceeded: func(f *follower) { f.net.Cut(here, there) },
 		io.ErrUnexpectedEOF:    func(f *follower) { f.server.Conns()[0].Close() },
@@ -137,12 +138,12 @@ func TestAParcelIsAwaitedNoLongerThanBytes(t *testing.T) {
 	}
 }
 
-func TestEncodeAll_TurnsParcelsOff(t *testing.T) {
+func TestEncodeAll_TurnsDirectMessagesOff(t *testing.T) {
 	t.Setenv(encodeAllVariable, "1")
 	followingWith(t, ServerConfig{}, func(f *follower) { require.Equal(f.t, trip{false, false, time.Second}, f.fetch()) })
 }
 
-func TestParcel_RejectedExactlyWhenItsBytesAre(t *testing.T) {
+func TestDirectMessage_RejectedExactlyWhenItsBytesAre(t *testing.T) {
 	t.Setenv(encodeAllVariable, "")
 	fetch, markers := &kmsg.FetchRequest{Version: 18}, &kmsg.WriteTxnMarkersRequest{Version: 1}
 	fill(fetch)

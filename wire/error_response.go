@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ErrorAnswer returns a response to req that says nothing but code: for the request as a whole, or
-// for each thing that req names (a topic, a partition, a group, ...). Where an answer has room for
-// both, the error is where Kafka has it (see placeError).
+// ErrorAnswer returns an error response to req with the given code, either at the top level or for each item that
+// req names (a topic, a partition, a group, ...). If the response has fields for both, the error goes where Kafka
+// puts it (see placeError).
 func ErrorAnswer(req kmsg.Request, code int16) kmsg.Response {
 	if req.Key() == apiVersions && code == kerr.UnsupportedVersion.Code {
 		return unsupportedApiVersions(0, max(0, req.GetVersion()-1))
@@ -26,21 +26,21 @@ func ErrorAnswer(req kmsg.Request, code int16) kmsg.Response {
 	return resp
 }
 
-// ExplainedAnswer is ErrorAnswer with a message beside each error that has room for one.
+// ExplainedAnswer is like ErrorAnswer, and also sets the error message wherever the response has a field for one.
 func ExplainedAnswer(req kmsg.Request, code int16, message string) kmsg.Response {
 	resp := ErrorAnswer(req, code)
-	explain(reflect.ValueOf(resp).Elem(), reflect.ValueOf(&message))
+	setErrorMessages(reflect.ValueOf(resp).Elem(), reflect.ValueOf(&message))
 	return resp
 }
 
-func explain(item, message reflect.Value) {
-	if code, room := item.FieldByName("ErrorCode"), item.FieldByName("ErrorMessage"); code.IsValid() && room.IsValid() && code.Int() != 0 {
-		room.Set(message)
+func setErrorMessages(item, message reflect.Value) {
+	if code, messageField := item.FieldByName("ErrorCode"), item.FieldByName("ErrorMessage"); code.IsValid() && messageField.IsValid() && code.Int() != 0 {
+		messageField.Set(message)
 	}
 	for i := range item.NumField() {
 		if list := item.Field(i); list.Kind() == reflect.Slice && list.Type().Elem().Kind() == reflect.Struct {
 			for j := range list.Len() {
-				explain(list.Index(j), message)
+				setErrorMessages(list.Index(j), message)
 			}
 		}
 	}
@@ -56,9 +56,9 @@ func ErrorAnswerFrame(request []byte, code int16) []byte {
 	return AppendResponse(nil, h.CorrelationID, ErrorAnswer(req, code))[4:]
 }
 
-// mirror copies what req names into the fields of resp with the same names, item by item, and sets
-// every error code on the way. Lists that req does not have become empty, not null, since some
-// clients do not check.
+// mirror copies the fields of req to the fields of resp with the same names, recursing into lists, and sets every
+// error code. Lists that req does not have become empty instead of null, because some clients do not check for
+// null.
 func mirror(resp, req reflect.Value, code int16) {
 	if d, ok := resp.Addr().Interface().(interface{ Default() }); ok {
 		d.Default()
@@ -75,7 +75,7 @@ func mirror(resp, req reflect.Value, code int16) {
 		named := req.FieldByName(name)
 		switch {
 		case field.Kind() == reflect.Slice:
-			for _, by := range namedBy[name] {
+			for _, by := range requestListsFor[name] {
 				if other := req.FieldByName(by); other.IsValid() && other.Len() > 0 {
 					named = other
 				}
@@ -93,9 +93,9 @@ func mirror(resp, req reflect.Value, code int16) {
 	}
 }
 
-// namedBy has the lists of answers whose items are named in a list of another name in the request,
-// in some versions or in all.
-var namedBy = map[string][]string{
+// requestListsFor maps the name of a response list to the request lists that identify its items, where the names
+// differ in some or all versions.
+var requestListsFor = map[string][]string{
 	"Topics":            {"TopicNames"},           // DeleteTopics before version 6
 	"Coordinators":      {"CoordinatorKeys"},      // FindCoordinator
 	"TransactionStates": {"TransactionalIDs"},     // DescribeTransactions
@@ -137,7 +137,7 @@ func mirrorList(list, named reflect.Value, code int16) {
 		switch item := named.Index(i); item.Kind() {
 		case reflect.Struct:
 			mirror(items.Index(i), item, code)
-		default: // a list of ids: each id identifies one item of the answer
+		default: // a list of ids: each id identifies one item of the response
 			identify(items.Index(i), item, code)
 		}
 	}
@@ -154,7 +154,7 @@ func identify(item, id reflect.Value, code int16) {
 		switch field := item.Field(i); {
 		case item.Type().Field(i).Name == "ErrorCode":
 			field.SetInt(int64(code))
-		case item.Type().Field(i).Name == "ErrorMessage": // it could hold a name, and comes first in some answers
+		case item.Type().Field(i).Name == "ErrorMessage": // skipped: it has the type of a name, and comes first in some responses
 		case !set && field.Type() == id.Type():
 			field.Set(id)
 			set = true
