@@ -118,8 +118,8 @@ func decodeDelta(d *Decoder) Delta {
 	}
 }
 
-// AppendTo appends the encoding of the image to dst. Equal images have equal
-// bytes, however they came about.
+// AppendTo appends the encoding of the image to dst. Equal images have the same encoding, regardless of the deltas
+// that produced them.
 func (im *Image) AppendTo(dst []byte) []byte {
 	e := Encoder{Buf: dst}
 	e.Byte(Version)

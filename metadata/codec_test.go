@@ -93,7 +93,7 @@ func nilIfEmptyMap[K comparable, V any](m map[K]V) map[K]V {
 	return m
 }
 
-func TestDeltasComeBackAsTheyWere(t *testing.T) {
+func TestDeltas_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		deltas := nilIfEmpty(rapid.SliceOfN(anyDelta, 0, 6).Draw(t, "deltas"))
 		b := AppendDeltas(nil, deltas)
@@ -107,7 +107,7 @@ func TestDeltasComeBackAsTheyWere(t *testing.T) {
 	})
 }
 
-func TestImageComesBackAsItWas(t *testing.T) {
+func TestImage_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		im := NewImage(anyText.Draw(t, "cluster"))
 		for i, deltas := range rapid.SliceOfN(rapid.SliceOfN(anyDelta, 0, 4), 0, 4).Draw(t, "commands") {
@@ -170,7 +170,7 @@ func TestEncodingStaysAsItIs(t *testing.T) {
 	require.Equal(t, string(want), got)
 }
 
-func TestMalformedMetadataIsAnAnswer(t *testing.T) {
+func TestMalformedMetadata_ReturnsError(t *testing.T) {
 	for name, c := range map[string]struct {
 		bytes []byte
 		says  string
@@ -241,7 +241,7 @@ func FuzzDecodeDeltas(f *testing.F) {
 		again, err := DecodeDeltas(AppendDeltas(nil, deltas))
 		require.NoError(t, err)
 		require.Equal(t, deltas, again)
-		// Whatever the deltas say, applying them is safe and keeps the image consistent.
+		// Applying any decoded deltas must be safe and keep the image consistent.
 		im := sampleImage().Apply(43, deltas)
 		decoded, err := DecodeImage(im.AppendTo(nil))
 		require.NoError(t, err)

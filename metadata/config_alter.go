@@ -8,23 +8,23 @@ import (
 	"strings"
 )
 
-// A ConfigOp is what is done to one config, with Kafka's number.
+// A ConfigOp is an operation on one config. The values are Kafka's.
 type ConfigOp int8
 
 // The operations of IncrementalAlterConfigs.
 const (
 	SetConfig      ConfigOp = 0
-	DeleteConfig   ConfigOp = 1 // gives back the value of the next layer
+	DeleteConfig   ConfigOp = 1 // the config falls back to the next source in order of precedence
 	AppendConfig   ConfigOp = 2 // adds to a list
 	SubtractConfig ConfigOp = 3 // removes from a list
-	ClearConfigs   ConfigOp = 4 // deletes all; not Kafka's. AlterConfigs names all that is to be set, so it begins with this
+	ClearConfigs   ConfigOp = 4 // deletes all configs; not in Kafka. The older AlterConfigs, which replaces all, starts with it
 )
 
 // A ConfigChange changes one config of a resource.
 type ConfigChange struct {
 	Name  string
 	Op    ConfigOp
-	Value string // not of DeleteConfig
+	Value string // unused for DeleteConfig
 }
 
 // A ResourceChange changes configs of one resource.
@@ -33,9 +33,9 @@ type ResourceChange struct {
 	Changes []ConfigChange
 }
 
-// maxConfigValue is the length of the longest value that a config can be given at run time, in bytes. No
-// config needs a tenth of it, except for lists of replicas and some configs without an effect, such as
-// certificates. Those have Kafka's limit.
+// maxConfigValue is the maximum length of a config value that is set at run time, in bytes. It is far more than
+// most configs need. Lists of replicas and configs without an effect, such as certificates, use maxLongConfigValue,
+// which is Kafka's limit.
 const (
 	maxConfigValue     = 1000
 	maxLongConfigValue = 1<<15 - 1
@@ -45,9 +45,9 @@ const (
 // brokers. Without it, prefixed configs could grow the metadata without a limit.
 const maxBrokerConfigBytes = 256 << 10
 
-// Alter returns what is set on the resource after all changes, or an error and none of them. was is
-// not changed. As in Kafka, the result is checked as a whole: a wrong value that was there before is
-// refused, too.
+// Alter returns the resource's configs after all changes, or an error if any change is invalid. It does not modify
+// was, the current configs. As in Kafka, it validates the whole result, so an invalid value that was already set is
+// rejected too.
 func (r ResourceChange) Alter(was map[string]string) (map[string]string, error) {
 	return LatestConfigs.Alter(r, was)
 }
@@ -91,8 +91,9 @@ const minISR = "min.insync.replicas"
 
 var errMinISR = fmt.Errorf("%w: %s can be set for all brokers or on topics, and not be deleted for all brokers", ErrInvalidConfig, minISR)
 
-// change makes one change. With min.insync.replicas the ELR must stay what it says: replicas that have
-// everything committed. So the config is the same on all brokers, and has a value once it was given one.
+// change applies one change to configs. The ELR guarantee (its members have all committed records) depends on
+// min.insync.replicas, so that config cannot be set on a single broker, and its cluster-wide value cannot be
+// deleted.
 func (r ConfigResource) change(e ConfigEdition, configs map[string]string, c ConfigChange) error {
 	def, limit := e.lookup(r.Type, c.Name), maxConfigValue
 	if def != nil && def.long && c.Op != DeleteConfig {
@@ -128,7 +129,8 @@ func (r ConfigResource) change(e ConfigEdition, configs map[string]string, c Con
 	return nil
 }
 
-// edit adds to a list or removes from it. A list that is not set begins as its default.
+// edit appends to or subtracts from a list config, and returns the new value. A list that is not set starts from
+// its default.
 func (d *ConfigDef) edit(e ConfigEdition, configs map[string]string, c ConfigChange) string {
 	value, ok := configs[c.Name]
 	if !ok {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// DescribeTopic returns every config of a topic, sorted by name, with all the places that give it a
-// value: the topic, the broker, the default.
+// DescribeTopic returns every config of a topic, sorted by name, with all sources that set it: the topic, the
+// broker, the default.
 func (c *BrokerConfig) DescribeTopic(overrides map[string]string) []ConfigEntry {
 	entries := make([]ConfigEntry, 0, len(configIndex[TopicScope]))
 	for i := range allConfigDefs {
@@ -49,7 +49,7 @@ func (c *BrokerConfig) DescribeBroker() []ConfigEntry {
 	return entries
 }
 
-// DescribeAllBrokers returns what is set at run time for all brokers, sorted by name.
+// DescribeAllBrokers returns the dynamic cluster-wide broker defaults, sorted by name.
 func (im *Image) DescribeAllBrokers() []ConfigEntry {
 	var entries []ConfigEntry
 	for _, name := range slices.Sorted(maps.Keys(im.Configs(AllBrokers))) {
@@ -60,7 +60,7 @@ func (im *Image) DescribeAllBrokers() []ConfigEntry {
 	return entries
 }
 
-// synonyms lists the places that give a broker's config a value; the first one takes precedence.
+// synonyms lists the sources that set a broker config, in order of precedence.
 func (c *BrokerConfig) synonyms(def *ConfigDef) (places []ConfigSynonym) {
 	if value, ok := c.onBroker[def.Name]; ok {
 		places = append(places, def.synonym(value, BrokerSource))

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// A ConfigEdition says which configs exist and which values they accept. A command that sets configs names
-// its edition: Raft's log holds rejected requests, too, and every replay must reject them again. So a config
-// that can be set at run time, or a further value for one, is added in an edition of its own.
+// A ConfigEdition is a version of the set of configs and their accepted values. A command that sets configs records
+// its edition, because the Raft log also holds rejected requests, and every replay must reject them again. So
+// adding a dynamic config, or accepting a new value for one, requires a new edition.
 type ConfigEdition byte
 
 const (
@@ -44,7 +44,8 @@ func (e ConfigEdition) lookup(scope ConfigScope, name string) *ConfigDef {
 	return nil
 }
 
-// widened marks a config of which the editions before kafka4Edition accepted fewer values.
+// widened marks a config that accepted fewer values before kafka4Edition. formerly reports whether a value was
+// accepted then.
 func widened(formerly func(value string) bool, defs []ConfigDef) []ConfigDef {
 	for i := range defs {
 		defs[i].formerly = formerly
@@ -59,13 +60,13 @@ func atLeast(lo int64) func(string) bool {
 	}
 }
 
-// namesPoliciesOnce reports whether a cleanup.policy is not empty and repeats nothing.
+// namesPoliciesOnce reports whether a cleanup.policy is not empty and has no duplicates.
 func namesPoliciesOnce(value string) bool {
 	items := splitList(value)
 	return len(items) == 1 || len(items) == 2 && items[0] != items[1]
 }
 
-// adds marks a config that earlier editions do not have.
+// adds marks configs as introduced in edition e.
 func (e ConfigEdition) adds(defs []ConfigDef) []ConfigDef {
 	for i := range defs {
 		defs[i].edition = e

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// A fallback is a static broker config that gives another one its value, unless that one is set.
+// A fallback is a static broker config that supplies the value of a target config if the target is not set, as
+// log.retention.hours does for log.retention.ms.
 type fallback struct {
 	name, target string
-	millis       int64 // of the fallback's unit; every target is in milliseconds
+	millis       int64 // milliseconds per unit of the fallback; every target is in milliseconds
 }
 
 // fallbacks are in Kafka's order of precedence.
@@ -21,7 +22,7 @@ var fallbacks = []fallback{
 	{"log.flush.scheduler.interval.ms", "log.flush.interval.ms", 1},
 }
 
-// fallbackFor returns the target of the fallback with this name, or "" if the config is no fallback.
+// fallbackFor returns the target of the named fallback, or "" if the config is not a fallback.
 func fallbackFor(name string) string {
 	for _, f := range fallbacks {
 		if f.name == name {
@@ -31,13 +32,13 @@ func fallbackFor(name string) string {
 	return ""
 }
 
-// convert returns a valid value of the fallback in milliseconds. A negative time becomes -1, no limit.
+// convert converts a valid value of the fallback to milliseconds. A negative time becomes -1, which means no limit.
 func (f fallback) convert(value string) string {
 	n, _ := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 	return strconv.FormatInt(max(-1, n*f.millis), 10)
 }
 
-// applyFallbacks sets the targets that are not given from the first of their fallbacks that is.
+// applyFallbacks sets each target that was not given explicitly from its first fallback that was.
 func (c *BrokerConfig) applyFallbacks() error {
 	done := map[string]bool{}
 	for _, f := range fallbacks {

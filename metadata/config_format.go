@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// format returns a value as Kafka describes it: parsed and printed again. Values are stored as typed.
+// format returns a value as Kafka's DescribeConfigs would: parsed and printed again. The stored value keeps the
+// user's spelling.
 func (d *ConfigDef) format(value string) string {
 	if d.Type != ListConfig || d.repeats {
 		return formatValue(d.Type, value)

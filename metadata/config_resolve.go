@@ -56,7 +56,7 @@ func ValidateTopicConfig(name, value string) error {
 	}
 	var c TopicConfig
 	if !def.setTopic(&c, value) {
-		return def.refuse(value)
+		return def.invalidValueError(value)
 	}
 	return def.checkFeature(value)
 }
@@ -81,15 +81,15 @@ func (c TopicConfig) check() error {
 	return nil
 }
 
-// ValidateBrokerConfig returns ErrInvalidConfig, with what is accepted, unless name is a broker
-// config and value can work. NewBrokerConfig also takes what older versions accepted.
+// ValidateBrokerConfig returns ErrInvalidConfig, with the accepted values, unless name is a broker config and value
+// is valid for it. NewBrokerConfig is more lenient: it also takes values that older versions accepted.
 func ValidateBrokerConfig(name, value string) error {
 	var c BrokerConfig
 	if err := c.set(name, value); err != nil {
 		return err
 	}
 	if max(c.NumPartitions, c.OffsetsPartitions, c.TransactionsPartitions) > MaxNewPartitions {
-		return configIndex[BrokerScope][name].refuse(value)
+		return configIndex[BrokerScope][name].invalidValueError(value)
 	}
 	return nil
 }
@@ -101,12 +101,12 @@ func (c *BrokerConfig) set(name, value string) error {
 		return unknownConfig(BrokerScope, name)
 	}
 	if !def.setBroker(c, value) {
-		return def.refuse(value)
+		return def.invalidValueError(value)
 	}
 	return def.checkFeature(value)
 }
 
-func (d *ConfigDef) refuse(value string) error {
+func (d *ConfigDef) invalidValueError(value string) error {
 	return fmt.Errorf("%w: %s=%q, accepted is %s", ErrInvalidConfig, d.Name, strings.TrimSpace(value), d.Accepts)
 }
 
@@ -114,7 +114,7 @@ func (d *ConfigDef) refuse(value string) error {
 var defaultConfig = func() *BrokerConfig {
 	c, err := NewBrokerConfig(nil)
 	if err != nil {
-		panic(err) // the table contradicts itself
+		panic(err) // a default in configDefs is invalid
 	}
 	return c
 }()
@@ -127,7 +127,7 @@ func NewBrokerConfig(kv map[string]string) (*BrokerConfig, error) {
 		if def := &configDefs[i]; def.Scope == BrokerScope {
 			c.values[def.Name] = def.Default
 			if !def.setBroker(c, def.Default) {
-				panic(def.refuse(def.Default)) // the table contradicts itself
+				panic(def.invalidValueError(def.Default)) // a default in configDefs is invalid
 			}
 		}
 	}
@@ -147,8 +147,8 @@ func NewBrokerConfig(kv map[string]string) (*BrokerConfig, error) {
 	return c, nil
 }
 
-// fitTimings gives a timeout Kafka's default if the shorter default here is too short for an interval that
-// is given. Otherwise a setting that works in Kafka, such as a heartbeat every 2 s, would be rejected.
+// fitTimings raises a timeout to Kafka's default if our shorter default conflicts with an interval that the user
+// set. Otherwise a setting that works in Kafka, such as a heartbeat every 2 s, would be rejected.
 func (c *BrokerConfig) fitTimings() {
 	for name, tooShort := range map[string]bool{
 		"broker.session.timeout.ms": c.SessionTimeout <= c.HeartbeatInterval,
@@ -210,7 +210,7 @@ func (c *BrokerConfig) Scaled(f float64) *BrokerConfig {
 		ms = min(max(1, math.Round(ms*f)), maxInt)
 		s.values[def.Name] = strconv.FormatInt(int64(ms), 10)
 		if value := s.values[def.Name]; !def.setBroker(&s, value) {
-			panic(def.refuse(value)) // the table contradicts itself
+			panic(def.invalidValueError(value)) // configDefs must accept every scaled timing
 		}
 	}
 	return &s

@@ -36,7 +36,7 @@ const (
 	BrokerSource     ConfigSource = 2 // set on the broker, at run time
 	AllBrokersSource ConfigSource = 3 // set for all brokers, at run time
 	StaticSource     ConfigSource = 4 // set when the broker was started
-	DefaultSource    ConfigSource = 5 // nobody set it
+	DefaultSource    ConfigSource = 5 // not set anywhere
 )
 
 // A CleanupPolicy is the value of cleanup.policy: "delete", "compact", both with a comma between them, or
@@ -79,7 +79,7 @@ type BrokerConfig struct {
 	DefaultReplicationFactor int
 	NumPartitions            int
 
-	SessionTimeout    time.Duration // silence after which a broker is fenced
+	SessionTimeout    time.Duration // time without a heartbeat after which a broker is fenced
 	HeartbeatInterval time.Duration
 
 	ReplicaLagTimeMax    time.Duration // how long a follower may lag before it leaves the ISR
@@ -115,22 +115,23 @@ type BrokerConfig struct {
 	TransactionTimeoutCheck       time.Duration
 	TransactionalIDExpiration     time.Duration
 	TransactionalIDCheck          time.Duration
-	TransactionVerification       bool // whether a leader asks before it takes a transaction's first batch, with TV1
+	TransactionVerification       bool // with TV1, whether a leader verifies a transaction's first batch with the transaction coordinator
 
 	Likeness
 
-	values map[string]string // as text, the configs that have an effect or are given; not what is set at run time
+	values map[string]string // text values of the configs that have an effect or were given; excludes dynamic configs
 	given  map[string]bool   // configs that were set explicitly
-	within
+	configLayers
 }
 
-// Likeness says where a cluster is as unkind as Kafka, although it could do better. No config sets it,
-// only the options of the cluster do.
+// Likeness holds the options that make a cluster behave as strictly as Kafka where brokersim is more lenient by
+// default. They come from the cluster's options; no config sets them.
 type Likeness struct {
-	// Strict takes away every kindness that clients are shown here and not by Kafka's brokers.
-	// docs/comparison.md lists them.
+	// Strict turns off every leniency toward clients that Kafka's brokers do not have. docs/comparison.md lists
+	// them.
 	Strict bool
-	// OnlySilenceKills leaves a dead process undiscovered until its session ends.
+	// OnlySilenceKills turns off the port probe, so a killed broker is fenced only when its session times out, as
+	// in Kafka.
 	OnlySilenceKills bool
 }
 
@@ -143,10 +144,10 @@ type ConfigEntry struct {
 	Null        bool // there is no value, or it is secret
 	Sensitive   bool // the value is a secret, so no synonym has it either
 	Doc         string
-	Synonyms    []ConfigSynonym // every place that gives a value; the first one takes precedence
+	Synonyms    []ConfigSynonym // every source that sets a value, in order of precedence
 }
 
-// A ConfigSynonym is one place that gives a config a value.
+// A ConfigSynonym is the value that one source gives a config.
 type ConfigSynonym struct {
 	Name, Value string
 	Source      ConfigSource

@@ -11,13 +11,13 @@ import (
 
 // unknownConfig returns the ErrInvalidConfig for a name that the scope does not have.
 func unknownConfig(scope ConfigScope, name string) error {
-	if what := elsewhere(name); what != "" {
+	if what := misplacedConfigHint(name); what != "" {
 		return fmt.Errorf("%w: %q %s", ErrInvalidConfig, name, what)
 	}
 	hint := nearest.Hint(name, slices.Collect(maps.Keys(configIndex[scope])))
 	if hint == "" {
 		if meant, ok := nearest.To(name, everyConfigName); ok {
-			hint = fmt.Sprintf("; %q %s", meant, elsewhere(meant))
+			hint = fmt.Sprintf("; %q %s", meant, misplacedConfigHint(meant))
 		}
 	}
 	return fmt.Errorf("%w: %q is not known%s", ErrInvalidConfig, name, hint)
@@ -25,15 +25,16 @@ func unknownConfig(scope ConfigScope, name string) error {
 
 var everyConfigName = slices.Concat(
 	slices.Collect(maps.Keys(configIndex[TopicScope])), slices.Collect(maps.Keys(configIndex[BrokerScope])),
-	lackingConfigs[TopicScope], lackingConfigs[BrokerScope], clientConfigs,
+	removedConfigs[TopicScope], removedConfigs[BrokerScope], clientConfigs,
 )
 
-// elsewhere says where a name belongs that the caller's scope does not have, or nothing if it is no config.
-func elsewhere(name string) string {
+// misplacedConfigHint explains where a config belongs that the caller's scope does not have. It returns "" for an
+// unknown name.
+func misplacedConfigHint(name string) string {
 	topic := configIndex[TopicScope][name]
 	defaulted := slices.IndexFunc(allConfigDefs, func(d ConfigDef) bool { return d.Broker != "" && d.Broker == name })
 	switch {
-	case lacks(TopicScope, name) || lacks(BrokerScope, name):
+	case wasRemoved(TopicScope, name) || wasRemoved(BrokerScope, name):
 		return "is a config of Kafka 3 that brokersim lacks, as Kafka 4 does; leave it out"
 	case topic != nil && topic.Broker != "":
 		return fmt.Sprintf("belongs to topics; a broker's default for it is %q", topic.Broker)
@@ -49,6 +50,6 @@ func elsewhere(name string) string {
 	return ""
 }
 
-func lacks(scope ConfigScope, name string) bool {
-	return slices.Contains(lackingConfigs[scope], name) || scope == BrokerScope && strings.HasPrefix(name, "zookeeper.")
+func wasRemoved(scope ConfigScope, name string) bool {
+	return slices.Contains(removedConfigs[scope], name) || scope == BrokerScope && strings.HasPrefix(name, "zookeeper.")
 }

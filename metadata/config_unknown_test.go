@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAnUnknownConfigIsCalledWhatItIs(t *testing.T) {
+func TestUnknownConfig_ErrorSaysWhereItBelongs(t *testing.T) {
 	topic, broker := ValidateTopicConfig, ValidateBrokerConfig
 	for _, c := range []struct {
 		validate   func(name, value string) error
@@ -32,12 +32,12 @@ func TestAnUnknownConfigIsCalledWhatItIs(t *testing.T) {
 	}
 }
 
-func TestNoConfigIsBothThereAndLacking(t *testing.T) {
+func TestRemovedConfigs_AreNotDefined(t *testing.T) {
 	for _, d := range allConfigDefs {
-		require.False(t, lacks(d.Scope, d.Name), d.Name)
+		require.False(t, wasRemoved(d.Scope, d.Name), d.Name)
 	}
 }
 
-func TestAMistypedFeatureIsToldTheNearest(t *testing.T) {
+func TestMistypedFeature_SuggestsNearestName(t *testing.T) {
 	require.ErrorContains(t, ValidateFeature("transactions.version", 1), `did you mean "transaction.version"?`)
 }

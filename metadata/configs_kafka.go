@@ -54,15 +54,15 @@ func kafkaConfig(columns []string) ConfigDef {
 	}
 	k := kafkaKind(d.Type, columns[4])
 	d.Accepts = k.accepts
-	d.setTopic = func(_ *TopicConfig, value string) bool { return k.into(new(struct{}), value) }
-	d.setBroker = func(_ *BrokerConfig, value string) bool { return k.into(new(struct{}), value) }
+	d.setTopic = func(_ *TopicConfig, value string) bool { return k.parseInto(new(struct{}), value) }
+	d.setBroker = func(_ *BrokerConfig, value string) bool { return k.parseInto(new(struct{}), value) }
 	return d
 }
 
 const noEffectDoc = "It has no effect in brokersim."
 
 // kafkaKind returns the check for a type and for the column of accepted values.
-func kafkaKind(typ ConfigType, accepted string) kind[struct{}] {
+func kafkaKind(typ ConfigType, accepted string) valueParser[struct{}] {
 	low, high, isRange := strings.Cut(accepted, "..")
 	switch {
 	case accepted != "" && !isRange:
@@ -81,25 +81,25 @@ func kafkaKind(typ ConfigType, accepted string) kind[struct{}] {
 		if high != "" {
 			hi, _ = strconv.ParseInt(high, 10, 64)
 		}
-		return checkOnly(whole[int64](typ, lo, hi))
+		return checkOnly(integers[int64](typ, lo, hi))
 	}
-	return kind[struct{}]{typ: typ, accepts: "any text", parse: func(string) (struct{}, bool) { return struct{}{}, true }}
+	return valueParser[struct{}]{typ: typ, accepts: "any text", parse: func(string) (struct{}, bool) { return struct{}{}, true }}
 }
 
 var largestOf = map[ConfigType]int64{ShortConfig: math.MaxInt16, IntConfig: maxInt, LongConfig: maxLong}
 
-func checkOnly[T any](k kind[T]) kind[struct{}] {
-	return kind[struct{}]{typ: k.typ, accepts: k.accepts, parse: func(s string) (struct{}, bool) {
+func checkOnly[T any](k valueParser[T]) valueParser[struct{}] {
+	return valueParser[struct{}]{typ: k.typ, accepts: k.accepts, parse: func(s string) (struct{}, bool) {
 		_, ok := k.parse(s)
 		return struct{}{}, ok
 	}}
 }
 
 // alternatives accepts one of the values in "a|b", or for a list any number of them.
-func alternatives(typ ConfigType, accepted string) kind[struct{}] {
+func alternatives(typ ConfigType, accepted string) valueParser[struct{}] {
 	accepted, anyCase := strings.CutPrefix(accepted, "~")
 	values := strings.Split(accepted, "|")
-	return kind[struct{}]{typ: typ, accepts: strings.Join(values, " or "), parse: func(s string) (struct{}, bool) {
+	return valueParser[struct{}]{typ: typ, accepts: strings.Join(values, " or "), parse: func(s string) (struct{}, bool) {
 		if anyCase {
 			s = strings.ToUpper(s)
 		}
@@ -111,7 +111,7 @@ func alternatives(typ ConfigType, accepted string) kind[struct{}] {
 	}}
 }
 
-// configsInstead names what does the job of a config that has no effect.
+// configsInstead maps a config without an effect to the option that replaces it in brokersim.
 var configsInstead = map[string]string{
 	"advertised.listeners":                "--advertise (Advertise in Go)",
 	"broker.id":                           numberedBrokers,

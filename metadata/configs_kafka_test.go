@@ -19,7 +19,7 @@ func validate(scope ConfigScope, name, value string) error {
 	return err
 }
 
-// A user who states one of Kafka's defaults, alone or with all others, asks for nothing that is missing.
+// Each of Kafka's default values is accepted, alone and together with all others.
 func TestEveryConfigOfKafkaIsAcceptedAtItsDefault(t *testing.T) {
 	all := map[ConfigScope]map[string]string{TopicScope: {}, BrokerScope: {}}
 	for _, kafka := range kafkaConfigs() {
@@ -97,7 +97,7 @@ func TestValuesThatAreRejected(t *testing.T) {
 	}
 }
 
-func TestTheTablesOfRemarksNameConfigsWithoutAnEffect(t *testing.T) {
+func TestHintTables_ListOnlyConfigsWithoutEffect(t *testing.T) {
 	names := maps.Clone(configsInstead)
 	for name := range missingFeatures {
 		names[name] = ""

@@ -154,7 +154,7 @@ func TestWrongConfigsAreNamed(t *testing.T) {
 	require.ErrorIs(t, ValidateBrokerConfig("replica.lag.time.max.ms", "x"), ErrInvalidConfig)
 }
 
-// Each config accepts its own bounds, and refuses what lies beyond them with an error that names both.
+// Each config accepts its bounds, and rejects values beyond them with an error that names both bounds.
 func TestBoundsOfEveryConfig(t *testing.T) {
 	with := 0
 	for _, def := range ConfigDefs() {
@@ -186,8 +186,9 @@ func TestBoundsOfEveryConfig(t *testing.T) {
 	require.Greater(t, with, 50)
 }
 
-// A log may hold what older versions accepted, and goes on being decided by it.
-func TestRecordedConfigsAreReadForEver(t *testing.T) {
+// The Raft log may hold values that only older versions accepted. They must still be readable, so that replay
+// reaches the same decisions.
+func TestRecordedConfigs_StayReadable(t *testing.T) {
 	c, err := NewBrokerConfig(map[string]string{"num.partitions": "200000"})
 	require.NoError(t, err)
 	require.Equal(t, 200_000, c.NumPartitions)

@@ -18,13 +18,13 @@ const MaxString = 64 << 10
 // value, and Err returns that error.
 type Decoder struct {
 	buf   []byte
-	whole int
+	total int
 	err   error
 }
 
 // NewDecoder returns a Decoder that reads b. The values it returns do not share memory
 // with b, except for those of Rest.
-func NewDecoder(b []byte) *Decoder { return &Decoder{buf: b, whole: len(b)} }
+func NewDecoder(b []byte) *Decoder { return &Decoder{buf: b, total: len(b)} }
 
 // Err returns the first error, an ErrMalformed that says at which byte it occurred.
 func (d *Decoder) Err() error { return d.err }
@@ -41,7 +41,7 @@ func (d *Decoder) End() error {
 // Nothing is read after it.
 func (d *Decoder) Fail(format string, args ...any) {
 	if d.err == nil {
-		d.err = fmt.Errorf("%w: at byte %d: %s", ErrMalformed, d.whole-len(d.buf), fmt.Sprintf(format, args...))
+		d.err = fmt.Errorf("%w: at byte %d: %s", ErrMalformed, d.total-len(d.buf), fmt.Sprintf(format, args...))
 	}
 	d.buf = nil
 }
@@ -68,7 +68,7 @@ func (d *Decoder) Byte() byte {
 func (d *Decoder) Bool() bool {
 	b := d.Byte()
 	if b > 1 {
-		d.Fail("%d is no bool", b)
+		d.Fail("%d is not a bool", b)
 	}
 	return b == 1
 }

@@ -53,8 +53,8 @@ type ProducerIDsAllocated struct{ Next int64 }
 func (im *Image) Apply(offset int64, deltas []Delta) *Image {
 	next := *im
 	next.offset = offset
-	// Copy tells the tree that its nodes are shared. It writes to its receiver, which therefore must not
-	// be im's.
+	// Copy marks the tree's nodes as shared. It writes to its receiver, so it must be called on next's trees, not
+	// on im's, which other goroutines may be reading.
 	next.topics, next.names, next.groups = *next.topics.Copy(), *next.names.Copy(), *next.groups.Copy()
 	e := edit{Image: &next}
 	for _, d := range deltas {
@@ -69,7 +69,7 @@ type edit struct {
 	*Image
 	ownBrokers bool
 	ownQuotas  bool
-	own        map[*Topic]bool // whose struct and partitions have been copied
+	own        map[*Topic]bool // the topics that this edit has already copied
 }
 
 func (e *edit) writableBrokers() map[int32]Broker {
@@ -105,7 +105,7 @@ func (d BrokerRegistered) apply(e *edit) { e.writableBrokers()[d.Broker.ID] = d.
 func (d BrokerUnregistered) apply(e *edit) { delete(e.writableBrokers(), d.ID) }
 
 func (d TopicCreated) apply(e *edit) {
-	TopicDeleted{ID: d.Topic.ID}.apply(e) // whatever the delta says, an id belongs to one topic only
+	TopicDeleted{ID: d.Topic.ID}.apply(e) // keep ids unique, even if the delta is inconsistent
 	if old := e.TopicByName(d.Topic.Name); old != nil {
 		TopicDeleted{ID: old.ID}.apply(e)
 	}

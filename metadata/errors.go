@@ -38,25 +38,25 @@ var (
 
 	// ErrProducerFenced: another producer has taken the transactional id, or the transaction timed out.
 	ErrProducerFenced = errors.New("producer fenced")
-	// ErrInvalidTxnState: the transaction is in no state in which that can be done.
+	// ErrInvalidTxnState: the transaction's state does not allow the operation.
 	ErrInvalidTxnState = errors.New("invalid transaction state")
 	// ErrInvalidProducerIDMapping: the transactional id is unknown, has expired, or has another producer id.
 	ErrInvalidProducerIDMapping = errors.New("invalid producer id mapping")
 	// ErrInvalidTransactionTimeout: it is not positive, or above transaction.max.timeout.ms.
 	ErrInvalidTransactionTimeout = errors.New("invalid transaction timeout")
-	// ErrConcurrentTransactions: the id's last step is not finished; ask again.
+	// ErrConcurrentTransactions: the transactional id's previous operation has not finished; retry.
 	ErrConcurrentTransactions = errors.New("concurrent transactions")
-	// ErrTransactionCoordinatorFenced: the marker comes from a broker that another one has replaced.
+	// ErrTransactionCoordinatorFenced: the marker comes from a transaction coordinator that has been replaced.
 	ErrTransactionCoordinatorFenced = errors.New("transaction coordinator fenced")
-	// ErrTransactionAbortable: the transaction cannot go on, but after an abort its producer can.
+	// ErrTransactionAbortable: the transaction must be aborted; the producer can continue after that.
 	ErrTransactionAbortable = errors.New("transaction abortable")
 	// ErrTransactionalIDNotFound: there is no such transactional id to describe.
 	ErrTransactionalIDNotFound = errors.New("transactional id not found")
 	// ErrTransactionalIDAuthorizationFailed: a transactional batch comes without its transactional id.
 	ErrTransactionalIDAuthorizationFailed = errors.New("transactional id authorization failed")
-	// ErrOperationNotAttempted: another item of the request was refused, so this one was left alone.
+	// ErrOperationNotAttempted: another item of the request was rejected, so this one was skipped.
 	ErrOperationNotAttempted = errors.New("operation not attempted")
-	// ErrUnstableOffsetCommit: an open transaction may replace the committed offset; ask again.
+	// ErrUnstableOffsetCommit: an open transaction may replace the committed offset; retry.
 	ErrUnstableOffsetCommit = errors.New("unstable offset commit")
 
 	// Errors of a partition's leadership.
@@ -118,7 +118,7 @@ var (
 	ErrPolicyViolation = errors.New("policy violation")
 	// ErrNoReassignmentInProgress: there is no reassignment of the partition to cancel.
 	ErrNoReassignmentInProgress = errors.New("no reassignment in progress")
-	// ErrThrottlingQuotaExceeded: the client has used up its controller_mutation_rate; ask again later.
+	// ErrThrottlingQuotaExceeded: the client has used up its controller_mutation_rate; retry later.
 	ErrThrottlingQuotaExceeded = errors.New("throttling quota exceeded")
 	// ErrElectionNotNeeded: the partition already has the leader that was asked for.
 	ErrElectionNotNeeded = errors.New("election not needed")
@@ -134,12 +134,11 @@ var (
 
 	// Errors of a group.
 
-	// ErrCoordinatorNotAvailable: nobody can decide for the group at the moment; ask again.
+	// ErrCoordinatorNotAvailable: no coordinator can serve the group at the moment; retry.
 	ErrCoordinatorNotAvailable = errors.New("coordinator not available")
-	// ErrCoordinatorLoadInProgress: the group's broker is still reading what is
-	// committed; ask again.
+	// ErrCoordinatorLoadInProgress: the group coordinator is still loading the committed state; retry.
 	ErrCoordinatorLoadInProgress = errors.New("coordinator load in progress")
-	// ErrNotCoordinator: this broker is not the group's broker, or no longer is.
+	// ErrNotCoordinator: this broker is not the group's coordinator, or no longer is.
 	ErrNotCoordinator = errors.New("not coordinator")
 	// ErrIllegalGeneration: the request names a generation other than the group's current one.
 	ErrIllegalGeneration = errors.New("illegal generation")
@@ -163,8 +162,7 @@ var (
 	ErrMemberIDRequired = errors.New("member id required")
 	// ErrGroupMaxSizeReached: the group already has group.max.size members.
 	ErrGroupMaxSizeReached = errors.New("group max size reached")
-	// ErrOffsetMetadataTooLarge: the note of an offset commit is longer than
-	// offset.metadata.max.bytes.
+	// ErrOffsetMetadataTooLarge: the metadata string of an offset commit is longer than offset.metadata.max.bytes.
 	ErrOffsetMetadataTooLarge = errors.New("offset metadata too large")
 	// ErrInvalidCommitOffsetSize: the offsets of one commit do not fit into a
 	// batch of the offsets topic.

@@ -20,8 +20,8 @@ type Feature struct {
 
 var transactionFeature = Feature{Name: "transaction.version", High: int16(TV2), initial: int16(TV2)}
 
-// Features returns Kafka's features, sorted by name. Its metadata.version is none of them: the
-// metadata log here has a format of its own.
+// Features returns Kafka's features, sorted by name. It leaves out metadata.version, because the metadata log here
+// has its own format.
 func Features() []Feature {
 	return []Feature{
 		{Name: "eligible.leader.replicas.version", Low: 1, High: 1, initial: 1},
@@ -59,7 +59,8 @@ func ValidateFeature(name string, level int) error {
 	return fmt.Errorf("%w: there is no feature %q here%s", ErrInvalidUpdateVersion, name, hint)
 }
 
-// finalized holds the levels that were changed, as configs of a resource that no client can name.
+// finalized is a hidden config resource that stores the feature levels that were changed. Clients cannot address
+// it.
 var finalized = ConfigResource{Type: optionScope, Name: "features"}
 
 // FeatureLevel returns the finalized level of a feature, 0 if there is no such feature.
@@ -76,7 +77,7 @@ func (im *Image) FeatureLevel(name string) int16 {
 	return 0
 }
 
-// Finalize returns the delta that gives a feature of im another level.
+// Finalize returns the delta that sets the finalized level of a feature in im.
 func (im *Image) Finalize(name string, level int16) Delta {
 	levels := cloneMap(im.Configs(finalized))
 	levels[name] = strconv.Itoa(int(level))

@@ -2,25 +2,23 @@ package metadata
 
 import "slices"
 
-// Limits on what is kept of one group.
+// Limits on the stored metadata of one group.
 const (
-	// MaxGroupFacts is the largest size of one change of a group, in bytes.
+	// MaxGroupFacts is the maximum size of one group metadata record (a snapshot or a change), in bytes.
 	MaxGroupFacts = 4 << 20
-	// MaxGroupChanges is the number of changes that are kept of a group before one complete set of
-	// facts has to replace them.
+	// MaxGroupChanges is how many changes of a group are kept before a snapshot has to replace them.
 	MaxGroupChanges = 64
 )
 
-// A Group is what is committed about one group: the changes that build it from nothing. Only the
-// active coordinator and the group's broker interpret them, in the encoding of package
-// consumergroup. The slices must not be written to.
+// A Group is the committed metadata of one group: a snapshot and the changes since. Only the active coordinator and
+// the group coordinator decode them, with package consumergroup. The slices must not be modified.
 type Group struct {
 	Offset int64    // metadata offset of the newest change
-	Whole  []byte   // builds the group from nothing
+	Whole  []byte   // a snapshot of the whole group
 	Since  [][]byte // the changes since Whole, in order
 }
 
-// Size returns how many bytes are kept of the group.
+// Size returns the size of the group's stored metadata, in bytes.
 func (g Group) Size() (n int) {
 	for _, b := range g.Since {
 		n += len(b)
@@ -28,15 +26,15 @@ func (g Group) Size() (n int) {
 	return n + len(g.Whole)
 }
 
-// GroupChanged is a change of one group. If Whole is set, Facts replace everything that was kept
-// before; Whole without any Facts deletes the group.
+// GroupChanged is a change of one group. Facts holds the encoded group metadata. If Whole is set, Facts is a
+// snapshot that replaces everything stored before, and an empty snapshot deletes the group.
 type GroupChanged struct {
 	ID    string
 	Whole bool
 	Facts []byte
 }
 
-// Group returns what is committed about a group, and whether the group exists.
+// Group returns the committed metadata of a group, and whether the group exists.
 func (im *Image) Group(id string) (Group, bool) {
 	g, ok := im.groups.Get(id)
 	if !ok {
@@ -73,8 +71,8 @@ func decodeGroupChanged(d *Decoder) GroupChanged {
 	return GroupChanged{ID: d.String(), Whole: d.Bool(), Facts: d.Bytes(MaxGroupFacts)}
 }
 
-// encodeGroups appends all groups. It appends nothing if there are none and nothing follows, so that
-// such an image has the same bytes as before groups were introduced.
+// encodeGroups appends all groups. It appends nothing if there are no groups, configs or quotas, so that the
+// encoding stays compatible with images that were written without this section.
 func (im *Image) encodeGroups(e *Encoder) {
 	ids := im.GroupIDs()
 	if len(ids) == 0 && im.configs == nil && !im.HasQuotas() {
@@ -99,7 +97,7 @@ func (im *Image) decodeGroups(d *Decoder) {
 	}
 	n, last := d.Len(4), ""
 	if n == 0 && !d.More() {
-		d.Fail("a list of no groups")
+		d.Fail("the list has no groups")
 	}
 	for i := range n {
 		id := d.String()
@@ -109,7 +107,7 @@ func (im *Image) decodeGroups(d *Decoder) {
 		}
 		empty := len(g.Whole) == 0 || slices.ContainsFunc(g.Since, func(b []byte) bool { return len(b) == 0 })
 		if empty {
-			d.Fail("group %q has a change that says nothing", id)
+			d.Fail("group %q has an empty change", id)
 		}
 		if d.Err() != nil {
 			return

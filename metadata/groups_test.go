@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestGroupsKeepWhatMakesThem(t *testing.T) {
+func TestGroups_KeepSnapshotAndChanges(t *testing.T) {
 	im := NewImage("c").Apply(3, []Delta{GroupChanged{"g", true, []byte("a")}, GroupChanged{"other", true, []byte("z")}})
 	old := im.Apply(5, []Delta{GroupChanged{"g", false, []byte("b")}})
 	one := old.Apply(6, []Delta{GroupChanged{"g", false, []byte("c")}})
@@ -33,7 +33,7 @@ func TestGroupsKeepWhatMakesThem(t *testing.T) {
 		gone.Apply(11, []Delta{GroupChanged{"other", true, nil}}).AppendTo(nil), "no groups, no bytes")
 }
 
-func TestMalformedGroupsAreAnAnswer(t *testing.T) {
+func TestMalformedGroups_ReturnError(t *testing.T) {
 	image := func(groups func(e *Encoder)) []byte {
 		e := Encoder{Buf: NewImage("c").AppendTo(nil)}
 		groups(&e)
@@ -49,9 +49,9 @@ func TestMalformedGroupsAreAnAnswer(t *testing.T) {
 		}
 	}
 	for says, b := range map[string][]byte{
-		"no groups":    image(func(e *Encoder) { e.Len(0) }),
-		"out of order": image(func(e *Encoder) { e.Len(2); group(e, "b", "x"); group(e, "a", "x") }),
-		"says nothing": image(func(e *Encoder) { e.Len(1); group(e, "b", "") }),
+		"no groups":           image(func(e *Encoder) { e.Len(0) }),
+		"out of order":        image(func(e *Encoder) { e.Len(2); group(e, "b", "x"); group(e, "a", "x") }),
+		"has an empty change": image(func(e *Encoder) { e.Len(1); group(e, "b", "") }),
 		"4194305 bytes": image(func(e *Encoder) {
 			e.Len(1)
 			group(e, "b", "x", string(make([]byte, MaxGroupFacts+1)))
@@ -62,7 +62,7 @@ func TestMalformedGroupsAreAnAnswer(t *testing.T) {
 		require.ErrorContains(t, err, says)
 	}
 	_, err := DecodeImage(image(func(e *Encoder) { e.Len(1); group(e, "b", "x", "") }))
-	require.ErrorContains(t, err, "says nothing")
+	require.ErrorContains(t, err, "has an empty change")
 }
 
 // The expected numbers are Kafka's: Utils.abs("...".hashCode()) % 50.

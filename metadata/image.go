@@ -17,7 +17,7 @@ const NoLeader int32 = -1
 
 // An Endpoint is one address at which a broker can be reached.
 type Endpoint struct {
-	Name string // InternalListener, ClientListener, or that of a further one for clients
+	Name string // InternalListener, ClientListener, or the name of an additional client listener
 	Host string
 	Port int32
 }
@@ -70,8 +70,8 @@ type Partition struct {
 	LeaderEpoch     int32 // number of this leadership; rises whenever the leader changes
 	PartitionEpoch  int32 // version of this value; rises with every change
 	Recovering      bool  // the leader was elected uncleanly and has not yet reported that it has recovered
-	// From and To are nil unless the partition is being reassigned. From are the replicas that it had
-	// before, To those that it will have. Meanwhile Replicas are To, followed by all that have to go.
+	// From and To are nil unless the partition is being reassigned. From holds the original replicas and To the
+	// target replicas. During the reassignment, Replicas is To followed by the replicas that will be removed.
 	From, To []int32
 }
 
@@ -108,15 +108,15 @@ func (p TopicPartition) Compare(q TopicPartition) int {
 // The coordinator decides on the next one; brokers derive the same one from the deltas. An Image is
 // safe for concurrent use, and a reader may keep it.
 //
-// Whatever there may be thousands of is in a B-tree that copies a node before it writes to it. So the
-// next image shares all other nodes, and a change costs the same however much there is.
+// Collections that may have thousands of entries are copy-on-write B-trees. The next image shares all unchanged
+// nodes, so the cost of a change hardly depends on the size of the cluster.
 type Image struct {
 	offset         int64
 	clusterID      string
 	brokers        map[int32]Broker
 	topics         btree.Map[string, *Topic] // by name
-	names          btree.Map[string, string] // of the topics, by the bytes of their ids
-	partitions     int                       // of all topics
+	names          btree.Map[string, string] // topic names, keyed by the bytes of the topic id
+	partitions     int                       // total number of partitions
 	nextProducerID int64
 	groups         btree.Map[string, *Group]
 	configs        *resourceConfigs // nil if there are none

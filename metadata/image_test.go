@@ -61,7 +61,7 @@ func TestDeltasOfADeletedTopicAreIgnored(t *testing.T) {
 
 // A topic that is created again has a new id; deltas for the old topic must not
 // affect it (KIP-516).
-func TestTopicMadeAnewIsAnotherTopic(t *testing.T) {
+func TestRecreatedTopic_IgnoresDeltasOfOldID(t *testing.T) {
 	old := sampleImage()
 	id := old.TopicByName("orders").ID
 	im := old.Apply(43, []Delta{TopicDeleted{id}, TopicCreated{Topic{ID: UUID{2}, Name: "orders", Partitions: []Partition{{Leader: 1}}}}})

@@ -2,13 +2,12 @@ package metadata
 
 import "unicode/utf8"
 
-// OffsetsTopic is the internal topic that holds committed offsets. The leader of a group's
-// partition of this topic is the group's broker.
+// OffsetsTopic is the internal topic that holds committed offsets. The leader of a group's partition of this topic
+// is the group coordinator.
 const OffsetsTopic = "__consumer_offsets"
 
-// OffsetsTopicConfigs returns the configs of OffsetsTopic, which users cannot choose. For everything
-// else the brokers' values hold, as in Kafka: with min.insync.replicas=1 groups go on as long as one
-// replica does.
+// OffsetsTopicConfigs returns the fixed configs of OffsetsTopic. All other configs come from the brokers' defaults,
+// as in Kafka. So with min.insync.replicas=1, groups keep working as long as one replica is available.
 func OffsetsTopicConfigs() map[string]string {
 	return map[string]string{
 		"cleanup.policy":   "compact",
@@ -17,14 +16,14 @@ func OffsetsTopicConfigs() map[string]string {
 	}
 }
 
-// StricterOffsetsTopic reports whether configs are those that older versions gave to OffsetsTopic:
-// min.insync.replicas=2, and no unclean election, whatever the brokers said.
+// StricterOffsetsTopic reports whether configs are those that older versions set on OffsetsTopic:
+// min.insync.replicas=2 and no unclean election, regardless of the brokers' defaults.
 func StricterOffsetsTopic(configs map[string]string) bool {
 	return configs["min.insync.replicas"] != "" && configs["unclean.leader.election.enable"] != ""
 }
 
-// GroupPartition returns a group's partition of OffsetsTopic, which has that many partitions. It is
-// computed as in Kafka: Java's hash of the name, over its UTF-16 code units, without its sign.
+// GroupPartition returns the partition of OffsetsTopic for a group, given the topic's partition count. As in Kafka,
+// it uses the absolute value of Java's String.hashCode, which runs over UTF-16 code units.
 func GroupPartition(group string, partitions int) int32 {
 	if partitions <= 0 {
 		return 0

@@ -1,18 +1,17 @@
 package metadata
 
-// An Origin identifies a request that a broker has the active coordinator carry out for a client,
-// so that another copy of the request is recognized. A broker has a few lanes, and a lane takes one
-// request at a time: once a request has a higher number than another one of its lane, nobody waits
-// for the other one any more.
+// An Origin identifies a client request that a broker forwards to the active coordinator, so that the coordinator
+// can detect duplicates. A broker has a few forwarding slots (Lane), and each slot carries one request at a time.
+// So a higher Number in a slot means that the broker no longer waits for the slot's earlier requests.
 type Origin struct {
 	Broker      int32
 	BrokerEpoch int64 // when the request was sent for the first time
-	Lane        int32 // below Lanes
-	Number      int64 // rises from request to request of the lane; above 0
+	Lane        int32 // the forwarding slot; below Lanes
+	Number      int64 // sequence number within the slot; above 0
 }
 
-// Lanes is how many requests a broker may have the active coordinator carry out at a time. It may
-// rise, but not fall: the lanes of older requests are in Raft's log.
+// Lanes is the number of forwarding slots, which is how many requests a broker can forward to the active
+// coordinator at a time. It may be raised but never lowered, because existing Raft logs contain slot numbers.
 const Lanes = 16
 
 // Origin appends an origin.
@@ -27,7 +26,7 @@ func (e *Encoder) Origin(o Origin) {
 func (d *Decoder) Origin() Origin {
 	o := Origin{Broker: d.Int32(), BrokerEpoch: d.Int(), Lane: d.Int32(), Number: d.Int()}
 	if d.err == nil && (o.Lane < 0 || o.Lane >= Lanes || o.Number <= 0) {
-		d.Fail("request %d on lane %d", o.Number, o.Lane)
+		d.Fail("invalid origin: request %d in forwarding slot %d", o.Number, o.Lane)
 		return Origin{}
 	}
 	return o

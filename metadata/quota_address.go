@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// parseIP returns the address that the name of an ip entity stands for. It accepts the literals of Java's
-// InetAddress, which Kafka uses, and "localhost". It never asks DNS. As in Java, a zone does not count, and an
-// IPv4-mapped address is its IPv4 address.
+// parseIP returns the address that the name of an ip entity stands for. It accepts "localhost" and the literals of
+// Java's InetAddress, which Kafka uses. It never queries DNS. As in Java, it ignores an IPv6 zone and treats an
+// IPv4-mapped address as IPv4.
 func parseIP(name string) (addr netip.Addr, ok bool) {
 	if strings.EqualFold(name, "localhost") {
 		name = "127.0.0.1"

@@ -15,22 +15,22 @@ const (
 	IPEntity       = "ip"
 )
 
-// A QuotaEntity is whom quotas are set for: a user, a client id, both, or an address (KIP-546).
+// A QuotaEntity is the subject of quotas: a user, a client id, both, or an IP address (KIP-546).
 type QuotaEntity struct{ User, ClientID, IP QuotaName }
 
 // A QuotaName is one part of a QuotaEntity. The zero value is a part that the entity does not have.
 type QuotaName struct {
 	Kind QuotaNameKind
-	Name string // only of QuotaNamed
+	Name string // set only for QuotaNamed
 }
 
-// A QuotaNameKind says whom a QuotaName means.
+// A QuotaNameKind says whether a QuotaName is absent, the default, or a specific name.
 type QuotaNameKind byte
 
 // The kinds of names.
 const (
 	QuotaAbsent  QuotaNameKind = iota
-	QuotaDefault               // each one that has no quota under its own name
+	QuotaDefault               // applies to every user, client id or address without its own quota
 	QuotaNamed
 )
 

@@ -14,18 +14,18 @@ const (
 	ConsumerByteRate       = "consumer_byte_rate"
 	RequestPercentage      = "request_percentage"       // of the time of one thread
 	ControllerMutationRate = "controller_mutation_rate" // partitions created or deleted
-	ConnectionCreationRate = "connection_creation_rate" // the only one of addresses
+	ConnectionCreationRate = "connection_creation_rate" // the only quota for ip entities
 )
 
 var quotaDefs = map[string]struct {
-	ofIP, whole bool
-	most        float64
+	ofIP, integer bool
+	limit         float64
 }{
-	ProducerByteRate:       {whole: true, most: maxLong},
-	ConsumerByteRate:       {whole: true, most: maxLong},
-	RequestPercentage:      {most: math.MaxFloat64},
-	ControllerMutationRate: {most: math.MaxFloat64},
-	ConnectionCreationRate: {ofIP: true, whole: true, most: maxInt},
+	ProducerByteRate:       {integer: true, limit: maxLong},
+	ConsumerByteRate:       {integer: true, limit: maxLong},
+	RequestPercentage:      {limit: math.MaxFloat64},
+	ControllerMutationRate: {limit: math.MaxFloat64},
+	ConnectionCreationRate: {ofIP: true, integer: true, limit: maxInt},
 }
 
 // ValidateQuota returns ErrInvalidRequest unless the entity can have that quota.
@@ -34,9 +34,9 @@ func ValidateQuota(of QuotaEntity, key string, value float64) error {
 	case !known || def.ofIP != (of.IP.Kind != QuotaAbsent):
 		return fmt.Errorf("%w: %q is no quota of %v: an ip has %s, the others have %s, %s, %s and %s", ErrInvalidRequest, key, of,
 			ConnectionCreationRate, ProducerByteRate, ConsumerByteRate, RequestPercentage, ControllerMutationRate)
-	case math.IsNaN(value) || value <= 0 || value > def.most:
-		return fmt.Errorf("%w: %s=%g, accepted is a number above 0, up to %g", ErrInvalidRequest, key, value, def.most)
-	case def.whole && value != math.Trunc(value):
+	case math.IsNaN(value) || value <= 0 || value > def.limit:
+		return fmt.Errorf("%w: %s=%g, accepted is a number above 0, up to %g", ErrInvalidRequest, key, value, def.limit)
+	case def.integer && value != math.Trunc(value):
 		return fmt.Errorf("%w: %s=%g, accepted is a whole number", ErrInvalidRequest, key, value)
 	}
 	return nil
@@ -48,8 +48,8 @@ type QuotasChanged struct {
 	Quotas map[string]float64
 }
 
-// quotaValues are the quotas of one entity. Every node keeps them for every entity, and a map would take ten times
-// the memory.
+// quotaValues holds the quotas of one entity. It is a slice because every node keeps one for every entity, and a
+// map would take much more memory.
 type quotaValues []quotaValue
 
 type quotaValue struct {
@@ -181,7 +181,7 @@ func (im *Image) decodeQuotas(d *Decoder) {
 	}
 	list := List(d, 6, decodeQuotasChanged)
 	if len(list) == 0 {
-		d.Fail("a list of no quotas")
+		d.Fail("the list has no quotas")
 	}
 	e := edit{Image: im}
 	for i, c := range list {

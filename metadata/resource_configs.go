@@ -5,21 +5,21 @@ import (
 	"maps"
 )
 
-// A ConfigResource is what configs can be set on. Those of topics are kept with the topics, all
-// others by resource.
+// A ConfigResource is something that configs can be set on. An image stores topic configs in the topics, and all
+// others in a map by resource.
 type ConfigResource struct {
 	Type ConfigScope
 	Name string // of a topic, or the id of a broker; "" stands for all brokers
 }
 
-// AllBrokers are the configs that hold for each broker that does not have its own.
+// AllBrokers is the resource of the cluster-wide defaults, which apply to every broker that does not override them.
 var AllBrokers = ConfigResource{Type: BrokerScope}
 
-// Options are what the options of the cluster say, as far as the coordinator's decisions depend on
-// it. Without them in the log, the same entries could be decided otherwise by another start.
+// Options is the resource that records the cluster options on which the coordinator's decisions depend. Without
+// this record, a restart with other options could replay the same Raft entries with different results.
 var Options = ConfigResource{Type: optionScope}
 
-// optionScope has the number that no resource has in Kafka, so no client can name it.
+// optionScope is a resource type that Kafka does not use, so clients cannot address it.
 const optionScope ConfigScope = 0
 
 // ResourceConfigured replaces the configs that are set on a resource other than a topic.
@@ -28,8 +28,8 @@ type ResourceConfigured struct {
 	Configs  map[string]string
 }
 
-// resourceConfigs are never written to. Images share them, so that those who have resolved them need
-// not do it again.
+// resourceConfigs is immutable once published. Images share it while no config changes, so BrokerConfig.In can
+// detect by pointer comparison that it need not resolve the configs again.
 type resourceConfigs = tree[ConfigResource, map[string]string]
 
 // Configs returns what is set on a resource. The map must not be changed.
@@ -113,6 +113,6 @@ func (im *Image) decodeConfigs(d *Decoder) {
 		im.configs.set(c.Resource, c.Configs)
 	}
 	if len(list) == 0 {
-		d.Fail("a list of no configs")
+		d.Fail("the list has no configs")
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// ThrottledReplicas are those replicas of a topic to which a throttle of replication applies (KIP-73):
-// "" for none, "*" for all, or pairs of partition and broker, each between commas, as in ",0:1,0:2,".
-// It is text so that a TopicConfig can be compared.
+// ThrottledReplicas lists the replicas of a topic to which a replication throttle applies (KIP-73): "" for none,
+// "*" for all, or partition:broker pairs enclosed in commas, as in ",0:1,0:2,". It is a string so that TopicConfig
+// stays comparable.
 type ThrottledReplicas string
 
 // Has reports whether a broker's replica of a partition is among them.
@@ -16,7 +16,7 @@ func (t ThrottledReplicas) Has(partition, broker int32) bool {
 	return t == "*" || t != "" && strings.Contains(string(t), fmt.Sprintf(",%d:%d,", partition, broker))
 }
 
-var throttledReplicas = kind[ThrottledReplicas]{
+var throttledReplicas = valueParser[ThrottledReplicas]{
 	typ: ListConfig, accepts: "* or a list of partition:broker", parse: parseThrottledReplicas,
 }
 

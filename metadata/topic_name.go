@@ -7,7 +7,8 @@ import (
 
 const maxTopicName = 249 // characters; a directory is named topic-partition
 
-// MaxNewPartitions is how many partitions one request may create, as in Kafka. So no topic begins with more.
+// MaxNewPartitions is how many partitions one request may create, as in Kafka. It also limits the size of a new
+// topic.
 const MaxNewPartitions = 10_000
 
 // ValidateTopicName returns ErrInvalidTopic, with the reason, unless Kafka allows name for a topic.
@@ -33,6 +34,5 @@ func ValidateTopicName(name string) error {
 // have two such topics, because its metrics could not tell them apart.
 func CollisionKey(name string) string { return strings.ReplaceAll(name, ".", "_") }
 
-// InternalTopic reports whether a topic is one of Kafka's own, in which brokers keep what they know
-// on behalf of clients.
+// InternalTopic reports whether name is __consumer_offsets or __transaction_state.
 func InternalTopic(name string) bool { return name == OffsetsTopic || name == TransactionsTopic }

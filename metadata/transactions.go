@@ -2,8 +2,8 @@ package metadata
 
 import "fmt"
 
-// TransactionsTopic is the internal topic that holds the state of every transactional id. The leader
-// of an id's partition of this topic is the id's broker, which Kafka calls its transaction coordinator.
+// TransactionsTopic is the internal topic that holds the state of every transactional id. The leader of an id's
+// partition of this topic is the id's transaction coordinator.
 const TransactionsTopic = "__transaction_state"
 
 // A Producer is one incarnation of an idempotent or transactional producer. One with a higher epoch
@@ -13,7 +13,7 @@ type Producer struct {
 	Epoch int16
 }
 
-// NoProducer stands where a request or a batch names none.
+// NoProducer is the value for a request or a batch without a producer id.
 var NoProducer = Producer{ID: -1, Epoch: -1}
 
 func (p Producer) String() string { return fmt.Sprintf("producer %d in epoch %d", p.ID, p.Epoch) }
@@ -23,7 +23,7 @@ func (p Producer) String() string { return fmt.Sprintf("producer %d in epoch %d"
 type TransactionVersion int16
 
 const (
-	// TV0: the client adds each partition to its transaction, and keeps its epoch from one to the next.
+	// TV0: the client adds each partition to its transaction, and keeps its epoch across transactions.
 	TV0 TransactionVersion = iota
 	// TV1 is the same protocol, with records in TransactionsTopic that can have tagged fields.
 	TV1

@@ -10,8 +10,8 @@ import (
 // characters of URL-safe base64.
 type UUID [16]byte
 
-// NewUUID draws a random (version 4) UUID from rng. Its text never starts with '-', which command
-// lines would take for a flag.
+// NewUUID generates a random (version 4) UUID from rng. Its text never starts with '-', which a command line would
+// parse as a flag.
 func NewUUID(rng *rand.Rand) UUID {
 	for {
 		var u UUID
@@ -33,7 +33,7 @@ func ParseUUID(s string) (UUID, error) {
 	var u UUID
 	b, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || len(b) != len(u) {
-		return u, fmt.Errorf("%q is no UUID of 22 base64 characters", s)
+		return u, fmt.Errorf("%q is not a UUID of 22 base64 characters", s)
 	}
 	copy(u[:], b)
 	return u, nil

@@ -44,9 +44,9 @@ func (d *ConfigDef) checkFeature(value string) error {
 	return nil
 }
 
-// lackingConfigs are names that Kafka 3 had and Kafka 4 has removed. They serve only to tell a user who
-// sets one that it is no typing error. So do the broker configs that begin with "zookeeper.".
-var lackingConfigs = map[ConfigScope][]string{
+// removedConfigs lists the configs of Kafka 3 that Kafka 4 has removed. It is only used for error messages, to tell
+// the user that the name is not a typo. Broker configs that begin with "zookeeper." get the same message.
+var removedConfigs = map[ConfigScope][]string{
 	TopicScope: strings.Fields(`message.downconversion.enable message.format.version message.timestamp.difference.max.ms`),
 	BrokerScope: strings.Fields(`
 		auto.include.jmx.reporter broker.id.generation.enable control.plane.listener.name controlled.shutdown.max.retries

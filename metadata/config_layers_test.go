@@ -27,7 +27,7 @@ func TestEachLayerTakesPrecedenceOverTheNext(t *testing.T) {
 	require.Equal(t, 2*time.Millisecond, one.Topic(nil).Retention)
 	require.Equal(t, 3*time.Millisecond, two.Topic(nil).Retention)
 	require.Equal(t, two, options.In(im, AnyBroker).In(im, 2))
-	require.Equal(t, 4*time.Millisecond, options.Topic(nil).Retention, "what the options say stays")
+	require.Equal(t, 4*time.Millisecond, options.Topic(nil).Retention, "the static config is unchanged")
 	require.Equal(t, []ConfigSynonym{
 		{topic, "1", TopicSource}, {broker, "2", BrokerSource}, {broker, "3", AllBrokersSource}, {broker, "4", StaticSource}, {broker, oneWeek, DefaultSource},
 	}, find(t, one.DescribeTopic(map[string]string{topic: "1"}), topic).Synonyms)
@@ -37,14 +37,14 @@ func TestEachLayerTakesPrecedenceOverTheNext(t *testing.T) {
 	require.Len(t, all, 1)
 	require.Equal(t, []ConfigSynonym{{broker, "3", AllBrokersSource}}, all[0].Synonyms)
 
-	// What is deleted gives back the next value.
+	// Deleting a config makes the next source take effect.
 	im = im.Apply(2, []Delta{ResourceConfigured{OneBroker(1), nil}})
 	require.Equal(t, 3*time.Millisecond, one.In(im, 1).Topic(nil).Retention)
 	im = im.Apply(3, []Delta{ResourceConfigured{AllBrokers, nil}})
 	require.Same(t, options, one.In(im, 1))
 }
 
-// Following the images costs nothing while no config changes.
+// In returns the same BrokerConfig for a new image if no config has changed.
 func TestConfigsAreResolvedOncePerChange(t *testing.T) {
 	im := configured(map[ConfigResource]map[string]string{AllBrokers: {"log.retention.ms": "3"}})
 	c := defaultConfig.In(im, 1)
@@ -71,7 +71,7 @@ func TestRecordedOptions(t *testing.T) {
 	require.Equal(t, defaultConfig.Deciding(), c.Deciding(), "the options are what they are")
 }
 
-// Kafka's brokers take these at run time: DynamicBrokerConfig.ALL_DYNAMIC_CONFIGS.
+// Kafka's brokers can change these configs at run time: DynamicBrokerConfig.ALL_DYNAMIC_CONFIGS.
 func TestDynamicConfigsAreKafkas(t *testing.T) {
 	own := map[string]bool{
 		"log.cleaner.backoff.ms": true, "log.cleaner.dedupe.buffer.size": true, "producer.id.expiration.ms": true,
@@ -92,7 +92,7 @@ func TestDynamicConfigsAreKafkas(t *testing.T) {
 	}
 }
 
-// The older AlterConfigs, which replaces all, cannot take it away either.
+// The older AlterConfigs, which replaces all configs, cannot delete the cluster-wide min.insync.replicas either.
 func TestTheMinimumISRStaysSet(t *testing.T) {
 	_, err := ResourceChange{AllBrokers, []ConfigChange{{Op: ClearConfigs}}}.Alter(map[string]string{minISR: "2"})
 	require.ErrorIs(t, err, ErrInvalidConfig)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// AnyBroker stands for no broker in particular: for it holds what is set for all.
+// AnyBroker is a broker id for which only the cluster-wide configs apply.
 const AnyBroker int32 = -1
 
 // OneBroker returns the resource of a broker, whose configs take precedence over those of AllBrokers.
@@ -14,20 +14,20 @@ func OneBroker(id int32) ConfigResource {
 	return ConfigResource{Type: BrokerScope, Name: strconv.Itoa(int(id))}
 }
 
-// within says in which state of the cluster a BrokerConfig holds, and for which broker. It is empty
-// for what the options say.
-type within struct {
+// configLayers records the image configs and the broker for which a BrokerConfig was resolved. It is zero for the
+// static config that comes from the cluster's options.
+type configLayers struct {
 	options *BrokerConfig
 	configs *resourceConfigs
 	broker  int32
-	// What is set at run time on this broker and on all of them.
+	// The dynamic configs of this broker, and the cluster-wide ones.
 	onBroker, onAll map[string]string
 }
 
-// In returns the configs that hold for a broker in the state im. This is the one place where the
-// layers below a topic's own configs are laid over each other, in Kafka's order: what is set on this
-// broker, what is set for all brokers, what the options say, the default. It returns c itself if c
-// holds there already, so following the images costs nothing while they have the same configs.
+// In returns a broker's effective configs in the image im. This is the only place that merges the broker-level
+// sources, in Kafka's order of precedence: this broker's dynamic configs, the cluster-wide dynamic configs, the
+// static options, the defaults. It returns c itself if c is already resolved for these configs, so calling it for
+// every new image is cheap.
 func (c *BrokerConfig) In(im *Image, broker int32) *BrokerConfig {
 	options := cmp.Or(c.options, c)
 	switch {
@@ -37,8 +37,8 @@ func (c *BrokerConfig) In(im *Image, broker int32) *BrokerConfig {
 		return c
 	}
 	now := *options
-	now.within = within{options, im.configs, broker, im.Configs(OneBroker(broker)), im.Configs(AllBrokers)}
-	now.adopt(im.Configs(Options))
+	now.configLayers = configLayers{options, im.configs, broker, im.Configs(OneBroker(broker)), im.Configs(AllBrokers)}
+	now.applyRecordedOptions(im.Configs(Options))
 	for _, layer := range []map[string]string{now.onAll, now.onBroker} {
 		for name, value := range layer {
 			_ = now.set(name, value) // it was checked when it was set
@@ -47,9 +47,9 @@ func (c *BrokerConfig) In(im *Image, broker int32) *BrokerConfig {
 	return &now
 }
 
-// adopt replaces what the options say by what they said when the coordinator recorded it, for the
-// few configs that all nodes must read alike.
-func (c *BrokerConfig) adopt(recorded map[string]string) {
+// applyRecordedOptions overrides the static options with the values that the coordinator recorded in the metadata
+// log, for the few configs that must be the same on all nodes.
+func (c *BrokerConfig) applyRecordedOptions(recorded map[string]string) {
 	own := true
 	for name, value := range recorded {
 		if c.values[name] == value || c.set(name, value) != nil {
@@ -62,12 +62,11 @@ func (c *BrokerConfig) adopt(recorded map[string]string) {
 	}
 }
 
-// Deciding returns those configs on which the coordinator's decisions depend, as the options have
-// them.
+// Deciding returns the static values of the configs on which the coordinator's decisions depend.
 func (c *BrokerConfig) Deciding() map[string]string {
 	values := map[string]string{}
 	for i := range configDefs {
-		if def := &configDefs[i]; def.decides {
+		if def := &configDefs[i]; def.affectsDecisions {
 			values[def.Name] = cmp.Or(c.options, c).values[def.Name]
 		}
 	}
