@@ -148,7 +148,7 @@ func TestAlterPartition_DropsRejectedProposal(t *testing.T) {
 func TestAlterPartitionErrors(t *testing.T) {
 	id := metadata.TopicIDPartition{Topic: newUUID(), Partition: 1}
 	none := alterPartitionErrors(&kmsg.AlterPartitionResponse{})
-	require.ErrorIs(t, none(id), metadata.ErrNotController, "left out: not known")
+	require.ErrorIs(t, none(id), metadata.ErrNotController, "an omitted partition has an unknown outcome")
 	all := alterPartitionErrors(&kmsg.AlterPartitionResponse{ErrorCode: 77})
 	require.ErrorIs(t, all(id), metadata.ErrStaleBrokerEpoch)
 	require.ErrorIs(t, alterPartitionErrors(&kmsg.FetchResponse{})(id), metadata.ErrNotController)

@@ -7,7 +7,7 @@ package broker
 // The coordinator does not know loggers, client metrics and groups, so this broker fills in the results for those
 // resources (api_configless_resources.go).
 //
-// Versions: the last version of each API is flexible.
+// The last version of each API uses the flexible encoding.
 
 import (
 	"context"
@@ -22,10 +22,10 @@ import (
 func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Response {
 	resp, ok := forwardAdmin[kmsg.Response](ctx, b, req, req)
 	changes, malformed, validateOnly := wire.ConfigChanges(req)
-	answers := wire.ConfigAnswers(resp)
+	results := wire.ConfigAnswers(resp)
 	for i, c := range changes {
-		if i < len(answers) && malformed[i] == nil && whyNoConfigs[kmsg.ConfigResourceType(c.Type)] != "" {
-			answers[i].Set(b.alterConfigless(c))
+		if i < len(results) && malformed[i] == nil && whyNoConfigs[kmsg.ConfigResourceType(c.Type)] != "" {
+			results[i].Set(b.alterConfigless(c))
 		}
 	}
 	if !ok || validateOnly {
@@ -33,7 +33,7 @@ func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Respon
 	}
 	b.awaitImage(ctx, func(im *metadata.Image) bool {
 		for i, c := range changes {
-			if i < len(answers) && answers[i].Done() && !configChangeApplied(im, c) {
+			if i < len(results) && results[i].Done() && !configChangeApplied(im, c) {
 				return false
 			}
 		}

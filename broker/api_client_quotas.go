@@ -3,7 +3,7 @@ package broker
 // DescribeClientQuotas (key 48) and AlterClientQuotas (49), versions 0 and 1 (KIP-546). Any broker describes quotas
 // from its image; changes are forwarded to the active coordinator. quotas.go enforces them.
 //
-// Versions: 1 flexible.
+// Version 1 uses the flexible encoding.
 
 import (
 	"context"

@@ -15,9 +15,9 @@ import (
 
 // whyNoConfigs maps each configless resource type to the reason, for error messages, why it has no configs.
 var whyNoConfigs = map[kmsg.ConfigResourceType]string{
-	kmsg.ConfigResourceTypeBrokerLogger:  "brokers write to the one logger that the cluster was given",
-	kmsg.ConfigResourceTypeClientMetrics: "nobody collects the metrics of clients",
-	kmsg.ConfigResourceTypeGroupConfig:   "groups have only the classic protocol, whose members bring their own configs",
+	kmsg.ConfigResourceTypeBrokerLogger:  "all brokers write to the single logger that the cluster was started with",
+	kmsg.ConfigResourceTypeClientMetrics: "client metrics are not collected",
+	kmsg.ConfigResourceTypeGroupConfig:   "only the classic group protocol is supported, in which the members set their own configs",
 }
 
 // checkConfiglessName validates the name of a configless resource.
@@ -53,7 +53,7 @@ func (b *Broker) alterConfigless(r metadata.ResourceChange) error {
 	for _, c := range r.Changes {
 		switch {
 		case logger && c.Op != metadata.SetConfig && c.Op != metadata.DeleteConfig:
-			return fmt.Errorf("%w: the levels of loggers are only set or deleted, one by one", metadata.ErrInvalidRequest)
+			return fmt.Errorf("%w: logger levels can only be set or deleted individually", metadata.ErrInvalidRequest)
 		case logger || c.Op != metadata.DeleteConfig && c.Op != metadata.ClearConfigs:
 			return fmt.Errorf("%w: %q is not known here: %s", unknown, c.Name, whyNoConfigs[kind])
 		}

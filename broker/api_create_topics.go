@@ -3,11 +3,11 @@ package broker
 // CreateTopics (key 19), versions 2 to 7. Any broker accepts the request and forwards it to the active coordinator,
 // which validates it and places the replicas. This broker then waits until its own image has the topics.
 //
-// Left out: authorization.
+// Not implemented: authorization.
 //
-// Versions: 4 a number of partitions or a replication factor of -1 means the broker's default
-// (older clients are served the same); 5 flexible, and the answer has the topic's number of
-// partitions, replication factor and configs; 7 its id.
+// From version 4, a partition count or replication factor of -1 means the broker's default (this broker accepts that
+// from older clients too). Version 5 uses the flexible encoding, and adds the topic's partition count, replication
+// factor and configs to the response. Version 7 adds the topic id.
 
 import (
 	"context"

@@ -9,10 +9,10 @@ package broker
 // response the records stay deleted, whichever broker dies, loses power or leads next. After REQUEST_TIMED_OUT the
 // deletion may still take effect later. A partition with an error has the low watermark -1.
 //
-// A partition that is named more than once is handled once, with the last offset, as in Kafka. Left
-// out: authorization.
+// A partition that is named more than once is handled once, with the last offset, as in Kafka. Not
+// implemented: authorization.
 //
-// Versions: 2 flexible.
+// Version 2 uses the flexible encoding.
 
 import (
 	"context"
@@ -95,7 +95,7 @@ func (b *Broker) deleteLocally(ctx context.Context, im *metadata.Image, d *delet
 	d.replica, _, d.err = b.lookup.replica(im, byName(d.Topic), d.Partition)
 	switch {
 	case metadata.InternalTopic(d.Topic) && !errors.Is(d.err, metadata.ErrUnknownTopicOrPartition):
-		d.err = fmt.Errorf("%w: %s is the cluster's own", metadata.ErrInvalidTopic, d.Topic)
+		d.err = fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, d.Topic)
 	case d.err == nil:
 		d.deleted, d.err = d.replica.DeleteRecords(ctx, d.offset)
 	}

@@ -45,10 +45,10 @@ func TestDeleteRecordsInEveryVersion(t *testing.T) {
 			require.Equal(t, []int64{int64(version) + 1, 0}, []int64{low, int64(code)})
 		}
 		low, code := onlyDeleteResult(t, mustRequest[*kmsg.DeleteRecordsResponse](t, client, deleteRequest(2, "orders", time.Second, 1)))
-		require.Equal(t, []int64{3, 0}, []int64{low, int64(code)}, "what is deleted stays so")
-		require.Less(t, time.Since(began), 100*time.Millisecond, "nobody sleeps on a long poll meanwhile")
+		require.Equal(t, []int64{3, 0}, []int64{low, int64(code)}, "the log start does not move back")
+		require.Less(t, time.Since(began), 100*time.Millisecond, "followers must not wait out their long poll")
 
-		// A client that reads below the log start is told where the log starts.
+		// A client that reads below the log start gets the log start offset.
 		req := fetchRequest(12, topic, 0)
 		req.Topics[0].Partitions[0].FetchOffset = 2
 		p := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
@@ -116,7 +116,7 @@ func TestDeleteRecordsBadInput(t *testing.T) {
 	})
 }
 
-// A request with very many partitions is answered for each.
+// A request with very many partitions gets a result for each.
 func TestDeleteRecordsOfManyPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)

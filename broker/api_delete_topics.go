@@ -4,9 +4,9 @@ package broker
 // until the topics are gone from its own image. Each broker drops its replicas when it reads the deletion in the
 // metadata log.
 //
-// Left out: delete.topic.enable, which is always on, and authorization.
+// Not implemented: delete.topic.enable, which is always on, and authorization.
 //
-// Versions: 4 flexible; 5 error messages; 6 topics by id.
+// Version 4 adds the flexible encoding, 5 error messages, and 6 deletion by topic id.
 
 import (
 	"context"

@@ -3,10 +3,10 @@ package broker
 // DescribeCluster (key 60), versions 0 to 2: the cluster's id and its brokers, with the addresses
 // of the listener that the request came on.
 //
-// Left out: the coordinator nodes (endpoint type 2). As in Kafka, they have to be asked themselves,
-// and a broker answers MISMATCHED_ENDPOINT_TYPE.
+// The coordinator nodes (endpoint type 2) are not described. As in Kafka, a client must ask them directly,
+// and a broker returns MISMATCHED_ENDPOINT_TYPE.
 //
-// Versions: 1 endpoint type; 2 fenced brokers on request.
+// Version 1 adds the endpoint type, and 2 the option to list fenced brokers.
 
 import (
 	"context"

@@ -3,10 +3,10 @@ package broker
 // DescribeConfigs (key 32), versions 0 to 4: the configs of topics and of this broker, where each
 // value comes from, and what it means. Only package metadata knows which configs there are.
 //
-// Left out: the configs of other brokers; a client must ask each broker for its own. Loggers, client metrics and
+// A client must ask each broker for its own configs. Loggers, client metrics and
 // groups have no configs (api_configless_resources.go). Passwords are described without their values.
 //
-// Versions: 1 sources and synonyms; 3 types and documentation; 4 flexible.
+// Version 1 adds config sources and synonyms, 3 types and documentation, and 4 the flexible encoding.
 
 import (
 	"fmt"

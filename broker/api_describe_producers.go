@@ -14,12 +14,12 @@ import (
 
 func (b *Broker) describeProducers(req *kmsg.DescribeProducersRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.DescribeProducersResponse)
-	im, answered := b.Image(), map[metadata.TopicPartition]bool{}
+	im, responded := b.Image(), map[metadata.TopicPartition]bool{}
 	for _, t := range req.Topics {
 		topic := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
 		for _, n := range t.Partitions {
-			if tp := (metadata.TopicPartition{Topic: t.Topic, Partition: n}); !answered[tp] {
-				answered[tp] = true
+			if tp := (metadata.TopicPartition{Topic: t.Topic, Partition: n}); !responded[tp] {
+				responded[tp] = true
 				producers, err := b.producersOf(im, tp)
 				topic.Partitions = append(topic.Partitions, kmsg.DescribeProducersResponseTopicPartition{
 					Partition: n, ErrorCode: wire.Code(err), ActiveProducers: producers,

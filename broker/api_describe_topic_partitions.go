@@ -3,7 +3,7 @@ package broker
 // DescribeTopicPartitions (key 75), version 0: a paginated description of topics and their partitions, including the
 // eligible leader replicas (ELR). Metadata returns the same without the ELR and without pagination.
 //
-// Left out: authorization, as for Metadata.
+// Not implemented: authorization, as for Metadata.
 
 import (
 	"context"

@@ -1,10 +1,10 @@
 package broker
 
 // ElectLeaders (key 43), versions 0 to 2: moves leaderships back to the preferred leaders, or
-// elects uncleanly where no eligible replica is left. The request is passed on to the active
+// elects uncleanly where no eligible replica is left. The request is forwarded to the active
 // coordinator. This broker then waits until its own image shows the new leaders.
 //
-// Left out: nothing. Versions: 0 preferred elections only; 1 a top-level error; 2 flexible.
+// Version 0 has only preferred elections. Version 1 adds a top-level error, and 2 the flexible encoding.
 
 import (
 	"context"

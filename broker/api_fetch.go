@@ -20,12 +20,12 @@ package broker
 // With replica.selector.class, from version 11 on, followers serve consumers too, and the leader redirects a consumer
 // to a replica in its rack (KIP-392). That and the leader's replication throttle are in fetch_read.go.
 //
-// Left out: the high watermark that KIP-1166 lets a fetcher send, which is ignored.
+// Not implemented: the high watermark that KIP-1166 lets a fetcher send, which is ignored.
 //
-// Versions: 7 sessions; 9 the leader epoch that the fetcher knows; 10 zstd, for which earlier
-// versions get UNSUPPORTED_COMPRESSION_TYPE (KIP-110); 12 flexible, the epoch of the last record
-// fetched, and diverging epochs in the answer; 13 topics by id; 15 the follower's broker epoch
-// (KIP-903); 16 leaders' addresses beside NOT_LEADER_OR_FOLLOWER (KIP-951).
+// Version 7 adds sessions; 9 the fetcher's current leader epoch; 10 zstd, for which earlier versions get
+// UNSUPPORTED_COMPRESSION_TYPE (KIP-110); 12 the flexible encoding, the epoch of the last fetched record, and
+// diverging epochs in the response; 13 topic ids; 15 the follower's broker epoch (KIP-903); and 16 the leader's
+// address with NOT_LEADER_OR_FOLLOWER (KIP-951).
 
 import (
 	"context"
@@ -53,7 +53,7 @@ const readCommitted = 1
 // names, or the reverse.
 var errFetchSessionTopicID = errors.New("fetch session topic id error")
 
-// A fetchServer answers the fetches of consumers and followers.
+// A fetchServer handles the fetches of consumers and followers.
 type fetchServer struct {
 	cfg          Config
 	lookup       *lookup

@@ -83,7 +83,7 @@ func TestReadCommittedEndsAtTheLastStableOffset(t *testing.T) {
 		}
 		req := h.idleSession(t)
 		req.IsolationLevel = 0
-		require.Equal(t, []int64{1, 2}, fetch(req), "a session may change its mind")
+		require.Equal(t, []int64{1, 2}, fetch(req), "a session may change its isolation level")
 
 		defer guard.ReadStable.Remove()()
 		require.Equal(t, []int64{0, 1, 2}, fetch(h.committedFrom(0)), "without the guard")
@@ -134,7 +134,7 @@ func TestListOffsetsWithReadCommitted(t *testing.T) {
 		require.Equal(t, []int64{0, 1, -1, -1, 0}, offsets(readCommitted))
 		_, err := h.log.DeleteRecords(t.Context(), 2)
 		require.NoError(t, err)
-		require.Equal(t, []int64{2, 2, -1, -1, -1}, offsets(readCommitted), "the transaction holds the log start")
+		require.Equal(t, []int64{2, 2, -1, -1, -1}, offsets(readCommitted), "the last stable offset is not below the log start")
 	})
 }
 

@@ -150,7 +150,7 @@ func TestFetchOfARecreatedTopic(t *testing.T) {
 	})
 }
 
-// A consumer that is waiting when its leader loses the leadership is told at once.
+// A consumer that is waiting when its leader loses the leadership gets the error immediately.
 func TestFetchNoticesALostLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)

@@ -133,7 +133,7 @@ func TestFetchSession_ReplacedSessionDoesNotUpdateFollower(t *testing.T) {
 		}
 		require.EqualValues(t, 1, known())
 		<-ended
-		require.EqualValues(t, 1, known(), "the session before said 0")
+		require.EqualValues(t, 1, known(), "the old session's offset 0 is ignored")
 	})
 }
 
@@ -141,7 +141,7 @@ func TestFetchSession_ReplacedSessionDoesNotUpdateFollower(t *testing.T) {
 // epoch may begin before the response is sent. The second read must then record the follower's position, because the
 // follower sends it only once.
 func TestFetch_FollowerPositionRecordedAfterRejectedRead(t *testing.T) {
-	for _, told := range []int64{-1, 0} { // the high watermark that was sent to the follower in the previous epoch
+	for _, sentHW := range []int64{-1, 0} { // the high watermark that was sent to the follower in the previous epoch
 		synctest.Test(t, func(t *testing.T) {
 			c := startCluster(t, 2, "replica.lag.time.max.ms=20000", "broker.session.timeout.ms=10000")
 			topic := c.createTopic("orders", [][]int32{{1, 2}})
@@ -155,7 +155,7 @@ func TestFetch_FollowerPositionRecordedAfterRejectedRead(t *testing.T) {
 			defer s.close()
 			s.update(fetchRequest(18, topic, 0))
 			p := s.parts[s.key("", topic.ID, 0)]
-			p.offset, p.currentEpoch, p.sentHW = 1, leader.Status().LeaderEpoch+1, told
+			p.offset, p.currentEpoch, p.sentHW = 1, leader.Status().LeaderEpoch+1, sentHW
 			f := &fetch{server: c.brokers[1].fetches, session: s, followerEpoch: c.brokers[2].Epoch(), minBytes: 1, maxBytes: 1 << 20}
 			f.readQueued()
 			require.ErrorIs(t, p.read.err, metadata.ErrUnknownLeaderEpoch)

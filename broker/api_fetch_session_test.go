@@ -80,7 +80,7 @@ func TestG14_SessionReturnsOnlyChanges(t *testing.T) {
 		}
 		f := &fetcher{t: t, client: c.client(1), topic: topic, wait: 1000}
 		f.wait = 0
-		require.Equal(t, []int32{0, 1, 2}, partitionsIn(f.begin(0, 1, 2)), "a full answer names all")
+		require.Equal(t, []int32{0, 1, 2}, partitionsIn(f.begin(0, 1, 2)), "a full response lists all partitions")
 		require.Positive(t, f.id)
 		f.wait = 1000
 		begin := time.Now()
@@ -89,7 +89,7 @@ func TestG14_SessionReturnsOnlyChanges(t *testing.T) {
 
 		produce(1)
 		require.Equal(t, []int32{1}, partitionsIn(f.fetch()))
-		require.Equal(t, []int32{1}, partitionsIn(f.fetch()), "it did not say that it has moved on")
+		require.Equal(t, []int32{1}, partitionsIn(f.fetch()), "the fetcher has not sent its new offset")
 		begin = time.Now()
 		require.Empty(t, f.fetch(1).Topics)
 		require.Equal(t, time.Second, time.Since(begin))
@@ -108,7 +108,7 @@ func TestG14_SessionReturnsOnlyChanges(t *testing.T) {
 		produce(0)
 		begin = time.Now()
 		require.Empty(t, f.fetch().Topics, "it was forgotten")
-		require.Equal(t, time.Second, time.Since(begin), "not the rest of the time of one that ended early")
+		require.Equal(t, time.Second, time.Since(begin), "the full wait, not the remainder of an earlier request's")
 	})
 }
 
@@ -182,7 +182,7 @@ func TestSessionRepeatsErrors(t *testing.T) {
 	})
 }
 
-// A follower that has to truncate ignores the rest of the answer. So the high watermark that came
+// A follower that has to truncate ignores the rest of the response. So the high watermark that came
 // with it must be sent again, or the follower of an idle partition would never learn it.
 func TestFetchSession_ResendsHighWatermarkAfterDivergence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -260,7 +260,7 @@ func TestFetchSession_ReadsOnlyChangedPartitions(t *testing.T) {
 		f := &fetcher{t: t, client: c.client(1), topic: topic}
 		f.begin(all...)
 		s := c.brokers[1].fetches.sessions.byID[f.id]
-		require.Zero(t, s.queueLen(), "nothing has to be looked at")
+		require.Zero(t, s.queueLen(), "no partition is queued")
 		produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 77, 1, singleBatch("x")))
 		require.Equal(t, 1, s.queueLen())
 		require.Equal(t, []int32{77}, partitionsIn(f.fetch()))
@@ -269,7 +269,7 @@ func TestFetchSession_ReadsOnlyChangedPartitions(t *testing.T) {
 	})
 }
 
-// Two requests of one session at once: the second is refused, and neither hangs.
+// Two requests of one session at once: the second is rejected, and neither hangs.
 func TestSessionInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)

@@ -183,7 +183,7 @@ func TestFetchGathersMinBytes(t *testing.T) {
 		req.MinBytes = int32(1000 * size)
 		resp = mustRequest[*kmsg.FetchResponse](t, c.client(1), req)
 		values, _ := valuesOf(t, resp.Topics[0].Partitions[0].RecordBatches)
-		require.Len(t, values, 10, "what there is, when the time is over")
+		require.Len(t, values, 10, "the available records are returned after MaxWait")
 		time.Sleep(time.Second)
 	})
 }

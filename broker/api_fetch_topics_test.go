@@ -48,6 +48,6 @@ func TestRecordsOfSeveralTopicsStayApart(t *testing.T) {
 				require.Equal(t, []string{value(name, p.Partition, sizes[fmt.Sprint(name, p.Partition)])}, got)
 			}
 		}
-		require.Equal(t, "returns", names[resp.Topics[0].TopicID], "in the order of the news")
+		require.Equal(t, "returns", names[resp.Topics[0].TopicID], "in the order of the changes")
 	})
 }

@@ -5,10 +5,10 @@ package broker
 // and waits for it. Kafka returns COORDINATOR_NOT_AVAILABLE instead of waiting, and so does this broker with
 // BrokerConfig.Strict. The same error is returned while the partition has no leader.
 //
-// Left out: share groups (version 6), refused with INVALID_REQUEST.
+// Not implemented: share groups (version 6), which are rejected with INVALID_REQUEST.
 //
-// Versions: 1 type of the key, messages; 3 flexible; 4 several keys (KIP-699), each with an answer
-// of its own; 6 share groups.
+// Version 1 adds the key type and error messages; 3 the flexible encoding; 4 several keys per request, each with its
+// own result (KIP-699); and 6 share groups.
 
 import (
 	"context"

@@ -2,9 +2,10 @@ package broker
 
 // ListConfigResources (key 74), versions 0 and 1: lists the resources that can have configs.
 //
-// Left out: groups and client metrics, which have no configs here; version 0 knows only the latter.
+// Groups and client metrics have no configs here, and are not listed. Version 0 covers only client metrics, so its
+// response is empty.
 //
-// Versions: 1 resources of all types, or of those that the request names.
+// Version 1 lists the resources of all types, or of the requested types.
 
 import (
 	"slices"

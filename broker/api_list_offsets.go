@@ -14,8 +14,8 @@ package broker
 // tiered one (-5) and the earliest pending upload (-6) do not exist and are -1. Other negative
 // timestamps get UNSUPPORTED_VERSION.
 //
-// Versions: 2 isolation level; 4 leader epochs; 6 flexible; 7, 8, 9 and 11 one more special
-// timestamp each; 10 a timeout, which nothing here needs.
+// Version 2 adds the isolation level; 4 leader epochs; 6 the flexible encoding; 7, 8, 9 and 11 one special timestamp
+// each; and 10 a timeout, which is not needed here.
 
 import (
 	"fmt"
@@ -51,19 +51,19 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 			asked[metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}]++
 		}
 	}
-	answered := map[metadata.TopicPartition]bool{}
+	responded := map[metadata.TopicPartition]bool{}
 	for _, t := range req.Topics {
 		topic := kmsg.NewListOffsetsResponseTopic()
 		topic.Topic = t.Topic
 		for _, p := range t.Partitions {
 			var a kmsg.ListOffsetsResponseTopicPartition
 			switch id := (metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}); {
-			case answered[id]:
+			case responded[id]:
 				continue
 			case asked[id] > 1:
 				a = kmsg.NewListOffsetsResponseTopicPartition()
 				a.ErrorCode = kerr.InvalidRequest.Code // as in Kafka: it is not clear which of them is meant
-				answered[id] = true
+				responded[id] = true
 			default:
 				a = b.listOffset(im, t.Topic, p, req)
 			}

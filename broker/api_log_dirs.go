@@ -4,10 +4,10 @@ package broker
 // versions 1 and 2: moves logs to another directory. A broker has one directory, which is named after it, so
 // there is nowhere to move to.
 //
-// Left out: the size of the disk, which is not known.
+// Not implemented: the size of the disk, which is not known.
 //
-// Versions of DescribeLogDirs: 2 flexible; 3 a top-level error; 4 the size of the disk; 5 whether the
-// directory takes new logs.
+// DescribeLogDirs version 2 adds the flexible encoding, 3 a top-level error, 4 the size of the disk, and 5 whether
+// the directory accepts new logs.
 
 import (
 	"slices"
@@ -59,13 +59,13 @@ func (b *Broker) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) kmsg.
 	im := b.Image()
 	for _, dir := range req.Dirs {
 		for _, t := range dir.Topics {
-			answer := kmsg.AlterReplicaLogDirsResponseTopic{Topic: t.Topic}
+			response := kmsg.AlterReplicaLogDirsResponseTopic{Topic: t.Topic}
 			for _, n := range t.Partitions {
 				p := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
 				p.Partition, p.ErrorCode = n, b.checkLogDirMove(im, dir.Dir, t.Topic, n)
-				answer.Partitions = append(answer.Partitions, p)
+				response.Partitions = append(response.Partitions, p)
 			}
-			resp.Topics = append(resp.Topics, answer)
+			resp.Topics = append(resp.Topics, response)
 		}
 	}
 	return resp

@@ -9,12 +9,12 @@ package broker
 // it (auto_create.go). The response waits briefly for the creation, and carries the error if it fails. With Strict
 // the response does not wait, and reports the topic as unknown.
 //
-// Left out: authorization; a client that asks for the allowed operations is told all of them.
+// Not implemented: authorization; a client that asks for the allowed operations gets all of them.
 //
-// Versions: 0 asks for everything with an empty list, later ones with null; 4 says whether to
-// create; 5 offline replicas; 7 leader epochs; 8 allowed operations; 9 flexible; 10 topic ids in
-// the answer; 12 topics asked for by id; 13 a top-level error that has clients bootstrap again,
-// never used here.
+// Version 0 requests all topics with an empty list, and later versions with null. Version 4 adds the flag that allows
+// auto-creation; 5 offline replicas; 7 leader epochs; 8 authorized operations; 9 the flexible encoding; 10 topic ids
+// in the response; 12 requests by topic id; and 13 a top-level error that makes clients bootstrap again, which is
+// sent here only as an injected error.
 
 import (
 	"context"
@@ -37,14 +37,14 @@ func (b *Broker) describeMetadata(_ context.Context, r *wire.Request, req *kmsg.
 	if malformedMetadata(req) {
 		return reject(r, kerr.InvalidRequest.Code)
 	}
-	im, refused := b.Image(), map[string]int16(nil)
+	im, rejected := b.Image(), map[string]int16(nil)
 	if req.Version < 4 || req.AllowAutoTopicCreation {
-		im, refused = b.createMissingTopics(req, im)
+		im, rejected = b.createMissingTopics(req, im)
 	}
 	resp := b.metadataResponse(im, req, r.Conn.Listener())
 	for i := range resp.Topics {
-		if t := &resp.Topics[i]; t.ErrorCode == kerr.UnknownTopicOrPartition.Code && t.Topic != nil && refused[*t.Topic] != 0 {
-			t.ErrorCode = refused[*t.Topic]
+		if t := &resp.Topics[i]; t.ErrorCode == kerr.UnknownTopicOrPartition.Code && t.Topic != nil && rejected[*t.Topic] != 0 {
+			t.ErrorCode = rejected[*t.Topic]
 		}
 	}
 	return wire.Reply{Response: resp}

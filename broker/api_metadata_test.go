@@ -166,16 +166,16 @@ func TestMetadataCreatesTopics(t *testing.T) {
 func TestMetadataCreatesATopicForMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
-		answers := make(chan int16, 10)
-		for i := range cap(answers) {
+		results := make(chan int16, 10)
+		for i := range cap(results) {
 			go func() {
 				req := metadataRequest(9, "orders")
 				req.AllowAutoTopicCreation = true
-				answers <- requestMetadata(t, c.client(int32(1+i%2)), req).Topics[0].ErrorCode
+				results <- requestMetadata(t, c.client(int32(1+i%2)), req).Topics[0].ErrorCode
 			}()
 		}
-		for range cap(answers) {
-			require.Zero(t, <-answers)
+		for range cap(results) {
+			require.Zero(t, <-results)
 		}
 	})
 }
@@ -220,7 +220,7 @@ func TestMetadataOperations(t *testing.T) {
 }
 
 // A broker that has just restarted waits for its metadata, instead of reporting existing topics as unknown.
-func TestStartedBrokerWaitsBeforeItAnswers(t *testing.T) {
+func TestRestartedBroker_WaitsForMetadata(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 2)
 		c.createTopic("orders", [][]int32{{1}, {2}})

@@ -4,7 +4,7 @@ package broker
 // (KIP-101, KIP-320). After a change of leader, clients ask whether what they have read was
 // truncated. Brokers of this cluster learn that from Fetch.
 //
-// Left out: nothing. Versions: 3 the sender's replica id, which is ignored here; 4 flexible.
+// Version 3 adds the sender's replica id, which is ignored here, and 4 the flexible encoding.
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -60,7 +60,7 @@ func TestListOffsetsInEveryVersion(t *testing.T) {
 	})
 }
 
-func TestListOffsetsRefusesDuplicates(t *testing.T) {
+func TestListOffsetsRejectsDuplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		c.createTopic("orders", [][]int32{{1}, {1}})

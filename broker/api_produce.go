@@ -10,10 +10,9 @@ package broker
 //
 // The first batch of a transaction waits for the transaction coordinator (produce_transactional.go).
 //
-// Versions: 3 record batches of format 2 only, exactly one for each partition; 7 zstd; 8 error
-// messages, and which records were bad; 9 flexible; 10 the leader's address beside
-// NOT_LEADER_OR_FOLLOWER (KIP-951); 11 TRANSACTION_ABORTABLE; 12 TV2 (KIP-890); 13 topics
-// by id instead of by name.
+// From version 3, each partition has exactly one record batch, of format 2. Version 7 adds zstd; 8 error messages and
+// the list of invalid records; 9 the flexible encoding; 10 the leader's address with NOT_LEADER_OR_FOLLOWER
+// (KIP-951); 11 TRANSACTION_ABORTABLE; 12 transaction version 2 (KIP-890); and 13 topic ids instead of names.
 
 import (
 	"context"
@@ -83,7 +82,7 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 	b.fetches.wide.each(results, req.Acks, func(i int) {
 		p := &results[i]
 		if p.err == nil && metadata.InternalTopic(p.replica.Topic()) {
-			p.err = fmt.Errorf("%w: %s is the cluster's own", metadata.ErrInvalidTopic, p.replica.Topic())
+			p.err = fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, p.replica.Topic())
 		}
 		if p.err == nil {
 			p.err = checkBatch(p.batch, req.Version)

@@ -55,7 +55,7 @@ func TestProduceStampsLogAppendTime(t *testing.T) {
 	})
 }
 
-// Each bad batch is an error of its partition only; the good batches beside it are appended.
+// Each bad batch is an error of its partition only; the good batches of the same request are appended.
 func TestProduceBadInput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -145,7 +145,7 @@ func TestProduce_RejectsBadAcksAndOldZstd(t *testing.T) {
 	})
 }
 
-// A produce with acks=0 is never answered. The broker can only report an error by closing the
+// A produce with acks=0 gets no response. The broker can only report an error by closing the
 // connection.
 func TestG9_AcksZero(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -162,10 +162,10 @@ func TestG9_AcksZero(t *testing.T) {
 		metadataRequest.Version = 1
 		send(1, produceRequest(9, "orders", [16]byte{}, 0, 0, singleBatch("x")))
 		send(2, metadataRequest)
-		answer := make([]byte, 8)
-		_, err = conn.Read(answer)
+		response := make([]byte, 8)
+		_, err = conn.Read(response)
 		require.NoError(t, err)
-		require.EqualValues(t, 2, binary.BigEndian.Uint32(answer[4:]), "the first answer is the second request's")
+		require.EqualValues(t, 2, binary.BigEndian.Uint32(response[4:]), "the first response belongs to the second request")
 		require.EqualValues(t, 1, c.brokers[1].Replicas()[0].LogEndOffset)
 
 		send(3, produceRequest(9, "ghosts", [16]byte{}, 0, 0, singleBatch("x")))
@@ -249,7 +249,7 @@ func TestProduce_PipelinesWhileWaitingForReplicas(t *testing.T) {
 	})
 }
 
-// KIP-951: a client that asks the wrong broker is told where the leader is.
+// KIP-951: a client that asks the wrong broker gets the leader's address.
 func TestG22_ProduceNamesTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 3)

@@ -4,7 +4,7 @@ package broker
 // nodes (KIP-853). That set is fixed here, as in Kafka with a static quorum (kraft.version 0), which validates the
 // request and then returns UNSUPPORTED_VERSION. The broker does the same without forwarding.
 //
-// Versions of AddRaftVoter: 1 whether the answer waits for the commit.
+// AddRaftVoter version 1 lets the client choose whether the response waits for the commit.
 
 import (
 	"fmt"
@@ -32,7 +32,7 @@ func (b *Broker) checkVoter(cluster *string, id int32, directory [16]byte) error
 	case cluster != nil && *cluster != b.cfg.ClusterID:
 		return fmt.Errorf("%w: this is %q, not %q", metadata.ErrInconsistentClusterID, b.cfg.ClusterID, *cluster)
 	case id < 0 || directory == [16]byte{}:
-		return fmt.Errorf("%w: a voter needs an id, and that of its directory", metadata.ErrInvalidRequest)
+		return fmt.Errorf("%w: a voter needs an id and a directory id", metadata.ErrInvalidRequest)
 	}
 	return nil
 }

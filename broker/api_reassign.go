@@ -1,10 +1,10 @@
 package broker
 
 // AlterPartitionReassignments (key 45), versions 0 and 1: moves partitions to other replicas, or cancels
-// that. The request is passed on to the active coordinator. This broker then waits until its own image
-// shows that the moves have begun. ListPartitionReassignments (key 46) is only passed on.
+// that. The request is forwarded to the active coordinator. This broker then waits until its own image
+// shows that the moves have begun. ListPartitionReassignments (key 46) is only forwarded.
 //
-// Left out: nothing. Versions: all are flexible; 1 can forbid another replication factor.
+// All versions use the flexible encoding. Version 1 can forbid a change of the replication factor.
 
 import (
 	"context"

@@ -6,7 +6,7 @@ package broker
 // Delegation token requests (keys 38 to 41) are rejected as Kafka rejects them on a PLAINTEXT listener.
 //
 // DescribeUserScramCredentials and AlterUserScramCredentials (keys 50 and 51), version 0: no user has a credential.
-// Left out: storing credentials, which Kafka does even if no listener uses them.
+// Not implemented: storing credentials, which Kafka does even if no listener uses them.
 
 import (
 	"fmt"
@@ -61,26 +61,26 @@ const noCredential = "the user has no credential"
 
 func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
 	var users userErrors
-	refuse := func(user string, mechanism int8, with *kerr.Error, why string) {
+	rejectUser := func(user string, mechanism int8, with *kerr.Error, why string) {
 		switch {
 		case user == "":
 			with, why = kerr.UnacceptableCredential, "the user has no name"
 		case mechanism != scramSHA256 && mechanism != scramSHA512:
-			with, why = kerr.UnsupportedSaslMechanism, fmt.Sprintf("no mechanism of SCRAM has the number %d", mechanism)
+			with, why = kerr.UnsupportedSaslMechanism, fmt.Sprintf("unknown SCRAM mechanism %d", mechanism)
 		}
-		if _, refused := users.at[user]; !refused { // only a user's first error is reported
+		if _, rejected := users.at[user]; !rejected { // only a user's first error is reported
 			users.add(user, with, why)
 		}
 	}
 	for _, d := range req.Deletions {
-		refuse(d.Name, d.Mechanism, kerr.ResourceNotFound, noCredential)
+		rejectUser(d.Name, d.Mechanism, kerr.ResourceNotFound, noCredential)
 	}
 	for _, u := range req.Upsertions {
 		with, why := kerr.UnsupportedSaslMechanism, noAuthentication
 		if u.Iterations < minIterations || u.Iterations > maxIterations {
 			with, why = kerr.UnacceptableCredential, fmt.Sprintf("%d iterations; %d to %d are allowed", u.Iterations, minIterations, maxIterations)
 		}
-		refuse(u.Name, u.Mechanism, with, why)
+		rejectUser(u.Name, u.Mechanism, with, why)
 	}
 	resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
 	resp.Results = users.list

@@ -76,7 +76,7 @@ func TestG4_G5_CreatedConfigs(t *testing.T) {
 				}
 			}
 			a = createOne(t, c.client(1), createRequest(version, "bad name", 1, 1))
-			require.NotNil(t, a.Configs, "nor in a refusal")
+			require.NotNil(t, a.Configs, "configs are not null in an error response either")
 			require.EqualValues(t, -1, a.NumPartitions)
 		}
 	})
@@ -147,7 +147,7 @@ func TestATopicIsKnownByItsID(t *testing.T) {
 	resp.Topics[0].TopicID = metadata.UUID{1}
 	require.True(t, hasCreated(im, resp))
 	resp.Topics[0] = kmsg.CreateTopicsResponseTopic{Topic: "orders", ErrorCode: kerr.TopicAlreadyExists.Code}
-	require.True(t, hasCreated(im, resp), "whichever it is")
+	require.True(t, hasCreated(im, resp), "any topic with that name counts")
 }
 
 func TestDeleteTopicsInEveryVersion(t *testing.T) {
@@ -165,7 +165,7 @@ func TestDeleteTopicsInEveryVersion(t *testing.T) {
 			require.Zero(t, resp.Topics[0].ErrorCode)
 			require.Equal(t, "orders", *resp.Topics[0].Topic)
 			require.Equal(t, kerr.UnknownTopicOrPartition.Code, resp.Topics[1].ErrorCode)
-			require.Nil(t, c.brokers[2].Image().TopicByID(topic.ID), "the broker that answered knows")
+			require.Nil(t, c.brokers[2].Image().TopicByID(topic.ID), "the responding broker has applied the change")
 		}
 		topic := c.createTopic("orders", [][]int32{{1, 2}})
 		req := kmsg.NewPtrDeleteTopicsRequest()
@@ -222,7 +222,7 @@ func TestElectLeadersInEveryVersion(t *testing.T) {
 				"orders": {0: 0, 1: kerr.ElectionNotNeeded.Code},
 				"ghosts": {0: kerr.UnknownTopicOrPartition.Code},
 			}, codes)
-			require.EqualValues(t, 2, c.brokers[1].Image().TopicByName("orders").Partitions[0].Leader, "the broker that answered knows")
+			require.EqualValues(t, 2, c.brokers[1].Image().TopicByName("orders").Partitions[0].Leader, "the responding broker has applied the change")
 		}
 		all := kmsg.NewPtrElectLeadersRequest()
 		all.Version = 2
@@ -291,7 +291,7 @@ func TestDescribeConfigsInEveryVersion(t *testing.T) {
 	})
 }
 
-// A client that leaves without waiting for the answer still gets its topic.
+// A client that leaves without waiting for the response still gets its topic.
 func TestAnAdminRequestOutlivesItsClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)

@@ -3,8 +3,6 @@ package broker
 // UnregisterBroker (key 64), version 0: removes a broker's registration. The request is forwarded to the active
 // coordinator. This broker then waits until its own image shows the removal, unless it is itself the unregistered
 // broker, which is about to stop.
-//
-// Left out: nothing.
 
 import (
 	"context"

@@ -1,12 +1,13 @@
 package broker
 
 // UpdateFeatures (key 57), versions 0 to 2: finalize levels of features, all of them or none. The request
-// is passed on to the active coordinator. This broker then waits until its own image has the levels.
+// is forwarded to the active coordinator. This broker then waits until its own image has the levels.
 // Clients learn of them from ApiVersions, with their next connection.
 //
-// Left out: every feature but transaction.version has one level here, and any other is refused.
+// Every feature except transaction.version supports only one level here, and any other level is rejected.
 //
-// Versions: all are flexible; 1 types of downgrades, and validation alone; 2 no result for each feature.
+// All versions use the flexible encoding. Version 1 adds downgrade types and validate-only requests, and 2 removes
+// the per-feature results.
 
 import (
 	"context"

@@ -7,8 +7,8 @@ package broker
 // Only implemented features are listed. The feature for groups is omitted, so that clients use the classic group
 // protocol.
 //
-// Versions: 3 flexible, with the client's name and features; 4 features whose lowest version is 0,
-// which 3 leaves out; 5 the cluster and node that the client believes it talks to (KIP-1242).
+// Version 3 adds the flexible encoding, the client's software name, and features; 4 the features whose lowest level
+// is 0, which 3 omits; and 5 the cluster and node ids that the client expects (KIP-1242).
 
 import (
 	"context"

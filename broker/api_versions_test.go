@@ -67,8 +67,8 @@ func TestG6_ApiVersions(t *testing.T) {
 			_, err = conn.Write(appendFrame(id, apiVersionsRequest(99)))
 			require.NoError(t, err)
 			resp := kmsg.NewPtrApiVersionsResponse()
-			answered, body := readFrame(t, conn)
-			require.Equal(t, id, answered)
+			responded, body := readFrame(t, conn)
+			require.Equal(t, id, responded)
 			require.NoError(t, resp.ReadFrom(body))
 			require.Equal(t, kerr.UnsupportedVersion.Code, resp.ErrorCode)
 			require.NotEmpty(t, resp.ApiKeys)
@@ -148,8 +148,8 @@ func TestHandlerPanic_ReturnsErrorResponse(t *testing.T) {
 	})
 }
 
-// A client that is configured for SASL by mistake is told so at once, as by Kafka without SASL.
-func TestSASLIsRefused(t *testing.T) {
+// A client that is configured for SASL by mistake gets an error immediately, as from Kafka without SASL.
+func TestSASLIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
 		for version := range int16(2) {

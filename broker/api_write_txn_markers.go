@@ -4,7 +4,7 @@ package broker
 // comes from a transaction coordinator, or from an operator who aborts a hanging transaction. The response waits
 // until the markers are committed.
 //
-// Versions: 2 carries the transaction version, so that a late marker can be detected (KIP-1228).
+// Version 2 adds the transaction version, so that a late marker can be detected (KIP-1228).
 
 import (
 	"context"
@@ -51,7 +51,7 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 func (b *Broker) appendMarker(ctx context.Context, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
 	switch {
 	case m.ID < 0 || m.Epoch < 0:
-		return replication.Appended{}, fmt.Errorf("%w: a marker of %v", metadata.ErrInvalidRequest, m.Producer)
+		return replication.Appended{}, fmt.Errorf("%w: a marker has the invalid producer %v", metadata.ErrInvalidRequest, m.Producer)
 	case r.Topic() != metadata.OffsetsTopic:
 		return r.AppendMarker(ctx, leaderEpoch, m, time.Now())
 	}

@@ -111,7 +111,7 @@ const (
 // apis is a table of requests.
 type apis []api
 
-// An api is a request that a broker answers in a range of versions, both ends included.
+// An api is a request that a broker handles in a range of versions, both ends included.
 type api struct {
 	key       kmsg.Key
 	low, high int16
@@ -119,7 +119,7 @@ type api struct {
 	flags     apiFlag
 }
 
-// A handler answers requests of type Q.
+// A handler handles requests of type Q.
 type handler[Q kmsg.Request] = func(context.Context, *wire.Request, Q) wire.Reply
 
 // serve returns a row of apiTable. Q is the request type for key.
@@ -180,8 +180,8 @@ func (t apis) find(key int16) *api {
 	return nil
 }
 
-// versions returns the range of versions in which requests with this key are answered. ok is false
-// if they are not answered at all.
+// versions returns the range of versions in which requests with this key are supported. ok is false
+// if they are not supported at all.
 func (t apis) versions(key int16) (low, high int16, ok bool) {
 	if a := t.find(key); a != nil {
 		return a.low, a.high, true

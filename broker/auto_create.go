@@ -15,7 +15,7 @@ import (
 // returns the image to respond from, which includes the new topics so that a client's first attempt succeeds, and the
 // error codes of the topics that cannot be created. With Strict it returns im without waiting, as Kafka does: the
 // client sees an unknown topic and has to retry.
-func (b *Broker) createMissingTopics(req *kmsg.MetadataRequest, im *metadata.Image) (_ *metadata.Image, refused map[string]int16) {
+func (b *Broker) createMissingTopics(req *kmsg.MetadataRequest, im *metadata.Image) (_ *metadata.Image, rejected map[string]int16) {
 	if !b.cfg.config().AutoCreateTopics {
 		return im, nil
 	}
@@ -30,14 +30,14 @@ func (b *Broker) createMissingTopics(req *kmsg.MetadataRequest, im *metadata.Ima
 		return im, nil
 	}
 	if len(names) > 0 {
-		refused = map[string]int16{}
+		rejected = map[string]int16{}
 		for _, t := range b.createWithDefaults(names).(*kmsg.CreateTopicsResponse).Topics {
 			if err := kerr.TypedErrorForCode(t.ErrorCode); err != nil && !err.Retriable && err != kerr.TopicAlreadyExists {
-				refused[t.Topic] = t.ErrorCode
+				rejected[t.Topic] = t.ErrorCode
 			}
 		}
 	}
-	return b.Image(), refused
+	return b.Image(), rejected
 }
 
 // missingTopics returns the valid topic names in req that im does not have, without duplicates, and at most as many

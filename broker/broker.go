@@ -20,7 +20,7 @@ import (
 )
 
 // A Listener is where a broker accepts connections. Host and Port are the address that the broker
-// tells others to use.
+// advertises.
 type Listener struct {
 	Name string // metadata.InternalListener, metadata.ClientListener, or the name of an additional client listener
 	net.Listener
@@ -40,9 +40,9 @@ type Config struct {
 
 	FS     vfs.FS
 	Gate   *gate.Gate             // pauses or kills this process; nil never blocks
-	Events event.Sink             // nil discards
+	Events event.Sink             // nil discards the events
 	Config *metadata.BrokerConfig // the static configs, from the cluster's options
-	Logger *slog.Logger           // nil discards
+	Logger *slog.Logger           // nil discards the log output
 	Seed   uint64                 // for jitter and session ids
 
 	// Failed is called at most once, when the broker cannot continue: its disk failed, the cluster rejects the
@@ -75,7 +75,7 @@ type Broker struct {
 	cfg  Config
 	node string // the broker's name in events
 
-	ctx      context.Context // ends with the broker
+	ctx      context.Context // canceled when the broker stops
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
 	stopOnce sync.Once // run by whichever of Stop and Close comes first
@@ -103,7 +103,7 @@ type Broker struct {
 	groups       *groups.Groups
 	transactions *transactions.Transactions
 	creation     autoCreation
-	ready        atomic.Bool  // requests no longer wait for the broker's start; see awaitReady
+	ready        atomic.Bool  // set once requests no longer need to wait for the broker to start; see awaitReady
 	panics       atomic.Int64 // handlers that panicked; see Panics
 }
 

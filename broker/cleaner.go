@@ -18,8 +18,8 @@ type cleaner struct {
 	offsets  *cleanerOffsets
 	memory   *partition.Cleaner
 	size     int64                   // the maximum size of memory, in bytes
-	damaged  map[*hostedReplica]bool // not compacted any more, until a restart
-	tried    map[*hostedReplica]bool // compacted without success since the last wait
+	damaged  map[*hostedReplica]bool // damaged logs, which are not compacted again until a restart
+	tried    map[*hostedReplica]bool // logs whose compaction failed since the last backoff
 	wake     chan struct{}           // capacity 1; signals that configs changed
 }
 
@@ -97,7 +97,7 @@ func (c *cleaner) cleanDirtiest(now time.Time, passGate func() error) (more bool
 	case errno.Is(err, syscall.ENOSPC):
 		c.cfg.Logger.Warn("no room to compact a log", "log", h.dir, "error", err)
 	}
-	c.tried[h] = true // if its disk has failed, the replica has reported that
+	c.tried[h] = true // no need to report a disk failure here; the replica has done that
 	return true, nil
 }
 

@@ -208,7 +208,7 @@ func (c *cluster) eventually(what string, cond func() bool) {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	require.FailNow(c.t, "never: "+what)
+	require.FailNow(c.t, "timed out waiting until "+what)
 }
 
 // awaitUnfenced waits until every running broker sees all running brokers unfenced.
@@ -321,7 +321,7 @@ func (c *cluster) failure() error {
 	case err := <-c.failures:
 		return err
 	case <-time.After(time.Minute):
-		require.FailNow(c.t, "never: a broker gives up")
+		require.FailNow(c.t, "timed out waiting until a broker fails")
 		return nil
 	}
 }

@@ -62,7 +62,7 @@ func (c *coordinatorChannel) connect(cfg Config, purpose uint64) *coordinatorCha
 // and may be sent more than once. A forwardedRequest still takes effect only once.
 func (c *coordinatorChannel) Do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if f, ok := req.(forwardedRequest); ok {
-		origin, release, err := c.nodes.forwardingSlots.take(ctx)
+		origin, release, err := c.nodes.slots.take(ctx)
 		if err != nil {
 			return nil, unreachable(err, nil)
 		}
@@ -181,7 +181,7 @@ func (c *coordinatorChannel) backOff(ctx context.Context) error {
 	return c.passGate()
 }
 
-// Close ends the requests that are under way and joins the clients' goroutines.
+// Close ends the requests that are in flight and waits for the clients' goroutines.
 func (c *coordinatorChannel) Close() {
 	for _, client := range c.clients {
 		client.Close()

@@ -18,15 +18,15 @@ import (
 
 // A scriptedNode is a fake coordinator node that responds to heartbeats with a fixed error code, or not at all.
 type scriptedNode struct {
-	code   atomic.Int32
-	silent atomic.Bool
-	asked  atomic.Int32
-	server *wire.Server
+	code         atomic.Int32
+	unresponsive atomic.Bool
+	asked        atomic.Int32
+	server       *wire.Server
 }
 
 func (s *scriptedNode) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 	s.asked.Add(1)
-	if s.silent.Load() {
+	if s.unresponsive.Load() {
 		<-ctx.Done()
 	}
 	resp := r.Body.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
@@ -123,7 +123,7 @@ func TestChannel_SkipsUnresponsiveNode(t *testing.T) {
 				if how == "cut" {
 					net.Cut([]string{"broker-1"}, []string{"coordinator-1"})
 				} else {
-					nodes[0].silent.Store(true)
+					nodes[0].unresponsive.Store(true)
 				}
 				nodes[1].code.Store(0)
 				require.Equal(t, 500*time.Millisecond, timeHeartbeat(t, c))
@@ -135,11 +135,11 @@ func TestChannel_SkipsUnresponsiveNode(t *testing.T) {
 
 // An active node that timed out once is tried again within the session timeout. If it were skipped for longer, the
 // session of a live broker would expire.
-func TestChannelComesBackToANodeThatWasSilent(t *testing.T) {
+func TestChannel_RetriesNodeThatTimedOut(t *testing.T) {
 	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
 		timeHeartbeat(t, c)
-		nodes[0].silent.Store(true)
-		time.AfterFunc(600*time.Millisecond, func() { nodes[0].silent.Store(false) })
+		nodes[0].unresponsive.Store(true)
+		time.AfterFunc(600*time.Millisecond, func() { nodes[0].unresponsive.Store(false) })
 		require.Less(t, timeHeartbeat(t, c), 750*time.Millisecond)
 		require.Zero(t, timeHeartbeat(t, c))
 	})
@@ -148,7 +148,7 @@ func TestChannelComesBackToANodeThatWasSilent(t *testing.T) {
 // When one channel learns of a new active node, the others stop waiting for the old one.
 func TestChannelStopsWaitingWhenAnotherNodeIsActive(t *testing.T) {
 	withChannel(t, func(t *testing.T, c *coordinatorChannel, _ *network.Network, nodes []*scriptedNode) {
-		nodes[0].silent.Store(true)
+		nodes[0].unresponsive.Store(true)
 		nodes[1].code.Store(0)
 		time.AfterFunc(100*time.Millisecond, func() { c.nodes.markActive(1) })
 		require.Equal(t, 100*time.Millisecond, timeHeartbeat(t, c))

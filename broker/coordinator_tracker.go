@@ -9,11 +9,11 @@ import (
 // A coordinatorTracker holds what a broker knows about the coordinator nodes: their addresses, and which of them last
 // responded as the active one. All of the broker's channels share it, so each benefits from what the others find out.
 type coordinatorTracker struct {
-	addrs           []string
-	forwardingSlots *forwardingSlots // for the requests that are forwarded
+	addrs []string
+	slots *forwardingSlots // for the requests that are forwarded
 
 	mu             sync.Mutex
-	active         int            // index of the node that last answered as the active one
+	active         int            // index of the node that last responded as the active one
 	terms          []presumedTerm // each node's current presumed term; the zero value until it is first needed
 	probationUntil []time.Time    // per node: until when it is tried last, because it timed out
 }
@@ -89,11 +89,11 @@ func (q *coordinatorTracker) next(tried []bool, now time.Time) (node int, probat
 	anyResponsive, last := false, -1 // last is the first untried node that timed out recently
 	for i := range q.addrs {
 		n := (q.active + i) % len(q.addrs)
-		silent := now.Before(q.probationUntil[n])
-		anyResponsive = anyResponsive || !silent
+		timedOut := now.Before(q.probationUntil[n])
+		anyResponsive = anyResponsive || !timedOut
 		switch {
 		case tried[n]:
-		case !silent:
+		case !timedOut:
 			return n, false, true
 		case last < 0:
 			last = n

@@ -25,13 +25,13 @@ func TestCoordinatorTracker_TriesPresumedActiveFirst(t *testing.T) {
 	require.Equal(t, []int{1, 2, 0}, tryOrder(q, now))
 
 	q.markUnresponsive(1, now.Add(time.Second))
-	require.Equal(t, []int{2, 0, 1}, tryOrder(q, now), "a silent node costs time: the others first")
+	require.Equal(t, []int{2, 0, 1}, tryOrder(q, now), "a node that timed out is tried last")
 	_, probation, ok := q.next([]bool{true, false, true}, now)
 	require.True(t, probation && ok)
 	require.Equal(t, []int{1, 2, 0}, tryOrder(q, now.Add(time.Second)))
 	q.markUnresponsive(0, now.Add(time.Second))
 	q.markUnresponsive(2, now.Add(time.Second))
-	require.Equal(t, []int{1, 2, 0}, tryOrder(q, now), "all were silent: any is as good")
+	require.Equal(t, []int{1, 2, 0}, tryOrder(q, now), "all timed out, so the usual order applies")
 
 	q.markActive(2)
 	require.Equal(t, []int{2, 0, 1}, tryOrder(q, now))

@@ -35,8 +35,10 @@ func (d *brokerDisk) open() (metaProperties, restartVerdict, error) {
 		return identity, restartVerdict{}, err
 	}
 	v := classifyRestart(last, stopped, d.trustedSession(), logs)
-	if !startsKnown && v.clean { // the first start writes the file, so a missing file means that it was lost
-		v.clean, v.why = false, "where its logs start is not known"
+	// The first start writes the log start checkpoint, and a new log start is reported only once it is saved there.
+	// So without that file, the broker may have forgotten a deletion.
+	if !startsKnown && v.clean {
+		v.clean, v.why = false, "the log start offsets are unknown"
 	}
 	if v.epoch >= 0 {
 		session := "" // an empty disk session makes the next restart unclean too
@@ -141,7 +143,7 @@ func (d *brokerDisk) markUnclean(err error, epoch int64) {
 		err = d.remove(lastRunFile)
 	}
 	if err != nil {
-		d.cfg.Logger.Warn("the disk does not know that it is not to be trusted", "error", err)
+		d.cfg.Logger.Warn("cannot record on the disk that data may have been lost", "error", err)
 	}
 }
 

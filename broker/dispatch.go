@@ -13,8 +13,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Handle answers one request. It is called for one request of a connection at a time. If a handler
-// panics, that is logged and counted, and the answer is UNKNOWN_SERVER_ERROR.
+// Handle handles one request. It is called for one request of a connection at a time. If a handler
+// panics, that is logged and counted, and the response is UNKNOWN_SERVER_ERROR.
 func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -43,8 +43,8 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 
 // These bound how long a request waits for a broker that has just started.
 const (
-	readyWait   = 10 * time.Second // until it has applied its own registration
-	unfenceWait = time.Second      // from then until it is unfenced
+	readyWait   = 10 * time.Second // the wait until the broker has applied its own registration
+	unfenceWait = time.Second      // the further wait until the broker is unfenced
 )
 
 // awaitReady waits until this broker has applied its own registration, and so all earlier metadata. Before that, the

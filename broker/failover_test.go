@@ -241,7 +241,7 @@ func TestPausedBrokerIsFencedAndReturns(t *testing.T) {
 				other = b
 			}
 		}
-		c.eventually("somebody else leads", func() bool {
+		c.eventually("another broker leads", func() bool {
 			p := c.state(other, "orders", 0)
 			return p.Leader != paused.ID() && p.Leader != metadata.NoLeader
 		})
@@ -331,8 +331,8 @@ func (c *cluster) createTopicOn(name string, replicas []int32) {
 	req.Topics = append(req.Topics, topic)
 	resp, err := c.live()[0].forward(c.t.Context(), req)
 	require.NoError(c.t, err)
-	answer := resp.(*kmsg.CreateTopicsResponse).Topics[0]
-	require.Zero(c.t, answer.ErrorCode, answer.ErrorMessage)
+	response := resp.(*kmsg.CreateTopicsResponse).Topics[0]
+	require.Zero(c.t, response.ErrorCode, response.ErrorMessage)
 }
 
 // A disk that fails takes the broker down, and the broker reports that once.
@@ -354,7 +354,7 @@ func TestFailedDiskTakesTheBrokerDown(t *testing.T) {
 
 // A broker fails instead of following coordinator nodes that have lost their log. If it followed them, it would
 // delete all its logs.
-func TestMetadataThatGoesBackwardsIsRefused(t *testing.T) {
+func TestBroker_FailsWhenMetadataLogIsLost(t *testing.T) {
 	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
 		c.awaitUnfenced()
 		for i := range 4 {
@@ -372,7 +372,7 @@ func TestMetadataThatGoesBackwardsIsRefused(t *testing.T) {
 
 		c.kill(c.brokers[1])
 		c.start(1)
-		require.ErrorIs(t, c.failure(), metadata.ErrInconsistentClusterID, "nor after a restart")
+		require.ErrorIs(t, c.failure(), metadata.ErrInconsistentClusterID, "it fails after a restart too")
 		names, err := c.brokers[1].disk.List(".")
 		require.NoError(t, err)
 		require.Contains(t, names, "a-0/")

@@ -47,7 +47,7 @@ func (f *fetch) responsePartitions() []*fetchPartition {
 		}
 	}
 	f.session.responsePartitions = responsePartitions
-	if topics > 2 { // a topic may come twice
+	if topics > 2 { // with more than two runs of partitions, a topic may appear in two of them
 		first := map[fetchKey]int{} // index of each topic's first partition
 		for i, p := range slices.Backward(responsePartitions) {
 			first[p.key.topic()] = i
@@ -94,7 +94,7 @@ func (p *fetchPartition) response(hints *leaderHints, version int16) kmsg.FetchR
 		}
 	case l.diverging != nil:
 		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = l.diverging.Epoch, l.diverging.Offset
-		p.sentHW, p.sentLogStart = -1, -1 // a follower that has to truncate ignores the rest
+		p.sentHW, p.sentLogStart = -1, -1 // a follower that has to truncate ignores these offsets, so send them again
 	case l.redirected:
 		a.PreferredReadReplica = l.nearest
 		p.sentHW, p.sentLogStart = -1, -1 // if the consumer keeps fetching here, its replica is chosen again

@@ -18,19 +18,19 @@ import (
 // One request uses a session at a time. Only the queue is shared with the replicas, and mu guards
 // it. Nothing outside this file is called with mu held.
 type fetchSession struct {
-	id            int32 // 0: it lasts for one request only
-	byID          bool  // its topics have ids (Fetch version 13 and above)
-	follower      int32 // the broker that fetches; -1: a consumer
-	followerEpoch int64 // the follower's broker epoch, -1 if it gives none
+	id            int32 // 0 if the session lasts for one request only
+	byID          bool  // topics are identified by id (Fetch version 13 and above)
+	follower      int32 // the id of the broker that fetches; -1 for a consumer
+	followerEpoch int64 // the follower's broker epoch; -1 if its requests have none
 	number        int64 // sequence number among this broker's sessions, in order of creation
 
 	// Guarded by fetchSessions.mu.
 	epoch   int32 // the session epoch that the next request must have
-	busy    bool  // a request is using it
-	removed bool  // removed while busy: the request that uses it closes it
+	busy    bool  // a request is using the session
+	removed bool  // the session was removed; if it is busy, its request closes it when done
 	created time.Time
 	used    time.Time // when the last request ended
-	size    int       // partitions, as of the last request
+	size    int       // number of partitions after the last request
 
 	// These fields are reused from one request to the next, to avoid allocations.
 	wakeTimer                   wakeTimer
@@ -49,8 +49,8 @@ type fetchSession struct {
 
 // A fetchKey names a partition as the session's requests do.
 type fetchKey struct {
-	id        metadata.UUID // zero if the session goes by names
-	name      string        // "" if it goes by ids
+	id        metadata.UUID // zero if the session uses topic names
+	name      string        // "" if the session uses topic ids
 	partition int32
 }
 
@@ -61,7 +61,7 @@ type fetchPartition struct {
 
 	// These fields come from the fetcher's requests.
 	offset       int64
-	logStart     int64 // the follower's
+	logStart     int64 // the follower's log start offset
 	maxBytes     int
 	currentEpoch int32 // -1 if the request has none
 	lastEpoch    int32 // leader epoch of the record before offset; -1 if the request has none
@@ -78,7 +78,7 @@ type fetchPartition struct {
 	requested bool // a request listed the partition, and no read of it has succeeded since
 
 	queued    bool // guarded by session.mu
-	forgotten bool // guarded by session.mu; it may still be in the queue
+	forgotten bool // dropped from the session, but perhaps still in the queue; guarded by session.mu
 }
 
 func newFetchSession(byID bool, follower int32) *fetchSession {

@@ -118,7 +118,7 @@ func (c *fetchSessions) mustOpen(t *testing.T, s *fetchSession, now time.Time) i
 	return s.id
 }
 
-// KIP-227: session epochs go up by one and wrap to 1. A request with any other epoch is refused.
+// KIP-227: session epochs go up by one and wrap to 1. A request with any other epoch is rejected.
 func TestSessionEpochs(t *testing.T) {
 	c, now := newSessions(), time.Unix(0, 0)
 	id := c.mustOpen(t, sessionOf(-1, 0), now)
@@ -136,7 +136,7 @@ func TestSessionEpochs(t *testing.T) {
 	_, err := c.begin(id+1, 4, false, -1)
 	require.ErrorIs(t, err, metadata.ErrFetchSessionIDNotFound)
 	_, err = c.begin(id, 4, false, 2)
-	require.ErrorIs(t, err, metadata.ErrFetchSessionIDNotFound, "it is somebody else's")
+	require.ErrorIs(t, err, metadata.ErrFetchSessionIDNotFound, "the session belongs to another fetcher")
 	_, err = c.begin(id, 4, true, -1)
 	require.ErrorIs(t, err, errFetchSessionTopicID)
 

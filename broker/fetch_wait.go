@@ -22,7 +22,7 @@ type fetch struct {
 	session *fetchSession
 
 	noZstd        bool   // the request version does not support zstd
-	anyReplica    bool   // a consumer that may read from followers
+	anyReplica    bool   // the fetcher is a consumer that may read from followers
 	rack          string // the consumer's rack
 	full          bool   // the response lists every partition, not only the changed ones
 	minBytes      int    // how many bytes of records to wait for
@@ -47,9 +47,9 @@ type readState struct {
 	tp               metadata.TopicIDPartition
 	records          []slab.Span
 	aborted          []partition.Aborted // the aborted transactions among the records, for read_committed
-	highWatermark    int64               // -1: not known
-	lastStable       int64               // -1: not known
-	logStart         int64               // -1: not known
+	highWatermark    int64               // -1 if unknown
+	lastStable       int64               // -1 if unknown
+	logStart         int64               // -1 if unknown
 	diverging        *partition.EpochEnd
 	err              error
 	starved          bool // records are available, but none fit into the response
@@ -197,7 +197,7 @@ func (f *fetch) readPartition(p *fetchPartition) {
 	p.read = readState{visited: true, positionRecorded: p.read.positionRecorded, highWatermark: -1, lastStable: -1, logStart: -1}
 	r, err := f.find(p)
 	if f.session.watching {
-		p.watch(r) // before the read, so that nothing is missed after it
+		p.watch(r) // subscribe before the read, so that no later change is missed
 	}
 	if err != nil {
 		p.read.err, f.ready = err, true

@@ -9,12 +9,12 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// replicaFetchResponseBytes limits the records in one answer of a leader, over all partitions:
+// replicaFetchResponseBytes limits the records in one response of a leader, over all partitions:
 // Kafka's replica.fetch.response.max.bytes.
 const replicaFetchResponseBytes = 10 << 20
 
 // fetchBackoff is how long a fetcher waits after an error before it tries again. The most common
-// error is that a new leader has not heard of its election yet.
+// error is that a new leader has not learned of its election yet.
 const fetchBackoff = 5 * time.Millisecond
 
 // fetchers holds one fetcher for each broker that leads something this broker follows. Each fetcher
@@ -23,7 +23,7 @@ const fetchBackoff = 5 * time.Millisecond
 type fetchers struct {
 	cfg      Config
 	node     string
-	ctx      context.Context // of the broker
+	ctx      context.Context // the broker's context
 	join     *sync.WaitGroup
 	epoch    func() int64
 	image    func() *metadata.Image

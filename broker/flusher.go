@@ -18,7 +18,7 @@ type flusher struct {
 
 // A flushState tracks the records of a log that the flusher has not synced yet.
 type flushState struct {
-	end   int64     // everything below is synced
+	end   int64     // all records below this offset are synced
 	since time.Time // when records from end on were first seen; zero if there are none
 }
 

@@ -71,7 +71,7 @@ func (b *Broker) awaitImage(ctx context.Context, applied func(*metadata.Image) b
 	ctx, cancel := context.WithTimeout(ctx, imageWait)
 	defer cancel()
 	if err := b.waitForImage(ctx, applied); err != nil {
-		b.cfg.Logger.Warn("the metadata log is late", "error", err)
+		b.cfg.Logger.Warn("timed out waiting for this broker to apply a metadata change", "error", err)
 	}
 }
 
@@ -80,9 +80,9 @@ func (b *Broker) awaitImage(ctx context.Context, applied func(*metadata.Image) b
 type forwardedRequest struct{ *kmsg.EnvelopeRequest }
 
 // forward sends a client's request, whose version must be set, to the active coordinator, and returns
-// its answer (KIP-590). The whole request, including its header, travels inside an Envelope, and so
-// does its answer. forward tries until ctx ends, and then returns metadata.ErrBrokerNotAvailable; req
-// may have been carried out all the same.
+// its response (KIP-590). The whole request, including its header, travels inside an Envelope, and so
+// does its response. forward tries until ctx ends, and then returns metadata.ErrBrokerNotAvailable; req
+// may still have been executed.
 func (b *Broker) forward(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	frame := wire.AppendRequest(nil, wire.Header{}, req) // an envelope holds one request, so no correlation id is needed
 	envelope := kmsg.NewPtrEnvelopeRequest()
@@ -93,7 +93,7 @@ func (b *Broker) forward(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 	}
 	r, ok := resp.(*kmsg.EnvelopeResponse)
 	if !ok {
-		return nil, fmt.Errorf("%w: %T answers an envelope", metadata.ErrUnknownServer, resp)
+		return nil, fmt.Errorf("%w: unexpected response %T to an Envelope", metadata.ErrUnknownServer, resp)
 	}
 	switch err := wire.Err(r.ErrorCode); {
 	case errors.Is(err, metadata.ErrStaleBrokerEpoch):
@@ -105,7 +105,7 @@ func (b *Broker) forward(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 	response := req.ResponseKind()
 	response.SetVersion(req.GetVersion())
 	if _, err := wire.DecodeResponse(r.ResponseData, response); err != nil {
-		return nil, fmt.Errorf("%w: the answer in an envelope: %w", metadata.ErrUnknownServer, err)
+		return nil, fmt.Errorf("%w: decoding the response in an Envelope: %w", metadata.ErrUnknownServer, err)
 	}
 	return response, nil
 }

@@ -51,7 +51,7 @@ func TestGarbageIsAnAnswer(t *testing.T) {
 		topic := c.createTopic("orders", [][]int32{{1}, {1}})
 		mustProduce(t, c.client(1), "orders", "kept")
 		rng := rand.New(rand.NewPCG(1, 2))
-		answered := 0
+		responded := 0
 		for range 40 {
 			requests := samples(topic, func(key kmsg.Key) int16 {
 				low, high, _ := served.versions(key.Int16())
@@ -67,14 +67,14 @@ func TestGarbageIsAnAnswer(t *testing.T) {
 					synctest.Wait()
 					require.NoError(t, conn.SetReadDeadline(time.Now().Add(time.Millisecond)))
 					if n, _ := conn.Read(make([]byte, 1)); n > 0 {
-						answered++
+						responded++
 					}
 					require.NoError(t, conn.Close())
 				}
 			}
 		}
 		time.Sleep(time.Minute)
-		require.Greater(t, answered, 300, "most of it was close enough to be understood")
+		require.Greater(t, responded, 300, "most of it was close enough to be understood")
 		require.Zero(t, c.brokers[1].Panics())
 		resp := mustRequest[*kmsg.FetchResponse](t, c.client(1), fetchRequest(12, topic, 0))
 		values, _ := valuesOf(t, onlyFetchPartition(t, resp).RecordBatches)

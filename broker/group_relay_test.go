@@ -57,7 +57,7 @@ func TestGroupsWithoutACoordinator(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		select {
 		case resp := <-joined:
-			t.Fatalf("a join is answered %v, and nobody can have decided", resp)
+			t.Fatalf("a join got the response %v although no coordinator is running", resp)
 		default:
 		}
 		back()

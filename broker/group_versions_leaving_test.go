@@ -71,18 +71,18 @@ func TestGroupVersionsOfLeaveGroup(t *testing.T) {
 		instance := func(id, i string) kmsg.LeaveGroupRequestMember {
 			return kmsg.LeaveGroupRequestMember{MemberID: id, InstanceID: &i}
 		}
-		answer := func(id, i string, code int16) kmsg.LeaveGroupResponseMember {
+		response := func(id, i string, code int16) kmsg.LeaveGroupResponseMember {
 			return kmsg.LeaveGroupResponseMember{MemberID: id, InstanceID: &i, ErrorCode: code}
 		}
 		resp = leave(static.Group, instance("", "j"), instance("x", "i"), instance("", "i"), instance(first.MemberID, "i"))
 		q.requireCode(nil, resp.ErrorCode)
 		require.Equal(q, []kmsg.LeaveGroupResponseMember{
-			answer("", "j", unknown), answer("x", "i", kerr.FencedInstanceID.Code), answer("", "i", 0), answer(first.MemberID, "i", unknown),
+			response("", "j", unknown), response("x", "i", kerr.FencedInstanceID.Code), response("", "i", 0), response(first.MemberID, "i", unknown),
 		}, resp.Members)
 
 		given := mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(group), joinRequest(4, group, ""))
 		q.requireCode(kerr.MemberIDRequired, given.ErrorCode)
 		resp = leave(group, kmsg.LeaveGroupRequestMember{MemberID: given.MemberID}, kmsg.LeaveGroupRequestMember{MemberID: member})
-		require.Equal(q, []kmsg.LeaveGroupResponseMember{{MemberID: given.MemberID}, {MemberID: member}}, resp.Members, "one was only given an id")
+		require.Equal(q, []kmsg.LeaveGroupResponseMember{{MemberID: given.MemberID}, {MemberID: member}}, resp.Members, "a pending member can leave too")
 	})
 }

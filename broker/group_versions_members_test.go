@@ -53,7 +53,7 @@ func TestGroupVersionsOfJoinGroup(t *testing.T) {
 			change(req)
 			return mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(req.Group), req)
 		}
-		refused := func(want *kerr.Error, member string, change func(*kmsg.JoinGroupRequest)) {
+		rejected := func(want *kerr.Error, member string, change func(*kmsg.JoinGroupRequest)) {
 			q.Helper()
 			resp := join(change)
 			q.requireCode(want, resp.ErrorCode)
@@ -68,11 +68,11 @@ func TestGroupVersionsOfJoinGroup(t *testing.T) {
 				require.Nil(q, resp.Protocol)
 			}
 		}
-		refused(kerr.InvalidGroupID, "me", func(r *kmsg.JoinGroupRequest) { r.Group, r.MemberID = "", "me" })
-		refused(kerr.InvalidSessionTimeout, "me", func(r *kmsg.JoinGroupRequest) { r.MemberID, r.SessionTimeoutMillis = "me", 1 })
-		refused(kerr.UnknownMemberID, "me", func(r *kmsg.JoinGroupRequest) { r.MemberID = "me" })
-		refused(kerr.InconsistentGroupProtocol, "", func(r *kmsg.JoinGroupRequest) { r.Protocols = nil })
-		refused(kerr.InconsistentGroupProtocol, "", func(r *kmsg.JoinGroupRequest) { r.ProtocolType = "" })
+		rejected(kerr.InvalidGroupID, "me", func(r *kmsg.JoinGroupRequest) { r.Group, r.MemberID = "", "me" })
+		rejected(kerr.InvalidSessionTimeout, "me", func(r *kmsg.JoinGroupRequest) { r.MemberID, r.SessionTimeoutMillis = "me", 1 })
+		rejected(kerr.UnknownMemberID, "me", func(r *kmsg.JoinGroupRequest) { r.MemberID = "me" })
+		rejected(kerr.InconsistentGroupProtocol, "", func(r *kmsg.JoinGroupRequest) { r.Protocols = nil })
+		rejected(kerr.InconsistentGroupProtocol, "", func(r *kmsg.JoinGroupRequest) { r.ProtocolType = "" })
 		other := mustRequest[*kmsg.JoinGroupResponse](q.T, q.nonCoordinatorClient(group), joinRequest(v, group, ""))
 		q.requireCode(kerr.NotCoordinator, other.ErrorCode)
 
@@ -144,7 +144,7 @@ func TestGroupVersionsOfSyncGroup(t *testing.T) {
 			change(req)
 			return mustRequest[*kmsg.SyncGroupResponse](q.T, q.coordinatorClient(req.Group), req)
 		}
-		refused := func(want *kerr.Error, change func(*kmsg.SyncGroupRequest)) {
+		rejected := func(want *kerr.Error, change func(*kmsg.SyncGroupRequest)) {
 			q.Helper()
 			resp := sync(change)
 			q.requireCode(want, resp.ErrorCode)
@@ -152,10 +152,10 @@ func TestGroupVersionsOfSyncGroup(t *testing.T) {
 			require.Nil(q, resp.ProtocolType)
 			require.Nil(q, resp.Protocol)
 		}
-		refused(kerr.InvalidGroupID, func(r *kmsg.SyncGroupRequest) { r.Group = "" })
-		refused(kerr.UnknownMemberID, func(r *kmsg.SyncGroupRequest) { r.Group = "nobody" })
-		refused(kerr.UnknownMemberID, func(r *kmsg.SyncGroupRequest) { r.MemberID = "me" })
-		refused(kerr.IllegalGeneration, func(r *kmsg.SyncGroupRequest) { r.Generation++ })
+		rejected(kerr.InvalidGroupID, func(r *kmsg.SyncGroupRequest) { r.Group = "" })
+		rejected(kerr.UnknownMemberID, func(r *kmsg.SyncGroupRequest) { r.Group = "nobody" })
+		rejected(kerr.UnknownMemberID, func(r *kmsg.SyncGroupRequest) { r.MemberID = "me" })
+		rejected(kerr.IllegalGeneration, func(r *kmsg.SyncGroupRequest) { r.Generation++ })
 		if v >= 5 {
 			for _, change := range []func(*kmsg.SyncGroupRequest){
 				func(r *kmsg.SyncGroupRequest) { r.Protocol = kmsg.StringPtr("sticky") },
@@ -163,7 +163,7 @@ func TestGroupVersionsOfSyncGroup(t *testing.T) {
 				func(r *kmsg.SyncGroupRequest) { r.Protocol = nil },
 				func(r *kmsg.SyncGroupRequest) { r.ProtocolType = nil },
 			} {
-				refused(kerr.InconsistentGroupProtocol, change)
+				rejected(kerr.InconsistentGroupProtocol, change)
 			}
 		}
 		resp := sync(func(*kmsg.SyncGroupRequest) {})

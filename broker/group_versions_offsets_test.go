@@ -91,7 +91,7 @@ func TestGroupVersionsOfOffsetFetch(t *testing.T) {
 		q.commit(group, 7)
 		q.commit("", 3)
 		id := q.c.brokers[1].Image().TopicByName("orders").ID
-		// fetch returns the answer for a group in any version, in the form of version 8.
+		// fetch returns the response for a group in any version, in the form of version 8.
 		fetch := func(client *wire.Client, group string, topics []kmsg.OffsetFetchRequestGroupTopic) kmsg.OffsetFetchResponseGroup {
 			req := kmsg.NewPtrOffsetFetchRequest()
 			req.Version, req.RequireStable = v, true
@@ -187,7 +187,7 @@ func TestGroupVersionsOfOffsetDelete(t *testing.T) {
 		q.requireCode(kerr.NotCoordinator, del(q.nonCoordinatorClient("nobody"), "nobody", "orders").ErrorCode)
 
 		q.commit("simple", 7)
-		answer := func(topic string, codes ...*kerr.Error) kmsg.OffsetDeleteResponseTopic {
+		response := func(topic string, codes ...*kerr.Error) kmsg.OffsetDeleteResponseTopic {
 			t := kmsg.OffsetDeleteResponseTopic{Topic: topic}
 			for i, c := range codes {
 				p := kmsg.OffsetDeleteResponseTopicPartition{Partition: int32(9 * i)}
@@ -201,12 +201,12 @@ func TestGroupVersionsOfOffsetDelete(t *testing.T) {
 		missing := kerr.UnknownTopicOrPartition
 		resp := del(q.coordinatorClient("simple"), "simple", "orders", "nosuch")
 		q.requireCode(nil, resp.ErrorCode)
-		require.Equal(q, []kmsg.OffsetDeleteResponseTopic{answer("orders", nil, missing), answer("nosuch", missing, missing)}, resp.Topics)
+		require.Equal(q, []kmsg.OffsetDeleteResponseTopic{response("orders", nil, missing), response("nosuch", missing, missing)}, resp.Topics)
 
 		member, _ := q.stable("members")
 		resp = del(q.coordinatorClient("members"), "members", "orders")
 		q.requireCode(nil, resp.ErrorCode)
-		require.Equal(q, []kmsg.OffsetDeleteResponseTopic{answer("orders", kerr.GroupSubscribedToTopic, missing)}, resp.Topics)
+		require.Equal(q, []kmsg.OffsetDeleteResponseTopic{response("orders", kerr.GroupSubscribedToTopic, missing)}, resp.Topics)
 		q.leave("members", member)
 		q.requireCode(nil, del(q.coordinatorClient("members"), "members", "orders").Topics[0].Partitions[0].ErrorCode)
 		workers := joinRequest(3, "workers", "")

@@ -49,7 +49,7 @@ func newGroupClient(t *testing.T) *groupClient {
 	c.createTopic("orders", [][]int32{{1, 2}, {2, 1}})
 	q := &groupClient{t, c, map[int32]*wire.Client{1: c.client(1), 2: c.client(2)}}
 	q.coordinatorClient("any")
-	c.eventually("every group has a broker", func() bool {
+	c.eventually("every group has a group coordinator", func() bool {
 		served := 0
 		for _, b := range c.brokers {
 			shards := b.groups.Committed()
@@ -64,7 +64,7 @@ func newGroupClient(t *testing.T) *groupClient {
 func (q *groupClient) coordinatorClient(group string) *wire.Client {
 	q.Helper()
 	id := int32(-1)
-	q.c.eventually("group "+group+" has a broker", func() bool {
+	q.c.eventually("group "+group+" has a group coordinator", func() bool {
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.CoordinatorKey = group
 		resp := mustRequest[*kmsg.FindCoordinatorResponse](q.T, q.clients[1], req)
@@ -184,13 +184,13 @@ func (q *groupClient) leave(group string, members ...string) {
 
 // requestAsync is like mustRequest, but returns a channel instead of waiting for the response.
 func requestAsync[R kmsg.Response](client *wire.Client, req kmsg.Request) <-chan R {
-	answer := make(chan R, 1)
+	response := make(chan R, 1)
 	go func() {
 		resp, err := client.Do(context.Background(), req)
 		if err == nil {
-			answer <- resp.(R)
+			response <- resp.(R)
 		}
-		close(answer)
+		close(response)
 	}()
-	return answer
+	return response
 }

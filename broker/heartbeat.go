@@ -36,7 +36,7 @@ func (s *lifecycleManager) sendHeartbeats(ctx context.Context) error {
 		}
 		response, ok := resp.(*kmsg.BrokerHeartbeatResponse)
 		if !ok {
-			return fmt.Errorf("%w: %T answers a heartbeat", metadata.ErrUnknownServer, resp)
+			return fmt.Errorf("%w: unexpected response %T to a heartbeat", metadata.ErrUnknownServer, resp)
 		}
 		if again, err := s.handleHeartbeatResponse(response); again || err != nil {
 			return err
@@ -69,11 +69,11 @@ func (s *lifecycleManager) handleHeartbeatResponse(response *kmsg.BrokerHeartbea
 	case errors.Is(err, metadata.ErrBrokerIDNotRegistered):
 		// Registering again would either undo the operator's action, or make the broker follow a metadata log that
 		// has lost every topic.
-		return false, fmt.Errorf("%w: it was unregistered while it ran, and joins again if it is started; or else: %w", err, errLogLost)
+		return false, fmt.Errorf("%w: the broker was unregistered while running, and rejoins if it is restarted; or else: %w", err, errLogLost)
 	case errors.Is(err, metadata.ErrInconsistentClusterID):
 		return false, err
 	default:
-		s.cfg.Logger.Warn("heartbeat refused", "error", err)
+		s.cfg.Logger.Warn("heartbeat rejected", "error", err)
 		return false, nil
 	}
 	if was := s.fenced.Swap(response.IsFenced); was != response.IsFenced {

@@ -47,7 +47,7 @@ func parseMetaProperties(text []byte) (metaProperties, error) {
 	return m, nil
 }
 
-// check refuses a disk of another cluster or another broker.
+// check rejects a disk of another cluster or another broker.
 func (m metaProperties) check(cluster string, id int32) error {
 	switch {
 	case m.clusterID != cluster:
@@ -74,7 +74,7 @@ func parseLastRun(text []byte) (lastRun, error) {
 	p := parseProperties(text)
 	epoch, err := strconv.ParseInt(p["broker.epoch"], 10, 64)
 	if err != nil || epoch < 0 {
-		return lastRun{}, fmt.Errorf("broker.epoch %q is no epoch", p["broker.epoch"])
+		return lastRun{}, fmt.Errorf("broker.epoch %q is not a valid epoch", p["broker.epoch"])
 	}
 	return lastRun{epoch, p["disk.session"]}, nil
 }
@@ -169,7 +169,7 @@ func proveNoLoss(last *lastRun, stopped *cleanShutdown, session string, logs map
 	}
 	if stopped != nil {
 		if dir, ok := stopped.matches(logs); !ok {
-			return false, "the log " + dir + " does not end where it was stopped"
+			return false, "the log " + dir + " does not end where it did at shutdown"
 		}
 		return true, "it was stopped cleanly"
 	}
@@ -177,11 +177,11 @@ func proveNoLoss(last *lastRun, stopped *cleanShutdown, session string, logs map
 	case last == nil:
 		return false, "it is the disk's first start"
 	case session == "":
-		return false, "whether the disk lost anything is not known"
+		return false, "it is unknown whether the disk lost data"
 	case last.session != session:
 		return false, "the disk may have lost what was not synced"
 	}
-	return true, "the disk has lost nothing since"
+	return true, "the disk has lost nothing since the last run"
 }
 
 // matches reports whether every listed log is there and ends as listed. If not, it returns the

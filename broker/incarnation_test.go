@@ -34,7 +34,7 @@ func TestClassifyRestart(t *testing.T) {
 		{"killed, and the end of a log is wrong", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, garbled: true}}, -1},
 		{"killed, and what was committed is gone", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 42}}, -1},
 		{"killed, and a log is gone", ran, nil, "s1", map[string]logEvidence{"orders-0": {committed: 42}}, -1},
-		{"killed, and nobody knows better", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 41}}, 7},
+		{"killed, and a short log still reaches its high watermark", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 41}}, 7},
 		{"stopped cleanly", ran, stopped, "s1", whole, 7},
 		{"stopped cleanly, then power lost", ran, stopped, "s2", whole, 7},
 		{"stopped cleanly on a disk that knows no sessions", &lastRun{epoch: 7}, stopped, "", whole, 7},
@@ -77,14 +77,14 @@ func TestMetaPropertiesReadsKafkas(t *testing.T) {
 	require.Equal(t, "MkU3OEVBNTcwNTJENDM2Qg", m.clusterID)
 }
 
-func TestMetaPropertiesRefusesForeignDisks(t *testing.T) {
+func TestMetaPropertiesRejectsForeignDisks(t *testing.T) {
 	m := metaProperties{clusterID: "mine", nodeID: 1}
 	require.NoError(t, m.check("mine", 1))
 	require.ErrorIs(t, m.check("other", 1), metadata.ErrInconsistentClusterID)
 	require.ErrorContains(t, m.check("mine", 2), "belongs to broker 1")
 }
 
-func TestDiskFilesRefuseNonsense(t *testing.T) {
+func TestDiskFiles_RejectMalformedContent(t *testing.T) {
 	for _, text := range []string{"", "version=2", "version=1\nnode.id=x", "version=1\nnode.id=1\ndirectory.id=short"} {
 		_, err := parseMetaProperties([]byte(text))
 		require.Error(t, err, "%q", text)

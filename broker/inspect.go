@@ -87,7 +87,7 @@ func (b *Broker) scan(tp metadata.TopicIDPartition, from, to int64, visit func(r
 			visit(batch)
 			next = batch.NextOffset()
 		}
-		if next == from { // nothing more below to
+		if next == from { // no more batches below the offset to
 			break
 		}
 		from = next

@@ -107,7 +107,7 @@ func TestKadmDescribesTheCluster(t *testing.T) {
 	})
 }
 
-// A client that asks for the newer group protocol is told at once that there is only the classic
+// A client that asks for the newer group protocol learns immediately that there is only the classic
 // one, and takes that.
 func TestKgoFallsBackToTheClassicProtocol(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

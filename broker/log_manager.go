@@ -77,7 +77,7 @@ func (m *logManager) create(name metadata.TopicPartition, config partition.Confi
 			"move the data directory to one that does not, or name another directory", err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("making the log %s: %w", name, err)
+		return nil, fmt.Errorf("creating the log %s: %w", name, err)
 	}
 	return log, nil
 }

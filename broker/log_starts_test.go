@@ -28,7 +28,7 @@ func TestLogStartsAreRemembered(t *testing.T) {
 		write("a")
 		require.NoError(t, c.replica(leader, "orders", 0).Log().SetLogStart(1))
 		write("b")
-		c.eventually("the follower has heard of it", func() bool {
+		c.eventually("the follower has the new log start", func() bool {
 			for _, b := range c.live() {
 				if c.replica(b, "orders", 0).Log().LogStartOffset() != 1 {
 					return false
@@ -63,7 +63,7 @@ func TestLogStarts_EntryRemovedWithItsLog(t *testing.T) {
 	}
 	write(offsetCheckpoint{orders: 7, cups: 9})
 	write(offsetCheckpoint{cups: 0})
-	require.Equal(t, "0\n1\norders 0 7\n", onDisk(), "of orders nothing was said: it may not be claimed yet")
+	require.Equal(t, "0\n1\norders 0 7\n", onDisk(), "an omitted log keeps its entry, since it may not be claimed yet")
 	require.NoError(t, s.forget(orders))
 	require.Equal(t, "0\n0\n", onDisk())
 

@@ -145,7 +145,7 @@ func (f *metadataFollower) request(wait time.Duration) *kmsg.FetchRequest {
 func onlyPartition(resp kmsg.Response) (*kmsg.FetchResponseTopicPartition, error) {
 	r, ok := resp.(*kmsg.FetchResponse)
 	if !ok {
-		return nil, fmt.Errorf("%w: %T answers a fetch", metadata.ErrUnknownServer, resp)
+		return nil, fmt.Errorf("%w: unexpected response %T to a fetch", metadata.ErrUnknownServer, resp)
 	}
 	if err := wire.Err(r.ErrorCode); err != nil {
 		return nil, err
@@ -249,7 +249,7 @@ func (f *metadataFollower) fetchSnapshotChunk(ctx context.Context, node int, id 
 	}
 	r, ok := resp.(*kmsg.FetchSnapshotResponse)
 	if !ok {
-		return nil, fmt.Errorf("%w: %T answers a snapshot fetch", metadata.ErrUnknownServer, resp)
+		return nil, fmt.Errorf("%w: unexpected response %T to a snapshot fetch", metadata.ErrUnknownServer, resp)
 	}
 	if err := wire.Err(r.ErrorCode); err != nil {
 		return nil, err
@@ -257,6 +257,6 @@ func (f *metadataFollower) fetchSnapshotChunk(ctx context.Context, node int, id 
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
 		return nil, fmt.Errorf("%w: not the one partition that was asked for", metadata.ErrUnknownServer)
 	}
-	answer := &r.Topics[0].Partitions[0]
-	return answer, wire.Err(answer.ErrorCode)
+	response := &r.Topics[0].Partitions[0]
+	return response, wire.Err(response.ErrorCode)
 }

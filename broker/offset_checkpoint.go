@@ -29,7 +29,7 @@ func parseOffsetCheckpoint(text []byte) (offsetCheckpoint, error) {
 	count, rest, _ := bytes.Cut(rest, []byte("\n"))
 	n, err := strconv.Atoi(string(count))
 	if err != nil || n < 0 {
-		return nil, fmt.Errorf("%.20q is no number of entries", count)
+		return nil, fmt.Errorf("%.20q is not a valid entry count", count)
 	}
 	c := offsetCheckpoint{}
 	for line := range bytes.Lines(rest) {
@@ -38,7 +38,7 @@ func parseOffsetCheckpoint(text []byte) (offsetCheckpoint, error) {
 			return nil, err
 		}
 		if _, twice := c[tp]; twice {
-			return nil, fmt.Errorf("%s is there twice", tp)
+			return nil, fmt.Errorf("%s is listed twice", tp)
 		}
 		c[tp] = offset
 	}

@@ -22,7 +22,7 @@ func TestOffsetCheckpointIsKafkasText(t *testing.T) {
 	require.Empty(t, read)
 }
 
-func TestOffsetCheckpointRefusesNonsense(t *testing.T) {
+func TestOffsetCheckpoint_RejectsMalformedContent(t *testing.T) {
 	for _, text := range []string{
 		"", "1\n0\n", "0\n", "0\n-1\n", "0\nx\n",
 		"0\n1\n",                         // cut off

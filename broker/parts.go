@@ -53,9 +53,9 @@ func (b *Broker) connectParts() {
 		registered: b.lifecycle.registered, changed: func(c metadataChange) { b.applyChange(manager, c) }, onPublished: b.onPublished,
 	}
 	b.loops = append(b.loops,
-		loop{"the session", b.lifecycle.run},
+		loop{"registration and heartbeats", b.lifecycle.run},
 		loop{"following the metadata log", follower.run},
-		loop{"forgetting offsets", b.groups.Expire},
+		loop{"expiring offsets", b.groups.Expire},
 		loop{"keeping members alive", b.groups.KeepAlive},
 		loop{"timing out transactions", b.transactions.Expire},
 	)
@@ -110,7 +110,7 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 		loop{"writing checkpoints", func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
 		loop{"expiring producers", retention.expireProducers},
 		loop{"removing logs", b.logs.remover.run},
-		loop{"beginning roles", m.beginRoles},
+		loop{"changing replica roles", m.beginRoles},
 		loop{"scrubbing logs", m.scrubs.run},
 		loop{"flushing", m.flusher.run},
 	)

@@ -63,7 +63,7 @@ func newPeer(cfg Config, leader int32, epoch func() int64, image func() *metadat
 	return &peer{self: cfg.ID, epoch: epoch, client: client, request: new(kmsg.FetchRequest)}
 }
 
-// Fetch sends one request of the fetch session. The records of its answer stay
+// Fetch sends one request of the fetch session. The records of its response stay
 // valid until the next call.
 func (p *peer) Fetch(ctx context.Context, req replication.FetchRequest) (replication.FetchResponse, error) {
 	p.release()
@@ -111,14 +111,14 @@ func (p *peer) handleResponse(got wire.Fetched) (replication.FetchResponse, erro
 // Hurry interrupts the fetch that is in flight, so that the leader responds immediately.
 func (p *peer) Hurry() { p.client.Hurry() }
 
-// Close closes the connection. A request that is under way fails.
+// Close closes the connection. A request that is in flight fails.
 func (p *peer) Close() error { return p.client.Close() }
 
 // A fetchSessionState is the follower's side of a fetch session (KIP-227): the session id, and the epoch of the next
 // request.
 type fetchSessionState struct {
-	id    int32 // 0: none
-	epoch int32 // of the next request; 0 begins a session
+	id    int32 // 0 if there is no session
+	epoch int32 // the session epoch of the next request; 0 begins a session
 }
 
 // begin returns the id and epoch that the next request must carry. A full
@@ -129,7 +129,7 @@ func (s *fetchSessionState) begin(full bool) (id, epoch int32, err error) {
 		return s.id, 0, nil
 	}
 	if s.id == 0 || s.epoch == 0 {
-		return 0, 0, fmt.Errorf("%w: the leader keeps none for this broker", metadata.ErrFetchSessionIDNotFound)
+		return 0, 0, fmt.Errorf("%w: the leader has no fetch session for this broker", metadata.ErrFetchSessionIDNotFound)
 	}
 	return s.id, s.epoch, nil
 }

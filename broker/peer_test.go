@@ -92,12 +92,12 @@ func TestPeerTranslatesResponses(t *testing.T) {
 	orders := newUUID()
 	topic := kmsg.NewFetchResponseTopic()
 	topic.TopicID = orders
-	changed, diverged, refused := kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition()
+	changed, diverged, rejected := kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition(), kmsg.NewFetchResponseTopicPartition()
 	changed.HighWatermark, changed.LogStartOffset = 9, 2
 	batches := []slab.Span{slab.Borrow([]byte("batches"))}
 	diverged.Partition, diverged.DivergingEpoch.Epoch, diverged.DivergingEpoch.EndOffset = 1, 4, 0
-	refused.Partition, refused.ErrorCode, refused.HighWatermark = 2, 74, -1
-	topic.Partitions = append(topic.Partitions, changed, diverged, refused)
+	rejected.Partition, rejected.ErrorCode, rejected.HighWatermark = 2, 74, -1
+	topic.Partitions = append(topic.Partitions, changed, diverged, rejected)
 
 	got := appendFetched(nil, &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{topic}}, [][]slab.Span{batches, nil, nil})
 	require.Len(t, got, 3)

@@ -50,7 +50,7 @@ func committedAlready(results []produceResult) bool {
 // own.
 type produceDeadline struct {
 	context.Context
-	cancel context.CancelFunc // its parent ends with the connection
+	cancel context.CancelFunc // the parent context is canceled when the connection closes
 	at     time.Time
 }
 

@@ -31,13 +31,13 @@ func TestWideProduce_ResponseKeepsRequestOrder(t *testing.T) {
 		asked := &req.Topics[0].Partitions
 		*asked = append(*asked, []kmsg.ProduceRequestTopicPartition{{Partition: -3, Records: singleBatch("x")}, {Partition: 7, Records: singleBatch("again")}}...)
 		began := time.Now()
-		answers := mustRequest[*kmsg.ProduceResponse](t, c.client(1), req).Topics[0].Partitions
+		results := mustRequest[*kmsg.ProduceResponse](t, c.client(1), req).Topics[0].Partitions
 		require.Less(t, time.Since(began), 100*time.Millisecond, "the follower goes on when the request ends")
-		for i, a := range answers[:widePartitions] {
+		for i, a := range results[:widePartitions] {
 			require.Equal(t, []any{(*asked)[i].Partition, int16(0), int64(0)}, []any{a.Partition, a.ErrorCode, a.BaseOffset})
 		}
-		require.Equal(t, kerr.UnknownTopicOrPartition.Code, answers[widePartitions].ErrorCode)
-		require.EqualValues(t, 1, answers[widePartitions+1].BaseOffset)
+		require.Equal(t, kerr.UnknownTopicOrPartition.Code, results[widePartitions].ErrorCode)
+		require.EqualValues(t, 1, results[widePartitions+1].BaseOffset)
 	})
 }
 
@@ -51,17 +51,17 @@ func TestFollowersWaitForAWideRequestButStayInSync(t *testing.T) {
 		defer c.cluster.brokers[1].faults.SlowBy(30*time.Millisecond, 0)()
 		for acks, early := range map[int16]int64{-1: 0, 1: 1} {
 			time.Sleep(2 * time.Second)
-			before, answered := follower.LogEndOffset(), make(chan error, 1)
+			before, responded := follower.LogEndOffset(), make(chan error, 1)
 			go func() {
 				_, err := client.Do(t.Context(), wideRequest(acks))
-				answered <- err
+				responded <- err
 			}()
 			time.Sleep(200 * time.Millisecond)
 			require.Equal(t, before+early, follower.LogEndOffset(), "acks=%d", acks)
 			time.Sleep(400 * time.Millisecond)
 			require.Equal(t, before+1, follower.LogEndOffset(), "acks=%d", acks)
-			require.Empty(t, answered)
-			require.NoError(t, <-answered)
+			require.Empty(t, responded)
+			require.NoError(t, <-responded)
 		}
 		require.NotContains(t, c.kinds(), event.ISRShrunk)
 	})

@@ -60,7 +60,7 @@ func (p *producerIDs) allocate(ctx context.Context) (idBlock, error) {
 	}
 	r, ok := resp.(*kmsg.AllocateProducerIDsResponse)
 	if !ok {
-		return idBlock{}, fmt.Errorf("%w: %T answers an allocation of producer ids", metadata.ErrUnknownServer, resp)
+		return idBlock{}, fmt.Errorf("%w: unexpected response %T to AllocateProducerIds", metadata.ErrUnknownServer, resp)
 	}
 	if err := wire.Err(r.ErrorCode); err != nil {
 		return idBlock{}, fmt.Errorf("allocating producer ids: %w", err)

@@ -42,13 +42,13 @@ func TestProducerIDsAreUnique(t *testing.T) {
 	require.Equal(t, int64(10), blocks)
 }
 
-func TestProducerIDsRefused(t *testing.T) {
-	answer, sent := &kmsg.AllocateProducerIDsResponse{ErrorCode: 77}, error(nil)
-	ids := newProducerIDs(1, func() int64 { return 5 }, func(context.Context, kmsg.Request) (kmsg.Response, error) { return answer, sent })
+func TestProducerIDs_AllocationFails(t *testing.T) {
+	response, sent := &kmsg.AllocateProducerIDsResponse{ErrorCode: 77}, error(nil)
+	ids := newProducerIDs(1, func() int64 { return 5 }, func(context.Context, kmsg.Request) (kmsg.Response, error) { return response, sent })
 	_, err := ids.next(t.Context())
 	require.ErrorIs(t, err, metadata.ErrStaleBrokerEpoch)
 
-	answer = &kmsg.AllocateProducerIDsResponse{ProducerIDStart: 5}
+	response = &kmsg.AllocateProducerIDsResponse{ProducerIDStart: 5}
 	_, err = ids.next(t.Context())
 	require.ErrorIs(t, err, metadata.ErrUnknownServer, "an empty block")
 

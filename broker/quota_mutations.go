@@ -136,9 +136,9 @@ func (b *Broker) deleteTopicsMetered(ctx context.Context, req *kmsg.DeleteTopics
 	req.TopicNames = slices.DeleteFunc(req.TopicNames, func(name string) bool { return chargeOrReject(im.TopicByName(name)) })
 	req.Topics = slices.DeleteFunc(req.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return chargeOrReject(find(t.Topic, t.TopicID)) })
 	resp := b.deleteTopics(ctx, req).(*kmsg.DeleteTopicsResponse)
-	for _, answer := range resp.Topics {
-		if t := find(answer.Topic, answer.TopicID); t != nil {
-			m.refundIfFailed(t.Name, answer.ErrorCode)
+	for _, response := range resp.Topics {
+		if t := find(response.Topic, response.TopicID); t != nil {
+			m.refundIfFailed(t.Name, response.ErrorCode)
 		}
 	}
 	for _, name := range m.rejected {

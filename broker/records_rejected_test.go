@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// When a batch is refused because of one record, the answer names that record, from version 8 on.
+// When a batch is rejected because of one record, the response names that record, from version 8 on.
 func TestProduceNamesTheBadRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)
@@ -34,7 +34,7 @@ func TestProduceNamesTheBadRecord(t *testing.T) {
 			require.NotEmpty(t, *a.ErrorMessage)
 		}
 		a := produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, nil))
-		require.Empty(t, a.ErrorRecords, "of no record in particular")
+		require.Empty(t, a.ErrorRecords, "the error concerns no particular record")
 	})
 }
 

@@ -106,7 +106,7 @@ func appendFrame(correlation int32, req kmsg.Request) []byte {
 	return wire.AppendRequest(nil, wire.Header{Key: req.Key(), Version: req.GetVersion(), CorrelationID: correlation}, req)
 }
 
-// readFrame reads an answer and returns its correlation id and body. The answer must not be
+// readFrame reads a response and returns its correlation id and body. The response must not be
 // flexible.
 func readFrame(t *testing.T, conn net.Conn) (correlation int32, body []byte) {
 	t.Helper()

@@ -14,7 +14,7 @@ import (
 
 // A recoveredLog is a log that was on the disk when the broker started.
 type recoveredLog struct {
-	topic          metadata.UUID // the zero id if the directory does not say
+	topic          metadata.UUID // the zero id if the log's directory has no topic id
 	topicVerified  bool          // the topic id has a valid checksum
 	log            *partition.Log
 	missingRecords int64 // how many records are missing at the start of the log; see repairMissingStart
@@ -103,7 +103,7 @@ func (m *logManager) checkMetadataFiles(tp metadata.TopicPartition, found *recov
 		damage(tp.String(), fmt.Sprintf("its first %d records are missing", r.Missing))
 	}
 	if found.topic.IsZero() && r.LogEndOffset > 0 {
-		damage(tp.String()+"/"+partition.TopicFile, "it does not say which topic's the log is")
+		damage(tp.String()+"/"+partition.TopicFile, "it does not contain a topic id")
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func newLifecycleManager(cfg Config, channel *coordinatorChannel, epoch *atomic.
 		images: im, registered: make(chan struct{}), heartbeatDue: make(chan struct{}, 1), shutdownApproved: make(chan struct{}),
 	}
 	s.fenced.Store(true)
-	channel.nodes.forwardingSlots = newForwardingSlots(cfg.ID, epoch, s.registered)
+	channel.nodes.slots = newForwardingSlots(cfg.ID, epoch, s.registered)
 	return s
 }
 
@@ -108,7 +108,7 @@ var errLogLost = fmt.Errorf("%w: the coordinator nodes have lost their log, or a
 // under the same id, it retries for a few session timeouts, which is long enough for the session of a dead process to
 // expire.
 func (s *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
-	var refused time.Time
+	var rejected time.Time
 	for {
 		resp, err := s.channel.Do(ctx, s.request())
 		if err != nil {
@@ -116,7 +116,7 @@ func (s *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.Broke
 		}
 		response, ok := resp.(*kmsg.BrokerRegistrationResponse)
 		if !ok {
-			return nil, fmt.Errorf("%w: %T answers a registration", metadata.ErrUnknownServer, resp)
+			return nil, fmt.Errorf("%w: unexpected response %T to a registration", metadata.ErrUnknownServer, resp)
 		}
 		err = wire.Err(response.ErrorCode)
 		switch now := time.Now(); {
@@ -124,10 +124,10 @@ func (s *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.Broke
 			return response, nil
 		case !errors.Is(err, metadata.ErrDuplicateBrokerRegistration):
 			return nil, fmt.Errorf("registering broker %d: %w", s.cfg.ID, err)
-		case refused.IsZero():
-			refused = now
+		case rejected.IsZero():
+			rejected = now
 			s.cfg.Logger.Info("another process is registered under this id; trying again", "id", s.cfg.ID)
-		case now.Sub(refused) > 5*s.cfg.config().SessionTimeout:
+		case now.Sub(rejected) > 5*s.cfg.config().SessionTimeout:
 			return nil, fmt.Errorf("registering broker %d: %w: another broker with this id is running", s.cfg.ID, err)
 		}
 		if err := clock.Sleep(ctx, s.cfg.config().HeartbeatInterval/4); err != nil {

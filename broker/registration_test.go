@@ -63,7 +63,7 @@ func TestRegistration_DetectsLostMetadataLog(t *testing.T) {
 	})
 }
 
-// A coordinator that was paused carries out the requests that had piled up: this process's
+// A coordinator that was paused executes the requests that had piled up: this process's
 // registration, that of the previous process, and this process's once more, under a newer epoch.
 // When this process asks again, it gets that epoch, and has already seen the registration in the
 // metadata log.

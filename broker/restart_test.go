@@ -94,7 +94,7 @@ func TestRecoveryPointsAreWritten(t *testing.T) {
 		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", onDisk())
 		c.write(n.broker, "orders", 1, "a")
 		time.Sleep(recoveryPointsEvery + checkpointEvery)
-		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", onDisk(), "nobody has synced it")
+		require.Equal(t, "0\n2\norders 0 0\norders 1 0\n", onDisk(), "the record is not synced yet")
 		require.NoError(t, n.broker.Stop())
 		require.Equal(t, "0\n2\norders 0 0\norders 1 1\n", onDisk())
 		c.kill(n)

@@ -39,7 +39,7 @@ func (r *retention) run(ctx context.Context) error {
 // producer.id.expiration.check.interval.ms.
 const expireProducersEvery = 10 * time.Minute
 
-// expireProducers forgets idempotent producers that have been silent for longer
+// expireProducers forgets idempotent producers that have been idle for longer
 // than producer.id.expiration.ms, until ctx ends.
 func (r *retention) expireProducers(ctx context.Context) error {
 	for {

@@ -34,7 +34,7 @@ func TestSlowDiskDelaysOnlyItsRoles(t *testing.T) {
 		require.False(t, leads(), "the record is not written yet")
 
 		c.start(old.ID())
-		c.eventually("the log goes on", func() bool { return b.Image().Offset() > offset })
+		c.eventually("the metadata log advances", func() bool { return b.Image().Offset() > offset })
 		require.False(t, leads())
 		time.Sleep(10 * time.Second)
 		me, _ := b.Image().Broker(b.ID())

@@ -32,7 +32,7 @@ func (c *testCluster) leo(partition int32) int64 {
 }
 
 // Requests of one connection share syncs: everything that is written during the first sync is
-// synced together. Answers keep their order.
+// synced together. Responses keep their order.
 func TestOneConnectionSharesSyncs(t *testing.T) {
 	for _, acks := range []int16{1, -1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestOneConnectionSharesSyncs(t *testing.T) {
 				require.NoError(t, err)
 				synctest.Wait()
 			}
-			require.EqualValues(t, 1, c.leo(0), "nothing is shown yet")
+			require.EqualValues(t, 1, c.leo(0), "no new record is visible yet")
 			for i := range int32(5) {
 				id, body := readFrame(t, conn)
 				require.Equal(t, i, id)
@@ -58,7 +58,7 @@ func TestOneConnectionSharesSyncs(t *testing.T) {
 	}
 }
 
-// A produce with acks=0 has no answer, but is synced like all others.
+// A produce with acks=0 has no response, but is synced like all others.
 func TestAcksZeroIsSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, conn := slowSyncs(t, 1, [][]int32{{1}})
@@ -74,7 +74,7 @@ func TestAcksZeroIsSynced(t *testing.T) {
 	})
 }
 
-// A batch is synced even if the connection's previous answer is not ready yet.
+// A batch is synced even if the connection's previous response is not ready yet.
 func TestSync_DoesNotWaitForEarlierResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, conn := slowSyncs(t, 3, [][]int32{{1, 2}, {1, 3}})

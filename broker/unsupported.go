@@ -114,7 +114,7 @@ func unsupportedFeature(req kmsg.Request) (what, why string) {
 	case *kmsg.StreamsGroupHeartbeatRequest, *kmsg.StreamsGroupDescribeRequest:
 		return "group.protocol=streams", onlyClassic
 	case *kmsg.DescribeACLsRequest, *kmsg.CreateACLsRequest, *kmsg.DeleteACLsRequest:
-		return "ACLs", "there is no authorizer here; everybody may do everything"
+		return "ACLs", "there is no authorizer here; every operation is allowed"
 	case *kmsg.CreateDelegationTokenRequest, *kmsg.RenewDelegationTokenRequest, *kmsg.ExpireDelegationTokenRequest,
 		*kmsg.DescribeDelegationTokenRequest:
 		return "delegation tokens", noAuthentication
