@@ -18,39 +18,40 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// active is what only the active coordinator has, for one term: the sessions of the brokers and
-// the connections that carry them. A deposed node drops it all, and the next active node begins
-// again with full sessions.
+// activeCoordinator holds the state that exists only on the active node, for one Raft term: the broker sessions and
+// the connections that carry their heartbeats. A node that loses leadership discards this state, and the next active
+// node gives every unfenced broker a full session timeout.
 //
-// Its goroutines are watch, groups.run, the keeper's, one for each broker that is being dialled back or fenced,
-// and one for each change of a group that is under way. stop waits for all of them.
-type active struct {
-	n      *Node
-	term   uint64
-	ctx    context.Context // ends with the term
-	cancel context.CancelFunc
-	groups *groups
-	keeper *keeper
+// Its goroutines are watchSessions, groupManager.run, those of the zkSessionTracker, one for each broker that is
+// being probed or fenced, and one for each group change that is being committed. stop waits for all of them.
+type activeCoordinator struct {
+	n          *Node
+	term       uint64
+	ctx        context.Context // cancelled when the term ends
+	cancel     context.CancelFunc
+	groups     *groupManager
+	zkSessions *zkSessionTracker
 
-	creating chan struct{} // one slot, held from the check of new topic names until the topics are decided
+	creating chan struct{} // one-slot semaphore, held from the check of new topic names until their creation is committed
 
-	mu       sync.Mutex // history.mu may be taken under it
+	mu       sync.Mutex // metadataLog.mu may be locked while this is held
 	stopped  bool
 	rng      *rand.Rand // for topic ids and placement
 	sessions *sessions
 	conns    map[int32]*wire.Conn // the connection that carried the broker's last heartbeat
 	leaving  map[int32]handover   // brokers in controlled shutdown
-	progress chan struct{}        // closed when a broker has applied more; nil if nobody waits for that
+	progress chan struct{}        // closed when a broker has applied more of the metadata log; nil if there is no waiter
 	wg       sync.WaitGroup
 }
 
-// A handover says how far the metadata log had come when a broker that is shutting down no longer
-// led anything. The broker may end once every active broker has come that far.
+// A handover records the metadata offset at which a broker in controlled shutdown no longer led any partition. The
+// broker may exit once every active broker has applied that offset.
 type handover struct{ epoch, offset int64 }
 
-// newActive begins a term. Every unfenced broker gets a full session from now on.
-func newActive(n *Node, turn context.Context, term uint64, now time.Time) *active {
-	a := &active{
+// newActiveCoordinator creates the state for a new term. Every unfenced broker gets a full session timeout, counted
+// from now.
+func newActiveCoordinator(n *Node, roleCtx context.Context, term uint64, now time.Time) *activeCoordinator {
+	a := &activeCoordinator{
 		n: n, term: term, creating: make(chan struct{}, 1),
 		// A node may be active again after a restart, so the term is part of the seed.
 		rng:      rand.New(rand.NewPCG(n.cfg.Seed^uint64(n.cfg.ID)<<48, term)),
@@ -58,9 +59,9 @@ func newActive(n *Node, turn context.Context, term uint64, now time.Time) *activ
 		conns:    map[int32]*wire.Conn{},
 		leaving:  map[int32]handover{},
 	}
-	a.ctx, a.cancel = context.WithCancel(turn)
-	im, _ := n.history.latest()
-	a.groups, a.keeper = newGroups(a), &keeper{a: a}
+	a.ctx, a.cancel = context.WithCancel(roleCtx)
+	im, _ := n.metadataLog.latest()
+	a.groups, a.zkSessions = newGroupManager(a), &zkSessionTracker{a: a}
 	for _, b := range im.Brokers() {
 		if !b.Fenced {
 			a.sessions.begin(b.ID, b.Epoch, now)
@@ -69,11 +70,11 @@ func newActive(n *Node, turn context.Context, term uint64, now time.Time) *activ
 	return a
 }
 
-// watch ends the sessions of silent brokers, until the term ends.
-func (a *active) watch() {
+// watchSessions expires the sessions of brokers that have stopped sending heartbeats, until the term ends.
+func (a *activeCoordinator) watchSessions() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	var due time.Time // when watch meant to wake up
+	var due time.Time // when the timer was scheduled to fire
 	balance := a.newBalancer(time.Now())
 	for {
 		select {
@@ -85,17 +86,17 @@ func (a *active) watch() {
 			return
 		}
 		now := time.Now()
-		a.endSessions(now, due)
+		a.expireSessions(now, due)
 		due = balance.run(now, a.nextCheck(now))
 		timer.Reset(due.Sub(now))
 	}
 }
 
-// endSessions fences the brokers whose sessions are over. If this node woke up later than it meant
-// to, then it was the one that did not listen: it was paused, or short of processor time. In that
-// case it renews all sessions, as the next active node would. The first call does so too: brokers count
-// on a full session from the last time that this node denied being active.
-func (a *active) endSessions(now, due time.Time) {
+// expireSessions fences the brokers whose sessions have timed out. If this node woke up later than scheduled, it was
+// paused or short of CPU time and may have missed heartbeats. In that case it renews all sessions, as a newly active
+// node would. The first call also renews them, because brokers rely on a full session timeout from the last time that
+// this node responded that it was not active.
+func (a *activeCoordinator) expireSessions(now, due time.Time) {
 	a.mu.Lock()
 	if due.IsZero() || now.Sub(due) > a.sessions.timeout/20 {
 		a.sessions.renew(now)
@@ -116,9 +117,9 @@ func (a *active) endSessions(now, due time.Time) {
 	}
 }
 
-// nextCheck returns when to check the sessions again: when one may end, and often enough that a
-// pause of this node itself is noticed.
-func (a *active) nextCheck(now time.Time) time.Time {
+// nextCheck returns the time of the next session check: when the next session may expire, but soon enough for this
+// node to notice that it was paused itself.
+func (a *activeCoordinator) nextCheck(now time.Time) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	next := now.Add(clock.InStep(a.sessions.timeout/5, now))
@@ -129,7 +130,7 @@ func (a *active) nextCheck(now time.Time) time.Time {
 }
 
 // stop ends the term and waits for its goroutines.
-func (a *active) stop() {
+func (a *activeCoordinator) stop() {
 	a.cancel()
 	a.mu.Lock()
 	a.stopped = true
@@ -138,7 +139,7 @@ func (a *active) stop() {
 }
 
 // spawn runs f on a goroutine that stop waits for. After stop it does nothing.
-func (a *active) spawn(f func()) {
+func (a *activeCoordinator) spawn(f func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.stopped {
@@ -147,14 +148,14 @@ func (a *active) spawn(f func()) {
 }
 
 // unfenced reports whether the broker is unfenced in the image and registered under that epoch.
-func (a *active) unfenced(id int32, epoch int64) bool {
+func (a *activeCoordinator) unfenced(id int32, epoch int64) bool {
 	b, ok := a.n.Image().Broker(id)
 	return ok && b.Epoch == epoch && !b.Fenced
 }
 
-// fence starts fencing a broker and does not wait for the outcome. If it fails, this node is no
-// longer active, and the next active node takes care of the broker.
-func (a *active) fence(id int32, epoch int64, reason string) {
+// fence starts fencing a broker and does not wait for the result. If the command fails, this node is no longer
+// active, and the next active node fences the broker.
+func (a *activeCoordinator) fence(id int32, epoch int64, reason string) {
 	a.spawn(func() {
 		if _, err := a.n.propose(a.ctx, state.FenceBroker{ID: id, Epoch: epoch, Reason: reason}); err != nil {
 			a.n.logger.Warn("could not fence a broker", "broker", id, "epoch", epoch, "error", err)
@@ -163,7 +164,7 @@ func (a *active) fence(id int32, epoch int64, reason string) {
 }
 
 // connected records c as the connection that carries the broker's session.
-func (a *active) connected(id int32, epoch int64, c *wire.Conn) {
+func (a *activeCoordinator) connected(id int32, epoch int64, c *wire.Conn) {
 	if ref := (sessionRef{id, epoch}); c.State() != ref {
 		c.SetState(ref)
 	}
@@ -172,16 +173,16 @@ func (a *active) connected(id int32, epoch int64, c *wire.Conn) {
 	a.conns[id] = c
 }
 
-// A sessionRef is attached to a connection and says whose heartbeats it carried.
+// A sessionRef is attached to a connection and identifies the broker whose heartbeats the connection carried.
 type sessionRef struct {
 	id    int32
 	epoch int64
 }
 
-// disconnected finds out why the connection that carried a broker's heartbeats was closed.
-// If the broker's address refuses a new connection, its process is gone, and there is no
-// need to wait for its session. Kafka waits for it all the same.
-func (a *active) disconnected(c *wire.Conn) {
+// disconnected handles the close of a connection. If it carried a broker's heartbeats, the node dials the broker's
+// listener. A refused connection means that the broker's process is gone, so the broker is fenced without waiting for
+// its session timeout. Kafka always waits for the timeout.
+func (a *activeCoordinator) disconnected(c *wire.Conn) {
 	ref, ok := c.State().(sessionRef)
 	if !ok {
 		return
@@ -193,11 +194,11 @@ func (a *active) disconnected(c *wire.Conn) {
 	}
 	a.mu.Unlock()
 	if mine && !a.n.cfg.Broker.OnlySilenceKills {
-		a.spawn(func() { a.dialBack(ref) })
+		a.spawn(func() { a.probeListener(ref) })
 	}
 }
 
-func (a *active) dialBack(ref sessionRef) {
+func (a *activeCoordinator) probeListener(ref sessionRef) {
 	b, ok := a.n.Image().Broker(ref.id)
 	at, has := b.Endpoint(metadata.InternalListener)
 	if !ok || !has || b.Epoch != ref.epoch {
@@ -230,13 +231,13 @@ func (a *active) dialBack(ref sessionRef) {
 	a.fence(ref.id, ref.epoch, "its process is gone")
 }
 
-// draw returns new topic ids and a seed for the placement.
-func (a *active) draw(topics int) (ids []metadata.UUID, seed uint64) {
+// randomIDsAndSeed returns random ids for new topics and a seed for replica placement.
+func (a *activeCoordinator) randomIDsAndSeed(topics int) (ids []metadata.UUID, seed uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	ids = make([]metadata.UUID, topics)
 	for i := range ids {
-		ids[i] = metadata.NewUUID(a.rng) // in any case, because the placement is drawn after it
+		ids[i] = metadata.NewUUID(a.rng) // always generated, so that RandomIDs does not change the placement seed
 		if a.n.cfg.RandomIDs {
 			ids[i] = metadata.NewUUID(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 		}

@@ -17,9 +17,9 @@ import (
 )
 
 // unfenced starts brokers and waits until they are unfenced.
-func (r *rig) unfenced(ids ...int32) []*played {
+func (r *testQuorum) startUnfenced(ids ...int32) []*fakeBroker {
 	r.t.Helper()
-	var bs []*played
+	var bs []*fakeBroker
 	for _, id := range ids {
 		bs = append(bs, r.broker(id))
 	}
@@ -30,10 +30,10 @@ func (r *rig) unfenced(ids ...int32) []*played {
 }
 
 // fencedAt returns when and why the broker was last fenced.
-func (r *rig) fencedAt(id int32) (at time.Time, reason string) {
+func (r *testQuorum) fencedAt(id int32) (at time.Time, reason string) {
 	r.t.Helper()
 	r.eventually(func() bool {
-		for _, e := range r.happened(event.BrokerFenced) {
+		for _, e := range r.eventsOfKind(event.BrokerFenced) {
 			if e.Data["broker"] == id {
 				at, reason = e.Time, e.Data["reason"].(string)
 			}
@@ -43,10 +43,10 @@ func (r *rig) fencedAt(id int32) (at time.Time, reason string) {
 	return at, reason
 }
 
-func TestDeathIsToldByRefusalWithinMilliseconds(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+func TestKilledBroker_FencedWithinMilliseconds(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2, 3)
+		bs := r.startUnfenced(1, 2, 3)
 		bs[1].create(orders(6, 3))
 		time.Sleep(time.Second)
 		killed := time.Now()
@@ -55,7 +55,7 @@ func TestDeathIsToldByRefusalWithinMilliseconds(t *testing.T) {
 		at, reason := r.fencedAt(1)
 		require.Less(t, at.Sub(killed), 5*time.Millisecond)
 		require.Equal(t, "its process is gone", reason)
-		require.Empty(t, r.happened(event.SessionExpired))
+		require.Empty(t, r.eventsOfKind(event.SessionExpired))
 		r.requireCauses(event.LeaderElected, event.BrokerFenced, event.BrokerGone, event.BrokerKilled)
 		for _, p := range r.active().Image().TopicByName("orders").Partitions {
 			require.NotContains(t, p.ISR, int32(1))
@@ -66,15 +66,15 @@ func TestDeathIsToldByRefusalWithinMilliseconds(t *testing.T) {
 
 // requireCauses follows the newest event of the first kind back through its causes, which
 // must be of the other kinds.
-func (r *rig) requireCauses(kinds ...event.Kind) {
+func (r *testQuorum) requireCauses(kinds ...event.Kind) {
 	r.t.Helper()
 	bySeq := map[uint64]event.Event{}
 	for _, k := range kinds {
-		for _, e := range r.happened(k) {
+		for _, e := range r.eventsOfKind(k) {
 			bySeq[e.Seq] = e
 		}
 	}
-	found := r.happened(kinds[0])
+	found := r.eventsOfKind(kinds[0])
 	require.NotEmpty(r.t, found)
 	e := found[len(found)-1]
 	for _, want := range kinds {
@@ -83,10 +83,10 @@ func (r *rig) requireCauses(kinds ...event.Kind) {
 	}
 }
 
-func TestSilenceIsToldAfterExactlyOneSession(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+func TestSilentBroker_FencedAfterSessionTimeout(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2)
+		bs := r.startUnfenced(1, 2)
 		bs[1].create(orders(2, 2))
 		time.Sleep(time.Second)
 		a := r.active().active.Load()
@@ -96,15 +96,15 @@ func TestSilenceIsToldAfterExactlyOneSession(t *testing.T) {
 		bs[0].powerOff()
 		at, _ := r.fencedAt(1)
 		require.Equal(t, time.Second, at.Sub(last))
-		require.Empty(t, r.happened(event.BrokerGone))
+		require.Empty(t, r.eventsOfKind(event.BrokerGone))
 		r.requireCauses(event.LeaderElected, event.BrokerFenced, event.SessionExpired)
 	})
 }
 
 func TestClosedConnectionOfALiveBrokerFencesNobody(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		for range 5 {
 			for _, n := range r.nodes {
 				for _, c := range n.server.Conns() {
@@ -115,14 +115,14 @@ func TestClosedConnectionOfALiveBrokerFencesNobody(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		require.False(t, b.registered().Fenced)
-		require.Empty(t, r.happened(event.BrokerFenced))
+		require.Empty(t, r.eventsOfKind(event.BrokerFenced))
 	})
 }
 
 func TestPausedBrokerIsFencedAndComesBack(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		b.gate.Pause()
 		_, reason := r.fencedAt(1)
 		require.Contains(t, reason, "silent")
@@ -135,15 +135,15 @@ func TestPausedBrokerIsFencedAndComesBack(t *testing.T) {
 
 // A broker that dies and is restarted at once need not wait for its old session to end.
 func TestQuickRestartIsAdmittedAtOnce(t *testing.T) {
-	for name, end := range map[string]func(*played){"kill": (*played).kill, "power": (*played).powerOff} {
+	for name, end := range map[string]func(*fakeBroker){"kill": (*fakeBroker).kill, "power": (*fakeBroker).powerOff} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, 1, func(t *testing.T, r *rig) {
+			withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 				r.startAll()
-				old := r.unfenced(1)[0]
+				old := r.startUnfenced(1)[0]
 				time.Sleep(time.Second)
 				begin := time.Now()
 				end(old)
-				b := r.processOf(1)
+				b := r.newBrokerProcess(1)
 				r.eventually(func() bool {
 					resp := b.register(old.epoch.Load())
 					return wire.Err(resp.ErrorCode) == nil
@@ -157,12 +157,12 @@ func TestQuickRestartIsAdmittedAtOnce(t *testing.T) {
 
 // A FenceBroker command for an older incarnation that arrives late does nothing.
 func TestLateFenceDoesNothing(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		old := r.unfenced(1)[0]
+		old := r.startUnfenced(1)[0]
 		old.kill()
 		r.fencedAt(1)
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		require.Greater(t, b.epoch.Load(), old.epoch.Load())
 		result, _ := r.active().propose(b.ctx, state.FenceBroker{ID: 1, Epoch: old.epoch.Load(), Reason: "late"})
 		require.Empty(t, result.Deltas)
@@ -170,13 +170,13 @@ func TestLateFenceDoesNothing(t *testing.T) {
 	})
 }
 
-// A broker that sends heartbeats but does not follow the metadata log counts as silent.
+// A broker that sends heartbeats but does not apply the metadata log is fenced when its session times out.
 func TestBrokerThatDoesNotFollowIsFenced(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2)
+		bs := r.startUnfenced(1, 2)
 		r.eventually(func() bool { return bs[0].image.Load().Offset() == r.active().Image().Offset() })
-		bs[0].lazy.Store(true)
+		bs[0].stalled.Store(true)
 		time.Sleep(5 * time.Second)
 		require.False(t, bs[0].registered().Fenced, "there was nothing to follow")
 		begin := time.Now()
@@ -184,60 +184,59 @@ func TestBrokerThatDoesNotFollowIsFenced(t *testing.T) {
 		at, _ := r.fencedAt(1)
 		require.Greater(t, at.Sub(begin), time.Second)
 		require.LessOrEqual(t, at.Sub(begin), 2*time.Second+300*time.Millisecond)
-		bs[0].lazy.Store(false)
+		bs[0].stalled.Store(false)
 		r.eventually(func() bool { return !bs[0].registered().Fenced })
 		require.False(t, bs[1].registered().Fenced)
 	})
 }
 
-// What no broker has applied is held against nobody: to fence them all would help nobody.
+// A broker is not fenced for missing metadata that no broker has applied, because fencing all of them would not help.
 func TestBrokersThatAreEquallyLateAreNotFenced(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2)
+		bs := r.startUnfenced(1, 2)
 		r.eventually(func() bool { return bs[0].image.Load().Offset() == bs[1].image.Load().Offset() })
 		for _, b := range bs {
-			b.lazy.Store(true)
+			b.stalled.Store(true)
 		}
 		time.Sleep(time.Second) // until no fetch is under way
 		bs[0].create(orders(1, 1))
 		time.Sleep(5 * time.Second)
-		require.Empty(t, r.happened(event.BrokerFenced))
-		bs[1].lazy.Store(false)
-		r.fencedAt(1) // now it is late
+		require.Empty(t, r.eventsOfKind(event.BrokerFenced))
+		bs[1].stalled.Store(false)
+		r.fencedAt(1) // now broker 1 lags behind broker 2
 		require.False(t, bs[1].registered().Fenced)
 	})
 }
 
 func TestControlledShutdown(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2, 3)
+		bs := r.startUnfenced(1, 2, 3)
 		bs[1].create(orders(6, 3))
-		bs[2].lazy.Store(true)
+		bs[2].stalled.Store(true)
 		bs[0].leaving.Store(true)
 		r.eventually(func() bool { return bs[0].registered().ShuttingDown })
 		require.False(t, leadsAny(r.active().Image(), 1))
 		time.Sleep(500 * time.Millisecond)
-		require.False(t, bs[0].answer.Load().ShouldShutdown, "broker 3 does not know yet")
-		bs[2].lazy.Store(false)
-		r.eventually(func() bool { return bs[0].answer.Load().ShouldShutdown })
+		require.False(t, bs[0].lastHeartbeat.Load().ShouldShutdown, "broker 3 does not know yet")
+		bs[2].stalled.Store(false)
+		r.eventually(func() bool { return bs[0].lastHeartbeat.Load().ShouldShutdown })
 		for _, p := range r.active().Image().TopicByName("orders").Partitions {
 			require.NotContains(t, p.ISR, int32(1))
 		}
 		bs[0].kill()
 		time.Sleep(3 * time.Second)
-		require.Empty(t, r.happened(event.BrokerGone))
-		require.Empty(t, r.happened(event.SessionExpired))
+		require.Empty(t, r.eventsOfKind(event.BrokerGone))
+		require.Empty(t, r.eventsOfKind(event.SessionExpired))
 	})
 }
 
-// The active node sleeps for several sessions. It must not take that time for
-// silence of the brokers.
-func TestPausedCoordinatorBlamesNobody(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+// The active node is paused for several session timeouts. It must not expire the brokers' sessions because of that.
+func TestPausedCoordinator_FencesNoBroker(t *testing.T) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		for range 5 {
 			r.gates[1].Pause()
 			time.Sleep(3*time.Second + 70*time.Millisecond)
@@ -245,15 +244,15 @@ func TestPausedCoordinatorBlamesNobody(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 		require.False(t, b.registered().Fenced)
-		require.Empty(t, r.happened(event.BrokerFenced))
+		require.Empty(t, r.eventsOfKind(event.BrokerFenced))
 	})
 }
 
 // The ten thousand partitions of a dead broker take one entry.
 func TestManyPartitionsAreOneEntry(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2)
+		bs := r.startUnfenced(1, 2)
 		for i := range 10 {
 			req := orders(1000, 2)
 			req.Topics[0].Topic = fmt.Sprintf("topic-%d", i)
@@ -275,13 +274,13 @@ func TestManyPartitionsAreOneEntry(t *testing.T) {
 }
 
 func TestPreferredLeadersComeBackByThemselves(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2)
+		bs := r.startUnfenced(1, 2)
 		bs[1].create(orders(4, 2))
 		bs[0].kill()
 		r.fencedAt(1)
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		im := r.active().Image()
 		alter := kmsg.NewPtrAlterPartitionRequest()
 		alter.Version, alter.BrokerID, alter.BrokerEpoch = 3, 2, bs[1].epoch.Load()
@@ -290,7 +289,7 @@ func TestPreferredLeadersComeBackByThemselves(t *testing.T) {
 		for i, p := range im.TopicByName("orders").Partitions {
 			x := kmsg.NewAlterPartitionRequestTopicPartition()
 			x.Partition, x.LeaderEpoch, x.PartitionEpoch = int32(i), p.LeaderEpoch, p.PartitionEpoch
-			for _, b := range []*played{bs[1], b} {
+			for _, b := range []*fakeBroker{bs[1], b} {
 				m := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
 				m.BrokerID, m.BrokerEpoch = b.id, b.epoch.Load()
 				x.NewEpochISR = append(x.NewEpochISR, m)

@@ -24,10 +24,10 @@ func topicRequest(name string, partitions int32, rf int16, configs ...string) km
 	return t
 }
 
-func TestCreateTopicsAnswersForEach(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+func TestCreateTopics_ResultPerTopic(t *testing.T) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1, 2, 3)[0]
+		b := r.startUnfenced(1, 2, 3)[0]
 		assigned := topicRequest("assigned", -1, -1)
 		for p, replicas := range [][]int32{{3, 1}, {1, 2}} {
 			a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
@@ -58,9 +58,9 @@ func TestCreateTopicsAnswersForEach(t *testing.T) {
 			for i, topic := range resp.Topics {
 				require.Equal(t, names[i], topic.Topic)
 				require.Equal(t, wire.Code(want[i]), topic.ErrorCode, "%s: %s", topic.Topic, text(topic.ErrorMessage))
-				require.NotNil(t, topic.Configs, "G4: a null is a client's null pointer")
+				require.NotNil(t, topic.Configs, "null configs would cause a null pointer error in a client")
 				for _, c := range topic.Configs {
-					require.GreaterOrEqual(t, c.Source, int8(0), "G5")
+					require.GreaterOrEqual(t, c.Source, int8(0), "the config source must be valid")
 				}
 				require.Equal(t, want[i] == nil, topic.ErrorMessage == nil)
 			}
@@ -89,9 +89,9 @@ func TestCreateTopicsAnswersForEach(t *testing.T) {
 }
 
 func TestDeleteTopicsByNameAndID(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.Version = 7
 		req.Topics = []kmsg.CreateTopicsRequestTopic{topicRequest("a", 1, 1), topicRequest("b", 1, 1)}
@@ -113,7 +113,7 @@ func TestDeleteTopicsByNameAndID(t *testing.T) {
 		resp := b.admin(del).(*kmsg.DeleteTopicsResponse)
 		want := []error{nil, nil, metadata.ErrUnknownTopicOrPartition, metadata.ErrUnknownTopicID,
 			metadata.ErrInvalidRequest, metadata.ErrInvalidRequest, metadata.ErrInvalidRequest}
-		require.Len(t, resp.Topics, len(want), "what is there more than once is answered once")
+		require.Len(t, resp.Topics, len(want), "a topic that is listed twice appears once in the response")
 		for i, topic := range resp.Topics {
 			require.Equal(t, wire.Code(want[i]), topic.ErrorCode, "number %d", i)
 		}
@@ -128,11 +128,11 @@ func TestDeleteTopicsByNameAndID(t *testing.T) {
 	})
 }
 
-// The limit names itself, and a deleted topic gives its share back.
+// The error message states the partition limit, and deleting a topic makes room again.
 func TestAFullClusterTakesNoMorePartitions(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		create := func(name string, partitions int32) (*string, error) {
 			req := orders(partitions, 1)
 			req.Topics[0].Topic = name
@@ -155,15 +155,15 @@ func TestAFullClusterTakesNoMorePartitions(t *testing.T) {
 }
 
 func TestElectLeaders(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1, 2)[0]
+		b := r.startUnfenced(1, 2)[0]
 		b.create(orders(2, 2))
 		elect := kmsg.NewPtrElectLeadersRequest()
 		elect.Version = 2
 		resp := b.admin(elect).(*kmsg.ElectLeadersResponse)
 		require.Zero(t, resp.ErrorCode)
-		require.Empty(t, resp.Topics, "of all partitions, those that need nothing are not told")
+		require.Empty(t, resp.Topics, "a request for all partitions omits those that need no election")
 
 		for _, ask := range []struct {
 			topic string
@@ -193,9 +193,9 @@ func TestElectLeaders(t *testing.T) {
 }
 
 func TestProducerIDBlocksDoNotOverlap(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		bs := r.unfenced(1, 2)
+		bs := r.startUnfenced(1, 2)
 		taken := map[int64]bool{}
 		for i := range 6 {
 			req := kmsg.NewPtrAllocateProducerIDsRequest()
@@ -213,13 +213,13 @@ func TestProducerIDBlocksDoNotOverlap(t *testing.T) {
 	})
 }
 
-// A bad request gets an answer or a closed connection, and the node goes on.
+// A bad request gets an error response or a closed connection, and the node keeps running.
 func TestBadRequestsAreAnswered(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		ask := func(req kmsg.Request) kmsg.Response {
-			resp, err := b.others.ask(b.ctx, req)
+			resp, err := b.others.sendOnce(b.ctx, req)
 			require.NoError(t, err)
 			return resp
 		}
@@ -246,7 +246,7 @@ func TestBadRequestsAreAnswered(t *testing.T) {
 		require.ErrorIs(t, wire.Err(fetched(func(f *kmsg.FetchRequest) { f.Topics[0].Partitions[0].FetchOffset = -1 }).ErrorCode), metadata.ErrOffsetOutOfRange)
 		require.NotEmpty(t, fetched(func(f *kmsg.FetchRequest) { f.Topics[0].Partitions[0].PartitionMaxBytes = -5 }).RecordBatches)
 
-		r.active().history.reset(r.active().Image(), 1)
+		r.active().metadataLog.reset(r.active().Image(), 1)
 		id := fetched(func(*kmsg.FetchRequest) {}).SnapshotID
 		for position, want := range map[int64]error{-1: metadata.ErrPositionOutOfRange, 0: nil, 1 << 40: metadata.ErrPositionOutOfRange} {
 			p := kmsg.NewFetchSnapshotRequestTopicPartition()
@@ -275,9 +275,9 @@ func TestBadRequestsAreAnswered(t *testing.T) {
 }
 
 func TestDescribeQuorum(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		p := kmsg.NewDescribeQuorumRequestTopicPartition()
 		topic := kmsg.NewDescribeQuorumRequestTopic()
 		topic.Topic, topic.Partitions = metadataTopic, []kmsg.DescribeQuorumRequestTopicPartition{p}

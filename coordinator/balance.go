@@ -7,14 +7,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A balancer gives the leadership back to preferred replicas from time to time, if
-// auto.leader.rebalance.enable is set.
+// A balancer periodically moves partition leadership back to the preferred replicas, if auto.leader.rebalance.enable
+// is set.
 type balancer struct {
-	a    *active
-	next time.Time // zero if it never runs
+	a    *activeCoordinator
+	next time.Time // time of the next check; zero if automatic rebalancing is disabled
 }
 
-func (a *active) newBalancer(now time.Time) *balancer {
+func (a *activeCoordinator) newBalancer(now time.Time) *balancer {
 	b := &balancer{a: a}
 	if c := a.n.cfg.Broker; c.AutoLeaderRebalance {
 		b.next = now.Add(c.LeaderImbalanceCheck)
@@ -22,15 +22,15 @@ func (a *active) newBalancer(now time.Time) *balancer {
 	return b
 }
 
-// run checks the balance if it is due. It returns when the next check is due, or
-// other if that is earlier.
+// run checks the leader balance if a check is due. It returns the time of the next check, or the time other if that
+// is earlier.
 func (b *balancer) run(now, other time.Time) time.Time {
 	if b.next.IsZero() {
 		return other
 	}
 	if !now.Before(b.next) {
 		b.next = now.Add(b.a.n.cfg.Broker.LeaderImbalanceCheck)
-		if moves := misplaced(b.a.n.Image(), b.a.n.cfg.Broker.LeaderImbalancePercent); len(moves) > 0 {
+		if moves := imbalancedPartitions(b.a.n.Image(), b.a.n.cfg.Broker.LeaderImbalancePercent); len(moves) > 0 {
 			b.a.spawn(func() {
 				if _, err := b.a.n.propose(b.a.ctx, state.ElectLeaders{Partitions: moves}); err != nil {
 					b.a.n.logger.Info("preferred leaders were not elected; the next check tries again", "error", err)
@@ -44,9 +44,10 @@ func (b *balancer) run(now, other time.Time) time.Time {
 	return other
 }
 
-// misplaced returns the partitions that are not led by their preferred replica, for each active
-// broker for which they are more than percent of all partitions that prefer it.
-func misplaced(im *metadata.Image, percent int) []metadata.TopicIDPartition {
+// imbalancedPartitions returns the partitions that need a preferred leader election. For each active broker, it
+// counts the partitions that prefer the broker but have another leader. They are returned if they exceed the given
+// percentage of all partitions that prefer the broker.
+func imbalancedPartitions(im *metadata.Image, percent int) []metadata.TopicIDPartition {
 	preferring := map[int32]int{}
 	elsewhere := map[int32][]metadata.TopicIDPartition{}
 	for t := range im.Topics() {

@@ -8,7 +8,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func TestMisplacedLeaders(t *testing.T) {
+func TestImbalancedPartitions(t *testing.T) {
 	id := metadata.UUID{1}
 	image := func(leaders []int32, fenced bool) *metadata.Image {
 		topic := metadata.Topic{ID: id, Name: "orders"}
@@ -23,9 +23,9 @@ func TestMisplacedLeaders(t *testing.T) {
 	}
 	half := []int32{1, 2, 1, 2}
 	want := []metadata.TopicIDPartition{{Topic: id, Partition: 1}, {Topic: id, Partition: 3}}
-	require.Equal(t, want, misplaced(image(half, false), 10))
-	require.Equal(t, want, misplaced(image(half, false), 49))
-	require.Empty(t, misplaced(image(half, false), 50), "half of them elsewhere is not more than half")
-	require.Empty(t, misplaced(image(half, true), 10), "a fenced broker gets nothing back")
-	require.Empty(t, misplaced(image([]int32{1, 1}, false), 0))
+	require.Equal(t, want, imbalancedPartitions(image(half, false), 10))
+	require.Equal(t, want, imbalancedPartitions(image(half, false), 49))
+	require.Empty(t, imbalancedPartitions(image(half, false), 50), "an imbalance of 50% does not exceed a limit of 50%")
+	require.Empty(t, imbalancedPartitions(image(half, true), 10), "a fenced broker is not made leader")
+	require.Empty(t, imbalancedPartitions(image([]int32{1, 1}, false), 0))
 }

@@ -17,10 +17,10 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// bbolt has a checksum only on its two meta pages. A flipped bit anywhere else makes it panic, at
-// once or some day and on a goroutine of its own, or passes for data. So the file is walked before
-// it is opened, where a panic can be caught, and each entry carries its own checksum. Only the few
-// bytes of term and vote remain unprotected.
+// bbolt has checksums only on its two meta pages. A flipped bit anywhere else is either read as valid data or makes
+// bbolt panic, possibly much later and on one of its own goroutines. So the node reads the whole file before opening
+// it, at a point where it can recover from a panic, and stores a checksum with each Raft entry. Only the few bytes of
+// the term and the vote remain unprotected.
 
 // walkBolt visits every page in use of a database file, if the file exists.
 func walkBolt(path string) (err error) {
@@ -33,7 +33,7 @@ func walkBolt(path string) (err error) {
 			err = damagedBolt(p)
 		}
 	}()
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: openPatience})
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: openTimeout})
 	if err != nil {
 		return err
 	}
@@ -52,39 +52,39 @@ func walkBolt(path string) (err error) {
 	})
 }
 
-// damagedBolt returns the error for what bbolt panicked with.
+// damagedBolt converts the value of a panic in bbolt to an error.
 func damagedBolt(p any) error {
 	if _, ok := p.(runtime.Error); ok {
-		p = "its pages do not lead to each other"
+		p = "its page references are invalid"
 	}
 	return fmt.Errorf("the database is damaged: %v: restore it, or use another directory for a new cluster", p)
 }
 
-// summed returns copies of the entries whose extensions end with their checksums.
-func summed(logs []*raft.Log) []*raft.Log {
+// withChecksums returns copies of the entries with a checksum appended to the extensions of each.
+func withChecksums(logs []*raft.Log) []*raft.Log {
 	with := make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		sealed := *l
-		receipt, _ := splitExtensions(l)
-		sealed.Extensions = binary.BigEndian.AppendUint32(receipt, sum(l))
+		submissionID, _ := splitExtensions(l)
+		sealed.Extensions = binary.BigEndian.AppendUint32(submissionID, entryChecksum(l))
 		with[i] = &sealed
 	}
 	return with
 }
 
-// splitExtensions returns an entry's receipt and the checksum after it. Either may be missing.
-func splitExtensions(l *raft.Log) (receipt, checksum []byte) {
-	if len(l.Extensions) < receiptSize {
+// splitExtensions splits an entry's extensions into its submission id and its checksum. Either may be missing.
+func splitExtensions(l *raft.Log) (submissionID, checksum []byte) {
+	if len(l.Extensions) < submissionIDSize {
 		return nil, l.Extensions
 	}
-	return l.Extensions[:receiptSize:receiptSize], l.Extensions[receiptSize:]
+	return l.Extensions[:submissionIDSize:submissionIDSize], l.Extensions[submissionIDSize:]
 }
 
-func sum(l *raft.Log) uint32 {
-	receipt, _ := splitExtensions(l)
+func entryChecksum(l *raft.Log) uint32 {
+	submissionID, _ := splitExtensions(l)
 	head := binary.BigEndian.AppendUint64(nil, l.Index)
 	head = binary.BigEndian.AppendUint64(head, l.Term)
-	head = append(append(head, byte(l.Type)), receipt...)
+	head = append(append(head, byte(l.Type)), submissionID...)
 	return crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, l.Data)
 }
 
@@ -106,7 +106,7 @@ func checkBolt(db *raftboltdb.BoltStore) (err error) {
 		if err = db.GetLog(i, &l); err != nil {
 			return fmt.Errorf("the database is damaged at entry %d: %w", i, err)
 		}
-		if _, s := splitExtensions(&l); l.Index != i || len(s) == 4 && binary.BigEndian.Uint32(s) != sum(&l) {
+		if _, s := splitExtensions(&l); l.Index != i || len(s) == 4 && binary.BigEndian.Uint32(s) != entryChecksum(&l) {
 			return fmt.Errorf("the database is damaged at entry %d: its checksum is wrong", i)
 		}
 	}

@@ -9,21 +9,21 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// campaign makes a cluster that is just starting elect this node at once instead of after an
-// election timeout. It uses the message that a Raft leader sends to its successor. That message
-// would depose a leader, so a majority must first say that it would vote for this node, which no
-// node does that knows a leader. Without a majority, the election timeout decides.
+// campaign makes a starting cluster elect this node immediately instead of after an election timeout. It uses
+// TimeoutNow, the message with which a Raft leader transfers leadership. That message would depose an existing
+// leader, so campaign first needs a pre-vote from a majority, and a node that knows a leader does not grant one.
+// Without a majority, the normal election timeout applies.
 func (n *Node) campaign() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.RaftTimeout)
 	defer cancel()
 	granted := make(chan bool, len(n.cfg.Peers))
-	ask := n.preVote()
+	req := n.preVote()
 	for _, p := range n.cfg.Peers {
 		if p.ID == n.cfg.ID {
 			granted <- true
 			continue
 		}
-		n.spawn(func() { granted <- n.wouldVote(ctx, p, ask) })
+		n.spawn(func() { granted <- n.wouldVote(ctx, p, req) })
 	}
 	votes := 0
 	for range n.cfg.Peers {
@@ -37,20 +37,21 @@ func (n *Node) campaign() {
 		}
 		if votes > len(n.cfg.Peers)/2 {
 			if leader, _ := n.quorum.leader(); leader == noNode {
-				n.stand()
+				n.startElection()
 			}
 			return
 		}
 	}
 }
 
-// wouldVote asks a peer until it answers or ctx ends: the peer may not have been started yet.
-func (n *Node) wouldVote(ctx context.Context, p Peer, ask *raft.RequestPreVoteRequest) bool {
+// wouldVote requests a pre-vote from a peer. It retries until the peer responds or ctx ends, because the peer may not
+// have started yet.
+func (n *Node) wouldVote(ctx context.Context, p Peer, req *raft.RequestPreVoteRequest) bool {
 	for {
-		var answer raft.RequestPreVoteResponse
-		err := n.transport.RequestPreVote(serverID(p.ID), raft.ServerAddress(p.Raft), ask, &answer)
+		var resp raft.RequestPreVoteResponse
+		err := n.transport.RequestPreVote(serverID(p.ID), raft.ServerAddress(p.Raft), req, &resp)
 		if err == nil {
-			return answer.Granted
+			return resp.Granted
 		}
 		if clock.Sleep(ctx, time.Millisecond) != nil {
 			return false
@@ -61,7 +62,7 @@ func (n *Node) wouldVote(ctx context.Context, p Peer, ask *raft.RequestPreVoteRe
 func (n *Node) preVote() *raft.RequestPreVoteRequest {
 	var last raft.Log
 	if index, _ := n.store.LastIndex(); index > 0 {
-		_ = n.store.GetLog(index, &last) // if it fails, this node seems to have no entries, and asks in vain
+		_ = n.store.GetLog(index, &last) // on an error the log looks empty, and the peers deny the pre-vote
 	} else if snaps, _ := n.store.Snapshots().List(); len(snaps) > 0 {
 		last.Index, last.Term = snaps[0].Index, snaps[0].Term
 	}
@@ -71,8 +72,8 @@ func (n *Node) preVote() *raft.RequestPreVoteRequest {
 	}
 }
 
-// stand tells this node's own Raft to stand for election now.
-func (n *Node) stand() {
+// startElection makes this node's own Raft instance start an election immediately.
+func (n *Node) startElection() {
 	self := n.peer(n.cfg.ID)
 	req := &raft.TimeoutNowRequest{RPCHeader: n.header()}
 	if err := n.transport.TimeoutNow(serverID(self.ID), raft.ServerAddress(self.Raft), req, &raft.TimeoutNowResponse{}); err != nil {

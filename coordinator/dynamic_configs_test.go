@@ -21,7 +21,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A realBroker is a broker that no test plays, with a client.
+// A realBroker is a broker from package broker, as opposed to a fakeBroker, together with a client.
 type realBroker struct {
 	*broker.Broker
 	t      *testing.T
@@ -30,7 +30,7 @@ type realBroker struct {
 	kill   func()
 }
 
-func (r *rig) realBroker(id int32) *realBroker {
+func (r *testQuorum) realBroker(id int32) *realBroker {
 	name, g := event.BrokerNode(id), gate.New()
 	h := r.net.Host(name)
 	h.Attach(g)
@@ -60,7 +60,7 @@ func (r *rig) realBroker(id int32) *realBroker {
 	}}
 }
 
-// produce writes one record to orders-0 with acks=all and returns the refusal, if any.
+// produce writes one record to orders-0 with acks=all and returns the partition's error, if any.
 func (b *realBroker) produce() error {
 	b.t.Helper()
 	req := kmsg.NewPtrProduceRequest()
@@ -89,7 +89,7 @@ func (b *realBroker) describe(kind kmsg.ConfigResourceType, name, config string)
 }
 
 // twoBrokers starts brokers 1 and 2 and creates orders on both, led by broker 1.
-func (r *rig) twoBrokers() (one, two *realBroker) {
+func (r *testQuorum) twoBrokers() (one, two *realBroker) {
 	r.t.Helper()
 	r.startAll()
 	one, two = r.realBroker(1), r.realBroker(2)
@@ -104,18 +104,18 @@ func (r *rig) twoBrokers() (one, two *realBroker) {
 	return one, two
 }
 
-// alter changes configs, and returns when b follows them.
-func (r *rig) alter(b *realBroker, resource metadata.ConfigResource, changes ...metadata.ConfigChange) {
+// alter changes configs, and returns when b has applied the change.
+func (r *testQuorum) alter(b *realBroker, resource metadata.ConfigResource, changes ...metadata.ConfigChange) {
 	r.t.Helper()
 	result := r.commit(state.AlterConfigs{Resources: []metadata.ResourceChange{{ConfigResource: resource, Changes: changes}}})
 	require.NoError(r.t, result.Altered[0].Err)
 	r.eventually(func() bool { return b.Image().Offset() >= r.active().Image().Offset() })
-	synctest.Wait() // leaders hear of their configs on another goroutine
+	synctest.Wait() // partition leaders apply their new configs on another goroutine
 }
 
-// What is set at run time reaches the brokers: their logs, their leaders and what they describe.
+// Configs that are set at run time take effect in the brokers' logs, partition leaders and DescribeConfigs responses.
 func TestBrokersFollowConfigs(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		one, two := r.twoBrokers()
 		defer one.kill()
 		two.kill()
@@ -151,7 +151,7 @@ func TestBrokersFollowConfigs(t *testing.T) {
 
 // A record that waits for a second replica is committed as soon as one is enough.
 func TestASmallerMinISRCommitsWhatWaits(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		one, two := r.twoBrokers()
 		defer one.kill()
 		defer two.kill()

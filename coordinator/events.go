@@ -6,14 +6,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// eventsOf returns the events of a committed command, in the order of cause and effect: configs, the
-// broker, reassignments, the leaders, the in-sync replicas, the topics, the configs without an effect.
+// eventsOf returns the events of a committed command, with causes before their effects: config changes, the broker's
+// change, reassignments, elections, ISR changes, topic changes, and finally configs that are ignored.
 func eventsOf(before *metadata.Image, r state.Result) []event.Event {
 	if len(r.Deltas) == 0 {
 		return nil
 	}
 	events := configEvents(before, r.Deltas)
-	var because []event.Key // the causes of all that follows from a broker's change
+	var because []event.Key // the keys of the broker changes, which cause the elections and ISR changes below
 	for _, c := range r.Brokers {
 		events = append(events, brokerEvent(c, r.Clean))
 		because = append(because, event.RegistrationKey(c.Broker.ID, c.Broker.Epoch))

@@ -26,27 +26,27 @@ func moveEvent(m *state.Move) event.Event {
 	return e
 }
 
-// configEvents returns an event for each config of topics or brokers, and each quota, that deltas change.
+// configEvents returns an event for each topic config, broker config and quota that the deltas change.
 func configEvents(before *metadata.Image, deltas []metadata.Delta) (events []event.Event) {
 	for _, d := range deltas {
 		switch d := d.(type) {
 		case metadata.TopicConfigured:
 			t := before.TopicByID(d.ID)
-			events = append(events, differences("topic "+t.Name, t.Name, t.Configs, d.Configs)...)
+			events = append(events, configDiffEvents("topic "+t.Name, t.Name, t.Configs, d.Configs)...)
 		case metadata.ResourceConfigured:
 			if d.Resource == metadata.AllBrokers {
-				events = append(events, differences("all brokers", "", before.Configs(d.Resource), d.Configs)...)
+				events = append(events, configDiffEvents("all brokers", "", before.Configs(d.Resource), d.Configs)...)
 			} else if d.Resource.Type == metadata.BrokerScope {
-				events = append(events, differences("broker "+d.Resource.Name, "", before.Configs(d.Resource), d.Configs)...)
+				events = append(events, configDiffEvents("broker "+d.Resource.Name, "", before.Configs(d.Resource), d.Configs)...)
 			}
 		case metadata.QuotasChanged:
-			events = append(events, differences(d.Entity.String(), "", asText(before.QuotasOf(d.Entity)), asText(d.Quotas))...)
+			events = append(events, configDiffEvents(d.Entity.String(), "", asText(before.QuotasOf(d.Entity)), asText(d.Quotas))...)
 		}
 	}
 	return events
 }
 
-// ignoredConfigEvents reports the configs without an effect that deltas set.
+// ignoredConfigEvents returns an event for each config that the deltas set but that has no effect in brokersim.
 func ignoredConfigEvents(before *metadata.Image, deltas []metadata.Delta) (events []event.Event) {
 	topic := func(name string) metadata.ConfigResource {
 		return metadata.ConfigResource{Type: metadata.TopicScope, Name: name}
@@ -64,15 +64,15 @@ func ignoredConfigEvents(before *metadata.Image, deltas []metadata.Delta) (event
 	return events
 }
 
-// shownValue returns a value for an event. Events are printed and saved, so they hold no password.
-func shownValue(name, value string) string {
+// redactedValue returns a config value for use in an event. It hides passwords, because events are printed and saved.
+func redactedValue(name, value string) string {
 	if def, _ := metadata.LookupConfig(metadata.BrokerScope, name); def.Type == metadata.PasswordConfig {
 		return "[hidden]"
 	}
 	return value
 }
 
-func differences(of, topic string, was, now map[string]string) (events []event.Event) {
+func configDiffEvents(of, topic string, was, now map[string]string) (events []event.Event) {
 	add := func(data map[string]any) {
 		events = append(events, event.Event{Kind: event.ConfigChanged, Topic: topic, Part: -1, Data: data})
 	}
@@ -83,7 +83,7 @@ func differences(of, topic string, was, now map[string]string) (events []event.E
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if old, had := was[name]; !had || old != now[name] {
-			add(map[string]any{"of": of, "name": name, "value": shownValue(name, now[name])})
+			add(map[string]any{"of": of, "name": name, "value": redactedValue(name, now[name])})
 		}
 	}
 	return events

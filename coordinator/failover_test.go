@@ -16,12 +16,12 @@ import (
 )
 
 // A failover of the active node, for whatever reason, fences no broker.
-func TestFailoverKeepsSessionsWhole(t *testing.T) {
-	for name, end := range map[string]func(r *rig, id int32) (undo func()){
-		"kill":  func(r *rig, id int32) func() { r.kill(id); return func() { r.start(id) } },
-		"power": func(r *rig, id int32) func() { r.powerOff(id); return func() { r.start(id) } },
-		"pause": func(r *rig, id int32) func() { r.gates[id].Pause(); return func() { r.gates[id].Resume() } },
-		"cut": func(r *rig, id int32) func() {
+func TestFailover_FencesNoBroker(t *testing.T) {
+	for name, end := range map[string]func(r *testQuorum, id int32) (undo func()){
+		"kill":  func(r *testQuorum, id int32) func() { r.kill(id); return func() { r.start(id) } },
+		"power": func(r *testQuorum, id int32) func() { r.powerOff(id); return func() { r.start(id) } },
+		"pause": func(r *testQuorum, id int32) func() { r.gates[id].Pause(); return func() { r.gates[id].Resume() } },
+		"cut": func(r *testQuorum, id int32) func() {
 			var others []string
 			for other := range r.nodes {
 				if other != id {
@@ -32,9 +32,9 @@ func TestFailoverKeepsSessionsWhole(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, 3, func(t *testing.T, r *rig) {
+			withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 				r.startAll()
-				bs := []*played{r.broker(1), r.broker(2), r.broker(3)}
+				bs := []*fakeBroker{r.broker(1), r.broker(2), r.broker(3)}
 				for _, b := range bs {
 					r.eventually(func() bool { return !b.registered().Fenced })
 				}
@@ -43,16 +43,16 @@ func TestFailoverKeepsSessionsWhole(t *testing.T) {
 					old := r.active().cfg.ID
 					begin := time.Now()
 					undo := end(r, old)
-					r.activeBut(old)
+					r.activeOtherThan(old)
 					t.Logf("coordinator %d is replaced after %v", old, time.Since(begin))
 					require.Less(t, time.Since(begin), 5*time.Second)
 					time.Sleep(5 * time.Second)
 					undo()
 					time.Sleep(5 * time.Second)
 				}
-				require.Empty(t, r.happened(event.BrokerFenced))
-				require.Empty(t, r.happened(event.SessionExpired))
-				r.requireLevel()
+				require.Empty(t, r.eventsOfKind(event.BrokerFenced))
+				require.Empty(t, r.eventsOfKind(event.SessionExpired))
+				r.requireConverged()
 			})
 		})
 	}
@@ -61,7 +61,7 @@ func TestFailoverKeepsSessionsWhole(t *testing.T) {
 // Any minority of the nodes may crash, again and again, while topics are created. Nothing that was
 // acknowledged disappears.
 func TestAnyMinorityMayCrash(t *testing.T) {
-	bubble(t, 5, func(t *testing.T, r *rig) {
+	withQuorum(t, 5, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -79,15 +79,15 @@ func TestAnyMinorityMayCrash(t *testing.T) {
 			r.start(x, y)
 			require.Equal(t, made, r.active().Image().TopicCount())
 		}
-		r.requireLevel()
+		r.requireConverged()
 	})
 }
 
 func TestRestartOfAllKeepsEverything(t *testing.T) {
-	for name, down := range map[string]func(r *rig, id int32){"kill": (*rig).kill, "power": (*rig).powerOff} {
+	for name, down := range map[string]func(r *testQuorum, id int32){"kill": (*testQuorum).kill, "power": (*testQuorum).powerOff} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, 3, func(t *testing.T, r *rig) {
-				r.every = 8
+			withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
+				r.snapshotEvery = 8
 				r.startAll()
 				b := r.broker(1)
 				r.eventually(func() bool { return !b.registered().Fenced })
@@ -109,21 +109,21 @@ func TestRestartOfAllKeepsEverything(t *testing.T) {
 				for topic := range before.Topics() {
 					require.Equal(t, topic.ID, after.TopicByName(topic.Name).ID)
 				}
-				r.requireLevel()
+				r.requireConverged()
 			})
 		})
 	}
 }
 
-// Snapshots feed a node that lost its disk (InstallSnapshot, S51) and a broker that is far behind
-// (FetchSnapshot). Restore replaces the whole state while entries keep coming (S50).
-func TestS50S51SnapshotsFeedNodesAndBrokers(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
-		r.every = 64
+// A snapshot restores a node that lost its disk (InstallSnapshot) and a broker that is far behind (FetchSnapshot).
+// Restore replaces the whole state while new entries keep arriving.
+func TestSnapshots_RestoreNodesAndBrokers(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
+		r.snapshotEvery = 64
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
-		victim := r.activeBut(0).cfg.ID%3 + 1 // not the active node
+		victim := r.activeOtherThan(0).cfg.ID%3 + 1 // not the active node
 		r.kill(victim)
 		make := func(from, to int) {
 			for i := from; i < to; i++ {
@@ -139,17 +139,17 @@ func TestS50S51SnapshotsFeedNodesAndBrokers(t *testing.T) {
 		r.disks[victim].Wipe()
 		r.start(victim)
 		make(400, 420)
-		r.requireLevel()
+		r.requireConverged()
 		require.Equal(t, 420, r.nodes[victim].Image().TopicCount())
 		require.NotZero(t, r.nodes[victim].store.(*store).snaps.newest())
 
-		// The history of the fresh node begins at its snapshot, so a broker that asks it for the
-		// metadata log from the beginning needs the whole image.
-		far := r.processOf(2)
+		// The metadata log of the restored node starts at its snapshot, so a broker that fetches from the beginning
+		// needs the whole image.
+		far := r.newBrokerProcess(2)
 		c := r.clients(far.host)
 		defer c.close()
 		c.at.Store(victim - 1)
-		resp, err := c.ask(far.ctx, metadataFetch(1, 0))
+		resp, err := c.sendOnce(far.ctx, metadataFetch(1, 0))
 		require.NoError(t, err)
 		p := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 		require.Empty(t, p.RecordBatches)
@@ -159,10 +159,10 @@ func TestS50S51SnapshotsFeedNodesAndBrokers(t *testing.T) {
 	})
 }
 
-// S25: the active node dies while a command is between append and commit, or between commit and
-// answer. The command takes effect once or not at all, and sending it again is safe.
-func TestS25ControllerFailoverMidAlter(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+// The active node dies while a command is between append and commit, or between commit and response. The command
+// takes effect once or not at all, and retrying it is safe.
+func TestFailover_DuringCommand(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -174,25 +174,25 @@ func TestS25ControllerFailoverMidAlter(t *testing.T) {
 			done := make(chan *kmsg.AllocateProducerIDsResponse, 1)
 			go func() { done <- b.others.do(b.ctx, req).(*kmsg.AllocateProducerIDsResponse) }()
 			if round%2 == 0 {
-				synctest.Wait() // the command is committed, and perhaps answered
+				synctest.Wait() // the command is committed, and the response may have been sent
 			}
 			r.kill(old.cfg.ID)
 			resp := <-done
 			require.NoError(t, wire.Err(resp.ErrorCode))
 			taken := (r.active().Image().NextProducerID() - before) / producerIDBlock
-			require.Contains(t, []int64{1, 2}, taken, "once, or once for nobody and once more")
+			require.Contains(t, []int64{1, 2}, taken, "one block, or two if the first response was lost")
 			require.Equal(t, r.active().Image().NextProducerID()-producerIDBlock, resp.ProducerIDStart)
 			r.start(old.cfg.ID)
 			time.Sleep(2 * time.Second)
 		}
-		require.Empty(t, r.happened(event.BrokerFenced))
+		require.Empty(t, r.eventsOfKind(event.BrokerFenced))
 	})
 }
 
-// S26, S52: an active node that is cut off from the others no longer decides anything, says so
-// within a lease, and does not present what it reads as the newest.
-func TestS26S52DeposedNodeDecidesNothing(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+// An active node that is partitioned from the others commits nothing, returns errors within one leader lease, and
+// does not serve stale reads as current.
+func TestPartitionedLeader_CommitsNothing(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -209,24 +209,24 @@ func TestS26S52DeposedNodeDecidesNothing(t *testing.T) {
 		_, err := old.propose(a.ctx, state.FenceBroker{ID: 1, Epoch: b.epoch.Load(), Reason: "a zombie says so"})
 		require.ErrorIs(t, err, metadata.ErrNotController)
 		require.Less(t, time.Since(begin), 1100*time.Millisecond)
-		require.ErrorIs(t, old.verify(a.ctx), metadata.ErrNotController)
+		require.ErrorIs(t, old.verifyLeadership(a.ctx), metadata.ErrNotController)
 		_, err = a.describeQuorum(kmsg.NewPtrDescribeQuorumRequest())
 		require.ErrorIs(t, err, metadata.ErrNotController)
-		fresh := r.activeBut(old.cfg.ID)
+		fresh := r.activeOtherThan(old.cfg.ID)
 		heal()
 		time.Sleep(5 * time.Second)
 		require.False(t, b.registered().Fenced, "the zombie's entry was replaced")
-		require.Empty(t, r.happened(event.BrokerFenced))
+		require.Empty(t, r.eventsOfKind(event.BrokerFenced))
 		_, ok := old.Active()
 		require.False(t, ok)
 		require.Equal(t, fresh.Image().AppendTo(nil), old.Image().AppendTo(nil))
 	})
 }
 
-// S49: Raft's leadership transfer can get stuck, so it is never used. Only its last step is, a
-// TimeoutNow to the node itself, and only when no node leads.
-func TestS49CampaignDisturbsNobody(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+// Raft's leadership transfer can get stuck, so it is never used. campaign uses only its last step, a TimeoutNow to
+// the node itself, and only when no node leads.
+func TestCampaign_DoesNotDeposeLeader(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		old := r.active()
 		term, _ := old.Active()

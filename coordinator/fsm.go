@@ -16,40 +16,39 @@ import (
 	"github.com/brokersim/brokersim/zookeeper"
 )
 
-// fsm applies Raft's committed entries to the state, and passes their changes on to brokers and to
-// the event stream. Raft calls it on one goroutine. It neither waits nor takes a lock that a
-// waiting caller could hold. It keeps no reference to a raft.Log.
+// fsm is the Raft state machine. It applies committed entries to the state, and publishes their changes to brokers
+// and to the event stream. Raft calls it on one goroutine. It never blocks, and never takes a lock that a blocked
+// caller could hold. It keeps no reference to a raft.Log.
 type fsm struct {
-	state    *state.State
-	znodes   atomic.Pointer[znode.Tree] // what ZooKeeper's clients have stored
-	door     *door
-	founding *metadata.BrokerConfig // see Config.Founding
-	history  *history
-	trimmer  *logTrimmer
-	events   event.Sink
-	logger   *slog.Logger
-	groups   groupTeller
-	// applied is called for each entry, with the contents of its receipt.
+	state       *state.State
+	znodes      atomic.Pointer[znode.Tree] // what ZooKeeper's clients have stored
+	zkServer    *zkServer
+	founding    *metadata.BrokerConfig // see Config.Founding
+	metadataLog *metadataLog
+	trimmer     *logTrimmer
+	events      event.Sink
+	logger      *slog.Logger
+	groups      groupEventSource
+	// applied is called for each entry, with the node and the number from the entry's submission id.
 	applied func(node int32, number, term uint64, r state.Result)
 }
 
-// Apply carries out one entry and wakes the goroutine that waits for it. An entry
-// without data changes nothing.
+// Apply executes one entry and wakes the goroutine that waits for it. An entry without data changes nothing.
 func (f *fsm) Apply(l *raft.Log) any {
 	var result state.Result
-	var shown zookeeper.Entry
+	var zkEntry zookeeper.Entry
 	switch {
 	case znode.Begins(l.Data):
-		shown.Command, shown.Result = f.znodeCommand(l)
+		zkEntry.Command, zkEntry.Result = f.znodeCommand(l)
 	case len(l.Data) > 0:
 		result = f.command(l)
 	}
-	// The receipt names the node that led when the entry was written. The node that leads now may be another
-	// one, because this node may be replaying its log.
-	node, number := parseReceipt(l.Extensions)
-	shown.Active, shown.Term, shown.Image = node, l.Term, f.state.Image()
-	shown.Zxid, shown.Deltas, shown.Tree = int64(l.Index), result.Deltas, f.znodes.Load()
-	f.door.show(shown, len(l.Data) > 0)
+	// The submission id names the node that was the leader when the entry was written. The current leader may differ,
+	// because this node may be replaying its log.
+	node, number := parseSubmissionID(l.Extensions)
+	zkEntry.Active, zkEntry.Term, zkEntry.Image = node, l.Term, f.state.Image()
+	zkEntry.Zxid, zkEntry.Deltas, zkEntry.Tree = int64(l.Index), result.Deltas, f.znodes.Load()
+	f.zkServer.apply(zkEntry, len(l.Data) > 0)
 	f.trimmer.applied(len(l.Data))
 	f.applied(node, number, l.Term, result)
 	return nil
@@ -58,8 +57,8 @@ func (f *fsm) Apply(l *raft.Log) any {
 func (f *fsm) command(l *raft.Log) state.Result {
 	cmd, err := state.DecodeCommand(l.Data)
 	if err != nil {
-		// This happens on every node alike, so all of them continue in the same state.
-		f.logger.Error("an entry of the Raft log is no command", "index", l.Index, "error", err)
+		// Every node fails to decode the same entry, so all of them stay in the same state.
+		f.logger.Error("cannot decode the command in a Raft entry", "index", l.Index, "error", err)
 		return state.Result{Err: fmt.Errorf("entry %d: %w", l.Index, err)}
 	}
 	offset, term := int64(l.Index), int32(l.Term)
@@ -68,20 +67,20 @@ func (f *fsm) command(l *raft.Log) state.Result {
 	if len(result.Deltas) == 0 {
 		return result
 	}
-	// Events come first, so that what brokers do about a change is recorded after the change.
+	// Emit the events before publishing, so that a broker's reaction to a change is recorded after the change.
 	events := append(eventsOf(before, result), f.groups.events(before, offset, result.Deltas)...)
 	if len(events) > 0 {
 		f.events.EmitAt(offset, events...)
 	}
-	f.history.publish(f.state.Image(), term, offset, wire.MetadataBatch(offset, term, metadata.AppendDeltas(nil, result.Deltas)))
+	f.metadataLog.publish(f.state.Image(), term, offset, wire.MetadataBatch(offset, term, metadata.AppendDeltas(nil, result.Deltas)))
 	return result
 }
 
-// znodeCommand applies an entry of which brokers never hear.
+// znodeCommand applies an entry that belongs to the znode tree. Such entries are not sent to brokers.
 func (f *fsm) znodeCommand(l *raft.Log) (znode.Command, znode.Result) {
 	c, err := znode.DecodeCommand(l.Data)
 	if err != nil {
-		f.logger.Error("an entry of the Raft log is no command", "index", l.Index, "error", err)
+		f.logger.Error("cannot decode the command in a Raft entry", "index", l.Index, "error", err)
 		return znode.Command{}, znode.Result{}
 	}
 	tree, result := f.znodes.Load().Apply(int64(l.Index), c)
@@ -132,10 +131,10 @@ func (f *fsm) Restore(source io.ReadCloser) error {
 	if err != nil {
 		return fmt.Errorf("a Raft snapshot: %w", err)
 	}
-	f.state, f.groups = s, groupTeller{}
-	f.history.reset(s.Image(), 0)
+	f.state, f.groups = s, groupEventSource{}
+	f.metadataLog.reset(s.Image(), 0)
 	f.trimmer.restored(len(b))
 	f.znodes.Store(tree)
-	f.door.reset(tree, s.Image())
+	f.zkServer.reset(tree, s.Image())
 	return nil
 }

@@ -15,52 +15,52 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// groups runs the machines of all groups while this node is active, for one term. A group that has
-// members has a machine from the start, because its sessions are running; any other group gets one
-// when somebody asks for it. The goroutine run owns all fields below probes. It waits for nothing
-// but events: proposals are committed on goroutines of the term, and their outcomes are events too.
-type groups struct {
-	none atomic.Bool // run waits and has no machine, so signs of life can wait for the next request
+// groupManager runs the state machines of all consumer groups on the active node, for one term. A group with members
+// gets a groupRunner at the start of the term, because its session timeouts are running; any other group gets one on
+// its first request. The run goroutine owns all fields below probes. It blocks only to wait for events: other
+// goroutines of the term commit the proposals, and their results arrive as events too.
+type groupManager struct {
+	idle atomic.Bool // set while run is waiting and has no runners; liveness signals then need not wake it
 
-	a    *active
-	in   chan groupRequest
-	out  chan outcome
-	over chan struct{} // closed when run has ended; then all waiting requests are answered ErrNotCoordinator
-	poke chan struct{} // one slot; filled when there are signs
+	a       *activeCoordinator
+	in      chan groupRequest
+	out     chan outcome
+	stopped chan struct{} // closed when run has ended; all waiting requests then fail with ErrNotCoordinator
+	wake    chan struct{} // one slot; filled when pendingAlive has entries
 
-	mu     sync.Mutex // guards signs and probes; no other lock is taken under it
-	signs  map[int32]time.Time
-	probes map[int32]chan struct{} // by broker; closed from a call of probe until the broker's next metadata fetch
+	mu           sync.Mutex // guards pendingAlive and probes; no other lock is taken while it is held
+	pendingAlive map[int32]time.Time
+	probes       map[int32]chan struct{} // by broker; closed from a call of probe until the broker's next metadata fetch
 
-	config   consumergroup.Config
-	machines map[string]*machine
-	due      dueHeap
-	late     map[*machine]bool // machines that are due, but whose group's broker has not been heard from since
-	heard    map[int32]time.Time
-	topic    *metadata.Topic // the state of __consumer_offsets that the machines know
-	last     consumergroup.Token
-	waiters  map[consumergroup.Token]chan<- consumergroup.Answer
-	queue    []proposal
-	underWay int
+	config      consumergroup.Config
+	runners     map[string]*groupRunner
+	due         dueHeap
+	overdue     map[*groupRunner]bool // runners whose deadline has passed, but whose group coordinator has not been heard from since
+	lastContact map[int32]time.Time
+	topic       *metadata.Topic // the version of __consumer_offsets that the runners were last notified of
+	lastToken   consumergroup.Token
+	waiters     map[consumergroup.Token]chan<- consumergroup.Answer
+	queue       []proposal
+	inFlight    int
 }
 
-// maxGroupCommands is how many entries of groups may be under way at a time. It is below
-// maxCommands, so that there is room for the commands of brokers.
+// maxGroupCommands is the number of group entries that may be in flight at a time. It is below maxCommands, to leave
+// room for commands about brokers.
 const maxGroupCommands = maxCommands / 2
 
-// A groupRequest is a request on its way to the machine of its group.
+// A groupRequest is a relayed request that is passed to the runner of its group.
 type groupRequest struct {
-	group  string
-	relay  wire.Relay
-	make   func(consumergroup.Token) consumergroup.Request
-	answer chan<- consumergroup.Answer // has room for the answer
+	group    string
+	relay    wire.Relay
+	make     func(consumergroup.Token) consumergroup.Request
+	response chan<- consumergroup.Answer // buffered, so that sending the response never blocks
 }
 
-func newGroups(a *active) *groups {
+func newGroupManager(a *activeCoordinator) *groupManager {
 	c := a.n.cfg.Broker
-	return &groups{
-		a: a, in: make(chan groupRequest), out: make(chan outcome), over: make(chan struct{}), poke: make(chan struct{}, 1),
-		signs: map[int32]time.Time{}, machines: map[string]*machine{}, late: map[*machine]bool{}, heard: map[int32]time.Time{},
+	return &groupManager{
+		a: a, in: make(chan groupRequest), out: make(chan outcome), stopped: make(chan struct{}), wake: make(chan struct{}, 1),
+		pendingAlive: map[int32]time.Time{}, runners: map[string]*groupRunner{}, overdue: map[*groupRunner]bool{}, lastContact: map[int32]time.Time{},
 		waiters: map[consumergroup.Token]chan<- consumergroup.Answer{}, probes: map[int32]chan struct{}{},
 		config: consumergroup.Config{
 			MinSessionTimeout: c.GroupMinSessionTimeout, MaxSessionTimeout: c.GroupMaxSessionTimeout,
@@ -69,53 +69,53 @@ func newGroups(a *active) *groups {
 	}
 }
 
-// ask passes a request to its group and waits for the answer. If ctx ends or this node is deposed
-// first, the answer is ErrNotCoordinator.
-func (t *groups) ask(ctx context.Context, group string, relay wire.Relay, request func(consumergroup.Token) consumergroup.Request) consumergroup.Answer {
-	answer := make(chan consumergroup.Answer, 1)
+// dispatch passes a request to its group and waits for the response. If ctx ends or this node loses leadership first,
+// the response has ErrNotCoordinator.
+func (t *groupManager) dispatch(ctx context.Context, group string, relay wire.Relay, request func(consumergroup.Token) consumergroup.Request) consumergroup.Answer {
+	response := make(chan consumergroup.Answer, 1)
 	deposed := consumergroup.Answer{Err: fmt.Errorf("group %q: %w", group, metadata.ErrNotCoordinator)}
 	select {
-	case t.in <- groupRequest{group, relay, request, answer}:
-	case <-t.over:
+	case t.in <- groupRequest{group, relay, request, response}:
+	case <-t.stopped:
 		return deposed
 	case <-ctx.Done():
 		return deposed
 	}
 	select {
-	case a := <-answer:
+	case a := <-response:
 		return a
 	case <-ctx.Done():
 		return deposed
-	case <-t.over:
+	case <-t.stopped:
 	}
-	select { // the answer may have come just before
-	case a := <-answer:
+	select { // the response may have arrived just before
+	case a := <-response:
 		return a
 	default:
 		return deposed
 	}
 }
 
-// alive records a sign of life of a broker.
-func (t *groups) alive(broker int32, now time.Time) {
+// markAlive records that a broker was alive at the given time, and wakes run if there are runners.
+func (t *groupManager) markAlive(broker int32, now time.Time) {
 	t.mu.Lock()
-	t.signs[broker] = now
+	t.pendingAlive[broker] = now
 	t.mu.Unlock()
-	if t.none.Load() {
+	if t.idle.Load() {
 		return
 	}
 	select {
-	case t.poke <- struct{}{}:
+	case t.wake <- struct{}{}:
 	default:
 	}
 }
 
-// run owns the machines, until the term ends.
-func (t *groups) run() {
-	defer close(t.over)
+// run is the event loop that owns the runners. It returns when the term ends.
+func (t *groupManager) run() {
+	defer close(t.stopped)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	im, news := t.a.n.history.watch()
+	im, changed := t.a.n.metadataLog.watch()
 	t.topic = im.TopicByName(metadata.OffsetsTopic)
 	t.rebuildAll(im, time.Now())
 	for {
@@ -123,20 +123,20 @@ func (t *groups) run() {
 		if next := t.due.first(); !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
-		t.none.Store(len(t.machines) == 0)
+		t.idle.Store(len(t.runners) == 0)
 		select {
 		case r := <-t.in:
-			t.none.Store(false)
-			t.listen(time.Now())
+			t.idle.Store(false)
+			t.processAlive(time.Now())
 			t.handle(r, time.Now())
 		case o := <-t.out:
-			t.underWay--
-			t.settled(o, time.Now())
-		case <-t.poke:
-			t.listen(time.Now())
-		case <-news:
-			im, news = t.a.n.history.watch()
-			t.follow(im, time.Now())
+			t.inFlight--
+			t.handleOutcome(o, time.Now())
+		case <-t.wake:
+			t.processAlive(time.Now())
+		case <-changed:
+			im, changed = t.a.n.metadataLog.watch()
+			t.applyImage(im, time.Now())
 		case <-timer.C:
 			if t.a.n.cfg.Gate.Pass() != nil {
 				return
@@ -148,42 +148,42 @@ func (t *groups) run() {
 	}
 }
 
-// handle passes a request to the machine of its group, if it comes from the group's broker.
-func (t *groups) handle(r groupRequest, now time.Time) {
-	im, _ := t.a.n.history.latest()
-	t.follow(im, now)
+// handle passes a request to the runner of its group, if the request comes from the group coordinator.
+func (t *groupManager) handle(r groupRequest, now time.Time) {
+	im, _ := t.a.n.metadataLog.latest()
+	t.applyImage(im, now)
 	if err := t.checkRelay(r); err != nil {
-		r.answer <- consumergroup.Answer{Err: err}
+		r.response <- consumergroup.Answer{Err: err}
 		return
 	}
-	t.hear(r.relay.Broker, now) // first, because it may end the machine
-	m, err := t.machine(r.group, now)
+	t.recordContact(r.relay.Broker, now) // must precede the lookup, because it may remove the runner
+	m, err := t.runner(r.group, now)
 	if err != nil {
-		r.answer <- consumergroup.Answer{Err: err}
+		r.response <- consumergroup.Answer{Err: err}
 		return
 	}
-	t.last++
-	t.waiters[t.last] = r.answer
-	t.decided(m, m.group.Handle(r.make(t.last), now), now)
+	t.lastToken++
+	t.waiters[t.lastToken] = r.response
+	t.applyDecision(m, m.group.Handle(r.make(t.lastToken), now), now)
 }
 
-// checkRelay returns an error unless a request comes from the group's broker, in the leader epoch
-// that this node knows. What a deposed broker relays does not count.
-func (t *groups) checkRelay(r groupRequest) error {
-	leader, epoch := t.broker(r.group)
+// checkRelay returns an error unless a request comes from the group coordinator, in the leader epoch that this node
+// knows. This rejects requests that a former group coordinator relays.
+func (t *groupManager) checkRelay(r groupRequest) error {
+	leader, epoch := t.groupCoordinator(r.group)
 	if r.group == "" {
 		return fmt.Errorf("%w: it is empty", metadata.ErrInvalidGroupID)
 	}
 	leads := leader != metadata.NoLeader && r.relay.Broker == leader && r.relay.LeaderEpoch == epoch
 	if !leads && guard.RelayedByLeader.Holds() {
-		return fmt.Errorf("%w: of group %q is broker %d in epoch %d, not broker %d in epoch %d",
+		return fmt.Errorf("%w: the coordinator of group %q is broker %d in epoch %d, not broker %d in epoch %d",
 			metadata.ErrNotCoordinator, r.group, leader, epoch, r.relay.Broker, r.relay.LeaderEpoch)
 	}
 	return nil
 }
 
-// broker returns the group's broker and its leader epoch.
-func (t *groups) broker(group string) (id, epoch int32) {
+// groupCoordinator returns the broker that leads the group's partition of __consumer_offsets, and its leader epoch.
+func (t *groupManager) groupCoordinator(group string) (id, epoch int32) {
 	if t.topic == nil || len(t.topic.Partitions) == 0 {
 		return metadata.NoLeader, 0
 	}
@@ -191,23 +191,24 @@ func (t *groups) broker(group string) (id, epoch int32) {
 	return p.Leader, p.LeaderEpoch
 }
 
-// decided carries out the decision of a machine.
-func (t *groups) decided(m *machine, d consumergroup.Decision, now time.Time) {
-	t.answer(d.Answers)
+// applyDecision executes a decision of a group's state machine: it sends the responses, queues the proposal and
+// schedules the next deadline.
+func (t *groupManager) applyDecision(m *groupRunner, d consumergroup.Decision, now time.Time) {
+	t.sendResponses(d.Answers)
 	if len(d.Propose) > 0 {
 		m.proposing = true
 		t.queue = append(t.queue, t.proposal(m, d.Propose))
 	}
 	t.due.set(m, d.Next)
-	delete(t.late, m)
+	delete(t.overdue, m)
 	if !m.proposing && d.Next.IsZero() {
-		// No request waits and no deadline is running, so the machine is no more than its facts.
-		delete(t.machines, m.id)
+		// No request is waiting and no deadline is pending, so the runner can be rebuilt from the group metadata.
+		delete(t.runners, m.id)
 	}
 }
 
-func (t *groups) answer(answers []consumergroup.Answer) {
-	for _, a := range answers {
+func (t *groupManager) sendResponses(responses []consumergroup.Answer) {
+	for _, a := range responses {
 		if w := t.waiters[a.To]; w != nil {
 			delete(t.waiters, a.To)
 			w <- a
@@ -215,41 +216,41 @@ func (t *groups) answer(answers []consumergroup.Answer) {
 	}
 }
 
-// settled tells a machine what became of its proposal. If the proposal lost the compare and set, or
-// its outcome is not known, the machine is dropped and rebuilt from the committed facts.
-func (t *groups) settled(o outcome, now time.Time) {
+// handleOutcome reports the result of a proposal to its runner. If the compare-and-set failed or the outcome is
+// unknown, the runner is dropped and rebuilt from the committed group metadata.
+func (t *groupManager) handleOutcome(o outcome, now time.Time) {
 	m := o.m
 	m.proposing = false
 	switch {
 	case o.err == nil:
-		t.decided(m, m.group.Committed(o.offset, now), now)
+		t.applyDecision(m, m.group.Committed(o.offset, now), now)
 	case errors.Is(o.err, metadata.ErrInvalidUpdateVersion), errors.Is(o.err, metadata.ErrNotController):
-		t.a.n.logger.Warn("a group is rebuilt", "group", m.id, "error", o.err)
+		t.a.n.logger.Warn("rebuilding a group from its committed metadata", "group", m.id, "error", o.err)
 		t.drop(m)
-		im, _ := t.a.n.history.latest()
+		im, _ := t.a.n.metadataLog.latest()
 		t.rebuild(im, m.id, now)
 	default:
-		t.a.n.logger.Error("a change of a group is refused", "group", m.id, "error", o.err)
-		t.decided(m, m.group.Failed(fmt.Errorf("%w: %w", metadata.ErrUnknownServer, o.err), now), now)
+		t.a.n.logger.Error("a group change was rejected", "group", m.id, "error", o.err)
+		t.applyDecision(m, m.group.Failed(fmt.Errorf("%w: %w", metadata.ErrUnknownServer, o.err), now), now)
 	}
 }
 
-// tick makes the deadlines that have passed take effect, for groups whose broker has been heard
-// from since. While a broker is silent, nobody knows whether its members have sent anything. The
-// other groups wait for one round trip, in which their broker is probed.
-func (t *groups) tick(now time.Time) {
+// tick fires the deadlines that have passed, for groups whose group coordinator has been heard from since the
+// deadline. While a broker is silent, this node cannot know whether members have sent it anything. So for the other
+// groups tick probes the group coordinator, which delays their deadlines by one round trip.
+func (t *groupManager) tick(now time.Time) {
 	for {
 		next := t.due.first()
 		if next.IsZero() || now.Before(next) {
 			return
 		}
-		m := heap.Pop(&t.due).(*machine)
-		leader, _ := t.broker(m.id)
-		if t.heard[leader].Before(m.next) {
-			t.late[m] = true
+		m := heap.Pop(&t.due).(*groupRunner)
+		leader, _ := t.groupCoordinator(m.id)
+		if t.lastContact[leader].Before(m.next) {
+			t.overdue[m] = true
 			t.probe(leader)
 			continue
 		}
-		t.decided(m, m.group.Tick(now), now)
+		t.applyDecision(m, m.group.Tick(now), now)
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// probe asks a broker for a sign of life now, so that a deadline need not wait for the broker's next heartbeat.
-// It ends the broker's long poll of the metadata log, and the broker fetches again at once. Nothing is sent
-// unless a deadline has passed.
-func (t *groups) probe(broker int32) {
+// probe checks now whether a broker is alive, so that a deadline need not wait for the broker's next heartbeat. It
+// ends the broker's long poll of the metadata log, and a live broker fetches again immediately. It is called only
+// after a deadline has passed, so it adds no traffic otherwise.
+func (t *groupManager) probe(broker int32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.probes[broker] == nil {
@@ -20,10 +20,10 @@ func (t *groups) probe(broker int32) {
 	}
 }
 
-// fetched notes a broker's fetch of the metadata log, which is a sign of life if the broker was probed. The
-// next probe closes the returned channel.
-func (t *groups) fetched(broker int32) (probe <-chan struct{}) {
-	im, _ := t.a.n.history.latest()
+// recordFetch records that a broker fetched the metadata log. If the broker was probed, the fetch marks it as alive.
+// The next probe closes the returned channel.
+func (t *groupManager) recordFetch(broker int32) (probe <-chan struct{}) {
+	im, _ := t.a.n.metadataLog.latest()
 	if _, registered := im.Broker(broker); !registered {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (t *groups) fetched(broker int32) (probe <-chan struct{}) {
 	}
 	t.mu.Unlock()
 	if probed {
-		t.alive(broker, time.Now())
+		t.markAlive(broker, time.Now())
 	}
 	return c
 }
@@ -50,49 +50,50 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// listen processes the signs of life that brokers have given.
-func (t *groups) listen(now time.Time) {
+// processAlive processes the liveness signals that markAlive has collected, and then fires the deadlines that are
+// due.
+func (t *groupManager) processAlive(now time.Time) {
 	t.mu.Lock()
-	signs := t.signs
-	t.signs = map[int32]time.Time{}
+	pendingAlive := t.pendingAlive
+	t.pendingAlive = map[int32]time.Time{}
 	t.mu.Unlock()
-	for broker, at := range signs {
-		t.hear(broker, at)
+	for broker, at := range pendingAlive {
+		t.recordContact(broker, at)
 	}
 	t.tick(now)
 }
 
-// hear records that a broker was alive at a time. Deadlines that have passed and were waiting for a
-// sign of this broker take effect now, unless they are excused by its silence.
-func (t *groups) hear(broker int32, at time.Time) {
-	before, known := t.heard[broker]
+// recordContact records that a broker was alive at the given time. Passed deadlines that were waiting for contact
+// with this broker fire now, unless extendDeadlines has postponed them.
+func (t *groupManager) recordContact(broker int32, at time.Time) {
+	before, known := t.lastContact[broker]
 	if known && !before.Before(at) {
 		return
 	}
-	t.heard[broker] = at
+	t.lastContact[broker] = at
 	if known {
-		t.excuse(broker, before, at)
+		t.extendDeadlines(broker, before, at)
 	}
-	for m := range t.late {
-		if leader, _ := t.broker(m.id); leader == broker {
-			t.decided(m, m.group.Tick(at), at)
+	for m := range t.overdue {
+		if leader, _ := t.groupCoordinator(m.id); leader == broker {
+			t.applyDecision(m, m.group.Tick(at), at)
 		}
 	}
 }
 
-// excuse excludes a broker's silence from the time of its groups, because their members could not
-// be heard either.
-func (t *groups) excuse(broker int32, since, now time.Time) {
+// extendDeadlines postpones the deadlines of a broker's groups after the broker was silent, because the heartbeats of
+// their members could not reach this node during that time either.
+func (t *groupManager) extendDeadlines(broker int32, since, now time.Time) {
 	every := t.a.n.cfg.Broker.HeartbeatInterval
 	silent := now.Sub(since)
 	if silent <= every {
 		return
 	}
-	for _, m := range t.machines {
+	for _, m := range t.runners {
 		excused := excusedSilence(silent, every, m.next, now)
-		if leader, _ := t.broker(m.id); excused > 0 && leader == broker {
+		if leader, _ := t.groupCoordinator(m.id); excused > 0 && leader == broker {
 			m.group.Freeze(now.Add(-excused))
-			t.decided(m, m.group.Thaw(now), now)
+			t.applyDecision(m, m.group.Thaw(now), now)
 		}
 	}
 }
@@ -100,11 +101,11 @@ func (t *groups) excuse(broker int32, since, now time.Time) {
 // silentHeartbeats is the number of heartbeat intervals after which a broker counts as silent.
 const silentHeartbeats = 3
 
-// excusedSilence returns how much of a broker's silence does not count for a group whose next
-// deadline is given: all of it, if the broker was silent for longer than silentHeartbeats intervals.
-// After a shorter silence the broker may still have to tell of members that it has heard, so the
-// group gets up to one interval for that. It does not get more, and one interval of each silence
-// always counts. Else a slow network would keep dead members in their groups for long.
+// excusedSilence returns by how much a broker's silence postpones the deadlines of a group whose next deadline is
+// next. A silence of more than silentHeartbeats intervals is excused in full. After a shorter one the broker may
+// still have member heartbeats to relay, so the group gets up to one interval for them. It gets no more, and one
+// interval of each silence always counts; otherwise a slow network would keep dead members in their groups for a long
+// time.
 func excusedSilence(silent, every time.Duration, next, now time.Time) time.Duration {
 	switch {
 	case silent > silentHeartbeats*every:
@@ -115,27 +116,27 @@ func excusedSilence(silent, every time.Duration, next, now time.Time) time.Durat
 	return min(silent-every, every-next.Sub(now))
 }
 
-// follow tells the machines whose groups have moved to another broker.
-func (t *groups) follow(im *metadata.Image, now time.Time) {
+// applyImage notifies the runners whose group coordinator or leader epoch has changed in the new image.
+func (t *groupManager) applyImage(im *metadata.Image, now time.Time) {
 	topic := im.TopicByName(metadata.OffsetsTopic)
 	if topic == t.topic {
 		return
 	}
 	before := t.topic
 	t.topic = topic
-	for _, m := range t.machines {
+	for _, m := range t.runners {
 		if !sameLeadership(before, topic, m.id) {
-			t.decided(m, m.group.Moved(now), now)
+			t.applyDecision(m, m.group.Moved(now), now)
 		}
 	}
 	for _, b := range im.Brokers() {
-		if _, known := t.heard[b.ID]; !known {
-			t.heard[b.ID] = now
+		if _, known := t.lastContact[b.ID]; !known {
+			t.lastContact[b.ID] = now
 		}
 	}
 }
 
-// sameLeadership reports whether a group has the same broker in a and b, in the same epoch.
+// sameLeadership reports whether a group has the same group coordinator and leader epoch in a and b.
 func sameLeadership(a, b *metadata.Topic, group string) bool {
 	if a == nil || b == nil || len(a.Partitions) != len(b.Partitions) {
 		return false

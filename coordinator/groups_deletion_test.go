@@ -12,10 +12,10 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Who deletes a group says what it has seen of it. A machine that still knows the group is replaced when
-// somebody asks for it.
-func TestAGroupIsDeletedAsItWasSeen(t *testing.T) {
-	inGroups(t, func(r *rig, bs []*relaying) {
+// DeleteGroups carries the metadata offset at which the broker checked the group. A runner that still holds a deleted
+// group is replaced on the next request.
+func TestDeleteGroup_ComparesOffset(t *testing.T) {
+	withGroupBrokers(t, func(r *testQuorum, bs []*relayingBroker) {
 		deleted := func(group string, presumes int64) int16 {
 			del := kmsg.NewPtrDeleteGroupsRequest()
 			del.Version, del.Groups = 2, []string{group}
@@ -34,14 +34,14 @@ func TestAGroupIsDeletedAsItWasSeen(t *testing.T) {
 		working, _ := r.active().Image().Group("billing")
 		require.NoError(t, a.leave())
 		empty, _ := r.active().Image().Group("billing")
-		b.version = 4 // it is given its id first, and the machine waits for it
+		b.version = 4 // the member first gets its id, and the runner stays to wait for its rejoin
 		require.ErrorIs(t, b.joinOnce(), metadata.ErrMemberIDRequired)
 		synctest.Wait()
-		require.Len(t, r.active().active.Load().groups.machines, 1)
+		require.Len(t, r.active().active.Load().groups.runners, 1)
 		require.Equal(t, wire.Code(metadata.ErrInvalidUpdateVersion), deleted("billing", working.Offset))
 		require.Zero(t, deleted("billing", empty.Offset))
 		require.Empty(t, r.active().Image().GroupIDs())
-		require.Len(t, r.happened(event.GroupDeleted), 1)
+		require.Len(t, r.eventsOfKind(event.GroupDeleted), 1)
 		require.Equal(t, wire.Code(metadata.ErrGroupIDNotFound), deleted("none", 0))
 		require.Equal(t, wire.Code(metadata.ErrInvalidGroupID), deleted("", 0))
 

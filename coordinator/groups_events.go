@@ -9,20 +9,20 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// groupTeller turns committed facts of groups into events. It remembers the decoded facts of each
-// group. It belongs to the fsm.
-type groupTeller struct {
-	known map[string]knownFacts
+// groupEventSource turns committed group metadata records into events. It caches the decoded metadata of each group.
+// Only the fsm uses it.
+type groupEventSource struct {
+	known map[string]cachedGroup
 }
 
-type knownFacts struct {
-	facts  *consumergroup.Facts
-	offset int64
+type cachedGroup struct {
+	groupMetadata *consumergroup.Facts
+	offset        int64
 }
 
-// events returns the events for the changes of groups among the deltas of one entry. Facts that
-// cannot be decoded have no events.
-func (t *groupTeller) events(before *metadata.Image, offset int64, deltas []metadata.Delta) []event.Event {
+// events returns the events for the group changes among the deltas of one entry. Records that cannot be decoded
+// produce no events.
+func (t *groupEventSource) events(before *metadata.Image, offset int64, deltas []metadata.Delta) []event.Event {
 	var events []event.Event
 	for _, d := range deltas {
 		if c, ok := d.(metadata.GroupChanged); ok {
@@ -32,8 +32,8 @@ func (t *groupTeller) events(before *metadata.Image, offset int64, deltas []meta
 	return events
 }
 
-func (t *groupTeller) changed(before *metadata.Image, offset int64, c metadata.GroupChanged) []event.Event {
-	facts := t.before(before, c.ID)
+func (t *groupEventSource) changed(before *metadata.Image, offset int64, c metadata.GroupChanged) []event.Event {
+	groupMetadata := t.before(before, c.ID)
 	if c.Whole && len(c.Facts) == 0 {
 		delete(t.known, c.ID)
 		return []event.Event{groupEvent(event.GroupDeleted, c.ID, nil)}
@@ -45,33 +45,33 @@ func (t *groupTeller) changed(before *metadata.Image, offset int64, c metadata.G
 	}
 	var events []event.Event
 	for _, change := range changes {
-		next := consumergroup.Replay(facts, change)
-		events = append(events, withLinks(factEvents(c.ID, facts, change), facts, next)...)
-		facts = next
+		next := consumergroup.Replay(groupMetadata, change)
+		events = append(events, withLinks(recordEvents(c.ID, groupMetadata, change), groupMetadata, next)...)
+		groupMetadata = next
 	}
 	if t.known == nil {
-		t.known = map[string]knownFacts{}
+		t.known = map[string]cachedGroup{}
 	}
-	t.known[c.ID] = knownFacts{facts, offset}
+	t.known[c.ID] = cachedGroup{groupMetadata, offset}
 	return events
 }
 
-// before returns the facts of a group that were committed before the current entry.
-func (t *groupTeller) before(im *metadata.Image, id string) *consumergroup.Facts {
+// before returns a group's metadata as it was before the current entry.
+func (t *groupEventSource) before(im *metadata.Image, id string) *consumergroup.Facts {
 	g, ok := im.Group(id)
 	if k := t.known[id]; ok && k.offset == g.Offset {
-		return k.facts
+		return k.groupMetadata
 	}
-	facts, err := consumergroup.FactsOf(g)
+	groupMetadata, err := consumergroup.FactsOf(g)
 	if err != nil {
 		return nil
 	}
-	return facts
+	return groupMetadata
 }
 
-// factEvents returns the events for one change of the given facts. A change that only rewrites the
-// group as a whole has none.
-func factEvents(id string, before *consumergroup.Facts, change consumergroup.Fact) []event.Event {
+// recordEvents returns the events for one group metadata record, given the metadata before it. A record that only
+// rewrites the complete group produces none.
+func recordEvents(id string, before *consumergroup.Facts, change consumergroup.Fact) []event.Event {
 	old := cmp.Or(before, &consumergroup.Facts{})
 	switch c := change.(type) {
 	case consumergroup.Rebalancing:

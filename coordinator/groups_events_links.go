@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// withLinks adds the names of the members' links to the events of one change of a group. The session timeout
-// of such a member has the newest kill of its link as its cause.
+// withLinks adds to the events of one group change the names of the client links through which the members connect.
+// If such a member expires, the event names the most recent kill of its link as a cause.
 func withLinks(events []event.Event, before, after *consumergroup.Facts) []event.Event {
 	if len(events) == 0 {
 		return nil

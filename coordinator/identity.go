@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// identityFile says which node a directory belongs to, in Kafka's format. It is written once, at
-// the first start on a directory that is to last; a disk in memory needs none.
+// identityFile records which node a directory belongs to, in Kafka's format. It is written once, at the first start
+// in a persistent directory; an in-memory disk needs none.
 const identityFile = "meta.properties"
 
 // identify returns an error if the directory belongs to another cluster or another node. known

@@ -11,28 +11,28 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// completed returns a topic that is asked for with what it must have if it is an internal one. A client
-// that creates such a topic may choose the number of partitions and replicas.
-func (a *active) completed(t state.NewTopic) (state.NewTopic, error) {
+// withInternalSettings fills in the required settings if the requested topic is an internal one. A client that
+// creates such a topic may choose the number of partitions and replicas.
+func (a *activeCoordinator) withInternalSettings(t state.NewTopic) (state.NewTopic, error) {
 	c := a.n.cfg.Broker
 	switch t.Name {
 	case metadata.OffsetsTopic:
 		if len(t.Configs) > 0 {
-			return t, fmt.Errorf("%w: the configs of %s are the cluster's own", metadata.ErrInvalidConfig, t.Name)
+			return t, fmt.Errorf("%w: the configs of %s are managed by the cluster", metadata.ErrInvalidConfig, t.Name)
 		}
-		a.size(&t, c.OffsetsPartitions, c.OffsetsReplicationFactor)
+		a.fillSize(&t, c.OffsetsPartitions, c.OffsetsReplicationFactor)
 		t.Configs = metadata.OffsetsTopicConfigs()
 	case metadata.TransactionsTopic:
-		replicas := a.size(&t, c.TransactionsPartitions, c.TransactionsReplicationFactor)
+		replicas := a.fillSize(&t, c.TransactionsPartitions, c.TransactionsReplicationFactor)
 		t.Configs = transactionsConfigs(c, replicas, t.Configs)
 	}
 	return t, nil
 }
 
-// size fills in the numbers that t leaves to the cluster, and returns its replication factor. A strict
-// cluster insists on the configured one, even if it has too few brokers and so no groups or no
-// transactions at all, as in Kafka.
-func (a *active) size(t *state.NewTopic, partitions, replicas int) int {
+// fillSize sets the partition count and the replication factor where t asks for the default, and returns the
+// replication factor. It is normally capped at the number of brokers. In strict mode it is not, as in Kafka, so a
+// cluster with too few brokers has no groups or no transactions at all.
+func (a *activeCoordinator) fillSize(t *state.NewTopic, partitions, replicas int) int {
 	if len(t.Assignment) > 0 {
 		return len(t.Assignment[0])
 	}
@@ -66,9 +66,10 @@ func transactionsConfigs(c *metadata.BrokerConfig, replicas int, chosen map[stri
 	return configs
 }
 
-// adoptTransactionsTopic gives __transaction_state its configs if a client has created it when it was a
-// topic like any other, except that nobody could write to it. Left as it is, it would forget ids by age.
-func (n *Node) adoptTransactionsTopic(turn context.Context) error {
+// adoptTransactionsTopic sets the configs of __transaction_state if a client created it under an older version, which
+// treated it as an ordinary topic that clients could not write to. Without these configs, retention would delete the
+// state of old transactional ids.
+func (n *Node) adoptTransactionsTopic(roleCtx context.Context) error {
 	t := n.Image().TopicByName(metadata.TransactionsTopic)
 	if t == nil {
 		return nil
@@ -81,20 +82,20 @@ func (n *Node) adoptTransactionsTopic(turn context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		change.Changes = append(change.Changes, metadata.ConfigChange{Name: name, Op: metadata.SetConfig, Value: configs[name]})
 	}
-	_, err := n.submit(turn, state.EncodeCommand(state.AlterConfigs{Edition: metadata.LatestConfigs, Resources: []metadata.ResourceChange{change}}))
+	_, err := n.submit(roleCtx, state.EncodeCommand(state.AlterConfigs{Edition: metadata.LatestConfigs, Resources: []metadata.ResourceChange{change}}))
 	return err
 }
 
-// fixed returns an error if a request to delete a topic or to add partitions means __transaction_state.
-// Unlike that for __consumer_offsets this is no rule of the state machine: Raft's log may hold such
-// requests that older versions have carried out, and every start must carry them out again.
-func fixed(im *metadata.Image, ref state.TopicRef) error {
+// rejectTransactionsTopic returns an error if a request to delete a topic or add partitions refers to
+// __transaction_state. Unlike the check for __consumer_offsets, this check is not in the state machine: Raft's log
+// may hold such requests that older versions executed, and every replay must execute them again.
+func rejectTransactionsTopic(im *metadata.Image, ref state.TopicRef) error {
 	t, err := im.FindTopic(ref.ID, ref.Name, !ref.ID.IsZero())
 	switch {
 	case t != nil && t.Name == metadata.TransactionsTopic:
-		return fmt.Errorf("%w: %s is the cluster's own, and keeps the partitions that it has", metadata.ErrInvalidTopic, t.Name)
+		return fmt.Errorf("%w: %s is an internal topic and cannot be deleted or given more partitions", metadata.ErrInvalidTopic, t.Name)
 	case ref.Name == metadata.TransactionsTopic:
-		return err // it might exist by the time that a command is applied
+		return err // the topic might exist by the time the command is applied
 	}
 	return nil
 }

@@ -20,10 +20,10 @@ import (
 //	│ 4     │ 4      │ 4     │ 8        │ length  │
 //	└───────┴────────┴───────┴──────────┴─────────┘
 //
-// Numbers are big-endian; the CRC-32C covers the sequence and the payload. Because batches are
-// written in order, a broken batch with no whole batch behind it is the torn tail of a crash.
-// Nobody was told that it is durable, so it is cut off. A broken batch with a whole one behind it
-// had been synced and has rotted: the journal refuses to open.
+// Numbers are big-endian; the CRC-32C covers the sequence and the payload. Batches are written in order, so an
+// invalid batch with no valid batch after it is a torn write from a crash. It was never reported as durable, so
+// recovery truncates it. An invalid batch that is followed by a valid one was corrupted after it had been synced, and
+// opening the journal fails.
 //
 // A journal is not safe for concurrent use.
 type journal struct {
@@ -39,8 +39,8 @@ const (
 	journalName   = "raft.log"
 	journalMagic  = "BSRJ"
 	journalHeader = 20
-	// journalMaxBatch bounds a batch, so that a rotten length does not cause an absurd allocation.
-	// A larger batch would not be read again, so it must not be written either.
+	// journalMaxBatch limits the size of a batch, so that a corrupt length does not cause a huge allocation. Recovery
+	// would reject a larger batch, so writing one is an error too.
 	journalMaxBatch = 256 << 20
 	// journalBatch is the size at which a writer of many operations begins another batch.
 	journalBatch = 1 << 20
@@ -78,10 +78,10 @@ func (j *journal) recover(replay func([]byte) error) error {
 		payload, ok := parseBatch(all[j.end:], j.seq)
 		if !ok {
 			if at := findBatch(all[j.end+1:], j.seq); at >= 0 {
-				return fmt.Errorf("%s is corrupt at byte %d: the disk lost what it had kept", journalName, j.end)
+				return fmt.Errorf("%s is corrupt at byte %d: synced data was lost", journalName, j.end)
 			}
-			// Remove the torn tail before anything is written over it. Otherwise the rest of it
-			// could look like a batch some day.
+			// Truncate the torn tail before anything is written over it. Otherwise its remainder could later be
+			// mistaken for a batch.
 			if err := j.file.Truncate(j.end); err != nil {
 				return err
 			}
@@ -167,8 +167,8 @@ func appendBatch(dst []byte, seq uint64, payload []byte) []byte {
 	return dst
 }
 
-// rewrite replaces the content of the journal by other batches. After a crash the file is either the
-// new one, complete, or the old one. An empty batch at the end tells damage before it from a torn
+// rewrite replaces the content of the journal with other batches. After a crash the file is either the complete new
+// one or the old one. A final empty batch lets recovery distinguish corruption in the last real batch from a torn
 // tail. If rewrite fails, the journal can only be closed.
 func (j *journal) rewrite(payloads iter.Seq[[]byte]) error {
 	var content []byte

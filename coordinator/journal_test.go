@@ -32,7 +32,7 @@ func TestJournal_RewrittenUnderTheRulesOfWindows(t *testing.T) {
 // that works, or an error.
 func FuzzStoreRecovery(f *testing.F) {
 	one := appendBatch(nil, 0, appendEntry(nil, &raft.Log{Index: 1, Term: 1, Data: []byte("x")}))
-	two := appendBatch(one, 1, appendKeep(appendDrop(appendCut(nil, 9), 1), "term", []byte("12345678")))
+	two := appendBatch(one, 1, appendSet(appendDropPrefix(appendTruncateSuffix(nil, 9), 1), "term", []byte("12345678")))
 	for _, seed := range [][]byte{nil, one, two, two[:len(two)-3], append(two, one...), []byte(journalMagic),
 		appendBatch(nil, 0, []byte{opEntry, 0, 0xff}), appendBatch(nil, 0, []byte{99})} {
 		f.Add(seed)

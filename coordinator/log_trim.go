@@ -2,9 +2,9 @@ package coordinator
 
 // Raft takes snapshots and trims its log by the number of entries. This file adds limits in bytes.
 //
-// Raft needs minTrailing entries behind a snapshot, however large they are. So when large entries have been
-// written, the active node commits empty ones until the newest minTrailing entries are small enough together.
-// Every node then takes a snapshot by itself once that frees enough bytes.
+// Raft must retain minTrailing entries before the end of a snapshot, however large they are. So after large entries,
+// the active node commits empty ones until the total size of the newest minTrailing entries is small enough. Each
+// node then takes a snapshot independently, once that frees enough bytes.
 
 import (
 	"context"
@@ -19,16 +19,18 @@ const (
 	// snapshotBytes is how many bytes of entries a snapshot must free to be taken early. If the last snapshot was
 	// larger, its size counts instead, so that a large state is not written again and again.
 	snapshotBytes = 4 << 20
-	// trailingBytes is how many bytes of entries stay behind a snapshot, for followers that lag.
+	// trailingBytes is how many bytes of entries the log retains after a snapshot is taken, for followers that lag.
 	trailingBytes = 4 << 20
-	// minTrailing is how many entries stay behind a snapshot at least. With fewer, a snapshot could end among the
-	// entries that a deposed node could not commit, and Raft would send it to that node for ever.
+	// minTrailing is the minimum number of entries that the log retains after a snapshot is taken. With fewer, a
+	// snapshot could end among the entries that a former leader could not commit, and Raft would send the snapshot to
+	// that node forever.
 	minTrailing = 2 * maxCommands
-	// graceSnapshots is for how many further snapshots a leader keeps entries that a connected follower lacks.
+	// graceSnapshots is the number of further snapshots during which a leader retains entries that a connected
+	// follower lacks.
 	graceSnapshots = 4
 )
 
-// A logWindow tracks the newest entries of the Raft log: those that are worth keeping behind a snapshot.
+// A logWindow tracks the sizes of the newest Raft entries, which the log should retain when a snapshot is taken.
 type logWindow struct {
 	maxEntries int
 	sizes      []int // of the entries in the window, oldest first
@@ -59,12 +61,13 @@ func (w *logWindow) padding() int {
 // trailing returns how many entries a snapshot leaves in the log.
 func (w *logWindow) trailing() int { return max(len(w.sizes), minTrailing) }
 
-// A logTrimmer acts on a node's logWindow. The fsm's goroutine owns the window.
+// A logTrimmer requests snapshots and padding entries based on a node's logWindow. The fsm's goroutine owns the
+// window.
 type logTrimmer struct {
 	n            *Node
 	window       logWindow
 	snapshotSize atomic.Int64 // of the newest snapshot
-	padding      atomic.Int64 // the window's, after the newest entry
+	padding      atomic.Int64 // window.padding() as of the newest entry, for other goroutines
 	snapshotDue  chan struct{}
 	paddingDue   chan struct{}
 }
@@ -76,7 +79,7 @@ func newLogTrimmer(n *Node) *logTrimmer {
 	}
 }
 
-// maxTrailing returns how many entries stay behind a snapshot if they are small.
+// maxTrailing returns how many entries the log retains after a snapshot if the entries are small.
 func (n *Node) maxTrailing() uint64 { return max(n.cfg.SnapshotEvery, minTrailing) }
 
 // applied records an entry that the fsm has applied.
@@ -130,26 +133,26 @@ func (t *logTrimmer) pad(term context.Context) {
 	}
 }
 
-// A sparingLog is the log as Raft sees it. When Raft trims a leader's log, it spares the entries that a connected
-// follower still lacks. Otherwise a burst of large entries would force a healthy follower to load a snapshot, which
-// closes the connections of its ZooKeeper clients.
-type sparingLog struct {
+// A retainingLog wraps the log store that Raft uses. When Raft trims a leader's log, it retains the entries that a
+// connected follower still lacks. Otherwise a burst of large entries would force a healthy follower to load a
+// snapshot, which closes the connections of its ZooKeeper clients.
+type retainingLog struct {
 	raft.LogStore
-	n     *Node
-	asked []uint64 // up to where Raft wanted to trim lately, oldest first; only for Raft's snapshot goroutine
+	n            *Node
+	trimRequests []uint64 // end indexes of Raft's recent trim requests, oldest first; used only by Raft's snapshot goroutine
 }
 
 // DeleteRange implements [raft.LogStore]. A leader only ever deletes the start of its log.
-func (l *sparingLog) DeleteRange(lo, hi uint64) error {
+func (l *retainingLog) DeleteRange(lo, hi uint64) error {
 	if r := l.n.raft.Load(); r == nil || r.State() != raft.Leader {
 		return l.LogStore.DeleteRange(lo, hi)
 	}
-	l.asked = append(l.asked, hi)
+	l.trimRequests = append(l.trimRequests, hi)
 	for _, has := range l.n.followers() {
 		hi = min(hi, max(has, 1)-1) // Raft reads the follower's last entry for its term.
 	}
-	if len(l.asked) > graceSnapshots {
-		hi, l.asked = max(hi, l.asked[0]), l.asked[1:]
+	if len(l.trimRequests) > graceSnapshots {
+		hi, l.trimRequests = max(hi, l.trimRequests[0]), l.trimRequests[1:]
 	}
 	if hi < lo {
 		return nil
@@ -157,7 +160,7 @@ func (l *sparingLog) DeleteRange(lo, hi uint64) error {
 	return l.LogStore.DeleteRange(lo, hi)
 }
 
-// notify fills a channel with one slot, unless it is full.
+// notify signals a channel with a buffer of one, without blocking.
 func notify(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// After its padding, what a window keeps behind a snapshot is within the limits, and the rest is freeable.
+// After padding, the entries that a window retains are within the limits, and all others are freeable.
 func TestLogWindow_PaddingBoundsWhatIsKept(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := logWindow{maxEntries: rapid.IntRange(minTrailing, 200).Draw(t, "maxEntries")}
@@ -63,7 +63,7 @@ func logBytes(t *testing.T, n *Node) (total int) {
 
 // A member with a large subscription joins again and again, while one node is down.
 func TestLogTrim_LargeGroupEntries(t *testing.T) {
-	inGroups(t, func(r *rig, bs []*relaying) {
+	withGroupBrokers(t, func(r *testQuorum, bs []*relayingBroker) {
 		victim := r.active().cfg.ID%3 + 1
 		r.kill(victim)
 		time.Sleep(2 * time.Second)
@@ -74,11 +74,11 @@ func TestLogTrim_LargeGroupEntries(t *testing.T) {
 			require.NoError(t, m.sync())
 		}
 		r.start(victim)
-		r.requireLevel()
+		r.requireConverged()
 		time.Sleep(2 * time.Second)
 		for _, n := range r.nodes {
 			require.Less(t, logBytes(t, n), snapshotBytes+trailingBytes)
-			require.LessOrEqual(t, n.history.bytes, 8<<20)
+			require.LessOrEqual(t, n.metadataLog.bytes, 8<<20)
 		}
 	})
 }
@@ -88,9 +88,9 @@ func largeEntries(n int) [][]byte {
 	return slices.Repeat([][]byte{znode.Command{Kind: znode.Write, Ops: []znode.Op{{Data: make([]byte, 1<<20)}}}.Encode()}, n)
 }
 
-// A follower has a slow link. The leader keeps its entries for a few snapshots, and no longer.
+// A follower has a slow link. The leader retains the entries that it lacks for a few snapshots, and no longer.
 func TestLogTrim_SparesAConnectedFollowerForAWhile(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		leader := r.active()
 		time.Sleep(time.Second)
@@ -106,9 +106,9 @@ func TestLogTrim_SparesAConnectedFollowerForAWhile(t *testing.T) {
 	})
 }
 
-// The deposed node has entries that were never committed, at the indexes of the next leader's large entries.
+// The former leader has uncommitted entries at the indexes of the next leader's large entries.
 func TestLogTrim_DeposedNodeCatchesUp(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		old := r.active()
 		for id := range r.nodes {
@@ -125,7 +125,7 @@ func TestLogTrim_DeposedNodeCatchesUp(t *testing.T) {
 
 		r.start(old.cfg.ID)
 		want := next.raft.Load().LastIndex()
-		require.NoError(t, next.verify(t.Context()))
+		require.NoError(t, next.verifyLeadership(t.Context()))
 		r.eventually(func() bool { return r.nodes[old.cfg.ID].raft.Load().AppliedIndex() > want })
 	})
 }

@@ -12,23 +12,24 @@ import (
 	"github.com/brokersim/brokersim/internal/gate"
 )
 
-// What Raft says of every election is no warning to someone who looks for the reason of a failure.
-func TestElectionsAreNoWarning(t *testing.T) {
-	var said strings.Builder
+// Raft's routine election messages are not logged as warnings, because they would distract from the cause of a
+// failure.
+func TestRaftLogger_ElectionsAreNotWarnings(t *testing.T) {
+	var output strings.Builder
 	ending := false
-	l := newRaftLogger(slog.New(slog.NewTextHandler(&said, nil)), func() bool { return ending })
+	l := newRaftLogger(slog.New(slog.NewTextHandler(&output, nil)), func() bool { return ending })
 	l.Warn("rejecting pre-vote request since our last term is greater", "candidate", "coordinator-1")
 	l.Warn("heartbeat timeout reached, starting election")
 	l.Error("failed to get log", "error", raft.ErrLogNotFound)
-	require.Empty(t, said.String())
+	require.Empty(t, output.String())
 
 	l.Error("failed to get log", "error", io.ErrUnexpectedEOF)
-	require.Contains(t, said.String(), `level=ERROR msg="raft: failed to get log"`)
+	require.Contains(t, output.String(), `level=ERROR msg="raft: failed to get log"`)
 	l.Warn("no known peers, aborting election")
-	require.Contains(t, said.String(), `level=WARN msg="raft: no known peers`)
+	require.Contains(t, output.String(), `level=WARN msg="raft: no known peers`)
 
-	said.Reset()
+	output.Reset()
 	ending = true
 	l.Error("failed to commit logs", "error", gate.ErrShut)
-	require.Empty(t, said.String())
+	require.Empty(t, output.String())
 }

@@ -40,17 +40,18 @@ type Config struct {
 	Raft, RPC net.Listener
 	Dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 	FS        vfs.FS
-	// ZooKeeper is where the node serves ZooKeeper's clients, or nil. They are told that the cluster was Started then.
+	// ZooKeeper is the listener for ZooKeeper clients, or nil. Started is the cluster's start time that is reported
+	// to them.
 	ZooKeeper net.Listener
 	Started   time.Time
 	// Database is the path of a file on the real machine, in the directory behind FS, for Raft's
 	// log, term and vote. If it is "", they are kept on FS.
 	Database string
-	Gate     *gate.Gate // of this incarnation; nil is always open. Close shuts it
+	Gate     *gate.Gate // the gate of this incarnation; nil never blocks. Close shuts it
 	Events   event.Sink // nil discards
 	Broker   *metadata.BrokerConfig
-	// Founding are the configs by which those entries of Raft's log are decided that are older than the
-	// first state.RecordOptions: what Broker was then. Nil stands for Broker itself.
+	// Founding holds the configs with which the cluster was first started. They decide the entries of Raft's log that
+	// precede the first state.RecordOptions. Nil means Broker.
 	Founding *metadata.BrokerConfig
 	// Brokers returns the intended number of brokers in the cluster; nil means those that have registered.
 	Brokers func() int
@@ -67,36 +68,36 @@ type Config struct {
 	// RandomIDs makes topic ids and the first producer id independent of Seed, so that no two
 	// clusters have them in common.
 	RandomIDs bool
-	// Recovered, if not nil, is called before the node takes part, with the index of the newest
-	// entry in its log. It reports whether everything up to that entry is old news: no process of
-	// a node or broker that ran then runs any more.
+	// Recovered, if not nil, is called before the node joins the quorum, with the index of the newest entry in its
+	// log. It returns true if all entries up to that index are from an earlier run of the cluster, so that no node or
+	// broker process from that time is still running.
 	Recovered func(index uint64) (old bool)
 	// Failed is called at most once, on a goroutine of its own, after the node has crashed and
 	// closed itself because its disk failed.
 	Failed func(error)
 }
 
-// A Node is one running coordinator node. Besides the goroutines of Raft and of the RPC server it
-// has one that drains Raft's notices, one that runs the active coordinator while this node is
-// active, one that asks for snapshots, and one for each request that waits. Close waits for all of them.
+// A Node is one running coordinator node. Besides the goroutines of Raft and of the RPC server, it has one that
+// receives Raft's leadership notifications, one that runs the active coordinator while this node is active, one that
+// requests snapshots, and one for each waiting request. Close waits for all of them.
 type Node struct {
 	cfg    Config
-	name   string // in events
+	name   string // the node's name in events
 	logger *slog.Logger
 	events event.Sink
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 
-	store     durable
-	transport *raftnet.Transport
-	raft      atomic.Pointer[raft.Raft] // nil only during Start
-	fsm       *fsm
-	history   *history
-	server    *wire.Server
-	active    atomic.Pointer[active] // nil unless this node is the active coordinator
-	quorum    *quorum
-	slots     chan struct{} // one for each command under way
-	past      int64         // brokers that registered up to this metadata offset have ended
+	store       raftStorage
+	transport   *raftnet.Transport
+	raft        atomic.Pointer[raft.Raft] // nil only during Start
+	fsm         *fsm
+	metadataLog *metadataLog
+	server      *wire.Server
+	active      atomic.Pointer[activeCoordinator] // nil unless this node is the active coordinator
+	quorum      *quorum
+	slots       chan struct{} // semaphore with one slot for each command in flight
+	endedUpTo   int64         // broker processes that registered up to this metadata offset are known to have ended
 
 	submissions   submissions
 	reconfiguring sync.Mutex // held while Raft's configuration is read and written back
@@ -111,9 +112,9 @@ type Node struct {
 	wg      sync.WaitGroup
 }
 
-// maxCommands bounds the number of commands under way. It is less than the number of entries
-// that Raft keeps behind a snapshot (minTrailing), so that entries that a deposed node could not
-// commit can be replaced one by one.
+// maxCommands limits the number of commands in flight. It is less than the number of entries that Raft retains after
+// a snapshot (minTrailing), so that the uncommitted entries of a former leader can be overwritten by normal
+// replication.
 const maxCommands = 64
 
 // Start starts a node, which serves requests at once. From here on the node owns its
@@ -149,8 +150,8 @@ func newNode(cfg Config) *Node {
 	n.quorum = newQuorum(n.ctx)
 	cfg.Founding = cmp.Or(cfg.Founding, cfg.Broker)
 	st := state.New(cfg.ClusterID, cfg.Founding)
-	n.history = newHistory(st.Image())
-	n.fsm = &fsm{state: st, founding: cfg.Founding, history: n.history, events: cfg.Events, logger: n.logger,
+	n.metadataLog = newMetadataLog(st.Image())
+	n.fsm = &fsm{state: st, founding: cfg.Founding, metadataLog: n.metadataLog, events: cfg.Events, logger: n.logger,
 		applied: func(node int32, number, term uint64, r state.Result) {
 			if node == cfg.ID {
 				n.submissions.applied(number, term, r)
@@ -164,7 +165,7 @@ func newNode(cfg Config) *Node {
 		maxRequest = max(maxRequest, zookeeper.MaxPipelineBytes)
 	}
 	n.server = wire.NewServer(wire.ServerConfig{
-		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions, Prompt: prompt,
+		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions, Prompt: handledInline,
 		MaxRequestBytes: maxRequest + wire.EnvelopeRoom, Logger: n.logger, OnClose: n.connClosed,
 	})
 	return n
@@ -172,7 +173,7 @@ func newNode(cfg Config) *Node {
 
 func (n *Node) start() error {
 	if n.cfg.ZooKeeper != nil {
-		n.openDoor()
+		n.startZooKeeper()
 	}
 	if n.peer(n.cfg.ID).Raft == "" {
 		return fmt.Errorf("it is not among the peers %v", n.cfg.Peers)
@@ -186,12 +187,12 @@ func (n *Node) start() error {
 		return err
 	}
 	if n.cfg.Recovered != nil && n.cfg.Recovered(last) {
-		n.past = int64(last)
+		n.endedUpTo = int64(last)
 	}
 	if err := n.startRaft(); err != nil {
 		return err
 	}
-	n.spawn(n.lead)
+	n.spawn(n.runWhileLeader)
 	n.spawn(n.fsm.trimmer.takeSnapshots)
 	n.spawn(func() {
 		if err := n.server.Serve(); err != nil && n.ctx.Err() == nil {
@@ -207,7 +208,7 @@ func (n *Node) start() error {
 	return n.failure
 }
 
-func (n *Node) openStore() (durable, error) {
+func (n *Node) openStore() (raftStorage, error) {
 	if n.cfg.Database != "" {
 		return openDatabase(n)
 	}
@@ -236,7 +237,7 @@ func (n *Node) fail(err error) {
 	if again || !started {
 		return // if the node has not started yet, Start returns the error
 	}
-	n.logger.Error("giving up", "error", err)
+	n.logger.Error("stopping the node because its disk failed", "error", err)
 	go func() {
 		n.Close()
 		if n.cfg.Failed != nil {
@@ -295,18 +296,18 @@ func (n *Node) Active() (term uint64, ok bool) {
 }
 
 // Image returns the image that this node has applied. It may be older than that of the active node.
-func (n *Node) Image() *metadata.Image { im, _ := n.history.latest(); return im }
+func (n *Node) Image() *metadata.Image { im, _ := n.metadataLog.latest(); return im }
 
 // WaitActive returns the id of the active coordinator once this node knows it; that may be this
 // node itself. It returns an error if ctx or the node ends first.
 func (n *Node) WaitActive(ctx context.Context) (id int32, err error) {
 	for {
-		id, news := n.quorum.leader()
+		id, changed := n.quorum.leader()
 		if id != noNode && (id != n.cfg.ID || n.active.Load() != nil) {
 			return id, nil
 		}
 		select {
-		case <-news:
+		case <-changed:
 		case <-ctx.Done():
 			return noNode, ctx.Err()
 		case <-n.ctx.Done():

@@ -18,16 +18,16 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// bubble runs a story about a quorum in virtual time.
-func bubble(t *testing.T, nodes int32, story func(t *testing.T, r *rig), kv ...string) {
+// withQuorum runs a test with a quorum of coordinator nodes in a synctest bubble, in virtual time.
+func withQuorum(t *testing.T, nodes int32, test func(t *testing.T, r *testQuorum), kv ...string) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nodes, kv...)
+		r := newTestQuorum(t, nodes, kv...)
 		defer r.close()
-		story(t, r)
+		test(t, r)
 	})
 }
 
-func (r *rig) startAll() {
+func (r *testQuorum) startAll() {
 	var ids []int32
 	for id := int32(1); id <= r.size; id++ {
 		ids = append(ids, id)
@@ -41,11 +41,11 @@ func orders(partitions int32, rf int16) *kmsg.CreateTopicsRequest {
 	t.Topic, t.NumPartitions, t.ReplicationFactor = "orders", partitions, rf
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Version, req.Topics = 7, []kmsg.CreateTopicsRequestTopic{t}
-	req.TimeoutMillis = 0 // played brokers make no replicas to wait for
+	req.TimeoutMillis = 0 // fake brokers create no replicas, so there is nothing to wait for
 	return req
 }
 
-func (b *played) create(req *kmsg.CreateTopicsRequest) {
+func (b *fakeBroker) create(req *kmsg.CreateTopicsRequest) {
 	b.r.t.Helper()
 	for _, t := range b.admin(req).(*kmsg.CreateTopicsResponse).Topics {
 		require.NoError(b.r.t, wire.Err(t.ErrorCode))
@@ -55,20 +55,20 @@ func (b *played) create(req *kmsg.CreateTopicsRequest) {
 func TestFirstActiveAtOnce(t *testing.T) {
 	for _, size := range []int32{1, 3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			bubble(t, size, func(t *testing.T, r *rig) {
+			withQuorum(t, size, func(t *testing.T, r *testQuorum) {
 				begin := time.Now()
 				r.startAll()
 				r.active()
 				require.Less(t, time.Since(begin), 10*time.Millisecond)
 				synctest.Wait()
-				require.Len(t, r.happened(event.CoordinatorActive), 1)
+				require.Len(t, r.eventsOfKind(event.CoordinatorActive), 1)
 			})
 		})
 	}
 }
 
 func TestNodesThatComeOneAfterTheOther(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.start(1)
 		time.Sleep(3 * time.Second)
 		_, ok := r.nodes[1].Active()
@@ -82,7 +82,7 @@ func TestNodesThatComeOneAfterTheOther(t *testing.T) {
 }
 
 func TestBrokersRegisterAndTopicsAreMade(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b1, b2 := r.broker(1), r.broker(2)
 		begin := time.Now()
@@ -99,26 +99,25 @@ func TestBrokersRegisterAndTopicsAreMade(t *testing.T) {
 		}
 		// Every node reaches the same state.
 		time.Sleep(3 * time.Second)
-		r.requireOneHistory()
+		r.requireSameLogs()
 	})
 }
 
-// requireOneHistory checks that what the nodes hold at the same offset is equal,
-// byte for byte (R3, I15).
-func (r *rig) requireOneHistory() {
+// requireSameLogs checks that all nodes hold the same bytes at the same metadata offset.
+func (r *testQuorum) requireSameLogs() {
 	r.t.Helper()
 	seen := map[int64]string{}
 	images := map[int64]string{}
 	for _, n := range r.nodes {
-		n.history.mu.Lock()
-		for _, e := range n.history.entries {
+		n.metadataLog.mu.Lock()
+		for _, e := range n.metadataLog.entries {
 			if old, ok := seen[e.offset]; ok {
 				require.Equal(r.t, old, string(e.batch), "at metadata offset %d", e.offset)
 			}
 			seen[e.offset] = string(e.batch)
 		}
-		im := n.history.image
-		n.history.mu.Unlock()
+		im := n.metadataLog.image
+		n.metadataLog.mu.Unlock()
 		bytes := string(im.AppendTo(nil))
 		if old, ok := images[im.Offset()]; ok {
 			require.Equal(r.t, old, bytes, "at metadata offset %d", im.Offset())
@@ -127,8 +126,8 @@ func (r *rig) requireOneHistory() {
 	}
 }
 
-// requireLevel waits until every node has applied the newest image, and checks that they are equal.
-func (r *rig) requireLevel() {
+// requireConverged waits until every node has applied the newest image, and checks that the nodes agree.
+func (r *testQuorum) requireConverged() {
 	r.t.Helper()
 	want := r.active().Image().Offset()
 	r.eventually(func() bool {
@@ -139,12 +138,12 @@ func (r *rig) requireLevel() {
 		}
 		return true
 	})
-	r.requireOneHistory()
+	r.requireSameLogs()
 }
 
 // If the same process sends its registration again, nothing changes.
 func TestRegistrationIsIdempotent(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -160,9 +159,9 @@ func TestRegistrationIsIdempotent(t *testing.T) {
 	})
 }
 
-// I14: another process cannot take the id of a live broker.
+// Another process cannot take the id of a live broker.
 func TestDuplicateBrokerIsRefused(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -185,10 +184,11 @@ func TestDuplicateBrokerIsRefused(t *testing.T) {
 	})
 }
 
-// While a registration is being decided, another one may overtake it, such as that of a process that is dead by
-// now, or the broker may be unregistered. A broker gives up on every refusal but that of a duplicate.
-func TestARegistrationThatIsOvertakenIsNotRefusedForGood(t *testing.T) {
-	bubble(t, 1, func(t *testing.T, r *rig) {
+// While a registration is being processed, another one may be committed first, such as that of a process that has
+// died since, or the broker may be unregistered. The registration must then succeed or fail as a duplicate, because
+// that is the only rejection that a broker retries.
+func TestRegistration_LostRaceIsRetriable(t *testing.T) {
+	withQuorum(t, 1, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		first := r.broker(1)
 		r.eventually(func() bool { return !first.registered().Fenced })
@@ -199,16 +199,16 @@ func TestARegistrationThatIsOvertakenIsNotRefusedForGood(t *testing.T) {
 		r.eventually(func() bool { return !second.registered().Fenced })
 
 		a := r.active().active.Load()
-		require.ErrorIs(t, a.replace(seen, seen, time.Now()), metadata.ErrDuplicateBrokerRegistration)
+		require.ErrorIs(t, a.fenceOldIncarnation(seen, seen, time.Now()), metadata.ErrDuplicateBrokerRegistration)
 		require.False(t, second.registered().Fenced)
 		seen.ID = 7
-		require.NoError(t, a.replace(seen, seen, time.Now()), "nobody is in the way")
+		require.NoError(t, a.fenceOldIncarnation(seen, seen, time.Now()), "there is no previous process to fence")
 	})
 }
 
-// A disk that fails takes down its node, and nothing else (trap 3 of Raft).
+// A failing disk stops its own node and nothing else, although Raft by itself would panic.
 func TestBrokenDiskCrashesTheNodeAlone(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -228,13 +228,13 @@ func TestBrokenDiskCrashesTheNodeAlone(t *testing.T) {
 			r.start(victim)
 			time.Sleep(2 * time.Second)
 		}
-		r.requireLevel()
+		r.requireConverged()
 	})
 }
 
 // Close ends everything quickly, whatever the node is doing.
 func TestCloseWhilePausedOrCut(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		b := r.broker(1)
 		r.eventually(func() bool { return !b.registered().Fenced })
@@ -245,7 +245,7 @@ func TestCloseWhilePausedOrCut(t *testing.T) {
 		require.NoError(t, old.Close())
 		require.Less(t, time.Since(begin), time.Second)
 
-		next := r.activeBut(old.cfg.ID)
+		next := r.activeOtherThan(old.cfg.ID)
 		r.net.Cut([]string{next.name}, []string{event.CoordinatorNode(1), event.CoordinatorNode(2), event.CoordinatorNode(3), "broker-1"})
 		go next.propose(next.active.Load().ctx, state.BeginShutdown{ID: 1, Epoch: b.epoch.Load()})
 		time.Sleep(100 * time.Millisecond)
@@ -257,9 +257,9 @@ func TestCloseWhilePausedOrCut(t *testing.T) {
 
 // On every node, the first start was interrupted after the term and before the
 // first entry was written.
-func TestBootstrapCutOffIsFinished(t *testing.T) {
+func TestBootstrap_CompletesAfterInterruption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 3)
+		r := newTestQuorum(t, 3)
 		for _, disk := range r.disks {
 			s := mustOpenStore(t, disk)
 			require.NoError(t, s.SetUint64([]byte("CurrentTerm"), 1))

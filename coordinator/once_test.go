@@ -11,12 +11,12 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Three thousand topics in one request take long enough that a broker may ask again. Whichever node
-// it asks, and however often, the answer is byte for byte the same.
-func TestEachCopyOfARequestHasTheSameAnswer(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+// A request with three thousand topics takes long enough that a broker may retry it. Every retry gets the same
+// response, byte for byte, from whichever node is active.
+func TestRetriedRequest_GetsSameResponse(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
-		b := r.unfenced(1)[0]
+		b := r.startUnfenced(1)[0]
 		create := kmsg.NewPtrCreateTopicsRequest()
 		create.Version = 7
 		for i := range 3000 {

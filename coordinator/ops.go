@@ -12,10 +12,10 @@ import (
 
 // The kinds of operations in a journal batch.
 const (
-	opEntry byte = iota // appends an entry; never replaces one
-	opCut               // deletes the entries from an index on
-	opDrop              // deletes the entries below an index
-	opKeep              // sets a value of the stable store
+	opEntry          byte = iota // appends an entry; never replaces one
+	opTruncateSuffix             // deletes the entries from an index on
+	opDropPrefix                 // deletes the entries below an index
+	opSet                        // sets a value of the stable store
 )
 
 func appendEntry(dst []byte, l *raft.Log) []byte {
@@ -27,16 +27,16 @@ func appendEntry(dst []byte, l *raft.Log) []byte {
 	return appendBytes(dst, l.Extensions)
 }
 
-func appendCut(dst []byte, from uint64) []byte {
-	return binary.AppendUvarint(append(dst, opCut), from)
+func appendTruncateSuffix(dst []byte, from uint64) []byte {
+	return binary.AppendUvarint(append(dst, opTruncateSuffix), from)
 }
 
-func appendDrop(dst []byte, below uint64) []byte {
-	return binary.AppendUvarint(append(dst, opDrop), below)
+func appendDropPrefix(dst []byte, below uint64) []byte {
+	return binary.AppendUvarint(append(dst, opDropPrefix), below)
 }
 
-func appendKeep(dst []byte, key string, val []byte) []byte {
-	return appendBytes(appendBytes(append(dst, opKeep), []byte(key)), val)
+func appendSet(dst []byte, key string, val []byte) []byte {
+	return appendBytes(appendBytes(append(dst, opSet), []byte(key)), val)
 }
 
 func appendBytes(dst, b []byte) []byte {
@@ -91,7 +91,7 @@ func (r *opReader) bytes() []byte {
 	return b
 }
 
-// entry appends one entry to the log of s.
+// entry decodes one Raft entry and appends it to the in-memory log of s.
 func (r *opReader) entry(s *store) {
 	var l raft.Log
 	l.Type = raft.LogType(r.byte())

@@ -11,7 +11,7 @@ import (
 )
 
 // restart ends all nodes and starts some of them again, with another min.insync.replicas.
-func (r *rig) restart(minISR string, ids ...int32) {
+func (r *testQuorum) restart(minISR string, ids ...int32) {
 	r.t.Helper()
 	for id := range r.nodes {
 		r.kill(id)
@@ -23,8 +23,8 @@ func (r *rig) restart(minISR string, ids ...int32) {
 	r.active()
 }
 
-// commit has a command committed by the active node.
-func (r *rig) commit(c state.Command) state.Result {
+// commit commits a command through the active node.
+func (r *testQuorum) commit(c state.Command) state.Result {
 	r.t.Helper()
 	n := r.active()
 	result, err := n.propose(n.active.Load().ctx, c)
@@ -32,14 +32,13 @@ func (r *rig) commit(c state.Command) state.Result {
 	return result
 }
 
-// Every start has other options, and each entry is decided by those of the start that wrote it: by a
-// node that was down meanwhile, by one that replays the whole log, and by one that begins with a
-// snapshot.
+// Every start has different options. Each entry is decided with the options of the start that wrote it. That holds on
+// a node that was down meanwhile, on one that replays the whole log, and on one that starts from a snapshot.
 func TestEachStartHasItsOptions(t *testing.T) {
 	for name, every := range map[string]uint64{"the whole log": 0, "snapshots": 4} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, 3, func(t *testing.T, r *rig) {
-				r.every, r.founding = every, r.config
+			withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
+				r.snapshotEvery, r.founding = every, r.config
 				r.restart("2", 1, 2, 3)
 				epochs := map[int32]int64{}
 				for id := int32(1); id <= 3; id++ {
@@ -69,13 +68,13 @@ func TestEachStartHasItsOptions(t *testing.T) {
 
 				for _, minISR := range []string{"3", "2", "2", "1"} {
 					r.restart(minISR, 3, 2, 1)
-					r.requireLevel()
+					r.requireConverged()
 					require.Equal(t, []int32{1}, orders().ELR)
 					require.Equal(t, minISR, r.active().Image().Configs(metadata.Options)["min.insync.replicas"])
 				}
 				r.commit(state.UnfenceBroker{ID: 1, Epoch: epochs[1]})
 				require.EqualValues(t, 1, orders().Leader)
-				r.requireLevel()
+				r.requireConverged()
 			})
 		})
 	}

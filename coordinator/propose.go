@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// propose commits one command and returns its result. ctx must belong to the active coordinator's
-// term. The error is ErrNotController whenever the outcome is not known: the command may have been
-// carried out, may still be, or may never be.
+// propose commits one command and returns its result. ctx must belong to the active coordinator's term. The error is
+// ErrNotController whenever the outcome is unknown: the command may have been executed, or may be executed later or
+// never.
 func (n *Node) propose(ctx context.Context, c state.Command) (state.Result, error) {
 	data := state.EncodeCommand(c)
 	select {
@@ -30,9 +30,9 @@ func (n *Node) propose(ctx context.Context, c state.Command) (state.Result, erro
 	return result, result.Err
 }
 
-// proposeAll commits entries in their order, without waiting for one before it submits the next. It takes one
-// slot at a time, so other commands get their turns in between. ctx must belong to the active coordinator's term:
-// no entry is submitted after that has ended, so after an error the entries that take effect are the first ones.
+// proposeAll commits entries in order, without waiting for one before it submits the next. It acquires one slot at a
+// time, so other commands can be submitted in between. ctx must belong to the active coordinator's term. No entry is
+// submitted after the term has ended, so after an error only a prefix of the entries takes effect.
 func (n *Node) proposeAll(ctx context.Context, entries [][]byte) error {
 	type pending struct {
 		number  uint64
@@ -61,7 +61,7 @@ func (n *Node) proposeAll(ctx context.Context, entries [][]byte) error {
 				<-n.slots
 				return unknownOutcome(ctx)
 			}
-			number, applied := n.handOver(entries[0])
+			number, applied := n.submitAsync(entries[0])
 			entries, queue = entries[1:], append(queue, pending{number, applied})
 		case <-oldest:
 			queue = queue[1:]
@@ -73,21 +73,19 @@ func (n *Node) proposeAll(ctx context.Context, entries [][]byte) error {
 	return nil
 }
 
-// verify returns an error if this node may have been deposed by the time of the call. Call it after
-// reading the data for an answer: if verify succeeds, that data was the newest there was. It
-// commits an entry that changes nothing.
-func (n *Node) verify(ctx context.Context) error {
+// verifyLeadership commits an empty entry, and returns an error if this node may have lost leadership before the
+// call. Call it after reading the data for a response: if it succeeds, that data was up to date.
+func (n *Node) verifyLeadership(ctx context.Context) error {
 	_, err := n.submit(ctx, nil)
 	return err
 }
 
-// submit hands one entry to Raft and waits until this node's fsm has applied it, or until ctx ends,
-// as it does when this node loses the leadership. It does not wait for Raft's own future, which is
-// never resolved if the node is shut down between commit and apply. Anything else that may happen
-// to an entry makes Raft give up the leadership.
+// submit passes one entry to Raft and waits until this node's fsm has applied it, or until ctx ends, which happens
+// when this node loses leadership. It does not wait for Raft's own future, which is never resolved if the node is
+// shut down between commit and apply. Any other failure of an entry makes Raft give up leadership.
 func (n *Node) submit(ctx context.Context, data []byte) (state.Result, error) {
 	defer n.transport.Expect()()
-	number, applied := n.handOver(data)
+	number, applied := n.submitAsync(data)
 	defer n.submissions.end(number)
 	select {
 	case result := <-applied:
@@ -97,16 +95,17 @@ func (n *Node) submit(ctx context.Context, data []byte) (state.Result, error) {
 	}
 }
 
-// handOver gives one entry to Raft. The caller ends the submission with that number unless it gets a result.
-func (n *Node) handOver(data []byte) (number uint64, applied <-chan state.Result) {
+// submitAsync passes one entry to Raft without waiting. Unless the caller receives a result, it must call
+// submissions.end with the returned number.
+func (n *Node) submitAsync(data []byte) (number uint64, applied <-chan state.Result) {
 	r := n.raft.Load()
 	number, applied = n.submissions.begin(r.CurrentTerm())
-	r.ApplyLog(raft.Log{Data: data, Extensions: receipt(n.cfg.ID, number)}, 0)
+	r.ApplyLog(raft.Log{Data: data, Extensions: submissionID(n.cfg.ID, number)}, 0)
 	return number, applied
 }
 
 func unknownOutcome(ctx context.Context) error {
-	return fmt.Errorf("%w: it was deposed or is ending: %w", metadata.ErrNotController, context.Cause(ctx))
+	return fmt.Errorf("%w: the node lost leadership or is stopping: %w", metadata.ErrNotController, context.Cause(ctx))
 }
 
 // submissions are the entries that this node has handed to Raft and waits for. It is safe for
@@ -118,7 +117,7 @@ type submissions struct {
 }
 
 type submission struct {
-	term    uint64 // the lowest term the entry can have: older incarnations counted from 1 too
+	term    uint64 // the lowest term that the entry can have; earlier incarnations used the same numbers
 	applied chan state.Result
 }
 
@@ -150,18 +149,19 @@ func (s *submissions) applied(number, term uint64, result state.Result) {
 	}
 }
 
-// receipt returns the bytes in an entry that say which node waits for it, and under which number.
-func receipt(node int32, number uint64) []byte {
+// submissionID returns the bytes, stored in an entry's extensions, that identify the node that waits for the entry
+// and the number of its submission.
+func submissionID(node int32, number uint64) []byte {
 	b := binary.BigEndian.AppendUint32(nil, uint32(node))
 	return binary.BigEndian.AppendUint64(b, number)
 }
 
-const receiptSize = 12
+const submissionIDSize = 12
 
-// parseReceipt reads the receipt at the start of an entry's extensions. It returns noNode for an entry that
-// an older version has stored without one.
-func parseReceipt(b []byte) (node int32, number uint64) {
-	if len(b) < receiptSize {
+// parseSubmissionID reads the submission id at the start of an entry's extensions. It returns noNode for an entry
+// that an older version stored without one.
+func parseSubmissionID(b []byte) (node int32, number uint64) {
+	if len(b) < submissionIDSize {
 		return noNode, 0
 	}
 	return int32(binary.BigEndian.Uint32(b)), binary.BigEndian.Uint64(b[4:])

@@ -8,97 +8,98 @@ import (
 // noNode stands for a coordinator node that is not known.
 const noNode int32 = -1
 
-// quorum records what Raft says about which node leads, so that callers who ask cannot hold up
-// Raft. It is safe for concurrent use.
+// quorum caches what Raft reports about the current leader, so that readers never block Raft. It is safe for
+// concurrent use.
 type quorum struct {
-	parent context.Context // of every turn
-	turned chan struct{}   // one slot; filled when this node gains or loses the leadership
+	parent      context.Context // the parent of roleCtx and leaderCtx
+	roleChanged chan struct{}   // one slot; filled when this node gains or loses the leadership
 
-	mu      sync.Mutex
-	leading bool
-	turn    context.Context // ends when this node next gains or loses the leadership
-	end     context.CancelFunc
-	known   int32           // the node that leads, as far as this node knows
-	reign   context.Context // ends when known changes
-	depose  context.CancelFunc
-	before  int32         // the node that led before that one
-	news    chan struct{} // closed and replaced when known or the readiness of this node changes
+	mu           sync.Mutex
+	leading      bool
+	roleCtx      context.Context // ends when this node next gains or loses the leadership
+	cancelRole   context.CancelFunc
+	leaderID     int32           // the node that leads, as far as this node knows
+	leaderCtx    context.Context // cancelled when leaderID changes
+	cancelLeader context.CancelFunc
+	previousID   int32         // the previous leader
+	changed      chan struct{} // closed and replaced when leaderID changes or this node becomes active
 }
 
 func newQuorum(parent context.Context) *quorum {
-	q := &quorum{parent: parent, turned: make(chan struct{}, 1), known: noNode, before: noNode, news: make(chan struct{})}
-	q.turn, q.end = context.WithCancel(parent)
-	q.reign, q.depose = context.WithCancel(parent)
+	q := &quorum{parent: parent, roleChanged: make(chan struct{}, 1), leaderID: noNode, previousID: noNode, changed: make(chan struct{})}
+	q.roleCtx, q.cancelRole = context.WithCancel(parent)
+	q.leaderCtx, q.cancelLeader = context.WithCancel(parent)
 	return q
 }
 
-// lead records that this node gained or lost the leadership.
-func (q *quorum) lead(leading bool) {
+// setLeading records that this node gained or lost leadership.
+func (q *quorum) setLeading(leading bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.end()
-	q.turn, q.end = context.WithCancel(q.parent)
+	q.cancelRole()
+	q.roleCtx, q.cancelRole = context.WithCancel(q.parent)
 	q.leading = leading
 	select {
-	case q.turned <- struct{}{}:
+	case q.roleChanged <- struct{}{}:
 	default:
 	}
 }
 
-// mine reports whether this node leads, and returns a context that ends when that changes.
-func (q *quorum) mine() (turn context.Context, leading bool) {
+// role reports whether this node leads, and returns a context that is cancelled when that changes.
+func (q *quorum) role() (roleCtx context.Context, leading bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.turn, q.leading
+	return q.roleCtx, q.leading
 }
 
-// follow records which node leads. It asks under its lock: several goroutines call it, and Raft tells of each
-// change only once, so an older answer that came last would stay.
-func (q *quorum) follow(ask func() int32) {
+// updateLeader records the leader that the callback returns. It calls the callback under the lock: several goroutines
+// call updateLeader and Raft reports each change only once, so a stale value that was stored last would never be
+// corrected.
+func (q *quorum) updateLeader(currentLeader func() int32) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	id := ask()
-	if id == q.known {
+	id := currentLeader()
+	if id == q.leaderID {
 		return
 	}
-	if q.known != noNode {
-		q.before = q.known
+	if q.leaderID != noNode {
+		q.previousID = q.leaderID
 	}
-	q.known = id
-	q.depose()
-	q.reign, q.depose = context.WithCancel(q.parent)
-	q.tellLocked()
+	q.leaderID = id
+	q.cancelLeader()
+	q.leaderCtx, q.cancelLeader = context.WithCancel(q.parent)
+	q.notifyWaitersLocked()
 }
 
 // leader returns the node that leads, or noNode, and a channel that is closed when that changes.
-func (q *quorum) leader() (id int32, news <-chan struct{}) {
+func (q *quorum) leader() (id int32, changed <-chan struct{}) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.known, q.news
+	return q.leaderID, q.changed
 }
 
-// reigning is leader, with a context in place of the channel.
-func (q *quorum) reigning() (id int32, reign context.Context) {
+// leaderContext returns the node that leads, or noNode, and a context that is cancelled when that changes.
+func (q *quorum) leaderContext() (id int32, leaderCtx context.Context) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.known, q.reign
+	return q.leaderID, q.leaderCtx
 }
 
 // previous returns the node that led before the current one, or noNode.
 func (q *quorum) previous() int32 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.before
+	return q.previousID
 }
 
-// tell wakes everybody who waits for news.
-func (q *quorum) tell() {
+// notifyWaiters closes the channel that leader has returned, so that all waiters check again.
+func (q *quorum) notifyWaiters() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.tellLocked()
+	q.notifyWaitersLocked()
 }
 
-func (q *quorum) tellLocked() {
-	close(q.news)
-	q.news = make(chan struct{})
+func (q *quorum) notifyWaitersLocked() {
+	close(q.changed)
+	q.changed = make(chan struct{})
 }

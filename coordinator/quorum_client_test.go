@@ -14,13 +14,13 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A quorumClient asks the coordinator nodes in turn until it finds the active one.
+// A quorumClient tries the coordinator nodes in turn until it finds the active one.
 type quorumClient struct {
 	clients []*wire.Client
 	at      atomic.Int32
 }
 
-func (r *rig) clients(h *network.Host) *quorumClient {
+func (r *testQuorum) clients(h *network.Host) *quorumClient {
 	c := &quorumClient{}
 	for _, p := range r.peers() {
 		c.clients = append(c.clients, wire.NewClient(wire.ClientConfig{
@@ -30,29 +30,28 @@ func (r *rig) clients(h *network.Host) *quorumClient {
 	return c
 }
 
-func (c *quorumClient) turn() {
+func (c *quorumClient) nextNode() {
 	c.at.Store((c.at.Load() + 1) % int32(len(c.clients)))
 }
 
-// ask sends a request once, to the current node.
-func (c *quorumClient) ask(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+// sendOnce sends a request to the current node, without retrying.
+func (c *quorumClient) sendOnce(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	return c.clients[c.at.Load()].Do(ctx, req)
 }
 
-// do asks one node after the other until one answers as the active coordinator. It
-// returns nil if ctx ends.
+// do tries one node after the other until the active coordinator responds. It returns nil if ctx ends.
 func (c *quorumClient) do(ctx context.Context, req kmsg.Request) kmsg.Response {
 	for ctx.Err() == nil {
 		tried := ctx
 		limited, cancel := context.WithTimeout(tried, 300*time.Millisecond)
 		resp, err := c.clients[c.at.Load()].Do(limited, req)
 		cancel()
-		if err == nil && !refused(resp) {
+		if err == nil && !isNotController(resp) {
 			return resp
 		}
-		c.turn()
+		c.nextNode()
 		clock.Sleep(ctx, 5*time.Millisecond)
 	}
 	return nil
@@ -64,7 +63,7 @@ func (c *quorumClient) close() {
 	}
 }
 
-func refused(resp kmsg.Response) bool {
+func isNotController(resp kmsg.Response) bool {
 	var code int16
 	switch r := resp.(type) {
 	case *kmsg.BrokerRegistrationResponse:

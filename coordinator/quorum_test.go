@@ -8,12 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A node that starts finds no leader, and Raft hears of one in the same moment.
-func TestAnOlderAnswerDoesNotMakeANodeForgetItsLeader(t *testing.T) {
+// A starting node reads that there is no leader, while Raft concurrently reports a new one.
+func TestQuorum_StaleReadKeepsLeader(t *testing.T) {
 	q := newQuorum(t.Context())
 	var observer sync.WaitGroup
-	q.follow(func() int32 {
-		observer.Go(func() { q.follow(func() int32 { return 1 }) })
+	q.updateLeader(func() int32 {
+		observer.Go(func() { q.updateLeader(func() int32 { return 1 }) })
 		for range 1000 {
 			runtime.Gosched()
 		}

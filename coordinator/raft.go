@@ -16,8 +16,8 @@ import (
 func (n *Node) startRaft() error {
 	log := newRaftLogger(n.logger, n.ending)
 	notices := make(chan bool)
-	// This needs a goroutine of its own, because a disk that fails during the
-	// start ends the goroutine.
+	// Raft is started on a separate goroutine, because a disk failure during the start ends the calling goroutine
+	// (see store.Set).
 	begun := make(chan error, 1)
 	go func() {
 		err := errStoreClosed
@@ -29,7 +29,7 @@ func (n *Node) startRaft() error {
 		defer n.mu.Unlock()
 		return cmp.Or(n.failure, err)
 	}
-	n.spawn(func() { n.drain(notices) })
+	n.spawn(func() { n.receiveLeadership(notices) })
 	return nil
 }
 
@@ -56,7 +56,7 @@ func (n *Node) newRaft(c *raft.Config) error {
 	if err := n.bootstrap(c, snaps); err != nil {
 		return err
 	}
-	r, err := raft.NewRaft(c, n.fsm, &sparingLog{LogStore: n.store, n: n}, n.store, snaps, n.transport)
+	r, err := raft.NewRaft(c, n.fsm, &retainingLog{LogStore: n.store, n: n}, n.store, snaps, n.transport)
 	if err != nil {
 		return err
 	}
@@ -67,12 +67,12 @@ func (n *Node) newRaft(c *raft.Config) error {
 	// The filter function sees everything as it happens; nothing is ever sent to a channel.
 	r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if _, ok := o.Data.(raft.LeaderObservation); ok {
-			n.quorum.follow(leader)
-			n.history.wake() // brokers that wait here learn which node leads
+			n.quorum.updateLeader(leader)
+			n.metadataLog.wake() // brokers that wait here learn which node leads
 		}
 		return false
 	}))
-	n.quorum.follow(leader)
+	n.quorum.updateLeader(leader)
 	n.raft.Store(r)
 	return nil
 }
@@ -106,39 +106,40 @@ func (n *Node) voters() raft.Configuration {
 	return c
 }
 
-// drain receives Raft's notices, because Raft blocks until they are received. It never calls Raft.
-// It ends with the node, when Raft no longer waits.
-func (n *Node) drain(notices <-chan bool) {
+// receiveLeadership receives Raft's leadership notifications, because Raft blocks until they are received. It never
+// calls Raft. It returns when the node closes, at which point Raft no longer waits for a receiver.
+func (n *Node) receiveLeadership(notices <-chan bool) {
 	for {
 		select {
 		case leading := <-notices:
-			n.quorum.lead(leading)
+			n.quorum.setLeading(leading)
 		case <-n.ctx.Done():
 			return
 		}
 	}
 }
 
-// lead runs the active coordinator while this node leads in Raft.
-func (n *Node) lead() {
-	var a *active
+// runWhileLeader starts the active coordinator whenever this node becomes the Raft leader, and stops it when the node
+// loses leadership.
+func (n *Node) runWhileLeader() {
+	var a *activeCoordinator
 	for {
 		select {
-		case <-n.quorum.turned:
+		case <-n.quorum.roleChanged:
 		case <-n.ctx.Done():
 		}
-		n.pace()
+		n.adjustHeartbeatRate()
 		if a != nil {
 			n.active.Store(nil)
 			a.stop()
 			a = nil
-			n.history.wake()
+			n.metadataLog.wake()
 		}
 		if n.ctx.Err() != nil {
 			return
 		}
-		if turn, leading := n.quorum.mine(); leading {
-			a = n.takeOver(turn)
+		if roleCtx, leading := n.quorum.role(); leading {
+			a = n.takeOver(roleCtx)
 		}
 	}
 }
@@ -149,8 +150,8 @@ func (n *Node) leads(term uint64) bool {
 	return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term
 }
 
-// followers returns the last log index of each node that has lately accepted a request from this one. Raft sends
-// one after two of its timeouts at the latest.
+// followers returns the last log index of each node that has recently accepted a request from this one. Raft sends
+// each follower a request at least once in two Raft timeouts.
 func (n *Node) followers() (has []uint64) {
 	for _, peer := range n.cfg.Peers {
 		if p := n.transport.Progress(peer.Raft); !p.Heard.IsZero() && time.Since(p.Heard) < 3*n.cfg.RaftTimeout {
@@ -160,11 +161,12 @@ func (n *Node) followers() (has []uint64) {
 	return has
 }
 
-// pace has a leader send its heartbeats after a quarter to a half of its followers' timeout. Raft sends them
-// after a tenth to a fifth of the leader's own, which means nothing else while it leads.
-func (n *Node) pace() {
+// adjustHeartbeatRate makes a leader send heartbeats every quarter to half of its followers' timeout. Raft sends them
+// every tenth to fifth of the leader's own heartbeat timeout. That timeout has no other effect on a leader, so it is
+// raised while the node leads.
+func (n *Node) adjustHeartbeatRate() {
 	timeout := n.cfg.RaftTimeout
-	if _, leading := n.quorum.mine(); leading {
+	if _, leading := n.quorum.role(); leading {
 		timeout = timeout * 5 / 2
 	}
 	n.reconfigure(func(c *raft.ReloadableConfig) { c.HeartbeatTimeout, c.ElectionTimeout = timeout, timeout })
@@ -185,39 +187,39 @@ func (n *Node) reconfigure(change func(*raft.ReloadableConfig)) {
 	}
 }
 
-// takeOver makes this node the active coordinator once its fsm holds everything that was committed
-// before. It returns nil if the node has lost the leadership again, in which case turn has ended.
+// takeOver makes this node the active coordinator once its fsm has applied all previously committed entries. It
+// returns nil if the node has lost leadership again, in which case roleCtx is cancelled.
 //
-// The entry that shows this also records what the options say. A node proposes nothing before it has
-// been active, so whatever is decided after a start is decided by the options of that start, and
-// whatever was in the log before, by those that it was written with.
-func (n *Node) takeOver(turn context.Context) *active {
+// To find out that the fsm has caught up, it commits an entry that records the cluster's options. A node proposes
+// nothing else before it is active. So every new entry is decided by the options of the current start, and every
+// older entry by the options that were in force when it was written.
+func (n *Node) takeOver(roleCtx context.Context) *activeCoordinator {
 	options := state.RecordOptions{Configs: n.cfg.Broker.Deciding()}
-	if _, err := n.submit(turn, state.EncodeCommand(options)); err != nil {
+	if _, err := n.submit(roleCtx, state.EncodeCommand(options)); err != nil {
 		return nil
 	}
-	if err := n.adoptTransactionsTopic(turn); err != nil {
+	if err := n.adoptTransactionsTopic(roleCtx); err != nil {
 		return nil
 	}
 	term := n.raft.Load().CurrentTerm()
-	if n.cfg.Gate.Pass() != nil || turn.Err() != nil {
+	if n.cfg.Gate.Pass() != nil || roleCtx.Err() != nil {
 		return nil
 	}
-	a := newActive(n, turn, term, time.Now())
+	a := newActiveCoordinator(n, roleCtx, term, time.Now())
 	n.active.Store(a)
-	a.spawn(a.watch)
+	a.spawn(a.watchSessions)
 	a.spawn(a.groups.run)
 	a.spawn(func() { n.fsm.trimmer.pad(a.ctx) })
-	if n.fsm.door != nil {
-		a.spawn(a.keeper.watch)
-		a.spawn(a.keeper.announce)
+	if n.fsm.zkServer != nil {
+		a.spawn(a.zkSessions.watch)
+		a.spawn(a.zkSessions.propagateCommits)
 	}
 	e := event.Event{Kind: event.CoordinatorActive, Node: n.name, Part: -1, Data: map[string]any{"term": term}}
 	if before := n.quorum.previous(); before != noNode && before != n.cfg.ID {
 		e.Because = []event.Key{event.ProcessKey(event.CoordinatorNode(before))}
 	}
 	n.events.Emit(e)
-	n.quorum.tell()
-	n.history.wake()
+	n.quorum.notifyWaiters()
+	n.metadataLog.wake()
 	return a
 }

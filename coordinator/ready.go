@@ -8,23 +8,23 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// awaitLeaders waits until each partition of the topics that a command has created has a leader that
-// takes writes, or until a time. A broker that asks for what follows an offset of the metadata log has
-// made all its replicas up to there (see broker.metadataFollower), so nobody has to be asked. Kafka's
-// controller answers as soon as the topics are decided.
-func (a *active) awaitLeaders(created []state.CreatedTopic, until time.Time) {
+// awaitLeaders waits until every partition of the created topics has a leader that accepts writes, or until the
+// deadline. It needs no extra request: a broker that fetches the metadata log after an offset has created all its
+// replicas up to that offset (see broker.metadataFollower). Kafka's controller responds as soon as the topics are
+// committed.
+func (a *activeCoordinator) awaitLeaders(created []state.CreatedTopic, until time.Time) {
 	ctx, cancel := context.WithDeadline(a.ctx, until)
 	defer cancel()
-	_, at := a.n.history.latest()
+	_, at := a.n.metadataLog.latest()
 	for {
-		im, news := a.n.history.watch()
+		im, changed := a.n.metadataLog.watch()
 		ready, progress := a.applied(leadersOf(im, created), at)
 		if ready {
 			return
 		}
 		select {
 		case <-progress:
-		case <-news: // nobody waits for a leader that is fenced
+		case <-changed: // check again, so as not to wait for a leader that has been fenced
 		case <-ctx.Done():
 			return
 		}
@@ -48,9 +48,9 @@ func leadersOf(im *metadata.Image, created []state.CreatedTopic) map[int32]metad
 	return leaders
 }
 
-// applied reports whether brokers have applied the metadata log up to an offset. If not, progress is closed
-// when a broker may have come further.
-func (a *active) applied(brokers map[int32]metadata.Broker, offset int64) (all bool, progress <-chan struct{}) {
+// applied reports whether all the brokers have applied the metadata log up to an offset. If not, it also returns a
+// channel that is closed when a broker may have made progress.
+func (a *activeCoordinator) applied(brokers map[int32]metadata.Broker, offset int64) (all bool, progress <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, b := range brokers {
@@ -64,17 +64,17 @@ func (a *active) applied(brokers map[int32]metadata.Broker, offset int64) (all b
 	return true, nil
 }
 
-// follows notes how far a broker has applied the metadata log, as its fetches say.
-func (a *active) follows(id int32, epoch, offset int64) {
+// recordApplied records the metadata offset that a broker has applied, as derived from its fetch offset.
+func (a *activeCoordinator) recordApplied(id int32, epoch, offset int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.sessions.follows(id, epoch, offset) {
-		a.progressedLocked()
+	if a.sessions.recordApplied(id, epoch, offset) {
+		a.notifyProgressLocked()
 	}
 }
 
-// progressedLocked wakes those who wait for a broker.
-func (a *active) progressedLocked() {
+// notifyProgressLocked wakes the goroutines that wait for a broker to apply more of the metadata log.
+func (a *activeCoordinator) notifyProgressLocked() {
 	if a.progress != nil {
 		close(a.progress)
 		a.progress = nil

@@ -13,15 +13,15 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A relaying broker relays requests for groups as a group's broker does: over one connection, to
-// whichever node is active, and again if there is no answer.
-type relaying struct {
-	*played
+// A relayingBroker relays group requests as a group coordinator does: over one connection, to whichever node is
+// active, with retries if there is no response.
+type relayingBroker struct {
+	*fakeBroker
 	c *quorumClient
 }
 
-func (b *played) relaying() *relaying {
-	return &relaying{b, b.r.clients(b.host)}
+func (b *fakeBroker) relaying() *relayingBroker {
+	return &relayingBroker{b, b.r.clients(b.host)}
 }
 
 // offsetsTopic returns a request to create __consumer_offsets with one partition.
@@ -31,7 +31,7 @@ func offsetsTopic(rf int16) *kmsg.CreateTopicsRequest {
 	return req
 }
 
-func (b *relaying) envelope(req kmsg.Request, newID string) *kmsg.EnvelopeRequest {
+func (b *relayingBroker) envelope(req kmsg.Request, newID string) *kmsg.EnvelopeRequest {
 	env := kmsg.NewPtrEnvelopeRequest()
 	env.RequestData = wire.AppendRequest(nil, wire.Header{ClientID: kmsg.StringPtr("client")}, req)[4:]
 	relay := wire.Relay{Broker: b.id, NewMemberID: newID, ClientHost: "/10.0.0.1"}
@@ -42,13 +42,13 @@ func (b *relaying) envelope(req kmsg.Request, newID string) *kmsg.EnvelopeReques
 	return env
 }
 
-// ask relays a request until a node answers as the active one, and waits until this broker has
-// replayed what the answer shows. It returns nil if ctx ends.
-func (b *relaying) ask(ctx context.Context, req kmsg.Request, newID string) kmsg.Response {
+// relay relays a request until the active node responds, and waits until this broker has applied the metadata offset
+// that the response reflects. It returns nil if ctx ends.
+func (b *relayingBroker) relay(ctx context.Context, req kmsg.Request, newID string) kmsg.Response {
 	for ctx.Err() == nil {
 		resp, err := b.c.clients[b.c.at.Load()].Do(ctx, b.envelope(req, newID))
-		if err != nil || refused(resp) {
-			b.c.turn()
+		if err != nil || isNotController(resp) {
+			b.c.nextNode()
 			clock.Sleep(ctx, 5*time.Millisecond)
 			continue
 		}
@@ -67,12 +67,12 @@ func (b *relaying) ask(ctx context.Context, req kmsg.Request, newID string) kmsg
 	return nil
 }
 
-// A groupMember plays a consumer.
+// A groupMember is a fake consumer.
 type groupMember struct {
-	b          *relaying
+	b          *relayingBroker
 	group, id  string
 	newID      string
-	metadata   []byte // of its protocol
+	metadata   []byte // the member's protocol metadata
 	generation int32
 	leader     bool
 	members    []string // only known to the group leader
@@ -80,7 +80,7 @@ type groupMember struct {
 	assigned   string
 }
 
-func (b *relaying) member(group, newID string) *groupMember {
+func (b *relayingBroker) member(group, newID string) *groupMember {
 	return &groupMember{b: b, group: group, newID: newID, metadata: []byte("orders of " + newID), version: 9}
 }
 
@@ -99,7 +99,7 @@ func (m *groupMember) joinOnce() error {
 	req.Version, req.Group, req.MemberID = m.version, m.group, m.id
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis, req.ProtocolType = 6000, 60_000, "consumer"
 	req.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: m.metadata}}
-	resp, ok := m.b.ask(m.b.ctx, req, m.newID).(*kmsg.JoinGroupResponse)
+	resp, ok := m.b.relay(m.b.ctx, req, m.newID).(*kmsg.JoinGroupResponse)
 	if !ok {
 		return context.Canceled
 	}
@@ -125,7 +125,7 @@ func (m *groupMember) sync() error {
 	for _, id := range m.members {
 		req.GroupAssignment = append(req.GroupAssignment, kmsg.SyncGroupRequestGroupAssignment{MemberID: id, MemberAssignment: []byte("for " + id)})
 	}
-	resp, ok := m.b.ask(m.b.ctx, req, "").(*kmsg.SyncGroupResponse)
+	resp, ok := m.b.relay(m.b.ctx, req, "").(*kmsg.SyncGroupResponse)
 	if !ok {
 		return context.Canceled
 	}
@@ -136,7 +136,7 @@ func (m *groupMember) sync() error {
 func (m *groupMember) heartbeat() error {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.Version, req.Group, req.MemberID, req.Generation = min(m.version, 4), m.group, m.id, m.generation
-	resp, ok := m.b.ask(m.b.ctx, req, "").(*kmsg.HeartbeatResponse)
+	resp, ok := m.b.relay(m.b.ctx, req, "").(*kmsg.HeartbeatResponse)
 	if !ok {
 		return context.Canceled
 	}
@@ -147,7 +147,7 @@ func (m *groupMember) leave() error {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Version, req.Group, req.MemberID = min(m.version, 5), m.group, m.id
 	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: m.id}}
-	resp, ok := m.b.ask(m.b.ctx, req, "").(*kmsg.LeaveGroupResponse)
+	resp, ok := m.b.relay(m.b.ctx, req, "").(*kmsg.LeaveGroupResponse)
 	if !ok {
 		return context.Canceled
 	}
@@ -157,8 +157,8 @@ func (m *groupMember) leave() error {
 	return wire.Err(resp.ErrorCode)
 }
 
-// together makes members do the same at the same time.
-func together(do func(*groupMember) error, members ...*groupMember) []error {
+// concurrently calls do for all members at the same time, and returns their errors.
+func concurrently(do func(*groupMember) error, members ...*groupMember) []error {
 	done := make([]chan error, len(members))
 	for i, m := range members {
 		done[i] = make(chan error, 1)
@@ -171,9 +171,9 @@ func together(do func(*groupMember) error, members ...*groupMember) []error {
 	return errs
 }
 
-// requireAll makes members do the same at the same time, and requires that all succeed.
+// requireAll calls do for all members at the same time, and requires that every call succeeds.
 func requireAll(do func(*groupMember) error, members ...*groupMember) {
-	for i, err := range together(do, members...) {
+	for i, err := range concurrently(do, members...) {
 		require.NoError(members[0].b.r.t, err, members[i].newID)
 	}
 }

@@ -32,57 +32,57 @@ func acceptedVersions(key int16) (low, high int16, ok bool) {
 	return 0, 0, false
 }
 
-// prompt reports whether requests with this key are handled by the goroutine that reads them. Heartbeats
-// are most of what an idle cluster says, and their handler waits for nothing.
-func prompt(key int16) bool { return key == kmsg.BrokerHeartbeat.Int16() }
+// handledInline reports whether requests with this key are handled on the goroutine that reads them. Heartbeats are
+// most of an idle cluster's traffic, and their handler never blocks.
+func handledInline(key int16) bool { return key == kmsg.BrokerHeartbeat.Int16() }
 
-// Handle answers one request. A request that has to wait, for Raft or for news, does so on a
-// goroutine of its own, and its answer is sent in its turn. So a long poll holds back the answers
-// to later requests on its connection, though not their effects. That is why brokers use one
-// connection for heartbeats and another one to follow the metadata log. Only what comes in an Envelope is
-// answered out of order: a JoinGroup may wait for minutes, and a CreateTopics for slow disks.
+// Handle handles one request. A request that has to wait, for Raft or for a metadata change, waits on its own
+// goroutine, and responses are sent in request order. So a long poll delays the responses to later requests on its
+// connection, though not their effects. That is why brokers use one connection for heartbeats and another to fetch
+// the metadata log. Only Envelope requests get their responses out of order, because a JoinGroup may wait for
+// minutes, and a CreateTopics for slow disks.
 func (n *Node) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 	switch req := r.Body.(type) {
 	case *kmsg.ApiVersionsRequest:
 		return wire.Reply{Response: apiVersions(req)}
 	case *kmsg.FetchRequest:
-		return n.later(r, func() kmsg.Response { return n.fetch(ctx, req) })
+		return n.replyAsync(r, func() kmsg.Response { return n.fetch(ctx, req) })
 	case *kmsg.FetchSnapshotRequest:
 		return wire.Reply{Response: n.fetchSnapshot(req)}
 	case *kmsg.EnvelopeRequest:
-		if errand, ok := wire.ErrandOf(req); ok {
-			return n.errand(r, req, errand)
+		if op, ok := wire.ErrandOf(req); ok {
+			return n.handleForwarded(r, req, op)
 		}
 	}
-	// Only the active coordinator answers the other requests.
+	// Only the active coordinator handles the other requests.
 	a := n.active.Load()
 	if a == nil {
-		return refuse(r.Body, metadata.ErrNotController)
+		return reject(r.Body, metadata.ErrNotController)
 	}
 	switch req := r.Body.(type) {
 	case *kmsg.BrokerHeartbeatRequest:
 		return a.heartbeat(r, req, time.Now())
 	case *kmsg.BrokerRegistrationRequest:
-		return n.later(r, func() kmsg.Response { return a.register(r.Conn, req) })
+		return n.replyAsync(r, func() kmsg.Response { return a.register(r.Conn, req) })
 	case *kmsg.AlterPartitionRequest:
-		return n.later(r, func() kmsg.Response { return a.alterPartition(req) })
+		return n.replyAsync(r, func() kmsg.Response { return a.alterPartition(req) })
 	case *kmsg.AllocateProducerIDsRequest:
-		return n.later(r, func() kmsg.Response { return a.allocateProducerIDs(req) })
+		return n.replyAsync(r, func() kmsg.Response { return a.allocateProducerIDs(req) })
 	case *kmsg.EnvelopeRequest:
 		relay, relayed, err := wire.RelayOf(req)
 		switch {
 		case err != nil:
-			return refuse(r.Body, err)
+			return reject(r.Body, err)
 		case relayed:
-			reply := n.later(r, func() kmsg.Response { return a.relayed(ctx, req, relay) })
+			reply := n.replyAsync(r, func() kmsg.Response { return a.handleRelayed(ctx, req, relay) })
 			reply.OutOfOrder = true
 			return reply
 		}
-		reply := n.later(r, func() kmsg.Response { return a.envelope(req) })
+		reply := n.replyAsync(r, func() kmsg.Response { return a.envelope(req) })
 		reply.OutOfOrder = true
 		return reply
 	case *kmsg.DescribeQuorumRequest:
-		return n.later(r, func() kmsg.Response {
+		return n.replyAsync(r, func() kmsg.Response {
 			resp, err := a.describeQuorum(req)
 			if err != nil {
 				return wire.ErrorAnswer(req, wire.Code(err))
@@ -90,19 +90,19 @@ func (n *Node) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 			return resp
 		})
 	}
-	return refuse(r.Body, metadata.ErrUnsupportedVersion)
+	return reject(r.Body, metadata.ErrUnsupportedVersion)
 }
 
-// later carries out f on a goroutine that Close waits for.
-func (n *Node) later(r *wire.Request, f func() kmsg.Response) wire.Reply {
+// replyAsync returns a reply whose response f computes on a goroutine that Close waits for.
+func (n *Node) replyAsync(r *wire.Request, f func() kmsg.Response) wire.Reply {
 	done := make(chan kmsg.Response, 1)
 	if !n.spawn(func() { done <- f() }) {
-		return refuse(r.Body, metadata.ErrNotController)
+		return reject(r.Body, metadata.ErrNotController)
 	}
 	return wire.Reply{Later: func() kmsg.Response { return <-done }}
 }
 
-func refuse(req kmsg.Request, err error) wire.Reply {
+func reject(req kmsg.Request, err error) wire.Reply {
 	return wire.Reply{Response: wire.ErrorAnswer(req, wire.Code(err))}
 }
 

@@ -11,21 +11,22 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// IncrementalAlterConfigs (44) and AlterConfigs (33), in an Envelope: the configs of topics, of the
-// broker that passes the request on, or of all brokers (the name ""). Not supported: loggers, client
-// metrics and groups.
+// This file handles IncrementalAlterConfigs (44) and AlterConfigs (33), forwarded in an Envelope. They change the
+// configs of topics, of the forwarding broker, or of all brokers (the name ""). Loggers, client metrics and groups
+// are not supported.
 
-// noBroker is where a request is from that a door for ZooKeeper's clients has made. It may name any broker.
+// noBroker is the sender of a request that comes from a ZooKeeper server. Such a request may change the configs of
+// any broker.
 const noBroker = 0
 
-func (a *active) alterConfigs(req kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
-	changes, refused, validateOnly := wire.ConfigChanges(req)
+func (a *activeCoordinator) alterConfigs(req kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
+	changes, rejected, validateOnly := wire.ConfigChanges(req)
 	cmd := state.AlterConfigs{Edition: metadata.LatestConfigs, ValidateOnly: validateOnly}
 	for i, c := range changes {
-		if from != noBroker && c.Type == metadata.BrokerScope && c.Name != "" && c.Name != strconv.Itoa(int(from)) && refused[i] == nil {
-			refused[i] = fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, from, c.Name)
+		if from != noBroker && c.Type == metadata.BrokerScope && c.Name != "" && c.Name != strconv.Itoa(int(from)) && rejected[i] == nil {
+			rejected[i] = fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, from, c.Name)
 		}
-		if refused[i] == nil {
+		if rejected[i] == nil {
 			cmd.Resources = append(cmd.Resources, c)
 		}
 	}
@@ -36,14 +37,14 @@ func (a *active) alterConfigs(req kmsg.Request, from int32, propose proposer) (k
 			return nil, err
 		}
 	}
-	resp := wire.ErrorAnswer(req, 0) // it names the resources
+	resp := wire.ErrorAnswer(req, 0) // a response without errors that lists the request's resources
 	altered := result.Altered
-	for i, answer := range wire.ConfigAnswers(resp) {
-		err := refused[i]
+	for i, entry := range wire.ConfigAnswers(resp) {
+		err := rejected[i]
 		if err == nil && len(altered) > 0 {
 			err, altered = altered[0].Err, altered[1:]
 		}
-		answer.Set(err)
+		entry.Set(err)
 	}
 	return resp, nil
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// AlterPartition (56), versions 2 and 3: a leader proposes new in-sync replicas for its partitions,
-// each based on one partition epoch. An answer without an error contains the coordinator's decision
-// and its partition epoch; the leader acts on it only once it arrives in the metadata log. Version
-// 2 has no broker epochs for the replicas, as in Kafka.
+// This file handles AlterPartition (56), versions 2 and 3. A leader proposes a new ISR for each of some partitions,
+// based on a partition epoch. A successful response contains the coordinator's decision and its partition epoch; the
+// leader acts on the decision only once it arrives in the metadata log. As in Kafka, version 2 has no broker epochs
+// for the replicas.
 
-func (a *active) alterPartition(req *kmsg.AlterPartitionRequest) kmsg.Response {
+func (a *activeCoordinator) alterPartition(req *kmsg.AlterPartitionRequest) kmsg.Response {
 	cmd := state.AlterPartitions{Broker: req.BrokerID, BrokerEpoch: req.BrokerEpoch}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {

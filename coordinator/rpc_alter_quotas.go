@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// AlterClientQuotas (49), in an Envelope: for each entity all changes are made or none. An entity that
-// is named twice is refused and stays as it was; Kafka refuses it, too, but makes the first change.
+// This file handles AlterClientQuotas (49), forwarded in an Envelope. The changes of each entity are atomic. An
+// entity that is listed twice is rejected and stays unchanged; Kafka also rejects it, but applies the first change.
 
 // maxQuotaChanges is how many quotas one request may set or remove. Kafka writes no more records at once.
 const maxQuotaChanges = 10_000
@@ -25,7 +25,7 @@ func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Res
 		}
 		return resp, nil
 	}
-	named, refused := map[metadata.QuotaEntity]int{}, map[metadata.QuotaEntity]bool{}
+	named, rejected := map[metadata.QuotaEntity]int{}, map[metadata.QuotaEntity]bool{}
 	for _, entry := range req.Entries {
 		if entity, err := quotaEntity(entry.Entity); err == nil {
 			named[entity]++
@@ -34,11 +34,11 @@ func alterQuotas(req *kmsg.AlterClientQuotasRequest, propose proposer) (kmsg.Res
 	var cmd state.AlterQuotas
 	for _, entry := range req.Entries {
 		change, err := quotaChange(entry)
-		if refused[change.Entity] {
-			continue // it has its answer
+		if rejected[change.Entity] {
+			continue // the response already has an error for this entity
 		}
 		if named[change.Entity] > 1 {
-			refused[change.Entity] = true
+			rejected[change.Entity] = true
 			err = fmt.Errorf("%w: the quotas of %v are changed twice in one request", metadata.ErrInvalidRequest, change.Entity)
 		}
 		if err == nil {
@@ -98,13 +98,13 @@ func quotaChange(entry kmsg.AlterClientQuotasRequestEntry) (state.QuotaChange, e
 	for _, op := range entry.Ops {
 		switch {
 		case seen[op.Key]:
-			return change, fmt.Errorf("%w: quota %q is there more than once", metadata.ErrInvalidRequest, op.Key)
+			return change, fmt.Errorf("%w: quota %q is listed more than once", metadata.ErrInvalidRequest, op.Key)
 		case !op.Remove:
 			if err := metadata.ValidateQuota(entity, op.Key, op.Value); err != nil {
 				return change, err
 			}
 			change.Values[op.Key] = op.Value
-		case len(op.Key) <= maxNameLength: // a longer one is no quota's, so there is nothing to remove
+		case len(op.Key) <= maxNameLength: // no quota has a longer key, so there would be nothing to remove
 			change.Values[op.Key] = 0
 		}
 		seen[op.Key] = true

@@ -11,12 +11,12 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// CreatePartitions (37), in an Envelope: more partitions for topics, each of which succeeds or fails
-// independently. It is answered when CreateTopics would be.
+// This file handles CreatePartitions (37), forwarded in an Envelope. Each topic succeeds or fails independently. Like
+// CreateTopics, it waits for the new leaders before responding.
 
-func (a *active) createPartitions(req *kmsg.CreatePartitionsRequest, propose proposer) (kmsg.Response, error) {
+func (a *activeCoordinator) createPartitions(req *kmsg.CreatePartitionsRequest, propose proposer) (kmsg.Response, error) {
 	until := time.Now().Add(time.Duration(req.TimeoutMillis) * time.Millisecond)
-	_, seed := a.draw(0)
+	_, seed := a.randomIDsAndSeed(0)
 	cmd := state.CreatePartitions{Seed: seed, ValidateOnly: req.ValidateOnly, Limit: state.MaxClusterPartitions}
 	named := map[string]int{}
 	for _, t := range req.Topics {
@@ -24,19 +24,19 @@ func (a *active) createPartitions(req *kmsg.CreatePartitionsRequest, propose pro
 	}
 	resp := req.ResponseKind().(*kmsg.CreatePartitionsResponse)
 	resp.Topics = []kmsg.CreatePartitionsResponseTopic{}
-	answer := func(topic string, err error) {
+	addResult := func(topic string, err error) {
 		t := kmsg.NewCreatePartitionsResponseTopic()
 		t.Topic, t.ErrorCode, t.ErrorMessage = topic, wire.Code(err), wire.Message(err)
 		resp.Topics = append(resp.Topics, t)
 	}
 	for _, t := range req.Topics {
-		switch n, err := named[t.Topic], fixed(a.n.Image(), state.TopicRef{Name: t.Topic}); {
+		switch n, err := named[t.Topic], rejectTransactionsTopic(a.n.Image(), state.TopicRef{Name: t.Topic}); {
 		case n == 1 && err != nil:
-			answer(t.Topic, err)
+			addResult(t.Topic, err)
 		case n == 1:
 			cmd.Topics = append(cmd.Topics, state.MorePartitions{Topic: t.Topic, Count: t.Count, Assignment: assignment(t)})
 		case n > 1:
-			answer(t.Topic, fmt.Errorf("%w: topic %s is there more than once", metadata.ErrInvalidRequest, t.Topic))
+			addResult(t.Topic, fmt.Errorf("%w: topic %s is listed more than once", metadata.ErrInvalidRequest, t.Topic))
 			named[t.Topic] = 0
 		}
 	}
@@ -51,7 +51,7 @@ func (a *active) createPartitions(req *kmsg.CreatePartitionsRequest, propose pro
 		a.awaitLeaders(result.Created, until)
 	}
 	for _, t := range result.Created {
-		answer(t.Name, t.Err)
+		addResult(t.Name, t.Err)
 	}
 	return resp, nil
 }

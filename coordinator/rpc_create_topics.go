@@ -12,17 +12,16 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// CreateTopics (19), in an Envelope, in any version that brokers accept. Each topic succeeds or
-// fails independently. -1 partitions or replicas stand for num.partitions and
-// default.replication.factor. The answer describes the new topic, even if the request was only to
-// be validated. It comes when the new partitions can be written to or when the timeout is over, and with
-// Strict as soon as the topics are decided.
+// This file handles CreateTopics (19), forwarded in an Envelope, in any version that brokers accept. Each topic
+// succeeds or fails independently. -1 partitions or replicas stand for num.partitions and default.replication.factor.
+// The response describes the new topic, even for a validate-only request. It is sent when the new partitions accept
+// writes or the timeout expires, and in strict mode as soon as the topics are committed.
 
-func (a *active) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (kmsg.Response, error) {
+func (a *activeCoordinator) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (kmsg.Response, error) {
 	until := time.Now().Add(time.Duration(req.TimeoutMillis) * time.Millisecond)
-	ids, seed := a.draw(len(req.Topics))
+	ids, seed := a.randomIDsAndSeed(len(req.Topics))
 	cmd := state.CreateTopics{Edition: metadata.LatestConfigs, Seed: seed, ValidateOnly: req.ValidateOnly, Limit: state.MaxClusterPartitions}
-	refused := make([]error, len(req.Topics)) // refused before a command was made
+	rejected := make([]error, len(req.Topics)) // errors found before the command is proposed
 	named := map[string]int{}
 	for _, t := range req.Topics {
 		named[t.Topic]++
@@ -30,12 +29,12 @@ func (a *active) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (
 	for i, t := range req.Topics {
 		topic, err := newTopic(t, ids[i])
 		if err == nil {
-			topic, err = a.completed(topic)
+			topic, err = a.withInternalSettings(topic)
 		}
 		if named[t.Topic] > 1 {
-			err = fmt.Errorf("%w: topic %s is there more than once", metadata.ErrInvalidRequest, t.Topic)
+			err = fmt.Errorf("%w: topic %s is listed more than once", metadata.ErrInvalidRequest, t.Topic)
 		}
-		if refused[i] = err; err == nil {
+		if rejected[i] = err; err == nil {
 			cmd.Topics = append(cmd.Topics, topic)
 		}
 	}
@@ -45,7 +44,7 @@ func (a *active) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (
 		if result, err = propose(cmd); err != nil {
 			return nil, err
 		}
-		// The answer to an earlier copy of the request is repeated at once: it is late already.
+		// A retried request has no deltas and does not wait for the leaders, because its response is already late.
 		if len(result.Deltas) > 0 && !a.n.cfg.Broker.Strict {
 			a.awaitLeaders(result.Created, until)
 		}
@@ -55,10 +54,10 @@ func (a *active) createTopics(req *kmsg.CreateTopicsRequest, propose proposer) (
 	made := result.Created
 	for i, t := range req.Topics {
 		if named[t.Topic]--; named[t.Topic] > 0 {
-			continue // what is there more than once is answered once
+			continue // a topic that is listed more than once appears once in the response
 		}
-		c := state.CreatedTopic{Name: t.Topic, Err: refused[i]}
-		if refused[i] == nil && len(made) > 0 {
+		c := state.CreatedTopic{Name: t.Topic, Err: rejected[i]}
+		if rejected[i] == nil && len(made) > 0 {
 			c, made = made[0], made[1:]
 		}
 		resp.Topics = append(resp.Topics, a.createdTopic(c))
@@ -82,7 +81,7 @@ func newTopic(t kmsg.CreateTopicsRequestTopic, id metadata.UUID) (state.NewTopic
 		return topic, nil
 	}
 	if cmp.Or(t.NumPartitions, -1) != -1 || cmp.Or(t.ReplicationFactor, -1) != -1 {
-		return topic, fmt.Errorf("%w: topic %s has an assignment, and numbers beside it", metadata.ErrInvalidRequest, t.Topic)
+		return topic, fmt.Errorf("%w: topic %s has both a replica assignment and a partition count or replication factor", metadata.ErrInvalidRequest, t.Topic)
 	}
 	topic.Partitions, topic.ReplicationFactor = -1, -1
 	topic.Assignment = make([][]int32, len(t.ReplicaAssignment))
@@ -96,7 +95,7 @@ func newTopic(t kmsg.CreateTopicsRequestTopic, id metadata.UUID) (state.NewTopic
 	return topic, nil
 }
 
-func (a *active) createdTopic(c state.CreatedTopic) kmsg.CreateTopicsResponseTopic {
+func (a *activeCoordinator) createdTopic(c state.CreatedTopic) kmsg.CreateTopicsResponseTopic {
 	t := kmsg.NewCreateTopicsResponseTopic()
 	t.Topic, t.ErrorCode, t.ErrorMessage = c.Name, wire.Code(c.Err), wire.Message(c.Err)
 	t.Configs = []kmsg.CreateTopicsResponseTopicConfig{}

@@ -11,14 +11,14 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// DeleteGroups (42), in an Envelope: of one group, which the group's broker has seen without members
-// and whose offsets it has deleted. If the group has changed since, nothing happens, and the answer is
-// INVALID_UPDATE_VERSION: the broker looks again.
+// This file handles DeleteGroups (42), forwarded in an Envelope, for one group at a time. The group coordinator has
+// already checked that the group is empty and has deleted its offsets. If the group has changed since, nothing is
+// deleted and the response is INVALID_UPDATE_VERSION, after which the broker checks the group again.
 
-func (a *active) deleteGroup(req *kmsg.DeleteGroupsRequest, propose proposer) (kmsg.Response, error) {
+func (a *activeCoordinator) deleteGroup(req *kmsg.DeleteGroupsRequest, propose proposer) (kmsg.Response, error) {
 	presumed, err := wire.PresumedBy(req)
 	if err == nil && len(req.Groups) != 1 {
-		err = fmt.Errorf("%w: %d groups are to be deleted, one at a time is", metadata.ErrInvalidRequest, len(req.Groups))
+		err = fmt.Errorf("%w: the request names %d groups, but must name exactly one", metadata.ErrInvalidRequest, len(req.Groups))
 	}
 	if err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (a *active) deleteGroup(req *kmsg.DeleteGroupsRequest, propose proposer) (k
 	resp, g := req.ResponseKind().(*kmsg.DeleteGroupsResponse), kmsg.NewDeleteGroupsResponseGroup()
 	_, err = propose(state.DeleteGroup{ID: req.Groups[0], Presumes: presumed})
 	if errors.Is(err, metadata.ErrNotController) || errors.Is(err, metadata.ErrStaleBrokerEpoch) {
-		return nil, err // what became of it is not known here
+		return nil, err // this node does not know whether the group was deleted
 	}
 	g.Group, g.ErrorCode = req.Groups[0], wire.Code(err)
 	resp.Groups = []kmsg.DeleteGroupsResponseGroup{g}

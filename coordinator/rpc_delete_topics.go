@@ -11,15 +11,15 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// DeleteTopics (20), in an Envelope: by name, or from version 6 on also by id. The topics are gone
-// from the metadata when the answer is sent; brokers delete their replicas when they hear of it.
-// Not supported: the timeout.
+// This file handles DeleteTopics (20), forwarded in an Envelope. Topics are identified by name, or from version 6
+// also by id. They are gone from the metadata when the response is sent; brokers delete their replicas when they
+// apply the change. The request's timeout is ignored.
 
-func (a *active) deleteTopics(req *kmsg.DeleteTopicsRequest, propose proposer) (kmsg.Response, error) {
-	refs, refused := topicRefs(req)
+func (a *activeCoordinator) deleteTopics(req *kmsg.DeleteTopicsRequest, propose proposer) (kmsg.Response, error) {
+	refs, rejected := topicRefs(req)
 	cmd := state.DeleteTopics{}
 	for i, ref := range refs {
-		if refused[i] = cmp.Or(refused[i], fixed(a.n.Image(), ref)); refused[i] == nil {
+		if rejected[i] = cmp.Or(rejected[i], rejectTransactionsTopic(a.n.Image(), ref)); rejected[i] == nil {
 			cmd.Topics = append(cmd.Topics, ref)
 		}
 	}
@@ -34,8 +34,8 @@ func (a *active) deleteTopics(req *kmsg.DeleteTopicsRequest, propose proposer) (
 	resp.Topics = []kmsg.DeleteTopicsResponseTopic{}
 	done := result.Deleted
 	for i, ref := range refs {
-		d := state.DeletedTopic{TopicRef: ref, Err: refused[i]}
-		if refused[i] == nil && len(done) > 0 {
+		d := state.DeletedTopic{TopicRef: ref, Err: rejected[i]}
+		if rejected[i] == nil && len(done) > 0 {
 			d, done = done[0], done[1:]
 		}
 		t := kmsg.NewDeleteTopicsResponseTopic()
@@ -48,9 +48,9 @@ func (a *active) deleteTopics(req *kmsg.DeleteTopicsRequest, propose proposer) (
 	return resp, nil
 }
 
-// topicRefs converts the topics of the request and returns an error for each one that contradicts
-// itself. A topic that is there more than once is refused, and answered once.
-func topicRefs(req *kmsg.DeleteTopicsRequest) (refs []state.TopicRef, refused []error) {
+// topicRefs converts the topics of the request. It returns an error for each one that has both a name and an id, or
+// neither. A topic that is listed more than once is rejected, and is returned once.
+func topicRefs(req *kmsg.DeleteTopicsRequest) (refs []state.TopicRef, rejected []error) {
 	place := map[state.TopicRef]int{}
 	add := func(name *string, id metadata.UUID) {
 		ref, err := state.TopicRef{ID: id}, error(nil)
@@ -58,14 +58,14 @@ func topicRefs(req *kmsg.DeleteTopicsRequest) (refs []state.TopicRef, refused []
 			ref.Name = *name
 		}
 		if id.IsZero() == (name == nil) {
-			err = fmt.Errorf("%w: a topic is named by its name or by its id", metadata.ErrInvalidRequest)
+			err = fmt.Errorf("%w: specify either the topic's name or its id", metadata.ErrInvalidRequest)
 		}
 		if i, again := place[ref]; again {
-			refused[i] = cmp.Or(refused[i], fmt.Errorf("%w: a topic is there more than once", metadata.ErrInvalidRequest))
+			rejected[i] = cmp.Or(rejected[i], fmt.Errorf("%w: a topic is listed more than once", metadata.ErrInvalidRequest))
 			return
 		}
 		place[ref] = len(refs)
-		refs, refused = append(refs, ref), append(refused, err)
+		refs, rejected = append(refs, ref), append(rejected, err)
 	}
 	for _, name := range req.TopicNames {
 		add(&name, metadata.UUID{})
@@ -73,5 +73,5 @@ func topicRefs(req *kmsg.DeleteTopicsRequest) (refs []state.TopicRef, refused []
 	for _, t := range req.Topics {
 		add(t.Topic, t.TopicID)
 	}
-	return refs, refused
+	return refs, rejected
 }

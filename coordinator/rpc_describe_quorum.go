@@ -14,16 +14,16 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// DescribeQuorum (55), also in an Envelope, versions 0 to 2: which nodes vote, which one is active,
-// and in which term. As in Kafka, a request that names anything but the metadata log is refused for
-// each partition. Brokers are the observers. Of one that is behind it is not known when it was last
-// caught up (-1).
+// This file handles DescribeQuorum (55), versions 0 to 2, sent directly or in an Envelope. The response lists the
+// voters, the active node and its term, and the brokers as observers. For a replica that lags, the time at which it
+// was last caught up is unknown (-1). As in Kafka, if the request names anything but the metadata log, every
+// partition is rejected.
 //
-// Versions: 1 times; 2 messages, and the nodes' addresses.
+// Version 1 adds timestamps; version 2 adds error messages and the nodes' addresses.
 
-func (a *active) describeQuorum(req *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
-	_, newest := a.n.history.latest()
-	if err := a.n.verify(a.ctx); err != nil {
+func (a *activeCoordinator) describeQuorum(req *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
+	_, newest := a.n.metadataLog.latest()
+	if err := a.n.verifyLeadership(a.ctx); err != nil {
 		return nil, err
 	}
 	resp := req.ResponseKind().(*kmsg.DescribeQuorumResponse)
@@ -51,7 +51,7 @@ func (a *active) describeQuorum(req *kmsg.DescribeQuorumRequest) (kmsg.Response,
 	return resp, nil
 }
 
-func (a *active) quorumState(newest int64, rp *kmsg.DescribeQuorumResponseTopicPartition) {
+func (a *activeCoordinator) quorumState(newest int64, rp *kmsg.DescribeQuorumResponseTopicPartition) {
 	rp.LeaderID, rp.LeaderEpoch, rp.HighWatermark = a.n.cfg.ID, int32(a.term), newest+1
 	replica := func(id int32, has int64, heard time.Time) kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
 		v := kmsg.DescribeQuorumResponseTopicPartitionReplicaState{ReplicaID: id, LogEndOffset: -1, LastFetchTimestamp: -1, LastCaughtUpTimestamp: -1}
@@ -79,8 +79,8 @@ func (a *active) quorumState(newest int64, rp *kmsg.DescribeQuorumResponseTopicP
 	}
 }
 
-// quorumNodes returns where each node takes requests.
-func (a *active) quorumNodes() (nodes []kmsg.DescribeQuorumResponseNode) {
+// quorumNodes returns the RPC address of each coordinator node.
+func (a *activeCoordinator) quorumNodes() (nodes []kmsg.DescribeQuorumResponseNode) {
 	for _, p := range a.n.cfg.Peers {
 		host, port, _ := net.SplitHostPort(p.RPC)
 		number, _ := strconv.ParseUint(port, 10, 16)

@@ -11,18 +11,18 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// ElectLeaders (43), in an Envelope: preferred leaders (type 0, the only type in version 0), or
-// with type 1 unclean ones where no eligible replica is left. No topics means all partitions; then
-// those that need no election are left out of the answer, as in Kafka. Not supported: the timeout.
+// This file handles ElectLeaders (43), forwarded in an Envelope. Type 0, the only type in version 0, elects preferred
+// leaders. Type 1 holds unclean elections where no eligible replica is left. Null topics means all partitions; those
+// that need no election are then omitted from the response, as in Kafka. The request's timeout is ignored.
 
-func (a *active) electLeaders(req *kmsg.ElectLeadersRequest, propose proposer) (kmsg.Response, error) {
+func (a *activeCoordinator) electLeaders(req *kmsg.ElectLeadersRequest, propose proposer) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.ElectLeadersResponse)
 	resp.Topics = []kmsg.ElectLeadersResponseTopic{}
 	if req.ElectionType != 0 && req.ElectionType != 1 {
 		resp.ErrorCode = wire.Code(metadata.ErrInvalidRequest)
 		return resp, nil
 	}
-	partitions, topics := a.electable(req)
+	partitions, topics := a.requestedPartitions(req)
 	if partitions != nil && len(partitions) == 0 {
 		return resp, nil
 	}
@@ -30,7 +30,7 @@ func (a *active) electLeaders(req *kmsg.ElectLeadersRequest, propose proposer) (
 	if err != nil {
 		return nil, err
 	}
-	answer := electAnswer{resp: resp}
+	builder := electResponseBuilder{resp: resp}
 	for i, r := range result.Partitions {
 		switch {
 		case partitions == nil && errors.Is(r.Err, metadata.ErrElectionNotNeeded):
@@ -39,14 +39,14 @@ func (a *active) electLeaders(req *kmsg.ElectLeadersRequest, propose proposer) (
 			r.Topic = topics[i]
 			r.Err = fmt.Errorf("%w: %s", metadata.ErrUnknownTopicOrPartition, r.Topic)
 		}
-		answer.add(r.Topic, r.ID.Partition, r.Err)
+		builder.add(r.Topic, r.ID.Partition, r.Err)
 	}
 	return resp, nil
 }
 
 // electable returns the partitions that the request names, each with the name of its topic, or nil if
 // it asks for all. The id of an unknown topic is zero.
-func (a *active) electable(req *kmsg.ElectLeadersRequest) (partitions []metadata.TopicIDPartition, topics []string) {
+func (a *activeCoordinator) requestedPartitions(req *kmsg.ElectLeadersRequest) (partitions []metadata.TopicIDPartition, topics []string) {
 	if req.Topics == nil {
 		return nil, nil
 	}
@@ -64,13 +64,13 @@ func (a *active) electable(req *kmsg.ElectLeadersRequest) (partitions []metadata
 	return partitions, topics
 }
 
-// electAnswer groups the results by topic.
-type electAnswer struct {
+// electResponseBuilder builds the response, grouping the results by topic.
+type electResponseBuilder struct {
 	resp *kmsg.ElectLeadersResponse
 	at   map[string]int
 }
 
-func (e *electAnswer) add(topic string, partition int32, err error) {
+func (e *electResponseBuilder) add(topic string, partition int32, err error) {
 	if e.at == nil {
 		e.at = map[string]int{}
 	}

@@ -10,12 +10,11 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Envelope (58), version 0: a client's request that a broker passes on, and the answer for the
-// client (KIP-590). The error of the envelope itself is for the broker: NOT_CONTROLLER makes it try
-// the next node. The broker adds a metadata.Origin, by which a second copy of the request is
-// recognized. Not supported: the principal.
+// This file handles Envelope (58), version 0, in which a broker forwards a client's request and receives the response
+// for the client (KIP-590). The envelope's own error is meant for the broker: NOT_CONTROLLER makes it try the next
+// node. The broker adds a metadata.Origin, by which the coordinator recognizes a retry. The principal is ignored.
 
-func (a *active) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
+func (a *activeCoordinator) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.EnvelopeResponse)
 	h, body, err := wire.DecodeRequest(req.RequestData)
 	if err != nil {
@@ -27,7 +26,7 @@ func (a *active) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 		resp.ErrorCode = wire.Code(err)
 		return resp
 	}
-	// A request without an origin is carried out as often as it comes.
+	// A request without an origin is not deduplicated: every copy is executed.
 	propose := func(c state.Request) (state.Result, error) {
 		if !known {
 			return a.n.propose(a.ctx, c)
@@ -48,9 +47,8 @@ func (a *active) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 // an earlier copy of the request.
 type proposer func(state.Request) (state.Result, error)
 
-// admin carries out a client's request that a broker has passed on. An error applies to the request as a
-// whole.
-func (a *active) admin(body kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
+// admin executes a client's request that a broker has forwarded. An error applies to the whole request.
+func (a *activeCoordinator) admin(body kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
 	switch req := body.(type) {
 	case *kmsg.CreateTopicsRequest:
 		return a.createTopics(req, a.withStorableNames(propose))

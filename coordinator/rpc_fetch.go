@@ -10,10 +10,9 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Fetch (1), versions 12 to 18, only of partition 0 of __cluster_metadata. This is how brokers
-// follow the metadata log, by long polling. Every node answers with what it knows to be
-// committed; see doc.go. Not supported: fetch sessions (the answer's session id is 0) and
-// MinBytes (any news is enough).
+// This file handles Fetch (1), versions 12 to 18, only for partition 0 of __cluster_metadata. Brokers follow the
+// metadata log by long polling. Every node responds with the changes that it knows to be committed; see doc.go. Fetch
+// sessions are not supported (the response's session id is 0), and MinBytes is ignored (any change ends the wait).
 
 // The name of the metadata log, and its topic id, which Kafka reserves.
 const metadataTopic = "__cluster_metadata"
@@ -29,7 +28,7 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 		resp.ErrorCode = wire.Code(metadata.ErrInconsistentClusterID)
 		return resp
 	}
-	patience := min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
+	maxWait := min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
 	for _, t := range req.Topics {
 		rt := kmsg.NewFetchResponseTopic()
 		rt.Topic, rt.TopicID = t.Topic, t.TopicID
@@ -48,10 +47,10 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 				rp.ErrorCode = wire.Code(metadata.ErrUnknownTopicOrPartition)
 			default:
 				if a := n.active.Load(); a != nil {
-					a.follows(req.ReplicaState.ID, req.ReplicaState.Epoch, p.FetchOffset-1)
+					a.recordApplied(req.ReplicaState.ID, req.ReplicaState.Epoch, p.FetchOffset-1)
 				}
-				n.fetchPartition(ctx, req.ReplicaState.ID, p, &rp, int(req.MaxBytes), patience)
-				patience = 0 // the time to wait is used up
+				n.fetchPartition(ctx, req.ReplicaState.ID, p, &rp, int(req.MaxBytes), maxWait)
+				maxWait = 0 // only the first partition waits
 			}
 			rt.Partitions = append(rt.Partitions, rp)
 		}
@@ -60,41 +59,41 @@ func (n *Node) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Response 
 	return resp
 }
 
-func (n *Node) fetchPartition(ctx context.Context, broker int32, p kmsg.FetchRequestTopicPartition, rp *kmsg.FetchResponseTopicPartition, limit int, patience time.Duration) {
+func (n *Node) fetchPartition(ctx context.Context, broker int32, p kmsg.FetchRequestTopicPartition, rp *kmsg.FetchResponseTopicPartition, limit int, maxWait time.Duration) {
 	if p.FetchOffset < 0 {
 		rp.ErrorCode = wire.Code(metadata.ErrOffsetOutOfRange)
 		return
 	}
-	r := n.await(ctx, broker, p.FetchOffset, min(limit, int(p.PartitionMaxBytes)), patience)
+	r := n.longPoll(ctx, broker, p.FetchOffset, min(limit, int(p.PartitionMaxBytes)), maxWait)
 	rp.HighWatermark, rp.LastStableOffset, rp.LogStartOffset = r.end, r.end, r.start
 	rp.CurrentLeader.LeaderID, rp.CurrentLeader.LeaderEpoch = n.currentLeader()
 	if r.behind {
-		s := n.history.snapshot()
+		s := n.metadataLog.snapshot()
 		rp.SnapshotID.EndOffset, rp.SnapshotID.Epoch = s.end, s.term
 		return
 	}
 	rp.RecordBatches = append(rp.RecordBatches, r.batches...)
 }
 
-// await reads from an offset on. It returns once there is something to read, another node leads, the
-// time to wait is over, or a group needs a sign of life from the broker (see groups.probe). It also returns
-// when this node becomes active, because only a poll that began since can be probed.
-func (n *Node) await(ctx context.Context, broker int32, from int64, limit int, patience time.Duration) reading {
-	timer := time.NewTimer(patience)
+// longPoll reads the metadata log from an offset. It returns once there is something to read, the Raft leader
+// changes, the timeout expires, or the broker is probed (see groupManager.probe). It also returns when this node
+// becomes active, because a poll that started earlier cannot be probed.
+func (n *Node) longPoll(ctx context.Context, broker int32, from int64, limit int, maxWait time.Duration) readResult {
+	timer := time.NewTimer(maxWait)
 	defer timer.Stop()
 	leader, _ := n.quorum.leader()
 	var probe <-chan struct{}
 	a := n.active.Load()
 	if a != nil {
-		probe = a.groups.fetched(broker)
+		probe = a.groups.recordFetch(broker)
 	}
 	for {
-		r := n.history.read(from, limit)
+		r := n.metadataLog.read(from, limit)
 		if now, _ := n.quorum.leader(); r.behind || len(r.batches) > 0 || now != leader || n.active.Load() != a {
 			return r
 		}
 		select {
-		case <-r.news:
+		case <-r.changed:
 		case <-probe:
 			return r
 		case <-timer.C:
@@ -107,8 +106,8 @@ func (n *Node) await(ctx context.Context, broker int32, from int64, limit int, p
 	}
 }
 
-// currentLeader returns the active coordinator for the answer. Brokers should follow that node,
-// because the others learn late what is committed.
+// currentLeader returns the active coordinator and its term for the response. Brokers should fetch from that node,
+// because the others learn of commits later.
 func (n *Node) currentLeader() (id, epoch int32) {
 	id, _ = n.quorum.leader()
 	if id == noNode {

@@ -7,12 +7,12 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// FetchSnapshot (59), versions 0 and 1: the whole image, piece by piece, for a broker that is too
-// far behind. The snapshot's id comes from the answer to Fetch. A node keeps the newest two
-// snapshots that it has announced; SNAPSHOT_NOT_FOUND sends the broker back to Fetch.
+// This file handles FetchSnapshot (59), versions 0 and 1. It returns the whole image in chunks to a broker that is
+// too far behind. The snapshot's id comes from a Fetch response. A node keeps the newest two snapshots that it has
+// announced; after SNAPSHOT_NOT_FOUND the broker must Fetch again.
 
-// maxSnapshotPiece bounds the bytes of one answer.
-const maxSnapshotPiece = 1 << 20
+// maxSnapshotChunk limits the snapshot bytes in one response.
+const maxSnapshotChunk = 1 << 20
 
 func (n *Node) fetchSnapshot(req *kmsg.FetchSnapshotRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.FetchSnapshotResponse)
@@ -30,7 +30,7 @@ func (n *Node) fetchSnapshot(req *kmsg.FetchSnapshotRequest) kmsg.Response {
 			if t.Topic != metadataTopic || p.Partition != 0 {
 				rp.ErrorCode = wire.Code(metadata.ErrUnknownTopicOrPartition)
 			} else {
-				n.snapshotPiece(int(req.MaxBytes), p, &rp)
+				n.snapshotChunk(int(req.MaxBytes), p, &rp)
 			}
 			rt.Partitions = append(rt.Partitions, rp)
 		}
@@ -39,8 +39,8 @@ func (n *Node) fetchSnapshot(req *kmsg.FetchSnapshotRequest) kmsg.Response {
 	return resp
 }
 
-func (n *Node) snapshotPiece(limit int, p kmsg.FetchSnapshotRequestTopicPartition, rp *kmsg.FetchSnapshotResponseTopicPartition) {
-	s, ok := n.history.snapshotAt(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
+func (n *Node) snapshotChunk(limit int, p kmsg.FetchSnapshotRequestTopicPartition, rp *kmsg.FetchSnapshotResponseTopicPartition) {
+	s, ok := n.metadataLog.snapshotAt(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
 	switch size := int64(len(s.bytes)); {
 	case !ok:
 		rp.ErrorCode = wire.Code(metadata.ErrSnapshotNotFound)
@@ -49,6 +49,6 @@ func (n *Node) snapshotPiece(limit int, p kmsg.FetchSnapshotRequestTopicPartitio
 	default:
 		rest := s.bytes[p.Position:]
 		rp.Size, rp.Position = size, p.Position
-		rp.Bytes = rest[:min(len(rest), max(limit, 1), maxSnapshotPiece)]
+		rp.Bytes = rest[:min(len(rest), max(limit, 1), maxSnapshotChunk)]
 	}
 }

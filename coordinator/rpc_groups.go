@@ -15,16 +15,15 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// JoinGroup (11), SyncGroup (14), Heartbeat (12) and LeaveGroup (13), in an Envelope with a
-// wire.Relay, any version. The envelope of the answer says up to which metadata
-// offset the answer shows what is committed. NOT_COORDINATOR in the answer itself means that the
-// relaying broker is not the group's broker. NOT_CONTROLLER in the envelope means that this node no
-// longer decides, or that the connection is ending, and that it is not known whether the request was
-// carried out; the broker asks the next node the same. An offset commit is a sign of life of its
-// member, which the broker relays as a Heartbeat whose answer nobody reads.
+// This file handles JoinGroup (11), SyncGroup (14), Heartbeat (12) and LeaveGroup (13) in any version, sent in an
+// Envelope with a wire.Relay. The envelope of the response carries the metadata offset up to which the response
+// reflects committed changes. NOT_COORDINATOR in the inner response means that the relaying broker is not the group
+// coordinator. NOT_CONTROLLER in the envelope means that this node is no longer active or that the connection is
+// closing; whether the request was executed is then unknown, and the broker retries it on the next node. An offset
+// commit also keeps its member alive: the broker relays it as a Heartbeat and ignores the response.
 
-// relayed carries out a request that the group's broker has relayed.
-func (a *active) relayed(ctx context.Context, req *kmsg.EnvelopeRequest, relay wire.Relay) kmsg.Response {
+// handleRelayed executes a request that a group coordinator has relayed.
+func (a *activeCoordinator) handleRelayed(ctx context.Context, req *kmsg.EnvelopeRequest, relay wire.Relay) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.EnvelopeResponse)
 	h, body, err := wire.DecodeRequest(req.RequestData)
 	if err != nil {
@@ -35,10 +34,10 @@ func (a *active) relayed(ctx context.Context, req *kmsg.EnvelopeRequest, relay w
 	if h.ClientID != nil {
 		client = *h.ClientID
 	}
-	q := groupQuestion{a.groups, ctx, relay, client}
-	inner, offset, err := q.answer(body)
+	q := relayedRequest{a.groups, ctx, relay, client}
+	inner, offset, err := q.respond(body)
 	if err == nil && (a.ctx.Err() != nil || ctx.Err() != nil) {
-		err = fmt.Errorf("%w: it was deposed, or the connection ends", metadata.ErrNotController)
+		err = fmt.Errorf("%w: the node lost leadership, or the connection is closing", metadata.ErrNotController)
 	}
 	if err != nil {
 		resp.ErrorCode = wire.Code(err)
@@ -49,16 +48,17 @@ func (a *active) relayed(ctx context.Context, req *kmsg.EnvelopeRequest, relay w
 	return resp
 }
 
-// A groupQuestion is one relayed request.
-type groupQuestion struct {
-	groups *groups
+// A relayedRequest holds the context of one request that a group coordinator has relayed.
+type relayedRequest struct {
+	groups *groupManager
 	ctx    context.Context
 	relay  wire.Relay
 	client string
 }
 
-// answer translates a request for the machine of its group, and the machine's answer back.
-func (q groupQuestion) answer(body kmsg.Request) (kmsg.Response, int64, error) {
+// respond converts a Kafka request for the group's state machine, and converts the result to a Kafka response. It
+// also returns the metadata offset that the response reflects.
+func (q relayedRequest) respond(body kmsg.Request) (kmsg.Response, int64, error) {
 	switch req := body.(type) {
 	case *kmsg.JoinGroupRequest:
 		resp, offset := q.join(req)
@@ -76,17 +76,17 @@ func (q groupQuestion) answer(body kmsg.Request) (kmsg.Response, int64, error) {
 	return nil, 0, fmt.Errorf("%w: API key %d, relayed for a group", metadata.ErrUnsupportedVersion, body.Key())
 }
 
-func (q groupQuestion) ask(group string, request func(consumergroup.Token) consumergroup.Request) consumergroup.Answer {
-	a := q.groups.ask(q.ctx, group, q.relay, request)
+func (q relayedRequest) dispatch(group string, request func(consumergroup.Token) consumergroup.Request) consumergroup.Answer {
+	a := q.groups.dispatch(q.ctx, group, q.relay, request)
 	if errors.Is(a.Err, metadata.ErrGroupMaxSizeReached) || errors.Is(a.Err, metadata.ErrMessageTooLarge) {
-		q.tellTooLarge(group, a.Err)
+		q.reportTooLarge(group, a.Err)
 	}
 	return a
 }
 
-// tellTooLarge tells people that a group has no room for what a client brings: the code alone does not
-// say which limit it is.
-func (q groupQuestion) tellTooLarge(group string, why error) {
+// reportTooLarge emits an event when a request exceeds a size limit of its group, because the error code alone does
+// not say which limit was hit.
+func (q relayedRequest) reportTooLarge(group string, why error) {
 	n, host := q.groups.a.n, strings.TrimPrefix(q.relay.ClientHost, "/")
 	n.cfg.Events.Emit(event.Event{
 		Kind: event.ClientRefused, Node: event.CoordinatorNode(n.cfg.ID), Part: -1, Once: event.RefusalKey(host, q.client, "room in "+group),
@@ -94,12 +94,12 @@ func (q groupQuestion) tellTooLarge(group string, why error) {
 	})
 }
 
-func (q groupQuestion) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) {
+func (q relayedRequest) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.JoinGroupResponse)
 	j := consumergroup.Join{
-		MemberID: req.MemberID, NewMemberID: q.relay.NewMemberID, Instance: given(req.InstanceID),
+		MemberID: req.MemberID, NewMemberID: q.relay.NewMemberID, Instance: orEmpty(req.InstanceID),
 		ClientID: q.client, ClientHost: q.relay.ClientHost,
-		SessionTimeout: ofMillis(req.SessionTimeoutMillis), RebalanceTimeout: ofMillis(req.RebalanceTimeoutMillis),
+		SessionTimeout: fromMillis(req.SessionTimeoutMillis), RebalanceTimeout: fromMillis(req.RebalanceTimeoutMillis),
 		ProtocolType: req.ProtocolType, IDRequired: req.Version >= 4, SkipsAssignment: req.Version >= 9,
 	}
 	if req.Version == 0 {
@@ -110,22 +110,21 @@ func (q groupQuestion) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) {
 	}
 	var a consumergroup.Answer
 	if j.MemberID == "" && j.NewMemberID == "" {
-		a.Err = fmt.Errorf("%w: the relay made no member id", metadata.ErrInvalidRequest)
+		a.Err = fmt.Errorf("%w: the relaying broker did not generate a member id", metadata.ErrInvalidRequest)
 	} else {
-		a = q.ask(req.Group, func(t consumergroup.Token) consumergroup.Request { j.Token = t; return j })
+		a = q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { j.Token = t; return j })
 	}
 	resp.ErrorCode, resp.MemberID, resp.Generation = wire.Code(a.Err), req.MemberID, -1
 	if r, ok := a.Reply.(consumergroup.JoinReply); ok {
-		joined(resp, req.Version, r, a.Err)
+		fillJoinResponse(resp, req.Version, r, a.Err)
 	} else if req.Version < 7 {
 		resp.Protocol = kmsg.StringPtr("")
 	}
 	return resp, a.Offset
 }
 
-// joined fills in the answer to JoinGroup. Before version 7, a missing protocol is "" instead of
-// null.
-func joined(resp *kmsg.JoinGroupResponse, version int16, r consumergroup.JoinReply, err error) {
+// fillJoinResponse fills in a JoinGroup response. Before version 7, a missing protocol is "" instead of null.
+func fillJoinResponse(resp *kmsg.JoinGroupResponse, version int16, r consumergroup.JoinReply, err error) {
 	if r.MemberID != "" || errors.Is(err, metadata.ErrGroupMaxSizeReached) {
 		resp.MemberID = r.MemberID
 	}
@@ -140,21 +139,21 @@ func joined(resp *kmsg.JoinGroupResponse, version int16, r consumergroup.JoinRep
 	resp.Members = []kmsg.JoinGroupResponseMember{}
 	for _, m := range r.Members {
 		x := kmsg.NewJoinGroupResponseMember()
-		x.MemberID, x.InstanceID, x.ProtocolMetadata = m.ID, optional(m.Instance), []byte(m.Metadata)
+		x.MemberID, x.InstanceID, x.ProtocolMetadata = m.ID, nilIfEmpty(m.Instance), []byte(m.Metadata)
 		resp.Members = append(resp.Members, x)
 	}
 }
 
-func (q groupQuestion) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) {
+func (q relayedRequest) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.SyncGroupResponse)
 	s := consumergroup.Sync{
-		MemberID: req.MemberID, Instance: given(req.InstanceID), Generation: req.Generation,
-		ProtocolType: given(req.ProtocolType), Protocol: given(req.Protocol),
+		MemberID: req.MemberID, Instance: orEmpty(req.InstanceID), Generation: req.Generation,
+		ProtocolType: orEmpty(req.ProtocolType), Protocol: orEmpty(req.Protocol),
 	}
 	for _, a := range req.GroupAssignment {
 		s.Assignments = append(s.Assignments, consumergroup.Assignment{Member: a.MemberID, Bytes: string(a.MemberAssignment)})
 	}
-	a := q.ask(req.Group, func(t consumergroup.Token) consumergroup.Request { s.Token = t; return s })
+	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { s.Token = t; return s })
 	resp.ErrorCode, resp.MemberAssignment = wire.Code(a.Err), []byte{}
 	if r, ok := a.Reply.(consumergroup.SyncReply); ok && a.Err == nil {
 		resp.ProtocolType, resp.Protocol, resp.MemberAssignment = &r.ProtocolType, &r.Protocol, []byte(r.Assignment)
@@ -162,24 +161,24 @@ func (q groupQuestion) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) {
 	return resp, a.Offset
 }
 
-func (q groupQuestion) heartbeat(req *kmsg.HeartbeatRequest) (kmsg.Response, int64) {
+func (q relayedRequest) heartbeat(req *kmsg.HeartbeatRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.HeartbeatResponse)
-	h := consumergroup.Heartbeat{MemberID: req.MemberID, Instance: given(req.InstanceID), Generation: req.Generation, Age: q.relay.Age}
-	a := q.ask(req.Group, func(t consumergroup.Token) consumergroup.Request { h.Token = t; return h })
+	h := consumergroup.Heartbeat{MemberID: req.MemberID, Instance: orEmpty(req.InstanceID), Generation: req.Generation, Age: q.relay.Age}
+	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { h.Token = t; return h })
 	resp.ErrorCode = wire.Code(a.Err)
 	return resp, a.Offset
 }
 
-func (q groupQuestion) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64) {
+func (q relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.LeaveGroupResponse)
 	l := consumergroup.Leave{}
 	for _, m := range req.Members {
-		l.Members = append(l.Members, consumergroup.Leaver{MemberID: m.MemberID, Instance: given(m.InstanceID)})
+		l.Members = append(l.Members, consumergroup.Leaver{MemberID: m.MemberID, Instance: orEmpty(m.InstanceID)})
 	}
 	if req.Version < 3 {
 		l.Members = []consumergroup.Leaver{{MemberID: req.MemberID}}
 	}
-	a := q.ask(req.Group, func(t consumergroup.Token) consumergroup.Request { l.Token = t; return l })
+	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { l.Token = t; return l })
 	resp.ErrorCode = wire.Code(a.Err)
 	results, _ := a.Reply.(consumergroup.LeaveReply)
 	for _, r := range results {
@@ -188,23 +187,23 @@ func (q groupQuestion) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64)
 			break
 		}
 		m := kmsg.NewLeaveGroupResponseMember()
-		m.MemberID, m.InstanceID, m.ErrorCode = r.MemberID, optional(r.Instance), wire.Code(r.Err)
+		m.MemberID, m.InstanceID, m.ErrorCode = r.MemberID, nilIfEmpty(r.Instance), wire.Code(r.Err)
 		resp.Members = append(resp.Members, m)
 	}
 	return resp, a.Offset
 }
 
-func ofMillis(ms int32) time.Duration { return time.Duration(ms) * time.Millisecond }
+func fromMillis(ms int32) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// given returns a string that a client may leave out, or "" if it did; optional does the reverse.
-func given(s *string) string {
+// orEmpty returns the value of a nullable string, or "" for null; nilIfEmpty does the reverse.
+func orEmpty(s *string) string {
 	if s == nil {
 		return ""
 	}
 	return *s
 }
 
-func optional(s string) *string {
+func nilIfEmpty(s string) *string {
 	if s == "" {
 		return nil
 	}

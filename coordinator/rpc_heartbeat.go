@@ -11,95 +11,95 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// BrokerHeartbeat (63), versions 0 to 2: a sign of life, how far the broker has come with the
-// metadata log, and what it wants. CurrentMetadataOffset is the newest offset that it has applied.
-// Not supported: failed log directories.
+// This file handles BrokerHeartbeat (63), versions 0 to 2. A heartbeat renews the broker's session, reports the
+// newest metadata offset that it has applied (CurrentMetadataOffset), and may ask for fencing or shutdown. Failed log
+// directories are not supported.
 
-// A step is what the coordinator does with a broker because of a heartbeat.
-type step int8
+// A heartbeatAction is the change that the coordinator makes to a broker's state in response to a heartbeat.
+type heartbeatAction int8
 
 const (
-	stay          step = iota // the broker stays as it is
-	unfence                   // the broker has caught up
-	fence                     // the broker asked to be fenced
-	beginShutdown             // the broker asked to shut down
-	letGo                     // nothing depends on the broker any more: it may end
+	noChange      heartbeatAction = iota // the broker stays as it is
+	unfence                              // the broker has caught up
+	fence                                // the broker asked to be fenced
+	beginShutdown                        // the broker asked to shut down
+	allowShutdown                        // nothing depends on the broker any more, so it may exit
 )
 
-// nextStep decides what a heartbeat leads to. free reports whether a broker in
-// controlled shutdown may end.
-func nextStep(b metadata.Broker, req *kmsg.BrokerHeartbeatRequest, free func() bool) step {
+// nextAction decides how to react to a heartbeat. mayShutDown reports whether a broker in controlled shutdown may
+// exit.
+func nextAction(b metadata.Broker, req *kmsg.BrokerHeartbeatRequest, mayShutDown func() bool) heartbeatAction {
 	switch {
 	case b.Fenced && req.WantShutdown:
-		return letGo
+		return allowShutdown
 	case b.Fenced && !req.WantFence && req.CurrentMetadataOffset >= b.Epoch:
 		return unfence
 	case b.Fenced:
-		return stay
+		return noChange
 	case req.WantFence:
 		return fence
-	case b.ShuttingDown && free():
-		return letGo
+	case b.ShuttingDown && mayShutDown():
+		return allowShutdown
 	case req.WantShutdown && !b.ShuttingDown:
 		return beginShutdown
 	}
-	return stay
+	return noChange
 }
 
-// heartbeat answers immediately, unless something must be committed first.
-func (a *active) heartbeat(r *wire.Request, req *kmsg.BrokerHeartbeatRequest, now time.Time) wire.Reply {
-	im, newest := a.n.history.latest()
+// heartbeat handles a heartbeat. It responds immediately, unless a command must be committed first.
+func (a *activeCoordinator) heartbeat(r *wire.Request, req *kmsg.BrokerHeartbeatRequest, now time.Time) wire.Reply {
+	im, newest := a.n.metadataLog.latest()
 	b, ok := im.Broker(req.BrokerID)
 	switch {
 	case !ok:
 		return heartbeatReply(req, b, false, fmt.Errorf("%w: %d", metadata.ErrBrokerIDNotRegistered, req.BrokerID))
 	case b.Epoch != req.BrokerEpoch:
-		return heartbeatReply(req, b, false, fmt.Errorf("%w: %d of broker %d, which is at %d",
+		return heartbeatReply(req, b, false, fmt.Errorf("%w: got epoch %d for broker %d, whose current epoch is %d",
 			metadata.ErrStaleBrokerEpoch, req.BrokerEpoch, b.ID, b.Epoch))
 	}
 	a.connected(b.ID, b.Epoch, r.Conn)
-	a.groups.alive(b.ID, now)
+	a.groups.markAlive(b.ID, now)
 	a.mu.Lock()
 	a.sessions.heartbeat(b.ID, b.Epoch, min(req.CurrentMetadataOffset, newest), b.Fenced, now)
-	a.progressedLocked()
+	a.notifyProgressLocked()
 	a.mu.Unlock()
-	s := nextStep(b, req, func() bool { return a.free(im, newest, b) })
-	if s == stay {
+	s := nextAction(b, req, func() bool { return a.mayShutDown(im, newest, b) })
+	if s == noChange {
 		return heartbeatReply(req, b, false, nil)
 	}
-	return a.n.later(r, func() kmsg.Response {
-		err := a.take(s, b)
+	return a.n.replyAsync(r, func() kmsg.Response {
+		err := a.runAction(s, b)
 		after, ok := a.n.Image().Broker(b.ID)
 		if !ok || after.Epoch != b.Epoch {
 			after = b
 		}
-		return heartbeatReply(req, after, s == letGo && err == nil, err).Response
+		return heartbeatReply(req, after, s == allowShutdown && err == nil, err).Response
 	})
 }
 
-func heartbeatReply(req *kmsg.BrokerHeartbeatRequest, b metadata.Broker, letGo bool, err error) wire.Reply {
+func heartbeatReply(req *kmsg.BrokerHeartbeatRequest, b metadata.Broker, allowShutdown bool, err error) wire.Reply {
 	resp := req.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
 	resp.IsFenced = b.Fenced
 	if resp.ErrorCode = wire.Code(err); err == nil {
 		resp.IsCaughtUp = req.CurrentMetadataOffset >= b.Epoch
-		resp.ShouldShutdown = letGo
+		resp.ShouldShutdown = allowShutdown
 	}
 	return wire.Reply{Response: resp}
 }
 
-// take carries out a step.
-func (a *active) take(s step, b metadata.Broker) error {
+// runAction commits the command that an action needs, and ends the session of a broker that may shut down.
+func (a *activeCoordinator) runAction(s heartbeatAction, b metadata.Broker) error {
 	var err error
 	switch s {
-	case stay:
+	case noChange:
 	case unfence:
 		_, err = a.n.propose(a.ctx, state.UnfenceBroker{ID: b.ID, Epoch: b.Epoch})
 	case fence:
 		_, err = a.n.propose(a.ctx, state.FenceBroker{ID: b.ID, Epoch: b.Epoch, Reason: "it asked to be"})
 	case beginShutdown:
 		_, err = a.n.propose(a.ctx, state.BeginShutdown{ID: b.ID, Epoch: b.Epoch})
-	case letGo:
-		if err = a.release(b); err == nil {
+	case allowShutdown:
+		if err = a.ensureFenced(b); err == nil {
 			a.mu.Lock()
 			a.sessions.end(b.ID, b.Epoch)
 			delete(a.leaving, b.ID)
@@ -110,17 +110,17 @@ func (a *active) take(s step, b metadata.Broker) error {
 }
 
 // release makes sure that the broker is fenced, so that the cluster no longer depends on it.
-func (a *active) release(b metadata.Broker) error {
+func (a *activeCoordinator) ensureFenced(b metadata.Broker) error {
 	if b.Fenced {
-		return a.n.verify(a.ctx)
+		return a.n.verifyLeadership(a.ctx)
 	}
 	_, err := a.n.propose(a.ctx, state.FenceBroker{ID: b.ID, Epoch: b.Epoch, Reason: "it has shut down"})
 	return err
 }
 
-// free reports whether every active broker knows that a broker in controlled shutdown leads nothing any
-// more (KIP-841).
-func (a *active) free(im *metadata.Image, newest int64, b metadata.Broker) bool {
+// mayShutDown reports whether every active broker has applied the change after which a broker in controlled shutdown
+// leads no partition (KIP-841).
+func (a *activeCoordinator) mayShutDown(im *metadata.Image, newest int64, b metadata.Broker) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	h, ok := a.leaving[b.ID]

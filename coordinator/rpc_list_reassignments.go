@@ -6,13 +6,13 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// ListPartitionReassignments (46), in an Envelope: those of the named partitions that are moving, or
-// all that are if the topics are null. Unknown ones are left out.
+// This file handles ListPartitionReassignments (46), forwarded in an Envelope. It lists the requested partitions that
+// are being reassigned, or all such partitions if the topics are null. Unknown partitions are omitted.
 
-func (a *active) listReassignments(req *kmsg.ListPartitionReassignmentsRequest) (kmsg.Response, error) {
-	// Once an entry of its own is applied, this node has all that was committed before the request came.
-	// Until then another node may be ahead of it, and have shown the end of a move already.
-	if err := a.n.verify(a.ctx); err != nil {
+func (a *activeCoordinator) listReassignments(req *kmsg.ListPartitionReassignmentsRequest) (kmsg.Response, error) {
+	// Once it has applied an entry of its own, this node has everything that was committed before the request
+	// arrived. Without that, another node could be ahead and have reported the end of a reassignment already.
+	if err := a.n.verifyLeadership(a.ctx); err != nil {
 		return nil, err
 	}
 	asked := map[metadata.TopicPartition]bool{}

@@ -9,15 +9,15 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// AllocateProducerIds (67), version 0: a block of producer ids that no other broker gets (KIP-730). If
-// the answer is lost, nobody uses the block.
+// This file handles AllocateProducerIds (67), version 0. It returns a block of producer ids that no other broker gets
+// (KIP-730). If the response is lost, the block is never used.
 
 const producerIDBlock = 1000
 
-// maxFirstProducerID bounds where producer ids begin, so that most of them are still to come.
+// maxFirstProducerID limits the random first producer id, so that most of the id range remains available.
 const maxFirstProducerID = 1 << 52
 
-func (a *active) allocateProducerIDs(req *kmsg.AllocateProducerIDsRequest) kmsg.Response {
+func (a *activeCoordinator) allocateProducerIDs(req *kmsg.AllocateProducerIDsRequest) kmsg.Response {
 	cmd := state.AllocateProducerIDs{Broker: req.BrokerID, BrokerEpoch: req.BrokerEpoch, Count: producerIDBlock}
 	if a.n.cfg.RandomIDs {
 		cmd.From = rand.Int64N(maxFirstProducerID)

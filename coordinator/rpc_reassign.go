@@ -10,34 +10,35 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// AlterPartitionReassignments (45), in an Envelope: begins to move partitions or, where the replicas are
-// null, cancels that. The answer comes when it is decided, not when the logs are copied.
+// This file handles AlterPartitionReassignments (45), forwarded in an Envelope. It starts reassignments, or cancels
+// them where the replicas are null. The response is sent when the command is committed, not when the logs have been
+// copied.
 
 func reassign(req *kmsg.AlterPartitionAssignmentsRequest, propose proposer) (kmsg.Response, error) {
 	cmd := state.Reassign{KeepFactor: req.Version >= 1 && !req.AllowReplicationFactorChange}
 	resp := req.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
 	resp.AllowReplicationFactorChange = !cmd.KeepFactor
-	var open []*kmsg.AlterPartitionAssignmentsResponseTopicPartition // one for each of cmd
+	var pending []*kmsg.AlterPartitionAssignmentsResponseTopicPartition // the response entry for each of cmd.Partitions
 	for _, t := range req.Topics {
-		answers := make([]kmsg.AlterPartitionAssignmentsResponseTopicPartition, len(t.Partitions))
-		resp.Topics = append(resp.Topics, kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic, Partitions: answers})
-		possible := metadata.ValidateTopicName(t.Topic) == nil // other names may be too long for the log
+		entries := make([]kmsg.AlterPartitionAssignmentsResponseTopicPartition, len(t.Partitions))
+		resp.Topics = append(resp.Topics, kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic, Partitions: entries})
+		validName := metadata.ValidateTopicName(t.Topic) == nil // an invalid name may be too long for a Raft entry
 		for i, p := range t.Partitions {
-			answers[i].Partition = p.Partition
-			if !possible {
-				answers[i].ErrorCode = wire.Code(metadata.ErrUnknownTopicOrPartition)
+			entries[i].Partition = p.Partition
+			if !validName {
+				entries[i].ErrorCode = wire.Code(metadata.ErrUnknownTopicOrPartition)
 				continue
 			}
 			name := metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}
 			cmd.Partitions = append(cmd.Partitions, state.Reassignment{TopicPartition: name, Cancel: p.Replicas == nil, To: p.Replicas})
-			open = append(open, &answers[i])
+			pending = append(pending, &entries[i])
 		}
 	}
-	if len(open) == 0 {
+	if len(pending) == 0 {
 		return resp, nil
 	}
-	if len(open) > maxReassignments {
-		err := fmt.Errorf("%w: %d partitions, one request may reassign %d", metadata.ErrPolicyViolation, len(open), maxReassignments)
+	if len(pending) > maxReassignments {
+		err := fmt.Errorf("%w: %d partitions, one request may reassign %d", metadata.ErrPolicyViolation, len(pending), maxReassignments)
 		resp.Topics, resp.ErrorCode, resp.ErrorMessage = nil, wire.Code(err), wire.Message(err)
 		return resp, nil
 	}
@@ -45,8 +46,8 @@ func reassign(req *kmsg.AlterPartitionAssignmentsRequest, propose proposer) (kms
 	if err != nil {
 		return nil, err
 	}
-	for i, answer := range open {
-		answer.ErrorCode, answer.ErrorMessage = wire.Code(result.Partitions[i].Err), wire.Message(result.Partitions[i].Err)
+	for i, entry := range pending {
+		entry.ErrorCode, entry.ErrorMessage = wire.Code(result.Partitions[i].Err), wire.Message(result.Partitions[i].Err)
 	}
 	return resp, nil
 }

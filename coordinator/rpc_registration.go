@@ -12,21 +12,21 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// BrokerRegistration (62), versions 0 to 4. The broker epoch in the answer is the metadata offset
-// of the registration. If the same process registers again, it gets the epoch that it already has.
-// Not supported: features and log directories, which are ignored.
+// This file handles BrokerRegistration (62), versions 0 to 4. The broker epoch in the response is the metadata offset
+// of the registration. If the same process registers again, it keeps its epoch. Features and log directories are
+// ignored.
 
 const (
 	maxListeners  = 16
 	maxNameLength = 255
 )
 
-func (a *active) register(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest) kmsg.Response {
+func (a *activeCoordinator) register(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.BrokerRegistrationResponse)
 	resp.BrokerEpoch = -1
-	epoch, err := a.registered(conn, req)
+	epoch, err := a.commitRegistration(conn, req)
 	if err != nil {
-		a.n.logger.Info("a registration is refused", "broker", req.BrokerID, "error", err)
+		a.n.logger.Info("rejected a broker registration", "broker", req.BrokerID, "error", err)
 		resp.ErrorCode = wire.Code(err)
 		return resp
 	}
@@ -34,17 +34,17 @@ func (a *active) register(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest) 
 	return resp
 }
 
-func (a *active) registered(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest) (epoch int64, err error) {
+func (a *activeCoordinator) commitRegistration(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest) (epoch int64, err error) {
 	b, err := brokerOf(req)
 	if err != nil {
 		return 0, err
 	}
 	im := a.n.Image()
 	if req.ClusterID != im.ClusterID() {
-		return 0, fmt.Errorf("%w: this is %s, broker %d is of %s", metadata.ErrInconsistentClusterID, im.ClusterID(), b.ID, req.ClusterID)
+		return 0, fmt.Errorf("%w: this cluster is %s, but broker %d belongs to %s", metadata.ErrInconsistentClusterID, im.ClusterID(), b.ID, req.ClusterID)
 	}
 	if old, ok := im.Broker(b.ID); ok && old.Incarnation != b.Incarnation {
-		if err := a.replace(old, b, time.Now()); err != nil {
+		if err := a.fenceOldIncarnation(old, b, time.Now()); err != nil {
 			return 0, err
 		}
 	}
@@ -63,15 +63,15 @@ func (a *active) registered(conn *wire.Conn, req *kmsg.BrokerRegistrationRequest
 	return r.BrokerEpoch, nil
 }
 
-// replace makes room for a new process of a broker: it fences the old one. It returns
-// ErrDuplicateBrokerRegistration, after which a broker asks again, if yet another process was quicker, or if
-// the old one still seems to be alive. In Kafka it does until its session ends.
-func (a *active) replace(old, now metadata.Broker, at time.Time) error {
+// fenceOldIncarnation fences a broker's previous process so that a new one can register. It returns
+// ErrDuplicateBrokerRegistration, which the broker retries, if a third process has registered first or if the
+// previous process may still be alive. Kafka assumes that it is alive until its session expires.
+func (a *activeCoordinator) fenceOldIncarnation(old, now metadata.Broker, at time.Time) error {
 	a.mu.Lock()
 	epoch, live := a.sessions.alive(old.ID, at)
-	heard := a.conns[old.ID] != nil
+	connected := a.conns[old.ID] != nil
 	a.mu.Unlock()
-	mayLive := heard || !sameDoor(old, now) || a.n.cfg.Broker.OnlySilenceKills && old.Epoch > a.n.past
+	mayLive := connected || !sameAddress(old, now) || a.n.cfg.Broker.OnlySilenceKills && old.Epoch > a.n.endedUpTo
 	if live && epoch == old.Epoch && mayLive {
 		return fmt.Errorf("%w: another process is broker %d, epoch %d", metadata.ErrDuplicateBrokerRegistration, old.ID, old.Epoch)
 	}
@@ -88,9 +88,9 @@ func (a *active) replace(old, now metadata.Broker, at time.Time) error {
 	return err
 }
 
-// sameDoor reports whether two processes of a broker have the same address. Two live processes
-// cannot; so if the connection of the older one is closed as well, that process is gone.
-func sameDoor(a, b metadata.Broker) bool {
+// sameAddress reports whether two processes of a broker have the same internal address. Two live processes cannot
+// share an address, so if the older one's connection is also closed, that process is gone.
+func sameAddress(a, b metadata.Broker) bool {
 	x, okX := a.Endpoint(metadata.InternalListener)
 	y, okY := b.Endpoint(metadata.InternalListener)
 	return okX && okY && x == y

@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// UnregisterBroker (64), in an Envelope. As in Kafka, the broker only has to be known. One that still
-// runs learns of it from its next heartbeat, and ends.
+// This file handles UnregisterBroker (64), forwarded in an Envelope. As in Kafka, the only condition is that the
+// broker is registered. A broker that is still running finds out from its next heartbeat and stops.
 
 func unregister(req *kmsg.UnregisterBrokerRequest, propose proposer) (kmsg.Response, error) {
 	_, err := propose(state.UnregisterBroker{ID: req.BrokerID})

@@ -12,11 +12,11 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// UpdateFeatures (57), in an Envelope: finalizes levels of features, all or none. Every node runs the
-// same code, so no registration has to be asked what its broker supports. No downgrade loses anything,
-// so a safe one and an unsafe one are the same.
+// This file handles UpdateFeatures (57), forwarded in an Envelope. It finalizes feature levels atomically. Every node
+// runs the same code, so there is no need to check which levels each broker supports. No downgrade loses data, so
+// safe and unsafe downgrades are the same.
 
-func (a *active) updateFeatures(req *kmsg.UpdateFeaturesRequest, propose proposer) (kmsg.Response, error) {
+func (a *activeCoordinator) updateFeatures(req *kmsg.UpdateFeaturesRequest, propose proposer) (kmsg.Response, error) {
 	updates, err := featureUpdates(req)
 	if len(updates) > 0 {
 		_, err = propose(state.UpdateFeatures{Updates: updates, ValidateOnly: req.ValidateOnly})
@@ -44,7 +44,7 @@ func featureUpdates(req *kmsg.UpdateFeaturesRequest) (updates []state.FeatureUpd
 			return nil, fmt.Errorf("%w: %s: type %d is neither an upgrade (1) nor a downgrade (2, 3)", metadata.ErrInvalidUpdateVersion, u.Feature, u.UpgradeType)
 		}
 		if slices.ContainsFunc(updates, func(other state.FeatureUpdate) bool { return other.Name == u.Feature }) {
-			return nil, fmt.Errorf("%w: feature %s is there more than once", metadata.ErrInvalidRequest, u.Feature)
+			return nil, fmt.Errorf("%w: feature %s is listed more than once", metadata.ErrInvalidRequest, u.Feature)
 		}
 		updates = append(updates, state.FeatureUpdate{
 			Name: u.Feature, Level: u.MaxVersionLevel, Downgrade: u.AllowDowngrade || u.UpgradeType > metadata.Upgrade,

@@ -5,35 +5,35 @@ import (
 	"time"
 )
 
-// sessions is what the active coordinator knows about which brokers are alive. It is pure: the time
-// is passed in. A session belongs to one broker epoch; each heartbeat extends it by another
-// timeout. Sessions do not say whether a broker is fenced, which is in the image.
+// sessions tracks on the active coordinator which brokers are alive. It is pure: the caller passes in the time. A
+// session belongs to one broker epoch, and each heartbeat restarts its timeout. Whether a broker is fenced is
+// recorded in the image, not here.
 //
-// A heartbeat of an unfenced broker that has not applied what another one had applied one timeout ago
-// does not count: such a broker is as good as silent, because all others would have to wait for it.
-// What nobody has applied yet is held against nobody. To make the logs of a big topic may take all
-// brokers many sessions, and to fence them all would leave every partition without a leader.
+// The heartbeat of an unfenced broker does not count if the broker has not applied the metadata that another broker
+// had applied one timeout ago, because all other brokers would have to wait for it. Metadata that no broker has
+// applied yet is not required of any. Creating the logs of a large topic may take all brokers many session timeouts,
+// and fencing them all would leave every partition without a leader.
 type sessions struct {
 	timeout time.Duration
 	live    map[int32]*session
-	marks   []mark // how far some broker had applied the metadata log at certain times, oldest first
+	marks   []offsetMark // the highest metadata offset that any broker had applied at certain times, oldest first
 }
 
 type session struct {
 	epoch int64
-	until time.Time // when silence ends the session
+	until time.Time // when the session expires without another heartbeat
 	since time.Time // the last heartbeat that counted, or the beginning of the session
 	// applied is the newest metadata offset that the broker reported; -1 before its first
 	// heartbeat.
 	applied int64
 }
 
-type mark struct {
+type offsetMark struct {
 	at     time.Time
 	offset int64
 }
 
-// An expiry is the end of a session because of silence.
+// An expiry describes a session that has timed out.
 type expiry struct {
 	id     int32
 	epoch  int64
@@ -57,16 +57,16 @@ func (s *sessions) heartbeat(id int32, epoch, applied int64, fenced bool, now ti
 		b = s.live[id]
 	}
 	b.applied = max(b.applied, applied)
-	s.note(applied, now)
-	if !fenced && b.applied < s.due(now) {
+	s.addMark(applied, now)
+	if !fenced && b.applied < s.requiredOffset(now) {
 		return
 	}
 	b.since, b.until = now, now.Add(s.timeout)
 }
 
-// follows records how far a broker has applied the metadata log, without extending its session, and
-// reports whether that is further than before.
-func (s *sessions) follows(id int32, epoch, applied int64) bool {
+// recordApplied records the metadata offset that a broker has applied, without extending its session. It reports
+// whether the offset has advanced.
+func (s *sessions) recordApplied(id int32, epoch, applied int64) bool {
 	b := s.live[id]
 	if b == nil || b.epoch != epoch || applied <= b.applied {
 		return false
@@ -100,10 +100,10 @@ func (s *sessions) applied(id int32, epoch int64) int64 {
 	return -1
 }
 
-// note records how far a broker has applied the metadata log.
-func (s *sessions) note(applied int64, now time.Time) {
+// addMark records the time at which an offset was first applied by any broker, and drops obsolete marks.
+func (s *sessions) addMark(applied int64, now time.Time) {
 	if n := len(s.marks); n == 0 || s.marks[n-1].offset < applied {
-		s.marks = append(s.marks, mark{now, applied})
+		s.marks = append(s.marks, offsetMark{now, applied})
 	}
 	// Of the marks that are at least one timeout old, only the newest matters.
 	for len(s.marks) > 1 && !now.Before(s.marks[1].at.Add(s.timeout)) {
@@ -111,8 +111,8 @@ func (s *sessions) note(applied int64, now time.Time) {
 	}
 }
 
-// due returns the offset that an unfenced broker must have applied by now.
-func (s *sessions) due(now time.Time) int64 {
+// requiredOffset returns the metadata offset that an unfenced broker must have applied by now.
+func (s *sessions) requiredOffset(now time.Time) int64 {
 	due := int64(-1)
 	for _, m := range s.marks {
 		if now.Before(m.at.Add(s.timeout)) {
@@ -123,7 +123,7 @@ func (s *sessions) due(now time.Time) int64 {
 	return due
 }
 
-// expired removes and returns the sessions that silence has ended by now, sorted by broker id.
+// expired removes and returns the sessions that have timed out by now, sorted by broker id.
 func (s *sessions) expired(now time.Time) []expiry {
 	var gone []expiry
 	for id, b := range s.live {
@@ -136,7 +136,7 @@ func (s *sessions) expired(now time.Time) []expiry {
 	return gone
 }
 
-// next returns when the next session ends if nothing is heard; zero if there is no session.
+// next returns when the next session expires without further heartbeats, or the zero time if there is no session.
 func (s *sessions) next() time.Time {
 	var first time.Time
 	for _, b := range s.live {
@@ -147,12 +147,12 @@ func (s *sessions) next() time.Time {
 	return first
 }
 
-// renew makes every session a full one, because it was this node that did not listen.
+// renew restarts the timeout of every session. It is called when this node may have missed heartbeats.
 func (s *sessions) renew(now time.Time) {
 	for _, b := range s.live {
 		b.until = now.Add(s.timeout)
 	}
 	if n := len(s.marks); n > 0 {
-		s.marks = []mark{{now, s.marks[n-1].offset}}
+		s.marks = []offsetMark{{now, s.marks[n-1].offset}}
 	}
 }

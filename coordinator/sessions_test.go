@@ -41,14 +41,14 @@ func TestANewEpochIsANewSession(t *testing.T) {
 	s.begin(1, 7, at(0))
 	s.heartbeat(1, 7, 50, false, at(100))
 	s.begin(1, 60, at(500))
-	require.EqualValues(t, -1, s.applied(1, 60), "what the older process had applied says nothing of this one")
+	require.EqualValues(t, -1, s.applied(1, 60), "the previous process's offset does not carry over")
 	s.end(1, 7) // a late end of the older session
 	_, live := s.alive(1, at(1499))
 	require.True(t, live)
 	require.Len(t, s.expired(at(1500)), 1)
 }
 
-func TestABrokerThatDoesNotApplyIsAsGoodAsSilent(t *testing.T) {
+func TestSessions_LaggingBrokerExpires(t *testing.T) {
 	s := newSessions(time.Second)
 	s.heartbeat(1, 5, 10, false, at(0))
 	s.heartbeat(2, 6, 10, false, at(0))
@@ -66,33 +66,33 @@ func TestABrokerThatDoesNotApplyIsAsGoodAsSilent(t *testing.T) {
 	require.Equal(t, []expiry{{2, 6, time.Second}}, s.expired(at(2000)), "its last heartbeat that counted was at 1000 ms")
 	s.heartbeat(2, 6, 11, false, at(2100))
 	_, live := s.alive(2, at(2100))
-	require.True(t, live, "once it has applied, it lives again")
+	require.True(t, live, "the broker has a session again once it has caught up")
 }
 
 func TestAFencedBrokerMayTakeItsTimeToCatchUp(t *testing.T) {
 	s := newSessions(time.Second)
-	s.note(100, at(0))
+	s.addMark(100, at(0))
 	for ms := 0; ms < 5000; ms += 200 {
 		s.heartbeat(1, 5, 3, true, at(ms))
 		require.Empty(t, s.expired(at(ms)))
 	}
 }
 
-func TestMarksStayFew(t *testing.T) {
+func TestSessions_OffsetMarksAreBounded(t *testing.T) {
 	s := newSessions(time.Second)
 	for ms := range 10_000 {
-		s.note(int64(ms), at(ms))
+		s.addMark(int64(ms), at(ms))
 		require.LessOrEqual(t, len(s.marks), 1002)
 	}
-	require.EqualValues(t, 8999, s.due(at(9999)))
+	require.EqualValues(t, 8999, s.requiredOffset(at(9999)))
 }
 
-func TestANodeThatSleptBlamesNobody(t *testing.T) {
+func TestSessions_RenewRestartsTimeouts(t *testing.T) {
 	s := newSessions(time.Second)
-	s.note(5, at(0))
+	s.addMark(5, at(0))
 	s.begin(1, 7, at(0))
 	s.renew(at(3000))
-	require.EqualValues(t, -1, s.due(at(3999)), "what came while it slept is due a session from now")
+	require.EqualValues(t, -1, s.requiredOffset(at(3999)), "brokers get a full timeout to apply earlier metadata")
 	require.Empty(t, s.expired(at(3999)))
 	require.Len(t, s.expired(at(4000)), 1)
 }

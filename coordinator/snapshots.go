@@ -26,7 +26,7 @@ import (
 // while the disk is used.
 type snapshots struct {
 	fs vfs.FS
-	// installed is called for each snapshot before Raft builds on it.
+	// installed is called for each new snapshot, before Raft appends entries after it.
 	installed func(index uint64) error
 	// failed is called when the disk cannot store a snapshot: Raft would retry for ever.
 	failed func(error)
@@ -57,7 +57,7 @@ func openSnapshots(disk vfs.FS, installed func(uint64) error, failed func(error)
 				return nil, err
 			}
 		default:
-			// Skip a rotten snapshot: an older one may do, and if not, covers says so.
+			// Skip a corrupt snapshot. An older one may be sufficient; if it is not, checkCoverage returns an error.
 			if meta, _, err := s.read(name); err == nil {
 				s.list = append(s.list, meta)
 			} else {
@@ -81,9 +81,9 @@ func indexOf(id string) uint64 {
 	return n
 }
 
-// covers returns an error if part of what the node had stored is neither in the newest whole
-// snapshot nor in its log, whose bounds are passed. The node would forget what it had confirmed.
-func (s *snapshots) covers(first, last uint64) error {
+// checkCoverage returns an error if some entries that the node had stored are neither in the newest intact snapshot
+// nor in the log, which spans first to last. The node would otherwise forget entries that it had acknowledged.
+func (s *snapshots) checkCoverage(first, last uint64) error {
 	snap := s.newest()
 	switch {
 	case first > snap+1:
@@ -158,7 +158,7 @@ func (s *snapshots) read(id string) (*raft.SnapshotMeta, []byte, error) {
 	return meta, r.b, nil
 }
 
-// snapshotSink collects one snapshot in memory, where its state came from anyway.
+// snapshotSink buffers one snapshot in memory. That is acceptable because the whole state is in memory anyway.
 type snapshotSink struct {
 	store *snapshots
 	meta  raft.SnapshotMeta

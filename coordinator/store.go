@@ -13,10 +13,9 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// durable is everything that Raft keeps: its log, its term and vote, its snapshots.
-// Everything is durable before a call returns. store keeps it on any vfs.FS, boltStore in a
-// database file of the real machine.
-type durable interface {
+// raftStorage is everything that Raft persists: its log, its term and vote, and its snapshots. Every write is durable
+// before the call returns. store implements it on any vfs.FS, and boltStore in a database file on the real machine.
+type raftStorage interface {
 	raft.LogStore
 	raft.StableStore
 	Snapshots() raft.SnapshotStore
@@ -26,24 +25,23 @@ type durable interface {
 // store keeps Raft's log, term and vote in one journal, and a copy in memory that serves all reads.
 // Raft bounds the log by its snapshots, so the copy is small.
 //
-// A disk failure ends the node: failed is called once, and every write to the store fails from
-// then on. Raft itself would panic if its term could not be saved, and take the user's process
-// along. So the goroutine that tries to save the term ends instead (runtime.Goexit), as it
-// would if the node crashed.
+// A disk failure stops the node: failed is called once, and every later write to the store fails. Raft itself would
+// panic if it could not save its term, which would end the user's process. So the goroutine that tries to save the
+// term exits instead (runtime.Goexit), as it would if the node crashed.
 //
-// Writes take turns; readers never wait for the disk.
+// Writes are serialized; readers never wait for the disk.
 type store struct {
 	writing chan struct{} // one slot: held while the journal is written
 	journal *journal
 	snaps   *snapshots
 	failed  func(error)
-	broken  error // under writing: the first disk failure
-	garbage int   // under writing: bytes of the journal that a rewrite would free
+	broken  error // guarded by writing: the first disk failure
+	garbage int   // guarded by writing: bytes of the journal that a rewrite would free
 
-	mu    sync.Mutex
-	first uint64     // index of log[0]
-	log   []raft.Log // dense
-	kept  map[string][]byte
+	mu     sync.Mutex
+	first  uint64     // index of log[0]
+	log    []raft.Log // consecutive entries, without gaps
+	stable map[string][]byte
 }
 
 // rewriteAt is how many bytes of the journal may be garbage before it is rewritten.
@@ -52,7 +50,7 @@ const rewriteAt = 1 << 20
 // openStore opens the store on disk. When the disk fails later, failed is called on the goroutine
 // that called the failing method.
 func openStore(disk vfs.FS, failed func(error)) (*store, error) {
-	s := &store{writing: make(chan struct{}, 1), failed: failed, kept: map[string][]byte{}}
+	s := &store{writing: make(chan struct{}, 1), failed: failed, stable: map[string][]byte{}}
 	var err error
 	if s.snaps, err = openSnapshots(disk, s.installed, failed); err != nil {
 		return nil, err
@@ -69,7 +67,7 @@ func openStore(disk vfs.FS, failed func(error)) (*store, error) {
 
 // reconcile makes log and snapshots consistent after a crash between writing the two.
 func (s *store) reconcile() error {
-	if err := s.snaps.covers(s.bounds()); err != nil {
+	if err := s.snaps.checkCoverage(s.bounds()); err != nil {
 		return err
 	}
 	return s.installed(s.snaps.newest())
@@ -96,35 +94,35 @@ func (s *store) write(ops []byte) error {
 		return s.broken
 	}
 	if err := s.journal.append(ops); err != nil {
-		return s.breakdown(err)
+		return s.markFailed(err)
 	}
 	if err := s.replay(ops); err != nil {
-		return s.breakdown(err)
+		return s.markFailed(err)
 	}
 	if s.garbage < rewriteAt {
 		return nil
 	}
 	s.garbage = 0
-	if err := s.journal.rewrite(s.everything); err != nil {
-		return s.breakdown(err)
+	if err := s.journal.rewrite(s.encodeAll); err != nil {
+		return s.markFailed(err)
 	}
 	return nil
 }
 
-// breakdown records that the disk failed: no later write can be trusted.
-func (s *store) breakdown(err error) error {
+// markFailed records and reports a disk failure. All later writes fail, because they could not be trusted.
+func (s *store) markFailed(err error) error {
 	s.broken = fmt.Errorf("the disk of this coordinator node failed: %w", err)
 	s.failed(s.broken)
 	return s.broken
 }
 
-// everything yields the whole state, in batches that are valid until the next one.
-func (s *store) everything(yield func(ops []byte) bool) {
+// encodeAll yields the whole state as batches of operations. Each batch is valid only until the next one is yielded.
+func (s *store) encodeAll(yield func(ops []byte) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var ops []byte
-	for k, v := range s.kept {
-		ops = appendKeep(ops, k, v)
+	for k, v := range s.stable {
+		ops = appendSet(ops, k, v)
 	}
 	for i := range s.log {
 		if len(ops) >= journalBatch {
@@ -179,9 +177,9 @@ func (s *store) StoreLogs(logs []*raft.Log) error {
 	var ops []byte
 	if _, last := s.bounds(); last != 0 && logs[0].Index != last+1 {
 		if logs[0].Index <= last {
-			return fmt.Errorf("entry %d is there already; the newest is %d", logs[0].Index, last)
+			return fmt.Errorf("entry %d already exists; the newest is %d", logs[0].Index, last)
 		}
-		ops = appendDrop(ops, logs[0].Index)
+		ops = appendDropPrefix(ops, logs[0].Index)
 	}
 	for _, l := range logs {
 		if len(ops) >= journalBatch {
@@ -203,25 +201,25 @@ func (s *store) DeleteRange(lo, hi uint64) error {
 	case last == 0 || hi < first || lo > last:
 		return nil
 	case lo <= first:
-		return s.write(appendDrop(nil, hi+1))
+		return s.write(appendDropPrefix(nil, hi+1))
 	case hi >= last:
-		return s.write(appendCut(nil, lo))
+		return s.write(appendTruncateSuffix(nil, lo))
 	}
 	return fmt.Errorf("entries %d to %d lie in the middle of %d to %d", lo, hi, first, last)
 }
 
-// installed is called for a new snapshot. It drops a log that ends before the snapshot: the
-// snapshot came from another node, and nothing says that the two agree.
+// installed is called for a new snapshot. It drops a log that ends before the snapshot, because such a snapshot came
+// from another node and the log may conflict with it.
 func (s *store) installed(snapshot uint64) error {
 	if _, last := s.bounds(); last == 0 || last >= snapshot {
 		return nil
 	}
-	return s.write(appendDrop(nil, snapshot+1))
+	return s.write(appendDropPrefix(nil, snapshot+1))
 }
 
 // Set stores a value. If the disk fails, the calling goroutine ends.
 func (s *store) Set(key, val []byte) error {
-	if err := s.write(appendKeep(nil, string(key), val)); err != nil {
+	if err := s.write(appendSet(nil, string(key), val)); err != nil {
 		runtime.Goexit()
 	}
 	return nil
@@ -231,7 +229,7 @@ func (s *store) Set(key, val []byte) error {
 func (s *store) Get(key []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.kept[string(key)], nil // the slice is never written to
+	return s.stable[string(key)], nil // the slice is never written to
 }
 
 // SetUint64 is like Set, for numbers.
@@ -261,18 +259,18 @@ func (s *store) replay(ops []byte) error {
 		switch op := r.byte(); op {
 		case opEntry:
 			r.entry(s)
-		case opCut:
+		case opTruncateSuffix:
 			if from := r.uvarint(); r.err == nil && from >= s.first {
 				s.log = s.log[:min(from-s.first, uint64(len(s.log)))]
 				s.garbage += 64
 			}
-		case opDrop:
+		case opDropPrefix:
 			if below := r.uvarint(); r.err == nil && below > s.first {
 				s.dropLocked(below)
 			}
-		case opKeep:
+		case opSet:
 			k, v := r.bytes(), r.bytes()
-			s.kept[string(k)] = slices.Clone(v)
+			s.stable[string(k)] = slices.Clone(v)
 			s.garbage += before - len(r.b)
 		default:
 			return fmt.Errorf("unknown operation %d", op)

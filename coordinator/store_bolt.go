@@ -20,13 +20,12 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// boltStore keeps Raft's log, term and vote in one database file, with the newest entries in memory
-// too, and the snapshots beside it. The database writes and syncs by itself, so the gate and the
-// disk's faults apply to a transaction as a whole, before it begins, and an incarnation that is
-// paused or dead writes nothing.
+// boltStore keeps Raft's log, term and vote in one bbolt database file, caches the newest entries in memory, and
+// stores the snapshots in the same directory. bbolt writes and syncs without going through vfs, so the gate and
+// injected disk faults are checked once before each transaction. An incarnation that is paused or dead therefore
+// writes nothing.
 //
-// As with store, a failure of the real disk ends the node, and it ends the goroutine
-// that tries to save a term.
+// As with store, a failure of the real disk stops the node, and a goroutine that tries to save a term exits.
 type boltStore struct {
 	*raft.LogCache // reads and writes the database
 	db             *raftboltdb.BoltStore
@@ -42,13 +41,13 @@ type boltStore struct {
 
 const (
 	cachedEntries = 512
-	// openPatience is how long to wait for an ending incarnation to release the database.
-	openPatience = 5 * time.Second
+	// openTimeout is how long to wait for the previous incarnation to release the database.
+	openTimeout = 5 * time.Second
 )
 
-// openDatabase opens the node's database, or creates it in a new directory. It refuses a directory
-// that has lost its database, because the node would forget how it voted.
-func openDatabase(n *Node) (durable, error) {
+// openDatabase opens the node's database, or creates it in a new directory. It rejects a used directory whose
+// database is missing, because the node would forget how it voted.
+func openDatabase(n *Node) (raftStorage, error) {
 	if err := n.cfg.Gate.Pass(); err != nil {
 		return nil, err
 	}
@@ -103,7 +102,7 @@ func openBolt(path string) (db *raftboltdb.BoltStore, err error) {
 		Path:                    path,
 		MsgpackUseNewTimeFormat: true, // must not change during the life of a file
 		BoltOptions: &bbolt.Options{
-			Timeout: openPatience, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType,
+			Timeout: openTimeout, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType,
 		},
 	})
 }
@@ -118,14 +117,14 @@ func (s *boltStore) reconcile() error {
 	if err != nil {
 		return err
 	}
-	if err := s.snaps.covers(first, last); err != nil {
+	if err := s.snaps.checkCoverage(first, last); err != nil {
 		return fmt.Errorf("%w: restore the directory, or use another one for a new cluster", err)
 	}
 	return s.installed(s.snaps.newest())
 }
 
-// installed is called for a new snapshot. It drops a log that ends before the snapshot: the
-// snapshot came from another node, and nothing says that the two agree.
+// installed is called for a new snapshot. It drops a log that ends before the snapshot, because such a snapshot came
+// from another node and the log may conflict with it.
 func (s *boltStore) installed(snapshot uint64) error {
 	last, err := s.db.LastIndex()
 	if err != nil || last == 0 || last >= snapshot {
@@ -137,13 +136,13 @@ func (s *boltStore) installed(snapshot uint64) error {
 func (s *boltStore) Snapshots() raft.SnapshotStore { return s.snaps }
 
 func (s *boltStore) Close() error {
-	_, _ = s.breakdown(errStoreClosed) // unless the store failed before
+	_, _ = s.markFailed(errStoreClosed) // unless the store failed before
 	return s.db.Close()
 }
 
-// breakdown records err if it is the first failure. It returns whether it is, and the first
+// markFailed records err if it is the store's first failure, and reports whether it was. It also returns the first
 // failure.
-func (s *boltStore) breakdown(err error) (first bool, why error) {
+func (s *boltStore) markFailed(err error) (first bool, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.broken == nil {
@@ -173,7 +172,7 @@ func (s *boltStore) write(do func() error) error {
 	if err == nil || errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, gate.ErrShut) {
 		return err
 	}
-	first, err := s.breakdown(fmt.Errorf("the disk of this coordinator node failed: %w", err))
+	first, err := s.markFailed(fmt.Errorf("the disk of this coordinator node failed: %w", err))
 	if first {
 		s.failed(err)
 	}
@@ -197,7 +196,7 @@ func (s *boltStore) StoreLogs(logs []*raft.Log) error {
 		if err != nil {
 			return err
 		}
-		return s.LogCache.StoreLogs(summed(logs))
+		return s.LogCache.StoreLogs(withChecksums(logs))
 	})
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// onDisk returns a node with a directory, which is not started.
-func onDisk(t *testing.T, dir string, g *gate.Gate) *Node {
+// unstartedNode returns a node that is configured with a directory but not started.
+func unstartedNode(t *testing.T, dir string, g *gate.Gate) *Node {
 	t.Helper()
 	disk, err := vfs.NewOS(dir)
 	require.NoError(t, err)
@@ -25,7 +25,7 @@ func onDisk(t *testing.T, dir string, g *gate.Gate) *Node {
 
 func mustOpenDatabase(t *testing.T, dir string) *boltStore {
 	t.Helper()
-	d, err := openDatabase(onDisk(t, dir, nil))
+	d, err := openDatabase(unstartedNode(t, dir, nil))
 	require.NoError(t, err)
 	return d.(*boltStore)
 }
@@ -39,7 +39,7 @@ func requireBounds(t *testing.T, s *boltStore, first, last uint64) {
 	require.Equal(t, []uint64{first, last}, []uint64{f, l})
 }
 
-func snapshotAt(t *testing.T, s durable, index uint64) {
+func snapshotAt(t *testing.T, s raftStorage, index uint64) {
 	t.Helper()
 	sink, err := s.Snapshots().Create(raft.SnapshotVersionMax, index, 5, raft.Configuration{}, 1, nil)
 	require.NoError(t, err)
@@ -48,7 +48,7 @@ func snapshotAt(t *testing.T, s durable, index uint64) {
 	require.NoError(t, sink.Close())
 }
 
-func TestDatabaseKeepsWhatItPromised(t *testing.T) {
+func TestDatabase_KeepsAcknowledgedWrites(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpenDatabase(t, dir)
 	term, err := s.GetUint64([]byte("term"))
@@ -91,11 +91,11 @@ func TestDatabaseDropsALogThatASnapshotHasOvertaken(t *testing.T) {
 	requireBounds(t, s, 0, 0)
 	require.NoError(t, s.StoreLogs(entries(5, 101, 103)))
 	requireBounds(t, s, 101, 103)
-	require.NoError(t, s.StoreLogs(entries(6, 200, 201)), "without the snapshot being told of: the gap says the same")
+	require.NoError(t, s.StoreLogs(entries(6, 200, 201)), "a gap drops the older entries even without a snapshot")
 	requireBounds(t, s, 200, 201)
 	require.ErrorIs(t, s.GetLog(103, new(raft.Log)), raft.ErrLogNotFound)
 	require.NoError(t, s.Close())
-	_, err := openDatabase(onDisk(t, dir, nil))
+	_, err := openDatabase(unstartedNode(t, dir, nil))
 	require.ErrorContains(t, err, "the log starts at entry 200, but the newest whole snapshot ends at 100")
 }
 
@@ -106,14 +106,14 @@ func TestDatabaseIsNotOpenedWithoutItsOnlySnapshot(t *testing.T) {
 	snapshotAt(t, s, 100)
 	require.NoError(t, s.Close())
 	require.NoError(t, os.Truncate(filepath.Join(dir, s.snaps.list[0].ID), 20))
-	_, err := openDatabase(onDisk(t, dir, nil))
+	_, err := openDatabase(unstartedNode(t, dir, nil))
 	require.ErrorContains(t, err, "the snapshot of entry 100 is damaged")
 }
 
 // A dead incarnation writes nothing more, and Raft does not panic because of that.
 func TestADeadIncarnationWritesNothing(t *testing.T) {
 	dir, g := t.TempDir(), gate.New()
-	d, err := openDatabase(onDisk(t, dir, g))
+	d, err := openDatabase(unstartedNode(t, dir, g))
 	require.NoError(t, err)
 	g.Shut()
 	require.ErrorIs(t, d.StoreLogs(entries(1, 1, 1)), gate.ErrShut)
@@ -132,7 +132,7 @@ func TestADeadIncarnationWritesNothing(t *testing.T) {
 	require.NoError(t, s.Close())
 }
 
-func TestADirectoryThatIsNotTheNodesIsRefused(t *testing.T) {
+func TestDatabase_RejectsForeignOrDamagedDirectory(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil func(t *testing.T, dir string, n *Node)
 		says  string
@@ -150,12 +150,12 @@ func TestADirectoryThatIsNotTheNodesIsRefused(t *testing.T) {
 		}, "raft.db: "},
 		"half a database": {func(t *testing.T, dir string, _ *Node) {
 			require.NoError(t, os.Truncate(filepath.Join(dir, "raft.db"), 1<<13))
-		}, "raft.db: the database is damaged: its pages do not lead to each other: restore it"},
+		}, "raft.db: the database is damaged: its page references are invalid: restore it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			require.NoError(t, mustOpenDatabase(t, dir).Close())
-			n := onDisk(t, dir, nil)
+			n := unstartedNode(t, dir, nil)
 			c.spoil(t, dir, n)
 			_, err := openDatabase(n)
 			require.ErrorContains(t, err, c.says)
@@ -163,12 +163,13 @@ func TestADirectoryThatIsNotTheNodesIsRefused(t *testing.T) {
 	}
 }
 
-// An entry from a leader with a database already has a checksum. One that an older version stored has no receipt.
-func TestDatabase_KeepsReceipts(t *testing.T) {
+// An entry from a leader with a database already has a checksum. One that an older version stored has no submission
+// id.
+func TestDatabase_KeepsSubmissionIDs(t *testing.T) {
 	dir, logs := t.TempDir(), entries(1, 1, 3)
-	logs[1].Extensions, logs[2].Extensions = receipt(2, 7), receipt(3, 8)
+	logs[1].Extensions, logs[2].Extensions = submissionID(2, 7), submissionID(3, 8)
 	s := mustOpenDatabase(t, dir)
-	require.NoError(t, s.StoreLogs(append(summed(logs[:2]), logs[2])))
+	require.NoError(t, s.StoreLogs(append(withChecksums(logs[:2]), logs[2])))
 	require.NoError(t, s.Close())
 
 	s = mustOpenDatabase(t, dir)
@@ -176,7 +177,7 @@ func TestDatabase_KeepsReceipts(t *testing.T) {
 	for i, want := range []int32{noNode, 2, 3} {
 		var l raft.Log
 		require.NoError(t, s.GetLog(uint64(i+1), &l))
-		node, _ := parseReceipt(l.Extensions)
+		node, _ := parseSubmissionID(l.Extensions)
 		require.Equal(t, want, node)
 	}
 }

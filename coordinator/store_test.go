@@ -33,8 +33,8 @@ func requireEntry(t require.TestingT, s *store, term, index uint64) {
 	require.Equal(t, *entries(term, index, index)[0], l)
 }
 
-// What the store has confirmed survives a process crash without closing, and a power loss.
-func TestStoreKeepsWhatItPromised(t *testing.T) {
+// Acknowledged writes survive a process crash without Close, and a power loss.
+func TestStore_KeepsAcknowledgedWrites(t *testing.T) {
 	disk := vfs.NewMem(1)
 	s := mustOpenStore(t, disk)
 	require.NoError(t, s.StoreLogs(entries(1, 1, 5)))
@@ -87,8 +87,8 @@ func TestStoreIsRewrittenWhenMostOfItIsDead(t *testing.T) {
 	require.NoError(t, s.StoreLog(&raft.Log{Index: 65, Term: 9}))
 }
 
-// A batch that is too large to be read again would be cut off as a torn tail: the node would forget
-// its log, its term and its vote.
+// A batch that is too large to be read again would be truncated as a torn tail, and the node would forget its log,
+// its term and its vote.
 func TestStoreWritesNoBatchThatItWouldNotRead(t *testing.T) {
 	disk, failures := vfs.NewMem(1), 0
 	s, err := openStore(disk, func(error) { failures++ })
@@ -101,7 +101,7 @@ func TestStoreWritesNoBatchThatItWouldNotRead(t *testing.T) {
 	}
 	require.NoError(t, s.StoreLogs(logs))
 	takeSnapshot(t, s, 3, 1, "three")
-	require.NoError(t, s.DeleteRange(1, 3)) // has the journal rewritten
+	require.NoError(t, s.DeleteRange(1, 3)) // triggers a rewrite of the journal
 	require.Less(t, s.journal.end, int64(8*journalBatch/2))
 	require.Zero(t, failures)
 	require.Error(t, s.StoreLog(&raft.Log{Index: 11, Term: 1, Data: make([]byte, 2*journalBatch)}))
@@ -115,8 +115,8 @@ func TestStoreWritesNoBatchThatItWouldNotRead(t *testing.T) {
 	require.EqualValues(t, 9, term)
 }
 
-// A torn tail was never confirmed to anybody and is cut off. A hole in the middle means that the
-// disk lost what it had synced, and the node must not go on as if it had never voted.
+// A torn tail was never acknowledged, so it is truncated. Corruption in the middle means that the disk lost synced
+// data, and the node must not continue as if it had never voted.
 func TestStoreCutsATornTailAndRefusesAHole(t *testing.T) {
 	write := func(disk vfs.FS) (ends []int64) {
 		s := mustOpenStore(t, disk)
@@ -159,7 +159,7 @@ func TestStoreRefusesARewrittenJournalThatIsDamaged(t *testing.T) {
 	s := mustOpenStore(t, disk)
 	require.NoError(t, s.SetUint64([]byte("term"), 9))
 	require.NoError(t, s.StoreLogs(entries(1, 1, 3)))
-	require.NoError(t, s.journal.rewrite(s.everything))
+	require.NoError(t, s.journal.rewrite(s.encodeAll))
 	flip(t, s.journal.file, journalHeader)
 	require.NoError(t, s.Close())
 	_, err := openStore(disk, func(error) {})
@@ -189,7 +189,7 @@ func TestInstalledSnapshotDropsAnOlderLog(t *testing.T) {
 	first, _ := s.bounds()
 	require.EqualValues(t, 101, first)
 
-	// If the store is not told of the snapshot, the gap has the same effect.
+	// Without a snapshot, a gap in the indexes has the same effect.
 	require.NoError(t, s.StoreLogs(entries(6, 200, 201)))
 	first, last = s.bounds()
 	require.EqualValues(t, 200, first)
@@ -231,13 +231,13 @@ func TestSnapshotsSurviveAndTheNewestComesFirst(t *testing.T) {
 	require.Equal(t, "coordinator-1:9091", string(meta.Configuration.Servers[0].Address))
 }
 
-func TestRottenSnapshotIsPassedOver(t *testing.T) {
+func TestStore_SkipsCorruptSnapshot(t *testing.T) {
 	disk := vfs.NewMem(1)
 	s := mustOpenStore(t, disk)
 	require.NoError(t, s.StoreLogs(entries(1, 1, 20)))
 	takeSnapshot(t, s, 10, 1, "ten")
 	takeSnapshot(t, s, 20, 1, "twenty")
-	closeAndRot(t, disk, s, 30)
+	closeAndCorrupt(t, disk, s, 30)
 
 	s = mustOpenStore(t, disk)
 	require.EqualValues(t, 10, s.snaps.newest())
@@ -247,8 +247,8 @@ func TestRottenSnapshotIsPassedOver(t *testing.T) {
 	require.ErrorContains(t, err, "the log starts at entry 16")
 }
 
-// closeAndRot closes a store and flips a bit of its newest snapshot.
-func closeAndRot(t *testing.T, disk vfs.FS, s *store, at int64) {
+// closeAndCorrupt closes a store and flips a bit of its newest snapshot.
+func closeAndCorrupt(t *testing.T, disk vfs.FS, s *store, at int64) {
 	t.Helper()
 	f, err := disk.Open(s.snaps.list[0].ID)
 	require.NoError(t, err)
@@ -256,21 +256,21 @@ func closeAndRot(t *testing.T, disk vfs.FS, s *store, at int64) {
 	require.NoError(t, s.Close())
 }
 
-// A snapshot of another node has replaced the whole log, and rots. Without it the node would confirm
-// entries anew that it had confirmed before.
+// A snapshot from another node has replaced the whole log, and is then corrupted. Without it the node would forget
+// entries that it had acknowledged.
 func TestStoreIsNotOpenedWithoutItsOnlySnapshot(t *testing.T) {
 	disk := vfs.NewMem(1)
 	s := mustOpenStore(t, disk)
 	require.NoError(t, s.StoreLogs(entries(1, 1, 5)))
 	takeSnapshot(t, s, 3, 1, "three")
 	takeSnapshot(t, s, 100, 3, "a hundred")
-	closeAndRot(t, disk, s, 20)
+	closeAndCorrupt(t, disk, s, 20)
 	_, err := openStore(disk, func(error) {})
 	require.ErrorContains(t, err, "the snapshot of entry 100 is damaged")
 }
 
-// TestStoreIsALog compares the store with a plain map, through crashes of both kinds.
-func TestStoreIsALog(t *testing.T) {
+// TestStore_MatchesModel compares the store with a plain map, through crashes of both kinds.
+func TestStore_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk := vfs.NewMem(rapid.Uint64().Draw(t, "seed"))
 		s := mustOpenStore(t, disk)
@@ -349,6 +349,6 @@ func TestBrokenDiskEndsTheGoroutineNotTheProcess(t *testing.T) {
 	<-done
 	require.False(t, returned)
 	heal()
-	require.Error(t, s.StoreLogs(entries(1, 1, 1)), "what failed once is not trusted again")
+	require.Error(t, s.StoreLogs(entries(1, 1, 1)), "the store stays failed after the disk recovers")
 	require.Len(t, failures, 1)
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A partition's directory is named after its topic. On Windows and macOS, some names that Kafka allows
-// cannot have a directory of their own, and every broker that was assigned such a partition would fail.
-// So the active coordinator rejects these names. All disks of a cluster are in one data directory,
-// so the coordinator's own disk shows the rules.
+// A partition's directory is named after its topic. On Windows and macOS, some names that Kafka allows cannot have a
+// directory of their own, and every broker that was assigned such a partition would fail. So the active coordinator
+// rejects these names. All disks of a cluster are in one data directory, so the naming rules of the coordinator's own
+// disk also apply to the brokers.
 //
-// The check is no part of the state machine, because the Raft log must give the same result on
-// whichever file system it is replayed.
+// The check is not part of the state machine, because replaying the Raft log must give the same result on every file
+// system.
 
 // withStorableNames returns a proposer of CreateTopics commands that rejects the topics whose names the
 // disks cannot store, and passes the others to propose.
-func (a *active) withStorableNames(propose proposer) proposer {
+func (a *activeCoordinator) withStorableNames(propose proposer) proposer {
 	rules := vfs.NameRulesOf(a.n.cfg.FS)
 	if !rules.IgnoresCase && rules.Reserved == nil {
 		return propose
@@ -48,8 +48,8 @@ func (a *active) withStorableNames(propose proposer) proposer {
 	}
 }
 
-// unstorableNames returns the error for each requested name that a disk with these rules cannot store
-// beside the topics of im and the earlier topics of the request.
+// unstorableNames returns an error for each requested name that a disk with these rules cannot store, given the
+// topics of im and the earlier topics of the request.
 func unstorableNames(rules vfs.NameRules, im *metadata.Image, requested []state.NewTopic) map[string]error {
 	taken := map[string]string{} // names by key
 	for _, name := range []string{metadata.OffsetsTopic, metadata.TransactionsTopic} {
@@ -78,8 +78,8 @@ func unstorableNames(rules vfs.NameRules, im *metadata.Image, requested []state.
 	return rejected
 }
 
-// withRejected returns a result for each requested topic, in order. It matches results by name, because
-// decided may be the result of an earlier copy of the request, of which other topics were rejected.
+// withRejected returns a result for each requested topic, in order. It matches results by name, because decided may
+// be the remembered result of an earlier copy of the request, in which different topics were rejected.
 func withRejected(requested []state.NewTopic, decided []state.CreatedTopic, rejected map[string]error) []state.CreatedTopic {
 	byName := make(map[string]state.CreatedTopic, len(decided))
 	for _, t := range decided {

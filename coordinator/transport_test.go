@@ -10,11 +10,10 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// A follower that answers a pipelined request with a newer term, while the leader is about to send
-// the next one, would block the leader's sender for ever, and with it Close. A sender that waits
-// for each answer cannot be blocked like that.
+// If a follower responds to a pipelined request with a newer term while the leader is about to send the next one, the
+// leader's sender blocks forever, and so does Close. A sender that waits for each response cannot block like that.
 func TestReplicationIsNotPipelined(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		n := r.active()
 		peer := n.cfg.Peers[n.cfg.ID%3]
@@ -23,10 +22,10 @@ func TestReplicationIsNotPipelined(t *testing.T) {
 	})
 }
 
-// Raft gives a message of any size the same time, and repeats one that took longer, for ever. Behind
-// it no change of the metadata would be committed any more.
+// Raft's own transport gives every message the same timeout, and retries a slower one forever. No later metadata
+// change would then be committed.
 func TestALargeEntryPassesASlowLink(t *testing.T) {
-	inGroups(t, func(r *rig, bs []*relaying) {
+	withGroupBrokers(t, func(r *testQuorum, bs []*relayingBroker) {
 		var nodes []string
 		for id := range r.size {
 			nodes = append(nodes, event.CoordinatorNode(id+1))
@@ -45,13 +44,13 @@ func TestALargeEntryPassesASlowLink(t *testing.T) {
 	})
 }
 
-func TestALullDelaysNeitherAnEntryNorANodeThatIsBack(t *testing.T) {
-	bubble(t, 3, func(t *testing.T, r *rig) {
+func TestQuiescence_DelaysNoEntryOrRestartedNode(t *testing.T) {
+	withQuorum(t, 3, func(t *testing.T, r *testQuorum) {
 		r.startAll()
 		n := r.active()
 		time.Sleep(10 * time.Second)
 		began := time.Now()
-		require.NoError(t, n.verify(t.Context()))
+		require.NoError(t, n.verifyLeadership(t.Context()))
 		require.Zero(t, time.Since(began))
 
 		time.Sleep(10 * time.Second)

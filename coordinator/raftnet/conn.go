@@ -11,45 +11,47 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// piece is how much must pass within one deadline; a link that is slower would lose Raft's heartbeats
-// anyway. It is also as much memory as a frame gets before its bytes have come, and as is kept afterwards.
-const piece = 64 << 10
+// chunkSize is how many bytes must be written within one deadline; a slower link would lose Raft's heartbeats anyway.
+// It also limits the memory that is allocated for a frame before its bytes arrive, and the size of the buffer that is
+// kept for reuse.
+const chunkSize = 64 << 10
 
-// A conn has frames: a length of four bytes, a kind, and the fields of a message. Its deadlines are about
-// progress, not about a whole frame.
+// A conn sends and receives frames: a four-byte length, a kind, and the fields of a message. Its deadline applies to
+// each read and to each written chunk, not to a whole frame.
 type conn struct {
 	net.Conn
 	in       *bufio.Reader
-	patience time.Duration // how long one read or the write of one piece may take at least; 0: for ever
+	timeout  time.Duration // the minimum time allowed for one read or the write of one chunk; 0 means no limit
 	deadline time.Time
 	fields   fields
 	frame    []byte
-	appended raft.AppendEntriesRequest // the newest: Raft keeps nothing of it but the entries
+	appended raft.AppendEntriesRequest // reused for each received request, because Raft keeps only its entries
 }
 
-func newConn(nc net.Conn, patience time.Duration) *conn {
-	c := &conn{Conn: nc, patience: patience}
+func newConn(nc net.Conn, timeout time.Duration) *conn {
+	c := &conn{Conn: nc, timeout: timeout}
 	c.in = bufio.NewReaderSize(c, 512)
 	return c
 }
 
-// extend moves the deadline only now and then, because that costs more than a heartbeat's bytes.
-func (c *conn) extend() {
-	if c.patience > 0 && time.Until(c.deadline) < c.patience {
-		c.deadline = time.Now().Add(c.patience + c.patience/2)
+// extendDeadline moves the deadline only when less than the timeout remains, because setting a deadline costs more
+// than sending a heartbeat.
+func (c *conn) extendDeadline() {
+	if c.timeout > 0 && time.Until(c.deadline) < c.timeout {
+		c.deadline = time.Now().Add(c.timeout + c.timeout/2)
 		c.SetDeadline(c.deadline)
 	}
 }
 
 func (c *conn) Read(b []byte) (int, error) {
-	c.extend()
+	c.extendDeadline()
 	return c.Conn.Read(b)
 }
 
 func (c *conn) Write(b []byte) (n int, err error) {
 	for m := 0; n < len(b) && err == nil; n += m {
-		c.extend()
-		m, err = c.Conn.Write(b[n:min(n+piece, len(b))])
+		c.extendDeadline()
+		m, err = c.Conn.Write(b[n:min(n+chunkSize, len(b))])
 	}
 	return n, err
 }
@@ -65,12 +67,12 @@ func (c *conn) send(k kind, message any) error {
 }
 
 func (c *conn) reuse(frame []byte) {
-	if cap(frame) <= piece {
+	if cap(frame) <= chunkSize {
 		c.frame = frame
 	}
 }
 
-// receive reads a frame, whose fields are then to be read.
+// receive reads one frame into c.fields, from which the caller then decodes the message.
 func (c *conn) receive() (kind, error) {
 	head, err := c.in.Peek(5)
 	if err != nil {
@@ -78,7 +80,7 @@ func (c *conn) receive() (kind, error) {
 	}
 	size, k, frame := int64(binary.BigEndian.Uint32(head)), kind(head[4]), c.frame[:0]
 	for _, err = c.in.Discard(5); int64(len(frame)) < size && err == nil; {
-		have, more := len(frame), int(min(size-int64(len(frame)), piece))
+		have, more := len(frame), int(min(size-int64(len(frame)), chunkSize))
 		frame = slices.Grow(frame, more)[:have+more]
 		_, err = io.ReadFull(c.in, frame[have:])
 	}
@@ -99,7 +101,7 @@ func (c *conn) receiveRequest() (k kind, req any, err error) {
 	return k, req, c.fields.read(req)
 }
 
-func (c *conn) receiveAnswer(to kind, resp any) error {
+func (c *conn) receiveResponse(to kind, resp any) error {
 	switch k, err := c.receive(); {
 	case err != nil:
 		return err

@@ -11,16 +11,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A loop is a connection that reads what it has written.
-type loop struct {
+// A loopback is a connection that reads what was written to it.
+type loopback struct {
 	net.Conn
 	bytes.Buffer
 }
 
-func (l *loop) Read(b []byte) (int, error)  { return l.Buffer.Read(b) }
-func (l *loop) Write(b []byte) (int, error) { return l.Buffer.Write(b) }
+func (l *loopback) Read(b []byte) (int, error)  { return l.Buffer.Read(b) }
+func (l *loopback) Write(b []byte) (int, error) { return l.Buffer.Write(b) }
 
-// filled gives every field a value of its own, also one that a later release of Raft adds.
+// filled sets every field of a message to a distinct value, including fields that a later release of Raft adds.
 func filled(message any) any {
 	n := int64(0)
 	var fill func(v reflect.Value)
@@ -50,7 +50,7 @@ func filled(message any) any {
 }
 
 func TestEveryFieldArrives(t *testing.T) {
-	c := newConn(new(loop), 0)
+	c := newConn(new(loopback), 0)
 	for k, resp := range map[kind]any{
 		appendEntries: new(raft.AppendEntriesResponse), requestVote: new(raft.RequestVoteResponse), requestPreVote: new(raft.RequestPreVoteResponse),
 		installSnapshot: new(raft.InstallSnapshotResponse), timeoutNow: new(raft.TimeoutNowResponse),
@@ -60,7 +60,7 @@ func TestEveryFieldArrives(t *testing.T) {
 		require.NoError(t, err)
 		answer := reflect.New(reflect.TypeOf(resp).Elem()).Interface()
 		require.NoError(t, c.send(k, filled(resp)))
-		require.NoError(t, c.receiveAnswer(k, answer))
+		require.NoError(t, c.receiveResponse(k, answer))
 		require.Equal(t, resp, answer)
 		require.Equal(t, filled(k.request()), req, "also after the next frame")
 	}
@@ -68,19 +68,19 @@ func TestEveryFieldArrives(t *testing.T) {
 
 func FuzzFrames(f *testing.F) {
 	for k := range timeoutNow + 1 {
-		var l loop
+		var l loopback
 		require.NoError(f, newConn(&l, 0).send(k, filled(k.request())))
 		f.Add(l.Bytes())
 	}
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff, 0, 1})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		c := newConn(&loop{Buffer: *bytes.NewBuffer(b)}, 0)
+		c := newConn(&loopback{Buffer: *bytes.NewBuffer(b)}, 0)
 		k, req, err := c.receiveRequest()
-		require.LessOrEqual(t, cap(c.fields.buf), 2*(len(b)+piece))
+		require.LessOrEqual(t, cap(c.fields.buf), 2*(len(b)+chunkSize))
 		if err != nil {
 			return
 		}
-		c = newConn(new(loop), 0)
+		c = newConn(new(loopback), 0)
 		require.NoError(t, c.send(k, req))
 		_, again, err := c.receiveRequest()
 		require.NoError(t, err)

@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A kind is that of a request and of its answer. All nodes are one program, so there are no versions.
+// A kind identifies the type of a request and of its response. All nodes run the same program, so messages have no
+// versions.
 type kind byte
 
 const (
@@ -20,7 +21,7 @@ const (
 	timeoutNow
 )
 
-// request returns an empty one, or nil.
+// request returns an empty request of this kind, or nil if the kind is unknown.
 func (k kind) request() any {
 	switch k {
 	case appendEntries:
@@ -37,9 +38,10 @@ func (k kind) request() any {
 	return nil
 }
 
-var errMalformed = errors.New("no message of Raft")
+var errMalformed = errors.New("malformed Raft message")
 
-// fields writes the fields of a message to buf, or reads them from it. So one list of them serves for both.
+// fields encodes the fields of a message to buf or, if reading is set, decodes them from buf. One list of fields per
+// message thus serves both directions.
 type fields struct {
 	buf          []byte
 	reading, bad bool
@@ -132,7 +134,8 @@ func (f *fields) flag(v *bool) *fields {
 	return f
 }
 
-// bytes are read into memory of their own, since Raft keeps them, unless they are there already.
+// bytes encodes or decodes a byte slice. Decoding makes a copy, because Raft keeps the slice, unless *b already has
+// the same content.
 func (f *fields) bytes(b *[]byte) *fields {
 	n := uint64(len(*b))
 	switch number(f, &n); {

@@ -6,13 +6,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Progress is what a leader has learned of a follower from its answers. Raft knows it too, and tells nobody.
+// Progress is what a leader has learned about a follower from its responses. Raft tracks the same, but does not
+// expose it.
 type Progress struct {
-	Has   uint64    // it has the log up to this index
-	Heard time.Time // when it last accepted a request; heartbeats count only in a lull
+	Has   uint64    // the follower has the log up to this index
+	Heard time.Time // when the follower last accepted a request; heartbeats count only while it is quiescent
 }
 
-// Progress returns that of a peer. Heard is zero if this node has never led it.
+// Progress returns the replication progress of a peer. Heard is zero if this node has never been the peer's leader.
 func (t *Transport) Progress(addr string) Progress {
 	p := t.peer(raft.ServerAddress(addr))
 	t.mu.Lock()
@@ -20,22 +21,22 @@ func (t *Transport) Progress(addr string) Progress {
 	return p.progress
 }
 
-// learn takes in what became of a request.
-func (t *Transport) learn(p *peer, req *raft.AppendEntriesRequest, sent time.Time, accepted bool) {
+// recordResponse updates a peer's progress and quiescence with the result of an AppendEntries request.
+func (t *Transport) recordResponse(p *peer, req *raft.AppendEntriesRequest, sent time.Time, accepted bool) {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !accepted || now.Sub(sent) > t.cfg.Timeout/prompt {
-		p.lull.end()
+	if !accepted || now.Sub(sent) > t.cfg.Timeout/fastRoundTrips {
+		p.quiescence.end()
 	}
-	switch s := standingOf(req); {
+	switch s := positionOf(req); {
 	case accepted && !isHeartbeat(req):
-		if s != p.lull.known {
-			p.lull.end()
+		if s != p.quiescence.known {
+			p.quiescence.end()
 		}
-		p.progress, p.lull.known = Progress{s.last, now}, s
-		p.lull.repeats++
-	case p.lull.over != nil:
+		p.progress, p.quiescence.known = Progress{s.last, now}, s
+		p.quiescence.repeats++
+	case p.quiescence.ended != nil:
 		p.progress.Heard = now
 	}
 }

@@ -9,7 +9,8 @@ import (
 // Consumer implements [raft.Transport].
 func (t *Transport) Consumer() <-chan raft.RPC { return t.requests }
 
-// SetHeartbeatHandler implements [raft.Transport]: heartbeats do not wait while Raft waits for its disk.
+// SetHeartbeatHandler implements [raft.Transport]. Heartbeats go directly to the handler, so they are not delayed
+// while Raft waits for its disk.
 func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.heartbeat.Store(&handle) }
 
 func isHeartbeat(req any) bool {
@@ -29,29 +30,30 @@ func (t *Transport) accept() {
 	}
 }
 
-// serve answers a peer's requests until one fails. It is not told why: Raft logs that on this side.
+// serve responds to a peer's requests until one fails, and then closes the connection. The error is not sent to the
+// peer; Raft logs it on this node.
 func (t *Transport) serve(c *conn) {
 	defer t.drop(c)
-	answers := make(chan raft.RPCResponse, 1)
+	responses := make(chan raft.RPCResponse, 1)
 	for {
 		k, req, err := c.receiveRequest()
 		if err != nil {
 			return
 		}
-		rpc := raft.RPC{Command: req, RespChan: answers}
+		rpc := raft.RPC{Command: req, RespChan: responses}
 		if install, ok := req.(*raft.InstallSnapshotRequest); ok {
 			rpc.Reader = io.LimitReader(c.in, install.Size)
 		}
-		if a := t.handle(rpc, answers); a.Error != nil || c.send(k, a.Response) != nil || rpc.Reader != nil {
+		if a := t.handle(rpc, responses); a.Error != nil || c.send(k, a.Response) != nil || rpc.Reader != nil {
 			return
 		}
 	}
 }
 
-func (t *Transport) handle(rpc raft.RPC, answers <-chan raft.RPCResponse) raft.RPCResponse {
+func (t *Transport) handle(rpc raft.RPC, responses <-chan raft.RPCResponse) raft.RPCResponse {
 	if beat := t.heartbeat.Load(); beat != nil && isHeartbeat(rpc.Command) {
-		if (*beat)(rpc); len(answers) > 0 {
-			return <-answers
+		if (*beat)(rpc); len(responses) > 0 {
+			return <-responses
 		}
 	} else {
 		select {
@@ -60,7 +62,7 @@ func (t *Transport) handle(rpc raft.RPC, answers <-chan raft.RPCResponse) raft.R
 		}
 	}
 	select {
-	case a := <-answers:
+	case a := <-responses:
 		return a
 	case <-t.ctx.Done():
 		return raft.RPCResponse{Error: raft.ErrTransportShutdown}

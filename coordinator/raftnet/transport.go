@@ -1,11 +1,12 @@
 // Package raftnet carries Raft's messages between coordinator nodes, as bytes on the simulated network.
 //
-// It stands in for raft.NetworkTransport, for three reasons. That one's encoding by reflection is a quarter of
-// what an idle cluster costs (TestAnIdleHourIsCheap in bench). It gives a message the same time whatever
-// its size, and so repeats a large one for ever on a slow link. And it does not join its goroutines.
+// It replaces raft.NetworkTransport, for three reasons. That transport encodes by reflection, which is a large part
+// of an idle cluster's cost (TestAnIdleHourIsCheap in bench). It gives every message the same timeout regardless of
+// size, and so retries a large one forever on a slow link. And it does not wait for its goroutines to end.
 //
-// A connection has one request at a time. transport.go asks, serve.go answers, conn.go has the frames, and
-// messages.go what is in them. lull.go holds back what a follower knows already.
+// A connection carries one request at a time. transport.go sends requests, serve.go responds to them, conn.go handles
+// frames, and messages.go encodes their content. quiescence.go delays requests that repeat what a follower already
+// knows.
 package raftnet
 
 import (
@@ -24,14 +25,14 @@ import (
 // Config is what a Transport needs. All fields must be set.
 type Config struct {
 	Listener net.Listener
-	Addr     string // by which the peers know this node
+	Addr     string // the address by which the peers know this node
 	Dial     func(ctx context.Context, network, addr string) (net.Conn, error)
-	Timeout  time.Duration          // Raft's for heartbeats
+	Timeout  time.Duration          // Raft's heartbeat timeout
 	Leads    func(term uint64) bool // whether this node still leads in a term
 }
 
-// A Transport is a raft.Transport. It has one goroutine that accepts, and one for each connection that a
-// peer has made. Close ends them, and Wait joins them.
+// A Transport is a raft.Transport. It has one goroutine that accepts connections, and one for each inbound
+// connection. Close stops them, and Wait waits for them.
 type Transport struct {
 	cfg       Config
 	ctx       context.Context // ends with Close
@@ -43,15 +44,15 @@ type Transport struct {
 	mu       sync.Mutex
 	conns    map[*conn]bool // all that are open; nil once closed
 	peers    map[raft.ServerAddress]*peer
-	expected int // entries: see Expect
+	expected int // number of entries that are being submitted; see Expect
 }
 
-// A peer is a node that this one asks. Transport.mu guards all but its address.
+// A peer is a node to which this one sends requests. Transport.mu guards all fields except addr.
 type peer struct {
-	addr     string
-	idle     []*conn
-	progress Progress
-	lull     lull
+	addr       string
+	idle       []*conn
+	progress   Progress
+	quiescence quiescence
 }
 
 func (t *Transport) peer(addr raft.ServerAddress) *peer {
@@ -73,7 +74,8 @@ func New(cfg Config) *Transport {
 	return t
 }
 
-// Close ends the listener, every connection and every dial, and so whatever Raft is waiting for.
+// Close closes the listener and all connections and cancels all dials, which unblocks every call that Raft is waiting
+// in.
 func (t *Transport) Close() error {
 	t.mu.Lock()
 	open := t.conns
@@ -95,28 +97,28 @@ func (t *Transport) LocalAddr() raft.ServerAddress                         { ret
 func (*Transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
 func (*Transport) DecodePeer(b []byte) raft.ServerAddress                  { return raft.ServerAddress(b) }
 
-// AppendEntriesPipeline refuses. A pipeline whose reader has given up, because the follower refused an entry
-// or knows a newer term, blocks its writer for ever: that follower gets nothing more, and Shutdown waits
-// for the writer.
+// AppendEntriesPipeline always returns an error, which disables pipelining. If a pipeline's reader exits because the
+// follower rejected an entry or knows a newer term, the writer blocks forever. That follower would then receive
+// nothing more, and Shutdown would hang waiting for the writer.
 func (*Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// AppendEntries is patient with a peer that cannot be reached. Raft doubles its pause with every failure, up
-// to ten seconds. A peer that came back, and whose vote may be the one that a commit needs, would be left
-// waiting for as long as it had been away. So it is tried again here, for as long as this node leads in
-// the request's term. Heartbeats are repeated by Raft itself, often enough.
+// AppendEntries implements [raft.Transport]. It retries while the peer is unreachable, for as long as this node leads
+// in the request's term. Raft's own backoff doubles with every failure, up to ten seconds, so a peer that comes back,
+// and that a commit may need, would wait about as long as it had been away. Heartbeats are not retried here, because
+// Raft repeats them often enough.
 func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	p := t.peer(to)
 	if !isHeartbeat(req) {
-		if err := t.awaitNews(p, req); err != nil {
+		if err := t.waitWhileQuiescent(p, req); err != nil {
 			return err
 		}
 	}
 	for pause := t.cfg.Timeout / 64; ; pause = min(2*pause, t.cfg.Timeout/2) {
 		sent := time.Now()
-		err := t.ask(p, appendEntries, req, resp, nil)
-		t.learn(p, req, sent, err == nil && resp.Success)
+		err := t.roundTrip(p, appendEntries, req, resp, nil)
+		t.recordResponse(p, req, sent, err == nil && resp.Success)
 		if err == nil || isHeartbeat(req) || !t.cfg.Leads(req.Term) || clock.Sleep(t.ctx, pause) != nil {
 			return err
 		}
@@ -125,44 +127,44 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, req *r
 
 // RequestVote implements [raft.Transport].
 func (t *Transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.ask(t.peer(to), requestVote, req, resp, nil)
+	return t.roundTrip(t.peer(to), requestVote, req, resp, nil)
 }
 
 // RequestPreVote implements [raft.WithPreVote].
 func (t *Transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return t.ask(t.peer(to), requestPreVote, req, resp, nil)
+	return t.roundTrip(t.peer(to), requestPreVote, req, resp, nil)
 }
 
 // TimeoutNow implements [raft.Transport].
 func (t *Transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.ask(t.peer(to), timeoutNow, req, resp, nil)
+	return t.roundTrip(t.peer(to), timeoutNow, req, resp, nil)
 }
 
 // InstallSnapshot implements [raft.Transport].
 func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.ask(t.peer(to), installSnapshot, req, resp, &io.LimitedReader{R: data, N: req.Size})
+	return t.roundTrip(t.peer(to), installSnapshot, req, resp, &io.LimitedReader{R: data, N: req.Size})
 }
 
-// ask sends a request, with the bytes of a snapshot behind it if there is one, and reads the answer.
-func (t *Transport) ask(to *peer, k kind, req, resp any, snapshot *io.LimitedReader) error {
+// roundTrip sends a request, followed by the snapshot's bytes if there is one, and reads the response.
+func (t *Transport) roundTrip(to *peer, k kind, req, resp any, snapshot *io.LimitedReader) error {
 	c, err := t.connTo(to)
 	if err != nil {
 		return err
 	}
 	if err = c.send(k, req); err == nil && snapshot != nil {
-		c.patience *= time.Duration(1 + snapshot.N/raft.DefaultTimeoutScale) // the peer has to store and read it
+		c.timeout *= time.Duration(1 + snapshot.N/raft.DefaultTimeoutScale) // allow time for the peer to store and load the snapshot
 		_, err = io.Copy(c, snapshot)
 	}
 	if err == nil {
-		err = c.receiveAnswer(k, resp)
+		err = c.receiveResponse(k, resp)
 	}
-	if err != nil || snapshot != nil || !t.keep(to, c) {
+	if err != nil || snapshot != nil || !t.keepIdle(to, c) {
 		t.drop(c)
 	}
 	return err
 }
 
-// connTo returns a connection that nobody else uses.
+// connTo returns an idle or new connection to a peer, for the caller's exclusive use.
 func (t *Transport) connTo(to *peer) (*conn, error) {
 	t.mu.Lock()
 	if idle := to.idle; len(idle) > 0 {
@@ -171,36 +173,36 @@ func (t *Transport) connTo(to *peer) (*conn, error) {
 		return idle[len(idle)-1], nil
 	}
 	t.mu.Unlock()
-	patience := 2 * t.cfg.Timeout
-	ctx, cancel := context.WithTimeout(t.ctx, patience)
+	timeout := 2 * t.cfg.Timeout
+	ctx, cancel := context.WithTimeout(t.ctx, timeout)
 	defer cancel()
 	nc, err := t.cfg.Dial(ctx, "tcp", to.addr)
 	if err != nil {
 		return nil, err
 	}
-	return t.track(nc, patience)
+	return t.track(nc, timeout)
 }
 
-// keep keeps a connection for the next request, unless there are enough.
-func (t *Transport) keep(to *peer, c *conn) bool {
-	const enough = 3
+// keepIdle returns a connection to the peer's idle pool. It returns false if the pool is full.
+func (t *Transport) keepIdle(to *peer, c *conn) bool {
+	const maxIdle = 3
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(to.idle) >= enough {
+	if len(to.idle) >= maxIdle {
 		return false
 	}
 	to.idle = append(to.idle, c)
 	return true
 }
 
-func (t *Transport) track(nc net.Conn, patience time.Duration) (*conn, error) {
+func (t *Transport) track(nc net.Conn, timeout time.Duration) (*conn, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conns == nil {
 		nc.Close()
 		return nil, raft.ErrTransportShutdown
 	}
-	c := newConn(nc, patience)
+	c := newConn(nc, timeout)
 	t.conns[c] = true
 	return c, nil
 }

@@ -12,9 +12,9 @@ import (
 
 var orders0 = metadata.TopicPartition{Topic: "orders"}
 
-// withOrders returns a story with three brokers, and orders-0 on 1 and 2 with min ISR 2.
-func withOrders(t *testing.T) *story {
-	s := newStory(t)
+// withOrders returns a harness with three brokers, and orders-0 on 1 and 2 with min ISR 2.
+func withOrders(t *testing.T) *harness {
+	s := newHarness(t)
 	for id := int32(1); id <= 3; id++ {
 		s.apply(s.registration(id, "", -1, 0))
 		s.apply(UnfenceBroker{id, s.offset})
@@ -59,8 +59,9 @@ func TestTheInvariantsCatchTheMutantsOfAdministration(t *testing.T) {
 	}
 }
 
-// Otherwise a topic that a client was refused would appear at the first start of a later version.
-func TestAnOldEntryKnowsNoLaterConfig(t *testing.T) {
+// An entry is validated against the configs that its version knew. Otherwise a topic that was rejected would appear
+// when a later version first replays the log.
+func TestOldEntry_RejectsNewerConfigName(t *testing.T) {
 	const name = "leader.replication.throttled.replicas"
 	for edition, want := range map[metadata.ConfigEdition]error{0: metadata.ErrInvalidConfig, metadata.LatestConfigs: nil} {
 		s := withOrders(t)
@@ -70,7 +71,7 @@ func TestAnOldEntryKnowsNoLaterConfig(t *testing.T) {
 	}
 }
 
-func TestAnOldEntryKnowsNoLaterValue(t *testing.T) {
+func TestOldEntry_RejectsNewerConfigValue(t *testing.T) {
 	const beforeKafka4 metadata.ConfigEdition = 1
 	for _, c := range []struct{ name, broker, value string }{
 		{"preallocate", "log.preallocate", "false"},

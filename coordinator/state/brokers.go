@@ -9,7 +9,7 @@ import (
 )
 
 // apply registers a broker's process. The broker starts out fenced and in no ISR.
-func (c RegisterBroker) apply(w *work) {
+func (c RegisterBroker) apply(w *execution) {
 	old, known := w.image.Broker(c.Broker.ID)
 	switch {
 	case c.Broker.ID < 0 || c.Broker.Incarnation.IsZero():
@@ -17,7 +17,7 @@ func (c RegisterBroker) apply(w *work) {
 			metadata.ErrInvalidRequest, c.Broker.ID, c.Broker.Incarnation)
 		return
 	case known && old.Incarnation == c.Broker.Incarnation:
-		c.again(w, old)
+		c.reregister(w, old)
 		return
 	case known && old.Active():
 		w.result.Err = fmt.Errorf("%w: another process of broker %d is registered with epoch %d and not fenced",
@@ -31,15 +31,15 @@ func (c RegisterBroker) apply(w *work) {
 	if known {
 		b.UnfencedEpoch = old.UnfencedEpoch
 	}
-	clean := !known || c.nothingLost(old) || !guard.UncleanLeavesISR.Holds()
+	clean := !known || c.isCleanRestart(old) || !guard.UncleanLeavesISR.Holds()
 	w.result.BrokerEpoch, w.result.Clean = b.Epoch, clean
-	w.step(b, Registered, "")
-	w.leave(b.ID, !clean)
+	w.changeBroker(b, Registered, "")
+	w.removeFromISRs(b.ID, !clean)
 }
 
-// again answers a process that is registered already; the process keeps its epoch. It registers
-// again because the first answer was lost, or because it has moved to another address.
-func (c RegisterBroker) again(w *work, old metadata.Broker) {
+// reregister handles a process that is already registered; the process keeps its epoch. It registers again because
+// the first response was lost, or because its address has changed.
+func (c RegisterBroker) reregister(w *execution, old metadata.Broker) {
 	w.result.BrokerEpoch, w.result.Clean = old.Epoch, true
 	if old.Rack == c.Broker.Rack && slices.Equal(old.Endpoints, c.Broker.Endpoints) {
 		return
@@ -48,35 +48,35 @@ func (c RegisterBroker) again(w *work, old metadata.Broker) {
 	w.setBroker(old)
 }
 
-// nothingLost is the restart rule (KIP-966). By leaving its epoch behind, the previous process
-// proved that the disk holds everything that it ever reported to anyone. An epoch older than the
-// last unfenced one proves nothing, because the broker was a member after that epoch.
-func (c RegisterBroker) nothingLost(old metadata.Broker) bool {
+// isCleanRestart reports whether the broker's previous process shut down cleanly (KIP-966). That process left its
+// epoch on disk as proof that the disk holds everything that it ever acknowledged. An epoch older than the last
+// unfenced one proves nothing, because the broker was in the cluster after that epoch.
+func (c RegisterBroker) isCleanRestart(old metadata.Broker) bool {
 	return c.PreviousEpoch >= 0 && old.UnfencedEpoch <= c.PreviousEpoch && c.PreviousEpoch <= old.Epoch
 }
 
-// leave removes a broker from every ISR, and if the broker lost data, from every ELR too.
-func (w *work) leave(id int32, lost bool) {
+// removeFromISRs removes a broker from every ISR and, if lost says that it may have lost data, from every ELR too.
+func (w *execution) removeFromISRs(id int32, lost bool) {
 	who := metadata.NoLeader
 	if lost {
 		who = id
 	}
-	w.each(id, func(p metadata.Partition) (wish, bool) {
+	w.changePartitionsOn(id, func(p metadata.Partition) (intent, bool) {
 		in := slices.Contains(p.ISR, id)
 		if !in && !(lost && slices.Contains(p.ELR, id)) {
-			return wish{}, false
+			return intent{}, false
 		}
 		isr := p.ISR
 		if in {
 			isr = without(p.ISR, []int32{id})
 		}
-		return wish{isr: isr, lost: who}, true
+		return intent{isr: isr, lost: who}, true
 	})
 }
 
-// current returns the broker if epoch is that of its registration. Otherwise the command came late,
-// and there is nothing to do.
-func (w *work) current(id int32, epoch int64) (metadata.Broker, bool) {
+// currentBroker returns the broker if it is registered with this epoch. Otherwise the command is stale, and
+// currentBroker sets the result's error.
+func (w *execution) currentBroker(id int32, epoch int64) (metadata.Broker, bool) {
 	b, known := w.image.Broker(id)
 	switch {
 	case !known:
@@ -91,45 +91,44 @@ func (w *work) current(id int32, epoch int64) (metadata.Broker, bool) {
 
 // apply ends a session: the broker leaves every ISR, and every partition that it led gets another
 // leader, all in this one command.
-func (c FenceBroker) apply(w *work) {
-	b, ok := w.current(c.ID, c.Epoch)
+func (c FenceBroker) apply(w *execution) {
+	b, ok := w.currentBroker(c.ID, c.Epoch)
 	if !ok || b.Fenced {
 		return
 	}
 	b.Fenced = true
-	w.step(b, Fenced, c.Reason)
-	w.leave(b.ID, false)
+	w.changeBroker(b, Fenced, c.Reason)
+	w.removeFromISRs(b.ID, false)
 }
 
-// apply lets a broker take part. For its partitions without a leader an election is tried again; the
-// others have nobody now whom they did not have before. A broker that is shutting down does not come
-// back under the same epoch.
-func (c UnfenceBroker) apply(w *work) {
-	b, ok := w.current(c.ID, c.Epoch)
+// apply unfences a broker and retries the election for each of its partitions that has no leader. Other partitions
+// gain no new candidate. A broker that is shutting down cannot be unfenced under the same epoch.
+func (c UnfenceBroker) apply(w *execution) {
+	b, ok := w.currentBroker(c.ID, c.Epoch)
 	if !ok || !b.Fenced || b.ShuttingDown {
 		return
 	}
 	b.Fenced, b.UnfencedEpoch = false, b.Epoch
-	w.step(b, Unfenced, "")
-	w.each(b.ID, func(p metadata.Partition) (wish, bool) { return keep(p), p.Leader == metadata.NoLeader })
+	w.changeBroker(b, Unfenced, "")
+	w.changePartitionsOn(b.ID, func(p metadata.Partition) (intent, bool) { return keep(p), p.Leader == metadata.NoLeader })
 }
 
-// apply begins a controlled shutdown (KIP-841): the broker leaves every ISR and leads nothing from
-// here on. A partition for which it was the last one in sync has no leader until the broker is
-// back: the broker stays eligible, and no other replica is.
-func (c BeginShutdown) apply(w *work) {
-	b, ok := w.current(c.ID, c.Epoch)
+// apply starts a controlled shutdown (KIP-841): the broker leaves every ISR and leads no partition from now on. A
+// partition whose last in-sync replica it was has no leader until the broker is back, because only this broker stays
+// eligible.
+func (c BeginShutdown) apply(w *execution) {
+	b, ok := w.currentBroker(c.ID, c.Epoch)
 	if !ok || b.ShuttingDown {
 		return
 	}
 	b.ShuttingDown = true
-	w.step(b, ShuttingDown, "")
-	w.leave(b.ID, false)
+	w.changeBroker(b, ShuttingDown, "")
+	w.removeFromISRs(b.ID, false)
 }
 
-// apply gives a broker the next ids that no broker has.
-func (c AllocateProducerIDs) apply(w *work) {
-	if _, ok := w.current(c.Broker, c.BrokerEpoch); !ok {
+// apply allocates the next block of unused producer ids to a broker.
+func (c AllocateProducerIDs) apply(w *execution) {
+	if _, ok := w.currentBroker(c.Broker, c.BrokerEpoch); !ok {
 		return
 	}
 	if c.Count < 1 {

@@ -2,18 +2,17 @@ package state
 
 import "github.com/brokersim/brokersim/metadata"
 
-// A Command is one entry of the Raft log: a request to change the cluster's state. It carries
-// everything that its effect depends on besides the state itself, including the random seed, and
-// names the epochs that it presumes.
+// A Command is one entry of the Raft log: a request to change the cluster's state. It carries everything that its
+// effect depends on besides the state itself, including the random seed, and names the epochs that it expects.
 type Command interface {
-	apply(*work)
+	apply(*execution)
 	encode(*metadata.Encoder)
 }
 
-// RegisterBroker announces a broker's process. The metadata offset of the command becomes its
-// broker epoch. Of Broker only ID, Incarnation, Rack and Endpoints are read. PreviousEpoch is -1
-// unless the process can prove that its disk holds everything that the broker has reported to
-// anyone since that epoch (KIP-966).
+// RegisterBroker registers a broker's process. The metadata offset of the command becomes its broker epoch. Only ID,
+// Incarnation, Rack and Endpoints of Broker are used. PreviousEpoch is the epoch from the broker's last clean
+// shutdown, or -1 if the process cannot prove that its disk holds everything that the broker has acknowledged
+// (KIP-966).
 type RegisterBroker struct {
 	Broker        metadata.Broker
 	PreviousEpoch int64
@@ -23,7 +22,7 @@ type RegisterBroker struct {
 type FenceBroker struct {
 	ID     int32
 	Epoch  int64
-	Reason string // for people, such as "its process is gone"
+	Reason string // a human-readable reason, such as "its process is gone"
 }
 
 // UnfenceBroker reports that a broker has caught up with the metadata log.
@@ -42,9 +41,9 @@ type BeginShutdown struct {
 type CreateTopics struct {
 	Topics       []NewTopic
 	Seed         uint64 // for the placement
-	ValidateOnly bool   // answer as usual, but change nothing
-	// Limit is how many partitions the cluster may have with them, or 0 for any number, as in the
-	// entries of versions that knew no limit.
+	ValidateOnly bool   // return the usual result, but change nothing
+	// Limit is the maximum number of partitions in the cluster, including the new ones. 0 means no limit, as in
+	// entries that older versions wrote.
 	Limit   int32
 	Edition metadata.ConfigEdition
 }
@@ -53,7 +52,7 @@ type CreateTopics struct {
 // without one, -1 stands for the cluster's default.
 type NewTopic struct {
 	Name              string
-	ID                metadata.UUID // drawn by the proposer of the command
+	ID                metadata.UUID // chosen at random by the node that proposes the command
 	Partitions        int32
 	ReplicationFactor int16
 	Assignment        [][]int32 // replicas by partition; if nil, they are placed using the seed
@@ -101,13 +100,13 @@ type ElectLeaders struct {
 	Partitions []metadata.TopicIDPartition
 }
 
-// AllocateProducerIDs takes a block of Count producer ids for a broker. If no id has been given out
-// yet, the block begins at From.
+// AllocateProducerIDs allocates a block of Count producer ids to a broker. If no id has been allocated yet, the block
+// begins at From.
 type AllocateProducerIDs struct {
 	Broker      int32
 	BrokerEpoch int64
 	Count       int32
-	From        int64 // drawn by the proposer of the command
+	From        int64 // chosen by the node that proposes the command
 }
 
 // ProducerIDBlock is how many producer ids a broker takes at a time (KIP-730).

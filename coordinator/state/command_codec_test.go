@@ -61,7 +61,7 @@ func sampleCommands() []Command {
 	}
 }
 
-func TestCommandsComeBackAsTheyWere(t *testing.T) {
+func TestCommands_RoundTrip(t *testing.T) {
 	for _, c := range sampleCommands() {
 		b := EncodeCommand(c)
 		got, err := DecodeCommand(b)
@@ -89,8 +89,8 @@ func TestCommandEncodingStaysAsItIs(t *testing.T) {
 	require.Equal(t, string(want), got.String())
 }
 
-// An entry of the Raft log may hold any bytes. They are either refused or decoded to a command, and
-// no command may break the state, whatever it asks for.
+// An entry of the Raft log may hold any bytes. They are either rejected or decoded to a command, and no command may
+// violate the invariants of the state.
 func FuzzDecodeCommand(f *testing.F) {
 	for _, c := range sampleCommands() {
 		f.Add(EncodeCommand(c))
@@ -113,7 +113,7 @@ func FuzzDecodeCommand(f *testing.F) {
 		require.NoError(t, err)
 		require.Equal(t, c, again)
 
-		s := newStory(t)
+		s := newHarness(t)
 		for id := range int32(3) {
 			s.apply(s.registration(id, "", -1, 0))
 			s.apply(UnfenceBroker{id, s.offset})

@@ -10,21 +10,21 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// RecordOptions records what the options of the cluster say about those configs on which decisions
-// depend. Each active coordinator begins its term with it: what follows in the log is decided by these
-// values, however often it is replayed and whatever the options say then. The entries before the first
-// one are decided by the configs that were passed to New or Decode.
+// RecordOptions records the values that the cluster's options give to the configs on which decisions depend. Each
+// active coordinator starts its term with this command. Later entries are decided with these values on every replay,
+// whatever the options are at that time. Entries before the first RecordOptions are decided with the configs that
+// were passed to New or Decode.
 type RecordOptions struct{ Configs map[string]string }
 
 // AlterConfigs changes the configs of topics, of brokers, or of all brokers. For each resource all
 // changes are made or none; one resource may fail while others succeed.
 type AlterConfigs struct {
 	Resources    []metadata.ResourceChange
-	ValidateOnly bool // answer as usual, but change nothing
+	ValidateOnly bool // return the usual result, but change nothing
 	Edition      metadata.ConfigEdition
 }
 
-func (c RecordOptions) apply(w *work) {
+func (c RecordOptions) apply(w *execution) {
 	if maps.Equal(c.Configs, w.image.Configs(metadata.Options)) {
 		return
 	}
@@ -33,13 +33,13 @@ func (c RecordOptions) apply(w *work) {
 		return
 	}
 	w.result.Deltas = append(w.result.Deltas, metadata.ResourceConfigured{Resource: metadata.Options, Configs: c.Configs})
-	w.reconsider()
+	w.reevaluatePartitions()
 }
 
-func (c AlterConfigs) apply(w *work) {
+func (c AlterConfigs) apply(w *execution) {
 	seen := map[metadata.ConfigResource]bool{}
 	for _, r := range c.Resources {
-		delta, err := c.configured(w.image, r)
+		delta, err := c.configDelta(w.image, r)
 		if seen[r.ConfigResource] {
 			err = fmt.Errorf("%w: the configs of %q are changed twice in one request", metadata.ErrInvalidRequest, r.Name)
 		}
@@ -50,13 +50,13 @@ func (c AlterConfigs) apply(w *work) {
 		}
 	}
 	if len(w.result.Deltas) > 0 {
-		w.reconsider()
+		w.reevaluatePartitions()
 	}
 }
 
-// configured returns what a change makes of its resource, nil if everything is set already. The configs
-// are checked before the resource is looked up, as in Kafka.
-func (c AlterConfigs) configured(im *metadata.Image, r metadata.ResourceChange) (metadata.Delta, error) {
+// configDelta returns the delta for the change of one resource, or nil if the configs already have these values. As
+// in Kafka, invalid configs are reported before an unknown resource.
+func (c AlterConfigs) configDelta(im *metadata.Image, r metadata.ResourceChange) (metadata.Delta, error) {
 	was, topic, missing := im.Configs(r.ConfigResource), (*metadata.Topic)(nil), error(nil)
 	switch r.Type {
 	case metadata.TopicScope:
@@ -85,16 +85,16 @@ func (c AlterConfigs) configured(im *metadata.Image, r metadata.ResourceChange) 
 	return metadata.ResourceConfigured{Resource: r.ConfigResource, Configs: configs}, nil
 }
 
-// reconsider decides anew about the partitions whose rules the changes of configs so far have changed.
+// reevaluatePartitions decides again on the partitions whose rules the command's config changes have altered.
 //
-// Where min.insync.replicas falls to the size of the ISR, the leader may soon commit what nobody else
-// has. So those who are out of sync cease to be eligible in the same step (KAFKA-16540). A partition
-// without a leader, or with an ISR that is too small even now, commits nothing and keeps its ELR: for
-// it to forget who has everything would only lose records.
-func (w *work) reconsider() {
+// If min.insync.replicas falls to the size of the ISR, the leader may soon commit records that no replica outside the
+// ISR has. So the ELR is cleared in the same command (KAFKA-16540). A partition without a leader, or whose ISR is
+// still too small, commits nothing and keeps its ELR, because forgetting which replicas are complete could only lose
+// records.
+func (w *execution) reevaluatePartitions() {
 	after := w.after()
 	config := w.config.In(after, metadata.AnyBroker)
-	for _, t := range w.reconfigured(config != w.config) {
+	for _, t := range w.reconfiguredTopics(config != w.config) {
 		was, now := w.rules(t), w.rulesBy(config, after.TopicByID(t.ID))
 		if (was.minInsyncReplicas == now.minInsyncReplicas || !guard.MinISRClearsELR.Holds()) && was.unclean == now.unclean {
 			continue
@@ -105,9 +105,9 @@ func (w *work) reconsider() {
 	}
 }
 
-// reconfigured returns the topics whose configs have changed, sorted by name: all of them if the
-// defaults have.
-func (w *work) reconfigured(all bool) (topics []*metadata.Topic) {
+// reconfiguredTopics returns the topics whose configs have changed, sorted by name. If all is set, the defaults have
+// changed, and it returns every topic.
+func (w *execution) reconfiguredTopics(all bool) (topics []*metadata.Topic) {
 	if all {
 		return slices.Collect(w.image.Topics())
 	}

@@ -10,8 +10,8 @@ import (
 type CreatePartitions struct {
 	Topics       []MorePartitions
 	Seed         uint64 // for the placement
-	ValidateOnly bool   // answer as usual, but change nothing
-	Limit        int32  // how many partitions the cluster may have with them
+	ValidateOnly bool   // return the usual result, but change nothing
+	Limit        int32  // the maximum number of partitions in the cluster, including the new ones
 }
 
 // MorePartitions says how many partitions a topic is to have in all.
@@ -21,7 +21,7 @@ type MorePartitions struct {
 	Assignment [][]int32 // replicas of each partition that is added; if nil, they are placed using the seed
 }
 
-func (c CreatePartitions) apply(w *work) {
+func (c CreatePartitions) apply(w *execution) {
 	b := newTopicBuilder(w, CreateTopics{Seed: c.Seed, Limit: c.Limit})
 	for _, more := range c.Topics {
 		made := CreatedTopic{Name: more.Topic, Partitions: more.Count}
@@ -29,7 +29,7 @@ func (c CreatePartitions) apply(w *work) {
 		var partitions []metadata.Partition
 		if partitions, made.Err = b.extend(t, more); made.Err == nil {
 			made.ID = t.ID
-			b.tookPartitions(len(partitions))
+			b.reservePartitions(len(partitions))
 			if !c.ValidateOnly {
 				w.result.Deltas = append(w.result.Deltas, metadata.PartitionsCreated{Topic: t.ID, Partitions: partitions})
 			}
@@ -38,7 +38,7 @@ func (c CreatePartitions) apply(w *work) {
 	}
 }
 
-// extend returns the partitions that a topic, nil if there is none, is given besides those that it has.
+// extend returns the partitions to add to a topic. t is nil if the topic does not exist.
 func (b *topicBuilder) extend(t *metadata.Topic, to MorePartitions) ([]metadata.Partition, error) {
 	switch {
 	case t == nil:
@@ -49,7 +49,7 @@ func (b *topicBuilder) extend(t *metadata.Topic, to MorePartitions) ([]metadata.
 		return nil, fmt.Errorf("%w: topic %q has %d partitions, and can only get more, not %d", metadata.ErrInvalidPartitions, t.Name, len(t.Partitions), to.Count)
 	}
 	more, rf := int(to.Count)-len(t.Partitions), len(t.Partitions[0].Target())
-	if err := b.fits(more); err != nil {
+	if err := b.checkLimits(more); err != nil {
 		return nil, err
 	}
 	if to.Assignment == nil {

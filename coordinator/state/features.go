@@ -6,21 +6,22 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// UpdateFeatures finalizes levels of features, all of them or none. Whether a level is implemented is
-// for the proposer to check: a version that implements more must not decide an old entry otherwise.
+// UpdateFeatures finalizes feature levels atomically. The proposing node must check that the levels are implemented.
+// The state machine does not, because a later version that implements more levels must decide an old entry in the
+// same way.
 type UpdateFeatures struct {
 	Updates      []FeatureUpdate
-	ValidateOnly bool // answer as usual, but change nothing
+	ValidateOnly bool // return the usual result, but change nothing
 }
 
-// A FeatureUpdate names a feature's next level, and on which side of the present one it is meant to be.
+// A FeatureUpdate names a feature's new level, and says whether the change is meant to be a downgrade.
 type FeatureUpdate struct {
 	Name      string
 	Level     int16
 	Downgrade bool
 }
 
-func (c UpdateFeatures) apply(w *work) {
+func (c UpdateFeatures) apply(w *execution) {
 	for _, u := range c.Updates {
 		if w.result.Err = u.check(w.image.FeatureLevel(u.Name)); w.result.Err != nil {
 			return

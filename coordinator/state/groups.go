@@ -6,10 +6,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// ChangeGroup commits what the active coordinator has decided for one group. Presumes is the
-// metadata offset of the group's newest fact, 0 if there is no group; if the group is at another
-// offset, nothing changes. The facts are those of package consumergroup. If Whole is set, Facts
-// replace everything that is known about the group; Whole without any Facts deletes it.
+// ChangeGroup commits a decision that the active coordinator has made for one group. It is a compare-and-set:
+// Presumes is the expected metadata offset of the group's newest metadata record, or 0 if the group should not exist,
+// and nothing changes if the offset differs. Facts holds group metadata records in the encoding of package
+// consumergroup. If Whole is set, they replace all metadata of the group; Whole without any Facts deletes the group.
 type ChangeGroup struct {
 	ID       string
 	Presumes int64
@@ -17,10 +17,9 @@ type ChangeGroup struct {
 	Facts    []byte
 }
 
-// apply compares and sets: the decision only counts if it was based on
-// everything that is committed.
-func (c ChangeGroup) apply(w *work) {
-	if err := c.refuse(w); err != nil {
+// apply is a compare-and-set: the change is made only if it was based on the group's newest committed state.
+func (c ChangeGroup) apply(w *execution) {
+	if err := c.validate(w); err != nil {
 		w.result.Err = err
 		return
 	}
@@ -28,8 +27,8 @@ func (c ChangeGroup) apply(w *work) {
 	w.result.Deltas = append(w.result.Deltas, metadata.GroupChanged{ID: c.ID, Whole: c.Whole, Facts: c.Facts})
 }
 
-// refuse returns the reason why a change must not be made, or nil.
-func (c ChangeGroup) refuse(w *work) error {
+// validate returns an error if the change must be rejected.
+func (c ChangeGroup) validate(w *execution) error {
 	g, known := w.image.Group(c.ID)
 	switch {
 	case g.Offset != c.Presumes:
@@ -50,14 +49,14 @@ func (c ChangeGroup) refuse(w *work) error {
 	return nil
 }
 
-// DeleteGroup deletes a group if its newest fact is at the metadata offset Presumes. Whoever asks has
-// seen there that the group has no members.
+// DeleteGroup deletes a group if its newest metadata record is at the metadata offset Presumes. The sender has
+// checked that the group had no members at that offset.
 type DeleteGroup struct {
 	ID       string
 	Presumes int64
 }
 
-func (c DeleteGroup) apply(w *work) {
+func (c DeleteGroup) apply(w *execution) {
 	ChangeGroup{ID: c.ID, Presumes: c.Presumes, Whole: true}.apply(w)
 }
 

@@ -60,21 +60,21 @@ func TestChangesOfAGroupAreCompareAndSet(t *testing.T) {
 	require.Zero(t, g, "deleted")
 	require.Empty(t, l.state.Image().GroupIDs())
 	r, _ = l.apply(ChangeGroup{ID: "g", Presumes: l.offset, Whole: true, Facts: []byte("d")})
-	require.ErrorIs(t, r.Err, metadata.ErrInvalidUpdateVersion, "what it presumes is deleted")
+	require.ErrorIs(t, r.Err, metadata.ErrInvalidUpdateVersion, "the expected group has been deleted")
 }
 
-func TestAGroupBeginsWholeAndStaysBounded(t *testing.T) {
+func TestChangeGroup_ValidationAndLimits(t *testing.T) {
 	l := newGroupLog(t)
 	big := bytes.Repeat([]byte("x"), metadata.MaxGroupFacts)
 	for name, c := range map[string]struct {
 		change ChangeGroup
 		want   error
 	}{
-		"a change of nothing":   {ChangeGroup{ID: "g", Facts: []byte("a")}, metadata.ErrGroupIDNotFound},
-		"a deletion of nothing": {ChangeGroup{ID: "g", Whole: true}, metadata.ErrGroupIDNotFound},
-		"no name":               {ChangeGroup{Whole: true, Facts: []byte("a")}, metadata.ErrInvalidGroupID},
-		"a long name":           {ChangeGroup{ID: strings.Repeat("x", metadata.MaxString+1), Whole: true, Facts: []byte("a")}, metadata.ErrInvalidGroupID},
-		"too much":              {ChangeGroup{ID: "g", Whole: true, Facts: append(big, 'x')}, metadata.ErrMessageTooLarge},
+		"change unknown group": {ChangeGroup{ID: "g", Facts: []byte("a")}, metadata.ErrGroupIDNotFound},
+		"delete unknown group": {ChangeGroup{ID: "g", Whole: true}, metadata.ErrGroupIDNotFound},
+		"no name":              {ChangeGroup{Whole: true, Facts: []byte("a")}, metadata.ErrInvalidGroupID},
+		"a long name":          {ChangeGroup{ID: strings.Repeat("x", metadata.MaxString+1), Whole: true, Facts: []byte("a")}, metadata.ErrInvalidGroupID},
+		"too much":             {ChangeGroup{ID: "g", Whole: true, Facts: append(big, 'x')}, metadata.ErrMessageTooLarge},
 	} {
 		r, _ := l.apply(c.change)
 		require.ErrorIs(t, r.Err, c.want, name)
@@ -82,10 +82,10 @@ func TestAGroupBeginsWholeAndStaysBounded(t *testing.T) {
 	r, g := l.apply(ChangeGroup{ID: "g", Whole: true, Facts: big})
 	require.NoError(t, r.Err)
 	r, _ = l.apply(ChangeGroup{ID: "g", Presumes: g.Offset})
-	require.ErrorIs(t, r.Err, metadata.ErrInvalidRequest, "a change that says nothing")
+	require.ErrorIs(t, r.Err, metadata.ErrInvalidRequest, "an empty change")
 	_, g = l.apply(ChangeGroup{ID: "g", Presumes: g.Offset, Facts: big})
 	r, _ = l.apply(ChangeGroup{ID: "g", Presumes: g.Offset, Facts: []byte("x")})
-	require.ErrorIs(t, r.Err, metadata.ErrMessageTooLarge, "to be made whole")
+	require.ErrorIs(t, r.Err, metadata.ErrMessageTooLarge, "the group must be rewritten as a whole")
 	r, g = l.apply(ChangeGroup{ID: "g", Presumes: g.Offset, Whole: true, Facts: []byte("x")})
 	require.NoError(t, r.Err)
 	for range metadata.MaxGroupChanges {

@@ -10,17 +10,17 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// What a command costs depends on what it changes, and not on how many topics there are. The bytes that
-// it allocates show that without a clock: whoever copies or collects all topics allocates for each.
+// The cost of a command depends on what it changes, not on the number of topics. The test measures allocated bytes
+// instead of time, because code that copies or collects all topics allocates for each one.
 func TestTopicsThatDoNotChangeCostNothing(t *testing.T) {
 	few, many := costs(t, 100), costs(t, 10_000)
 	for what, cost := range few {
-		require.Less(t, many[what], 3*cost, "%s: %d bytes with 100 topics", what, cost) // the trees are a level higher
+		require.Less(t, many[what], 3*cost, "%s: %d bytes with 100 topics", what, cost) // allow for B-trees that are one level deeper
 	}
 }
 
-// costs returns how many bytes each kind of command allocates in a cluster with that many topics. Broker 4
-// has a replica of only one.
+// costs returns how many bytes each kind of command allocates in a cluster with that many topics. Broker 4 has a
+// replica of only one topic.
 func costs(t *testing.T, topics int) map[string]uint64 {
 	s := bigCluster(t, topics, 1)
 	offset := s.Image().Offset()
@@ -40,7 +40,7 @@ func costs(t *testing.T, topics int) map[string]uint64 {
 	epoch := offset
 	apply(UnfenceBroker{4, epoch})
 	sum := map[string]uint64{}
-	for i := range 50 { // nodes of a tree that are split or merged even out
+	for i := range 50 { // repeat to average out splits and merges of B-tree nodes
 		name := fmt.Sprintf("one-more_%d", i)
 		id := metadata.UUID{9, byte(i)}
 		tp := metadata.TopicIDPartition{Topic: id}

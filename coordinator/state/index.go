@@ -8,24 +8,24 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An index finds topics by what an image does not sort them by, so that a command looks only at those
-// that it concerns. It may also name a topic that has moved away from a broker: to look at that one
-// changes nothing.
+// An index finds topics by collision key and by broker, which the image cannot do, so that a command reads only the
+// topics that it affects. It may still list a topic for a broker from which the topic has moved away; that is
+// harmless.
 type index struct {
-	alike map[string]string            // names by metadata.CollisionKey
-	on    map[int32]*btree.Set[string] // by broker: the names of the topics of which it has a replica
+	byCollisionKey map[string]string            // names by metadata.CollisionKey
+	byBroker       map[int32]*btree.Set[string] // by broker: the names of the topics of which it has a replica
 }
 
 func newIndex(im *metadata.Image) index {
-	x := index{alike: map[string]string{}, on: map[int32]*btree.Set[string]{}}
+	x := index{byCollisionKey: map[string]string{}, byBroker: map[int32]*btree.Set[string]{}}
 	for t := range im.Topics() {
 		x.add(t)
 	}
 	return x
 }
 
-// follow takes over the changes of a command that was given the state before.
-func (x index) follow(before *metadata.Image, deltas []metadata.Delta) {
+// update applies a command's deltas to the index. before is the image from before the command.
+func (x index) update(before *metadata.Image, deltas []metadata.Delta) {
 	for _, d := range deltas {
 		switch d := d.(type) {
 		case metadata.TopicCreated:
@@ -43,24 +43,24 @@ func (x index) follow(before *metadata.Image, deltas []metadata.Delta) {
 }
 
 func (x index) add(t *metadata.Topic) {
-	x.alike[metadata.CollisionKey(t.Name)] = t.Name
+	x.byCollisionKey[metadata.CollisionKey(t.Name)] = t.Name
 	x.place(t.Name, t.Partitions)
 }
 
 func (x index) place(topic string, partitions []metadata.Partition) {
 	for _, p := range partitions {
 		for _, id := range p.Replicas {
-			if x.on[id] == nil {
-				x.on[id] = new(btree.Set[string])
+			if x.byBroker[id] == nil {
+				x.byBroker[id] = new(btree.Set[string])
 			}
-			x.on[id].Insert(topic)
+			x.byBroker[id].Insert(topic)
 		}
 	}
 }
 
 func (x index) remove(t *metadata.Topic) {
-	delete(x.alike, metadata.CollisionKey(t.Name))
-	for _, names := range x.on {
+	delete(x.byCollisionKey, metadata.CollisionKey(t.Name))
+	for _, names := range x.byBroker {
 		names.Delete(t.Name)
 	}
 }

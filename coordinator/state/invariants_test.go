@@ -21,7 +21,7 @@ func checkImage(s *State) error {
 			return fmt.Errorf("broker %d: epochs from the future: %+v at %d", b.ID, b, im.Offset())
 		}
 	}
-	w := newWork(s, im.Offset()+1)
+	w := newExecution(s, im.Offset()+1)
 	for t := range im.Topics() {
 		r := w.rules(t)
 		for i, p := range t.Partitions {
@@ -29,19 +29,19 @@ func checkImage(s *State) error {
 				return fmt.Errorf("%s-%d %s: %w", t.Name, i, describe(p), err)
 			}
 			if next, _ := r.decide(p, keep(p)); next.Moving() != p.Moving() {
-				return fmt.Errorf("%s-%d %s: it has arrived, and still moves", t.Name, i, describe(p))
+				return fmt.Errorf("%s-%d %s: the reassignment can complete but is still in progress", t.Name, i, describe(p))
 			} else if next.Leader != p.Leader {
-				return fmt.Errorf("%s-%d %s: broker %d may lead, and nobody has asked it to", t.Name, i, describe(p), next.Leader)
+				return fmt.Errorf("%s-%d %s: broker %d may lead but was not elected", t.Name, i, describe(p), next.Leader)
 			}
 		}
 	}
-	if fresh := newIndex(im); !reflect.DeepEqual(fresh.alike, s.index.alike) || !s.index.covers(fresh, im) {
-		return fmt.Errorf("the index does not follow from the image: %v, %v", s.index.alike, s.index.names())
+	if fresh := newIndex(im); !reflect.DeepEqual(fresh.byCollisionKey, s.index.byCollisionKey) || !s.index.covers(fresh, im) {
+		return fmt.Errorf("the index does not follow from the image: %v, %v", s.index.byCollisionKey, s.index.names())
 	}
 	return nil
 }
 
-// covers reports whether x has on each broker all topics that fresh has, and only such as exist.
+// covers reports whether x lists, for each broker, all topics that fresh lists, and only topics that exist.
 func (x index) covers(fresh index, im *metadata.Image) bool {
 	have := x.names()
 	for id, names := range fresh.names() {
@@ -60,7 +60,7 @@ func (x index) covers(fresh index, im *metadata.Image) bool {
 // names returns the topics on each broker that has any.
 func (x index) names() map[int32][]string {
 	names := map[int32][]string{}
-	for id, on := range x.on {
+	for id, on := range x.byBroker {
 		if on.Len() > 0 {
 			names[id] = on.Keys()
 		}
@@ -87,7 +87,7 @@ func checkPartition(im *metadata.Image, p metadata.Partition, minISR int) error 
 		return fmt.Errorf("an ELR though min ISR, %d, is reached", minISR)
 	}
 	if (p.Leader == metadata.NoLeader) != (len(p.ISR) == 0) {
-		return fmt.Errorf("a leader and an ISR go together")
+		return fmt.Errorf("a partition must have a leader exactly if its ISR is not empty")
 	}
 	if p.Leader != metadata.NoLeader && !slices.Contains(p.ISR, p.Leader) {
 		return fmt.Errorf("the leader is not in the ISR")
@@ -153,25 +153,25 @@ func checkTransition(s *State, t *metadata.Topic, old, next metadata.Partition, 
 		return fmt.Errorf("the leader epoch rises with every new leader and every removal, and only then")
 	}
 	if next.LeaderEpoch > old.LeaderEpoch && (e.Epoch != next.LeaderEpoch || e.To != next.Leader || e.Why == "") {
-		return fmt.Errorf("the election is not told: %+v", e)
+		return fmt.Errorf("the election is not reported: %+v", e)
 	}
 	if next.Leader == metadata.NoLeader || next.Leader == old.Leader {
 		return nil
 	}
 	eligible := slices.Contains(old.ISR, next.Leader) || slices.Contains(old.ELR, next.Leader)
-	if alter, ok := c.(AlterPartitions); ok { // who completes a move by joining the ISR may lead at once
+	if alter, ok := c.(AlterPartitions); ok { // a replica that completes a reassignment by joining the ISR may lead immediately
 		eligible = slices.Contains(members(alter.Changes[0].ISR), next.Leader)
 	}
 	if !eligible && !e.Unclean {
-		return fmt.Errorf("an unclean election that is not called so")
+		return fmt.Errorf("an unclean election is not marked as unclean")
 	}
 	elect, asked := c.(ElectLeaders)
 	allowed := s.config.Topic(s.Image().TopicByID(t.ID).Configs).UncleanLeaderElection || asked && elect.Unclean
 	if !eligible && !allowed && old.LastKnownLeader != next.Leader {
-		return fmt.Errorf("an unclean election that nobody allowed")
+		return fmt.Errorf("an unclean election was not allowed")
 	}
 	if e.Unclean && (!next.Recovering || len(next.ISR) != 1 || len(next.ELR) > 0) {
-		return fmt.Errorf("an uncleanly elected leader is alone, recovering, and nobody else is eligible")
+		return fmt.Errorf("an uncleanly elected leader must be recovering and alone in the ISR, with an empty ELR")
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func checkMove(old, next metadata.Partition, c Command) error {
 	case asked && old.Leader != metadata.NoLeader && next.Leader == metadata.NoLeader:
 		return fmt.Errorf("a reassignment takes away the leader")
 	case !asked && !slices.Equal(old.Target(), next.Target()):
-		return fmt.Errorf("a target that nobody asked for")
+		return fmt.Errorf("the target changed without a Reassign command")
 	case next.Moving() && (!slices.Equal(next.From, from) || len(without(old.Replicas, next.Replicas)) > 0):
 		return fmt.Errorf("a replica is forgotten before the move ends")
 	case !next.Moving() && len(without(without(next.Replicas, from), next.ISR)) > 0:

@@ -7,28 +7,28 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// decide returns the state that follows p, except that its partition epoch is unchanged, and the
-// reason for the choice of its leader. Every change of a partition passes here, so whichever makes
-// a reassignment complete also ends it.
-func (r rules) decide(p metadata.Partition, a wish) (metadata.Partition, reason) {
+// decide returns the next state of p, with its partition epoch unchanged, and the reason for the choice of its
+// leader. Every change of a partition goes through decide, so any change that satisfies a reassignment's conditions
+// also completes the reassignment.
+func (r rules) decide(p metadata.Partition, a intent) (metadata.Partition, reason) {
 	old := p
 	switch {
 	case a.cancels:
-		p = restingOn(p, p.From)
+		p = withFinalReplicas(p, p.From)
 	case a.target != nil:
 		p = movingTo(p, a.target)
 	case !p.Moving():
-		return r.arrange(p, a)
+		return r.applyIntent(p, a)
 	}
-	p, why := r.arrange(p, a)
-	if arrived(p) {
+	p, why := r.applyIntent(p, a)
+	if canComplete(p) {
 		leader := p.Leader
-		if p, _ = r.arrange(restingOn(p, p.To), keep(p)); p.Leader != leader {
-			why = reason{words: "first in-sync replica of those that it has moved to"}
+		if p, _ = r.applyIntent(withFinalReplicas(p, p.To), keep(p)); p.Leader != leader {
+			why = reason{text: "first in-sync replica of those that it has moved to"}
 		}
 	}
-	// A replica that goes deletes its log. Were it added again in the same leader epoch, the leader
-	// could still believe what it had fetched before.
+	// A removed replica deletes its log. If it were added again in the same leader epoch, the leader could still rely
+	// on the offset that the replica had fetched before.
 	removed := len(without(old.Replicas, p.Replicas)) > 0 && guard.EpochOnRemoval.Holds()
 	if removed || p.LeaderEpoch != old.LeaderEpoch {
 		p.LeaderEpoch = old.LeaderEpoch + 1
@@ -36,8 +36,8 @@ func (r rules) decide(p metadata.Partition, a wish) (metadata.Partition, reason)
 	return p, why
 }
 
-// movingTo returns p on its way to target. No replica leaves yet, not even one that an overridden
-// reassignment has brought: it may lead by now.
+// movingTo returns p with a reassignment to target in progress. No replica is removed yet, not even one that an
+// overridden reassignment added, because it may be the leader by now.
 func movingTo(p metadata.Partition, target []int32) metadata.Partition {
 	if !p.Moving() {
 		p.From = p.Replicas
@@ -46,8 +46,9 @@ func movingTo(p metadata.Partition, target []int32) metadata.Partition {
 	return p
 }
 
-// restingOn returns p with these replicas and no reassignment. ISR, ELR and leader have yet to follow.
-func restingOn(p metadata.Partition, replicas []int32) metadata.Partition {
+// withFinalReplicas returns p with these replicas and no reassignment. The caller must then update the ISR, the ELR
+// and the leader.
+func withFinalReplicas(p metadata.Partition, replicas []int32) metadata.Partition {
 	p.Replicas, p.From, p.To = replicas, nil, nil
 	if !slices.Contains(replicas, p.LastKnownLeader) {
 		p.LastKnownLeader = metadata.NoLeader
@@ -55,10 +56,10 @@ func restingOn(p metadata.Partition, replicas []int32) metadata.Partition {
 	return p
 }
 
-// arrived reports whether a reassignment can complete: some replica of its target is in sync, and so
-// are all that it adds. A sick replica that stays holds it up only if fewer come than go, for then
-// the ISR could end up smaller than it was (KAFKA-19975).
-func arrived(p metadata.Partition) bool {
+// canComplete reports whether a reassignment can complete: at least one target replica and all added replicas are in
+// sync. An out-of-sync replica that stays delays completion only if fewer replicas are added than removed, because
+// the ISR could then end up smaller than it was (KAFKA-19975).
+func canComplete(p metadata.Partition) bool {
 	behind, adding := without(p.To, p.ISR), p.Adding()
 	switch {
 	case len(behind) == len(p.To):
@@ -69,8 +70,8 @@ func arrived(p metadata.Partition) bool {
 	return len(without(adding, p.ISR)) == 0 || !guard.AddedInSync.Holds()
 }
 
-// moved adds to the result what a change of a partition has done to its reassignment.
-func (w *work) moved(name metadata.TopicPartition, old, next metadata.Partition, a wish) {
+// recordMoves adds to the result whether a partition's change started, cancelled or completed a reassignment.
+func (w *execution) recordMoves(name metadata.TopicPartition, old, next metadata.Partition, a intent) {
 	if a.target != nil {
 		old = movingTo(old, a.target)
 		w.result.Moves = append(w.result.Moves, Move{name, MoveBegun, old})

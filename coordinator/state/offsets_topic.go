@@ -2,17 +2,16 @@ package state
 
 import "github.com/brokersim/brokersim/metadata"
 
-// inherit ends the configs of its own that an older version gave to __consumer_offsets, so that the
-// brokers' values hold, as in Kafka. t asks for a topic that exists; inherit does nothing unless it
-// is this one.
+// migrateOffsetsTopic removes the topic-level configs that an older version set on __consumer_offsets, so that the
+// brokers' values apply, as in Kafka. t is a request for a topic that already exists; for any other topic the
+// function does nothing.
 //
-// Older versions named their configs in every entry. So their entries change nothing here, and all
-// that was decided before the first entry of this version is decided by the topic's old configs,
-// however often it is replayed.
+// Older versions included those configs in every such request, so their entries change nothing here. On every replay,
+// everything before the first request of this version is therefore decided with the topic's old configs.
 //
-// With a smaller min ISR a leader may commit what nobody else has. Therefore those who are out of
-// sync cease to be eligible in the same step.
-func (w *work) inherit(t NewTopic) {
+// With a smaller min ISR, a leader may commit records that no other replica has. So the ELR is updated in the same
+// command.
+func (w *execution) migrateOffsetsTopic(t NewTopic) {
 	old := w.image.TopicByName(t.Name)
 	if t.Name != metadata.OffsetsTopic || metadata.StricterOffsetsTopic(t.Configs) || !metadata.StricterOffsetsTopic(old.Configs) {
 		return

@@ -6,26 +6,26 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Once carries out a client's request, unless it has been carried out before: a broker that hears no
-// answer sends the request again, and both copies may arrive. The second one changes nothing and has
-// the result of the first. A copy that comes so late that nobody waits for it does nothing at all.
+// Once executes a client's request at most once. A broker that gets no response sends the request again, and both
+// copies may arrive. The second copy changes nothing and gets the result of the first. A copy that arrives after a
+// newer request in the same forwarding slot has no effect.
 type Once struct {
 	metadata.Origin
 	Request Request
 }
 
-// A Request is a command whose result can be remembered: what the client is told, but not what else
-// happened. Names and configs are in every copy of the request, and are not stored twice.
+// A Request is a command whose result can be stored for deduplication. Only the part that the client receives is
+// stored. Names and configs are not, because every copy of the request contains them.
 type Request interface {
 	Command
 	encodeResult(*metadata.Encoder, Result)
 	decodeResult(*metadata.Decoder) Result
 }
 
-// apply compares the number of the request with that of the last one on its lane. A process of a
-// broker that another one has replaced has no lanes any more: what it sent may come late.
-func (c Once) apply(w *work) {
-	if _, ok := w.current(c.Broker, c.BrokerEpoch); !ok {
+// apply compares the request's number with that of the last request in its forwarding slot. It rejects requests from
+// a broker process that has been replaced, which may arrive late.
+func (c Once) apply(w *execution) {
+	if _, ok := w.currentBroker(c.Broker, c.BrokerEpoch); !ok {
 		return
 	}
 	switch last := w.outcomes.last(c.Origin); {

@@ -11,14 +11,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Requests are sent any number of times, arrive in any order, and some of them late. Brokers restart,
-// and so do coordinator nodes, from a snapshot. Each request counts at most once, and all who still
-// wait for an answer get the same one.
-func TestARequestCountsOnce(t *testing.T) {
+// Requests are sent any number of times and arrive in any order, some of them late. Brokers restart, and coordinator
+// nodes restart from a snapshot. Each request is executed at most once, and every copy that a broker may still be
+// waiting for gets the same result.
+func TestOnce_ExecutesAtMostOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := newWorld(t)
 		var sent []Once
-		newest, arrived := map[metadata.Origin]int64{}, map[metadata.Origin]int64{} // by lane: an origin without a number
+		newest, arrived := map[metadata.Origin]int64{}, map[metadata.Origin]int64{} // by forwarding slot, which is an origin without a number
 		first := map[metadata.Origin]string{}
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			switch rapid.SampledFrom([]string{"send", "send", "copy", "copy", "copy", "restart", "snapshot", "group"}).Draw(t, "step") {
@@ -40,10 +40,10 @@ func TestARequestCountsOnce(t *testing.T) {
 				continue
 			case "send":
 				b, _ := g.state.Image().Broker(rapid.Int32Range(0, 1).Draw(t, "by"))
-				lane := metadata.Origin{Broker: b.ID, BrokerEpoch: b.Epoch, Lane: rapid.Int32Range(0, 1).Draw(t, "lane")}
-				newest[lane] += int64(rapid.IntRange(1, 2).Draw(t, "step")) // a request may never arrive
-				c := Once{lane, g.drawRequest(t)}
-				c.Number = newest[lane]
+				slot := metadata.Origin{Broker: b.ID, BrokerEpoch: b.Epoch, Lane: rapid.Int32Range(0, 1).Draw(t, "lane")}
+				newest[slot] += int64(rapid.IntRange(1, 2).Draw(t, "step")) // a request may never arrive
+				c := Once{slot, g.drawRequest(t)}
+				c.Number = newest[slot]
 				sent = append(sent, c)
 			}
 			if len(sent) == 0 {
@@ -52,8 +52,8 @@ func TestARequestCountsOnce(t *testing.T) {
 			c := sent[rapid.IntRange(0, len(sent)-1).Draw(t, "which")]
 			c.Request = g.copyOf(c.Request)
 			before := g.state.Image()
-			lane := c.Origin
-			lane.Number = 0
+			slot := c.Origin
+			slot.Number = 0
 			r := g.apply(t, EncodeCommand(c))
 			b, _ := before.Broker(c.Broker)
 			answer, again := first[c.Origin]
@@ -61,23 +61,23 @@ func TestARequestCountsOnce(t *testing.T) {
 			case b.Epoch != c.BrokerEpoch:
 				require.ErrorIs(t, r.Err, metadata.ErrStaleBrokerEpoch)
 				require.Same(t, before, g.state.Image())
-			case c.Number < arrived[lane]:
+			case c.Number < arrived[slot]:
 				require.ErrorIs(t, r.Err, metadata.ErrRequestTimedOut)
 				require.Same(t, before, g.state.Image())
 			case again:
-				require.Equal(t, answer, told(r))
+				require.Equal(t, answer, clientView(r))
 				require.Same(t, before, g.state.Image())
 			default:
 				if _, ok := c.Request.(DeleteGroup); !ok {
 					require.NoError(t, r.Err)
 				}
-				first[c.Origin], arrived[lane] = told(r), c.Number
+				first[c.Origin], arrived[slot] = clientView(r), c.Number
 			}
 		}
 	})
 }
 
-// drawRequest draws a client's request, which mostly concerns one of a few topics.
+// drawRequest generates a random client request, usually for one of a few topics.
 func (g *world) drawRequest(t *rapid.T) Request {
 	name := rapid.SampledFrom([]string{"a", "b", "a/b"}).Draw(t, "name")
 	topic := g.state.Image().TopicByName(name)
@@ -103,8 +103,8 @@ func (g *world) drawRequest(t *rapid.T) Request {
 	return ElectLeaders{Partitions: []metadata.TopicIDPartition{{Topic: topic.ID}, {Topic: topic.ID, Partition: 9}, {}}}
 }
 
-// copyOf returns the command that a coordinator makes of another copy of a request: it draws new ids
-// and another seed.
+// copyOf returns the command that a coordinator builds from another copy of a request, with new topic ids and another
+// seed.
 func (g *world) copyOf(r Request) Request {
 	c, ok := r.(CreateTopics)
 	if !ok {
@@ -117,8 +117,8 @@ func (g *world) copyOf(r Request) Request {
 	return c
 }
 
-// told returns what a client is told of a result.
-func told(r Result) string {
+// clientView returns the part of a result that the client receives, as text.
+func clientView(r Result) string {
 	var all strings.Builder
 	fmt.Fprintln(&all, r.Err)
 	for _, t := range r.Created {
@@ -133,11 +133,11 @@ func told(r Result) string {
 	return all.String()
 }
 
-// The errors of a remembered result are those of the first one, but the texts of very many are not
-// kept. What would be too large even without them is carried out all the same.
-func TestALargeResultIsRememberedInShort(t *testing.T) {
+// A stored result has the same errors as the original, but drops their texts if there are very many. A request whose
+// result is too large even without the texts is still executed.
+func TestOnce_LargeResultDropsErrorTexts(t *testing.T) {
 	for n, want := range map[int]error{100: nil, 20_000: nil, 150_000: metadata.ErrRequestTimedOut} {
-		s := newStory(t)
+		s := newHarness(t)
 		s.apply(s.registration(1, "", -1, 0))
 		c := Once{metadata.Origin{Broker: 1, BrokerEpoch: 1, Number: 1}, DeleteTopics{make([]TopicRef, n)}}
 		first, second := s.state.Apply(2, c), s.state.Apply(3, c)
@@ -152,9 +152,9 @@ func TestALargeResultIsRememberedInShort(t *testing.T) {
 	}
 }
 
-// A topic of ten thousand partitions is not stored a second time for its answer.
+// The stored result for a topic of ten thousand partitions does not contain a second copy of the topic.
 func TestARememberedTopicIsSmall(t *testing.T) {
-	s := newStory(t)
+	s := newHarness(t)
 	for id := range int32(3) {
 		s.apply(s.registration(id, "", -1, 0))
 		s.apply(UnfenceBroker{id, s.offset})
@@ -169,7 +169,7 @@ func TestARememberedTopicIsSmall(t *testing.T) {
 }
 
 // The largest request that can succeed has a result that is remembered.
-func TestTheMostTopicsAreRemembered(t *testing.T) {
+func TestOnce_StoresLargestCreateTopicsResult(t *testing.T) {
 	c, r := CreateTopics{}, Result{}
 	for range metadata.MaxNewPartitions {
 		c.Topics = append(c.Topics, NewTopic{Name: "orders"})

@@ -9,19 +9,19 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// outcomes are the results of the newest request on each lane, for the newest process of each broker
-// that has sent any.
-type outcomes map[int32]lanes
+// outcomes holds, by broker id, the result of the newest request in each forwarding slot. Only the newest process of
+// each broker that has sent a request is kept.
+type outcomes map[int32]forwardingSlots
 
-type lanes struct {
-	epoch int64 // of the broker
+type forwardingSlots struct {
+	epoch int64 // the broker epoch
 	last  [metadata.Lanes]outcome
 }
 
-// An outcome is what became of one request.
+// An outcome is the stored result of one request.
 type outcome struct {
 	number int64
-	result []byte // what Request.encodeResult wrote; nil if that is too much to remember
+	result []byte // what Request.encodeResult wrote; nil if that was larger than maxOutcome
 }
 
 // maxOutcome is the largest result, in bytes, that is remembered. metadata.MaxNewPartitions new topics fit.
@@ -36,7 +36,7 @@ func outcomeOf(number int64, c Request, r Result) outcome {
 	return outcome{number, bytes.Clone(e.Buf)}
 }
 
-// recall returns the result of an earlier copy of c.
+// recall decodes the stored result of an earlier copy of c.
 func (o outcome) recall(c Request) Result {
 	if o.result == nil {
 		return Result{Err: fmt.Errorf("%w: it was carried out, but its result is not remembered", metadata.ErrRequestTimedOut)}
@@ -49,7 +49,7 @@ func (o outcome) recall(c Request) Result {
 	return r
 }
 
-// last returns what became of the newest request on a lane; the zero outcome if there was none.
+// last returns the outcome of the newest request in a forwarding slot, or the zero outcome if there was none.
 func (o outcomes) last(of metadata.Origin) outcome {
 	if l := o[of.Broker]; l.epoch == of.BrokerEpoch {
 		return l.last[of.Lane]
@@ -60,7 +60,7 @@ func (o outcomes) last(of metadata.Origin) outcome {
 func (o outcomes) remember(of metadata.Origin, what outcome) {
 	l := o[of.Broker]
 	if l.epoch != of.BrokerEpoch {
-		l = lanes{epoch: of.BrokerEpoch}
+		l = forwardingSlots{epoch: of.BrokerEpoch}
 	}
 	l.last[of.Lane] = what
 	o[of.Broker] = l
@@ -73,9 +73,9 @@ func (o outcomes) encode(e *metadata.Encoder) {
 		e.Int(int64(id))
 		e.Int(l.epoch)
 		e.Len(l.used())
-		for lane, what := range l.last {
+		for slot, what := range l.last {
 			if what.number > 0 {
-				e.Int(int64(lane))
+				e.Int(int64(slot))
 				e.Int(what.number)
 				e.Bytes(what.result)
 			}
@@ -83,8 +83,8 @@ func (o outcomes) encode(e *metadata.Encoder) {
 	}
 }
 
-// used returns how many lanes have had a request.
-func (l lanes) used() (n int) {
+// used returns how many forwarding slots have had a request.
+func (l forwardingSlots) used() (n int) {
 	for _, what := range l.last {
 		if what.number > 0 {
 			n++
@@ -95,9 +95,9 @@ func (l lanes) used() (n int) {
 
 func decodeOutcomes(d *metadata.Decoder) outcomes {
 	n, last := d.Len(3), int32(0)
-	o := outcomes{} // not made for n: a broker takes more room here than in its bytes
+	o := outcomes{} // not preallocated for n, because a decoded entry is much larger than its encoding
 	for i := range n {
-		id, l := d.Int32(), lanes{epoch: d.Int()}
+		id, l := d.Int32(), forwardingSlots{epoch: d.Int()}
 		l.decode(d)
 		if i > 0 && id <= last {
 			d.Fail("the requests of broker %d are out of order", id)
@@ -110,16 +110,16 @@ func decodeOutcomes(d *metadata.Decoder) outcomes {
 	return o
 }
 
-func (l *lanes) decode(d *metadata.Decoder) {
+func (l *forwardingSlots) decode(d *metadata.Decoder) {
 	last := int32(-1)
 	for range d.Len(3) {
-		lane, what := d.Int32(), outcome{d.Int(), d.Bytes(maxOutcome)}
-		if lane <= last || lane >= metadata.Lanes || what.number <= 0 {
-			d.Fail("request %d on lane %d after lane %d", what.number, lane, last)
+		slot, what := d.Int32(), outcome{d.Int(), d.Bytes(maxOutcome)}
+		if slot <= last || slot >= metadata.Lanes || what.number <= 0 {
+			d.Fail("request %d in forwarding slot %d after slot %d", what.number, slot, last)
 		}
 		if d.Err() != nil {
 			return
 		}
-		l.last[lane], last = what, lane
+		l.last[slot], last = what, slot
 	}
 }

@@ -8,12 +8,11 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// apply makes the changes that a leader asks for, each independently. Every change that is accepted
-// raises the partition epoch, so that no other change based on the same state can be accepted any
-// more. A leader that does not know what became of an earlier change can therefore settle the
-// question by proposing the ISR that it already has.
-func (c AlterPartitions) apply(w *work) {
-	if _, ok := w.current(c.Broker, c.BrokerEpoch); !ok {
+// apply makes the ISR changes that a leader asks for, each independently. Every accepted change raises the partition
+// epoch, so no other change based on the same state can be accepted afterwards. A leader that does not know the
+// outcome of an earlier request can therefore resolve it by proposing the ISR that it already has.
+func (c AlterPartitions) apply(w *execution) {
+	if _, ok := w.currentBroker(c.Broker, c.BrokerEpoch); !ok {
 		return
 	}
 	for _, change := range c.Changes {
@@ -21,16 +20,16 @@ func (c AlterPartitions) apply(w *work) {
 	}
 }
 
-func (c AlterPartitions) alter(w *work, change PartitionChange) PartitionResult {
+func (c AlterPartitions) alter(w *execution, change PartitionChange) PartitionResult {
 	t, res := w.find(change.TopicIDPartition, metadata.ErrUnknownTopicID)
 	if res.Err != nil {
 		return res
 	}
-	if err := c.refuse(w, res.State, change); err != nil {
+	if err := c.validate(w, res.State, change); err != nil {
 		res.Err = fmt.Errorf("%s-%d: %w", t.Name, change.Partition, err)
 		return res
 	}
-	w.change(t, change.Partition, w.rules(t), wish{isr: members(change.ISR), lost: metadata.NoLeader, recovered: change.Recovered, settles: true})
+	w.change(t, change.Partition, w.rules(t), intent{isr: members(change.ISR), lost: metadata.NoLeader, recovered: change.Recovered, bumpEpoch: true})
 	res.State = w.partition(t, change.Partition)
 	if res.State.Leader != c.Broker {
 		res.Err = fmt.Errorf("%w: the change has completed the reassignment of %s-%d", metadata.ErrNewLeaderElected, t.Name, change.Partition)
@@ -38,10 +37,10 @@ func (c AlterPartitions) alter(w *work, change PartitionChange) PartitionResult 
 	return res
 }
 
-// refuse returns the reason why a change must not be made, or nil. The checks are in Kafka's order:
-// a leader learns first that it speaks to the wrong coordinator, then that it is deposed, then that
-// it is behind, and only then that its request is wrong.
-func (c AlterPartitions) refuse(w *work, p metadata.Partition, change PartitionChange) error {
+// validate returns an error if the change must be rejected. The checks are in Kafka's order: first that the
+// coordinator is not outdated, then that the broker is still the leader, then that its partition epoch is current,
+// and only then that the request is valid.
+func (c AlterPartitions) validate(w *execution, p metadata.Partition, change PartitionChange) error {
 	isr := members(change.ISR)
 	switch {
 	case change.LeaderEpoch > p.LeaderEpoch:
@@ -76,7 +75,7 @@ func (c AlterPartitions) refuse(w *work, p metadata.Partition, change PartitionC
 // ineligible says why a broker may not be in an ISR, or returns "" if it may. The leader names the
 // epoch under which the broker fetched up to the end of the log: a broker that has registered again
 // since may have lost that data (KIP-903).
-func (w *work) ineligible(m ISRMember) string {
+func (w *execution) ineligible(m ISRMember) string {
 	b, known := w.image.Broker(m.Broker)
 	switch {
 	case !known:
@@ -91,9 +90,9 @@ func (w *work) ineligible(m ISRMember) string {
 	return ""
 }
 
-// apply holds the elections that were asked for. If they were asked for all partitions, the result
-// leaves out those that need none.
-func (c ElectLeaders) apply(w *work) {
+// apply holds the requested elections. If the request is for all partitions, the result omits those that need no
+// election.
+func (c ElectLeaders) apply(w *execution) {
 	for _, tp := range c.Partitions {
 		w.result.Partitions = append(w.result.Partitions, c.elect(w, tp))
 	}
@@ -118,7 +117,7 @@ func (c ElectLeaders) needed(p metadata.Partition) bool {
 	return len(p.Replicas) > 0 && p.Leader != p.Replicas[0]
 }
 
-func (c ElectLeaders) elect(w *work, tp metadata.TopicIDPartition) PartitionResult {
+func (c ElectLeaders) elect(w *execution, tp metadata.TopicIDPartition) PartitionResult {
 	t, res := w.find(tp, metadata.ErrUnknownTopicOrPartition)
 	if res.Err != nil {
 		return res
@@ -143,7 +142,7 @@ func (c ElectLeaders) elect(w *work, tp metadata.TopicIDPartition) PartitionResu
 
 // find returns a partition's topic and the result to fill in. The result has the partition's state,
 // or the error that the partition does not exist.
-func (w *work) find(tp metadata.TopicIDPartition, noTopic error) (*metadata.Topic, PartitionResult) {
+func (w *execution) find(tp metadata.TopicIDPartition, noTopic error) (*metadata.Topic, PartitionResult) {
 	res := PartitionResult{ID: tp}
 	t := w.image.TopicByID(tp.Topic)
 	if t == nil {

@@ -12,25 +12,23 @@ import (
 
 // placer chooses the replicas of new partitions so that
 //
-//   - leadership goes round all live brokers, from a random start, taking the racks in turn;
+//   - leaders are assigned round-robin over all live brokers, from a random start, alternating between racks;
 //   - the replicas of one partition are spread over as many racks as possible;
-//   - the order of the followers changes with each round of the leaders, so that the leaderships of
-//     a broker that dies are spread over all others;
-//   - where racks of different sizes give a broker more replicas, the next round makes up for that
-//     as far as the racks allow;
-//   - a broker that is fenced or shutting down is chosen only if there are no others, and
-//     never as the first replica.
+//   - the order of the followers changes with each round, so that the partitions led by a broker that dies are spread
+//     over all other brokers;
+//   - if racks of different sizes give a broker more replicas, the next round compensates as far as the racks allow;
+//   - a broker that is fenced or shutting down is chosen only if there are no others, and never as the first replica.
 //
 // The seed is its only source of randomness.
 type placer struct {
-	ring   []seat // live brokers, taking the racks in turn
-	spare  []seat // the other brokers
+	ring   []candidate // live brokers, alternating between racks
+	spare  []candidate // brokers that are fenced or shutting down
 	rng    *rand.PCG
 	placed map[int32]int // number of replicas that this command has given to each broker
-	before map[int32]int // placed as it was when this round began
+	before map[int32]int // a copy of placed from the start of this round
 }
 
-type seat struct {
+type candidate struct {
 	id   int32
 	rack string
 }
@@ -40,7 +38,7 @@ func newPlacer(brokers []metadata.Broker, seed uint64) *placer {
 	racks := map[string]int{} // number of brokers of each rack so far
 	turn := map[int32]int{}
 	for _, b := range brokers {
-		s := seat{id: b.ID, rack: b.Rack}
+		s := candidate{id: b.ID, rack: b.Rack}
 		if !b.Active() {
 			p.spare = append(p.spare, s)
 			continue
@@ -49,7 +47,7 @@ func newPlacer(brokers []metadata.Broker, seed uint64) *placer {
 		racks[b.Rack]++
 		p.ring = append(p.ring, s)
 	}
-	slices.SortFunc(p.ring, func(a, b seat) int {
+	slices.SortFunc(p.ring, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(turn[a.id], turn[b.id]), cmp.Compare(a.rack, b.rack), cmp.Compare(a.id, b.id))
 	})
 	return p
@@ -79,7 +77,7 @@ func (p *placer) place(partitions, rf int) ([][]int32, error) {
 // replicas chooses the replicas of one partition. ring[first] leads; among followers of equal rank
 // the first in the ring from ring[from] on is chosen.
 func (p *placer) replicas(first, from, rf int) []int32 {
-	chosen := []seat{p.ring[first]}
+	chosen := []candidate{p.ring[first]}
 	candidates := slices.Concat(p.ring[from%len(p.ring):], p.ring[:from%len(p.ring)], p.spare)
 	for len(chosen) < rf {
 		best := -1
@@ -105,7 +103,7 @@ func (p *placer) replicas(first, from, rf int) []int32 {
 
 // rank orders candidates: live brokers come first, then those in other racks than the chosen ones,
 // then those that had the fewest replicas when the round began.
-func (p *placer) rank(c seat, chosen []seat, spare bool) (r [3]int) {
+func (p *placer) rank(c candidate, chosen []candidate, spare bool) (r [3]int) {
 	if spare {
 		r[0] = 1
 	}

@@ -55,19 +55,19 @@ func TestDeathSpreadsLeaderships(t *testing.T) {
 	}
 	assignment, err := newPlacer(brokers, 1).place(100, 3)
 	require.NoError(t, err)
-	heirs := map[int32]int{}
+	successors := map[int32]int{}
 	for _, replicas := range assignment {
 		if replicas[0] == 0 {
-			heirs[replicas[1]]++
+			successors[replicas[1]]++
 		}
 	}
-	require.Len(t, heirs, 4)
-	for id, n := range heirs {
+	require.Len(t, successors, 4)
+	for id, n := range successors {
 		require.Equal(t, 5, n, "broker %d", id)
 	}
 }
 
-func TestPlacementIsItsSeed(t *testing.T) {
+func TestPlacement_DeterminedBySeed(t *testing.T) {
 	var brokers []metadata.Broker
 	for id := range int32(4) {
 		brokers = append(brokers, metadata.Broker{ID: id})

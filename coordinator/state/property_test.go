@@ -37,7 +37,8 @@ func TestAnyCommandsKeepTheInvariants(t *testing.T) {
 	})
 }
 
-// A world is a state, its twin, and what is needed to draw commands that are mostly valid.
+// A world holds a state, a twin that gets the same commands, and what is needed to generate mostly valid random
+// commands.
 type world struct {
 	state, twin *State
 	offset      int64
@@ -155,7 +156,7 @@ func (g *world) draw(t *rapid.T) Command {
 	}
 }
 
-// drawGroup draws a change of a group that mostly presumes what was committed last.
+// drawGroup generates a random group change that usually expects the newest committed offset.
 func (g *world) drawGroup(t *rapid.T) Command {
 	c := ChangeGroup{ID: rapid.SampledFrom([]string{"a", "b", "billing"}).Draw(t, "group"), Whole: rapid.Bool().Draw(t, "whole")}
 	group, _ := g.state.Image().Group(c.ID)
@@ -171,7 +172,7 @@ func (g *world) drawConfigs(t *rapid.T) map[string]string {
 	}
 }
 
-// drawAlterConfigs draws changes of the rules for one topic or for all, and some that are refused.
+// drawAlterConfigs generates random changes of the election configs for one topic or for all, some of them invalid.
 func (g *world) drawAlterConfigs(t *rapid.T) Command {
 	r := metadata.ResourceChange{ConfigResource: rapid.SampledFrom([]metadata.ConfigResource{
 		metadata.AllBrokers, metadata.AllBrokers, metadata.OneBroker(1), metadata.OneBroker(9), metadata.Options,
@@ -216,8 +217,8 @@ func (g *world) drawPartition(t *rapid.T) metadata.TopicIDPartition {
 	return metadata.TopicIDPartition{Topic: topic.ID, Partition: rapid.Int32Range(0, int32(len(topic.Partitions))).Draw(t, "partition")}
 }
 
-// drawAlter draws an ISR change that a leader asks for, mostly one with replicas of the partition
-// and from a leader that is up to date.
+// drawAlter generates a random ISR change. It usually names replicas of the partition and comes from a leader that is
+// up to date.
 func (g *world) drawAlter(t *rapid.T) Command {
 	tp := g.drawPartition(t)
 	im := g.state.Image()
@@ -242,7 +243,7 @@ func (g *world) drawAlter(t *rapid.T) Command {
 	return AlterPartitions{Broker: p.Leader, BrokerEpoch: leader.Epoch, Changes: []PartitionChange{change}}
 }
 
-// drawReassign draws a move, a cancel, or the way back by name.
+// drawReassign generates a reassignment, a cancellation, or a reassignment to the original replicas.
 func (g *world) drawReassign(t *rapid.T) Command {
 	tp := g.drawPartition(t)
 	r := Reassignment{TopicPartition: metadata.TopicPartition{Partition: tp.Partition}}

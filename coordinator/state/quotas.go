@@ -6,8 +6,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// AlterQuotas sets and removes quotas of clients. No check depends on the state, so all are the
-// proposer's, who also names no entity twice.
+// AlterQuotas sets and removes client quotas. No check depends on the state, so the proposing node validates the
+// changes, and makes sure that no entity is listed twice.
 type AlterQuotas struct{ Changes []QuotaChange }
 
 // A QuotaChange changes some quotas of one entity.
@@ -16,7 +16,7 @@ type QuotaChange struct {
 	Values map[string]float64 // by key; 0 removes
 }
 
-func (c AlterQuotas) apply(w *work) {
+func (c AlterQuotas) apply(w *execution) {
 	for _, change := range c.Changes {
 		was, quotas := w.image.QuotasOf(change.Entity), map[string]float64{}
 		maps.Copy(quotas, was)

@@ -10,17 +10,17 @@ import (
 // Reassign begins, overrides or cancels moves of partitions to other replicas, each independently (KIP-455).
 type Reassign struct {
 	Partitions []Reassignment
-	KeepFactor bool // refuse to change the number of a partition's replicas
+	KeepFactor bool // reject changes of a partition's replication factor
 }
 
-// A Reassignment says where one partition is to be.
+// A Reassignment gives the target replicas of one partition, or cancels its reassignment.
 type Reassignment struct {
 	metadata.TopicPartition
 	Cancel bool
-	To     []int32 // in order of preference; not with Cancel
+	To     []int32 // in order of preference; unused with Cancel
 }
 
-func (c Reassign) apply(w *work) {
+func (c Reassign) apply(w *execution) {
 	for _, r := range c.Partitions {
 		w.result.Partitions = append(w.result.Partitions, r.result(c.reassign(w, r)))
 	}
@@ -30,13 +30,13 @@ func (r Reassignment) result(err error) PartitionResult {
 	return PartitionResult{Topic: r.Topic, ID: metadata.TopicIDPartition{Partition: r.Partition}, Err: err}
 }
 
-func (c Reassign) reassign(w *work, r Reassignment) error {
+func (c Reassign) reassign(w *execution, r Reassignment) error {
 	t := w.image.TopicByName(r.Topic)
 	if t == nil || r.Partition < 0 || int(r.Partition) >= len(t.Partitions) {
 		return fmt.Errorf("%w: %q", metadata.ErrUnknownTopicOrPartition, r.TopicPartition)
 	}
 	p, rules := w.partition(t, r.Partition), w.rules(t)
-	if err := c.refuse(w, r, p, rules); err != nil {
+	if err := c.validate(w, r, p, rules); err != nil {
 		return err
 	}
 	a := keep(p)
@@ -55,10 +55,10 @@ func (c Reassign) reassign(w *work, r Reassignment) error {
 // canGoBack reports whether one of the replicas from before a reassignment is in sync.
 func canGoBack(p metadata.Partition) bool { return len(without(p.From, p.ISR)) < len(p.From) }
 
-// refuse returns the reason why a partition cannot be reassigned like that, or nil.
-func (c Reassign) refuse(w *work, r Reassignment, p metadata.Partition, rules rules) error {
+// validate returns an error if the reassignment or cancellation must be rejected.
+func (c Reassign) validate(w *execution, r Reassignment, p metadata.Partition, rules rules) error {
 	if r.Cancel {
-		return rules.refuseCancel(r.TopicPartition, p)
+		return rules.validateCancel(r.TopicPartition, p)
 	}
 	if why := w.wrongReplicas(r.To, len(r.To)); why != "" {
 		return fmt.Errorf("%w: the target of %v %s", metadata.ErrInvalidReplicaAssignment, r.TopicPartition, why)
@@ -70,8 +70,8 @@ func (c Reassign) refuse(w *work, r Reassignment, p metadata.Partition, rules ru
 	return nil
 }
 
-// refuseCancel returns an error unless there is a reassignment, and a leader without it.
-func (r rules) refuseCancel(name metadata.TopicPartition, p metadata.Partition) error {
+// validateCancel returns an error unless a reassignment is in progress and one of the original replicas can lead.
+func (r rules) validateCancel(name metadata.TopicPartition, p metadata.Partition) error {
 	switch {
 	case !p.Moving():
 		return fmt.Errorf("%w: %v", metadata.ErrNoReassignmentInProgress, name)

@@ -2,10 +2,10 @@ package state
 
 import "github.com/brokersim/brokersim/metadata"
 
-// A Result is the effect of a command: the deltas for the brokers, and everything that the
-// coordinator needs to answer the request and to report what happened.
+// A Result is the effect of a command: the deltas for the brokers, and everything that the coordinator needs for its
+// response and its events.
 type Result struct {
-	Err    error            // why the command as a whole was refused; everything else is empty then
+	Err    error            // why the whole command was rejected; all other fields are then empty
 	Deltas []metadata.Delta // in order; empty if nothing changed
 
 	Brokers   []BrokerChange // registered, fenced, unfenced, shutting down, unregistered
@@ -21,20 +21,20 @@ type Result struct {
 	BrokerEpoch     int64 // RegisterBroker: the broker's epoch
 	Clean           bool  // RegisterBroker: the restart lost nothing
 	FirstProducerID int64 // AllocateProducerIDs
-	GroupOffset     int64 // ChangeGroup: the metadata offset of the group's newest fact
+	GroupOffset     int64 // ChangeGroup: the metadata offset of the group's newest metadata record
 }
 
-// A BrokerChange is one step in a broker's life.
+// A BrokerChange is one change of a broker's registration state.
 type BrokerChange struct {
 	Broker metadata.Broker // its state after the change
 	What   BrokerStep
-	Reason string // of a fencing
+	Reason string // why the broker was fenced, if it was
 }
 
 // A BrokerStep names what happened to a broker.
 type BrokerStep int8
 
-// The steps in a broker's life.
+// The changes of a broker's registration state.
 const (
 	Registered BrokerStep = iota
 	Unfenced
@@ -82,7 +82,7 @@ type ISRChange struct {
 	ELRChanged  bool
 }
 
-// A CreatedTopic is the answer for one topic of CreateTopics.
+// A CreatedTopic is the result for one topic of CreateTopics.
 type CreatedTopic struct {
 	Name string
 	Err  error
@@ -93,19 +93,19 @@ type CreatedTopic struct {
 	Configs           map[string]string // what was set on the topic itself
 }
 
-// A DeletedTopic is the answer for one topic of DeleteTopics.
+// A DeletedTopic is the result for one topic of DeleteTopics.
 type DeletedTopic struct {
 	TopicRef
 	Err error
 }
 
-// An AlteredConfigs is the answer for one resource of AlterConfigs.
+// An AlteredConfigs is the result for one resource of AlterConfigs.
 type AlteredConfigs struct {
 	metadata.ConfigResource
 	Err error
 }
 
-// A PartitionResult is the answer for one partition.
+// A PartitionResult is the result for one partition.
 type PartitionResult struct {
 	ID    metadata.TopicIDPartition
 	Topic string // "" if unknown

@@ -7,9 +7,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// refusals are the errors that a client's request may meet. They are on disk as positions in this
-// list, so new ones are only ever appended.
-var refusals = []error{
+// storedErrorKinds are the errors with which a client's request can fail. Snapshots store them as positions in this
+// list, so new ones must only be appended.
+var storedErrorKinds = []error{
 	metadata.ErrUnknownServer,
 	metadata.ErrInvalidRequest,
 	metadata.ErrInvalidTopic,
@@ -31,16 +31,16 @@ var refusals = []error{
 	metadata.ErrNoReassignmentInProgress,
 }
 
-// A remembered error has the text and the kind of one that was returned before.
-type remembered struct {
+// A storedError is a decoded error. It has the text of the original error and wraps the same kind.
+type storedError struct {
 	text string
 	kind error
 }
 
-func (r remembered) Error() string { return r.text }
-func (r remembered) Unwrap() error { return r.kind }
+func (r storedError) Error() string { return r.text }
+func (r storedError) Unwrap() error { return r.kind }
 
-// maxTexts is the size of a result, in bytes, from which on it has errors without their texts.
+// maxTexts is the size of an encoded result, in bytes, beyond which errors are stored without their texts.
 const maxTexts = 64 << 10
 
 // encodeError appends 0 for nil, otherwise the kind of the error and its text.
@@ -49,7 +49,7 @@ func encodeError(e *metadata.Encoder, err error) {
 		e.Len(0)
 		return
 	}
-	kind := slices.IndexFunc(refusals, func(kind error) bool { return errors.Is(err, kind) })
+	kind := slices.IndexFunc(storedErrorKinds, func(kind error) bool { return errors.Is(err, kind) })
 	e.Len(max(kind, 0) + 1)
 	if text := err.Error(); len(e.Buf)+len(text) <= maxTexts {
 		e.String(text)
@@ -63,11 +63,11 @@ func decodeError(d *metadata.Decoder) error {
 	switch {
 	case kind == 0:
 		return nil
-	case kind > uint64(len(refusals)):
-		d.Fail("no refusal has the number %d", kind)
+	case kind > uint64(len(storedErrorKinds)):
+		d.Fail("unknown error kind %d", kind)
 		return nil
 	}
-	r := remembered{d.String(), refusals[kind-1]}
+	r := storedError{d.String(), storedErrorKinds[kind-1]}
 	if r.text == "" {
 		return r.kind
 	}
@@ -123,8 +123,8 @@ func (c DeleteTopics) decodeResult(d *metadata.Decoder) (r Result) {
 	return r
 }
 
-// Elections of all partitions are told with their topics, because the request names none. A topic
-// that is the same as the one before is left out.
+// encodeResult stores the topic names too, because a request for all partitions names none. A name that equals the
+// previous one is omitted.
 func (c ElectLeaders) encodeResult(e *metadata.Encoder, r Result) {
 	topic := ""
 	e.Len(len(r.Partitions))

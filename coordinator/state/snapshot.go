@@ -2,7 +2,7 @@ package state
 
 import "github.com/brokersim/brokersim/metadata"
 
-// A Snapshot is a state that no longer changes. It may be encoded while Apply continues.
+// A Snapshot is an immutable copy of the state. It may be encoded while Apply continues.
 type Snapshot struct {
 	image    *metadata.Image
 	outcomes outcomes

@@ -8,9 +8,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A state without outcomes is an image, as it was before there were outcomes.
+// The snapshot of a state without stored results is just its image, which is also the format of older versions.
 func TestASnapshotWithoutOutcomesIsAnImage(t *testing.T) {
-	s := newStory(t)
+	s := newHarness(t)
 	s.apply(s.registration(1, "", -1, 0))
 	require.Equal(t, s.state.Image().AppendTo(nil), s.state.Snapshot().AppendTo(nil))
 	restored, err := Decode(s.state.Image().AppendTo(nil), s.state.config)
@@ -18,8 +18,8 @@ func TestASnapshotWithoutOutcomesIsAnImage(t *testing.T) {
 	require.Equal(t, s.state.Snapshot().AppendTo(nil), restored.Snapshot().AppendTo(nil))
 }
 
-// A snapshot may hold any bytes. They are either refused, or a state that has the same bytes and
-// goes on.
+// A snapshot may hold any bytes. They are either rejected, or decode to a state that survives another round trip and
+// can apply commands.
 func FuzzDecodeSnapshot(f *testing.F) {
 	defaults, err := metadata.NewBrokerConfig(nil)
 	require.NoError(f, err)
@@ -40,8 +40,8 @@ func FuzzDecodeSnapshot(f *testing.F) {
 		require.NoError(t, err)
 		require.Equal(t, s.Snapshot().AppendTo(nil), again.Snapshot().AppendTo(nil))
 		for id, l := range s.outcomes {
-			for lane := range l.last {
-				o := metadata.Origin{Broker: id, BrokerEpoch: l.epoch, Lane: int32(lane), Number: max(l.last[lane].number, 1)}
+			for slot := range l.last {
+				o := metadata.Origin{Broker: id, BrokerEpoch: l.epoch, Lane: int32(slot), Number: max(l.last[slot].number, 1)}
 				s.Apply(s.Image().Offset()+1, Once{o, DeleteTopics{[]TopicRef{{Name: "orders"}}}})
 			}
 		}

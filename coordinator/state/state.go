@@ -11,13 +11,13 @@ import (
 type State struct {
 	image    atomic.Pointer[metadata.Image]
 	outcomes outcomes
-	config   *metadata.BrokerConfig // as it holds in image
+	config   *metadata.BrokerConfig // the configs in effect in image
 	index    index                  // of the topics in image
 }
 
-// New returns the state before the first command. founding are the configs by which the commands
-// before the first RecordOptions are decided. They must be the same on every coordinator node, and
-// at every start; from RecordOptions on nothing depends on them any more.
+// New returns the state before the first command. founding holds the configs with which the cluster was first
+// started; they decide the commands before the first RecordOptions, and nothing after it. They must be the same on
+// every coordinator node and at every start.
 func New(clusterID string, founding *metadata.BrokerConfig) *State {
 	return newState(Snapshot{image: metadata.NewImage(clusterID), outcomes: outcomes{}}, founding)
 }
@@ -35,11 +35,11 @@ func (s *State) Image() *metadata.Image { return s.image.Load() }
 // every one before. Apply is deterministic: equal states that are given equal commands stay equal,
 // byte for byte. Only one goroutine at a time may call it.
 func (s *State) Apply(offset int64, c Command) Result {
-	w := newWork(s, offset)
+	w := newExecution(s, offset)
 	c.apply(w)
 	if len(w.result.Deltas) > 0 {
 		next := w.after()
-		s.index.follow(w.image, w.result.Deltas)
+		s.index.update(w.image, w.result.Deltas)
 		s.config = s.config.In(next, metadata.AnyBroker)
 		s.image.Store(next)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// MaxClusterPartitions is how many partitions the topics of a cluster may have together. With three
-// replicas each they take 4 to 6 GB of memory.
+// MaxClusterPartitions is the maximum total number of partitions in a cluster. The limit exists because that many
+// partitions, with three replicas each, need several gigabytes of memory.
 const MaxClusterPartitions = 100_000
 
 // metadataTopic is the topic from which brokers fetch the cluster's metadata;
@@ -18,18 +18,18 @@ const MaxClusterPartitions = 100_000
 const metadataTopic = "__cluster_metadata"
 
 // apply creates topics, each independently.
-func (c CreateTopics) apply(w *work) {
+func (c CreateTopics) apply(w *execution) {
 	b := newTopicBuilder(w, c)
 	for _, t := range c.Topics {
 		made, err := b.build(t)
 		w.result.Created = append(w.result.Created, createdTopic(t.Name, made, err))
 		if errors.Is(err, metadata.ErrTopicAlreadyExists) && !c.ValidateOnly {
-			w.inherit(t)
+			w.migrateOffsetsTopic(t)
 		}
 		if err != nil {
 			continue
 		}
-		b.took(made)
+		b.reserveTopic(made)
 		if !c.ValidateOnly {
 			w.result.Deltas = append(w.result.Deltas, metadata.TopicCreated{Topic: made})
 		}
@@ -48,18 +48,18 @@ func createdTopic(name string, made metadata.Topic, err error) CreatedTopic {
 
 // topicBuilder builds the topics of one command.
 type topicBuilder struct {
-	w          *work
+	w          *execution
 	placer     *placer
 	edition    metadata.ConfigEdition
 	asked      map[string]int         // how often each name is asked for
-	collisions map[string]string      // among the names that this command has taken, as in index.alike
+	collisions map[string]string      // the names that this command has created, keyed as in index.byCollisionKey
 	ids        map[metadata.UUID]bool // ids that this command has taken
 	room       int                    // how many partitions this command may still create
-	limit      int                    // how many the cluster may have; 0: any number
-	have       int                    // how many it has, those of this command included
+	limit      int                    // the maximum number of partitions in the cluster; 0 means no limit
+	have       int                    // the number of partitions in the cluster, including those of this command
 }
 
-func newTopicBuilder(w *work, c CreateTopics) *topicBuilder {
+func newTopicBuilder(w *execution, c CreateTopics) *topicBuilder {
 	b := &topicBuilder{
 		w: w, placer: newPlacer(w.image.Brokers(), c.Seed), edition: c.Edition,
 		asked: map[string]int{}, collisions: map[string]string{}, ids: map[metadata.UUID]bool{}, room: metadata.MaxNewPartitions,
@@ -71,18 +71,18 @@ func newTopicBuilder(w *work, c CreateTopics) *topicBuilder {
 	return b
 }
 
-func (b *topicBuilder) took(t metadata.Topic) {
+func (b *topicBuilder) reserveTopic(t metadata.Topic) {
 	b.ids[t.ID] = true
-	b.tookPartitions(len(t.Partitions))
+	b.reservePartitions(len(t.Partitions))
 	b.collisions[metadata.CollisionKey(t.Name)] = t.Name
 }
 
-func (b *topicBuilder) tookPartitions(n int) {
+func (b *topicBuilder) reservePartitions(n int) {
 	b.room -= n
 	b.have += n
 }
 
-// build checks what is asked for, in Kafka's order, and places the replicas.
+// build validates a requested topic, in Kafka's order of checks, and places the replicas.
 func (b *topicBuilder) build(t NewTopic) (metadata.Topic, error) {
 	if err := b.checkName(t.Name); err != nil {
 		return metadata.Topic{}, err
@@ -108,11 +108,11 @@ func (b *topicBuilder) build(t NewTopic) (metadata.Topic, error) {
 	return metadata.Topic{ID: t.ID, Name: t.Name, Configs: t.Configs, Partitions: partitions}, nil
 }
 
-// partitions returns new partitions with these replicas, the first of which has the number first.
+// partitions returns new partitions with these replicas. first is the number of the first one, for error messages.
 func (b *topicBuilder) partitions(replicas [][]int32, first int) ([]metadata.Partition, error) {
 	made := make([]metadata.Partition, len(replicas))
 	for i, r := range replicas {
-		isr := among(r, func(id int32) bool { return b.w.live[id] })
+		isr := filterIDs(r, func(id int32) bool { return b.w.live[id] })
 		if len(isr) == 0 {
 			return nil, fmt.Errorf("%w: all replicas of partition %d, %v, are fenced or shutting down",
 				metadata.ErrInvalidReplicaAssignment, first+i, r)
@@ -136,7 +136,7 @@ func (b *topicBuilder) checkName(name string) error {
 		return fmt.Errorf("%w: %q", metadata.ErrTopicAlreadyExists, name)
 	}
 	key := metadata.CollisionKey(name)
-	if other := cmp.Or(b.w.index.alike[key], b.collisions[key]); other != "" {
+	if other := cmp.Or(b.w.index.byCollisionKey[key], b.collisions[key]); other != "" {
 		return fmt.Errorf("%w: %q collides with %q: '.' and '_' count as the same", metadata.ErrInvalidTopic, name, other)
 	}
 	return nil
@@ -157,14 +157,15 @@ func (b *topicBuilder) place(t NewTopic) ([][]int32, error) {
 	case partitions < 1:
 		return nil, fmt.Errorf("%w: %d, accepted is 1 or more, or -1 for the default", metadata.ErrInvalidPartitions, partitions)
 	}
-	if err := b.fits(partitions); err != nil {
+	if err := b.checkLimits(partitions); err != nil {
 		return nil, err
 	}
 	return b.placer.place(partitions, rf)
 }
 
-// fits returns an error if so many more partitions are too many for one request or for the cluster.
-func (b *topicBuilder) fits(partitions int) error {
+// checkLimits returns an error if adding this many partitions would exceed the limit of one request or of the
+// cluster.
+func (b *topicBuilder) checkLimits(partitions int) error {
 	switch {
 	case partitions > b.room:
 		return fmt.Errorf("%w: %d partitions, one request may make %d in all", metadata.ErrPolicyViolation, partitions, metadata.MaxNewPartitions)
@@ -181,7 +182,7 @@ func (b *topicBuilder) assigned(t NewTopic) ([][]int32, error) {
 		return nil, fmt.Errorf("%w: with an assignment the numbers of partitions and replicas are -1, not %d and %d",
 			metadata.ErrInvalidRequest, t.Partitions, t.ReplicationFactor)
 	}
-	if err := b.fits(len(t.Assignment)); err != nil {
+	if err := b.checkLimits(len(t.Assignment)); err != nil {
 		return nil, err
 	}
 	for i, replicas := range t.Assignment {
@@ -193,7 +194,7 @@ func (b *topicBuilder) assigned(t NewTopic) ([][]int32, error) {
 }
 
 // wrongReplicas says what is wrong with the replicas of one partition, or returns "".
-func (w *work) wrongReplicas(replicas []int32, first int) string {
+func (w *execution) wrongReplicas(replicas []int32, first int) string {
 	switch {
 	case len(replicas) == 0:
 		return "has no replica"
@@ -211,7 +212,7 @@ func (w *work) wrongReplicas(replicas []int32, first int) string {
 }
 
 // apply deletes topics, each independently.
-func (c DeleteTopics) apply(w *work) {
+func (c DeleteTopics) apply(w *execution) {
 	gone := map[metadata.UUID]bool{}
 	for _, ref := range c.Topics {
 		t, unknown := w.image.TopicByID(ref.ID), metadata.ErrUnknownTopicID

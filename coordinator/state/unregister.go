@@ -9,9 +9,9 @@ import (
 // UnregisterBroker makes the cluster forget a broker, whether or not it runs or has replicas.
 type UnregisterBroker struct{ ID int32 }
 
-// apply leaves the broker among the replicas, but in no ISR or ELR: with its registration goes all by
-// which a later process could prove that it has the same disk.
-func (c UnregisterBroker) apply(w *work) {
+// apply leaves the broker in the replica lists, but removes it from every ISR and ELR. Without the registration, a
+// later process cannot prove that it has the same disk.
+func (c UnregisterBroker) apply(w *execution) {
 	b, known := w.image.Broker(c.ID)
 	if !known {
 		w.result.Err = fmt.Errorf("%w: broker %d", metadata.ErrBrokerIDNotRegistered, c.ID)
@@ -20,7 +20,7 @@ func (c UnregisterBroker) apply(w *work) {
 	delete(w.live, c.ID)
 	w.result.Deltas = append(w.result.Deltas, metadata.BrokerUnregistered{ID: b.ID})
 	w.result.Brokers = append(w.result.Brokers, BrokerChange{Broker: b, What: Unregistered})
-	w.leave(c.ID, true)
+	w.removeFromISRs(c.ID, true)
 }
 
 func (c UnregisterBroker) encode(e *metadata.Encoder) {

@@ -7,28 +7,29 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Commands share Raft's log with those of package state, and a tree stands in front of its snapshot. Both
-// begin with mark, which nothing of that package does, and then a version.
+// Znode commands share Raft's log with the commands of package state, and the encoded tree precedes that package's
+// state in a snapshot. Both start with the magic byte, which no encoding of package state starts with, followed by a
+// version.
 const (
-	mark    byte = 0xfe
+	magic   byte = 0xfe
 	version byte = 1
 
-	longest = 2 << 20 // of paths and data: more than a request can have
+	maxContentBytes = 2 << 20 // the limit for a path or data; larger than any request
 )
 
-// Begins reports whether b begins with a command or a tree.
-func Begins(b []byte) bool { return len(b) > 0 && b[0] == mark }
+// Begins reports whether b starts with an encoded znode command or tree.
+func Begins(b []byte) bool { return len(b) > 0 && b[0] == magic }
 
 func decoder(b []byte) *metadata.Decoder {
 	d := metadata.NewDecoder(b)
-	d.Version(mark)
+	d.Version(magic)
 	d.Version(version)
 	return d
 }
 
 // Encode returns the command as an entry of Raft's log.
 func (c Command) Encode() []byte {
-	e := &metadata.Encoder{Buf: []byte{mark, version, byte(c.Kind)}}
+	e := &metadata.Encoder{Buf: []byte{magic, version, byte(c.Kind)}}
 	e.Uint(c.Token)
 	e.Int(c.Time)
 	c.Session.encode(e)
@@ -59,12 +60,12 @@ func DecodeCommand(b []byte) (Command, error) {
 	return c, d.End()
 }
 
-// AppendTo appends the encoding of the tree to dst. That of a NewTree is empty.
+// AppendTo appends the encoding of the tree to dst. It appends nothing for an unchanged NewTree.
 func (t *Tree) AppendTo(dst []byte) []byte {
 	if root, _ := t.Get(Root); root.Stat == (Stat{}) && t.sessions.Len() == 0 {
 		return dst
 	}
-	e := &metadata.Encoder{Buf: append(dst, mark, version)}
+	e := &metadata.Encoder{Buf: append(dst, magic, version)}
 	e.Len(t.sessions.Len())
 	for _, s := range t.Sessions() {
 		s.encode(e)
@@ -128,9 +129,9 @@ func encodeContent(e *metadata.Encoder, path string, data []byte) {
 }
 
 func decodeContent(d *metadata.Decoder) (path string, data []byte) {
-	path = string(d.Bytes(longest))
+	path = string(d.Bytes(maxContentBytes))
 	if d.Bool() {
-		if data = d.Bytes(longest); data == nil {
+		if data = d.Bytes(maxContentBytes); data == nil {
 			data = []byte{}
 		}
 	}

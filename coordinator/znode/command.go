@@ -5,40 +5,40 @@ import "github.com/brokersim/brokersim/internal/guard"
 // A Command is one entry of Raft's log.
 type Command struct {
 	Kind Kind
-	// Token is how the door that has sent the command knows it when it is applied.
+	// Token lets the ZooKeeper server that sent the command recognize it when it is applied.
 	Token uint64
-	// Time is the sender's, in ms since 1970.
+	// Time is the sender's clock, in milliseconds since 1970.
 	Time int64
-	// Session is the session as the sender knows it. Open reads its password and timeout, Attach also
-	// its id, and the others its id and attachment.
+	// Session is the session as the sender knows it. Open uses its Password and Timeout, Attach also its ID, and the
+	// other kinds its ID and Attached.
 	Session Session
-	Ops     []Op // of a Write
+	Ops     []Op // the operations of a Write
 }
 
-// A Kind says what a command does. Its number is in Raft's log for ever.
+// A Kind says what a command does. The numbers are stored in Raft's log and must not change.
 type Kind byte
 
 // The kinds of commands.
 const (
-	Sync   Kind = iota // nothing: a node that has applied it has applied all that was committed before
+	Sync   Kind = iota // changes nothing; a node that has applied it has applied all earlier commits
 	Open               // begins a session
 	Attach             // moves a session to another connection
 	Write              // does all of its operations, or none
-	Close              // ends a session because its client says so
-	Expire             // ends one because its client is silent
-	Reap               // removes what is Spent
+	Close              // ends a session at its client's request
+	Expire             // ends a session that has timed out
+	Reap               // removes the container and TTL znodes that Tree.Spent returns
 	kinds
 )
 
-// A Result is what a command has done.
+// A Result is the effect of a command.
 type Result struct {
-	Err     error    // an Error; then nothing has changed
-	Session Session  // after Open and Attach, and before the others
-	Done    []Done   // for each operation of a Write, up to the one that has failed
-	Changes []Change // in their order
+	Err     error    // an Error; if it is set, nothing has changed
+	Session Session  // the session after Open or Attach, or as it was before any other command
+	Done    []Done   // one for each operation of a Write before the first that failed
+	Changes []Change // in the order in which they were made
 }
 
-// Apply carries out a command, whose entry has that index.
+// Apply executes a command and returns the new tree. zxid is the index of the command's Raft entry.
 func (t *Tree) Apply(zxid int64, c Command) (*Tree, Result) {
 	e := edit{Tree: t.copy(), zxid: zxid, now: c.Time}
 	if e.result.Err = e.command(c); e.result.Err != nil {
@@ -56,7 +56,7 @@ type edit struct {
 }
 
 func (e *edit) command(c Command) error {
-	s, lives := e.Session(c.Session.ID)
+	s, exists := e.Session(c.Session.ID)
 	e.result.Session = s
 	switch {
 	case c.Kind == Sync:
@@ -65,7 +65,7 @@ func (e *edit) command(c Command) error {
 	case c.Kind == Open:
 		c.Session.ID = e.zxid
 		e.attach(c.Session)
-	case !lives, c.Kind == Attach && c.Session.Password != s.Password:
+	case !exists, c.Kind == Attach && c.Session.Password != s.Password:
 		return ErrSessionExpired
 	case c.Kind == Attach:
 		e.attach(c.Session)

@@ -2,10 +2,10 @@ package znode
 
 import "fmt"
 
-// An Error is one of ZooKeeper's, with its code.
+// An Error is a ZooKeeper error code.
 type Error int32
 
-// The errors that a client can be told.
+// The errors that a client can receive.
 const (
 	ErrRuntimeInconsistency    Error = -2 // an earlier operation of the same multi has failed
 	ErrMarshalling             Error = -5

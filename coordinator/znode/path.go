@@ -21,11 +21,11 @@ func ValidPath(path string) bool {
 	return absolute
 }
 
-// forbidden reports whether ZooKeeper refuses a character: controls, private ones, and all that take two
-// units of UTF-16. Bytes that are not UTF-8 count as U+FFFD.
+// forbidden reports whether ZooKeeper rejects a character in a path: control characters, private-use characters, and
+// everything from U+FFF0 on, which includes all that take two UTF-16 units. Invalid UTF-8 counts as U+FFFD.
 func forbidden(r rune) bool { return unicode.IsControl(r) || r >= 0xd800 && r <= 0xf8ff || r >= 0xfff0 }
 
-// Split returns the parent and the name of a valid path. Those of the Root are empty.
+// Split returns the parent and the name of a valid path. Both are empty for the Root.
 func Split(path string) (parent, name string) {
 	if path == Root {
 		return "", ""

@@ -2,51 +2,52 @@ package znode
 
 import "time"
 
-// Silence is what the active node alone knows of sessions: when each was last heard. The next active
-// node begins with a zero Silence, and so gives every session its whole timeout. It is not safe for
-// concurrent use.
+// Silence is the session expiry tracker. It records when each session was last heard from, and exists only on the
+// active node. The next active node starts with a zero Silence, which gives every session its full timeout. It is not
+// safe for concurrent use.
 type Silence struct {
-	heard map[int64]heard // by attachment: a session that has moved was heard then
+	touches map[int64]lastTouch // keyed by Session.Attached, so that reconnecting also restarts the timeout
 }
 
-type heard struct {
+type lastTouch struct {
 	at      time.Time
-	givenUp bool
+	expired bool
 }
 
-// Hear notes a sign of life. It returns false if that comes too late.
+// Hear touches a session, which restarts its timeout. It returns false if the session has already expired.
 func (s *Silence) Hear(of Session, now time.Time) bool {
-	if s.heard[of.Attached].givenUp {
+	if s.touches[of.Attached].expired {
 		return false
 	}
-	if s.heard == nil {
-		s.heard = map[int64]heard{}
+	if s.touches == nil {
+		s.touches = map[int64]lastTouch{}
 	}
-	s.heard[of.Attached] = heard{at: now}
+	s.touches[of.Attached] = lastTouch{at: now}
 	return true
 }
 
-// Forgive lets all silence begin anew, because it was the active node that did not listen.
+// Forgive restarts the timeout of every session. The active node calls it when it was paused and may have missed
+// touches.
 func (s *Silence) Forgive(now time.Time) {
-	for attached, h := range s.heard {
-		s.heard[attached] = heard{now, h.givenUp}
+	for attached, h := range s.touches {
+		s.touches[attached] = lastTouch{now, h.expired}
 	}
 }
 
-// GiveUp returns those sessions that have been silent for their timeout, each once. It forgets what is not
-// among them.
+// GiveUp returns the sessions whose timeout has expired, each only once. It also forgets every session that is not in
+// the given list.
 func (s *Silence) GiveUp(sessions []Session, now time.Time) (expired []Session) {
-	next := make(map[int64]heard, len(sessions))
+	next := make(map[int64]lastTouch, len(sessions))
 	for _, session := range sessions {
-		h, known := s.heard[session.Attached]
+		h, known := s.touches[session.Attached]
 		if !known {
 			h.at = now
 		}
-		if !h.givenUp && now.Sub(h.at) > session.Timeout {
-			h.givenUp, expired = true, append(expired, session)
+		if !h.expired && now.Sub(h.at) > session.Timeout {
+			h.expired, expired = true, append(expired, session)
 		}
 		next[session.Attached] = h
 	}
-	s.heard = next
+	s.touches = next
 	return expired
 }

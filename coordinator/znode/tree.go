@@ -9,20 +9,20 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// A Tree is one immutable state of the znodes and sessions. It shares with the next one what does not
-// change, and is safe for concurrent use.
+// A Tree is one immutable state of the znodes and sessions. It shares unchanged parts with the next tree, and is safe
+// for concurrent use.
 type Tree struct {
 	nodes    btree.Map[string, *Node]    // by parent and name, so that siblings are neighbours
 	owned    btree.Map[string, struct{}] // by owner and path
 	sessions btree.Map[int64, Session]
 }
 
-// A Session is that of one client, whichever node it talks to.
+// A Session is a ZooKeeper client's session. It is valid on every node.
 type Session struct {
 	ID       int64 // the zxid at which it began
 	Password [16]byte
 	Timeout  time.Duration
-	Attached int64 // the zxid at which its newest connection came
+	Attached int64 // the zxid at which its newest connection was attached
 }
 
 // NewTree returns a tree that has only the Root.
@@ -32,7 +32,7 @@ func NewTree() *Tree {
 	return t
 }
 
-// sep is in no path.
+// sep separates the parts of a key. No valid path contains it.
 const sep = "\x00"
 
 func keyOf(path string) string {
@@ -42,7 +42,7 @@ func keyOf(path string) string {
 
 func ownerKey(owner int64) string { return strconv.FormatInt(owner, 36) + sep }
 
-// Get returns a znode, if there is one. Any text may stand for its path.
+// Get returns a znode, if it exists. The path need not be valid.
 func (t *Tree) Get(path string) (Node, bool) {
 	if ValidPath(path) {
 		if n, ok := t.nodes.Get(keyOf(path)); ok {
@@ -53,14 +53,14 @@ func (t *Tree) Get(path string) (Node, bool) {
 }
 
 // Children returns the names of a znode's children, sorted.
-func (t *Tree) Children(path string) []string { return after(&t.nodes, path+sep) }
+func (t *Tree) Children(path string) []string { return keySuffixes(&t.nodes, path+sep) }
 
 // Descendants returns the number of znodes below one.
 func (t *Tree) Descendants(path string) int {
 	if path == Root {
 		return t.Len() - 1
 	}
-	return len(t.Children(path)) + len(after(&t.nodes, path+"/"))
+	return len(t.Children(path)) + len(keySuffixes(&t.nodes, path+"/"))
 }
 
 // Len returns the number of znodes.
@@ -79,23 +79,23 @@ func (t *Tree) Size() (bytes int) {
 // Session returns a session that has not ended.
 func (t *Tree) Session(id int64) (Session, bool) { return t.sessions.Get(id) }
 
-// Sessions returns all of them, oldest first.
+// Sessions returns all sessions that have not ended, oldest first.
 func (t *Tree) Sessions() []Session { return t.sessions.Values() }
 
 // Ephemerals returns the paths of the znodes that end with a session, sorted.
-func (t *Tree) Ephemerals(session int64) []string { return after(&t.owned, ownerKey(session)) }
+func (t *Tree) Ephemerals(session int64) []string { return keySuffixes(&t.owned, ownerKey(session)) }
 
-// Spent returns the containers that have lost their last child, and the znodes that have outlived their
-// time to live.
+// Spent returns the paths of the expired znodes: containers that have lost their last child, and childless znodes
+// that have outlived their time to live.
 func (t *Tree) Spent(now int64) []string {
 	return slices.DeleteFunc(t.Ephemerals(reaper), func(path string) bool {
 		n, _ := t.Get(path)
-		return !n.spent(now)
+		return !n.expired(now)
 	})
 }
 
-// after returns the rest of each key that has a prefix.
-func after[V any](m *btree.Map[string, V], prefix string) (rests []string) {
+// keySuffixes returns the keys that start with prefix, with the prefix removed.
+func keySuffixes[V any](m *btree.Map[string, V], prefix string) (rests []string) {
 	m.Ascend(prefix, func(key string, _ V) bool {
 		rest, ok := strings.CutPrefix(key, prefix)
 		if ok {
@@ -106,9 +106,9 @@ func after[V any](m *btree.Map[string, V], prefix string) (rests []string) {
 	return rests
 }
 
-// copy returns a tree that may be changed until somebody else sees it.
+// copy returns a copy of the tree that the caller may change until it is shared.
 func (t *Tree) copy() *Tree {
-	next := *t // Copy writes to its receiver, which therefore must not be t's
+	next := *t // btree's Copy writes to its receiver, so it must not be called on t's own maps
 	next.nodes, next.owned, next.sessions = *next.nodes.Copy(), *next.owned.Copy(), *next.sessions.Copy()
 	return &next
 }

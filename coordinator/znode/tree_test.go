@@ -22,11 +22,11 @@ var anyOp = rapid.Custom(func(t *rapid.T) Op {
 	return op
 })
 
-// Whatever is asked, the tree stays whole, its changes tell all that has changed, an older tree stays as it
-// was, and a node that has begun from a snapshot decides the same.
+// For any commands, the tree stays consistent, the reported changes are complete, older trees are not modified, and a
+// tree restored from a snapshot gives the same results.
 func TestAnyCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		tree, told := NewTree(), map[string]int64{Root: 0}
+		tree, reported := NewTree(), map[string]int64{Root: 0}
 		var sessions []Session
 		for zxid := int64(1); zxid <= 30; zxid++ {
 			c := Command{Kind: Open, Time: zxid}
@@ -45,12 +45,12 @@ func TestAnyCommands(t *testing.T) {
 			require.Equal(t, next.AppendTo(nil), restored.AppendTo(nil))
 
 			for _, change := range result.Changes {
-				if told[change.Path] = zxid; change.Kind == Deleted {
-					delete(told, change.Path)
+				if reported[change.Path] = zxid; change.Kind == Deleted {
+					delete(reported, change.Path)
 				}
 			}
-			require.Equal(t, told, walk(t, next, Root, map[string]int64{}))
-			require.Len(t, told, next.Len())
+			require.Equal(t, reported, walk(t, next, Root, map[string]int64{}))
+			require.Len(t, reported, next.Len())
 			if tree = next; result.Session.Attached == zxid {
 				sessions = append([]Session{result.Session}, sessions...)
 			}
@@ -65,8 +65,8 @@ func walk(t *rapid.T, tree *Tree, path string, all map[string]int64) map[string]
 	require.Len(t, tree.Children(path), int(n.NumChildren))
 	require.Equal(t, 2*n.created-n.NumChildren, n.Cversion)
 	if n.EphemeralOwner != 0 {
-		_, lives := tree.Session(n.EphemeralOwner)
-		require.True(t, lives && n.NumChildren == 0, path)
+		_, exists := tree.Session(n.EphemeralOwner)
+		require.True(t, exists && n.NumChildren == 0, path)
 	}
 	for _, name := range tree.Children(path) {
 		walk(t, tree, Join(path, name), all)
@@ -81,8 +81,8 @@ func sample() (Command, *Tree) {
 	return c, tree
 }
 
-// These bytes are in data directories.
-func TestEncodingsStay(t *testing.T) {
+// These encodings are stored in data directories, so they must not change.
+func TestEncodings_AreStable(t *testing.T) {
 	c, tree := sample()
 	require.Equal(t, "fe0103030a070000000000000000000000000000000212020100022f61010178003e0200 "+
 		"fe01010700000000000000000000000000000002120202012f000000040000000000020002023e00022f610101780404040a0a020000000000003e00",

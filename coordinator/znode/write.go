@@ -10,13 +10,13 @@ type Op struct {
 	Kind    OpKind
 	Path    string
 	Data    []byte // Create, SetData
-	Version int32  // that it presumes, or -1; for SetACL that of the ACL
+	Version int32  // the expected version, or -1 for any; for SetACL, the version of the ACL
 	Perms   Perms  // Create, SetACL
 	Mode    Mode   // Create
-	TTL     int64  // Create, in a mode that has one: ms
+	TTL     int64  // Create in a TTL mode: the time to live in milliseconds
 }
 
-// An OpKind says what an operation does. Its number is in Raft's log for ever.
+// An OpKind says what an operation does. The numbers are stored in Raft's log and must not change.
 type OpKind byte
 
 // The kinds of operations.
@@ -26,7 +26,7 @@ const (
 	SetData
 	SetACL
 	Check
-	Forbidden // fails with ErrNoAuth: in a multi it stands for one that is not about this tree
+	Forbidden // fails with ErrNoAuth; replaces an operation on one of Kafka's znodes in a multi
 	opKinds
 )
 
@@ -49,10 +49,10 @@ func (m Mode) Sequential() bool {
 	return m == PersistentSequential || m == EphemeralSequential || m == SequentialWithTTL
 }
 
-// maxTTL is ZooKeeper's, in ms: some 34 years.
+// maxTTL is ZooKeeper's limit for a time to live, in milliseconds: about 34 years.
 const maxTTL = 1<<40 - 1
 
-// Done is the znode of an operation, as the operation has left it.
+// Done is the result of one operation: the path and the Stat of its znode afterwards.
 type Done struct {
 	Path string
 	Stat Stat
@@ -74,7 +74,7 @@ func (e *edit) write(session int64, ops []Op) (err error) {
 	return nil
 }
 
-// name returns the path that a Create gives to its parent's child of that number.
+// name returns the path that a Create produces. In a sequential mode, number is appended.
 func (op Op) name(number int32) string {
 	if op.Mode.Sequential() {
 		return fmt.Sprintf("%s%010d", op.Path, number)
@@ -91,8 +91,8 @@ func (e *edit) create(session int64, op Op) (path string, err error) {
 	case op.name(0) == Root:
 		return "", ErrNodeExists
 	}
-	above, _ := Split(op.name(0))
-	parent, ok := e.Get(above)
+	parentPath, _ := Split(op.name(0))
+	parent, ok := e.Get(parentPath)
 	path = op.name(parent.created)
 	switch _, exists := e.Get(path); {
 	case !ok:
@@ -112,11 +112,11 @@ func (e *edit) create(session int64, op Op) (path string, err error) {
 		n.EphemeralOwner = session
 	}
 	e.put(path, n)
-	e.tellParent(Change{Kind: Created, Path: path, Secret: n.secret()})
+	e.updateParent(Change{Kind: Created, Path: path, Secret: n.unreadable()})
 	return path, nil
 }
 
-// change does an operation on a znode that must exist.
+// change executes an operation on a znode that must already exist.
 func (e *edit) change(op Op) error {
 	n, ok := e.Get(op.Path)
 	switch {
@@ -138,14 +138,15 @@ func (e *edit) change(op Op) error {
 	return n.Check(MayRead, op.Version)
 }
 
-// delete, as ZooKeeper's, refuses few paths: the other invalid ones are just not there.
+// delete deletes a znode. Like ZooKeeper, it returns ErrBadArguments for only a few invalid paths, and ErrNoNode for
+// the others.
 func (e *edit) delete(op Op) error {
 	if op.Path == Root || !strings.Contains(op.Path, "/") || strings.ContainsRune(op.Path, 0) {
 		return ErrBadArguments
 	}
-	above, _ := Split(op.Path)
+	parentPath, _ := Split(op.Path)
 	n, exists := e.Get(op.Path)
-	switch parent, ok := e.Get(above); {
+	switch parent, ok := e.Get(parentPath); {
 	case ok && parent.Perms&MayDelete == 0:
 		return ErrNoAuth
 	case !exists:
@@ -166,7 +167,7 @@ func (e *edit) setData(n Node, op Op) error {
 	n.Data, n.DataLength, n.Mzxid, n.Mtime = op.Data, int32(len(op.Data)), e.zxid, e.now
 	n.Version++
 	e.put(op.Path, n)
-	e.result.Changes = append(e.result.Changes, Change{Kind: DataChanged, Path: op.Path, Secret: n.secret()})
+	e.result.Changes = append(e.result.Changes, Change{Kind: DataChanged, Path: op.Path, Secret: n.unreadable()})
 	return nil
 }
 
@@ -188,14 +189,14 @@ func (e *edit) removeAll(paths []string) {
 	for _, path := range paths {
 		n, _ := e.nodes.Delete(keyOf(path))
 		e.owned.Delete(ownerKey(n.owner()) + path)
-		e.tellParent(Change{Kind: Deleted, Path: path, Secret: n.secret()})
+		e.updateParent(Change{Kind: Deleted, Path: path, Secret: n.unreadable()})
 	}
 }
 
-// tellParent notes that a znode has come or gone.
-func (e *edit) tellParent(c Change) {
-	above, _ := Split(c.Path)
-	parent, _ := e.Get(above)
+// updateParent updates the parent's Stat after a znode was created or deleted, and records the change.
+func (e *edit) updateParent(c Change) {
+	parentPath, _ := Split(c.Path)
+	parent, _ := e.Get(parentPath)
 	if c.Kind == Created {
 		parent.created++
 		parent.NumChildren++
@@ -204,7 +205,7 @@ func (e *edit) tellParent(c Change) {
 	}
 	parent.Cversion++
 	parent.Pzxid = e.zxid
-	e.put(above, parent)
-	c.SecretParent = parent.secret()
+	e.put(parentPath, parent)
+	c.SecretParent = parent.unreadable()
 	e.result.Changes = append(e.result.Changes, c)
 }

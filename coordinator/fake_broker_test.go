@@ -18,21 +18,21 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A played broker registers, sends heartbeats and follows the metadata log like a real one.
-type played struct {
-	r           *rig
-	id          int32
-	host        *network.Host
-	gate        *gate.Gate
-	incarnation metadata.UUID
-	session     *quorumClient
-	others      *quorumClient
-	epoch       atomic.Int64
-	image       atomic.Pointer[metadata.Image]
-	answer      atomic.Pointer[kmsg.BrokerHeartbeatResponse] // the newest answer to a heartbeat
-	lazy        atomic.Bool                                  // sends heartbeats, but applies nothing more
-	leaving     atomic.Bool
-	snapshots   atomic.Int32
+// A fakeBroker registers, sends heartbeats and follows the metadata log like a real broker.
+type fakeBroker struct {
+	r             *testQuorum
+	id            int32
+	host          *network.Host
+	gate          *gate.Gate
+	incarnation   metadata.UUID
+	session       *quorumClient
+	others        *quorumClient
+	epoch         atomic.Int64
+	image         atomic.Pointer[metadata.Image]
+	lastHeartbeat atomic.Pointer[kmsg.BrokerHeartbeatResponse] // the newest heartbeat response
+	stalled       atomic.Bool                                  // if set, the broker sends heartbeats but applies no more metadata
+	leaving       atomic.Bool
+	snapshots     atomic.Int32
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -40,28 +40,28 @@ type played struct {
 }
 
 // broker starts a broker's process, which registers at once.
-func (r *rig) broker(id int32) *played {
-	b := r.processOf(id)
+func (r *testQuorum) broker(id int32) *fakeBroker {
+	b := r.newBrokerProcess(id)
 	b.follow()
 	return b
 }
 
 var incarnations atomic.Uint32
 
-func (r *rig) processOf(id int32) *played {
-	b := &played{r: r, id: id, host: r.net.Host(event.BrokerNode(id)), gate: gate.New()}
+func (r *testQuorum) newBrokerProcess(id int32) *fakeBroker {
+	b := &fakeBroker{r: r, id: id, host: r.net.Host(event.BrokerNode(id)), gate: gate.New()}
 	n := incarnations.Add(1)
 	b.incarnation = metadata.UUID{byte(id), byte(n), byte(n >> 8)}
 	b.image.Store(metadata.NewImage("cluster"))
 	b.host.Revive()
 	b.host.Attach(b.gate)
 	b.ctx, b.cancel = context.WithCancel(context.Background())
-	door, err := b.host.Listen(fmt.Sprintf("broker-%d:9090", id), true)
+	listener, err := b.host.Listen(fmt.Sprintf("broker-%d:9090", id), true)
 	require.NoError(r.t, err)
 	b.session, b.others = r.clients(b.host), r.clients(b.host)
 	b.wg.Go(func() {
 		for {
-			c, err := door.Accept()
+			c, err := listener.Accept()
 			if err != nil {
 				return
 			}
@@ -73,11 +73,11 @@ func (r *rig) processOf(id int32) *played {
 }
 
 // follow registers the broker, and keeps its session alive and its image up to date.
-func (b *played) follow() {
+func (b *fakeBroker) follow() {
 	resp := b.register(-1)
 	require.NoError(b.r.t, wire.Err(resp.ErrorCode))
 	b.epoch.Store(resp.BrokerEpoch)
-	b.wg.Go(b.beat)
+	b.wg.Go(b.sendHeartbeats)
 	b.wg.Go(func() {
 		c := b.r.clients(b.host)
 		defer c.close()
@@ -85,7 +85,7 @@ func (b *played) follow() {
 	})
 }
 
-func (b *played) registration(previous int64) *kmsg.BrokerRegistrationRequest {
+func (b *fakeBroker) registration(previous int64) *kmsg.BrokerRegistrationRequest {
 	req := kmsg.NewPtrBrokerRegistrationRequest()
 	req.Version, req.BrokerID, req.ClusterID, req.IncarnationID = 4, b.id, "cluster", b.incarnation
 	req.PreviousBrokerEpoch = previous
@@ -100,21 +100,21 @@ func (b *played) registration(previous int64) *kmsg.BrokerRegistrationRequest {
 	return req
 }
 
-func (b *played) register(previous int64) *kmsg.BrokerRegistrationResponse {
+func (b *fakeBroker) register(previous int64) *kmsg.BrokerRegistrationResponse {
 	return b.session.do(b.ctx, b.registration(previous)).(*kmsg.BrokerRegistrationResponse)
 }
 
-func (b *played) heartbeat() *kmsg.BrokerHeartbeatRequest {
+func (b *fakeBroker) heartbeat() *kmsg.BrokerHeartbeatRequest {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version, req.BrokerID, req.BrokerEpoch = 1, b.id, b.epoch.Load()
 	req.CurrentMetadataOffset, req.WantShutdown = b.image.Load().Offset(), b.leaving.Load()
 	return req
 }
 
-func (b *played) beat() {
+func (b *fakeBroker) sendHeartbeats() {
 	for b.ctx.Err() == nil {
 		if resp := b.session.do(b.ctx, b.heartbeat()); resp != nil {
-			b.answer.Store(resp.(*kmsg.BrokerHeartbeatResponse))
+			b.lastHeartbeat.Store(resp.(*kmsg.BrokerHeartbeatResponse))
 		}
 		if b.gate.Pass() != nil || clock.Sleep(b.ctx, 200*time.Millisecond) != nil {
 			return
@@ -122,34 +122,34 @@ func (b *played) beat() {
 	}
 }
 
-func metadataFetch(from int64, patience time.Duration) *kmsg.FetchRequest {
+func metadataFetch(from int64, maxWait time.Duration) *kmsg.FetchRequest {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.FetchOffset, p.PartitionMaxBytes = from, 1<<20
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.TopicID, t.Partitions = metadataTopic, metadataTopicID, []kmsg.FetchRequestTopicPartition{p}
 	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.MaxWaitMillis, req.MaxBytes = 17, int32(patience.Milliseconds()), 1<<20
+	req.Version, req.MaxWaitMillis, req.MaxBytes = 17, int32(maxWait.Milliseconds()), 1<<20
 	req.Topics = []kmsg.FetchRequestTopic{t}
 	return req
 }
 
-// fetch follows the metadata log on the node that the answers name as the active one.
-func (b *played) fetch(c *quorumClient) {
+// fetch follows the metadata log on the node that the responses name as the active one.
+func (b *fakeBroker) fetch(c *quorumClient) {
 	for b.ctx.Err() == nil {
-		if b.lazy.Load() {
+		if b.stalled.Load() {
 			clock.Sleep(b.ctx, 50*time.Millisecond)
 			continue
 		}
-		resp, err := c.ask(b.ctx, metadataFetch(b.image.Load().Offset()+1, 500*time.Millisecond))
+		resp, err := c.sendOnce(b.ctx, metadataFetch(b.image.Load().Offset()+1, 500*time.Millisecond))
 		if err != nil {
-			c.turn()
+			c.nextNode()
 			clock.Sleep(b.ctx, 10*time.Millisecond)
 			continue
 		}
 		p := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 		if p.SnapshotID.EndOffset >= 0 {
 			b.fetchSnapshot(c, p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
-		} else if !b.lazy.Load() {
+		} else if !b.stalled.Load() {
 			b.apply(p.RecordBatches)
 		}
 		if p.CurrentLeader.LeaderID > 0 {
@@ -158,7 +158,7 @@ func (b *played) fetch(c *quorumClient) {
 	}
 }
 
-func (b *played) apply(records []byte) {
+func (b *fakeBroker) apply(records []byte) {
 	for e, err := range wire.ReadMetadataBatches(records) {
 		require.NoError(b.r.t, err)
 		deltas, err := metadata.DecodeDeltas(e.Payload)
@@ -169,7 +169,7 @@ func (b *played) apply(records []byte) {
 	}
 }
 
-func (b *played) fetchSnapshot(c *quorumClient, end int64, epoch int32) {
+func (b *fakeBroker) fetchSnapshot(c *quorumClient, end int64, epoch int32) {
 	var image []byte
 	for size := int64(1); int64(len(image)) < size; {
 		p := kmsg.NewFetchSnapshotRequestTopicPartition()
@@ -178,7 +178,7 @@ func (b *played) fetchSnapshot(c *quorumClient, end int64, epoch int32) {
 		t.Topic, t.Partitions = metadataTopic, []kmsg.FetchSnapshotRequestTopicPartition{p}
 		req := kmsg.NewPtrFetchSnapshotRequest()
 		req.MaxBytes, req.Topics = 100, []kmsg.FetchSnapshotRequestTopic{t}
-		resp, err := c.ask(b.ctx, req)
+		resp, err := c.sendOnce(b.ctx, req)
 		if err != nil {
 			return
 		}
@@ -195,8 +195,8 @@ func (b *played) fetchSnapshot(c *quorumClient, end int64, epoch int32) {
 	b.image.Store(im)
 }
 
-// admin makes the active coordinator carry out a client's request, in an Envelope.
-func (b *played) admin(req kmsg.Request) kmsg.Response {
+// admin sends a client's request to the active coordinator in an Envelope, and returns the response.
+func (b *fakeBroker) admin(req kmsg.Request) kmsg.Response {
 	env := kmsg.NewPtrEnvelopeRequest()
 	env.RequestData = wire.AppendRequest(nil, wire.Header{Key: req.Key(), Version: req.GetVersion()}, req)[4:]
 	resp := b.others.do(b.ctx, env).(*kmsg.EnvelopeResponse)
@@ -207,28 +207,28 @@ func (b *played) admin(req kmsg.Request) kmsg.Response {
 	return inner
 }
 
-// kill ends the broker's process. The only sign of that are reset connections.
-func (b *played) kill() {
+// kill ends the broker's process. Other nodes see only that its connections are reset.
+func (b *fakeBroker) kill() {
 	b.gate.Shut()
 	b.host.Kill()
 	b.join()
 }
 
-// powerOff ends the broker without any sign.
-func (b *played) powerOff() {
+// powerOff stops the broker without closing its connections.
+func (b *fakeBroker) powerOff() {
 	b.gate.Shut()
 	b.host.PowerOff()
 	b.join()
 }
 
 // stop ends the broker at the end of a test.
-func (b *played) stop() {
+func (b *fakeBroker) stop() {
 	if b.ctx.Err() == nil {
 		b.kill()
 	}
 }
 
-func (b *played) join() {
+func (b *fakeBroker) join() {
 	b.cancel()
 	b.session.close()
 	b.others.close()
@@ -236,7 +236,7 @@ func (b *played) join() {
 }
 
 // registered returns what the active coordinator knows about the broker.
-func (b *played) registered() metadata.Broker {
+func (b *fakeBroker) registered() metadata.Broker {
 	known, _ := b.r.active().Image().Broker(b.id)
 	return known
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// tell writes the outcome of a command.
-func (s *story) tell(out *strings.Builder, r Result) {
+// writeResult writes the result of a command as text.
+func (s *harness) writeResult(out *strings.Builder, r Result) {
 	say := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) }
 	if r.Err != nil {
 		say("error: %v", r.Err)
@@ -105,7 +105,7 @@ func (s *story) tell(out *strings.Builder, r Result) {
 	}
 }
 
-func (s *story) show(d *datadriven.TestData) string {
+func (s *harness) show(d *datadriven.TestData) string {
 	var out strings.Builder
 	if len(d.CmdArgs) == 0 {
 		for _, b := range s.state.Image().Brokers() {

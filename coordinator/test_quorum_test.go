@@ -16,32 +16,32 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A rig is a quorum of coordinator nodes inside a bubble, on a simulated network and on disks that
-// outlive the nodes, together with the brokers that a test plays.
-type rig struct {
-	t        *testing.T
-	net      *network.Network
-	events   *event.Log
-	config   *metadata.BrokerConfig
-	founding *metadata.BrokerConfig // nil: config
-	every    uint64                 // SnapshotEvery
-	size     int32
-	disks    map[int32]*vfs.Mem
-	faults   map[int32]*vfs.Faults
-	gates    map[int32]*gate.Gate
-	nodes    map[int32]*Node
-	brokers  []*played
-	failed   chan error
+// A testQuorum is a quorum of coordinator nodes in a synctest bubble, on a simulated network and on disks that
+// outlive the nodes, together with the test's fake brokers.
+type testQuorum struct {
+	t             *testing.T
+	net           *network.Network
+	events        *event.Log
+	config        *metadata.BrokerConfig
+	founding      *metadata.BrokerConfig // nil: config
+	snapshotEvery uint64                 // SnapshotEvery
+	size          int32
+	disks         map[int32]*vfs.Mem
+	faults        map[int32]*vfs.Faults
+	gates         map[int32]*gate.Gate
+	nodes         map[int32]*Node
+	brokers       []*fakeBroker
+	failed        chan error
 }
 
-func newRig(t *testing.T, nodes int32, kv ...string) *rig {
+func newTestQuorum(t *testing.T, nodes int32, kv ...string) *testQuorum {
 	settings := map[string]string{}
 	for i := 0; i < len(kv); i += 2 {
 		settings[kv[i]] = kv[i+1]
 	}
 	config, err := metadata.NewBrokerConfig(settings)
 	require.NoError(t, err)
-	r := &rig{
+	r := &testQuorum{
 		t: t, net: network.New(1), events: event.NewLog(10_000), config: config, size: nodes,
 		disks: map[int32]*vfs.Mem{}, faults: map[int32]*vfs.Faults{}, gates: map[int32]*gate.Gate{}, nodes: map[int32]*Node{},
 		failed: make(chan error, nodes),
@@ -53,21 +53,21 @@ func newRig(t *testing.T, nodes int32, kv ...string) *rig {
 }
 
 // close ends everything; the bubble then reports any goroutine that was left behind.
-func (r *rig) close() {
+func (r *testQuorum) close() {
 	for _, b := range r.brokers {
 		b.stop()
 	}
-	r.requireOneHistory()
+	r.requireSameLogs()
 	for id := range r.nodes {
 		r.kill(id)
 	}
 	require.NoError(r.t, r.net.Close())
 }
 
-func (r *rig) host(id int32) *network.Host { return r.net.Host(event.CoordinatorNode(id)) }
+func (r *testQuorum) host(id int32) *network.Host { return r.net.Host(event.CoordinatorNode(id)) }
 
 // start starts nodes. The last one campaigns, which must do no harm if another node already leads.
-func (r *rig) start(ids ...int32) {
+func (r *testQuorum) start(ids ...int32) {
 	configs := make([]Config, len(ids))
 	for i, id := range ids {
 		configs[i] = r.nodeConfig(id)
@@ -80,25 +80,25 @@ func (r *rig) start(ids ...int32) {
 	}
 }
 
-func (r *rig) nodeConfig(id int32) Config {
+func (r *testQuorum) nodeConfig(id int32) Config {
 	h := r.host(id)
 	g := gate.New()
 	h.Revive()
 	h.Attach(g)
-	raftDoor, err := h.Listen(fmt.Sprintf("coordinator-%d:9091", id), false)
+	raftListener, err := h.Listen(fmt.Sprintf("coordinator-%d:9091", id), false)
 	require.NoError(r.t, err)
-	rpcDoor, err := h.Listen(fmt.Sprintf("coordinator-%d:9090", id), true)
+	rpcListener, err := h.Listen(fmt.Sprintf("coordinator-%d:9090", id), true)
 	require.NoError(r.t, err)
 	r.gates[id], r.faults[id] = g, &vfs.Faults{}
 	return Config{
-		ID: id, ClusterID: "cluster", Peers: r.peers(), Raft: raftDoor, RPC: rpcDoor, Dial: h.DialContext,
+		ID: id, ClusterID: "cluster", Peers: r.peers(), Raft: raftListener, RPC: rpcListener, Dial: h.DialContext,
 		FS:   vfs.Gated(vfs.WithFaults(r.disks[id], r.faults[id]), g),
-		Gate: g, Events: r.events, Broker: r.config, Founding: r.founding, SnapshotEvery: r.every, Seed: 1,
+		Gate: g, Events: r.events, Broker: r.config, Founding: r.founding, SnapshotEvery: r.snapshotEvery, Seed: 1,
 		Failed: func(err error) { r.failed <- err },
 	}
 }
 
-func (r *rig) peers() []Peer {
+func (r *testQuorum) peers() []Peer {
 	var peers []Peer
 	for id := int32(1); id <= r.size; id++ {
 		peers = append(peers, Peer{id, fmt.Sprintf("coordinator-%d:9091", id), fmt.Sprintf("coordinator-%d:9090", id)})
@@ -107,15 +107,15 @@ func (r *rig) peers() []Peer {
 }
 
 // kill crashes the process of a node.
-func (r *rig) kill(id int32) {
+func (r *testQuorum) kill(id int32) {
 	r.gates[id].Shut()
 	r.host(id).Kill()
 	r.nodes[id].Close()
 	delete(r.nodes, id)
 }
 
-// powerOff silences a node and loses everything that it had not synced.
-func (r *rig) powerOff(id int32) {
+// powerOff stops a node without closing its connections, and discards everything that it had not synced.
+func (r *testQuorum) powerOff(id int32) {
 	r.gates[id].Shut()
 	r.host(id).PowerOff()
 	r.nodes[id].Close()
@@ -123,7 +123,7 @@ func (r *rig) powerOff(id int32) {
 	r.disks[id].PowerLoss()
 }
 
-func (r *rig) active() *Node {
+func (r *testQuorum) active() *Node {
 	r.t.Helper()
 	for range 100_000 {
 		for _, n := range r.nodes {
@@ -138,7 +138,7 @@ func (r *rig) active() *Node {
 }
 
 // activeBut waits for an active coordinator other than the node id.
-func (r *rig) activeBut(id int32) *Node {
+func (r *testQuorum) activeOtherThan(id int32) *Node {
 	r.t.Helper()
 	var found *Node
 	r.eventually(func() bool {
@@ -153,20 +153,20 @@ func (r *rig) activeBut(id int32) *Node {
 }
 
 // eventually waits until cond is true, for up to a minute of the bubble's time.
-func (r *rig) eventually(cond func() bool) {
+func (r *testQuorum) eventually(cond func() bool) {
 	r.t.Helper()
 	for range 60_000 {
-		synctest.Wait() // or it may see half of a change
+		synctest.Wait() // otherwise cond may see a partly applied change
 		if cond() {
 			return
 		}
 		time.Sleep(time.Millisecond)
 	}
-	require.Fail(r.t, "it never came to that")
+	require.Fail(r.t, "the condition was not met within a minute")
 }
 
-// happened returns all events of a kind so far.
-func (r *rig) happened(kind event.Kind) []event.Event {
+// eventsOfKind returns all events of a kind so far.
+func (r *testQuorum) eventsOfKind(kind event.Kind) []event.Event {
 	var found []event.Event
 	last := r.events.Last()
 	if last == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A machine is one group that is at work.
-type machine struct {
+// A groupRunner holds the state machine of one group while the group has waiting requests, deadlines or a proposal.
+type groupRunner struct {
 	id        string
 	group     *consumergroup.Group
 	proposing bool
@@ -20,66 +20,66 @@ type machine struct {
 
 // A proposal is a change of a group that waits to be committed.
 type proposal struct {
-	m       *machine
+	m       *groupRunner
 	command state.ChangeGroup
 }
 
-// An outcome is what became of a proposal.
+// An outcome is the result of committing a proposal.
 type outcome struct {
-	m      *machine
+	m      *groupRunner
 	offset int64
 	err    error
 }
 
-// known reports whether the machine's group exists, by the facts that the machine was told.
-func (m *machine) known() bool {
-	facts, _ := m.group.Facts()
-	return facts != nil
+// known reports whether the group exists according to the metadata that the runner has seen.
+func (m *groupRunner) known() bool {
+	groupMetadata, _ := m.group.Facts()
+	return groupMetadata != nil
 }
 
-// rebuildAll creates the machines of the groups that have members.
-func (t *groups) rebuildAll(im *metadata.Image, now time.Time) {
+// rebuildAll creates the runners of the groups that have members.
+func (t *groupManager) rebuildAll(im *metadata.Image, now time.Time) {
 	for _, b := range im.Brokers() {
-		t.heard[b.ID] = now
+		t.lastContact[b.ID] = now
 	}
 	for _, id := range im.GroupIDs() {
 		t.rebuild(im, id, now)
 	}
 }
 
-// rebuild creates a group's machine from its facts, unless the machine would have nothing to do.
-func (t *groups) rebuild(im *metadata.Image, id string, now time.Time) {
+// rebuild creates a group's runner from its committed metadata, unless the runner would have nothing to do.
+func (t *groupManager) rebuild(im *metadata.Image, id string, now time.Time) {
 	if _, err := t.build(im, id, now); err != nil {
 		t.a.n.logger.Error("a group cannot be rebuilt", "group", id, "error", err)
 	}
 }
 
-func (t *groups) build(im *metadata.Image, id string, now time.Time) (*machine, error) {
+func (t *groupManager) build(im *metadata.Image, id string, now time.Time) (*groupRunner, error) {
 	kept, _ := im.Group(id)
-	facts, err := consumergroup.FactsOf(kept)
+	groupMetadata, err := consumergroup.FactsOf(kept)
 	if err != nil {
 		return nil, err
 	}
-	g, d := consumergroup.Rebuild(id, t.config, facts, kept.Offset, now)
-	m := &machine{id: id, group: g, index: -1}
-	t.machines[id] = m
-	t.decided(m, d, now)
+	g, d := consumergroup.Rebuild(id, t.config, groupMetadata, kept.Offset, now)
+	m := &groupRunner{id: id, group: g, index: -1}
+	t.runners[id] = m
+	t.applyDecision(m, d, now)
 	return m, nil
 }
 
-// drop ends a machine that was not told all facts of its group. Who waits for it asks again.
-func (t *groups) drop(m *machine) {
-	t.answer(m.group.Close(metadata.ErrNotCoordinator))
+// drop removes a runner that has missed metadata records of its group. Its waiting requests fail with
+// ErrNotCoordinator, so that the clients retry.
+func (t *groupManager) drop(m *groupRunner) {
+	t.sendResponses(m.group.Close(metadata.ErrNotCoordinator))
 	t.due.set(m, time.Time{})
-	delete(t.late, m)
-	delete(t.machines, m.id)
+	delete(t.overdue, m)
+	delete(t.runners, m.id)
 }
 
-// machine returns a group's machine, creating it if necessary. A machine whose group was deleted is
-// replaced.
-func (t *groups) machine(id string, now time.Time) (*machine, error) {
-	im, _ := t.a.n.history.latest()
-	if m := t.machines[id]; m != nil {
+// runner returns a group's runner, and creates it if necessary. A runner whose group was deleted is replaced.
+func (t *groupManager) runner(id string, now time.Time) (*groupRunner, error) {
+	im, _ := t.a.n.metadataLog.latest()
+	if m := t.runners[id]; m != nil {
 		if _, exists := im.Group(id); exists || m.proposing || !m.known() {
 			return m, nil
 		}
@@ -89,20 +89,20 @@ func (t *groups) machine(id string, now time.Time) (*machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.machines[id] = m // even if it has nothing to do yet
+	t.runners[id] = m // build removes an idle runner, but a request is about to use this one
 	return m, nil
 }
 
-// proposal makes a command of the changes that a machine has decided on. From time to time the
-// command replaces the whole group, so that the bytes kept for it stay few.
-func (t *groups) proposal(m *machine, changes []consumergroup.Fact) proposal {
+// proposal builds the command for the changes that a runner has decided on. From time to time the command replaces
+// the complete group metadata, which limits the bytes kept for the group.
+func (t *groupManager) proposal(m *groupRunner, changes []consumergroup.Fact) proposal {
 	before, offset := m.group.Facts()
 	c := state.ChangeGroup{ID: m.id, Presumes: offset, Facts: consumergroup.AppendFacts(nil, changes)}
 	if before == nil {
 		c.Presumes = 0
 	}
 	after := consumergroup.Replay(before, changes...)
-	im, _ := t.a.n.history.latest()
+	im, _ := t.a.n.metadataLog.latest()
 	kept, _ := im.Group(m.id)
 	last := changes[len(changes)-1]
 	_, formed := last.(consumergroup.Formed)
@@ -110,10 +110,10 @@ func (t *groups) proposal(m *machine, changes []consumergroup.Fact) proposal {
 	case formed:
 		c.Whole = true
 	case before == nil, len(kept.Since) >= metadata.MaxGroupChanges/2, kept.Size()+len(c.Facts) > max(2*len(kept.Whole), smallGroup):
-		// The changes come first, because they say what happened.
+		// The changes precede the complete metadata, because the events are derived from them.
 		c.Whole, c.Facts = true, consumergroup.AppendFacts(nil, append(changes[:len(changes):len(changes)], consumergroup.Whole(after)...))
 	}
-	if len(c.Facts) > metadata.MaxGroupFacts { // there is always room for the group, but not for what happened to it
+	if len(c.Facts) > metadata.MaxGroupFacts { // the complete metadata always fits, but may not fit together with the changes
 		c.Whole, c.Facts = true, consumergroup.AppendFacts(nil, consumergroup.Whole(after))
 	}
 	return proposal{m, c}
@@ -123,23 +123,23 @@ func (t *groups) proposal(m *machine, changes []consumergroup.Fact) proposal {
 const smallGroup = 16 << 10
 
 // submit hands waiting proposals to Raft, a limited number at a time.
-func (t *groups) submit() {
-	for len(t.queue) > 0 && t.underWay < maxGroupCommands {
+func (t *groupManager) submit() {
+	for len(t.queue) > 0 && t.inFlight < maxGroupCommands {
 		p := t.queue[0]
 		t.queue = t.queue[1:]
-		t.underWay++
+		t.inFlight++
 		t.a.spawn(func() {
 			r, err := t.a.n.propose(t.a.ctx, p.command)
 			select {
 			case t.out <- outcome{p.m, r.GroupOffset, err}:
-			case <-t.over:
+			case <-t.stopped:
 			}
 		})
 	}
 }
 
-// A dueHeap holds the machines that have a deadline, the earliest first.
-type dueHeap []*machine
+// A dueHeap holds the runners that have a deadline, the earliest first.
+type dueHeap []*groupRunner
 
 func (h dueHeap) Len() int           { return len(h) }
 func (h dueHeap) Less(i, j int) bool { return h[i].next.Before(h[j].next) }
@@ -150,7 +150,7 @@ func (h dueHeap) Swap(i, j int) {
 
 // Push implements heap.Interface.
 func (h *dueHeap) Push(x any) {
-	m := x.(*machine)
+	m := x.(*groupRunner)
 	m.index = len(*h)
 	*h = append(*h, m)
 }
@@ -164,8 +164,8 @@ func (h *dueHeap) Pop() any {
 	return m
 }
 
-// set sets the time at which m is to tick, or removes m from the heap if at is zero.
-func (h *dueHeap) set(m *machine, at time.Time) {
+// set schedules m's next Tick, or removes m from the heap if at is zero.
+func (h *dueHeap) set(m *groupRunner, at time.Time) {
 	if m.index >= 0 {
 		heap.Remove(h, m.index)
 	}
@@ -175,7 +175,7 @@ func (h *dueHeap) set(m *machine, at time.Time) {
 	}
 }
 
-// first returns when the next machine is to tick; zero if there is none.
+// first returns the earliest deadline, or the zero time if there is none.
 func (h dueHeap) first() time.Time {
 	if len(h) == 0 {
 		return time.Time{}

@@ -6,25 +6,24 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// work is the execution of one command: the state before the command, and what
-// it has changed so far.
-type work struct {
+// An execution holds the state before one command, and what the command has changed so far.
+type execution struct {
 	image    *metadata.Image
 	outcomes outcomes
-	config   *metadata.BrokerConfig // as it holds in image
+	config   *metadata.BrokerConfig // the configs in effect in image
 	index    index                  // of the topics in image
 	offset   int64
 
 	live    map[int32]bool // brokers that may lead and be in an ISR
 	changed map[metadata.TopicIDPartition]metadata.Partition
 	result  Result
-	next    *metadata.Image // image with the first applied deltas of result
+	next    *metadata.Image // image after applying result.Deltas[:applied]
 	applied int
 }
 
-func newWork(s *State, offset int64) *work {
+func newExecution(s *State, offset int64) *execution {
 	image := s.Image()
-	w := &work{
+	w := &execution{
 		image: image, outcomes: s.outcomes, config: s.config, index: s.index, offset: offset, next: image,
 		live: map[int32]bool{}, changed: map[metadata.TopicIDPartition]metadata.Partition{},
 	}
@@ -34,26 +33,26 @@ func newWork(s *State, offset int64) *work {
 	return w
 }
 
-// after returns the state that the changes so far lead to.
-func (w *work) after() *metadata.Image {
+// after returns the image with all of the command's changes so far.
+func (w *execution) after() *metadata.Image {
 	w.next, w.applied = w.next.Apply(w.offset, w.result.Deltas[w.applied:]), len(w.result.Deltas)
 	return w.next
 }
 
-// setBroker replaces what is known about a broker.
-func (w *work) setBroker(b metadata.Broker) {
+// setBroker adds a delta that replaces a broker's registration.
+func (w *execution) setBroker(b metadata.Broker) {
 	w.live[b.ID] = b.Active()
 	w.result.Deltas = append(w.result.Deltas, metadata.BrokerRegistered{Broker: b})
 }
 
-// step replaces what is known about a broker and adds what happened to it to the result.
-func (w *work) step(b metadata.Broker, what BrokerStep, reason string) {
+// changeBroker replaces a broker's registration and records the kind of change in the result.
+func (w *execution) changeBroker(b metadata.Broker, what BrokerStep, reason string) {
 	w.setBroker(b)
 	w.result.Brokers = append(w.result.Brokers, BrokerChange{Broker: b, What: what, Reason: reason})
 }
 
 // partition returns the newest state of a partition that exists.
-func (w *work) partition(t *metadata.Topic, i int32) metadata.Partition {
+func (w *execution) partition(t *metadata.Topic, i int32) metadata.Partition {
 	if p, ok := w.changed[metadata.TopicIDPartition{Topic: t.ID, Partition: i}]; ok {
 		return p
 	}
@@ -62,17 +61,17 @@ func (w *work) partition(t *metadata.Topic, i int32) metadata.Partition {
 
 // rules returns the rules for a topic's elections and ELR. The effective min ISR differs between
 // partitions only if their replication factors do.
-func (w *work) rules(t *metadata.Topic) rules { return w.rulesBy(w.config, t) }
+func (w *execution) rules(t *metadata.Topic) rules { return w.rulesBy(w.config, t) }
 
-func (w *work) rulesBy(config *metadata.BrokerConfig, t *metadata.Topic) rules {
+func (w *execution) rulesBy(config *metadata.BrokerConfig, t *metadata.Topic) rules {
 	c := config.Topic(t.Configs)
 	return rules{minInsyncReplicas: c.MinInsyncReplicas, unclean: c.UncleanLeaderElection, live: w.live}
 }
 
-// each changes every partition for which want returns a wish and true, of the topics of which a broker
-// has a replica. It goes through the topics by name and through their partitions by number.
-func (w *work) each(on int32, want func(metadata.Partition) (wish, bool)) {
-	names := w.index.on[on]
+// changePartitionsOn calls want for every partition of the topics that have a replica on the broker, and applies the
+// intent if want returns true. It visits topics by name and partitions by number.
+func (w *execution) changePartitionsOn(on int32, want func(metadata.Partition) (intent, bool)) {
+	names := w.index.byBroker[on]
 	if names == nil {
 		return
 	}
@@ -88,21 +87,21 @@ func (w *work) each(on int32, want func(metadata.Partition) (wish, bool)) {
 	})
 }
 
-// change carries out a wish for one partition and reports whether the partition changed.
-func (w *work) change(t *metadata.Topic, i int32, r rules, a wish) bool {
+// change applies an intent to one partition and reports whether the partition changed.
+func (w *execution) change(t *metadata.Topic, i int32, r rules, a intent) bool {
 	id := metadata.TopicIDPartition{Topic: t.ID, Partition: i}
 	old := w.partition(t, i)
 	next, why := r.decide(old, a)
-	if same(old, next) && !a.settles {
+	if same(old, next) && !a.bumpEpoch {
 		return false
 	}
 	next.PartitionEpoch++
 	w.changed[id] = next
-	w.moved(metadata.TopicPartition{Topic: t.Name, Partition: i}, old, next, a)
+	w.recordMoves(metadata.TopicPartition{Topic: t.Name, Partition: i}, old, next, a)
 	w.result.Deltas = append(w.result.Deltas, metadata.PartitionChanged{TopicIDPartition: id, State: next})
 	if next.LeaderEpoch != old.LeaderEpoch {
 		w.result.Elections = append(w.result.Elections, Election{
-			ID: id, Topic: t.Name, From: old.Leader, To: next.Leader, Epoch: next.LeaderEpoch, Why: why.words, Unclean: why.unclean,
+			ID: id, Topic: t.Name, From: old.Leader, To: next.Leader, Epoch: next.LeaderEpoch, Why: why.text, Unclean: why.unclean,
 		})
 	}
 	left, joined := without(old.ISR, next.ISR), without(next.ISR, old.ISR)

@@ -14,11 +14,11 @@ import (
 
 const timeout = time.Second
 
-// A pair is a leader's transport, and a follower that accepts everything unless it refuses.
+// A pair is a leader's transport and a follower that accepts every request unless rejects is set.
 type pair struct {
 	*Transport
 	net              *network.Network
-	deposed, refuses atomic.Bool
+	deposed, rejects atomic.Bool
 }
 
 // send returns how long a request without entries took. Zeros make a heartbeat.
@@ -39,8 +39,9 @@ func (p *pair) sendAtOnce(t *testing.T, times int, last, committed uint64) {
 	}
 }
 
-// beforeALull runs a test with a follower that knows well that entry 7 is the last, and committed.
-func beforeALull(t *testing.T, test func(*testing.T, *pair)) {
+// withSyncedFollower runs a test in which the follower is about to become quiescent: it has accepted several times
+// that entry 7 is the last one and is committed.
+func withSyncedFollower(t *testing.T, test func(*testing.T, *pair)) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &pair{net: network.New(1)}
 		defer p.net.Close()
@@ -56,33 +57,33 @@ func beforeALull(t *testing.T, test func(*testing.T, *pair)) {
 			for {
 				select {
 				case rpc := <-follower.Consumer():
-					rpc.Respond(&raft.AppendEntriesResponse{Success: !p.refuses.Load()}, nil)
+					rpc.Respond(&raft.AppendEntriesResponse{Success: !p.rejects.Load()}, nil)
 				case <-t.Context().Done():
 					return
 				}
 			}
 		}()
 		p.Transport = start("leader")
-		p.sendAtOnce(t, lullAfter, 7, 7)
+		p.sendAtOnce(t, quiesceAfter, 7, 7)
 		test(t, p)
 	})
 }
 
-func TestWhatEndsALull(t *testing.T) {
+func TestQuiescence_EndConditions(t *testing.T) {
 	leader, follower := []string{"leader"}, []string{"follower"}
 	for name, c := range map[string]struct {
-		happen func(*pair) // after a timeout
+		happen func(*pair) // called one timeout after the request is sent
 		took   time.Duration
 		err    error
 	}{
-		"no heartbeat that goes well": {(*pair).heartbeat, lullLasts * timeout, nil},
-		"an entry":                    {func(p *pair) { p.Expect() }, timeout, nil},
-		"a refusal":                   {func(p *pair) { p.refuses.Store(true); p.heartbeat() }, timeout, nil},
-		"a slow link":                 {func(p *pair) { p.net.Latency(leader, follower, timeout/4, 0); p.heartbeat() }, 2 * timeout, nil},
-		"a death":                     {func(p *pair) { p.deposed.Store(true); p.net.Host("follower").Kill(); p.heartbeat() }, timeout, errDeposed},
-		"the end":                     {func(p *pair) { p.deposed.Store(true); p.Close() }, timeout, errDeposed},
+		"not a successful heartbeat": {(*pair).heartbeat, maxQuiescence * timeout, nil},
+		"an entry":                   {func(p *pair) { p.Expect() }, timeout, nil},
+		"a rejection":                {func(p *pair) { p.rejects.Store(true); p.heartbeat() }, timeout, nil},
+		"a slow link":                {func(p *pair) { p.net.Latency(leader, follower, timeout/4, 0); p.heartbeat() }, 2 * timeout, nil},
+		"a killed follower":          {func(p *pair) { p.deposed.Store(true); p.net.Host("follower").Kill(); p.heartbeat() }, timeout, errDeposed},
+		"a closed transport":         {func(p *pair) { p.deposed.Store(true); p.Close() }, timeout, errDeposed},
 	} {
-		beforeALull(t, func(t *testing.T, p *pair) {
+		withSyncedFollower(t, func(t *testing.T, p *pair) {
 			time.AfterFunc(timeout, func() { c.happen(p) })
 			took, err := p.send(7, 7)
 			require.ErrorIs(t, err, c.err, name)
@@ -91,18 +92,18 @@ func TestWhatEndsALull(t *testing.T) {
 	}
 }
 
-func TestThereIsNoLullWhileAnythingIsUnderWay(t *testing.T) {
-	beforeALull(t, func(t *testing.T, p *pair) {
+func TestQuiescence_NotWhileEntriesAreInFlight(t *testing.T) {
+	withSyncedFollower(t, func(t *testing.T, p *pair) {
 		done := p.Expect()
-		p.sendAtOnce(t, 3*lullAfter, 7, 7)
+		p.sendAtOnce(t, 3*quiesceAfter, 7, 7)
 		done()
-		p.sendAtOnce(t, 3*lullAfter, 8, 7)
-		p.sendAtOnce(t, lullAfter, 8, 8)
+		p.sendAtOnce(t, 3*quiesceAfter, 8, 7)
+		p.sendAtOnce(t, quiesceAfter, 8, 8)
 	})
 }
 
-func TestAFollowerIsHeardInALull(t *testing.T) {
-	beforeALull(t, func(t *testing.T, p *pair) {
+func TestQuiescence_HeartbeatsUpdateProgress(t *testing.T) {
+	withSyncedFollower(t, func(t *testing.T, p *pair) {
 		go func() { _, _ = p.send(7, 7) }()
 		time.Sleep(10 * timeout)
 		p.heartbeat()

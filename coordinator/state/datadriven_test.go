@@ -13,9 +13,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The files in testdata are stories: commands written as events in a cluster's life, each with its
-// outcome. Run the test with -rewrite to write the outcomes again, then read the difference: the
-// outcomes are the specification.
+// The files in testdata/stories are data-driven tests: sequences of commands, each followed by its expected result.
+// Run the test with -rewrite to regenerate the results, then review the diff, because the results are the
+// specification.
 //
 //	register 1 [rack=a] [previous=5] [process=2]   broker-1's process (a new one each time, or the named one)
 //	unfence 1 | fence 1 | shutdown 1 [epoch=5]     under the current epoch, or another
@@ -32,9 +32,9 @@ import (
 //	show [orders]
 //
 // With once=(1,7), create, delete, elect and configure are request 7 of broker 1.
-func TestStories(t *testing.T) {
+func TestDataDriven(t *testing.T) {
 	datadriven.Walk(t, "testdata/stories", func(t *testing.T, path string) {
-		s := newStory(t)
+		s := newHarness(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			s.t = t
 			return s.run(d)
@@ -42,9 +42,9 @@ func TestStories(t *testing.T) {
 	})
 }
 
-// A story is a State together with the language of the stories. Every command is encoded and
-// decoded again before it is applied, and the invariants are checked after each one.
-type story struct {
+// A harness holds a State and interprets the commands of the data-driven tests. Every command is encoded and decoded
+// again before it is applied, and the invariants are checked after each one.
+type harness struct {
 	t         *testing.T
 	state     *State
 	offset    int64
@@ -52,13 +52,13 @@ type story struct {
 	topics    byte
 }
 
-func newStory(t *testing.T) *story {
+func newHarness(t *testing.T) *harness {
 	defaults, err := metadata.NewBrokerConfig(nil)
 	require.NoError(t, err)
-	return &story{t: t, state: New("story", defaults)}
+	return &harness{t: t, state: New("story", defaults)}
 }
 
-func (s *story) apply(c Command) Result {
+func (s *harness) apply(c Command) Result {
 	decoded, err := DecodeCommand(EncodeCommand(c))
 	require.NoError(s.t, err)
 	require.Equal(s.t, c, decoded)
@@ -70,7 +70,7 @@ func (s *story) apply(c Command) Result {
 	return r
 }
 
-func (s *story) run(d *datadriven.TestData) string {
+func (s *harness) run(d *datadriven.TestData) string {
 	switch d.Cmd {
 	case "brokers":
 		var out strings.Builder
@@ -80,8 +80,8 @@ func (s *story) run(d *datadriven.TestData) string {
 			if i < len(racks) {
 				rack = racks[i]
 			}
-			s.tell(&out, s.apply(s.registration(arg, rack, -1, 0)))
-			s.tell(&out, s.apply(UnfenceBroker{arg, s.offset}))
+			s.writeResult(&out, s.apply(s.registration(arg, rack, -1, 0)))
+			s.writeResult(&out, s.apply(UnfenceBroker{arg, s.offset}))
 		}
 		return out.String()
 	case "show":
@@ -93,14 +93,14 @@ func (s *story) run(d *datadriven.TestData) string {
 		c = Once{metadata.Origin{Broker: by, BrokerEpoch: s.epoch(d, by), Number: number}, c.(Request)}
 	}
 	var out strings.Builder
-	s.tell(&out, s.apply(c))
+	s.writeResult(&out, s.apply(c))
 	if out.Len() == 0 {
 		return "nothing\n"
 	}
 	return out.String()
 }
 
-func (s *story) registration(id int32, rack string, previous int64, process byte) Command {
+func (s *harness) registration(id int32, rack string, previous int64, process byte) Command {
 	if process == 0 {
 		s.processes++
 		process = 100 + s.processes
@@ -114,7 +114,7 @@ func (s *story) registration(id int32, rack string, previous int64, process byte
 	}
 }
 
-func (s *story) command(d *datadriven.TestData) Command {
+func (s *harness) command(d *datadriven.TestData) Command {
 	first := ""
 	if len(d.CmdArgs) > 0 {
 		first = d.CmdArgs[0].Key
@@ -156,7 +156,7 @@ func (s *story) command(d *datadriven.TestData) Command {
 	case "unregister":
 		return UnregisterBroker{s.id(first)}
 	case "options":
-		c, err := metadata.NewBrokerConfig(given(d.CmdArgs))
+		c, err := metadata.NewBrokerConfig(keyValues(d.CmdArgs))
 		require.NoError(s.t, err)
 		return RecordOptions{c.Deciding()}
 	case "configure":
@@ -168,8 +168,8 @@ func (s *story) command(d *datadriven.TestData) Command {
 	return nil
 }
 
-// given returns the arguments of the form k=v.
-func given(args []datadriven.CmdArg) map[string]string {
+// keyValues returns the arguments of the form k=v.
+func keyValues(args []datadriven.CmdArg) map[string]string {
 	configs := map[string]string{}
 	for _, arg := range args {
 		if len(arg.Vals) == 1 {
@@ -179,7 +179,7 @@ func given(args []datadriven.CmdArg) map[string]string {
 	return configs
 }
 
-func (s *story) configure(d *datadriven.TestData, name string) Command {
+func (s *harness) configure(d *datadriven.TestData, name string) Command {
 	r := metadata.ResourceChange{ConfigResource: metadata.ConfigResource{Type: metadata.TopicScope, Name: name}}
 	if id, err := strconv.Atoi(name); err == nil {
 		r.ConfigResource = metadata.OneBroker(int32(id))
@@ -200,7 +200,7 @@ func (s *story) configure(d *datadriven.TestData, name string) Command {
 	return AlterConfigs{Resources: []metadata.ResourceChange{r}}
 }
 
-func (s *story) reassign(d *datadriven.TestData, name string) Command {
+func (s *harness) reassign(d *datadriven.TestData, name string) Command {
 	topic, partition, _ := strings.Cut(name, "-")
 	r := Reassignment{TopicPartition: metadata.TopicPartition{Topic: topic, Partition: s.id(partition)}, Cancel: d.Cmd == "cancel"}
 	for _, id := range values(d, "to") {
@@ -209,7 +209,7 @@ func (s *story) reassign(d *datadriven.TestData, name string) Command {
 	return Reassign{[]Reassignment{r}, d.HasArg("keep-rf")}
 }
 
-func (s *story) assignment(d *datadriven.TestData) (assignment [][]int32) {
+func (s *harness) assignment(d *datadriven.TestData) (assignment [][]int32) {
 	for _, list := range values(d, "replicas") {
 		var replicas []int32
 		for _, r := range strings.Split(list, "+") {
@@ -220,7 +220,7 @@ func (s *story) assignment(d *datadriven.TestData) (assignment [][]int32) {
 	return assignment
 }
 
-func (s *story) create(d *datadriven.TestData) Command {
+func (s *harness) create(d *datadriven.TestData) Command {
 	c := CreateTopics{Seed: uint64(number(d, "seed", 1)), ValidateOnly: d.HasArg("validate"), Limit: int32(number(d, "limit", 0))}
 	partitions, rf := int32(number(d, "partitions", -1)), int16(number(d, "rf", -1))
 	assignment := s.assignment(d)
@@ -253,7 +253,7 @@ func (s *story) create(d *datadriven.TestData) Command {
 	return c
 }
 
-func (s *story) alter(d *datadriven.TestData, name string) Command {
+func (s *harness) alter(d *datadriven.TestData, name string) Command {
 	tp := s.partition(name)
 	p, _ := s.state.Image().Partition(tp)
 	by := int32(number(d, "by", int64(p.Leader)))
@@ -277,13 +277,13 @@ func (s *story) alter(d *datadriven.TestData, name string) Command {
 	return AlterPartitions{Broker: by, BrokerEpoch: s.epoch(d, by), Changes: []PartitionChange{change}}
 }
 
-func (s *story) id(text string) int32 {
+func (s *harness) id(text string) int32 {
 	id, err := strconv.ParseInt(text, 10, 32)
 	require.NoError(s.t, err)
 	return int32(id)
 }
 
-func (s *story) partition(name string) metadata.TopicIDPartition {
+func (s *harness) partition(name string) metadata.TopicIDPartition {
 	i := strings.LastIndex(name, "-")
 	require.Positive(s.t, i, name)
 	t := s.state.Image().TopicByName(name[:i])
@@ -293,7 +293,7 @@ func (s *story) partition(name string) metadata.TopicIDPartition {
 	return metadata.TopicIDPartition{Topic: t.ID, Partition: s.id(name[i+1:])}
 }
 
-func (s *story) epoch(d *datadriven.TestData, broker int32) int64 {
+func (s *harness) epoch(d *datadriven.TestData, broker int32) int64 {
 	b, _ := s.state.Image().Broker(broker)
 	return number(d, "epoch", b.Epoch)
 }

@@ -9,13 +9,13 @@ import (
 
 // Limits on the part of the metadata log that a node keeps for brokers.
 const (
-	historyEntries = 4096
-	historyBytes   = 8 << 20
+	metadataLogEntries = 4096
+	metadataLogBytes   = 8 << 20
 )
 
-// history is what one node can tell brokers about the metadata log: the newest image, and the
-// newest few thousand entries that led to it. It is safe for concurrent use.
-type history struct {
+// metadataLog is the part of the metadata log that one node can serve to brokers: the newest image, and the newest
+// few thousand entries that led to it. It is safe for concurrent use.
+type metadataLog struct {
 	mu      sync.Mutex
 	image   *metadata.Image
 	entries []entry // sorted by offset; gaps are legal
@@ -23,13 +23,13 @@ type history struct {
 	first   int64         // entries has every change from this offset on
 	newest  int64         // offset of the newest change; 0 before the first
 	term    int32         // the term in which newest was committed
-	changed chan struct{} // closed and replaced when there is news
+	changed chan struct{} // closed and replaced to wake the waiting readers
 
 	snapMu sync.Mutex
-	snaps  []imageSnapshot // the newest few that brokers were told about
+	snaps  []imageSnapshot // the newest few snapshots whose ids were sent to brokers
 }
 
-// An entry is one committed change, ready for the wire.
+// An entry is one committed change, encoded as a record batch.
 type entry struct {
 	offset int64
 	batch  []byte
@@ -42,12 +42,12 @@ type imageSnapshot struct {
 	bytes []byte
 }
 
-func newHistory(im *metadata.Image) *history {
-	return &history{image: im, changed: make(chan struct{})}
+func newMetadataLog(im *metadata.Image) *metadataLog {
+	return &metadataLog{image: im, changed: make(chan struct{})}
 }
 
-// publish makes a change known to readers.
-func (h *history) publish(im *metadata.Image, term int32, offset int64, batch []byte) {
+// publish appends a change and wakes the waiting readers.
+func (h *metadataLog) publish(im *metadata.Image, term int32, offset int64, batch []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.image = im
@@ -58,12 +58,12 @@ func (h *history) publish(im *metadata.Image, term int32, offset int64, batch []
 	h.wakeLocked()
 }
 
-func (h *history) trimLocked() {
-	n := max(len(h.entries)-historyEntries, 0)
+func (h *metadataLog) trimLocked() {
+	n := max(len(h.entries)-metadataLogEntries, 0)
 	for _, e := range h.entries[:n] {
 		h.bytes -= len(e.batch)
 	}
-	for n < len(h.entries)-1 && h.bytes > historyBytes {
+	for n < len(h.entries)-1 && h.bytes > metadataLogBytes {
 		h.bytes -= len(h.entries[n].batch)
 		n++
 	}
@@ -75,8 +75,8 @@ func (h *history) trimLocked() {
 	h.entries = h.entries[n:] // append moves the slice to a new array from time to time
 }
 
-// reset starts over from an image that was received as a whole.
-func (h *history) reset(im *metadata.Image, term int32) {
+// reset discards all entries and restarts the log from an image that was restored from a snapshot.
+func (h *metadataLog) reset(im *metadata.Image, term int32) {
 	h.mu.Lock()
 	h.image, h.entries, h.bytes = im, nil, 0
 	h.first, h.newest, h.term = im.Offset()+1, im.Offset(), term
@@ -88,46 +88,46 @@ func (h *history) reset(im *metadata.Image, term int32) {
 }
 
 // wake makes waiting readers check again.
-func (h *history) wake() {
+func (h *metadataLog) wake() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.wakeLocked()
 }
 
-func (h *history) wakeLocked() {
+func (h *metadataLog) wakeLocked() {
 	close(h.changed)
 	h.changed = make(chan struct{})
 }
 
 // latest returns the newest image and the offset of its newest change.
-func (h *history) latest() (im *metadata.Image, newest int64) {
+func (h *metadataLog) latest() (im *metadata.Image, newest int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.image, h.newest
 }
 
-// watch returns the newest image, and a channel that is closed when there is news.
-func (h *history) watch() (im *metadata.Image, news <-chan struct{}) {
+// watch returns the newest image, and a channel that is closed on the next change or call of wake.
+func (h *metadataLog) watch() (im *metadata.Image, changed <-chan struct{}) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.image, h.changed
 }
 
-// A reading is what a reader gets from one offset on.
-type reading struct {
+// A readResult is the result of reading the metadata log from an offset.
+type readResult struct {
 	behind  bool   // the entries do not go back that far: the reader needs a snapshot
 	batches []byte // whole batches
 	end     int64  // the newest change's offset + 1
 	start   int64  // the first offset that is still kept
-	news    <-chan struct{}
+	changed <-chan struct{}
 }
 
 // read returns the changes at and above from: about maxBytes of them, but at
 // least one if there is any.
-func (h *history) read(from int64, maxBytes int) reading {
+func (h *metadataLog) read(from int64, maxBytes int) readResult {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	r := reading{end: h.newest + 1, start: h.first, news: h.changed}
+	r := readResult{end: h.newest + 1, start: h.first, changed: h.changed}
 	if from < h.first {
 		r.behind = true
 		return r
@@ -142,9 +142,9 @@ func (h *history) read(from int64, maxBytes int) reading {
 	return r
 }
 
-// snapshot returns an image from which the kept entries continue without a gap. Brokers that ask at
-// about the same time share one.
-func (h *history) snapshot() imageSnapshot {
+// snapshot returns an encoded image from which the retained entries continue without a gap. Brokers that fetch at
+// about the same time share one snapshot.
+func (h *metadataLog) snapshot() imageSnapshot {
 	h.mu.Lock()
 	im, term, first := h.image, h.term, h.first
 	h.mu.Unlock()
@@ -159,8 +159,8 @@ func (h *history) snapshot() imageSnapshot {
 	return s
 }
 
-// snapshotAt returns a snapshot that a broker was told about, unless it is no longer kept.
-func (h *history) snapshotAt(end int64, term int32) (imageSnapshot, bool) {
+// snapshotAt returns a snapshot whose id was sent to a broker, or false if it is no longer kept.
+func (h *metadataLog) snapshotAt(end int64, term int32) (imageSnapshot, bool) {
 	h.snapMu.Lock()
 	defer h.snapMu.Unlock()
 	for _, s := range h.snaps {

@@ -14,13 +14,13 @@ func imageAt(offset int64) *metadata.Image {
 	return metadata.NewImage("cluster").Apply(offset, []metadata.Delta{metadata.ProducerIDsAllocated{Next: offset}})
 }
 
-func TestHistoryReadsFromAnOffset(t *testing.T) {
-	h := newHistory(imageAt(0))
-	news := h.read(1, 100).news
+func TestMetadataLog_ReadsFromOffset(t *testing.T) {
+	h := newMetadataLog(imageAt(0))
+	changed := h.read(1, 100).changed
 	for _, offset := range []int64{3, 4, 9} { // gaps are legal
 		h.publish(imageAt(offset), 1, offset, fmt.Appendf(nil, "<%d>", offset))
 	}
-	<-news
+	<-changed
 	for from, want := range map[int64]string{0: "<3><4><9>", 3: "<3><4><9>", 4: "<4><9>", 5: "<9>", 9: "<9>", 10: ""} {
 		r := h.read(from, 100)
 		require.False(t, r.behind)
@@ -31,25 +31,25 @@ func TestHistoryReadsFromAnOffset(t *testing.T) {
 	require.Equal(t, "<3><4>", string(h.read(0, 8).batches), "whole batches only")
 }
 
-func TestHistoryForgetsTheOldest(t *testing.T) {
-	h := newHistory(imageAt(0))
-	for offset := int64(1); offset <= historyEntries+10; offset++ {
+func TestMetadataLog_DropsOldestEntries(t *testing.T) {
+	h := newMetadataLog(imageAt(0))
+	for offset := int64(1); offset <= metadataLogEntries+10; offset++ {
 		h.publish(imageAt(offset), 1, offset, []byte("x"))
 	}
 	require.True(t, h.read(10, 1).behind)
 	require.False(t, h.read(11, 1).behind)
-	require.Len(t, h.read(11, 1<<20).batches, historyEntries)
+	require.Len(t, h.read(11, 1<<20).batches, metadataLogEntries)
 
-	big := newHistory(imageAt(0))
+	big := newMetadataLog(imageAt(0))
 	for offset := int64(1); offset <= 10; offset++ {
-		big.publish(imageAt(offset), 1, offset, make([]byte, historyBytes/4))
+		big.publish(imageAt(offset), 1, offset, make([]byte, metadataLogBytes/4))
 	}
 	require.True(t, big.read(6, 1).behind)
 	require.False(t, big.read(7, 1).behind)
 }
 
-func TestHistoryStartsOverFromASnapshot(t *testing.T) {
-	h := newHistory(imageAt(0))
+func TestMetadataLog_ResetsToSnapshot(t *testing.T) {
+	h := newMetadataLog(imageAt(0))
 	h.publish(imageAt(5), 1, 5, []byte("<5>"))
 	h.reset(imageAt(100), 0)
 	require.True(t, h.read(100, 1).behind)
@@ -61,7 +61,7 @@ func TestHistoryStartsOverFromASnapshot(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 100, im.Offset())
 	h.publish(imageAt(105), 2, 105, []byte("<105>"))
-	require.Equal(t, s, h.snapshot(), "the entries lead on from the one that was made already")
+	require.Equal(t, s, h.snapshot(), "the existing snapshot is reused, because the entries continue from it")
 	got, ok := h.snapshotAt(s.end, s.term)
 	require.True(t, ok)
 	require.Equal(t, s, got)
