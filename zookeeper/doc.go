@@ -1,30 +1,32 @@
-// Package zookeeper is a coordinator node's door for ZooKeeper's clients.
+// Package zookeeper is the ZooKeeper server of a coordinator (Kafka's controller) node. The server type is [Door].
 //
 //	                       ┌─ read.go ──► the tree of users' znodes, and the view of Kafka's
 //	client ──► session.go ─┤                        ▲
 //	   ▲                   └─ write.go ──► Raft ──► Door.Apply, on every node
 //	   └────── outbox.go ◄──── watches.go ◄─────────┘
 //
-// Users' znodes are a state machine in the coordinator's Raft log (package coordinator/znode). Kafka's
-// are computed from the metadata image, and a write to one becomes the request that a broker would
-// forward (package view). Package jute is the wire format.
+// Users' znodes are a state machine in the coordinator's Raft log (package coordinator/znode). Kafka's znodes are
+// computed from the metadata image, and a write to one is translated to the admin request that a broker would forward
+// (package view). Package jute is the wire format.
 //
-// # ZooKeeper's guarantees, and what keeps them
+// # How ZooKeeper's guarantees are met
 //
-//   - Writes are linearizable: each is an entry of one log, and is answered when this node has applied
-//     it. If nobody knows whether it will be, the connection is closed.
-//   - A client's requests take effect in order: its writes enter the log in order, several at a time,
-//     and a read is answered between the entries of the writes around it (pipeline.go).
-//   - Reads are local, and may be old. But no client goes back in time: a session comes to a connection
-//     by an entry of the log, which is later than all that it has seen. Sync is such an entry, too.
-//   - A client hears of a change by its watch before any answer shows it: one lock covers an entry with
-//     its events, and a read with its answer. It is a leaf but for the outboxes, and nobody waits under it.
-//   - A client knows that it is cut off before its session ends: it is answered only while the active
-//     node has recently been told that it lives (session.go: vouch).
+//   - Writes are linearizable: each is an entry of one log, and its response is sent when this node has applied it.
+//     If the outcome of a write is unknown, the connection is closed.
+//   - A client's requests take effect in order: its writes enter the log in order, several at a time, and a read is
+//     executed between the entries of the writes around it (pipeline.go).
+//   - Reads are local and may be stale, but a client never sees older state than it saw before. Attaching a session
+//     to a connection is itself a log entry, which is newer than everything that the client has seen. Sync is such an
+//     entry too.
+//   - A client receives a watch event before any response that reflects the change. One lock covers applying an entry
+//     and queueing its events, and also executing a read and queueing its response. Only the outbox locks are taken
+//     under it, and nothing blocks while holding it.
+//   - A client notices that it is disconnected before its session expires, because it gets responses only while the
+//     active node has recently confirmed the session (touch in session.go).
 //
-// # What is left out
+// # Not supported
 //
 // Authentication and ACLs other than world:anyone, quotas, reconfiguration, read-only mode, observers.
 //
-// Start reading at door.go, then session.go and pipeline.go.
+// Start reading at server.go, then session.go and pipeline.go.
 package zookeeper

@@ -9,29 +9,29 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// A connection is not read further while this many requests, or requests of this many bytes, wait in its inbox.
+// The server stops reading from a connection while its inbox holds this many requests, or this many bytes.
 const (
 	maxQueuedRequests = 1000
 	maxQueuedBytes    = 4 << 20
 )
 
-// MaxPipelineBytes is more than the encoded size of the commands in one call of [Ensemble.CommitAll].
+// MaxPipelineBytes is an upper bound on the encoded size of the commands in one call of [Ensemble.CommitAll].
 const MaxPipelineBytes = maxQueuedBytes + 2*jute.MaxFrame
 
 // A request is a client's message that waits for its response.
 type request struct {
 	jute.Request
-	err      error // why it could not be decoded
-	arrived  time.Time
-	answered bool // guarded by the door's lock
+	err       error // why it could not be decoded
+	arrived   time.Time
+	responded bool // guarded by Door.mu
 }
 
 // An inbox holds the requests that arrive on a connection while earlier ones are being processed.
 type inbox struct {
-	filled  chan struct{} // one slot
-	emptied chan struct{} // one slot
+	filled  chan struct{} // one slot; signalled when a request or an error is added
+	emptied chan struct{} // one slot; signalled when the requests are taken
 
-	mu       sync.Mutex // a leaf
+	mu       sync.Mutex // no other lock is taken while it is held
 	requests []*request
 	bytes    int
 	err      error // why no more requests will come

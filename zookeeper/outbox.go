@@ -8,44 +8,45 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// maxHeld is how many bytes are kept for one connection: of what it has not read, and of its watches.
-// Beyond that it is closed.
-const maxHeld = 64 << 20
+// maxConnBytes limits the memory for one connection's unsent messages and, separately, for its watches. A connection
+// that exceeds either limit is closed.
+const maxConnBytes = 64 << 20
 
-// An outbox holds the answers and events of a connection, in their order, so that nobody who has one
-// to send waits for the client.
+// An outbox queues the responses and watch events of a connection in order, so that senders never wait for the
+// client.
 type outbox struct {
-	hangUp     context.CancelFunc
+	disconnect context.CancelFunc
 	overflowed func()        // called once, when the outbox closes the connection because it is full
-	filled     chan struct{} // one slot
-	written    chan struct{} // one slot
+	filled     chan struct{} // one slot; signalled when there are frames to write
+	written    chan struct{} // one slot; signalled after each write
 
-	mu        sync.Mutex  // a leaf
+	mu        sync.Mutex  // no other lock is taken while it is held
 	frames    jute.Fields // ready to be written
-	held      jute.Fields // put since hold was called
+	held      jute.Fields // the messages that were put since hold was called
 	holding   bool
-	in, out   int64 // how many bytes were ready, and written
+	in, out   int64 // total bytes made ready for writing, and total bytes written
 	abandoned bool
 }
 
-func newOutbox(hangUp context.CancelFunc, overflowed func()) *outbox {
-	return &outbox{hangUp: hangUp, overflowed: overflowed, filled: make(chan struct{}, 1), written: make(chan struct{}, 1)}
+func newOutbox(disconnect context.CancelFunc, overflowed func()) *outbox {
+	return &outbox{disconnect: disconnect, overflowed: overflowed, filled: make(chan struct{}, 1), written: make(chan struct{}, 1)}
 }
 
 func (o *outbox) put(message jute.Fields) {
 	if full := o.add(message); full {
 		o.overflowed()
-		o.hangUp()
+		o.disconnect()
 	}
 }
 
-// add returns true for the first message that does not fit. It drops that message and all later ones.
+// add queues a message. It returns true for the first message that does not fit, and drops that message and all later
+// ones.
 func (o *outbox) add(message jute.Fields) (full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
 	case o.abandoned:
-	case len(o.frames)+len(o.held)+len(message) > maxHeld:
+	case len(o.frames)+len(o.held)+len(message) > maxConnBytes:
 		o.abandoned = true
 		return true
 	case o.holding:
@@ -76,15 +77,16 @@ func (o *outbox) release() {
 	o.held, o.holding = nil, false
 }
 
-// abandon ends the connection. Nothing is sent that is put later: an event may be missing before it.
+// abandon closes the connection. Messages that are put later are dropped, because a watch event before them may be
+// missing.
 func (o *outbox) abandon() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.abandoned = true
-	o.hangUp()
+	o.disconnect()
 }
 
-// flush waits until all that was put before, and is not held, is written.
+// flush waits until all messages that were put so far, except held ones, are written.
 func (o *outbox) flush(ctx context.Context) error {
 	for goal, out := o.progress(); out < goal && ctx.Err() == nil; _, out = o.progress() {
 		select {
@@ -105,7 +107,7 @@ func (o *outbox) progress() (in, out int64) {
 func (o *outbox) writeTo(ctx context.Context, nc net.Conn) {
 	closed := make(chan struct{})
 	context.AfterFunc(ctx, func() {
-		nc.Close() // ends a write, and the reader
+		nc.Close() // unblocks a pending write and the reading goroutine
 		close(closed)
 	})
 	for {

@@ -22,7 +22,7 @@ const maxPipelinedReads = 32
 // A session has one pipeline at a time, which keeps the order between pipelines.
 type pipeline struct {
 	s        *session
-	pending  []*request    // those without a response; guarded by the door's lock
+	pending  []*request    // the requests without a response; guarded by Door.mu
 	advanced chan struct{} // one slot: the outbox has new responses
 }
 
@@ -31,7 +31,7 @@ func (q *request) commits() bool {
 	return q.err == nil && (q.Code == jute.Sync || q.Code == jute.Multi || q.Writes && !view.Shows(q.Path))
 }
 
-// pipelineLength returns how many of the first requests form a pipeline, or 0 if the first is no write.
+// pipelineLength returns how many of the first requests form a pipeline, or 0 if the first is not a write.
 func pipelineLength(requests []*request) (n int) {
 	reads := 0
 	for i, q := range requests {
@@ -50,13 +50,13 @@ func pipelineLength(requests []*request) (n int) {
 	return n
 }
 
-// runPipeline responds to the requests of a pipeline. After an error the connection is closed, and the writes that
-// take effect are the first ones.
+// runPipeline responds to the requests of a pipeline. After an error the connection is closed, and only a prefix of
+// the writes takes effect.
 func (s *session) runPipeline(ctx context.Context, requests []*request) error {
-	if err := s.vouch(ctx); err != nil {
+	if err := s.touch(ctx); err != nil {
 		return err
 	}
-	d, p := s.door, &pipeline{s: s, pending: requests, advanced: make(chan struct{}, 1)}
+	d, p := s.server, &pipeline{s: s, pending: requests, advanced: make(chan struct{}, 1)}
 	var commands []znode.Command
 	for _, q := range requests {
 		if q.commits() {
@@ -93,8 +93,8 @@ func (s *session) runPipeline(ctx context.Context, requests []*request) error {
 	return nil
 }
 
-// release waits for new responses and lets the outbox send them. The writes may have taken long, and the client
-// counts its timeout from a response, so the active node must hear of the session first.
+// release waits for new responses and lets the outbox send them. It touches the session first, because the writes may
+// have taken long and the client restarts its own timeout when it receives a response.
 func (p *pipeline) release(ctx context.Context) (done bool, err error) {
 	select {
 	case <-p.advanced:
@@ -102,11 +102,11 @@ func (p *pipeline) release(ctx context.Context) (done bool, err error) {
 		return false, context.Cause(ctx)
 	}
 	s := p.s
-	if err := s.vouch(ctx); err != nil {
+	if err := s.touch(ctx); err != nil {
 		return false, err
 	}
 	s.extendDeadline()
-	s.door.locked(func() {
+	s.server.locked(func() {
 		done = len(p.pending) == 0
 		s.out.release()
 	})

@@ -11,7 +11,8 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/view"
 )
 
-// getLocked returns a znode, stored or shown. The root is a stored one with children of both kinds.
+// getLocked returns a znode from the stored tree or from the view of Kafka's metadata. The root is stored, but has
+// children of both kinds.
 func (d *Door) getLocked(path string) (znode.Node, bool) {
 	if view.Shows(path) {
 		return d.kafka.Get(path)
@@ -20,7 +21,7 @@ func (d *Door) getLocked(path string) (znode.Node, bool) {
 	if path == znode.Root {
 		n.NumChildren += int32(len(d.kafka.Children(path)))
 		if n.Mzxid == 0 {
-			n.Data = []byte{} // ZooKeeper's begins empty, not null
+			n.Data = []byte{} // in ZooKeeper, the root's data is initially empty, not null
 		}
 	}
 	return n, ok
@@ -34,7 +35,7 @@ func (d *Door) descendantsLocked(path string) int32 {
 	return int32(d.kafka.Descendants(path) + d.tree.Descendants(path))
 }
 
-// readLocked answers a request that needs no other node.
+// readLocked executes a request that needs no other node.
 func (s *session) readLocked(q jute.Request) (body jute.Fields, err error) {
 	switch q.Code {
 	case jute.Ping, jute.Auth:
@@ -45,7 +46,7 @@ func (s *session) readLocked(q jute.Request) (body jute.Fields, err error) {
 		return nil, znode.ErrReconfigDisabled
 	case jute.GetEphemerals:
 		prefix := strings.TrimSpace(q.Path)
-		return body.Texts(slices.DeleteFunc(s.door.tree.Ephemerals(s.ID), func(path string) bool { return !strings.HasPrefix(path, prefix) })), nil
+		return body.Texts(slices.DeleteFunc(s.server.tree.Ephemerals(s.ID), func(path string) bool { return !strings.HasPrefix(path, prefix) })), nil
 	case jute.SetWatches, jute.SetWatches2:
 		s.setWatchesLocked(q.Watches)
 	case jute.AddWatch, jute.CheckWatches, jute.RemoveWatches:
@@ -58,10 +59,10 @@ func (s *session) readLocked(q jute.Request) (body jute.Fields, err error) {
 	return nil, nil
 }
 
-// readNodeLocked answers a request about one znode, and sets its watch. Only Exists watches one that is not
-// there.
+// readNodeLocked executes a read of one znode, and sets its watch. Only Exists sets a watch on a znode that does not
+// exist.
 func (s *session) readNodeLocked(q jute.Request) (body jute.Fields, err error) {
-	d, need, watch := s.door, znode.MayRead, inData
+	d, need, watch := s.server, znode.MayRead, dataWatch
 	if q.Code == jute.GetACL {
 		need |= znode.MayAdminister
 	}
@@ -82,9 +83,9 @@ func (s *session) readNodeLocked(q jute.Request) (body jute.Fields, err error) {
 	case q.Code == jute.GetACL:
 		body = body.ACL(n.Perms).Stat(n.Stat)
 	case q.Code == jute.GetChildren:
-		body, watch = body.Texts(d.childrenLocked(q.Path)), inChildren
+		body, watch = body.Texts(d.childrenLocked(q.Path)), childWatch
 	case q.Code == jute.GetChildren2:
-		body, watch = body.Texts(d.childrenLocked(q.Path)).Stat(n.Stat), inChildren
+		body, watch = body.Texts(d.childrenLocked(q.Path)).Stat(n.Stat), childWatch
 	case q.Code == jute.GetAllChildrenNumber:
 		body = body.Int(d.descendantsLocked(q.Path))
 	}
@@ -94,14 +95,14 @@ func (s *session) readNodeLocked(q jute.Request) (body jute.Fields, err error) {
 	return body, err
 }
 
-// maxMultiRead bounds the answer to one, in bytes. Clients take a quarter of it, unless they are told otherwise.
+// maxMultiRead limits the size of a MultiRead response, in bytes. By default, clients accept only a quarter of that.
 const maxMultiRead = 4 << 20
 
-var errTooMuch = errors.New("its answer would have more than 4 MiB; send several")
+var errMultiReadTooLarge = errors.New("its response would exceed 4 MiB; split it into several requests")
 
-// readAllLocked answers a MultiRead, whose parts fail each by itself, and set no watches.
+// readAllLocked executes a MultiRead. Its parts fail independently and set no watches.
 func (s *session) readAllLocked(parts []jute.Request) (body jute.Fields, _ error) {
-	defer s.door.kafka.Remember()()
+	defer s.server.kafka.Remember()()
 	for _, q := range parts {
 		q.Watch = false
 		if one, err := s.readNodeLocked(q); err != nil {
@@ -110,8 +111,8 @@ func (s *session) readAllLocked(parts []jute.Request) (body jute.Fields, _ error
 			body = append(body.Part(q.Code, 0), one...)
 		}
 		if len(body) > maxMultiRead {
-			s.door.refused(s.nc.RemoteAddr(), "a multi", errTooMuch.Error())
-			return nil, errTooMuch
+			s.server.reportRejection(s.nc.RemoteAddr(), "a multi", errMultiReadTooLarge.Error())
+			return nil, errMultiReadTooLarge
 		}
 	}
 	return body.End(), nil

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// traffic counts a door's requests, for the four-letter words.
+// traffic counts a server's requests and their latency, for the four-letter commands.
 type traffic struct {
-	mu sync.Mutex // a leaf
+	mu sync.Mutex // no other lock is taken while it is held
 	counts
 }
 
@@ -35,12 +35,12 @@ func (t *traffic) end(took time.Duration) {
 	t.outstanding--
 }
 
-// dropUnanswered records that those of the requests that have no response will never get one.
+// dropUnanswered removes the requests that will never get a response from the outstanding count.
 func (t *traffic) dropUnanswered(requests []*request) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, q := range requests {
-		if !q.answered {
+		if !q.responded {
 			t.outstanding--
 		}
 	}

@@ -7,50 +7,50 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// An interest is a set of kinds of watches.
-type interest uint8
+// A watchMask is a set of watch kinds.
+type watchMask uint8
 
 const (
-	inData     interest = 1 << iota // once: it is created, changed or deleted
-	inChildren                      // once: a child comes or goes, or it is deleted
-	persistent                      // both, for good
-	recursive                       // inData of it and of all below it, for good
-	inAnything = 1<<iota - 1
+	dataWatch  watchMask = 1 << iota // fires once, when the znode is created, changed or deleted
+	childWatch                       // fires once, when a child is created or deleted or the znode is deleted
+	persistent                       // like both of the above, but stays set
+	recursive                        // like dataWatch for the znode and all its descendants, but stays set
+	anyWatch   = 1<<iota - 1
 )
 
-// watches says who is interested in what, by path. They belong to connections, and are not in Raft's log: a
-// client that comes back says what it was watching.
-type watches map[string]map[*session]interest
+// watches holds the watch kinds of each session, by path. Watches belong to connections and are not in Raft's log; a
+// client that reconnects sends its watches again.
+type watches map[string]map[*session]watchMask
 
-// watched is a session's part of them.
-type watched struct {
+// sessionWatches lists the paths that one session watches, and the memory that they take.
+type sessionWatches struct {
 	paths map[string]bool
 	bytes int
 }
 
-// watchSize is about what a watch takes beside its path, in bytes.
+// watchSize is the approximate memory of one watch, not counting its path, in bytes.
 const watchSize = 256
 
-var tooManyWatches = fmt.Sprintf("its watches take more than %d MiB, at %d bytes each plus the path; watch fewer znodes, or use a recursive watch", maxHeld>>20, watchSize)
+var tooManyWatches = fmt.Sprintf("its watches take more than %d MiB, at %d bytes each plus the path; watch fewer znodes, or use a recursive watch", maxConnBytes>>20, watchSize)
 
-func (w watches) add(s *session, path string, i interest) {
+func (w watches) add(s *session, path string, i watchMask) {
 	if w[path] == nil {
-		w[path] = map[*session]interest{}
+		w[path] = map[*session]watchMask{}
 	}
 	if s.watched.paths == nil {
 		s.watched.paths = map[string]bool{}
 	}
 	if w[path][s] == 0 {
 		s.watched.paths[path] = true
-		if s.watched.bytes += len(path) + watchSize; s.watched.bytes > maxHeld {
-			s.door.refused(s.nc.RemoteAddr(), "a connection", tooManyWatches)
+		if s.watched.bytes += len(path) + watchSize; s.watched.bytes > maxConnBytes {
+			s.server.reportRejection(s.nc.RemoteAddr(), "a connection", tooManyWatches)
 			s.out.abandon()
 		}
 	}
 	w[path][s] |= i
 }
 
-func (w watches) remove(s *session, path string, i interest) {
+func (w watches) remove(s *session, path string, i watchMask) {
 	switch had := w[path][s]; {
 	case had&^i != 0:
 		w[path][s] = had &^ i
@@ -65,52 +65,52 @@ func (w watches) remove(s *session, path string, i interest) {
 
 func (w watches) drop(s *session) {
 	for path := range s.watched.paths {
-		w.remove(s, path, inAnything)
+		w.remove(s, path, anyWatch)
 	}
 }
 
-// fire tells of changes. Each session hears of one once, however many of its watches it concerns.
+// fire sends the watch events for changes. A session gets each event once, however many of its watches match.
 func (w watches) fire(zxid int64, changes []znode.Change) {
 	for _, c := range changes {
 		if len(w) == 0 {
 			return
 		}
 		if c.Kind == znode.Deleted {
-			w.tell(zxid, c, inAnything)
+			w.notify(zxid, c, anyWatch)
 		} else {
-			w.tell(zxid, c, inAnything&^inChildren)
+			w.notify(zxid, c, anyWatch&^childWatch)
 		}
 		if parent, _ := znode.Split(c.Path); c.Kind != znode.DataChanged {
-			w.tell(zxid, znode.Change{Kind: znode.ChildrenChanged, Path: parent, Secret: c.SecretParent}, inChildren|persistent)
+			w.notify(zxid, znode.Change{Kind: znode.ChildrenChanged, Path: parent, Secret: c.SecretParent}, childWatch|persistent)
 		}
 	}
 }
 
-func (w watches) tell(zxid int64, c znode.Change, concerns interest) {
-	told := map[*session]bool{}
+func (w watches) notify(zxid int64, c znode.Change, concerns watchMask) {
+	notified := map[*session]bool{}
 	for path := c.Path; path != "" && concerns != 0; path, _ = znode.Split(path) {
 		for s, i := range w[path] {
-			if i&concerns != 0 && !told[s] {
-				told[s] = true
+			if i&concerns != 0 && !notified[s] {
+				notified[s] = true
 				if !c.Secret {
 					s.out.put(jute.Event(zxid, c))
 				}
-				w.remove(s, path, concerns&(inData|inChildren))
+				w.remove(s, path, concerns&(dataWatch|childWatch))
 			}
 		}
 		concerns &= recursive
 	}
 }
 
-// What AddWatch, and what CheckWatches and RemoveWatches mean by their numbers.
+// These map the mode numbers of AddWatch, and the type numbers of CheckWatches and RemoveWatches, to watch kinds.
 var (
-	watchModes = map[int32]interest{0: persistent, 1: recursive}
-	watchTypes = map[int32]interest{1: inChildren, 2: inData, 3: inAnything, 4: persistent, 5: recursive}
+	watchModes = map[int32]watchMask{0: persistent, 1: recursive}
+	watchTypes = map[int32]watchMask{1: childWatch, 2: dataWatch, 3: anyWatch, 4: persistent, 5: recursive}
 )
 
-// changeWatchLocked answers these three.
+// changeWatchLocked executes AddWatch, CheckWatches and RemoveWatches.
 func (s *session) changeWatchLocked(q jute.Request) (jute.Fields, error) {
-	w := s.door.watches
+	w := s.server.watches
 	switch {
 	case q.Code == jute.AddWatch && watchModes[q.Which] == 0, q.Code != jute.AddWatch && watchTypes[q.Which] == 0:
 		return nil, znode.ErrMarshalling
@@ -127,21 +127,21 @@ func (s *session) changeWatchLocked(q jute.Request) (jute.Fields, error) {
 	return nil, nil
 }
 
-// setWatchesLocked sets the watches of a client that has come back, or tells it what it has missed. As in
-// ZooKeeper, one that stays for good is told nothing of the time in between.
+// setWatchesLocked restores the watches of a client that has reconnected, and fires those whose znodes have changed
+// meanwhile. As in ZooKeeper, persistent and recursive watches get no events for the missed changes.
 func (s *session) setWatchesLocked(had *jute.Watches) {
-	defer s.door.kafka.Remember()()
-	each := func(paths []string, i interest, missed func(n znode.Node, exists bool) znode.ChangeKind) {
+	defer s.server.kafka.Remember()()
+	each := func(paths []string, i watchMask, missed func(n znode.Node, exists bool) znode.ChangeKind) {
 		seen := map[string]bool{}
 		for _, path := range paths {
 			if seen[path] {
 				continue
 			}
 			seen[path] = true
-			if kind := missed(s.door.getLocked(path)); kind != 0 {
+			if kind := missed(s.server.getLocked(path)); kind != 0 {
 				s.out.put(jute.Event(-1, znode.Change{Kind: kind, Path: path}))
 			} else {
-				s.door.watches.add(s, path, i)
+				s.server.watches.add(s, path, i)
 			}
 		}
 	}
@@ -154,14 +154,14 @@ func (s *session) setWatchesLocked(had *jute.Watches) {
 		}
 		return 0
 	}
-	each(had.Data, inData, func(n znode.Node, exists bool) znode.ChangeKind { return since(n.Mzxid, exists, znode.DataChanged) })
-	each(had.Exist, inData, func(_ znode.Node, exists bool) znode.ChangeKind {
+	each(had.Data, dataWatch, func(n znode.Node, exists bool) znode.ChangeKind { return since(n.Mzxid, exists, znode.DataChanged) })
+	each(had.Exist, dataWatch, func(_ znode.Node, exists bool) znode.ChangeKind {
 		if exists {
 			return znode.Created
 		}
 		return 0
 	})
-	each(had.Children, inChildren, func(n znode.Node, exists bool) znode.ChangeKind { return since(n.Pzxid, exists, znode.ChildrenChanged) })
+	each(had.Children, childWatch, func(n znode.Node, exists bool) znode.ChangeKind { return since(n.Pzxid, exists, znode.ChildrenChanged) })
 	nothing := func(znode.Node, bool) znode.ChangeKind { return 0 }
 	each(had.Persistent, persistent, nothing)
 	each(had.Recursive, recursive, nothing)

@@ -17,7 +17,8 @@ import (
 // for a chain of znodes grows with the square of its length.
 const maxDepth = 1000
 
-// commandOf returns the Raft command for a request that commits one. Kafka's znodes can have no part in a Multi.
+// commandOf returns the Raft command for a write or a Sync. In a Multi, an operation on one of Kafka's znodes is
+// replaced by one that fails.
 func (s *session) commandOf(q jute.Request) znode.Command {
 	c := znode.Command{Kind: znode.Write, Session: s.Session}
 	switch q.Code {
@@ -37,8 +38,8 @@ func (s *session) commandOf(q jute.Request) znode.Command {
 	return c
 }
 
-// opOf returns the operation that a write stands for. These rules apply before the Raft log, so entries that are
-// already in it keep their meaning.
+// opOf returns the operation for a write request. Its checks run before the command enters the Raft log, so they do
+// not change the meaning of existing entries.
 func (s *session) opOf(q jute.Request) znode.Op {
 	op := q.Op
 	if op.Kind != znode.Create {
@@ -47,11 +48,11 @@ func (s *session) opOf(q jute.Request) znode.Op {
 	rejected := znode.Op{Kind: znode.Create} // It has no path, so it fails with ErrBadArguments.
 	switch depth := strings.Count(op.Path, "/"); {
 	case depth > maxDepth:
-		s.door.refused(s.nc.RemoteAddr(), "a znode", fmt.Sprintf("its path has %d levels, and %d are allowed; use a flatter tree", depth, maxDepth))
+		s.server.reportRejection(s.nc.RemoteAddr(), "a znode", fmt.Sprintf("its path has %d levels, and %d are allowed; use a flatter tree", depth, maxDepth))
 		return rejected
 	case q.Code == jute.CreateTTL && op.Mode < znode.WithTTL:
 		return rejected
-	// As in ZooKeeper, the request's type makes a container, and its flags do not.
+	// As in ZooKeeper, the request type decides whether the znode is a container; the flags do not.
 	case q.Code == jute.CreateContainer && (op.Mode == znode.Persistent || op.Mode == znode.Ephemeral):
 		op.Mode = znode.Container
 	case q.Code != jute.CreateContainer && op.Mode == znode.Container:
@@ -70,14 +71,14 @@ func responseTo(q jute.Request, r znode.Result) (body jute.Fields, err error) {
 	case r.Err != nil:
 		return nil, r.Err
 	}
-	return answer(body, q.Code, r.Done[0]), nil
+	return appendOpResult(body, q.Code, r.Done[0]), nil
 }
 
 var errDetached = errors.New("the session has ended, or has another connection")
 
 // commit commits a command without operations in the session's name, and waits until this node has applied it.
 func (s *session) commit(ctx context.Context, kind znode.Kind) error {
-	r, err := s.door.commit(ctx, znode.Command{Kind: kind, Session: s.Session})
+	r, err := s.server.commit(ctx, znode.Command{Kind: kind, Session: s.Session})
 	if err != nil {
 		return err
 	}
@@ -91,14 +92,14 @@ func (s *session) checkResult(r znode.Result) error {
 	case znode.ErrSessionExpired, znode.ErrSessionMoved:
 		return errDetached
 	case znode.ErrInvalidACL:
-		s.door.refused(s.nc.RemoteAddr(), "an ACL", "nobody is authenticated here; use world:anyone")
+		s.server.reportRejection(s.nc.RemoteAddr(), "an ACL", "authentication is not supported; use world:anyone")
 	default:
 	}
 	return nil
 }
 
-// answer adds what the request of an operation is told of it.
-func answer(body jute.Fields, code jute.OpCode, done znode.Done) jute.Fields {
+// appendOpResult appends the result of one operation to body, in the format for the request type.
+func appendOpResult(body jute.Fields, code jute.OpCode, done znode.Done) jute.Fields {
 	switch code {
 	case jute.Create:
 		return body.Text(done.Path)
@@ -118,7 +119,7 @@ func responseToMulti(parts []jute.Request, r znode.Result) (body jute.Fields) {
 			if q.Code == jute.CreateContainer || q.Code == jute.CreateTTL {
 				q.Code = jute.Create2
 			}
-			body = answer(body.Part(q.Code, 0), q.Code, r.Done[i])
+			body = appendOpResult(body.Part(q.Code, 0), q.Code, r.Done[i])
 		case i < len(r.Done):
 			body = body.Failed(0)
 		case i == len(r.Done):
@@ -130,14 +131,14 @@ func responseToMulti(parts []jute.Request, r znode.Result) (body jute.Fields) {
 	return body.End()
 }
 
-// administer carries out a write to one of Kafka's znodes. An empty write before it makes sure that it is
-// judged by what is decided, and comes by the session's newest connection. One after it makes this node show
-// the effect.
+// administer executes a write to one of Kafka's znodes. It first commits an empty write, which ensures that this
+// node's view is up to date and that the request comes from the session's newest connection. A second empty write
+// afterwards ensures that this node has applied the effect.
 func (s *session) administer(ctx context.Context, op znode.Op) (done znode.Done, err error) {
 	if err := s.commit(ctx, znode.Write); err != nil {
 		return done, err
 	}
-	d := s.door
+	d := s.server
 	var req kmsg.Request
 	d.locked(func() { done.Path, req, err = s.tool.Translate(d.kafka, op) })
 	if err == nil && req != nil {
@@ -148,8 +149,8 @@ func (s *session) administer(ctx context.Context, op znode.Op) (done znode.Done,
 			}
 		}
 	}
-	if refusal, ok := errors.AsType[*view.Refusal](err); ok {
-		d.refused(s.nc.RemoteAddr(), "a write to "+op.Path, refusal.Why)
+	if rejection, ok := errors.AsType[*view.Refusal](err); ok {
+		d.reportRejection(s.nc.RemoteAddr(), "a write to "+op.Path, rejection.Why)
 	}
 	d.locked(func() {
 		n, _ := d.kafka.Get(done.Path)

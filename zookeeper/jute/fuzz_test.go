@@ -8,7 +8,8 @@ import (
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
 
-// Any bytes are a request or an error. A write goes through Raft's log unchanged, and can be applied.
+// Any bytes decode to a request or an error. A write survives the encoding for Raft's log unchanged, and can be
+// applied.
 func FuzzRequest(f *testing.F) {
 	head := func(code OpCode) Fields { return Fields{}.Int(1).Int(int32(code)) }
 	for _, seed := range []Fields{

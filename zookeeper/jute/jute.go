@@ -14,11 +14,11 @@ import (
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
 
-// MaxFrame is the length of the longest request: ZooKeeper's jute.maxbuffer.
+// MaxFrame is the maximum length of a request: ZooKeeper's jute.maxbuffer.
 const MaxFrame = 0xfffff
 
-// ErrMalformed says that bytes are no message of ZooKeeper's.
-var ErrMalformed = errors.New("no message of ZooKeeper")
+// ErrMalformed is returned for bytes that are not a valid ZooKeeper message.
+var ErrMalformed = errors.New("malformed ZooKeeper message")
 
 // ReadFrame returns the next frame, without its length.
 func ReadFrame(r io.Reader) ([]byte, error) {
@@ -35,7 +35,7 @@ func ReadFrame(r io.Reader) ([]byte, error) {
 	return frame, err
 }
 
-// A Reader reads fields. After the first that is not there, all are zero.
+// A Reader decodes the fields of a frame. Once a field is missing, all further reads return zero values.
 type Reader struct {
 	rest []byte
 	err  error
@@ -44,7 +44,7 @@ type Reader struct {
 // NewReader returns a Reader of a frame.
 func NewReader(frame []byte) *Reader { return &Reader{rest: frame} }
 
-// Err returns ErrMalformed if a field was not there.
+// Err returns ErrMalformed if a field was missing.
 func (r *Reader) Err() error { return r.err }
 
 func (r *Reader) take(n int) (b []byte) {
@@ -68,7 +68,7 @@ func (r *Reader) Bool() bool  { return r.number(1) != 0 }
 func (r *Reader) Int() int32  { return int32(r.number(4)) }
 func (r *Reader) Long() int64 { return r.number(8) }
 
-// Buffer returns bytes of the frame, nil for null.
+// Buffer reads a byte buffer without copying it. It returns nil for null.
 func (r *Reader) Buffer() []byte {
 	if n := r.Int(); n != -1 {
 		return r.take(int(n))
@@ -79,7 +79,7 @@ func (r *Reader) Buffer() []byte {
 // Text reads a string.
 func (r *Reader) Text() string { return string(r.Buffer()) }
 
-// Texts reads a vector of them.
+// Texts reads a vector of strings.
 func (r *Reader) Texts() (all []string) {
 	for n := r.Int(); n > 0 && r.err == nil; n-- {
 		all = append(all, r.Text())
@@ -87,7 +87,8 @@ func (r *Reader) Texts() (all []string) {
 	return all
 }
 
-// ACL reads one, and returns what it permits to everybody.
+// ACL reads an ACL and returns the permissions of world:anyone. It returns znode.Unkept if the ACL is empty or names
+// any other identity.
 func (r *Reader) ACL() (all znode.Perms) {
 	n := r.Int()
 	if n <= 0 {
@@ -102,7 +103,7 @@ func (r *Reader) ACL() (all znode.Perms) {
 	return all
 }
 
-// Fields are the beginning of a message. Each method returns them with one more.
+// Fields is a message that is being encoded. Each method appends to it and returns the result.
 type Fields []byte
 
 // Bool, Int and Long add one, four and eight bytes.
@@ -115,7 +116,7 @@ func (f Fields) Bool(v bool) Fields {
 func (f Fields) Int(v int32) Fields  { return binary.BigEndian.AppendUint32(f, uint32(v)) }
 func (f Fields) Long(v int64) Fields { return binary.BigEndian.AppendUint64(f, uint64(v)) }
 
-// Buffer adds bytes, or null for nil. A frame is a buffer of fields.
+// Buffer adds a byte buffer, or null for nil. A frame is encoded in the same way, as a buffer that holds fields.
 func (f Fields) Buffer(b []byte) Fields {
 	if b == nil {
 		return f.Int(-1)
@@ -126,7 +127,7 @@ func (f Fields) Buffer(b []byte) Fields {
 // Text adds a string.
 func (f Fields) Text(s string) Fields { return append(f.Int(int32(len(s))), s...) }
 
-// Texts adds a vector of them.
+// Texts adds a vector of strings.
 func (f Fields) Texts(all []string) Fields {
 	f = f.Int(int32(len(all)))
 	for _, s := range all {
@@ -135,10 +136,10 @@ func (f Fields) Texts(all []string) Fields {
 	return f
 }
 
-// ACL adds one that permits so much to everybody.
+// ACL adds an ACL that grants p to world:anyone.
 func (f Fields) ACL(p znode.Perms) Fields { return f.Int(1).Int(int32(p)).Text("world").Text("anyone") }
 
-// Stat adds one.
+// Stat adds a znode's Stat.
 func (f Fields) Stat(s znode.Stat) Fields {
 	return f.Long(s.Czxid).Long(s.Mzxid).Long(s.Ctime).Long(s.Mtime).Int(s.Version).Int(s.Cversion).Int(s.Aversion).
 		Long(s.EphemeralOwner).Int(s.DataLength).Int(s.NumChildren).Long(s.Pzxid)
@@ -149,8 +150,8 @@ func (f Fields) Part(op OpCode, err znode.Error) Fields {
 	return f.Int(int32(op)).Bool(false).Int(int32(err))
 }
 
-// Failed adds a part that is an error, or with 0 one that was undone.
+// Failed adds an error result to a multi response. Code 0 marks an operation that was rolled back.
 func (f Fields) Failed(err znode.Error) Fields { return f.Part(-1, err).Int(int32(err)) }
 
-// End adds what follows the last part.
+// End adds the header that ends a multi.
 func (f Fields) End() Fields { return f.Int(-1).Bool(true).Int(-1) }

@@ -7,14 +7,14 @@ import (
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
 
-// A Connect is the first message of a connection.
+// A Connect is ZooKeeper's ConnectRequest, the first message of a connection.
 type Connect struct {
-	Seen    int64         // the newest zxid that the client has been told
+	Seen    int64         // the newest zxid that the client has seen
 	Session znode.Session // its id is 0 if the client has none
-	Modern  bool          // it says whether a read-only server would do, and expects to hear if this is one
+	Modern  bool          // the request has the readOnly flag, so the response must have it too
 }
 
-// ReadConnect decodes one.
+// ReadConnect decodes a connect request.
 func ReadConnect(frame []byte) (c Connect, err error) {
 	r := NewReader(frame)
 	if version := r.Int(); version != 0 {
@@ -28,7 +28,8 @@ func ReadConnect(frame []byte) (c Connect, err error) {
 	return c, r.err
 }
 
-// Answer returns the answer that gives the client a session. The zero Session says that its own has expired.
+// Answer returns the connect response that gives the client a session. The zero Session means that the client's
+// session has expired.
 func (c Connect) Answer(s znode.Session) Fields {
 	f := Fields{}.Int(0).Int(int32(s.Timeout.Milliseconds())).Long(s.ID).Buffer(s.Password[:])
 	if c.Modern {
@@ -40,7 +41,7 @@ func (c Connect) Answer(s znode.Session) Fields {
 // An OpCode is the type of a request.
 type OpCode int32
 
-// The requests that are known here.
+// The request types that this package decodes.
 const (
 	Create               OpCode = 1
 	Delete               OpCode = 2
@@ -72,13 +73,13 @@ const (
 	CloseSession         OpCode = -11
 )
 
-// A Request is any message after the first. It has the fields that its code calls for.
+// A Request is any message after the connect request. Only the fields that belong to its Code are set.
 type Request struct {
 	XID  int32
 	Code OpCode
 
-	znode.Op           // what a write does; of a read, only the path
-	Writes   bool      // it is one operation of a write
+	znode.Op           // the operation of a write; a read sets only the path
+	Writes   bool      // the request is a single write operation
 	Watch    bool      // Exists, GetData, GetChildren
 	Which    int32     // the mode of AddWatch; the type of CheckWatches and RemoveWatches
 	Scheme   string    // Auth
@@ -86,13 +87,14 @@ type Request struct {
 	Watches  *Watches  // SetWatches
 }
 
-// Watches are those that a client had on its last connection.
+// Watches are the watches that a reconnecting client had on its previous connection.
 type Watches struct {
-	Seen                                         int64 // zxid
+	Seen                                         int64 // the newest zxid that the client has seen
 	Data, Exist, Children, Persistent, Recursive []string
 }
 
-// ReadRequest decodes one. Errors are ErrMalformed and, with XID and Code, znode.ErrUnimplemented.
+// ReadRequest decodes a request. It returns ErrMalformed, or znode.ErrUnimplemented for an unknown type; in that case
+// XID and Code are set.
 func ReadRequest(frame []byte) (Request, error) {
 	r := NewReader(frame)
 	q := Request{XID: r.Int(), Code: OpCode(r.Int())}
@@ -165,7 +167,7 @@ func (q *Request) readOther(r *Reader) (is bool) {
 	return true
 }
 
-// Reply returns the answer to a request. One with an error has no body.
+// Reply returns the response to a request. An error response has no body.
 func Reply(xid int32, zxid int64, err znode.Error, body Fields) Fields {
 	f := make(Fields, 0, 16+len(body)).Int(xid).Long(zxid).Int(int32(err))
 	if err != 0 {
@@ -174,7 +176,7 @@ func Reply(xid int32, zxid int64, err znode.Error, body Fields) Fields {
 	return append(f, body...)
 }
 
-// Event returns the message that tells a watcher of a change. Its zxid is -1 if that is not known.
+// Event returns the watch event for a change. zxid is -1 if it is unknown.
 func Event(zxid int64, c znode.Change) Fields {
 	const connected = 3
 	return Reply(-1, zxid, 0, Fields{}.Int(int32(c.Kind)).Int(connected).Text(c.Path))

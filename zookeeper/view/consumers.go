@@ -1,6 +1,6 @@
 package view
 
-// /consumers has the layout of Kafka 0.8, whose consumers wrote it themselves. Offsets are not in it: the
+// /consumers has the layout of Kafka 0.8, whose consumers wrote it themselves. It has no offsets, because the
 // coordinator does not know them.
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/consumergroup"
 )
 
-// escape returns the name of a znode for any text.
+// escape converts any string to a valid znode name.
 func escape(s string) string {
 	switch s {
 	case "":
@@ -21,7 +21,7 @@ func escape(s string) string {
 	return url.PathEscape(s)
 }
 
-func (w world) consumers() *node {
+func (w clusterState) consumers() *node {
 	return &node{child: w.group, names: func() (names []string) {
 		for _, id := range w.Image.GroupIDs() {
 			names = append(names, escape(id))
@@ -30,7 +30,7 @@ func (w world) consumers() *node {
 	}}
 }
 
-func (w world) group(escaped string) *node {
+func (w clusterState) group(escaped string) *node {
 	id, _ := url.PathUnescape(escaped)
 	kept, ok := w.Image.Group(id)
 	if !ok || escape(id) != escaped {
@@ -40,41 +40,41 @@ func (w world) group(escaped string) *node {
 	if err != nil || f == nil {
 		f = new(consumergroup.Facts)
 	}
-	return holding(map[string]*node{"ids": w.members(f), "owners": owners(f)})
+	return withChildren(map[string]*node{"ids": w.members(f), "owners": owners(f)})
 }
 
-func (w world) members(f *consumergroup.Facts) *node {
+func (w clusterState) members(f *consumergroup.Facts) *node {
 	ids := map[string]*node{}
 	for _, m := range f.Members {
-		n := document(func() object {
+		n := jsonNode(func() object {
 			subscription := object{}
 			topics, _ := f.Subscription(m)
 			for _, t := range topics {
 				subscription[t] = 1
 			}
-			return object{"version": 1, "subscription": subscription, "pattern": "static", "timestamp": name(w.started)}
+			return object{"version": 1, "subscription": subscription, "pattern": "static", "timestamp": formatNumber(w.started)}
 		})
-		n.owner = notASession
+		n.owner = syntheticOwner
 		ids[escape(m.ID)] = n
 	}
-	return holding(ids)
+	return withChildren(ids)
 }
 
 func owners(f *consumergroup.Facts) *node {
 	topics, partitions := map[string]*node{}, map[string]map[string]*node{}
 	for _, m := range f.Members {
-		owner := text(m.ID)
-		owner.owner = notASession
+		owner := textNode(m.ID)
+		owner.owner = syntheticOwner
 		owned, _ := f.Owned(m)
 		for topic, numbers := range owned {
 			if partitions[topic] == nil {
 				partitions[topic] = map[string]*node{}
-				topics[escape(topic)] = holding(partitions[topic])
+				topics[escape(topic)] = withChildren(partitions[topic])
 			}
 			for _, p := range numbers {
-				partitions[topic][name(p)] = owner
+				partitions[topic][formatNumber(p)] = owner
 			}
 		}
 	}
-	return holding(topics)
+	return withChildren(topics)
 }

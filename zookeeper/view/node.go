@@ -11,13 +11,13 @@ import (
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
 
-// A node is a znode of which nothing is computed before it is asked for. Nil is one that does not exist.
+// A node is a znode whose data and children are computed on demand. A nil node is a znode that does not exist.
 type node struct {
 	data  func() []byte
 	names func() []string
 	child func(name string) *node
 
-	// What the image knows of its Stat; 0 where it knows nothing.
+	// These are the Stat fields that can be derived from the image, or 0 where they cannot.
 	created, owner int64
 	version        int32
 }
@@ -36,7 +36,7 @@ func (n *node) children() []string {
 	return n.names()
 }
 
-func (n *node) below(name string) *node {
+func (n *node) childNamed(name string) *node {
 	if n == nil || n.child == nil {
 		return nil
 	}
@@ -45,13 +45,13 @@ func (n *node) below(name string) *node {
 
 func (n *node) descendants() (count int) {
 	for _, name := range n.children() {
-		count += 1 + n.below(name).descendants()
+		count += 1 + n.childNamed(name).descendants()
 	}
 	return count
 }
 
-// remembering returns the same znode, of which and below which nothing is computed twice.
-func (n *node) remembering() *node {
+// memoized returns a copy of the node that caches its data and children, recursively.
+func (n *node) memoized() *node {
 	if n == nil {
 		return nil
 	}
@@ -59,84 +59,88 @@ func (n *node) remembering() *node {
 	same.data, same.names = sync.OnceValue(n.bytes), sync.OnceValue(func() []string { return slices.Clip(n.children()) })
 	same.child = func(name string) *node {
 		if _, ok := known[name]; !ok {
-			known[name] = n.below(name).remembering()
+			known[name] = n.childNamed(name).memoized()
 		}
 		return known[name]
 	}
 	return &same
 }
 
-// A world is a cluster, with the time of its start in ms.
-type world struct {
+// A clusterState is a Cluster together with its start time, in milliseconds since 1970.
+type clusterState struct {
 	Cluster
 	started int64
 }
 
-// find returns the znode with a path, which may be any text.
-func (w world) find(path string) *node { return w.folder(tops).find(path) }
+// find returns the znode at a path, or nil. The path need not be valid.
+func (w clusterState) find(path string) *node { return w.folder(topLevel).find(path) }
 
 func (n *node) find(path string) *node {
 	if !znode.ValidPath(path) {
 		return nil
 	}
 	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' }) {
-		n = n.below(name)
+		n = n.childNamed(name)
 	}
 	return n
 }
 
-// A listing is the children that a znode can have.
-type listing map[string]func(world) *node
+// A listing maps the names of a znode's possible children to the functions that compute them.
+type listing map[string]func(clusterState) *node
 
-func (w world) folder(l listing) *node {
+func (w clusterState) folder(l listing) *node {
 	n := &node{child: func(name string) *node {
 		if l[name] == nil {
 			return nil
 		}
 		return l[name](w)
 	}}
-	return n.among(func() []string { return slices.Sorted(maps.Keys(l)) })
+	return n.withCandidates(func() []string { return slices.Sorted(maps.Keys(l)) })
 }
 
-// among says that the node's children are those of some names that exist.
-func (n *node) among(names func() []string) *node {
+// withCandidates makes the node list as its children those of the given names that exist.
+func (n *node) withCandidates(names func() []string) *node {
 	n.names = func() []string {
 		return slices.DeleteFunc(names(), func(name string) bool { return n.child(name) == nil })
 	}
 	return n
 }
 
-func folder(l listing) func(world) *node { return func(w world) *node { return w.folder(l) } }
+func folder(l listing) func(clusterState) *node {
+	return func(w clusterState) *node { return w.folder(l) }
+}
 
-// holding returns a node with these children.
-func holding(children map[string]*node) *node {
+// withChildren returns a node with these children.
+func withChildren(children map[string]*node) *node {
 	return &node{
 		names: func() []string { return slices.Sorted(maps.Keys(children)) },
 		child: func(name string) *node { return children[name] },
 	}
 }
 
-func text(s string) *node { return &node{data: func() []byte { return []byte(s) }} }
+func textNode(s string) *node { return &node{data: func() []byte { return []byte(s) }} }
 
-// An object is one of JSON.
+// An object is a JSON object.
 type object = map[string]any
 
-func document(o func() object) *node {
+func jsonNode(o func() object) *node {
 	return &node{data: func() []byte {
-		b, _ := json.Marshal(o()) // of strings, numbers, lists and maps
+		b, _ := json.Marshal(o()) // cannot fail for strings, numbers, lists and maps
 		return b
 	}}
 }
 
-// list returns ids that are not null.
-func list(ids []int32) []int32 { return append([]int32{}, ids...) }
+// nonNilIDs returns a copy of ids that is never nil, so that it is not encoded as null.
+func nonNilIDs(ids []int32) []int32 { return append([]int32{}, ids...) }
 
-func name[T int | int32 | int64](number T) string { return strconv.FormatInt(int64(number), 10) }
+func formatNumber[T int | int32 | int64](number T) string {
+	return strconv.FormatInt(int64(number), 10)
+}
 
-// number is the reverse of name, and -1 for any other text.
-func number(s string) int32 {
+// parseNumber is the inverse of formatNumber. It returns -1 for any other text.
+func parseNumber(s string) int32 {
 	n, err := strconv.ParseInt(s, 10, 32)
-	if err != nil || name(n) != s {
+	if err != nil || formatNumber(n) != s {
 		return -1
 	}
 	return int32(n)

@@ -17,16 +17,16 @@ import (
 var (
 	quotaTypes   = map[string]string{"users": metadata.UserEntity, "clients": metadata.ClientIDEntity, "ips": metadata.IPEntity}
 	quotaFolders = map[string]string{metadata.UserEntity: "users", metadata.ClientIDEntity: "clients", metadata.IPEntity: "ips"}
-	likeJava     = strings.NewReplacer("+", "%20", "~", "%7E")
+	javaEscapes  = strings.NewReplacer("+", "%20", "~", "%7E")
 )
 
 // quotaPath returns the names from /config down to an entity, escaped as by Kafka's Sanitizer.
 func quotaPath(of metadata.QuotaEntity) (names []string) {
 	for typ, n := range of.Parts() {
-		name := likeJava.Replace(url.QueryEscape(n.Name))
+		name := javaEscapes.Replace(url.QueryEscape(n.Name))
 		switch {
 		case n.Kind == metadata.QuotaDefault:
-			name = everybody
+			name = defaultName
 		case name == ".", name == "..":
 			name = escape(name)
 		}
@@ -35,14 +35,14 @@ func quotaPath(of metadata.QuotaEntity) (names []string) {
 	return names
 }
 
-// quotaEntity returns whose quotas a path is for, if anybody's.
+// quotaEntity returns the quota entity that a path stands for, if there is one.
 func quotaEntity(path string) (of metadata.QuotaEntity, is bool) {
 	names := strings.Split(strings.TrimPrefix(path, "/config/"), "/")
 	for pair := range slices.Chunk(names, 2) {
 		switch part := of.Part(quotaTypes[pair[0]]); {
 		case part == nil || len(pair) < 2:
 			return of, false
-		case pair[1] == everybody:
+		case pair[1] == defaultName:
 			part.Kind = metadata.QuotaDefault
 		default:
 			part.Kind = metadata.QuotaNamed
@@ -52,16 +52,17 @@ func quotaEntity(path string) (of metadata.QuotaEntity, is bool) {
 	return of, slices.Equal(names, quotaPath(of))
 }
 
-// quotas returns one of the three folders. A znode is in it while a quota is set there, or below.
-func quotas(folder string) func(world) *node {
-	return func(w world) *node { return quotaNode(w.Image, []string{folder}) }
+// quotas returns the folder /config/users, /config/clients or /config/ips. A znode exists in it while a quota is set
+// at or below that znode.
+func quotas(folder string) func(clusterState) *node {
+	return func(w clusterState) *node { return quotaNode(w.Image, []string{folder}) }
 }
 
 // quotaNode returns the znode with these names from /config down, or nil. It reads only the entities that it needs.
 func quotaNode(im *metadata.Image, names []string) *node {
 	path, isFolder := "/config/"+strings.Join(names, "/"), len(names)%2 == 1
 	if isFolder {
-		path += "/" + everybody // the default entity sorts before all others of its folder
+		path += "/" + defaultName // the default entity sorts before all others of its folder
 	}
 	first, is := quotaEntity(path)
 	if !is {
@@ -105,11 +106,12 @@ func asText(quotas map[string]float64) map[string]string {
 	return texts
 }
 
-// setQuotas replaces those of an entity, and refuses any other path.
+// setQuotas returns the request that replaces the quotas of the entity at a path. It rejects a path that is not an
+// entity's.
 func setQuotas(im *metadata.Image, path string, data []byte) (kmsg.Request, error) {
 	of, is := quotaEntity(path)
 	if !is {
-		return nil, errShown
+		return nil, errReservedPath
 	}
 	wanted, err := readConfigs(data)
 	var e kmsg.AlterClientQuotasRequestEntry

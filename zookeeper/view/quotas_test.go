@@ -22,7 +22,7 @@ func quotaOfAnn(client string, rate float64) metadata.Delta {
 	return d
 }
 
-func worldOf(im *metadata.Image) world { return world{Cluster: Cluster{Image: im}} }
+func stateOf(im *metadata.Image) clusterState { return clusterState{Cluster: Cluster{Image: im}} }
 
 func TestQuotaChanges_NameTheChangedZnodes(t *testing.T) {
 	const ann = "/config/users/ann"
@@ -30,7 +30,7 @@ func TestQuotaChanges_NameTheChangedZnodes(t *testing.T) {
 	apply := func(deltas ...metadata.Delta) []znode.Change {
 		before := im
 		im = im.Apply(im.Offset()+1, deltas)
-		return changesOf(worldOf(before), worldOf(im), deltas)
+		return changesOf(stateOf(before), stateOf(im), deltas)
 	}
 	changes := func(kind znode.ChangeKind, below ...string) (all []znode.Change) {
 		for _, path := range below {
@@ -53,7 +53,7 @@ func TestQuotaChange_CostsTheSameAmongMany(t *testing.T) {
 		}
 		before, one := metadata.NewImage("c").Apply(1, all), []metadata.Delta{quotaOfAnn("new", 1)}
 		after := before.Apply(2, one)
-		return testing.AllocsPerRun(1, func() { changesOf(worldOf(before), worldOf(after), one) })
+		return testing.AllocsPerRun(1, func() { changesOf(stateOf(before), stateOf(after), one) })
 	}
 	require.Less(t, allocationsAmong(1000), 2*allocationsAmong(10))
 }

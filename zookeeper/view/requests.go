@@ -1,6 +1,7 @@
 package view
 
-// The requests that writes stand for. None waits for brokers, as no write to ZooKeeper did.
+// This file builds the admin requests for writes to Kafka's znodes. No request waits for the brokers, because a write
+// to ZooKeeper did not either.
 
 import (
 	"maps"
@@ -55,7 +56,7 @@ func reassign(data []byte) (kmsg.Request, error) {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	for _, p := range partitions {
 		req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{
-			Topic: p.Topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.Partition, Replicas: list(p.Replicas)}},
+			Topic: p.Topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.Partition, Replicas: nonNilIDs(p.Replicas)}},
 		})
 	}
 	return req, err
@@ -70,25 +71,25 @@ func elect(data []byte) (kmsg.Request, error) {
 	return req, err
 }
 
-// Outcome returns ZooKeeper's error for the first thing that the answer to such a request refuses. An
-// election that is not needed or not possible is none.
+// Outcome returns the ZooKeeper error for the first failure in the response to a request from [Tool.Translate]. An
+// election that is not needed or not possible does not count as a failure.
 func Outcome(resp kmsg.Response) error {
 	switch resp := resp.(type) {
 	case *kmsg.CreateTopicsResponse:
-		return refusal(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+		return znodeError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 	case *kmsg.CreatePartitionsResponse:
-		return refusal(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+		return znodeError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 	case *kmsg.DeleteTopicsResponse:
-		return refusal(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+		return znodeError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 	case *kmsg.AlterConfigsResponse:
-		return refusal(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage)
+		return znodeError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage)
 	case *kmsg.AlterClientQuotasResponse:
-		return refusal(resp.Entries[0].ErrorCode, resp.Entries[0].ErrorMessage)
+		return znodeError(resp.Entries[0].ErrorCode, resp.Entries[0].ErrorMessage)
 	case *kmsg.AlterPartitionAssignmentsResponse:
 		for _, t := range resp.Topics {
 			for _, p := range t.Partitions {
 				if p.ErrorCode != 0 {
-					return refusal(p.ErrorCode, p.ErrorMessage)
+					return znodeError(p.ErrorCode, p.ErrorMessage)
 				}
 			}
 		}
@@ -96,7 +97,7 @@ func Outcome(resp kmsg.Response) error {
 	return nil
 }
 
-func refusal(code int16, message *string) error {
+func znodeError(code int16, message *string) error {
 	switch {
 	case code == 0:
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Refusal is one of ZooKeeper's errors, with the reason for which its protocol has no room.
+// A Refusal is a rejection: a ZooKeeper error together with a reason, which ZooKeeper's protocol cannot carry.
 type Refusal struct {
 	Code znode.Error
 	Why  string
@@ -23,20 +23,20 @@ func badArguments(format string, args ...any) error {
 	return &Refusal{znode.ErrBadArguments, fmt.Sprintf(format, args...)}
 }
 
-// A Tool is a client that writes to Kafka's znodes, as the tools of Kafka 2 do. They write the configs of a
-// topic before the topic, so those wait here.
+// A Tool holds the state of a client that writes to Kafka's znodes, as the admin tools of Kafka 2 do. Those tools
+// write a topic's configs before the topic, so a Tool keeps the configs until the topic is created.
 type Tool struct {
-	// Resumed says that the client has had another connection, where configs may have waited.
+	// Resumed is set if the session had an earlier connection, whose pending configs may have been lost.
 	Resumed bool
 
 	configs map[string]map[string]string // by topic
 }
 
-// maxWaiting is for how many topics configs may wait.
-const maxWaiting = 64
+// maxPendingTopics is the maximum number of topics with pending configs.
+const maxPendingTopics = 64
 
-// Translate returns the path that a write is answered with, and the request that it stands for: nil if
-// there is nothing to do. Errors are ZooKeeper's.
+// Translate converts a write to an admin request, which is nil if there is nothing to do. It also returns the path
+// for the write's response. Errors are ZooKeeper errors.
 func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, err error) {
 	if !znode.ValidPath(op.Path) {
 		return "", nil, znode.ErrBadArguments
@@ -44,7 +44,7 @@ func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, e
 	parent, name := znode.Split(op.Path)
 	switch n, exists := v.Get(op.Path); {
 	case op.Kind == znode.Create && parent == "/config/changes" && op.Mode.Sequential():
-		return fmt.Sprintf("%s%010d", op.Path, v.now.Image.Offset()), nil, nil // brokers need no such notice
+		return fmt.Sprintf("%s%010d", op.Path, v.now.Image.Offset()), nil, nil // brokers need no change notification
 	case op.Kind == znode.Create && exists:
 		err = znode.ErrNodeExists
 	case op.Kind == znode.Create && op.Mode == znode.Persistent:
@@ -56,21 +56,21 @@ func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, e
 			req, err = change(v.now.Image, parent, name, op.Data)
 		}
 	default:
-		err = errShown
+		err = errReservedPath
 	}
 	return op.Path, req, err
 }
 
-var errShown = &Refusal{znode.ErrNoAuth, "this path shows the cluster; keep znodes of your own elsewhere, as below /app"}
+var errReservedPath = &Refusal{znode.ErrNoAuth, "this path is reserved for cluster metadata; put your own znodes elsewhere, such as under /app"}
 
 func (t *Tool) create(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
 	switch {
 	case parent == "/config/topics":
-		return nil, t.keep(name, data)
+		return nil, t.keepPending(name, data)
 	case parent == "/brokers/topics":
 		configs, waited := t.configs[name]
 		if !waited && t.Resumed {
-			return nil, badArguments("the topic's configs may be lost with the connection before; create /config/topics/%s again first", name)
+			return nil, badArguments("the topic's configs may have been lost with the previous connection; create /config/topics/%s again first", name)
 		}
 		delete(t.configs, name)
 		return createTopic(name, data, configs)
@@ -86,13 +86,13 @@ func (t *Tool) create(im *metadata.Image, parent, name string, data []byte) (kms
 	return setQuotas(im, znode.Join(parent, name), data)
 }
 
-func (t *Tool) keep(topic string, data []byte) error {
+func (t *Tool) keepPending(topic string, data []byte) error {
 	configs, err := readConfigs(data)
 	switch {
 	case err != nil:
 		return err
-	case len(t.configs) >= maxWaiting:
-		return badArguments("configs wait for %d topics; create those first", maxWaiting)
+	case len(t.configs) >= maxPendingTopics:
+		return badArguments("configs are pending for %d topics; create those topics first", maxPendingTopics)
 	case t.configs == nil:
 		t.configs = map[string]map[string]string{}
 	}
@@ -120,28 +120,28 @@ func readConfigs(data []byte) (map[string]string, error) {
 	return doc.Config, nil
 }
 
-// readAssignment returns the replicas of each partition.
+// readAssignment parses the JSON of a topic znode and returns the replicas of each partition.
 func readAssignment(data []byte) (replicas [][]int32, _ error) {
 	var doc struct{ Partitions map[string][]int32 }
 	if json.Unmarshal(data, &doc) != nil || len(doc.Partitions) == 0 {
 		return nil, badArguments(`write a topic as {"version":1,"partitions":{"0":[1,2]}}`)
 	}
 	for i := range len(doc.Partitions) {
-		if replicas = append(replicas, doc.Partitions[name(i)]); len(replicas[i]) == 0 {
+		if replicas = append(replicas, doc.Partitions[formatNumber(i)]); len(replicas[i]) == 0 {
 			return nil, badArguments("partition %d has no replicas; number the partitions from 0", i)
 		}
 	}
 	return replicas, nil
 }
 
-type listed struct {
+type partitionSpec struct {
 	Topic     string
 	Partition int32
 	Replicas  []int32
 }
 
-func readPartitions(data []byte) ([]listed, error) {
-	var doc struct{ Partitions []listed }
+func readPartitions(data []byte) ([]partitionSpec, error) {
+	var doc struct{ Partitions []partitionSpec }
 	if json.Unmarshal(data, &doc) != nil || doc.Partitions == nil {
 		return nil, badArguments(`name partitions as {"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2,3]}]}`)
 	}

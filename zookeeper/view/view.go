@@ -1,8 +1,9 @@
-// Package view shows a cluster's metadata as the znodes that Kafka kept in ZooKeeper up to version 3.9. They
-// are computed from the image whenever somebody reads one, so there is no second truth. It is pure.
+// Package view presents a cluster's metadata as the znodes that Kafka kept in ZooKeeper up to version 3.9. The znodes
+// are computed from the metadata image on every read, so there is no second copy to keep consistent. The package is
+// pure.
 //
-// znodes.go, consumers.go and quotas.go say what there is, changes.go whom an entry of the metadata log
-// concerns, and tool.go what a write means.
+// znodes.go, consumers.go and quotas.go define the znodes, changes.go finds the znodes that an entry of the metadata
+// log changes, and tool.go translates writes to admin requests.
 package view
 
 import (
@@ -14,61 +15,61 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Cluster is all that is shown.
+// A Cluster is the state from which the znodes are computed.
 type Cluster struct {
 	Image  *metadata.Image
 	Active int32 // the coordinator node that has written the newest entry
 	Term   uint64
 }
 
-// An Entry is one of Raft's log, with the cluster after it.
+// An Entry is an entry of Raft's log, together with the cluster's state after it.
 type Entry struct {
 	Cluster
 	Zxid   int64
 	Deltas []metadata.Delta
 }
 
-// A View is Kafka's znodes on one node. It is not safe for concurrent use.
+// A View provides Kafka's znodes on one node. It is not safe for concurrent use.
 //
-// An image does not say when its parts have changed, so a view remembers that. What has not changed since
-// the view began, with an empty image or a snapshot, counts as created then. That may be later than on
-// other nodes: a client that comes from one may be told of a change twice, and misses none.
+// An image does not record when its parts changed, so the view tracks that. A znode that has not changed since the
+// view started, from an empty image or a snapshot, counts as created at that point. That may be later than on other
+// nodes, so a client that moves here may be notified of a change twice, but misses none.
 type View struct {
-	now    world
-	begun  int64 // zxid
+	now    clusterState
+	begun  int64 // the zxid at which the view started
 	stamps map[string]stamp
-	root   *node // while it remembers
+	root   *node // the memoized root while Remember is in effect, otherwise nil
 }
 
-// A stamp is the part of a Stat that is history.
+// A stamp holds the Stat fields that depend on a znode's history.
 type stamp struct {
 	czxid, mzxid, pzxid int64
 	version, cversion   int32
 }
 
-// New returns the view of a cluster. Its start is the time of every znode.
+// New returns the view of a cluster. The cluster's start time is the creation and modification time of every znode.
 func New(c Cluster, started time.Time) *View {
-	return &View{now: world{c, started.UnixMilli()}, begun: c.Image.Offset(), stamps: map[string]stamp{}}
+	return &View{now: clusterState{c, started.UnixMilli()}, begun: c.Image.Offset(), stamps: map[string]stamp{}}
 }
 
-// Shows reports whether a path is Kafka's, whether or not there is such a znode.
+// Shows reports whether a path is reserved for Kafka's znodes, whether or not the znode exists.
 func Shows(path string) bool {
 	rest, absolute := strings.CutPrefix(path, znode.Root)
 	top, _, _ := strings.Cut(rest, "/")
-	return absolute && tops[top] != nil
+	return absolute && topLevel[top] != nil
 }
 
 // Get returns a znode, if there is one.
 func (v *View) Get(path string) (znode.Node, bool) {
-	shown := v.find(path)
-	if shown == nil {
+	computed := v.find(path)
+	if computed == nil {
 		return znode.Node{}, false
 	}
-	s, data := v.stampOf(path), shown.bytes()
+	s, data := v.stampOf(path), computed.bytes()
 	n := znode.Node{Data: data, Perms: znode.MayAll, Stat: znode.Stat{
-		Czxid: cmp.Or(shown.created, s.czxid), Mzxid: s.mzxid, Pzxid: s.pzxid, Ctime: v.now.started, Mtime: v.now.started,
-		Version: cmp.Or(shown.version, s.version), Cversion: s.cversion, EphemeralOwner: shown.owner,
-		DataLength: int32(len(data)), NumChildren: int32(len(shown.children())),
+		Czxid: cmp.Or(computed.created, s.czxid), Mzxid: s.mzxid, Pzxid: s.pzxid, Ctime: v.now.started, Mtime: v.now.started,
+		Version: cmp.Or(computed.version, s.version), Cversion: s.cversion, EphemeralOwner: computed.owner,
+		DataLength: int32(len(data)), NumChildren: int32(len(computed.children())),
 	}}
 	return n, true
 }
@@ -79,9 +80,9 @@ func (v *View) Children(path string) []string { return v.find(path).children() }
 // Descendants returns the number of znodes below one.
 func (v *View) Descendants(path string) int { return v.find(path).descendants() }
 
-// Remember makes many reads compute each znode once. Call forget before the next Apply.
+// Remember turns on caching, so that a series of reads computes each znode once. Call forget before the next Apply.
 func (v *View) Remember() (forget func()) {
-	v.root = v.now.folder(tops).remembering()
+	v.root = v.now.folder(topLevel).memoized()
 	return func() { v.root = nil }
 }
 
@@ -92,7 +93,7 @@ func (v *View) find(path string) *node {
 	return v.now.find(path)
 }
 
-// Apply goes on to the next entry, and returns what that has changed.
+// Apply advances the view to the next entry, and returns the znode changes that the entry causes.
 func (v *View) Apply(e Entry) []znode.Change {
 	before := v.now
 	v.now.Cluster = e.Cluster

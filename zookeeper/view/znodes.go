@@ -9,56 +9,57 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// tops are the children of the root that are Kafka's, or ZooKeeper's own.
-var tops = listing{
-	"admin":   folder(listing{"delete_topics": empty, "reassign_partitions": world.moves}),
-	"brokers": folder(listing{"ids": world.brokers, "topics": world.topics, "seqid": empty}),
-	"cluster": folder(listing{"id": world.clusterID}),
+// topLevel lists the children of the root that belong to Kafka or to ZooKeeper itself.
+var topLevel = listing{
+	"admin":   folder(listing{"delete_topics": empty, "reassign_partitions": clusterState.reassignments}),
+	"brokers": folder(listing{"ids": clusterState.brokers, "topics": clusterState.topics, "seqid": empty}),
+	"cluster": folder(listing{"id": clusterState.clusterID}),
 	"config": folder(listing{
-		"topics": world.topicConfigs, "brokers": world.brokerConfigs, "changes": empty,
+		"topics": clusterState.topicConfigs, "brokers": clusterState.brokerConfigs, "changes": empty,
 		"clients": quotas("clients"), "users": quotas("users"), "ips": quotas("ips"),
 	}),
-	"consumers":        world.consumers,
-	"controller":       world.controller,
-	"controller_epoch": func(w world) *node { return text(fmt.Sprint(w.Term)) },
-	"zookeeper":        folder(listing{"config": func(world) *node { return text("") }, "quota": empty}),
+	"consumers":        clusterState.consumers,
+	"controller":       clusterState.controller,
+	"controller_epoch": func(w clusterState) *node { return textNode(fmt.Sprint(w.Term)) },
+	"zookeeper":        folder(listing{"config": func(clusterState) *node { return textNode("") }, "quota": empty}),
 
 	"isr_change_notification": empty, "log_dir_event_notification": empty, "latest_producer_id_block": empty,
 }
 
-func empty(world) *node { return &node{} }
+func empty(clusterState) *node { return &node{} }
 
-func (w world) clusterID() *node {
-	return document(func() object { return object{"version": "1", "id": w.Image.ClusterID()} })
+func (w clusterState) clusterID() *node {
+	return jsonNode(func() object { return object{"version": "1", "id": w.Image.ClusterID()} })
 }
 
-// notASession is in the ephemeralOwner of a znode that is shown, and in no session's id.
-const notASession = 1 << 56
+// syntheticOwner is a bit that is set in the ephemeralOwner of computed znodes and in no real session id.
+const syntheticOwner = 1 << 56
 
-// controller names a coordinator node, not a broker.
-func (w world) controller() *node {
-	n := document(func() object { return object{"version": 1, "brokerid": w.Active, "timestamp": name(w.started)} })
-	n.owner = notASession
+// controller returns /controller. Its brokerid is the id of the active coordinator node, not of a broker.
+func (w clusterState) controller() *node {
+	n := jsonNode(func() object { return object{"version": 1, "brokerid": w.Active, "timestamp": formatNumber(w.started)} })
+	n.owner = syntheticOwner
 	return n
 }
 
-func (w world) brokerIDs() (ids []string) {
+func (w clusterState) brokerIDs() (ids []string) {
 	for _, b := range w.Image.Brokers() {
-		ids = append(ids, name(b.ID))
+		ids = append(ids, formatNumber(b.ID))
 	}
 	return ids
 }
 
-func (w world) brokers() *node { return (&node{child: w.broker}).among(w.brokerIDs) }
+func (w clusterState) brokers() *node { return (&node{child: w.broker}).withCandidates(w.brokerIDs) }
 
-// broker is there while the broker is not fenced. As in Kafka, its czxid is the broker epoch.
-func (w world) broker(id string) *node {
-	b, ok := w.Image.Broker(number(id))
+// broker returns /brokers/ids/ID, which exists while the broker is not fenced. As in Kafka, its czxid is the broker
+// epoch.
+func (w clusterState) broker(id string) *node {
+	b, ok := w.Image.Broker(parseNumber(id))
 	if !ok || b.Fenced {
 		return nil
 	}
-	n := document(func() object {
-		o := object{"version": 5, "jmx_port": -1, "timestamp": name(w.started), "features": object{}}
+	n := jsonNode(func() object {
+		o := object{"version": 5, "jmx_port": -1, "timestamp": formatNumber(w.started), "features": object{}}
 		endpoints, protocols := []string{}, object{}
 		for _, e := range b.Endpoints {
 			listener := strings.ToUpper(e.Name)
@@ -68,7 +69,7 @@ func (w world) broker(id string) *node {
 			case metadata.ClientListener:
 				listener, o["host"], o["port"] = "PLAINTEXT", e.Host, e.Port
 			}
-			endpoints, protocols[listener] = append(endpoints, listener+"://"+net.JoinHostPort(e.Host, name(e.Port))), "PLAINTEXT"
+			endpoints, protocols[listener] = append(endpoints, listener+"://"+net.JoinHostPort(e.Host, formatNumber(e.Port))), "PLAINTEXT"
 		}
 		o["endpoints"], o["listener_security_protocol_map"] = endpoints, protocols
 		if b.Rack != "" {
@@ -76,12 +77,12 @@ func (w world) broker(id string) *node {
 		}
 		return o
 	})
-	n.created, n.owner = b.Epoch, notASession|b.Epoch
+	n.created, n.owner = b.Epoch, syntheticOwner|b.Epoch
 	return n
 }
 
 // forEachTopic returns a node that has a child for each topic.
-func (w world) forEachTopic(child func(*metadata.Topic) *node) *node {
+func (w clusterState) forEachTopic(child func(*metadata.Topic) *node) *node {
 	return &node{
 		names: func() (names []string) {
 			for t := range w.Image.Topics() {
@@ -98,19 +99,19 @@ func (w world) forEachTopic(child func(*metadata.Topic) *node) *node {
 	}
 }
 
-func (w world) topics() *node { return w.forEachTopic(topic) }
+func (w clusterState) topics() *node { return w.forEachTopic(topic) }
 
 func topic(t *metadata.Topic) *node {
-	n := holding(map[string]*node{"partitions": partitions(t)})
-	n.data = document(func() object {
+	n := withChildren(map[string]*node{"partitions": partitions(t)})
+	n.data = jsonNode(func() object {
 		replicas, adding, removing := object{}, object{}, object{}
 		for i, p := range t.Partitions {
-			replicas[name(i)] = p.Replicas
+			replicas[formatNumber(i)] = p.Replicas
 			if ids := p.Adding(); len(ids) > 0 {
-				adding[name(i)] = ids
+				adding[formatNumber(i)] = ids
 			}
 			if ids := p.Removing(); len(ids) > 0 {
-				removing[name(i)] = ids
+				removing[formatNumber(i)] = ids
 			}
 		}
 		return object{"version": 3, "topic_id": t.ID.String(), "partitions": replicas, "adding_replicas": adding, "removing_replicas": removing}
@@ -122,31 +123,31 @@ func partitions(t *metadata.Topic) *node {
 	return &node{
 		names: func() (names []string) {
 			for i := range t.Partitions {
-				names = append(names, name(i))
+				names = append(names, formatNumber(i))
 			}
 			return names
 		},
 		child: func(name string) *node {
-			if i := number(name); i >= 0 && int(i) < len(t.Partitions) {
-				return holding(map[string]*node{"state": state(&t.Partitions[i])})
+			if i := parseNumber(name); i >= 0 && int(i) < len(t.Partitions) {
+				return withChildren(map[string]*node{"state": state(&t.Partitions[i])})
 			}
 			return nil
 		},
 	}
 }
 
-// state has a constant controller_epoch: with the term in it, each failover of the coordinator would fire
-// every watch. As in Kafka, its version is the partition epoch.
+// state returns a partition's state znode. Its controller_epoch is constant, because with the Raft term in it every
+// coordinator failover would fire every watch. As in Kafka, its version is the partition epoch.
 func state(p *metadata.Partition) *node {
-	n := document(func() object {
-		return object{"version": 1, "leader": p.Leader, "leader_epoch": p.LeaderEpoch, "controller_epoch": 1, "isr": list(p.ISR)}
+	n := jsonNode(func() object {
+		return object{"version": 1, "leader": p.Leader, "leader_epoch": p.LeaderEpoch, "controller_epoch": 1, "isr": nonNilIDs(p.ISR)}
 	})
 	n.version = p.PartitionEpoch
 	return n
 }
 
-// moves is there while a partition is being reassigned.
-func (w world) moves() *node {
+// reassignments returns /admin/reassign_partitions, which exists while any partition is being reassigned.
+func (w clusterState) reassignments() *node {
 	var moving []object
 	for t := range w.Image.Topics() {
 		for i := range t.Partitions {
@@ -158,36 +159,36 @@ func (w world) moves() *node {
 	if moving == nil {
 		return nil
 	}
-	return document(func() object { return object{"version": 1, "partitions": moving} })
+	return jsonNode(func() object { return object{"version": 1, "partitions": moving} })
 }
 
 func configs(set map[string]string) *node {
-	return document(func() object {
+	return jsonNode(func() object {
 		all := map[string]string{}
 		maps.Copy(all, set)
 		return object{"version": 1, "config": all}
 	})
 }
 
-func (w world) topicConfigs() *node {
+func (w clusterState) topicConfigs() *node {
 	return w.forEachTopic(func(t *metadata.Topic) *node { return configs(t.Configs) })
 }
 
-// everybody is the name under which the configs of all brokers stand, and default quotas.
-const everybody = "<default>"
+// defaultName is the znode name for the configs of all brokers and for default quotas.
+const defaultName = "<default>"
 
 func brokerResource(name string) metadata.ConfigResource {
-	if name == everybody {
+	if name == defaultName {
 		return metadata.AllBrokers
 	}
 	return metadata.ConfigResource{Type: metadata.BrokerScope, Name: name}
 }
 
-// brokerConfigs has a child for each registered broker, and one for all.
-func (w world) brokerConfigs() *node {
+// brokerConfigs returns /config/brokers, with a child for each registered broker and one for all brokers.
+func (w clusterState) brokerConfigs() *node {
 	children := map[string]*node{}
-	for _, id := range append(w.brokerIDs(), everybody) {
+	for _, id := range append(w.brokerIDs(), defaultName) {
 		children[id] = configs(w.Image.Configs(brokerResource(id)))
 	}
-	return holding(children)
+	return withChildren(children)
 }

@@ -1,6 +1,7 @@
 package zookeeper
 
-// A connection that begins with four letters instead of a length is answered with text, and closed.
+// This file implements ZooKeeper's four-letter commands. A connection that starts with four letters instead of a
+// frame length gets a text response and is closed.
 
 import (
 	"bytes"
@@ -13,14 +14,14 @@ import (
 	"github.com/brokersim/brokersim/coordinator/znode"
 )
 
-// version is the release whose protocol is served. Clients choose their requests by it.
+// version is the ZooKeeper release whose protocol is served. Clients use it to decide which requests to send.
 const version = "3.9.0-brokersim"
 
-func isWord(b []byte) bool {
+func isFourLetterWord(b []byte) bool {
 	return len(b) == 4 && !bytes.ContainsFunc(b, func(r rune) bool { return r < 'a' || r > 'z' })
 }
 
-func (d *Door) answerWord(word string) string {
+func (d *Door) runFourLetterWord(word string) string {
 	serves, active := d.cfg.Quorum.Role()
 	mode := "follower"
 	if active {
@@ -48,10 +49,10 @@ func (d *Door) answerWord(word string) string {
 	return word + " is not executed because it is not in the whitelist.\n"
 }
 
-// statLocked has the lines that programs look for, in ZooKeeper's order.
+// statLocked returns the output of srvr or stat: the lines that tools parse, in ZooKeeper's order.
 func (d *Door) statLocked(mode string, withClients bool) string {
 	var b strings.Builder
-	// Parsers insist on the date of a build. That of the cluster's start stands in.
+	// Parsers require a build date, so the cluster's start time is used.
 	fmt.Fprintf(&b, "Zookeeper version: %s, built on %s\n", version, d.cfg.Started.UTC().Format("01/02/2006 15:04 MST"))
 	if withClients {
 		b.WriteString("Clients:\n")

@@ -16,25 +16,24 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/view"
 )
 
-// A Quorum carries what a door cannot do alone to the active coordinator, whichever node that is. After an
-// error, what was asked may still take effect.
+// A Quorum forwards operations from a node's ZooKeeper server to the active coordinator, whichever node that is.
+// After an error, the operation may still take effect.
 type Quorum interface {
-	// Commit returns when a command is in Raft's log for good.
+	// Commit returns when a command is committed to Raft's log.
 	Commit(context.Context, znode.Command) error
-	// Vouch says that a session's client lives. It fails if that comes too late.
+	// Vouch touches a session: it reports that the client is alive. It fails if the session has already expired.
 	Vouch(context.Context, znode.Session) error
-	// Administer carries out one of the requests that brokers forward.
+	// Administer executes one of the admin requests that brokers forward.
 	Administer(context.Context, kmsg.Request) (kmsg.Response, error)
-	// Role says whether this node knows of an active one, and whether it is that itself.
+	// Role reports whether this node knows an active node, and whether it is the active node itself.
 	Role() (serves, active bool)
 }
 
-// An Ensemble is a Quorum that can do more. With any other Quorum a Door commits one write at a time, and mntr
-// reports no followers.
+// An Ensemble is a Quorum that also commits batches and reports its members. With any other Quorum, a Door commits
+// one write at a time, and mntr reports no followers.
 type Ensemble interface {
 	Quorum
-	// CommitAll is Commit for several commands, in their order. After an error, the commands that take effect
-	// are the first ones.
+	// CommitAll commits several commands in order. After an error, only a prefix of them takes effect.
 	CommitAll(context.Context, []znode.Command) error
 	// Members returns the number of nodes. On the active node it also returns how many followers are connected,
 	// and how many of those are up to date.
@@ -45,29 +44,29 @@ type Ensemble interface {
 type Config struct {
 	Listener net.Listener
 	Quorum   Quorum
-	Tick     time.Duration // ZooKeeper's tickTime: no session is shorter than two
-	Started  time.Time     // of the cluster
-	Node     string        // in events
+	Tick     time.Duration // ZooKeeper's tickTime; the minimum session timeout is two ticks
+	Started  time.Time     // when the cluster was started
+	Node     string        // the node's name in events
 	Events   event.Sink
 }
 
-// A Door serves ZooKeeper's protocol on one node. It has three goroutines for each connection, and a
-// fourth while writes are being committed. Serve joins them.
+// A Door is the ZooKeeper server of one node. It has three goroutines for each connection, and a fourth while writes
+// are being committed. Serve waits for them.
 type Door struct {
 	cfg     Config
 	opened  time.Time
 	traffic traffic
 
 	mu       sync.Mutex
-	zxid     int64 // of the newest entry that is applied
+	zxid     int64 // the zxid of the newest applied entry
 	tree     *znode.Tree
 	kafka    *view.View
 	watches  watches
-	sessions map[int64]*session            // those that are attached here, by id
-	waiting  map[uint64]func(znode.Result) // by token, for the commands that were sent from here; called under mu
+	sessions map[int64]*session            // the sessions that are attached to this server, by id
+	waiting  map[uint64]func(znode.Result) // callbacks for the commands sent from this server, by token; called under mu
 }
 
-// NewDoor returns a door. Reset must be called before anything else.
+// NewDoor returns a ZooKeeper server. Reset must be called before any other method.
 func NewDoor(cfg Config) *Door {
 	return &Door{cfg: cfg, opened: time.Now(), watches: watches{}, sessions: map[int64]*session{}, waiting: map[uint64]func(znode.Result){}}
 }
@@ -85,14 +84,14 @@ func (d *Door) Serve(ctx context.Context) {
 		switch {
 		case err == nil:
 			conns.Go(func() { d.serve(ctx, nc) })
-		case errors.Is(err, net.ErrClosed), clock.Sleep(ctx, 10*time.Millisecond) != nil: // there may be no file left
+		case errors.Is(err, net.ErrClosed), clock.Sleep(ctx, 10*time.Millisecond) != nil: // retry, since the process may be out of file descriptors
 			return
 		}
 	}
 }
 
-// Reset begins with a state that has not come entry by entry. Nobody can say which watches that fires, so
-// all clients have to connect again, and say what they have seen.
+// Reset replaces the whole state, at the start or after a snapshot is restored. The server cannot tell which watches
+// that should fire, so it disconnects all clients. They reconnect and report the last zxid that they saw.
 func (d *Door) Reset(tree *znode.Tree, cluster view.Cluster) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -102,21 +101,21 @@ func (d *Door) Reset(tree *znode.Tree, cluster view.Cluster) {
 	}
 }
 
-// An Entry is one of Raft's log, with what it has led to.
+// An Entry is an applied entry of Raft's log, together with the resulting state.
 type Entry struct {
 	view.Entry
 	Tree    *znode.Tree
-	Command znode.Command // if it is about the tree
+	Command znode.Command // set if the entry is a znode command
 	Result  znode.Result
 }
 
-// Apply shows the next entry to clients. It never waits for one of them.
+// Apply makes the next entry visible to clients and fires their watches. It never waits for a client.
 func (d *Door) Apply(e Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.zxid, d.tree = e.Zxid, e.Tree
 	if s := d.sessions[e.Command.Session.ID]; s != nil && !d.attachedLocked(s) {
-		if e.Command.Kind == znode.Close { // its answer is still to come
+		if e.Command.Kind == znode.Close { // keep the connection open for the response to the close request
 			d.watches.drop(s)
 		} else {
 			d.detachLocked(s)
@@ -130,7 +129,7 @@ func (d *Door) Apply(e Entry) {
 	}
 }
 
-// commit has a command committed, and returns its result when this node has applied it.
+// commit commits a command, and returns its result when this node has applied it.
 func (d *Door) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
 	c = stamped(c)
 	applied := make(chan znode.Result, 1)
@@ -153,7 +152,7 @@ func stamped(c znode.Command) znode.Command {
 	return c
 }
 
-// commitAll has commands committed in their order. It does not wait until this node has applied them.
+// commitAll commits commands in order. It does not wait until this node has applied them.
 func (d *Door) commitAll(ctx context.Context, commands []znode.Command) error {
 	if e, ok := d.cfg.Quorum.(Ensemble); ok {
 		return e.CommitAll(ctx, commands)
@@ -172,13 +171,13 @@ func (d *Door) locked(f func()) {
 	f()
 }
 
-// attachedLocked reports whether a session lives, and has no newer connection.
+// attachedLocked reports whether a session still exists and has not moved to a newer connection.
 func (d *Door) attachedLocked(s *session) bool {
 	now, ok := d.tree.Session(s.ID)
 	return ok && now.Attached == s.Attached
 }
 
-// detachLocked hangs up. The session itself goes on until it expires.
+// detachLocked closes a session's connection and drops its watches. The session itself continues until it expires.
 func (d *Door) detachLocked(s *session) {
 	s.out.abandon()
 	d.watches.drop(s)
@@ -187,8 +186,9 @@ func (d *Door) detachLocked(s *session) {
 	}
 }
 
-// refused tells people why a client does not get what it wants. ZooKeeper's errors have no text.
-func (d *Door) refused(client net.Addr, what, why string) {
+// reportRejection emits an event that explains why a client was rejected, because ZooKeeper's errors carry no
+// message.
+func (d *Door) reportRejection(client net.Addr, what, why string) {
 	what, why = what[:min(len(what), 300)], why[:min(len(why), 1000)]
 	d.cfg.Events.Emit(event.Event{
 		Kind: event.ClientRefused, Node: d.cfg.Node, Part: -1, Once: event.RefusalKey("", "ZooKeeper", what+why),
