@@ -13,7 +13,7 @@
 //	            │   topics.go      create, delete           │       elections and why
 //	            │   configs.go     alter, record options    │
 //	            │   reassign.go    move, cancel             │
-//	            │        └──► intent ──► rules.decide        │       who joined, who left
+//	            │        └──► intent ──► rules.decide       │       who joined, who left
 //	            └───────────────────────────────────────────┘
 //
 // # The rules
@@ -79,7 +79,7 @@
 //
 //	the log:   old entries │ RecordOptions │ RegisterBroker, FenceBroker, ...  │ RecordOptions │ ...
 //	decided    by the configs with         by what the first RecordOptions      by what the next
-//	           which the cluster was       says, overridden by what               one says
+//	           which the cluster was       says, overridden by what             one says
 //	           created (New, Decode)       AlterConfigs has set since
 //
 // [RecordOptions] becomes the delta [metadata.ResourceConfigured] for [metadata.Options], unless the values are
