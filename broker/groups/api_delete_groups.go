@@ -2,9 +2,9 @@ package groups
 
 // DeleteGroups (key 42), versions 0 to 3, and OffsetDelete (47), version 0 (KIP-496).
 //
-// A group without members is deleted with everything that it has committed: first this broker
-// deletes its offsets, by tombstones, then the active coordinator deletes the group itself. If a
-// member joins in between, the answer is NON_EMPTY_GROUP and the offsets are gone.
+// A group without members is deleted together with its committed offsets: first this broker writes
+// tombstones for the offsets, then the active coordinator deletes the group itself. If a member joins
+// in between, the response is NON_EMPTY_GROUP, but the offsets are already deleted.
 //
 // Single offsets can be deleted if the group has no members, or, in a group of consumers, if no
 // member subscribes to the topic; other topics get GROUP_SUBSCRIBED_TO_TOPIC. The group without a
@@ -25,8 +25,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// DeleteGroups deletes the offsets that groups have committed, and then has the active coordinator
-// delete the groups.
+// DeleteGroups deletes the committed offsets of groups, and then asks the active coordinator to delete
+// the groups.
 func (g *Groups) DeleteGroups(ctx context.Context, req *kmsg.DeleteGroupsRequest) wire.Reply {
 	return wire.Reply{Later: func() kmsg.Response {
 		resp := req.ResponseKind().(*kmsg.DeleteGroupsResponse)
@@ -65,7 +65,7 @@ func (g *Groups) OffsetDelete(ctx context.Context, req *kmsg.OffsetDeleteRequest
 	resp := req.ResponseKind().(*kmsg.OffsetDeleteResponse)
 	resp.Topics = []kmsg.OffsetDeleteResponseTopic{}
 	s, err := g.shards.Loaded(ctx, req.Group)
-	if req.Group == "" { // only DeleteGroups deletes what it has committed
+	if req.Group == "" { // Only DeleteGroups can delete the offsets of the group without a name.
 		err = metadata.ErrInvalidGroupID
 	}
 	var pending *shards.Pending
@@ -74,43 +74,43 @@ func (g *Groups) OffsetDelete(ctx context.Context, req *kmsg.OffsetDeleteRequest
 			return g.offsetsToDelete(req, resp, f, t)
 		})
 	}
-	answer := func(err error) kmsg.Response {
+	respond := func(err error) kmsg.Response {
 		if err != nil {
 			resp.ErrorCode, resp.Topics = wire.Code(err), []kmsg.OffsetDeleteResponseTopic{}
 		}
 		return resp
 	}
 	if err != nil || pending == nil {
-		return wire.Reply{Response: answer(err)}
+		return wire.Reply{Response: respond(err)}
 	}
-	return wire.Reply{Later: func() kmsg.Response { return answer(pending.Await(ctx)) }}
+	return wire.Reply{Later: func() kmsg.Response { return respond(pending.Await(ctx)) }}
 }
 
-// offsetsToDelete fills in the answer for each partition, and returns the tombstones of the commits
+// offsetsToDelete fills in the response for each partition, and returns the tombstones for the offsets
 // to delete.
 func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetDeleteResponse, f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
 	if err := consumergroup.CheckOffsetDelete(f); err != nil {
 		return nil, err
 	}
 	resp.Topics = resp.Topics[:0] // deleteOffsets may call twice.
-	var places []metadata.TopicPartition
+	var partitions []metadata.TopicPartition
 	im, taken := g.image(), t.Taken(req.Group)
 	for _, topic := range req.Topics {
 		a := kmsg.NewOffsetDeleteResponseTopic()
 		a.Topic = topic.Topic
 		for _, p := range topic.Partitions {
 			one := kmsg.NewOffsetDeleteResponseTopicPartition()
-			place := metadata.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
-			one.Partition, one.ErrorCode = p.Partition, wire.Code(mayDelete(im, f, place))
-			if taken[place] && one.ErrorCode == 0 {
-				places = append(places, place)
-				delete(taken, place) // The request may name a partition twice.
+			tp := metadata.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
+			one.Partition, one.ErrorCode = p.Partition, wire.Code(mayDelete(im, f, tp))
+			if taken[tp] && one.ErrorCode == 0 {
+				partitions = append(partitions, tp)
+				delete(taken, tp) // The request may name a partition twice.
 			}
 			a.Partitions = append(a.Partitions, one)
 		}
 		resp.Topics = append(resp.Topics, a)
 	}
-	return tombstones(req.Group, places), nil
+	return tombstones(req.Group, partitions), nil
 }
 
 func mayDelete(im *metadata.Image, f *consumergroup.Facts, p metadata.TopicPartition) error {

@@ -1,10 +1,10 @@
 package groups
 
-// DescribeGroups (key 15), versions 0 to 6: state, protocol and members of groups, by the facts
-// that this broker has replayed. Members that wait for their first generation are not facts yet and
-// are not shown. Subscriptions and assignments are shown only while the group is Stable.
+// DescribeGroups (key 15), versions 0 to 6, returns the state, protocol and members of groups from the group
+// metadata that this broker has replayed. Members that wait for their first generation are not in that
+// metadata yet and are omitted. Subscriptions and assignments are included only while the group is Stable.
 //
-// Left out: authorization; a client that asks for the allowed operations is told all of them.
+// Left out: authorization; a client that asks for the authorized operations gets all of them.
 //
 // Versions: 3 allowed operations; 4 static members; 5 flexible; 6 GROUP_ID_NOT_FOUND for a group
 // that does not exist (KIP-1043), which earlier versions show as Dead.
@@ -21,11 +21,11 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// groupOperations are the operations that Kafka knows for a group, as bits: read, delete, describe,
-// describe its configs, alter them.
+// groupOperations is the bit set of Kafka's ACL operations on a group: Read, Delete, Describe,
+// DescribeConfigs and AlterConfigs.
 const groupOperations int32 = 1<<3 | 1<<6 | 1<<8 | 1<<10 | 1<<11
 
-// DescribeGroups describes groups whose broker this is.
+// DescribeGroups describes groups for which this broker is the group coordinator.
 func (g *Groups) DescribeGroups(ctx context.Context, req *kmsg.DescribeGroupsRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
 	resp.Groups = []kmsg.DescribeGroupsResponseGroup{}

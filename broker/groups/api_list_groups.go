@@ -1,9 +1,9 @@
 package groups
 
-// ListGroups (key 16), versions 0 to 5: the groups whose broker this is; clients ask all brokers. A
-// group that has only committed offsets is listed too, as Empty and without a protocol type. If a
-// partition is still being loaded, the answer has COORDINATOR_LOAD_IN_PROGRESS beside the groups
-// that are known.
+// ListGroups (key 16), versions 0 to 5, lists the groups that this broker coordinates; clients ask all
+// brokers. A group that has only committed offsets is listed too, as Empty and without a protocol type. If
+// a partition is still loading, the response has COORDINATOR_LOAD_IN_PROGRESS in addition to the groups
+// of the loaded partitions.
 //
 // Left out: authorization. Versions: 3 flexible; 4 states, and a filter for them (KIP-518); 5
 // types, and a filter for them (KIP-848).
@@ -18,7 +18,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// ListGroups lists the groups whose broker this is.
+// ListGroups lists the groups for which this broker is the group coordinator.
 func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.ListGroupsResponse)
 	resp.Groups = []kmsg.ListGroupsResponseGroup{}
@@ -29,7 +29,7 @@ func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 	}
 	wantedState, wantedType := filterOf(req.StatesFilter), filterOf(req.TypesFilter)
 	for _, s := range shards {
-		for _, id := range s.known(im) {
+		for _, id := range s.groupIDs(im) {
 			a := kmsg.NewListGroupsResponseGroup()
 			a.Group, a.GroupState, a.GroupType = id, consumergroup.Empty.String(), consumergroup.Kind
 			if f, err := consumergroup.FactsAt(im, id); err == nil && f != nil {
@@ -43,8 +43,8 @@ func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 	return resp
 }
 
-// filterOf returns a function that reports whether a name is in a filter, in any case. An empty filter lets every
-// name through. The filter is read once, however many groups there are.
+// filterOf returns a function that reports whether a name is in a filter, ignoring case. An empty filter matches
+// every name. The filter is converted to a set once, so that it is not scanned for each group.
 func filterOf(filter []string) (wanted func(name string) bool) {
 	names := map[string]bool{}
 	for _, name := range filter {

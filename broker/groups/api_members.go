@@ -1,16 +1,16 @@
 package groups
 
 // JoinGroup (key 11), versions 0 to 9; SyncGroup (14), 0 to 5; Heartbeat (12), 0 to 4; LeaveGroup
-// (13), 0 to 5: the requests of a group's members. The group's broker passes them on to the active
-// coordinator, which decides (coordinator/rpc_groups.go has the versions), and passes the answers
-// back, see relay.go. An answer may take minutes: a join waits for all members. Meanwhile the
-// connection's next request begins.
+// (13), 0 to 5: the requests of a group's members. The group coordinator relays them to the active
+// coordinator, which handles them (coordinator/rpc_groups.go lists the versions), and relays the responses
+// back; see relay.go. A response may take minutes, because a join waits for all members. Meanwhile the
+// connection's next request is handled.
 //
-// A broker that is not the group's answers NOT_COORDINATOR. One that does not know yet what is
-// committed answers COORDINATOR_LOAD_IN_PROGRESS, or REBALANCE_IN_PROGRESS to SyncGroup: until then
-// the previous broker may accept a commit that survives, so nobody may learn of a newer generation.
-// Such a broker relays heartbeats all the same, unlike Kafka's: while a new leader waits for its
-// replicas, members must not seem to be silent.
+// A broker that is not the group coordinator returns NOT_COORDINATOR. A group coordinator that is still
+// loading returns COORDINATOR_LOAD_IN_PROGRESS, or REBALANCE_IN_PROGRESS for SyncGroup. Until it has loaded,
+// its predecessor may accept a commit that survives, so no member may learn of a newer generation.
+// Unlike in Kafka, a loading group coordinator still relays heartbeats, so that sessions do not time out
+// while a new leader waits for its replicas.
 //
 // Left out: authorization. Version 5 of SyncGroup must name the protocol (KIP-559).
 
@@ -47,12 +47,12 @@ func (g *Groups) JoinGroup(ctx context.Context, r *wire.Request, req *kmsg.JoinG
 // members.
 func (g *Groups) SyncGroup(ctx context.Context, r *wire.Request, req *kmsg.SyncGroupRequest) wire.Reply {
 	if req.Version >= 5 && (req.ProtocolType == nil || req.Protocol == nil) {
-		return groupRefusal(r, fmt.Errorf("%w: the member does not say which it follows", metadata.ErrInconsistentGroupProtocol))
+		return groupErrorReply(r, fmt.Errorf("%w: the request names no protocol type or no protocol", metadata.ErrInconsistentGroupProtocol))
 	}
 	return g.relayed(ctx, r, req.Group, g.cfg.Relays, "")
 }
 
-// LeaveGroup relays that members leave.
+// LeaveGroup relays a request to remove members from a group.
 func (g *Groups) LeaveGroup(ctx context.Context, r *wire.Request, req *kmsg.LeaveGroupRequest) wire.Reply {
 	leave := leaveOf(g.image(), req)
 	reply := g.relayed(ctx, r, req.Group, g.cfg.Relays, "")
@@ -62,86 +62,85 @@ func (g *Groups) LeaveGroup(ctx context.Context, r *wire.Request, req *kmsg.Leav
 	}
 	return wire.Reply{Later: func() kmsg.Response {
 		resp := relayed()
-		if answer, ok := resp.(*kmsg.LeaveGroupResponse); ok {
-			leave.answer(answer)
+		if response, ok := resp.(*kmsg.LeaveGroupResponse); ok {
+			leave.fixResponse(response)
 		}
 		return resp
 	}}
 }
 
-// heartbeatPatience is how long a heartbeat waits for the active coordinator: far longer than an
-// answer takes, and shorter than a client's other requests on the connection may be held up.
-const heartbeatPatience = 100 * time.Millisecond
+// heartbeatTimeout is how long a heartbeat waits for the active coordinator. It is far longer than a normal
+// round trip, but short enough not to delay the client's other requests on the connection too much.
+const heartbeatTimeout = 100 * time.Millisecond
 
-// Heartbeat relays a heartbeat. If the active coordinator does not answer for a moment, the broker
-// answers by the facts replayed here, so that nothing stands still while the next one is elected.
-// The sign of life is passed on later, and a new active coordinator gives every member a full
-// session. But a broker that may have been silent for its own session answers
-// COORDINATOR_NOT_AVAILABLE: the group may have another broker by now, and its members must look
-// for it.
+// Heartbeat relays a heartbeat. If the active coordinator does not respond within heartbeatTimeout, the broker
+// responds from its replayed group metadata, so that consumers keep running during a coordinator election.
+// The heartbeat is reported later, and a new active coordinator restarts every member's session timeout.
+// A broker whose own session may have expired returns COORDINATOR_NOT_AVAILABLE instead: the group may have
+// another group coordinator by now, and the members must look it up.
 func (g *Groups) Heartbeat(ctx context.Context, r *wire.Request, req *kmsg.HeartbeatRequest) wire.Reply {
-	return g.relayedOr(ctx, r, req.Group, g.cfg.Beats, "", heartbeatPatience, func() (kmsg.Response, error) {
+	return g.relayedOr(ctx, r, req.Group, g.cfg.Beats, "", heartbeatTimeout, func() (kmsg.Response, error) {
 		s, err := g.shards.Of(req.Group)
 		if err != nil {
 			return nil, err
 		}
-		if err := s.answerHeartbeat(req); err != nil {
+		if err := s.heartbeatLocally(req); err != nil {
 			return nil, err
 		}
-		g.alive.queue(sign{member{req.Group, req.MemberID}, s, req.InstanceID, req.Generation}, 0, time.Now())
+		g.alive.queue(activity{member{req.Group, req.MemberID}, s, req.InstanceID, req.Generation}, 0, time.Now())
 		return req.ResponseKind(), nil
 	})
 }
 
-// relayed begins to relay a request, and replies when the answer is there. newMemberID is the id
+// relayed starts relaying a request, and returns a Reply that waits for the response. newMemberID is the id
 // for a member that has none yet.
 func (g *Groups) relayed(ctx context.Context, r *wire.Request, group string, channel Channel, newMemberID string) wire.Reply {
 	if group == "" {
-		return groupRefusal(r, metadata.ErrInvalidGroupID)
+		return groupErrorReply(r, metadata.ErrInvalidGroupID)
 	}
 	if _, err := g.shards.Loaded(ctx, group); err != nil {
-		return groupRefusal(r, err)
+		return groupErrorReply(r, err)
 	}
 	return g.relayedOr(ctx, r, group, channel, newMemberID, 0, nil)
 }
 
-// relayedOr is relayed, but takes the answer from otherwise if relaying takes longer than patience,
-// unless patience is 0. The shard may still be loading.
+// relayedOr is like relayed, but calls fallback for the response if relaying takes longer than timeout
+// (0 means no timeout). The shard may still be loading.
 func (g *Groups) relayedOr(ctx context.Context, r *wire.Request, group string, channel Channel, newMemberID string,
-	patience time.Duration, otherwise func() (kmsg.Response, error)) wire.Reply {
+	timeout time.Duration, fallback func() (kmsg.Response, error)) wire.Reply {
 	if group == "" {
-		return groupRefusal(r, metadata.ErrInvalidGroupID)
+		return groupErrorReply(r, metadata.ErrInvalidGroupID)
 	}
 	s, err := g.shards.Of(group)
 	if err != nil {
-		return groupRefusal(r, err)
+		return groupErrorReply(r, err)
 	}
 	relay := g.relay(s, channel, r)
 	relay.NewMemberID = newMemberID
-	answer := make(chan kmsg.Response, 1)
-	go func() { // Later, which is always called, waits for it
-		answer <- g.cfg.Guarded(r, func() kmsg.Response {
-			resp, err := relay.doWithin(ctx, r.Body, patience)
-			if errors.Is(err, errOutOfPatience) {
-				resp, err = otherwise()
+	response := make(chan kmsg.Response, 1)
+	go func() { // Reply.Later, which is always called, waits for this goroutine.
+		response <- g.cfg.Guarded(r, func() kmsg.Response {
+			resp, err := relay.doWithin(ctx, r.Body, timeout)
+			if errors.Is(err, errRelayTimeout) {
+				resp, err = fallback()
 			}
 			if err != nil {
 				resp = groupError(r.Body, err)
 			}
-			expectedAnswer(resp)
-			s.endPromiseIfRejoined(r.Body, resp)
+			substituteCode(resp)
+			s.releaseLeaseIfRejoined(r.Body, resp)
 			return resp
 		})
 	}()
-	return wire.Reply{Later: func() kmsg.Response { return <-answer }}
+	return wire.Reply{Later: func() kmsg.Response { return <-response }}
 }
 
-func groupRefusal(r *wire.Request, err error) wire.Reply {
+func groupErrorReply(r *wire.Request, err error) wire.Reply {
 	return wire.Reply{Response: groupError(r.Body, err)}
 }
 
-// groupError answers a group's request with an error, and with nothing beside it that a client
-// could take for a result.
+// groupError returns the error response for a group request. It clears the fields that a client could
+// mistake for a result.
 func groupError(req kmsg.Request, err error) kmsg.Response {
 	resp := wire.ErrorAnswer(req, codeFor(kmsg.Key(req.Key()), err))
 	switch resp := resp.(type) {

@@ -1,11 +1,11 @@
 package groups
 
-// OffsetCommit (key 8), versions 2 to 10. The facts of the group that this broker has replayed
-// decide whether a commit is accepted: it must name a current member and its generation, or nobody
-// while the group is empty. The commit is appended while the request is handled, which fixes its
-// order. The answer waits, in Reply.Later, until the in-sync replicas have the commit.
+// OffsetCommit (key 8), versions 2 to 10. A commit is validated against the group metadata that this broker
+// has replayed: it must name a current member and its generation, or no member while the group is empty.
+// The commit is appended while the request is handled, which determines the order of commits. The response
+// waits, in Reply.Later, until the in-sync replicas have the commit.
 //
-// Each partition is checked by itself (does it exist, is its metadata too long), the group as a whole.
+// Each partition is checked separately (that it exists and its metadata fits); membership is checked once.
 // Left out: authorization; the member epochs of version 9 are generations here.
 //
 // Versions: 2 to 4 say when the offsets expire; 6 leader epochs; 7 static members (KIP-345); 8
@@ -28,7 +28,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// OffsetCommit accepts or refuses a commit, and answers once the commit is committed in the log.
+// OffsetCommit accepts or rejects an offset commit, and responds once its records are committed in the log.
 func (g *Groups) OffsetCommit(ctx context.Context, r *wire.Request, req *kmsg.OffsetCommitRequest) wire.Reply {
 	errs, records := g.commitRecords(req)
 	if len(records) == 0 {
@@ -82,8 +82,8 @@ func (g *Groups) checkCommit(topic *metadata.Topic, partition int32, c offsets.C
 	return nil
 }
 
-// lengthInJava returns the number of UTF-16 units of a string. By it Kafka measures the metadata of a
-// commit, although the limit is named for bytes.
+// lengthInJava returns the number of UTF-16 code units of a string. Kafka measures the metadata of a
+// commit in these units, although the name of the limit says bytes.
 func lengthInJava(s string) (units int) {
 	for _, r := range s {
 		units += utf16.RuneLen(r)
@@ -91,7 +91,7 @@ func lengthInJava(s string) (units int) {
 	return units
 }
 
-// commit appends records, if the member that req names, or a client that names none, may commit.
+// commit appends records if the sender of req, which need not name a member, may commit offsets for the group.
 func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, records []offsets.Record) (*shards.Pending, error) {
 	s, err := g.shards.Loaded(ctx, req.Group)
 	if err != nil {
@@ -104,15 +104,15 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 		session = consumergroup.SessionTimeout(f, req.MemberID)
 		err := consumergroup.CheckCommit(f, who)
 		beat := heartbeatOf(req.MemberID, req.InstanceID, req.Generation)
-		if err == nil && consumergroup.CheckHeartbeat(f, beat) == nil { // else it may commit, but learns elsewhere that it must rejoin
+		if err == nil && consumergroup.CheckHeartbeat(f, beat) == nil { // A member that must rejoin may commit, but gets no lease.
 			now := time.Now()
-			s.promises.make(m, req.InstanceID, req.Generation, now.Add(consumergroup.Grace(f, req.MemberID)), now)
+			s.leases.grant(m, req.InstanceID, req.Generation, now.Add(consumergroup.Grace(f, req.MemberID)), now)
 		}
 		return records, err
 	})
 	switch {
 	case err == nil && session > 0:
-		g.alive.queue(sign{m, s, req.InstanceID, req.Generation}, session, time.Now())
+		g.alive.queue(activity{m, s, req.InstanceID, req.Generation}, session, time.Now())
 	case errors.Is(err, metadata.ErrGroupIDNotFound) && req.Version < 9:
 		err = fmt.Errorf("%w: %w", metadata.ErrIllegalGeneration, err)
 	}
@@ -127,8 +127,8 @@ func committer(req *kmsg.OffsetCommitRequest) consumergroup.Commit {
 	return who
 }
 
-// commitError returns the error that clients are told of a commit that is too large for the log, and
-// any other error as it is.
+// commitError maps the errors for a commit that is too large for the log to ErrInvalidCommitOffsetSize, and
+// returns any other error unchanged.
 func commitError(err error) error {
 	if errors.Is(err, metadata.ErrMessageTooLarge) || errors.Is(err, metadata.ErrRecordListTooLarge) {
 		return fmt.Errorf("%w: %w", metadata.ErrInvalidCommitOffsetSize, err)
@@ -136,8 +136,8 @@ func commitError(err error) error {
 	return err
 }
 
-// offsetCommitResponse answers for each partition with the partition's own error, or else the
-// group's.
+// offsetCommitResponse builds the response. Each partition gets its own error from errs, or else err, which
+// applies to the whole group.
 func offsetCommitResponse(req *kmsg.OffsetCommitRequest, errs []error, err error) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.OffsetCommitResponse)
 	resp.Topics = []kmsg.OffsetCommitResponseTopic{}

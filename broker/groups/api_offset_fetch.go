@@ -1,15 +1,15 @@
 package groups
 
-// OffsetFetch (key 9), versions 1 to 10: what a group has committed, in the partitions that are
-// named or in all. A partition without a commit has offset -1 and no error. A commit of a topic that
-// was deleted meanwhile does not count.
+// OffsetFetch (key 9), versions 1 to 10, returns a group's committed offsets for the requested partitions or
+// for all. A partition without a commit has offset -1 and no error. Commits for a topic that has since been
+// deleted are ignored.
 //
-// The in-sync replicas have everything that is shown: the answer waits for the newest commit of the
-// group, for shards.CommitTimeout at most. Kafka shows the commit before that one at once. Then a member
-// can begin there and find its offset overwritten by a commit of the generation before.
+// Every returned offset is on the in-sync replicas: the response waits up to shards.CommitTimeout for the
+// group's newest commit. Kafka instead returns the previous commit immediately. A member can then start from
+// that offset and see it overwritten by a commit of the previous generation.
 //
-// Whoever asks for stable offsets gets UNSTABLE_OFFSET_COMMIT where an open transaction has committed
-// one, and asks again: to begin at the older offset would be to do that transaction's work twice.
+// A client that requires stable offsets gets UNSTABLE_OFFSET_COMMIT for a partition with a commit in an open
+// transaction, and retries. Starting from the older offset would repeat that transaction's work.
 //
 // Left out: authorization; the member epochs of version 9.
 //
@@ -28,8 +28,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// OffsetFetch returns what groups have committed, or NOT_COORDINATOR if the groups may have another
-// broker by now.
+// OffsetFetch returns the committed offsets of groups, or NOT_COORDINATOR if another broker may be their
+// group coordinator by now.
 func (g *Groups) OffsetFetch(ctx context.Context, req *kmsg.OffsetFetchRequest) wire.Reply {
 	if req.Version < 8 {
 		return wire.Reply{Later: func() kmsg.Response { return g.fetchOffsetsOfOne(ctx, req) }}
@@ -37,29 +37,29 @@ func (g *Groups) OffsetFetch(ctx context.Context, req *kmsg.OffsetFetchRequest) 
 	return wire.Reply{Later: func() kmsg.Response {
 		resp := req.ResponseKind().(*kmsg.OffsetFetchResponse)
 		resp.Groups = []kmsg.OffsetFetchResponseGroup{}
-		for _, ask := range req.Groups {
-			resp.Groups = append(resp.Groups, g.fetchOffsets(ctx, ask, req))
+		for _, requested := range req.Groups {
+			resp.Groups = append(resp.Groups, g.fetchOffsets(ctx, requested, req))
 		}
 		return resp
 	}}
 }
 
-// fetchOffsetsOfOne answers a request of a version before 8, which names one group.
+// fetchOffsetsOfOne handles a request of a version before 8, which names one group.
 func (g *Groups) fetchOffsetsOfOne(ctx context.Context, req *kmsg.OffsetFetchRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.OffsetFetchResponse)
 	resp.Topics = []kmsg.OffsetFetchResponseTopic{}
-	ask := kmsg.NewOffsetFetchRequestGroup()
-	ask.Group = req.Group
+	requested := kmsg.NewOffsetFetchRequestGroup()
+	requested.Group = req.Group
 	if req.Topics != nil || req.Version < 2 {
-		ask.Topics = []kmsg.OffsetFetchRequestGroupTopic{}
+		requested.Topics = []kmsg.OffsetFetchRequestGroupTopic{}
 	}
 	for _, t := range req.Topics {
-		ask.Topics = append(ask.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
+		requested.Topics = append(requested.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
 	}
-	a := g.fetchOffsets(ctx, ask, req)
+	a := g.fetchOffsets(ctx, requested, req)
 	resp.ErrorCode = a.ErrorCode
-	if a.ErrorCode != 0 && req.Version < 2 { // the answer has no other place for it
-		a.Topics = failedTopics(ask.Topics, a.ErrorCode)
+	if a.ErrorCode != 0 && req.Version < 2 { // These versions have no top-level error code.
+		a.Topics = failedTopics(requested.Topics, a.ErrorCode)
 	}
 	for _, t := range a.Topics {
 		topic := kmsg.NewOffsetFetchResponseTopic()
@@ -72,9 +72,9 @@ func (g *Groups) fetchOffsetsOfOne(ctx context.Context, req *kmsg.OffsetFetchReq
 	return resp
 }
 
-// failedTopics answers with an error for each partition that is asked for.
-func failedTopics(ask []kmsg.OffsetFetchRequestGroupTopic, code int16) (topics []kmsg.OffsetFetchResponseGroupTopic) {
-	for _, t := range ask {
+// failedTopics returns response topics that have the error code for each requested partition.
+func failedTopics(requested []kmsg.OffsetFetchRequestGroupTopic, code int16) (topics []kmsg.OffsetFetchResponseGroupTopic) {
+	for _, t := range requested {
 		topic := kmsg.NewOffsetFetchResponseGroupTopic()
 		topic.Topic = t.Topic
 		for _, n := range t.Partitions {
@@ -85,35 +85,35 @@ func failedTopics(ask []kmsg.OffsetFetchRequestGroupTopic, code int16) (topics [
 	return topics
 }
 
-// uncommitted answers for a partition that has no commit, or whose commit cannot be told.
+// uncommitted returns the response for a partition that has no committed offset, or that has an error.
 func uncommitted(partition int32, code int16) kmsg.OffsetFetchResponseGroupTopicPartition {
 	p := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode = partition, -1, -1, kmsg.StringPtr(""), code
 	return p
 }
 
-// fetchOffsets answers for one group.
-func (g *Groups) fetchOffsets(ctx context.Context, ask kmsg.OffsetFetchRequestGroup, req *kmsg.OffsetFetchRequest) kmsg.OffsetFetchResponseGroup {
+// fetchOffsets returns the response for one group.
+func (g *Groups) fetchOffsets(ctx context.Context, requested kmsg.OffsetFetchRequestGroup, req *kmsg.OffsetFetchRequest) kmsg.OffsetFetchResponseGroup {
 	a := kmsg.NewOffsetFetchResponseGroup()
-	a.Group, a.Topics = ask.Group, []kmsg.OffsetFetchResponseGroupTopic{}
-	at, err := g.committedOffsets(ctx, ask.Group, req.RequireStable)
+	a.Group, a.Topics = requested.Group, []kmsg.OffsetFetchResponseGroupTopic{}
+	at, err := g.committedOffsets(ctx, requested.Group, req.RequireStable)
 	if err != nil {
 		a.ErrorCode = codeFor(kmsg.OffsetFetch, err)
 		return a
 	}
-	if ask.Topics == nil {
-		ask.Topics = topicsOf(at.commits, g.image())
+	if requested.Topics == nil {
+		requested.Topics = topicsOf(at.commits, g.image())
 	}
-	for _, t := range ask.Topics {
+	for _, t := range requested.Topics {
 		a.Topics = append(a.Topics, g.fetchedTopic(t, at, req.Version >= 10))
 	}
 	return a
 }
 
-func (g *Groups) committedOffsets(ctx context.Context, group string, stable bool) (positions, error) {
+func (g *Groups) committedOffsets(ctx context.Context, group string, stable bool) (groupOffsets, error) {
 	s, err := g.shards.Loaded(ctx, group)
 	if err != nil {
-		return positions{}, err
+		return groupOffsets{}, err
 	}
 	at, err := s.committed(ctx, group, stable)
 	return at, cmp.Or(err, g.mayConfirmAlone(time.Now()))
@@ -136,21 +136,21 @@ func topicsOf(commits map[metadata.TopicPartition]offsets.Commit, im *metadata.I
 	return topics
 }
 
-func (g *Groups) fetchedTopic(ask kmsg.OffsetFetchRequestGroupTopic, at positions, byID bool) kmsg.OffsetFetchResponseGroupTopic {
+func (g *Groups) fetchedTopic(requested kmsg.OffsetFetchRequestGroupTopic, at groupOffsets, byID bool) kmsg.OffsetFetchResponseGroupTopic {
 	topic := kmsg.NewOffsetFetchResponseGroupTopic()
-	topic.Topic, topic.TopicID = ask.Topic, ask.TopicID
-	name, code := ask.Topic, int16(0)
+	topic.Topic, topic.TopicID = requested.Topic, requested.TopicID
+	name, code := requested.Topic, int16(0)
 	if byID {
-		known, err := g.image().FindTopic(ask.TopicID, "", true)
+		known, err := g.image().FindTopic(requested.TopicID, "", true)
 		if code = wire.Code(err); err == nil {
 			name = known.Name
 		}
 	}
-	for _, n := range ask.Partitions {
-		p, place := uncommitted(n, code), metadata.TopicPartition{Topic: name, Partition: n}
-		switch c, ok := at.commits[place]; {
+	for _, n := range requested.Partitions {
+		p, tp := uncommitted(n, code), metadata.TopicPartition{Topic: name, Partition: n}
+		switch c, ok := at.commits[tp]; {
 		case code != 0:
-		case at.unstable[place]:
+		case at.unstable[tp]:
 			p.ErrorCode = wire.Code(metadata.ErrUnstableOffsetCommit)
 		case ok:
 			p.Offset, p.LeaderEpoch, p.Metadata = c.Offset, c.LeaderEpoch, &c.Metadata

@@ -1,9 +1,9 @@
 package groups
 
-// TxnOffsetCommit (key 28), versions 0 to 6: an OffsetCommit that counts if the producer's transaction
-// commits. To the transaction, the group's partition of __consumer_offsets is a partition like any
-// other: the id's broker is asked before the first batch, and sends a marker at the end. The fence
-// comes after that question, since the member may be removed while it is asked (KAFKA-15784).
+// TxnOffsetCommit (key 28), versions 0 to 6, is an OffsetCommit that takes effect if the producer's transaction
+// commits. The transaction treats the group's partition of __consumer_offsets like any other: the partition is
+// verified with the transaction coordinator before the first batch, and gets a marker at the end. Membership is
+// checked after the verification, because the member may be removed in the meantime (KAFKA-15784).
 //
 // Versions: 2 leader epochs; 3 flexible, with the member (KIP-447); 4 TRANSACTION_ABORTABLE; 5 TV2,
 // which needs no AddOffsetsToTxn; 6 topics by id, and GROUP_ID_NOT_FOUND (KIP-1319).
@@ -24,7 +24,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// TxnOffsetCommit accepts or refuses a commit within a transaction, and answers once the in-sync
+// TxnOffsetCommit accepts or rejects a commit within a transaction, and responds once the in-sync
 // replicas have it.
 func (g *Groups) TxnOffsetCommit(ctx context.Context, req *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	plain := plainCommit(req)
@@ -45,7 +45,7 @@ func (g *Groups) TxnOffsetCommit(ctx context.Context, req *kmsg.TxnOffsetCommitR
 	return resp
 }
 
-// plainCommit returns the request that commits the same without a transaction.
+// plainCommit returns the OffsetCommit request that commits the same offsets without a transaction.
 func plainCommit(req *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	plain := &kmsg.OffsetCommitRequest{Version: 9, Group: req.Group, Generation: req.Generation, MemberID: req.MemberID, InstanceID: req.InstanceID}
 	if req.Version >= 6 {
@@ -85,7 +85,7 @@ func (g *Groups) commitInTransaction(ctx context.Context, req *kmsg.TxnOffsetCom
 	return pending.Await(ctx)
 }
 
-// txnCommitError returns the error that a client of that version knows for err.
+// txnCommitError maps err to an error that clients of the given request version understand.
 func txnCommitError(err error, version int16) error {
 	wait := errors.Is(err, metadata.ErrConcurrentTransactions) || errors.Is(err, metadata.ErrCoordinatorLoadInProgress)
 	switch {
@@ -101,8 +101,8 @@ func txnCommitError(err error, version int16) error {
 	return err
 }
 
-// AppendMarker is Replica.AppendMarker for a partition of __consumer_offsets, whose table has to hear
-// of the marker. It does not wait for a shard that is being loaded.
+// AppendMarker is Replica.AppendMarker for a partition of __consumer_offsets: it also applies the marker to
+// the offsets table. It does not wait for a shard that is loading.
 func (g *Groups) AppendMarker(ctx context.Context, partition, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
 	s, ok := g.shards.At(partition)
 	if !ok || leaderEpoch != replication.AnyEpoch && leaderEpoch != s.Epoch {

@@ -7,40 +7,39 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// An unexpected code is one that some clients give up at when an API answers it, although they need
-// only ask again.
-type unexpected struct {
+// An apiCode is an error code in a response of a particular API.
+type apiCode struct {
 	api  kmsg.Key
 	code int16
 }
 
-// instead holds what clients are told in place of unexpected codes. NOT_COORDINATOR sends them to look
-// for the group's broker, and REBALANCE_IN_PROGRESS to join again. TestClientsKnowTheCodes has the
-// codes that each client expects.
-var instead = map[unexpected]int16{
+// retriableSubstitutes maps the codes of transient failures that some clients treat as fatal to codes that they
+// retry. NOT_COORDINATOR makes a client look up the group coordinator, and REBALANCE_IN_PROGRESS makes it
+// rejoin. TestClientsKnowTheCodes lists the codes that each client retries.
+var retriableSubstitutes = map[apiCode]int16{
 	{kmsg.JoinGroup, kerr.CoordinatorNotAvailable.Code}:   kerr.NotCoordinator.Code,
 	{kmsg.SyncGroup, kerr.CoordinatorNotAvailable.Code}:   kerr.NotCoordinator.Code,
 	{kmsg.SyncGroup, kerr.CoordinatorLoadInProgress.Code}: kerr.RebalanceInProgress.Code,
 	{kmsg.OffsetFetch, kerr.CoordinatorNotAvailable.Code}: kerr.NotCoordinator.Code,
 }
 
-// expected returns the code itself, unless clients do not expect it of the API.
-func expected(api kmsg.Key, code int16) int16 {
-	if other, ok := instead[unexpected{api, code}]; ok {
+// retriableCode returns the substitute for an API's error code, or the code itself if it has none.
+func retriableCode(api kmsg.Key, code int16) int16 {
+	if other, ok := retriableSubstitutes[apiCode{api, code}]; ok {
 		return other
 	}
 	return code
 }
 
-// codeFor returns the code for an error that an API answers.
-func codeFor(api kmsg.Key, err error) int16 { return expected(api, wire.Code(err)) }
+// codeFor returns the error code with which an API reports err.
+func codeFor(api kmsg.Key, err error) int16 { return retriableCode(api, wire.Code(err)) }
 
-// expectedAnswer does the same to an answer that the active coordinator gave.
-func expectedAnswer(resp kmsg.Response) {
+// substituteCode applies retriableCode to a response from the active coordinator.
+func substituteCode(resp kmsg.Response) {
 	switch resp := resp.(type) {
 	case *kmsg.JoinGroupResponse:
-		resp.ErrorCode = expected(kmsg.JoinGroup, resp.ErrorCode)
+		resp.ErrorCode = retriableCode(kmsg.JoinGroup, resp.ErrorCode)
 	case *kmsg.SyncGroupResponse:
-		resp.ErrorCode = expected(kmsg.SyncGroup, resp.ErrorCode)
+		resp.ErrorCode = retriableCode(kmsg.SyncGroup, resp.ErrorCode)
 	}
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// These are the codes after which each client asks again or joins again, by its own code. Any other one
-// ends the consumer or reaches the program. A client that is not listed for an API asks again
-// whatever the code, or ignores it: librdkafka when it joins and syncs, everybody when they leave.
-var asksAgain = map[kmsg.Key]map[string][]*kerr.Error{
+// retriedCodes lists the codes after which each client retries or rejoins, according to its source code. Any other
+// code stops the consumer or reaches the application. A client that is not listed for an API retries or ignores
+// every code: librdkafka for JoinGroup and SyncGroup, and all clients for LeaveGroup.
+var retriedCodes = map[kmsg.Key]map[string][]*kerr.Error{
 	kmsg.JoinGroup: {
 		"Java":    {kerr.CoordinatorLoadInProgress, kerr.CoordinatorNotAvailable, kerr.NotCoordinator, kerr.RebalanceInProgress},
 		"kafkajs": {kerr.CoordinatorLoadInProgress, kerr.NotCoordinator, kerr.RebalanceInProgress}, // the first restarts the consumer
@@ -49,16 +49,16 @@ var asksAgain = map[kmsg.Key]map[string][]*kerr.Error{
 	kmsg.OffsetDelete:   {"Java": {kerr.CoordinatorLoadInProgress, kerr.CoordinatorNotAvailable, kerr.NotCoordinator}},
 }
 
-// Whatever a group's broker goes through, its clients ask again. These are all the errors for which no
-// client is to blame.
+// Clients retry after every failure of a group coordinator. The table lists all the errors that are not the
+// client's fault.
 func TestClientsKnowTheCodes(t *testing.T) {
 	loads, silent, deposed := metadata.ErrCoordinatorLoadInProgress, metadata.ErrCoordinatorNotAvailable, metadata.ErrNotCoordinator
 	short, late, moved, broken := shards.ClientError(metadata.ErrNotEnoughReplicas), shards.ClientError(metadata.ErrRequestTimedOut),
 		shards.ClientError(metadata.ErrNotLeaderOrFollower), shards.ClientError(metadata.ErrStorage)
-	for api, troubles := range map[kmsg.Key][]error{
+	for api, failures := range map[kmsg.Key][]error{
 		kmsg.JoinGroup:      {loads, silent, deposed},
 		kmsg.SyncGroup:      {loads, silent, deposed},
-		kmsg.Heartbeat:      {silent, deposed}, // it is answered while the broker loads
+		kmsg.Heartbeat:      {silent, deposed}, // Heartbeats are served while the broker loads.
 		kmsg.OffsetCommit:   {loads, silent, deposed, short, late, moved, broken},
 		kmsg.OffsetFetch:    {loads, silent, deposed, short, late, moved, broken},
 		kmsg.DescribeGroups: {loads, deposed},
@@ -66,9 +66,9 @@ func TestClientsKnowTheCodes(t *testing.T) {
 		kmsg.DeleteGroups:   {loads, silent, deposed, short, late, moved, broken},
 		kmsg.OffsetDelete:   {loads, silent, deposed, short, late, moved, broken},
 	} {
-		require.NotEmpty(t, asksAgain[api], api.Name())
-		for client, known := range asksAgain[api] {
-			for _, err := range troubles {
+		require.NotEmpty(t, retriedCodes[api], api.Name())
+		for client, known := range retriedCodes[api] {
+			for _, err := range failures {
 				code := codeFor(api, fmt.Errorf("group %q: %w", "billing", err))
 				require.Contains(t, known, kerr.ErrorForCode(code), "%s answers %s for: %v", api.Name(), client, err)
 			}
@@ -76,12 +76,12 @@ func TestClientsKnowTheCodes(t *testing.T) {
 	}
 }
 
-// The members' answers go through the same table, those of the active coordinator as well.
-func TestSyncGroupIsNeverToldToWait(t *testing.T) {
+// Codes are also substituted in the responses to members, including those from the active coordinator.
+func TestSyncGroup_GetsRetriableCodes(t *testing.T) {
 	refused := groupError(kmsg.NewPtrSyncGroupRequest(), metadata.ErrCoordinatorLoadInProgress).(*kmsg.SyncGroupResponse)
 	require.Equal(t, kerr.RebalanceInProgress.Code, refused.ErrorCode)
 	relayed := kmsg.NewPtrSyncGroupResponse()
 	relayed.ErrorCode = wire.Code(metadata.ErrCoordinatorNotAvailable)
-	expectedAnswer(relayed)
+	substituteCode(relayed)
 	require.Equal(t, kerr.NotCoordinator.Code, relayed.ErrorCode)
 }

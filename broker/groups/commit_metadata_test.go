@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// offset.metadata.max.bytes counts what Java calls the length of a string, whatever the language.
+// offset.metadata.max.bytes limits the number of UTF-16 code units, as Java's String.length counts them.
 func TestHowLongTheMetadataOfACommitMayBe(t *testing.T) {
 	config := &metadata.BrokerConfig{OffsetMetadataMaxBytes: 4}
 	g := New(t.Context(), Config{Broker: shards.Broker{Config: func() *metadata.BrokerConfig { return config }}})

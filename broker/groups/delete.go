@@ -13,9 +13,9 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// delete has the active coordinator delete a group whose offsets are gone, and returns once this broker
-// knows it. If the group has members by then, the error is ErrNonEmptyGroup. If there is no such group,
-// there is nothing to do.
+// delete asks the active coordinator to delete a group whose offsets are already deleted, and returns once this
+// broker has replayed the deletion. It returns ErrNonEmptyGroup if the group has members by then, and nil if
+// the group does not exist.
 func (s *shard) delete(ctx context.Context, group string) error {
 	ctx, cancel := context.WithTimeout(ctx, shards.CommitTimeout)
 	defer cancel()
@@ -25,9 +25,9 @@ func (s *shard) delete(ctx context.Context, group string) error {
 		if !ok {
 			return nil
 		}
-		facts, err := consumergroup.FactsOf(seen)
+		groupMeta, err := consumergroup.FactsOf(seen)
 		if err == nil {
-			err = consumergroup.CheckDelete(facts)
+			err = consumergroup.CheckDelete(groupMeta)
 		}
 		if err != nil {
 			return err
@@ -43,7 +43,7 @@ func (s *shard) delete(ctx context.Context, group string) error {
 		case s.Err() != nil:
 			return s.Err()
 		case err != nil:
-			// Not %w: clients of groups do not know the error of a channel that found nobody.
+			// Not %w: group clients do not expect BROKER_NOT_AVAILABLE, the error when no coordinator is reachable.
 			return fmt.Errorf("%w: deleting group %q: %s", metadata.ErrCoordinatorNotAvailable, group, err.Error())
 		case deleted:
 			return nil
@@ -63,7 +63,7 @@ func (s *shard) deleteAt(ctx context.Context, group string, offset int64) (delet
 	}
 	d, ok := resp.(*kmsg.DeleteGroupsResponse)
 	if !ok || len(d.Groups) != 1 {
-		return false, fmt.Errorf("%w: %T answers a deletion", metadata.ErrUnknownServer, resp)
+		return false, fmt.Errorf("%w: unexpected response %T to DeleteGroups", metadata.ErrUnknownServer, resp)
 	}
 	err = wire.Err(d.Groups[0].ErrorCode)
 	if errors.Is(err, metadata.ErrInvalidUpdateVersion) {

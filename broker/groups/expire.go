@@ -10,14 +10,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Expire deletes offsets that are too old every offsets.retention.check.interval.ms, and those of
-// deleted topics at once, until ctx ends. The periodic check also deletes groups that are left with
+// Expire deletes expired offsets every offsets.retention.check.interval.ms, and the offsets of deleted
+// topics immediately, until ctx ends. The periodic check also deletes groups that are left with
 // neither members nor offsets.
 func (g *Groups) Expire(ctx context.Context) error {
 	timer := time.NewTimer(g.cfg.Config().OffsetsRetentionCheck)
 	defer timer.Stop()
 	for {
-		retention := forever // this pass is for topics that are gone
+		retention := forever // A pass with this retention deletes only the offsets of deleted topics.
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -39,8 +39,8 @@ func (g *Groups) Expire(ctx context.Context) error {
 // forever is a retention for which no offset is too old.
 const forever = time.Duration(1<<63 - 1)
 
-// ageOf returns the rule for which offsets are too old, with the topics of an image.
-func ageOf(im *metadata.Image, now time.Time, retention time.Duration) offsets.Age {
+// expiryCriteria returns the criteria for expiring offsets. Topics that are not in im count as deleted.
+func expiryCriteria(im *metadata.Image, now time.Time, retention time.Duration) offsets.Age {
 	return offsets.Age{Now: now, Retention: retention, Topic: func(name string) (metadata.UUID, bool) {
 		if t := im.TopicByName(name); t != nil {
 			return t.ID, true
@@ -49,8 +49,8 @@ func ageOf(im *metadata.Image, now time.Time, retention time.Duration) offsets.A
 	}}
 }
 
-// expire deletes what is too old in one shard. It ends with the first error; the rest is tried the
-// next time.
+// expire deletes the expired offsets and groups of one shard. It stops at the first error; the next pass
+// handles the rest.
 func (s *shard) expire(ctx context.Context, retention time.Duration) {
 	// Follow runs before its image is published. An older image may still have a deleted topic, or lack one
 	// for which the previous group coordinator has accepted offsets.
@@ -60,17 +60,17 @@ func (s *shard) expire(ctx context.Context, retention time.Duration) {
 	}
 	var groups []string
 	if retention < forever {
-		groups = s.known(s.groups.image())
+		groups = s.groupIDs(s.groups.image())
 	} else { // Only groups with offsets can have offsets of a deleted topic.
 		s.View(func(t *offsets.Table) { groups = t.Groups() })
 	}
 	for _, group := range groups {
 		pending, err := s.deleteOffsets(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
-			// A pass may take long. For an image from its start, a topic made since is gone, and so is what was
-			// committed of it.
-			age := ageOf(s.groups.image(), time.Now(), retention)
+			// A pass may take long, so use the newest image. In an image from the start of the pass, a topic that was
+			// created since would look deleted, and its offsets would be removed.
+			age := expiryCriteria(s.groups.image(), time.Now(), retention)
 			if retention == forever {
-				age.Now = time.Time{} // not even an offset that has an expiry of its own
+				age.Now = time.Time{} // Keep even the offsets that have an expiry time of their own.
 			}
 			expired := t.Expired(group, f, age)
 			if retention < forever && consumergroup.CheckDelete(f) == nil && len(expired) == len(t.Taken(group)) {
@@ -83,27 +83,27 @@ func (s *shard) expire(ctx context.Context, retention time.Duration) {
 		}
 		if err != nil {
 			if s.Err() == nil { // Otherwise the next group coordinator takes over.
-				s.groups.cfg.Logger.Warn("offsets that are too old cannot be forgotten", "group", group, "error", err)
+				s.groups.cfg.Logger.Warn("expired offsets cannot be deleted", "group", group, "error", err)
 			}
 			return
 		}
 		if retention < forever && !s.exists(group) {
-			s.endEmpty(ctx, group)
+			s.deleteIfEmpty(ctx, group)
 		}
 	}
-	s.forgetFacts()
+	s.evictDeletedGroups()
 	committed := s.Replica.HighWatermark()
 	s.View(func(t *offsets.Table) { t.Forget(committed) })
 }
 
-// endEmpty has a group without offsets deleted, if it has no members either.
-func (s *shard) endEmpty(ctx context.Context, group string) {
+// deleteIfEmpty deletes a group without offsets, if it has no members either.
+func (s *shard) deleteIfEmpty(ctx context.Context, group string) {
 	if err := s.delete(ctx, group); err != nil && !errors.Is(err, metadata.ErrNonEmptyGroup) {
 		s.groups.cfg.Logger.Warn("an empty group cannot be deleted", "group", group, "error", err)
 	}
 }
 
-// groupTombstones returns the records that delete all that a table has of a group.
+// groupTombstones returns the records that delete a group and all of its offsets from a table.
 func groupTombstones(group string, t *offsets.Table) []offsets.Record {
 	if !t.Exists(group) {
 		return nil
@@ -111,10 +111,10 @@ func groupTombstones(group string, t *offsets.Table) []offsets.Record {
 	return append(tombstones(group, offsets.Places(t.Taken(group))), offsets.Record{Group: group, Kind: offsets.GroupDeleted})
 }
 
-// tombstones returns the records that delete a group's offsets in the given places.
-func tombstones(group string, places []metadata.TopicPartition) []offsets.Record {
+// tombstones returns the records that delete a group's offsets for the given partitions.
+func tombstones(group string, partitions []metadata.TopicPartition) []offsets.Record {
 	var records []offsets.Record
-	for _, p := range places {
+	for _, p := range partitions {
 		records = append(records, offsets.Record{Group: group, TopicPartition: p})
 	}
 	return records

@@ -12,30 +12,30 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A keepAlive tells the active coordinator that members are alive if they commit offsets but
+// A keepAlive reports to the active coordinator that members are alive if they commit offsets but
 // perhaps send no heartbeats: a commit counts as a heartbeat. A member that commits often is
 // reported once per interval. Each report has the age of the member's newest commit, so the session
 // ends one session timeout after that commit. A keepAlive has no goroutine but the one that calls run.
 type keepAlive struct {
-	send func(ctx context.Context, s sign, age time.Duration) error
-	wake chan struct{} // one slot
+	send func(ctx context.Context, s activity, age time.Duration) error
+	wake chan struct{} // capacity 1; wakes run
 
-	mu       sync.Mutex           // a leaf
+	mu       sync.Mutex           // a leaf lock
 	reported map[member]time.Time // when the member's newest report was due, or will be
-	sweepAt  int                  // size of reported above which old entries are looked for
-	waiting  map[member]report    // signs that the coordinator does not know yet
+	sweepAt  int                  // size of reported above which old entries are removed
+	waiting  map[member]report    // activity that has not been reported yet
 }
 
-// A report is a sign that was given at one time and is sent at another.
+// A report is a member's activity, with the times at which it was observed and at which it is to be sent.
 type report struct {
-	sign
-	given, due time.Time
+	activity
+	observed, due time.Time
 }
 
 type member struct{ group, id string }
 
-// A sign is a sign of life of a member.
-type sign struct {
+// An activity is evidence that a member is alive, such as an offset commit or a heartbeat.
+type activity struct {
 	member
 	shard      *shard
 	instance   *string
@@ -47,21 +47,21 @@ type sign struct {
 // enough.
 const reportInterval = time.Second
 
-// fewReported is how many members are remembered even if they were not heard of lately.
-const fewReported = 1000
+// minReportedSweep is the size up to which keepAlive.reported keeps the entries of inactive members.
+const minReportedSweep = 1000
 
-func newKeepAlive(send func(context.Context, sign, time.Duration) error) *keepAlive {
-	return &keepAlive{send: send, wake: make(chan struct{}, 1), reported: map[member]time.Time{}, sweepAt: fewReported, waiting: map[member]report{}}
+func newKeepAlive(send func(context.Context, activity, time.Duration) error) *keepAlive {
+	return &keepAlive{send: send, wake: make(chan struct{}, 1), reported: map[member]time.Time{}, sweepAt: minReportedSweep, waiting: map[member]report{}}
 }
 
-// queue takes a sign of life of a member with the given session timeout. If session is 0, the sign is
-// reported at once. queue never waits.
-func (k *keepAlive) queue(s sign, session time.Duration, now time.Time) {
+// queue schedules a report of the activity of a member with the given session timeout. If session is 0, the
+// report is due immediately. queue never blocks.
+func (k *keepAlive) queue(s activity, session time.Duration, now time.Time) {
 	every := min(reportInterval, session/4)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	due := k.reported[s.member]
-	if every > 0 && due.After(now) { // The sign replaces that of a report which run already waits for.
+	if every > 0 && due.After(now) { // A report is already scheduled, so only its activity is replaced.
 		k.waiting[s.member] = report{s, now, due}
 		return
 	}
@@ -71,7 +71,7 @@ func (k *keepAlive) queue(s sign, session time.Duration, now time.Time) {
 	}
 	if len(k.reported) > k.sweepAt {
 		maps.DeleteFunc(k.reported, func(_ member, at time.Time) bool { return now.Sub(at) >= reportInterval })
-		k.sweepAt = max(fewReported, 2*len(k.reported))
+		k.sweepAt = max(minReportedSweep, 2*len(k.reported))
 	}
 	k.reported[s.member], k.waiting[s.member] = due, report{s, now, due}
 	select {
@@ -80,13 +80,13 @@ func (k *keepAlive) queue(s sign, session time.Duration, now time.Time) {
 	}
 }
 
-// reportRetry is the pause before a sign is sent again that the coordinator did not take.
+// reportRetry is the backoff before a report that did not reach the active coordinator is resent.
 const reportRetry = 50 * time.Millisecond
 
-// run reports signs of life until ctx ends. If the active coordinator does not take one, because
-// there is none or it cannot be reached, run sends it again as long as this broker is the group's.
-// The next active coordinator gives every member a full session, but the same one may just have
-// been out of reach.
+// run sends reports until ctx ends. If a report fails, because there is no active coordinator or it is
+// unreachable, run resends it as long as this broker is the group coordinator. A new active coordinator
+// restarts every member's session timeout, but the old one may only have been unreachable, and then
+// it needs the report.
 func (k *keepAlive) run(ctx context.Context) error {
 	var due <-chan time.Time
 	for {
@@ -108,13 +108,13 @@ func (k *keepAlive) run(ctx context.Context) error {
 	}
 }
 
-// report sends the reports that are due, and returns when the next one is, or zero. It stops at the first one
-// that nobody takes, because the others would not be heard either. The age of a sign does not include the time
-// for which its report is overdue: the group's clock may have stood still meanwhile.
+// report sends the reports that are due, and returns when the next one is due, or zero. It stops at the first
+// failure, because the others would fail too. The reported age excludes the time for which a report is overdue,
+// because the group's clock may have been stopped meanwhile.
 func (k *keepAlive) report(ctx context.Context) (time.Time, error) {
 	due, next := k.takeDue(time.Now())
 	for i, r := range due {
-		if err := k.send(ctx, r.sign, r.due.Sub(r.given)); err != nil && r.shard.Err() == nil {
+		if err := k.send(ctx, r.activity, r.due.Sub(r.observed)); err != nil && r.shard.Err() == nil {
 			k.putBack(due[i:], time.Now())
 			return next, err
 		}
@@ -122,7 +122,7 @@ func (k *keepAlive) report(ctx context.Context) (time.Time, error) {
 	return next, nil
 }
 
-// takeDue removes and returns the reports that are due, and says when the first of the others is.
+// takeDue removes and returns the reports that are due. next is when the earliest remaining one is due.
 func (k *keepAlive) takeDue(now time.Time) (due []report, next time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -137,8 +137,8 @@ func (k *keepAlive) takeDue(now time.Time) (due []report, next time.Time) {
 	return due, next
 }
 
-// putBack queues reports again that could not be sent. If a member has given a newer sign meanwhile, that one
-// is due instead.
+// putBack requeues reports that could not be sent. If a member has newer activity by now, the report of that
+// activity becomes due instead.
 func (k *keepAlive) putBack(unsent []report, now time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -152,8 +152,8 @@ func (k *keepAlive) putBack(unsent []report, now time.Time) {
 	}
 }
 
-// beat sends a heartbeat on behalf of a member. Nobody needs the content of the answer.
-func (g *Groups) beat(ctx context.Context, s sign, age time.Duration) error {
+// sendHeartbeat sends a heartbeat on behalf of a member, and ignores the content of the response.
+func (g *Groups) sendHeartbeat(ctx context.Context, s activity, age time.Duration) error {
 	if err := g.cfg.Gate.Pass(); err != nil {
 		return err
 	}

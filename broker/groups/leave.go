@@ -11,36 +11,36 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A leave is a LeaveGroup with what this broker knew of the group when the request came. The active
-// coordinator may get a second copy of it. By then the members have left by the first one, and a
-// static member's next process may have joined. So both copies name the members that were there,
-// and a member that was there and is gone has left.
+// A leave is a LeaveGroup request with the group metadata from the time it arrived. It makes retries safe: the
+// active coordinator may receive the request twice, and by the second time the members have left and a static
+// member may have joined again from a new process. So the request is given the ids of the original members, and
+// an original member that is no longer in the group is reported as having left successfully.
 type leave struct {
-	req     *kmsg.LeaveGroupRequest
-	was     func() *consumergroup.Facts // nil if the group did not exist; large, and seldom needed
-	unnamed map[int]bool                // members whose ids the client did not name
+	req      *kmsg.LeaveGroupRequest
+	original func() *consumergroup.Facts // nil if the group did not exist; large, and seldom needed
+	unnamed  map[int]bool                // members whose ids the client did not name
 }
 
-// leaveOf returns the leave for a request, and completes the request: an administrator names only the
-// instance of a static member.
+// leaveOf returns the leave for a request. It fills in missing member ids in req, because an admin client
+// names only the instance id of a static member.
 func leaveOf(im *metadata.Image, req *kmsg.LeaveGroupRequest) leave {
-	l := leave{req: req, unnamed: map[int]bool{}, was: sync.OnceValue(func() *consumergroup.Facts {
-		f, _ := consumergroup.FactsAt(im, req.Group) // facts that cannot be read tell nothing
+	l := leave{req: req, unnamed: map[int]bool{}, original: sync.OnceValue(func() *consumergroup.Facts {
+		f, _ := consumergroup.FactsAt(im, req.Group) // Undecodable metadata is treated like a missing group.
 		return f
 	})}
 	for i := range req.Members {
 		m := &req.Members[i]
 		if m.MemberID == "" {
-			m.MemberID = consumergroup.MemberOf(l.was(), leaverOf(*m))
+			m.MemberID = consumergroup.MemberOf(l.original(), leaverOf(*m))
 			l.unnamed[i] = true
 		}
 	}
 	return l
 }
 
-// answer turns the active coordinator's answer to any copy into that to the first one.
-func (l leave) answer(resp *kmsg.LeaveGroupResponse) {
-	if l.req.Version < 3 { // the error of the only member
+// fixResponse rewrites the active coordinator's response to a retry into what the first attempt would have returned.
+func (l leave) fixResponse(resp *kmsg.LeaveGroupResponse) {
+	if l.req.Version < 3 { // These versions name one member and report its error at the top level.
 		resp.ErrorCode = l.code(resp.ErrorCode, consumergroup.Leaver{MemberID: l.req.MemberID})
 		return
 	}
@@ -57,11 +57,11 @@ func (l leave) answer(resp *kmsg.LeaveGroupResponse) {
 	}
 }
 
-// code returns 0 if the active coordinator does not know a member that was there.
+// code returns 0 if the error code says that an original member is no longer in the group, and otherwise the code.
 func (l leave) code(code int16, who consumergroup.Leaver) int16 {
 	err := wire.Err(code)
 	gone := errors.Is(err, metadata.ErrUnknownMemberID) || errors.Is(err, metadata.ErrFencedInstanceID)
-	if gone && consumergroup.MemberOf(l.was(), who) != "" {
+	if gone && consumergroup.MemberOf(l.original(), who) != "" {
 		return 0
 	}
 	return code

@@ -10,11 +10,11 @@ import (
 	"github.com/brokersim/brokersim/consumergroup"
 )
 
-// An administrator removes a member twice, a static member by its name, and somebody unknown.
-// Whatever the active coordinator says to a second copy, the answer is that to the first one.
-func TestBothCopiesOfALeaveHaveOneAnswer(t *testing.T) {
+// An admin client names one member twice, a static member by its instance id, and an unknown member. Whatever
+// the active coordinator responds to a retry, the client gets the response of the first attempt.
+func TestLeaveGroup_RetryGetsSameResponse(t *testing.T) {
 	unknown, fenced := kerr.UnknownMemberID.Code, kerr.FencedInstanceID.Code
-	facts := &consumergroup.Facts{Members: []consumergroup.Member{{ID: "a"}, {ID: "b", Instance: "till"}}}
+	groupMeta := &consumergroup.Facts{Members: []consumergroup.Member{{ID: "a"}, {ID: "b", Instance: "till"}}}
 	for copied, codes := range map[string][4]int16{
 		"the first copy":  {0, unknown, 0, unknown},
 		"the second copy": {unknown, unknown, unknown, unknown},
@@ -27,7 +27,7 @@ func TestBothCopiesOfALeaveHaveOneAnswer(t *testing.T) {
 		for i, m := range req.Members {
 			resp.Members = append(resp.Members, kmsg.LeaveGroupResponseMember{MemberID: m.MemberID, InstanceID: m.InstanceID, ErrorCode: codes[i]})
 		}
-		leave{req: req, was: func() *consumergroup.Facts { return facts }, unnamed: map[int]bool{2: true}}.answer(resp)
+		leave{req: req, original: func() *consumergroup.Facts { return groupMeta }, unnamed: map[int]bool{2: true}}.fixResponse(resp)
 		require.Equal(t, []kmsg.LeaveGroupResponseMember{
 			{MemberID: "a"}, {MemberID: "a", ErrorCode: unknown}, {InstanceID: kmsg.StringPtr("till")}, {MemberID: "c", ErrorCode: unknown},
 		}, resp.Members, copied)

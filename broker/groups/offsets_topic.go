@@ -7,25 +7,25 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// EnsureTopic has __consumer_offsets created if the topic does not exist yet; see
+// EnsureTopic creates __consumer_offsets if the topic does not exist yet; see
 // [shards.Shards.EnsureTopic].
 func (g *Groups) EnsureTopic(ctx context.Context) error {
 	if topic := g.image().TopicByName(metadata.OffsetsTopic); topic != nil && metadata.StricterOffsetsTopic(topic.Configs) {
-		g.inherit()
+		g.migrateTopicConfigs()
 	}
 	return g.shards.EnsureTopic(ctx)
 }
 
-// inherit has an older version's __consumer_offsets follow the brokers' configs. That happens when
-// the active coordinator is asked to create the topic, although it exists. If nobody can be asked
-// now, the next client that looks for its group's broker has it done.
-func (g *Groups) inherit() {
+// migrateTopicConfigs makes a __consumer_offsets that an older version created inherit the brokers' configs.
+// The active coordinator does that when it is asked to create the existing topic. If it is unreachable,
+// the next client that looks up its group coordinator triggers another attempt.
+func (g *Groups) migrateTopicConfigs() {
 	select {
-	case g.inheriting <- struct{}{}:
-		defer func() { <-g.inheriting }()
+	case g.migrating <- struct{}{}:
+		defer func() { <-g.migrating }()
 		if err := g.cfg.CreateTopic(metadata.OffsetsTopic); !errors.Is(err, metadata.ErrTopicAlreadyExists) {
-			g.cfg.Logger.Warn("the configs of an older version still hold", "topic", metadata.OffsetsTopic, "error", err)
+			g.cfg.Logger.Warn("the topic configs from an older version could not be migrated", "topic", metadata.OffsetsTopic, "error", err)
 		}
-	default: // somebody is about it
+	default: // Another request is already migrating the configs.
 	}
 }

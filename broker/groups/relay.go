@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A relay is a request of a group on its way to the active coordinator and back.
+// A relay forwards one group request to the active coordinator and returns the response.
 type relay struct {
 	groups  *Groups
 	shard   *shard
@@ -43,16 +43,16 @@ func hostOf(addr net.Addr) string {
 	return "/" + host
 }
 
-// do has the active coordinator answer req. It returns the answer once this broker has replayed
-// what the answer shows, still leads, and breaks no promise. It tries until ctx or the leadership
-// ends; even then the request may have been carried out.
+// do sends req to the active coordinator. It returns the response once this broker has replayed the group
+// metadata that the response reflects, still leads the partition, and would violate no member lease. It retries
+// until ctx or the leadership ends; even then the request may have been executed.
 func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if guard.LeadsBeforeAnswer.Holds() {
 		defer context.AfterFunc(r.shard.Context, cancel)()
 	}
-	r.shard.endPromise(req)
+	r.shard.releaseLeases(req)
 	env := kmsg.NewPtrEnvelopeRequest()
 	env.RequestData = wire.AppendRequest(nil, wire.Header{ClientID: r.client}, req)[4:]
 	wire.PutRelay(env, r.Relay)
@@ -61,22 +61,24 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 		return nil, over
 	}
 	if err != nil {
-		// Not %w: clients of groups do not know the error of a channel that found nobody.
+		// Not %w: group clients do not expect BROKER_NOT_AVAILABLE, the error when no coordinator is reachable.
 		return nil, fmt.Errorf("%w: %s", metadata.ErrCoordinatorNotAvailable, err.Error())
 	}
-	answer, shown, err := relayedAnswer(req, resp)
+	response, metadataOffset, err := unwrapResponse(req, resp)
 	if err != nil {
 		return nil, err
 	}
-	replayed := func(im *metadata.Image) bool { return im.Offset() >= shown || !guard.ReplayBeforeAnswer.Holds() }
-	if err := r.groups.cfg.Until(ctx, replayed); err != nil {
-		return nil, fmt.Errorf("%w: replaying up to metadata offset %d: %w", metadata.ErrCoordinatorNotAvailable, shown, err)
+	replayed := func(im *metadata.Image) bool {
+		return im.Offset() >= metadataOffset || !guard.ReplayBeforeAnswer.Holds()
 	}
-	if err := r.shard.awaitFenced(ctx); err != nil {
+	if err := r.groups.cfg.Until(ctx, replayed); err != nil {
+		return nil, fmt.Errorf("%w: replaying up to metadata offset %d: %w", metadata.ErrCoordinatorNotAvailable, metadataOffset, err)
+	}
+	if err := r.shard.awaitEarlierCommits(ctx); err != nil {
 		return nil, err
 	}
-	if sync, ok := answer.(*kmsg.SyncGroupResponse); ok && sync.ErrorCode == 0 {
-		err := r.shard.awaitPromise(ctx, req.(*kmsg.SyncGroupRequest))
+	if sync, ok := response.(*kmsg.SyncGroupResponse); ok && sync.ErrorCode == 0 {
+		err := r.shard.awaitLeases(ctx, req.(*kmsg.SyncGroupRequest))
 		if over := r.shard.Err(); over != nil && guard.LeadsBeforeAnswer.Holds() {
 			return nil, over
 		}
@@ -84,46 +86,46 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 			return nil, err
 		}
 	}
-	return answer, nil
+	return response, nil
 }
 
-// errOutOfPatience ends a relay that has taken too long.
-var errOutOfPatience = errors.New("the active coordinator does not answer")
+// errRelayTimeout is the error of a relay that has timed out.
+var errRelayTimeout = errors.New("the active coordinator does not answer")
 
-// doWithin is do, but fails with errOutOfPatience after patience. If that is 0, it goes on for as
-// long as the broker may confirm alone. After that, the client must look for another one.
-func (r relay) doWithin(ctx context.Context, req kmsg.Request, patience time.Duration) (kmsg.Response, error) {
-	if patience == 0 {
+// doWithin is like do, but fails with errRelayTimeout after timeout. If timeout is 0, it waits for as long as
+// mayConfirmAlone succeeds. After that, the client must look up the group coordinator again.
+func (r relay) doWithin(ctx context.Context, req kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
+	if timeout == 0 {
 		ctx, cancel := r.groups.whileItMayConfirmAlone(ctx)
 		defer cancel()
 		return r.do(ctx, req)
 	}
-	within, cancel := context.WithTimeoutCause(ctx, patience, errOutOfPatience)
+	within, cancel := context.WithTimeoutCause(ctx, timeout, errRelayTimeout)
 	defer cancel()
 	resp, err := r.do(within, req)
-	if err != nil && ctx.Err() == nil && errors.Is(context.Cause(within), errOutOfPatience) {
-		return nil, errOutOfPatience
+	if err != nil && ctx.Err() == nil && errors.Is(context.Cause(within), errRelayTimeout) {
+		return nil, errRelayTimeout
 	}
 	return resp, err
 }
 
-// relayedAnswer takes an answer out of its envelope, with the metadata offset up to which it shows
-// facts.
-func relayedAnswer(req kmsg.Request, resp kmsg.Response) (answer kmsg.Response, shown int64, err error) {
+// unwrapResponse decodes the response inside an Envelope response. It also returns the offset of the metadata
+// log up to which the response reflects group metadata.
+func unwrapResponse(req kmsg.Request, resp kmsg.Response) (response kmsg.Response, metadataOffset int64, err error) {
 	env, ok := resp.(*kmsg.EnvelopeResponse)
 	if !ok {
-		return nil, 0, fmt.Errorf("%w: %T answers an envelope", metadata.ErrUnknownServer, resp)
+		return nil, 0, fmt.Errorf("%w: unexpected response %T to Envelope", metadata.ErrUnknownServer, resp)
 	}
 	if err := wire.Err(env.ErrorCode); err != nil {
 		return nil, 0, fmt.Errorf("relaying %s: %w", kmsg.NameForKey(req.Key()), err)
 	}
-	if shown, err = wire.ShownUpTo(env); err != nil {
+	if metadataOffset, err = wire.ShownUpTo(env); err != nil {
 		return nil, 0, err
 	}
-	answer = req.ResponseKind()
-	answer.SetVersion(req.GetVersion())
-	if _, err := wire.DecodeResponse(env.ResponseData, answer); err != nil {
-		return nil, 0, fmt.Errorf("%w: a relayed answer: %w", metadata.ErrUnknownServer, err)
+	response = req.ResponseKind()
+	response.SetVersion(req.GetVersion())
+	if _, err := wire.DecodeResponse(env.ResponseData, response); err != nil {
+		return nil, 0, fmt.Errorf("%w: decoding a relayed response: %w", metadata.ErrUnknownServer, err)
 	}
-	return answer, shown, nil
+	return response, metadataOffset, nil
 }

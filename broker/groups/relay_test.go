@@ -21,8 +21,8 @@ func (unreachable) Do(context.Context, kmsg.Request) (kmsg.Response, error) {
 	return nil, fmt.Errorf("%w: no coordinator answered", metadata.ErrBrokerNotAvailable)
 }
 
-// Clients of groups do not know BROKER_NOT_AVAILABLE, the error of a broker that found no
-// coordinator. Whatever they ask, they are told that there is no coordinator for the group.
+// Group clients do not expect BROKER_NOT_AVAILABLE, the error of a broker that reaches no coordinator. They get
+// COORDINATOR_NOT_AVAILABLE for every request instead.
 func TestARelayThatFindsNoCoordinator(t *testing.T) {
 	g := New(t.Context(), Config{})
 	s := g.newShard(&shards.Leadership{Context: t.Context(), Epoch: 1})

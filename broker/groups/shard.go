@@ -20,24 +20,24 @@ import (
 // A shard serves the groups of one partition of __consumer_offsets while this broker leads the
 // partition in one leader epoch.
 //
-// Its writers are the fence. A request that appends is the only writer from the moment it looks at
-// the group's facts to the end of the append. A relay whose answer shows newer facts waits for all
-// earlier writers before it passes the answer on. So no commit that the old facts allowed is
-// appended after a member has learned of the new ones.
+// Writes are serialized, which fences commits from old generations. A request that appends is the only
+// writer from the moment it reads the group metadata to the end of the append. A relay waits for all earlier
+// writers before it returns a response that reflects newer metadata. So no commit that was accepted under
+// the old metadata is appended after a member has learned of the new one.
 type shard struct {
 	*shards.Shard[offsets.Table, offsets.Record]
-	groups   *Groups
-	promises *promises
-	facts    map[string]knownGroup // guarded as the table is, by View and Write
+	groups *Groups
+	leases *memberLeases
+	cached map[string]cachedGroup // by group; like the table, it is accessed only within View and Write
 }
 
-// A knownGroup holds the decoded facts of a group as of a metadata offset.
-type knownGroup struct {
+// A cachedGroup holds decoded group metadata as of an offset of the metadata log.
+type cachedGroup struct {
 	offset int64
-	facts  *consumergroup.Facts
+	cached *consumergroup.Facts
 }
 
-// offsetsFormat is that of __consumer_offsets.
+// offsetsFormat is the record format of __consumer_offsets.
 var offsetsFormat = shards.Format[offsets.Table, offsets.Record]{
 	NoOp: offsets.NoOpKey(),
 	Encode: func(r offsets.Record) record.KeyValue {
@@ -51,7 +51,7 @@ var offsetsFormat = shards.Format[offsets.Table, offsets.Record]{
 }
 
 func (g *Groups) newShard(l *shards.Leadership) *shard {
-	return &shard{Shard: shards.NewShard(l, offsetsFormat), groups: g, promises: newPromises(), facts: map[string]knownGroup{}}
+	return &shard{Shard: shards.NewShard(l, offsetsFormat), groups: g, leases: newMemberLeases(), cached: map[string]cachedGroup{}}
 }
 
 // OnLoad reports the load, and deletes the offsets of topics that were deleted while no broker served the shard.
@@ -60,7 +60,7 @@ func (s *shard) OnLoad() {
 	s.expire(s.Context, forever)
 }
 
-// reportLoad emits an event that the groups have a broker, if there are any groups.
+// reportLoad emits an OffsetsLoaded event, unless the shard has no groups.
 func (s *shard) reportLoad() {
 	var groups, commits int
 	s.View(func(t *offsets.Table) { groups, commits = t.Size() })
@@ -74,9 +74,9 @@ func (s *shard) reportLoad() {
 	})
 }
 
-// awaitFenced waits until every commit that was accepted by older facts than those of the published
+// awaitEarlierCommits waits until every commit that was accepted under group metadata older than the published
 // image has been appended. It returns nil if this broker still leads the partition.
-func (s *shard) awaitFenced(ctx context.Context) error {
+func (s *shard) awaitEarlierCommits(ctx context.Context) error {
 	leads := guard.LeadsBeforeAnswer.Holds()
 	if guard.FenceBeforeAnswer.Holds() {
 		if err := s.Barrier(ctx); err != nil && leads {
@@ -89,62 +89,62 @@ func (s *shard) awaitFenced(ctx context.Context) error {
 	return nil
 }
 
-// of returns the committed facts of a group, nil if there is no such group. It is called within View
-// or Write.
-func (s *shard) of(im *metadata.Image, group string) (*consumergroup.Facts, error) {
+// groupMetadata returns a group's metadata in im, or nil if there is no such group. It caches the decoded
+// result, and must be called within View or Write.
+func (s *shard) groupMetadata(im *metadata.Image, group string) (*consumergroup.Facts, error) {
 	kept, ok := im.Group(group)
 	if !ok {
-		delete(s.facts, group)
+		delete(s.cached, group)
 		return nil, nil
 	}
-	if known, ok := s.facts[group]; ok && known.offset == kept.Offset {
-		return known.facts, nil
+	if known, ok := s.cached[group]; ok && known.offset == kept.Offset {
+		return known.cached, nil
 	}
 	f, err := consumergroup.FactsOf(kept)
 	if err != nil {
 		return nil, err
 	}
-	s.facts[group] = knownGroup{kept.Offset, f}
+	s.cached[group] = cachedGroup{kept.Offset, f}
 	return f, nil
 }
 
-// forgetFacts drops the facts of groups that have been deleted. Nobody may ever ask for their ids
-// again.
-func (s *shard) forgetFacts() {
+// evictDeletedGroups removes deleted groups from the cache. groupMetadata evicts a group only when it is
+// looked up again, which may never happen.
+func (s *shard) evictDeletedGroups() {
 	im := s.groups.image()
 	s.View(func(*offsets.Table) {
-		maps.DeleteFunc(s.facts, func(group string, _ knownGroup) bool {
+		maps.DeleteFunc(s.cached, func(group string, _ cachedGroup) bool {
 			_, ok := im.Group(group)
 			return !ok
 		})
 	})
 }
 
-// A fence returns the records to write for a group, given the group's facts and the table of
-// committed offsets, or an error if nothing may be written. f is nil if the group does not exist, and simpleGroup
-// if it has never had members.
-type fence func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error)
+// A decideFunc returns the records to write for a group, given the group metadata and the table of committed
+// offsets, or an error if nothing may be written. f is nil if the group does not exist, and simpleGroup if it
+// has never had members.
+type decideFunc func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error)
 
-// simpleGroup stands for the facts of a group that exists only in __consumer_offsets.
+// simpleGroup is the placeholder metadata of a group that exists only in __consumer_offsets.
 var simpleGroup = &consumergroup.Facts{State: consumergroup.Empty}
 
-// write appends the records that the fence returns. pending is the commit to wait for, nil if there
-// was nothing to write. Errors are those that clients of groups are told.
-func (s *shard) write(ctx context.Context, group string, let fence) (pending *shards.Pending, err error) {
-	return s.writeFor(ctx, shards.Transaction{Producer: metadata.NoProducer}, group, let)
+// write appends the records that decide returns. pending is the write to wait for, or nil if there was
+// nothing to write. The errors are suitable for group clients.
+func (s *shard) write(ctx context.Context, group string, decide decideFunc) (pending *shards.Pending, err error) {
+	return s.writeFor(ctx, shards.Transaction{Producer: metadata.NoProducer}, group, decide)
 }
 
-// writeFor is write within a transaction.
-func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group string, let fence) (pending *shards.Pending, err error) {
+// writeFor is like write, but within a transaction.
+func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group string, decide decideFunc) (pending *shards.Pending, err error) {
 	pending, err = s.WriteFor(ctx, tx, func(t *offsets.Table) ([]offsets.Record, error) {
-		f, err := s.of(s.groups.image(), group)
+		f, err := s.groupMetadata(s.groups.image(), group)
 		if err != nil {
 			return nil, err
 		}
 		if f == nil && t.Exists(group) {
 			f = simpleGroup
 		}
-		return let(f, t)
+		return decide(f, t)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("group %q: %w", group, commitError(err))
@@ -152,13 +152,13 @@ func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group strin
 	return pending, nil
 }
 
-// deleteOffsets is write for a fence that returns tombstones. If these delete the last offsets of a group that has
+// deleteOffsets is like write, for a decide that returns tombstones. If these delete the last offsets of a group that has
 // never had members, and not the group itself, a GroupKept record is committed first. It is a write of its own,
 // because only a write that has nothing but tombstones is split into batches.
-func (s *shard) deleteOffsets(ctx context.Context, group string, let fence) (*shards.Pending, error) {
+func (s *shard) deleteOffsets(ctx context.Context, group string, decide decideFunc) (*shards.Pending, error) {
 	keep := false
 	pending, err := s.write(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
-		records, err := let(f, t)
+		records, err := decide(f, t)
 		if keep = f == simpleGroup && !t.Kept(group) && len(records) > 0 && len(records) == len(t.Taken(group)); keep {
 			return []offsets.Record{{Group: group, Kind: offsets.GroupKept}}, err
 		}
@@ -173,32 +173,31 @@ func (s *shard) deleteOffsets(ctx context.Context, group string, let fence) (*sh
 	if err != nil && !errors.Is(err, metadata.ErrInvalidCommitOffsetSize) { // A size limit must not stop a deletion.
 		return nil, err
 	}
-	return s.write(ctx, group, let)
+	return s.write(ctx, group, decide)
 }
 
-// positions are what a group has committed.
-type positions struct {
+// groupOffsets holds the committed offsets of a group.
+type groupOffsets struct {
 	commits  map[metadata.TopicPartition]offsets.Commit
-	unstable map[metadata.TopicPartition]bool // an open transaction may replace these; only if asked for
+	unstable map[metadata.TopicPartition]bool // partitions with a commit in an open transaction; set only on request
 }
 
-// committed returns what a group has committed, once all of it is committed in the log too and can
-// no longer be lost.
-func (s *shard) committed(ctx context.Context, group string, stable bool) (at positions, err error) {
+// committed returns a group's offsets once their records are committed in the log and can no longer be lost.
+func (s *shard) committed(ctx context.Context, group string, stable bool) (at groupOffsets, err error) {
 	last := int64(-1)
 	s.View(func(t *offsets.Table) {
 		at.commits = t.Of(group)
 		if stable && guard.StableOffsets.Holds() {
-			at.unstable = t.UnstableExcept(group, ageOf(s.groups.image(), time.Time{}, 0).Gone)
+			at.unstable = t.UnstableExcept(group, expiryCriteria(s.groups.image(), time.Time{}, 0).Gone)
 		}
 		if guard.FetchCommitted.Holds() {
 			last = t.Last(group)
 		}
 	})
 	if err := s.AwaitCommitted(ctx, last+1); err != nil {
-		return positions{}, fmt.Errorf("group %q: %w", group, err)
+		return groupOffsets{}, fmt.Errorf("group %q: %w", group, err)
 	}
-	maps.DeleteFunc(at.commits, ageOf(s.groups.image(), time.Time{}, 0).Gone)
+	maps.DeleteFunc(at.commits, expiryCriteria(s.groups.image(), time.Time{}, 0).Gone)
 	return at, nil
 }
 
@@ -208,9 +207,9 @@ func (s *shard) exists(group string) (exists bool) {
 	return exists
 }
 
-// known returns the ids of this shard's groups in order: those that have facts, and those that exist
+// groupIDs returns the sorted ids of this shard's groups: those that have group metadata, and those that exist
 // only in __consumer_offsets.
-func (s *shard) known(im *metadata.Image) (ids []string) {
+func (s *shard) groupIDs(im *metadata.Image) (ids []string) {
 	s.View(func(t *offsets.Table) { ids = t.Existing() })
 	topic := im.TopicByName(metadata.OffsetsTopic)
 	for _, id := range im.GroupIDs() {

@@ -7,15 +7,15 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An OffsetsStatus is what a broker knows, at one moment, of the groups of one partition of
-// __consumer_offsets that it leads.
+// An OffsetsStatus is a snapshot of the committed offsets in one partition of __consumer_offsets that a
+// broker leads.
 type OffsetsStatus struct {
 	Partition   int32
 	LeaderEpoch int32
 	Groups      map[string]CommittedOffsets // those that exist in the partition, with or without offsets
 }
 
-// CommittedOffsets says how far a group has come. Offsets of topics that are gone are left out.
+// CommittedOffsets holds the committed offsets of a group. Offsets of deleted topics are omitted.
 type CommittedOffsets struct {
 	Offsets map[metadata.TopicPartition]int64
 	// Pending says that the newest change to them is not on all in-sync replicas yet, so no client
@@ -35,7 +35,7 @@ func (g *Groups) Committed() []OffsetsStatus {
 }
 
 func (s *shard) status() OffsetsStatus {
-	age := ageOf(s.groups.image(), time.Time{}, 0)
+	age := expiryCriteria(s.groups.image(), time.Time{}, 0)
 	status := OffsetsStatus{Partition: s.Partition, LeaderEpoch: s.Epoch, Groups: map[string]CommittedOffsets{}}
 	last := map[string]int64{}
 	s.View(func(t *offsets.Table) {
