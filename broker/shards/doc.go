@@ -1,19 +1,19 @@
-// Package shards keeps tables in logs that a broker leads, as every coordinator role of a broker
-// needs them: the offsets of groups in __consumer_offsets, and transactions in __transaction_state. In
+// Package shards maintains in-memory tables that are backed by the partitions of an internal topic. The group
+// coordinator uses it for __consumer_offsets, and the transaction coordinator for __transaction_state. In
 // Kafka this is CoordinatorRuntime.
 //
-// A shard is what a broker knows of one partition while it leads the partition in one leader epoch.
+// A shard is a broker's state for one partition while it leads the partition in one leader epoch.
 //
 //	metadata log ──► Follow ──► a shard begins: no-op record ──► high watermark ──► replay ──► loaded
 //	                    │
-//	                    └─────► a shard ends: whoever waits for it gets NOT_COORDINATOR
+//	                    └─────► a shard ends: waiting requests get NOT_COORDINATOR
 //
-//	request ──► Loaded(key) ──► Write(decide) ──► append ──► table ──► Await ──► answer
+//	request ──► Loaded(key) ──► Write(decide) ──► append ──► table ──► Await ──► response
 //
-// # What a role brings
+// # Using the package
 //
-// A type of records, a type of tables, and a [Format] that says how the first are encoded and what
-// they do to the second. If a role remembers more in a leadership than its table, it embeds the
+// A user of this package (a [Role]) provides a record type, a table type, and a [Format] that encodes records
+// and applies them to the table. If a role needs more state per leadership than its table, it embeds the
 // *[Shard] in a type of its own. For example:
 //
 //	set := shards.New(ctx, cfg, func(l *shards.Leadership) *shard {
@@ -26,24 +26,24 @@
 //
 // # Rules
 //
-//   - There is one writer at a time, from the decision what to write to the end of the append. So
-//     every decision sees the effect of all earlier ones. It is written in the leader epoch in which
+//   - There is one writer at a time, from deciding what to write to the end of the append. So every
+//     decision sees the effect of all earlier ones. Its records are written in the leader epoch in which
 //     it was made, or not at all.
-//   - A table is ahead of the high watermark. Nobody may be told what it says before that is
-//     committed: a writer calls [Pending.Await], a reader [Leadership.AwaitCommitted] with an offset
-//     that the table has kept. A record at or above Replica.HighWatermark is pending, however its
-//     writer's wait has ended.
-//   - A new leader first writes a no-op record, and loads when that is committed. From then on
-//     nothing that a deposed leader accepted can come back.
+//   - A table includes records above the high watermark, which must not be exposed to clients before they
+//     are committed: a writer calls [Pending.Await], and a reader calls [Leadership.AwaitCommitted] with an
+//     offset that the table has stored. A record at or above Replica.HighWatermark is pending, regardless of
+//     how its writer's wait ended.
+//   - A new leader first writes a no-op record, and loads the log when that record is committed. From then
+//     on, an uncommitted write of a previous leader cannot reappear.
 //   - max.message.bytes and segment.bytes can reject a record that adds state. They never reject the no-op
 //     record, a tombstone or a record that Format.Finishes names, because a limit can be lowered at any time.
-//   - A table is shown only when all of the log was read.
-//   - If clients wait because replicas commit nothing, an event says so (leadership.go: outage).
+//   - A table becomes visible only when the whole log has been read.
+//   - If clients have to wait because the replicas cannot commit, an event reports it (leadership.go: outage).
 //
-// The lock of [Shards] and that of a table are leaves. A shard's slot is held across an append. The
-// only goroutines are those that load, and Broker.Join joins them.
+// The mutexes of [Shards] and of a table are leaf locks. A shard's write slot, a semaphore, is held across an
+// append. The only goroutines are those that load shards, and Broker.Join waits for them.
 //
-// A log may take part in its clients' transactions, as that of the offsets does: [Shard.WriteFor] and
+// A log can take part in its clients' transactions, as __consumer_offsets does; see [Shard.WriteFor] and
 // [Shard.Mark].
 //
 // Start reading at shards.go, then shard.go and load.go.

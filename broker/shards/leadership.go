@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A Leadership is that of this broker in one partition, in one leader epoch.
+// A Leadership is this broker's leadership of one partition in one leader epoch.
 type Leadership struct {
 	Partition int32
 	Epoch     int32
@@ -22,21 +22,21 @@ type Leadership struct {
 	topic  *atomic.Pointer[metadata.Topic] // the newest state
 	end    context.CancelFunc
 	begun  time.Time
-	loaded chan struct{} // closed once the shard knows everything that is committed
+	loaded chan struct{} // closed once the shard has loaded all committed records
 	outage outage
 }
 
 func (l *Leadership) leadership() *Leadership { return l }
 
-// follow takes note of the newest state of the topic, which may end an outage. It ends the leadership
-// and returns false if another one has begun.
+// follow handles a new state of the topic, which may end an outage. If the topic is gone or the partition has
+// another leader or leader epoch, follow ends the leadership and returns false.
 func (l *Leadership) follow(topic *metadata.Topic) bool {
 	if topic == nil || topic.ID != l.Replica.ID().Topic ||
 		topic.Partitions[l.Partition].Leader != l.cfg.ID || topic.Partitions[l.Partition].LeaderEpoch != l.Epoch {
 		l.end()
 		return false
 	}
-	if l.outage.reported.Load() && l.whyWait() == "" {
+	if l.outage.reported.Load() && l.outageReason() == "" {
 		l.outage.reported.Store(false)
 	}
 	return true
@@ -57,19 +57,19 @@ func (l *Leadership) Err() error {
 	if l.Context.Err() == nil {
 		return nil
 	}
-	return l.over()
+	return l.notCoordinatorError()
 }
 
 // Leads returns ErrNotCoordinator if the replica does not lead in this epoch any more, and nil
-// otherwise. It learns of a new leader epoch a moment before Err does.
+// otherwise. It detects a new leader epoch slightly earlier than Err does.
 func (l *Leadership) Leads() error {
 	if epoch, ok := l.Replica.Leading(); !ok || epoch != l.Epoch {
-		return l.over()
+		return l.notCoordinatorError()
 	}
 	return nil
 }
 
-func (l *Leadership) over() error {
+func (l *Leadership) notCoordinatorError() error {
 	return fmt.Errorf("%w: of %s-%d in leader epoch %d", metadata.ErrNotCoordinator, l.cfg.Topic, l.Partition, l.Epoch)
 }
 
@@ -78,33 +78,33 @@ func (l *Leadership) over() error {
 const CommitTimeout = 5 * time.Second
 
 // AwaitCommitted waits until everything before an offset is committed and can no longer be lost, for
-// CommitTimeout at most. Errors are those of ClientError.
+// CommitTimeout at most. Errors are translated by ClientError.
 func (l *Leadership) AwaitCommitted(ctx context.Context, offset int64) error {
 	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
 	defer cancel()
-	return l.awaited(l.Replica.AwaitPassed(ctx, l.Epoch, offset))
+	return l.waitError(l.Replica.AwaitPassed(ctx, l.Epoch, offset))
 }
 
-func (l *Leadership) awaited(err error) error {
+func (l *Leadership) waitError(err error) error {
 	if err != nil {
-		l.waited()
+		l.reportOutage()
 	}
 	return ClientError(err)
 }
 
-// An outage is a time in which the replicas of a shard's partition cannot commit anything, so that
-// its clients have to wait. Each one is reported once, and only if a client has asked for the shard:
-// there are many partitions, and most have no clients.
+// An outage is a period in which the replicas of a shard's partition cannot commit anything, so that
+// its clients have to wait. Each outage is reported once, and only if a client has requested the shard,
+// because there are many partitions and most have no clients.
 type outage struct {
 	asked    atomic.Bool // a client has asked for the shard, since this broker leads
 	reported atomic.Bool
 	begun    atomic.Bool // the first record of the leader epoch is committed
 }
 
-// waited is called when somebody had to give up waiting for the shard. It emits an event if the
-// replicas are to blame and no event has said so yet.
-func (l *Leadership) waited() {
-	why := l.whyWait()
+// reportOutage is called when a wait for the shard has failed. It emits an event if the replicas are the
+// cause and the outage has not been reported yet.
+func (l *Leadership) reportOutage() {
+	why := l.outageReason()
 	if why == "" || !l.outage.asked.Load() || !l.outage.reported.CompareAndSwap(false, true) {
 		return
 	}
@@ -121,20 +121,20 @@ func (l *Leadership) epochBegun() {
 	l.outage.reported.Store(false)
 }
 
-// whyWait says why the replicas commit nothing, or returns "".
-func (l *Leadership) whyWait() string {
+// outageReason returns why the replicas cannot commit anything, or "" if no reason is known.
+func (l *Leadership) outageReason() string {
 	topic := l.topic.Load()
 	if topic == nil || int(l.Partition) >= len(topic.Partitions) {
 		return ""
 	}
 	p := topic.Partitions[l.Partition]
-	least := metadata.EffectiveMinISR(l.cfg.Config().Topic(topic.Configs).MinInsyncReplicas, len(p.Replicas))
+	minISR := metadata.EffectiveMinISR(l.cfg.Config().Topic(topic.Configs).MinInsyncReplicas, len(p.Replicas))
 	switch {
-	case len(p.ISR) == 1 && least > 1:
-		return fmt.Sprintf("1 replica is in sync, and min.insync.replicas is %d", least)
-	case len(p.ISR) < least:
-		return fmt.Sprintf("%d replicas are in sync, and min.insync.replicas is %d", len(p.ISR), least)
-	case !l.outage.begun.Load() && time.Since(l.begun) >= loadPatience: // until then it is an everyday event
+	case len(p.ISR) == 1 && minISR > 1:
+		return fmt.Sprintf("1 replica is in sync, and min.insync.replicas is %d", minISR)
+	case len(p.ISR) < minISR:
+		return fmt.Sprintf("%d replicas are in sync, and min.insync.replicas is %d", len(p.ISR), minISR)
+	case !l.outage.begun.Load() && time.Since(l.begun) >= loadTimeout: // A shorter delay is normal.
 		return fmt.Sprintf("the first record of leader epoch %d is not on all replicas that are in sync", l.Epoch)
 	}
 	return ""

@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// Whoever waits for anything is told at once that the broker is not the one to ask any more.
-func TestALostLeadershipFailsWhatWaits(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// When the leadership ends, every waiting call fails immediately with ErrNotCoordinator.
+func TestLostLeadership_FailsWaitingCalls(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(2, 1, 2)
 		synctest.Wait()
 		w.follow()
@@ -22,7 +22,7 @@ func TestALostLeadershipFailsWhatWaits(t *testing.T) {
 		require.NoError(t, err)
 		pending, err := s.Write(t.Context(), set(count{"apples", 1}))
 		require.NoError(t, err)
-		require.NoError(t, s.take(t.Context())) // as if a slow write were under way
+		require.NoError(t, s.acquire(t.Context())) // as if a slow write were under way
 		waits := map[string]func() error{
 			"for replicas":    func() error { return pending.Await(t.Context()) },
 			"for an offset":   func() error { return s.AwaitCommitted(t.Context(), 2) },
@@ -50,8 +50,8 @@ func TestALostLeadershipFailsWhatWaits(t *testing.T) {
 	})
 }
 
-func TestATopicThatIsNotMade(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestMissingTopic_NotCoordinator(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		_, err := w.shards.Loaded(t.Context(), "apples")
 		require.ErrorIs(t, err, metadata.ErrNotCoordinator)
 		require.ErrorContains(t, err, "not made yet")
@@ -63,29 +63,29 @@ func TestATopicThatIsNotMade(t *testing.T) {
 	})
 }
 
-// A broker that leads again begins anew: another leader has written meanwhile, and what was decided
-// by the old table is not written.
+// A broker that leads again gets a new shard, because another leader may have written meanwhile. A write
+// that is based on the old table is rejected.
 func TestALeaderResignsAndComesBack(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		old := w.open()
 		w.write(old, count{"apples", 1}, count{"pears", 2})
 		w.elect(1, 1, 2)
-		w.another(record.KeyValue{Key: []byte("apples"), Value: []byte("7")})
+		w.appendFetched(record.KeyValue{Key: []byte("apples"), Value: []byte("7")})
 		s := w.open()
 		require.NotSame(t, old, s)
 		require.EqualValues(t, 3, s.Epoch)
-		require.Equal(t, "apples=7 pears=2 ", s.of())
-		require.Equal(t, "apples=1 pears=2 ", old.of(), "nobody tells it anything")
+		require.Equal(t, "apples=7 pears=2 ", s.dump())
+		require.Equal(t, "apples=1 pears=2 ", old.dump(), "the old shard is not updated")
 		_, err := old.Write(t.Context(), func(t *stock) ([]count, error) { return []count{{"apples", t.pieces["apples"] - 1}}, nil })
 		require.ErrorIs(t, err, metadata.ErrNotCoordinator)
 		w.write(s, count{"pears", -1})
-		require.Equal(t, "apples=7 ", s.of())
+		require.Equal(t, "apples=7 ", s.dump())
 	})
 }
 
 // A topic that is deleted and created again has other shards, even in the same leader epoch.
-func TestATopicIsMadeAgain(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestRecreatedTopic_GetsNewShards(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		old := w.open()
 		again := *w.topic
 		again.ID = metadata.UUID{2}
@@ -97,9 +97,9 @@ func TestATopicIsMadeAgain(t *testing.T) {
 	})
 }
 
-// A change of the partition that is no election leaves the shard alone.
+// A partition change that is not an election keeps the shard.
 func TestAnISRChangeIsNoElection(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		s := w.open()
 		p := w.topic.Partitions[0]
 		p.ISR, p.PartitionEpoch = []int32{1, 2}, p.PartitionEpoch+1

@@ -19,12 +19,12 @@ const (
 	loadRetry = time.Second
 )
 
-// load reads what is committed and then marks the shard as loaded. It returns false if the
+// load reads the committed records and then marks the shard as loaded. It returns false if the
 // leadership ends first.
 //
-// First it writes a record of its own leader epoch. Once that record is committed, every in-sync
-// replica has truncated what it had of former leaders beyond this leader's log. So nothing that a
-// former leader has told nobody of can ever come back.
+// First it writes a record in its own leader epoch. Once that record is committed, every in-sync
+// replica has truncated the records of former leaders that are not in this leader's log. So a write
+// that a former leader never acknowledged cannot reappear later.
 func (s *Shard[T, R]) load() bool {
 	for {
 		err := s.tryLoad()
@@ -93,7 +93,7 @@ func (s *Shard[T, R]) read(end int64) (*T, error) {
 			next = b.NextOffset()
 		}
 		if next == at {
-			return nil, fmt.Errorf("%w: nothing is there from offset %d on", metadata.ErrCorruptMessage, at)
+			return nil, fmt.Errorf("%w: no records from offset %d on", metadata.ErrCorruptMessage, at)
 		}
 		buf, at = res.Records, next
 	}
@@ -114,7 +114,7 @@ func (s *Shard[T, R]) replay(table *T, b record.Batch) error {
 		}
 		r, ok, err := s.format.Decode(kv)
 		if err != nil {
-			s.cfg.Logger.Warn("a record is passed over", "topic", s.cfg.Topic, "partition", s.Partition, "offset", kv.Offset, "error", err)
+			s.cfg.Logger.Warn("skipping a record that cannot be decoded", "topic", s.cfg.Topic, "partition", s.Partition, "offset", kv.Offset, "error", err)
 		}
 		if ok {
 			s.format.apply(table, r, kv.Offset, producer)

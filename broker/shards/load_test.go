@@ -14,17 +14,17 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A new leader has the table that its log adds up to, whoever has written it. Tombstones delete, and
-// what cannot be read is passed over.
+// A new leader rebuilds the table from its log, whichever leader wrote the records. Tombstones delete
+// entries, and undecodable records are skipped.
 func TestALogIsReplayed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(1, 1, 2)
 		apples, pears := record.KeyValue{Key: []byte("apples"), Value: []byte("3")}, record.KeyValue{Key: []byte("pears"), Value: []byte("4")}
-		w.another(record.KeyValue{Key: []byte("!")}, apples, pears)
-		w.another(record.KeyValue{Key: []byte("apples"), Value: []byte("5")}, record.KeyValue{Key: []byte("plums"), Value: []byte("many")})
-		w.another(record.KeyValue{Key: []byte("pears")})
+		w.appendFetched(record.KeyValue{Key: []byte("!")}, apples, pears)
+		w.appendFetched(record.KeyValue{Key: []byte("apples"), Value: []byte("5")}, record.KeyValue{Key: []byte("plums"), Value: []byte("many")})
+		w.appendFetched(record.KeyValue{Key: []byte("pears")})
 		s := w.open()
-		require.Equal(t, "apples=5 ", s.of())
+		require.Equal(t, "apples=5 ", s.dump())
 		require.True(t, s.opened)
 		s.View(func(t *stock) { require.EqualValues(w.t, 5, t.newest) })
 		require.EqualValues(t, 6, w.replica.Log().EndOffsetForEpoch(1).Offset)
@@ -32,20 +32,20 @@ func TestALogIsReplayed(t *testing.T) {
 	})
 }
 
-// Until the first record of its own epoch is committed, a leader may still learn of what a former
-// leader has told somebody. Until then it neither shows nor writes anything.
+// Until the first record of its own epoch is committed, a leader cannot know which writes a former leader
+// has acknowledged. Until then it serves neither reads nor writes.
 func TestAShardIsLoading(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(2, 1, 2)
 		synctest.Wait()
 		began := time.Now()
 		_, err := w.shards.Loaded(t.Context(), "apples")
 		require.ErrorIs(t, err, metadata.ErrCoordinatorLoadInProgress)
-		require.Equal(t, loadPatience, time.Since(began), "it takes a moment, usually")
+		require.Equal(t, loadTimeout, time.Since(began), "the request waits for the load")
 		w.config.Strict = true
 		_, err = w.shards.Loaded(t.Context(), "apples")
 		require.ErrorIs(t, err, metadata.ErrCoordinatorLoadInProgress)
-		require.Equal(t, loadPatience, time.Since(began), "Kafka lets nobody wait")
+		require.Equal(t, loadTimeout, time.Since(began), "a strict broker does not wait")
 		w.config.Strict = false
 
 		s, err := w.shards.Of("apples")
@@ -70,24 +70,24 @@ func TestAShardIsLoading(t *testing.T) {
 	})
 }
 
-// A log that is damaged, and of which nobody else has a copy, is tried again and again: the damage
-// may be mended, and a table with a gap would be worse than none.
+// Loading a corrupt log that has no other replica is retried indefinitely: the corruption may be repaired,
+// and a table with a gap would be worse than none.
 func TestALogCannotBeRead(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(1, 1, 2)
 		for i := range 20 { // the newest records stay in memory
-			w.another(record.KeyValue{Key: fmt.Append(nil, i), Value: []byte(strings.Repeat("0", loadBytes/2) + "1")})
+			w.appendFetched(record.KeyValue{Key: fmt.Append(nil, i), Value: []byte(strings.Repeat("0", loadBytes/2) + "1")})
 		}
 		const damaged = loadBytes/2 + 1000 // in the second batch
-		w.rot(damaged)
+		w.flipBit(damaged)
 		w.elect(2, 2)
 		time.Sleep(10*loadRetry + loadRetry/2)
 		_, err := w.shards.Loaded(t.Context(), "apples")
 		require.ErrorIs(t, err, metadata.ErrCoordinatorLoadInProgress)
 		s, err := w.shards.Of("apples")
 		require.NoError(t, err)
-		require.Empty(t, s.of(), "it is not shown half")
-		w.rot(damaged)
+		require.Empty(t, s.dump(), "a partly loaded table is not visible")
+		w.flipBit(damaged)
 		time.Sleep(loadRetry)
 		s, err = w.shards.Loaded(t.Context(), "apples")
 		require.NoError(t, err)
@@ -95,9 +95,9 @@ func TestALogCannotBeRead(t *testing.T) {
 	})
 }
 
-// A compacted log adds up to the same table.
+// Replaying a compacted log yields the same table.
 func TestACompactedLogIsReplayed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		s := w.open()
 		w.replica.Log().SetConfig(partition.Config{SegmentBytes: 1 << 10})
 		for i := range 100 {
@@ -109,6 +109,6 @@ func TestACompactedLogIsReplayed(t *testing.T) {
 		require.Less(t, done.RecordsAfter, done.RecordsBefore/4)
 		w.elect(1, 1, 2)
 		again := w.open()
-		require.Equal(t, "apples=99 pears=1 ", again.of())
+		require.Equal(t, "apples=99 pears=1 ", again.dump())
 	})
 }

@@ -19,7 +19,7 @@ type Pending struct {
 }
 
 // Await waits until the in-sync replicas have the write, for CommitTimeout at most. If p is nil,
-// there is nothing to wait for. Errors are those of ClientError; after one, the write may still be
+// there is nothing to wait for. Errors are translated by ClientError; after an error, the write may still be
 // committed.
 func (p *Pending) Await(ctx context.Context) error {
 	if p == nil {
@@ -27,21 +27,21 @@ func (p *Pending) Await(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
 	defer cancel()
-	return p.leadership.awaited(p.leadership.Replica.AwaitCommitted(ctx, p.appended))
+	return p.leadership.waitError(p.leadership.Replica.AwaitCommitted(ctx, p.appended))
 }
 
-// Offset returns that of the write's last record.
+// Offset returns the offset of the write's last record.
 func (p *Pending) Offset() int64 { return p.appended.LastOffset }
 
 // Survives waits until the write is committed, however long that takes, and returns false if the
-// leadership ends first. It can stand for Await.
+// leadership ends first. It can be called instead of Await.
 func (p *Pending) Survives() bool {
 	l := p.leadership
 	return l.Replica.AwaitSynced(p.appended) == nil && l.Replica.AwaitPassed(l.Context, l.Epoch, p.Offset()+1) == nil
 }
 
-// ClientError translates an error of an append into one that clients of coordinators know, as Kafka
-// does.
+// ClientError translates an append error into one that clients expect from a group or transaction
+// coordinator, as Kafka does.
 func ClientError(err error) error {
 	if err == nil {
 		return nil

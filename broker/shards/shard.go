@@ -14,14 +14,14 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A Format says how the records R of a log look, and how they add up to a table T. The zero value
+// A Format defines how the records R of a log are encoded, and how they are applied to a table T. The zero value
 // of T is an empty table.
 type Format[T, R any] struct {
-	// NoOp is the key of a tombstone that deletes nothing. Every leader begins with one.
+	// NoOp is the key of a tombstone that deletes nothing. Every new leader writes one first.
 	NoOp   []byte
 	Encode func(R) record.KeyValue
-	// Decode returns false for a record that says nothing about the table. One that cannot be
-	// decoded is passed over. The bytes are not its own.
+	// Decode returns false for a record that does not affect the table. A record that cannot be decoded is
+	// skipped. Decode must not retain the bytes, because the buffer is reused.
 	Decode func(record.KeyValue) (r R, ok bool, err error)
 	// Apply applies a record, which is or will be at the given offset, to the table.
 	Apply func(table *T, r R, offset int64)
@@ -29,8 +29,8 @@ type Format[T, R any] struct {
 	// record is written even if it exceeds the log's limit for a batch. If Finishes is nil, there are none.
 	Finishes func(R) bool
 
-	// These two are for a log that takes part in transactions, and nil for any other. Hold is Apply
-	// for a record of a producer's transaction, and End applies the marker that ends one.
+	// Hold and End are set only for a log that takes part in transactions. Hold is called instead of Apply
+	// for a record of a producer's transaction, and End applies the marker that ends the transaction.
 	Hold func(table *T, r R, offset, producerID int64)
 	End  func(table *T, m metadata.Marker, offset int64)
 }
@@ -44,15 +44,15 @@ func (f *Format[T, R]) apply(table *T, r R, offset int64, p metadata.Producer) {
 	}
 }
 
-// A Shard is the table of a log that this broker leads, in one leader epoch. It is written by
-// whoever holds its slot: from the decision what to write to the end of the append. Embed a *Shard
-// to add what a role remembers beside the table.
+// A Shard is the table of a log that this broker leads, in one leader epoch. A writer holds the shard's
+// slot, a semaphore of size 1, from deciding what to write to the end of the append. Embed a *Shard
+// to keep more state than the table.
 type Shard[T, R any] struct {
 	*Leadership
 	format Format[T, R]
 	slot   chan struct{}
 
-	mu    sync.Mutex // a leaf; guards table
+	mu    sync.Mutex // a leaf lock; guards table
 	table *T
 }
 
@@ -64,8 +64,8 @@ func NewShard[T, R any](l *Leadership, f Format[T, R]) *Shard[T, R] {
 // OnLoad does nothing. A type that embeds the shard can have an OnLoad of its own.
 func (s *Shard[T, R]) OnLoad() {}
 
-// View calls f with the table, which no other goroutine uses meanwhile. f must not wait. What it
-// sees may not be committed yet: see AwaitCommitted.
+// View calls f with the table locked. f must not block. The table may include records that are not
+// committed yet; see AwaitCommitted.
 func (s *Shard[T, R]) View(f func(table *T)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,25 +73,25 @@ func (s *Shard[T, R]) View(f func(table *T)) {
 }
 
 // Write appends the records that decide returns, and applies them to the table. decide sees the
-// effect of every earlier write, committed or not; like the f of View it must not wait. Its error is
-// that of Write, and then nothing is written. The records become one batch, unless all of them are
-// tombstones: those are split by the log's limit. pending is nil if nothing was written. Otherwise the
-// caller must call its Await, which also sees to a sync that the append owes. Other errors are those of
-// ClientError, and ErrCoordinatorLoadInProgress. If a later batch of tombstones fails, Write returns the
-// error together with the pending of the earlier batches, which needs no Await.
+// effect of every earlier write, committed or not, and must not block. If it returns an error, Write returns
+// that error and writes nothing. The records become one batch, unless all of them are tombstones, which are
+// split by the log's batch size limit. pending is nil if nothing was written. Otherwise the caller must call
+// pending.Await, which also performs the fsync if the append requires one. Other errors are translated by
+// ClientError, or are ErrCoordinatorLoadInProgress. If a later batch of tombstones fails, Write returns the
+// error together with the Pending of the earlier batches, which needs no Await.
 func (s *Shard[T, R]) Write(ctx context.Context, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
 	return s.WriteFor(ctx, Transaction{Producer: metadata.NoProducer}, decide)
 }
 
-// A Transaction is that of a producer which may write to the shard's partition.
+// A Transaction identifies a transactional producer, with its verification guard for the shard's partition.
 type Transaction struct {
 	Producer metadata.Producer
 	Ticket   replication.Ticket
 }
 
-// WriteFor is Write within a transaction.
+// WriteFor is like Write, but within a transaction.
 func (s *Shard[T, R]) WriteFor(ctx context.Context, tx Transaction, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
-	if err := s.takeLoaded(ctx); err != nil {
+	if err := s.acquireLoaded(ctx); err != nil {
 		return nil, err
 	}
 	defer s.release()
@@ -104,10 +104,10 @@ func (s *Shard[T, R]) WriteFor(ctx context.Context, tx Transaction, decide func(
 	return s.append(ctx, tx, records)
 }
 
-// Mark appends the marker that ends a transaction, and applies it to the table before anybody can
-// hear of it (KAFKA-17507). Otherwise it is Replica.AppendMarker.
+// Mark is like Replica.AppendMarker, but also applies the marker to the table before it returns, so that the
+// table is up to date when the marker is acknowledged (KAFKA-17507).
 func (s *Shard[T, R]) Mark(ctx context.Context, m metadata.Marker) (replication.Appended, error) {
-	if err := s.takeLoaded(ctx); err != nil {
+	if err := s.acquireLoaded(ctx); err != nil {
 		return replication.Appended{}, err
 	}
 	defer s.release()
@@ -133,7 +133,7 @@ func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (
 	for _, batch := range batchesOf(kvs, s.Replica.Log().MaxBatchBytes()) {
 		a, err := s.appendBatch(ctx, tx, batch, anySize)
 		if err != nil {
-			s.waited()
+			s.reportOutage()
 			if pending != nil {
 				err = errors.Join(err, s.Replica.AwaitSynced(pending.appended))
 			}
@@ -161,7 +161,7 @@ func (s *Shard[T, R]) appendBatch(ctx context.Context, tx Transaction, kvs []rec
 	}
 }
 
-// acksAll is the acks of an append that the in-sync replicas are to commit.
+// acksAll is acks=all: an append is committed when all in-sync replicas have it.
 const acksAll = -1
 
 const (
@@ -191,28 +191,28 @@ func batchesOf(kvs []record.KeyValue, limit int) (batches [][]record.KeyValue) {
 
 // Barrier waits until every write that was decided before is appended.
 func (s *Shard[T, R]) Barrier(ctx context.Context) error {
-	if err := s.take(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
 	s.release()
 	return nil
 }
 
-// take waits for the slot; it fails if ctx or the leadership ends first.
-func (s *Shard[T, R]) take(ctx context.Context) error {
+// acquire waits for the write slot; it fails if ctx or the leadership ends first.
+func (s *Shard[T, R]) acquire(ctx context.Context) error {
 	select {
 	case s.slot <- struct{}{}:
 		return nil
 	case <-s.Context.Done():
-		return s.over()
+		return s.notCoordinatorError()
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", metadata.ErrCoordinatorNotAvailable, context.Cause(ctx))
 	}
 }
 
-// takeLoaded is take for a writer, who needs the whole table.
-func (s *Shard[T, R]) takeLoaded(ctx context.Context) error {
-	if err := s.take(ctx); err != nil {
+// acquireLoaded is like acquire, but fails unless the shard is loaded, because a writer needs the whole table.
+func (s *Shard[T, R]) acquireLoaded(ctx context.Context) error {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
 	if !s.ready() {

@@ -20,7 +20,7 @@ import (
 type Broker struct {
 	ID      int32
 	Node    string                        // the broker's name in events
-	Config  func() *metadata.BrokerConfig // what holds at the moment
+	Config  func() *metadata.BrokerConfig // returns the current config
 	Gate    *gate.Gate
 	Events  event.Sink
 	Logger  *slog.Logger
@@ -31,7 +31,7 @@ type Broker struct {
 	// satisfies a condition, and fails if ctx or the broker ends first.
 	Image func() *metadata.Image
 	Until func(ctx context.Context, cond func(*metadata.Image) bool) error
-	// CreateTopic has the active coordinator create a topic with the default settings.
+	// CreateTopic asks the active coordinator (Kafka's controller) to create a topic with the default settings.
 	CreateTopic func(name string) error
 }
 
@@ -39,14 +39,14 @@ type Broker struct {
 type Config struct {
 	Broker
 	Topic          string
-	Waits          event.Kind // of the event that says that clients wait for a shard's replicas
+	Waits          event.Kind // the kind of the event that reports that clients wait for a shard's replicas
 	ReplicasConfig string     // the name of the config that says how many replicas the topic gets
 }
 
-// A Role is what a broker does with a partition of the topic while it leads: a *Shard, or a type
-// that embeds one.
+// A Role is the state that a group or transaction coordinator keeps for a partition that it leads: a *Shard,
+// or a type that embeds one.
 type Role interface {
-	// OnLoad is called once the shard knows everything that is committed. It may take its time.
+	// OnLoad is called once the shard has loaded all committed records. It may block.
 	OnLoad()
 
 	leadership() *Leadership
@@ -56,12 +56,12 @@ type Role interface {
 // Shards are the shards of those partitions of a topic that this broker leads. Their goroutines are
 // one for each shard that is being loaded.
 type Shards[S Role] struct {
-	cfg    Config
-	ctx    context.Context // ends with the broker
-	begin  func(*Leadership) S
-	making chan struct{} // one slot; held by the request that has the topic created
+	cfg      Config
+	ctx      context.Context // ends with the broker
+	begin    func(*Leadership) S
+	creating chan struct{} // a semaphore of size 1, held by the request that creates the topic
 
-	mu     sync.Mutex // a leaf; guards shards, and changes of topic
+	mu     sync.Mutex // a leaf lock; guards shards, and changes of topic
 	topic  atomic.Pointer[metadata.Topic]
 	shards map[int32]S
 }
@@ -69,7 +69,7 @@ type Shards[S Role] struct {
 // New returns the shards of a broker that ends with ctx. begin makes the shard for a leadership; it
 // must not wait.
 func New[S Role](ctx context.Context, cfg Config, begin func(*Leadership) S) *Shards[S] {
-	return &Shards[S]{cfg: cfg, ctx: ctx, begin: begin, making: make(chan struct{}, 1), shards: map[int32]S{}}
+	return &Shards[S]{cfg: cfg, ctx: ctx, begin: begin, creating: make(chan struct{}, 1), shards: map[int32]S{}}
 }
 
 // Follow ends the shards of leaderships that are over and begins those of new ones. topic is the
@@ -108,12 +108,12 @@ func (c *Shards[S]) Follow(topic *metadata.Topic) {
 	}
 }
 
-// loadPatience is how long a request waits for a shard that is being loaded. Loading takes
-// milliseconds if the replicas are there, and not every client asks again by itself. Kafka lets
-// nobody wait, and neither does this broker with BrokerConfig.Strict.
-const loadPatience = 250 * time.Millisecond
+// loadTimeout is how long a request waits for a shard that is loading. Waiting helps because loading is
+// quick if the replicas are available, and not every client retries by itself. Kafka does not wait, and
+// neither does this broker with BrokerConfig.Strict.
+const loadTimeout = 250 * time.Millisecond
 
-// Loaded returns the shard of a key once the shard knows what is committed. Errors are those of Of,
+// Loaded returns the shard of a key once the shard is loaded. It returns the errors of Of,
 // and ErrCoordinatorLoadInProgress if loading takes too long.
 func (c *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
 	s, err = c.Of(key)
@@ -126,7 +126,7 @@ func (c *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
 		return s, nil
 	}
 	if !c.cfg.Config().Strict {
-		ctx, cancel := context.WithTimeout(ctx, loadPatience)
+		ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 		defer cancel()
 		select {
 		case <-l.loaded:
@@ -136,7 +136,7 @@ func (c *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
 		case <-ctx.Done():
 		}
 	}
-	l.waited()
+	l.reportOutage()
 	return *new(S), fmt.Errorf("%q: %w", key, metadata.ErrCoordinatorLoadInProgress)
 }
 

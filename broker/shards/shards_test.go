@@ -14,10 +14,9 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A write takes effect at once for the writes after it. Nobody is told before the in-sync replicas
-// have it.
+// A write is visible to later writes immediately, but is acknowledged only when the in-sync replicas have it.
 func TestAWriteIsAnsweredAtTheHighWatermark(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(2, 1, 2)
 		synctest.Wait()
 		w.follow()
@@ -47,7 +46,7 @@ func TestAWriteIsAnsweredAtTheHighWatermark(t *testing.T) {
 			go func() { answered <- wait() }()
 			synctest.Wait()
 		}
-		require.Equal(t, "apples=2 ", s.of())
+		require.Equal(t, "apples=2 ", s.dump())
 		require.Empty(t, answered)
 		require.EqualValues(t, 2, newest)
 		w.follow()
@@ -57,10 +56,10 @@ func TestAWriteIsAnsweredAtTheHighWatermark(t *testing.T) {
 	})
 }
 
-// If the replicas do not come, clients are told to ask again; the write may be committed later. Until
-// it is, the table tells those who must not go on from it.
-func TestAWriteIsWaitedForInVain(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// If the followers do not fetch, the wait times out with a retriable error, and the write may be committed
+// later. Until then, a writer can see from the offset in the table that the write is uncommitted.
+func TestWrite_AwaitTimesOut(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(2, 1, 2)
 		synctest.Wait()
 		w.follow()
@@ -71,7 +70,7 @@ func TestAWriteIsWaitedForInVain(t *testing.T) {
 		began := time.Now()
 		require.ErrorIs(t, pending.Await(t.Context()), metadata.ErrCoordinatorNotAvailable)
 		require.Equal(t, CommitTimeout, time.Since(began))
-		require.Equal(t, "apples=1 ", s.of())
+		require.Equal(t, "apples=1 ", s.dump())
 		uncertain := errors.New("the last change is uncertain")
 		next := func(t *stock) ([]count, error) {
 			if t.newest >= s.Replica.HighWatermark() {
@@ -88,8 +87,8 @@ func TestAWriteIsWaitedForInVain(t *testing.T) {
 	})
 }
 
-func TestWhatIsNotWritten(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestWrite_NothingAppendedIfEmptyOrFailed(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		s := w.open()
 		end := w.replica.Log().LogEndOffset()
 		pending, err := s.Write(t.Context(), set())
@@ -99,14 +98,14 @@ func TestWhatIsNotWritten(t *testing.T) {
 		soldOut := errors.New("sold out")
 		_, err = s.Write(t.Context(), func(*stock) ([]count, error) { return []count{{"apples", 1}}, soldOut })
 		require.ErrorIs(t, err, soldOut)
-		require.Empty(t, s.of())
+		require.Empty(t, s.dump())
 		require.Equal(t, end, w.replica.Log().LogEndOffset())
 	})
 }
 
-// What a deposed leader has decided and not finished, the next one finds in its table and finishes.
-func TestUnfinishedWorkGoesOn(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// A new leader finds the unfinished work of its predecessor in its table, and finishes it in OnLoad.
+func TestOnLoad_FinishesPredecessorsWork(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.write(w.open(), count{"apples", 3}, count{"apples ordered", 2})
 		w.onLoad = func(s *shop) {
 			pending, err := s.Write(t.Context(), func(t *stock) ([]count, error) {
@@ -116,14 +115,14 @@ func TestUnfinishedWorkGoesOn(t *testing.T) {
 			require.NoError(t, pending.Await(t.Context()))
 		}
 		w.elect(1, 1, 2)
-		require.Equal(t, "apples=1 ", w.open().of())
+		require.Equal(t, "apples=1 ", w.open().dump())
 	})
 }
 
 // Records of one decision are one batch, so they are there together or not at all. Tombstones do
 // not depend on each other, and a batch of very many would not fit.
-func TestADecisionIsABatch(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestWrite_IsOneBatch(t *testing.T) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		s := w.open()
 		batches := func(counts []count) (n int) {
 			from := w.replica.Log().LogEndOffset()
@@ -145,7 +144,7 @@ func TestADecisionIsABatch(t *testing.T) {
 			many[i].pieces = -1
 		}
 		require.Equal(t, 2, batches(many))
-		require.Empty(t, s.of())
+		require.Empty(t, s.dump())
 	})
 }
 
@@ -166,7 +165,7 @@ func TestTombstones_SplitByTheLimit(t *testing.T) {
 
 // If clients wait because the replicas commit nothing, an event says so, once for each outage.
 func TestAnOutageIsReportedOnce(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.elect(2, 1, 2)
 		synctest.Wait()
 		time.Sleep(time.Second)
@@ -199,7 +198,7 @@ func TestAnOutageIsReportedOnce(t *testing.T) {
 	})
 }
 
-// Clients of coordinators know few errors.
+// Append errors are translated into the few that clients expect from a group or transaction coordinator.
 func TestClientErrors(t *testing.T) {
 	for from, to := range map[error]error{
 		metadata.ErrNotEnoughReplicas:   metadata.ErrCoordinatorNotAvailable,

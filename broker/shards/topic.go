@@ -9,17 +9,16 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// EnsureTopic has the topic created if it does not exist yet. It returns nil if
-// this broker knows of the topic now, and ErrCoordinatorNotAvailable otherwise. With
-// BrokerConfig.Strict it also returns that error if the topic did not exist before the call: Kafka
-// lets nobody wait for it.
+// EnsureTopic creates the topic if it does not exist yet. It returns nil if the topic is in this broker's
+// metadata now, and ErrCoordinatorNotAvailable otherwise. With BrokerConfig.Strict it also returns that
+// error if the topic did not exist before the call, because Kafka does not wait for the creation.
 func (c *Shards[S]) EnsureTopic(ctx context.Context) error {
 	if c.exists() {
 		return nil
 	}
 	err := c.makeTopic(ctx)
 	if err == nil && c.cfg.Config().Strict {
-		err = errors.New("it is only just made")
+		err = errors.New("the topic has only just been created")
 	}
 	if errors.Is(err, metadata.ErrInvalidReplicationFactor) {
 		c.cfg.Events.Emit(event.Event{
@@ -28,7 +27,7 @@ func (c *Shards[S]) EnsureTopic(ctx context.Context) error {
 		})
 	}
 	if err != nil {
-		// Not %w: clients of coordinators know few errors.
+		// Not %w: clients expect only a few error codes from a group or transaction coordinator.
 		return fmt.Errorf("%w: %s: %s", metadata.ErrCoordinatorNotAvailable, c.cfg.Topic, err.Error())
 	}
 	return nil
@@ -36,11 +35,11 @@ func (c *Shards[S]) EnsureTopic(ctx context.Context) error {
 
 func (c *Shards[S]) exists() bool { return c.cfg.Image().TopicByName(c.cfg.Topic) != nil }
 
-// makeTopic returns nil once this broker knows of the topic. One request at a time has it created.
+// makeTopic creates the topic and returns nil if it is then in this broker's metadata. Calls run one at a time.
 func (c *Shards[S]) makeTopic(ctx context.Context) error {
 	select {
-	case c.making <- struct{}{}:
-		defer func() { <-c.making }()
+	case c.creating <- struct{}{}:
+		defer func() { <-c.creating }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -52,7 +51,7 @@ func (c *Shards[S]) makeTopic(ctx context.Context) error {
 	case c.exists():
 		return nil
 	case err == nil:
-		return errors.New("it is not seen yet")
+		return errors.New("the topic is not in this broker's metadata yet")
 	}
 	return err
 }

@@ -60,7 +60,7 @@ var stocks = Format[stock, count]{
 	},
 }
 
-// A shop is a Role: a shard that remembers something beside its table.
+// A shop is a Role: a shard with more state than its table.
 type shop struct {
 	*Shard[stock, count]
 	opened bool
@@ -79,9 +79,9 @@ func set(counts ...count) func(*stock) ([]count, error) {
 	return func(*stock) ([]count, error) { return counts, nil }
 }
 
-// A world is broker 2 with its replica of the only partition of a topic, and the topic's metadata.
-// Broker 1 has the other replica: it follows when the test says so.
-type world struct {
+// A fixture is broker 2 with its replica of the only partition of a topic, and the topic's metadata.
+// Broker 1 has the other replica, and fetches only when the test calls follow.
+type fixture struct {
 	t       *testing.T
 	disk    *vfs.Mem
 	replica *replication.Replica
@@ -93,10 +93,10 @@ type world struct {
 	onLoad  func(*shop) // nil: nothing
 }
 
-// inWorld runs f in virtual time. The broker leads nothing yet.
-func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
+// withFixture runs f in virtual time. The broker leads nothing yet.
+func withFixture(t *testing.T, f func(t *testing.T, w *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, disk: vfs.NewMem(1), events: event.NewLog(100)}
+		w := &fixture{t: t, disk: vfs.NewMem(1), events: event.NewLog(100)}
 		defaults, err := metadata.NewBrokerConfig(map[string]string{"min.insync.replicas": "1"})
 		require.NoError(t, err)
 		w.config = *defaults
@@ -130,14 +130,14 @@ func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
 	})
 }
 
-// elect has the metadata log say who leads in the next epoch, and with which ISR.
-func (w *world) elect(leader int32, isr ...int32) {
+// elect publishes the leader and the ISR of the next leader epoch.
+func (w *fixture) elect(leader int32, isr ...int32) {
 	old := w.topic.Partitions[0]
 	p := metadata.Partition{Replicas: []int32{1, 2}, ISR: isr, Leader: leader, LeaderEpoch: old.LeaderEpoch + 1, PartitionEpoch: old.PartitionEpoch + 1}
 	w.publish(p)
 }
 
-func (w *world) publish(p metadata.Partition) {
+func (w *fixture) publish(p metadata.Partition) {
 	topic := *w.topic
 	topic.Partitions = []metadata.Partition{p}
 	w.topic = &topic
@@ -146,8 +146,8 @@ func (w *world) publish(p metadata.Partition) {
 	w.shards.Follow(w.topic)
 }
 
-// open elects broker 2 with an ISR of its own, and returns the shard when it is loaded.
-func (w *world) open() *shop {
+// open elects broker 2 as the only member of the ISR, and returns the shard when it is loaded.
+func (w *fixture) open() *shop {
 	w.elect(2, 2)
 	synctest.Wait()
 	s, err := w.shards.Loaded(w.t.Context(), "apples")
@@ -155,8 +155,8 @@ func (w *world) open() *shop {
 	return s
 }
 
-// follow has broker 1 fetch everything.
-func (w *world) follow() {
+// follow simulates a fetch by broker 1 at the log end offset.
+func (w *fixture) follow() {
 	epoch := w.topic.Partitions[0].LeaderEpoch
 	res := w.replica.Read(nil, replication.ReadRequest{
 		Offset: w.replica.Log().LogEndOffset(), MaxBytes: 1, CurrentLeaderEpoch: epoch, LastFetchedEpoch: epoch, Follower: 1, FollowerEpoch: 10,
@@ -165,14 +165,14 @@ func (w *world) follow() {
 	synctest.Wait()
 }
 
-// another appends what another leader has written, which this broker has fetched.
-func (w *world) another(kvs ...record.KeyValue) {
+// appendFetched appends records as if this broker had fetched them from another leader.
+func (w *fixture) appendFetched(kvs ...record.KeyValue) {
 	_, err := w.replica.Log().AppendAsLeader(record.BatchOf(kvs, time.Now().UnixMilli()), w.topic.Partitions[0].LeaderEpoch, time.Now())
 	require.NoError(w.t, err)
 }
 
-// rot changes a byte of the log on the disk. Twice the same changes nothing.
-func (w *world) rot(at int64) {
+// flipBit corrupts a byte of the log on disk. A second call with the same position repairs it.
+func (w *fixture) flipBit(at int64) {
 	f, err := w.disk.Open("stock-0/00000000000000000000.log")
 	require.NoError(w.t, err)
 	var b [1]byte
@@ -185,15 +185,15 @@ func (w *world) rot(at int64) {
 }
 
 // write writes counts and waits until they are committed.
-func (w *world) write(s *shop, counts ...count) {
+func (w *fixture) write(s *shop, counts ...count) {
 	w.t.Helper()
 	pending, err := s.Write(w.t.Context(), set(counts...))
 	require.NoError(w.t, err)
 	require.NoError(w.t, pending.Await(w.t.Context()))
 }
 
-// of returns the table as text.
-func (s *shop) of() (all string) {
+// dump returns the table as text.
+func (s *shop) dump() (all string) {
 	s.View(func(t *stock) {
 		for _, thing := range slices.Sorted(maps.Keys(t.pieces)) {
 			all += fmt.Sprintf("%s=%d ", thing, t.pieces[thing])
