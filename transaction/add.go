@@ -8,8 +8,8 @@ import (
 
 // Add makes partitions part of p's transaction, and begins one if none is open.
 func (e Entry) Add(p metadata.Producer, partitions []Partition, v metadata.TransactionVersion, at Moment) (Step, error) {
-	if e.State.Prepared() { // before all else: p may be the producer that comes after it
-		return Step{}, e.refuse(metadata.ErrConcurrentTransactions)
+	if e.State.Prepared() { // This check comes first, because p may be the producer of the next transaction.
+		return Step{}, e.stateError(metadata.ErrConcurrentTransactions)
 	}
 	if err := e.ownedBy(p); err != nil {
 		return Step{}, err
@@ -19,21 +19,21 @@ func (e Entry) Add(p metadata.Producer, partitions []Partition, v metadata.Trans
 	all = slices.Compact(all)
 	switch {
 	case e.State != Ongoing:
-		e.Started, e.Last, e.ousted = at.Now, metadata.NoProducer, false
+		e.Started, e.Last, e.takenOver = at.Now, metadata.NoProducer, false
 	case len(all) == len(e.Partitions):
 		return e.unchanged(), nil
 	}
-	e.Partitions, e.Version = slices.Clone(all), v // without the room that a request's repetitions took
+	e.Partitions, e.Version = slices.Clone(all), v // Clone drops the capacity that duplicates in the request used.
 	return e.to(Ongoing, Asked, at), nil
 }
 
-// Verify returns an error unless p may write to the partitions that the entry Has.
+// Verify returns an error unless p may write to the transaction's partitions; see Has.
 func (e Entry) Verify(p metadata.Producer) error {
 	if err := e.ownedBy(p); err != nil {
 		return err
 	}
 	if e.State.Prepared() {
-		return e.refuse(metadata.ErrConcurrentTransactions)
+		return e.stateError(metadata.ErrConcurrentTransactions)
 	}
 	return nil
 }

@@ -6,45 +6,45 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// End decides p's transaction. If the request has been carried out before, nothing changes. With TV2
-// the Successor of the step is the answer.
+// End prepares the commit or abort of p's transaction. A retry of a request that was already executed changes
+// nothing. With TV2, the response carries the step's Successor.
 func (e Entry) End(p metadata.Producer, commit bool, v metadata.TransactionVersion, at Moment) (Step, error) {
 	if v < metadata.TV2 {
-		return e.endInEpoch(p, commit, at)
+		return e.endTV1(p, commit, at)
 	}
-	if e.State.Prepared() { // before all else: p may be the producer that comes after it (KAFKA-18464)
-		return Step{}, e.refuse(metadata.ErrConcurrentTransactions)
+	if e.State.Prepared() { // This check comes first, because p may be the producer of the next transaction (KAFKA-18464).
+		return Step{}, e.stateError(metadata.ErrConcurrentTransactions)
 	}
 	if e.State.Complete() && p == e.Last && p != metadata.NoProducer {
-		return e.endedAs(commit)
+		return e.endRetried(commit)
 	}
 	if err := e.ownedBy(p); err != nil {
 		return Step{}, err
 	}
 	if e.State != Ongoing {
 		if commit {
-			return Step{}, e.refuse(metadata.ErrInvalidTxnState)
+			return Step{}, e.stateError(metadata.ErrInvalidTxnState)
 		}
-		e.Started = at.Now // a producer that had no answer cannot know whether a leader has begun one for it
+		e.Started = at.Now // Allow the abort: a producer without a response cannot know whether a transaction has begun.
 	}
 	return e.prepareNextEpoch(commit, Asked, at)
 }
 
-// endInEpoch is End with TV1.
-func (e Entry) endInEpoch(p metadata.Producer, commit bool, at Moment) (Step, error) {
+// endTV1 implements End for TV1, which keeps the epoch.
+func (e Entry) endTV1(p metadata.Producer, commit bool, at Moment) (Step, error) {
 	if err := e.Verify(p); err != nil {
 		return Step{}, err
 	}
 	if e.State != Ongoing {
-		return e.endedAs(commit)
+		return e.endRetried(commit)
 	}
 	return e.prepare(commit, metadata.TV0, Asked, at), nil
 }
 
-// endedAs answers a request that can only be a repeated one.
-func (e Entry) endedAs(commit bool) (Step, error) {
+// endRetried handles an EndTxn that can only be a retry. It succeeds if the transaction ended with the same outcome.
+func (e Entry) endRetried(commit bool) (Step, error) {
 	if !e.State.Complete() || e.State.Commits() != commit {
-		return Step{}, e.refuse(metadata.ErrInvalidTxnState)
+		return Step{}, e.stateError(metadata.ErrInvalidTxnState)
 	}
 	return e.unchanged(), nil
 }
@@ -62,8 +62,8 @@ func (e Entry) TimeOut(at Moment) (Step, error) {
 	return e.fence(TimedOut, at)
 }
 
-// fence aborts the open transaction in the next epoch, so that no leader takes another batch of it.
-// With TV2 its producer can go on after an abort of its own; with TV1 it is fenced for good.
+// fence aborts the open transaction in the next epoch, so that no leader accepts another batch of it.
+// With TV2 the producer can continue after it has aborted too; with TV1 it is fenced permanently.
 func (e Entry) fence(why Cause, at Moment) (Step, error) {
 	if at.Level >= metadata.TV2 {
 		return e.prepareNextEpoch(false, why, at)
@@ -92,14 +92,14 @@ func (e Entry) prepare(commit bool, v metadata.TransactionVersion, why Cause, at
 	return e.to(PrepareAbort, why, at)
 }
 
-// LongestPrepare returns the decision with the longest record that can follow an Ongoing entry.
+// LongestPrepare returns the Prepare step with the longest record that can follow an Ongoing entry.
 func (e Entry) LongestPrepare() Step {
 	step, _ := e.prepareNextEpoch(false, Asked, Moment{Now: e.Updated}) // with a FreshID, here 0, it cannot fail
 	return step
 }
 
-// Marker returns what every partition of a prepared transaction must be told, by the id's broker in
-// that leader epoch.
+// Marker returns the marker that the transaction coordinator of the given epoch writes to every partition of a
+// prepared transaction.
 func (e Entry) Marker(coordinatorEpoch int32) metadata.Marker {
 	return metadata.Marker{Producer: e.Producer, Commit: e.State.Commits(), CoordinatorEpoch: coordinatorEpoch, Version: e.Version}
 }
@@ -115,7 +115,7 @@ func (e Entry) Successor() metadata.Producer {
 // Complete ends a prepared transaction whose partitions all have their marker.
 func (e Entry) Complete(at Moment) (Step, error) {
 	if !e.State.Prepared() {
-		return Step{}, e.refuse(metadata.ErrInvalidTxnState)
+		return Step{}, e.stateError(metadata.ErrInvalidTxnState)
 	}
 	e.Producer, e.NextID, e.Partitions = e.Successor(), -1, nil
 	if e.State.Commits() {

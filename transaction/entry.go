@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A State is how far an id's newest transaction has come. The numbers are those in Kafka's records.
+// A State is the state of an id's newest transaction. The numbers are those in Kafka's records.
 type State int8
 
 // The states, under Kafka's names.
@@ -30,7 +30,7 @@ var stateNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort"
 
 func (s State) String() string { return stateNames[s] }
 
-// NamesState reports whether Kafka has a state of that name. It has one that no id is ever found in.
+// NamesState reports whether Kafka has a state of that name. This includes PrepareEpochFence, which is never stored.
 func NamesState(name string) bool {
 	return slices.Contains(stateNames[:], name) || name == "PrepareEpochFence"
 }
@@ -41,17 +41,17 @@ func (s State) Prepared() bool { return s == PrepareCommit || s == PrepareAbort 
 // Complete reports whether the transaction has ended in every partition.
 func (s State) Complete() bool { return s == CompleteCommit || s == CompleteAbort }
 
-// Commits reports whether the transaction is decided, as a commit.
+// Commits reports whether the state is PrepareCommit or CompleteCommit.
 func (s State) Commits() bool { return s == PrepareCommit || s == CompleteCommit }
 
-// A Partition is one of a transaction. Its topic is known by its id, too: another topic of the same
-// name has no part in the transaction.
+// A Partition is a partition of a transaction. It includes the topic id, so that a recreated topic of the
+// same name is not part of the transaction.
 type Partition struct {
 	metadata.TopicPartition
 	TopicID metadata.UUID
 }
 
-// ID returns the partition by its topic's id.
+// ID returns the topic id and the partition number.
 func (p Partition) ID() metadata.TopicIDPartition {
 	return metadata.TopicIDPartition{Topic: p.TopicID, Partition: p.Partition}
 }
@@ -61,7 +61,7 @@ func (p Partition) Compare(q Partition) int {
 	return cmp.Or(cmp.Compare(p.Topic, q.Topic), bytes.Compare(p.TopicID[:], q.TopicID[:]), cmp.Compare(p.Partition, q.Partition))
 }
 
-// ByTopic yields each run of partitions of one topic: the first of them, and the numbers of all.
+// ByTopic groups consecutive partitions of the same topic. It yields the first of each group with all partition numbers.
 func ByTopic(partitions []Partition) iter.Seq2[Partition, []int32] {
 	return func(yield func(Partition, []int32) bool) {
 		var numbers []int32
@@ -77,16 +77,15 @@ func ByTopic(partitions []Partition) iter.Seq2[Partition, []int32] {
 	}
 }
 
-// An Entry is what is known of a transactional id. It is a value: no step changes what an earlier
-// entry holds.
+// An Entry is the state of a transactional id. It is immutable: a step returns a new entry.
 type Entry struct {
 	ID string
-	// Producer may use the id. While the transaction is prepared, it is the one in the markers.
+	// Producer is the current producer id and epoch. While the transaction is prepared, the markers carry it.
 	Producer metadata.Producer
-	// Last is what the same program was before, as long as it may not have heard of the change;
-	// otherwise metadata.NoProducer. By it a request is known that is sent again.
+	// Last is the same client's previous producer id and epoch, as long as the client may not know of the change;
+	// otherwise it is metadata.NoProducer. It is used to recognize a retried request.
 	Last metadata.Producer
-	// NextID is the producer id that follows a prepared transaction which took the last epoch, or -1.
+	// NextID is the producer id to switch to after a prepared transaction that used the last epoch, or -1.
 	NextID int64
 
 	State      State
@@ -96,7 +95,7 @@ type Entry struct {
 	Started    time.Time   // when the first partition was added; zero while Empty
 	Updated    time.Time
 
-	ousted bool // a step has said TakenOver of this producer already; not in the record
+	takenOver bool // a step with the cause TakenOver was already made for this producer; not persisted
 }
 
 // Unknown returns the entry of an id of which there is no record.
@@ -124,7 +123,7 @@ func (e Entry) fenced(p metadata.Producer) error {
 	return fmt.Errorf("%w: transactional id %q has %v, not %v", metadata.ErrProducerFenced, e.ID, e.Producer, p)
 }
 
-// refuse returns an error that is due to the state.
-func (e Entry) refuse(err error) error {
+// stateError wraps err, an error that is due to the entry's state, with the id and that state.
+func (e Entry) stateError(err error) error {
 	return fmt.Errorf("%w: transactional id %q is in state %v", err, e.ID, e.State)
 }

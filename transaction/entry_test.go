@@ -22,7 +22,7 @@ var (
 	}
 )
 
-// However a transaction in the last epoch ends, its markers fence it and the next producer has another id.
+// However a transaction in the last epoch ends, its markers fence that epoch and the producer gets a new id.
 func TestKAFKA20310_EpochExhausted(t *testing.T) {
 	last := metadata.Producer{ID: 7, Epoch: lastEpoch}
 	open := Entry{ID: "t", Producer: last, Last: metadata.NoProducer, NextID: -1, State: Ongoing, Started: noon, Timeout: time.Second, Partitions: partitions}
@@ -51,18 +51,18 @@ func TestKAFKA20310_EpochExhausted(t *testing.T) {
 	}
 }
 
-// Requests of every producer that there ever was, in any order and in both protocols.
+// The rules hold for random requests from all past and current producers, in any order and in both protocols.
 func TestAnyRequestsKeepTheRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := Unknown("t")
 		e.State, e.Timeout, e.Updated = Empty, time.Second, noon
 		e.Producer = metadata.Producer{Epoch: rapid.SampledFrom([]int16{0, lastEpoch - 2}).Draw(t, "epoch")}
-		told, fenced := []metadata.Producer{metadata.NoProducer, e.Producer}, 1 // told[:fenced] may do nothing
+		issued, fenced := []metadata.Producer{metadata.NoProducer, e.Producer}, 1 // issued[:fenced] must be rejected
 		at, ids := Moment{Now: noon}, int64(0)
 		version := rapid.SampledFrom([]metadata.TransactionVersion{metadata.TV0, metadata.TV2})
 		for range 50 {
-			who := len(told) - 1 - rapid.IntRange(0, len(told)-1).Draw(t, "age")
-			p, v, n := told[who], version.Draw(t, "version"), rapid.IntRange(0, 3).Draw(t, "n")
+			who := len(issued) - 1 - rapid.IntRange(0, len(issued)-1).Draw(t, "age")
+			p, v, n := issued[who], version.Draw(t, "version"), rapid.IntRange(0, 3).Draw(t, "n")
 			what := rapid.SampledFrom([]string{"add", "end", "complete", "init", "take over", "time out"}).Draw(t, "what")
 			decide := map[string]func(Moment) (Step, error){
 				"add":       func(at Moment) (Step, error) { return e.Add(p, partitions[n:n+1], v, at) },
@@ -89,11 +89,11 @@ func TestAnyRequestsKeepTheRules(t *testing.T) {
 			}
 			requireFollows(t, e, step)
 			if e = step.Entry; what == "take over" && e.State == Empty {
-				fenced = len(told)
+				fenced = len(issued)
 			}
-			if (what == "end" || e.State == Empty) && e.Successor() != told[len(told)-1] {
+			if (what == "end" || e.State == Empty) && e.Successor() != issued[len(issued)-1] {
 				require.LessOrEqual(t, e.Successor().Epoch, int16(lastEpoch))
-				told = append(told, e.Successor())
+				issued = append(issued, e.Successor())
 			}
 		}
 	})
@@ -116,11 +116,11 @@ func requireFollows(t *rapid.T, e Entry, next Step) {
 	}
 	read, err := Read(next.Key(), next.Value())
 	require.NoError(t, err)
-	next.ousted = false
+	next.takenOver = false
 	require.Equal(t, next.Entry, read, "the next broker knows the same")
 }
 
-func TestRecordsThatAreNotWhole(t *testing.T) {
+func TestRead_RejectsTruncatedRecords(t *testing.T) {
 	e := Entry{ID: "t", State: Ongoing, Partitions: partitions}
 	key, value := e.Key(), e.Value()
 	for n := range len(value) {

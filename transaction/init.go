@@ -7,28 +7,28 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Init gives the id to a producer. has is what that producer was so far (KIP-360), or
-// metadata.NoProducer for a program that has just started, which fences whoever had the id.
+// Init handles InitProducerId. has is the producer's current id and epoch (KIP-360), or metadata.NoProducer
+// for a newly started producer, which fences the previous user of the transactional id.
 //
-// If a transaction is open, the step is its abort, and the producer has to ask again when that is
-// complete. Otherwise the step leads to Empty, and its Producer is the answer.
+// If a transaction is open, the step aborts it, and the producer has to retry when the abort is complete.
+// Otherwise the step leads to Empty, and the response carries its Producer.
 func (e Entry) Init(has metadata.Producer, timeout time.Duration, at Moment) (Step, error) {
-	why, goesOn := Asked, has != metadata.NoProducer
-	if !goesOn && e.State != Dead && !e.ousted {
+	why, resumes := Asked, has != metadata.NoProducer
+	if !resumes && e.State != Dead && !e.takenOver {
 		why = TakenOver
 	}
 	switch {
 	case e.State.Prepared():
-		return Step{}, e.refuse(metadata.ErrConcurrentTransactions)
-	case goesOn && e.State != Dead && has != e.Producer && has != e.Last:
+		return Step{}, e.stateError(metadata.ErrConcurrentTransactions)
+	case resumes && e.State != Dead && has != e.Producer && has != e.Last:
 		return Step{}, e.fenced(has)
 	case e.State == Ongoing && guard.FenceAborts.Holds():
-		e.ousted = why == TakenOver
+		e.takenOver = why == TakenOver
 		return e.fence(why, at)
 	}
 	next := Entry{ID: e.ID, Producer: e.Producer, Last: has, NextID: -1, Timeout: timeout}
 	switch {
-	case goesOn && has == e.Last: // it has not heard of its present epoch
+	case resumes && has == e.Last: // The producer does not know its current epoch yet, so return that one.
 	case e.State != Dead && e.Producer.Epoch < lastEpoch:
 		next.Producer.Epoch++
 	case at.FreshID < 0:
@@ -39,7 +39,7 @@ func (e Entry) Init(has metadata.Producer, timeout time.Duration, at Moment) (St
 	return next.to(Empty, why, at), nil
 }
 
-// Expire forgets an id that has had no transaction for so long.
+// Expire deletes an id that has no open transaction and has not been updated for the given duration.
 func (e Entry) Expire(after time.Duration, at Moment) Step {
 	if (e.State == Empty || e.State.Complete()) && at.Now.Sub(e.Updated) >= after {
 		return Step{Unknown(e.ID), Expired}

@@ -18,12 +18,12 @@ import (
 const (
 	valueVersion = 1
 
-	// Two tagged fields are ours, far from the numbers that Kafka gives out.
+	// These two tagged fields are brokersim's own. Their numbers are far from those that Kafka assigns.
 	lastTag    = 10000 // of the value: the epoch that goes with PreviousProducerId, an int16
 	topicIDTag = 10000 // of a topic: its id
 )
 
-// CheckID returns ErrInvalidRequest unless a record can be about this id.
+// CheckID returns ErrInvalidRequest if a transactional id is empty or too long for a record key.
 func CheckID(id string) error {
 	if id == "" || len(id) > math.MaxInt16 {
 		return fmt.Errorf("%w: a transactional id has 1 to %d bytes, not %d", metadata.ErrInvalidRequest, math.MaxInt16, len(id))
@@ -61,7 +61,7 @@ func (e Entry) Value() []byte {
 	return v.AppendTo(make([]byte, 0, 128))
 }
 
-// StartMillis returns Started as Kafka tells it: in ms since 1970, or -1.
+// StartMillis returns Started as Kafka reports it: in ms since 1970, or -1.
 func (e Entry) StartMillis() int64 {
 	if e.Started.IsZero() {
 		return -1

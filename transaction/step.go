@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Step is a decision: the next entry of an id, and why.
+// A Step is a state transition: the next entry of a transactional id, and its cause.
 type Step struct {
 	Entry
 	Cause Cause
@@ -18,22 +18,22 @@ type Cause int8
 
 // The causes of steps.
 const (
-	Unchanged Cause = iota // it does not: there is nothing to write
-	Asked                  // its producer has asked for it
+	Unchanged Cause = iota // the entry does not change, so there is nothing to write
+	Asked                  // the id's producer requested the change
 	TakenOver              // another producer has asked for the id
 	TimedOut               // the transaction was open for longer than its timeout
 	Marked                 // every partition has its marker
-	Expired                // nobody has used the id for too long
+	Expired                // the id has been unused for too long
 )
 
-// A Moment is what a decision needs to know of the world.
+// A Moment holds the inputs of a state transition that come from outside the entry and the request.
 type Moment struct {
 	Now     time.Time
-	Level   metadata.TransactionVersion // the finalized one
-	FreshID int64                       // a producer id that nobody has, or -1: few decisions need one
+	Level   metadata.TransactionVersion // the finalized level of the feature transaction.version
+	FreshID int64                       // an unused producer id, or -1, because few transitions need one
 }
 
-// ErrNeedsFreshID asks for the same decision at a moment that has a FreshID.
+// ErrNeedsFreshID tells the caller to repeat the call with a Moment that has a FreshID.
 var ErrNeedsFreshID = errors.New("a fresh producer id is needed")
 
 func (e Entry) unchanged() Step { return Step{Entry: e} }

@@ -1,11 +1,11 @@
 package transactions
 
-// A batch that no marker follows holds up its partition's readers for ever. So a leader takes the first
-// batch of a transaction only if the id's broker knows that the partition is part of it (KIP-890). With
-// TV1 the leader asks whether that is so; with TV2 it has the partition added.
+// A transactional batch that never gets a marker blocks read_committed consumers forever. So a leader appends
+// the first batch of a transaction only if the transaction coordinator knows that the partition is part of it
+// (KIP-890). With transaction version 1 (TV1) the leader only verifies this; with TV2 it adds the partition.
 //
-// The answer may be old when it arrives. Therefore the leader first draws a ticket from the log, which
-// any marker of that producer makes void.
+// The response may be stale when it arrives. Therefore the leader first takes a verification guard
+// (replication.Ticket) from the log, which any marker of that producer invalidates.
 
 import (
 	"errors"
@@ -20,21 +20,21 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// questionPatience is longer than the id's broker waits for its replicas.
-const questionPatience = shards.CommitTimeout + time.Second
+// verifyTimeout bounds a verification request. It is longer than the transaction coordinator waits for its replicas.
+const verifyTimeout = shards.CommitTimeout + time.Second
 
-// An Admission is that of a transactional batch to a partition that this broker leads.
+// An Admission is the verification of one transactional batch for a partition that this broker leads.
 type Admission struct {
 	Replica  *replication.Replica
 	Sequence int32 // of the batch's first record; -1 if it has none
 
-	// The outcome: what to append the batch with, or what to tell its producer.
+	// Admit sets the result: the verification guard to append the batch with, or the error for the producer.
 	Ticket replication.Ticket
 	Err    error
 }
 
-// Admit fills in the outcome of each admission. It asks the id's broker once, and not at all if the
-// transaction is open in all of these partitions.
+// Admit fills in the result of each admission. It sends one request to the transaction coordinator, or none if
+// the transaction is already open in all of these partitions.
 func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.TransactionVersion, batches []Admission) {
 	var first []*Admission
 	now := time.Now()
@@ -52,12 +52,12 @@ func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.Transact
 	if len(first) == 0 {
 		return
 	}
-	errs, err := t.ask(id, p, v, first)
+	errs, err := t.askCoordinator(id, p, v, first)
 	for i, a := range first {
 		if err != nil {
-			a.Err = forProducer(err, id, v)
+			a.Err = producerError(err, id, v)
 		} else {
-			a.Err = forProducer(errs[i], id, v)
+			a.Err = producerError(errs[i], id, v)
 		}
 	}
 }
@@ -69,8 +69,8 @@ func (t *Transactions) AdmitOne(id string, p metadata.Producer, v metadata.Trans
 	return one[0].Ticket, one[0].Err
 }
 
-// ask returns what the id's broker says of each partition.
-func (t *Transactions) ask(id string, p metadata.Producer, v metadata.TransactionVersion, about []*Admission) (errs []error, err error) {
+// askCoordinator returns the transaction coordinator's result for each partition.
+func (t *Transactions) askCoordinator(id string, p metadata.Producer, v metadata.TransactionVersion, about []*Admission) (errs []error, err error) {
 	broker, ok := shards.BrokerOf(t.cfg.Image(), metadata.TransactionsTopic, id)
 	if !ok {
 		return nil, metadata.ErrCoordinatorNotAvailable
@@ -81,7 +81,7 @@ func (t *Transactions) ask(id string, p metadata.Producer, v metadata.Transactio
 		wire.PutMeant(&topic.UnknownTags, wire.Meant{Topic: a.Replica.ID().Topic, LeaderEpoch: replication.AnyEpoch})
 		tx.Topics = append(tx.Topics, topic)
 	}
-	resp, err := t.peers.do(broker, &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{tx}}, questionPatience)
+	resp, err := t.peers.do(broker, &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{tx}}, verifyTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -93,14 +93,14 @@ func (t *Transactions) ask(id string, p metadata.Producer, v metadata.Transactio
 		}
 	}
 	if len(errs) != len(about) {
-		return nil, fmt.Errorf("%d answers about %d partitions", len(errs), len(about))
+		return nil, fmt.Errorf("the response has the wrong number of partitions: %d instead of %d", len(errs), len(about))
 	}
 	return errs, nil
 }
 
-// forProducer translates what the id's broker has said, or why it said nothing, into an error that
-// producers know of a partition's leader. All of them try again after NOT_ENOUGH_REPLICAS.
-func forProducer(err error, id string, v metadata.TransactionVersion) error {
+// producerError translates an error from the transaction coordinator, or a failure to reach it, into an error that
+// producers expect from a partition's leader. All producers retry after NOT_ENOUGH_REPLICAS.
+func producerError(err error, id string, v metadata.TransactionVersion) error {
 	switch {
 	case err == nil:
 		return nil
@@ -112,8 +112,8 @@ func forProducer(err error, id string, v metadata.TransactionVersion) error {
 		return fmt.Errorf("%w: the partitions of the transaction of %q do not fit into a batch of %s", err, id, metadata.TransactionsTopic)
 	case errors.Is(err, metadata.ErrInvalidProducerIDMapping), errors.Is(err, metadata.ErrInvalidRequest),
 		errors.Is(err, metadata.ErrConcurrentTransactions) && v >= metadata.TV2:
-		return fmt.Errorf("%w: says the broker of transactional id %q", err, id)
+		return fmt.Errorf("%w: reported by the transaction coordinator of %q", err, id)
 	}
-	// Not %w: the error is not this partition's.
-	return fmt.Errorf("%w: the broker of transactional id %q cannot confirm the transaction: %s", metadata.ErrNotEnoughReplicas, id, err.Error())
+	// Not %w: the error code would be mistaken for an error of this partition.
+	return fmt.Errorf("%w: the transaction coordinator of %q cannot confirm the transaction: %s", metadata.ErrNotEnoughReplicas, id, err.Error())
 }

@@ -1,10 +1,10 @@
 package transactions
 
 // AddPartitionsToTxn (key 24), versions 0 to 5, and AddOffsetsToTxn (25), versions 0 to 4, which adds a
-// group's partition of __consumer_offsets. If one partition is refused, the others are not attempted.
+// group's partition of __consumer_offsets. If one partition is rejected, the others are not attempted.
 //
 // Versions of both: 2 PRODUCER_FENCED; 3 flexible. From 4 on AddPartitionsToTxn is what a partition's
-// leader sends (admit.go): it can have several transactions, and ask without adding.
+// leader sends (admit.go): it can name several transactions, and verify partitions without adding them.
 
 import (
 	"context"
@@ -41,7 +41,7 @@ func (t *Transactions) AddPartitionsToTxn(ctx context.Context, req *kmsg.AddPart
 	return resp
 }
 
-// addPartitions answers for one transaction.
+// addPartitions returns the response for one transaction.
 func (t *Transactions) addPartitions(ctx context.Context, req *kmsg.AddPartitionsToTxnRequest, tx kmsg.AddPartitionsToTxnRequestTransaction) kmsg.AddPartitionsToTxnResponseTransaction {
 	p, v := metadata.Producer{ID: tx.ProducerID, Epoch: tx.ProducerEpoch}, wire.TransactionVersion(req)
 	partitions, errs := findPartitions(t.cfg.Image(), tx.Topics, v >= metadata.TV2)
@@ -98,8 +98,8 @@ func findPartitions(im *metadata.Image, topics []kmsg.AddPartitionsToTxnRequestT
 	return partitions, errs
 }
 
-// verify returns the committed entry of an id if p may write to its partitions. That a step may be under
-// way does not matter: if it ends the transaction, its marker is still to come.
+// verify returns the committed entry of an id if p may write to the entry's partitions. It can ignore an
+// uncommitted step: if that step ends the transaction, its markers have not been sent yet.
 func (t *Transactions) verify(ctx context.Context, id string, p metadata.Producer) (e transaction.Entry, err error) {
 	s, err := t.shardOf(ctx, id)
 	if err != nil {
@@ -110,16 +110,16 @@ func (t *Transactions) verify(ctx context.Context, id string, p metadata.Produce
 }
 
 func (t *Transactions) add(ctx context.Context, id string, p metadata.Producer, partitions []transaction.Partition, v metadata.TransactionVersion) (transaction.Entry, error) {
-	patience := t.clientsWait()
+	timeout := t.clientMarkerWait()
 	if v >= metadata.TV2 {
-		patience = markersWait
+		timeout = markerWaitLimit
 	}
-	return t.decide(ctx, id, patience, func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
+	return t.decide(ctx, id, timeout, func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
 		return e.Add(p, partitions, v, at)
 	})
 }
 
-// AddOffsetsToTxn adds the partition to a transaction that has a group's offsets.
+// AddOffsetsToTxn adds a group's partition of __consumer_offsets to a transaction.
 func (t *Transactions) AddOffsetsToTxn(ctx context.Context, req *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
 	err := t.cfg.EnsureOffsetsTopic(ctx)
 	if topic := t.cfg.Image().TopicByName(metadata.OffsetsTopic); topic != nil {

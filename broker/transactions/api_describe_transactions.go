@@ -1,7 +1,7 @@
 package transactions
 
-// DescribeTransactions (key 65), version 0: what is committed about some ids of this broker. Of a prepared
-// transaction it shows the partitions that still lack their marker.
+// DescribeTransactions (key 65), version 0, returns the committed state of transactional ids that this broker
+// coordinates. For a prepared transaction it lists the partitions that still lack their marker.
 
 import (
 	"context"
@@ -14,9 +14,9 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// DescribeTransactions answers for each id by itself, and once.
+// DescribeTransactions describes each transactional id separately, and ignores duplicates in the request.
 func (t *Transactions) DescribeTransactions(ctx context.Context, req *kmsg.DescribeTransactionsRequest) kmsg.Response {
-	ctx, cancel := context.WithTimeout(ctx, markersWait) // for all shards that are being loaded
+	ctx, cancel := context.WithTimeout(ctx, markerWaitLimit) // bounds the total wait for shards that are loading
 	defer cancel()
 	resp := req.ResponseKind().(*kmsg.DescribeTransactionsResponse)
 	seen := map[string]bool{}
@@ -25,7 +25,7 @@ func (t *Transactions) DescribeTransactions(ctx context.Context, req *kmsg.Descr
 			continue
 		}
 		seen[id] = true
-		e, err := t.unfinished(ctx, id)
+		e, err := t.entryWithPendingMarkers(ctx, id)
 		a := kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id, ErrorCode: wire.Code(err)}
 		if err == nil {
 			a.State, a.TimeoutMillis, a.StartTimestamp = e.State.String(), int32(e.Timeout.Milliseconds()), e.StartMillis()
@@ -39,8 +39,8 @@ func (t *Transactions) DescribeTransactions(ctx context.Context, req *kmsg.Descr
 	return resp
 }
 
-// unfinished returns the committed entry of an id, without the partitions that have their marker.
-func (t *Transactions) unfinished(ctx context.Context, id string) (e transaction.Entry, err error) {
+// entryWithPendingMarkers returns the committed entry of an id, without the partitions that have their marker.
+func (t *Transactions) entryWithPendingMarkers(ctx context.Context, id string) (e transaction.Entry, err error) {
 	s, err := t.shardOf(ctx, id)
 	if err != nil {
 		return e, err

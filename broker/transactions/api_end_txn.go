@@ -1,9 +1,9 @@
 package transactions
 
-// EndTxn (key 26), versions 0 to 5: commits or aborts. The answer comes when the decision is committed,
-// before any marker is written. So a reader may not see the records yet, but will.
+// EndTxn (key 26), versions 0 to 5, commits or aborts a transaction. The response is sent when the Prepare record
+// is committed, without waiting for markers. So a consumer may not see the records yet, but eventually will.
 //
-// Versions: 2 PRODUCER_FENCED; 3 flexible; 4 TRANSACTION_ABORTABLE; 5 TV2: the answer has the id and
+// Versions: 2 PRODUCER_FENCED; 3 flexible; 4 TRANSACTION_ABORTABLE; 5 TV2: the response has the producer id and
 // epoch for the next transaction.
 
 import (
@@ -16,13 +16,13 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// EndTxn decides a transaction.
+// EndTxn commits or aborts a transaction.
 func (t *Transactions) EndTxn(ctx context.Context, req *kmsg.EndTxnRequest) kmsg.Response {
-	v, patience := wire.TransactionVersion(req), t.clientsWait()
+	v, timeout := wire.TransactionVersion(req), t.clientMarkerWait()
 	if v < metadata.TV2 {
-		patience = 0 // a repeated request that lingers could end the next transaction
+		timeout = 0 // With TV1, a retried request that waits could end the next transaction.
 	}
-	e, err := t.decide(ctx, req.TransactionalID, patience, func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
+	e, err := t.decide(ctx, req.TransactionalID, timeout, func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
 		return e.End(metadata.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}, req.Commit, v, at)
 	})
 	next := metadata.NoProducer

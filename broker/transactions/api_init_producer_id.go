@@ -1,8 +1,8 @@
 package transactions
 
 // InitProducerId (key 22), versions 0 to 5. An idempotent producer, which is what most clients create by
-// default, gets a fresh id from any broker. A transactional one asks its id's broker, and gets the id's
-// next epoch, when no transaction of an earlier one is open any more.
+// default, gets a new producer id from any broker. A transactional producer asks its transaction coordinator,
+// and gets the next epoch once no transaction of an earlier epoch is open.
 //
 // Left out: two-phase commit (KIP-939), which Kafka has not released.
 //
@@ -45,10 +45,10 @@ func (t *Transactions) initProducer(ctx context.Context, req *kmsg.InitProducerI
 	init := func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
 		return e.Init(has, timeout, at)
 	}
-	patience := t.clientsWait()
-	e, err := t.decide(ctx, *req.TransactionalID, patience, init)
-	if err == nil && e.State.Prepared() && patience > 0 { // that was the abort of what was open
-		e, err = t.decide(ctx, *req.TransactionalID, patience, init)
+	wait := t.clientMarkerWait()
+	e, err := t.decide(ctx, *req.TransactionalID, wait, init)
+	if err == nil && e.State.Prepared() && wait > 0 { // The first step only aborted the open transaction.
+		e, err = t.decide(ctx, *req.TransactionalID, wait, init)
 	}
 	if err == nil && e.State.Prepared() {
 		err = metadata.ErrConcurrentTransactions

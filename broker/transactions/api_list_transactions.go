@@ -1,9 +1,9 @@
 package transactions
 
-// ListTransactions (key 66), versions 0 to 2: the ids of this broker, by state and producer id. While one
-// shard is being loaded, nothing is listed.
+// ListTransactions (key 66), versions 0 to 2, lists the transactional ids that this broker coordinates, filtered
+// by state and producer id. While any shard is loading, nothing is listed.
 //
-// Versions: 1 only those begun so long ago (KIP-994); 2 only ids that match a pattern as a whole
+// Versions: 1 a filter by minimum duration (KIP-994); 2 only ids that match a pattern as a whole
 // (KIP-1152).
 
 import (
@@ -21,7 +21,7 @@ func (t *Transactions) ListTransactions(req *kmsg.ListTransactionsRequest) kmsg.
 	return resp
 }
 
-// List is ListTransactions. It also returns why a pattern is rejected, for which the response has no room.
+// List is like ListTransactions, but also returns why a pattern is rejected, for which the response has no field.
 func (t *Transactions) List(req *kmsg.ListTransactionsRequest) (_ kmsg.Response, badPattern error) {
 	resp := req.ResponseKind().(*kmsg.ListTransactionsResponse)
 	ready, all := t.shards.Ready()
@@ -56,7 +56,7 @@ func filterOf(req *kmsg.ListTransactionsRequest, now time.Time) (passes func(tra
 	if err != nil {
 		return nil, err
 	}
-	state, producer := among(req.StateFilters), among(req.ProducerIDFilters)
+	state, producer := anyOf(req.StateFilters), anyOf(req.ProducerIDFilters)
 	return func(e transaction.Entry) bool {
 		return state(e.State.String()) && producer(e.Producer.ID) &&
 			(req.DurationFilterMillis < 0 || now.UnixMilli()-e.StartMillis() > req.DurationFilterMillis) &&
@@ -64,8 +64,8 @@ func filterOf(req *kmsg.ListTransactionsRequest, now time.Time) (passes func(tra
 	}, nil
 }
 
-// among returns a filter that lets these values pass, or all if there are none.
-func among[T comparable](values []T) func(T) bool {
+// anyOf returns a filter that matches the given values, or every value if there are none.
+func anyOf[T comparable](values []T) func(T) bool {
 	set := map[T]bool{}
 	for _, v := range values {
 		set[v] = true

@@ -1,28 +1,29 @@
-// Package transactions implements a broker's part in transactions. It has two.
+// Package transactions implements a broker's two roles in transactions.
 //
-// As the id's broker, which leads the partition of __transaction_state of a transactional id, it
-// drives package transaction: a request becomes a step, the step a record, and a committed decision
-// markers. Kafka calls this the transaction coordinator. Nothing of it goes through Raft.
+// As the transaction coordinator, which leads a transactional id's partition of __transaction_state, the
+// broker drives the state machine of package transaction. A request yields a step (a state transition), the
+// step is appended as a record, and markers are sent once a Prepare record is committed. Raft is not involved.
 //
-// As the leader of a partition, it asks the id's broker before it takes a transaction's first batch.
+// As the leader of a partition, the broker verifies the partition with the transaction coordinator before it
+// appends a transaction's first batch.
 //
-//	producer ── InitProducerId, AddPartitionsToTxn, EndTxn ──► the id's broker ──► __transaction_state
-//	    │                                                       ▲           │        (shard.go)
+//	producer ── InitProducerId, AddPartitionsToTxn, EndTxn ──► transaction coordinator ──► __transaction_state
+//	    │                                                       ▲           │                (shard.go)
 //	    │                          AddPartitionsToTxn (admit.go)│           │WriteTxnMarkers (markers.go)
 //	    └────── Produce, TxnOffsetCommit ──────────────────► a partition's leader
 //
 // # Rules
 //
-//   - A step is decided on the newest entry, committed or not. But nothing follows from it before it
-//     is committed: no answer, not even a refusal, no marker and no event (shard.go).
-//   - A step that is appended is seen through, also if its client has stopped waiting.
-//   - A marker is sent until it is written, or its topic is deleted. A partition without a leader is
-//     waited for. The next broker of the id sends all markers again.
-//   - A marker names the topic's id and the partition's leader epoch, and is written in no other.
-//   - A request that comes while markers are on their way waits for them a little. Kafka answers
-//     CONCURRENT_TRANSACTIONS at once, and so does a strict cluster.
+//   - A step is computed from the newest entry, committed or not. But it has no visible effect before it
+//     is committed: no response, not even a rejection, no marker and no event (shard.go).
+//   - An appended step is carried out even if its client has stopped waiting.
+//   - A marker is resent until it is written or its topic is deleted, and waits if its partition has no
+//     leader. A new transaction coordinator sends all markers again.
+//   - A marker request names the topic id and the partition's leader epoch, and is rejected if either differs.
+//   - A request that arrives while markers are being written waits for them briefly. Kafka returns
+//     CONCURRENT_TRANSACTIONS immediately, and so does a strict cluster.
 //
-// All locks are leaves, and no goroutine is begun that the broker does not join.
+// No lock is held while another is acquired, and the broker waits for every goroutine that is started here.
 //
 // Start reading at api_end_txn.go, then shard.go and markers.go.
 package transactions

@@ -10,9 +10,9 @@ import (
 
 type data = map[string]any
 
-// tell emits the events of a committed step. Each is the cause of the next, from the beginning of a
-// transaction to its end.
-func (s *shard) tell(before transaction.Entry, step transaction.Step) {
+// emitStep emits the events of a committed step. Each event names the previous one as its cause, from the
+// beginning of a transaction to its end.
+func (s *shard) emitStep(before transaction.Entry, step transaction.Step) {
 	last := event.TransactionKey(step.ID)
 	switch step.Cause {
 	case transaction.TakenOver:
@@ -33,11 +33,11 @@ func (s *shard) tell(before transaction.Entry, step transaction.Step) {
 	}
 }
 
-// tellResumed says that this broker finishes what another has decided.
-func (s *shard) tellResumed(e transaction.Entry) {
+// emitResumed reports that this broker finishes a transaction that a previous transaction coordinator prepared.
+func (s *shard) emitResumed(e transaction.Entry) {
 	d := outcome(e)
 	d["resumed"] = true
-	s.emit(event.TransactionPrepared, e, d, s.election())
+	s.emit(event.TransactionPrepared, e, d, s.electionKey())
 }
 
 // reportTooLarge explains a MESSAGE_TOO_LARGE once for each id, because the responses have no room for a message.
@@ -59,7 +59,7 @@ func outcome(prepared transaction.Entry) data {
 func (s *shard) emit(kind event.Kind, e transaction.Entry, d data, because ...event.Key) {
 	p := e.Producer
 	if e.State.Prepared() && e.Last != metadata.NoProducer {
-		p = e.Last // that of the transaction's records, not of its markers
+		p = e.Last // Report the epoch of the transaction's records, not that of its markers.
 	}
 	d["id"], d["producer"], d["epoch"] = e.ID, p.ID, p.Epoch
 	s.t.cfg.Events.Emit(event.Event{
@@ -68,18 +68,18 @@ func (s *shard) emit(kind event.Kind, e transaction.Entry, d data, because ...ev
 	})
 }
 
-// tellLoaded says that the ids have a broker, if there are any.
-func (s *shard) tellLoaded(t *table) {
+// emitLoaded emits a TransactionsLoaded event, unless the shard has no transactional ids.
+func (s *shard) emitLoaded(t *table) {
 	if len(t.entries) == 0 {
 		return
 	}
 	open := t.where(func(e transaction.Entry) bool { return e.State == transaction.Ongoing || e.State.Prepared() })
 	s.t.cfg.Events.Emit(event.Event{
 		Kind: event.TransactionsLoaded, Node: s.t.cfg.Node, Topic: metadata.TransactionsTopic, Part: s.Partition,
-		Because: []event.Key{s.election()}, Data: data{"ids": len(t.entries), "open": len(open), "epoch": s.Epoch},
+		Because: []event.Key{s.electionKey()}, Data: data{"ids": len(t.entries), "open": len(open), "epoch": s.Epoch},
 	})
 }
 
-func (s *shard) election() event.Key {
+func (s *shard) electionKey() event.Key {
 	return event.LeaderKey(metadata.TransactionsTopic, s.Partition, s.Epoch)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/transaction"
 )
 
-// Expire aborts transactions that are overdue and forgets ids that nobody uses, each as often as its
-// config says, until ctx ends. It waits for no replica, and what fails is tried the next time.
+// Expire aborts timed-out transactions and deletes unused transactional ids, each at its configured interval,
+// until ctx ends. It does not wait for replication, and retries failures in the next pass.
 func (t *Transactions) Expire(ctx context.Context) error {
 	timeouts, ids := time.NewTicker(t.cfg.Config().TransactionTimeoutCheck), time.NewTicker(t.cfg.Config().TransactionalIDCheck)
 	defer timeouts.Stop()
@@ -22,7 +22,7 @@ func (t *Transactions) Expire(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-timeouts.C:
 		case <-ids.C:
-			scan = (*shard).forget
+			scan = (*shard).expireIDs
 		}
 		if err := t.cfg.Gate.Pass(); err != nil {
 			return err
@@ -30,7 +30,7 @@ func (t *Transactions) Expire(ctx context.Context) error {
 		ready, _ := t.shards.Ready()
 		for _, s := range ready {
 			if err := scan(s, time.Now()); err != nil {
-				t.cfg.Logger.Warn("transactions that are too old cannot be ended", "partition", s.Partition, "error", err)
+				t.cfg.Logger.Warn("expiring transactions or transactional ids failed", "partition", s.Partition, "error", err)
 			}
 		}
 	}
@@ -41,21 +41,21 @@ func (s *shard) timeOut(now time.Time) (first error) {
 	for _, e := range s.where(func(e transaction.Entry) bool { return e.Overdue(now) }) {
 		out, err := s.write(s.Context, e.ID, false, transaction.Entry.TimeOut)
 		first = cmp.Or(first, err)
-		s.t.cfg.Join.Go(func() { s.seeThrough(out.pending) })
+		s.t.cfg.Join.Go(func() { s.settleWhenCommitted(out.pending) })
 	}
 	return first
 }
 
-// forgetAtOnce is how many ids are forgotten by one write.
-const forgetAtOnce = 256
+// expireBatchSize is the most transactional ids that one write deletes.
+const expireBatchSize = 256
 
-// forget deletes the ids that have expired. It continues after an error, and returns the first one.
-func (s *shard) forget(now time.Time) (first error) {
+// expireIDs deletes the ids that have expired. It continues after an error, and returns the first one.
+func (s *shard) expireIDs(now time.Time) (first error) {
 	expire := func(e transaction.Entry) transaction.Step {
 		return e.Expire(s.t.cfg.Config().TransactionalIDExpiration, transaction.Moment{Now: now})
 	}
 	old := s.where(func(e transaction.Entry) bool { return expire(e).Cause == transaction.Expired })
-	for some := range slices.Chunk(old, forgetAtOnce) {
+	for some := range slices.Chunk(old, expireBatchSize) {
 		pending, err := s.Write(s.Context, func(t *table) (steps []transaction.Step, _ error) {
 			for _, e := range some {
 				newest, _ := t.newest(e.ID)
@@ -66,7 +66,7 @@ func (s *shard) forget(now time.Time) (first error) {
 			return steps, nil
 		})
 		first = cmp.Or(first, err)
-		s.t.cfg.Join.Go(func() { s.seeThrough(pending) })
+		s.t.cfg.Join.Go(func() { s.settleWhenCommitted(pending) })
 	}
 	return first
 }

@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	// markerPatience is how long a leader that is not fenced may take to answer: Kafka's
-	// request.timeout.ms. It is long, because with TV1 a marker that was given up and arrives after all
+	// markerTimeout is how long an unfenced leader may take to respond to WriteTxnMarkers: Kafka's
+	// request.timeout.ms. It is long because, with TV1, a marker that arrives after its request timed out
 	// ends whichever transaction is open by then.
-	markerPatience = 30 * time.Second
+	markerTimeout = 30 * time.Second
 
-	// The pauses between two attempts double, from the one to the other.
+	// The backoff between attempts doubles from shortestPause up to longestPause.
 	shortestPause = 2 * time.Millisecond
 	longestPause  = 250 * time.Millisecond
 )
 
-// beginMarking carries out a committed decision in the background. It is called within View.
-func (s *shard) beginMarking(e transaction.Entry) {
+// startMarkers starts writing the markers of a prepared transaction in the background. It is called within View.
+func (s *shard) startMarkers(e transaction.Entry) {
 	s.marked[e.ID] = nil
 	s.t.cfg.Join.Go(func() { s.finish(e) })
 }
 
-// finish has every partition of a prepared transaction marked, and then completes it. It gives up only
+// finish writes a marker to every partition of a prepared transaction, and then completes it. It gives up only
 // when the leadership ends.
 func (s *shard) finish(e transaction.Entry) {
 	// An image from before this leadership may lack a topic that an earlier leader knew.
@@ -40,50 +40,50 @@ func (s *shard) finish(e transaction.Entry) {
 		p, ok := im.Partition(s.Replica.ID())
 		return ok && p.LeaderEpoch >= s.Epoch
 	})
-	if err != nil || s.mark(e, e.Partitions) != nil {
+	if err != nil || s.writeMarkers(e, e.Partitions) != nil {
 		return
 	}
 	for pause := shortestPause; ; {
 		out, err := s.write(s.Context, e.ID, false, transaction.Entry.Complete)
 		if err == nil {
-			s.seeThrough(out.pending)
+			s.settleWhenCommitted(out.pending)
 			return
 		}
-		if s.rest(&pause) != nil {
+		if s.backoff(&pause) != nil {
 			return
 		}
 	}
 }
 
-// mark returns nil when each of these partitions has its marker or is deleted.
-func (s *shard) mark(e transaction.Entry, partitions []transaction.Partition) error {
+// writeMarkers returns nil when each of these partitions has its marker or is deleted.
+func (s *shard) writeMarkers(e transaction.Entry, partitions []transaction.Partition) error {
 	for pause := shortestPause; ; {
 		im := s.t.cfg.Image()
 		led := byLeader(im, partitions)
 		if len(led) > 1 {
-			return s.markEach(e, led)
+			return s.writeMarkersPerLeader(e, led)
 		}
 		partitions = nil
-		for leader, its := range led {
-			for some := range slices.Chunk(its, markersPerRequest(its, s.t.cfg.Config().SocketRequestMaxBytes)) {
+		for leader, leaderPartitions := range led {
+			for some := range slices.Chunk(leaderPartitions, markersPerRequest(leaderPartitions, s.t.cfg.Config().SocketRequestMaxBytes)) {
 				partitions = append(partitions, s.send(im, leader, e, some)...)
 			}
 		}
 		if len(partitions) == 0 {
 			return nil
 		}
-		if err := s.rest(&pause); err != nil {
+		if err := s.backoff(&pause); err != nil {
 			return err
 		}
 	}
 }
 
-// markEach marks the partitions of several leaders, none of which waits for another.
-func (s *shard) markEach(e transaction.Entry, led map[int32][]transaction.Partition) (err error) {
+// writeMarkersPerLeader writes markers to the partitions of several leaders concurrently.
+func (s *shard) writeMarkersPerLeader(e transaction.Entry, led map[int32][]transaction.Partition) (err error) {
 	var all sync.WaitGroup
 	errs := make(chan error, len(led))
-	for _, its := range led {
-		all.Go(func() { errs <- s.mark(e, its) })
+	for _, leaderPartitions := range led {
+		all.Go(func() { errs <- s.writeMarkers(e, leaderPartitions) })
 	}
 	all.Wait()
 	for range led {
@@ -92,8 +92,8 @@ func (s *shard) markEach(e transaction.Entry, led map[int32][]transaction.Partit
 	return err
 }
 
-// rest pauses before another attempt, and makes the next pause longer.
-func (s *shard) rest(pause *time.Duration) error {
+// backoff sleeps before another attempt, and doubles the next pause.
+func (s *shard) backoff(pause *time.Duration) error {
 	if err := clock.Sleep(s.Context, *pause); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (s *shard) rest(pause *time.Duration) error {
 	return s.t.cfg.Gate.Pass()
 }
 
-// byLeader sorts partitions by their leaders, metadata.NoLeader among them. Deleted ones are left out.
+// byLeader groups partitions by leader, using metadata.NoLeader for those without one. It omits deleted partitions.
 func byLeader(im *metadata.Image, partitions []transaction.Partition) map[int32][]transaction.Partition {
 	led := map[int32][]transaction.Partition{}
 	for _, p := range partitions {
@@ -112,12 +112,12 @@ func byLeader(im *metadata.Image, partitions []transaction.Partition) map[int32]
 	return led
 }
 
-// send asks a leader once, and returns the partitions that still lack their marker.
+// send sends one WriteTxnMarkers request to a leader, and returns the partitions that still lack their marker.
 func (s *shard) send(im *metadata.Image, leader int32, e transaction.Entry, partitions []transaction.Partition) (left []transaction.Partition) {
 	if leader == metadata.NoLeader {
 		return partitions
 	}
-	resp, err := s.t.peers.do(leader, markerRequest(im, e.Marker(s.Epoch), partitions), markerPatience)
+	resp, err := s.t.peers.do(leader, markerRequest(im, e.Marker(s.Epoch), partitions), markerTimeout)
 	if err != nil {
 		return partitions
 	}
@@ -127,9 +127,9 @@ func (s *shard) send(im *metadata.Image, leader int32, e transaction.Entry, part
 	}
 	s.View(func(*table) {
 		for i, p := range partitions {
-			// A partition that knows a later epoch of the producer has nothing open that this marker could
-			// end. Kafka leaves the transaction prepared for ever then. If the reason is that the id has
-			// another broker, this one cannot commit the next step anyway.
+			// A partition that has seen a later producer epoch has no open transaction that this marker could end.
+			// Kafka leaves the transaction prepared forever in that case. If the cause is that another broker has
+			// become the transaction coordinator, this one cannot commit the next step anyway.
 			if errs[i] == nil || errors.Is(errs[i], metadata.ErrInvalidProducerEpoch) {
 				s.marked[e.ID] = append(s.marked[e.ID], p)
 			} else {
@@ -150,7 +150,7 @@ func markersPerRequest(partitions []transaction.Partition, limit int) int {
 	return max(1, (limit-fixed)/(perPartition+longest))
 }
 
-// markerRequest names each partition's topic anew, since each has a leader epoch of its own.
+// markerRequest builds a WriteTxnMarkers request. Each partition gets its own topic entry, to carry its leader epoch.
 func markerRequest(im *metadata.Image, m metadata.Marker, partitions []transaction.Partition) *kmsg.WriteTxnMarkersRequest {
 	marker := kmsg.WriteTxnMarkersRequestMarker{
 		ProducerID: m.ID, ProducerEpoch: m.Epoch, Committed: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch, TransactionVersion: int8(m.Version),

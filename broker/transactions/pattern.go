@@ -6,8 +6,8 @@ import (
 	"regexp/syntax"
 )
 
-// The limits of a pattern in ListTransactions. Parsing takes memory by a pattern's length, compiling and matching by
-// its expanded size: the 7 bytes of a{1000} expand to 1,000 elements.
+// These constants limit a pattern in ListTransactions. The memory for parsing depends on a pattern's length, and that for
+// compiling and matching on its expanded size: the 7 bytes of a{1000} expand to 1,000 elements.
 const (
 	maxPatternBytes    = 1024
 	maxPatternElements = 2048

@@ -12,32 +12,32 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// peers carries requests to brokers. This broker is one of them, so that a fault that names a request catches
-// all of them. Each request has a connection to itself: none waits behind another, and no goroutine has to
-// pass it on.
+// peers sends requests to brokers. Requests to this broker take the same path, so that an injected fault for a
+// request type affects all such requests. Each request in flight has its own connection, so none waits behind
+// another and no extra goroutine is needed.
 type peers struct {
 	cfg Config
 	ctx context.Context // ends with this broker
 
-	mu    sync.Mutex // a leaf
+	mu    sync.Mutex // a leaf lock
 	image *metadata.Image
 	byID  map[int32]*peer
 }
 
-// A peer is a broker under one registration, until it is fenced.
+// A peer holds the connections to one broker in one broker epoch, until that broker is fenced.
 type peer struct {
 	epoch int64
-	alive context.Context // its end closes all connections
+	alive context.Context // canceling it closes all connections
 	end   context.CancelFunc
 	idle  chan *wire.Client
 }
 
-// keptIdle is how many connections to a broker are kept for later requests.
-const keptIdle = 32
+// maxIdleConns is how many connections to a broker are kept for later requests.
+const maxIdleConns = 32
 
-// do sends a request and waits for its answer, for as long as patience allows and the cluster has not given
-// the broker up. After an error the request may still take effect.
-func (p *peers) do(broker int32, req kmsg.Request, patience time.Duration) (kmsg.Response, error) {
+// do sends a request and waits for the response, until the timeout passes or the receiving broker is fenced.
+// After an error the request may still take effect.
+func (p *peers) do(broker int32, req kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
 	to := p.peer(broker)
 	var client *wire.Client
 	select {
@@ -46,7 +46,7 @@ func (p *peers) do(broker int32, req kmsg.Request, patience time.Duration) (kmsg
 		dial := func(ctx context.Context) (net.Conn, error) { return p.cfg.Dial(ctx, broker) }
 		client = wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: p.cfg.Node, OneAtATime: true})
 	}
-	resp, err := client.DoWithin(to.alive, req, patience)
+	resp, err := client.DoWithin(to.alive, req, timeout)
 	select {
 	case to.idle <- client:
 	default:
@@ -59,10 +59,10 @@ func (p *peers) peer(broker int32) *peer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byID[broker] == nil {
-		to := &peer{idle: make(chan *wire.Client, keptIdle)}
+		to := &peer{idle: make(chan *wire.Client, maxIdleConns)}
 		to.alive, to.end = context.WithCancel(p.ctx)
 		b, ok := p.image.Broker(broker)
-		if to.epoch = b.Epoch; !ok || b.Fenced { // the caller's image is a moment older
+		if to.epoch = b.Epoch; !ok || b.Fenced { // The caller chose the broker from a slightly older image.
 			to.end()
 			return to
 		}
@@ -71,7 +71,7 @@ func (p *peers) peer(broker int32) *peer {
 	return p.byID[broker]
 }
 
-// follow gives up the requests to brokers that the cluster has given up: others lead in their place.
+// follow cancels the requests to brokers that were fenced, removed or restarted, because their partitions get new leaders.
 func (p *peers) follow(im *metadata.Image) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

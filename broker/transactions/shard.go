@@ -17,8 +17,8 @@ import (
 type shard struct {
 	*shards.Shard[table, transaction.Step]
 	t *Transactions
-	// marked has every id whose markers are being sent, with the partitions that have theirs. It is
-	// guarded as the table is, by View and Write.
+	// marked maps each transactional id whose markers are being sent to the partitions that already have
+	// theirs. Like the table, it is accessed only within View and Write.
 	marked map[string][]transaction.Partition
 }
 
@@ -26,31 +26,31 @@ func (t *Transactions) newShard(l *shards.Leadership) *shard {
 	return &shard{Shard: shards.NewShard(l, format), t: t, marked: map[string][]transaction.Partition{}}
 }
 
-// OnLoad finishes the transactions that an earlier broker of their ids has decided.
+// OnLoad finishes the transactions that a previous transaction coordinator prepared.
 func (s *shard) OnLoad() {
 	s.View(func(t *table) {
-		s.tellLoaded(t)
+		s.emitLoaded(t)
 		for _, e := range t.where(func(e transaction.Entry) bool { return e.State.Prepared() }) {
 			if _, ours := s.marked[e.ID]; !ours && guard.MarkAgain.Holds() {
-				s.tellResumed(e)
-				s.beginMarking(e)
+				s.emitResumed(e)
+				s.startMarkers(e)
 			}
 		}
 	})
 }
 
-// A decision is a method of [transaction.Entry], with the arguments of a request.
+// A decision computes the next step of an entry. It is a method of [transaction.Entry], bound to a request's arguments.
 type decision func(transaction.Entry, transaction.Moment) (transaction.Step, error)
 
-// decided is the outcome of a decision, of which nobody may be told before offset is committed.
-type decided struct {
-	entry   transaction.Entry
-	refusal error
-	offset  int64           // of the id's newest record; -1 if that is committed
-	pending *shards.Pending // nil if nothing was written
+// A decisionResult is the outcome of a decision. It must not be sent to a client before offset is committed.
+type decisionResult struct {
+	entry     transaction.Entry
+	rejection error
+	offset    int64           // of the id's newest record; -1 if that is committed
+	pending   *shards.Pending // nil if nothing was written
 }
 
-// step makes a decision, and returns when that is committed, or what it was refused by.
+// step runs a decision, and returns once the new entry, or the entry that caused a rejection, is committed.
 func (s *shard) step(ctx context.Context, id string, d decision) (transaction.Entry, error) {
 	out, err := s.write(ctx, id, s.t.cfg.Config().Strict, d)
 	switch {
@@ -59,7 +59,7 @@ func (s *shard) step(ctx context.Context, id string, d decision) (transaction.En
 	case err != nil || !guard.AnswerAfterPrepare.Holds():
 	case out.pending != nil:
 		if err = out.pending.Await(ctx); err != nil {
-			s.t.cfg.Join.Go(func() { s.seeThrough(out.pending) })
+			s.t.cfg.Join.Go(func() { s.settleWhenCommitted(out.pending) })
 		}
 	case out.offset >= 0:
 		err = s.AwaitCommitted(ctx, out.offset+1)
@@ -68,12 +68,12 @@ func (s *shard) step(ctx context.Context, id string, d decision) (transaction.En
 		return transaction.Entry{}, err
 	}
 	s.settle(out.offset)
-	return out.entry, out.refusal
+	return out.entry, out.rejection
 }
 
-// write makes a decision and appends its step, if it has one. With oneAtATime, which is Kafka's way,
-// it fails while the step before is not committed.
-func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decision) (out decided, err error) {
+// write runs a decision and appends its step, if there is one. With oneAtATime it fails, as Kafka does,
+// while the id's previous step is not committed.
+func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decision) (out decisionResult, err error) {
 	at := transaction.Moment{FreshID: -1}
 	for {
 		out.pending, err = s.Write(ctx, func(t *table) ([]transaction.Step, error) {
@@ -82,8 +82,8 @@ func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decisio
 				return nil, fmt.Errorf("%w: the last step of %q is not committed", metadata.ErrConcurrentTransactions, id)
 			}
 			at.Now, at.Level = time.Now(), s.t.cfg.Image().TransactionVersion()
-			step, refusal := d(before, at)
-			out = decided{entry: step.Entry, refusal: refusal, offset: offset}
+			step, rejection := d(before, at)
+			out = decisionResult{entry: step.Entry, rejection: rejection, offset: offset}
 			switch {
 			case step.Cause == transaction.Unchanged:
 				return nil, nil
@@ -95,7 +95,7 @@ func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decisio
 		if out.pending != nil {
 			out.offset = out.pending.Offset()
 		}
-		if err != nil || !errors.Is(out.refusal, transaction.ErrNeedsFreshID) {
+		if err != nil || !errors.Is(out.rejection, transaction.ErrNeedsFreshID) {
 			return out, err
 		}
 		if at.FreshID, err = s.t.freshID(ctx); err != nil {
@@ -104,21 +104,21 @@ func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decisio
 	}
 }
 
-// seeThrough settles a write for which no client waits, whenever it is committed.
-func (s *shard) seeThrough(p *shards.Pending) {
+// settleWhenCommitted waits until a write that no client waits for is committed, and then calls settle.
+func (s *shard) settleWhenCommitted(p *shards.Pending) {
 	if p != nil && p.Survives() {
 		s.settle(p.Offset())
 	}
 }
 
-// settle does what follows from the steps up to an offset, which is committed: once for each step,
-// and in their order, whoever calls it first.
+// settle emits the events and starts the markers for the steps up to a committed offset. Each step is
+// handled once and in order, by the first call that covers it.
 func (s *shard) settle(offset int64) {
 	s.View(func(t *table) {
 		t.commit(offset, func(before transaction.Entry, step transaction.Step) {
-			s.tell(before, step)
+			s.emitStep(before, step)
 			if step.State.Prepared() {
-				s.beginMarking(step.Entry)
+				s.startMarkers(step.Entry)
 			} else {
 				delete(s.marked, step.ID)
 			}
@@ -126,9 +126,9 @@ func (s *shard) settle(offset int64) {
 	})
 }
 
-// awaitIdle waits until the next step of an id would not be refused as concurrent. It returns false if
-// it is late first.
-func (s *shard) awaitIdle(ctx context.Context, id string, late time.Time) bool {
+// awaitIdle waits until the next step of an id would not be rejected with CONCURRENT_TRANSACTIONS. It returns
+// false if the deadline passes or ctx ends first.
+func (s *shard) awaitIdle(ctx context.Context, id string, deadline time.Time) bool {
 	for {
 		var changed <-chan struct{}
 		s.View(func(t *table) {
@@ -141,7 +141,7 @@ func (s *shard) awaitIdle(ctx context.Context, id string, late time.Time) bool {
 		}
 		select {
 		case <-changed:
-		case <-time.After(time.Until(late)):
+		case <-time.After(time.Until(deadline)):
 			return false
 		case <-ctx.Done():
 			return false

@@ -2,8 +2,7 @@ package transactions
 
 import "github.com/brokersim/brokersim/transaction"
 
-// A Status is what is committed, at one moment, about the ids of a partition of __transaction_state
-// that this broker leads.
+// A Status is a snapshot of the committed entries in a partition of __transaction_state that this broker leads.
 type Status struct {
 	Partition   int32
 	LeaderEpoch int32

@@ -9,14 +9,14 @@ import (
 	"github.com/brokersim/brokersim/transaction"
 )
 
-// A table is what the records of a partition of __transaction_state add up to.
+// A table is the state that results from the records of a partition of __transaction_state.
 type table struct {
-	// entries are the committed ones.
+	// entries holds the committed entry of each transactional id.
 	entries map[string]transaction.Entry
-	// ahead are the steps that are appended and not known to be committed, oldest first.
-	ahead []appended
-	// busy has a channel for each id that somebody waits for. The id's next change closes it.
-	busy map[string]chan struct{}
+	// uncommitted holds the steps that are appended and not known to be committed, oldest first.
+	uncommitted []appended
+	// waiters has a channel for each id that a request waits for. The id's next change closes it.
+	waiters map[string]chan struct{}
 }
 
 // appended is a step with the offset of its record.
@@ -25,7 +25,7 @@ type appended struct {
 	offset int64
 }
 
-// format is that of __transaction_state. A step that is read back has no cause.
+// format is the record format of __transaction_state. A step that is loaded from the log has the cause Unchanged.
 var format = shards.Format[table, transaction.Step]{
 	NoOp:   transaction.Unknown("").Key(),
 	Encode: func(s transaction.Step) record.KeyValue { return record.KeyValue{Key: s.Key(), Value: s.Value()} },
@@ -39,7 +39,7 @@ var format = shards.Format[table, transaction.Step]{
 			t.put(s.Entry)
 			return
 		}
-		t.ahead = append(t.ahead, appended{s, offset})
+		t.uncommitted = append(t.uncommitted, appended{s, offset})
 		t.wake(s.ID)
 	},
 }
@@ -66,25 +66,25 @@ func (t *table) committed(id string) transaction.Entry {
 // newest returns the entry on which the next step is decided, and the offset of its record, or -1 if
 // that is committed.
 func (t *table) newest(id string) (e transaction.Entry, offset int64) {
-	for i := len(t.ahead) - 1; i >= 0; i-- {
-		if a := &t.ahead[i]; a.ID == id {
+	for i := len(t.uncommitted) - 1; i >= 0; i-- {
+		if a := &t.uncommitted[i]; a.ID == id {
 			return a.Entry, a.offset
 		}
 	}
 	return t.committed(id), -1
 }
 
-// commit takes over the steps up to an offset, in order, and calls each for every one of them.
+// commit moves the uncommitted steps up to an offset into entries, in order, and calls each for every one of them.
 func (t *table) commit(offset int64, each func(before transaction.Entry, s transaction.Step)) {
 	n := 0
-	for ; n < len(t.ahead) && t.ahead[n].offset <= offset; n++ {
-		s := t.ahead[n].Step
+	for ; n < len(t.uncommitted) && t.uncommitted[n].offset <= offset; n++ {
+		s := t.uncommitted[n].Step
 		before := t.committed(s.ID)
 		t.put(s.Entry)
 		t.wake(s.ID)
 		each(before, s)
 	}
-	t.ahead = slices.Delete(t.ahead, 0, n)
+	t.uncommitted = slices.Delete(t.uncommitted, 0, n)
 }
 
 // where returns the committed entries that satisfy a condition, by id.
@@ -100,18 +100,18 @@ func (t *table) where(cond func(transaction.Entry) bool) (entries []transaction.
 
 // changed returns a channel that is closed when the next step of an id is appended or committed.
 func (t *table) changed(id string) <-chan struct{} {
-	if t.busy == nil {
-		t.busy = map[string]chan struct{}{}
+	if t.waiters == nil {
+		t.waiters = map[string]chan struct{}{}
 	}
-	if t.busy[id] == nil {
-		t.busy[id] = make(chan struct{})
+	if t.waiters[id] == nil {
+		t.waiters[id] = make(chan struct{})
 	}
-	return t.busy[id]
+	return t.waiters[id]
 }
 
 func (t *table) wake(id string) {
-	if c := t.busy[id]; c != nil {
+	if c := t.waiters[id]; c != nil {
 		close(c)
-		delete(t.busy, id)
+		delete(t.waiters, id)
 	}
 }

@@ -22,11 +22,11 @@ type Config struct {
 	Dial func(ctx context.Context, broker int32) (net.Conn, error)
 	// ProducerID returns an id that was never given out.
 	ProducerID func(ctx context.Context) (int64, error)
-	// EnsureOffsetsTopic has __consumer_offsets created, if it does not exist.
+	// EnsureOffsetsTopic creates __consumer_offsets if it does not exist.
 	EnsureOffsetsTopic func(ctx context.Context) error
 }
 
-// Transactions is this broker's part in transactions.
+// Transactions is this broker's transaction coordinator. It also verifies the batches of partitions that the broker leads.
 //
 // Its goroutines are one for each shard that is being loaded, one for each leader that a decided
 // transaction waits for, one for each step that no client waits for, and the one that calls Expire.
@@ -45,11 +45,11 @@ func New(ctx context.Context, cfg Config) *Transactions {
 	return t
 }
 
-// EnsureTopic has __transaction_state created if the topic does not exist yet; see
+// EnsureTopic creates __transaction_state if the topic does not exist yet; see
 // [shards.Shards.EnsureTopic].
 func (t *Transactions) EnsureTopic(ctx context.Context) error { return t.shards.EnsureTopic(ctx) }
 
-// Follow brings the shards in line with im, before im is published. It never waits.
+// Follow starts and stops shards to match the leaders in im, before im is published. It never blocks.
 func (t *Transactions) Follow(im *metadata.Image) {
 	t.shards.Follow(im.TopicByName(metadata.TransactionsTopic))
 	t.peers.follow(im)
@@ -63,27 +63,27 @@ func (t *Transactions) shardOf(ctx context.Context, id string) (*shard, error) {
 	return t.shards.Loaded(ctx, id)
 }
 
-// markersWait is how long a request waits for the transaction before it to be complete: Kafka's
-// add.partitions.to.txn.retry.backoff.max.ms. There only a partition's leader waits.
-const markersWait = 100 * time.Millisecond
+// markerWaitLimit is how long a request waits for the previous transaction to complete. It corresponds to Kafka's
+// add.partitions.to.txn.retry.backoff.max.ms, but in Kafka only a partition's leader waits.
+const markerWaitLimit = 100 * time.Millisecond
 
-// clientsWait returns how long that is for the request of a client.
-func (t *Transactions) clientsWait() time.Duration {
+// clientMarkerWait returns how long a client's request waits for the previous transaction to complete.
+func (t *Transactions) clientMarkerWait() time.Duration {
 	if t.cfg.Config().Strict {
 		return 0
 	}
-	return markersWait
+	return markerWaitLimit
 }
 
-// decide takes a step of an id, and returns the entry when that is committed. While the id is busy,
-// it waits for as long as patience allows.
-func (t *Transactions) decide(ctx context.Context, id string, patience time.Duration, d decision) (transaction.Entry, error) {
+// decide runs a decision for a transactional id, and returns the entry once it is committed. If the decision
+// would fail with CONCURRENT_TRANSACTIONS, decide first waits up to timeout.
+func (t *Transactions) decide(ctx context.Context, id string, timeout time.Duration, d decision) (transaction.Entry, error) {
 	s, err := t.shardOf(ctx, id)
 	if err != nil {
 		return transaction.Entry{}, err
 	}
-	for late := time.Now().Add(patience); ; {
-		idle := patience > 0 && s.awaitIdle(ctx, id, late)
+	for deadline := time.Now().Add(timeout); ; {
+		idle := timeout > 0 && s.awaitIdle(ctx, id, deadline)
 		if e, err := s.step(ctx, id, d); !idle || !errors.Is(err, metadata.ErrConcurrentTransactions) {
 			return e, err
 		}
@@ -93,7 +93,7 @@ func (t *Transactions) decide(ctx context.Context, id string, patience time.Dura
 // producerIDWait bounds the wait for a new block of ids.
 const producerIDWait = 5 * time.Second
 
-// freshID returns a producer id that nobody has had. Its error is Kafka's, after which clients ask again.
+// freshID returns an unused producer id. Like Kafka, it fails with COORDINATOR_LOAD_IN_PROGRESS, which clients retry.
 func (t *Transactions) freshID(ctx context.Context) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, producerIDWait)
 	defer cancel()
