@@ -10,37 +10,37 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A client is a consumer: it joins, syncs, works on its partitions, and behaves like Kafka's own
-// clients when a request is refused.
+// A client is a simulated consumer: it joins, syncs, owns partitions, and behaves like Kafka's own
+// clients when a request is rejected.
 type client struct {
-	w        *world
-	name     string
-	lives    int // number of processes so far
-	instance string
-	session  time.Duration
-	timeout  time.Duration // time to rejoin
-	coop     bool          // gives up partitions one by one (KIP-429), instead of all of them at a rebalance
-	protocol []Protocol    // nil if it is to be derived
-	kind     string        // protocol type
-	version  int           // of JoinGroup
+	w         *harness
+	name      string
+	processes int // number of processes so far
+	instance  string
+	session   time.Duration
+	timeout   time.Duration // time to rejoin
+	coop      bool          // gives up partitions one by one (KIP-429), instead of all of them at a rebalance
+	protocol  []Protocol    // nil if it is to be derived
+	kind      string        // protocol type
+	version   int           // of JoinGroup
 
-	id         string // "" if it has none
-	made       string // the id that the group's broker made for the current join
-	asked      Join   // the newest join
-	before     Join   // that of the previous process
-	generation int32
-	leads      bool
-	roll       []JoinedMember
-	chosen     string // the generation's protocol
-	owned      []string
-	stale      bool // it has reported partitions as its own, and given them up since
-	phase      phase
+	id           string // "" if it has none
+	newID        string // the id that the group coordinator generated for the current join
+	lastJoin     Join   // the newest join
+	previousJoin Join   // the last join of the previous process
+	generation   int32
+	leads        bool
+	members      []JoinedMember
+	chosen       string // the generation's protocol
+	owned        []string
+	stale        bool // it has reported partitions as its own, and given them up since
+	phase        phase
 }
 
 type phase byte
 
 const (
-	outside phase = iota // has to join
+	mustJoin phase = iota // has to join
 	joining
 	joined // has to sync
 	syncing
@@ -48,7 +48,7 @@ const (
 	leaving
 )
 
-func (w *world) client(name string) *client {
+func (w *harness) client(name string) *client {
 	i := slices.IndexFunc(w.clients, func(c *client) bool { return c.name == name })
 	if i < 0 {
 		w.clients = append(w.clients, &client{
@@ -78,36 +78,36 @@ func (c *client) join() {
 	}
 	c.phase = joining
 	if c.id == "" {
-		c.lives++
-		c.made = c.w.newMemberID(c.name, c.lives)
+		c.processes++
+		c.newID = c.w.newMemberID(c.name, c.processes)
 	}
 	c.sendJoin(c.id)
 }
 
-// again sends the same request again, as the group's broker does if it hears no answer.
-func (c *client) again() {
+// resendJoin sends the same join again, as the group coordinator does if it gets no response.
+func (c *client) resendJoin() {
 	c.abandon()
 	c.phase = joining
 	c.sendJoin("")
 }
 
-// late lets a copy of the previous process's last join arrive, for which nobody waits.
-func (c *client) late() {
+// sendStaleJoin delivers a delayed copy of the previous process's last join. No client waits for the response.
+func (c *client) sendStaleJoin() {
 	c.w.send(nil, func(t Token) Request {
-		r := c.before
+		r := c.previousJoin
 		r.Token = t
 		return r
 	})
 }
 
 func (c *client) sendJoin(id string) {
-	c.asked = Join{
-		MemberID: id, NewMemberID: c.made, Instance: c.instance, ClientID: c.name,
+	c.lastJoin = Join{
+		MemberID: id, NewMemberID: c.newID, Instance: c.instance, ClientID: c.name,
 		SessionTimeout: c.session, RebalanceTimeout: c.timeout, ProtocolType: c.kind, Protocols: c.protocols(),
 		IDRequired: c.version >= 4, SkipsAssignment: c.version >= 9,
 	}
 	c.w.send(c, func(t Token) Request {
-		r := c.asked
+		r := c.lastJoin
 		r.Token = t
 		return r
 	})
@@ -136,23 +136,23 @@ func (c *client) leave() {
 func (c *client) commit() error {
 	err := c.w.commitOffsets(Commit{MemberID: c.id, Instance: c.instance, Generation: c.generation})
 	if err == nil && c.w.group != nil {
-		c.w.take(c.w.group.Handle(Alive{c.id, c.instance}, c.w.now))
+		c.w.apply(c.w.group.Handle(Alive{c.id, c.instance}, c.w.now))
 	}
 	return err
 }
 
-// restart ends the process and begins another one, which knows nothing.
+// restart replaces the client's process with a new one that has no state.
 func (c *client) restart() {
 	c.abandon()
-	c.before = c.asked
+	c.previousJoin = c.lastJoin
 	c.forget()
 }
 
 func (c *client) forget() {
-	c.id, c.generation, c.owned, c.phase, c.leads, c.roll = "", -1, nil, outside, false, nil
+	c.id, c.generation, c.owned, c.phase, c.leads, c.members = "", -1, nil, mustJoin, false, nil
 }
 
-// abandon stops waiting: the client does not hear any further answers.
+// abandon stops waiting, so the client receives no responses to its outstanding requests.
 func (c *client) abandon() {
 	for _, token := range c.w.waiting() {
 		if call := c.w.calls[token]; call.by == c {
@@ -161,39 +161,39 @@ func (c *client) abandon() {
 	}
 }
 
-// lost is called when a request gets no answer.
+// lost is called when a request gets no response.
 func (c *client) lost(r Request) {
 	switch r.(type) {
 	case Join:
-		c.phase = outside
+		c.phase = mustJoin
 	case Sync:
-		c.phase = outside
+		c.phase = mustJoin
 	case Leave:
 		c.forget()
 	}
 }
 
-// hear processes an answer.
-func (c *client) hear(r Request, a Answer) {
+// receive processes a response.
+func (c *client) receive(r Request, a Answer) {
 	if h, ok := r.(Heartbeat); ok && (c.phase != working || h.MemberID != c.id || h.Generation != c.generation) {
 		return // it belongs to an earlier membership or generation
 	}
 	switch {
 	case errors.Is(a.Err, metadata.ErrMemberIDRequired):
-		c.id, c.phase = a.Reply.(JoinReply).MemberID, outside
+		c.id, c.phase = a.Reply.(JoinReply).MemberID, mustJoin
 	case errors.Is(a.Err, metadata.ErrUnknownMemberID), errors.Is(a.Err, metadata.ErrFencedInstanceID),
 		errors.Is(a.Err, metadata.ErrGroupMaxSizeReached):
 		c.forget()
 	case errors.Is(a.Err, metadata.ErrIllegalGeneration):
-		c.generation, c.owned, c.phase = -1, nil, outside
+		c.generation, c.owned, c.phase = -1, nil, mustJoin
 	case a.Err != nil:
-		c.phase = outside // the client has not lost anything yet
+		c.phase = mustJoin // the client has not lost anything yet
 	default:
-		c.obey(r, a)
+		c.applyReply(r, a)
 	}
 }
 
-func (c *client) obey(r Request, a Answer) {
+func (c *client) applyReply(r Request, a Answer) {
 	switch reply := a.Reply.(type) {
 	case JoinReply:
 		if c.generation >= 0 && reply.Generation > c.generation+1 {
@@ -201,12 +201,12 @@ func (c *client) obey(r Request, a Answer) {
 		}
 		c.chosen = reply.Protocol
 		c.id, c.generation, c.phase = reply.MemberID, reply.Generation, joined
-		c.leads, c.roll = reply.Leader == reply.MemberID && !reply.SkipAssignment, reply.Members
+		c.leads, c.members = reply.Leader == reply.MemberID && !reply.SkipAssignment, reply.Members
 	case SyncReply:
 		before := c.owned
 		c.owned, c.phase = partitions(reply.Assignment), working
 		if c.stale || c.coop && slices.ContainsFunc(before, func(p string) bool { return !slices.Contains(c.owned, p) }) {
-			c.phase = outside // the client gave something up: another member may get it in the next rebalance
+			c.phase = mustJoin // the client gave something up: another member may get it in the next rebalance
 		}
 		c.stale = false
 	default:
@@ -217,17 +217,17 @@ func (c *client) obey(r Request, a Answer) {
 }
 
 // assign does what a group leader does: it gives every partition to one member. Cooperative members
-// keep what they own, and a partition that moves belongs to nobody for one generation.
+// keep what they own, and a partition that moves has no owner for one generation.
 func (c *client) assign(count int) []Assignment {
-	assignments := make([]Assignment, len(c.roll))
-	given := make([][]string, len(c.roll))
+	assignments := make([]Assignment, len(c.members))
+	given := make([][]string, len(c.members))
 	for p := range count {
-		if len(c.roll) == 0 {
+		if len(c.members) == 0 {
 			return nil // the client is not the group leader
 		}
-		i := p % len(c.roll)
+		i := p % len(c.members)
 		if c.coop {
-			owner := slices.IndexFunc(c.roll, func(m JoinedMember) bool {
+			owner := slices.IndexFunc(c.members, func(m JoinedMember) bool {
 				return slices.Contains(partitions(m.Metadata), strconv.Itoa(p))
 			})
 			if owner >= 0 && owner != i {
@@ -236,7 +236,7 @@ func (c *client) assign(count int) []Assignment {
 		}
 		given[i] = append(given[i], strconv.Itoa(p))
 	}
-	for i, m := range c.roll {
+	for i, m := range c.members {
 		assignments[i] = Assignment{m.ID, strings.Join(given[i], ",")}
 	}
 	return assignments

@@ -2,32 +2,32 @@ package consumergroup
 
 import "time"
 
-// A clock is the time of a group. It stands still while a proposal is under way, because no member
-// is heard, and while the group's broker is silent, because no member can send anything. So no
-// timeout expires meanwhile. The clock may go back a little when the silence is noticed late. All
+// A clock keeps the time of a group. It is paused while a proposal is in flight, because no request is
+// handled, and while the group coordinator is unreachable, because no request can arrive. So no timeout
+// expires meanwhile. The clock may go back a little when the unreachability is noticed late. All
 // deadlines are kept in the group's time.
 type clock struct {
 	behind  time.Duration // by how much it is behind the real time
 	stopped time.Time     // when it was stopped, in real time
-	reasons stop
+	reasons pauseReason
 }
 
-// A stop is a reason to stand still.
-type stop byte
+// A pauseReason is a bit that says why the clock is paused.
+type pauseReason byte
 
 const (
-	proposing stop = 1 << iota
-	silent
+	proposing pauseReason = 1 << iota
+	brokerUnreachable
 )
 
-func (c *clock) stop(why stop, at time.Time) {
+func (c *clock) stop(why pauseReason, at time.Time) {
 	if c.reasons == 0 || at.Before(c.stopped) {
 		c.stopped = at
 	}
 	c.reasons |= why
 }
 
-func (c *clock) start(why stop, now time.Time) {
+func (c *clock) start(why pauseReason, now time.Time) {
 	if c.reasons&why == 0 {
 		return
 	}
@@ -37,7 +37,7 @@ func (c *clock) start(why stop, now time.Time) {
 	}
 }
 
-// at returns the group's time at a moment.
+// at converts a real time to the group's time.
 func (c *clock) at(now time.Time) time.Time {
 	if c.reasons != 0 {
 		now = c.stopped
@@ -45,8 +45,8 @@ func (c *clock) at(now time.Time) time.Time {
 	return now.Add(-c.behind)
 }
 
-// real returns the moment at which the group's time will be t, if the clock keeps running; zero if
-// it stands still or t is zero.
+// real returns the real time at which the group's time will be t, if the clock keeps running; zero if
+// the clock is paused or t is zero.
 func (c *clock) real(t time.Time) time.Time {
 	if c.reasons != 0 || t.IsZero() {
 		return time.Time{}

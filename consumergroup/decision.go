@@ -4,7 +4,7 @@ import "time"
 
 // A Decision tells the caller what follows from an event.
 type Decision struct {
-	// Answers are for requests, the current one or earlier ones.
+	// Answers are the responses to send, to the current request or to earlier ones.
 	Answers []Answer
 	// Propose must be committed as one entry; report the outcome with Committed, Failed or Close.
 	// There is only one proposal at a time: until its outcome is known, nothing else is decided.
@@ -13,11 +13,11 @@ type Decision struct {
 	Next time.Time
 }
 
-// An Answer ends the wait of one request.
+// An Answer is the response to one request.
 type Answer struct {
 	To Token
-	// Offset is the newest metadata offset that the answer shows. The group's broker passes on the
-	// answer once it has replayed up to there.
+	// Offset is the newest offset of the metadata log that the response reflects. The group coordinator
+	// returns the response once it has replayed up to there.
 	Offset int64
 	Err    error // one of Kafka's errors, from package metadata; nil if the request succeeded
 	Reply  Reply // the reply for the request's type; nil if Err says everything

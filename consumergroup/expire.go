@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// expire makes due timeouts take effect, the earliest first.
+// expire handles the timeouts that are due, the earliest first.
 func (g *Group) expire() {
 	for {
-		due := g.next()
+		due := g.nextDeadline()
 		if due.IsZero() || g.now.Before(due) {
 			return
 		}
@@ -16,7 +16,7 @@ func (g *Group) expire() {
 	}
 }
 
-// expireAt ends one wait that is due at the given time. Each call ends one, or moves it past now.
+// expireAt handles one timeout that is due at the given time. Each call removes a deadline, or moves it past now.
 func (g *Group) expireAt(due time.Time) {
 	for _, m := range g.members {
 		if m.expires() && m.deadline.Equal(due) {
@@ -38,8 +38,8 @@ func (g *Group) expireAt(due time.Time) {
 	g.syncTimedOut()
 }
 
-// next returns when the next wait ends, in the group's time; zero if there is none.
-func (g *Group) next() (first time.Time) {
+// nextDeadline returns the earliest deadline, in the group's time; zero if there is none.
+func (g *Group) nextDeadline() (first time.Time) {
 	earlier := func(t time.Time) {
 		if !t.IsZero() && (first.IsZero() || t.Before(first)) {
 			first = t
@@ -58,7 +58,7 @@ func (g *Group) next() (first time.Time) {
 	return first
 }
 
-// sessionEnded removes a member that was silent for too long.
+// sessionEnded removes a member whose session has timed out.
 func (g *Group) sessionEnded(m *member) {
 	g.remove(Silent, m)
 	if g.state == Stable || g.state == CompletingRebalance {
@@ -68,8 +68,8 @@ func (g *Group) sessionEnded(m *member) {
 	g.completeIfJoined()
 }
 
-// syncTimedOut removes the members that joined the generation and never asked for their assignment:
-// nobody works on their partitions.
+// syncTimedOut removes the members that joined the generation but never sent a Sync, because their
+// partitions are not being consumed.
 func (g *Group) syncTimedOut() {
 	g.syncDeadline = time.Time{}
 	var gone []*member

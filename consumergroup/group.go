@@ -7,17 +7,17 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// A Group is the life of one group on the active coordinator: it is told what happens, with the
-// time, and returns what follows. As in Kafka, a decision takes effect in it at once, but nobody is
-// told before it is committed. While a proposal is under way, requests wait. A Group is not safe
-// for concurrent use.
+// A Group is the state machine of one group on the active coordinator. Its methods take an event and the
+// current time, and return a Decision. As in Kafka, a change takes effect in memory immediately, but no
+// response reflects it before it is committed. While a proposal is in flight, requests wait. A Group is not
+// safe for concurrent use.
 type Group struct {
-	id     string
-	config Config
-	facts  *Facts // what is committed; nil if the group does not exist
-	offset int64  // of the newest committed fact
+	id        string
+	config    Config
+	committed *Facts // the committed group metadata; nil if the group does not exist
+	offset    int64  // metadata offset of the newest committed record
 
-	// The decided state: the facts, plus what was recorded since.
+	// The current state: the committed metadata, plus the changes that were recorded since.
 	exists                         bool
 	state                          State
 	generation                     int32
@@ -26,38 +26,38 @@ type Group struct {
 	members                        []*member // in the order in which they joined
 	byID                           map[string]*member
 
-	// The state that exists only here and is lost with the coordinator.
-	pending      []pendingMember // were given a member id and have not joined with it yet
-	initial      bool            // this rebalance began Empty: it ends with its delay, not when the last member has joined
-	newcomer     bool            // somebody joined since the initial delay began
-	delay        time.Duration   // the current delay
-	delayLeft    time.Duration   // by how much it may still be extended
-	joinDeadline time.Time       // zero if no member has to join
-	syncDeadline time.Time       // zero if all members have synced
+	// The state that is kept only in memory and is lost in a failover.
+	pending           []pendingMember // were given a member id and have not joined with it yet
+	initial           bool            // this rebalance began in state Empty, so it ends with the initial delay, not with the last join
+	joinedDuringDelay bool            // a new member joined during the current initial delay
+	delay             time.Duration   // the current delay
+	delayLeft         time.Duration   // by how much it may still be extended
+	joinDeadline      time.Time       // zero if no member has to join
+	syncDeadline      time.Time       // zero if all members have synced
 
-	time     clock
-	heard    time.Time // when the group's broker was last certainly there, in real time
-	now      time.Time // the group's time of the current event
-	batch    []Fact    // recorded, but not proposed yet
-	out      []Answer  // answers of the current event
-	held     []Answer  // answers that may show what is proposed
-	proposed []Fact
-	queue    []Request // requests that arrived since the proposal
-	moved    bool      // the group moved to another broker while a proposal was under way
+	time          clock
+	lastReachable time.Time // when the group coordinator was last known to be reachable, in real time
+	now           time.Time // the group's time of the current event
+	batch         []Fact    // recorded, but not proposed yet
+	out           []Answer  // responses of the current event
+	held          []Answer  // responses that wait for the proposal to be committed
+	proposed      []Fact
+	queue         []Request // requests that arrived since the proposal
+	moved         bool      // the group coordinator changed while a proposal was in flight
 }
 
-// Rebuild creates a group from its committed facts, on a coordinator that has just become active:
-// the same generation, a full session for every member, and no waiting requests. Nil facts stand
+// Rebuild creates a group from its committed metadata, on a coordinator that has just become active:
+// the same generation, a full session for every member, and no waiting requests. facts is nil
 // for a group that does not exist yet.
 func Rebuild(id string, config Config, facts *Facts, offset int64, now time.Time) (*Group, Decision) {
-	g := &Group{id: id, config: config, byID: map[string]*member{}, facts: facts, offset: offset}
+	g := &Group{id: id, config: config, byID: map[string]*member{}, committed: facts, offset: offset}
 	g.restart(now)
 	return g, g.decide(now)
 }
 
-// Handle processes a request. The answer may be part of a later decision.
+// Handle processes a request. The response may be part of a later decision.
 func (g *Group) Handle(r Request, now time.Time) Decision {
-	g.heard = now
+	g.lastReachable = now
 	if g.proposed != nil {
 		g.queue = append(g.queue, r)
 		return Decision{}
@@ -74,7 +74,7 @@ func (g *Group) handle(r Request) {
 	case Sync:
 		g.sync(r)
 	case Heartbeat:
-		g.answer(r.Token, g.heartbeat(r), nil)
+		g.respond(r.Token, g.heartbeat(r), nil)
 	case Alive:
 		g.alive(r)
 	case Leave:
@@ -82,33 +82,33 @@ func (g *Group) handle(r Request) {
 	}
 }
 
-// Tick makes the deadlines that have passed take effect.
+// Tick handles the deadlines that have passed.
 func (g *Group) Tick(now time.Time) Decision { return g.decide(now) }
 
-// Freeze makes the group's time stand still since a moment, which is not after now, because the group's
-// broker is silent or fenced: its members cannot be heard.
+// Freeze pauses the group's clock as of since, which must not be in the future. Call it when the group
+// coordinator is unreachable or fenced, because the members' requests cannot arrive then.
 func (g *Group) Freeze(since time.Time) {
-	if since.Before(g.heard) {
-		since = g.heard
+	if since.Before(g.lastReachable) {
+		since = g.lastReachable
 	}
 	if guard.StandStill.Holds() {
-		g.time.stop(silent, since)
+		g.time.stop(brokerUnreachable, since)
 	}
 }
 
-// Thaw makes the group's time go on.
+// Thaw resumes the group's clock after Freeze.
 func (g *Group) Thaw(now time.Time) Decision {
-	g.heard = now
-	g.time.start(silent, now)
+	g.lastReachable = now
+	g.time.start(brokerUnreachable, now)
 	return g.decide(now)
 }
 
-// Facts returns what is committed, nil if the group does not exist, and the metadata offset of the newest
-// fact.
-func (g *Group) Facts() (*Facts, int64) { return g.facts, g.offset }
+// Facts returns the committed group metadata, or nil if the group does not exist, and the metadata offset of
+// the newest record.
+func (g *Group) Facts() (*Facts, int64) { return g.committed, g.offset }
 
-// decide makes due timeouts take effect and completes the event: the answers are returned, unless
-// facts were recorded. In that case the facts are proposed and the answers wait.
+// decide handles due timeouts and returns the decision for the current event. If changes were recorded, the
+// decision proposes them and the responses are held back; otherwise it contains the responses.
 func (g *Group) decide(now time.Time) (d Decision) {
 	if g.proposed != nil {
 		return Decision{}
@@ -128,12 +128,12 @@ func (g *Group) decide(now time.Time) (d Decision) {
 	for i := range d.Answers {
 		d.Answers[i].Offset = g.offset
 	}
-	d.Next = g.time.real(g.next())
+	d.Next = g.time.real(g.nextDeadline())
 	return d
 }
 
-// answer ends the wait of a request.
-func (g *Group) answer(to Token, err error, reply Reply) {
+// respond adds the response to a request to the current event's output. It ignores token 0.
+func (g *Group) respond(to Token, err error, reply Reply) {
 	if to == 0 {
 		return
 	}

@@ -35,11 +35,11 @@ func TestAGroupThatDoesNotExistIsForgotten(t *testing.T) {
 	join.MemberID = "a"
 	require.ErrorIs(t, g.Handle(join, epoch).Answers[0].Err, metadata.ErrUnknownMemberID)
 	d := g.Handle(joinOf(6, "a"), epoch)
-	require.NotEmpty(t, d.Propose, "now there is one who waits")
+	require.NotEmpty(t, d.Propose, "the first valid join creates the group")
 }
 
-// When the coordinator gives up, every waiting request is answered, whatever it waits for.
-func TestCloseAnswersEverybody(t *testing.T) {
+// Close responds to every waiting request, whatever it waits for.
+func TestClose_FailsAllWaitingRequests(t *testing.T) {
 	g := newGroup(t)
 	g.Handle(joinOf(1, "a"), epoch)
 	g.Committed(1, epoch)
@@ -47,7 +47,7 @@ func TestCloseAnswersEverybody(t *testing.T) {
 	g.Committed(2, epoch)
 	rejoin := joinOf(3, "")
 	rejoin.MemberID = "a"
-	g.Handle(rejoin, epoch)                             // its answer and that of b wait for the entry
+	g.Handle(rejoin, epoch)                             // its response and that of b wait for the entry
 	g.Handle(Heartbeat{Token: 4, MemberID: "a"}, epoch) // waits until the entry is committed
 	told := map[Token]bool{}
 	for _, a := range g.Close(metadata.ErrNotCoordinator) {
@@ -58,8 +58,8 @@ func TestCloseAnswersEverybody(t *testing.T) {
 	require.Equal(t, map[Token]bool{2: true, 3: true, 4: true}, told)
 }
 
-// The group's broker changes while an entry is under way. Requests that the entry answers are
-// answered; the others have to be sent to the new broker.
+// The group coordinator changes while a proposal is in flight. Requests whose responses wait for the proposal
+// succeed; the others have to be sent to the new group coordinator.
 func TestMovedWhileAProposalIsUnderWay(t *testing.T) {
 	g := newGroup(t)
 	require.NotEmpty(t, g.Handle(joinOf(1, "a"), epoch).Propose)
@@ -73,8 +73,8 @@ func TestMovedWhileAProposalIsUnderWay(t *testing.T) {
 	require.ErrorIs(t, d.Answers[1].Err, metadata.ErrNotCoordinator)
 }
 
-// A broker that has just relayed a request was not silent before that.
-func TestTimeDoesNotGoBackBehindWhatWasHeard(t *testing.T) {
+// Freeze does not pause the clock earlier than the last request, which proves that the group coordinator was reachable.
+func TestFreeze_NotBeforeLastRequest(t *testing.T) {
 	g := newGroup(t)
 	now := epoch.Add(time.Hour)
 	g.Handle(joinOf(1, "a"), now)
@@ -85,8 +85,8 @@ func TestTimeDoesNotGoBackBehindWhatWasHeard(t *testing.T) {
 	require.Equal(t, next.Add(5*time.Second), g.Thaw(now.Add(5*time.Second)).Next)
 }
 
-// The offsets of an empty group expire by the time at which it became empty. What the group's time
-// missed while its broker was silent does not make them older.
+// The offsets of an empty group expire based on the real time at which it became empty. A pause of the
+// group's clock does not make them older.
 func TestAGroupKnowsTheRealTimeSinceWhenItIsEmpty(t *testing.T) {
 	g := newGroup(t)
 	g.Handle(joinOf(1, "a"), epoch)
@@ -101,7 +101,7 @@ func TestAGroupKnowsTheRealTimeSinceWhenItIsEmpty(t *testing.T) {
 	require.Equal(t, now.UnixMilli(), f.Since)
 }
 
-// A member's id is made of its client's name, and has to fit into an answer.
+// A member id contains its client's name, and has to fit into a protocol string.
 func TestAClientWithTooLongAName(t *testing.T) {
 	d := newGroup(t).Handle(joinOf(1, strings.Repeat("x", 1<<15)), epoch)
 	require.Nil(t, d.Propose)
@@ -140,8 +140,8 @@ func TestMembersThatKnowManyProtocols(t *testing.T) {
 	require.Len(t, facts.Members, 2)
 }
 
-// Whatever its members bring and whatever they are assigned, a group fits into one entry. Who would
-// make it too large is turned away, and the others go on.
+// A group fits into one entry, whatever its members' metadata and assignments. A request that would
+// make it too large is rejected, and the other members continue.
 func TestAGroupFitsIntoAnEntry(t *testing.T) {
 	g, offset := newGroup(t), int64(0)
 	settle := func(d Decision) (answers []Answer) {

@@ -15,7 +15,7 @@ func (g *Group) heartbeat(r Heartbeat) error {
 		return illegalGeneration(r.MemberID, r.Generation, g.generation)
 	}
 	m := g.byID[r.MemberID]
-	// A late report must not shorten a session that a newer sign of life has renewed.
+	// A late report must not shorten a session that a newer heartbeat or commit has renewed.
 	if deadline := g.now.Add(m.SessionTimeout - r.Age); r.Age == 0 || deadline.After(m.deadline) {
 		m.deadline = deadline
 	}

@@ -10,25 +10,25 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// join processes a Join: it refuses it, gives out a member id, answers with the current generation,
+// join processes a Join: it rejects it, issues a member id, responds with the current generation,
 // or makes the Join wait for the next one.
 func (g *Group) join(r Join) {
 	r.RebalanceTimeout = max(r.RebalanceTimeout, 0)
-	again := false
+	isRetry := false
 	if r.MemberID == "" && guard.OneMember.Holds() {
-		// The answer was lost, and the group's broker asks again for the same member.
-		again = g.hasMember(r.NewMemberID)
-		if again {
+		// If the member already exists, the response was lost and the group coordinator has resent the request.
+		isRetry = g.hasMember(r.NewMemberID)
+		if isRetry {
 			r.MemberID = r.NewMemberID
 		}
 	}
 	err := g.mayJoin(r)
 	if errors.Is(err, metadata.ErrGroupMaxSizeReached) {
-		g.turnAway(r.MemberID)
+		g.evictForMaxSize(r.MemberID)
 		r.MemberID = ""
 	}
 	if err != nil {
-		g.answer(r.Token, err, JoinReply{MemberID: r.MemberID})
+		g.respond(r.Token, err, JoinReply{MemberID: r.MemberID})
 		return
 	}
 	switch m := g.byID[r.MemberID]; {
@@ -40,8 +40,8 @@ func (g *Group) join(r Join) {
 		g.add(r, r.NewMemberID)
 	case g.isPending(r.MemberID):
 		g.add(r, r.MemberID)
-	case again && g.state == Stable && r.Instance != "":
-		g.answer(r.Token, nil, g.returning(m, r.SkipsAssignment))
+	case isRetry && g.state == Stable && r.Instance != "":
+		g.respond(r.Token, nil, g.returningReply(m, r.SkipsAssignment))
 	default:
 		g.rejoin(r, m)
 	}
@@ -50,7 +50,7 @@ func (g *Group) join(r Join) {
 // mayJoin checks a Join, in Kafka's order.
 func (g *Group) mayJoin(r Join) error {
 	switch {
-	case len(r.NewMemberID) > math.MaxInt16: // it is made of the client's name, and has to fit into an answer
+	case len(r.NewMemberID) > math.MaxInt16: // The id contains the client's name, and must fit into a protocol string.
 		return fmt.Errorf("a client's name of more than 32000 bytes: %w", metadata.ErrInvalidRequest)
 	case r.SessionTimeout < g.config.MinSessionTimeout || r.SessionTimeout > g.config.MaxSessionTimeout:
 		return fmt.Errorf("a session of %v, allowed are %v to %v: %w",
@@ -70,7 +70,7 @@ func (g *Group) mayJoin(r Join) error {
 }
 
 // hasRoom reports whether the group accepts this member. While members rejoin, only those that have
-// done so count: if group.max.size was lowered, the last ones are turned away.
+// done so count: if group.max.size was lowered, the last ones are rejected.
 func (g *Group) hasRoom(id string) bool {
 	m := g.byID[id]
 	switch g.state {
@@ -83,8 +83,8 @@ func (g *Group) hasRoom(id string) bool {
 	}
 }
 
-// turnAway forgets a member that asked to join when there is no room.
-func (g *Group) turnAway(id string) {
+// evictForMaxSize removes a member whose join was rejected because the group is full.
+func (g *Group) evictForMaxSize(id string) {
 	g.dropPending(id)
 	if m := g.byID[id]; m != nil {
 		g.remove(NoRoom, m)
@@ -93,15 +93,15 @@ func (g *Group) turnAway(id string) {
 }
 
 // giveID gives a new dynamic member an id, with which it has to join again. So a client that never
-// hears the answer leaves no member behind (KIP-394).
+// receives the response leaves no member behind (KIP-394).
 func (g *Group) giveID(r Join) {
-	g.dropPending(r.NewMemberID) // it was asked for again
+	g.dropPending(r.NewMemberID) // The request may be a retry.
 	g.pending = append(g.pending, pendingMember{r.NewMemberID, g.now.Add(r.SessionTimeout)})
 	if !g.exists {
 		g.since = g.realNow()
 		g.record(g.formed())
 	}
-	g.answer(r.Token, metadata.ErrMemberIDRequired, JoinReply{MemberID: r.NewMemberID})
+	g.respond(r.Token, metadata.ErrMemberIDRequired, JoinReply{MemberID: r.NewMemberID})
 }
 
 // add adds a new member to the next generation.
@@ -109,7 +109,7 @@ func (g *Group) add(r Join, id string) {
 	if len(g.members) == 0 {
 		g.protocolType = r.ProtocolType
 	}
-	g.newcomer = true
+	g.joinedDuringDelay = true
 	m := &member{isNew: true, deadline: g.now.Add(newMemberJoinTimeout)}
 	m.ID, m.Instance, m.ClientID, m.ClientHost = id, r.Instance, r.ClientID, r.ClientHost
 	g.insert(m)
@@ -118,48 +118,48 @@ func (g *Group) add(r Join, id string) {
 }
 
 // update copies the contents of a Join to its member, and makes the Join wait. An earlier Join of
-// the same member that still waits is answered ErrRebalanceInProgress.
+// the same member that still waits gets ErrRebalanceInProgress.
 func (g *Group) update(m *member, r Join) {
 	if m.join != 0 {
-		g.answer(m.join, metadata.ErrRebalanceInProgress, JoinReply{MemberID: m.ID})
+		g.respond(m.join, metadata.ErrRebalanceInProgress, JoinReply{MemberID: m.ID})
 	}
 	m.Protocols, m.SessionTimeout, m.RebalanceTimeout = slices.Clone(r.Protocols), r.SessionTimeout, r.RebalanceTimeout
 	m.join = r.Token
 }
 
-// rejoin processes the Join of a current member. If it brings nothing new, its answer may have been
-// lost, and it is told the current generation. In a Stable group the group leader's Join always
-// counts as new: it rejoins because it sees that the topics have changed.
+// rejoin processes the Join of a current member. If its protocols are unchanged, the earlier response may have
+// been lost, so it gets the current generation. In a Stable group the group leader's Join always starts
+// a rebalance, because the leader rejoins when it sees that the topics have changed.
 func (g *Group) rejoin(r Join, m *member) {
 	unchanged := slices.Equal(m.Protocols, r.Protocols)
 	switch {
 	case g.state == CompletingRebalance && unchanged,
 		g.state == Stable && unchanged && g.leader != m.ID:
-		g.answer(r.Token, nil, g.joined(m, g.state == CompletingRebalance))
+		g.respond(r.Token, nil, g.joinReply(m, g.state == CompletingRebalance))
 	default:
 		g.update(m, r)
 		g.rebalance(Changes, m.ID)
 	}
 }
 
-// joined returns the answer for a member of the generation. The group leader, if it has to make the
+// joinReply returns the response for a member of the generation. The group leader, if it has to make the
 // assignment, gets the list of all members.
-func (g *Group) joined(m *member, assigns bool) JoinReply {
+func (g *Group) joinReply(m *member, assigns bool) JoinReply {
 	r := JoinReply{
 		MemberID: m.ID, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,
 	}
 	if assigns && g.leader == m.ID {
-		r.Members = g.roll()
+		r.Members = g.memberList()
 	}
 	return r
 }
 
-// roll lists the members, for the group leader.
-func (g *Group) roll() []JoinedMember {
-	roll := make([]JoinedMember, 0, len(g.members))
+// memberList lists the members with their protocol metadata, for the group leader.
+func (g *Group) memberList() []JoinedMember {
+	memberList := make([]JoinedMember, 0, len(g.members))
 	for _, m := range g.members {
 		metadata, _ := m.metadata(g.protocol)
-		roll = append(roll, JoinedMember{m.ID, m.Instance, metadata})
+		memberList = append(memberList, JoinedMember{m.ID, m.Instance, metadata})
 	}
-	return roll
+	return memberList
 }

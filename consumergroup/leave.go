@@ -28,11 +28,11 @@ func (g *Group) leave(r Leave) {
 		}
 	}
 	g.completeIfJoined()
-	g.answer(r.Token, nil, results)
+	g.respond(r.Token, nil, results)
 }
 
-// leaver returns the member that is to leave. It returns nil without an error for one that was only
-// given an id, which is now forgotten. An administrator names the instance and no member id.
+// leaver returns the member that is to leave. For a pending member it drops the id and returns nil
+// without an error. An admin client names the instance and no member id.
 func (g *Group) leaver(who Leaver) (*member, error) {
 	switch {
 	case who.MemberID == "":
@@ -50,8 +50,8 @@ func (g *Group) leaver(who Leaver) (*member, error) {
 	return g.byID[who.MemberID], nil
 }
 
-// MemberOf returns the id of the member that is to leave, by the facts that the group's broker has
-// replayed. It is "" if there is no such member.
+// MemberOf returns the id of the member that is to leave, from the group metadata that the group coordinator
+// has replayed. It is "" if there is no such member.
 func MemberOf(f *Facts, who Leaver) string {
 	switch {
 	case who == Leaver{}:

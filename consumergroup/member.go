@@ -11,10 +11,10 @@ import (
 // joins the next generation.
 type member struct {
 	Member
-	known    bool      // the committed facts have it as a member
-	isNew    bool      // it was in no generation yet: its wait for one may time out
-	unsynced bool      // it has not asked for its assignment in this generation
-	deadline time.Time // when its session ends, unless it is heard from
+	committed bool      // it is in the committed group metadata
+	isNew     bool      // it has not been in a generation yet, so its waiting Join can time out
+	unsynced  bool      // it has not sent a Sync in this generation
+	deadline  time.Time // when its session times out, unless it is renewed
 
 	join Token // its Join that waits for the next generation; 0 if none
 	sync Token // its Sync that waits for the assignment; 0 if none
@@ -28,11 +28,11 @@ type pendingMember struct {
 
 func (m *member) rejoined() bool { return m.join != 0 }
 
-// expires reports whether silence ends the session. A member that waits for an answer need not send
-// anything. A new member is the exception, because nothing else shows whether it is still there.
+// expires reports whether the member's deadline applies. A member that waits for a response need not send
+// heartbeats. A new member is the exception, because nothing else shows whether it is still there.
 func (m *member) expires() bool { return m.isNew || m.join == 0 && m.sync == 0 }
 
-// renew begins a full session.
+// renew restarts a member's session timeout.
 func (g *Group) renew(m *member) { m.deadline = g.now.Add(m.SessionTimeout) }
 
 // insert adds a member after the others. The first new member of an empty group becomes its leader.
@@ -45,16 +45,16 @@ func (g *Group) insert(m *member) {
 	g.dropPending(m.ID)
 }
 
-// remove removes members and answers their waiting requests. If the group leader is among
-// them, the eldest of the remaining members becomes the leader. Members that were facts
-// are recorded as removed.
+// remove removes members and fails their waiting requests. If the group leader is among
+// them, the oldest of the remaining members becomes the leader. Members that are in the
+// committed metadata are recorded as removed.
 func (g *Group) remove(why Reason, gone ...*member) {
-	var known []string
+	var committed []string
 	for _, m := range gone {
-		g.dismissMember(m, metadata.ErrUnknownMemberID)
+		g.failMemberRequests(m, metadata.ErrUnknownMemberID)
 		delete(g.byID, m.ID)
-		if m.known {
-			known = append(known, m.ID)
+		if m.committed {
+			committed = append(committed, m.ID)
 		}
 	}
 	g.members = slices.DeleteFunc(g.members, func(m *member) bool { return g.byID[m.ID] != m })
@@ -64,19 +64,19 @@ func (g *Group) remove(why Reason, gone ...*member) {
 			g.leader = g.members[0].ID
 		}
 	}
-	if known != nil {
-		g.record(Removed{Members: known, Leader: g.leader, Why: why})
+	if committed != nil {
+		g.record(Removed{Members: committed, Leader: g.leader, Why: why})
 	}
 }
 
-// dismissMember answers a member's waiting requests with err.
-func (g *Group) dismissMember(m *member, err error) {
+// failMemberRequests responds to a member's waiting requests with err.
+func (g *Group) failMemberRequests(m *member, err error) {
 	if m.join != 0 {
-		g.answer(m.join, err, JoinReply{})
+		g.respond(m.join, err, JoinReply{})
 		m.join = 0
 	}
 	if m.sync != 0 {
-		g.answer(m.sync, err, nil)
+		g.respond(m.sync, err, nil)
 		m.sync = 0
 	}
 }

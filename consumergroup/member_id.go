@@ -6,8 +6,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Moment says when a group's broker received a request. A later request has a later moment, even if
-// the group has moved to another broker in between: that one has replayed more of the metadata log.
+// A Moment is a logical timestamp of when a group coordinator received a request. A later request has a later
+// moment even if the group coordinator has changed, because the new one has replayed more of the metadata log.
 type Moment struct {
 	Replayed int64 // the metadata offset up to which the broker had replayed
 	Number   int64 // of the request, among those with the same offset
@@ -22,8 +22,8 @@ func (m Moment) Next(replayed int64) Moment {
 }
 
 // NewMemberID returns the id for a new member: as in Kafka, the member's name and a UUID. Half of the
-// UUID is taken from a random one, so that nobody can guess the id. The other half is the moment, so
-// that ids tell which of two processes came first.
+// UUID is taken from a random one, so that the id cannot be guessed. The other half encodes the moment, so
+// that the ids show which of two processes came first.
 func NewMemberID(name string, random metadata.UUID, at Moment) string {
 	const number = 22 // bits; the offset has 40
 	random[6] = random[6]&0x0f | momentVersion<<4
@@ -31,15 +31,15 @@ func NewMemberID(name string, random metadata.UUID, at Moment) string {
 	return name + "-" + random.String()
 }
 
-// momentVersion is the version of a UUID whose content its maker defines. Random ones have another.
+// momentVersion is the UUID version for custom content. Random UUIDs have a different version.
 const momentVersion = 8
 
-// madeBefore reports whether one member id was made before another. It is false if either does not
-// tell its moment: there are such ids among the facts that earlier versions have left.
+// madeBefore reports whether one member id was generated before another. It is false if either encodes no
+// moment; group metadata that earlier versions wrote contains such ids.
 func madeBefore(id, other string) bool {
-	a, told := momentOf(id)
-	b, alsoTold := momentOf(other)
-	return told && alsoTold && a < b
+	a, ok := momentOf(id)
+	b, otherOK := momentOf(other)
+	return ok && otherOK && a < b
 }
 
 // momentOf returns a number that grows with the moment at which an id was made.

@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func TestMemberIDsTellWhoCameFirst(t *testing.T) {
+func TestMemberID_EncodesOrder(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	id := func(offset, number int64) string {
 		return NewMemberID("till-7", metadata.NewUUID(rng), Moment{offset, number})
@@ -32,7 +32,7 @@ func TestMemberIDsTellWhoCameFirst(t *testing.T) {
 	made := Moment{7, 3}
 	require.Equal(t, []Moment{{7, 4}, {7, 4}, {8, 0}}, []Moment{made.Next(7), made.Next(6), made.Next(8)})
 
-	// In an id of an earlier version all is random, and tells nothing.
+	// An id from an earlier version is entirely random, so it has no order.
 	for range 1000 {
 		old := "till-7-" + metadata.NewUUID(rng).String()
 		require.False(t, madeBefore(old, id(8, 1)) || madeBefore(id(8, 1), old), old)

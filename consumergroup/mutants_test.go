@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// For each guard, the story that fails without it.
-var killers = map[guard.Guard]string{
+// testForGuard maps each guard to the data-driven test that fails without it.
+var testForGuard = map[guard.Guard]string{
 	guard.Generation:      "S43_ZombieMemberCommit",
 	guard.JoinBarrier:     "TwoJoinOneDies",
 	guard.AnswerAfterFact: "AnswerAfterFact",
@@ -26,33 +26,33 @@ var killers = map[guard.Guard]string{
 	guard.OneInstance:     "S47_StaticMemberDuplicateInstance",
 }
 
-// Nothing becomes unsafe without these: members only lose their place for no reason.
+// Removing one of these guards breaks no safety invariant: members are only removed needlessly.
 var harmless = []guard.Guard{guard.StandStill}
 
 const randomRuns = 500
 
-// TestMutantsAreKilled removes one guard at a time and tells every story again. The story that is
+// TestMutantsAreKilled removes one guard at a time and reruns every data-driven test. The test that is
 // about the guard must fail. Then it plays random scripts until an invariant breaks. With -v it
 // prints the whole matrix.
 func TestMutantsAreKilled(t *testing.T) {
-	stories := map[string][]datadriven.TestData{}
+	files := map[string][]datadriven.TestData{}
 	for _, path := range scenarioFiles(t) {
-		stories[strings.TrimSuffix(filepath.Base(path), ".txt")] = steps(t, path)
+		files[strings.TrimSuffix(filepath.Base(path), ".txt")] = steps(t, path)
 	}
-	scripts := rapid.Custom(drawScript)
-	for _, g := range slices.Sorted(maps.Keys(killers)) {
+	scripts := rapid.Custom(randomScript)
+	for _, g := range slices.Sorted(maps.Keys(testForGuard)) {
 		t.Run(fmt.Sprintf("m%d %s", g, g), func(t *testing.T) {
 			defer g.Remove()()
-			for _, story := range slices.Sorted(maps.Keys(stories)) {
-				died := difference(t, stories[story])
-				if died != "" {
-					t.Logf("%s: %s", story, died)
+			for _, file := range slices.Sorted(maps.Keys(files)) {
+				diff := difference(t, files[file])
+				if diff != "" {
+					t.Logf("%s: %s", file, diff)
 				}
-				if story == killers[g] {
-					require.NotEmpty(t, died, "%s is told as if nothing were missing", story)
+				if file == testForGuard[g] {
+					require.NotEmpty(t, diff, "%s passes without the guard", file)
 				}
 			}
-			run, wrong := firstWrong(scripts)
+			run, wrong := firstViolation(scripts)
 			t.Logf("random run %d: %v", run, wrong)
 			if !slices.Contains(harmless, g) {
 				require.Error(t, wrong, "%d random runs, and no invariant is broken", run)
@@ -61,7 +61,7 @@ func TestMutantsAreKilled(t *testing.T) {
 	}
 }
 
-func firstWrong(scripts *rapid.Generator[script]) (run int, wrong error) {
+func firstViolation(scripts *rapid.Generator[script]) (run int, wrong error) {
 	for run = range randomRuns {
 		s := scripts.Example(run)
 		w, _, err := s.play()
@@ -75,7 +75,7 @@ func firstWrong(scripts *rapid.Generator[script]) (run int, wrong error) {
 	return run, nil
 }
 
-// steps reads a story without telling it.
+// steps parses a data-driven test without running it.
 func steps(t *testing.T, path string) (all []datadriven.TestData) {
 	datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string {
 		all = append(all, *d)
@@ -84,11 +84,11 @@ func steps(t *testing.T, path string) (all []datadriven.TestData) {
 	return all
 }
 
-// difference tells a story and returns the first difference from the expected
+// difference runs a data-driven test and returns the first difference from the expected
 // outcome, "" if there is none.
-func difference(t *testing.T, story []datadriven.TestData) string {
+func difference(t *testing.T, file []datadriven.TestData) string {
 	s := &scenario{}
-	for _, d := range story {
+	for _, d := range file {
 		if got := s.run(t, &d); got != d.Expected {
 			return fmt.Sprintf("%s\nshould be\n%s\nis\n%s", d.Pos, indent(d.Expected), indent(got))
 		}

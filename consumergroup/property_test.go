@@ -12,44 +12,44 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A script is a sequence of events in the life of a group. It is drawn once and can be
+// A script is a random sequence of events in the life of a group. It is generated once and can be
 // played any number of times.
 type script struct {
 	config  Config
 	coop    bool
 	clients int
 	static  int // how many of them are static; the last two of three share an instance
-	events  []happening
+	events  []scriptEvent
 }
 
-type happening struct {
+type scriptEvent struct {
 	what string
 	who  int
 	long time.Duration
 }
 
-// The events, each as often as it is listed. Which misfortunes occur is drawn for each run.
+// The kinds of events; one that is listed more often is more likely. Each run enables a random subset of the faults.
 var (
-	daily      = strings.Fields("act act act act act act act act heartbeat heartbeat sleep sleep commit commit rejoin restart leave again")
-	misfortune = []string{"slow entry entry failed", "crash crash-committed start start", "deaf hear", "silent heard", "moved", "delete simple", "late late"}
+	normalEvents = strings.Fields("act act act act act act act act heartbeat heartbeat sleep sleep commit commit rejoin restart leave again")
+	faultEvents  = []string{"slow entry entry failed", "crash crash-committed start start", "deaf hear", "silent heard", "moved", "delete simple", "late late"}
 )
 
-func drawScript(t *rapid.T) script {
+func randomScript(t *rapid.T) script {
 	s := script{config: defaultConfig(), coop: rapid.Bool().Draw(t, "coop"), clients: rapid.SampledFrom([]int{1, 2, 3, 4}).Draw(t, "clients")}
 	s.static = rapid.SampledFrom([]int{0, 1, 2, 3, 4}[:s.clients+1]).Draw(t, "static")
 	s.config.InitialDelay = rapid.SampledFrom([]time.Duration{0, 3 * time.Second}).Draw(t, "delay")
 	if s.static == 0 {
 		s.config.MaxSize = rapid.SampledFrom([]int{2, 100, 100}).Draw(t, "size")
 	}
-	words := daily
-	for _, m := range misfortune {
+	words := normalEvents
+	for _, m := range faultEvents {
 		if rapid.Bool().Draw(t, m) {
 			words = append(words[:len(words):len(words)], strings.Fields(m)...)
 		}
 	}
 	who := rapid.SampledFrom([]int{0, 1, 2, 3}[:s.clients])
-	event := rapid.Custom(func(t *rapid.T) happening {
-		return happening{
+	event := rapid.Custom(func(t *rapid.T) scriptEvent {
+		return scriptEvent{
 			rapid.SampledFrom(words).Draw(t, "what"), who.Draw(t, "who"),
 			rapid.SampledFrom([]time.Duration{0, 500 * time.Millisecond, 3 * time.Second, 9 * time.Second, time.Minute}).Draw(t, "long"),
 		}
@@ -59,9 +59,9 @@ func drawScript(t *rapid.T) script {
 	return s
 }
 
-// play plays a script. It returns everything that was said, and the first thing that was wrong.
-func (s script) play() (w *world, said []string, wrong error) {
-	w = newWorld(s.config)
+// play runs a script. It returns the transcript, and the first invariant violation.
+func (s script) play() (w *harness, transcript []string, wrong error) {
+	w = newHarness(s.config)
 	for i := range s.clients {
 		c := w.client(string(rune('a' + i)))
 		c.coop, c.session, c.timeout = s.coop, 6*time.Second, time.Duration(10+10*i)*time.Second
@@ -76,23 +76,23 @@ func (s script) play() (w *world, said []string, wrong error) {
 		if faults := w.check(); len(faults) > 0 && wrong == nil {
 			wrong = fmt.Errorf("%s: %s", what, strings.Join(faults, "; "))
 		}
-		if len(w.said) > 0 || what[0] != 'h' {
-			said = append(append(said, what), w.said...)
+		if len(w.transcript) > 0 || what[0] != 'h' {
+			transcript = append(append(transcript, what), w.transcript...)
 		}
-		w.said = nil
+		w.transcript = nil
 	}
 	for i, e := range s.events {
-		w.happen(e)
+		w.applyEvent(e)
 		note(fmt.Sprintf("%d %s %d %v", i, e.what, e.who, e.long))
 	}
 	for i := range 120 {
 		w.heal(s.static)
 		note(fmt.Sprintf("healing %d", i))
 	}
-	return w, said, wrong
+	return w, transcript, wrong
 }
 
-func (w *world) happen(e happening) {
+func (w *harness) applyEvent(e scriptEvent) {
 	c := w.clients[e.who]
 	switch e.what {
 	case "act":
@@ -117,24 +117,24 @@ func (w *world) happen(e happening) {
 		}
 	case "again":
 		if c.phase == joining && c.id == "" {
-			c.again()
+			c.resendJoin()
 		}
 	case "late":
-		if c.before.NewMemberID != "" {
-			c.late()
+		if c.previousJoin.NewMemberID != "" {
+			c.sendStaleJoin()
 		}
 	case "delete":
 		w.delete()
 	case "simple":
 		_ = w.commitOffsets(Commit{Generation: -1})
 	default:
-		w.befall(e)
+		w.injectFault(e)
 	}
 }
 
-// befall applies an event that concerns the cluster.
-func (w *world) befall(e happening) {
-	w.restless = true
+// injectFault applies an event that concerns the cluster.
+func (w *harness) injectFault(e scriptEvent) {
+	w.faultInjected = true
 	switch e.what {
 	case "slow":
 		w.slow = true
@@ -155,31 +155,31 @@ func (w *world) befall(e happening) {
 			w.start()
 		}
 	case "deaf":
-		w.deaf = true
+		w.replayPaused = true
 	case "hear":
-		w.deaf = false
-		w.pass()
+		w.replayPaused = false
+		w.deliver()
 	case "silent":
 		if w.group != nil {
 			w.group.Freeze(w.now.Add(-e.long))
 		}
 	case "heard":
 		if w.group != nil {
-			w.take(w.group.Thaw(w.now))
+			w.apply(w.group.Thaw(w.now))
 		}
 	case "moved":
 		if w.group != nil {
-			w.take(w.group.Moved(w.now))
+			w.apply(w.group.Moved(w.now))
 		}
 	}
 }
 
 const partitionCount = 6
 
-// act takes the client's next step, as if nothing disturbed it.
+// act sends the request that comes next in the client's normal operation.
 func (c *client) act() {
 	switch c.phase {
-	case outside:
+	case mustJoin:
 		c.join()
 	case joined:
 		c.sync(c.assign(partitionCount))
@@ -189,17 +189,17 @@ func (c *client) act() {
 	}
 }
 
-// heal ends all misfortune and lets all clients work for half a second. Of two processes with the
+// heal ends all faults and lets all clients work for half a second. Of two processes with the
 // same instance only the first one lives on.
-func (w *world) heal(static int) {
+func (w *harness) heal(static int) {
 	if w.group == nil {
 		w.start()
 	}
-	w.slow, w.deaf = false, false
+	w.slow, w.replayPaused = false, false
 	if w.proposal != nil {
 		w.commit()
 	}
-	w.take(w.group.Thaw(w.now))
+	w.apply(w.group.Thaw(w.now))
 	for i, c := range w.clients {
 		if i >= 2 && i < static {
 			c.restart()
@@ -211,10 +211,10 @@ func (w *world) heal(static int) {
 }
 
 // checkHealed returns an error if anything is not as it should be after everything has healed.
-func (w *world) checkHealed(s script) error {
-	f := w.facts
+func (w *harness) checkHealed(s script) error {
+	f := w.committed
 	if f == nil || f.State != Stable {
-		return fmt.Errorf("the group is not stable: %v", factsWords(w.facts))
+		return fmt.Errorf("the group is not stable: %v", formatMetadata(w.committed))
 	}
 	owned := 0
 	for _, c := range w.clients {
@@ -224,9 +224,9 @@ func (w *world) checkHealed(s script) error {
 		}
 	}
 	// If a cooperative static member restarts between giving up partitions and rejoining, these
-	// partitions belong to nobody until the next rebalance, as in Kafka.
+	// partitions have no owner until the next rebalance, as in Kafka.
 	if orphans := s.coop && s.static > 0 && owned < partitionCount; owned != partitionCount && !orphans {
-		return fmt.Errorf("%d of %d partitions are worked on: %v", owned, partitionCount, factsWords(f))
+		return fmt.Errorf("%d of %d partitions are worked on: %v", owned, partitionCount, formatMetadata(f))
 	}
 	if len(f.Members) > s.config.MaxSize {
 		return fmt.Errorf("%d members", len(f.Members))
@@ -235,18 +235,18 @@ func (w *world) checkHealed(s script) error {
 }
 
 // Whatever happens, and whenever the coordinator crashes: each partition has one owner, generations
-// rise, each request has one answer, only members commit and only in their generation, and in the
+// increase, each request has one response, only members commit and only in their generation, and in the
 // end every partition is read by some member. The same events always lead to the same decisions.
-func TestWhateverHappens(t *testing.T) {
+func TestGroup_RandomEventsKeepInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := drawScript(t)
-		w, said, wrong := s.play()
-		tell := func() string { return strings.Join(said, "\n") }
-		require.NoError(t, wrong, "%s", lazy(tell))
-		require.NoError(t, w.checkHealed(s), "%s", lazy(tell))
-		require.Empty(t, w.calls, "somebody still waits")
-		again, saidAgain, _ := s.play()
-		require.Equal(t, said, saidAgain, "the same events must lead to the same decisions")
+		s := randomScript(t)
+		w, transcript, wrong := s.play()
+		format := func() string { return strings.Join(transcript, "\n") }
+		require.NoError(t, wrong, "%s", lazy(format))
+		require.NoError(t, w.checkHealed(s), "%s", lazy(format))
+		require.Empty(t, w.calls, "a request still waits")
+		again, secondTranscript, _ := s.play()
+		require.Equal(t, transcript, secondTranscript, "the same events must lead to the same decisions")
 		require.Equal(t, encoded(w.log), encoded(again.log))
 	})
 }

@@ -13,27 +13,27 @@ func (g *Group) record(f Fact) {
 	g.exists = true
 }
 
-// propose proposes what was recorded. All answers of the current event wait for it, because
-// any of them may show it.
+// propose proposes the recorded changes. All responses of the current event wait for the proposal, because
+// any of them may reflect it.
 func (g *Group) propose(now time.Time) {
 	g.proposed, g.batch = g.batch, nil
 	g.held, g.out = g.out, nil
 	g.time.stop(proposing, now)
 }
 
-// Committed reports that the proposal is committed, at this metadata offset. That turns it into facts
-// and releases the answers that waited for it. Then the requests are processed that arrived meanwhile.
+// Committed reports that the proposal is committed at this metadata offset. It applies the records and
+// releases the responses that waited for them. Then it processes the requests that arrived meanwhile.
 func (g *Group) Committed(offset int64, now time.Time) Decision {
 	if g.proposed == nil {
 		return g.decide(now)
 	}
-	g.facts, g.offset = Replay(g.facts, g.proposed...), offset
+	g.committed, g.offset = Replay(g.committed, g.proposed...), offset
 	g.out, g.held = g.held, nil
 	return g.resume(now)
 }
 
 // Failed reports that the proposal is not committed and never will be. The requests that waited for it
-// are answered with err, and the group continues from its facts.
+// fail with err, and the group continues from its committed metadata.
 func (g *Group) Failed(err error, now time.Time) Decision {
 	if g.proposed == nil {
 		return g.decide(now)
@@ -41,15 +41,15 @@ func (g *Group) Failed(err error, now time.Time) Decision {
 	held := g.held
 	g.held = nil
 	for _, a := range held {
-		g.answer(a.To, err, nil)
+		g.respond(a.To, err, nil)
 	}
-	g.dismiss(err)
+	g.failWaitingRequests(err)
 	g.restart(now)
 	return g.resume(now)
 }
 
-// resume continues after the outcome of a proposal. Answers that exist already keep their offset;
-// waiting requests are processed as if they arrived now.
+// resume continues after the outcome of a proposal. Responses that already exist get the current offset;
+// queued requests are processed as if they arrived now.
 func (g *Group) resume(now time.Time) Decision {
 	g.proposed = nil
 	g.time.start(proposing, now)
@@ -64,9 +64,9 @@ func (g *Group) resume(now time.Time) Decision {
 	if g.moved {
 		g.moved = false
 		for _, r := range queue {
-			g.answer(r.token(), metadata.ErrNotCoordinator, nil)
+			g.respond(r.token(), metadata.ErrNotCoordinator, nil)
 		}
-		g.leaveBroker(now)
+		g.resetAfterMove(now)
 		queue = nil
 	}
 	for _, r := range queue {
@@ -77,54 +77,54 @@ func (g *Group) resume(now time.Time) Decision {
 	return d
 }
 
-// Moved reports that the group has another broker now. Waiting requests are answered ErrNotCoordinator,
-// and every member gets a full session to find the new broker.
+// Moved reports that the group has a new group coordinator. Waiting requests fail with ErrNotCoordinator,
+// and every member gets a full session to find the new one.
 func (g *Group) Moved(now time.Time) Decision {
 	if g.proposed != nil {
 		g.moved = true
 		return Decision{}
 	}
 	g.now = g.time.at(now)
-	g.leaveBroker(now)
+	g.resetAfterMove(now)
 	return g.decide(now)
 }
 
-func (g *Group) leaveBroker(now time.Time) {
-	g.dismiss(metadata.ErrNotCoordinator)
-	g.time.start(silent, now)
+func (g *Group) resetAfterMove(now time.Time) {
+	g.failWaitingRequests(metadata.ErrNotCoordinator)
+	g.time.start(brokerUnreachable, now)
 	g.restart(now)
 }
 
-// Close answers all waiting requests with err: another node decides for the group, or it is not known
-// what became of a proposal. No other method may be called after it.
+// Close fails all waiting requests with err. Call it when another node has become the active coordinator, or
+// when the outcome of a proposal is unknown. No other method may be called after it.
 func (g *Group) Close(err error) []Answer {
 	for _, a := range g.held {
-		g.answer(a.To, err, nil)
+		g.respond(a.To, err, nil)
 	}
-	g.dismiss(err)
+	g.failWaitingRequests(err)
 	for _, r := range g.queue {
-		g.answer(r.token(), err, nil)
+		g.respond(r.token(), err, nil)
 	}
 	answers := g.out
 	g.out, g.held, g.queue = nil, nil, nil
 	return answers
 }
 
-// dismiss answers the waiting requests of all members.
-func (g *Group) dismiss(err error) {
+// failWaitingRequests responds to the waiting requests of all members with err.
+func (g *Group) failWaitingRequests(err error) {
 	for _, m := range g.members {
-		g.dismissMember(m, err)
+		g.failMemberRequests(m, err)
 	}
 }
 
-// restart forgets everything that is not a fact: waiting requests (which have been answered),
-// members that were about to join, and all timeouts. The generation goes on, and every member gets
-// a full session. A rebalance goes on too, from its beginning.
+// restart discards all uncommitted state: waiting requests (which the caller has already failed),
+// members that were about to join, and all timeouts. The generation continues, and every member gets
+// a full session. A rebalance in progress starts again from its beginning.
 func (g *Group) restart(now time.Time) {
 	g.batch, g.pending, g.members = nil, nil, nil
 	clear(g.byID)
-	g.initial, g.newcomer, g.joinDeadline, g.syncDeadline = false, false, time.Time{}, time.Time{}
-	f := g.facts
+	g.initial, g.joinedDuringDelay, g.joinDeadline, g.syncDeadline = false, false, time.Time{}, time.Time{}
+	f := g.committed
 	if g.exists = f != nil; !g.exists {
 		f = &Facts{}
 	}
@@ -133,9 +133,9 @@ func (g *Group) restart(now time.Time) {
 	if !guard.SameGeneration.Holds() {
 		g.generation = max(g.generation-1, 0)
 	}
-	g.now, g.heard = g.time.at(now), now
+	g.now, g.lastReachable = g.time.at(now), now
 	for _, m := range f.Members {
-		g.insert(&member{Member: m, known: true, unsynced: f.State == CompletingRebalance})
+		g.insert(&member{Member: m, committed: true, unsynced: f.State == CompletingRebalance})
 		g.renew(g.byID[m.ID])
 	}
 	switch {

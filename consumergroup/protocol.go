@@ -4,18 +4,18 @@ import "slices"
 
 // supports reports whether the group could accept a member with these protocols: at least one of
 // them must be known to every current member.
-func (g *Group) supports(protocolType string, protocols []Protocol) bool {
+func (g *Group) supports(protocolType string, protocolCounts []Protocol) bool {
 	if g.state == Empty {
-		return protocolType != "" && len(protocols) > 0
+		return protocolType != "" && len(protocolCounts) > 0
 	}
-	common := g.common()
-	return protocolType == g.protocolType && slices.ContainsFunc(protocols, func(p Protocol) bool { return common(p.Name) })
+	common := g.supportedByAll()
+	return protocolType == g.protocolType && slices.ContainsFunc(protocolCounts, func(p Protocol) bool { return common(p.Name) })
 }
 
-// common returns a function that reports whether every member knows a protocol. Mostly the first
-// answer is yes, and to search the members' lists is fastest. But a list may have tens of thousands
-// of names. If each of them were searched for, no group would get an answer for half a minute.
-func (g *Group) common() func(name string) bool {
+// supportedByAll returns a function that reports whether every member supports a protocol. Usually the first
+// protocol is supported, so a linear search of the members' lists is fastest. But a list may have tens of
+// thousands of names, and searching for each would block all groups, so later calls use a map.
+func (g *Group) supportedByAll() func(name string) bool {
 	const searches = 4
 	asked, knownTo := 0, map[string]int(nil)
 	return func(name string) bool {
@@ -23,19 +23,19 @@ func (g *Group) common() func(name string) bool {
 			return !slices.ContainsFunc(g.members, func(m *member) bool { _, ok := m.metadata(name); return !ok })
 		}
 		if knownTo == nil {
-			knownTo = g.protocols()
+			knownTo = g.protocolCounts()
 		}
 		return knownTo[name] == len(g.members)
 	}
 }
 
-// protocols returns for each protocol how many of the members know it, from the eldest on and up to
+// protocolCounts returns for each protocol how many members support it, counting from the oldest member up to
 // the first one that does not.
-func (g *Group) protocols() map[string]int {
+func (g *Group) protocolCounts() map[string]int {
 	knownTo := map[string]int{}
 	for i, m := range g.members {
 		for _, p := range m.Protocols {
-			if knownTo[p.Name] == i { // else m has named it before, or an elder member does not know it
+			if knownTo[p.Name] == i { // Otherwise m lists it twice, or an older member does not support it.
 				knownTo[p.Name]++
 			}
 		}
@@ -44,9 +44,9 @@ func (g *Group) protocols() map[string]int {
 }
 
 // vote chooses the generation's protocol. Each member votes for the first protocol in its list that
-// all members know. In a tie, the choice of the elder member counts.
+// all members support. In a tie, the choice of the older member wins.
 func (g *Group) vote() string {
-	votes, chosen, common := map[string]int{}, "", g.common()
+	votes, chosen, common := map[string]int{}, "", g.supportedByAll()
 	for _, m := range g.members {
 		for _, p := range m.Protocols {
 			if votes[p.Name] > 0 || common(p.Name) {

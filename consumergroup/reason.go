@@ -1,17 +1,16 @@
 package consumergroup
 
-// A Reason says why somebody is no longer a member, or why a generation is over. No
-// decision depends on it.
+// A Reason says why a member was removed, or why a rebalance began. It is only informational.
 type Reason byte
 
 // The reasons. They are on disk, so new ones are only ever appended.
 const (
 	Joins    Reason = iota // a new member
 	Changes                // a member changes its subscription, or the group leader sees other topics
-	Returns                // the next process of a static member
-	Leaves                 // the member said so
-	Silent                 // the member's session ended
-	Late                   // the member had not rejoined when its time was over
+	Returns                // a static member restarted
+	Leaves                 // the member sent LeaveGroup
+	Silent                 // the member's session timed out
+	Late                   // the member did not rejoin within the rebalance timeout
 	Unsynced               // the member never asked for its assignment
 	NoRoom                 // group.max.size is reached
 )

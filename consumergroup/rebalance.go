@@ -28,21 +28,21 @@ func (g *Group) prepareRebalance(why Reason, who string) {
 		m.unsynced = false
 		if m.sync != 0 {
 			g.renew(m)
-			g.dismissSync(m)
+			g.failSync(m)
 		}
 	}
 	if !g.initial {
 		g.completeOrWait()
 		return
 	}
-	g.newcomer = false
+	g.joinedDuringDelay = false
 	g.delay = g.config.InitialDelay
 	g.delayLeft = max(g.rebalanceTimeout()-g.delay, 0)
 	g.joinDeadline = g.now.Add(g.delay)
 }
 
-func (g *Group) dismissSync(m *member) {
-	g.answer(m.sync, metadata.ErrRebalanceInProgress, nil)
+func (g *Group) failSync(m *member) {
+	g.respond(m.sync, metadata.ErrRebalanceInProgress, nil)
 	m.sync = 0
 }
 
@@ -56,16 +56,16 @@ func (g *Group) completeOrWait() {
 	g.joinDeadline = g.now.Add(g.rebalanceTimeout())
 }
 
-// completeIfJoined forms the generation if all members have joined. While the first members gather,
-// only time ends the wait.
+// completeIfJoined forms the generation if all members have joined. During the initial delay it does
+// nothing, because only the deadline ends that wait.
 func (g *Group) completeIfJoined() {
 	if g.state == PreparingRebalance && !g.initial && g.allJoined() {
 		g.complete()
 	}
 }
 
-// allJoined is the barrier: no member may be in the next generation while another one is
-// still at work in this one.
+// allJoined reports whether the join phase can end. It is a barrier: no member may enter the next generation
+// while another one is still consuming in this one.
 func (g *Group) allJoined() bool {
 	if !guard.JoinBarrier.Holds() {
 		return len(g.members) == 0 || g.waitingJoins() > 0
@@ -75,13 +75,12 @@ func (g *Group) allJoined() bool {
 
 // joinTimedOut ends the wait for members that have not joined.
 func (g *Group) joinTimedOut() {
-	if !g.initial || !g.newcomer || g.delayLeft == 0 {
+	if !g.initial || !g.joinedDuringDelay || g.delayLeft == 0 {
 		g.complete()
 		return
 	}
-	// Somebody joined while the group gathered: wait as long again, but for a rebalance
-	// timeout at most in all.
-	g.newcomer = false
+	// A member joined during the initial delay, so extend the delay, up to one rebalance timeout in total.
+	g.joinedDuringDelay = false
 	before := g.delay
 	g.delay = min(g.config.InitialDelay, g.delayLeft)
 	g.delayLeft = max(g.delayLeft-before, 0)
@@ -92,7 +91,7 @@ func (g *Group) joinTimedOut() {
 // they have not, because they may be restarting.
 func (g *Group) complete() {
 	g.joinDeadline = time.Time{}
-	late := slices.Collect(g.late())
+	late := slices.Collect(g.lateMembers())
 	if guard.JoinBarrier.Holds() && len(late) > 0 {
 		g.remove(Late, late...)
 	}
@@ -113,24 +112,24 @@ func (g *Group) complete() {
 	g.state, g.protocol = CompletingRebalance, g.vote()
 	g.syncDeadline = g.now.Add(g.rebalanceTimeout())
 	for _, m := range g.members {
-		m.Assignment, m.known, m.isNew, m.unsynced = "", true, false, true
+		m.Assignment, m.committed, m.isNew, m.unsynced = "", true, false, true
 		g.renew(m)
 	}
 	g.record(g.formed())
 	for _, m := range g.members {
 		if m.join != 0 {
-			g.answer(m.join, nil, g.joined(m, true))
+			g.respond(m.join, nil, g.joinReply(m, true))
 			m.join = 0
 		}
 	}
 }
 
-// realNow returns the real time of the current event, in ms since 1970. Facts must not contain the
-// group's own time, because nobody else knows by how much it is behind.
+// realNow returns the real time of the current event, in ms since 1970. Records must not contain the
+// group's own time, because other nodes do not know how far it is behind.
 func (g *Group) realNow() int64 { return g.now.Add(g.time.behind).UnixMilli() }
 
-// late yields the dynamic members that have not joined.
-func (g *Group) late() func(yield func(*member) bool) {
+// lateMembers yields the dynamic members that have not joined.
+func (g *Group) lateMembers() func(yield func(*member) bool) {
 	return func(yield func(*member) bool) {
 		for _, m := range g.members {
 			if !m.rejoined() && m.Instance == "" && !yield(m) {
@@ -140,7 +139,7 @@ func (g *Group) late() func(yield func(*member) bool) {
 	}
 }
 
-// leaderJoined keeps the group leader if it has joined. Otherwise the eldest member that has joined
+// leaderJoined keeps the group leader if it has joined. Otherwise the oldest member that has joined
 // becomes the leader. It returns false if no member has joined.
 func (g *Group) leaderJoined() bool {
 	if m := g.byID[g.leader]; m != nil && m.rejoined() {
@@ -154,7 +153,7 @@ func (g *Group) leaderJoined() bool {
 	return true
 }
 
-// formed returns the fact that describes the group as it is now.
+// formed returns a Formed record with the current state of the group.
 func (g *Group) formed() Formed {
 	f := Formed{Facts{
 		State: g.state, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,

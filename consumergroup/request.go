@@ -6,19 +6,18 @@ import "time"
 // and none is used twice.
 type Token uint64
 
-// A Request is a client's request that the group's broker relays. A string that
+// A Request is a client's request that the group coordinator relays. A string that
 // a client left out is "".
 type Request interface{ token() Token }
 
-// A Reply is the content of an answer besides its error.
+// A Reply is the content of a response, apart from its error.
 type Reply interface{ reply() }
 
 // Join asks for membership in the next generation (JoinGroup).
 type Join struct {
 	Token Token
-	// MemberID is "" if the member has no id yet. NewMemberID is the id that the group's broker
-	// made for it before it relayed the request for the first time: if the request is sent
-	// again, it has the same one.
+	// MemberID is "" if the member has no id yet. NewMemberID is the id that the group coordinator
+	// generated for it before it first relayed the request, so a resent request has the same one.
 	MemberID, NewMemberID string
 	Instance              string // group.instance.id; "" for a dynamic member
 	ClientID, ClientHost  string
@@ -30,7 +29,7 @@ type Join struct {
 	SkipsAssignment       bool       // version 9 and later: the client knows SkipAssignment (KIP-814)
 }
 
-// JoinReply is the answer to a Join. With an error it has at most the member id.
+// JoinReply is the response to a Join. With an error it has at most the member id.
 type JoinReply struct {
 	MemberID               string
 	Generation             int32
@@ -56,23 +55,23 @@ type Sync struct {
 	Assignments            []Assignment
 }
 
-// SyncReply is the answer to a Sync.
+// SyncReply is the response to a Sync.
 type SyncReply struct {
 	ProtocolType, Protocol string
 	Assignment             string
 }
 
-// Heartbeat reports that a member is alive, and asks whether its generation still is.
+// Heartbeat reports that a member is alive, and asks whether its generation is still current.
 type Heartbeat struct {
 	Token              Token
 	MemberID, Instance string
 	Generation         int32
-	// Age is how long ago the member gave this sign of life, if the group coordinator reports it late. The
+	// Age is how long ago the member was last active, if the group coordinator reports that late. The
 	// session then counts from that moment.
 	Age time.Duration
 }
 
-// Alive is a heartbeat without an answer: the group's broker has accepted an
+// Alive is a heartbeat without a response: the group coordinator has accepted an
 // offset commit of the member.
 type Alive struct{ MemberID, Instance string }
 

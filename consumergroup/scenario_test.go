@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The files in testdata are stories about one group, orders. Each begins with what happens and with
+// The files in testdata are data-driven tests of one group, orders. Each begins with what happens and with
 // what would go wrong without the rule that it is about. Run the test with -rewrite to write the
 // outcomes again, then read the difference: the outcomes are the specification.
 //
@@ -24,20 +24,20 @@ import (
 //	join a again | join a once          the same request again; only once, even if it is given a member id
 //	sync a [0,1 b=2,3] [generation=1] [protocol=range]   the group leader's: its own partitions, others'
 //	sync a all=4                        ... it assigns 4 partitions as a client would
-//	heartbeat a b [generation=1]        | commit a [generation=1] [at the group's broker]
+//	heartbeat a b [generation=1]        | commit a [generation=1] [at the group coordinator]
 //	leave a b [instance=i]              | delete
 //	simple-commit                       a commit of a client that takes no part in the group
-//	restart a                           its process ends without a word, and another one begins
+//	restart a                           its process ends without leaving, and another one begins
 //
 //	sleep 10s                           time passes
-//	slow | commit-entry | fail-entry    nothing is committed; the entry under way is; it never will be
-//	crash [entry=committed]             the coordinator ends; the entry under way is committed, or lost
-//	start | lower-max-size 1            the next coordinator becomes active; it will have another config
-//	deaf | hear                         the group's broker stops replaying facts; it does so again
-//	silent 2s | heard | moved           it has been silent for 2s; is heard again; is another one
+//	slow | commit-entry | fail-entry    hold back proposals | commit the one in flight | fail it
+//	crash [entry=committed]             the coordinator ends; the proposal in flight is committed, or lost
+//	start | lower-max-size 1            the next coordinator becomes active | lower its group.max.size
+//	deaf | hear                         the group coordinator stops | resumes replaying the metadata log
+//	silent 2s | heard | moved           the group coordinator has been unreachable for 2s | is back | changes
 //	show                                what is committed
 //
-// After each step the outcome lists what was committed, which requests were answered, and every
+// After each step the outcome lists what was committed, which requests got a response, and every
 // invariant that no longer holds.
 func TestScenarios(t *testing.T) {
 	for _, path := range scenarioFiles(t) {
@@ -55,12 +55,12 @@ func scenarioFiles(t *testing.T) []string {
 	return files
 }
 
-// A scenario is a world that is driven by the words of a story.
-type scenario struct{ w *world }
+// A scenario drives a harness with the commands of a data-driven test.
+type scenario struct{ w *harness }
 
 func (s *scenario) run(t *testing.T, d *datadriven.TestData) string {
 	if d.Cmd == "group" {
-		s.w = newWorld(groupConfig(t, d))
+		s.w = newHarness(groupConfig(t, d))
 	}
 	w := s.w
 	switch d.Cmd {
@@ -76,19 +76,19 @@ func (s *scenario) run(t *testing.T, d *datadriven.TestData) string {
 	case "lower-max-size":
 		w.config.MaxSize = number(t, d.CmdArgs[0].Key)
 	case "show":
-		w.said = append(w.said, factsWords(w.facts)...)
+		w.transcript = append(w.transcript, formatMetadata(w.committed)...)
 	default:
 		t.Fatalf("%s: no such step: %s", d.Pos, d.Cmd)
 	}
 	for _, wrong := range w.check() {
-		w.say("WRONG: %s", wrong)
+		w.logf("WRONG: %s", wrong)
 	}
-	lines := w.said
-	w.said = nil
+	lines := w.transcript
+	w.transcript = nil
 	if len(lines) == 0 {
 		return "nothing\n"
 	}
-	return strings.NewReplacer(w.short...).Replace(strings.Join(lines, "\n") + "\n")
+	return strings.NewReplacer(w.shortIDs...).Replace(strings.Join(lines, "\n") + "\n")
 }
 
 func groupConfig(t *testing.T, d *datadriven.TestData) Config {
@@ -117,11 +117,11 @@ func (s *scenario) client(t *testing.T, d *datadriven.TestData) {
 	case "restart":
 		s.w.client(d.CmdArgs[0].Key).restart()
 	case "heartbeat", "commit":
-		s.speak(t, d)
+		s.heartbeatOrCommit(t, d)
 	case "leave":
 		s.leave(d)
 	case "simple-commit":
-		s.w.say("%s", result(s.w.commitOffsets(Commit{Generation: -1})))
+		s.w.logf("%s", result(s.w.commitOffsets(Commit{Generation: -1})))
 	case "delete":
 		s.w.delete()
 	}
@@ -163,14 +163,14 @@ func (s *scenario) join(t *testing.T, d *datadriven.TestData) {
 	}
 	switch {
 	case again:
-		c.again()
+		c.resendJoin()
 		return
 	case late:
-		c.late()
+		c.sendStaleJoin()
 		return
 	}
 	c.join()
-	if c.id != "" && c.phase == outside && c.id == c.made && !once {
+	if c.id != "" && c.phase == mustJoin && c.id == c.newID && !once {
 		c.join() // with the member id that it was given
 	}
 }
@@ -195,8 +195,8 @@ func (s *scenario) sync(t *testing.T, d *datadriven.TestData) {
 	c.sync(assignments)
 }
 
-// speak sends a heartbeat or a commit of some clients.
-func (s *scenario) speak(t *testing.T, d *datadriven.TestData) {
+// heartbeatOrCommit sends a heartbeat or a commit for each named client.
+func (s *scenario) heartbeatOrCommit(t *testing.T, d *datadriven.TestData) {
 	generation := int32(-2)
 	args := slices.DeleteFunc(slices.Clone(d.CmdArgs), func(arg datadriven.CmdArg) bool {
 		if arg.Key == "generation" {
@@ -212,7 +212,7 @@ func (s *scenario) speak(t *testing.T, d *datadriven.TestData) {
 		if d.Cmd == "heartbeat" {
 			c.heartbeat()
 		} else {
-			s.w.say("%s's commit: %s", c.name, result(c.commit()))
+			s.w.logf("%s's commit: %s", c.name, result(c.commit()))
 		}
 	}
 }
@@ -237,7 +237,7 @@ func (s *scenario) leave(d *datadriven.TestData) {
 func (s *scenario) coordinator(d *datadriven.TestData) {
 	switch w := s.w; d.Cmd {
 	case "slow":
-		w.slow, w.restless = true, true
+		w.slow, w.faultInjected = true, true
 	case "commit-entry":
 		w.commit()
 	case "fail-entry":
@@ -253,17 +253,17 @@ func (s *scenario) coordinator(d *datadriven.TestData) {
 func (s *scenario) broker(t *testing.T, d *datadriven.TestData) {
 	switch w := s.w; d.Cmd {
 	case "deaf":
-		w.deaf, w.restless = true, true
+		w.replayPaused, w.faultInjected = true, true
 	case "hear":
-		w.deaf = false
-		w.pass()
+		w.replayPaused = false
+		w.deliver()
 	case "silent":
-		w.restless = true
+		w.faultInjected = true
 		w.group.Freeze(w.now.Add(-duration(t, d.CmdArgs[0].Key)))
 	case "heard":
-		w.take(w.group.Thaw(w.now))
+		w.apply(w.group.Thaw(w.now))
 	case "moved":
-		w.take(w.group.Moved(w.now))
+		w.apply(w.group.Moved(w.now))
 	}
 }
 

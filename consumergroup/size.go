@@ -7,18 +7,18 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// MaxBytes is how many bytes the members of a group may have together: their names, their messages to
-// the group leader, and what they are assigned. With it a group always fits into one entry of the
+// MaxBytes limits the total size of a group's members: their names, their protocol metadata and their
+// assignments. The limit ensures that a group always fits into one entry of the
 // metadata log, which has room for metadata.MaxGroupFacts.
 const MaxBytes = 4_000_000
 
-// size returns about how many bytes a member takes in an entry, and never fewer.
+// size returns an upper bound on the bytes that a member takes in an entry.
 func (m *Member) size() int {
 	n := 64 + len(m.ID) + len(m.Instance) + len(m.ClientID) + len(m.ClientHost) + len(m.Assignment)
 	for _, p := range m.Protocols {
 		n += 8 + len(p.Name) + len(p.Metadata)
 	}
-	return n + n>>14 // what is long is written in pieces
+	return n + n>>14 // Long values are written in pieces, each with a length prefix.
 }
 
 // checkSize returns an error if the group would have more than MaxBytes after a Join.

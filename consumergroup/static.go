@@ -17,31 +17,31 @@ func (g *Group) joinStatic(r Join) {
 		return
 	}
 	if madeBefore(r.NewMemberID, old.ID) && guard.OneMember.Holds() {
-		// The request comes late: the process that sent it has been replaced, and may have been
-		// answered by an earlier copy.
-		g.answer(r.Token, fenced(old, r.NewMemberID), JoinReply{})
+		// The request is stale: the process that sent it has been replaced, and may already have
+		// received a response to an earlier attempt.
+		g.respond(r.Token, fenced(old, r.NewMemberID), JoinReply{})
 		return
 	}
 	leader := g.leader
 	m := g.replace(old, r)
 	if g.state != Stable || g.vote() != g.protocol {
-		// Also in CompletingRebalance: the group leader may be assigning to the
-		// old member id right now.
+		// A rebalance is also needed in CompletingRebalance, because the group leader may be assigning
+		// partitions to the old member id right now.
 		g.rebalance(Returns, m.ID)
 		return
 	}
-	reply := g.returning(m, r.SkipsAssignment)
+	reply := g.returningReply(m, r.SkipsAssignment)
 	if !r.SkipsAssignment {
-		reply.Leader = leader // the previous leader must not think that it has to make the assignment
+		reply.Leader = leader // Report the old id, so that a returning leader does not compute an assignment.
 	}
 	m.join = 0
-	g.answer(r.Token, nil, reply)
+	g.respond(r.Token, nil, reply)
 }
 
-// replace puts the next process of a static member into its place. The previous process is fenced,
-// and told so if it still waits.
+// replace substitutes a new process of a static member for the old one. The old process is fenced,
+// and its waiting requests fail.
 func (g *Group) replace(old *member, r Join) *member {
-	m := &member{Member: old.Member, known: old.known, unsynced: old.unsynced}
+	m := &member{Member: old.Member, committed: old.committed, unsynced: old.unsynced}
 	m.ID, m.ClientID, m.ClientHost = r.NewMemberID, r.ClientID, r.ClientHost
 	g.members[slices.Index(g.members, old)] = m
 	delete(g.byID, old.ID)
@@ -51,23 +51,23 @@ func (g *Group) replace(old *member, r Join) *member {
 	}
 	g.update(m, r)
 	g.renew(m)
-	if m.known {
+	if m.committed {
 		g.record(Replaced{Old: old.ID, New: m.Member})
 	}
-	g.dismissMember(old, fenced(m, old.ID))
+	g.failMemberRequests(old, fenced(m, old.ID))
 	return m
 }
 
-// fenced returns the error for a process of a static member whose place another one has.
+// fenced returns the error for a process of a static member that has been replaced by another.
 func fenced(by *member, id string) error {
 	return fmt.Errorf("instance %q is %q now, not %q: %w", by.Instance, by.ID, id, metadata.ErrFencedInstanceID)
 }
 
-// returning returns the answer for a static member that comes back while the group is Stable:
+// returningReply returns the response for a static member that comes back while the group is Stable:
 // nothing changes for any member. If it is the group leader, it gets the list of all members, to
 // watch their topics, and is told not to assign (KIP-814).
-func (g *Group) returning(m *member, skips bool) JoinReply {
-	r := g.joined(m, skips)
+func (g *Group) returningReply(m *member, skips bool) JoinReply {
+	r := g.joinReply(m, skips)
 	r.SkipAssignment = skips && g.leader == m.ID
 	return r
 }

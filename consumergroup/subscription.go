@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What members of type "consumer" tell each other is opaque to the protocol. The functions below
-// decode it, for callers that describe groups, expire offsets or check assignments.
+// The subscriptions and assignments of "consumer" groups are opaque to the group protocol. The functions below
+// decode them, for callers that describe groups, expire offsets or check assignments.
 
 // Subscription returns the topics that a member of a "consumer" group subscribes to, according to
 // the protocol that the group has chosen. ok is false if they cannot be decoded.
@@ -47,7 +47,7 @@ func (f *Facts) Owned(m Member) (partitions map[string][]int32, ok bool) {
 }
 
 // Subscribes reports whether some member of the group subscribes to a topic. known is false if that
-// cannot be told: for a group that is not of consumers, or that is between two generations.
+// cannot be determined: the protocol type is not "consumer", or the group is between two generations.
 func Subscribes(f *Facts, topic string) (subscribes, known bool) {
 	if f == nil {
 		return false, false

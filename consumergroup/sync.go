@@ -7,16 +7,16 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// sync processes a Sync. It waits for that of the group leader, which ends the rebalance.
+// sync processes a Sync. During a rebalance the Sync waits for that of the group leader, which ends the rebalance.
 func (g *Group) sync(r Sync) {
 	if err := g.maySync(r); err != nil {
-		g.answer(r.Token, err, nil)
+		g.respond(r.Token, err, nil)
 		return
 	}
 	m := g.byID[r.MemberID]
 	m.unsynced = false
 	if m.sync != 0 {
-		g.dismissSync(m) // it asks again
+		g.failSync(m) // The new Sync replaces the one that waits.
 	}
 	if g.state == CompletingRebalance {
 		m.sync = r.Token
@@ -25,7 +25,7 @@ func (g *Group) sync(r Sync) {
 		}
 	} else {
 		g.renew(m)
-		g.answer(r.Token, nil, g.assigned(m))
+		g.respond(r.Token, nil, g.syncReply(m))
 	}
 	if !g.awaitsSync() {
 		g.syncDeadline = time.Time{}
@@ -35,7 +35,7 @@ func (g *Group) sync(r Sync) {
 // maySync checks a Sync, in Kafka's order.
 func (g *Group) maySync(r Sync) error {
 	if !g.exists || g.state == Empty {
-		return fmt.Errorf("%q, and nobody is a member: %w", r.MemberID, metadata.ErrUnknownMemberID)
+		return fmt.Errorf("%q, but the group has no members: %w", r.MemberID, metadata.ErrUnknownMemberID)
 	}
 	if err := checkMember(g, r.MemberID, r.Instance); err != nil {
 		return err
@@ -71,13 +71,13 @@ func (g *Group) assign(assignments []Assignment) {
 	for _, m := range g.members {
 		if m.sync != 0 {
 			g.renew(m)
-			g.answer(m.sync, nil, g.assigned(m))
+			g.respond(m.sync, nil, g.syncReply(m))
 			m.sync = 0
 		}
 	}
 }
 
-func (g *Group) assigned(m *member) SyncReply {
+func (g *Group) syncReply(m *member) SyncReply {
 	return SyncReply{g.protocolType, g.protocol, m.Assignment}
 }
 

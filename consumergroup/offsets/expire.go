@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An Age decides which commits are too old.
+// An Age holds the criteria for expiring committed offsets.
 type Age struct {
 	Now       time.Time
 	Retention time.Duration // offsets.retention.minutes
@@ -15,24 +15,24 @@ type Age struct {
 	Topic func(name string) (metadata.UUID, bool)
 }
 
-// Expired returns the places of a group whose commits have expired, in order. They are
-//   - those of topics that are gone, or were created again, at once, also within open transactions;
-//   - for a group without members, all of them, once it has been empty for the retention, however new
+// Expired returns the sorted partitions in which a group's offsets have expired. These are
+//   - the offsets of deleted or recreated topics, immediately, even within open transactions;
+//   - for a group without members, all offsets, once it has been empty for the retention, however new
 //     they are (KIP-211): offsets that are reset later may be gone at the next check;
-//   - for a group of consumers, those of topics that no member subscribes to,
+//   - for a group of consumers, the offsets of topics that no member subscribes to, if they are
 //     older than the retention;
-//   - for a group that never had members, which simple consumers use, those older than the retention.
+//   - for a group that never had members, which simple consumers use, the offsets older than the retention.
 //
-// If a commit says itself when it expires, that time replaces the retention. Nothing expires in a place
+// If a commit has its own expiry time, that time replaces the retention. Nothing expires in a partition
 // where an open transaction has a commit of a topic that still exists: the tombstone would delete that commit too.
 func (t *Table) Expired(group string, f *consumergroup.Facts, age Age) []metadata.TopicPartition {
 	g := t.groups[group]
 	if g == nil {
 		return nil
 	}
-	expired, unstable := places{}, t.UnstableExcept(group, age.Gone)
+	expired, unstable := commitMap{}, t.UnstableExcept(group, age.Gone)
 	for p := range t.Taken(group) {
-		if c, committed := g.commits[p]; !unstable[p] && (!committed || age.over(f, p, c.Commit)) {
+		if c, committed := g.commits[p]; !unstable[p] && (!committed || age.expired(f, p, c.Commit)) {
 			expired[p] = c
 		}
 	}
@@ -45,7 +45,7 @@ func (a Age) Gone(p metadata.TopicPartition, c Commit) bool {
 	return !ok || !c.TopicID.IsZero() && c.TopicID != id
 }
 
-func (a Age) over(f *consumergroup.Facts, p metadata.TopicPartition, c Commit) bool {
+func (a Age) expired(f *consumergroup.Facts, p metadata.TopicPartition, c Commit) bool {
 	if a.Gone(p, c) {
 		return true
 	}

@@ -5,7 +5,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Hold takes a record of a producer's open transaction. It counts for nothing before End.
+// Hold stores a record of a producer's open transaction as pending. It has no effect before End.
 func (t *Table) Hold(r Record, offset, producerID int64) {
 	if r.Commit == nil || !guard.OffsetsPending.Holds() {
 		t.Take(r, offset)
@@ -14,17 +14,17 @@ func (t *Table) Hold(r Record, offset, producerID int64) {
 	g := t.group(r.Group)
 	g.exists = true
 	if g.pending == nil {
-		g.pending = map[int64]places{}
+		g.pending = map[int64]commitMap{}
 	}
 	if g.pending[producerID] == nil {
-		g.pending[producerID] = places{}
+		g.pending[producerID] = commitMap{}
 		t.open[producerID] = append(t.open[producerID], g)
 	}
-	g.pending[producerID][r.TopicPartition] = written{*r.Commit, offset}
+	g.pending[producerID][r.TopicPartition] = storedCommit{*r.Commit, offset}
 }
 
-// End applies the marker at an offset. After a commit, what the producer's transaction holds counts,
-// except where a later record is in the log already: that is the one that compaction will leave.
+// End applies the marker at an offset. A commit marker makes the producer's pending offsets take effect,
+// except where the log already has a later record, because compaction will keep that one.
 func (t *Table) End(m metadata.Marker, offset int64) {
 	for _, g := range t.open[m.ID] {
 		for p, c := range g.pending[m.ID] {
@@ -37,12 +37,12 @@ func (t *Table) End(m metadata.Marker, offset int64) {
 	delete(t.open, m.ID)
 }
 
-// Unstable returns the places in which an open transaction has committed for the group.
+// Unstable returns the partitions for which the group has a pending commit in an open transaction.
 func (t *Table) Unstable(group string) map[metadata.TopicPartition]bool {
 	return t.UnstableExcept(group, func(metadata.TopicPartition, Commit) bool { return false })
 }
 
-// UnstableExcept is Unstable without the commits whose topic is gone; see Age.Gone.
+// UnstableExcept is like Unstable, but ignores the commits whose topic is gone; see Age.Gone.
 func (t *Table) UnstableExcept(group string, gone func(metadata.TopicPartition, Commit) bool) map[metadata.TopicPartition]bool {
 	unstable := map[metadata.TopicPartition]bool{}
 	if g := t.groups[group]; g != nil {
@@ -57,7 +57,7 @@ func (t *Table) UnstableExcept(group string, gone func(metadata.TopicPartition, 
 	return unstable
 }
 
-// Taken returns the places in which a tombstone would delete something of the group.
+// Taken returns the partitions for which the group has a commit, pending or not, that a tombstone would delete.
 func (t *Table) Taken(group string) map[metadata.TopicPartition]bool {
 	taken := t.Unstable(group)
 	for p := range t.Of(group) {

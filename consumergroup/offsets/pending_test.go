@@ -10,9 +10,9 @@ import (
 )
 
 // Each letter is a record: c a plain commit, - a tombstone, a and b commits in two transactions, A and B
-// their commit markers, X the abort of a. Every commit is of the offset at which it stands.
+// their commit markers, X the abort of a. Each commit has its own position in the log as its offset.
 func TestOffsetsInTransactions(t *testing.T) {
-	place := metadata.TopicPartition{Topic: "orders"}
+	tp := metadata.TopicPartition{Topic: "orders"}
 	for log, want := range map[string]struct {
 		offset   int64
 		unstable bool
@@ -23,11 +23,11 @@ func TestOffsetsInTransactions(t *testing.T) {
 		var table Table
 		for i, letter := range log {
 			at := int64(i)
-			switch r := (Record{Group: "g", TopicPartition: place, Commit: &Commit{Offset: at}}); letter {
+			switch r := (Record{Group: "g", TopicPartition: tp, Commit: &Commit{Offset: at}}); letter {
 			case 'c':
 				table.Take(r, at)
 			case '-':
-				table.Take(Record{Group: "g", TopicPartition: place}, at)
+				table.Take(Record{Group: "g", TopicPartition: tp}, at)
 			case 'a', 'b':
 				table.Hold(r, at, int64(letter-'a'))
 			case 'X':
@@ -37,12 +37,12 @@ func TestOffsetsInTransactions(t *testing.T) {
 			}
 			table.Forget(at + 1)
 		}
-		got, ok := table.Get("g", place)
+		got, ok := table.Get("g", tp)
 		if !ok {
 			got.Offset = -1
 		}
 		require.Equal(t, want.offset, got.Offset, log)
-		require.Equal(t, want.unstable, table.Unstable("g")[place], log)
+		require.Equal(t, want.unstable, table.Unstable("g")[tp], log)
 		gone := Age{Topic: func(string) (metadata.UUID, bool) { return metadata.UUID{}, false }}
 		require.Equal(t, ok || want.unstable, len(table.Expired("g", nil, gone)) == 1, log)
 		old := Age{Now: time.UnixMilli(1), Topic: func(string) (metadata.UUID, bool) { return metadata.UUID{}, true }}
@@ -53,15 +53,15 @@ func TestOffsetsInTransactions(t *testing.T) {
 // One tombstone deletes both the commit and the pending commit of a partition. So it is written only if
 // neither belongs to the topic that now has the name.
 func TestExpired_AfterATopicWasCreatedAgain(t *testing.T) {
-	place, old, current := metadata.TopicPartition{Topic: "orders"}, metadata.UUID{1}, metadata.UUID{2}
+	tp, old, current := metadata.TopicPartition{Topic: "orders"}, metadata.UUID{1}, metadata.UUID{2}
 	age := Age{Retention: time.Hour, Topic: func(string) (metadata.UUID, bool) { return current, true }}
 	for _, committed := range []metadata.UUID{old, current} {
 		for _, pending := range []metadata.UUID{old, current} {
 			var table Table
-			table.Hold(Record{Group: "g", TopicPartition: place, Commit: &Commit{TopicID: pending, Expires: -1}}, 0, 7)
-			table.Take(Record{Group: "g", TopicPartition: place, Commit: &Commit{TopicID: committed, Expires: -1}}, 1)
+			table.Hold(Record{Group: "g", TopicPartition: tp, Commit: &Commit{TopicID: pending, Expires: -1}}, 0, 7)
+			table.Take(Record{Group: "g", TopicPartition: tp, Commit: &Commit{TopicID: committed, Expires: -1}}, 1)
 			require.Equal(t, committed == old && pending == old, len(table.Expired("g", nil, age)) == 1)
-			require.Equal(t, pending == current, table.UnstableExcept("g", age.Gone)[place])
+			require.Equal(t, pending == current, table.UnstableExcept("g", age.Gone)[tp])
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Commit is how far a group has come in a partition.
+// A Commit is a group's committed offset for a partition.
 type Commit struct {
 	Offset      int64 // of the next record to read
 	LeaderEpoch int32 // of the record before it; -1 if not given
@@ -29,7 +29,7 @@ const (
 	expiringVersion      = 1 // the only version with an expiry time
 )
 
-// KeyOf returns the key of the record for a group's commit in a place.
+// KeyOf returns the key of the record for a group's commit in a partition.
 func KeyOf(group string, p metadata.TopicPartition) []byte {
 	k := kmsg.OffsetCommitKey{Version: commitKeyVersion, Group: group, Topic: p.Topic, Partition: p.Partition}
 	return k.AppendTo(nil)
@@ -91,7 +91,7 @@ func (r Record) Encode() (key, value []byte) {
 	return k.AppendTo(nil), value
 }
 
-// Decode is Read for records of every Kind. ok is false for the metadata of a group that has had members,
+// Decode is like Read, but for records of every Kind. ok is false for the metadata of a group that has had members,
 // which only Kafka writes.
 func Decode(key, value []byte) (r Record, ok bool, err error) {
 	if len(key) < 2 || binary.BigEndian.Uint16(key) != metadataKeyVersion {

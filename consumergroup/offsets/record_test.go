@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestRecord_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := offsets.Record{
 			Group:          rapid.String().Draw(t, "group"),
@@ -54,7 +54,7 @@ func TestEveryVersionOfAValue(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoOffset(t *testing.T) {
+func TestRead_OtherAndMalformedRecords(t *testing.T) {
 	for name, key := range map[string][]byte{
 		"a no-op": offsets.NoOpKey(), "a later version": {0, 9, 1, 2}, "a group of KIP-848": {0, 3, 0, 1, 'g'}, "below all": {0xff, 0xff},
 	} {

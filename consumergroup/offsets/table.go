@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Table holds the newest commit of every group in every place. Its zero value is empty. It is not
+// A Table holds the newest commit of every group in every partition. Its zero value is empty. It is not
 // safe for concurrent use.
 type Table struct {
 	groups map[string]*group
@@ -15,17 +15,17 @@ type Table struct {
 }
 
 type group struct {
-	commits places
-	pending map[int64]places // by producer id: what waits for the marker of its transaction
-	last    int64            // offset of the newest record or marker that has changed commits
-	exists  bool             // see Table.Exists
-	kept    bool             // a GroupKept record is in force
+	commits commitMap
+	pending map[int64]commitMap // by producer id: the commits that wait for the marker of its transaction
+	last    int64               // offset of the newest record or marker that has changed commits
+	exists  bool                // see Table.Exists
+	kept    bool                // a GroupKept record is in force
 }
 
-type places map[metadata.TopicPartition]written
+type commitMap map[metadata.TopicPartition]storedCommit
 
-// written is a commit with the offset of its record.
-type written struct {
+// A storedCommit is a commit with the offset of its record.
+type storedCommit struct {
 	Commit
 	record int64
 }
@@ -38,12 +38,12 @@ func (t *Table) group(id string) *group {
 		t.groups, t.open = map[string]*group{}, map[int64][]*group{}
 	}
 	if t.groups[id] == nil {
-		t.groups[id] = &group{commits: places{}, last: -1}
+		t.groups[id] = &group{commits: commitMap{}, last: -1}
 	}
 	return t.groups[id]
 }
 
-// Take applies a record to the table; offset is the record's own.
+// Take applies a record to the table; offset is the record's offset in __consumer_offsets.
 func (t *Table) Take(r Record, offset int64) {
 	if r.Commit == nil && r.Kind != GroupKept && t.groups[r.Group] == nil {
 		return
@@ -54,10 +54,10 @@ func (t *Table) Take(r Record, offset int64) {
 	case r.Kind != OffsetRecord:
 		g.kept = r.Kind == GroupKept
 	case r.Commit != nil:
-		g.commits[r.TopicPartition] = written{*r.Commit, offset}
+		g.commits[r.TopicPartition] = storedCommit{*r.Commit, offset}
 	default:
 		delete(g.commits, r.TopicPartition)
-		maps.DeleteFunc(g.pending, func(_ int64, pending places) bool {
+		maps.DeleteFunc(g.pending, func(_ int64, pending commitMap) bool {
 			delete(pending, r.TopicPartition)
 			return len(pending) == 0
 		})
@@ -72,7 +72,7 @@ func (t *Table) Forget(committed int64) {
 	maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return !g.exists && g.last < committed })
 }
 
-// Get returns a group's commit in a place, and whether there is one.
+// Get returns a group's commit in a partition, and whether there is one.
 func (t *Table) Get(group string, p metadata.TopicPartition) (Commit, bool) {
 	g := t.groups[group]
 	if g == nil {
@@ -82,8 +82,8 @@ func (t *Table) Get(group string, p metadata.TopicPartition) (Commit, bool) {
 	return c.Commit, ok
 }
 
-// Last returns the offset of the newest record about the group, -1 if there is none. Before the
-// group's commits are shown to anybody, that record must be committed.
+// Last returns the offset of the newest record about the group, -1 if there is none. That record must be
+// committed before the group's offsets are returned to a client.
 func (t *Table) Last(group string) int64 {
 	if g := t.groups[group]; g != nil {
 		return g.last
@@ -99,7 +99,7 @@ func (t *Table) Has(group string) bool {
 
 // Exists reports whether the log shows that a group exists. A group begins with its first commit, even one whose
 // transaction is then aborted. It ends with a GroupDeleted record, or with the tombstone of its last commit unless
-// it is Kept. The second rule is that of logs which have no records about whole groups.
+// it is Kept. The second rule supports logs that have no GroupKept or GroupDeleted records.
 func (t *Table) Exists(group string) bool {
 	g := t.groups[group]
 	return g != nil && g.exists
@@ -111,7 +111,7 @@ func (t *Table) Kept(group string) bool {
 	return g != nil && g.kept
 }
 
-// Groups returns the groups that the table Has, sorted.
+// Groups returns the groups that have a commit (see Has), sorted.
 func (t *Table) Groups() []string {
 	return slices.DeleteFunc(t.Existing(), func(id string) bool { return !t.Has(id) })
 }
@@ -151,7 +151,7 @@ func (t *Table) Size() (groups, commits int) {
 	return groups, commits
 }
 
-// Places returns the places, sorted by topic and partition.
+// Places returns the keys of a map of partitions, sorted by topic and partition.
 func Places[V any](in map[metadata.TopicPartition]V) []metadata.TopicPartition {
 	return slices.SortedFunc(maps.Keys(in), metadata.TopicPartition.Compare)
 }

@@ -34,9 +34,9 @@ func TestATableHoldsTheNewest(t *testing.T) {
 	of := table.Of("g")
 	table.Take(record("g", a, nil), 14)
 	table.Take(record("g", b, nil), 15)
-	require.Len(t, of, 2, "what was given out stays as it was")
+	require.Len(t, of, 2, "the returned map is a copy")
 	require.False(t, table.Has("g"))
-	require.EqualValues(t, 15, table.Last("g"), "who asks waits for the tombstone")
+	require.EqualValues(t, 15, table.Last("g"), "a reader must wait for the tombstone")
 	table.Forget(15)
 	require.EqualValues(t, 15, table.Last("g"))
 	table.Forget(16)
@@ -47,8 +47,8 @@ func TestATableHoldsTheNewest(t *testing.T) {
 	require.EqualValues(t, -1, table.Last("none"))
 }
 
-// facts returns the facts of a group of consumers with one member, which subscribes to "read".
-func facts(state consumergroup.State, since time.Time) *consumergroup.Facts {
+// groupMetadata returns the metadata of a group of consumers with one member, which subscribes to "read".
+func groupMetadata(state consumergroup.State, since time.Time) *consumergroup.Facts {
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{"read"}}
 	f := &consumergroup.Facts{State: state, Generation: 1, ProtocolType: "consumer", Protocol: "range", Since: since.UnixMilli()}
 	if state != consumergroup.Empty {
@@ -57,13 +57,13 @@ func facts(state consumergroup.State, since time.Time) *consumergroup.Facts {
 	return f
 }
 
-// KIP-211, one case per line.
+// Offsets expire as KIP-211 specifies.
 func TestExpiry(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	day, week := 24*time.Hour, 7*24*time.Hour
-	other := facts(consumergroup.Stable, start)
+	other := groupMetadata(consumergroup.Stable, start)
 	other.ProtocolType = "connect"
-	unread := facts(consumergroup.Stable, start)
+	unread := groupMetadata(consumergroup.Stable, start)
 	unread.Members[0].Protocols[0].Metadata = "\x00"
 	for _, c := range []struct {
 		name    string
@@ -75,21 +75,21 @@ func TestExpiry(t *testing.T) {
 	}{
 		{"a simple consumer's, in time", nil, "read", -1, week - 1, false},
 		{"a simple consumer's", nil, "read", -1, week, true},
-		{"of an empty group, by when it became empty", facts(consumergroup.Empty, start.Add(day)), "read", -1, week, false},
-		{"of an empty group", facts(consumergroup.Empty, start.Add(day)), "read", -1, week + day, true},
-		{"that was reset long after the group became empty", facts(consumergroup.Empty, start.Add(-week)), "read", -1, 0, true},
-		{"of an empty group whose facts do not say since when", facts(consumergroup.Empty, time.UnixMilli(0)), "read", -1, week - 1, false},
+		{"of an empty group, by when it became empty", groupMetadata(consumergroup.Empty, start.Add(day)), "read", -1, week, false},
+		{"of an empty group", groupMetadata(consumergroup.Empty, start.Add(day)), "read", -1, week + day, true},
+		{"that was reset long after the group became empty", groupMetadata(consumergroup.Empty, start.Add(-week)), "read", -1, 0, true},
+		{"of an empty group whose facts do not say since when", groupMetadata(consumergroup.Empty, time.UnixMilli(0)), "read", -1, week - 1, false},
 		{"of one that never had members", &consumergroup.Facts{State: consumergroup.Empty, Since: start.Add(day).UnixMilli()}, "read", -1, week, true},
-		{"of a topic that is subscribed", facts(consumergroup.Stable, start), "read", -1, 10 * week, false},
-		{"of one that is not", facts(consumergroup.Stable, start), "left", -1, week, true},
-		{"of one that is not, in time", facts(consumergroup.Stable, start), "left", -1, week - 1, false},
-		{"between generations", facts(consumergroup.PreparingRebalance, start), "left", -1, 10 * week, false},
+		{"of a topic that is subscribed", groupMetadata(consumergroup.Stable, start), "read", -1, 10 * week, false},
+		{"of one that is not", groupMetadata(consumergroup.Stable, start), "left", -1, week, true},
+		{"of one that is not, in time", groupMetadata(consumergroup.Stable, start), "left", -1, week - 1, false},
+		{"between generations", groupMetadata(consumergroup.PreparingRebalance, start), "left", -1, 10 * week, false},
 		{"of members of another kind", other, "left", -1, 10 * week, false},
 		{"of members whose subscription cannot be read", unread, "left", -1, 10 * week, false},
 		{"that says itself when, in time", nil, "read", day.Milliseconds(), day - 1, false},
 		{"that says itself when", nil, "read", day.Milliseconds(), day, true},
-		{"of a topic that is gone", facts(consumergroup.Stable, start), "deleted", -1, 0, true},
-		{"of a topic that was made again", facts(consumergroup.Stable, start), "anew", -1, 0, true},
+		{"of a topic that is gone", groupMetadata(consumergroup.Stable, start), "deleted", -1, 0, true},
+		{"of a topic that was made again", groupMetadata(consumergroup.Stable, start), "anew", -1, 0, true},
 	} {
 		var table offsets.Table
 		p := metadata.TopicPartition{Topic: c.topic, Partition: 1}

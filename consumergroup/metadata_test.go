@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func someFacts() []Fact {
+func someRecords() []Fact {
 	b := Member{
 		ID: "b-1", Instance: "two", ClientID: "b", ClientHost: "/127.0.0.1", SessionTimeout: 10 * time.Second, RebalanceTimeout: time.Minute,
 		Protocols:  []Protocol{{"range", "orders"}, {"rr", strings.Repeat("long ", 30_000)}},
@@ -28,11 +28,11 @@ func someFacts() []Fact {
 	}
 }
 
-func TestFactsSurviveTheirEncoding(t *testing.T) {
-	encoded := AppendFacts(nil, someFacts())
+func TestRecords_RoundTrip(t *testing.T) {
+	encoded := AppendFacts(nil, someRecords())
 	decoded, err := DecodeFacts(encoded)
 	require.NoError(t, err)
-	require.Equal(t, someFacts(), decoded)
+	require.Equal(t, someRecords(), decoded)
 	for n := range len(encoded) {
 		if n > 200 && n < len(encoded)-200 {
 			continue
@@ -43,7 +43,7 @@ func TestFactsSurviveTheirEncoding(t *testing.T) {
 }
 
 func TestReplay(t *testing.T) {
-	facts := someFacts()
+	facts := someRecords()
 	f := Replay(nil, facts[:2]...)
 	before := f
 	f = Replay(f, facts[2:5]...)
@@ -57,10 +57,10 @@ func TestReplay(t *testing.T) {
 	require.Nil(t, Whole(nil))
 }
 
-// A disk may return wrong data: facts that contradict the others have no effect, and a group can be
-// rebuilt from anything.
+// A disk may return wrong data: records that contradict the others have no effect, and a group can be
+// rebuilt from any records that decode.
 func FuzzDecodeFacts(f *testing.F) {
-	f.Add(AppendFacts(nil, someFacts()[2:]))
+	f.Add(AppendFacts(nil, someRecords()[2:]))
 	f.Add(AppendFacts(nil, []Fact{Formed{Facts{State: Stable, Generation: 1 << 30, Members: []Member{{ID: "a"}, {ID: "a"}}}}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		facts, err := DecodeFacts(b)

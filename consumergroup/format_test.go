@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// The functions below describe events in the words of the stories.
+// The functions below format events for the output of the data-driven tests.
 
-func factWords(f Fact) string {
+func formatRecord(f Fact) string {
 	switch f := f.(type) {
 	case Formed:
 		if len(f.Members) == 0 {
@@ -40,7 +40,7 @@ func factWords(f Fact) string {
 	}
 }
 
-func requestWords(c *call) string {
+func formatRequest(c *call) string {
 	who := "admin"
 	if c.by != nil {
 		who = c.by.name
@@ -48,11 +48,11 @@ func requestWords(c *call) string {
 	return fmt.Sprintf("%s's %s", who, strings.ToLower(strings.TrimPrefix(fmt.Sprintf("%T", c.request), "consumergroup.")))
 }
 
-func answerWords(c *call, a Answer) string {
-	words := requestWords(c) + ": "
+func formatResponse(c *call, a Answer) string {
+	words := formatRequest(c) + ": "
 	switch r := a.Reply.(type) {
 	case JoinReply:
-		words += joinWords(r, a.Err)
+		words += formatJoinReply(r, a.Err)
 	case SyncReply:
 		words += fmt.Sprintf("[%s]", r.Assignment)
 	case LeaveReply:
@@ -77,7 +77,7 @@ func answerWords(c *call, a Answer) string {
 	return words
 }
 
-func joinWords(r JoinReply, err error) string {
+func formatJoinReply(r JoinReply, err error) string {
 	if err != nil {
 		if r.MemberID != "" {
 			return code(err) + " as " + r.MemberID
@@ -100,8 +100,8 @@ func joinWords(r JoinReply, err error) string {
 	return words
 }
 
-// factsWords describes everything that is committed, with a line for each member.
-func factsWords(f *Facts) []string {
+// formatMetadata formats the committed group metadata, with a line for each member.
+func formatMetadata(f *Facts) []string {
 	if f == nil {
 		return []string{"no such group"}
 	}

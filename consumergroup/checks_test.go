@@ -8,7 +8,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The fence, case by case, as in Kafka.
+// CheckCommit accepts and rejects the same commits as Kafka.
 func TestCheckCommit(t *testing.T) {
 	group := func(s State) *Facts {
 		f := &Facts{State: s, Generation: 5, ProtocolType: ConsumerProtocolType}

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Kind is how Kafka calls groups in which a client, the group leader, makes the assignment.
+// Kind is Kafka's name for the type of group in which a client, the group leader, makes the assignment.
 const Kind = "classic"
 
 // State is a stage in the life of a group.
 type State byte
 
-// The states. They are on disk, so new ones are only ever appended. Dead is what
-// clients are told of a group that does not exist, and never a fact.
+// The states. They are on disk, so new ones are only ever appended. Dead is reported to
+// clients for a group that does not exist, and is never stored.
 const (
 	Empty               State = iota // no members; offsets may be kept
 	PreparingRebalance               // members have to join
@@ -30,9 +30,9 @@ func (s State) String() string {
 	return "Unknown"
 }
 
-// Facts is everything that is committed about one group; nil if the group does not exist. They are
-// immutable, so they may be shared: the active coordinator rebuilds a [Group] from them, and every
-// broker holds them as the fence of offset commits.
+// Facts is the committed metadata of one group; a nil *Facts means that the group does not exist. It is
+// immutable, so it may be shared: the active coordinator rebuilds a [Group] from it, and every
+// broker uses it to validate offset commits.
 type Facts struct {
 	State        State
 	Generation   int32  // of every member; 0 if none was formed yet
@@ -43,7 +43,7 @@ type Facts struct {
 	Members      []Member
 }
 
-// A Member is what is committed about a member.
+// A Member is the committed metadata of a group member.
 type Member struct {
 	ID, Instance         string // Instance is "" for a dynamic member
 	ClientID, ClientHost string
@@ -60,42 +60,42 @@ type Protocol struct{ Name, Metadata string }
 // An Assignment is what one member is assigned.
 type Assignment struct{ Member, Bytes string }
 
-// A Fact is one committed change of a group.
+// A Fact is a group metadata record: one committed change of a group.
 type Fact interface {
 	replay(*Facts) *Facts
 	tag() byte
 }
 
-// Formed: from now on the group is exactly this. Every generation begins with it, and it is also
-// how a group is written as a whole.
+// Formed is a record that replaces all of a group's metadata. Every generation begins with one, and it also
+// serves as the snapshot of a group.
 type Formed struct{ Facts }
 
-// Rebalancing: the generation is over, and members have to join. Why and Member, the member that
-// caused it or "", are for people.
+// Rebalancing records that the generation has ended and members have to rejoin. Why and Member, the member
+// that caused the rebalance or "", are only informational.
 type Rebalancing struct {
 	ProtocolType string
 	Why          Reason
 	Member       string
 }
 
-// Assigned: the group leader has made the assignment, and the generation is Stable.
+// Assigned records the group leader's assignment, which makes the generation Stable.
 type Assigned struct{ Assignments []Assignment }
 
-// Replaced: the next process of a static member has taken its place. The old member id is fenced.
+// Replaced records that a new process of a static member has taken its place. The old member id is fenced.
 type Replaced struct {
 	Old string
 	New Member
 }
 
-// Removed: these are no longer members. Leader is the group leader among the
-// rest. Why is for people.
+// Removed records that Members are no longer in the group. Leader is the group leader among the
+// rest. Why is only informational.
 type Removed struct {
 	Members []string
 	Leader  string
 	Why     Reason
 }
 
-// Replay returns the facts after some changes; f itself does not change. A change that contradicts
+// Replay returns the group metadata after some changes; f itself does not change. A change that contradicts
 // f, which only happens if a disk returns wrong data, has no effect.
 func Replay(f *Facts, changes ...Fact) *Facts {
 	for _, c := range changes {
@@ -104,7 +104,7 @@ func Replay(f *Facts, changes ...Fact) *Facts {
 	return f
 }
 
-// Whole returns changes that build f from nothing.
+// Whole returns a snapshot of f: the records that rebuild it from nothing.
 func Whole(f *Facts) []Fact {
 	if f == nil {
 		return nil
@@ -115,13 +115,13 @@ func Whole(f *Facts) []Fact {
 func (c Formed) replay(*Facts) *Facts { return &c.Facts }
 
 func (c Rebalancing) replay(f *Facts) *Facts {
-	next := edited(f)
+	next := mutableCopy(f)
 	next.State, next.ProtocolType = PreparingRebalance, c.ProtocolType
 	return next
 }
 
 func (c Assigned) replay(f *Facts) *Facts {
-	next := edited(f)
+	next := mutableCopy(f)
 	if next.State != CompletingRebalance {
 		return f
 	}
@@ -137,7 +137,7 @@ func (c Assigned) replay(f *Facts) *Facts {
 }
 
 func (c Replaced) replay(f *Facts) *Facts {
-	next := edited(f)
+	next := mutableCopy(f)
 	i := next.find(c.Old)
 	if i < 0 {
 		return f
@@ -150,7 +150,7 @@ func (c Replaced) replay(f *Facts) *Facts {
 }
 
 func (c Removed) replay(f *Facts) *Facts {
-	next := edited(f)
+	next := mutableCopy(f)
 	if len(next.Members) == 0 {
 		return f
 	}
@@ -159,8 +159,8 @@ func (c Removed) replay(f *Facts) *Facts {
 	return next
 }
 
-// edited returns a copy of the facts that may be written to. If f is nil, that is an empty group.
-func edited(f *Facts) *Facts {
+// mutableCopy returns a copy of the group metadata that may be modified. If f is nil, it returns an empty group.
+func mutableCopy(f *Facts) *Facts {
 	if f == nil {
 		return &Facts{}
 	}
@@ -177,10 +177,10 @@ func SessionTimeout(f *Facts, member string) time.Duration {
 	return 0
 }
 
-// Grace returns how long a member may count on its partitions after the group's broker has
-// confirmed by itself that it is a member: for its session, or for the time to rejoin if that is
-// shorter, because a rebalance may have begun, and with rejoining the member gives them up. It is 0
-// if there is no such member.
+// Grace returns the duration of a member lease: how long a member may rely on its partitions after the group
+// coordinator has confirmed the membership without the active coordinator. It is the session timeout, or the
+// rebalance timeout if that is shorter, because a rebalance may have begun, and a member revokes its partitions
+// when it rejoins. It is 0 if there is no such member.
 func Grace(f *Facts, member string) time.Duration {
 	i := f.find(member)
 	if i < 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Commit says who commits offsets.
+// A Commit identifies the sender of an offset commit.
 type Commit struct {
 	MemberID, Instance string
 	// Generation is -1 for a client that takes no part in the group: an
@@ -18,10 +18,10 @@ type Commit struct {
 	Transactional bool
 }
 
-// CheckCommit is the fence: it decides whether a commit may be appended, by the facts that the
-// group's broker has replayed. Call it under the lock that appends the commit. Errors:
-//   - ErrGroupIDNotFound: there is no such group. Before version 9 of OffsetCommit clients are
-//     told ErrIllegalGeneration.
+// CheckCommit decides whether an offset commit may be appended, from the group metadata that the
+// group coordinator has replayed. Call it under the lock that appends the commit. Errors:
+//   - ErrGroupIDNotFound: there is no such group. Before version 9 of OffsetCommit, clients
+//     get ErrIllegalGeneration instead.
 //   - ErrUnknownMemberID, ErrFencedInstanceID, ErrIllegalGeneration: the client is not a member,
 //     has been replaced, or is in another generation.
 //   - ErrRebalanceInProgress: the generation is not assigned yet.
@@ -49,8 +49,8 @@ func CheckCommit(f *Facts, c Commit) error {
 	return nil
 }
 
-// CheckHeartbeat returns the answer to a member's heartbeat, by the facts that the group's broker
-// has replayed, for when no active coordinator can be asked. Errors: ErrUnknownMemberID,
+// CheckHeartbeat returns the result of a member's heartbeat from the group metadata that the group coordinator
+// has replayed, for when the active coordinator is unavailable. Errors: ErrUnknownMemberID,
 // ErrFencedInstanceID, ErrIllegalGeneration, ErrRebalanceInProgress.
 func CheckHeartbeat(f *Facts, h Heartbeat) error {
 	if err := checkMember(f, h.MemberID, h.Instance); err != nil {
@@ -90,8 +90,8 @@ func CheckOffsetDelete(f *Facts) error {
 // ConsumerProtocolType is the protocol type of Kafka's consumers.
 const ConsumerProtocolType = "consumer"
 
-// A roster knows the members of a group: the facts, or the group that is about to change them.
-type roster interface {
+// A memberLookup finds the members of a group. Both the committed *Facts and the live *Group implement it.
+type memberLookup interface {
 	hasMember(id string) bool
 	// instance returns the member id of a static member, "" if there is none.
 	instance(instance string) string
@@ -99,7 +99,7 @@ type roster interface {
 
 // checkMember returns an error unless a request comes from a current member. For a static member
 // the instance is checked too, because another process may have taken its place.
-func checkMember(r roster, id, instance string) error {
+func checkMember(r memberLookup, id, instance string) error {
 	if instance != "" {
 		switch current := r.instance(instance); {
 		case current == "":

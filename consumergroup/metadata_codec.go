@@ -8,7 +8,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The tags of facts. They are on disk, so new ones are only ever appended.
+// The tags of group metadata records. They are on disk, so new ones are only ever appended.
 const (
 	tagFormed byte = iota + 1
 	tagRebalancing
@@ -17,8 +17,8 @@ const (
 	tagRemoved
 )
 
-// factsVersion is the first byte of every encoding of facts.
-const factsVersion = 1
+// recordsVersion is the first byte of every encoded list of group metadata records.
+const recordsVersion = 1
 
 func (Formed) tag() byte      { return tagFormed }
 func (Rebalancing) tag() byte { return tagRebalancing }
@@ -26,31 +26,31 @@ func (Assigned) tag() byte    { return tagAssigned }
 func (Replaced) tag() byte    { return tagReplaced }
 func (Removed) tag() byte     { return tagRemoved }
 
-// AppendFacts appends the encoding of facts to dst. Equal facts have equal bytes.
+// AppendFacts appends the encoding of group metadata records to dst. The encoding is deterministic.
 func AppendFacts(dst []byte, facts []Fact) []byte {
 	e := metadata.Encoder{Buf: dst}
-	e.Byte(factsVersion)
+	e.Byte(recordsVersion)
 	e.Len(len(facts))
 	for _, f := range facts {
 		e.Byte(f.tag())
-		encodeFact(&e, f)
+		encodeRecord(&e, f)
 	}
 	return e.Buf
 }
 
-// DecodeFacts reads what AppendFacts wrote, or returns metadata.ErrMalformed. It accepts any bytes.
+// DecodeFacts reads what AppendFacts wrote, or returns metadata.ErrMalformed. It is safe to call with any input.
 func DecodeFacts(b []byte) ([]Fact, error) {
 	d := metadata.NewDecoder(b)
-	d.Version(factsVersion)
-	facts := metadata.List(d, 1, decodeFact)
+	d.Version(recordsVersion)
+	facts := metadata.List(d, 1, decodeRecord)
 	if err := d.End(); err != nil {
 		return nil, err
 	}
 	return facts, nil
 }
 
-// FactsOf returns what is committed about a group, nil if it does not exist. If the bytes are not
-// valid facts, the error is metadata.ErrUnknownServer.
+// FactsOf decodes the committed metadata of a group, or returns nil if the group does not exist. If the bytes
+// are not valid records, the error is metadata.ErrUnknownServer.
 func FactsOf(g metadata.Group) (*Facts, error) {
 	var facts *Facts
 	for i := range 1 + len(g.Since) {
@@ -63,14 +63,14 @@ func FactsOf(g metadata.Group) (*Facts, error) {
 		}
 		changes, err := DecodeFacts(b)
 		if err != nil {
-			return nil, fmt.Errorf("%w: facts of a group at metadata offset %d: %w", metadata.ErrUnknownServer, g.Offset, err)
+			return nil, fmt.Errorf("%w: group metadata at metadata offset %d: %w", metadata.ErrUnknownServer, g.Offset, err)
 		}
 		facts = Replay(facts, changes...)
 	}
 	return facts, nil
 }
 
-// FactsAt returns what is committed about a group in an image.
+// FactsAt returns the committed metadata of a group in an image, or nil if the group does not exist.
 func FactsAt(im *metadata.Image, group string) (*Facts, error) {
 	g, ok := im.Group(group)
 	if !ok {
@@ -83,7 +83,7 @@ func FactsAt(im *metadata.Image, group string) (*Facts, error) {
 	return f, nil
 }
 
-func encodeFact(e *metadata.Encoder, f Fact) {
+func encodeRecord(e *metadata.Encoder, f Fact) {
 	switch f := f.(type) {
 	case Formed:
 		e.Byte(byte(f.State))
@@ -112,7 +112,7 @@ func encodeFact(e *metadata.Encoder, f Fact) {
 	}
 }
 
-func decodeFact(d *metadata.Decoder) Fact {
+func decodeRecord(d *metadata.Decoder) Fact {
 	switch tag := d.Byte(); tag {
 	case tagFormed:
 		return Formed{Facts{
@@ -130,7 +130,7 @@ func decodeFact(d *metadata.Decoder) Fact {
 	case tagRemoved:
 		return Removed{metadata.List(d, 1, (*metadata.Decoder).String), d.String(), decodeReason(d)}
 	default:
-		d.Fail("no fact has tag %d", tag)
+		d.Fail("unknown tag %d of a group metadata record", tag)
 		return nil
 	}
 }
@@ -163,7 +163,7 @@ func decodeMember(d *metadata.Decoder) Member {
 func decodeState(d *metadata.Decoder) State {
 	s := State(d.Byte())
 	if s >= Dead {
-		d.Fail("%d is no state of a group", s)
+		d.Fail("invalid group state %d", s)
 	}
 	return s
 }
@@ -171,7 +171,7 @@ func decodeState(d *metadata.Decoder) State {
 func decodeReason(d *metadata.Decoder) Reason {
 	r := Reason(d.Byte())
 	if int(r) >= len(reasons) {
-		d.Fail("%d is no reason", r)
+		d.Fail("invalid rebalance reason %d", r)
 	}
 	return r
 }
