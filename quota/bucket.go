@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxDelay is the longest delay that Kafka's protocol can tell.
+// maxDelay is the longest throttle time that Kafka's protocol can represent.
 const maxDelay = math.MaxInt32 * time.Millisecond
 
 // A Limit allows Rate units a second, and as many at once as accrue in Burst.
@@ -14,12 +14,12 @@ type Limit struct {
 	Burst time.Duration
 }
 
-// AtOnce returns how many of n units the burst has room for.
+// AtOnce returns n, capped at the number of units in one burst.
 func (l Limit) AtOnce(n int) int { return int(min(float64(n), l.size())) }
 
 func (l Limit) size() float64 { return l.Rate * l.Burst.Seconds() }
 
-// delay returns how long a bucket takes from this level to its brim, in whole milliseconds.
+// delay returns how long a bucket takes to drain from this level to its capacity, in whole milliseconds.
 func (l Limit) delay(level float64) time.Duration {
 	if level <= l.size() {
 		return 0
@@ -28,15 +28,15 @@ func (l Limit) delay(level float64) time.Duration {
 	return time.Duration(min(ms, float64(maxDelay.Milliseconds()))) * time.Millisecond
 }
 
-// A Bucket is filled by what is used, and leaks at the rate of a Limit. The limit comes with each
-// call, so a changed one also applies to what is owed. The zero value is empty.
+// A Bucket is a leaky bucket: usage fills it, and it drains at the rate of a Limit. The limit is passed to each
+// call, so a changed limit also applies to earlier usage. The zero value is empty.
 type Bucket struct {
 	level float64
 	at    time.Time
 }
 
-// Take counts n units, whether they fit or not, and returns how long the bucket overflows. A negative
-// n gives units back.
+// Take adds n units, even beyond the capacity, and returns how long the bucket will be over its capacity. A
+// negative n refunds units.
 func (b *Bucket) Take(l Limit, n float64, now time.Time) time.Duration {
 	b.leak(l, now)
 	b.level = max(0, b.level+n)
@@ -63,7 +63,7 @@ func (b *Bucket) TakeUnlessOver(l Limit, n float64, now time.Time) time.Duration
 	return wait
 }
 
-// TakeForgiving is Take, but forgives what would take more than a second to leak.
+// TakeForgiving is like Take, but discards the excess that would take more than a second to drain.
 func (b *Bucket) TakeForgiving(l Limit, n float64, now time.Time) time.Duration {
 	wait := b.Take(l, n, now)
 	b.level = min(b.level, l.size()+l.Rate)

@@ -1,9 +1,9 @@
-// Package quota decides how long whoever exceeds a rate has to wait.
+// Package quota computes the throttle time for a client or replica that exceeds a rate.
 //
-// A [Bucket] measures one rate against a [Limit]; replication throttles need no more than that. For
-// clients, [OfClient] and [OfAddress] find the quota that counts, and a [Ledger] has a bucket for each
-// party that shares one.
+// A [Bucket] is a leaky bucket that measures one rate against a [Limit]; replication throttles need only that.
+// For clients, [OfClient] and [OfAddress] find the quota that applies, and a [Ledger] keeps a bucket for each
+// [Party], a set of clients that share a quota.
 //
-// The package is pure: it is told the time, and has no lock. It makes nobody wait (broker and wire do)
-// and stores no quota (metadata does).
+// The package is pure: callers pass in the time, and it has no lock. Packages broker and wire enforce the
+// delays, and package metadata stores the quotas.
 package quota

@@ -9,8 +9,8 @@ const (
 	// maxAccounts bounds a Ledger, since clients choose their ids. Parties beyond it share one account
 	// for each key.
 	maxAccounts = 10_000
-	// calm is how long a party must go unthrottled before its next delay is news.
-	calm = 10 * time.Second
+	// quietPeriod is how long a party must go unthrottled before its next delay counts as a new throttling episode.
+	quietPeriod = 10 * time.Second
 )
 
 // A Ledger holds what each party has used on one broker. The zero value is empty.
@@ -20,24 +20,24 @@ type Ledger struct {
 }
 
 type account struct {
-	bucket Bucket
-	limit  Limit     // the newest
-	calm   time.Time // from when on a delay is news
+	bucket     Bucket
+	limit      Limit     // the newest
+	quietAfter time.Time // a delay after this time starts a new throttling episode
 }
 
 // A Rule is one of the ways to take from a Bucket, such as (*Bucket).Take.
 type Rule func(b *Bucket, l Limit, n float64, now time.Time) time.Duration
 
-// Charge counts n units against a quota, and returns the delay. news is true for the first delay of a
-// stretch.
-func (l *Ledger) Charge(q Quota, take Rule, n float64, now time.Time) (delay time.Duration, news bool) {
+// Charge counts n units against a quota, and returns the delay. first is true for the first delay of a
+// throttling episode.
+func (l *Ledger) Charge(q Quota, take Rule, n float64, now time.Time) (delay time.Duration, first bool) {
 	l.sweep(now)
 	a := l.account(q.Party)
 	a.limit = q.Limit
 	if delay = take(&a.bucket, q.Limit, n, now); delay > 0 {
-		news, a.calm = now.After(a.calm), now.Add(delay+calm)
+		first, a.quietAfter = now.After(a.quietAfter), now.Add(delay+quietPeriod)
 	}
-	return delay, news
+	return delay, first
 }
 
 func (l *Ledger) account(p Party) *account {
@@ -53,14 +53,14 @@ func (l *Ledger) account(p Party) *account {
 	return l.accounts[p]
 }
 
-// sweep forgets, now and then, the accounts that are as good as new.
+// sweep removes the accounts that are empty and not recently throttled. It runs at most once per quietPeriod.
 func (l *Ledger) sweep(now time.Time) {
-	if now.Sub(l.swept) < calm {
+	if now.Sub(l.swept) < quietPeriod {
 		return
 	}
 	l.swept = now
 	maps.DeleteFunc(l.accounts, func(_ Party, a *account) bool {
 		a.bucket.leak(a.limit, now)
-		return a.bucket.level == 0 && now.After(a.calm)
+		return a.bucket.level == 0 && now.After(a.quietAfter)
 	})
 }

@@ -11,32 +11,32 @@ import (
 // anonymous is the user of every client, since none is authenticated.
 const anonymous = "ANONYMOUS"
 
-// What Kafka's 11 windows of a second allow at once: 10 whole ones, and all of them for mutations.
+// These bursts match Kafka's 11 quota windows of one second: 10 full windows, or all 11 for controller mutations.
 const (
 	burst         = 10 * time.Second
 	mutationBurst = 11 * time.Second
 )
 
-// A Quota is the limit that counts for a client.
+// A Quota is the limit that applies to a client.
 type Quota struct {
 	Client string // its id, or its address
 	Party  Party
 	Limit  Limit
 }
 
-// A Party is those who share a bucket.
+// A Party identifies the clients that share a bucket.
 type Party struct {
 	Key    string
 	Client string
-	Shared bool // all clients, in place of one
+	Shared bool // the bucket is for all clients, and Client is empty
 }
 
-// Settings returns what is set for exactly one entity. *metadata.Image implements it.
+// Settings looks up the quota that is configured for exactly one entity. *metadata.Image implements it.
 type Settings interface {
 	Quota(of metadata.QuotaEntity, key string) (float64, bool)
 }
 
-// OfClient returns the quota with this key that counts for a client id, if there is one. The entity with
+// OfClient returns the quota with this key that applies to a client id, if there is one. The entity with
 // the more specific user wins, and then the one with the more specific client id. As in Kafka, the default
 // client id does not cover an empty one.
 func OfClient(s Settings, key, client string) (Quota, bool) {
@@ -59,13 +59,13 @@ func OfClient(s Settings, key, client string) (Quota, bool) {
 	return Quota{}, false
 }
 
-// spellings are Settings that know under which names an address has quotas, as *metadata.Image does.
+// spellings is implemented by Settings that list the textual forms under which an IP address has quotas (*metadata.Image).
 type spellings interface {
 	IPSpellings(ip string) iter.Seq[string]
 }
 
-// OfAddress returns the quota of connections that counts for an IP address, if there is one. If several spellings
-// of the address have one, the lowest rate counts.
+// OfAddress returns the connection rate quota that applies to an IP address, if there is one. If several spellings
+// of the address have one, the lowest rate applies.
 func OfAddress(s Settings, ip string) (Quota, bool) {
 	const key = metadata.ConnectionCreationRate
 	names := slices.Values([]string{ip})
@@ -86,7 +86,7 @@ func OfAddress(s Settings, ip string) (Quota, bool) {
 	return Quota{ip, Party{Key: key, Client: ip}, Limit{lowest, burst}}, true
 }
 
-// candidates returns what an entity may say of a name that it covers, the most specific first.
+// candidates returns the entity names that match a name, most specific first: the name, the default, and absent.
 func candidates(name string) [3]metadata.QuotaName {
 	return [...]metadata.QuotaName{{Kind: metadata.QuotaNamed, Name: name}, {Kind: metadata.QuotaDefault}, {}}
 }

@@ -61,8 +61,8 @@ func TestExtremeRates(t *testing.T) {
 func TestALedgerIsBoundedAndForgets(t *testing.T) {
 	var l Ledger
 	charge := func(client int, second int64) bool {
-		_, news := l.Charge(Quota{Party: Party{Client: strconv.Itoa(client)}, Limit: Limit{1, burst}}, (*Bucket).Take, 11, time.Unix(second, 0))
-		return news
+		_, first := l.Charge(Quota{Party: Party{Client: strconv.Itoa(client)}, Limit: Limit{1, burst}}, (*Bucket).Take, 11, time.Unix(second, 0))
+		return first
 	}
 	for client := range maxAccounts + 5 {
 		require.Equal(t, client <= maxAccounts, charge(client, 0))
