@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// clientOptions returns options that make a client notice quickly what has become of the cluster.
+// clientOptions returns options with short timeouts, so that a client notices changes of the cluster quickly.
 func (r *run) clientOptions(more ...kgo.Opt) []kgo.Opt {
 	return append(more, kgo.SeedBrokers(r.cluster.Addrs()...), kgo.Dialer(r.cluster.Dial),
 		kgo.MetadataMinAge(20*time.Millisecond), kgo.MetadataMaxAge(5*time.Second),
@@ -45,21 +45,21 @@ func (r *run) produce(ctx context.Context, id int, w Producer) {
 	}
 	cl, err := kgo.NewClient(opts...)
 	if err != nil {
-		r.wrong("producer: %v", err)
+		r.errorf("producer: %v", err)
 		return
 	}
 	defer cl.Close()
-	places := r.plan.places()
+	places := r.plan.partitions()
 	for n := 0; clock.Sleep(ctx, between(rng, 0, 2*w.Rest)) == nil; {
 		for range 1 + rng.IntN(w.Burst) {
 			n++
 			r.send(cl, w, pick(rng, places...), fmt.Sprintf("p%d", id), n, rng.IntN(2*w.Size))
 		}
 	}
-	flush, cancel := context.WithTimeout(r.ctx, patience)
+	flush, cancel := context.WithTimeout(r.ctx, recoveryTimeout)
 	defer cancel()
 	if err := cl.Flush(flush); err != nil {
-		r.wrong("producer %d still waits for answers %v after the last fault was healed: %v", id, patience, err)
+		r.errorf("producer %d still waits for responses %v after the last fault was healed: %v", id, recoveryTimeout, err)
 	}
 }
 
@@ -90,46 +90,46 @@ func (r *run) send(cl *kgo.Client, w Producer, to metadata.TopicPartition, produ
 // it starts over as another reader.
 func (r *run) read(ctx context.Context, id int) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 200+uint64(id)))
-	for life := 0; ctx.Err() == nil; life++ {
+	for incarnation := 0; ctx.Err() == nil; incarnation++ {
 		some, cancel := context.WithTimeout(ctx, millis(rng, 500, 20_000))
-		r.follow(some, fmt.Sprintf("reader %d.%d", id, life), nil)
+		r.consume(some, fmt.Sprintf("reader %d.%d", id, incarnation), nil)
 		cancel()
 	}
 }
 
-// follow reads until ctx ends, or until it has reached ends if they are given. It begins at the
-// first record of partitions that forget records, and at offset 0 of others. whole is false if
-// the reader was told that records are gone, which may happen in topics whose records age.
-func (r *run) follow(ctx context.Context, name string, ends map[metadata.TopicPartition]int64) (whole bool) {
+// consume reads until ctx ends, or until it has reached ends if they are given. It begins at the log
+// start of partitions whose records may be deleted, and at offset 0 of others. complete is false if
+// the reader was told that records are gone, which may happen in topics with retention.
+func (r *run) consume(ctx context.Context, name string, ends map[metadata.TopicPartition]int64) (complete bool) {
 	var from map[string]map[int32]kgo.Offset
-	for _, p := range r.plan.places() {
+	for _, p := range r.plan.partitions() {
 		start := kgo.NewOffset().At(0)
 		if r.plan.topic(p.Topic).Forgets {
 			start = start.AtStart()
 		}
-		inside(&from, p.Topic)[p.Partition] = start
+		innerMap(&from, p.Topic)[p.Partition] = start
 	}
 	cl, err := kgo.NewClient(r.clientOptions(kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchMaxWait(50*time.Millisecond))...) // briefly, or what it is to read next may be gone when it asks
+		kgo.FetchMaxWait(50*time.Millisecond))...) // With a long wait, the next records may be deleted before they are fetched.
 	if err != nil {
-		r.wrong("reader: %v", err)
+		r.errorf("reader: %v", err)
 		return true
 	}
 	defer cl.Close()
 	at := map[metadata.TopicPartition]int64{}
 	for ctx.Err() == nil && (ends == nil || !reached(at, ends)) {
-		fetches, misled := cl.PollFetches(ctx), false
+		fetches, lost := cl.PollFetches(ctx), false
 		fetches.EachError(func(topic string, partition int32, err error) {
-			if !isGone(err, at[metadata.TopicPartition{Topic: topic, Partition: partition}]) {
+			if !isDataLoss(err, at[metadata.TopicPartition{Topic: topic, Partition: partition}]) {
 				return
 			}
-			misled = true
+			lost = true
 			if ends != nil && r.plan.topic(topic).Retention == 0 {
-				r.wrong("%s was told that what it had read of %s-%d is gone: %v", name, topic, partition, err)
+				r.errorf("%s was told that what it had read of %s-%d is gone: %v", name, topic, partition, err)
 			}
 		})
-		if misled {
-			return false // what came with the error was fetched after it, from where the client had gone back to
+		if lost {
+			return false // Records that came with the error were fetched after the client had reset its position.
 		}
 		fetches.EachRecord(func(rec *kgo.Record) {
 			to := metadata.TopicPartition{Topic: rec.Topic, Partition: rec.Partition}
@@ -143,7 +143,7 @@ func (r *run) follow(ctx context.Context, name string, ends map[metadata.TopicPa
 	return true
 }
 
-// valueOf returns what a record's sender calls it.
+// valueOf returns the Send.Value that identifies a record.
 func valueOf(rec *kgo.Record) string {
 	if len(rec.Headers) > 0 {
 		return string(rec.Headers[0].Value)
@@ -160,25 +160,25 @@ func keyOf(rec *kgo.Record) string {
 }
 
 func reached(at, ends map[metadata.TopicPartition]int64) bool {
-	for place, end := range ends {
-		if at[place] < end {
+	for partition, end := range ends {
+		if at[partition] < end {
 			return false
 		}
 	}
 	return true
 }
 
-// isGone reports whether a reader was told that something is gone of what it has read of a
-// partition, which is all below next. A leader that has been replaced and does not know it yet says
-// so about everything that its successor accepted, and this client believes it after a while, as it
-// would with Kafka. Once all faults are healed, no broker may say that.
+// isDataLoss reports whether err tells a reader that records are gone that it has already read, which are
+// those below next. A deposed leader that does not know it yet reports this about everything that its
+// successor accepted, and kgo believes it after a while, as it would with Kafka. Once all faults are
+// healed, no broker may report this.
 //
-// The client also finds losses of its own where there are none. It remembers the epoch of the last
-// record that it was given. Behind that record, compaction may have left nothing but empty batches of
-// later epochs. When the leader changes, the client goes back to where its epoch ended, and takes
-// the offsets between for lost records. It was given no record there, so nothing that it read is gone.
-// A client that stays where it is has another reason: what it has read may have been replaced.
-func isGone(err error, next int64) bool {
+// kgo also reports losses that are none. It remembers the epoch of the last record that it received.
+// After that record, compaction may have left only empty batches of later epochs. When the leader
+// changes, the client goes back to where its epoch ended, and reports the offsets in between as lost.
+// It received no record there, so nothing that it read is gone. An ErrDataLoss that does not move the
+// client back has another cause: the records that it read may have been replaced.
+func isDataLoss(err error, next int64) bool {
 	var loss *kgo.ErrDataLoss
 	if errors.As(err, &loss) {
 		return loss.ResetTo < next || loss.ResetTo >= loss.ConsumedTo

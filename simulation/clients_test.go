@@ -12,7 +12,7 @@ import (
 )
 
 // A client that has read on to offset 84 is sent back to 47. Whether it lost something depends on
-// the records that it had been given.
+// the records that it had received.
 func TestIsGone(t *testing.T) {
 	back := &kgo.ErrDataLoss{ConsumedTo: 84, ResetTo: 47}
 	for _, c := range []struct {

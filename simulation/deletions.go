@@ -34,7 +34,7 @@ type temporaryGroup struct {
 // It returns all the groups, which deleteAfterRestart must be able to delete.
 func (r *run) createAndDeleteGroups(ctx context.Context) (groups []temporaryGroup) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, deletionStream))
-	try := func(f func(context.Context, *kgo.Client) error) { _ = r.withClient(guestPatience, f) }
+	try := func(f func(context.Context, *kgo.Client) error) { _ = r.withClient(timeoutDuringFaults, f) }
 	for r.plan.OffsetsPartitions > 0 && clock.Sleep(ctx, millis(rng, 500, 4000)) == nil {
 		if len(groups) > 0 {
 			try(pick(rng, groups...).delete)
@@ -54,26 +54,26 @@ func (r *run) deleteAfterRestart(left []temporaryGroup) {
 		groups = []temporaryGroup{{"temporary-joined", temporaryTopic, true}, {"temporary-simple", temporaryTopic, false}}
 	}
 	r.eventually("creating the topic "+temporaryTopic, r.createTemporaryTopic)
-	r.become(everybodyKnows())
+	r.waitUntil(metadataCaughtUp())
 	for _, g := range groups {
 		r.eventually("creating the group "+g.name, g.create)
 	}
 	r.restart()
 	r.eventually("deleting the topic "+temporaryTopic, deleteTemporaryTopic)
-	r.become(everybodyKnows())
+	r.waitUntil(metadataCaughtUp())
 	for _, g := range groups {
-		r.eventually("waiting for the group "+g.name+" to be Empty and without offsets", g.is("Empty"))
+		r.eventually("waiting for the group "+g.name+" to be Empty and without offsets", g.inState("Empty"))
 	}
 	for _, g := range append(groups, left...) {
-		if !r.eventually("deleting the group "+g.name, g.delete) || !r.eventually("waiting for the group "+g.name+" to be gone", g.is("Dead")) {
+		if !r.eventually("deleting the group "+g.name, g.delete) || !r.eventually("waiting for the group "+g.name+" to be gone", g.inState("Dead")) {
 			return
 		}
 	}
 }
 
-// eventually repeats f until it succeeds, and notes an error if a healed cluster takes too long for that.
+// eventually repeats f until it succeeds, and reports an error if a healed cluster takes too long for that.
 func (r *run) eventually(what string, f func(context.Context, *kgo.Client) error) (ok bool) {
-	err := r.withClient(patience, func(ctx context.Context, cl *kgo.Client) error {
+	err := r.withClient(recoveryTimeout, func(ctx context.Context, cl *kgo.Client) error {
 		first := f(ctx, cl)
 		for err := first; err != nil; err = f(ctx, cl) {
 			if clock.Sleep(ctx, 200*time.Millisecond) != nil {
@@ -83,30 +83,30 @@ func (r *run) eventually(what string, f func(context.Context, *kgo.Client) error
 		return nil
 	})
 	if err != nil {
-		r.wrong("%s, after the last fault was healed: %w", what, err)
+		r.errorf("%s, after the last fault was healed: %w", what, err)
 	}
 	return err == nil
 }
 
 func (r *run) createTemporaryTopic(ctx context.Context, cl *kgo.Client) error {
 	_, err := kadm.NewClient(cl).CreateTopic(ctx, 1, int16(r.plan.Topics[0].RF), nil, temporaryTopic)
-	return unless(err, kerr.TopicAlreadyExists)
+	return ignoring(err, kerr.TopicAlreadyExists)
 }
 
 func deleteTemporaryTopic(ctx context.Context, cl *kgo.Client) error {
 	_, err := kadm.NewClient(cl).DeleteTopic(ctx, temporaryTopic)
-	return unless(err, kerr.UnknownTopicOrPartition)
+	return ignoring(err, kerr.UnknownTopicOrPartition)
 }
 
-// unless returns err, or nil if err only says that an earlier attempt has succeeded.
-func unless(err, done error) error {
+// ignoring returns err, or nil if err matches done, which means that an earlier attempt has succeeded.
+func ignoring(err, done error) error {
 	if errors.Is(err, done) {
 		return nil
 	}
 	return err
 }
 
-// create commits the group's offset and lets its member join. The member is never heard from again, so its
+// create commits the group's offset and lets its member join. The member never sends a heartbeat, so its
 // session soon ends.
 func (g temporaryGroup) create(ctx context.Context, cl *kgo.Client) error {
 	var offsets kadm.Offsets
@@ -127,11 +127,11 @@ func (g temporaryGroup) create(ctx context.Context, cl *kgo.Client) error {
 
 func (g temporaryGroup) delete(ctx context.Context, cl *kgo.Client) error {
 	_, err := kadm.NewClient(cl).DeleteGroup(ctx, g.name)
-	return unless(err, kerr.GroupIDNotFound)
+	return ignoring(err, kerr.GroupIDNotFound)
 }
 
-// is returns a check that the group is in a state and has no committed offset.
-func (g temporaryGroup) is(state string) func(context.Context, *kgo.Client) error {
+// inState returns a check that the group is in a state and has no committed offset.
+func (g temporaryGroup) inState(state string) func(context.Context, *kgo.Client) error {
 	return func(ctx context.Context, cl *kgo.Client) error {
 		admin := kadm.NewClient(cl)
 		described, describeErr := admin.DescribeGroups(ctx, g.name)

@@ -14,60 +14,63 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A fault is one sort of harm. do causes it, waits and undoes it.
+// A fault is one kind of fault. do injects it, waits and undoes it.
 type fault struct {
 	name string
-	do   func(d *deed)
+	do   func(d *injection)
 }
 
-// menu is every fault that can happen to a cluster here.
-var menu = []fault{
-	{"kill", func(d *deed) { d.restart(d.broker(), process.Kill) }},
-	{"bounce", func(d *deed) { d.lasts /= 100; d.restart(d.broker(), process.Kill) }},
-	{"power off", claiming(powerOff)},
-	{"stop", func(d *deed) { d.restart(d.broker(), stop) }},
-	{"wipe", claiming(wipe)},
-	{"pause", claiming(pause)},
-	{"isolate", func(d *deed) { d.link(d.broker().Isolate()) }},
-	{"cut brokers", func(d *deed) { a, b := d.ends(d.brokers()); d.link(d.net().Cut(a, b)) }},
-	{"cut anybody", func(d *deed) {
-		a, b := d.ends(slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients}))
-		d.link(d.net().Cut(a, b))
+// generalFaults lists the faults that any plan can enable.
+var generalFaults = []fault{
+	{"kill", func(d *injection) { d.restart(d.broker(), process.Kill) }},
+	{"bounce", func(d *injection) { d.lasts /= 100; d.restart(d.broker(), process.Kill) }},
+	{"power off", exclusive(powerOff)},
+	{"stop", func(d *injection) { d.restart(d.broker(), stop) }},
+	{"wipe", exclusive(wipe)},
+	{"pause", exclusive(pause)},
+	{"isolate", func(d *injection) { d.hold(d.broker().Isolate()) }},
+	{"cut brokers", func(d *injection) { a, b := d.split(d.brokers()); d.hold(d.net().Cut(a, b)) }},
+	{"cut anybody", func(d *injection) {
+		a, b := d.split(slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients}))
+		d.hold(d.net().Cut(a, b))
 	}},
-	{"cut clients", func(d *deed) { a, _ := d.ends(d.brokers()); d.link(d.net().Cut(a, []brokersim.End{brokersim.Clients})) }},
-	{"one way", func(d *deed) {
-		a, b := d.ends(slices.Concat(d.brokers(), d.nodes()))
-		d.link(d.net().OneWay(a, b))
+	{"cut clients", func(d *injection) {
+		a, _ := d.split(d.brokers())
+		d.hold(d.net().Cut(a, []brokersim.End{brokersim.Clients}))
 	}},
-	{"latency", func(d *deed) {
-		a, b := d.ends(slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients}))
-		d.link(d.net().Latency(a, b, millis(d.rng, 1, 400), millis(d.rng, 1, 300)))
+	{"one way", func(d *injection) {
+		a, b := d.split(slices.Concat(d.brokers(), d.nodes()))
+		d.hold(d.net().OneWay(a, b))
 	}},
-	{"loss", func(d *deed) {
+	{"latency", func(d *injection) {
+		a, b := d.split(slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients}))
+		d.hold(d.net().Latency(a, b, millis(d.rng, 1, 400), millis(d.rng, 1, 300)))
+	}},
+	{"loss", func(d *injection) {
 		all := slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients})
-		d.link(d.net().Loss(all, all, 0.05+0.9*d.rng.Float64()))
+		d.hold(d.net().Loss(all, all, 0.05+0.9*d.rng.Float64()))
 	}},
 	{"slow disk", slowDisk},
-	{"slow coordinator disk", func(d *deed) { d.link(d.node().Disk().Slow(millis(d.rng, 1, 200), millis(d.rng, 1, 500))) }},
+	{"slow coordinator disk", func(d *injection) { d.hold(d.node().Disk().Slow(millis(d.rng, 1, 200), millis(d.rng, 1, 500))) }},
 	{"intercept", intercept},
-	{"kill coordinator", func(d *deed) { d.restart(d.node(), process.Kill) }},
-	{"power off coordinator", func(d *deed) { d.restart(d.node(), process.PowerOff) }},
+	{"kill coordinator", func(d *injection) { d.restart(d.node(), process.Kill) }},
+	{"power off coordinator", func(d *injection) { d.restart(d.node(), process.PowerOff) }},
 	{"pause coordinator", pauseNode},
-	{"isolate coordinator", func(d *deed) { d.link(d.node().Isolate()) }},
+	{"isolate coordinator", func(d *injection) { d.hold(d.node().Isolate()) }},
 	{"preferred election", elect},
 	{"leaders in a row", leadersInARow},
 	{"restart of all", restartAll},
 	{"delete records", deleteRecords},
-	{"full disk", claiming(full)},
-	{"failing disk", claiming(failing)},
-	{"rot", claiming(rot)},
+	{"full disk", exclusive(fullDisk)},
+	{"failing disk", exclusive(failingDisk)},
+	{"rot", exclusive(flipBit)},
 }
 
-func (d *deed) net() *brokersim.Network { return d.n.run.cluster.Net() }
+func (d *injection) net() *brokersim.Network { return d.n.run.cluster.Net() }
 
-// link keeps a fault in force for a while.
-func (d *deed) link(f *brokersim.Fault) {
-	d.say("%v, for %v", f, d.lasts)
+// hold keeps a fault in force for the injection's duration, and then heals it.
+func (d *injection) hold(f *brokersim.Fault) {
+	d.logf("%v, for %v", f, d.lasts)
 	d.wait()
 	f.Heal()
 }
@@ -83,10 +86,10 @@ type process interface {
 	Resume()
 }
 
-// claiming makes a fault of harm that only one deed at a time may do to a broker.
-func claiming(do func(*deed, *brokersim.Broker)) func(*deed) {
-	return func(d *deed) {
-		if b := d.broker(); d.n.take(b.Name()) {
+// exclusive returns a fault function that claims a random broker for do, and does nothing if that broker is already claimed.
+func exclusive(do func(*injection, *brokersim.Broker)) func(*injection) {
+	return func(d *injection) {
+		if b := d.broker(); d.n.tryClaim(b.Name()) {
 			defer d.n.release(b.Name())
 			do(d, b)
 		}
@@ -94,88 +97,88 @@ func claiming(do func(*deed, *brokersim.Broker)) func(*deed) {
 }
 
 // restart ends a process one way or another, and starts it after a while.
-func (d *deed) restart(p process, end func(process) error) {
-	if d.n.take(p.Name()) {
+func (d *injection) restart(p process, end func(process) error) {
+	if d.n.tryClaim(p.Name()) {
 		defer d.n.release(p.Name())
-		d.beAway(p, end)
+		d.takeDown(p, end)
 	}
 }
 
-func (d *deed) beAway(p process, end func(process) error) {
-	d.say("%s, for %v", p.Name(), d.lasts)
+func (d *injection) takeDown(p process, end func(process) error) {
+	d.logf("%s, for %v", p.Name(), d.lasts)
 	d.down(p, end)
 	d.wait()
-	d.up(p)
+	d.ensureUp(p)
 }
 
-func (d *deed) down(p process, end func(process) error) {
+func (d *injection) down(p process, end func(process) error) {
 	if err := end(p); err != nil {
-		d.say("%v", err)
+		d.logf("%v", err)
 	}
 }
 
-// up starts a process that is down. A broker may have failed by itself, but only because of its disk.
-func (d *deed) up(p process) {
+// ensureUp starts a process if it is down. A broker may have failed by itself, but only because of its disk.
+func (d *injection) ensureUp(p process) {
 	state := p.Process()
 	if state.Up() {
 		return
 	}
 	b, isBroker := p.(*brokersim.Broker)
-	if isBroker && state == brokersim.Failed && !d.n.gaveUp(b) {
-		d.n.run.wrong("%s is failed although nobody harmed its disk: %s", b.Name(), d.n.failure(b))
+	if isBroker && state == brokersim.Failed && !d.n.failedByDiskFault(b) {
+		d.n.run.errorf("%s has failed although no disk fault was injected: %s", b.Name(), d.n.failure(b))
 	}
 	if err := p.Start(); err != nil {
-		d.n.run.wrong("%s does not start: %v", p.Name(), err)
+		d.n.run.errorf("%s does not start: %v", p.Name(), err)
 	} else if isBroker {
-		d.n.reborn(b.ID())
+		d.n.noteRestart(b.ID())
 	}
 }
 
-// stop is an end that a broker can have and a coordinator node cannot.
+// stop shuts a broker down cleanly. Coordinator nodes do not support that.
 func stop(p process) error { return p.(*brokersim.Broker).Stop() }
 
-func powerOff(d *deed, b *brokersim.Broker) {
-	if d.n.run.plan.powerIsHarmless() || d.n.mayLose(b.ID()) {
-		d.beAway(b, process.PowerOff)
+func powerOff(d *injection, b *brokersim.Broker) {
+	if d.n.run.plan.powerIsHarmless() || d.n.allowRecordLoss(b.ID()) {
+		d.takeDown(b, process.PowerOff)
 	}
 }
 
-func wipe(d *deed, b *brokersim.Broker) {
-	if !d.n.mayLose(b.ID()) {
+func wipe(d *injection, b *brokersim.Broker) {
+	if !d.n.allowRecordLoss(b.ID()) {
 		return
 	}
 	end := pick(d.rng, stop, process.Kill, process.PowerOff)
-	d.beAway(b, func(p process) error { return errors.Join(end(p), b.Wipe()) })
+	d.takeDown(b, func(p process) error { return errors.Join(end(p), b.Wipe()) })
 }
 
-func pause(d *deed, b *brokersim.Broker) {
-	d.say("%s, for %v", b.Name(), d.lasts)
+func pause(d *injection, b *brokersim.Broker) {
+	d.logf("%s, for %v", b.Name(), d.lasts)
 	b.Pause()
 	d.wait()
 	if d.rng.IntN(4) == 0 {
-		d.say("%s is killed while paused", b.Name())
+		d.logf("%s is killed while paused", b.Name())
 		d.down(b, process.Kill)
-		d.up(b)
+		d.ensureUp(b)
 		return
 	}
 	b.Resume()
 }
 
-func pauseNode(d *deed) {
+func pauseNode(d *injection) {
 	n := d.node()
-	if !d.n.take(n.Name()) {
+	if !d.n.tryClaim(n.Name()) {
 		return
 	}
 	defer d.n.release(n.Name())
-	d.say("%s, for %v", n.Name(), d.lasts)
+	d.logf("%s, for %v", n.Name(), d.lasts)
 	n.Pause()
 	d.wait()
 	n.Resume()
 }
 
-// intercept disturbs one sort of message. For requests that change something,
-// the interesting case is that the answer is lost after the effect.
-func intercept(d *deed) {
+// intercept delays or drops one kind of request. For requests that change something,
+// the interesting case is that the response is lost after the request took effect.
+func intercept(d *injection) {
 	between := []struct {
 		key      kmsg.Key
 		from, to []brokersim.End
@@ -192,45 +195,45 @@ func intercept(d *deed) {
 		{kmsg.Metadata, []brokersim.End{brokersim.Clients}, d.brokers()},
 	}
 	m := pick(d.rng, between...)
-	d.disturb(m.from, m.to, m.key)
+	d.interceptAPI(m.from, m.to, m.key)
 }
 
-// disturb makes one sort of message arrive late, or drops it, or drops its answer.
-func (d *deed) disturb(from, to []brokersim.End, key kmsg.Key) {
+// interceptAPI delays the requests of one API, or drops them, or drops their responses.
+func (d *injection) interceptAPI(from, to []brokersim.End, key kmsg.Key) {
 	if d.rng.IntN(2) == 0 {
 		from = from[:1+d.rng.IntN(len(from))]
 	}
 	actions := []brokersim.Action{brokersim.Delay(millis(d.rng, 5, 3000)), brokersim.DropRequest, brokersim.DropResponse}
-	d.link(d.net().Intercept(from, to, key.Int16(), pick(d.rng, actions...)))
+	d.hold(d.net().Intercept(from, to, key.Int16(), pick(d.rng, actions...)))
 }
 
 // elect asks for the preferred leaders, as an operator would.
-func elect(d *deed) {
+func elect(d *injection) {
 	cl, err := kgo.NewClient(d.n.run.clientOptions()...)
 	if err != nil {
-		d.n.run.wrong("client: %v", err)
+		d.n.run.errorf("client: %v", err)
 		return
 	}
 	defer cl.Close()
-	d.say("of every partition")
+	d.logf("of every partition")
 	ctx, cancel := context.WithTimeout(d.ctx, 5*time.Second)
 	defer cancel()
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.TimeoutMillis = 5000
-	_, _ = req.RequestWith(ctx, cl) // it may well be refused
+	_, _ = req.RequestWith(ctx, cl) // The request may fail during faults, which is fine.
 }
 
 // leadersInARow kills one leader of a partition after another, faster than followers can catch up.
-func leadersInARow(d *deed) { d.inARow(pick(d.rng, d.n.run.plan.places()...)) }
+func leadersInARow(d *injection) { d.killLeadersInARow(pick(d.rng, d.n.run.plan.partitions()...)) }
 
-func (d *deed) inARow(at metadata.TopicPartition) {
+func (d *injection) killLeadersInARow(at metadata.TopicPartition) {
 	for range 2 + d.rng.IntN(4) {
 		b := d.n.run.cluster.Cluster.Leader(at.Topic, at.Partition)
-		if b != nil && d.n.take(b.Name()) {
-			d.say("%v: %s is killed", at, b.Name())
+		if b != nil && d.n.tryClaim(b.Name()) {
+			d.logf("%v: %s is killed", at, b.Name())
 			d.down(b, process.Kill)
 			clock.Sleep(d.ctx, millis(d.rng, 1, 200))
-			d.up(b)
+			d.ensureUp(b)
 			d.n.release(b.Name())
 		}
 		if clock.Sleep(d.ctx, millis(d.rng, 1, 500)) != nil {
@@ -240,7 +243,7 @@ func (d *deed) inARow(at metadata.TopicPartition) {
 }
 
 // restartAll ends all nodes at about the same time and starts them again in some other order.
-func restartAll(d *deed) {
+func restartAll(d *injection) {
 	var all []process
 	var names []string
 	for _, b := range d.n.run.cluster.Brokers() {
@@ -249,7 +252,7 @@ func restartAll(d *deed) {
 	for _, n := range d.n.run.cluster.Coordinator().Nodes() {
 		all, names = append(all, n), append(names, n.Name())
 	}
-	if !d.n.take(names...) {
+	if !d.n.tryClaim(names...) {
 		return
 	}
 	defer d.n.release(names...)
@@ -257,14 +260,14 @@ func restartAll(d *deed) {
 	if power {
 		end = process.PowerOff
 	}
-	d.say("power loss %v, for %v", power, d.lasts)
+	d.logf("power loss %v, for %v", power, d.lasts)
 	for _, p := range all {
 		d.down(p, end)
 	}
 	d.wait()
 	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	for _, p := range all {
-		d.up(p)
+		d.ensureUp(p)
 		clock.Sleep(d.ctx, millis(d.rng, 1, 800))
 	}
 }

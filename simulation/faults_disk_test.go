@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/simulation"
 )
 
-// On a slow disk, a write that began while the disk failed is refused long after the disk was healed.
-// The broker gives up only then, and is started again all the same.
+// On a slow disk, a write that began during a disk fault fails long after the disk was healed.
+// The broker shuts down only then, and is restarted all the same.
 func TestADiskFailsLate(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -33,7 +33,7 @@ func TestADiskFailsLate(t *testing.T) {
 	})
 }
 
-// A broker that gives up for a reason that is not the nemesis's doing stays down and is reported.
+// A broker that shuts down because of a fault that the nemesis did not inject stays down and is reported.
 func TestAFailureOfItsOwnIsReported(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))

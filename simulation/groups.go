@@ -8,7 +8,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Group is a few consumers that share the topic "work", and how they behave.
+// A Group is the plan for a consumer group that reads the topic "work".
 type Group struct {
 	Name    string
 	Members []Member
@@ -25,34 +25,34 @@ type Group struct {
 	Resets bool
 }
 
-// A Member is one consumer. When it has died, left or been away for too long,
-// its next process takes its place.
+// A Member is the plan for one consumer. When its process has died, left or been paused for too long,
+// a new process takes its place.
 type Member struct {
 	Static bool // it has an instance id
 	Lives  time.Duration
-	// Strolls is about how long the member may be away at a time. It comes back
-	// with all that it knew. 0: it is never away.
+	// Strolls is about how long the member's process may be paused at a time. It resumes with
+	// all of its state. 0 means that it is never paused.
 	Strolls time.Duration
-	// Haunts says that a commit of each of the member's lives may arrive when that life is over.
+	// Haunts says that a late commit of each of the member's processes may arrive after that process has ended.
 	Haunts bool
 }
 
-// work is the topic that groups share.
-const work = "work"
+// workTopic is the topic that groups consume.
+const workTopic = "work"
 
-// WithGroups adds consumer groups to a plan, drawn from the same seed.
+// WithGroups adds random consumer groups to a plan, generated from the same seed.
 func (p Plan) WithGroups() Plan {
 	r := rand.New(rand.NewPCG(p.Seed, 6))
 	p.Topics = append(p.Topics[:len(p.Topics):len(p.Topics)], Topic{
-		Name: work, Partitions: int32(1 + r.IntN(5)), RF: 3, MinISR: 2, Segment: 1 << (12 + r.IntN(8)),
+		Name: workTopic, Partitions: int32(1 + r.IntN(5)), RF: 3, MinISR: 2, Segment: 1 << (12 + r.IntN(8)),
 	})
 	p.Producers = append(p.Producers[:len(p.Producers):len(p.Producers)], Producer{Acks: acksAll, Idempotent: true, Burst: 4, Size: 50, Rest: millis(r, 20, 200)})
 	p.OffsetsPartitions = 1 + r.IntN(3)
 	for i := range 1 + r.IntN(3) {
-		p.Groups = append(p.Groups, drawGroup(r, fmt.Sprint("group", i)))
+		p.Groups = append(p.Groups, randomGroup(r, fmt.Sprint("group", i)))
 	}
 	p.Faults = p.Faults[:len(p.Faults):len(p.Faults)]
-	for _, f := range groupMenu {
+	for _, f := range groupFaults {
 		if r.IntN(3) == 0 {
 			p.Faults = append(p.Faults, f.name)
 		}
@@ -60,7 +60,7 @@ func (p Plan) WithGroups() Plan {
 	return p
 }
 
-func drawGroup(r *rand.Rand, name string) Group {
+func randomGroup(r *rand.Rand, name string) Group {
 	g := Group{
 		Name: name, Cooperative: r.IntN(2) == 0, Balancer: pick(r, "range", "roundrobin", "sticky"),
 		Session: millis(r, 600, 6000), Rebalance: millis(r, 1000, 6000), Work: millis(r, 1, 300), Poll: 1 + r.IntN(50),
@@ -76,7 +76,7 @@ func drawGroup(r *rand.Rand, name string) Group {
 	return g
 }
 
-// workPlaces returns the partitions that groups share.
-func (p Plan) workPlaces() []metadata.TopicPartition {
-	return p.placesOf(func(t Topic) bool { return t.Name == work })
+// workPartitions returns the partitions that groups consume.
+func (p Plan) workPartitions() []metadata.TopicPartition {
+	return p.partitionsOf(func(t Topic) bool { return t.Name == workTopic })
 }

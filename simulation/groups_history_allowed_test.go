@@ -12,135 +12,135 @@ import (
 )
 
 func TestCheckAllowsInGroups(t *testing.T) {
-	for name, tell := range map[string]func(h *groupTale){
-		"a handover": func(h *groupTale) {
-			h.works()
-			h.shows(5, "ann-1")
+	for name, build := range map[string]func(h *fakeGroupHistory){
+		"a handover": func(h *fakeGroupHistory) {
+			h.validStart()
+			h.fetches(5, "ann-1")
 			h.handsOver()
 			h.commits("bob-1", 2, 10)
-			h.shows(10, "bob-1")
+			h.fetches(10, "bob-1")
 		},
-		"an owner that was silent for its session": func(h *groupTale) {
+		"an owner that was silent for its session": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
-			h.calm(ann)
+			h.heartbeatOK(ann)
 			h.after(4 * time.Second)
-			h.calm(ann)
+			h.heartbeatOK(ann)
 			h.after(5 * time.Second)
 			h.owns(bob, 2)
 		},
-		"one that was told to rejoin, and did not in time": func(h *groupTale) {
+		"one that was told to rejoin, and did not in time": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
-			h.calm(ann)
+			h.heartbeatOK(ann)
 			h.after(4 * time.Second)
-			h.told(ann)
+			h.toldToRejoin(ann)
 			h.after(4 * time.Second)
-			h.told(ann)
+			h.toldToRejoin(ann)
 			h.after(2 * time.Second)
 			h.owns(bob, 2)
 		},
-		"a member that takes in late what it was told": func(h *groupTale) {
-			h.calm(bob)
+		"a member that takes in late what it was told": func(h *fakeGroupHistory) {
+			h.heartbeatOK(bob)
 			h.after(5 * time.Second)
 			h.owns(ann, 2)
 			h.believes(bob, 1)
 		},
-		"one that has ended": func(h *groupTale) {
+		"one that has ended": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
-			h.calm(ann)
+			h.heartbeatOK(ann)
 			h.Ended(ann)
 			h.owns(bob, 2)
 		},
-		"the next process of a static member": func(h *groupTale) {
-			h.owns(till("till-1"), 1)
-			h.calm(till("till-1"))
-			h.owns(till("till-2"), 1)
+		"the next process of a static member": func(h *fakeGroupHistory) {
+			h.owns(staticOwner("till-1"), 1)
+			h.heartbeatOK(staticOwner("till-1"))
+			h.owns(staticOwner("till-2"), 1)
 		},
-		"the same owner in the next generation": func(h *groupTale) {
+		"the same owner in the next generation": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
-			h.calm(ann)
+			h.heartbeatOK(ann)
 			h.owns(ann, 2)
 		},
-		"an unacknowledged commit that shows up within its generation": func(h *groupTale) {
-			h.works()
+		"an unacknowledged commit that shows up within its generation": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.delivers(5, 10)
 			lost := h.sends("ann-1", 1, 7)
-			h.shows(5, "ann-1")
+			h.fetches(5, "ann-1")
 			h.Ends(lost, simulation.Unknown, false)
-			h.shows(7, "ann-1")
+			h.fetches(7, "ann-1")
 		},
-		"one that never does": func(h *groupTale) {
-			h.works()
+		"one that never does": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Unknown, false)
 			h.handsOver()
-			h.shows(5, "ann-1")
+			h.fetches(5, "ann-1")
 		},
-		"one that the next generation finds": func(h *groupTale) {
-			h.works()
+		"one that the next generation finds": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Unknown, false)
 			h.handsOver()
-			h.shows(7, "ann-1")
+			h.fetches(7, "ann-1")
 		},
-		"one that arrives after another": func(h *groupTale) {
-			h.works()
+		"one that arrives after another": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.delivers(5, 10)
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Unknown, true)
 			h.commits("ann-1", 1, 8)
-			h.shows(7, "ann-1")
+			h.fetches(7, "ann-1")
 		},
-		"an older one that is sent again": func(h *groupTale) {
-			h.works()
+		"an older one that is sent again": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.delivers(5, 10)
 			twice := h.sends("ann-1", 1, 7)
 			h.Ends(twice, simulation.Acked, false)
 			h.commits("ann-1", 1, 8)
-			h.shows(7, "ann-1")
+			h.fetches(7, "ann-1")
 		},
-		"a fetch that was under way": func(h *groupTale) {
-			h.works()
+		"a fetch that was under way": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.delivers(5, 10)
 			began := h.Tick()
 			h.commits("ann-1", 1, 8)
-			h.showsSince(began, 5, "ann-1")
+			h.fetchesSince(began, 5, "ann-1")
 		},
-		"a commit that is refused": func(h *groupTale) {
-			h.works()
+		"a commit that is refused": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.handsOver()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Refused, true)
-			h.shows(5, "ann-1")
+			h.fetches(5, "ann-1")
 		},
-		"a reset while the group is empty": func(h *groupTale) {
-			h.works()
+		"a reset while the group is empty": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.decided(event.GroupMemberLeft, map[string]any{"member": "ann-1"})
 			h.Released(ann, []metadata.TopicPartition{orders})
 			h.resets(2)
-			h.shows(2, "")
+			h.fetches(2, "")
 			h.forms(2, "bob-1")
 			h.owns(bob, 2)
 			h.commits("bob-1", 2, 3)
-			h.shows(3, "bob-1")
+			h.fetches(3, "bob-1")
 		},
-		"the next process of a static member commits": func(h *groupTale) {
+		"the next process of a static member commits": func(h *fakeGroupHistory) {
 			h.forms(1, "till-1")
 			h.delivers(0, 5)
 			h.replaces("till-1", "till-2")
 			h.commits("till-2", 1, 5)
 		},
-		"more generations than were told of": func(h *groupTale) {
-			h.works()
+		"more generations than were told of": func(h *fakeGroupHistory) {
+			h.validStart()
 			h.decided(event.Lost, nil)
 			h.forms(7)
 			h.commits("bob-1", 5, 5)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newGroupTale()
-			tell(h)
+			h := newFakeGroupHistory()
+			build(h)
 			require.Empty(t, h.found())
 		})
 	}
 }
 
-// What one look at a Stable group may show.
+// The assignment of a Stable group gives each partition one owner, or at most one in a cooperative group.
 func TestCheckRoll(t *testing.T) {
 	bills := metadata.TopicPartition{Topic: "bills"}
 	both := []metadata.TopicPartition{orders, bills}

@@ -8,7 +8,7 @@ import (
 )
 
 // TestGroups is TestSimulation with groups: no two members own a partition, no commit is
-// lost or comes too late, and when all is healed every group has worked off everything.
+// lost or comes too late, and when all is healed every group consumes every record.
 func TestGroups(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	playSeeds(t, (*seeds+1)/2, simulation.Plan.WithGroups)

@@ -17,25 +17,25 @@ type Send struct {
 	Place    metadata.TopicPartition
 	Value    string
 	// Key is set in a compacted topic, where a newer record of a key replaces
-	// older ones. A tombstone replaces all of them, and then goes itself.
+	// older ones. A tombstone replaces all of them, and is later deleted itself.
 	Key       string
 	Tombstone bool
 	// Acks is what the producer asked for; only what was acknowledged by all in-sync
 	// replicas must survive.
 	Acks int16
-	// Idempotent says that the client numbers its records: none is there twice,
-	// acknowledged or not.
+	// Idempotent says that the producer is idempotent, so the record must not be duplicated,
+	// whether it was acknowledged or not.
 	Idempotent bool
 
 	Ended int // when the client reported the outcome, on the history's clock; 0: it has not
 	// Offset is where the ack says that the record is; -1: the record was not
-	// acknowledged, and nobody knows whether it is in the log.
+	// acknowledged, so it is unknown whether it is in the log.
 	Offset int64
 
 	ordered *history.Send // nil if the record need not survive
 }
 
-// A Read is one record that a reader was given. Reads are kept in the order in which they came.
+// A Read is one record that a reader received. Reads are kept in the order in which they came.
 type Read struct {
 	Reader string
 	Place  metadata.TopicPartition
@@ -43,10 +43,10 @@ type Read struct {
 	Epoch  int32 // of the leader that wrote the record
 	Value  string
 	Key    string // as in Send
-	// Numbered names the numbering that the record is part of: the producer's id and epoch.
-	// A former leader that lacks a client's newest records may tell the client that a number
-	// is out of order. The client then takes records for lost, and sends them again under a
-	// new epoch. It does the same with Kafka, whose promise only covers one numbering.
+	// Numbered is the producer id and epoch of the record, within which sequence numbers are unique.
+	// A former leader that lacks a client's newest records may tell the client that a sequence number
+	// is out of order. The client then assumes that records were lost, and sends them again under a
+	// new epoch. It does the same with Kafka, whose guarantee only covers one producer id and epoch.
 	Numbered string
 	// Final says that the reader read everything that there was after all faults had been healed.
 	Final bool
@@ -60,13 +60,13 @@ type History struct {
 	sends []*Send
 	reads []Read
 	acked map[metadata.TopicPartition]int64 // the highest offset that was acknowledged by all, plus one
-	// forgotten says which records of a partition may be gone, and which must be.
+	// forgotten says which records of a partition may have been deleted, and which must have been.
 	forgotten map[metadata.TopicPartition]Forgotten
-	starts    starts
+	starts    logStarts
 	owners    owners
-	groups    groups
-	// order judges the order of what must survive. Losses and duplicates are judged here, by what
-	// a client alone cannot know: numberings, deletions and where each leader's log began.
+	groups    groupHistory
+	// order checks the order of the records that must survive. Losses and duplicates are checked in this package,
+	// with information that a client alone lacks: producer epochs, deletions and each leader's log start offset.
 	order     history.Records
 	producers map[string]*history.Producer
 }
@@ -78,8 +78,8 @@ func (h *History) tick() (unlock func()) {
 	return h.mu.Unlock
 }
 
-// inside returns the map that another map has at a key. Either is made if it is missing.
-func inside[K, L comparable, V any](outer *map[K]map[L]V, key K) map[L]V {
+// innerMap returns the map that a map of maps has at a key. It creates either map if it is missing.
+func innerMap[K, L comparable, V any](outer *map[K]map[L]V, key K) map[L]V {
 	if *outer == nil {
 		*outer = map[K]map[L]V{}
 	}
@@ -98,7 +98,7 @@ func (h *History) Begin(s Send) *Send {
 		if h.producers == nil {
 			h.producers = map[string]*history.Producer{}
 		}
-		if h.producers[s.Producer] == nil || !s.Idempotent { // without numbers, records may overtake each other
+		if h.producers[s.Producer] == nil || !s.Idempotent { // Without idempotence, records may overtake each other.
 			h.producers[s.Producer] = h.order.Producer(s.Producer)
 		}
 		s.ordered = h.producers[s.Producer].Sending(s.Place.Topic, s.Value)
@@ -125,7 +125,7 @@ func (h *History) Unknown(s *Send) {
 	s.Ended = h.clock
 }
 
-// Saw notes what a reader was given.
+// Saw records what a reader received.
 func (h *History) Saw(r Read) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -143,14 +143,14 @@ func (h *History) Promised() map[metadata.TopicPartition]int64 {
 // A Tally counts what happened in a run.
 type Tally struct {
 	Sent, Acked, Open, Read int
-	// Forfeited are records that only their leader had acknowledged (acks=1) and
+	// Forfeited counts the records that only their leader had acknowledged (acks=1) and
 	// that are gone, which is allowed.
 	Forfeited int
-	// Aged are acknowledged records that need not be there any more, because
+	// Aged counts the acknowledged records that need not be there any more, because
 	// they were deleted or their topic is compacted.
 	Aged int
-	// Commits are offsets that members and others asked to commit. Refused are
-	// those of them that came too late, or from somebody who was not a member.
+	// Commits counts the offsets that members and other clients asked to commit. Refused counts
+	// those that were rejected, because they came too late or not from a member.
 	Commits, Refused, Generations int
 }
 
@@ -159,23 +159,23 @@ func (t Tally) String() string {
 		t.Sent, t.Acked, t.Open, t.Read, t.Forfeited, t.Aged, t.Commits, t.Refused, t.Generations)
 }
 
-// Check returns everything in the history that a cluster that keeps its promises
-// cannot have done, at most a few errors of each kind, and a tally of the run.
+// Check returns a tally of the run, and the violations of the cluster's guarantees that the history
+// shows, at most a few of each kind.
 func (h *History) Check() (Tally, []error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	j := judge{values: map[string]*Send{}, forgotten: h.forgotten, starts: h.starts, places: map[string][]int64{}, kinds: map[string]int{}, numbered: map[numbering][]copied{}}
+	j := checker{values: map[string]*Send{}, forgotten: h.forgotten, starts: h.starts, offsetsOf: map[string][]int64{}, kinds: map[string]int{}, copies: map[valueAndProducer][]recordCopy{}}
 	for _, s := range h.sends {
 		j.values[s.Value] = s
 	}
-	j.readersAgree(h.reads)
-	j.readersAdvance(h.reads)
-	j.valuesAreThereOnce()
-	j.ackedIsThere(h.sends, h.reads)
-	j.newestIsThere(h.sends, h.reads)
-	j.offsetsAreKept(h.groups)
-	j.everythingWasDelivered(h.groups, j.ends())
-	for _, f := range h.groups.facts {
+	j.checkReadersAgree(h.reads)
+	j.checkReadersAdvance(h.reads)
+	j.checkNoDuplicates()
+	j.checkAckedSurvive(h.sends, h.reads)
+	j.checkCompacted(h.sends, h.reads)
+	j.checkOffsets(h.groups)
+	j.checkDelivered(h.groups, j.ends())
+	for _, f := range h.groups.metadata {
 		j.tally.Generations += len(f.members)
 	}
 	j.tally.Read = len(h.reads)
@@ -185,95 +185,95 @@ func (h *History) Check() (Tally, []error) {
 // acksAll is what a producer asks for if its records must survive.
 const acksAll int16 = -1
 
-type judge struct {
+type checker struct {
 	values    map[string]*Send
 	logs      map[metadata.TopicPartition]map[int64]string // what was seen where
-	places    map[string][]int64                           // where a value was seen, each offset once
+	offsetsOf map[string][]int64                           // where a value was seen, each offset once
 	forgotten map[metadata.TopicPartition]Forgotten
-	starts    starts
-	// numbered holds where a value was seen under one numbering.
-	numbered map[numbering][]copied
-	tally    Tally
-	wrong    []error
-	kinds    map[string]int
+	starts    logStarts
+	// copies holds where a value was seen, for each producer id and epoch.
+	copies map[valueAndProducer][]recordCopy
+	tally  Tally
+	wrong  []error
+	kinds  map[string]int
 }
 
-type numbering struct{ value, numbered string }
+type valueAndProducer struct{ value, numbered string }
 
-// most bounds how many errors of one kind are reported.
-const most = 5
+// maxErrorsPerKind bounds how many errors of one kind are reported.
+const maxErrorsPerKind = 5
 
-func (j *judge) must(ok bool, kind, format string, args ...any) {
+func (j *checker) require(ok bool, kind, format string, args ...any) {
 	if ok {
 		return
 	}
-	if j.kinds[kind]++; j.kinds[kind] <= most {
+	if j.kinds[kind]++; j.kinds[kind] <= maxErrorsPerKind {
 		j.wrong = append(j.wrong, fmt.Errorf(kind+": "+format, args...))
 	}
 }
 
-// readersAgree rebuilds the logs from what was read, and compares: at one offset
-// there is one value, for every reader and for ever.
-func (j *judge) readersAgree(reads []Read) {
+// checkReadersAgree rebuilds the logs from what was read, and checks that an offset has the same
+// value for every reader and at all times.
+func (j *checker) checkReadersAgree(reads []Read) {
 	for _, r := range reads {
-		log := inside(&j.logs, r.Place)
+		log := innerMap(&j.logs, r.Place)
 		seen, known := log[r.Offset]
 		if known {
-			j.must(seen == r.Value, "torn", "%v at offset %d was %q and is %q for %s", r.Place, r.Offset, seen, r.Value, r.Reader)
+			j.require(seen == r.Value, "torn", "%v at offset %d was %q and is %q for %s", r.Place, r.Offset, seen, r.Value, r.Reader)
 			continue
 		}
 		log[r.Offset] = r.Value
 		s, sent := j.values[r.Value]
-		j.must(sent, "phantom", "%v at offset %d is %q, which nobody sent", r.Place, r.Offset, r.Value)
+		j.require(sent, "phantom", "%v at offset %d is %q, which nobody sent", r.Place, r.Offset, r.Value)
 		if sent {
-			j.must(s.Place == r.Place, "phantom", "%v at offset %d is %q, which was sent to %v", r.Place, r.Offset, r.Value, s.Place)
-			j.places[r.Value] = append(j.places[r.Value], r.Offset)
-			n := numbering{r.Value, r.Numbered}
-			j.numbered[n] = append(j.numbered[n], copied{r.Offset, r.Epoch})
+			j.require(s.Place == r.Place, "phantom", "%v at offset %d is %q, which was sent to %v", r.Place, r.Offset, r.Value, s.Place)
+			j.offsetsOf[r.Value] = append(j.offsetsOf[r.Value], r.Offset)
+			n := valueAndProducer{r.Value, r.Numbered}
+			j.copies[n] = append(j.copies[n], recordCopy{r.Offset, r.Epoch})
 		}
 	}
 }
 
-// readersAdvance checks that each reader saw every offset after its first one,
+// checkReadersAdvance checks that each reader saw every offset after its first one,
 // in order. In a compacted topic it may skip those that are gone.
-func (j *judge) readersAdvance(reads []Read) {
+func (j *checker) checkReadersAdvance(reads []Read) {
 	type position struct {
-		reader string
-		place  metadata.TopicPartition
+		reader    string
+		partition metadata.TopicPartition
 	}
 	last := map[position]int64{}
 	for _, r := range reads {
 		at := position{r.Reader, r.Place}
 		before, begun := last[at]
-		j.must(!begun || r.Offset > before, "back", "%s was given offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
-		j.must(!begun || r.Offset <= before+1 || r.Key != "", "skip", "%s was given offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
+		j.require(!begun || r.Offset > before, "back", "%s was given offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
+		j.require(!begun || r.Offset <= before+1 || r.Key != "", "skip", "%s was given offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
 		last[at] = r.Offset
 	}
 }
 
-// valuesAreThereOnce checks that an idempotent producer's record was written once, or again only by a
+// checkNoDuplicates checks that an idempotent producer's record was written once, or again only by a
 // leader that could not know of the first copy.
-func (j *judge) valuesAreThereOnce() {
-	for n, copies := range j.numbered {
+func (j *checker) checkNoDuplicates() {
+	for n, copies := range j.copies {
 		s := j.values[n.value]
-		slices.SortFunc(copies, func(a, b copied) int { return cmp.Compare(a.offset, b.offset) })
+		slices.SortFunc(copies, func(a, b recordCopy) int { return cmp.Compare(a.offset, b.offset) })
 		for i := 1; i < len(copies) && s.Idempotent; i++ {
-			j.must(j.starts.forgot(s.Place, copies[i-1], copies[i]), "duplicate", "%q of %s is in %v at offsets %d and %d, numbered by %q",
+			j.require(j.starts.firstCopyDeleted(s.Place, copies[i-1], copies[i]), "duplicate", "%q of %s is in %v at offsets %d and %d, numbered by %q",
 				n.value, s.Producer, s.Place, copies[i-1].offset, copies[i].offset, n.numbered)
 		}
 	}
 }
 
-// ackedIsThere checks that the final readers saw what was acknowledged by all
+// checkAckedSurvive checks that the final readers saw what was acknowledged by all
 // in-sync replicas, at the offsets that the acks named.
-func (j *judge) ackedIsThere(sends []*Send, reads []Read) {
+func (j *checker) checkAckedSurvive(sends []*Send, reads []Read) {
 	var final map[metadata.TopicPartition]map[int64]string
 	for _, r := range reads {
 		if r.Final {
-			inside(&final, r.Place)[r.Offset] = r.Value
+			innerMap(&final, r.Place)[r.Offset] = r.Value
 		}
 	}
-	starts := j.startsAreRight(reads)
+	starts := j.checkLogStarts(reads)
 	for _, s := range sends {
 		j.tally.Sent++
 		if s.Ended == 0 {
@@ -288,10 +288,10 @@ func (j *judge) ackedIsThere(sends []*Send, reads []Read) {
 		case s.Key != "" || s.Offset < starts[s.Place]:
 			j.tally.Aged++
 		case s.Acks == acksAll:
-			j.must(there, "lost", "%q of %s was acknowledged at offset %d of %v, where there is nothing; it was seen at %v",
-				s.Value, s.Producer, s.Offset, s.Place, j.places[s.Value])
-			j.must(!there || value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q; it was seen at %v",
-				s.Value, s.Producer, s.Offset, s.Place, value, j.places[s.Value])
+			j.require(there, "lost", "%q of %s was acknowledged at offset %d of %v, where there is nothing; it was seen at %v",
+				s.Value, s.Producer, s.Offset, s.Place, j.offsetsOf[s.Value])
+			j.require(!there || value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q; it was seen at %v",
+				s.Value, s.Producer, s.Offset, s.Place, value, j.offsetsOf[s.Value])
 		case value != s.Value:
 			j.tally.Forfeited++
 		}

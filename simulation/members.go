@@ -16,23 +16,23 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// member runs one member of a group, life after life. Once ctx has ended, the
+// member runs one member of a group, one process after another. Once ctx has ended, the
 // member no longer misbehaves, and works until stop ends.
-func (r *run) member(ctx, stop context.Context, g *crowd, i int) {
+func (r *run) member(ctx, stop context.Context, g *groupWorkload, i int) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, uint64(len(g.Name))*1000+uint64(g.number)*100+uint64(i)))
-	for life := 0; g.enter(stop); life++ {
+	for incarnation := 0; g.awaitOpen(stop); incarnation++ {
 		m := &member{run: r, group: g, Member: g.Members[i], rng: rand.New(rand.NewPCG(rng.Uint64(), 7))}
-		m.owner = Owner{Group: g.Name, Name: fmt.Sprintf("%s/m%d.%d", g.Name, i, life), Session: g.Session, Rebalance: g.Rebalance}
+		m.owner = Owner{Group: g.Name, Name: fmt.Sprintf("%s/m%d.%d", g.Name, i, incarnation), Session: g.Session, Rebalance: g.Rebalance}
 		if m.Static {
 			m.owner.Instance = fmt.Sprint("static", i)
 		}
-		lives, end := g.shift(stop)
+		lifetime, end := g.memberContext(stop)
 		if ctx.Err() == nil {
 			end()
-			lives, end = g.shift(ctx)
-			lives, end = both(lives, end, between(rng, m.Lives/4, 2*m.Lives))
+			lifetime, end = g.memberContext(ctx)
+			lifetime, end = withTimeout(lifetime, end, between(rng, m.Lives/4, 2*m.Lives))
 		}
-		m.live(ctx, lives)
+		m.runProcess(ctx, lifetime)
 		end()
 		if ctx.Err() == nil {
 			clock.Sleep(ctx, millis(rng, 1, 3000))
@@ -40,35 +40,35 @@ func (r *run) member(ctx, stop context.Context, g *crowd, i int) {
 	}
 }
 
-func both(ctx context.Context, cancel context.CancelFunc, d time.Duration) (context.Context, context.CancelFunc) {
+func withTimeout(ctx context.Context, cancel context.CancelFunc, d time.Duration) (context.Context, context.CancelFunc) {
 	shorter, end := context.WithTimeout(ctx, d)
 	return shorter, func() { end(); cancel() }
 }
 
-// A member is one life of a consumer: one process.
+// A member is one process of a consumer.
 type member struct {
 	Member
 	run   *run
-	group *crowd
+	group *groupWorkload
 	owner Owner
 	rng   *rand.Rand
-	wires wires
+	conns clientConns
 	cl    *kgo.Client
 	id    string // member id, as of the newest commit
 	epoch int32
 
-	mu      sync.Mutex
-	sent    int // how often a commit was sent
-	asked   int // when offsets were asked for, on the history's clock
-	commits int
+	mu        sync.Mutex
+	sent      int // how often a commit was sent
+	fetchSent int // when the last OffsetFetch was sent, on the history's clock
+	commits   int
 }
 
 func (m *member) options() []kgo.Opt {
-	m.wires.dial = m.run.cluster.Dial
-	m.wires.tap = m.tap
+	m.conns.dial = m.run.cluster.Dial
+	m.conns.tap = m.tap
 	g := m.group
 	opts := m.run.clientOptions(
-		kgo.ConsumerGroup(g.Name), kgo.ConsumeTopics(work), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
+		kgo.ConsumerGroup(g.Name), kgo.ConsumeTopics(workTopic), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.SessionTimeout(g.Session), kgo.RebalanceTimeout(g.Rebalance), kgo.HeartbeatInterval(g.Heartbeat),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(300*time.Millisecond),
 		kgo.OnPartitionsAssigned(m.assigned), kgo.OnPartitionsRevoked(m.revoked), kgo.OnPartitionsLost(m.revoked),
@@ -77,41 +77,41 @@ func (m *member) options() []kgo.Opt {
 	if m.owner.Instance != "" {
 		opts = append(opts, kgo.InstanceID(m.owner.Instance))
 	}
-	return append(opts, kgo.Dialer(m.wires.Dial))
+	return append(opts, kgo.Dialer(m.conns.Dial))
 }
 
-// live works until lives ends, and then dies or leaves.
-func (m *member) live(ctx, lives context.Context) {
+// runProcess consumes until lifetime ends, and then crashes or leaves the group.
+func (m *member) runProcess(ctx, lifetime context.Context) {
 	cl, err := kgo.NewClient(m.options()...)
 	if err != nil {
-		m.run.wrong("member: %v", err)
+		m.run.errorf("member: %v", err)
 		return
 	}
 	m.cl = cl
-	for lives.Err() == nil {
-		m.round(ctx, lives)
+	for lifetime.Err() == nil {
+		m.round(ctx, lifetime)
 	}
 	if ctx.Err() == nil && m.Haunts {
-		m.group.haunt(ctx, m)
+		m.group.sendLateCommit(ctx, m)
 	}
-	patient := 2 * time.Second // enough to leave the group properly
+	leaveTimeout := 2 * time.Second // enough to leave the group properly
 	if ctx.Err() == nil && m.rng.IntN(2) == 0 {
 		m.run.history.Ended(m.owner)
-		patient = 0 // it dies and can tell nobody
+		leaveTimeout = 0 // Simulate a crash: the member sends no LeaveGroup.
 	}
-	dies := time.AfterFunc(patient, m.wires.die)
+	dies := time.AfterFunc(leaveTimeout, m.conns.kill)
 	defer dies.Stop()
-	cl.CloseAllowingRebalance() // only once: two calls at a time may never return
+	cl.CloseAllowingRebalance() // Call this only once, because two concurrent calls may never return.
 	m.run.history.Ended(m.owner)
 }
 
-// round polls, works and commits. No rebalance takes a partition away meanwhile,
-// but a session that ends may.
-func (m *member) round(ctx, lives context.Context) {
-	poll, cancel := context.WithTimeout(lives, 500*time.Millisecond)
+// round polls, processes and commits. No rebalance takes a partition away meanwhile,
+// but a session timeout may.
+func (m *member) round(ctx, lifetime context.Context) {
+	poll, cancel := context.WithTimeout(lifetime, 500*time.Millisecond)
 	many := m.group.Poll
 	if ctx.Err() != nil {
-		many = 1000 // to work off what is left
+		many = 1000 // The faults are over, so catch up quickly.
 	}
 	fetches := m.cl.PollRecords(poll, many)
 	cancel()
@@ -122,19 +122,19 @@ func (m *member) round(ctx, lives context.Context) {
 		m.run.history.Delivered(m.group.Name, metadata.TopicPartition{Topic: rec.Topic, Partition: rec.Partition}, rec.Offset)
 	})
 	if n > 0 && ctx.Err() == nil {
-		clock.Sleep(lives, between(m.rng, 0, 2*m.group.Work))
+		clock.Sleep(lifetime, between(m.rng, 0, 2*m.group.Work))
 	}
 	if m.Strolls > 0 && ctx.Err() == nil && m.rng.IntN(15) == 0 {
-		thaw := m.wires.freeze()
+		thaw := m.conns.freeze()
 		clock.Sleep(ctx, between(m.rng, m.Strolls/4, 2*m.Strolls))
 		thaw()
 	}
-	if lives.Err() == nil {
+	if lifetime.Err() == nil {
 		m.commit(m.cl.UncommittedOffsets())
 	}
 }
 
-// commit commits what was worked off, with a note of its own.
+// commit commits the processed offsets, with unique offset metadata that identifies the commit.
 func (m *member) commit(offsets map[string]map[int32]kgo.EpochOffset) {
 	if len(offsets) == 0 {
 		return
@@ -156,34 +156,34 @@ func (m *member) commit(offsets map[string]map[int32]kgo.EpochOffset) {
 		m.mu.Lock()
 		sent := m.sent
 		m.mu.Unlock()
-		m.run.history.endAll(begun, resp, err, sent <= 1)
+		m.run.history.endCommits(begun, resp, err, sent <= 1)
 	})
 }
 
 func (m *member) assigned(_ context.Context, cl *kgo.Client, given map[string][]int32) {
 	id, generation := cl.GroupMetadata()
 	m.run.history.Meets(id)
-	if err := m.run.history.Assigned(m.owner, generation, placesOf(given), time.Now()); err != nil {
-		m.run.wrong("%w", err)
+	if err := m.run.history.Assigned(m.owner, generation, partitionsOf(given), time.Now()); err != nil {
+		m.run.errorf("%w", err)
 	}
 }
 
 func (m *member) revoked(_ context.Context, _ *kgo.Client, taken map[string][]int32) {
-	m.run.history.Released(m.owner, placesOf(taken))
+	m.run.history.Released(m.owner, partitionsOf(taken))
 }
 
 func (m *member) fetched(_ context.Context, _ *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
 	m.mu.Lock()
-	began := m.asked
+	began := m.fetchSent
 	m.mu.Unlock()
 	for _, g := range resp.Groups {
-		m.run.history.showAll(g, m.owner.Name, began)
+		m.run.history.recordFetch(g, m.owner.Name, began)
 	}
 	return nil
 }
 
-// asks is called with the API key of each request that the client sends.
-func (m *member) asks(key int16) {
+// onRequest is called with the API key of each request that the client sends.
+func (m *member) onRequest(key int16) {
 	now := m.run.history.Tick()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -191,31 +191,31 @@ func (m *member) asks(key int16) {
 	case offsetCommitKey:
 		m.sent++
 	case offsetFetchKey:
-		m.asked = now
+		m.fetchSent = now
 	}
 }
 
-// tap listens to a connection to the broker at addr. The group has heard the client only if that answered
-// it as a member, and had not missed its successor when it was asked or when it answered.
+// tap observes a connection to the broker at addr. A request counts as renewing the session only if the broker responded
+// to the client as a member, and was not a stale group coordinator when the request was sent or when it responded.
 func (m *member) tap(addr string) *tap {
 	var missed atomic.Bool
 	return &tap{
-		asked: func(key int16) {
-			m.asks(key)
-			if _, heard := flexible[key]; heard {
-				missed.Store(m.run.missedItsSuccessor(addr, m.group.Name))
+		onRequest: func(key int16) {
+			m.onRequest(key)
+			if _, heard := firstFlexibleVersion[key]; heard {
+				missed.Store(m.run.isStaleCoordinator(addr, m.group.Name))
 			}
 		},
-		answered: func(_, code int16, sent time.Time) {
+		onResponse: func(_, code int16, sent time.Time) {
 			asMember := code == 0 || code == kerr.RebalanceInProgress.Code
-			if asMember && !missed.Load() && !m.run.missedItsSuccessor(addr, m.group.Name) {
+			if asMember && !missed.Load() && !m.run.isStaleCoordinator(addr, m.group.Name) {
 				m.run.history.Heard(m.owner, sent, code == 0)
 			}
 		},
 	}
 }
 
-func placesOf(topics map[string][]int32) (places []metadata.TopicPartition) {
+func partitionsOf(topics map[string][]int32) (places []metadata.TopicPartition) {
 	for topic, partitions := range topics {
 		for _, p := range partitions {
 			places = append(places, metadata.TopicPartition{Topic: topic, Partition: p})

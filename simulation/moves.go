@@ -14,31 +14,31 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// WithMoves returns the plan with an operator who moves partitions in the midst of all other faults,
-// and enough brokers that there is somewhere to move them.
+// WithMoves returns the plan with partition reassignments in addition to all other faults,
+// and with enough brokers that there is somewhere to move the partitions.
 func (p Plan) WithMoves() Plan {
 	p.Moves, p.Brokers = true, max(p.Brokers, 4)
 	return p
 }
 
-// moveAround moves one partition after another until ctx ends, those of internal topics too. It has a
-// generator of its own, so that the other faults are drawn as without it.
-func (n *nemesis) moveAround(ctx context.Context) {
+// reassignRepeatedly reassigns one partition after another until ctx ends, those of internal topics too. It has
+// its own random generator, so that it does not change the other faults of a seed.
+func (n *nemesis) reassignRepeatedly(ctx context.Context) {
 	cl, err := kgo.NewClient(n.run.clientOptions()...)
 	if err != nil {
-		n.run.wrong("client: %v", err)
+		n.run.errorf("client: %v", err)
 		return
 	}
 	defer cl.Close()
-	d := &deed{n: n, ctx: ctx, name: "move", rng: rand.New(rand.NewPCG(n.run.plan.Seed, 455))}
+	d := &injection{n: n, ctx: ctx, name: "move", rng: rand.New(rand.NewPCG(n.run.plan.Seed, 455))}
 	for clock.Sleep(ctx, millis(d.rng, 50, 1500)) == nil {
 		d.move(kadm.NewClient(cl))
 	}
 }
 
-// move sends a partition to as many brokers as it has, dead or alive. In two cases of three it changes
-// its mind while the copying is held up: it cancels the move, or names other brokers.
-func (d *deed) move(admin *kadm.Client) {
+// move reassigns a partition to random brokers, running or not, and keeps its replication factor. In two cases of
+// three it slows down replication, and then cancels the reassignment or overrides it with other brokers.
+func (d *injection) move(admin *kadm.Client) {
 	all := d.n.run.cluster.Snapshot().Partitions
 	p := pick(d.rng, slices.DeleteFunc(all, func(p brokersim.PartitionState) bool { return p.Topic == "idle" && p.Partition > 0 })...)
 	elsewhere := func() (to []int32) {
@@ -58,11 +58,11 @@ func (d *deed) move(admin *kadm.Client) {
 	}
 }
 
-// reassign asks for a move, or without brokers for its cancellation. It may well be refused.
-func (d *deed) reassign(admin *kadm.Client, p brokersim.PartitionState, to []int32) {
+// reassign requests a reassignment, or its cancellation if to is nil. The request may be rejected.
+func (d *injection) reassign(admin *kadm.Client, p brokersim.PartitionState, to []int32) {
 	ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
 	defer cancel()
 	answers, err := admin.AlterPartitionAssignments(ctx, kadm.AlterPartitionAssignmentsReq{p.Topic: {p.Partition: to}})
-	d.counted = cmp.Or(err, answers.Error()) != nil // one deed makes all moves, and each counts that is accepted
-	d.say("%s-%d to %v (error: %v)", p.Topic, p.Partition, to, cmp.Or(err, answers.Error()))
+	d.counted = cmp.Or(err, answers.Error()) != nil // One injection makes all moves; this makes logf count each accepted one.
+	d.logf("%s-%d to %v (error: %v)", p.Topic, p.Partition, to, cmp.Or(err, answers.Error()))
 }

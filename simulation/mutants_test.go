@@ -10,9 +10,9 @@ import (
 	"github.com/brokersim/brokersim/simulation"
 )
 
-// A kill is a guard whose removal is found within some runs. They begin with a seed that tends to
-// find it.
-type kill struct {
+// A mutant is a guard whose removal the simulation must detect within the given number of runs. The runs
+// begin with a seed that tends to detect it.
+type mutant struct {
 	guard      guard.Guard
 	from, runs uint64
 }
@@ -21,7 +21,7 @@ type kill struct {
 // protocol it does, within a bounded number of seeds.
 func TestMutantsAreFound(t *testing.T) {
 	testmain.OnlyWhole(t) // a seed does not fix the order of goroutines, so a search may miss its mutant by chance
-	hunt(t, plain, []kill{
+	findMutants(t, plain, []mutant{
 		{guard.TruncateByEpoch, 2, 20},
 		{guard.AckAfterCommit, 1, 10},
 		{guard.ReadCommitted, 5, 40},
@@ -33,13 +33,13 @@ func TestMutantsAreFound(t *testing.T) {
 	if !clustertest.VirtualClients {
 		t.Skip("the mutants of groups and transactions need -tags synctests")
 	}
-	hunt(t, simulation.Plan.WithGroups, []kill{
+	findMutants(t, simulation.Plan.WithGroups, []mutant{
 		{guard.JoinBarrier, 1, 10},
 		{guard.NoOpFirst, 1, 30},
 		{guard.FetchCommitted, 1, 40},
 		{guard.MembersOnly, 1, 40},
 	})
-	hunt(t, simulation.Plan.WithTransactions, []kill{
+	findMutants(t, simulation.Plan.WithTransactions, []mutant{
 		{guard.ReadStable, 1, 10},
 		{guard.AbortedInLaterSegments, 1, 20},
 		{guard.FenceAborts, 1, 20},
@@ -51,8 +51,8 @@ func TestMutantsAreFound(t *testing.T) {
 	})
 }
 
-func hunt(t *testing.T, with func(simulation.Plan) simulation.Plan, kills []kill) {
-	for _, k := range kills {
+func findMutants(t *testing.T, with func(simulation.Plan) simulation.Plan, mutants []mutant) {
+	for _, k := range mutants {
 		t.Run(fmt.Sprintf("m%d %s", k.guard, k.guard), func(t *testing.T) {
 			defer k.guard.Remove()()
 			for seed := k.from; seed < k.from+k.runs; seed++ {
@@ -63,7 +63,7 @@ func hunt(t *testing.T, with func(simulation.Plan) simulation.Plan, kills []kill
 					return
 				}
 			}
-			t.Errorf("%d runs went well", k.runs)
+			t.Errorf("none of %d runs detected the mutant", k.runs)
 		})
 	}
 }

@@ -2,23 +2,23 @@ package simulation
 
 import "github.com/brokersim/brokersim/metadata"
 
-// A Commit is one offset that somebody asked to commit. A request for several
-// places is as many Commits.
+// A Commit is one offset that a client asked to commit. A request for several
+// partitions yields one Commit for each.
 type Commit struct {
 	Group, Member string // Member is its id; "" for an administrator, who sets offsets back
 	Generation    int32  // -1 for an administrator
 	Place         metadata.TopicPartition
 	Offset        int64
-	Note          string // no two requests have the same note
+	Note          string // the offset metadata, which is unique to the request
 
 	Began, Ended int // on the history's clock; Ended 0: the outcome is not known yet
 	Outcome      Outcome
-	// Lone says that the commit was sent only once, so that nothing of it can
-	// arrive after its answer.
+	// Lone says that the commit was sent only once, so that no retry of it can
+	// arrive after its response.
 	Lone bool
 }
 
-// An Outcome is what became of a commit.
+// An Outcome is the result of a commit, as far as its sender knows.
 type Outcome int
 
 // The outcomes of a commit.
@@ -28,7 +28,7 @@ const (
 	Refused // it was not carried out, and must never be
 )
 
-// A Shown is what somebody was told about a group's committed offset in a place.
+// A Shown is a group's committed offset for a partition, as an OffsetFetch returned it.
 type Shown struct {
 	Group, Reader string
 	Place         metadata.TopicPartition
@@ -37,14 +37,14 @@ type Shown struct {
 	Began, Ended  int
 }
 
-// groups is what the members of groups did and saw, and what was decided about them.
-type groups struct {
-	commits []*Commit
-	shown   []Shown
-	told    map[string]map[int32]int // when a member first knew of a generation
-	met     map[string]int           // when a member id was first used
-	passed  map[claim]map[int64]int  // when a record was first given to a member
-	facts   allFacts
+// groupHistory holds what the members of groups did and saw, and the groups' metadata.
+type groupHistory struct {
+	commits           []*Commit
+	shown             []Shown
+	generationKnownAt map[string]map[int32]int         // when a member first knew of a generation
+	memberSeenAt      map[string]int                   // when a member id was first used
+	deliveredAt       map[groupPartition]map[int64]int // when a record was first given to a member
+	metadata          metadataByGroup
 }
 
 // Tick advances the history's clock and returns it.
@@ -65,13 +65,13 @@ func (h *History) Commits(cs ...Commit) []*Commit {
 	return begun
 }
 
-// Ends notes what became of a commit.
-func (h *History) Ends(c *Commit, o Outcome, lone bool) {
+// Ends records the outcome of a commit.
+func (h *History) Ends(c *Commit, o Outcome, sentOnce bool) {
 	defer h.tick()()
-	c.Ended, c.Outcome, c.Lone = h.clock, o, lone
+	c.Ended, c.Outcome, c.Lone = h.clock, o, sentOnce
 }
 
-// Shows notes what somebody was told about committed offsets.
+// Shows records an offset that an OffsetFetch returned.
 func (h *History) Shows(s Shown) {
 	defer h.tick()()
 	s.Ended = h.clock
@@ -81,27 +81,27 @@ func (h *History) Shows(s Shown) {
 // Delivered notes that a member of a group was given a record.
 func (h *History) Delivered(group string, at metadata.TopicPartition, offset int64) {
 	defer h.tick()()
-	passed := inside(&h.groups.passed, claim{group, at})
-	if _, again := passed[offset]; !again {
-		passed[offset] = h.clock
+	deliveredAt := innerMap(&h.groups.deliveredAt, groupPartition{group, at})
+	if _, again := deliveredAt[offset]; !again {
+		deliveredAt[offset] = h.clock
 	}
 }
 
-// tellGeneration notes that a member now knows of a generation.
-func (h *History) tellGeneration(group string, generation int32) {
-	told := inside(&h.groups.told, group)
+// noteGeneration records that a member now knows of a generation.
+func (h *History) noteGeneration(group string, generation int32) {
+	told := innerMap(&h.groups.generationKnownAt, group)
 	if _, known := told[generation]; !known {
 		told[generation] = h.clock
 	}
 }
 
-// Meets notes that somebody now works under a member id.
+// Meets records that a client now uses a member id.
 func (h *History) Meets(member string) {
 	defer h.tick()()
-	if h.groups.met == nil {
-		h.groups.met = map[string]int{}
+	if h.groups.memberSeenAt == nil {
+		h.groups.memberSeenAt = map[string]int{}
 	}
-	if _, known := h.groups.met[member]; !known {
-		h.groups.met[member] = h.clock
+	if _, known := h.groups.memberSeenAt[member]; !known {
+		h.groups.memberSeenAt[member] = h.clock
 	}
 }

@@ -8,23 +8,23 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// offsetsAreKept checks what groups have committed. For each group and place that is a
-// register, which commits write and fetches read. Three things put its writes in order:
+// checkOffsets checks the committed offsets of groups. It models the offset of each group and partition as a
+// register, which commits write and fetches read. Three things order the writes:
 //
-//   - time: a commit whose only answer came before another one was sent comes before that one;
-//   - generations: what is committed in a generation has its effect before any
-//     member knows of a newer one, whether it was acknowledged or not;
-//   - an administrator, who is let in only while the group has no member: everything written
-//     in generations that were known before comes before the administrator's commit.
+//   - time: a commit whose only response came before another commit was sent precedes that commit;
+//   - generations: a commit of a generation takes effect before any member knows of a newer
+//     generation, whether the commit was acknowledged or not;
+//   - admin commits, which are accepted only while the group has no member: all commits of
+//     generations that were known earlier precede the admin's commit.
 //
-// If each of two writes that had an effect must come before the other, one of
-// them came later than it may. A fetch must not show a commit that was refused,
-// nor one that another commit had replaced by then.
-func (j *judge) offsetsAreKept(g groups) {
-	registers := map[claim]*register{}
-	of := func(c claim) *register {
+// If each of two writes that took effect must precede the other, one of them came too late.
+// A fetch must not return a commit that was rejected, nor one that another commit had
+// replaced by then.
+func (j *checker) checkOffsets(g groupHistory) {
+	registers := map[groupPartition]*register{}
+	of := func(c groupPartition) *register {
 		if registers[c] == nil {
-			registers[c] = &register{claim: c, groups: g, j: j, byNote: map[string]*write{}}
+			registers[c] = &register{groupPartition: c, groups: g, j: j, byNote: map[string]*write{}}
 		}
 		return registers[c]
 	}
@@ -33,29 +33,29 @@ func (j *judge) offsetsAreKept(g groups) {
 		if c.Outcome == Refused {
 			j.tally.Refused++
 		}
-		of(claim{c.Group, c.Place}).add(c)
+		of(groupPartition{c.Group, c.Place}).add(c)
 	}
 	for _, s := range g.shown {
-		r := of(claim{s.Group, s.Place})
+		r := of(groupPartition{s.Group, s.Place})
 		r.shown = append(r.shown, s)
 	}
-	for _, c := range slices.SortedFunc(maps.Keys(registers), compare) {
-		registers[c].judge()
+	for _, c := range slices.SortedFunc(maps.Keys(registers), compareGroupPartitions) {
+		registers[c].check()
 	}
 }
 
-// A register is what a group has committed in one place.
+// A register holds the commits and fetches of one group for one partition.
 type register struct {
-	claim
-	groups groups
-	j      *judge
+	groupPartition
+	groups groupHistory
+	j      *checker
 	writes []*write
 	byNote map[string]*write
 	shown  []Shown
 }
 
-// A write is a commit and the time by which it certainly had its effect, or
-// never if nobody saw one.
+// A write is a commit and the time by which it had certainly taken effect. That time is
+// the constant never if no client saw an effect.
 type write struct {
 	*Commit
 	by int
@@ -72,65 +72,65 @@ func (r *register) add(c *Commit) {
 	r.byNote[c.Note] = w
 }
 
-func (r *register) judge() {
+func (r *register) check() {
 	for _, s := range r.shown {
-		if w := r.written(s); w != nil {
+		if w := r.fetchedWrite(s); w != nil {
 			w.by = min(w.by, s.Ended)
 		}
 	}
 	var effective []*write
 	for _, w := range r.writes {
 		if w.by != never {
-			w.by = min(w.by, r.over(w.Commit))
+			w.by = min(w.by, r.deadline(w.Commit))
 			effective = append(effective, w)
 		}
 	}
 	for i, a := range effective {
-		r.allowed(a)
+		r.checkAllowed(a)
 		for _, b := range effective[:i] {
-			r.j.must(!r.before(a, b) || !r.before(b, a), "late commit", "%s of %s: %q (member %s, generation %d, offset %d) came after %q (member %s, generation %d, offset %d), which it may not follow, or the other way round",
-				r.place, r.group, a.Note, a.Member, a.Generation, a.Offset, b.Note, b.Member, b.Generation, b.Offset)
+			r.j.require(!r.before(a, b) || !r.before(b, a), "late commit", "%s of %s: %q (member %s, generation %d, offset %d) came after %q (member %s, generation %d, offset %d), which it may not follow, or the other way round",
+				r.partition, r.group, a.Note, a.Member, a.Generation, a.Offset, b.Note, b.Member, b.Generation, b.Offset)
 		}
 	}
 	for _, s := range r.shown {
-		r.isNewest(s, effective)
+		r.checkFresh(s, effective)
 	}
 }
 
-// written returns the commit that was shown, and checks that it exists and was not refused.
-func (r *register) written(s Shown) *write {
+// fetchedWrite returns the commit that a fetch returned, and checks that it exists and was not rejected.
+func (r *register) fetchedWrite(s Shown) *write {
 	if s.Offset < 0 {
 		return nil
 	}
 	w := r.byNote[s.Note]
-	r.j.must(w != nil && w.Offset == s.Offset && w.Began < s.Ended, "phantom commit", "%v of %s is shown at %d by %q, which nobody committed: to %s", r.place, r.group, s.Offset, s.Note, s.Reader)
+	r.j.require(w != nil && w.Offset == s.Offset && w.Began < s.Ended, "phantom commit", "%v of %s is shown at %d by %q, which nobody committed: to %s", r.partition, r.group, s.Offset, s.Note, s.Reader)
 	if w != nil {
-		r.j.must(w.Outcome != Refused, "resurrected commit", "%v of %s is shown at %d to %s: that is %q of member %s in generation %d, which was refused",
-			r.place, r.group, s.Offset, s.Reader, w.Note, w.Member, w.Generation)
+		r.j.require(w.Outcome != Refused, "resurrected commit", "%v of %s is shown at %d to %s: that is %q of member %s in generation %d, which was refused",
+			r.partition, r.group, s.Offset, s.Reader, w.Note, w.Member, w.Generation)
 	}
 	return w
 }
 
-// over returns when every commit like c must have had its effect or will have
-// none: when a newer generation was known, or the member's place had been taken.
-func (r *register) over(c *Commit) int {
+// deadline returns the time after which commit c can no longer take effect: when a newer
+// generation was known, or its static member had been replaced.
+func (r *register) deadline(c *Commit) int {
 	end := never
-	for generation, at := range r.groups.told[r.group] {
+	for generation, at := range r.groups.generationKnownAt[r.group] {
 		if c.Generation >= 0 && generation > c.Generation {
 			end = min(end, at)
 		}
 	}
-	if at, met := r.groups.met[r.groups.facts.replacedBy(c.Group, c.Member)]; met {
+	if at, met := r.groups.memberSeenAt[r.groups.metadata.replacedBy(c.Group, c.Member)]; met {
 		end = min(end, at)
 	}
 	return end
 }
 
-// allowed checks that whoever committed was a member at that time, and not too late.
-func (r *register) allowed(w *write) {
-	r.j.must(w.Began < r.over(w.Commit), "late commit", "%v of %s: %q was sent by member %s in generation %d after that was known to be over, and had its effect", r.place, r.group, w.Note, w.Member, w.Generation)
+// checkAllowed checks that the sender of a commit was a member at that time, and not too late.
+func (r *register) checkAllowed(w *write) {
+	r.j.require(w.Began < r.deadline(w.Commit), "late commit", "%v of %s: %q was sent by member %s in generation %d after that was known to be over, and had its effect", r.partition, r.group, w.Note, w.Member, w.Generation)
 	if w.Member != "" {
-		r.j.must(r.groups.facts.wasMember(w.Group, w.Member, w.Generation), "stranger", "%v of %s: %q was taken from %s, who was no member in generation %d", r.place, r.group, w.Note, w.Member, w.Generation)
+		r.j.require(r.groups.metadata.wasMember(w.Group, w.Member, w.Generation), "stranger", "%v of %s: %q was taken from %s, who was no member in generation %d", r.partition, r.group, w.Note, w.Member, w.Generation)
 	}
 }
 
@@ -142,15 +142,15 @@ func (r *register) before(a, b *write) bool {
 	case a.Generation >= 0 && b.Generation >= 0:
 		return a.Generation < b.Generation
 	case a.Generation >= 0 && b.Generation < 0: // the group had no member when b was sent
-		at, told := r.groups.told[r.group][a.Generation]
+		at, told := r.groups.generationKnownAt[r.group][a.Generation]
 		return told && at < b.Began
 	}
 	return false
 }
 
-// isNewest checks that a fetch shows nothing that had been replaced before the fetch was sent.
-func (r *register) isNewest(s Shown, effective []*write) {
-	shown := r.written(s)
+// checkFresh checks that a fetch returned no commit that had been replaced before the fetch was sent.
+func (r *register) checkFresh(s Shown, effective []*write) {
+	shown := r.fetchedWrite(s)
 	for _, w := range effective {
 		if w == shown || w.by >= s.Began || s.Offset >= 0 && shown == nil {
 			continue
@@ -159,17 +159,17 @@ func (r *register) isNewest(s Shown, effective []*write) {
 		if shown != nil {
 			what, lost = shown.Note, r.before(shown, w)
 		}
-		r.j.must(!lost, "lost commit", "%v of %s: %s is shown %q at %d, though %q (member %s, generation %d) had committed %d",
-			r.place, r.group, s.Reader, what, s.Offset, w.Note, w.Member, w.Generation, w.Offset)
+		r.j.require(!lost, "lost commit", "%v of %s: %s is shown %q at %d, though %q (member %s, generation %d) had committed %d",
+			r.partition, r.group, s.Reader, what, s.Offset, w.Note, w.Member, w.Generation, w.Offset)
 	}
 }
 
-// everythingWasDelivered checks that each record below a committed offset had
+// checkDelivered checks that each record below a committed offset had
 // been given to a member before. ends are the ends of the partitions.
-func (j *judge) everythingWasDelivered(g groups, ends map[metadata.TopicPartition]int64) {
-	latest := map[claim][]int{} // by offset: when the last of all records up to it was delivered
-	for c, offsets := range g.passed {
-		at, last := make([]int, ends[c.place]), 0
+func (j *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartition]int64) {
+	latest := map[groupPartition][]int{} // by offset: when the last of all records up to it was delivered
+	for c, offsets := range g.deliveredAt {
+		at, last := make([]int, ends[c.partition]), 0
 		for o := range at {
 			if when, ok := offsets[int64(o)]; ok {
 				last = max(last, when)
@@ -181,19 +181,19 @@ func (j *judge) everythingWasDelivered(g groups, ends map[metadata.TopicPartitio
 		latest[c] = at
 	}
 	for _, c := range g.commits {
-		at := latest[claim{c.Group, c.Place}]
+		at := latest[groupPartition{c.Group, c.Place}]
 		if c.Outcome != Acked || c.Offset == 0 {
 			continue
 		}
-		j.must(c.Offset <= ends[c.Place], "beyond the end", "%v of %s is committed at %d, and it ends at %d", c.Place, c.Group, c.Offset, ends[c.Place])
+		j.require(c.Offset <= ends[c.Place], "beyond the end", "%v of %s is committed at %d, and it ends at %d", c.Place, c.Group, c.Offset, ends[c.Place])
 		if c.Offset <= int64(len(at)) {
-			j.must(at[c.Offset-1] < c.Began, "not delivered", "%v of %s is committed at %d by %q, and not everything below was given to a member", c.Place, c.Group, c.Offset, c.Note)
+			j.require(at[c.Offset-1] < c.Began, "not delivered", "%v of %s is committed at %d by %q, and not everything below was given to a member", c.Place, c.Group, c.Offset, c.Note)
 		}
 	}
 }
 
-// ends returns the ends of the partitions, as far as anybody read them.
-func (j *judge) ends() map[metadata.TopicPartition]int64 {
+// ends returns the end offsets of the partitions, as far as any reader read them.
+func (j *checker) ends() map[metadata.TopicPartition]int64 {
 	ends := map[metadata.TopicPartition]int64{}
 	for at, log := range j.logs {
 		for o := range log {

@@ -10,82 +10,81 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An Owner is one life of a member, as the member sees itself.
+// An Owner is one process of a group member, as the member sees itself.
 type Owner struct {
 	Group, Name string
 	Instance    string // "" for a dynamic member
-	// Session is how long the group waits for a member that it does not hear.
-	// Rebalance is how long it waits for a member to rejoin that it has told to.
+	// Session is the member's session timeout, and Rebalance its rebalance timeout.
 	Session, Rebalance time.Duration
 }
 
-// owners records who believes that it owns what. A member that has been silent
-// for its session, or has not rejoined in time, may believe what it likes: it
-// can do no harm, because its commits are refused.
+// owners records which members believe that they own which partitions. The belief of a member
+// whose session or rebalance timeout has passed is ignored: such a member can do no harm,
+// because its commits are rejected.
 type owners struct {
-	now   map[claim]map[string]belief // by the name of the member that believes it
-	heard map[string]hearing
+	now   map[groupPartition]map[string]ownership // by the name of the member that believes it
+	heard map[string]lastContact
 }
 
-// hearing is when the group last heard a member. last is when the member sent the
-// newest request that it was answered as a member. calm is when it sent the newest
-// one whose answer was that nothing changes; a rebalance may have begun after that.
-type hearing struct{ last, calm time.Time }
+// lastContact is when a member last reached its group. last is when the member sent the newest request
+// whose response accepted it as a member. stable is when it sent the newest one whose response did not
+// tell it to rejoin; a rebalance may have begun after that.
+type lastContact struct{ last, stable time.Time }
 
 // until returns how long a member may count on what it owns.
-func (h hearing) until(o Owner) time.Time {
-	session, rejoin := h.last.Add(o.Session), h.calm.Add(o.Rebalance)
+func (h lastContact) until(o Owner) time.Time {
+	session, rejoin := h.last.Add(o.Session), h.stable.Add(o.Rebalance)
 	if rejoin.Before(session) {
 		return rejoin
 	}
 	return session
 }
 
-type claim struct {
-	group string
-	place metadata.TopicPartition
+type groupPartition struct {
+	group     string
+	partition metadata.TopicPartition
 }
 
-type belief struct {
+type ownership struct {
 	owner Owner
 	since time.Time
 }
 
-// Assigned notes that a member begins to believe that it owns places. It returns
-// an error if both this member and another one rightly believe so. This member
-// may be wrong, since it may take in very late what it was told.
+// Assigned records that a member begins to believe that it owns partitions. It returns an
+// error if both this member and another one are entitled to that belief. This member
+// may not be, since it may process its assignment very late.
 func (h *History) Assigned(o Owner, generation int32, places []metadata.TopicPartition, now time.Time) (err error) {
 	defer h.tick()()
-	h.tellGeneration(o.Group, generation)
+	h.noteGeneration(o.Group, generation)
 	for _, p := range places {
-		c := claim{o.Group, p}
-		believers := inside(&h.owners.now, c)
-		for _, other := range believers {
+		c := groupPartition{o.Group, p}
+		claimants := innerMap(&h.owners.now, c)
+		for _, other := range claimants {
 			if h.owners.heard[o.Name].until(o).After(now) {
-				err = cmp.Or(err, apart(c, o, other, h.owners.heard[other.owner.Name], now))
+				err = cmp.Or(err, checkExclusive(c, o, other, h.owners.heard[other.owner.Name], now))
 			}
 		}
-		believers[o.Name] = belief{o, now}
+		claimants[o.Name] = ownership{o, now}
 	}
 	return err
 }
 
-// apart returns an error if the other member may still count on the place that o is given.
-func apart(c claim, o Owner, other belief, heard hearing, now time.Time) error {
+// checkExclusive returns an error if the other member may still count on the partition that o is assigned.
+func checkExclusive(c groupPartition, o Owner, other ownership, heard lastContact, now time.Time) error {
 	replaced := o.Instance != "" && o.Instance == other.owner.Instance // o is the next process of the same static member
 	left := heard.until(other.owner).Sub(now)
 	if o.Name == other.owner.Name || replaced || left <= 0 {
 		return nil
 	}
 	return fmt.Errorf("two owners: %s of %s is given %v, which %s has since %v; it was heard %v ago, was not told to rejoin %v ago, and may count on %v more",
-		o.Name, c.group, c.place, other.owner.Name, now.Sub(other.since), now.Sub(heard.last), now.Sub(heard.calm), left)
+		o.Name, c.group, c.partition, other.owner.Name, now.Sub(other.since), now.Sub(heard.last), now.Sub(heard.stable), left)
 }
 
-// Released notes that a member no longer believes that it owns some places.
+// Released records that a member no longer believes that it owns some partitions.
 func (h *History) Released(o Owner, places []metadata.TopicPartition) {
 	defer h.tick()()
 	for _, p := range places {
-		delete(h.owners.now[claim{o.Group, p}], o.Name)
+		delete(h.owners.now[groupPartition{o.Group, p}], o.Name)
 	}
 }
 
@@ -97,26 +96,26 @@ func (h *History) Ended(o Owner) {
 	}
 }
 
-// Heard notes that a member has the answer to a request that it sent at the time
-// sent. calm says that the answer does not tell the member to rejoin.
-func (h *History) Heard(o Owner, sent time.Time, calm bool) {
+// Heard records that a member has received the response to a request that it sent at the time
+// sent. stable says that the response does not tell the member to rejoin.
+func (h *History) Heard(o Owner, sent time.Time, stable bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.owners.heard == nil {
-		h.owners.heard = map[string]hearing{}
+		h.owners.heard = map[string]lastContact{}
 	}
 	at := h.owners.heard[o.Name]
 	if at.last.Before(sent) {
 		at.last = sent
 	}
-	if calm && at.calm.Before(sent) {
-		at.calm = sent
+	if stable && at.stable.Before(sent) {
+		at.stable = sent
 	}
 	h.owners.heard[o.Name] = at
 }
 
-// checkRoll checks who was given what, as one look at a Stable group shows it.
-func checkRoll(g Group, subscribed []metadata.TopicPartition, given map[string][]metadata.TopicPartition) error {
+// checkAssignment checks the assignment in one description of a Stable group.
+func checkAssignment(g Group, subscribed []metadata.TopicPartition, given map[string][]metadata.TopicPartition) error {
 	has := map[metadata.TopicPartition]string{}
 	for _, member := range slices.Sorted(maps.Keys(given)) {
 		for _, p := range given[member] {

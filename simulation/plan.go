@@ -12,8 +12,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Plan is what a seed makes of a run: the cluster, its clients, and the faults
-// that may happen to them.
+// A Plan is the configuration of a run, generated from a seed: the cluster, its clients, and the
+// faults that may be injected.
 type Plan struct {
 	Seed                  uint64
 	Brokers, Coordinators int
@@ -21,7 +21,7 @@ type Plan struct {
 	Session, Heartbeat    time.Duration
 	Lag, FetchWait        time.Duration
 	SnapshotEvery         int
-	// Synced says that every append is synced before anybody is told of it, so
+	// Synced says that every append is fsynced before it is acknowledged, so
 	// that a power loss loses nothing.
 	Synced bool
 	// CleanEvery and ForgetEvery are how often the brokers compact logs and delete old segments.
@@ -31,12 +31,12 @@ type Plan struct {
 	Groups                  []Group
 	Transactions            *Transactions // nil: there are none
 	OffsetsPartitions       int
-	Guest                   bool     // a topic comes and goes
-	Moves                   bool     // partitions move
-	Faults                  []string // names of the enabled faults, a random part of all
+	Guest                   bool     // a topic is repeatedly deleted and recreated
+	Moves                   bool     // partitions are reassigned
+	Faults                  []string // names of the enabled faults, a random subset of all
 	Every                   time.Duration
 	Length                  time.Duration
-	// Hasty says that the run is cut short when something is wrong. Only its first error counts then.
+	// Hasty makes the run fail fast: it ends at the first error, and only that error is meaningful.
 	Hasty bool
 }
 
@@ -49,10 +49,10 @@ type Topic struct {
 	// Keys is how many keys a compacted topic has; 0: it is not compacted.
 	Keys      int
 	Tombstone time.Duration // delete.retention.ms
-	// Forgets says that records may be deleted, because of their age or at somebody's request.
+	// Forgets says that records may be deleted, by retention or by DeleteRecords.
 	Forgets   bool
 	Retention time.Duration // 0: for ever
-	// Transactional says that it is the programs' topic, which other producers and readers leave alone.
+	// Transactional says that only the transactional workload uses the topic.
 	Transactional bool
 }
 
@@ -63,7 +63,7 @@ type Producer struct {
 	Burst      int // records at a time, at most
 	Size       int // bytes of a record, about
 	Rest       time.Duration
-	GiveUp     time.Duration // 0: it never does
+	GiveUp     time.Duration // the delivery timeout; 0 means none
 }
 
 // largestBatch is the size of the largest batch that producers send. It fits every segment.
@@ -73,7 +73,7 @@ const largestBatch = 2 << 10
 // have values of their own. One broker may lose its records, and no committed offset is lost.
 const offsetsMinISR = 2
 
-// FromSeed draws a plan from a seed.
+// FromSeed generates a random plan from a seed.
 func FromSeed(seed uint64) Plan {
 	r := rand.New(rand.NewPCG(seed, 1))
 	p := Plan{
@@ -106,18 +106,18 @@ func FromSeed(seed uint64) Plan {
 		p.Producers = append(p.Producers, w)
 	}
 	share := 0.15 + 0.6*r.Float64()
-	for _, f := range menu {
+	for _, f := range generalFaults {
 		if r.Float64() < share {
 			p.Faults = append(p.Faults, f.name)
 		}
 	}
-	p.age(rand.New(rand.NewPCG(seed, 5)))
+	p.randomizeCleanup(rand.New(rand.NewPCG(seed, 5)))
 	p.Guest = seed%2 == 0
 	return p
 }
 
-// age draws how the topics lose their old records.
-func (p *Plan) age(r *rand.Rand) {
+// randomizeCleanup chooses the retention and compaction settings of the topics.
+func (p *Plan) randomizeCleanup(r *rand.Rand) {
 	p.CleanEvery, p.ForgetEvery = millis(r, 30, 2000), millis(r, 100, 2000)
 	for i := range p.Topics {
 		if t := &p.Topics[i]; r.IntN(3) == 0 {
@@ -134,8 +134,8 @@ func (p *Plan) age(r *rand.Rand) {
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
-// millis draws a time between two numbers of milliseconds. Short times are as
-// likely as ones that are ten times longer.
+// millis returns a random duration between two numbers of milliseconds. The distribution is
+// log-uniform, so each order of magnitude is equally likely.
 func millis(r *rand.Rand, from, to int) time.Duration {
 	ms := float64(from) * math.Pow(float64(to)/float64(from), r.Float64())
 	return time.Duration(ms * float64(time.Millisecond)).Round(time.Millisecond)
@@ -173,17 +173,17 @@ func (p Plan) options() []brokersim.Option {
 		}
 		opts = append(opts, brokersim.Topic(t.Name, int(t.Partitions), t.RF, cfg...))
 	}
-	// Nobody writes to this topic, so no new record repairs what its replicas may not know of each other.
+	// No client writes to this topic, so its replicas must get in sync without the help of new records.
 	t := p.Topics[0]
 	return append(opts, brokersim.Topic("idle", 6, t.RF, fmt.Sprintf("min.insync.replicas=%d", t.MinISR)))
 }
 
 func ms(name string, d time.Duration) string { return fmt.Sprintf("%s=%d", name, d.Milliseconds()) }
 
-// spare returns how many brokers may have lost records at the same time without
+// maxLossyBrokers returns how many brokers may have lost records at the same time without
 // the loss of a record that was acknowledged by all in-sync replicas: one less
 // than the smallest number of replicas that such an ack may stand for.
-func (p Plan) spare() int {
+func (p Plan) maxLossyBrokers() int {
 	if p.Moves {
 		return 0 // the end of a move deletes copies, and may leave a single one for a while
 	}
@@ -199,7 +199,7 @@ func (p Plan) spare() int {
 
 // powerIsHarmless reports whether power may fail everywhere at once. Though no record is
 // lost then, brokers that lost power leave every ISR and ELR, and only the last known
-// leader can go on. If its disk may be wiped or rot as well, both must be counted.
+// leader can go on. If its disk may also be wiped or corrupted, power losses must count as record losses too.
 func (p Plan) powerIsHarmless() bool {
 	return p.Synced && !slices.Contains(p.Faults, "wipe") && !slices.Contains(p.Faults, "rot")
 }
@@ -209,13 +209,13 @@ func (p Plan) topic(name string) Topic {
 	return p.Topics[slices.IndexFunc(p.Topics, func(t Topic) bool { return t.Name == name })]
 }
 
-// places returns the partitions of producers and readers.
-func (p Plan) places() []metadata.TopicPartition {
-	return p.placesOf(func(t Topic) bool { return !t.Transactional })
+// partitions returns the partitions that the non-transactional producers and readers use.
+func (p Plan) partitions() []metadata.TopicPartition {
+	return p.partitionsOf(func(t Topic) bool { return !t.Transactional })
 }
 
-// placesOf returns the partitions of some topics.
-func (p Plan) placesOf(chosen func(Topic) bool) (all []metadata.TopicPartition) {
+// partitionsOf returns the partitions of the chosen topics.
+func (p Plan) partitionsOf(chosen func(Topic) bool) (all []metadata.TopicPartition) {
 	for _, t := range p.Topics {
 		if !chosen(t) {
 			continue
@@ -243,6 +243,6 @@ func (p Plan) String() string {
 	if p.Transactions != nil {
 		fmt.Fprintf(&b, "  transactions %+v\n", *p.Transactions)
 	}
-	fmt.Fprintf(&b, "  %d readers; a guest %v; moves %v; faults: %s\n", p.Readers, p.Guest, p.Moves, strings.Join(p.Faults, ", "))
+	fmt.Fprintf(&b, "  %d readers; recreated topic %v; moves %v; faults: %s\n", p.Readers, p.Guest, p.Moves, strings.Join(p.Faults, ", "))
 	return b.String()
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// An attempt is a transaction under way.
+// An attempt is a transaction in progress.
 type attempt struct {
 	*history.Transaction
 	commit  bool // what the instance means to ask for
@@ -20,24 +20,24 @@ type attempt struct {
 	newest  *kgo.Record
 }
 
-// write makes one transaction of records that it draws. In balances some keys are written again
+// write runs one transaction of random records. In balancesTopic some keys are written again
 // and again. Others are committed once and then only aborted, so their first record must stay.
 func (in *instance) write(ctx context.Context) error {
 	a, err := in.begin()
 	if err != nil {
 		return err
 	}
-	lasting := in.lasting
+	stableKey := in.stableKey
 	for range 1 + in.rng.IntN(in.Burst) {
 		in.written++
-		t, id := in.run.plan.topic(pick(in.rng, entries, entries, balances, balances, recent)), fmt.Sprint(in.name, "/", in.written)
-		rec, expendable := recordOf(t.Name, in.rng.Int32N(t.Partitions), id, in.rng.IntN(600)), t.Name == recent
+		t, id := in.run.plan.topic(pick(in.rng, entriesTopic, entriesTopic, balancesTopic, balancesTopic, recentTopic)), fmt.Sprint(in.name, "/", in.written)
+		rec, expendable := recordOf(t.Name, in.rng.Int32N(t.Partitions), id, in.rng.IntN(600)), t.Name == recentTopic
 		switch {
-		case t.Name != balances:
-		case !a.commit && lasting != "":
-			rec.Key = []byte(lasting)
+		case t.Name != balancesTopic:
+		case !a.commit && stableKey != "":
+			rec.Key = []byte(stableKey)
 		case in.rng.IntN(4) == 0:
-			lasting = id
+			stableKey = id
 		default:
 			rec.Key, expendable = fmt.Append(nil, "key", in.rng.IntN(t.Keys)), true
 		}
@@ -45,24 +45,24 @@ func (in *instance) write(ctx context.Context) error {
 			s.Expendable()
 		}
 		if in.rng.IntN(3) == 0 {
-			in.rest(ctx)
+			in.sleepBetweenSteps(ctx)
 		}
 	}
 	committed, err := in.end(ctx, a)
 	if committed {
-		in.lasting = lasting
+		in.stableKey = stableKey
 	}
-	if in.rng.IntN(2) == 0 { // else the next transaction races with the markers of this one
-		in.rest(ctx)
+	if in.rng.IntN(2) == 0 { // Without this pause, the next transaction races with the markers of this one.
+		in.sleepBetweenSteps(ctx)
 	}
 	return err
 }
 
-// copy makes one transaction of what it polls.
+// copy runs one transaction that copies the polled records to copiesTopic.
 func (in *instance) copy(ctx context.Context) error {
 	many := 4 * in.Burst
-	if in.wild.Err() != nil {
-		many = 1000 // to work off what is left
+	if in.faultsCtx.Err() != nil {
+		many = 1000 // The faults are over, so catch up quickly.
 	}
 	polled := in.session.PollRecords(ctx, many).Records()
 	if len(polled) == 0 {
@@ -75,8 +75,8 @@ func (in *instance) copy(ctx context.Context) error {
 	reader := in.run.records.Reader(in.name)
 	for _, rec := range polled {
 		reader.Read(rec.Topic, rec.Partition, rec.Offset, idOf(rec))
-		a.Consumed(copiers, rec.Topic, rec.Partition, rec.Offset)
-		in.send(ctx, a, recordOf(copies, rec.Partition, idOf(rec), 0))
+		a.Consumed(copiersGroup, rec.Topic, rec.Partition, rec.Offset)
+		in.send(ctx, a, recordOf(copiesTopic, rec.Partition, idOf(rec), 0))
 	}
 	_, err = in.end(ctx, a)
 	return err
@@ -86,7 +86,7 @@ func (in *instance) begin() (*attempt, error) {
 	if err := in.cl.BeginTransaction(); err != nil {
 		return nil, err
 	}
-	return &attempt{Transaction: in.producer.Begin(), commit: in.wild.Err() != nil || in.rng.IntN(4) > 0}, nil
+	return &attempt{Transaction: in.producer.Begin(), commit: in.faultsCtx.Err() != nil || in.rng.IntN(4) > 0}, nil
 }
 
 func (in *instance) send(ctx context.Context, a *attempt, rec *kgo.Record) *history.Send {
@@ -101,15 +101,15 @@ func (in *instance) send(ctx context.Context, a *attempt, rec *kgo.Record) *hist
 	return s
 }
 
-// end commits or aborts once all records are answered. Now and then the request is late: it comes
+// end commits or aborts once all records have a result. Now and then the request is late: it comes
 // when the group has given the inputs to another member, or races with the timeout.
 func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err error) {
 	if err := in.cl.Flush(ctx); err != nil {
 		return false, err
 	}
 	commit := a.answers.Err() == nil && a.commit
-	in.rest(ctx)
-	if t := in.run.plan.Transactions; in.wild.Err() == nil && in.rng.IntN(20) == 0 {
+	in.sleepBetweenSteps(ctx)
+	if t := in.run.plan.Transactions; in.faultsCtx.Err() == nil && in.rng.IntN(20) == 0 {
 		in.stall.Store(int64(pick(in.rng, t.Session*3/2, t.Timeout+between(in.rng, 0, t.Scan))))
 	}
 	fenced := commit && in.fenced(a.newest)
@@ -126,7 +126,7 @@ func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err er
 	}
 	switch {
 	case committed && fenced:
-		in.run.wrong("%s committed %q in epoch %d, after another instance had begun with a later one", in.name, idOf(a.newest), a.newest.ProducerEpoch)
+		in.run.errorf("%s committed %q in epoch %d, after another instance had begun with a later one", in.name, idOf(a.newest), a.newest.ProducerEpoch)
 	case committed:
 		a.Committed()
 	case err == nil:
@@ -135,7 +135,9 @@ func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err er
 	return committed, err
 }
 
-func (in *instance) rest(ctx context.Context) { clock.Sleep(ctx, between(in.rng, 0, 2*in.Rest)) }
+func (in *instance) sleepBetweenSteps(ctx context.Context) {
+	clock.Sleep(ctx, between(in.rng, 0, 2*in.Rest))
+}
 
 // recordOf returns a record that has its id as key, and at the beginning of its value.
 func recordOf(topic string, partition int32, id string, padding int) *kgo.Record {

@@ -11,11 +11,11 @@ import (
 	"github.com/brokersim/brokersim/simulation"
 )
 
-// usual is how many seeds are simulated in a whole run of the tests.
-const usual = 12
+// fullSeedCount is how many seeds are simulated in a full run of the tests.
+const fullSeedCount = 12
 
 var (
-	seeds = flag.Uint64("seeds", testmain.Amount[uint64](6, usual), "how many seeds to simulate")
+	seeds = flag.Uint64("seeds", testmain.Amount[uint64](6, fullSeedCount), "how many seeds to simulate")
 	from  = flag.Uint64("seed", 1, "the first of them")
 )
 
@@ -25,7 +25,7 @@ func TestSimulation(t *testing.T) { playSeeds(t, *seeds, plain) }
 
 func plain(p simulation.Plan) simulation.Plan { return p }
 
-// playSeeds plays what with makes of the plans of n seeds.
+// playSeeds runs the plans of n seeds, each modified by the function with.
 func playSeeds(t *testing.T, n uint64, with func(simulation.Plan) simulation.Plan) {
 	test := t.Name()
 	for seed := *from; seed < *from+n; seed++ {

@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// A tap listens to one connection of a member. It reports what the member asks of its
-// group and what it is answered, because kgo does not say which heartbeat was heard.
+// A tap observes one connection of a client. It reports the requests, and the responses to group
+// requests, because kgo does not report which heartbeats succeeded.
 type tap struct {
-	asked    func(key int16)
-	answered func(key, code int16, sent time.Time)
+	onRequest  func(key int16)
+	onResponse func(key, code int16, sent time.Time)
 
-	mu    sync.Mutex // a leaf
-	asks  map[int32]question
-	bytes []byte // of the answer that is coming in
+	mu       sync.Mutex // a leaf lock
+	inFlight map[int32]sentRequest
+	bytes    []byte // the incomplete response that is being received
 }
 
-type question struct {
+type sentRequest struct {
 	key, version int16
 	sent         time.Time
 }
 
-// The APIs through which a group hears a member.
+// The keys of the APIs that a member uses to talk to its group coordinator.
 const (
 	offsetCommitKey int16 = 8
 	offsetFetchKey  int16 = 9
@@ -31,26 +31,26 @@ const (
 	syncKey         int16 = 14
 )
 
-// flexible holds the versions from which on the header of an answer has tags,
-// for answers that begin with the throttle time and an error.
-var flexible = map[int16]int16{joinKey: 6, heartbeatKey: 4, syncKey: 4}
+// firstFlexibleVersion maps the APIs whose responses a tap reports to the first version with tagged fields
+// in the response header. These responses begin with the throttle time and an error code.
+var firstFlexibleVersion = map[int16]int16{joinKey: 6, heartbeatKey: 4, syncKey: 4}
 
-// wrote takes one whole request: this client writes each request with one call.
+// wrote handles one whole request, because kgo writes each request with one call.
 func (t *tap) wrote(frame []byte) {
 	if len(frame) < 12 {
 		return
 	}
-	q := question{int16(binary.BigEndian.Uint16(frame[4:])), int16(binary.BigEndian.Uint16(frame[6:])), time.Now()}
+	q := sentRequest{int16(binary.BigEndian.Uint16(frame[4:])), int16(binary.BigEndian.Uint16(frame[6:])), time.Now()}
 	t.mu.Lock()
-	if t.asks == nil {
-		t.asks = map[int32]question{}
+	if t.inFlight == nil {
+		t.inFlight = map[int32]sentRequest{}
 	}
-	t.asks[int32(binary.BigEndian.Uint32(frame[8:]))] = q
+	t.inFlight[int32(binary.BigEndian.Uint32(frame[8:]))] = q
 	t.mu.Unlock()
-	t.asked(q.key)
+	t.onRequest(q.key)
 }
 
-// read takes a piece of the incoming bytes.
+// read handles a piece of the incoming bytes.
 func (t *tap) read(piece []byte) {
 	t.mu.Lock()
 	t.bytes = append(t.bytes, piece...)
@@ -62,15 +62,15 @@ func (t *tap) read(piece []byte) {
 		frame := t.bytes[:size]
 		t.bytes = t.bytes[size:]
 		id := int32(binary.BigEndian.Uint32(frame[4:]))
-		q := t.asks[id]
-		delete(t.asks, id)
-		if from, ok := flexible[q.key]; ok {
+		q := t.inFlight[id]
+		delete(t.inFlight, id)
+		if from, ok := firstFlexibleVersion[q.key]; ok {
 			body := frame[8:]
 			if q.version >= from {
 				body = body[1:]
 			}
 			t.mu.Unlock()
-			t.answered(q.key, int16(binary.BigEndian.Uint16(body[4:])), q.sent)
+			t.onResponse(q.key, int16(binary.BigEndian.Uint16(body[4:])), q.sent)
 			t.mu.Lock()
 		}
 	}

@@ -10,23 +10,23 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Transactions are the transactional programs of a plan, and what the cluster is like for them.
+// Transactions is the transactional workload of a plan, with the cluster settings for it.
 type Transactions struct {
 	Version metadata.TransactionVersion // at the beginning
-	// Change is when the cluster is told to take the other protocol; 0: never.
+	// Change is when the cluster switches to the other transaction.version; 0 means never.
 	Change          time.Duration
 	StatePartitions int
-	Timeout, Scan   time.Duration // of every transaction, and between two searches for those that are past it
+	Timeout, Scan   time.Duration // the transaction timeout, and the interval of the scan for timed-out transactions
 	Session         time.Duration // of the copiers' group
 	Cooperative     bool
 	Programs        []Program
 }
 
-// A Program has one transactional id, under which one process follows another.
+// A Program is a transactional application: a sequence of processes with the same transactional id.
 type Program struct {
 	ID string
-	// Copies says that it consumes entries in a group, and writes each to copies. Other programs
-	// write what they like.
+	// Copies says that it consumes the topic "entries" in a group, and writes each record to the topic
+	// "copies". Other programs write random records.
 	Copies bool
 	Burst  int           // records of a transaction, at most
 	Rest   time.Duration // about how long it waits between two steps
@@ -35,17 +35,17 @@ type Program struct {
 
 // The topics that transactions write to.
 const (
-	entries  = "entries"  // also has records outside of transactions
-	copies   = "copies"   // has each record of entries once, in the same partition
-	balances = "balances" // is compacted
-	recent   = "recent"   // forgets records sooner than a transaction may last
+	entriesTopic  = "entries"  // also has records outside of transactions
+	copiesTopic   = "copies"   // has each record of entriesTopic once, in the same partition
+	balancesTopic = "balances" // is compacted
+	recentTopic   = "recent"   // has a retention that can be shorter than a transaction
 )
 
-// copiers is the group that consumes entries.
-const copiers = "copiers"
+// copiersGroup is the group that consumes entriesTopic.
+const copiersGroup = "copiers"
 
-// WithTransactions adds transactional programs to a plan, drawn from the same seed. They take the
-// place of all producers and readers but one of each.
+// WithTransactions adds random transactional programs to a plan, generated from the same seed. They
+// replace all producers and readers but one of each.
 func (p Plan) WithTransactions() Plan {
 	r := rand.New(rand.NewPCG(p.Seed, 8))
 	t := &Transactions{
@@ -63,22 +63,22 @@ func (p Plan) WithTransactions() Plan {
 	topic := func(name string, partitions int32) Topic {
 		return Topic{Name: name, Partitions: partitions, RF: pick(r, 2, 3, 3), MinISR: 2, Segment: 1 << (12 + r.IntN(2)), Transactional: true}
 	}
-	shared, compacted, aging := 1+r.Int32N(3), topic(balances, 1), topic(recent, 1)
+	shared, compacted, aging := 1+r.Int32N(3), topic(balancesTopic, 1), topic(recentTopic, 1)
 	compacted.Keys, compacted.Tombstone = 1+r.IntN(10), millis(r, 100, 20_000)
 	if slices.Contains(p.Faults, "rot") || slices.Contains(p.Faults, "power off") && !p.Synced {
 		compacted.Tombstone = time.Hour // a replica that loses a marker must still find it at its leader
 	}
 	aging.Retention = millis(r, 300, 4000)
-	p.Topics = append(slices.Clip(p.Topics), topic(entries, shared), topic(copies, shared), compacted, aging)
+	p.Topics = append(slices.Clip(p.Topics), topic(entriesTopic, shared), topic(copiesTopic, shared), compacted, aging)
 	p.Transactions, p.Producers, p.Readers, p.Guest = t, p.Producers[:1], 1, false
 	p.OffsetsPartitions = 1 + r.IntN(2)
 	p.Faults = slices.Clip(p.Faults)
-	for _, f := range transactionMenu {
+	for _, f := range transactionFaults {
 		if r.IntN(2) == 0 {
 			p.Faults = append(p.Faults, f.name)
 		}
 	}
-	p.Faults = append(p.Faults, pick(r, groupMenu...).name)
+	p.Faults = append(p.Faults, pick(r, groupFaults...).name)
 	return p
 }
 
@@ -95,7 +95,7 @@ func (t *Transactions) options() []brokersim.Option {
 // onlyTV2 reports whether no client ever speaks TV1.
 func (t *Transactions) onlyTV2() bool { return t.Version == metadata.TV2 && t.Change == 0 }
 
-// transactionPlaces returns the partitions that transactions write to.
-func (p Plan) transactionPlaces() []metadata.TopicPartition {
-	return p.placesOf(func(t Topic) bool { return t.Transactional })
+// transactionPartitions returns the partitions that transactions write to.
+func (p Plan) transactionPartitions() []metadata.TopicPartition {
+	return p.partitionsOf(func(t Topic) bool { return t.Transactional })
 }

@@ -18,37 +18,37 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// transactionsAtWork makes the plan's programs and their readers work. When ctx ends the writers
-// die, with whatever they have open. finish is for a healed cluster: it checks that these
-// transactions end, and that the copiers come to the end of entries.
-func (r *run) transactionsAtWork(ctx context.Context) (finish func()) {
+// startTransactions runs the plan's programs and their readers. When ctx ends the writers crash and
+// leave their transactions open. Call finish once the cluster is healed: it checks that these
+// transactions end, and that the copiers reach the end of entriesTopic.
+func (r *run) startTransactions(ctx context.Context) (finish func()) {
 	t := r.plan.Transactions
 	if t == nil {
 		return func() {}
 	}
-	draws := func(n int) *rand.Rand { return rand.New(rand.NewPCG(r.plan.Seed, 300+uint64(n))) }
+	newRand := func(n int) *rand.Rand { return rand.New(rand.NewPCG(r.plan.Seed, 300+uint64(n))) }
 	copying, stop := context.WithCancel(context.Background())
 	healed := make(chan struct{})
 	var all sync.WaitGroup
 	all.Go(func() { r.compactInternalTopics(ctx) })
 	all.Go(func() { r.changeProtocol(ctx) })
-	all.Go(func() { r.mingle(ctx, copying, healed, draws(0)) })
+	all.Go(func() { r.produceNonTransactional(ctx, copying, healed, newRand(0)) })
 	all.Go(func() {
-		for life, rng := 0, draws(1); ctx.Err() == nil; life++ {
+		for incarnation, rng := 0, newRand(1); ctx.Err() == nil; incarnation++ {
 			some, cancel := context.WithTimeout(ctx, millis(rng, 1000, 10_000))
-			r.readCommitted(some, r.records.Reader(fmt.Sprint("committed reader ", life)), pick[int32](rng, 1500, 1<<20))
+			r.readCommitted(some, r.records.Reader(fmt.Sprint("committed reader ", incarnation)), pick[int32](rng, 1500, 1<<20))
 			cancel()
 		}
 	})
-	for i, drawn := range t.Programs {
-		p, until := &program{Program: drawn, run: r, epochs: map[int64]int16{}}, ctx
+	for i, planned := range t.Programs {
+		p, until := &program{Program: planned, run: r, epochs: map[int64]int16{}}, ctx
 		if p.Copies {
 			until = copying
 		}
-		all.Go(func() { p.keepRunning(ctx, until, draws(2+i)) })
+		all.Go(func() { p.keepRunning(ctx, until, newRand(2+i)) })
 	}
 	return func() {
-		r.nothingIsHeld()
+		r.checkTransactionsEnd()
 		close(healed)
 		r.readAllCommitted("final reader")
 		stop()
@@ -56,7 +56,7 @@ func (r *run) transactionsAtWork(ctx context.Context) (finish func()) {
 	}
 }
 
-// changeProtocol tells the cluster to take the other protocol when it is time, until it has.
+// changeProtocol switches the cluster to the other transaction.version at the planned time, and retries until that succeeds.
 func (r *run) changeProtocol(ctx context.Context) {
 	t := r.plan.Transactions
 	for wait := t.Change; wait > 0 && clock.Sleep(ctx, wait) == nil; wait = 200 * time.Millisecond {
@@ -66,12 +66,12 @@ func (r *run) changeProtocol(ctx context.Context) {
 	}
 }
 
-// compactInternalTopics gives small segments to the topics that ids and offsets are loaded from,
-// as soon as they exist.
+// compactInternalTopics gives __transaction_state and __consumer_offsets small segments as soon as they
+// exist, so that they get compacted during the run.
 func (r *run) compactInternalTopics(ctx context.Context) {
 	cl, err := kgo.NewClient(r.clientOptions()...)
 	if err != nil {
-		r.wrong("client: %v", err)
+		r.errorf("client: %v", err)
 		return
 	}
 	defer cl.Close()
@@ -84,15 +84,15 @@ func (r *run) compactInternalTopics(ctx context.Context) {
 	}
 }
 
-// lastID begins the id of the record that tells readers where a partition ends.
+// lastID is the prefix of the id of the record that tells readers where a partition ends.
 const lastID = "last/"
 
-// mingle writes records outside of transactions between those of the writers until ctx ends, and a
+// produceNonTransactional writes plain records between those of the writers until ctx ends, and a
 // last one to each partition when all is healed.
-func (r *run) mingle(ctx, stop context.Context, healed <-chan struct{}, rng *rand.Rand) {
+func (r *run) produceNonTransactional(ctx, stop context.Context, healed <-chan struct{}, rng *rand.Rand) {
 	cl, err := kgo.NewClient(r.producerOptions()...)
 	if err != nil {
-		r.wrong("producer: %v", err)
+		r.errorf("producer: %v", err)
 		return
 	}
 	defer cl.Close()
@@ -105,7 +105,7 @@ func (r *run) mingle(ctx, stop context.Context, healed <-chan struct{}, rng *ran
 			}
 		})
 	}
-	places := r.plan.placesOf(func(t Topic) bool { return t.Name == entries || t.Name == balances })
+	places := r.plan.partitionsOf(func(t Topic) bool { return t.Name == entriesTopic || t.Name == balancesTopic })
 	for n := 0; clock.Sleep(ctx, millis(rng, 50, 1000)) == nil; n++ {
 		send(pick(rng, places...), fmt.Sprint("plain/", n))
 	}
@@ -116,47 +116,47 @@ func (r *run) mingle(ctx, stop context.Context, healed <-chan struct{}, rng *ran
 	<-stop.Done()
 }
 
-// markerRound is how long it may take from a decision to its last marker in a healed cluster.
+// markerRound is how long it may take from a Prepare record to the last marker in a healed cluster.
 const markerRound = time.Second
 
-// nothingIsHeld checks that whatever is open in any partition has ended after a timeout and a scan.
-func (r *run) nothingIsHeld() {
+// checkTransactionsEnd checks that the open transactions in all partitions end within a timeout and a scan.
+func (r *run) checkTransactionsEnd() {
 	t := r.plan.Transactions
 	ctx, cancel := context.WithTimeout(r.ctx, t.Timeout+t.Scan+markerRound)
 	defer cancel()
 	for _, p := range r.cluster.Snapshot().Partitions {
 		if err := r.cluster.Wait(ctx, brokersim.LastStable(p.Topic, p.Partition, p.HighWatermark)); err != nil {
-			r.wrong("held: a timeout and a scan after the last fault was healed: %v", err)
+			r.errorf("a transaction is still open a timeout and a scan after the last fault was healed: %v", err)
 			return
 		}
 	}
 }
 
-// readAllCommitted reads back all that must have stayed.
+// readAllCommitted reads the transactional topics to their ends, and checks that no committed record is missing.
 func (r *run) readAllCommitted(name string) {
-	ctx, cancel := context.WithTimeout(r.ctx, patience)
+	ctx, cancel := context.WithTimeout(r.ctx, recoveryTimeout)
 	defer cancel()
 	reader := r.records.Reader(name)
 	if left := r.readCommitted(ctx, reader, 1<<20); len(left) > 0 {
-		r.wrong("%s has not been given the last records of %v after %v", name, left, patience)
+		r.errorf("%s has not been given the last records of %v after %v", name, left, recoveryTimeout)
 		return
 	}
-	for _, topic := range []string{entries, copies, balances} {
+	for _, topic := range []string{entriesTopic, copiesTopic, balancesTopic} {
 		reader.Finished(topic)
 	}
-	if in, out := r.records.Count(entries).Read, r.records.Count(copies).Read; in != out {
-		r.wrong("%d entries have %d copies", in, out)
+	if in, out := r.records.Count(entriesTopic).Read, r.records.Count(copiesTopic).Read; in != out {
+		r.errorf("%d entries have %d copies", in, out)
 	}
 }
 
 // readCommitted reads from the start, some bytes at a time, until ctx ends or it has the last
-// record of each partition that gets one. It returns those of which it has not.
+// record of each partition that gets one. It returns the partitions whose last record it has not read.
 func (r *run) readCommitted(ctx context.Context, reader *history.Reader, bytes int32) (left []metadata.TopicPartition) {
-	left = r.plan.placesOf(func(t Topic) bool { return t.Transactional && t.Name != recent })
-	cl, err := kgo.NewClient(r.clientOptions(kgo.ConsumeTopics(entries, copies, balances, recent), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	left = r.plan.partitionsOf(func(t Topic) bool { return t.Transactional && t.Name != recentTopic })
+	cl, err := kgo.NewClient(r.clientOptions(kgo.ConsumeTopics(entriesTopic, copiesTopic, balancesTopic, recentTopic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.FetchMaxPartitionBytes(bytes), kgo.FetchMaxWait(300*time.Millisecond))...)
 	if err != nil {
-		r.wrong("reader: %v", err)
+		r.errorf("reader: %v", err)
 		return left
 	}
 	defer cl.Close()

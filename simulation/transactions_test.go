@@ -8,7 +8,7 @@ import (
 )
 
 // TestTransactions is TestSimulation with transactions: each is read whole or not at all, every
-// input is worked off once, and when all is healed none of a dead program holds a partition.
+// input is processed once, and when all is healed no transaction of a dead program blocks a partition.
 func TestTransactions(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	playSeeds(t, (*seeds+1)/2, simulation.Plan.WithTransactions)

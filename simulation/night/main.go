@@ -1,12 +1,12 @@
-// Night plays many seeds of the simulation, and says how many hours were simulated, which faults there were,
+// Night runs many seeds of the simulation, and prints how many hours were simulated, which faults were injected,
 // and the verdict:
 //
 //	go run ./simulation/night -seeds 10000
 //	go run ./simulation/night -list simulation/seeds.txt
 //
 // In virtual time nearly always one goroutine runs, so a process cannot use a second core. Each run therefore
-// is a process with one processor, and there are as many at a time as cores. One that panics or hangs takes
-// no other with it. Ctrl-C ends the night early, with the verdict so far.
+// is a process with GOMAXPROCS=1, and there are as many at a time as cores. A run that panics or hangs does not
+// affect the others. Ctrl-C stops early and prints the verdict so far.
 package main
 
 import (
@@ -23,20 +23,20 @@ func main() {
 	list := flag.String("list", "", "a file that names the runs instead")
 	cores := flag.Int("cores", runtime.GOMAXPROCS(0), "how many runs at a time")
 	flag.Parse()
-	green, err := night(*first, *seeds, *list, max(*cores, 1))
+	passed, err := night(*first, *seeds, *list, max(*cores, 1))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "night:", err)
 		os.Exit(2)
 	}
-	if !green {
+	if !passed {
 		os.Exit(1)
 	}
 }
 
-func night(first, seeds uint64, list string, cores int) (green bool, err error) {
-	runs := inTurn(first, seeds)
+func night(first, seeds uint64, list string, cores int) (passed bool, err error) {
+	runs := runsInRotation(first, seeds)
 	if list != "" {
-		if runs, err = listed(list); err != nil {
+		if runs, err = readRunList(list); err != nil {
 			return false, err
 		}
 	}
@@ -49,5 +49,5 @@ func night(first, seeds uint64, list string, cores int) (green bool, err error) 
 	defer p.close()
 	sum := playAll(ctx, runs, cores, p.play, os.Stdout)
 	fmt.Print(sum)
-	return sum.green(), nil
+	return sum.passed(), nil
 }

@@ -17,19 +17,19 @@ import (
 func TestANightIsSummedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		sum := playAll(t.Context(), inTurn(1, 6), 2, func(_ context.Context, r run) (string, error) {
+		sum := playAll(t.Context(), runsInRotation(1, 6), 2, func(_ context.Context, r run) (string, error) {
 			time.Sleep(time.Second)
-			const said = `extent: {"Simulated":1800000000000,"Faults":{"kill":2}}`
+			const output = `extent: {"Simulated":1800000000000,"Faults":{"kill":2}}`
 			switch r.seed {
 			case 2:
-				return said + "\nWRONG: a record is lost", errors.New("exit status 1")
+				return output + "\nWRONG: a record is lost", errors.New("exit status 1")
 			case 5:
 				return "no tests to run", nil
 			}
-			return said, nil
+			return output, nil
 		}, &out)
-		require.False(t, sum.green())
-		require.Equal(t, []run{{"TestTransactions", 2}, {"TestSimulation", 5}}, sum.red)
+		require.False(t, sum.passed())
+		require.Equal(t, []run{{"TestTransactions", 2}, {"TestSimulation", 5}}, sum.failed)
 		require.Contains(t, out.String(), "a record is lost")
 		require.Contains(t, sum.String(), "10  kill\n")
 		require.Contains(t, sum.String(), "verdict: seeds=6 red=2 faults=10 simulated=2.50h took=3s\n")
@@ -37,13 +37,13 @@ func TestANightIsSummedUp(t *testing.T) {
 }
 
 func TestTheListOfSeeds(t *testing.T) {
-	runs, err := listed("../seeds.txt")
+	runs, err := readRunList("../seeds.txt")
 	require.NoError(t, err)
 	require.Contains(t, slices.Collect(runs), run{"TestSimulation", 708})
 	file := filepath.Join(t.TempDir(), "seeds")
 	for _, wrong := range []string{"TestGroup 1", "TestGroups", "TestGroups 1-5"} {
 		require.NoError(t, os.WriteFile(file, []byte("# seeds\r\n"+wrong), 0o600))
-		_, err := listed(file)
+		_, err := readRunList(file)
 		require.ErrorContains(t, err, "seeds:2: want a test")
 	}
 }

@@ -14,39 +14,39 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
-// A player is the test binary of package simulation, in a directory of its own.
-type player struct{ dir string }
+// A testBinary is the compiled test binary of package simulation, in a temporary directory.
+type testBinary struct{ dir string }
 
-func (p player) binary() string { return filepath.Join(p.dir, "simulation.exe") }
-func (p player) close()         { _ = os.RemoveAll(p.dir) }
+func (p testBinary) binary() string { return filepath.Join(p.dir, "simulation.exe") }
+func (p testBinary) close()         { _ = os.RemoveAll(p.dir) }
 
-func build(ctx context.Context) (p player, err error) {
+func build(ctx context.Context) (p testBinary, err error) {
 	if p.dir, err = os.MkdirTemp("", "night"); err != nil {
 		return p, err
 	}
-	said, err := exec.CommandContext(ctx, "go", "test", "-c", "-tags", "synctests", "-o", p.binary(), "github.com/brokersim/brokersim/simulation").CombinedOutput()
+	output, err := exec.CommandContext(ctx, "go", "test", "-c", "-tags", "synctests", "-o", p.binary(), "github.com/brokersim/brokersim/simulation").CombinedOutput()
 	if err != nil {
 		p.close()
-		return p, fmt.Errorf("building the simulation: %w\n%s", err, said)
+		return p, fmt.Errorf("building the simulation: %w\n%s", err, output)
 	}
 	return p, nil
 }
 
-// play returns what a run has printed, and an error if it is red.
-func (p player) play(ctx context.Context, r run) (string, error) {
+// play executes a run and returns its output, and an error if it failed.
+func (p testBinary) play(ctx context.Context, r run) (string, error) {
 	cmd := exec.CommandContext(ctx, p.binary(), "-test.run", "^"+r.test+"$", "-test.v", "-test.timeout", "5m", "-seed", fmt.Sprint(r.seed), "-seeds", "1")
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1")
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	if err != nil {
 		_ = clock.Sleep(ctx, 100*time.Millisecond) // Ctrl-C may reach the run before it reaches this process
 	}
-	return string(said), err
+	return string(output), err
 }
 
-// playAll plays runs, so many at a time. It writes all that a red one has printed, since the same seed may
-// not be red again, and once a minute how far it has come.
+// playAll executes runs, at most cores at a time. It writes the whole output of a failed run, since the same seed
+// may not fail again, and reports progress once a minute.
 func playAll(ctx context.Context, runs iter.Seq[run], cores int, play func(context.Context, run) (string, error), out io.Writer) *summary {
-	sum, told := &summary{begun: time.Now(), faults: map[string]int{}}, time.Now()
+	sum, lastProgress := &summary{begun: time.Now(), faults: map[string]int{}}, time.Now()
 	var mu sync.Mutex
 	var playing sync.WaitGroup
 	defer playing.Wait()
@@ -57,15 +57,15 @@ func playAll(ctx context.Context, runs iter.Seq[run], cores int, play func(conte
 		}
 		playing.Go(func() {
 			defer func() { <-free }()
-			said, err := play(ctx, r)
+			output, err := play(ctx, r)
 			mu.Lock()
 			defer mu.Unlock()
-			if ctx.Err() == nil && !sum.add(r, said, err) {
-				fmt.Fprintf(out, "RED %v\n%s\n", r, said)
+			if ctx.Err() == nil && !sum.add(r, output, err) {
+				fmt.Fprintf(out, "RED %v\n%s\n", r, output)
 			}
-			if time.Since(told) > time.Minute {
-				told = time.Now()
-				fmt.Fprintf(out, "%d seeds so far, %d red\n", sum.runs, len(sum.red))
+			if time.Since(lastProgress) > time.Minute {
+				lastProgress = time.Now()
+				fmt.Fprintf(out, "%d seeds so far, %d red\n", sum.runs, len(sum.failed))
 			}
 		})
 	}

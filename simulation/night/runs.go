@@ -17,14 +17,14 @@ type run struct {
 
 func (r run) String() string { return fmt.Sprintf("%s %d", r.test, r.seed) }
 
-func (r run) again() string {
+func (r run) command() string {
 	return fmt.Sprintf("go test -tags synctests ./simulation -run '^%s$' -seed %d -seeds 1 -count 20", r.test, r.seed)
 }
 
-// tests take turns. They are a prime number, so that no test gets only seeds that have something in common.
+// tests are run in rotation. Their count is prime, so that no test gets only seeds with a common property, such as even ones.
 var tests = []string{"TestSimulation", "TestGroups", "TestTransactions", "TestMoves", "TestSimulation"}
 
-func inTurn(first, seeds uint64) iter.Seq[run] {
+func runsInRotation(first, seeds uint64) iter.Seq[run] {
 	return func(yield func(run) bool) {
 		for seed := first; seed-first < seeds && yield(run{tests[seed%uint64(len(tests))], seed}); {
 			seed++
@@ -32,8 +32,8 @@ func inTurn(first, seeds uint64) iter.Seq[run] {
 	}
 }
 
-// listed reads a file in which each line has a test and its seeds, and # begins a comment.
-func listed(file string) (iter.Seq[run], error) {
+// readRunList reads a file in which each line has a test and its seeds, and # begins a comment.
+func readRunList(file string) (iter.Seq[run], error) {
 	text, err := os.ReadFile(file)
 	var runs []run
 	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// A summary is what the runs so far add up to.
+// A summary holds the totals of the runs so far.
 type summary struct {
 	begun     time.Time
 	runs      int
-	red       []run
+	failed    []run
 	simulated time.Duration
 	faults    map[string]int
 }
@@ -22,26 +22,26 @@ type summary struct {
 // extentLine matches what a run prints of its simulation.Extent.
 var extentLine = regexp.MustCompile(`extent: (\{.*\})`)
 
-// add counts a run, and reports whether it is green. One that has simulated nothing is not.
-func (s *summary) add(r run, said string, failure error) (green bool) {
+// add counts a run, and reports whether it passed. A run that has simulated nothing counts as failed.
+func (s *summary) add(r run, output string, failure error) (passed bool) {
 	var extent struct {
 		Simulated time.Duration
 		Faults    map[string]int
 	}
-	line := extentLine.FindStringSubmatch(said)
-	green = line != nil && json.Unmarshal([]byte(line[1]), &extent) == nil && extent.Simulated > 0 && failure == nil
+	line := extentLine.FindStringSubmatch(output)
+	passed = line != nil && json.Unmarshal([]byte(line[1]), &extent) == nil && extent.Simulated > 0 && failure == nil
 	s.runs++
 	s.simulated += extent.Simulated
 	for kind, n := range extent.Faults {
 		s.faults[kind] += n
 	}
-	if !green {
-		s.red = append(s.red, r)
+	if !passed {
+		s.failed = append(s.failed, r)
 	}
-	return green
+	return passed
 }
 
-func (s *summary) green() bool { return s.runs > 0 && len(s.red) == 0 }
+func (s *summary) passed() bool { return s.runs > 0 && len(s.failed) == 0 }
 
 func (s *summary) String() string {
 	var b strings.Builder
@@ -50,9 +50,9 @@ func (s *summary) String() string {
 		fmt.Fprintf(&b, "%8d  %s\n", s.faults[kind], kind)
 		faults += s.faults[kind]
 	}
-	for _, r := range s.red {
-		fmt.Fprintf(&b, "red: add %q to simulation/seeds.txt; to play it: %s\n", r, r.again())
+	for _, r := range s.failed {
+		fmt.Fprintf(&b, "red: add %q to simulation/seeds.txt; to play it: %s\n", r, r.command())
 	}
-	fmt.Fprintf(&b, "verdict: seeds=%d red=%d faults=%d simulated=%.2fh took=%v\n", s.runs, len(s.red), faults, s.simulated.Hours(), time.Since(s.begun).Round(time.Second))
+	fmt.Fprintf(&b, "verdict: seeds=%d red=%d faults=%d simulated=%.2fh took=%v\n", s.runs, len(s.failed), faults, s.simulated.Hours(), time.Since(s.begun).Round(time.Second))
 	return b.String()
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// missedItsSuccessor reports whether the broker at addr takes itself for a group's although an election has
-// given the group another one. That is the one exception of docs/groups.md, and it ends when the broker is fenced.
-func (r *run) missedItsSuccessor(addr, group string) bool {
+// isStaleCoordinator reports whether the broker at addr still acts as a group's coordinator although another one has
+// been elected. docs/groups.md exempts such a broker from the guarantees, until the broker is fenced.
+func (r *run) isStaleCoordinator(addr, group string) bool {
 	p := r.cluster.Partition(metadata.OffsetsTopic, metadata.GroupPartition(group, r.plan.OffsetsPartitions))
 	for _, own := range p.Replicas {
 		if own.Leads && own.Broker != p.Leader && r.cluster.Broker(own.Broker).Addr() == addr {

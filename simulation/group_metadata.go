@@ -9,33 +9,33 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-func compare(a, b claim) int {
-	return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.place.Topic, b.place.Topic), cmp.Compare(a.place.Partition, b.place.Partition))
+func compareGroupPartitions(a, b groupPartition) int {
+	return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.partition.Topic, b.partition.Topic), cmp.Compare(a.partition.Partition, b.partition.Partition))
 }
 
-// facts is what was decided about a group, as events tell it.
-type facts struct {
+// groupMetadata is the membership history of a group, reconstructed from cluster events.
+type groupMetadata struct {
 	generation int32
-	roster     map[string]bool
+	current    map[string]bool
 	members    map[int32]map[string]bool // members of each generation, with those that took another one's place in it
 	next       map[string]string         // by member: the one that took its place
 	gaps       bool                      // some events were lost
 }
 
-type allFacts map[string]*facts
+type metadataByGroup map[string]*groupMetadata
 
-// hear follows the decisions about groups, and where the logs start, until ctx ends.
-func (r *run) hear(ctx context.Context) {
+// recordEvents adds the events about groups and log start offsets to the history, until ctx ends.
+func (r *run) recordEvents(ctx context.Context) {
 	for e := range r.cluster.Events(ctx, 0) {
 		r.history.Starts(e)
 		if err := r.history.Decided(e); err != nil {
-			r.wrong("%w", err)
+			r.errorf("%w", err)
 		}
 	}
 }
 
-// Decided takes in an event about a group. It returns an error if the event
-// cannot follow what was decided before.
+// Decided records an event about a group. It returns an error if the event
+// is inconsistent with the earlier ones.
 func (h *History) Decided(e event.Event) error {
 	group, ok := e.Data["group"].(string)
 	if !ok && e.Kind != event.Lost {
@@ -43,45 +43,45 @@ func (h *History) Decided(e event.Event) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.groups.facts == nil {
-		h.groups.facts = allFacts{}
+	if h.groups.metadata == nil {
+		h.groups.metadata = metadataByGroup{}
 	}
 	if e.Kind == event.Lost {
-		for _, f := range h.groups.facts {
+		for _, f := range h.groups.metadata {
 			f.gaps = true
 		}
 		return nil
 	}
 	if e.Kind == event.GroupDeleted { // The next group of this name begins with generation 1.
-		delete(h.groups.facts, group)
+		delete(h.groups.metadata, group)
 		return nil
 	}
-	f := h.groups.facts[group]
+	f := h.groups.metadata[group]
 	if f == nil {
-		f = &facts{roster: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}}
-		h.groups.facts[group] = f
+		f = &groupMetadata{current: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}}
+		h.groups.metadata[group] = f
 	}
-	return f.decided(group, e)
+	return f.apply(group, e)
 }
 
-func (f *facts) decided(group string, e event.Event) error {
+func (f *groupMetadata) apply(group string, e event.Event) error {
 	member, _ := e.Data["member"].(string)
 	switch e.Kind {
 	case event.GroupMemberJoined:
-		f.roster[member] = true
+		f.current[member] = true
 	case event.GroupMemberExpired, event.GroupMemberLeft:
-		delete(f.roster, member)
+		delete(f.current, member)
 	case event.GroupMemberReplaced:
 		old, _ := e.Data["old"].(string)
-		delete(f.roster, old)
-		f.roster[member], f.next[old] = true, member
+		delete(f.current, old)
+		f.current[member], f.next[old] = true, member
 		if m := f.members[f.generation]; m != nil {
 			m[member] = true
 		}
 	case event.GroupGeneration:
 		generation, _ := e.Data["generation"].(int32)
 		before := f.generation
-		f.generation, f.members[generation] = generation, maps.Clone(f.roster)
+		f.generation, f.members[generation] = generation, maps.Clone(f.current)
 		if generation != before+1 && !f.gaps {
 			return fmt.Errorf("generations: %d of %s after %d", generation, group, before)
 		}
@@ -90,7 +90,7 @@ func (f *facts) decided(group string, e event.Event) error {
 }
 
 // replacedBy returns the member id that took the place of another one, "" if none did.
-func (fs allFacts) replacedBy(group, member string) string {
+func (fs metadataByGroup) replacedBy(group, member string) string {
 	if f := fs[group]; f != nil {
 		return f.next[member]
 	}
@@ -98,7 +98,7 @@ func (fs allFacts) replacedBy(group, member string) string {
 }
 
 // wasMember reports whether a generation had that member. It returns true if events are missing.
-func (fs allFacts) wasMember(group, member string, generation int32) bool {
+func (fs metadataByGroup) wasMember(group, member string, generation int32) bool {
 	f := fs[group]
 	return f == nil || f.gaps || f.members[generation][member]
 }

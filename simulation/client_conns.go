@@ -7,23 +7,23 @@ import (
 	"sync"
 )
 
-// wires are the connections of one client's process. They can make the process die without a
-// word, or stand still, while the client's code runs on. When a process is stopped and later
-// goes on with what it knew, all that others notice is that they hear nothing of it meanwhile.
-type wires struct {
+// clientConns holds the connections of one client. It simulates a crash or a pause of the client's
+// process, while the client's code keeps running. That suffices, because all that brokers notice of a
+// paused process is that it sends nothing meanwhile.
+type clientConns struct {
 	dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	tap  func(addr string) *tap
 
-	mu     sync.Mutex // a leaf
+	mu     sync.Mutex // a leaf lock
 	conns  map[net.Conn]bool
 	dead   bool
-	frozen chan struct{} // nil while they run; closed when they run again
+	frozen chan struct{} // nil unless the connections are frozen; closed when they are thawed
 }
 
 var errDead = errors.New("the process is dead")
 
-func (w *wires) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	w.await()
+func (w *clientConns) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	w.awaitThaw()
 	c, err := w.dial(ctx, network, addr)
 	if err != nil {
 		return nil, err
@@ -38,11 +38,11 @@ func (w *wires) Dial(ctx context.Context, network, addr string) (net.Conn, error
 		w.conns = map[net.Conn]bool{}
 	}
 	w.conns[c] = true
-	return &wire{c, w, w.tap(addr)}, nil
+	return &clientConn{c, w, w.tap(addr)}, nil
 }
 
-// die closes every connection and allows no new one.
-func (w *wires) die() {
+// kill closes every connection and allows no new one.
+func (w *clientConns) kill() {
 	w.mu.Lock()
 	w.dead = true
 	conns := w.conns
@@ -54,7 +54,7 @@ func (w *wires) die() {
 }
 
 // freeze lets nothing in or out until thaw is called.
-func (w *wires) freeze() (thaw func()) {
+func (w *clientConns) freeze() (thaw func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	frozen := make(chan struct{})
@@ -67,7 +67,7 @@ func (w *wires) freeze() (thaw func()) {
 	}
 }
 
-func (w *wires) await() {
+func (w *clientConns) awaitThaw() {
 	w.mu.Lock()
 	frozen := w.frozen
 	w.mu.Unlock()
@@ -76,33 +76,33 @@ func (w *wires) await() {
 	}
 }
 
-func (w *wires) forget(c net.Conn) {
+func (w *clientConns) forget(c net.Conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.conns, c)
 }
 
-// A wire is one of the connections.
-type wire struct {
+// A clientConn is one of the connections of a clientConns.
+type clientConn struct {
 	net.Conn
-	of  *wires
+	of  *clientConns
 	tap *tap
 }
 
-func (c *wire) Read(b []byte) (int, error) {
+func (c *clientConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.of.await()
+	c.of.awaitThaw()
 	c.tap.read(b[:n])
 	return n, err
 }
 
-func (c *wire) Write(b []byte) (int, error) {
-	c.of.await()
+func (c *clientConn) Write(b []byte) (int, error) {
+	c.of.awaitThaw()
 	c.tap.wrote(b)
 	return c.Conn.Write(b)
 }
 
-func (c *wire) Close() error {
+func (c *clientConn) Close() error {
 	c.of.forget(c.Conn)
 	return c.Conn.Close()
 }

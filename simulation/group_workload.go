@@ -14,27 +14,27 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A crowd is the members of one group, and what happens to all of them.
-type crowd struct {
+// A groupWorkload runs the members of one group, and can stop all of them for an offset reset.
+type groupWorkload struct {
 	Group
 	run    *run
 	number int
 
-	ghosts sync.WaitGroup // commits that come late
+	lateCommits sync.WaitGroup // the goroutines that send late commits
 
 	mu     sync.Mutex
-	closed chan struct{} // closed when all members have to go
-	open   chan struct{} // closed when members may come
+	closed chan struct{} // closed when all members have to stop
+	open   chan struct{} // closed when members may start
 }
 
-func newCrowd(r *run, g Group, number int) *crowd {
-	c := &crowd{Group: g, run: r, number: number, closed: make(chan struct{}), open: make(chan struct{})}
+func newGroupWorkload(r *run, g Group, number int) *groupWorkload {
+	c := &groupWorkload{Group: g, run: r, number: number, closed: make(chan struct{}), open: make(chan struct{})}
 	close(c.open)
 	return c
 }
 
-// enter waits until members may come. It returns false if ctx ends first.
-func (c *crowd) enter(ctx context.Context) bool {
+// awaitOpen waits until members may start. It returns false if ctx ends first.
+func (c *groupWorkload) awaitOpen(ctx context.Context) bool {
 	for {
 		c.mu.Lock()
 		open := c.open
@@ -48,8 +48,8 @@ func (c *crowd) enter(ctx context.Context) bool {
 	}
 }
 
-// shift returns a context that ends with ctx, or when all members have to go.
-func (c *crowd) shift(ctx context.Context) (context.Context, context.CancelFunc) {
+// memberContext returns a context that ends with ctx, or when all members have to stop.
+func (c *groupWorkload) memberContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	c.mu.Lock()
 	closed := c.closed
 	c.mu.Unlock()
@@ -64,8 +64,8 @@ func (c *crowd) shift(ctx context.Context) (context.Context, context.CancelFunc)
 	return ctx, cancel
 }
 
-// close makes all members go, and keeps them out until reopen is called.
-func (c *crowd) close() (reopen func()) {
+// close stops all members, and keeps new ones from starting until reopen is called.
+func (c *groupWorkload) close() (reopen func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.open = make(chan struct{})
@@ -78,9 +78,9 @@ func (c *crowd) close() (reopen func()) {
 	}
 }
 
-// govern sets the group's offsets back now and then. It tries once while there
-// are members, which must be refused, and again when they have gone.
-func (c *crowd) govern(ctx context.Context) {
+// resetPeriodically resets the group's offsets to earlier ones now and then. It tries once while there
+// are members, which must be rejected, and again when they have left.
+func (c *groupWorkload) resetPeriodically(ctx context.Context) {
 	rng := rand.New(rand.NewPCG(c.run.plan.Seed, 300+uint64(c.number)))
 	for n := 0; c.Resets && clock.Sleep(ctx, millis(rng, 2000, 10_000)) == nil; n++ {
 		c.reset(ctx, rng, n, 0)
@@ -105,7 +105,7 @@ func (g Group) balancer() kgo.GroupBalancer {
 	return kgo.StickyBalancer()
 }
 
-// commitsOf returns the commits of one request, and attaches the note to each.
+// commitsOf returns the commits of one request, and sets note as the offset metadata of each.
 func commitsOf(req *kmsg.OffsetCommitRequest, note string) (all []Commit) {
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -121,8 +121,8 @@ func commitsOf(req *kmsg.OffsetCommitRequest, note string) (all []Commit) {
 	return all
 }
 
-// endAll notes what became of the commits of one request.
-func (h *History) endAll(begun []*Commit, resp *kmsg.OffsetCommitResponse, err error, lone bool) {
+// endCommits records the outcomes of the commits of one request.
+func (h *History) endCommits(begun []*Commit, resp *kmsg.OffsetCommitResponse, err error, sentOnce bool) {
 	outcomes := map[metadata.TopicPartition]Outcome{}
 	if err == nil && resp != nil {
 		for _, t := range resp.Topics {
@@ -133,15 +133,15 @@ func (h *History) endAll(begun []*Commit, resp *kmsg.OffsetCommitResponse, err e
 	}
 	for _, c := range begun {
 		o := outcomes[c.Place]
-		if o == Refused && !lone {
+		if o == Refused && !sentOnce {
 			o = Unknown // an earlier attempt may have been accepted
 		}
-		h.Ends(c, o, lone)
+		h.Ends(c, o, sentOnce)
 	}
 }
 
-// outcomeOf says what an error code leaves open. The fence refuses for good; an
-// error of the log, or of a broker that lost the group, may come after the append.
+// outcomeOf returns what an error code says about a commit. A failed membership check rejects it for certain;
+// an error of the log, or of a deposed group coordinator, may come after the append.
 func outcomeOf(code int16) Outcome {
 	switch code {
 	case 0:
@@ -153,8 +153,8 @@ func outcomeOf(code int16) Outcome {
 	return Unknown
 }
 
-// showAll notes what an answer says about a group's offsets.
-func (h *History) showAll(g kmsg.OffsetFetchResponseGroup, reader string, began int) {
+// recordFetch records the offsets that an OffsetFetch response returned for a group.
+func (h *History) recordFetch(g kmsg.OffsetFetchResponseGroup, reader string, began int) {
 	if g.ErrorCode != 0 {
 		return
 	}

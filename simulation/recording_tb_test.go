@@ -17,8 +17,8 @@ import (
 func TestPanicInAHandlerFailsTheRun(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		r := &run{}
-		s := &stage{TB: t, wrong: r.wrong}
-		s.play(func() {
+		s := &recordingTB{TB: t, errorf: r.errorf}
+		s.isolate(func() {
 			c := brokertest.Start(s, brokersim.Brokers(1), brokersim.Coordinators(1))
 			// The handler of an unsupported request emits this event, so the tap panics inside the handler.
 			machine.Of(c.Broker(1)).Events.Tap(func(e event.Event) {
@@ -28,7 +28,7 @@ func TestPanicInAHandlerFailsTheRun(t *testing.T) {
 			})
 			franz.Client(s, c).Broker(1).Request(t.Context(), kmsg.NewPtrDescribeACLsRequest())
 		})
-		s.clear()
-		require.Regexp(t, `(?s)broker 1 panicked.*planted\ngoroutine `, fmt.Sprint(r.bad))
+		s.runCleanups()
+		require.Regexp(t, `(?s)broker 1 panicked.*planted\ngoroutine `, fmt.Sprint(r.errs))
 	})
 }

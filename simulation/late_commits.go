@@ -15,10 +15,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// haunt lets a commit of a member arrive after the member's life is over,
-// perhaps in a generation that does not know the member any more. It stands for
-// what a process had in its buffers when it was stopped.
-func (c *crowd) haunt(ctx context.Context, m *member) {
+// sendLateCommit sends a commit of a member after its process has ended, perhaps in a
+// generation that no longer has the member. It simulates a request that was still
+// buffered when the process stopped.
+func (c *groupWorkload) sendLateCommit(ctx context.Context, m *member) {
 	offsets := m.cl.UncommittedOffsets()
 	if len(offsets) == 0 {
 		offsets = m.cl.CommittedOffsets()
@@ -46,25 +46,25 @@ func (c *crowd) haunt(ctx context.Context, m *member) {
 		req.Topics = append(req.Topics, t)
 	}
 	after := millis(m.rng, 1, 8000)
-	c.ghosts.Go(func() {
+	c.lateCommits.Go(func() {
 		if clock.Sleep(ctx, after) == nil {
-			c.run.ask(ctx, m.owner.Name+"'s ghost", func(ctx context.Context, a *asker) { a.commit(ctx, req, m.owner.Name+"/late") })
+			c.run.withOneShotClient(ctx, m.owner.Name+"'s late commit client", func(ctx context.Context, a *oneShotClient) { a.commit(ctx, req, m.owner.Name+"/late") })
 		}
 	})
 }
 
-// reset lets an administrator set the group's offsets back, and reports whether that was done.
-func (c *crowd) reset(ctx context.Context, rng *rand.Rand, n, try int) (done bool) {
+// reset sets the group's offsets back, as an admin client, and reports whether that succeeded.
+func (c *groupWorkload) reset(ctx context.Context, rng *rand.Rand, n, try int) (done bool) {
 	name := fmt.Sprintf("%s/reset%d.%d", c.Name, n, try)
-	c.run.ask(ctx, name, func(ctx context.Context, a *asker) {
-		now := a.offsets(ctx, c.Name)
+	c.run.withOneShotClient(ctx, name, func(ctx context.Context, a *oneShotClient) {
+		now := a.fetchOffsets(ctx, c.Name)
 		req := kmsg.NewPtrOffsetCommitRequest()
 		req.Group, req.Generation = c.Name, -1
 		t := kmsg.NewOffsetCommitRequestTopic()
-		t.Topic = work
-		for place, offset := range now {
+		t.Topic = workTopic
+		for partition, offset := range now {
 			p := kmsg.NewOffsetCommitRequestTopicPartition()
-			p.Partition, p.Offset = place.Partition, int64(rng.Float64()*float64(offset))
+			p.Partition, p.Offset = partition.Partition, int64(rng.Float64()*float64(offset))
 			t.Partitions = append(t.Partitions, p)
 		}
 		if len(t.Partitions) == 0 {
@@ -77,20 +77,20 @@ func (c *crowd) reset(ctx context.Context, rng *rand.Rand, n, try int) (done boo
 	return done
 }
 
-// An asker is a client that is closed after one question.
-type asker struct {
+// A oneShotClient is a client that is closed after one task, such as a fetch or a commit of offsets.
+type oneShotClient struct {
 	run  *run
 	name string
 	cl   *kgo.Client
 	sent atomic.Int32
 }
 
-func (r *run) ask(ctx context.Context, name string, what func(context.Context, *asker)) {
-	a := &asker{run: r, name: name}
-	w := wires{dial: r.cluster.Dial, tap: func(string) *tap { return &tap{asked: a.asks, answered: func(int16, int16, time.Time) {}} }}
-	cl, err := kgo.NewClient(append(r.clientOptions(), kgo.Dialer(w.Dial), kgo.MaxVersions(byName()))...)
+func (r *run) withOneShotClient(ctx context.Context, name string, what func(context.Context, *oneShotClient)) {
+	a := &oneShotClient{run: r, name: name}
+	w := clientConns{dial: r.cluster.Dial, tap: func(string) *tap { return &tap{onRequest: a.onRequest, onResponse: func(int16, int16, time.Time) {}} }}
+	cl, err := kgo.NewClient(append(r.clientOptions(), kgo.Dialer(w.Dial), kgo.MaxVersions(versionsWithTopicNames()))...)
 	if err != nil {
-		r.wrong("client: %v", err)
+		r.errorf("client: %v", err)
 		return
 	}
 	defer cl.Close()
@@ -100,14 +100,14 @@ func (r *run) ask(ctx context.Context, name string, what func(context.Context, *
 	what(ctx, a)
 }
 
-func (a *asker) asks(key int16) {
+func (a *oneShotClient) onRequest(key int16) {
 	if key == offsetCommitKey {
 		a.sent.Add(1)
 	}
 }
 
 // commit sends a commit, and reports whether every part of it was acknowledged.
-func (a *asker) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, note string) bool {
+func (a *oneShotClient) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, note string) bool {
 	begun := a.run.history.Commits(commitsOf(req, note)...)
 	a.sent.Store(0)
 	var resp *kmsg.OffsetCommitResponse
@@ -115,7 +115,7 @@ func (a *asker) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, note 
 	if err == nil {
 		resp = answer.(*kmsg.OffsetCommitResponse)
 	}
-	a.run.history.endAll(begun, resp, err, a.sent.Load() <= 1)
+	a.run.history.endCommits(begun, resp, err, a.sent.Load() <= 1)
 	for _, c := range begun {
 		if c.Outcome != Acked {
 			return false
@@ -124,41 +124,41 @@ func (a *asker) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, note 
 	return true
 }
 
-// byName returns protocol versions in which topics are given by name.
-func byName() *kversion.Versions {
+// versionsWithTopicNames returns protocol versions in which topics are given by name.
+func versionsWithTopicNames() *kversion.Versions {
 	v := kversion.Stable()
 	v.SetMaxKeyVersion(offsetCommitKey, 9)
 	v.SetMaxKeyVersion(offsetFetchKey, 9)
 	return v
 }
 
-// offsets asks what a group has committed in the topic work, and notes the answer.
-func (a *asker) offsets(ctx context.Context, group string) map[metadata.TopicPartition]int64 {
+// fetchOffsets returns a group's committed offsets in the topic "work", and records the response in the history.
+func (a *oneShotClient) fetchOffsets(ctx context.Context, group string) map[metadata.TopicPartition]int64 {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = group
 	t := kmsg.NewOffsetFetchRequestGroupTopic()
-	t.Topic = work
-	for _, at := range a.run.plan.workPlaces() {
+	t.Topic = workTopic
+	for _, at := range a.run.plan.workPartitions() {
 		t.Partitions = append(t.Partitions, at.Partition)
 	}
 	g.Topics = append(g.Topics, t)
 	req.Groups = append(req.Groups, g)
 	began := a.run.history.Tick()
-	answer := a.cl.RequestSharded(ctx, req)[0] // one group has one broker
+	answer := a.cl.RequestSharded(ctx, req)[0] // A request for one group goes to one broker.
 	resp, ok := answer.Resp.(*kmsg.OffsetFetchResponse)
 	if answer.Err != nil || !ok || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
 		return nil
 	}
-	if a.run.missedItsSuccessor(fmt.Sprintf("%s:%d", answer.Meta.Host, answer.Meta.Port), group) {
-		began = 0 // what it shows must have been committed, but may be old
+	if a.run.isStaleCoordinator(fmt.Sprintf("%s:%d", answer.Meta.Host, answer.Meta.Port), group) {
+		began = 0 // A stale group coordinator must return committed offsets, but they may be old.
 	}
-	a.run.history.showAll(resp.Groups[0], a.name, began)
+	a.run.history.recordFetch(resp.Groups[0], a.name, began)
 	at := map[metadata.TopicPartition]int64{}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {
 			if p.Offset >= 0 {
-				at[metadata.TopicPartition{Topic: work, Partition: p.Partition}] = p.Offset
+				at[metadata.TopicPartition{Topic: workTopic, Partition: p.Partition}] = p.Offset
 			}
 		}
 	}
