@@ -15,7 +15,7 @@ type AppendInfo struct {
 	BaseOffset, LastOffset int64 // LastOffset is below BaseOffset if nothing was appended
 	Timestamp              int64 // the log append time, in ms; -1 if the records kept their own timestamps
 	Duplicate              bool  // the batch was in the log already, at these offsets
-	Records                int   // as counted in their headers
+	Records                int   // number of records, according to the batch headers
 	Bytes                  int
 	LogStartOffset         int64
 
@@ -60,7 +60,7 @@ func (l *Log) AppendAsFollower(batches []byte, leaderEpoch int32) (AppendInfo, e
 func (l *Log) AppendSpanAsFollower(batches slab.Span, leaderEpoch int32) (AppendInfo, error) {
 	size, err := record.CheckFetched(batches.Bytes(), leaderEpoch)
 	if err != nil {
-		return AppendInfo{}, fmt.Errorf("%s: refuse what was fetched: %w", l.dir.path, err)
+		return AppendInfo{}, fmt.Errorf("%s: reject fetched batches: %w", l.dir.path, err)
 	}
 	info, err := l.appendFetched(batches.Cut(0, size))
 	if err != nil {
@@ -175,6 +175,6 @@ func (l *Log) write(batches slab.Span, cfg *settings, now time.Time) error {
 	t.tail.drop()
 	w.number++
 	t.staged = w
-	l.logEnd.wroteLocked(w)
+	l.logEnd.markWrittenLocked(w)
 	return nil
 }

@@ -27,7 +27,7 @@ func BenchmarkAppend(b *testing.B) {
 				b.ReportAllocs()
 				n := int64(0)
 				for b.Loop() {
-					if n++; l.Size() > 256<<20 { // keep the disk small: its size is not the question
+					if n++; l.Size() > 256<<20 { // keep the log small, since its size is not what is measured
 						if err := l.Reset(l.LogEndOffset()); err != nil {
 							b.Fatal(err)
 						}
@@ -151,8 +151,8 @@ func TestTheSteadyStateAllocatesNothing(t *testing.T) {
 // a write is left to the next one.
 func BenchmarkConcurrentAppend(b *testing.B) {
 	for _, size := range []int{1, 16} {
-		for _, who := range []int{1, 4, 16} {
-			b.Run(fmt.Sprintf("disk=os/batch=%d/appenders=%d", size, who), func(b *testing.B) {
+		for _, appenders := range []int{1, 4, 16} {
+			b.Run(fmt.Sprintf("disk=os/batch=%d/appenders=%d", size, appenders), func(b *testing.B) {
 				l := open(b, benchDisk(b, "os"), partition.Config{})
 				b.SetBytes(int64(len(batchtest.Sized(size, 1<<10))))
 				b.ReportAllocs()
@@ -160,7 +160,7 @@ func BenchmarkConcurrentAppend(b *testing.B) {
 				left.Store(int64(b.N))
 				b.ResetTimer()
 				var all sync.WaitGroup
-				for range who {
+				for range appenders {
 					all.Go(func() {
 						batch := batchtest.Sized(size, 1<<10)
 						for left.Add(-1) >= 0 {

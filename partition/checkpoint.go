@@ -91,9 +91,9 @@ func (l *Log) writeSnapshot(at int64) error {
 	return l.snapshots.removeOld()
 }
 
-// learnProducers rebuilds the producer state from the newest snapshot and from the batch headers and
+// rebuildProducers rebuilds the producer state from the newest snapshot and from the batch headers and
 // markers after it.
-func (l *Log) learnProducers() (p producers, err error) {
+func (l *Log) rebuildProducers() (p producers, err error) {
 	from := l.view.list()[0].Base
 	newest, at, err := l.snapshots.newest(from, l.view.end.Load())
 	if err != nil {

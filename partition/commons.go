@@ -11,8 +11,8 @@ import (
 // validator's decompressors have channels, which must stay in the synctest bubble that created them.
 // The zero value is ready for use.
 type Commons struct {
-	validators sync.Pool
-	newest     atomic.Pointer[settings]
+	validators   sync.Pool
+	lastSettings atomic.Pointer[settings]
 }
 
 // validator takes a validator from the pool. The caller puts it back after use.
@@ -29,10 +29,10 @@ func sharedSettings(cfg Config) *settings {
 	if cfg = cfg.withDefaults(); cfg.Commons == nil {
 		cfg.Commons = new(Commons)
 	}
-	s := cfg.Commons.newest.Load()
+	s := cfg.Commons.lastSettings.Load()
 	if s == nil || s.Config != cfg {
 		s = settingsOf(cfg)
-		cfg.Commons.newest.Store(s)
+		cfg.Commons.lastSettings.Store(s)
 	}
 	return s
 }

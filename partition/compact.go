@@ -97,10 +97,10 @@ func (c *compactionRun) begin(now time.Time, how Compaction) (job compaction.Job
 	d, segments := l.dirtiness(now, how)
 	cfg := l.cfg.Load()
 	c.generation, c.end = l.view.generation.Load(), d.End
-	stay, unsettled := l.producers.lastBatches(how.Committed)
+	keep, unsettled := l.producers.batchesToKeep(how.Committed)
 	return compaction.Job{
 		Segments: segments, Dirty: d.FirstDirty, End: max(d.FirstDirty, d.End),
-		Now: now, DeleteRetention: how.DeleteRetention, Stay: stay, Unsettled: unsettled,
+		Now: now, DeleteRetention: how.DeleteRetention, Stay: keep, Unsettled: unsettled,
 		Aborted: segment.AbortedWithin(l.view.list(), 0, d.End), KeepMarkers: how.KeepMarkers,
 		Limits: &cfg.limits, IndexInterval: cfg.IndexIntervalBytes,
 		Replace: c.replace, Check: c.checkAborted,

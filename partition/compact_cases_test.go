@@ -35,8 +35,8 @@ func keyed(words ...string) (records []batchtest.Record) {
 	return records
 }
 
-// words returns what is in a log, each record after its offset.
-func words(t testing.TB, l *partition.Log) (all []string) {
+// recordStrings returns the records of a log as "offset:key=value", or "offset:key!" for a tombstone.
+func recordStrings(t testing.TB, l *partition.Log) (all []string) {
 	t.Helper()
 	b, err := l.Read(nil, l.LogStartOffset(), math.MaxInt64, math.MaxInt32, true)
 	require.NoError(t, err)
@@ -57,13 +57,13 @@ func words(t testing.TB, l *partition.Log) (all []string) {
 	return all
 }
 
-// A placed record is a record with its offset and its time.
-type placed struct {
+// A decodedRecord is a record with its absolute offset and timestamp.
+type decodedRecord struct {
 	kmsg.Record
 	offset, ms int64
 }
 
-func recordsOf(t require.TestingT, batch record.Batch) (all []placed) {
+func recordsOf(t require.TestingT, batch record.Batch) (all []decodedRecord) {
 	require.Equal(t, batch.CRC(), batch.Checksum())
 	rest, err := new(codec.Decoder).Decompress(batch.Codec(), batch.Records())
 	require.NoError(t, err)
@@ -75,15 +75,15 @@ func recordsOf(t require.TestingT, batch record.Batch) (all []placed) {
 		if batch.LogAppendTime() {
 			ms = batch.MaxTimestamp()
 		}
-		all = append(all, placed{r, batch.BaseOffset() + int64(r.OffsetDelta), ms})
+		all = append(all, decodedRecord{r, batch.BaseOffset() + int64(r.OffsetDelta), ms})
 		rest = rest[n+int(size):]
 	}
 	require.Empty(t, rest)
 	return all
 }
 
-// segments makes a log with a segment for each list of batches; the last one is active.
-func segments(t testing.TB, disk vfs.FS, lists ...[]batchtest.Spec) *partition.Log {
+// logWithSegments makes a log with a segment for each list of batches; the last one is active.
+func logWithSegments(t testing.TB, disk vfs.FS, lists ...[]batchtest.Spec) *partition.Log {
 	t.Helper()
 	l := open(t, disk, partition.Config{})
 	for _, specs := range lists {

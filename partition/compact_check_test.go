@@ -15,10 +15,10 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-func (m *compacted) read(t *rapid.T) []placed { return readAll(t, m.log) }
+func (m *compactionModel) read(t *rapid.T) []decodedRecord { return readAll(t, m.log) }
 
 // readAll reads a log in pieces, as a consumer does.
-func readAll(t require.TestingT, l *partition.Log) (all []placed) {
+func readAll(t require.TestingT, l *partition.Log) (all []decodedRecord) {
 	from := l.LogStartOffset()
 	for from < l.LogEndOffset() {
 		b, err := l.Read(nil, from, math.MaxInt64, 300, true)
@@ -33,14 +33,14 @@ func readAll(t require.TestingT, l *partition.Log) (all []placed) {
 	return all
 }
 
-func (m *compacted) check(t *rapid.T) {
+func (m *compactionModel) check(t *rapid.T) {
 	require.Equal(t, [2]int64{0, m.end()}, [2]int64{m.log.LogStartOffset(), m.log.LogEndOffset()})
 	m.checkEpochs(t, m.log)
-	m.checkRecords(t, m.log, m.reach)
+	m.checkRecords(t, m.log, m.compactedEnd)
 	m.checkTimes(t)
 }
 
-func (m *compacted) checkEpochs(t *rapid.T, l *partition.Log) {
+func (m *compactionModel) checkEpochs(t *rapid.T, l *partition.Log) {
 	var want []partition.EpochStart
 	for _, s := range m.batches {
 		if n := len(want); n == 0 || want[n-1].Epoch < s.LeaderEpoch {
@@ -50,10 +50,10 @@ func (m *compacted) checkEpochs(t *rapid.T, l *partition.Log) {
 	require.Equal(t, fmt.Sprint(want), fmt.Sprint(l.Epochs()))
 }
 
-// checkRecords compares what a log holds with what was appended to it. Nothing at or above reach
+// checkRecords compares what a log holds with what was appended to it. Nothing at or above compactedEnd
 // has been compacted.
-func (m *compacted) checkRecords(t *rapid.T, l *partition.Log, reach int64) {
-	there := map[int64]placed{}
+func (m *compactionModel) checkRecords(t *rapid.T, l *partition.Log, compactedEnd int64) {
+	there := map[int64]decodedRecord{}
 	held := map[string]int64{} // the last offset with each key that is still there
 	next := int64(0)
 	for _, r := range readAll(t, l) {
@@ -72,17 +72,17 @@ func (m *compacted) checkRecords(t *rapid.T, l *partition.Log, reach int64) {
 				require.Equal(t, r.Value == nil, got.Value == nil)
 				delete(there, offset)
 			}
-			require.True(t, ok || offset < reach, "record %d was never compacted", offset)
+			require.True(t, ok || offset < compactedEnd, "record %d was never compacted", offset)
 			last[string(r.Key)], gone[string(r.Key)] = offset, r.Value == nil
 		}
 	}
-	require.Empty(t, there, "records that nobody appended")
+	require.Empty(t, there, "records that were never appended")
 	for key, offset := range last {
 		found, ok := held[key]
 		if gone[key] && (!ok || found != offset) {
-			since, sighted := m.sighted[offset]
+			since, seen := m.tombstoneSeen[offset]
 			require.False(t, ok, "%s was deleted at %d, and %d is there again", key, offset, found)
-			require.True(t, sighted && m.now.Sub(since) >= m.retain, "the tombstone of %s at %d went too soon", key, offset)
+			require.True(t, seen && m.now.Sub(since) >= m.retain, "the tombstone of %s at %d went too soon", key, offset)
 			continue
 		}
 		require.True(t, ok && found == offset, "the last record of %s is at %d", key, offset)
@@ -90,7 +90,7 @@ func (m *compacted) checkRecords(t *rapid.T, l *partition.Log, reach int64) {
 }
 
 // checkTimes looks records up by their timestamps.
-func (m *compacted) checkTimes(t *rapid.T) {
+func (m *compactionModel) checkTimes(t *rapid.T) {
 	all := m.read(t)
 	newest := partition.NoTimedOffset
 	for _, r := range all {
@@ -116,7 +116,7 @@ func (m *compacted) checkTimes(t *rapid.T) {
 }
 
 // copy lets a new follower fetch everything and then compact its own log.
-func (m *compacted) copy(t *rapid.T) {
+func (m *compactionModel) copy(t *rapid.T) {
 	disk := vfs.NewMem(1)
 	f, _, err := partition.Open(disk, dir, m.cfg)
 	require.NoError(t, err)
@@ -131,21 +131,21 @@ func (m *compacted) copy(t *rapid.T) {
 	}
 	require.Equal(t, m.log.LogEndOffset(), f.LogEndOffset())
 	m.checkEpochs(t, f)
-	m.checkRecords(t, f, m.reach)
+	m.checkRecords(t, f, m.compactedEnd)
 	done, err := partition.NewCleaner(1<<20).Compact(f, m.now, partition.Compaction{Committed: m.hw, DeleteRetention: m.retain})
 	require.NoError(t, err)
-	m.checkRecords(t, f, max(m.reach, done.To))
+	m.checkRecords(t, f, max(m.compactedEnd, done.To))
 }
 
-// A limited disk carries out `left` operations that change it, and then fails all others.
-type limited struct {
+// A failingDisk performs `left` more modifying operations, and then fails all further ones with err.
+type failingDisk struct {
 	vfs.FS
 	left int
 	err  error
 	only string // the operations that count; empty: all
 }
 
-func (d *limited) strike(op string) error {
+func (d *failingDisk) countOperation(op string) error {
 	if d.only != "" && !strings.Contains(d.only, op) {
 		return nil
 	}
@@ -155,57 +155,57 @@ func (d *limited) strike(op string) error {
 	return nil
 }
 
-func (d *limited) Create(name string) (vfs.File, error) {
-	if err := d.strike("Create"); err != nil {
+func (d *failingDisk) Create(name string) (vfs.File, error) {
+	if err := d.countOperation("Create"); err != nil {
 		return nil, err
 	}
 	f, err := d.FS.Create(name)
-	return limitedFile{f, d}, err
+	return failingFile{f, d}, err
 }
 
-func (d *limited) Open(name string) (vfs.File, error) {
+func (d *failingDisk) Open(name string) (vfs.File, error) {
 	f, err := d.FS.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	return limitedFile{f, d}, err
+	return failingFile{f, d}, err
 }
 
-func (d *limited) Remove(name string) error {
-	if err := d.strike("Remove"); err != nil {
+func (d *failingDisk) Remove(name string) error {
+	if err := d.countOperation("Remove"); err != nil {
 		return err
 	}
 	return d.FS.Remove(name)
 }
 
-func (d *limited) Rename(from, to string) error {
-	if err := d.strike("Rename"); err != nil {
+func (d *failingDisk) Rename(from, to string) error {
+	if err := d.countOperation("Rename"); err != nil {
 		return err
 	}
 	return d.FS.Rename(from, to)
 }
 
-func (d *limited) SyncDir(name string) error {
-	if err := d.strike("SyncDir"); err != nil {
+func (d *failingDisk) SyncDir(name string) error {
+	if err := d.countOperation("SyncDir"); err != nil {
 		return err
 	}
 	return d.FS.SyncDir(name)
 }
 
-type limitedFile struct {
+type failingFile struct {
 	vfs.File
-	disk *limited
+	disk *failingDisk
 }
 
-func (f limitedFile) WriteAt(p []byte, at int64) (int, error) {
-	if err := f.disk.strike("Write"); err != nil {
+func (f failingFile) WriteAt(p []byte, at int64) (int, error) {
+	if err := f.disk.countOperation("Write"); err != nil {
 		return 0, err
 	}
 	return f.File.WriteAt(p, at)
 }
 
-func (f limitedFile) Sync() error {
-	if err := f.disk.strike("Sync"); err != nil {
+func (f failingFile) Sync() error {
+	if err := f.disk.countOperation("Sync"); err != nil {
 		return err
 	}
 	return f.File.Sync()

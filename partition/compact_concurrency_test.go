@@ -16,9 +16,9 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A log is used by everybody while it is compacted again and again: one goroutine appends and now
-// and then cuts the end off, others read. Whatever is read is whole and in order, and nothing is
-// found to be damaged.
+// A log is compacted repeatedly while one goroutine appends and occasionally truncates, and others
+// read. Every batch that is read must be complete and in order, and no damage may be
+// reported.
 func TestALogIsUsedWhileItIsCompacted(t *testing.T) {
 	for name, disk := range map[string]func(t *testing.T) vfs.FS{
 		"memory": func(*testing.T) vfs.FS { return vfs.NewMem(1) },
@@ -60,7 +60,7 @@ func TestALogIsUsedWhileItIsCompacted(t *testing.T) {
 					swaps.Add(int64(got.SegmentsLeft))
 				}
 			})
-			for i := 0; i < appends || swaps.Load() == 0; i++ { // the cleaner gets its turn, however busy the machine
+			for i := 0; i < appends || swaps.Load() == 0; i++ { // continue until the cleaner has run, even on a busy machine
 				s := batch(fmt.Sprintf("%d=%d", i%7, i), fmt.Sprintf("%d=%d", i%5, i))
 				_, err := l.AppendAsLeader(s.Bytes(), 0, now)
 				require.NoError(t, err)
@@ -72,10 +72,10 @@ func TestALogIsUsedWhileItIsCompacted(t *testing.T) {
 			}
 			done.Store(true)
 			others.Wait()
-			before := words(t, l)
+			before := recordStrings(t, l)
 			l, found := reopen(t, l, at, cfg)
 			require.Empty(t, found.Corrupt)
-			require.Equal(t, before, words(t, l))
+			require.Equal(t, before, recordStrings(t, l))
 			compact(t, l, now, partition.Compaction{})
 		})
 	}

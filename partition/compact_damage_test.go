@@ -34,14 +34,14 @@ func manySegments(t *testing.T) (disk *vfs.Mem, cfg partition.Config, logs []str
 	return disk, cfg, logs
 }
 
-// After a compaction, Open reads no more than after anything else.
+// A compaction does not increase how much the next Open has to read.
 func TestOpenAfterACompactionReadsOnlyWhatItMust(t *testing.T) {
 	disk, cfg, logs := manySegments(t)
 	l, found := reopenClosed(t, disk, cfg)
 	require.Empty(t, found.Corrupt)
 	require.Positive(t, l.RecoveryPoint())
 	require.NoError(t, l.Close())
-	read, _ := cost(t, disk, cfg)
+	read, _ := bytesReadByOpen(t, disk, cfg)
 	active := logs[len(logs)-1]
 	for _, name := range logs[:len(logs)-1] {
 		f, err := disk.Open(name)
@@ -60,10 +60,10 @@ func reopenClosed(t *testing.T, disk vfs.FS, cfg partition.Config) (*partition.L
 	return l, found
 }
 
-// In a compacted log, missing offsets do not show that a segment is gone, or ends earlier than it
-// did. It is noticed all the same, and nothing after the hole counts.
+// In a compacted log, missing offsets do not reveal that a segment is gone or has been shortened.
+// Open still detects it, and discards everything after the hole.
 func TestHolesInACompactedLog(t *testing.T) {
-	for what, hurt := range map[string]func(t *testing.T, disk vfs.FS, name string){
+	for what, damage := range map[string]func(t *testing.T, disk vfs.FS, name string){
 		"gone": func(t *testing.T, disk vfs.FS, name string) { require.NoError(t, disk.Remove(name)) },
 		"without its last batch": func(t *testing.T, disk vfs.FS, name string) {
 			edit(t, disk, name, func(b []byte) []byte {
@@ -82,18 +82,18 @@ func TestHolesInACompactedLog(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/%d", what, nth), func(t *testing.T) {
 				disk, cfg, logs := manySegments(t)
 				l, _ := reopenClosed(t, disk, cfg)
-				whole := words(t, l)
+				whole := recordStrings(t, l)
 				require.NoError(t, l.Close())
-				hurt(t, disk, logs[nth])
+				damage(t, disk, logs[nth])
 				l, found := reopenClosed(t, disk, cfg)
 				require.Len(t, found.Corrupt, 1)
-				left := words(t, l)
+				left := recordStrings(t, l)
 				require.Less(t, len(left), len(whole))
-				require.Equal(t, whole[:len(left)], left, "a beginning, and nothing behind the hole")
+				require.Equal(t, whole[:len(left)], left, "only the records before the hole remain")
 				_, err := l.AppendAsLeader(batch("x=1").Bytes(), 1, now)
 				require.NoError(t, err)
 				l, found = reopen(t, l, disk, cfg)
-				require.Empty(t, found.Corrupt, "it is told once")
+				require.Empty(t, found.Corrupt, "the damage is reported only once")
 				require.NoError(t, l.Close())
 			})
 		}

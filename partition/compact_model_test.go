@@ -21,13 +21,13 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// TestCompactionAgainstModel appends to a log, compacts it and cuts it in any order, while time
-// goes by. Any operation of a compaction may meet a full disk or a crash of either kind. What is
-// left must come from what was appended, and be enough of it.
+// TestCompactionAgainstModel appends to a log, compacts it and truncates it in random order, while time
+// passes. Any disk operation of a compaction may hit a full disk, a process crash or a power loss. The log
+// must contain only records that were appended, and must keep the last record of each key.
 func TestCompactionAgainstModel(t *testing.T) {
-	fewerChecks(t, compactionShare)
+	fewerChecks(t, compactionChecksDivisor)
 	rapid.Check(t, func(t *rapid.T) {
-		m := newCompacted(t)
+		m := newCompactionModel(t)
 		defer func() { _ = m.log.Close() }()
 		t.Repeat(map[string]func(*rapid.T){
 			"append":    m.append,
@@ -35,10 +35,10 @@ func TestCompactionAgainstModel(t *testing.T) {
 			"commit":    m.commit,
 			"wait":      m.wait,
 			"compact":   m.compact,
-			"prove":     m.prove,
+			"prove":     m.checkpoint,
 			"interrupt": m.interrupt,
 			"truncate":  m.truncate,
-			"crash":     m.crashAtRest,
+			"crash":     m.crashWhileIdle,
 			"powerLoss": m.powerLoss,
 			"retry":     m.retry,
 			"copy":      m.copy,
@@ -47,8 +47,8 @@ func TestCompactionAgainstModel(t *testing.T) {
 	})
 }
 
-// compactionShare divides the number of histories that the model of compaction tries.
-var compactionShare = 1
+// compactionChecksDivisor divides the number of random runs of the compaction model.
+var compactionChecksDivisor = 1
 
 // fewerChecks divides the number of checks that rapid makes in this test.
 func fewerChecks(t *testing.T, by int) {
@@ -60,30 +60,30 @@ func fewerChecks(t *testing.T, by int) {
 	t.Cleanup(func() { require.NoError(t, checks.Value.Set(all)) })
 }
 
-// compacted has everything that was appended to a log and not cut off.
-type compacted struct {
+// A compactionModel holds every batch that was appended to a log and not truncated.
+type compactionModel struct {
 	disk    *vfs.Mem
-	at      *limited // the disk, which fails when its limit is used up
+	failing *failingDisk // the disk, which fails when its limit is used up
 	cfg     partition.Config
 	log     *partition.Log
 	cleaner *partition.Cleaner
 	now     time.Time
 	retain  time.Duration
 
-	batches  []batchtest.Spec
-	hw       int64
-	durable  int64
-	clean    int64 // as the last compaction returned it
-	reach    int64 // no compaction has looked at anything from here on
-	epoch    int32
-	sequence [3]int32
-	last     [3]int // for each producer, the index of its last batch in batches; -1: none
+	batches      []batchtest.Spec
+	hw           int64
+	durable      int64
+	clean        int64 // Compacted.To of the last compaction
+	compactedEnd int64 // no compaction has read anything at or above this offset
+	epoch        int32
+	sequence     [3]int32
+	last         [3]int // for each producer, the index of its last batch in batches; -1: none
 
-	sighted map[int64]time.Time // when a compaction first found each tombstone, by offset
+	tombstoneSeen map[int64]time.Time // when a compaction first found each tombstone, by offset
 }
 
-func newCompacted(t *rapid.T) *compacted {
-	m := &compacted{
+func newCompactionModel(t *rapid.T) *compactionModel {
+	m := &compactionModel{
 		disk: vfs.NewMem(rapid.Uint64Range(0, 1000).Draw(t, "seed")),
 		cfg: partition.Config{
 			SegmentBytes:       rapid.IntRange(150, 900).Draw(t, "segment"),
@@ -93,29 +93,29 @@ func newCompacted(t *rapid.T) *compacted {
 		},
 		cleaner: partition.NewCleaner(rapid.SampledFrom([]int64{1, 400, 1 << 20}).Draw(t, "map")),
 		now:     now, retain: 10 * time.Second,
-		last: [3]int{-1, -1, -1}, sighted: map[int64]time.Time{},
+		last: [3]int{-1, -1, -1}, tombstoneSeen: map[int64]time.Time{},
 	}
 	m.disk.ImitateWindows(func(err error) { t.Error(err) })
 	m.open(t)
 	return m
 }
 
-func (m *compacted) open(t *rapid.T) partition.Recovery {
-	m.at = &limited{FS: m.disk, left: math.MaxInt}
-	l, found, err := partition.Open(m.at, dir, m.cfg)
+func (m *compactionModel) open(t *rapid.T) partition.Recovery {
+	m.failing = &failingDisk{FS: m.disk, left: math.MaxInt}
+	l, found, err := partition.Open(m.failing, dir, m.cfg)
 	require.NoError(t, err)
 	m.log = l
 	return found
 }
 
-func (m *compacted) end() int64 {
+func (m *compactionModel) end() int64 {
 	if n := len(m.batches); n > 0 {
 		return m.batches[n-1].BaseOffset + int64(len(m.batches[n-1].Records))
 	}
 	return 0
 }
 
-func (m *compacted) append(t *rapid.T) {
+func (m *compactionModel) append(t *rapid.T) {
 	m.epoch += rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "newer")
 	s := batchtest.Spec{BaseOffset: m.end(), LeaderEpoch: m.epoch, Codec: rapid.SampledFrom([]codec.Type{codec.None, codec.None, codec.LZ4}).Draw(t, "codec")}
 	for i := range rapid.IntRange(1, 4).Draw(t, "records") {
@@ -142,7 +142,7 @@ func (m *compacted) append(t *rapid.T) {
 	}
 }
 
-func (m *compacted) commit(t *rapid.T) {
+func (m *compactionModel) commit(t *rapid.T) {
 	ahead := slices.IndexFunc(m.batches, func(s batchtest.Spec) bool { return s.BaseOffset >= m.hw })
 	if ahead < 0 {
 		m.hw = m.end()
@@ -155,15 +155,15 @@ func (m *compacted) commit(t *rapid.T) {
 	}
 }
 
-func (m *compacted) wait(t *rapid.T) {
+func (m *compactionModel) wait(t *rapid.T) {
 	m.now = m.now.Add(time.Duration(rapid.IntRange(1, 8000).Draw(t, "ms")) * time.Millisecond)
 }
 
-func (m *compacted) how() partition.Compaction {
+func (m *compactionModel) how() partition.Compaction {
 	return partition.Compaction{FirstDirty: m.clean, Committed: m.hw, DeleteRetention: m.retain}
 }
 
-func (m *compacted) compact(t *rapid.T) {
+func (m *compactionModel) compact(t *rapid.T) {
 	d := m.log.Dirtiness(m.now, m.how())
 	done, err := m.cleaner.Compact(m.log, m.now, m.how())
 	require.NoError(t, err)
@@ -184,35 +184,35 @@ func (m *compacted) compact(t *rapid.T) {
 }
 
 // compactedTo records how far the keys have been mapped.
-func (m *compacted) compactedTo(to int64) {
-	m.clean, m.reach = to, max(m.reach, to)
-	m.sight(to)
+func (m *compactionModel) compactedTo(to int64) {
+	m.clean, m.compactedEnd = to, max(m.compactedEnd, to)
+	m.noteTombstones(to)
 }
 
-// sight remembers when each tombstone was first compacted.
-func (m *compacted) sight(to int64) {
+// noteTombstones records when each tombstone below to was first compacted.
+func (m *compactionModel) noteTombstones(to int64) {
 	for _, s := range m.batches {
 		for i, r := range s.Records {
 			offset := s.BaseOffset + int64(i)
-			if _, known := m.sighted[offset]; r.Value == nil && offset < to && !known {
-				m.sighted[offset] = m.now
+			if _, known := m.tombstoneSeen[offset]; r.Value == nil && offset < to && !known {
+				m.tombstoneSeen[offset] = m.now
 			}
 		}
 	}
 }
 
 // interrupt lets the disk fail, or be full, at any operation of a compaction.
-func (m *compacted) interrupt(t *rapid.T) {
+func (m *compactionModel) interrupt(t *rapid.T) {
 	d := m.log.Dirtiness(m.now, m.how())
 	full := rapid.Bool().Draw(t, "full")
-	m.at.left, m.at.err = rapid.IntRange(0, 40).Draw(t, "operations"), syscall.EIO
+	m.failing.left, m.failing.err = rapid.IntRange(0, 40).Draw(t, "operations"), syscall.EIO
 	if full {
-		m.at.err, m.at.only = syscall.ENOSPC, "Create Write"
+		m.failing.err, m.failing.only = syscall.ENOSPC, "Create Write"
 	}
 	done, err := m.cleaner.Compact(m.log, m.now, m.how())
-	m.at.left, m.at.only = math.MaxInt, ""
-	m.reach = max(m.reach, d.End)
-	m.sight(d.End) // the compaction may have reached the tombstones
+	m.failing.left, m.failing.only = math.MaxInt, ""
+	m.compactedEnd = max(m.compactedEnd, d.End)
+	m.noteTombstones(d.End) // the compaction may have reached the tombstones
 	switch {
 	case err == nil:
 		m.compactedTo(done.To)
@@ -236,7 +236,7 @@ func (m *compacted) interrupt(t *rapid.T) {
 	}
 }
 
-func (m *compacted) truncate(t *rapid.T) {
+func (m *compactionModel) truncate(t *rapid.T) {
 	to := rapid.Int64Range(m.hw, m.end()).Draw(t, "to")
 	_, err := m.log.Truncate(to)
 	require.NoError(t, err)
@@ -246,10 +246,10 @@ func (m *compacted) truncate(t *rapid.T) {
 }
 
 // cut forgets the batches that end above to.
-func (m *compacted) cut(to int64) {
+func (m *compactionModel) cut(to int64) {
 	m.batches = slices.DeleteFunc(m.batches, func(s batchtest.Spec) bool { return s.BaseOffset+int64(len(s.Records)) > to })
 	m.durable, m.hw = min(m.durable, to), min(m.hw, to)
-	m.clean, m.reach = min(m.clean, to), min(m.reach, to)
+	m.clean, m.compactedEnd = min(m.clean, to), min(m.compactedEnd, to)
 	m.sequence, m.last = [3]int32{}, [3]int{-1, -1, -1}
 	for i, s := range m.batches {
 		if s.Producer != nil {
@@ -257,41 +257,41 @@ func (m *compacted) cut(to int64) {
 			m.sequence[s.Producer.ID] = s.Producer.Sequence + int32(len(s.Records))
 		}
 	}
-	for offset := range m.sighted {
+	for offset := range m.tombstoneSeen {
 		if offset >= to {
-			delete(m.sighted, offset)
+			delete(m.tombstoneSeen, offset)
 		}
 	}
 }
 
-// prove writes a snapshot, as a stop in good order does.
-func (m *compacted) prove(t *rapid.T) {
+// checkpoint writes a snapshot, as a clean shutdown does.
+func (m *compactionModel) checkpoint(t *rapid.T) {
 	require.NoError(t, m.log.Checkpoint(m.now))
 	m.durable = m.log.LogEndOffset()
 }
 
-func (m *compacted) crash(t *rapid.T) {
+func (m *compactionModel) crash(t *rapid.T) {
 	_ = m.log.Close()
 	require.Empty(t, m.open(t).Corrupt)
 }
 
-// crashAtRest is a crash between two operations. The newest snapshot must then be true.
-func (m *compacted) crashAtRest(t *rapid.T) {
+// crashWhileIdle crashes between two operations. The newest snapshot must then be valid.
+func (m *compactionModel) crashWhileIdle(t *rapid.T) {
 	point := m.log.RecoveryPoint()
 	m.crash(t)
-	require.GreaterOrEqual(t, m.log.RecoveryPoint(), point, "the snapshot is believed")
+	require.GreaterOrEqual(t, m.log.RecoveryPoint(), point, "Open accepts the snapshot")
 }
 
-func (m *compacted) powerLoss(t *rapid.T) {
+func (m *compactionModel) powerLoss(t *rapid.T) {
 	m.disk.PowerLoss()
 	_ = m.log.Close()
 	m.open(t) // what was not synced may look damaged
-	require.GreaterOrEqual(t, m.log.LogEndOffset(), max(m.durable, m.reach))
+	require.GreaterOrEqual(t, m.log.LogEndOffset(), max(m.durable, m.compactedEnd))
 	m.cut(m.log.LogEndOffset())
 }
 
 // retry sends the last batch of each producer again.
-func (m *compacted) retry(t *rapid.T) {
+func (m *compactionModel) retry(t *rapid.T) {
 	for _, i := range m.last {
 		if i >= 0 {
 			s := m.batches[i]

@@ -18,7 +18,7 @@ func TestCompaction_AReadWaitsForTheRenameOfItsSegment(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			disk, faults := vfs.NewMem(0), new(vfs.Faults)
 			disk.ImitateWindows(func(err error) { t.Error(err) })
-			require.NoError(t, obsolete(t, disk).Close())
+			require.NoError(t, logWithObsoleteSegments(t, disk).Close())
 			l := open(t, vfs.WithFaults(disk, faults), partition.Config{})
 			held, release := faults.Hold(vfs.OpRename, "*.log.swap")
 			faults.Fail(vfs.OpRename, "*.log.swap", failure)
@@ -28,7 +28,7 @@ func TestCompaction_AReadWaitsForTheRenameOfItsSegment(t *testing.T) {
 				compacted <- err
 			}()
 			<-held
-			go func() { read <- words(t, l) }()
+			go func() { read <- recordStrings(t, l) }()
 			synctest.Wait()
 			release()
 			require.Equal(t, []string{"6:c=1", "8:a=4", "9:b=5", "10:z=1"}, <-read)

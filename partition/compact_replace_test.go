@@ -17,27 +17,27 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// obsolete returns a log whose middle segments hold nothing that stays.
-func obsolete(t testing.TB, disk vfs.FS) *partition.Log {
-	l := segments(t, disk,
+// logWithObsoleteSegments returns a log in which compaction empties several segments.
+func logWithObsoleteSegments(t testing.TB, disk vfs.FS) *partition.Log {
+	l := logWithSegments(t, disk,
 		list(batch("a=1"), batch("b=1")), list(batch("a=2"), batch("b=2")), list(batch("b=3", "a=3")),
 		list(batch("c=1"), batch("b=4", "a=4", "b=5")), list(batch("z=1")))
 	require.NoError(t, l.Sync())
 	return l
 }
 
-// However far a compaction has come when the process dies or the power fails, the log is either
-// what it was or what it was to become, and is found to be whole.
-func TestACrashDuringACompactionLeavesOneOfTwoLogs(t *testing.T) {
+// Whenever the process crashes or the power fails during a compaction, Open finds either the
+// uncompacted or the compacted log, and reports no damage.
+func TestCompaction_CrashLeavesOldOrNewLog(t *testing.T) {
 	before := []string{"0:a=1", "1:b=1", "2:a=2", "3:b=2", "4:b=3", "5:a=3", "6:c=1", "7:b=4", "8:a=4", "9:b=5", "10:z=1"}
 	after := []string{"6:c=1", "8:a=4", "9:b=5", "10:z=1"}
 	seen := map[bool]int{}
 	for seed := range uint64(16) {
 		for n, finished := 0, false; !finished; n++ {
 			disk := vfs.NewMem(seed / 2)
-			l := obsolete(t, disk)
+			l := logWithObsoleteSegments(t, disk)
 			require.NoError(t, l.Close())
-			at := &limited{FS: disk, left: math.MaxInt, err: syscall.EIO}
+			at := &failingDisk{FS: disk, left: math.MaxInt, err: syscall.EIO}
 			l = open(t, at, partition.Config{})
 			at.left = n
 			_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 11})
@@ -51,7 +51,7 @@ func TestACrashDuringACompactionLeavesOneOfTwoLogs(t *testing.T) {
 				require.NoError(t, err)
 				require.Empty(t, found.Corrupt)
 				require.Equal(t, [3]int64{0, 0, 11}, [3]int64{found.TornBytes, found.LogStartOffset, found.LogEndOffset})
-				got := words(t, again)
+				got := recordStrings(t, again)
 				require.True(t, slices.Equal(got, before) || slices.Equal(got, after), "%v after %d operations", got, n)
 				require.True(t, !finished || slices.Equal(got, after))
 				seen[slices.Equal(got, after)]++
@@ -68,14 +68,14 @@ func TestACrashDuringACompactionLeavesOneOfTwoLogs(t *testing.T) {
 	require.Greater(t, seen[false], 50)
 }
 
-// A new segment that was damaged between the crash and the next start does not take others with
-// it: the log is found to be damaged in that place.
+// A .swap segment that was damaged between the crash and the next start must not cause other segments
+// to be removed unnoticed: Open reports the damage.
 func TestADamagedSwapIsFound(t *testing.T) {
 	for at := range 200 {
 		disk := vfs.NewMem(0)
-		l := obsolete(t, disk)
+		l := logWithObsoleteSegments(t, disk)
 		require.NoError(t, l.Close())
-		limit := &limited{FS: disk, left: math.MaxInt, err: syscall.EIO}
+		limit := &failingDisk{FS: disk, left: math.MaxInt, err: syscall.EIO}
 		l = open(t, limit, partition.Config{})
 		swapped := -1
 		for left := 0; swapped < 0; left++ {
@@ -105,7 +105,7 @@ func TestADamagedSwapIsFound(t *testing.T) {
 		require.NoError(t, err)
 		l, found, err := partition.Open(disk, dir, partition.Config{})
 		require.NoError(t, err)
-		if len(found.Corrupt) == 0 { // an epoch, or an offset of a record that is not there
+		if len(found.Corrupt) == 0 { // the flip changed an epoch, or the offset of a removed record
 			require.EqualValues(t, 11, l.LogEndOffset(), "byte %d", at)
 		}
 		require.NoError(t, l.Close())
@@ -115,18 +115,18 @@ func TestADamagedSwapIsFound(t *testing.T) {
 // The first segment keeps its name, so the log starts where it did. The last batch of each
 // segment keeps its place, so that a follower gets to the end.
 func TestACompactedLogStartsAndEndsWhereItDid(t *testing.T) {
-	l := obsolete(t, vfs.NewMem(0))
+	l := logWithObsoleteSegments(t, vfs.NewMem(0))
 	_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 6})
 	require.NoError(t, err)
 	_, err = l.Truncate(6)
 	require.NoError(t, err)
-	require.Equal(t, []string{"4:b=3", "5:a=3"}, words(t, l))
+	require.Equal(t, []string{"4:b=3", "5:a=3"}, recordStrings(t, l))
 
-	l = segments(t, vfs.NewMem(0), list(batch("a=1", "a=2"), batch("=unkeyed")), list(batch("z=1")))
+	l = logWithSegments(t, vfs.NewMem(0), list(batch("a=1", "a=2"), batch("=unkeyed")), list(batch("z=1")))
 	compact(t, l, now, partition.Compaction{})
 	_, err = l.Truncate(3)
 	require.NoError(t, err)
-	require.Equal(t, []string{"1:a=2"}, words(t, l))
+	require.Equal(t, []string{"1:a=2"}, recordStrings(t, l))
 	disk := vfs.NewMem(0)
 	follower := open(t, disk, partition.Config{Compacted: true})
 	for follower.LogEndOffset() < 3 {
@@ -140,8 +140,8 @@ func TestACompactedLogStartsAndEndsWhereItDid(t *testing.T) {
 	require.EqualValues(t, 3, found.LogEndOffset)
 }
 
-// If the log is cut, emptied or retained meanwhile, the compaction gives up and leaves no trace.
-func TestACompactionGivesWay(t *testing.T) {
+// If the log is truncated, reset or shortened by retention meanwhile, the compaction aborts and leaves no files.
+func TestCompaction_AbortsWhenLogChanges(t *testing.T) {
 	for name, change := range map[string]func(l *partition.Log) error{
 		"truncate": func(l *partition.Log) error { _, err := l.Truncate(10); return err },
 		"cut deep": func(l *partition.Log) error { _, err := l.Truncate(3); return err },
@@ -154,7 +154,7 @@ func TestACompactionGivesWay(t *testing.T) {
 		for step := range 12 {
 			t.Run(fmt.Sprint(name, step), func(t *testing.T) {
 				disk := vfs.NewMem(0)
-				l := obsolete(t, disk)
+				l := logWithObsoleteSegments(t, disk)
 				at := 0
 				_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 11, Check: func() error {
 					if at++; at == step {
@@ -167,10 +167,10 @@ func TestACompactionGivesWay(t *testing.T) {
 					return
 				}
 				require.ErrorIs(t, err, partition.ErrGivenUp)
-				got := words(t, l)
-				twin := obsolete(t, vfs.NewMem(0))
+				got := recordStrings(t, l)
+				twin := logWithObsoleteSegments(t, vfs.NewMem(0))
 				require.NoError(t, change(twin))
-				require.Equal(t, words(t, twin), got)
+				require.Equal(t, recordStrings(t, twin), got)
 				names, err := disk.List(dir)
 				require.NoError(t, err)
 				require.NotContains(t, fmt.Sprint(names), "cleaned")
@@ -181,7 +181,7 @@ func TestACompactionGivesWay(t *testing.T) {
 }
 
 func TestClosingALogEndsItsCompaction(t *testing.T) {
-	l := obsolete(t, vfs.NewMem(0))
+	l := logWithObsoleteSegments(t, vfs.NewMem(0))
 	var closing atomic.Bool
 	closed := make(chan struct{})
 	_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 11, Check: func() error {
@@ -202,22 +202,22 @@ func TestClosingALogEndsItsCompaction(t *testing.T) {
 func TestAFullDiskDuringACompaction(t *testing.T) {
 	var faults vfs.Faults
 	disk := vfs.NewMem(0)
-	l := obsolete(t, vfs.WithFaults(disk, &faults))
+	l := logWithObsoleteSegments(t, vfs.WithFaults(disk, &faults))
 	heal := faults.Full()
 	_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 11})
 	require.ErrorIs(t, err, syscall.ENOSPC)
 	require.ErrorIs(t, err, metadata.ErrStorage)
-	require.Len(t, words(t, l), 11)
+	require.Len(t, recordStrings(t, l), 11)
 	heal()
 	appendTo(t, l, 0, "goes on")
 	compact(t, l, now, partition.Compaction{})
-	require.Len(t, words(t, l), 5)
+	require.Len(t, recordStrings(t, l), 5)
 }
 
-// Damage is reported where it is, and left as it is.
+// A compaction reports which segment is damaged, and does not change it.
 func TestADamagedSegmentIsNotCompacted(t *testing.T) {
 	disk := vfs.NewMem(0)
-	l := obsolete(t, disk)
+	l := logWithObsoleteSegments(t, disk)
 	f, err := disk.Open(dir + "/00000000000000000002.log")
 	require.NoError(t, err)
 	_, err = f.WriteAt([]byte{0xff}, 65)
@@ -237,7 +237,7 @@ func FuzzCompaction(f *testing.F) {
 	f.Add([]byte{0x80, 0xff, 0xff, 0xff, 0x0f}, uint16(61))
 	f.Fuzz(func(t *testing.T, damage []byte, at uint16) {
 		disk := vfs.NewMem(0)
-		l := obsolete(t, disk)
+		l := logWithObsoleteSegments(t, disk)
 		name := dir + "/00000000000000000006.log"
 		raw, err := vfs.ReadFile(disk, name)
 		require.NoError(t, err)

@@ -13,14 +13,14 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// inPairs lets a segment take two batches of stoppedMidway.
-var inPairs = partition.Config{Compacted: true, SegmentBytes: 200}
+// twoBatchesPerSegment is the config of diskWithMidSegmentSnapshot.
+var twoBatchesPerSegment = partition.Config{Compacted: true, SegmentBytes: 200}
 
-// stoppedMidway returns the disk of a log whose segments begin at 0, 2, 4 and 6. Its snapshots are at 4, 5 and 6, so one
-// lies within a sealed segment, as after a stop in good order.
-func stoppedMidway(t *testing.T) *vfs.Mem {
+// diskWithMidSegmentSnapshot returns the disk of a log whose segments begin at 0, 2, 4 and 6. Its snapshots are at 4, 5
+// and 6, so one lies within a sealed segment, as after a clean shutdown.
+func diskWithMidSegmentSnapshot(t *testing.T) *vfs.Mem {
 	disk := vfs.NewMem(0)
-	l := open(t, disk, inPairs)
+	l := open(t, disk, twoBatchesPerSegment)
 	for i := range 7 {
 		_, err := l.AppendAsLeader(batch(fmt.Sprint("a=", i)).Bytes(), 0, now)
 		require.NoError(t, err)
@@ -35,27 +35,27 @@ func stoppedMidway(t *testing.T) *vfs.Mem {
 
 func snapshotAt(offset int64) string { return segment.FileName(dir, offset, segment.SnapshotSuffix) }
 
-// compactBelowFour compacts the first two segments of stoppedMidway, and returns what the next Open finds.
+// compactBelowFour compacts the first two segments of diskWithMidSegmentSnapshot, and returns the reopened log.
 func compactBelowFour(t *testing.T, disk vfs.FS) *partition.Log {
 	t.Helper()
-	l := open(t, disk, inPairs)
+	l := open(t, disk, twoBatchesPerSegment)
 	_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 4})
 	require.NoError(t, err)
 	point := l.RecoveryPoint()
-	l, found := reopen(t, l, disk, inPairs)
+	l, found := reopen(t, l, disk, twoBatchesPerSegment)
 	require.Equal(t, partition.Recovery{LogEndOffset: 7}, found)
-	require.Equal(t, []string{"3:a=3", "4:a=4", "5:a=5", "6:a=6"}, words(t, l))
-	require.Equal(t, point, l.RecoveryPoint(), "the snapshot is believed")
+	require.Equal(t, []string{"3:a=3", "4:a=4", "5:a=5", "6:a=6"}, recordStrings(t, l))
+	require.Equal(t, point, l.RecoveryPoint(), "Open accepts the snapshot")
 	return l
 }
 
-// A compaction removes the snapshots one by one. Whichever a crash leaves is what the next compaction renews.
+// A compaction removes the snapshots one by one. After a crash, the next compaction renews the newest remaining one.
 func TestACompactionAfterOneThatWasInterrupted(t *testing.T) {
 	points := map[int64]bool{}
 	for n, finished := 0, false; !finished; n++ {
-		disk := stoppedMidway(t)
-		at := &limited{FS: disk, left: math.MaxInt, err: syscall.EIO}
-		l := open(t, at, inPairs)
+		disk := diskWithMidSegmentSnapshot(t)
+		at := &failingDisk{FS: disk, left: math.MaxInt, err: syscall.EIO}
+		l := open(t, at, twoBatchesPerSegment)
 		at.left = n
 		_, err := partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{Committed: 4})
 		finished = err == nil
@@ -65,21 +65,21 @@ func TestACompactionAfterOneThatWasInterrupted(t *testing.T) {
 	require.Equal(t, map[int64]bool{0: true, 4: true, 5: true, 6: true}, points)
 }
 
-func TestACompactionBehindADamagedSnapshot(t *testing.T) {
-	disk := stoppedMidway(t)
+func TestCompaction_WithDamagedNewestSnapshot(t *testing.T) {
+	disk := diskWithMidSegmentSnapshot(t)
 	edit(t, disk, snapshotAt(6), func(b []byte) []byte { return b[:len(b)-1] })
 	require.EqualValues(t, 5, compactBelowFour(t, disk).RecoveryPoint())
 }
 
 // Compactions of earlier versions could leave a snapshot that describes its last segment beyond its own offset.
-// It is not believed, but it shows no hole either.
-func TestASnapshotThatReachesBeyondItselfCostsNoRecord(t *testing.T) {
-	disk := stoppedMidway(t)
+// Open ignores that snapshot, and must not conclude from it that records are missing.
+func TestSnapshot_SealBeyondItsOffsetLosesNoRecords(t *testing.T) {
+	disk := diskWithMidSegmentSnapshot(t)
 	require.NoError(t, compactBelowFour(t, disk).Close())
 	require.NoError(t, disk.Rename(snapshotAt(6), snapshotAt(5)))
-	l, found := reopenClosed(t, disk, inPairs)
+	l, found := reopenClosed(t, disk, twoBatchesPerSegment)
 	defer l.Close()
 	require.Equal(t, partition.Recovery{LogEndOffset: 7}, found)
-	require.Equal(t, []string{"3:a=3", "4:a=4", "5:a=5", "6:a=6"}, words(t, l))
+	require.Equal(t, []string{"3:a=3", "4:a=4", "5:a=5", "6:a=6"}, recordStrings(t, l))
 	require.Zero(t, l.RecoveryPoint())
 }

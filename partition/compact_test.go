@@ -69,10 +69,10 @@ func TestTheLastRecordOfEachKeyStays(t *testing.T) {
 						specs[i].Codec = packing
 					}
 				}
-				l := segments(t, disk, c.log...)
+				l := logWithSegments(t, disk, c.log...)
 				end := l.LogEndOffset()
 				done := compact(t, l, now, c.how)
-				require.Equal(t, c.want, words(t, l))
+				require.Equal(t, c.want, recordStrings(t, l))
 				require.Equal(t, [2]int64{0, end}, [2]int64{l.LogStartOffset(), l.LogEndOffset()})
 				require.Less(t, done.RecordsAfter, done.RecordsBefore)
 				require.Less(t, done.BytesAfter, done.BytesBefore)
@@ -82,32 +82,32 @@ func TestTheLastRecordOfEachKeyStays(t *testing.T) {
 				require.Empty(t, found.Corrupt)
 				want := c.want
 				if len(want) > 0 && l.LogEndOffset() < end { // the active segment was never synced
-					want = want[:len(words(t, l))]
+					want = want[:len(recordStrings(t, l))]
 				}
-				require.Equal(t, want, words(t, l))
+				require.Equal(t, want, recordStrings(t, l))
 			})
 		}
 	}
 }
 
-// What lies at or above the high watermark may be cut off again, and the records that it made
-// obsolete would then be missing.
+// Records at or above the high watermark may still be truncated. If compaction had used them, the
+// older records that they made obsolete would then be missing.
 func TestOnlyWhatIsCommittedIsCompacted(t *testing.T) {
-	l := segments(t, vfs.NewMem(0), list(batch("a=1"), batch("a=2")), list(batch("a=3"), batch("a=4")), list(batch("z=1")))
+	l := logWithSegments(t, vfs.NewMem(0), list(batch("a=1"), batch("a=2")), list(batch("a=3"), batch("a=4")), list(batch("z=1")))
 	cleaner := partition.NewCleaner(1 << 20)
 	done, err := cleaner.Compact(l, now, partition.Compaction{Committed: 3})
 	require.NoError(t, err)
-	require.Equal(t, []string{"1:a=2", "2:a=3", "3:a=4", "4:z=1"}, words(t, l), "a=3 is committed, but its segment is not")
+	require.Equal(t, []string{"1:a=2", "2:a=3", "3:a=4", "4:z=1"}, recordStrings(t, l), "a=3 is committed, but its segment is not")
 	require.Equal(t, [2]int64{0, 2}, [2]int64{done.From, done.To})
 	done, err = cleaner.Compact(l, now, partition.Compaction{Committed: 4, FirstDirty: done.To})
 	require.NoError(t, err)
-	require.Equal(t, []string{"3:a=4", "4:z=1"}, words(t, l))
+	require.Equal(t, []string{"3:a=4", "4:z=1"}, recordStrings(t, l))
 	require.EqualValues(t, 4, done.To)
 }
 
-// If the map is full, the compaction ends there, and the next one goes on.
-func TestAFullMapIsNoEnd(t *testing.T) {
-	l := segments(t, vfs.NewMem(0),
+// If the key map is full, the compaction stops there, and the next one continues from that offset.
+func TestCompaction_ContinuesAfterFullKeyMap(t *testing.T) {
+	l := logWithSegments(t, vfs.NewMem(0),
 		list(batch("a=1", "b=1", "c=1", "d=1", "a=2", "e=1", "f=1"), batch("b=2", "g=1", "h=1", "i=1", "c=2")), list(batch("z=1")))
 	cleaner := partition.NewCleaner(1) // room for six keys
 	at, rounds := int64(0), 0
@@ -120,27 +120,27 @@ func TestAFullMapIsNoEnd(t *testing.T) {
 		rounds++
 	}
 	require.Equal(t, 2, rounds)
-	require.Equal(t, []string{"3:d=1", "4:a=2", "5:e=1", "6:f=1", "7:b=2", "8:g=1", "9:h=1", "10:i=1", "11:c=2", "12:z=1"}, words(t, l))
+	require.Equal(t, []string{"3:d=1", "4:a=2", "5:e=1", "6:f=1", "7:b=2", "8:g=1", "9:h=1", "10:i=1", "11:c=2", "12:z=1"}, recordStrings(t, l))
 }
 
 // A tombstone stays for delete.retention.ms after the first compaction that leaves no older
 // value, and keeps its own timestamp. The next compaction after that drops it.
-func TestTombstonesGoAfterTheirTime(t *testing.T) {
+func TestCompaction_DropsTombstonesAfterDeleteRetention(t *testing.T) {
 	for _, packing := range []codec.Type{codec.None, codec.ZSTD} {
 		disk := vfs.NewMem(0)
 		deletes := batchtest.Spec{Codec: packing, Records: keyed("a!", "b=2", "c!")}
 		deletes.Records[2].Timestamp = batchtest.Timestamp + 5
-		l := segments(t, disk, list(batch("a=1", "b=1")), list(deletes), list(batch("z=1")))
+		l := logWithSegments(t, disk, list(batch("a=1", "b=1")), list(deletes), list(batch("z=1")))
 		how := partition.Compaction{DeleteRetention: time.Minute}
 		at := func(d time.Duration) []string {
 			compact(t, l, now.Add(d), how)
-			return words(t, l)
+			return recordStrings(t, l)
 		}
 		all := []string{"2:a!", "3:b=2", "4:c!", "5:z=1"}
 		require.Equal(t, all, at(0))
 		raw, err := l.Read(nil, 2, 3, 0, true)
 		require.NoError(t, err)
-		require.Empty(t, raw, "the batch ends behind the limit")
+		require.Empty(t, raw, "the batch ends above the limit")
 		raw, err = l.Read(nil, 2, 5, 0, true)
 		require.NoError(t, err)
 		b := record.Batch(raw)
@@ -160,7 +160,7 @@ func TestTombstonesGoAfterTheirTime(t *testing.T) {
 // The retention of a tombstone begins when the tombstone itself is compacted, not when it is
 // written, nor when another part of its segment is compacted.
 func TestATombstoneBeyondTheMapHasNoHorizon(t *testing.T) {
-	l := segments(t, vfs.NewMem(0), list(batch("a=1", "b=1", "c=1", "d=1", "e=1"), batch("f=1", "g=1", "a!")), list(batch("z=1")))
+	l := logWithSegments(t, vfs.NewMem(0), list(batch("a=1", "b=1", "c=1", "d=1", "e=1"), batch("f=1", "g=1", "a!")), list(batch("z=1")))
 	done, err := partition.NewCleaner(1).Compact(l, now, partition.Compaction{Committed: 9})
 	require.NoError(t, err)
 	require.EqualValues(t, 6, done.To, "within the batch")
@@ -184,7 +184,7 @@ func compactionAllocations(t *testing.T, batches int) uint64 {
 	for i := range specs {
 		specs[i] = spec
 	}
-	l := segments(t, vfs.NewMem(0), specs, list(batch("z=1")))
+	l := logWithSegments(t, vfs.NewMem(0), specs, list(batch("z=1")))
 	cleaner := partition.NewCleaner(1 << 20)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

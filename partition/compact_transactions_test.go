@@ -14,44 +14,44 @@ import (
 
 func TestCompactionOfTransactions(t *testing.T) {
 	for name, c := range map[string]struct {
-		story       string
+		script      string
 		keepMarkers bool
 		first, then []int64 // the offsets that are left before and after delete.retention.ms
 		consumed    string
 		files       int // .txnindex
 	}{
 		"it stops at the last stable offset": {
-			story: "a=1 a=2 | 1:a=3 a=4 a=5 | z=1",
-			first: []int64{1, 2, 3, 4, 5}, then: []int64{1, 2, 3, 4, 5}, consumed: "a=2",
+			script: "a=1 a=2 | 1:a=3 a=4 a=5 | z=1",
+			first:  []int64{1, 2, 3, 4, 5}, then: []int64{1, 2, 3, 4, 5}, consumed: "a=2",
 		},
 		"aborted records go at once and replace nothing, their marker later": {
-			story: "a=1 1:a=2 | 1:abort 1:b=1 1:commit | z=1",
-			first: []int64{0, 2, 3, 4, 5}, then: []int64{0, 3, 4, 5}, consumed: "a=1 b=1 z=1",
+			script: "a=1 1:a=2 | 1:abort 1:b=1 1:commit | z=1",
+			first:  []int64{0, 2, 3, 4, 5}, then: []int64{0, 3, 4, 5}, consumed: "a=1 b=1 z=1",
 		},
 		"the marker may be in the active segment": {
-			story: "a=1 1:a=2 | 1:abort",
-			first: []int64{0, 2}, then: []int64{0, 2}, consumed: "a=1", files: 1,
+			script: "a=1 1:a=2 | 1:abort",
+			first:  []int64{0, 2}, then: []int64{0, 2}, consumed: "a=1", files: 1,
 		},
 		"a marker stays with its records": {
-			story: "a=1 1:a=2 1:commit 1:b=1 1:commit 1:b=2 1:commit | z=1",
-			first: []int64{1, 2, 4, 5, 6, 7}, then: []int64{1, 2, 5, 6, 7}, consumed: "a=2 b=2 z=1",
+			script: "a=1 1:a=2 1:commit 1:b=1 1:commit 1:b=2 1:commit | z=1",
+			first:  []int64{1, 2, 4, 5, 6, 7}, then: []int64{1, 2, 5, 6, 7}, consumed: "a=2 b=2 z=1",
 		},
 		"and with the header that begins an epoch": {
-			story: "1:a=1 1:abort 1:b=1 1:commit | z=1",
-			first: []int64{1, 2, 3, 4}, then: []int64{1, 2, 3, 4}, consumed: "b=1 z=1", files: 1,
+			script: "1:a=1 1:abort 1:b=1 1:commit | z=1",
+			first:  []int64{1, 2, 3, 4}, then: []int64{1, 2, 3, 4}, consumed: "b=1 z=1", files: 1,
 		},
 		"a committed tombstone expires, a producer's last marker does not": {
-			story: "a=1 1:a! 1:commit b=1 | z=1",
-			first: []int64{1, 2, 3, 4}, then: []int64{2, 3, 4}, consumed: "b=1 z=1",
+			script: "a=1 1:a! 1:commit b=1 | z=1",
+			first:  []int64{1, 2, 3, 4}, then: []int64{2, 3, 4}, consumed: "b=1 z=1",
 		},
 		"markers stay for a replica that is behind": {
-			story: "a=1 1:a=2 1:abort 1:b=1 1:commit | z=1", keepMarkers: true,
+			script: "a=1 1:a=2 1:abort 1:b=1 1:commit | z=1", keepMarkers: true,
 			first: []int64{0, 2, 3, 4, 5}, then: []int64{0, 2, 3, 4, 5}, consumed: "a=1 b=1 z=1",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := vfs.NewMem(0)
-			l := told(t, disk, c.story)
+			l := logFromScript(t, disk, c.script)
 			how := partition.Compaction{DeleteRetention: time.Second, KeepMarkers: c.keepMarkers}
 			for _, ms := range []int64{0, 999} {
 				compact(t, l, later(ms), how)
@@ -64,7 +64,7 @@ func TestCompactionOfTransactions(t *testing.T) {
 			disk.PowerLoss()
 			l, _ = reopen(t, l, disk, partition.Config{})
 			require.Positive(t, l.RecoveryPoint(), "the snapshot fits the files")
-			require.Equal(t, c.then, offsetsIn(t, l), "the markers that it went by are durable")
+			require.Equal(t, c.then, offsetsIn(t, l), "the markers that the compaction relied on are durable")
 			require.Equal(t, c.consumed, consumed(t, l))
 			require.NoError(t, l.Sync())
 			require.Len(t, abortedFiles(t, disk), c.files)
@@ -72,8 +72,8 @@ func TestCompactionOfTransactions(t *testing.T) {
 	}
 }
 
-func TestAReadIsRepeatedIfACompactionTakesItsAborts(t *testing.T) {
-	l := told(t, vfs.NewMem(0), "a=1 1:a=2 1:abort | z=1")
+func TestWithAborted_RetriesAfterConcurrentCompaction(t *testing.T) {
+	l := logFromScript(t, vfs.NewMem(0), "a=1 1:a=2 1:abort | z=1")
 	var reads [][]int64
 	aborted := l.WithAborted(0, func() int64 {
 		if reads = append(reads, offsetsIn(t, l)); len(reads) == 1 {
@@ -85,11 +85,11 @@ func TestAReadIsRepeatedIfACompactionTakesItsAborts(t *testing.T) {
 	require.Empty(t, aborted)
 }
 
-func TestNoCrashOfACompactionUncoversAnAbort(t *testing.T) {
+func TestCompaction_CrashNeverExposesAbortedRecords(t *testing.T) {
 	for operations, done := 0, false; !done; operations++ {
 		disk := vfs.NewMem(uint64(operations))
-		failing := &limited{FS: disk, left: math.MaxInt, err: syscall.EIO}
-		l := told(t, failing, "1:a=1 b=1 2:b=2 3:b=3 | 1:abort 1:c=1 2:abort | 3:abort 1:commit 2:commit | z=1")
+		failing := &failingDisk{FS: disk, left: math.MaxInt, err: syscall.EIO}
+		l := logFromScript(t, failing, "1:a=1 b=1 2:b=2 3:b=3 | 1:abort 1:c=1 2:abort | 3:abort 1:commit 2:commit | z=1")
 		require.NoError(t, l.Sync())
 		l.SetConfig(partition.Config{SegmentBytes: 480}) // the second and the third become one
 		failing.left = operations

@@ -11,8 +11,9 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// The log remembers only batches of a producer that are not committed, and these are cut off after a compaction.
-func TestAProducersLastCommittedBatchStaysThoughItIsForgotten(t *testing.T) {
+// The producer state holds only uncommitted batches, which are truncated after a compaction. The compaction must
+// have kept the producer's last committed batch, so that its sequence can continue.
+func TestCompaction_KeepsLastCommittedBatchMissingFromProducerState(t *testing.T) {
 	for name, lost := range map[string][]batchtest.Producer{
 		"five batches": {{Sequence: 2}, {Sequence: 3}, {Sequence: 4}, {Sequence: 5}, {Sequence: 6}},
 		"a new epoch":  {{Epoch: 1}},
@@ -45,10 +46,10 @@ func TestAProducersLastCommittedBatchStaysThoughItIsForgotten(t *testing.T) {
 	}
 }
 
-// The newest marker has a producer's epochs. While it may still be cut off, the one before it has to stay.
+// The newest marker has a producer's epochs. While it may still be truncated, the one before it has to stay.
 func TestAProducersLastCommittedMarkerStays(t *testing.T) {
 	for committed, left := range map[int64][]int64{3: {0, 1, 2, 3}, 4: {0, 2, 3}} {
-		l := told(t, vfs.NewMem(0), "a=1 1:abort b=1 | 1:abort")
+		l := logFromScript(t, vfs.NewMem(0), "a=1 1:abort b=1 | 1:abort")
 		for _, ms := range []int64{0, 1000} {
 			_, err := partition.NewCleaner(1<<20).Compact(l, later(ms), partition.Compaction{Committed: committed, DeleteRetention: time.Second})
 			require.NoError(t, err)

@@ -18,10 +18,10 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// Readers run beside one writer that appends, cuts off and appends again. Whatever they read is a
-// stretch of the log as it was at one moment: every batch is whole, follows the one before it,
+// Readers run concurrently with one writer that appends, truncates and appends again. Each read returns
+// a part of the log as it was at one moment: every batch is whole, follows the one before it,
 // and has the epoch that its offset had.
-func TestReadersBesideAWriter(t *testing.T) {
+func TestRead_ConcurrentWithWriter(t *testing.T) {
 	for name, disk := range map[string]func(t *testing.T) vfs.FS{
 		"memory": func(*testing.T) vfs.FS { return vfs.NewMem(1) },
 		"files": func(t *testing.T) vfs.FS {
@@ -79,7 +79,7 @@ func readAlong(t *testing.T, l *partition.Log, done *atomic.Bool) {
 			next, n = b.NextOffset(), n+len(b)
 		}
 		if n != len(got) {
-			t.Errorf("%d bytes are no batch", len(got)-n)
+			t.Errorf("%d trailing bytes are not a whole batch", len(got)-n)
 		}
 		if from = next; from == end {
 			from = max(0, end-20)
@@ -90,7 +90,7 @@ func readAlong(t *testing.T, l *partition.Log, done *atomic.Bool) {
 	}
 }
 
-func TestWritersTakeTurns(t *testing.T) {
+func TestAppend_ConcurrentWritersAreSerialized(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{SegmentBytes: 1000})
 	var writers sync.WaitGroup
 	var seen sync.Map
@@ -116,7 +116,7 @@ func TestWritersTakeTurns(t *testing.T) {
 	}
 }
 
-// A slow disk holds up writers and nobody else. Nothing is shown before its write has returned.
+// A slow disk blocks writers but not readers. No batch is visible before its write has returned.
 func TestReadersDoNotWaitForASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults

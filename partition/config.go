@@ -73,7 +73,7 @@ func ConfigOf(t metadata.TopicConfig) Config {
 // settings is a log's Config together with the validation rules and segment limits derived from it.
 type settings struct {
 	Config
-	rules  record.Rules // for the batches of clients
+	rules  record.Rules // the rules for validating batches from clients
 	limits segment.Limits
 }
 

@@ -13,14 +13,14 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// counting is a disk that counts the bytes read from each file.
-type counting struct {
+// A readCountingDisk counts the bytes read from each file.
+type readCountingDisk struct {
 	vfs.FS
 	mu   sync.Mutex
 	read map[string]int64
 }
 
-func (c *counting) Open(name string) (vfs.File, error) {
+func (c *readCountingDisk) Open(name string) (vfs.File, error) {
 	f, err := c.FS.Open(name)
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func (c *counting) Open(name string) (vfs.File, error) {
 
 type countingFile struct {
 	vfs.File
-	disk *counting
+	disk *readCountingDisk
 	name string
 }
 
@@ -42,9 +42,9 @@ func (f *countingFile) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// cost opens a log and returns how many bytes that reads, from each file and from all.
-func cost(t *testing.T, disk vfs.FS, cfg partition.Config) (of map[string]int64, all int64) {
-	c := &counting{FS: disk, read: map[string]int64{}}
+// bytesReadByOpen opens a log and returns how many bytes Open has read, for each file and in total.
+func bytesReadByOpen(t *testing.T, disk vfs.FS, cfg partition.Config) (of map[string]int64, all int64) {
+	c := &readCountingDisk{FS: disk, read: map[string]int64{}}
 	l, found, err := partition.Open(c, dir, cfg)
 	require.NoError(t, err)
 	require.Empty(t, found.Corrupt)
@@ -56,7 +56,7 @@ func cost(t *testing.T, disk vfs.FS, cfg partition.Config) (of map[string]int64,
 }
 
 // What Open reads depends on what was written since the last segment began, or since the last
-// stop in good order, and not on the size of the log.
+// clean shutdown, and not on the size of the log.
 func TestOpenReadsOnlyWhatItMust(t *testing.T) {
 	const batches, segment = 200, 1 << 20
 	cfg := partition.Config{SegmentBytes: segment}
@@ -80,7 +80,7 @@ func TestOpenReadsOnlyWhatItMust(t *testing.T) {
 	}
 	const little = 32 << 10 // the last batch of a segment, of 16 KiB, and its indexes
 
-	of, all := cost(t, disk, cfg) // after a crash
+	of, all := bytesReadByOpen(t, disk, cfg) // after a crash
 	f, err := disk.Open(dir + "/" + newest)
 	require.NoError(t, err)
 	active, err := f.Size()
@@ -93,29 +93,29 @@ func TestOpenReadsOnlyWhatItMust(t *testing.T) {
 	require.NoError(t, l.Checkpoint(now))
 	require.NoError(t, l.Close())
 	disk.PowerLoss()
-	_, all = cost(t, disk, cfg) // after a stop in good order, where a power loss changes nothing
+	_, all = bytesReadByOpen(t, disk, cfg) // after a clean shutdown, where a power loss changes nothing
 	require.Less(t, all, int64(logs*little))
 
 	require.NoError(t, disk.Remove(dir+"/"+strings.TrimSuffix(names[0], path.Ext(names[0]))+".index"))
-	_, all = cost(t, disk, cfg)
-	require.Less(t, all, int64(segment+logs*little), "one segment's index is made anew from that segment")
+	_, all = bytesReadByOpen(t, disk, cfg)
+	require.Less(t, all, int64(segment+logs*little), "one segment's index is rebuilt from that segment")
 
 	l = open(t, disk, cfg)
 	require.NoError(t, l.Distrust())
 	require.NoError(t, l.Close())
-	of, _ = cost(t, disk, cfg)
+	of, _ = bytesReadByOpen(t, disk, cfg)
 	whole := int64(0)
 	for name, n := range of {
 		if strings.HasSuffix(name, ".log") {
 			whole += n
 		}
 	}
-	require.Equal(t, size, whole, "everything, and everything once")
+	require.Equal(t, size, whole, "every byte is read exactly once")
 }
 
-// A log that an earlier version wrote has no snapshots. The first new segment proves all of it.
+// A log that an earlier version wrote has no snapshots. The first roll writes one that covers the whole log.
 func TestOpenOfALogWithoutSnapshots(t *testing.T) {
-	cfg := partition.Config{SegmentBytes: 4 * one}
+	cfg := partition.Config{SegmentBytes: 4 * oneBatchSize}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)
 	for range 30 {

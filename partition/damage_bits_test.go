@@ -15,27 +15,27 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// A rotting is a log whose disk is about to rot, with the answers that it gave until then.
-type rotting struct {
+// A bitRotFixture is a log in whose files a test will flip bits, with the results of reading it while intact.
+type bitRotFixture struct {
 	disk      *vfs.Mem
 	cfg       partition.Config
 	log       *partition.Log
 	from, end int64
 	batches   map[int64]string        // what a read at each offset returns
-	times     []partition.TimedOffset // the answers to searches by time
+	times     []partition.TimedOffset // the results of searches by time
 	epochs    []partition.EpochStart
-	known     map[int64]string
+	producers map[int64]string
 	buf       []byte
 }
 
-// rottings are the shapes that a log can have: dense; with gaps that its own compaction has left;
+// bitRotFixtures are the shapes that a log can have: without gaps; with gaps from its own compaction;
 // and with gaps in the active segment, copied from a leader.
-var rottings = map[string]func(t *testing.T) *rotting{
-	"dense":     func(t *testing.T) *rotting { return rotten(t, false) },
-	"compacted": func(t *testing.T) *rotting { return rotten(t, true) },
-	"copied": func(t *testing.T) *rotting {
-		from := rotten(t, true)
-		w := &rotting{disk: vfs.NewMem(0), cfg: from.cfg}
+var bitRotFixtures = map[string]func(t *testing.T) *bitRotFixture{
+	"dense":     func(t *testing.T) *bitRotFixture { return newBitRotFixture(t, false) },
+	"compacted": func(t *testing.T) *bitRotFixture { return newBitRotFixture(t, true) },
+	"copied": func(t *testing.T) *bitRotFixture {
+		from := newBitRotFixture(t, true)
+		w := &bitRotFixture{disk: vfs.NewMem(0), cfg: from.cfg}
 		w.cfg.SegmentBytes = 500
 		w.log = open(t, w.disk, w.cfg)
 		for w.log.LogEndOffset() < from.end {
@@ -44,15 +44,15 @@ var rottings = map[string]func(t *testing.T) *rotting{
 			_, err = w.log.AppendAsFollower(b, math.MaxInt32)
 			require.NoError(t, err)
 		}
-		w.look(t)
+		w.recordExpected(t)
 		return w
 	},
 }
 
-// rotten returns a log of several segments, epochs and producers, with batches of one record and
+// newBitRotFixture returns a log of several segments, epochs and producers, with batches of one record and
 // of several, and timestamps that go up and down.
-func rotten(t *testing.T, compacted bool) *rotting {
-	w := &rotting{disk: vfs.NewMem(0), cfg: partition.Config{SegmentBytes: 300, IndexIntervalBytes: 150, Compacted: compacted}}
+func newBitRotFixture(t *testing.T, compacted bool) *bitRotFixture {
+	w := &bitRotFixture{disk: vfs.NewMem(0), cfg: partition.Config{SegmentBytes: 300, IndexIntervalBytes: 150, Compacted: compacted}}
 	w.log = open(t, w.disk, w.cfg)
 	for i := range 9 {
 		if i == 6 && compacted {
@@ -66,12 +66,12 @@ func rotten(t *testing.T, compacted bool) *rotting {
 		_, err := w.log.AppendAsLeader(s.Bytes(), int32(i/4), now)
 		require.NoError(t, err)
 	}
-	w.look(t)
+	w.recordExpected(t)
 	return w
 }
 
-// look notes the answers that are true.
-func (w *rotting) look(t *testing.T) {
+// recordExpected reads the intact log, and stores the results as the expected ones.
+func (w *bitRotFixture) recordExpected(t *testing.T) {
 	l := w.log
 	w.from, w.end, w.batches = l.LogStartOffset(), l.LogEndOffset(), map[int64]string{}
 	for offset := w.from; offset < w.end; offset++ {
@@ -79,7 +79,7 @@ func (w *rotting) look(t *testing.T) {
 		require.NoError(t, err)
 		w.batches[offset] = string(b)
 	}
-	w.epochs, w.known = l.Epochs(), partition.ProducerStates(l)
+	w.epochs, w.producers = l.Epochs(), partition.ProducerStates(l)
 	w.times = w.times[:0]
 	w.eachTime(l, func(found partition.TimedOffset, err error) {
 		require.NoError(t, err)
@@ -88,7 +88,7 @@ func (w *rotting) look(t *testing.T) {
 }
 
 // eachTime calls f with the result of every search by time.
-func (w *rotting) eachTime(l *partition.Log, f func(partition.TimedOffset, error)) {
+func (w *bitRotFixture) eachTime(l *partition.Log, f func(partition.TimedOffset, error)) {
 	for ms := int64(-1); ms < 10; ms += 2 {
 		f(l.OffsetForTime(batchtest.Timestamp + ms))
 	}
@@ -97,38 +97,38 @@ func (w *rotting) eachTime(l *partition.Log, f func(partition.TimedOffset, error
 	}
 }
 
-// serves reports whether a log still answers everything as it did. Whatever it does not, it must
-// answer with an error, or the test fails.
-func (w *rotting) serves(t *testing.T, l *partition.Log, what string) (all bool) {
+// servesExpected reports whether all reads and searches still return the expected results. Any that
+// does not must return an error, or the test fails.
+func (w *bitRotFixture) servesExpected(t *testing.T, l *partition.Log, what string) (all bool) {
 	all = true
-	asked := func(same bool, err error) {
+	checkResult := func(same bool, err error) {
 		if err != nil {
 			require.ErrorIs(t, err, metadata.ErrCorruptMessage, what)
 			all = false
 		}
 		if err == nil && !same {
-			require.Fail(t, "what is wrong is served", what)
+			require.Fail(t, "the log served corrupt data", what)
 		}
 	}
 	end := min(w.end, l.LogEndOffset())
 	for offset := w.from; offset < end; offset++ {
 		var err error
 		w.buf, err = l.Read(w.buf[:0], offset, end, 1, true)
-		asked(w.batches[offset] == string(w.buf), err)
+		checkResult(w.batches[offset] == string(w.buf), err)
 	}
 	if end < w.end {
 		return false
 	}
 	i := 0
 	w.eachTime(l, func(found partition.TimedOffset, err error) {
-		asked(found == w.times[i], err)
+		checkResult(found == w.times[i], err)
 		i++
 	})
 	return all
 }
 
-// slower is larger where there is less time.
-var slower = 1
+// bitStepFactor multiplies the step of eachBit. It is larger under the race detector, to save time.
+var bitStepFactor = 1
 
 // eachBit flips the bits of the wanted files one after the other, and calls f each time. With a
 // step of 3, it flips at least two bits of each byte, and so of each field.
@@ -141,7 +141,7 @@ func eachBit(t *testing.T, disk vfs.FS, step int, wanted func(name string) bool,
 		}
 		b, err := vfs.ReadFile(disk, dir+"/"+name)
 		require.NoError(t, err)
-		for i := 0; i < 8*len(b); i += step * slower {
+		for i := 0; i < 8*len(b); i += step * bitStepFactor {
 			at, bit := i/8, i%8
 			flip(t, disk, name, at, b[at]^1<<bit)
 			f(name, fmt.Sprintf("%s, byte %d, bit %d", name, at, bit))
@@ -162,15 +162,15 @@ func isLog(name string) bool { return strings.HasSuffix(name, ".log") }
 
 // A bit flips anywhere in the batches of an open log. A read returns what was written, or an
 // error, even where a batch's checksum does not reach and offsets have gaps.
-func TestEveryBitBelowAnOpenLog(t *testing.T) {
-	for shape, made := range rottings {
+func TestBitFlip_WhileLogIsOpen(t *testing.T) {
+	for shape, made := range bitRotFixtures {
 		t.Run(shape, func(t *testing.T) {
 			w := made(t)
-			rest(w.log) // what is in memory does not rot
+			dropTail(w.log) // reads from the tail would not see the flipped bits
 			eachBit(t, w.disk, testmain.Amount(3, 1), isLog, func(_, what string) {
-				require.False(t, w.serves(t, w.log, what), what)
+				require.False(t, w.servesExpected(t, w.log, what), what)
 			})
-			require.True(t, w.serves(t, w.log, "as it was"))
+			require.True(t, w.servesExpected(t, w.log, "as it was"))
 		})
 	}
 }
@@ -178,16 +178,16 @@ func TestEveryBitBelowAnOpenLog(t *testing.T) {
 // A bit flips while the log is closed, in any of its files. Open reports it, or a read does, or
 // it does no harm. It makes no difference how the log was closed, or whether a snapshot is left.
 // The sample is every nineteenth bit.
-func TestEveryBitOfAClosedLog(t *testing.T) {
+func TestBitFlip_WhileLogIsClosed(t *testing.T) {
 	step := testmain.Amount(19, 1)
-	ends := map[string]func(t *testing.T, w *rotting){
-		"killed":       func(*testing.T, *rotting) {},
-		"synced":       func(t *testing.T, w *rotting) { require.NoError(t, w.log.Sync()) },
-		"closed":       func(t *testing.T, w *rotting) { require.NoError(t, w.log.Close()) },
-		"checkpointed": func(t *testing.T, w *rotting) { require.NoError(t, w.log.Checkpoint(now)) },
-		"distrusted":   func(t *testing.T, w *rotting) { require.NoError(t, w.log.Distrust()) },
+	ends := map[string]func(t *testing.T, w *bitRotFixture){
+		"killed":       func(*testing.T, *bitRotFixture) {},
+		"synced":       func(t *testing.T, w *bitRotFixture) { require.NoError(t, w.log.Sync()) },
+		"closed":       func(t *testing.T, w *bitRotFixture) { require.NoError(t, w.log.Close()) },
+		"checkpointed": func(t *testing.T, w *bitRotFixture) { require.NoError(t, w.log.Checkpoint(now)) },
+		"distrusted":   func(t *testing.T, w *bitRotFixture) { require.NoError(t, w.log.Distrust()) },
 	}
-	for shape, made := range rottings {
+	for shape, made := range bitRotFixtures {
 		for end, stop := range ends {
 			t.Run(shape+"/"+end, func(t *testing.T) {
 				t.Parallel()
@@ -197,18 +197,18 @@ func TestEveryBitOfAClosedLog(t *testing.T) {
 				l, found := reopenClosed(t, cloneDir(t, disk, func(string) bool { return true }), w.cfg)
 				require.Equal(t, partition.Recovery{LogEndOffset: w.end}, found)
 				require.Equal(t, w.epochs, l.Epochs())
-				w.known = partition.ProducerStates(l) // a snapshot may know of batches that a compaction has removed
+				w.producers = partition.ProducerStates(l) // a snapshot may know of batches that a compaction has removed
 				require.NoError(t, l.Close())
 				eachBit(t, disk, step, func(string) bool { return true }, func(name, what string) {
-					w.reopens(t, copied(t, disk), name, what)
+					w.checkReopen(t, cloneDirUnsynced(t, disk), name, what)
 				})
 			})
 		}
 	}
 }
 
-// copied is cloneDir without the syncs.
-func copied(t *testing.T, disk vfs.FS) *vfs.Mem {
+// cloneDirUnsynced is like cloneDir, but copies all files and does not sync them.
+func cloneDirUnsynced(t *testing.T, disk vfs.FS) *vfs.Mem {
 	to := vfs.NewMem(0)
 	require.NoError(t, to.MkdirAll(dir))
 	names, err := disk.List(dir)
@@ -225,17 +225,17 @@ func copied(t *testing.T, disk vfs.FS) *vfs.Mem {
 	return to
 }
 
-// reopens opens a log of which one file may have changed.
-func (w *rotting) reopens(t *testing.T, disk vfs.FS, name, what string) {
+// checkReopen opens a log in which one file may have changed, and checks that the change is reported or harmless.
+func (w *bitRotFixture) checkReopen(t *testing.T, disk vfs.FS, name, what string) {
 	l, found, err := partition.Open(disk, dir, w.cfg)
 	require.NoError(t, err, what)
 	defer l.Close()
-	said := len(found.Corrupt) > 0 || found.TornBytes > 0
-	same := w.serves(t, l, what)
-	require.True(t, same || said || isLog(name) && l.LogEndOffset() == w.end, "%s: %v", what, found)
-	require.True(t, !same || !isLog(name), "%s: it is not noticed", what)
+	reported := len(found.Corrupt) > 0 || found.TornBytes > 0
+	same := w.servesExpected(t, l, what)
+	require.True(t, same || reported || isLog(name) && l.LogEndOffset() == w.end, "%s: %v", what, found)
+	require.True(t, !same || !isLog(name), "%s: the damage was not detected", what)
 	if same {
 		require.Equal(t, w.epochs, l.Epochs(), what)
-		require.Equal(t, w.known, partition.ProducerStates(l), what)
+		require.Equal(t, w.producers, partition.ProducerStates(l), what)
 	}
 }

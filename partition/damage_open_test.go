@@ -12,18 +12,18 @@ import (
 
 // A bit flips anywhere in the files of an open log. A read returns what was written, or an error,
 // even where the batch's checksum does not reach.
-func TestRotBelowAnOpenLogIsNeverRead(t *testing.T) {
-	w := grown(t)
-	l, _, err := partition.Open(w.now, dir, w.cfg)
+func TestBitFlip_IsNeverServed(t *testing.T) {
+	w := newDamageFixture(t)
+	l, _, err := partition.Open(w.disk, dir, w.cfg)
 	require.NoError(t, err)
 	defer l.Close()
-	names, err := w.now.List(dir)
+	names, err := w.disk.List(dir)
 	require.NoError(t, err)
 	for _, name := range names {
 		if len(name) < 4 || name[len(name)-4:] != ".log" {
 			continue
 		}
-		f, err := w.now.Open(dir + "/" + name)
+		f, err := w.disk.Open(dir + "/" + name)
 		require.NoError(t, err)
 		defer f.Close()
 		size, err := f.Size()
@@ -56,10 +56,10 @@ func TestRotBelowAnOpenLogIsNeverRead(t *testing.T) {
 }
 
 // Compaction copies no batch whose leader epoch has changed on the disk, which the batch's
-// checksum does not show: the new batch would look sound, and be wrong for good.
+// CRC does not cover. Otherwise the copy would look valid, and stay wrong permanently.
 func TestCompactionDoesNotCopyARottedEpoch(t *testing.T) {
 	disk := vfs.NewMem(0)
-	l := segments(t, disk, list(batch("a=1"), batch("a=2")), list(batch("b=1"), batch("b=2")), list(batch("z=1")))
+	l := logWithSegments(t, disk, list(batch("a=1"), batch("a=2")), list(batch("b=1"), batch("b=2")), list(batch("z=1")))
 	defer l.Close()
 	f, err := disk.Open(firstLog)
 	require.NoError(t, err)

@@ -84,7 +84,7 @@ func (p *leaderEpochs) load() epochStarts {
 // store publishes e to readers if it differs from the current list.
 func (p *leaderEpochs) store(e epochStarts) {
 	if !slices.Equal(e, p.load()) {
-		changed := e // so that only a change allocates
+		changed := e // copy here, so that e escapes to the heap only when the list changes
 		p.list.Store(&changed)
 	}
 }

@@ -71,8 +71,9 @@ func (e epochStarts) expects(h record.Batch) bool {
 	return h.LeaderEpoch() == e.at(h.LastOffset())
 }
 
-// begun reports whether assign would change nothing.
-func (e epochStarts) begun(epoch int32, offset int64) bool {
+// hasBegun reports whether epoch is the latest one and began at or below offset, so that assign would change
+// nothing. It is also true for a negative epoch.
+func (e epochStarts) hasBegun(epoch int32, offset int64) bool {
 	n := len(e)
 	return epoch < 0 || n > 0 && e[n-1].Epoch == epoch && e[n-1].Offset <= offset
 }
@@ -80,7 +81,7 @@ func (e epochStarts) begun(epoch int32, offset int64) bool {
 // assign records that epoch begins at offset, and removes entries that contradict this. It
 // changes nothing if the epoch is the latest and has begun already.
 func (e epochStarts) assign(epoch int32, offset int64) epochStarts {
-	if e.begun(epoch, offset) {
+	if e.hasBegun(epoch, offset) {
 		return e
 	}
 	keep := len(e)
@@ -122,11 +123,11 @@ func (e epochStarts) followedBy(later epochStarts) epochStarts {
 	return e
 }
 
-// refinedBy merges e, the epochs found in the batches of a log with gaps, with kept, the epochs in the
+// mergeCheckpoint merges e, the epochs found in the batches of a log with gaps, with kept, the epochs in the
 // checkpoint. It normally returns kept, because an epoch began where the checkpoint says even if a
 // compaction has removed its first batches, or all of them. If a batch contradicts the checkpoint, it
 // returns e.
-func (e epochStarts) refinedBy(kept epochStarts) epochStarts {
+func (e epochStarts) mergeCheckpoint(kept epochStarts) epochStarts {
 	for _, s := range e {
 		if kept.at(s.Offset) != s.Epoch {
 			return e

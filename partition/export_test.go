@@ -9,20 +9,20 @@ func ProducerStates(l *Log) map[int64]string {
 	for id, p := range l.producers.byID {
 		all[id] = fmt.Sprint(p.epoch, p.last)
 		for i := max(0, p.n-batchesPerProducer); i < p.n; i++ {
-			all[id] += fmt.Sprint(" ", p.ring[i%batchesPerProducer])
+			all[id] += fmt.Sprint(" ", p.batches[i%batchesPerProducer])
 		}
 	}
 	return all
 }
 
-// CheckSnapshot reports whether b is a valid snapshot at an offset, and whether it proves
-// something about the log.
-func CheckSnapshot(b []byte, at int64) (ok, proof bool) {
+// CheckSnapshot reports whether b is a valid snapshot at an offset, and whether it has this package's
+// extension.
+func CheckSnapshot(b []byte, at int64) (ok, extended bool) {
 	s, ok := decodeSnapshot(b, at)
 	return ok, s.extended
 }
 
-// RecodeSnapshot decodes a snapshot and encodes it again, without our part if kafka is true.
+// RecodeSnapshot decodes a snapshot and encodes it again, without the extension if kafka is true.
 func RecodeSnapshot(b []byte, at int64, kafka bool) []byte {
 	s, ok := decodeSnapshot(b, at)
 	if !ok {
@@ -32,7 +32,7 @@ func RecodeSnapshot(b []byte, at int64, kafka bool) []byte {
 	return encodeSnapshot(s)
 }
 
-// SnapshotWithoutMarkers encodes a snapshot again in version 2 of our part.
+// SnapshotWithoutMarkers encodes a snapshot again with version 2 of the extension.
 func SnapshotWithoutMarkers(b []byte, at int64) []byte {
 	s, _ := decodeSnapshot(b, at)
 	s.markersEnd = 0

@@ -18,7 +18,7 @@ import (
 )
 
 // The files of a log have Kafka's formats: any tool that knows those can read ours.
-func TestFilesAreKafkas(t *testing.T) {
+func TestFiles_UseKafkaFormat(t *testing.T) {
 	disk := vfs.NewMem(1)
 	l := open(t, disk, partition.Config{SegmentBytes: 2000, IndexIntervalBytes: 300})
 	var want []string

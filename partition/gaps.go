@@ -14,16 +14,16 @@ import (
 // the two cases.
 const gapFile = "offset-gaps"
 
-// ownGaps is the content of gapFile if only this package has compacted the log, so that the batches
+// ownGapFileContent is the content of gapFile if only this package has compacted the log, so that the batches
 // still show where each epoch began. The gapFile that a user adds to a log that Kafka has compacted
 // may have any other content.
-const ownGaps = "version: 1\n"
+const ownGapFileContent = "version: 1\n"
 
 // offsetGaps says whether offsets may be missing between the batches of a log.
 type offsetGaps struct {
-	dir     *directory
-	allowed atomic.Bool
-	own     bool // Open found gapFile with our own content; see the constant ownGaps
+	dir        *directory
+	allowed    atomic.Bool
+	ownContent bool // Open found gapFile with the content ownGapFileContent
 }
 
 // read finds out whether offsets may be missing.
@@ -33,7 +33,7 @@ func (g *offsetGaps) read() error {
 		return g.dir.storageError("read "+gapFile, err)
 	}
 	g.allowed.Store(b != nil)
-	g.own = string(b) == ownGaps
+	g.ownContent = string(b) == ownGapFileContent
 	return nil
 }
 
@@ -43,7 +43,7 @@ func (g *offsetGaps) allow(active *segment.Segment) error {
 	if g.allowed.Load() {
 		return nil
 	}
-	if err := vfs.WriteFileSynced(g.dir.fs, path.Join(g.dir.path, gapFile), []byte(ownGaps)); err != nil {
+	if err := vfs.WriteFileSynced(g.dir.fs, path.Join(g.dir.path, gapFile), []byte(ownGapFileContent)); err != nil {
 		return err
 	}
 	g.allowed.Store(true)

@@ -18,7 +18,7 @@ import (
 )
 
 // A leader and a follower append after what Kafka wrote, and all of it is there after a restart.
-func TestKafkasLogsGoOn(t *testing.T) {
+func TestKafkasLogs_AcceptAppends(t *testing.T) {
 	forEachKafkaLog(t, func(t *testing.T, disk vfs.FS, k kafkaLog) {
 		l := k.open(t, disk)
 		var spec batchtest.Spec

@@ -52,8 +52,8 @@ func text(b []byte) *string {
 	return &s
 }
 
-// The files contain all the cases that they are there for.
-func TestKafkasFilesHaveEverything(t *testing.T) {
+// The files in testdata cover every kind of file, batch and record that they are meant to.
+func TestKafkasFiles_CoverAllCases(t *testing.T) {
 	seen := map[string]int{}
 	forEachKafkaLog(t, func(t *testing.T, disk vfs.FS, k kafkaLog) {
 		names, err := disk.List(dir)

@@ -20,8 +20,8 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// kafkaFiles is the directory with files that Apache Kafka wrote, and with what Kafka said of
-// them. Its README tells how they were made.
+// kafkaFiles is the directory with files that Apache Kafka wrote, and with the results that Kafka
+// returned for them. Its README describes how they were made.
 const kafkaFiles = "testdata/kafka-4.1"
 
 // kafkaLog is a log that Kafka wrote, as Kafka described it.
@@ -96,8 +96,8 @@ func forEachKafkaLog(t *testing.T, test func(t *testing.T, disk vfs.FS, k kafkaL
 	}
 }
 
-// copyTo copies the log's files into dir. Kafka's files do not say that offsets are missing, so
-// whoever takes them over has to.
+// copyTo copies the log's files into dir. Kafka's files do not record that offsets are missing, so
+// copyTo adds an offset-gaps file to a compacted log.
 func (k *kafkaLog) copyTo(t *testing.T, disk vfs.FS) {
 	t.Helper()
 	require.NoError(t, disk.MkdirAll(dir))
@@ -169,7 +169,7 @@ func (k *kafkaLog) recordsOf(t *testing.T, l *partition.Log) (records []kafkaRec
 	return records
 }
 
-// The first record since a time, and the newest record, are those that Kafka named.
+// Searches for a timestamp and for the maximum timestamp return the same records as Kafka did.
 func TestKafkasTimesAreFound(t *testing.T) {
 	forEachKafkaLog(t, func(t *testing.T, disk vfs.FS, k kafkaLog) {
 		l := k.open(t, disk)
@@ -202,13 +202,13 @@ func TestKafkasEpochsAreKnown(t *testing.T) {
 	})
 }
 
-// A producer can go on after the last batch that Kafka got from it, and nowhere else.
-func TestKafkasProducersGoOn(t *testing.T) {
-	told := 0
+// A producer can continue only at the sequence number after the last batch that Kafka got from it.
+func TestKafkasProducers_ContinueTheirSequences(t *testing.T) {
+	checked := 0
 	forEachKafkaLog(t, func(t *testing.T, disk vfs.FS, k kafkaLog) {
 		l := k.open(t, disk)
 		for _, p := range k.Producers {
-			told++
+			checked++
 			send := func(epoch int16, sequence int32) error {
 				spec := batchtest.Spec{Producer: &batchtest.Producer{ID: p.ID, Epoch: epoch, Sequence: sequence}, Records: batchtest.Values("v")}
 				spec.Records[0].Key, spec.Transactional = []byte("k"), p.Transaction >= 0
@@ -223,5 +223,5 @@ func TestKafkasProducersGoOn(t *testing.T) {
 			require.ErrorIs(t, send(p.Epoch, p.Sequence+3), metadata.ErrOutOfOrderSequenceNumber)
 		}
 	})
-	require.Greater(t, told, 2*30)
+	require.Greater(t, checked, 2*30)
 }

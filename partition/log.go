@@ -27,7 +27,7 @@ type Log struct {
 
 	transactional atomic.Bool // the log has seen a transaction; until then readers need not consult the producer state
 
-	closed         bool           // only for the holder of the writer's lock
+	closed         bool           // guarded by the writer's lock
 	compactionLock compactionLock // lets one compaction run at a time
 }
 
@@ -81,7 +81,7 @@ func (l *Log) Size() int64 {
 // makes that durable. It fails with ErrFencedLeaderEpoch if the log holds records of a newer epoch.
 func (l *Log) StartEpoch(epoch int32) error {
 	defer l.logEnd.lockWriter()()
-	if err := l.logEnd.ready(); err != nil {
+	if err := l.logEnd.checkAndFlush(); err != nil {
 		return err
 	}
 	if latest := l.LatestEpoch(); epoch < latest {
@@ -145,7 +145,7 @@ func (l *Log) roll(base int64) error {
 	list := l.view.list()
 	grown := append(list[:len(list):len(list)], s)
 	l.view.segments.Store(&grown)
-	l.logEnd.move(l.view.end.Load(), s.End(), s)
+	l.logEnd.moveTo(l.view.end.Load(), s.End(), s)
 	return nil
 }
 

@@ -39,7 +39,7 @@ type logEnd struct {
 
 // endPosition describes the end of a log at one moment.
 type endPosition struct {
-	number  uint64 // of the last append, counted since Open
+	number  uint64 // number of the last append, counted since Open
 	next    int64  // the log end offset
 	fileEnd segment.Milestone
 	active  *segment.Segment
@@ -59,9 +59,9 @@ func (t *logEnd) begin(end, recoveryPoint int64, active *segment.Segment) {
 	t.durable = max(active.Base, recoveryPoint)
 }
 
-// move sets where the next append goes, after a roll or a truncation. Everything that was written must
+// moveTo sets where the next append goes, after a roll or a truncation. Everything that was written must
 // be visible, and the caller holds the writer's lock.
-func (t *logEnd) move(next int64, fileEnd segment.Milestone, active *segment.Segment) {
+func (t *logEnd) moveTo(next int64, fileEnd segment.Milestone, active *segment.Segment) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.tail.drop()
@@ -76,17 +76,17 @@ func (t *logEnd) flushedLocked(flush int64) bool {
 	return t.visible == t.written.number && !t.needsSyncLocked(flush)
 }
 
-// wroteLocked records that everything up to w is written, and makes it visible unless a sync is pending.
+// markWrittenLocked records that everything up to w is written, and makes it visible unless a sync is pending.
 // The caller holds the writer's lock.
-func (t *logEnd) wroteLocked(w endPosition) {
+func (t *logEnd) markWrittenLocked(w endPosition) {
 	t.written = w
 	if !t.needsSyncLocked(t.cfg.Load().FlushMessages) {
 		t.publishLocked(t.written)
 	}
 }
 
-// synced records that a sync has covered everything written up to w, and makes those batches visible.
-func (t *logEnd) synced(w endPosition) {
+// markSynced records that a sync has covered everything written up to w, and makes those batches visible.
+func (t *logEnd) markSynced(w endPosition) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.durable = max(t.durable, w.next)
@@ -149,7 +149,7 @@ func (t *logEnd) syncLocked() error {
 	if err := t.dir.syncEntries(); err != nil {
 		return err
 	}
-	t.synced(w)
+	t.markSynced(w)
 	return nil
 }
 
@@ -159,7 +159,7 @@ func (t *logEnd) syncLocked() error {
 func (t *logEnd) writeHeaderChecksum(s *segment.Segment, end int64, gaps bool) error {
 	defer t.lockSync()()
 	if err := s.WriteMilestone(end, gaps); err != nil {
-		return t.dir.fail("write a milestone", err)
+		return t.dir.fail("write a header checksum", err)
 	}
 	return t.dir.usable()
 }
@@ -189,7 +189,7 @@ func (t *logEnd) awaitSynced(number uint64) error {
 // flush implements Log.Flush.
 func (t *logEnd) flush() error {
 	t.mu.Lock()
-	err := t.writeLocked(t.staged.number)
+	err := t.awaitWriteLocked(t.staged.number)
 	flushed := t.flushedLocked(t.cfg.Load().FlushMessages)
 	t.mu.Unlock()
 	if flushed || err != nil {
@@ -198,9 +198,9 @@ func (t *logEnd) flush() error {
 	return t.sync()
 }
 
-// ready prepares an operation other than an append: it checks that the log is usable, and flushes it.
+// checkAndFlush prepares an operation other than an append: it checks that the log is usable, and flushes it.
 // Afterwards everything written is visible, and that stays true while the writer's lock is held.
-func (t *logEnd) ready() error {
+func (t *logEnd) checkAndFlush() error {
 	if err := t.dir.usable(); err != nil {
 		return err
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// Syncs are owed, one of them under way and one waiting for it, while something else is done to
-// the log. All waiters get an answer, and what is owed is synced before anything is cut off.
-func TestALogThatOwesASync(t *testing.T) {
+// Another operation runs on the log while one sync is running and a second one is pending. All
+// waiters return, and the pending batches are synced before anything is truncated.
+func TestPendingSync_WithOtherOperations(t *testing.T) {
 	for name, c := range map[string]struct {
 		do     func(l *partition.Log) error
 		want   []string
@@ -30,12 +30,12 @@ func TestALogThatOwesASync(t *testing.T) {
 		"flush":           {(*partition.Log).Flush, []string{"a", "b", "c"}, nil, 2},
 		"a new epoch":     {func(l *partition.Log) error { return l.StartEpoch(3) }, []string{"a", "b", "c"}, nil, 2},
 		"truncate":        {func(l *partition.Log) error { _, err := l.Truncate(1); return err }, []string{"a"}, nil, 3},
-		"truncate it all": {func(l *partition.Log) error { _, err := l.Truncate(0); return err }, nil, nil, 4}, // a milestone goes too
+		"truncate it all": {func(l *partition.Log) error { _, err := l.Truncate(0); return err }, nil, nil, 4}, // also removes a header checksum
 		"reset":           {func(l *partition.Log) error { return l.Reset(0) }, nil, nil, 3},
 		"retain": {func(l *partition.Log) error {
 			removed, err := l.Retain(now, 0, partition.Retention{Delete: true, Bytes: 0})
 			if removed > 0 {
-				err = fmt.Errorf("%d segments removed that nobody had committed", removed)
+				err = fmt.Errorf("%d uncommitted segments were removed", removed)
 			}
 			return err
 		}, []string{"a", "b", "c"}, nil, 2},
@@ -52,7 +52,7 @@ func TestALogThatOwesASync(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				disk := slowSync(vfs.NewMem(1))
-				cfg := partition.Config{FlushMessages: 1, SegmentBytes: 3*one + 10}
+				cfg := partition.Config{FlushMessages: 1, SegmentBytes: 3*oneBatchSize + 10}
 				l := open(t, disk, cfg)
 				var waiters sync.WaitGroup
 				for i, v := range []string{"a", "b", "c"} {
@@ -85,12 +85,12 @@ func TestALogThatOwesASync(t *testing.T) {
 	}
 }
 
-// TestOwedSyncsAgainstModel appends, waits or does not, and does everything else that can be done
-// to a log, with crashes of both kinds in between. What was acked is there, and a power loss
-// takes less than flush.messages of what was shown.
-func TestOwedSyncsAgainstModel(t *testing.T) {
+// TestPendingSyncsAgainstModel appends with and without waiting for the sync, mixed with all other
+// operations on a log, process crashes and power losses. Acknowledged batches must be visible, and a power
+// loss must lose fewer than flush.messages of the visible offsets.
+func TestPendingSyncsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &owing{
+		m := &syncModel{
 			disk: vfs.NewMem(rapid.Uint64Range(0, 1000).Draw(t, "seed")),
 			cfg: partition.Config{
 				SegmentBytes:       rapid.IntRange(100, 600).Draw(t, "segment"),
@@ -105,8 +105,8 @@ func TestOwedSyncsAgainstModel(t *testing.T) {
 			"append on": m.append,
 			"await":     m.await,
 			"sync":      m.sync,
-			"settle":    m.settle,
-			"epoch":     func(t *rapid.T) { m.epoch++; require.NoError(t, m.log.StartEpoch(m.epoch)); m.settled(t) },
+			"settle":    m.flush,
+			"epoch":     func(t *rapid.T) { m.epoch++; require.NoError(t, m.log.StartEpoch(m.epoch)); m.checkFlushed(t) },
 			"follow":    m.follow,
 			"truncate":  m.truncate,
 			"reset":     m.reset,
@@ -118,8 +118,8 @@ func TestOwedSyncsAgainstModel(t *testing.T) {
 	})
 }
 
-// owing is a log whose batches may be waiting for their sync.
-type owing struct {
+// A syncModel models a log whose batches may be waiting for their sync.
+type syncModel struct {
 	disk *vfs.Mem
 	cfg  partition.Config
 	log  *partition.Log
@@ -129,25 +129,25 @@ type owing struct {
 	waits   []partition.AppendInfo
 	acked   int64 // the offset after what was acked
 	safe    int64 // the offset after what was synced, as far as the model knows
-	exact   bool  // nothing was shown while flush.messages did not apply
+	exact   bool  // flush.messages has applied to every visible batch
 	epoch   int32
 	next    int // the next value
 }
 
-func (m *owing) end() int64 {
+func (m *syncModel) end() int64 {
 	if n := len(m.batches); n > 0 {
 		return m.batches[n-1].NextOffset()
 	}
 	return m.base
 }
 
-func (m *owing) open(t *rapid.T) {
+func (m *syncModel) open(t *rapid.T) {
 	l, _, err := partition.Open(m.disk, dir, m.cfg)
 	require.NoError(t, err)
 	m.log, m.waits = l, nil
 }
 
-func (m *owing) batch(t *rapid.T) record.Batch {
+func (m *syncModel) batch(t *rapid.T) record.Batch {
 	var values []string
 	for range rapid.IntRange(1, 3).Draw(t, "records") {
 		m.next++
@@ -156,7 +156,7 @@ func (m *owing) batch(t *rapid.T) record.Batch {
 	return batchtest.At(m.end(), m.epoch, values...)
 }
 
-func (m *owing) append(t *rapid.T) {
+func (m *syncModel) append(t *rapid.T) {
 	b := m.batch(t)
 	info, err := m.log.AppendAsLeader(b, m.epoch, now)
 	require.NoError(t, err)
@@ -170,12 +170,12 @@ func (m *owing) append(t *rapid.T) {
 }
 
 // ack is called when the newest batch is acknowledged.
-func (m *owing) ack(t *rapid.T) {
+func (m *syncModel) ack(t *rapid.T) {
 	m.acked = m.end()
 	require.Equal(t, m.end(), m.log.LogEndOffset())
 }
 
-func (m *owing) await(t *rapid.T) {
+func (m *syncModel) await(t *rapid.T) {
 	if len(m.waits) == 0 {
 		return
 	}
@@ -186,18 +186,18 @@ func (m *owing) await(t *rapid.T) {
 	}
 }
 
-func (m *owing) sync(t *rapid.T) {
+func (m *syncModel) sync(t *rapid.T) {
 	require.NoError(t, m.log.Sync())
-	m.settled(t)
+	m.checkFlushed(t)
 	m.safe = m.end()
 }
 
-func (m *owing) settle(t *rapid.T) {
+func (m *syncModel) flush(t *rapid.T) {
 	require.NoError(t, m.log.Flush())
-	m.settled(t)
+	m.checkFlushed(t)
 }
 
-func (m *owing) settled(t *rapid.T) {
+func (m *syncModel) checkFlushed(t *rapid.T) {
 	require.Equal(t, m.end(), m.log.LogEndOffset())
 	m.exact = true
 	for _, w := range m.waits {
@@ -206,7 +206,7 @@ func (m *owing) settled(t *rapid.T) {
 	m.waits = nil
 }
 
-func (m *owing) follow(t *rapid.T) {
+func (m *syncModel) follow(t *rapid.T) {
 	var all []byte
 	for range rapid.IntRange(1, 6).Draw(t, "batches") {
 		b := m.batch(t)
@@ -218,75 +218,75 @@ func (m *owing) follow(t *rapid.T) {
 	m.ack(t)
 }
 
-func (m *owing) truncate(t *rapid.T) {
+func (m *syncModel) truncate(t *rapid.T) {
 	to := rapid.Int64Range(m.base, m.end()+1).Draw(t, "to")
 	from, err := m.log.Truncate(to)
 	require.NoError(t, err)
-	require.Equal(t, m.end(), from, "what was owed is paid first")
+	require.Equal(t, m.end(), from, "the pending sync completes first")
 	cut := false
 	for m.end() > to {
 		m.batches, cut = m.batches[:len(m.batches)-1], true
 	}
-	m.settled(t)
+	m.checkFlushed(t)
 	m.acked, m.safe = min(m.acked, m.end()), min(m.safe, m.end())
 	if cut {
 		m.safe = m.end()
 	}
 }
 
-func (m *owing) reset(t *rapid.T) {
+func (m *syncModel) reset(t *rapid.T) {
 	m.base = rapid.Int64Range(0, m.end()+5).Draw(t, "offset")
 	require.NoError(t, m.log.Reset(m.base))
 	m.batches, m.acked, m.safe = nil, m.base, m.base
-	m.settled(t)
+	m.checkFlushed(t)
 }
 
-// configure raises flush.messages for a moment in which nobody appends.
-func (m *owing) configure(t *rapid.T) {
+// configure briefly raises flush.messages, without appending in between.
+func (m *syncModel) configure(t *rapid.T) {
 	if m.cfg.FlushMessages == 1 {
 		m.log.SetConfig(partition.Config{SegmentBytes: m.cfg.SegmentBytes})
-		m.settle(t)
+		m.flush(t)
 		m.log.SetConfig(m.cfg)
 		m.exact = false
 	}
 }
 
-func (m *owing) crash(t *rapid.T) {
+func (m *syncModel) crash(t *rapid.T) {
 	require.NoError(t, m.log.Close())
 	m.open(t)
 	m.exact = false
 	require.Equal(t, m.end(), m.log.LogEndOffset(), "all that was written")
 	if rapid.Bool().Draw(t, "a new role") {
-		m.settle(t)
+		m.flush(t)
 	}
 }
 
-func (m *owing) powerLoss(t *rapid.T) {
-	shown := m.log.LogEndOffset()
+func (m *syncModel) powerLoss(t *rapid.T) {
+	visible := m.log.LogEndOffset()
 	m.disk.PowerLoss()
 	_ = m.log.Close()
 	m.open(t)
 	end, safe := m.log.LogEndOffset(), m.safe
 	if m.exact && m.cfg.FlushMessages < math.MaxInt64 {
-		safe = max(safe, shown-m.cfg.FlushMessages+1)
+		safe = max(safe, visible-m.cfg.FlushMessages+1)
 	}
 	require.GreaterOrEqual(t, end, safe)
 	for m.end() > end {
 		m.batches = m.batches[:len(m.batches)-1]
 	}
-	require.Equal(t, end, m.end(), "a batch is there or not")
+	require.Equal(t, end, m.end(), "the log ends at a batch boundary")
 	m.acked, m.safe, m.exact = min(m.acked, end), end, true
 }
 
-func (m *owing) check(t *rapid.T) {
-	shown := m.log.LogEndOffset()
-	require.LessOrEqual(t, m.acked, shown)
-	require.LessOrEqual(t, shown, m.end())
+func (m *syncModel) check(t *rapid.T) {
+	visible := m.log.LogEndOffset()
+	require.LessOrEqual(t, m.acked, visible)
+	require.LessOrEqual(t, visible, m.end())
 	got, err := m.log.Read(nil, m.log.LogStartOffset(), math.MaxInt64, 1<<20, true)
 	require.NoError(t, err)
 	size := int64(0)
 	for _, b := range m.batches {
-		if b.NextOffset() > shown {
+		if b.NextOffset() > visible {
 			break
 		}
 		require.Equal(t, []byte(b), got[size:size+b.Size()])

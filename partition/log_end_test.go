@@ -21,7 +21,7 @@ import (
 
 var syncEach = partition.Config{FlushMessages: 1}
 
-// A syncedFS counts the syncs of files with batches, and calls before ahead of each.
+// A syncedFS counts the syncs of .log files, and calls the hook `before` first for each one.
 type syncedFS struct {
 	vfs.FS
 	before func() error
@@ -68,7 +68,7 @@ func TestProducersShareSyncs(t *testing.T) {
 		for p := range producers {
 			all.Go(func() {
 				for i := range rounds {
-					info, err := appendWhole(l, batchtest.NewBatch(fmt.Sprint(p, "-", i)), 0)
+					info, err := appendAndSync(l, batchtest.NewBatch(fmt.Sprint(p, "-", i)), 0)
 					if err != nil || info.LastOffset >= l.LogEndOffset() {
 						t.Errorf("acked %d, end %d: %v", info.LastOffset, l.LogEndOffset(), err)
 					}
@@ -82,11 +82,11 @@ func TestProducersShareSyncs(t *testing.T) {
 	})
 }
 
-// Nobody sees what no sync has covered yet, though more can be written after it.
-func TestNothingIsShownBeforeItsSync(t *testing.T) {
+// Readers do not see a batch until a sync has covered it, though further batches can be written meanwhile.
+func TestBatch_InvisibleUntilSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		let := make(chan struct{})
-		disk := &syncedFS{FS: vfs.NewMem(1), before: func() error { <-let; return nil }}
+		release := make(chan struct{})
+		disk := &syncedFS{FS: vfs.NewMem(1), before: func() error { <-release; return nil }}
 		l := open(t, disk, syncEach)
 		var acked atomic.Int64
 		producer := batchtest.Spec{Producer: &batchtest.Producer{ID: 7}, Records: []batchtest.Record{{Value: []byte("a")}}}
@@ -102,7 +102,7 @@ func TestNothingIsShownBeforeItsSync(t *testing.T) {
 			synctest.Wait()
 			return info
 		}
-		see := func(want ...string) {
+		requireVisible := func(want ...string) {
 			t.Helper()
 			synctest.Wait()
 			require.Equal(t, want, values(t, l, 0))
@@ -118,14 +118,14 @@ func TestNothingIsShownBeforeItsSync(t *testing.T) {
 		require.True(t, again.Duplicate, "sent again, it waits like its original")
 		write(batchtest.NewBatch("b"))
 		write(batchtest.NewBatch("c"))
-		see()
+		requireVisible()
 		require.Zero(t, acked.Load())
-		let <- struct{}{}
-		see("a")
+		release <- struct{}{}
+		requireVisible("a")
 		require.EqualValues(t, 2, acked.Load(), "the first and its duplicate")
 		require.EqualValues(t, 2, disk.syncs.Load())
-		let <- struct{}{}
-		see("a", "b", "c")
+		release <- struct{}{}
+		requireVisible("a", "b", "c")
 		require.EqualValues(t, 4, acked.Load())
 		done, err := l.AppendAsLeader(producer.Bytes(), 0, now)
 		require.NoError(t, err)
@@ -134,25 +134,25 @@ func TestNothingIsShownBeforeItsSync(t *testing.T) {
 	})
 }
 
-// flush.messages=3: batches are shown as soon as they are written, except for the third one that
-// is not synced, and all after it. These are shown once a sync has covered the third.
-func TestEveryNthAppendOwesASync(t *testing.T) {
+// With flush.messages=3, batches are visible as soon as they are written, except for the third unsynced
+// one and all after it. These become visible once a sync has covered the third.
+func TestFlushMessages_EveryNthAppendNeedsSync(t *testing.T) {
 	disk := slowSync(vfs.NewMem(0))
 	l := open(t, disk, partition.Config{FlushMessages: 3})
-	var owed []partition.AppendInfo
+	var pending []partition.AppendInfo
 	for i, c := range []struct {
-		shown int64
-		owes  bool
+		visible   int64
+		needsSync bool
 	}{{1, false}, {2, false}, {2, true}, {2, true}} {
 		info, err := l.AppendAsLeader(batchtest.NewBatch(fmt.Sprint(i)), 0, now)
 		require.NoError(t, err)
-		require.Equal(t, c.owes, info.SyncOwed(), i)
-		require.Equal(t, c.shown, l.LogEndOffset(), i)
-		owed = append(owed, info)
+		require.Equal(t, c.needsSync, info.SyncOwed(), i)
+		require.Equal(t, c.visible, l.LogEndOffset(), i)
+		pending = append(pending, info)
 	}
-	require.NoError(t, l.AwaitSynced(owed[2]))
+	require.NoError(t, l.AwaitSynced(pending[2]))
 	require.EqualValues(t, 4, l.LogEndOffset())
-	for _, info := range owed {
+	for _, info := range pending {
 		require.NoError(t, l.AwaitSynced(info))
 	}
 	require.EqualValues(t, 1, disk.syncs.Load())
@@ -163,8 +163,8 @@ func TestEveryNthAppendOwesASync(t *testing.T) {
 	require.EqualValues(t, 2, disk.syncs.Load())
 }
 
-// A sync that returns late takes back nothing that was shown meanwhile.
-func TestWhatWasShownStaysShown(t *testing.T) {
+// A sync that returns late does not hide batches that became visible meanwhile.
+func TestSlowSync_KeepsVisibleBatchesVisible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, slowSync(vfs.NewMem(1)), partition.Config{FlushMessages: 3})
 		appendTo(t, l, 0, "a")
@@ -187,9 +187,9 @@ func TestWhatWasShownStaysShown(t *testing.T) {
 	})
 }
 
-// Retention first settles the log. Otherwise it would count batches that are not shown yet as
+// Retention first flushes the log. Otherwise it would count batches that are not visible yet as
 // part of the old ones.
-func TestRetentionKeepsWhatOwesASync(t *testing.T) {
+func TestRetention_KeepsBatchesWithPendingSync(t *testing.T) {
 	l := open(t, vfs.NewMem(1), syncEach)
 	appendTo(t, l, 0, "a")
 	_, err := l.AppendAsLeader(batchtest.NewBatch("b"), 0, now)
@@ -198,7 +198,7 @@ func TestRetentionKeepsWhatOwesASync(t *testing.T) {
 	require.Equal(t, []string{"a", "b"}, values(t, l, 0))
 }
 
-// A sync that fails fails all who wait for it, and is not retried.
+// A failed sync returns its error to all waiting appenders, and is not retried.
 func TestAFailedSyncFailsAllWhoWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := slowSync(vfs.NewMem(1))
@@ -209,7 +209,7 @@ func TestAFailedSyncFailsAllWhoWait(t *testing.T) {
 		var all sync.WaitGroup
 		for range 64 {
 			all.Go(func() {
-				if _, err := appendWhole(l, batchtest.NewBatch("b"), 0); !errors.Is(err, metadata.ErrStorage) {
+				if _, err := appendAndSync(l, batchtest.NewBatch("b"), 0); !errors.Is(err, metadata.ErrStorage) {
 					t.Errorf("%v", err)
 				}
 			})
@@ -221,7 +221,7 @@ func TestAFailedSyncFailsAllWhoWait(t *testing.T) {
 	})
 }
 
-// flush.ms: a sync that takes long delays no append that owes none.
+// A slow periodic sync (flush.ms) does not delay appends that need no sync.
 func TestAppendsGoOnDuringASync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
@@ -247,7 +247,7 @@ func TestAppendsGoOnDuringASync(t *testing.T) {
 	})
 }
 
-// When a follower's append has returned, it tells its leader how far it is.
+// A follower reports its log end offset to the leader once its append returns, so the append must wait for the sync.
 func TestAFollowersAppendWaitsForItsSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem(0)
@@ -266,9 +266,9 @@ func TestAFollowersAppendWaitsForItsSync(t *testing.T) {
 	})
 }
 
-// A process may die between a write and its sync. Its successor shows what was written, and must
-// not tell anybody of it before it is synced.
-func TestWhatACrashLeftIsSettled(t *testing.T) {
+// A process may crash between a write and its sync. After the restart those batches are visible, so
+// Flush must sync them before the replica reports them to others.
+func TestFlush_SyncsRecoveredBatches(t *testing.T) {
 	disk := vfs.NewMem(0)
 	l := open(t, disk, syncEach)
 	_, err := l.AppendAsLeader(batchtest.NewBatch("a"), 0, now)

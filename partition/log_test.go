@@ -46,13 +46,13 @@ func reopen(t testing.TB, l *partition.Log, disk vfs.FS, cfg partition.Config) (
 
 func appendTo(t testing.TB, l *partition.Log, epoch int32, values ...string) partition.AppendInfo {
 	t.Helper()
-	info, err := appendWhole(l, batchtest.NewBatch(values...), epoch)
+	info, err := appendAndSync(l, batchtest.NewBatch(values...), epoch)
 	require.NoError(t, err)
 	return info
 }
 
-// appendWhole appends a batch and waits for the sync, if one is owed.
-func appendWhole(l *partition.Log, batch []byte, epoch int32) (partition.AppendInfo, error) {
+// appendAndSync appends a batch and waits for the sync, if one is pending.
+func appendAndSync(l *partition.Log, batch []byte, epoch int32) (partition.AppendInfo, error) {
 	info, err := l.AppendAsLeader(batch, epoch, now)
 	if err == nil {
 		err = l.AwaitSynced(info)
@@ -84,7 +84,7 @@ func decode(t testing.TB, b []byte) (values []string) {
 		}
 		b = b[len(batch):]
 	}
-	require.Empty(t, b, "bytes that are no whole batch")
+	require.Empty(t, b, "trailing bytes are not a whole batch")
 	return values
 }
 
@@ -116,7 +116,7 @@ func TestFollowerHoldsTheSameBytes(t *testing.T) {
 	cutOff := len(all) - 5
 	info, err := follower.AppendAsFollower(all[:cutOff], 2)
 	require.NoError(t, err)
-	require.Equal(t, [3]int64{0, 18, 19}, [3]int64{info.BaseOffset, info.LastOffset, int64(info.Records)}, "the batch that is cut off waits")
+	require.Equal(t, [3]int64{0, 18, 19}, [3]int64{info.BaseOffset, info.LastOffset, int64(info.Records)}, "the incomplete batch is skipped")
 	rest, err := leader.Read(nil, follower.LogEndOffset(), 20, 1<<20, true)
 	require.NoError(t, err)
 	_, err = follower.AppendAsFollower(rest, 2)
@@ -129,7 +129,7 @@ func TestFollowerHoldsTheSameBytes(t *testing.T) {
 	require.Equal(t, []partition.EpochStart{{Epoch: 0, Offset: 0}, {Epoch: 1, Offset: 7}, {Epoch: 2, Offset: 14}}, follower.Epochs())
 }
 
-func TestFollowerRefuses(t *testing.T) {
+func TestFollower_RejectsInvalidBatches(t *testing.T) {
 	damaged := batchtest.At(2, 1, "c")
 	damaged[len(damaged)-2] ^= 1
 	garbage := slices.Repeat([]byte{0xff}, 100)
@@ -161,7 +161,7 @@ func TestFollowerLeavesOutNewerEpochs(t *testing.T) {
 	require.Equal(t, [3]int64{1, 0, 0}, [3]int64{info.BaseOffset, info.LastOffset, int64(info.Records)}, "nothing")
 }
 
-// Even if the topic is not compacted any more, or not yet as far as this follower knows.
+// A follower accepts gaps even if the topic is no longer compacted, or the follower does not know yet that it is.
 func TestFollowersOfCompactedLogsHaveGaps(t *testing.T) {
 	disk := vfs.NewMem(1)
 	l := open(t, disk, partition.Config{})
@@ -278,7 +278,7 @@ func TestWithoutFlushOnlyAProcessCrashIsSurvived(t *testing.T) {
 	require.Equal(t, partition.Recovery{LogEndOffset: 1}, found)
 }
 
-func TestABrokenDiskEndsTheWriting(t *testing.T) {
+func TestDiskFailure_StopsAllWrites(t *testing.T) {
 	for name, break_ := range map[string]func(*vfs.Faults) func(){
 		"full":      (*vfs.Faults).Full,
 		"torn":      func(f *vfs.Faults) func() { return f.ShortWrite("*.log", 30) },
@@ -293,9 +293,9 @@ func TestABrokenDiskEndsTheWriting(t *testing.T) {
 			l := open(t, vfs.WithFaults(disk, &faults), cfg)
 			appendTo(t, l, 0, "a")
 			heal := break_(&faults)
-			_, err := appendWhole(l, batchtest.NewBatch("b"), 1)
+			_, err := appendAndSync(l, batchtest.NewBatch("b"), 1)
 			require.ErrorIs(t, err, metadata.ErrStorage)
-			require.EqualValues(t, 1, l.LogEndOffset(), "what may not be on disk is not shown")
+			require.EqualValues(t, 1, l.LogEndOffset(), "a batch that may not be on disk is not visible")
 			heal()
 			_, err = l.AppendAsLeader(batchtest.NewBatch("c"), 1, now)
 			require.ErrorIs(t, err, metadata.ErrStorage, "never tried again")
@@ -321,7 +321,7 @@ func TestAnEndedIncarnationWritesNothingMore(t *testing.T) {
 	require.Equal(t, []string{"a"}, values(t, l, 0))
 }
 
-func TestAClosedLogSaysSo(t *testing.T) {
+func TestClosedLog_ReturnsErrClosed(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{})
 	appendTo(t, l, 0, "a")
 	require.NoError(t, l.Close())
@@ -353,7 +353,7 @@ func TestTopicID(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, got)
 
-	for at := range b { // whichever bit flips, nobody takes the log for another topic's
+	for at := range b { // whichever byte is changed, the file never yields another topic's id as verified
 		b[at] ^= 1
 		require.NoError(t, vfs.WriteFileSynced(disk, dir+"/partition.metadata", b))
 		got, sure, err := partition.ReadTopicID(disk, dir)

@@ -51,5 +51,5 @@ func TestLogsShareTheirDecompressors(t *testing.T) {
 	}
 	shared, own := allocated(new(partition.Commons)), allocated(nil)
 	t.Logf("bytes for each log: %d shared, %d alone", shared, own)
-	require.Less(t, shared+size/2, own) // under the race detector, pools forget a quarter
+	require.Less(t, shared+size/2, own) // under the race detector, sync.Pool drops a quarter of its items
 }

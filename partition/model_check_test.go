@@ -33,11 +33,11 @@ func (m *model) read(t *rapid.T) {
 	if !ok {
 		return
 	}
-	require.True(t, bytes.HasPrefix(want, slab.AppendTo(nil, lent)), "something else is lent than read")
+	require.True(t, bytes.HasPrefix(want, slab.AppendTo(nil, lent)), "Lend and Read return different bytes")
 	require.Equal(t, len(want) == 0, len(lent) == 0)
 	for _, span := range lent {
 		require.True(t, span.Shared())
-		m.lent = append(m.lent, lending{span, string(span.Bytes())})
+		m.lent = append(m.lent, lentSpan{span, string(span.Bytes())})
 	}
 }
 
@@ -49,7 +49,7 @@ func (m *model) check(t *rapid.T) {
 	}
 	m.checkRecords(t)
 	for _, l := range m.lent {
-		require.True(t, string(l.span.Bytes()) == l.was, "who borrowed sees a change")
+		require.True(t, string(l.span.Bytes()) == l.was, "a lent span has changed")
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// This file holds the ways in which the log of TestLogAgainstModel goes down and comes back.
+// This file holds the crashes, shutdowns and restarts of TestLogAgainstModel.
 
 // crash ends the process and does nothing else.
 func (m *model) crash(t *rapid.T) {
@@ -34,7 +34,7 @@ func (m *model) reopened() {
 	}
 }
 
-// stop ends the process in good order.
+// stop shuts the log down cleanly and reopens it.
 func (m *model) stop(t *rapid.T) {
 	require.NoError(t, m.log.Checkpoint(now))
 	m.durable = m.end
@@ -48,12 +48,12 @@ func (m *model) powerLoss(t *rapid.T) {
 	m.disk.PowerLoss()
 	_ = m.log.Close()
 	m.open(t)
-	m.lost(t, m.durable)
+	m.checkAfterLoss(t, m.durable)
 }
 
-// lost adopts the state of a log that has lost something. The log must hold a prefix of what was
-// appended, with everything that was to survive.
-func (m *model) lost(t *rapid.T, survives int64) {
+// checkAfterLoss updates the model from a log that has lost data. The log must hold a prefix of what was
+// appended, at least up to the offset survives.
+func (m *model) checkAfterLoss(t *rapid.T, survives int64) {
 	end := m.log.LogEndOffset()
 	require.GreaterOrEqual(t, end, survives)
 	require.LessOrEqual(t, end, m.end)
@@ -62,12 +62,12 @@ func (m *model) lost(t *rapid.T, survives int64) {
 	if n := len(m.batches); n > 0 {
 		m.end = m.batches[n-1].NextOffset()
 	}
-	require.Equal(t, m.end, end, "a batch is there or not")
+	require.Equal(t, m.end, end, "the log ends at a batch boundary")
 	m.reopened()
 }
 
-// breakdown makes the disk fail during an append, and the node crash because of it.
-func (m *model) breakdown(t *rapid.T) {
+// diskFailure makes the disk fail during an append, and the node crash because of it.
+func (m *model) diskFailure(t *rapid.T) {
 	var heal func()
 	if rapid.Bool().Draw(t, "short write") {
 		heal = m.faults.ShortWrite("*.log", rapid.IntRange(0, 200).Draw(t, "keep"))
@@ -77,10 +77,10 @@ func (m *model) breakdown(t *rapid.T) {
 	}
 	s := m.spec(t, m.end)
 	s.Producer = nil
-	_, err := appendWhole(m.log, s.Bytes(), m.epoch)
+	_, err := appendAndSync(m.log, s.Bytes(), m.epoch)
 	heal()
 	if err == nil {
-		m.took(s.Bytes())
+		m.recordAppended(s.Bytes())
 		m.check(t)
 		return
 	}
@@ -95,5 +95,5 @@ func (m *model) breakdown(t *rapid.T) {
 	m.end = m.batches[len(m.batches)-1].NextOffset()
 	_ = m.log.Close()
 	m.open(t)
-	m.lost(t, survives)
+	m.checkAfterLoss(t, survives)
 }

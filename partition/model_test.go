@@ -17,8 +17,8 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// TestLogAgainstModel does whatever can be done to a log, in any order, with crashes of both
-// kinds and disk failures in between, and compares the log with a slice of batches.
+// TestLogAgainstModel applies all operations to a log in random order, with process crashes, power
+// losses and disk failures in between, and compares the log with a slice of batches.
 func TestLogAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
@@ -37,7 +37,7 @@ func TestLogAgainstModel(t *testing.T) {
 			"crash":     m.crash,
 			"stop":      m.stop,
 			"powerLoss": m.powerLoss,
-			"breakdown": m.breakdown,
+			"breakdown": m.diskFailure,
 			"":          m.check,
 		})
 	})
@@ -56,12 +56,12 @@ type model struct {
 	durable          int64 // a power loss leaves at least everything below this offset
 	epoch            int32 // the newest that was ever used
 
-	large bool // some batches are so large that the disk keeps them
-	lent  []lending
+	large bool // some batches are large enough to be shared with the memory disk
+	lent  []lentSpan
 }
 
-// A lending is a span that was lent, and its content at that time.
-type lending struct {
+// A lentSpan is a span that was lent, and its content at that time.
+type lentSpan struct {
 	span slab.Span
 	was  string
 }
@@ -89,12 +89,12 @@ func (m *model) open(t *rapid.T) partition.Recovery {
 	return found
 }
 
-// spec draws a batch for offset.
+// spec generates a random batch for offset.
 func (m *model) spec(t *rapid.T, offset int64) batchtest.Spec {
 	s := batchtest.Spec{BaseOffset: offset, LeaderEpoch: m.epoch}
 	sizes := rapid.IntRange(0, 60)
 	if m.large && rapid.Bool().Draw(t, "large") {
-		sizes = rapid.IntRange(3000, 6000) // so large that the disk keeps the batch
+		sizes = rapid.IntRange(3000, 6000) // large enough to be shared with the memory disk
 	}
 	for range rapid.IntRange(1, 3).Draw(t, "records") {
 		s.Records = append(s.Records, batchtest.Record{Value: bytes.Repeat([]byte{byte(offset)}, sizes.Draw(t, "size"))})
@@ -109,7 +109,7 @@ func (m *model) spec(t *rapid.T, offset int64) batchtest.Spec {
 	return s
 }
 
-func (m *model) took(b record.Batch) {
+func (m *model) recordAppended(b record.Batch) {
 	m.batches = append(m.batches, b)
 	m.assign(b.LeaderEpoch(), b.BaseOffset())
 	m.end = b.NextOffset()
@@ -130,7 +130,7 @@ func (m *model) cutEpochs(offset int64) {
 	m.epochs = slices.DeleteFunc(m.epochs, func(e partition.EpochStart) bool { return e.Offset >= offset })
 }
 
-// expect goes through the log to say how an idempotent batch must be answered.
+// expect scans the model's batches to predict the result of appending an idempotent batch.
 func (m *model) expect(b record.Batch) (duplicate record.Batch, err error) {
 	var known []record.Batch
 	for _, x := range m.batches {
@@ -170,7 +170,7 @@ func (m *model) appendAsLeader(t *rapid.T) {
 	m.epoch += rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "newer")
 	s := m.spec(t, m.end)
 	duplicate, want := m.expect(s.Bytes())
-	info, err := appendWhole(m.log, s.Bytes(), m.epoch)
+	info, err := appendAndSync(m.log, s.Bytes(), m.epoch)
 	switch {
 	case want != nil:
 		require.ErrorIs(t, err, want)
@@ -181,7 +181,7 @@ func (m *model) appendAsLeader(t *rapid.T) {
 	default:
 		require.NoError(t, err)
 		require.False(t, info.Duplicate)
-		m.took(s.Bytes())
+		m.recordAppended(s.Bytes())
 		require.Equal(t, m.end-1, info.LastOffset)
 	}
 }
@@ -195,7 +195,7 @@ func (m *model) stage(t *rapid.T) {
 		info, err := m.log.Stage(s.Bytes(), m.epoch, now)
 		require.NoError(t, err)
 		require.Equal(t, m.end, info.BaseOffset)
-		m.took(s.Bytes())
+		m.recordAppended(s.Bytes())
 		staged = append(staged, info)
 	}
 	if rapid.Bool().Draw(t, "settle") {
@@ -220,7 +220,7 @@ func (m *model) appendAsFollower(t *rapid.T) {
 			}
 		}
 		b := record.Batch(s.Bytes())
-		m.took(b)
+		m.recordAppended(b)
 		end = b.NextOffset()
 		all = append(all, b...)
 	}
@@ -232,7 +232,7 @@ func (m *model) appendAsFollower(t *rapid.T) {
 		return
 	}
 	span := slab.Of(all).Span(0, len(all))
-	m.lent = append(m.lent, lending{span, string(all)})
+	m.lent = append(m.lent, lentSpan{span, string(all)})
 	_, err := m.log.AppendSpanAsFollower(span, m.epoch)
 	require.NoError(t, err)
 }

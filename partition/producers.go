@@ -19,11 +19,11 @@ const sweepEvery = 10 * time.Minute
 // guards it is derived from the batches in the log, so followers and a restarted broker have the same
 // state. It does no I/O or locking; its owner serialises access.
 type producers struct {
-	byID   map[int64]*producer
-	recent recentProducer
-	stable stableOffsetTracker
-	guards verificationGuards
-	swept  time.Time
+	byID      map[int64]*producer
+	recent    recentProducer
+	stable    stableOffsetTracker
+	guards    verificationGuards
+	lastSweep time.Time
 }
 
 // A recentProducer caches the entry of byID that wrote last. Most logs have one producer at a time, and a map
@@ -46,12 +46,12 @@ const none = -1
 
 type producer struct {
 	epoch            int16
-	coordinatorEpoch int32 // of its newest marker
+	coordinatorEpoch int32 // coordinator epoch of the producer's newest marker
 	marker           int64 // offset of that marker
 	first            int64 // offset at which its open transaction begins
 	last             int64 // newest timestamp, in ms; expiration is measured from it
 	n                int   // batches recorded in this epoch
-	ring             [batchesPerProducer]batchMetadata
+	batches          [batchesPerProducer]batchMetadata
 }
 
 // batchMetadata describes one recent batch of a producer.
@@ -62,7 +62,7 @@ type batchMetadata struct {
 }
 
 // newest returns the batch recorded last.
-func (p *producer) newest() *batchMetadata { return &p.ring[(p.n-1)%batchesPerProducer] }
+func (p *producer) newest() *batchMetadata { return &p.batches[(p.n-1)%batchesPerProducer] }
 
 // record updates the producer state for a batch that was added to the log. For a data batch b needs only the
 // header; a control batch must be complete. If the batch aborts a transaction, record returns that transaction.
@@ -128,7 +128,7 @@ func (s *producers) put(id int64, p *producer) {
 
 // add makes x the newest batch.
 func (p *producer) add(x batchMetadata) {
-	p.ring[p.n%batchesPerProducer] = x
+	p.batches[p.n%batchesPerProducer] = x
 	p.n++
 }
 
@@ -148,21 +148,21 @@ func (s *producers) anyReaches(offset int64) bool {
 	return s.stable.markersEnd > offset
 }
 
-// truncate replaces the state of the producers that may have written at or above end with their state in learned,
-// which was rebuilt from the log below end. Others are unchanged. A transaction that lost its marker is open again.
-func (s *producers) truncate(end int64, learned producers) {
+// truncate replaces the state of the producers that may have written at or above end with their state in rebuilt,
+// which comes from the log below end. Others are unchanged. A transaction that lost its marker is open again.
+func (s *producers) truncate(end int64, rebuilt producers) {
 	s.recent = recentProducer{}
 	for id, p := range s.byID {
 		if !p.reaches(end) {
 			continue
 		}
-		if before := learned.byID[id]; before != nil {
+		if before := rebuilt.byID[id]; before != nil {
 			s.byID[id] = before
 		} else {
 			delete(s.byID, id)
 		}
 	}
-	for id, p := range learned.byID {
+	for id, p := range rebuilt.byID {
 		if p.inTransaction() {
 			s.put(id, p)
 		}
@@ -185,14 +185,14 @@ func (s *producers) adopt(others map[int64]*producer) {
 // sweep removes producers that have not written for longer than expiration, unless it did so recently. It uses
 // the records' timestamps, as Kafka does. A producer with an open transaction is kept.
 func (s *producers) sweep(now time.Time, expiration time.Duration) {
-	if now.Sub(s.swept) >= min(sweepEvery, expiration) {
+	if now.Sub(s.lastSweep) >= min(sweepEvery, expiration) {
 		s.expire(now, expiration)
 	}
 }
 
 // expire is like sweep, but runs regardless of when it last ran.
 func (s *producers) expire(now time.Time, expiration time.Duration) {
-	s.swept, s.recent = now, recentProducer{}
+	s.lastSweep, s.recent = now, recentProducer{}
 	s.guards.expire(now)
 	deadline := now.UnixMilli() - expiration.Milliseconds()
 	for id, p := range s.byID {
@@ -202,29 +202,29 @@ func (s *producers) expire(now time.Time, expiration time.Duration) {
 	}
 }
 
-// lastBatches returns the last offsets of the batches that compaction must keep to preserve producer state:
+// batchesToKeep returns the last offsets of the batches that compaction must keep to preserve producer state:
 // each producer's newest batch; its newest batch below committed, which becomes the newest if the
 // uncommitted ones are lost; and its newest marker, which has its epochs. unsettled lists the producers for
 // which this is not enough, because uncommitted batches or markers have displaced the committed ones in memory.
-func (s *producers) lastBatches(committed int64) (stay, unsettled map[int64]bool) {
-	stay, unsettled = make(map[int64]bool, len(s.byID)), map[int64]bool{}
+func (s *producers) batchesToKeep(committed int64) (keep, unsettled map[int64]bool) {
+	keep, unsettled = make(map[int64]bool, len(s.byID)), map[int64]bool{}
 	for id, p := range s.byID {
 		oldest := max(0, p.n-batchesPerProducer)
-		if p.marker >= committed || p.n > 0 && p.ring[oldest%batchesPerProducer].endOffset >= committed {
+		if p.marker >= committed || p.n > 0 && p.batches[oldest%batchesPerProducer].endOffset >= committed {
 			unsettled[id] = true
 		}
 		if p.marker != none {
-			stay[p.marker] = true
+			keep[p.marker] = true
 		}
 		for i := p.n - 1; i >= oldest; i-- {
-			end := p.ring[i%batchesPerProducer].endOffset
+			end := p.batches[i%batchesPerProducer].endOffset
 			if i == p.n-1 || end < committed {
-				stay[end] = true
+				keep[end] = true
 			}
 			if end < committed {
 				break
 			}
 		}
 	}
-	return stay, unsettled
+	return keep, unsettled
 }

@@ -24,7 +24,7 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 		return nil, nil
 	}
 	p := s.get(b.ProducerID())
-	if p.fences(b.ProducerEpoch()) {
+	if p.fencesEpoch(b.ProducerEpoch()) {
 		return nil, metadata.ErrInvalidProducerEpoch
 	}
 	if m, ok := b.Marker(); ok {
@@ -37,7 +37,7 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 	switch {
 	case !b.Transactional() && p.inTransaction():
 		return nil, fmt.Errorf("%w: the batch is not transactional, and its producer has an open transaction", metadata.ErrInvalidTxnState)
-	case b.Transactional() && !p.openIn(b.ProducerEpoch()) && !s.guards.admit(b.Producer(), b.guard):
+	case b.Transactional() && !p.hasOpenTransactionIn(b.ProducerEpoch()) && !s.guards.admit(b.Producer(), b.guard):
 		return nil, fmt.Errorf("%w: the batch belongs to no open transaction", metadata.ErrInvalidTxnState)
 	case b.BaseSequence() >= 0 && !p.expects(b) && guard.Dedupe.Holds():
 		return nil, metadata.ErrOutOfOrderSequenceNumber
@@ -48,9 +48,9 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 // guardFor implements Log.TicketFor.
 func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
 	switch p := s.byID[who.ID]; {
-	case p.fences(who.Epoch):
+	case p.fencesEpoch(who.Epoch):
 		return Ticket{}, metadata.ErrInvalidProducerEpoch
-	case p.openIn(who.Epoch), p.findBatch(who.Epoch, sequence) != nil:
+	case p.hasOpenTransactionIn(who.Epoch), p.findBatch(who.Epoch, sequence) != nil:
 		return Ticket{}, nil
 	case v >= metadata.TV2, sequence < 0:
 		sequence = 0 // each transaction has its own epoch, so its sequence numbers start at 0
@@ -60,11 +60,13 @@ func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.T
 
 // In the methods below, p is nil if the log does not know the producer.
 
-func (p *producer) fences(epoch int16) bool { return p != nil && epoch < p.epoch }
+func (p *producer) fencesEpoch(epoch int16) bool { return p != nil && epoch < p.epoch }
 
 func (p *producer) inTransaction() bool { return p != nil && p.first != none }
 
-func (p *producer) openIn(epoch int16) bool { return p.inTransaction() && p.epoch == epoch }
+func (p *producer) hasOpenTransactionIn(epoch int16) bool {
+	return p.inTransaction() && p.epoch == epoch
+}
 
 // findBatch returns the newest of the producer's recent batches that begins with a sequence number, or nil.
 func (p *producer) findBatch(epoch int16, sequence int32) *batchMetadata {
@@ -72,7 +74,7 @@ func (p *producer) findBatch(epoch int16, sequence int32) *batchMetadata {
 		return nil
 	}
 	for i := p.n - 1; i >= max(0, p.n-batchesPerProducer); i-- {
-		if x := &p.ring[i%batchesPerProducer]; x.first == sequence {
+		if x := &p.batches[i%batchesPerProducer]; x.first == sequence {
 			return x
 		}
 	}
@@ -96,7 +98,7 @@ func (p *producer) expects(b incomingBatch) bool {
 // open transaction is accepted, because it may be a retry after a lost response.
 func (p *producer) checkMarker(m metadata.Marker) error {
 	switch {
-	case m.Version >= metadata.TV2 && p.openIn(m.Epoch) && m.Epoch < math.MaxInt16 && guard.MarkerEpoch.Holds():
+	case m.Version >= metadata.TV2 && p.hasOpenTransactionIn(m.Epoch) && m.Epoch < math.MaxInt16 && guard.MarkerEpoch.Holds():
 		return fmt.Errorf("%w: the marker is that of the transaction before the open one", metadata.ErrInvalidProducerEpoch)
 	case p != nil && m.CoordinatorEpoch < p.coordinatorEpoch && guard.CoordinatorEpoch.Holds():
 		return fmt.Errorf("%w: coordinator epoch %d after %d", metadata.ErrTransactionCoordinatorFenced, m.CoordinatorEpoch, p.coordinatorEpoch)

@@ -47,7 +47,7 @@ func (s sender) duplicate(sequence int32, n int, of partition.AppendInfo) {
 	require.Equal(s.t, end, s.log.LogEndOffset(), "nothing is appended again")
 }
 
-func (s sender) refused(sequence int32, n int, want error) {
+func (s sender) rejected(sequence int32, n int, want error) {
 	s.t.Helper()
 	_, err := s.send(sequence, n)
 	require.ErrorIs(s.t, err, want)
@@ -60,31 +60,31 @@ func TestIdempotentProducer(t *testing.T) {
 	b := p.ok(3, 2)
 	p.duplicate(0, 3, a)
 	p.duplicate(3, 2, b)
-	p.refused(6, 1, metadata.ErrOutOfOrderSequenceNumber) // 5 is missing
-	p.refused(0, 2, metadata.ErrOutOfOrderSequenceNumber) // like a known batch, but shorter
-	p.refused(3, 3, metadata.ErrOutOfOrderSequenceNumber)
+	p.rejected(6, 1, metadata.ErrOutOfOrderSequenceNumber) // 5 is missing
+	p.rejected(0, 2, metadata.ErrOutOfOrderSequenceNumber) // like a known batch, but shorter
+	p.rejected(3, 3, metadata.ErrOutOfOrderSequenceNumber)
 	other := sender{t, l, 8, 0}
-	other.ok(42, 1) // from a producer that is not known, any sequence is taken
+	other.ok(42, 1) // an unknown producer may start at any sequence number
 
 	newer := sender{t, l, 7, 1}
-	newer.refused(5, 1, metadata.ErrOutOfOrderSequenceNumber) // a new epoch begins at 0
+	newer.rejected(5, 1, metadata.ErrOutOfOrderSequenceNumber) // a new epoch begins at 0
 	newer.ok(0, 1)
-	p.refused(5, 1, metadata.ErrInvalidProducerEpoch)
-	p.refused(0, 3, metadata.ErrInvalidProducerEpoch) // even what it sent before
-	newer.refused(3, 2, metadata.ErrOutOfOrderSequenceNumber)
+	p.rejected(5, 1, metadata.ErrInvalidProducerEpoch)
+	p.rejected(0, 3, metadata.ErrInvalidProducerEpoch) // even what it sent before
+	newer.rejected(3, 2, metadata.ErrOutOfOrderSequenceNumber)
 }
 
 func TestFiveBatchesAreRemembered(t *testing.T) {
 	p := sender{t, open(t, vfs.NewMem(1), partition.Config{LogAppendTime: true}), 7, 0}
-	var sent []partition.AppendInfo
+	var appended []partition.AppendInfo
 	for i := range int32(8) {
-		sent = append(sent, p.ok(i, 1))
+		appended = append(appended, p.ok(i, 1))
 	}
 	for i := range int32(8) {
 		if i < 3 {
-			p.refused(i, 1, metadata.ErrOutOfOrderSequenceNumber)
+			p.rejected(i, 1, metadata.ErrOutOfOrderSequenceNumber)
 		} else {
-			p.duplicate(i, 1, sent[i])
+			p.duplicate(i, 1, appended[i])
 		}
 	}
 }
@@ -94,15 +94,15 @@ func TestSequencesWrap(t *testing.T) {
 	p.ok(math.MaxInt32-3, 3) // up to the last but one
 	over := p.ok(math.MaxInt32, 3)
 	p.duplicate(math.MaxInt32, 3, over)
-	p.refused(3, 1, metadata.ErrOutOfOrderSequenceNumber)
+	p.rejected(3, 1, metadata.ErrOutOfOrderSequenceNumber)
 	p.ok(2, 1)
 	q := sender{t, p.log, 8, 0}
 	q.ok(math.MaxInt32-1, 2)
-	q.refused(1, 1, metadata.ErrOutOfOrderSequenceNumber)
+	q.rejected(1, 1, metadata.ErrOutOfOrderSequenceNumber)
 	q.ok(0, 1)
 }
 
-// A follower, a restarted broker and a log that was cut know the same of the producers as a log
+// A follower, a restarted broker and a truncated log have the same producer state as a log
 // that was only ever appended to.
 func TestProducersAreAFunctionOfTheLog(t *testing.T) {
 	disk := vfs.NewMem(1)
@@ -110,19 +110,19 @@ func TestProducersAreAFunctionOfTheLog(t *testing.T) {
 	l := open(t, disk, cfg)
 	p, quiet := sender{t, l, 7, 3}, sender{t, l, 8, 0}
 	q := quiet.ok(0, 1)
-	var sent []partition.AppendInfo
+	var appended []partition.AppendInfo
 	for i := range int32(20) {
-		sent = append(sent, p.ok(i, 1))
+		appended = append(appended, p.ok(i, 1))
 	}
 	check := func(t *testing.T, l *partition.Log, last int) {
 		p, quiet := sender{t, l, 7, 3}, sender{t, l, 8, 0}
 		quiet.duplicate(0, 1, q)
 		for i := last - 4; i <= last; i++ {
-			p.duplicate(int32(i), 1, sent[i])
+			p.duplicate(int32(i), 1, appended[i])
 		}
-		p.refused(int32(last-5), 1, metadata.ErrOutOfOrderSequenceNumber)
-		p.refused(int32(last+2), 1, metadata.ErrOutOfOrderSequenceNumber)
-		sender{t, l, 7, 2}.refused(0, 1, metadata.ErrInvalidProducerEpoch)
+		p.rejected(int32(last-5), 1, metadata.ErrOutOfOrderSequenceNumber)
+		p.rejected(int32(last+2), 1, metadata.ErrOutOfOrderSequenceNumber)
+		sender{t, l, 7, 2}.rejected(0, 1, metadata.ErrInvalidProducerEpoch)
 	}
 	t.Run("the log itself", func(t *testing.T) { check(t, l, 19) })
 	t.Run("a follower", func(t *testing.T) {
@@ -135,15 +135,15 @@ func TestProducersAreAFunctionOfTheLog(t *testing.T) {
 	})
 	l, _ = reopen(t, l, disk, cfg)
 	t.Run("after a restart", func(t *testing.T) { check(t, l, 19) })
-	_, err := l.Truncate(sent[12].BaseOffset)
+	_, err := l.Truncate(appended[12].BaseOffset)
 	require.NoError(t, err)
 	t.Run("after a truncation", func(t *testing.T) { check(t, l, 11) })
 	p.log = l
 	again := p.ok(12, 1)
-	require.Equal(t, sent[12].BaseOffset, again.BaseOffset)
+	require.Equal(t, appended[12].BaseOffset, again.BaseOffset)
 }
 
-func TestSilentProducersAreForgotten(t *testing.T) {
+func TestIdleProducersExpire(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{ProducerIDExpiration: time.Minute})
 	p := sender{t, l, 7, 0}
 	p.ok(0, 1)

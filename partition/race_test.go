@@ -2,9 +2,9 @@
 
 package partition_test
 
-// The race detector makes pools drop their content, so the count of allocations means nothing. It
-// also makes the model of compaction ten times slower, and finds nothing new there.
+// The race detector makes pools drop their content, so allocation counts are meaningless. It also
+// makes the compaction model much slower without finding anything new there, so fewer cases are run.
 func init() {
-	countAllocations, slower = false, 17
-	compactionShare = 5
+	countAllocations, bitStepFactor = false, 17
+	compactionChecksDivisor = 5
 }

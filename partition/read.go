@@ -150,7 +150,7 @@ func (r *readRequest) take(chunk []byte, sc *segment.Scanner) (taken int, err er
 			return taken, sc.Corrupt("its offset is not the next one")
 		}
 		if b.BaseOffset() < r.end && b.NextOffset() > r.end {
-			return taken, sc.Corrupt("its offsets reach over the end of the log")
+			return taken, sc.Corrupt("its offsets extend past the end of the log")
 		}
 		if b.NextOffset() > r.limit || b.Size() > int64(len(b)) {
 			return taken, nil

@@ -52,7 +52,7 @@ type recovery struct {
 
 	// What an attempt has found out for the next one.
 	snapshotsRejected bool                  // the snapshots are wrong
-	firstMismatch     *segment.Seal         // of the first segment that is not what the snapshot says
+	firstMismatch     *segment.Seal         // the seal of the first segment that differs from the snapshot
 	altered           *segment.AlteredError // where the log ends, because what follows is not what was written
 }
 
@@ -63,7 +63,7 @@ type attempt struct {
 
 	recoveryPoint int64    // 0 means that everything is read
 	snapshot      snapshot // the snapshot at recoveryPoint
-	sealed        int      // how many of the snapshot's segments were found so far
+	sealsFound    int      // how many of the snapshot's segments were found so far
 
 	next      int64 // offset that the next batch must have
 	epochs    epochStarts
@@ -113,8 +113,8 @@ func (l *Log) recover() (Recovery, error) {
 	l.view.end.Store(a.found.LogEndOffset)
 	l.dir.entriesChanged.Store(a.recoveryPoint == 0 || a.recoveryPoint < a.next)
 	l.producers = a.producers
-	l.transactional.Store(a.producers.stable.used())
-	return a.found, l.epochs.restore(a.reconciledEpochs(l.gaps.own))
+	l.transactional.Store(a.producers.stable.hasSeenTransaction())
+	return a.found, l.epochs.restore(a.reconciledEpochs(l.gaps.ownContent))
 }
 
 // readLog reads the segments, and starts new attempts until one succeeds. durableEnd is the offset up to
@@ -162,7 +162,7 @@ func (r *attempt) readSegments() error {
 	if r.next < r.recoveryPoint {
 		return errSnapshotMismatch
 	}
-	return r.learnEarlyEpochs()
+	return r.rebuildEarlyEpochs()
 }
 
 // readSegment adds the valid part of one segment to the log. intact is false if the log ends
@@ -171,7 +171,7 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 	if len(r.segments) == 0 {
 		r.next = base
 	}
-	if why := r.misplaced(base); why != "" {
+	if why := r.checkSegmentBase(base); why != "" {
 		r.corrupt(segment.FileName(r.dir.path, base, segment.BatchesSuffix), 0, why)
 		return false, r.failIfBelowRecoveryPoint()
 	}
@@ -212,8 +212,8 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 	return false, s.CutRest()
 }
 
-// misplaced says why a segment cannot be the next one; "" if it can.
-func (r *attempt) misplaced(base int64) string {
+// checkSegmentBase returns why a segment at base cannot be the next one, or "" if it can.
+func (r *attempt) checkSegmentBase(base int64) string {
 	switch {
 	case base < r.next:
 		return "it begins below the end of the segment before"
@@ -262,7 +262,7 @@ func (r *attempt) finish(durableEnd int64) error {
 			err = s.FlushIndexes()
 		}
 		if err != nil && !errno.Is(err, syscall.ENOSPC) {
-			return err // with a full disk, the indexes are only in memory
+			return err // ENOSPC is tolerated: on a full disk the indexes stay in memory only
 		}
 	}
 	if durableEnd > r.next && len(r.found.Corrupt) == 0 {
@@ -278,6 +278,6 @@ func (r *attempt) finish(durableEnd int64) error {
 		}
 		r.segments = append(r.segments, s)
 	}
-	r.found.LogStartOffset, r.found.LogEndOffset, r.found.Missing = r.segments[0].Base, r.next, r.missing()
+	r.found.LogStartOffset, r.found.LogEndOffset, r.found.Missing = r.segments[0].Base, r.next, r.missingOffsets()
 	return nil
 }

@@ -91,7 +91,7 @@ func (r *attempt) checkHeader(h record.Batch, room int64) string {
 // the batches before it.
 func (r *attempt) checkAgainstSnapshot(h record.Batch) string {
 	if h.NextOffset() > r.recoveryPoint {
-		return fmt.Sprintf("it reaches over offset %d, where the log once ended", r.recoveryPoint)
+		return fmt.Sprintf("it extends past offset %d, where the log once ended", r.recoveryPoint)
 	}
 	return r.snapshot.epochs.checkEpoch(h)
 }

@@ -33,14 +33,14 @@ func (r *attempt) validBatchFollows(s *segment.Segment, good, size int64, follow
 // reportDamage records in r.found what the log loses by ending after the valid batches of s: either a
 // torn tail or a corrupt range.
 func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following []int64, why string) error {
-	follows, err := len(following) > 0, error(nil)
+	validFollows, err := len(following) > 0, error(nil)
 	if why != segment.Unvouched && why != segment.Unfinished { // such batches were never synced
-		follows, err = r.validBatchFollows(s, good, size, following)
+		validFollows, err = r.validBatchFollows(s, good, size, following)
 	}
 	if err != nil {
 		return err
 	}
-	if follows {
+	if validFollows {
 		r.corrupt(s.Name, good, why)
 		return nil
 	}

@@ -16,7 +16,7 @@ func (r *attempt) reconciledEpochs(own bool) epochStarts {
 	start, end := r.found.LogStartOffset, r.found.LogEndOffset
 	switch {
 	case start < end && r.gaps && !own && r.recoveryPoint == 0:
-		epochs = epochs.refinedBy(kept).truncateFromEnd(end)
+		epochs = epochs.mergeCheckpoint(kept).truncateFromEnd(end)
 	case start < end:
 		epochs = epochs.truncateFromEnd(end)
 	case start > 0 && kept != nil:
@@ -29,18 +29,18 @@ func (r *attempt) reconciledEpochs(own bool) epochStarts {
 	return epochs
 }
 
-// missing returns how many offsets the log lacks at the front. Code that removes the oldest segments on
+// missingOffsets returns how many offsets the log lacks at the front. Code that removes the oldest segments on
 // purpose first writes the new log start to the epoch checkpoint.
-func (r *recovery) missing() int64 {
+func (r *recovery) missingOffsets() int64 {
 	if len(r.bases) == 0 || len(r.checkpoint) == 0 {
 		return 0
 	}
 	return max(0, r.bases[0]-r.checkpoint[0].Offset)
 }
 
-// learnEarlyEpochs learns the epochs of batches below the first epoch that the snapshot knows,
+// rebuildEarlyEpochs rebuilds the epochs of batches below the first epoch that the snapshot knows,
 // from their headers. There are such batches if the log start had been moved up past them.
-func (r *attempt) learnEarlyEpochs() error {
+func (r *attempt) rebuildEarlyEpochs() error {
 	known := r.snapshot.epochs
 	if len(known) == 0 || r.recoveryPoint == 0 {
 		return nil

@@ -16,7 +16,7 @@ import (
 )
 
 // FuzzRecovery changes the files of a log at random: Open always succeeds, and what the log
-// serves afterwards is sound.
+// serves afterwards is valid.
 func FuzzRecovery(f *testing.F) {
 	f.Add(uint16(10), []byte{0}, uint8(0), false)
 	f.Add(uint16(90), []byte{255, 255, 255, 255}, uint8(0), true)
@@ -25,13 +25,13 @@ func FuzzRecovery(f *testing.F) {
 	f.Add(uint16(2), []byte("9 9 9\n"), uint8(3), true)
 	f.Add(uint16(3), []byte{1, 2, 3}, uint8(2), true)
 	f.Add(uint16(150), []byte{0x41}, uint8(0), true)     // an epoch that looks newer
-	f.Add(uint16(0), []byte{0x7f, 0xff}, uint8(4), true) // a time index that knows the future
+	f.Add(uint16(0), []byte{0x7f, 0xff}, uint8(4), true) // a time index with a timestamp far in the future
 	f.Add(uint16(5), []byte{1, 2, 3}, uint8(4), false)
 	f.Add(uint16(30), []byte{0, 0, 9}, uint8(5), true) // a timestamp of a batch
-	f.Add(uint16(20), []byte{1}, uint8(16+6), true)    // a snapshot that is not what it was
+	f.Add(uint16(20), []byte{1}, uint8(16+6), true)    // a corrupt snapshot
 	f.Add(uint16(0), []byte{}, uint8(16+6), true)
 	f.Fuzz(func(t *testing.T, at uint16, with []byte, file uint8, replace bool) {
-		cfg := partition.Config{SegmentBytes: 3 * one, IndexIntervalBytes: 10}
+		cfg := partition.Config{SegmentBytes: 3 * oneBatchSize, IndexIntervalBytes: 10}
 		disk := vfs.NewMem(0)
 		l := open(t, disk, cfg)
 		var sent []string

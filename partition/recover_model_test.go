@@ -16,12 +16,12 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// TestRecoveryKnowsWhatAFullReadWould does everything to a log that can happen to it. It compares
+// TestRecovery_FromSnapshotMatchesFullRead applies random operations and crashes to a log. It compares
 // what each Open finds with what Open finds in the same files without the snapshots, where it has
 // to read everything.
-func TestRecoveryKnowsWhatAFullReadWould(t *testing.T) {
+func TestRecovery_FromSnapshotMatchesFullRead(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := newHistory(t)
+		h := newRecoveryModel(t)
 		defer func() { _ = h.log.Close() }()
 		t.Repeat(map[string]func(*rapid.T){
 			"append":     h.append,
@@ -40,18 +40,18 @@ func TestRecoveryKnowsWhatAFullReadWould(t *testing.T) {
 	})
 }
 
-// A history is a log and what it takes to write to it.
-type history struct {
+// A recoveryModel is a log and the state needed to append valid batches to it.
+type recoveryModel struct {
 	disk  *vfs.Mem
 	cfg   partition.Config
 	log   *partition.Log
 	epoch int32
-	seq   [4]int32 // the next sequence number of each producer; always right, so that nothing is refused
+	seq   [4]int32 // the next sequence number of each producer, so that its batches are accepted
 	ms    int64
 }
 
-func newHistory(t *rapid.T) *history {
-	h := &history{
+func newRecoveryModel(t *rapid.T) *recoveryModel {
+	h := &recoveryModel{
 		disk: vfs.NewMem(rapid.Uint64Range(0, 1000).Draw(t, "seed")),
 		cfg: partition.Config{
 			SegmentBytes:       rapid.IntRange(300, 1500).Draw(t, "segment"),
@@ -62,15 +62,15 @@ func newHistory(t *rapid.T) *history {
 	return h
 }
 
-func (h *history) open(t *rapid.T) partition.Recovery {
+func (h *recoveryModel) open(t *rapid.T) partition.Recovery {
 	l, found, err := partition.Open(h.disk, dir, h.cfg)
 	require.NoError(t, err)
 	h.log = l
 	return found
 }
 
-// spec draws a batch. The timestamps go up and down along the log.
-func (h *history) spec(t *rapid.T, offset int64) batchtest.Spec {
+// spec generates a random batch. The timestamps go up and down along the log.
+func (h *recoveryModel) spec(t *rapid.T, offset int64) batchtest.Spec {
 	s := batchtest.Spec{BaseOffset: offset, LeaderEpoch: h.epoch}
 	for range rapid.IntRange(1, 3).Draw(t, "records") {
 		h.ms += rapid.Int64Range(-3, 5).Draw(t, "ms")
@@ -86,7 +86,7 @@ func (h *history) spec(t *rapid.T, offset int64) batchtest.Spec {
 	return s
 }
 
-func (h *history) append(t *rapid.T) {
+func (h *recoveryModel) append(t *rapid.T) {
 	h.epoch += rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "newer")
 	s := h.spec(t, h.log.LogEndOffset())
 	if _, err := h.log.AppendAsLeader(s.Bytes(), h.epoch, now); err != nil { // a truncation has removed the batch before it
@@ -96,7 +96,7 @@ func (h *history) append(t *rapid.T) {
 	}
 }
 
-func (h *history) follow(t *rapid.T) {
+func (h *recoveryModel) follow(t *rapid.T) {
 	var all []byte
 	end := h.log.LogEndOffset()
 	for range rapid.IntRange(1, 8).Draw(t, "batches") {
@@ -108,29 +108,29 @@ func (h *history) follow(t *rapid.T) {
 	require.NoError(t, err)
 }
 
-func (h *history) truncate(t *rapid.T) {
+func (h *recoveryModel) truncate(t *rapid.T) {
 	from, to := h.log.LogStartOffset(), h.log.LogEndOffset()
 	_, err := h.log.Truncate(rapid.Int64Range(max(from, to-30), to).Draw(t, "to"))
 	require.NoError(t, err)
 }
 
-func (h *history) reset(t *rapid.T) {
+func (h *recoveryModel) reset(t *rapid.T) {
 	require.NoError(t, h.log.Reset(rapid.Int64Range(0, h.log.LogEndOffset()+5).Draw(t, "to")))
 }
 
-func (h *history) retain(t *rapid.T) {
+func (h *recoveryModel) retain(t *rapid.T) {
 	keep := rapid.Int64Range(0, h.log.Size()).Draw(t, "bytes")
 	_, err := h.log.Retain(now, h.log.LogEndOffset(), partition.Retention{Delete: true, Time: -1, Bytes: keep})
 	require.NoError(t, err)
 }
 
-func (h *history) start(t *rapid.T) {
+func (h *recoveryModel) start(t *rapid.T) {
 	require.NoError(t, h.log.SetLogStart(rapid.Int64Range(0, h.log.LogEndOffset()).Draw(t, "start")))
 }
 
 // crash ends the process. Nothing at all is lost, not even what is known of producers whose
 // records are gone.
-func (h *history) crash(t *rapid.T) {
+func (h *recoveryModel) crash(t *rapid.T) {
 	end, before := h.log.LogEndOffset(), partition.ProducerStates(h.log)
 	require.NoError(t, h.log.Close())
 	h.compare(t)
@@ -138,7 +138,7 @@ func (h *history) crash(t *rapid.T) {
 	require.Equal(t, before, partition.ProducerStates(h.log))
 }
 
-func (h *history) powerLoss(t *rapid.T) {
+func (h *recoveryModel) powerLoss(t *rapid.T) {
 	point := h.log.RecoveryPoint()
 	h.disk.PowerLoss()
 	_ = h.log.Close()
@@ -146,13 +146,13 @@ func (h *history) powerLoss(t *rapid.T) {
 	require.GreaterOrEqual(t, h.log.LogEndOffset(), point)
 }
 
-func (h *history) compare(t *rapid.T) {
+func (h *recoveryModel) compare(t *rapid.T) {
 	copied := cloneDir(t, h.disk, func(name string) bool { return !strings.HasSuffix(name, ".snapshot") })
 	full, found, err := partition.Open(copied, dir, h.cfg)
 	require.NoError(t, err)
 	defer full.Close()
 	require.Equal(t, found, h.open(t))
-	requireSameAnswers(t, full, h.log)
+	requireSameResults(t, full, h.log)
 	whole := full.LogStartOffset() == 0
 	quick := partition.ProducerStates(h.log)
 	for id, state := range partition.ProducerStates(full) {
@@ -182,17 +182,17 @@ func cloneDir(t require.TestingT, disk vfs.FS, want func(name string) bool) *vfs
 	return copied
 }
 
-// requireSameAnswers names the first answer that differs.
-func requireSameAnswers(t require.TestingT, want, got *partition.Log) {
-	a, b := answers(t, want), answers(t, got)
+// requireSameResults compares the query results of two logs, and fails at the first difference.
+func requireSameResults(t require.TestingT, want, got *partition.Log) {
+	a, b := queryResults(t, want), queryResults(t, got)
 	for i := range min(len(a), len(b)) {
 		require.Equal(t, a[i], b[i])
 	}
 	require.Equal(t, len(a), len(b))
 }
 
-// answers returns everything that a log says when it is asked, except for producers.
-func answers(t require.TestingT, l *partition.Log) (all []string) {
+// queryResults returns the results of all queries on a log, except those about producers.
+func queryResults(t require.TestingT, l *partition.Log) (all []string) {
 	start, end := l.LogStartOffset(), l.LogEndOffset()
 	all = append(all, fmt.Sprint(start, end, l.Size(), l.Epochs()))
 	for offset := start; offset < end; offset++ {
@@ -200,11 +200,11 @@ func answers(t require.TestingT, l *partition.Log) (all []string) {
 		require.NoError(t, err)
 		all = append(all, fmt.Sprintf("%d %x", offset, b[:record.HeaderSize]))
 	}
-	return append(all, times(t, l)...)
+	return append(all, timeSearchResults(t, l)...)
 }
 
-// times returns what a log says about timestamps.
-func times(t require.TestingT, l *partition.Log) (all []string) {
+// timeSearchResults returns the results of a range of searches by timestamp.
+func timeSearchResults(t require.TestingT, l *partition.Log) (all []string) {
 	for ms := int64(-20); ms < 60; ms++ {
 		at, err := l.OffsetForTime(batchtest.Timestamp + ms)
 		require.NoError(t, err)
@@ -218,7 +218,7 @@ func times(t require.TestingT, l *partition.Log) (all []string) {
 	return all
 }
 
-// A producer that has been silent for too long is not brought back by a restart, though its
+// A producer that has expired is not brought back by a restart, though its
 // records are still there and the clock may be wrong.
 func TestProducersExpireAcrossRestarts(t *testing.T) {
 	disk := vfs.NewMem(0)
@@ -237,7 +237,7 @@ func TestProducersExpireAcrossRestarts(t *testing.T) {
 	}
 	require.NoError(t, l.Checkpoint(later))
 	l, _ = reopen(t, l, disk, cfg)
-	require.Equal(t, []int64{2}, known(l))
+	require.Equal(t, []int64{2}, producerIDs(l))
 	info, err := l.AppendAsLeader(batch(2, 0, now), 0, now)
 	require.NoError(t, err)
 	require.True(t, info.Duplicate, "an older batch than the producer's last")
@@ -245,14 +245,14 @@ func TestProducersExpireAcrossRestarts(t *testing.T) {
 	// The next snapshot may still have a producer that expires before the restart.
 	require.NoError(t, l.Checkpoint(now))
 	l, _ = reopen(t, l, disk, cfg)
-	require.Equal(t, []int64{2}, known(l))
+	require.Equal(t, []int64{2}, producerIDs(l))
 	info, err = l.AppendAsLeader(batch(2, 7, later), 0, later.Add(2*time.Hour))
-	require.NoError(t, err, "nobody knows it any more")
+	require.NoError(t, err, "the producer has expired")
 	require.False(t, info.Duplicate)
 }
 
-// known returns the ids of the producers that a log knows.
-func known(l *partition.Log) (ids []int64) {
+// producerIDs returns the ids of the producers that a log knows.
+func producerIDs(l *partition.Log) (ids []int64) {
 	for id := range partition.ProducerStates(l) {
 		ids = append(ids, id)
 	}

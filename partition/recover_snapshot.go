@@ -17,7 +17,7 @@ func (r *recovery) begin() (*attempt, error) {
 	}
 	first := int64(0)
 	if len(r.bases) > 0 {
-		first = r.bases[0] // what lay between an older snapshot and the first segment is not known
+		first = r.bases[0] // an older snapshot is useless, since the batches between it and this segment are gone
 	}
 	s, at, err := r.snapshots.newest(first, math.MaxInt64)
 	s.seals = slices.DeleteFunc(s.seals, func(x segment.Seal) bool { return x.Base < first })
@@ -27,8 +27,8 @@ func (r *recovery) begin() (*attempt, error) {
 // finishSnapshots removes the snapshots that do not describe the log as it was found, and takes over
 // the producers of one that Kafka wrote.
 func (r *attempt) finishSnapshots(durableEnd int64) error {
-	if x := r.snapshots; r.recoveryPoint == 0 && x.kafka != nil && x.kafkaAt <= r.next {
-		r.producers.adopt(x.kafka)
+	if x := r.snapshots; r.recoveryPoint == 0 && x.kafkaProducers != nil && x.kafkaOffset <= r.next {
+		r.producers.adopt(x.kafkaProducers)
 	}
 	r.snapshots.recoveryPoint.Store(r.recoveryPoint)
 	from := r.next + 1
@@ -50,8 +50,8 @@ func (r *attempt) compareWithSnapshot(s segment.Found) (from int64, known []segm
 	if !found {
 		return 0, nil, nil
 	}
-	if i > r.sealed {
-		return 0, nil, r.snapshotMismatch(r.snapshot.seals[r.sealed]) // its segment is missing
+	if i > r.sealsFound {
+		return 0, nil, r.snapshotMismatch(r.snapshot.seals[r.sealsFound]) // its segment is missing
 	}
 	from, err = r.compareWithSeal(s, r.snapshot.seals[i], i+1 == len(r.snapshot.seals))
 	if err == nil && from == 0 {
@@ -67,7 +67,7 @@ func (r *attempt) compareWithSeal(s segment.Found, known segment.Seal, last bool
 	if size < known.Size || size > known.Size && !last {
 		return 0, r.snapshotMismatch(known)
 	}
-	r.sealed++
+	r.sealsFound++
 	next, same, err := s.Compare(known, &r.stream, r.mayBeAt)
 	switch {
 	case err != nil, same && next == segment.NoOffset:

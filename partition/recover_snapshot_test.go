@@ -11,11 +11,11 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// A log that ends below its recovery point has lost something durable, though what is left is
-// sound.
+// A log that ends below its recovery point has lost durable data, even if the remaining batches are
+// valid.
 func TestALogThatEndsBelowItsRecoveryPointIsDamaged(t *testing.T) {
-	for _, drop := range []int{one, 3 * one} {
-		disk := three(t, partition.Config{})
+	for _, drop := range []int{oneBatchSize, 3 * oneBatchSize} {
+		disk := diskWithThreeBatches(t, partition.Config{})
 		l := open(t, disk, partition.Config{})
 		require.NoError(t, l.Checkpoint(now))
 		require.NoError(t, l.Close())
@@ -23,12 +23,12 @@ func TestALogThatEndsBelowItsRecoveryPointIsDamaged(t *testing.T) {
 		l, found, err := partition.Open(disk, dir, partition.Config{})
 		require.NoError(t, err)
 		require.Len(t, found.Corrupt, 1)
-		require.EqualValues(t, 3-drop/one, found.LogEndOffset)
+		require.EqualValues(t, 3-drop/oneBatchSize, found.LogEndOffset)
 		l, found = reopen(t, l, disk, partition.Config{})
 		require.Empty(t, found.Corrupt)
 		require.NoError(t, l.Close())
 	}
-	disk := three(t, partition.Config{})
+	disk := diskWithThreeBatches(t, partition.Config{})
 	l := open(t, disk, partition.Config{})
 	require.NoError(t, l.Checkpoint(now))
 	require.NoError(t, l.Close())
@@ -42,7 +42,7 @@ func TestALogThatEndsBelowItsRecoveryPointIsDamaged(t *testing.T) {
 // The last batch of a segment is checked even where no other batch is.
 func TestDamageAtTheEndOfASegmentIsFound(t *testing.T) {
 	disk := vfs.NewMem(0)
-	cfg := partition.Config{SegmentBytes: 3 * one, IndexIntervalBytes: 1}
+	cfg := partition.Config{SegmentBytes: 3 * oneBatchSize, IndexIntervalBytes: 1}
 	l := open(t, disk, cfg)
 	for range 7 {
 		appendTo(t, l, 1, "a")
@@ -56,9 +56,9 @@ func TestDamageAtTheEndOfASegmentIsFound(t *testing.T) {
 	require.EqualValues(t, 2, found.LogEndOffset)
 }
 
-// What a checkpoint noted of the active segment is forgotten at a truncation, even if the segment
-// grows to the same size again.
-func TestACheckpointIsOfWhatIsThere(t *testing.T) {
+// A truncation discards the active segment's cached seal, so the next checkpoint is correct even if the
+// segment grows to the same size again.
+func TestCheckpoint_AfterTruncationAndRegrowth(t *testing.T) {
 	disk := vfs.NewMem(0)
 	l := open(t, disk, partition.Config{})
 	at := func(ms int64) []byte {
@@ -74,16 +74,16 @@ func TestACheckpointIsOfWhatIsThere(t *testing.T) {
 	require.NoError(t, err)
 	_, err = l.AppendAsLeader(at(7), 1, now)
 	require.NoError(t, err)
-	want := times(t, l)
+	want := timeSearchResults(t, l)
 	require.NoError(t, l.Checkpoint(now))
 	l, _ = reopen(t, l, disk, partition.Config{})
 	require.EqualValues(t, 2, l.RecoveryPoint())
-	require.Equal(t, want, times(t, l))
+	require.Equal(t, want, timeSearchResults(t, l))
 }
 
 // A log that starts at its end has a recovery point, and keeps its epochs.
 func TestALogThatStartsAtItsEnd(t *testing.T) {
-	disk := three(t, partition.Config{})
+	disk := diskWithThreeBatches(t, partition.Config{})
 	l := open(t, disk, partition.Config{})
 	require.NoError(t, l.SetLogStart(3))
 	require.NoError(t, l.Checkpoint(now))
@@ -95,7 +95,7 @@ func TestALogThatStartsAtItsEnd(t *testing.T) {
 
 // Where offsets are missing, a log may end, or a segment begin, well above the last batch.
 func TestARecoveryPointInAGap(t *testing.T) {
-	cfg := partition.Config{Compacted: true, SegmentBytes: 3 * one, IndexIntervalBytes: 1}
+	cfg := partition.Config{Compacted: true, SegmentBytes: 3 * oneBatchSize, IndexIntervalBytes: 1}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)
 	for _, offset := range []int64{0, 5, 9, 20, 30, 31, 40} {
@@ -113,11 +113,11 @@ func TestARecoveryPointInAGap(t *testing.T) {
 
 	// Missing offsets do not show that a segment lacks a batch, but the snapshot does.
 	require.NoError(t, l.Close())
-	edit(t, disk, firstLog, func(b []byte) []byte { return append(b[:one:one], b[2*one:]...) })
+	edit(t, disk, firstLog, func(b []byte) []byte { return append(b[:oneBatchSize:oneBatchSize], b[2*oneBatchSize:]...) })
 	l, found, err = partition.Open(disk, dir, cfg)
 	require.NoError(t, err)
 	defer l.Close()
-	require.EqualValues(t, 1, found.LogEndOffset, "behind the hole nothing counts")
+	require.EqualValues(t, 1, found.LogEndOffset, "everything after the hole is discarded")
 	require.Len(t, found.Corrupt, 1)
 	require.Len(t, values(t, l, 0), 1)
 }
@@ -126,7 +126,7 @@ func TestARecoveryPointInAGap(t *testing.T) {
 // either.
 func TestIndexFilesEndWithTheirEntries(t *testing.T) {
 	disk := vfs.NewMem(0)
-	cfg := partition.Config{SegmentBytes: 4 * one, IndexIntervalBytes: 1}
+	cfg := partition.Config{SegmentBytes: 4 * oneBatchSize, IndexIntervalBytes: 1}
 	l := open(t, disk, cfg)
 	for range 11 {
 		appendTo(t, l, 1, "a")

@@ -29,9 +29,9 @@ func edit(t testing.TB, disk vfs.FS, name string, change func(b []byte) []byte) 
 	require.NoError(t, vfs.WriteFileSynced(disk, name, change(b)))
 }
 
-// three returns the disk of a closed log with three batches of one record each, in the epochs 1,
-// 1 and 2.
-func three(t testing.TB, cfg partition.Config) *vfs.Mem {
+// diskWithThreeBatches returns the disk of a closed log with three batches of one record each, in the
+// epochs 1, 1 and 2.
+func diskWithThreeBatches(t testing.TB, cfg partition.Config) *vfs.Mem {
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)
 	for i, v := range []string{"a", "b", "c"} {
@@ -41,7 +41,7 @@ func three(t testing.TB, cfg partition.Config) *vfs.Mem {
 	return disk
 }
 
-var one = len(batchtest.NewBatch("a"))
+var oneBatchSize = len(batchtest.NewBatch("a"))
 
 func TestRecoveryCutsATornTail(t *testing.T) {
 	zeros := make([]byte, 5000)
@@ -59,7 +59,7 @@ func TestRecoveryCutsATornTail(t *testing.T) {
 		"twos everywhere": slices.Repeat([]byte{2}, 100_000),
 	} {
 		t.Run(name, func(t *testing.T) {
-			disk := three(t, partition.Config{})
+			disk := diskWithThreeBatches(t, partition.Config{})
 			edit(t, disk, firstLog, func(b []byte) []byte { return append(b, tail...) })
 			for _, torn := range []int{len(tail), 0} { // the second start finds nothing more
 				l, found, err := partition.Open(disk, dir, partition.Config{})
@@ -78,7 +78,7 @@ func TestRecoveryCutsATornTail(t *testing.T) {
 
 func TestDamageInTheMiddleIsNoTornTail(t *testing.T) {
 	flip := func(at int) func(b []byte) []byte {
-		return func(b []byte) []byte { b[one+at] ^= 0x10; return b }
+		return func(b []byte) []byte { b[oneBatchSize+at] ^= 0x10; return b }
 	}
 	for name, change := range map[string]func(b []byte) []byte{
 		"a record":      flip(66),
@@ -87,12 +87,12 @@ func TestDamageInTheMiddleIsNoTornTail(t *testing.T) {
 		"a huge length": flip(8),
 		"the base":      flip(7),
 		"the format":    flip(16),
-		"cut out":       func(b []byte) []byte { return slices.Delete(b, one, 2*one) },
-		"bytes lost":    func(b []byte) []byte { return slices.Delete(b, one+10, one+20) },
-		"twice":         func(b []byte) []byte { return slices.Insert(b, one, b[:one]...) },
+		"cut out":       func(b []byte) []byte { return slices.Delete(b, oneBatchSize, 2*oneBatchSize) },
+		"bytes lost":    func(b []byte) []byte { return slices.Delete(b, oneBatchSize+10, oneBatchSize+20) },
+		"twice":         func(b []byte) []byte { return slices.Insert(b, oneBatchSize, b[:oneBatchSize]...) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			disk := three(t, partition.Config{})
+			disk := diskWithThreeBatches(t, partition.Config{})
 			edit(t, disk, firstLog, change)
 			l, found, err := partition.Open(disk, dir, partition.Config{})
 			require.NoError(t, err)
@@ -100,7 +100,7 @@ func TestDamageInTheMiddleIsNoTornTail(t *testing.T) {
 			require.Len(t, found.Corrupt, 1)
 			require.ErrorIs(t, found.Corrupt[0], metadata.ErrCorruptMessage)
 			require.Equal(t, firstLog, found.Corrupt[0].File)
-			require.EqualValues(t, one, found.Corrupt[0].Offset)
+			require.EqualValues(t, oneBatchSize, found.Corrupt[0].Offset)
 			require.NotEmpty(t, found.Corrupt[0].Why)
 			require.EqualValues(t, 1, found.LogEndOffset)
 			require.Equal(t, []string{"a"}, values(t, l, 0))
@@ -112,7 +112,7 @@ func TestDamageInTheMiddleIsNoTornTail(t *testing.T) {
 // A flipped bit in a leader epoch makes its batch look newer than those after it, and the batch's
 // checksum does not cover it.
 func TestAnEpochThatGoesBackIsDamage(t *testing.T) {
-	disk := three(t, partition.Config{})
+	disk := diskWithThreeBatches(t, partition.Config{})
 	edit(t, disk, firstLog, func(b []byte) []byte { b[13] ^= 1; return b })
 	l, found, err := partition.Open(disk, dir, partition.Config{})
 	require.NoError(t, err)
@@ -122,7 +122,7 @@ func TestAnEpochThatGoesBackIsDamage(t *testing.T) {
 }
 
 func TestDamageOfWholeSegments(t *testing.T) {
-	cfg := partition.Config{SegmentBytes: one}
+	cfg := partition.Config{SegmentBytes: oneBatchSize}
 	second, third := dir+"/00000000000000000001.log", dir+"/00000000000000000002.log"
 	for name, c := range map[string]struct {
 		damage func(t *testing.T, disk vfs.FS)
@@ -141,7 +141,7 @@ func TestDamageOfWholeSegments(t *testing.T) {
 		}, 2, second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			disk := three(t, cfg)
+			disk := diskWithThreeBatches(t, cfg)
 			c.damage(t, disk)
 			l, found, err := partition.Open(disk, dir, cfg)
 			require.NoError(t, err)
@@ -155,7 +155,7 @@ func TestDamageOfWholeSegments(t *testing.T) {
 		})
 	}
 	t.Run("a torn last one, and an empty one", func(t *testing.T) {
-		disk := three(t, cfg)
+		disk := diskWithThreeBatches(t, cfg)
 		edit(t, disk, third, func(b []byte) []byte { return b[:30] })
 		_, err := disk.Create(dir + "/00000000000000000003.log")
 		require.NoError(t, err)
@@ -194,7 +194,7 @@ func TestEpochsAreRebuiltFromTheLog(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			disk := three(t, partition.Config{})
+			disk := diskWithThreeBatches(t, partition.Config{})
 			damage(t, disk)
 			l, found, err := partition.Open(disk, dir, partition.Config{})
 			require.NoError(t, err)
@@ -228,9 +228,9 @@ func TestPowerLossWhileAnEpochIsWritten(t *testing.T) {
 	}
 }
 
-// A process that dies may leave a file under a name that is not yet durable. Its successor reads
-// that file, and builds on it.
-func TestASyncCoversTheNamesThatAnEarlierProcessLeft(t *testing.T) {
+// A process that crashes may leave a file whose directory entry is not durable yet. The next process
+// uses that file, so its first sync must also sync the directory.
+func TestSync_CoversDirectoryEntriesOfEarlierProcess(t *testing.T) {
 	for seed := range uint64(20) {
 		var faults vfs.Faults
 		disk, cfg := vfs.NewMem(seed), partition.Config{FlushMessages: 1}
@@ -240,7 +240,7 @@ func TestASyncCoversTheNamesThatAnEarlierProcessLeft(t *testing.T) {
 		disk.PowerLoss()
 		l, _ = reopen(t, l, vfs.WithFaults(disk, &faults), cfg)
 		faults.Fail(vfs.OpSyncDir, "", syscall.EIO)
-		_, err := appendWhole(l, batchtest.NewBatch("refused"), 0)
+		_, err := appendAndSync(l, batchtest.NewBatch("refused"), 0)
 		require.ErrorIs(t, err, metadata.ErrStorage)
 
 		l, _ = reopen(t, l, disk, cfg)
@@ -251,10 +251,10 @@ func TestASyncCoversTheNamesThatAnEarlierProcessLeft(t *testing.T) {
 	}
 }
 
-// What recovery cuts off may be valid. It must not come back after what is appended in its place.
-func TestWhatRecoveryCutsOffStaysAway(t *testing.T) {
+// Recovery may truncate valid batches. They must not reappear after the batches appended in their place.
+func TestRecovery_TruncatesDurably(t *testing.T) {
 	sized := func(offset int64, value string) []byte {
-		return batchtest.At(offset, 1, value+strings.Repeat(".", 1024-one))
+		return batchtest.At(offset, 1, value+strings.Repeat(".", 1024-oneBatchSize))
 	}
 	for seed := range uint64(100) {
 		disk := vfs.NewMem(seed)
@@ -275,8 +275,8 @@ func TestWhatRecoveryCutsOffStaysAway(t *testing.T) {
 	}
 }
 
-func TestStraysAreSweptUp(t *testing.T) {
-	disk := three(t, partition.Config{})
+func TestOpen_RemovesStrayFiles(t *testing.T) {
+	disk := diskWithThreeBatches(t, partition.Config{})
 	for _, name := range []string{"00000000000000000099.index", "leader-epoch-checkpoint.tmp", "00000000000000000098.timeindex", "00000000000000000097.milestones", "notes"} {
 		_, err := disk.Create(dir + "/" + name)
 		require.NoError(t, err)
@@ -292,21 +292,21 @@ func TestStraysAreSweptUp(t *testing.T) {
 // A bit that flips on the disk after recovery has checked it is found by the read, in everything
 // that this incarnation did not write itself.
 func TestDamageIsDetectedOnRead(t *testing.T) {
-	for at := range one {
-		disk := three(t, partition.Config{})
+	for at := range oneBatchSize {
+		disk := diskWithThreeBatches(t, partition.Config{})
 		l := open(t, disk, partition.Config{})
 		f, err := disk.Open(firstLog)
 		require.NoError(t, err)
 		var b [1]byte
-		_, err = f.ReadAt(b[:], int64(one+at))
+		_, err = f.ReadAt(b[:], int64(oneBatchSize+at))
 		require.NoError(t, err)
-		_, err = f.WriteAt([]byte{b[0] ^ 0x40}, int64(one+at))
+		_, err = f.WriteAt([]byte{b[0] ^ 0x40}, int64(oneBatchSize+at))
 		require.NoError(t, err)
 
 		got, err := l.Read(nil, 0, 3, 1<<20, true)
 		require.NoError(t, err)
-		if uncovered := at < 8 || at >= 12 && at < 16; uncovered && len(got) != one {
-			continue // base offset and epoch: only some changes can be told
+		if uncovered := at < 8 || at >= 12 && at < 16; uncovered && len(got) != oneBatchSize {
+			continue // the CRC does not cover base offset and epoch, so only some changes are detected
 		}
 		require.Equal(t, []string{"a"}, decode(t, got), "byte %d", at)
 		_, err = l.Read(nil, 1, 3, 1<<20, true)
@@ -316,11 +316,11 @@ func TestDamageIsDetectedOnRead(t *testing.T) {
 }
 
 func TestAShortenedFileIsDetectedOnRead(t *testing.T) {
-	disk := three(t, partition.Config{})
+	disk := diskWithThreeBatches(t, partition.Config{})
 	l := open(t, disk, partition.Config{})
 	f, err := disk.Open(firstLog)
 	require.NoError(t, err)
-	require.NoError(t, f.Truncate(int64(one+20)))
+	require.NoError(t, f.Truncate(int64(oneBatchSize+20)))
 	_, err = l.Read(nil, 1, 3, 1<<20, true)
 	require.ErrorIs(t, err, metadata.ErrCorruptMessage)
 }

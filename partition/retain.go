@@ -19,7 +19,7 @@ type Retention struct {
 // unless it starts further on already. Retain returns how many segments it has removed.
 func (l *Log) Retain(now time.Time, committed int64, keep Retention) (removed int, err error) {
 	defer l.logEnd.lockWriter()()
-	if err := l.logEnd.ready(); err != nil {
+	if err := l.logEnd.checkAndFlush(); err != nil {
 		return 0, err
 	}
 	cfg, active := l.cfg.Load(), l.view.active()
@@ -58,9 +58,9 @@ func (l *Log) removable(now time.Time, committed int64, keep Retention) (n int) 
 		if end > committed || last && size == 0 {
 			break
 		}
-		passed := !last && end <= start
+		belowStart := !last && end <= start
 		old := keep.Delete && (s.Expired(now, keep.Time) || keep.Bytes >= 0 && excess >= size)
-		if !passed && !old {
+		if !belowStart && !old {
 			break
 		}
 		excess -= size

@@ -16,16 +16,16 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-var forEver = partition.Retention{Delete: true, Time: -1, Bytes: -1}
+var keepForever = partition.Retention{Delete: true, Time: -1, Bytes: -1}
 
 func later(ms int64) time.Time { return now.Add(time.Duration(ms) * time.Millisecond) }
 
-// segmented returns a log with one segment for each of five batches, with the timestamps 0, 10,
-// 20, ...
-func segmented(t *testing.T, disk vfs.FS) *partition.Log {
-	l := open(t, disk, partition.Config{SegmentBytes: one + 10})
+// logWithFiveSegments returns a log with one segment for each of five batches, with the timestamps
+// 0, 10, 20, ...
+func logWithFiveSegments(t *testing.T, disk vfs.FS) *partition.Log {
+	l := open(t, disk, partition.Config{SegmentBytes: oneBatchSize + 10})
 	for i := range int64(5) {
-		_, err := l.AppendAsLeader(stamped(0, 10*i), int32(i/2), now)
+		_, err := l.AppendAsLeader(batchWithTimestamps(0, 10*i), int32(i/2), now)
 		require.NoError(t, err)
 	}
 	return l
@@ -40,13 +40,13 @@ func retain(t *testing.T, l *partition.Log, ms, committed int64, keep partition.
 
 func TestRetentionRemovesTheOldestSegments(t *testing.T) {
 	byTime := partition.Retention{Delete: true, Time: 15 * time.Millisecond, Bytes: -1}
-	byBytes := partition.Retention{Delete: true, Time: -1, Bytes: int64(3 * one)}
+	byBytes := partition.Retention{Delete: true, Time: -1, Bytes: int64(3 * oneBatchSize)}
 	for name, c := range map[string]struct {
 		ms, committed int64
 		keep          partition.Retention
 		want          int
 	}{
-		"no limit":                     {1 << 40, 5, forEver, 0},
+		"no limit":                     {1 << 40, 5, keepForever, 0},
 		"time":                         {36, 5, byTime, 3},
 		"exactly as old as allowed":    {35, 5, byTime, 2},
 		"time, committed only":         {36, 2, byTime, 2},
@@ -58,7 +58,7 @@ func TestRetentionRemovesTheOldestSegments(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := vfs.NewMem(0)
-			l := segmented(t, disk)
+			l := logWithFiveSegments(t, disk)
 			require.Equal(t, c.want, retain(t, l, c.ms, c.committed, c.keep))
 			check := func(l *partition.Log) {
 				require.EqualValues(t, c.want, l.LogStartOffset())
@@ -84,25 +84,25 @@ func TestRetentionRemovesTheOldestSegments(t *testing.T) {
 	}
 }
 
-func TestSegmentsBelowTheLogStartGo(t *testing.T) {
-	l := segmented(t, vfs.NewMem(0))
+func TestRetention_RemovesSegmentsBelowLogStart(t *testing.T) {
+	l := logWithFiveSegments(t, vfs.NewMem(0))
 	require.NoError(t, l.SetLogStart(3))
 	require.Equal(t, 3, retain(t, l, 0, 5, partition.Retention{}), "whatever the topic's policy is")
 	require.Equal(t, []partition.EpochStart{{Epoch: 1, Offset: 3}, {Epoch: 2, Offset: 4}}, l.Epochs())
 	require.NoError(t, l.SetLogStart(5))
-	require.Equal(t, 1, retain(t, l, 0, 5, forEver))
+	require.Equal(t, 1, retain(t, l, 0, 5, keepForever))
 	require.EqualValues(t, 5, l.LogStartOffset(), "the active segment stays, and the start does not go back")
 }
 
-// A tiring disk carries out only so many renames more.
-type tiring struct {
+// A renameLimitedDisk allows a limited number of renames, and fails the rest.
+type renameLimitedDisk struct {
 	vfs.FS
 	renames int
 }
 
-func (d *tiring) Rename(from, to string) error {
+func (d *renameLimitedDisk) Rename(from, to string) error {
 	if d.renames--; d.renames < 0 {
-		return errors.New("tired")
+		return errors.New("no more renames allowed")
 	}
 	return d.FS.Rename(from, to)
 }
@@ -111,10 +111,10 @@ func (d *tiring) Rename(from, to string) error {
 func TestACrashDuringRetentionLeavesNoHole(t *testing.T) {
 	for seed := range uint64(40) {
 		disk := vfs.NewMem(seed)
-		l := segmented(t, disk)
+		l := logWithFiveSegments(t, disk)
 		require.NoError(t, l.Sync())
 		require.NoError(t, l.Close())
-		l, _, err := partition.Open(&tiring{disk, int(seed / 2)}, dir, partition.Config{SegmentBytes: one + 10})
+		l, _, err := partition.Open(&renameLimitedDisk{disk, int(seed / 2)}, dir, partition.Config{SegmentBytes: oneBatchSize + 10})
 		require.NoError(t, err)
 		if seed%2 == 0 {
 			_, _ = l.Retain(later(math.MaxInt32), 5, partition.Retention{Delete: true, Time: 1, Bytes: -1})
@@ -131,8 +131,8 @@ func TestACrashDuringRetentionLeavesNoHole(t *testing.T) {
 	}
 }
 
-func TestRemovedFilesAreSweptUp(t *testing.T) {
-	disk := three(t, partition.Config{})
+func TestOpen_RemovesDeletedFiles(t *testing.T) {
+	disk := diskWithThreeBatches(t, partition.Config{})
 	_, err := disk.Create(dir + "/00000000000000000000.log.deleted")
 	require.NoError(t, err)
 	open(t, disk, partition.Config{})
@@ -144,7 +144,7 @@ func TestRemovedFilesAreSweptUp(t *testing.T) {
 // A segment's age is the time from its first batch to the new one, by the records' timestamps, or
 // by the clock if they have none.
 func TestSegmentsRollByTime(t *testing.T) {
-	segments := func(l *partition.Log) int { // these can be removed by size, one by one
+	segments := func(l *partition.Log) int { // count the segments by letting retention remove them all
 		n, err := l.Retain(now, l.LogEndOffset(), partition.Retention{Delete: true, Time: -1})
 		require.NoError(t, err)
 		return n
@@ -152,13 +152,13 @@ func TestSegmentsRollByTime(t *testing.T) {
 	cfg := partition.Config{SegmentTime: 10 * time.Millisecond}
 	l := open(t, vfs.NewMem(0), cfg)
 	for _, ms := range []int64{0, 10, 5, 11, 20, 22, 1} {
-		appendStamped(t, l, 1, ms)
+		appendWithTimestamps(t, l, 1, ms)
 	}
 	require.Equal(t, 3, segments(l), "0 10 5, 11 20, 22 1")
 
 	follower := open(t, vfs.NewMem(0), cfg)
 	for i, ms := range []int64{0, 11} {
-		b := record.Batch(stamped(0, ms))
+		b := record.Batch(batchWithTimestamps(0, ms))
 		b.SetBaseOffset(int64(i))
 		_, err := follower.AppendAsFollower(b, 1)
 		require.NoError(t, err)

@@ -112,7 +112,7 @@ func (s *snapshot) appendExtension(b []byte, ids []int64) []byte {
 		p := s.producers[id]
 		b = append(b, byte(min(p.n, batchesPerProducer)))
 		for i := max(0, p.n-batchesPerProducer); i < p.n; i++ {
-			b, _ = binary.Append(b, binary.BigEndian, p.ring[i%batchesPerProducer].entry())
+			b, _ = binary.Append(b, binary.BigEndian, p.batches[i%batchesPerProducer].entry())
 		}
 	}
 	outlines := make([]segment.Outline, len(s.seals))
@@ -140,6 +140,6 @@ func (x *batchMetadata) entry() batchEntry {
 // appendList appends the number of the entries, and the entries.
 func appendList[E any](b []byte, entries []E) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(len(entries)))
-	b, _ = binary.Append(b, binary.BigEndian, entries) // it only fails if their size is not fixed
+	b, _ = binary.Append(b, binary.BigEndian, entries) // Append fails only for types without a fixed size
 	return b
 }

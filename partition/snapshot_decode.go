@@ -15,7 +15,7 @@ import (
 func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 	r := fieldReader{b: b}
 	version, sum := take[int16](&r), take[uint32](&r)
-	if r.short || version != snapshotVersion || sum != crc32.Checksum(r.b, castagnoli) {
+	if r.truncated || version != snapshotVersion || sum != crc32.Checksum(r.b, castagnoli) {
 		return snapshot{}, false
 	}
 	producers := takeList[producerEntry](&r)
@@ -32,7 +32,7 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 		s.producers[e.ID] = p
 	}
 	if !s.extended {
-		return s, !r.short
+		return s, !r.truncated
 	}
 	s.epochs = takeList[EpochStart](&r)
 	for _, x := range takeList[segment.Outline](&r) {
@@ -41,7 +41,7 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 	if ours == markersVersion && !s.readMarkers(&r, producers, at) {
 		return snapshot{}, false
 	}
-	return s, s.plausible(at) && !r.short && len(r.b) == 0
+	return s, s.plausible(at) && !r.truncated && len(r.b) == 0
 }
 
 // readMarkers decodes the fields that version 3 adds. ok is false if their values are invalid.
@@ -121,16 +121,16 @@ func (s *snapshot) plausible(at int64) bool {
 	return true
 }
 
-// A fieldReader decodes fields from the front of b. Past the end it yields zero values and sets short.
+// A fieldReader decodes fields from the front of b. Past the end it yields zero values and sets truncated.
 type fieldReader struct {
-	b     []byte
-	short bool
+	b         []byte
+	truncated bool
 }
 
 func (r *fieldReader) decode(v any) {
 	n, err := binary.Decode(r.b, binary.BigEndian, v)
 	if r.b = r.b[n:]; err != nil {
-		r.b, r.short = nil, true
+		r.b, r.truncated = nil, true
 	}
 }
 
@@ -143,7 +143,7 @@ func take[E any](r *fieldReader) (e E) {
 func takeList[E any](r *fieldReader) []E {
 	n, size := int(take[int32](r)), binary.Size(*new(E))
 	if n < 0 || n > len(r.b)/size {
-		r.b, r.short = nil, true
+		r.b, r.truncated = nil, true
 		return nil
 	}
 	list := make([]E, n)

@@ -29,7 +29,7 @@ func sendAs(t testing.TB, l *partition.Log, id int64, sequence int32) partition.
 }
 
 // A snapshot begins exactly as Kafka's does.
-func TestSnapshotIsKafkas(t *testing.T) {
+func TestSnapshot_UsesKafkaFormat(t *testing.T) {
 	disk := vfs.NewMem(0)
 	l := open(t, disk, partition.Config{})
 	for seq := range int32(3) {
@@ -52,19 +52,19 @@ func TestSnapshotIsKafkas(t *testing.T) {
 	want = be.AppendUint64(want, 0xffffffffffffffff)          // no transaction
 	require.Equal(t, []byte{0, 1}, got[:2], "version")
 	require.Equal(t, want, got[6:6+len(want)])
-	require.Equal(t, crc32.Checksum(got[6:], crc32.MakeTable(crc32.Castagnoli)), be.Uint32(got[2:6]), "Kafka sums up what is behind its entries, too")
+	require.Equal(t, crc32.Checksum(got[6:], crc32.MakeTable(crc32.Castagnoli)), be.Uint32(got[2:6]), "Kafka's CRC also covers the extension")
 
 	require.Equal(t, got, partition.RecodeSnapshot(got, 3, false))
 	kafka := partition.RecodeSnapshot(got, 3, true)
 	require.Equal(t, want, kafka[6:])
-	ok, proof := partition.CheckSnapshot(kafka, 3)
-	require.Equal(t, [2]bool{true, false}, [2]bool{ok, proof})
+	ok, extended := partition.CheckSnapshot(kafka, 3)
+	require.Equal(t, [2]bool{true, false}, [2]bool{ok, extended})
 }
 
 // A snapshot that Kafka wrote does not say what is durable, but it knows producers whose records
 // retention has removed.
 func TestSnapshotOfKafka(t *testing.T) {
-	cfg := partition.Config{SegmentBytes: one * 2}
+	cfg := partition.Config{SegmentBytes: oneBatchSize * 2}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)
 	sendAs(t, l, 1, 0)
@@ -72,7 +72,7 @@ func TestSnapshotOfKafka(t *testing.T) {
 		sendAs(t, l, 2, seq)
 	}
 	require.NoError(t, l.Checkpoint(now))
-	_, err := l.Retain(now, l.LogEndOffset(), partition.Retention{Delete: true, Time: -1, Bytes: int64(3 * one)})
+	_, err := l.Retain(now, l.LogEndOffset(), partition.Retention{Delete: true, Time: -1, Bytes: int64(3 * oneBatchSize)})
 	require.NoError(t, err)
 	require.Positive(t, l.LogStartOffset())
 	require.NoError(t, l.Close())
@@ -92,13 +92,13 @@ func TestSnapshotOfKafka(t *testing.T) {
 	require.Zero(t, l.RecoveryPoint())
 	require.True(t, sendAs(t, l, 1, 0).Duplicate)
 	require.True(t, sendAs(t, l, 2, 8).Duplicate)
-	require.Equal(t, []int64{1, 2}, known(l))
+	require.Equal(t, []int64{1, 2}, producerIDs(l))
 }
 
 func TestProducersOutliveTheirRecords(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		disk := vfs.NewMem(0)
-		cfg := partition.Config{SegmentBytes: one * 2}
+		cfg := partition.Config{SegmentBytes: oneBatchSize * 2}
 		l := open(t, disk, cfg)
 		for seq := range int32(6) {
 			sendAs(t, l, 1, seq)
@@ -122,7 +122,7 @@ func TestProducersOutliveTheirRecords(t *testing.T) {
 }
 
 func TestDistrust(t *testing.T) {
-	cfg := partition.Config{SegmentBytes: one * 2}
+	cfg := partition.Config{SegmentBytes: oneBatchSize * 2}
 	disk := vfs.NewMem(0)
 	var faults vfs.Faults
 	l := open(t, vfs.WithFaults(disk, &faults), cfg)
@@ -145,7 +145,7 @@ func TestDistrust(t *testing.T) {
 
 // On a full disk a log can be opened and read, even if its indexes are gone.
 func TestOpenOnAFullDisk(t *testing.T) {
-	cfg := partition.Config{SegmentBytes: one * 3, IndexIntervalBytes: 1}
+	cfg := partition.Config{SegmentBytes: oneBatchSize * 3, IndexIntervalBytes: 1}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)
 	for range 12 {
@@ -172,10 +172,10 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	require.NoError(t, l.Close())
 }
 
-// FuzzSnapshot decodes anything: it is refused, or encoded again as it was.
+// FuzzSnapshot decodes arbitrary bytes. They are either rejected, or re-encode to a valid snapshot.
 func FuzzSnapshot(f *testing.F) {
 	disk := vfs.NewMem(0)
-	l := open(f, disk, partition.Config{SegmentBytes: 3 * one, IndexIntervalBytes: 1})
+	l := open(f, disk, partition.Config{SegmentBytes: 3 * oneBatchSize, IndexIntervalBytes: 1})
 	for seq := range int32(7) {
 		sendAs(f, l, int64(seq%2), seq/2)
 	}
@@ -189,7 +189,7 @@ func FuzzSnapshot(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 0, 0, 1, 0x7f, 0xff, 0xff, 0xff}, true)
 	f.Add([]byte{}, true)
 	marked := vfs.NewMem(0)
-	require.NoError(f, told(f, marked, "1:a=1 2:a=2 1:abort | 3:a=3 2:commit 1:a=4 1:abort").Checkpoint(now))
+	require.NoError(f, logFromScript(f, marked, "1:a=1 2:a=2 1:abort | 3:a=3 2:commit 1:a=4 1:abort").Checkpoint(now))
 	good, err = vfs.ReadFile(marked, dir+"/00000000000000000007.snapshot")
 	require.NoError(f, err)
 	f.Add(good[6:], true)
@@ -198,28 +198,28 @@ func FuzzSnapshot(f *testing.F) {
 		if sealed {
 			binary.BigEndian.PutUint32(b[2:], crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
 		}
-		ok, proof := partition.CheckSnapshot(b, 7)
+		ok, extended := partition.CheckSnapshot(b, 7)
 		require.True(t, sealed || !ok || len(body) == 0)
 		if again := partition.RecodeSnapshot(b, 7, false); ok {
 			ok, same := partition.CheckSnapshot(again, 7)
-			require.True(t, ok && same == proof)
+			require.True(t, ok && same == extended)
 		}
-		// A log beside this snapshot opens all the same, and serves what is right.
+		// A log with this snapshot still opens, and serves the correct records.
 		disk := cloneDir(t, disk, func(name string) bool { return !strings.HasSuffix(name, ".snapshot") })
 		require.NoError(t, vfs.WriteFileSynced(disk, dir+"/00000000000000000007.snapshot", b))
 		l, _, err := partition.Open(disk, dir, partition.Config{})
 		require.NoError(t, err)
 		defer l.Close()
 		require.Len(t, values(t, l, 0), int(l.LogEndOffset()))
-		times(t, l)
+		timeSearchResults(t, l)
 	})
 }
 
-// A truncation below every snapshot writes a new one, so that what cannot be learned from the log
-// any more is not forgotten.
+// A truncation below every snapshot writes a new one, so that producer state that can no longer be
+// rebuilt from the log is not lost.
 func TestProducersOutliveATruncation(t *testing.T) {
 	disk := vfs.NewMem(0)
-	cfg := partition.Config{SegmentBytes: 20 * one}
+	cfg := partition.Config{SegmentBytes: 20 * oneBatchSize}
 	l := open(t, disk, cfg)
 	sendAs(t, l, 1, 0)
 	_, err := l.Retain(now, l.LogEndOffset(), partition.Retention{Delete: true, Time: -1, Bytes: 0})
@@ -251,9 +251,9 @@ func TestSnapshotsThatKafkaWrote(t *testing.T) {
 		require.NoError(t, err)
 		at, err := strconv.ParseInt(strings.TrimSuffix(filepath.Base(name), ".snapshot"), 10, 64)
 		require.NoError(t, err)
-		ok, proof := partition.CheckSnapshot(b, at)
+		ok, extended := partition.CheckSnapshot(b, at)
 		require.True(t, ok, name)
-		require.False(t, proof, name)
+		require.False(t, extended, name)
 		again := partition.RecodeSnapshot(b, at, true)
 		require.Len(t, again, len(b), name)
 		const header, entry = 10, 46

@@ -24,8 +24,8 @@ type snapshots struct {
 
 	// The producers and the offset of the newest snapshot without the extension, which is how Kafka writes
 	// them. Only recovery uses these fields.
-	kafka   map[int64]*producer
-	kafkaAt int64
+	kafkaProducers map[int64]*producer
+	kafkaOffset    int64
 }
 
 // removeFrom durably removes the snapshots at an offset and above.
@@ -79,8 +79,8 @@ func (x *snapshots) newest(from, upTo int64) (s snapshot, at int64, err error) {
 		if ok && s.extended {
 			return s, at, nil
 		}
-		if ok && x.kafka == nil {
-			x.kafka, x.kafkaAt = s.producers, at
+		if ok && x.kafkaProducers == nil {
+			x.kafkaProducers, x.kafkaOffset = s.producers, at
 		}
 	}
 	return s, 0, nil

@@ -20,8 +20,8 @@ type stableOffsetTracker struct {
 // stable offset stays at First, the first offset of the oldest transaction that was open before the marker.
 type unreplicatedTxn struct{ First, Marker int64 }
 
-// used reports whether the log has seen a transaction.
-func (s *stableOffsetTracker) used() bool { return len(s.open) > 0 || s.markersEnd > 0 }
+// hasSeenTransaction reports whether the log has seen a transaction.
+func (s *stableOffsetTracker) hasSeenTransaction() bool { return len(s.open) > 0 || s.markersEnd > 0 }
 
 // begin notes a transaction's first batch.
 func (s *stableOffsetTracker) begin(first int64) { s.open = append(s.open, first) }

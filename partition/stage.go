@@ -26,7 +26,7 @@ func (l *Log) StageWithTicket(batch []byte, ticket Ticket, leaderEpoch int32, no
 	defer cfg.Commons.validators.Put(v)
 	b, err := v.Validate(batch, &cfg.rules, now) // before any lock: it is most of the work
 	if err != nil {
-		return AppendInfo{}, fmt.Errorf("%s: refuse a batch: %w", l.dir.path, err)
+		return AppendInfo{}, fmt.Errorf("%s: reject a batch: %w", l.dir.path, err)
 	}
 	return l.stage(incomingBatch{Batch: b, guard: ticket}, leaderEpoch, cfg, now)
 }
@@ -79,7 +79,7 @@ func (l *Log) stageExclusive(b incomingBatch, leaderEpoch int32, cfg *settings, 
 // prepareDisk does the disk work that must precede a batch that has its offset and epoch: it makes
 // the epoch durable, as Kafka does, or rolls a new segment.
 func (l *Log) prepareDisk(b record.Batch, cfg *settings, now time.Time) error {
-	if !l.epochs.saved.begun(b.LeaderEpoch(), b.BaseOffset()) {
+	if !l.epochs.saved.hasBegun(b.LeaderEpoch(), b.BaseOffset()) {
 		return l.epochs.set(l.epochs.load().assign(b.LeaderEpoch(), b.BaseOffset()))
 	}
 	return l.roll(b.BaseOffset())
@@ -114,7 +114,7 @@ func (l *Log) stageLocked(o incomingBatch, leaderEpoch int32, cfg *settings, now
 	b.SetLeaderEpoch(leaderEpoch)
 	active := t.staged.active
 	follows, position := active.Follows(b), t.staged.fileEnd.Position()
-	if !l.epochs.saved.begun(leaderEpoch, b.BaseOffset()) || !active.Fits(b, position, 0, &cfg.limits, now) || !follows && !exclusive {
+	if !l.epochs.saved.hasBegun(leaderEpoch, b.BaseOffset()) || !active.Fits(b, position, 0, &cfg.limits, now) || !follows && !exclusive {
 		return AppendInfo{}, notStaged, nil
 	}
 	info = AppendInfo{BaseOffset: b.BaseOffset(), LastOffset: b.LastOffset(), Timestamp: -1,
@@ -147,7 +147,7 @@ func (l *Log) AwaitWritten(a AppendInfo) (AppendInfo, error) {
 	t := &l.logEnd
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := l.logEnd.writeLocked(a.pendingWrite); err != nil {
+	if err := l.logEnd.awaitWriteLocked(a.pendingWrite); err != nil {
 		return AppendInfo{}, err
 	}
 	if a.pendingWrite > t.visible {
@@ -191,5 +191,5 @@ func (l *Log) AwaitStaged() error {
 	t := &l.logEnd
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.writeLocked(t.staged.number)
+	return t.awaitWriteLocked(t.staged.number)
 }

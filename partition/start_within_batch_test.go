@@ -29,7 +29,7 @@ func TestAFollowerBeginsWithinABatch(t *testing.T) {
 	require.ErrorIs(t, err, metadata.ErrOffsetOutOfRange)
 	require.Equal(t, []partition.EpochStart{{Epoch: 0, Offset: 3}}, l.Epochs())
 	_, err = l.AppendAsFollower(batchtest.At(6, 0, "f", "g"), 0)
-	require.ErrorIs(t, err, metadata.ErrCorruptMessage, "only an empty log makes room")
+	require.ErrorIs(t, err, metadata.ErrCorruptMessage, "only an empty log accepts a batch that begins below its end")
 
 	// The files only tell where the batch begins; the broker must know the rest.
 	require.NoError(t, l.Sync())
@@ -47,8 +47,8 @@ func valuesAfter(t *testing.T, l *partition.Log, value string) []string {
 	return values(t, l, end)
 }
 
-// If the log's start lies within the batch that is cut off, the log does not start earlier than
-// it did: nothing is left of it, and it goes on at its start.
+// If a truncation removes the batch that contains the log start, the start does not move back: the
+// log becomes empty, and continues at its start offset.
 func TestTruncationWithinTheFirstBatchKeepsTheStart(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{})
 	appendTo(t, l, 0, "a", "b")
@@ -65,8 +65,8 @@ func TestTruncationWithinTheFirstBatchKeepsTheStart(t *testing.T) {
 	require.Equal(t, []int64{3, 4}, []int64{l.LogStartOffset(), l.LogEndOffset()})
 }
 
-// A producer whose records were deleted is still known: what it sends again is no new record, not
-// even when the files are gone.
+// A producer whose records were deleted is still known: a batch that it sends again is detected as a
+// duplicate, even when the files are gone.
 func TestProducersOfDeletedRecordsAreKnown(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{SegmentBytes: 100})
 	p := sender{t, l, 7, 0}
@@ -78,13 +78,13 @@ func TestProducersOfDeletedRecordsAreKnown(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 1, removed)
 	p.duplicate(0, 2, first)
-	p.refused(6, 1, metadata.ErrOutOfOrderSequenceNumber)
+	p.rejected(6, 1, metadata.ErrOutOfOrderSequenceNumber)
 	require.EqualValues(t, 5, p.ok(5, 1).BaseOffset)
 }
 
 // A log whose records are all deleted still has batches, and knows the epoch of the last one,
 // however it got there. A power loss does not set back its end.
-func TestWhatLiesBelowTheStartHasAnEpoch(t *testing.T) {
+func TestEpochs_CoverBatchesBelowLogStart(t *testing.T) {
 	for name, cutOff := range map[string]func(l *partition.Log){
 		"nothing":                  func(*partition.Log) {},
 		"an epoch without records": func(l *partition.Log) { require.NoError(t, l.StartEpoch(3)) },
@@ -93,7 +93,7 @@ func TestWhatLiesBelowTheStartHasAnEpoch(t *testing.T) {
 	} {
 		for _, checkpoint := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/checkpoint=%t", name, checkpoint), func(t *testing.T) {
-				disk, cfg := vfs.NewMem(0), partition.Config{SegmentBytes: 2*one + 10}
+				disk, cfg := vfs.NewMem(0), partition.Config{SegmentBytes: 2*oneBatchSize + 10}
 				l := open(t, disk, cfg)
 				require.NoError(t, l.StartEpoch(0))
 				disk.PowerLoss()

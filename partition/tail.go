@@ -125,10 +125,10 @@ func (t *tail) evictWhile(may func(*block) bool) {
 	t.blocks = slices.Delete(t.blocks, 0, n)
 }
 
-// unwritten appends to spans the oldest bytes after w: those in one pooled block, or in consecutive
+// unwrittenSpans appends to spans the oldest bytes after w: those in one pooled block, or in consecutive
 // shared blocks. It returns the log's end after them. There must be bytes after w,
 // and the caller holds logEnd.mu.
-func (t *tail) unwritten(spans []slab.Span, w endPosition) ([]slab.Span, endPosition) {
+func (t *tail) unwrittenSpans(spans []slab.Span, w endPosition) ([]slab.Span, endPosition) {
 	i := len(t.blocks) - 1
 	for i > 0 && t.blocks[i-1].last.number > w.number {
 		i--
@@ -242,7 +242,7 @@ func (t *tail) lend(spans []slab.Span, r *readRequest) (lent []slab.Span, ok boo
 			t.readers = max(t.readers, b.readers)
 		}
 		if to < len(b.buf) {
-			break // its next batch does not fit, though the first of the next block may
+			break // this block's next batch does not fit; stop, so that no batch is skipped
 		}
 	}
 	return spans, true

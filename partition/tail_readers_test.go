@@ -13,7 +13,7 @@ import (
 
 func TestATailWaitsForItsUsualReadersButNotForEver(t *testing.T) {
 	tails := partition.NewTails(1 << 30)
-	l, _, err := partition.Open(copying{vfs.NewMem(1)}, dir, partition.Config{SegmentBytes: 1 << 30, Tails: tails})
+	l, _, err := partition.Open(copyingDisk{vfs.NewMem(1)}, dir, partition.Config{SegmentBytes: 1 << 30, Tails: tails})
 	require.NoError(t, err)
 	defer l.Close()
 	lent := func(offset int64) bool {
@@ -39,13 +39,13 @@ func TestATailWaitsForItsUsualReadersButNotForEver(t *testing.T) {
 	write(20, 1)
 	require.True(t, lent(10), "the second is 5 MB behind")
 	write(20, 1)
-	require.Less(t, tails.Used(), int64(1<<20), "it is gone")
+	require.Less(t, tails.Used(), int64(1<<20), "the tail no longer waits for the second reader")
 }
 
-// copying is a disk that shares no memory, like a real one.
-type copying struct{ vfs.FS }
+// A copyingDisk shares no memory with the log, like a real disk.
+type copyingDisk struct{ vfs.FS }
 
-func (d copying) Create(name string) (vfs.File, error) {
+func (d copyingDisk) Create(name string) (vfs.File, error) {
 	f, err := d.FS.Create(name)
 	return struct{ vfs.File }{f}, err
 }

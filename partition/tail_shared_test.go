@@ -17,8 +17,8 @@ func sized(n int) []byte {
 	return batchtest.Spec{Records: []batchtest.Record{{Value: bytes.Repeat([]byte("x"), n)}}}.Bytes()
 }
 
-// A leader's batch, what it lends to its followers, and what their disks and its own keep are the
-// same bytes in memory: nobody has copied them.
+// A leader's batch, the spans that it lends to its followers, and the content of all their memory
+// disks are the same bytes in memory, without any copy.
 func TestOneCopyForAllReplicas(t *testing.T) {
 	leader, follower := open(t, vfs.NewMem(1), partition.Config{}), open(t, vfs.NewMem(2), partition.Config{})
 	for range 3 {
@@ -42,7 +42,7 @@ func TestOneCopyForAllReplicas(t *testing.T) {
 	require.True(t, bytes.Equal(a, b))
 }
 
-// What rots on one disk does not rot on the others, nor in spans that were lent.
+// Corrupting one disk affects neither the other disks nor spans that were lent.
 func TestRotStaysOnItsDisk(t *testing.T) {
 	disks := []*vfs.Mem{vfs.NewMem(1), vfs.NewMem(2)}
 	leader, follower := open(t, disks[0], partition.Config{}), open(t, disks[1], partition.Config{})
@@ -60,7 +60,7 @@ func TestRotStaysOnItsDisk(t *testing.T) {
 		_, err = f.WriteAt([]byte{0xff}, 5000)
 		require.NoError(t, err)
 		require.Equal(t, want, string(spans[0].Bytes()))
-		rest(log)
+		dropTail(log)
 		_, err = log.Read(nil, 0, 1, 1<<20, true)
 		damage := new(partition.CorruptError)
 		require.ErrorAs(t, err, &damage)
@@ -73,7 +73,7 @@ func TestRotStaysOnItsDisk(t *testing.T) {
 }
 
 // Only what is in memory is lent, and only if there is enough of it.
-func TestWhatIsLentAndWhatIsNot(t *testing.T) {
+func TestLend_OnlyLargeBatchesInMemory(t *testing.T) {
 	onDisk, err := vfs.NewOS(t.TempDir())
 	require.NoError(t, err)
 	for name, disk := range map[string]vfs.FS{"memory": vfs.NewMem(1), "files": onDisk} {
@@ -97,8 +97,8 @@ func TestWhatIsLentAndWhatIsNot(t *testing.T) {
 			require.True(t, ok)
 			require.Equal(t, 1, len(spans), "whatever its size")
 			_, ok = l.Lend(nil, 6, 7, 100, true)
-			require.False(t, ok, "behind the end: a reason to fail")
-			rest(l)
+			require.False(t, ok, "beyond the log end, where Read would fail")
+			dropTail(l)
 			_, ok = l.Lend(nil, 1, 5, 1<<20, true)
 			require.False(t, ok, "it is only in the files")
 			require.EqualValues(t, 5, l.LogEndOffset())
@@ -107,7 +107,7 @@ func TestWhatIsLentAndWhatIsNot(t *testing.T) {
 	}
 }
 
-// What a log on a real disk has lent stays as it is until it is given back, whatever becomes of the
+// A span lent by a log on a real disk stays unchanged until it is given back, whatever happens to the
 // log. The memory disk of a follower keeps a copy of it.
 func TestLentBatchesStayUntilTheyAreGivenBack(t *testing.T) {
 	onDisk, err := vfs.NewOS(t.TempDir())
@@ -125,9 +125,9 @@ func TestLentBatchesStayUntilTheyAreGivenBack(t *testing.T) {
 		require.NoError(t, err)
 		held, want = append(held, spans[0]), append(want, bytes.Clone(spans[0].Bytes()))
 		if round%7 == 6 {
-			rest(l)
+			dropTail(l)
 		}
-		if round%3 == 2 { // the blocks of those that are held may be used again, not before
+		if round%3 == 2 { // a block may be reused only after its spans are given back
 			held[0].GiveBack()
 			held, want = held[1:], want[1:]
 		}
@@ -182,9 +182,9 @@ func TestAMixedTailIsBounded(t *testing.T) {
 	}
 }
 
-// A batch that is too large for what is left of a read ends the read, even if a smaller one behind it
-// would fit. A reader takes a gap for compaction, and would never ask for the batch again.
-func TestWhatIsLentHasNoGaps(t *testing.T) {
+// A batch that exceeds the remaining byte limit ends the read, even if a smaller one after it would
+// fit. A reader would attribute the gap to compaction, and never fetch the skipped batch.
+func TestLend_SkipsNoBatch(t *testing.T) {
 	log := open(t, vfs.NewMem(1), partition.Config{})
 	const batches = 200
 	for i := range batches {

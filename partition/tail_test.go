@@ -21,8 +21,8 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// rest makes a log give its tail back, so that reads go to its files.
-func rest(l *partition.Log) {
+// dropTail makes a log release its tail, so that reads go to its files.
+func dropTail(l *partition.Log) {
 	l.Rest()
 	l.Rest()
 }
@@ -41,22 +41,22 @@ func TestTheTailReadsAsTheFilesDo(t *testing.T) {
 			_, err := l.AppendAsLeader(batchtest.Spec{Records: records}.Bytes(), 1, now)
 			require.NoError(t, err)
 		}
-		type question struct {
+		type readArgs struct {
 			from, limit int64
 			max         int
 			must        bool
 		}
-		var asked []question
+		var asked []readArgs
 		var answers [][]byte
 		end := l.LogEndOffset()
 		for range 30 {
-			q := question{rapid.Int64Range(0, end).Draw(t, "from"), rapid.Int64Range(0, end).Draw(t, "limit"),
+			q := readArgs{rapid.Int64Range(0, end).Draw(t, "from"), rapid.Int64Range(0, end).Draw(t, "limit"),
 				rapid.IntRange(0, 5*sizes).Draw(t, "bytes"), rapid.Bool().Draw(t, "at least one")}
 			got, err := l.Read([]byte("before"), q.from, q.limit, q.max, q.must)
 			require.NoError(t, err)
 			asked, answers = append(asked, q), append(answers, got)
 		}
-		rest(l)
+		dropTail(l)
 		require.Zero(t, tails.Used(), "given back")
 		for i, q := range asked {
 			got, err := l.Read([]byte("before"), q.from, q.limit, q.max, q.must)
@@ -78,7 +78,7 @@ type unreadableFile struct{ vfs.File }
 
 func (unreadableFile) ReadAt([]byte, int64) (int, error) { return 0, fmt.Errorf("not to be read") }
 
-// A reader that keeps up reads no file. What was cut off is not in the tail any more either.
+// A reader that keeps up reads no file. Batches removed from the log are also removed from the tail.
 func TestTheTailIsReadWithoutTheDisk(t *testing.T) {
 	l := open(t, unreadable{vfs.NewMem(1)}, partition.Config{})
 	for i := range int64(100) {
@@ -86,7 +86,7 @@ func TestTheTailIsReadWithoutTheDisk(t *testing.T) {
 		require.Equal(t, []string{fmt.Sprint(i)}, values(t, l, i))
 	}
 	require.Len(t, values(t, l, 3), 97)
-	rest(l)
+	dropTail(l)
 	_, err := l.Read(nil, 3, 100, 1<<20, true)
 	require.ErrorIs(t, err, metadata.ErrStorage, "the file is asked again")
 	appendTo(t, l, 1, "new")
@@ -112,13 +112,13 @@ func TestTheTailDoesNotHideDamageFromTheFiles(t *testing.T) {
 	_, err = f.WriteAt([]byte{0xff, 0xff}, 63)
 	require.NoError(t, err)
 	require.Equal(t, "0", values(t, l, 0)[0])
-	rest(l)
+	dropTail(l)
 	_, err = l.Read(nil, 0, 10, 1<<20, true)
 	damage := new(partition.CorruptError)
 	require.ErrorAs(t, err, &damage)
 }
 
-// An append as follower does not go into the tail, and ends it.
+// An append as follower bypasses the tail, and drops it.
 func TestATailEndsWithItsLeadership(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{})
 	appendTo(t, l, 1, "a")
@@ -132,8 +132,8 @@ func TestATailEndsWithItsLeadership(t *testing.T) {
 	}
 }
 
-// Readers, a writer, truncations and idle moments at once: nobody sees a byte that was not
-// appended where it lies.
+// Readers run concurrently with appends, truncations and calls of Rest. No reader may see bytes other
+// than those appended at that offset.
 func TestTailUnderConcurrency(t *testing.T) {
 	tails := partition.NewTails(64 << 10)
 	l := open(t, vfs.NewMem(1), partition.Config{SegmentBytes: 512 << 10, Tails: tails})
@@ -154,7 +154,7 @@ func TestTailUnderConcurrency(t *testing.T) {
 				buf = got
 				for b := range record.Batches(got) {
 					if b.Checksum() != b.CRC() || b.NextOffset() <= from {
-						t.Errorf("from %d: a batch %d to %d that nobody appended", from, b.BaseOffset(), b.LastOffset())
+						t.Errorf("read from %d: the batch %d to %d was never appended", from, b.BaseOffset(), b.LastOffset())
 						stop.Store(true)
 						return
 					}
@@ -171,7 +171,7 @@ func TestTailUnderConcurrency(t *testing.T) {
 			if other.Size() > 4<<20 {
 				other.Reset(0)
 			}
-			rest(other)
+			dropTail(other)
 		}
 	})
 	rng := rand.New(rand.NewPCG(7, 7))
@@ -183,52 +183,52 @@ func TestTailUnderConcurrency(t *testing.T) {
 			_, err := l.Truncate(max(0, l.LogEndOffset()-rng.Int64N(50)))
 			require.NoError(t, err)
 		case i%101 == 100:
-			rest(l)
+			dropTail(l)
 		}
 	}
 	stop.Store(true)
 	all.Wait()
 }
 
-// A writeHeld disk counts the writes of a log's batches, and lets each go on only when it is told
-// to.
-type writeHeld struct {
+// A blockingWriteDisk counts the writes to .log files, and blocks each one until it receives from
+// release.
+type blockingWriteDisk struct {
 	vfs.FS
-	let    chan struct{} // nil: writes go on at once
-	writes atomic.Int64
-	bytes  atomic.Int64
+	release chan struct{} // nil: writes go on at once
+	writes  atomic.Int64
+	bytes   atomic.Int64
 }
 
-func (d *writeHeld) Create(name string) (vfs.File, error) {
+func (d *blockingWriteDisk) Create(name string) (vfs.File, error) {
 	f, err := d.FS.Create(name)
 	if !strings.HasSuffix(name, ".log") {
 		return f, err
 	}
-	return &writeHeldFile{f, d}, err
+	return &blockingWriteFile{f, d}, err
 }
 
-type writeHeldFile struct {
+type blockingWriteFile struct {
 	vfs.File
-	disk *writeHeld
+	disk *blockingWriteDisk
 }
 
-func (f *writeHeldFile) WriteAt(p []byte, at int64) (int, error) {
+func (f *blockingWriteFile) WriteAt(p []byte, at int64) (int, error) {
 	f.disk.writes.Add(1)
 	f.disk.bytes.Add(int64(len(p)))
-	if f.disk.let != nil {
-		<-f.disk.let
+	if f.disk.release != nil {
+		<-f.disk.release
 	}
 	return f.File.WriteAt(p, at)
 }
 
-// Batches that come during a write share the next one. Nobody is told of a batch, or shown it,
+// Batches that arrive during a write share the next one. No batch is acknowledged or visible
 // before its write has returned, and a duplicate waits like its original.
-func TestNeighboursShareAWrite(t *testing.T) {
+func TestConcurrentAppendsShareAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := &writeHeld{FS: vfs.NewMem(1)}
+		disk := &blockingWriteDisk{FS: vfs.NewMem(1)}
 		l := open(t, disk, partition.Config{})
 		require.NoError(t, l.StartEpoch(1))
-		disk.let = make(chan struct{})
+		disk.release = make(chan struct{})
 		disk.writes.Store(0)
 		var acked atomic.Int64
 		write := func(batch []byte) {
@@ -241,7 +241,7 @@ func TestNeighboursShareAWrite(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
-		see := func(records int, acks int64) {
+		requireVisible := func(records int, acks int64) {
 			t.Helper()
 			synctest.Wait()
 			require.Len(t, values(t, l, 0), records)
@@ -255,25 +255,25 @@ func TestNeighboursShareAWrite(t *testing.T) {
 		for i := range 14 {
 			write(batchtest.NewBatch(fmt.Sprint(i)))
 		}
-		see(0, 0)
-		disk.let <- struct{}{}
-		see(1, 1)
-		disk.let <- struct{}{}
-		see(16, 17)
+		requireVisible(0, 0)
+		disk.release <- struct{}{}
+		requireVisible(1, 1)
+		disk.release <- struct{}{}
+		requireVisible(16, 17)
 		require.EqualValues(t, 2, disk.writes.Load(), "one for the first, one for the fifteen that came meanwhile")
-		close(disk.let)
+		close(disk.release)
 	})
 }
 
-// A truncation, like every operation that changes more than the end, finds nothing half done: it
-// waits for what is staged, and whatever comes later waits for it.
-func TestACutWaitsForWhatIsStaged(t *testing.T) {
+// A truncation, like every operation that takes the writer's lock exclusively, waits until the staged
+// batches are written, and later appends wait for the truncation.
+func TestTruncate_WaitsForStagedBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := &writeHeld{FS: vfs.NewMem(1)}
+		disk := &blockingWriteDisk{FS: vfs.NewMem(1)}
 		l := open(t, disk, partition.Config{})
 		require.NoError(t, l.StartEpoch(1))
 		appendTo(t, l, 1, "kept")
-		disk.let = make(chan struct{})
+		disk.release = make(chan struct{})
 		staged, err := l.Stage(batchtest.NewBatch("cut off"), 1, now)
 		require.NoError(t, err)
 		require.EqualValues(t, 1, l.LogEndOffset())
@@ -291,7 +291,7 @@ func TestACutWaitsForWhatIsStaged(t *testing.T) {
 			appended <- info
 		}()
 		synctest.Wait()
-		close(disk.let)
+		close(disk.release)
 		require.EqualValues(t, 2, <-cut)
 		_, err = l.AwaitWritten(staged)
 		require.NoError(t, err)
@@ -300,8 +300,8 @@ func TestACutWaitsForWhatIsStaged(t *testing.T) {
 	})
 }
 
-// A write that fails fails all whose batches were in it, or after it.
-func TestAWriteThatFailsFailsAllOfIt(t *testing.T) {
+// A failed write fails every append that was part of it, and every later one.
+func TestFailedWrite_FailsAllStagedAppends(t *testing.T) {
 	var faults vfs.Faults
 	l := open(t, vfs.WithFaults(vfs.NewMem(1), &faults), partition.Config{})
 	appendTo(t, l, 1, "written")
@@ -321,19 +321,19 @@ func TestAWriteThatFailsFailsAllOfIt(t *testing.T) {
 	require.ErrorIs(t, err, metadata.ErrStorage)
 }
 
-// There are many producers, syncs, rolls and idle moments at once. Offsets come in order, and
-// every batch lies where its producer was told.
+// Many producers append concurrently with syncs, rolls and calls of Rest. Offsets are assigned in order,
+// and every batch is at the offset that its append returned.
 func TestConcurrentProducersFindTheirBatches(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{SegmentBytes: 20 << 10, FlushMessages: 7})
-	const who, each = 8, 200
+	const producers, each = 8, 200
 	var all sync.WaitGroup
-	places := make([]map[int64]string, who)
-	for p := range who {
+	places := make([]map[int64]string, producers)
+	for p := range producers {
 		places[p] = map[int64]string{}
 		all.Go(func() {
 			for i := range each {
 				value := fmt.Sprint(p, "-", i)
-				info, err := appendWhole(l, batchtest.NewBatch(value), 1)
+				info, err := appendAndSync(l, batchtest.NewBatch(value), 1)
 				if err != nil {
 					t.Error(err)
 					return
@@ -343,7 +343,7 @@ func TestConcurrentProducersFindTheirBatches(t *testing.T) {
 		})
 	}
 	all.Go(func() {
-		for l.LogEndOffset() < who*each && !t.Failed() {
+		for l.LogEndOffset() < producers*each && !t.Failed() {
 			if err := l.Sync(); err != nil {
 				t.Error(err)
 			}
@@ -353,7 +353,7 @@ func TestConcurrentProducersFindTheirBatches(t *testing.T) {
 	})
 	all.Wait()
 	got := values(t, l, 0)
-	require.Len(t, got, who*each)
+	require.Len(t, got, producers*each)
 	for _, p := range places {
 		for at, value := range p {
 			require.Equal(t, value, got[at])

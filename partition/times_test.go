@@ -19,8 +19,8 @@ import (
 
 const firstTimeIndex = dir + "/00000000000000000000.timeindex"
 
-// stamped returns a batch with a record for each timestamp, relative to the usual one.
-func stamped(packed codec.Type, ms ...int64) []byte {
+// batchWithTimestamps returns a batch with a record for each timestamp, relative to batchtest.Timestamp.
+func batchWithTimestamps(packed codec.Type, ms ...int64) []byte {
 	s := batchtest.Spec{Codec: packed}
 	for i, t := range ms {
 		s.Records = append(s.Records, batchtest.Record{Value: fmt.Append(nil, i), Timestamp: batchtest.Timestamp + t})
@@ -28,33 +28,33 @@ func stamped(packed codec.Type, ms ...int64) []byte {
 	return s.Bytes()
 }
 
-func appendStamped(t require.TestingT, l *partition.Log, epoch int32, ms ...int64) {
-	_, err := l.AppendAsLeader(stamped(codec.None, ms...), epoch, now.Add(time.Hour))
+func appendWithTimestamps(t require.TestingT, l *partition.Log, epoch int32, ms ...int64) {
+	_, err := l.AppendAsLeader(batchWithTimestamps(codec.None, ms...), epoch, now.Add(time.Hour))
 	require.NoError(t, err)
 }
 
-func at(offset, ms int64, epoch int32) partition.TimedOffset {
+func timedOffset(offset, ms int64, epoch int32) partition.TimedOffset {
 	return partition.TimedOffset{Offset: offset, Timestamp: batchtest.Timestamp + ms, LeaderEpoch: epoch}
 }
 
-func TestTheFirstRecordThatIsAsNewIsFound(t *testing.T) {
+func TestOffsetForTime_FindsFirstRecordAtOrAfterTimestamp(t *testing.T) {
 	for packed := range codec.ZSTD + 1 {
 		t.Run(packed.String(), func(t *testing.T) {
 			disk := vfs.NewMem(0)
 			l := open(t, disk, partition.Config{})
 			for i, ms := range [][]int64{{10, 30, 20}, {5}, {25, 40}, {35}} {
-				_, err := l.AppendAsLeader(stamped(packed, ms...), int32(i), now)
+				_, err := l.AppendAsLeader(batchWithTimestamps(packed, ms...), int32(i), now)
 				require.NoError(t, err)
 			}
 			check := func(l *partition.Log) {
 				for ms, want := range map[int64]partition.TimedOffset{
-					0: at(0, 10, 0), 10: at(0, 10, 0), 11: at(1, 30, 0), 30: at(1, 30, 0), 31: at(5, 40, 2), 41: partition.NoTimedOffset,
+					0: timedOffset(0, 10, 0), 10: timedOffset(0, 10, 0), 11: timedOffset(1, 30, 0), 30: timedOffset(1, 30, 0), 31: timedOffset(5, 40, 2), 41: partition.NoTimedOffset,
 				} {
 					got, err := l.OffsetForTime(batchtest.Timestamp + ms)
 					require.NoError(t, err)
 					require.Equal(t, want, got, "%d ms", ms)
 				}
-				for limit, want := range map[int64]partition.TimedOffset{0: partition.NoTimedOffset, 3: at(1, 30, 0), 4: at(1, 30, 0), 6: at(5, 40, 2), 99: at(5, 40, 2)} {
+				for limit, want := range map[int64]partition.TimedOffset{0: partition.NoTimedOffset, 3: timedOffset(1, 30, 0), 4: timedOffset(1, 30, 0), 6: timedOffset(5, 40, 2), 99: timedOffset(5, 40, 2)} {
 					got, err := l.OffsetOfMaxTime(limit)
 					require.NoError(t, err)
 					require.Equal(t, want, got, "below %d", limit)
@@ -66,11 +66,11 @@ func TestTheFirstRecordThatIsAsNewIsFound(t *testing.T) {
 			require.NoError(t, l.SetLogStart(2))
 			got, err := l.OffsetForTime(batchtest.Timestamp)
 			require.NoError(t, err)
-			require.Equal(t, at(2, 20, 0), got, "nothing below the log start is found")
+			require.Equal(t, timedOffset(2, 20, 0), got, "nothing below the log start is found")
 			require.NoError(t, l.SetLogStart(6))
 			got, err = l.OffsetOfMaxTime(7)
 			require.NoError(t, err)
-			require.Equal(t, at(6, 35, 3), got)
+			require.Equal(t, timedOffset(6, 35, 3), got)
 		})
 	}
 }
@@ -78,15 +78,15 @@ func TestTheFirstRecordThatIsAsNewIsFound(t *testing.T) {
 func TestLogAppendTimeIsTheTimeOfEveryRecord(t *testing.T) {
 	l := open(t, vfs.NewMem(0), partition.Config{LogAppendTime: true})
 	for i := range 3 {
-		_, err := l.AppendAsLeader(stamped(codec.Gzip, 3, 1, 2), 1, now.Add(time.Duration(i)*time.Second))
+		_, err := l.AppendAsLeader(batchWithTimestamps(codec.Gzip, 3, 1, 2), 1, now.Add(time.Duration(i)*time.Second))
 		require.NoError(t, err)
 	}
 	got, err := l.OffsetForTime(batchtest.Timestamp + 1)
 	require.NoError(t, err)
-	require.Equal(t, at(3, 1000, 1), got)
+	require.Equal(t, timedOffset(3, 1000, 1), got)
 	got, err = l.OffsetOfMaxTime(9)
 	require.NoError(t, err)
-	require.Equal(t, at(6, 2000, 1), got)
+	require.Equal(t, timedOffset(6, 2000, 1), got)
 }
 
 func TestRecordsWithoutATimeAreNotFoundByIt(t *testing.T) {
@@ -104,12 +104,12 @@ func TestRecordsWithoutATimeAreNotFoundByIt(t *testing.T) {
 // The file has Kafka's format: timestamp and offset, with an entry for each one in the offset
 // index if there is a newer timestamp, and one when the segment is rolled or the log is closed.
 func TestTimeIndexFile(t *testing.T) {
-	size := len(stamped(codec.None, 0))
+	size := len(batchWithTimestamps(codec.None, 0))
 	disk := vfs.NewMem(0)
 	cfg := partition.Config{SegmentBytes: 6 * size, IndexIntervalBytes: size}
 	l := open(t, disk, cfg)
 	for _, ms := range []int64{1, 9, 3, 4, 20, 8, 21} { // entries are due at the offsets 2 and 4
-		appendStamped(t, l, 1, ms)
+		appendWithTimestamps(t, l, 1, ms)
 	}
 	entry := func(ms int64, offset uint32) []byte {
 		return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(batchtest.Timestamp+ms)), offset)
@@ -148,15 +148,15 @@ func TestTimeIndexFile(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, entry(9, 1), file(), "truncated")
 
-	appendStamped(t, l, 1, 15)
+	appendWithTimestamps(t, l, 1, 15)
 	require.NoError(t, l.Close())
-	require.Equal(t, append(entry(9, 1), entry(15, 4)...), file(), "a log that is closed says what is the newest: Kafka reads no more of it")
+	require.Equal(t, append(entry(9, 1), entry(15, 4)...), file(), "Close adds the newest timestamp, which Kafka reads from the last entry")
 }
 
-func TestASearchByTimeNeverAnswersFromDamage(t *testing.T) {
+func TestOffsetForTime_FailsOnCorruptBatch(t *testing.T) {
 	disk := vfs.NewMem(0)
 	l := open(t, disk, partition.Config{})
-	appendStamped(t, l, 1, 1)
+	appendWithTimestamps(t, l, 1, 1)
 	l, _ = reopen(t, l, disk, partition.Config{})
 	f, err := disk.Open(firstLog)
 	require.NoError(t, err)
@@ -181,7 +181,7 @@ func TestSearchByTimeAgainstModel(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
 				ms := rapid.SliceOfN(rapid.Int64Range(0, 50), 1, 4).Draw(t, "ms")
-				appendStamped(t, l, 1, ms...)
+				appendWithTimestamps(t, l, 1, ms...)
 				all = append(all, ms...)
 			},
 			"truncate": func(t *rapid.T) {
@@ -206,10 +206,10 @@ func TestSearchByTimeAgainstModel(t *testing.T) {
 				ms := rapid.Int64Range(0, 51).Draw(t, "since")
 				for i := start; i < len(all); i++ {
 					if want.Offset < 0 && all[i] >= ms {
-						want = at(int64(i), all[i], 1)
+						want = timedOffset(int64(i), all[i], 1)
 					}
 					if batchtest.Timestamp+all[i] > newest.Timestamp {
-						newest = at(int64(i), all[i], 1)
+						newest = timedOffset(int64(i), all[i], 1)
 					}
 				}
 				got, err := l.OffsetForTime(batchtest.Timestamp + ms)

@@ -9,9 +9,9 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// What a crash has left of a milestone is gone for good once the log is open: it could come back after a power
-// loss, whole by chance, and contradict the batches that were written since.
-func TestATornMilestoneDoesNotComeBack(t *testing.T) {
+// Open durably removes a partly written header checksum. Otherwise a power loss could restore it, by chance
+// complete, and it would contradict the batches that were written since.
+func TestTornHeaderChecksum_IsRemovedDurably(t *testing.T) {
 	disk := vfs.NewMem(0) // which loses exactly what was not synced
 	l, _, err := partition.Open(disk, "orders-0", partition.Config{})
 	require.NoError(t, err)

@@ -22,10 +22,10 @@ type OpenTransaction struct {
 // A ProducerState is the state of one producer in a log. Unknown values are -1.
 type ProducerState struct {
 	Producer         metadata.Producer
-	LastSequence     int32 // in this epoch
+	LastSequence     int32 // sequence number of the last record in this epoch
 	LastTimestamp    int64 // ms
-	CoordinatorEpoch int32 // of its newest marker
-	FirstOffset      int64 // of its open transaction
+	CoordinatorEpoch int32 // coordinator epoch of the producer's newest marker
+	FirstOffset      int64 // first offset of the producer's open transaction
 }
 
 // TicketFor returns the verification guard for a transactional batch that begins with a sequence number, or has

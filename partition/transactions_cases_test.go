@@ -18,19 +18,19 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// told returns a log with the batches of a story.
-func told(t testing.TB, disk vfs.FS, story string) *partition.Log {
+// logFromScript returns a log with the batches of a script; see appendScript.
+func logFromScript(t testing.TB, disk vfs.FS, script string) *partition.Log {
 	t.Helper()
 	l := open(t, disk, partition.Config{})
-	tell(t, l, story)
+	appendScript(t, l, script)
 	return l
 }
 
-// tell appends a batch of one record for each word, as a follower: "k=v" and "k!" as for keyed, "1:k=v"
-// in a transaction of producer 1, "1:commit" and "1:abort" its markers. "|" begins a segment.
-func tell(t testing.TB, l *partition.Log, story string) {
+// appendScript appends a batch of one record for each word, as a follower. "k=v" and "k!" are as for keyed, "1:k=v"
+// is in a transaction of producer 1, and "1:commit" and "1:abort" are its markers. "|" begins a segment.
+func appendScript(t testing.TB, l *partition.Log, script string) {
 	t.Helper()
-	for i, part := range strings.Split(story, "|") {
+	for i, part := range strings.Split(script, "|") {
 		for j, word := range strings.Fields(part) {
 			s := batch(word)
 			if id, what, ok := strings.Cut(word, ":"); ok {
@@ -59,8 +59,8 @@ func markerSpec(m metadata.Marker) batchtest.Spec {
 	return s
 }
 
-// appendWithTicket appends a batch as the leader.
-func appendWithTicket(l *partition.Log, s batchtest.Spec, ticket partition.Ticket, at time.Time) (partition.AppendInfo, error) {
+// appendWithGuard appends a batch as the leader, with a verification guard.
+func appendWithGuard(l *partition.Log, s batchtest.Spec, ticket partition.Ticket, at time.Time) (partition.AppendInfo, error) {
 	info, err := l.StageWithTicket(s.Bytes(), ticket, 0, at)
 	if err != nil {
 		return info, err
@@ -77,7 +77,7 @@ func appendMarker(l *partition.Log, m metadata.Marker, at time.Time) error {
 	return err
 }
 
-// consume returns what a consumer with read_committed makes of a log, by the rules of Kafka's Java client:
+// consume returns the records that a read_committed consumer gets from a log, by the rules of Kafka's Java client:
 // it drops a producer's batches from the first offset that a fetch lists up to the next abort marker.
 func consume(t require.TestingT, l *partition.Log, from, hw int64, fetchBytes int) (got []string) {
 	for stable := l.LastStableOffset(hw); from < stable; {
@@ -114,7 +114,7 @@ func consume(t require.TestingT, l *partition.Log, from, hw int64, fetchBytes in
 	return got
 }
 
-// consumed is consume for all of a log, a batch at a time.
+// consumed calls consume for the whole log, with one batch for each fetch, and joins the records with spaces.
 func consumed(t require.TestingT, l *partition.Log) string {
 	return strings.Join(consume(t, l, l.LogStartOffset(), l.LogEndOffset(), 1), " ")
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// From Kafka's batches come the open transactions that Kafka named, and the bytes of its .txnindex files.
+// Recovering Kafka's batches yields the open transactions that Kafka reported, and .txnindex files identical to Kafka's.
 func TestKafkasTransactionsAreKnown(t *testing.T) {
 	files, open := 0, 0
 	forEachKafkaLog(t, func(t *testing.T, disk vfs.FS, k kafkaLog) {
@@ -37,34 +37,34 @@ func TestKafkasTransactionsAreKnown(t *testing.T) {
 
 func TestASnapshotHasTheTransactions(t *testing.T) {
 	disk := vfs.NewMem(0)
-	l := told(t, disk, "1:a=1 2:b=1 2:commit | 1:abort 2:c=1")
-	require.NoError(t, transactor{Log: l}.abort(4, 9))
+	l := logFromScript(t, disk, "1:a=1 2:b=1 2:commit | 1:abort 2:c=1")
+	require.NoError(t, txnProducer{Log: l}.abort(4, 9))
 	require.NoError(t, l.Checkpoint(now))
 	want := l.Producers()
 	require.NoError(t, l.Close())
 	require.Len(t, abortedFiles(t, disk), 1, "only a segment with an abort has the file")
 
-	l = open(t, &limited{FS: disk, err: partition.ErrClosed}, partition.Config{}) // nothing may be written
+	l = open(t, &failingDisk{FS: disk, err: partition.ErrClosed}, partition.Config{}) // nothing may be written
 	require.Equal(t, l.LogEndOffset(), l.RecoveryPoint())
 	require.Equal(t, want, l.Producers())
 	require.Equal(t, "b=1", consumed(t, l))
 }
 
-// A version without transactions could open a log of Kafka's, and left a snapshot that knows no markers.
-func TestASnapshotThatOverlooksAnAbortIsNotBelieved(t *testing.T) {
+// A version without transactions may have opened a log that Kafka wrote, and left a snapshot without marker state.
+func TestSnapshot_IgnoredIfItLacksAnAbort(t *testing.T) {
 	disk := vfs.NewMem(0)
-	l := told(t, disk, "1:a=1 1:abort b=1")
+	l := logFromScript(t, disk, "1:a=1 1:abort b=1")
 	require.NoError(t, l.Checkpoint(now))
 	edit(t, disk, dir+"/00000000000000000003.snapshot", func(b []byte) []byte { return partition.SnapshotWithoutMarkers(b, 3) })
 	l, _ = reopen(t, l, disk, partition.Config{})
 	require.Equal(t, "b=1", consumed(t, l))
 }
 
-// FuzzAbortedIndex puts anything, or nothing, in the place of a .txnindex file: of one that a snapshot
-// vouches for, one that should not be there, and that of the active segment. Open mends it.
+// FuzzAbortedIndex replaces a .txnindex file with arbitrary bytes, or removes it. The file is one that a snapshot
+// covers, one that should not exist, or that of the active segment. Open must repair it.
 func FuzzAbortedIndex(f *testing.F) {
 	whole := vfs.NewMem(0)
-	require.NoError(f, told(f, whole, "1:a=1 2:b=1 | 1:abort 1:c=1 1:abort | 1:d=1 2:abort 1:commit").Close())
+	require.NoError(f, logFromScript(f, whole, "1:a=1 2:b=1 | 1:abort 1:c=1 1:abort | 1:d=1 2:abort 1:commit").Close())
 	want := abortedFiles(f, whole)
 	names := []string{dir + "/00000000000000000000.txnindex", dir + "/00000000000000000002.txnindex", dir + "/00000000000000000005.txnindex"}
 	two := want[names[1]]

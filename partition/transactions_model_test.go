@@ -20,9 +20,9 @@ import (
 // TestTransactionsAgainstModel interleaves the transactions of three producers with all that can happen
 // to a log. From any offset, a consumer with read_committed must get what is committed, and nothing else.
 func TestTransactionsAgainstModel(t *testing.T) {
-	fewerChecks(t, 2*compactionShare)
+	fewerChecks(t, 2*compactionChecksDivisor)
 	rapid.Check(t, func(t *rapid.T) {
-		m := &transacting{
+		m := &transactionModel{
 			disk:    vfs.NewMem(rapid.Uint64Range(0, 1000).Draw(t, "seed")),
 			cfg:     partition.Config{SegmentBytes: rapid.IntRange(150, 700).Draw(t, "segment"), IndexIntervalBytes: 150, ProducerIDExpiration: 3 * time.Second},
 			cleaner: partition.NewCleaner(rapid.SampledFrom([]int64{1, 1000}).Draw(t, "map")),
@@ -47,41 +47,41 @@ func TestTransactionsAgainstModel(t *testing.T) {
 	})
 }
 
-// transacting has everything that was appended to a log and not cut off.
-type transacting struct {
+// A transactionModel holds every record that was appended to a log and not truncated.
+type transactionModel struct {
 	disk    *vfs.Mem
-	at      *limited
+	failing *failingDisk
 	cfg     partition.Config
 	log     *partition.Log
 	cleaner *partition.Cleaner
 	now     time.Time
 
-	records   []transacted // by offset
-	epochs    [3]int16     // by producer id
-	start, hw int64
-	clean     int64 // as the last compaction returned it
-	reach     int64 // no compaction has looked at anything from here on
+	records      []modelRecord // by offset
+	epochs       [3]int16      // by producer id
+	start, hw    int64
+	clean        int64 // Compacted.To of the last compaction
+	compactedEnd int64 // no compaction has read anything at or above this offset
 }
 
-// transacted is a record or a marker.
-type transacted struct {
+// A modelRecord is a record or a marker.
+type modelRecord struct {
 	producer int    // -1: it is in no transaction
 	word     string // "" for a marker
 	commit   bool
 	batchEnd int64
 }
 
-func (m *transacting) end() int64 { return int64(len(m.records)) }
+func (m *transactionModel) end() int64 { return int64(len(m.records)) }
 
-func (m *transacting) open(t *rapid.T) {
-	m.at = &limited{FS: m.disk, left: math.MaxInt}
+func (m *transactionModel) open(t *rapid.T) {
+	m.failing = &failingDisk{FS: m.disk, left: math.MaxInt}
 	var err error
-	m.log, _, err = partition.Open(m.at, dir, m.cfg)
+	m.log, _, err = partition.Open(m.failing, dir, m.cfg)
 	require.NoError(t, err)
 	require.NoError(t, m.log.SetLogStart(m.start))
 }
 
-func (m *transacting) append(t *rapid.T) {
+func (m *transactionModel) append(t *rapid.T) {
 	for range rapid.IntRange(2, 8).Draw(t, "batches") {
 		if id := rapid.IntRange(-1, 2).Draw(t, "producer"); id >= 0 && rapid.Bool().Draw(t, "marker") {
 			m.mark(t, id)
@@ -94,12 +94,12 @@ func (m *transacting) append(t *rapid.T) {
 	}
 }
 
-func (m *transacting) produce(t *rapid.T, id int) {
+func (m *transactionModel) produce(t *rapid.T, id int) {
 	words := make([]string, rapid.IntRange(1, 2).Draw(t, "records"))
 	end := m.end() + int64(len(words))
 	for i := range words {
 		words[i] = fmt.Sprintf("%c=%d", 'a'+rapid.IntRange(0, 8).Draw(t, "key"), m.end())
-		m.records = append(m.records, transacted{producer: id, word: words[i], batchEnd: end})
+		m.records = append(m.records, modelRecord{producer: id, word: words[i], batchEnd: end})
 	}
 	s, ticket, err := batch(words...), partition.Ticket{}, error(nil)
 	if id >= 0 {
@@ -108,15 +108,15 @@ func (m *transacting) produce(t *rapid.T, id int) {
 		ticket, err = m.log.TicketFor(p, sequence, metadata.TV1, m.now)
 		require.NoError(t, err)
 	}
-	info, err := appendWithTicket(m.log, s, ticket, m.now)
+	info, err := appendWithGuard(m.log, s, ticket, m.now)
 	require.NoError(t, err)
 	require.False(t, info.Duplicate)
 }
 
-// next returns the epoch and the sequence number with which a producer goes on. Where the log knows none
-// of its batches, it takes a new epoch, so as to use no number twice. Producer 2 has no sequence numbers,
-// like the offsets of a transaction.
-func (m *transacting) next(id int) (p metadata.Producer, sequence int32) {
+// next returns the epoch and the sequence number of a producer's next batch. If the log knows none of its
+// batches, the producer takes a new epoch, so that it uses no sequence number twice. Producer 2 has no
+// sequence numbers, like transactional offset commits.
+func (m *transactionModel) next(id int) (p metadata.Producer, sequence int32) {
 	p = metadata.Producer{ID: int64(id), Epoch: m.epochs[id]}
 	if id == 2 {
 		return p, -1
@@ -132,7 +132,7 @@ func (m *transacting) next(id int) (p metadata.Producer, sequence int32) {
 }
 
 // mark appends a marker, whether a transaction is open or not.
-func (m *transacting) mark(t *rapid.T, id int) {
+func (m *transactionModel) mark(t *rapid.T, id int) {
 	marker := metadata.Marker{Commit: rapid.Bool().Draw(t, "commit")}
 	if rapid.Bool().Draw(t, "TV2") {
 		marker.Version = metadata.TV2
@@ -140,10 +140,10 @@ func (m *transacting) mark(t *rapid.T, id int) {
 	}
 	marker.Producer = metadata.Producer{ID: int64(id), Epoch: m.epochs[id]}
 	require.NoError(t, appendMarker(m.log, marker, m.now))
-	m.records = append(m.records, transacted{producer: id, commit: marker.Commit, batchEnd: m.end() + 1})
+	m.records = append(m.records, modelRecord{producer: id, commit: marker.Commit, batchEnd: m.end() + 1})
 }
 
-func (m *transacting) commit(t *rapid.T) {
+func (m *transactionModel) commit(t *rapid.T) {
 	if m.hw < m.end() {
 		m.hw = m.records[m.end()-rapid.Int64Range(1, m.end()-m.hw).Draw(t, "behind")].batchEnd
 	}
@@ -151,53 +151,53 @@ func (m *transacting) commit(t *rapid.T) {
 	m.log.Settle(m.hw)
 }
 
-func (m *transacting) wait(*rapid.T) {
+func (m *transactionModel) wait(*rapid.T) {
 	m.now = m.now.Add(m.cfg.ProducerIDExpiration)
 	m.log.ExpireProducers(m.now)
 }
 
-func (m *transacting) truncate(t *rapid.T) {
+func (m *transactionModel) truncate(t *rapid.T) {
 	_, err := m.log.Truncate(rapid.Int64Range(m.hw, m.end()).Draw(t, "to"))
 	require.NoError(t, err)
 	m.records = m.records[:m.log.LogEndOffset()]
 }
 
-func (m *transacting) delete(t *rapid.T) {
+func (m *transactionModel) delete(t *rapid.T) {
 	m.start = rapid.Int64Range(m.start, m.hw).Draw(t, "start")
 	require.NoError(t, m.log.SetLogStart(m.start))
-	_, err := m.log.Retain(m.now, m.hw, forEver)
+	_, err := m.log.Retain(m.now, m.hw, keepForever)
 	require.NoError(t, err)
 }
 
 // compact compacts the log, on a disk that may fail at any operation.
-func (m *transacting) compact(t *rapid.T) {
+func (m *transactionModel) compact(t *rapid.T) {
 	if rapid.Bool().Draw(t, "interrupted") {
-		m.at.left, m.at.err = rapid.IntRange(0, 90).Draw(t, "operations"), syscall.EIO
+		m.failing.left, m.failing.err = rapid.IntRange(0, 90).Draw(t, "operations"), syscall.EIO
 	}
 	how := partition.Compaction{FirstDirty: m.clean, Committed: m.hw}
-	m.reach = max(m.reach, m.log.Dirtiness(m.now, how).End)
+	m.compactedEnd = max(m.compactedEnd, m.log.Dirtiness(m.now, how).End)
 	done, err := m.cleaner.Compact(m.log, m.now, how)
-	m.at.left, m.clean = math.MaxInt, done.To
+	m.failing.left, m.clean = math.MaxInt, done.To
 	if err != nil {
 		require.ErrorIs(t, err, syscall.EIO)
 		m.crash(t)
 		return
 	}
 	for _, offset := range offsetsIn(t, m.log) {
-		if _, committed := m.fate(offset); offset < done.To && offset >= m.start && m.records[offset].word != "" {
+		if _, committed := m.outcome(offset); offset < done.To && offset >= m.start && m.records[offset].word != "" {
 			require.True(t, committed, "offset %d has stayed", offset)
 		}
 	}
 }
 
-func (m *transacting) restart(t *rapid.T) {
-	if rapid.Bool().Draw(t, "in good order") {
+func (m *transactionModel) restart(t *rapid.T) {
+	if rapid.Bool().Draw(t, "clean shutdown") {
 		require.NoError(t, m.log.Checkpoint(m.now))
 	}
 	m.crash(t)
 }
 
-func (m *transacting) crash(t *rapid.T) {
+func (m *transactionModel) crash(t *rapid.T) {
 	survives := m.end()
 	if rapid.Bool().Draw(t, "power loss") {
 		m.disk.PowerLoss()
@@ -218,7 +218,7 @@ func (m *transacting) crash(t *rapid.T) {
 }
 
 // copy lets a follower begin at the log's start.
-func (m *transacting) copy(t *rapid.T) {
+func (m *transactionModel) copy(t *rapid.T) {
 	follower, _, err := partition.Open(vfs.NewMem(0), dir, partition.Config{SegmentBytes: 1000})
 	require.NoError(t, err)
 	defer follower.Close()
@@ -230,8 +230,8 @@ func (m *transacting) copy(t *rapid.T) {
 	m.check(t, follower, m.start)
 }
 
-// fate says what the markers below the high watermark have made of a record.
-func (m *transacting) fate(offset int64) (decided, committed bool) {
+// outcome reports whether a record is decided and committed, according to the markers below the high watermark.
+func (m *transactionModel) outcome(offset int64) (decided, committed bool) {
 	r := m.records[offset]
 	if r.word == "" || r.producer < 0 {
 		return true, r.word != ""
@@ -245,16 +245,16 @@ func (m *transacting) fate(offset int64) (decided, committed bool) {
 }
 
 // undecided returns the first record from an offset on that waits for its marker, or the high watermark.
-func (m *transacting) undecided(offset int64) int64 {
+func (m *transactionModel) undecided(offset int64) int64 {
 	for ; offset < m.hw; offset++ {
-		if decided, _ := m.fate(offset); !decided {
+		if decided, _ := m.outcome(offset); !decided {
 			break
 		}
 	}
 	return offset
 }
 
-func (m *transacting) check(t *rapid.T, l *partition.Log, froms ...int64) {
+func (m *transactionModel) check(t *rapid.T, l *partition.Log, froms ...int64) {
 	// The two bounds differ only while a transaction is open whose first records are deleted.
 	stable := l.LastStableOffset(m.hw)
 	require.GreaterOrEqual(t, stable, max(m.start, m.undecided(0)))
@@ -263,7 +263,7 @@ func (m *transacting) check(t *rapid.T, l *partition.Log, froms ...int64) {
 	var visible []int64 // newest first
 	there, replaced := offsetsIn(t, l), map[byte]bool{}
 	for offset := stable - 1; offset >= m.start; offset-- {
-		if _, committed := m.fate(offset); !committed {
+		if _, committed := m.outcome(offset); !committed {
 			continue
 		}
 		key := m.records[offset].word[0]
@@ -272,7 +272,7 @@ func (m *transacting) check(t *rapid.T, l *partition.Log, froms ...int64) {
 		} else {
 			require.True(t, replaced[key], "offset %d is lost", offset)
 		}
-		replaced[key] = replaced[key] || offset < m.reach
+		replaced[key] = replaced[key] || offset < m.compactedEnd
 	}
 	fetchBytes := rapid.SampledFrom([]int{1, 250, 1 << 20}).Draw(t, "fetch")
 	for _, from := range froms {

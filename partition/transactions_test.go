@@ -13,101 +13,102 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A transactor is producer 1 at the leader of a log.
-type transactor struct {
+// A txnProducer sends the batches and markers of producer 1 to a leader's log.
+type txnProducer struct {
 	*partition.Log
 	t       *testing.T
 	version metadata.TransactionVersion
 }
 
-func newTransactor(t *testing.T, v metadata.TransactionVersion) transactor {
-	return transactor{open(t, vfs.NewMem(0), partition.Config{}), t, v}
+func newTxnProducer(t *testing.T, v metadata.TransactionVersion) txnProducer {
+	return txnProducer{open(t, vfs.NewMem(0), partition.Config{}), t, v}
 }
 
-func inItsEpoch(epoch int16) metadata.Producer { return metadata.Producer{ID: 1, Epoch: epoch} }
+func producerAtEpoch(epoch int16) metadata.Producer { return metadata.Producer{ID: 1, Epoch: epoch} }
 
-func (x transactor) ticket(epoch int16, sequence int32) partition.Ticket {
+func (x txnProducer) requestGuard(epoch int16, sequence int32) partition.Ticket {
 	x.t.Helper()
-	ticket, err := x.TicketFor(inItsEpoch(epoch), sequence, x.version, now)
+	ticket, err := x.TicketFor(producerAtEpoch(epoch), sequence, x.version, now)
 	require.NoError(x.t, err)
 	return ticket
 }
 
-func (x transactor) send(epoch int16, sequence int32, ticket partition.Ticket) error {
-	_, err := appendWithTicket(x.Log, inTransaction(inItsEpoch(epoch), sequence, "a=1"), ticket, now)
+func (x txnProducer) send(epoch int16, sequence int32, ticket partition.Ticket) error {
+	_, err := appendWithGuard(x.Log, inTransaction(producerAtEpoch(epoch), sequence, "a=1"), ticket, now)
 	return err
 }
 
-func (x transactor) abort(epoch int16, coordinatorEpoch int32) error {
-	return appendMarker(x.Log, metadata.Marker{Producer: inItsEpoch(epoch), CoordinatorEpoch: coordinatorEpoch, Version: x.version}, now)
+func (x txnProducer) abort(epoch int16, coordinatorEpoch int32) error {
+	return appendMarker(x.Log, metadata.Marker{Producer: producerAtEpoch(epoch), CoordinatorEpoch: coordinatorEpoch, Version: x.version}, now)
 }
 
-// Each story ends with something that comes too late. It is refused, and accepted without its guard.
-func TestWhatComesLateIsRefused(t *testing.T) {
+// Each script ends with a batch or marker that comes too late. The log rejects it, and accepts it once the
+// corresponding safety check (guard.Guard) is removed.
+func TestLateBatchesAndMarkersAreRejected(t *testing.T) {
 	for g, c := range map[guard.Guard]struct {
 		version metadata.TransactionVersion
 		want    error
-		story   func(x transactor) error
+		script  func(x txnProducer) error
 	}{
-		guard.Ticket: {metadata.TV1, metadata.ErrInvalidTxnState, func(x transactor) error {
-			ticket := x.ticket(0, 0)
+		guard.Ticket: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
+			ticket := x.requestGuard(0, 0)
 			require.NoError(x.t, x.abort(0, 0))
 			return x.send(0, 0, ticket)
 		}},
-		guard.TicketUnique: {metadata.TV1, metadata.ErrInvalidTxnState, func(x transactor) error {
-			ticket := x.ticket(0, 0)
+		guard.TicketUnique: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
+			ticket := x.requestGuard(0, 0)
 			require.NoError(x.t, x.abort(0, 0))
-			x.ticket(0, 0) // of an attempt that the transaction's broker will refuse
+			x.requestGuard(0, 0) // for an attempt that the transaction coordinator will reject
 			return x.send(0, 0, ticket)
 		}},
-		guard.MarkerEpoch: {metadata.TV2, metadata.ErrInvalidProducerEpoch, func(x transactor) error {
+		guard.MarkerEpoch: {metadata.TV2, metadata.ErrInvalidProducerEpoch, func(x txnProducer) error {
 			require.NoError(x.t, x.abort(1, 0))
-			ticket := x.ticket(1, 0)
+			ticket := x.requestGuard(1, 0)
 			require.NoError(x.t, x.abort(1, 0), "a copy does no harm while nothing is open")
-			require.NoError(x.t, x.send(1, 0, ticket), "nor does it void the next transaction's ticket")
+			require.NoError(x.t, x.send(1, 0, ticket), "nor does it invalidate the next transaction's verification guard")
 			return x.abort(1, 0)
 		}},
-		guard.CoordinatorEpoch: {metadata.TV1, metadata.ErrTransactionCoordinatorFenced, func(x transactor) error {
+		guard.CoordinatorEpoch: {metadata.TV1, metadata.ErrTransactionCoordinatorFenced, func(x txnProducer) error {
 			require.NoError(x.t, x.abort(0, 5))
-			require.NoError(x.t, x.send(1, 0, x.ticket(1, 0)))
+			require.NoError(x.t, x.send(1, 0, x.requestGuard(1, 0)))
 			return x.abort(1, 4)
 		}},
 	} {
 		t.Run(g.String(), func(t *testing.T) {
-			require.ErrorIs(t, c.story(newTransactor(t, c.version)), c.want)
+			require.ErrorIs(t, c.script(newTxnProducer(t, c.version)), c.want)
 			defer g.Remove()()
-			require.NoError(t, c.story(newTransactor(t, c.version)))
+			require.NoError(t, c.script(newTxnProducer(t, c.version)))
 		})
 	}
 }
 
-func TestOnlyTheFirstBatchNeedsATicket(t *testing.T) {
-	x := newTransactor(t, metadata.TV1)
+func TestOnlyTheFirstBatchNeedsAVerificationGuard(t *testing.T) {
+	x := newTxnProducer(t, metadata.TV1)
 	var none partition.Ticket
 	require.ErrorIs(t, x.send(3, 7, none), metadata.ErrInvalidTxnState)
-	require.ErrorIs(t, x.send(3, 7, x.ticket(99, 0)), metadata.ErrInvalidTxnState, "that of another epoch")
-	second, first := x.ticket(3, 8), x.ticket(3, 7)
+	require.ErrorIs(t, x.send(3, 7, x.requestGuard(99, 0)), metadata.ErrInvalidTxnState, "the verification guard of another epoch")
+	second, first := x.requestGuard(3, 8), x.requestGuard(3, 7)
 	require.ErrorIs(t, x.send(3, 8, second), metadata.ErrOutOfOrderSequenceNumber, "it would overtake")
 	require.NoError(t, x.send(3, 7, first))
 	require.NoError(t, x.send(3, 8, second))
-	require.Zero(t, x.ticket(3, 9))
+	require.Zero(t, x.requestGuard(3, 9))
 	require.NoError(t, x.send(3, 9, none))
 
-	plain := inTransaction(inItsEpoch(3), 10, "a=1")
+	plain := inTransaction(producerAtEpoch(3), 10, "a=1")
 	plain.Transactional = false
 	_, err := x.AppendAsLeader(plain.Bytes(), 0, now)
 	require.ErrorIs(t, err, metadata.ErrInvalidTxnState)
 
 	require.NoError(t, x.abort(3, 0))
-	require.Zero(t, x.ticket(3, 9))
+	require.Zero(t, x.requestGuard(3, 9))
 	require.NoError(t, x.send(3, 9, none), "a duplicate")
 	require.Empty(t, x.OpenTransactions())
 	require.ErrorIs(t, x.send(3, 10, none), metadata.ErrInvalidTxnState)
-	x.ticket(3, 0) // of a batch that was lost long ago
-	require.NoError(t, x.send(3, 10, x.ticket(3, 10)))
+	x.requestGuard(3, 0) // for a batch that was lost long ago
+	require.NoError(t, x.send(3, 10, x.requestGuard(3, 10)))
 
 	require.NoError(t, x.abort(4, 0))
-	_, err = x.TicketFor(inItsEpoch(3), 11, metadata.TV1, now)
+	_, err = x.TicketFor(producerAtEpoch(3), 11, metadata.TV1, now)
 	require.ErrorIs(t, err, metadata.ErrInvalidProducerEpoch)
 	require.ErrorIs(t, x.send(3, 11, partition.Unverified), metadata.ErrInvalidProducerEpoch)
 	require.ErrorIs(t, x.abort(3, 0), metadata.ErrInvalidProducerEpoch)
@@ -115,15 +116,15 @@ func TestOnlyTheFirstBatchNeedsATicket(t *testing.T) {
 }
 
 func TestATransactionOfTV2BeginsAtSequenceZero(t *testing.T) {
-	x := newTransactor(t, metadata.TV2)
-	require.ErrorIs(t, x.send(0, 1, x.ticket(0, 1)), metadata.ErrOutOfOrderSequenceNumber)
-	require.NoError(t, x.send(0, 0, x.ticket(0, 0)))
+	x := newTxnProducer(t, metadata.TV2)
+	require.ErrorIs(t, x.send(0, 1, x.requestGuard(0, 1)), metadata.ErrOutOfOrderSequenceNumber)
+	require.NoError(t, x.send(0, 0, x.requestGuard(0, 0)))
 }
 
-func TestTicketsAndProducersExpireButNoOpenTransaction(t *testing.T) {
-	x := newTransactor(t, metadata.TV1)
-	ticket := x.ticket(0, 0)
-	tell(t, x.Log, "2:a=1 3:a=2 3:abort")
+func TestGuardsAndProducersExpireButOpenTransactionsDoNot(t *testing.T) {
+	x := newTxnProducer(t, metadata.TV1)
+	ticket := x.requestGuard(0, 0)
+	appendScript(t, x.Log, "2:a=1 3:a=2 3:abort")
 	x.ExpireProducers(now.Add(25 * time.Hour))
 	require.ErrorIs(t, x.send(0, 0, ticket), metadata.ErrInvalidTxnState)
 	require.Len(t, x.Producers(), 1)
@@ -133,13 +134,13 @@ func TestTicketsAndProducersExpireButNoOpenTransaction(t *testing.T) {
 	want := []partition.OpenTransaction{{Producer: metadata.Producer{ID: 2}}, {Producer: metadata.Producer{ID: 3}, FirstOffset: 1}}
 	require.Equal(t, want, x.OpenTransactions(), "without its marker, even that of an expired producer is open again")
 	require.NoError(t, x.Reset(10))
-	tell(t, x.Log, "a=3")
+	appendScript(t, x.Log, "a=3")
 	require.Equal(t, "a=3", consumed(t, x.Log))
 }
 
-func TestAMarkerIsKafkasWhateverTheTopicAsks(t *testing.T) {
+func TestMarker_UsesKafkaFormatAndIgnoresTopicConfig(t *testing.T) {
 	l := open(t, vfs.NewMem(0), partition.Config{MaxMessageBytes: 1, SegmentBytes: 1, CompressionType: "gzip"})
-	m := metadata.Marker{Producer: inItsEpoch(7), Commit: true, CoordinatorEpoch: 9}
+	m := metadata.Marker{Producer: producerAtEpoch(7), Commit: true, CoordinatorEpoch: 9}
 	require.NoError(t, appendMarker(l, m, now))
 	require.ErrorIs(t, appendMarker(l, metadata.Marker{Producer: metadata.NoProducer}, now), metadata.ErrInvalidProducerEpoch)
 	got, err := l.Read(nil, 0, math.MaxInt64, 1000, true)
@@ -149,7 +150,7 @@ func TestAMarkerIsKafkasWhateverTheTopicAsks(t *testing.T) {
 
 func TestATransactionIsUndecidedUntilItsMarkerIsCommitted(t *testing.T) {
 	disk := vfs.NewMem(0)
-	l := told(t, disk, "a=0 1:a=1 2:a=2 3:a=3 2:abort 1:commit a=6 3:commit")
+	l := logFromScript(t, disk, "a=0 1:a=1 2:a=2 3:a=3 2:abort 1:commit a=6 3:commit")
 	byHighWatermark := func() (stable []int64) {
 		for hw := range l.LogEndOffset() + 1 {
 			stable = append(stable, l.LastStableOffset(hw))
@@ -167,8 +168,8 @@ func TestATransactionIsUndecidedUntilItsMarkerIsCommitted(t *testing.T) {
 }
 
 func TestAStagedMarkerDecidesNothing(t *testing.T) {
-	l := told(t, vfs.NewMem(0), "1:a=1")
-	_, err := l.StageMarker(metadata.Marker{Producer: inItsEpoch(0), Commit: true}, 0, now)
+	l := logFromScript(t, vfs.NewMem(0), "1:a=1")
+	_, err := l.StageMarker(metadata.Marker{Producer: producerAtEpoch(0), Commit: true}, 0, now)
 	require.NoError(t, err)
 	require.Empty(t, consumed(t, l))
 	require.NoError(t, l.AwaitStaged())
@@ -176,17 +177,17 @@ func TestAStagedMarkerDecidesNothing(t *testing.T) {
 }
 
 func TestAnAbortIsFoundInALaterSegment(t *testing.T) {
-	l := told(t, vfs.NewMem(0), "1:a=1 b=1 | 2:c=1 2:abort | 1:abort 1:d=1 1:commit")
+	l := logFromScript(t, vfs.NewMem(0), "1:a=1 b=1 | 2:c=1 2:abort | 1:abort 1:d=1 1:commit")
 	require.Equal(t, "b=1 d=1", consumed(t, l))
 	defer guard.AbortedInLaterSegments.Remove()()
 	require.Equal(t, "a=1 b=1 d=1", consumed(t, l), "without the guard")
 }
 
-// The cut makes the log forget producer 1, whose records are deleted and in no snapshot.
+// The truncation makes the log forget producer 1, whose records are deleted and in no snapshot.
 func TestATransactionStaysUndecidedWhenAnOlderOneIsForgotten(t *testing.T) {
-	l := told(t, vfs.NewMem(0), "1:a=0 | 2:a=1 2:commit 1:abort")
+	l := logFromScript(t, vfs.NewMem(0), "1:a=0 | 2:a=1 2:commit 1:abort")
 	require.NoError(t, l.SetLogStart(1))
-	require.Equal(t, 1, retain(t, l, 0, 2, forEver))
+	require.Equal(t, 1, retain(t, l, 0, 2, keepForever))
 	require.NoError(t, l.Distrust())
 	_, err := l.Truncate(3)
 	require.NoError(t, err)

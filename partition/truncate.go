@@ -5,7 +5,7 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// Truncate cuts the log so that `to` becomes its log end offset. If to lies inside a batch, the
+// Truncate shortens the log so that `to` becomes its log end offset. If to lies inside a batch, the
 // whole batch is removed and the log ends where it began. Epochs that begin at or above to are
 // removed as well, even if no record is. Truncate returns the old log end offset. The truncation is
 // durable when it returns, so that no crash can mix the removed batches with those appended
@@ -18,7 +18,7 @@ func (l *Log) Truncate(to int64) (from int64, err error) {
 		return 0, l.dir.reject(metadata.ErrOffsetOutOfRange, "truncate to %d", to)
 	}
 	defer l.logEnd.lockWriter()()
-	if err := l.logEnd.ready(); err != nil {
+	if err := l.logEnd.checkAndFlush(); err != nil {
 		return 0, err
 	}
 	defer l.logEnd.lockSync()()
@@ -30,7 +30,7 @@ func (l *Log) Truncate(to int64) (from int64, err error) {
 	if to < from {
 		err = l.truncate(to)
 	} else {
-		err = l.cutEpochs(to)
+		err = l.truncateEpochs(to)
 	}
 	return from, err
 }
@@ -54,7 +54,7 @@ func (l *Log) truncate(to int64) error {
 	if err := last.FindNewest(&cut); err != nil {
 		return l.dir.readError(err)
 	}
-	relearn, removed := l.producers.anyReaches(end), l.snapshots.recoveryPoint.Load() > end
+	rebuild, removed := l.producers.anyReaches(end), l.snapshots.recoveryPoint.Load() > end
 	l.view.publish(func() {
 		l.view.end.Store(end)
 		l.view.start.Store(min(l.view.start.Load(), end))
@@ -62,7 +62,7 @@ func (l *Log) truncate(to int64) error {
 		l.view.segments.Store(&kept)
 		last.Cut(&cut)
 	})
-	l.logEnd.move(end, cut.At, last)
+	l.logEnd.moveTo(end, cut.At, last)
 	// The snapshots above the new end are no longer valid. A crash from here on leaves a log that Open
 	// reads again, and that may still be longer.
 	if err := l.snapshots.removeFrom(end + 1); err != nil {
@@ -79,15 +79,15 @@ func (l *Log) truncate(to int64) error {
 	if err := l.logEnd.syncLocked(); err != nil {
 		return err
 	}
-	if err := l.cutEpochs(end); err != nil {
+	if err := l.truncateEpochs(end); err != nil {
 		return err
 	}
-	if relearn {
-		learned, err := l.learnProducers()
+	if rebuild {
+		rebuilt, err := l.rebuildProducers()
 		if err != nil {
 			return l.dir.fail("read the producers", err)
 		}
-		l.withProducers(func(s *producers) { s.truncate(end, learned) })
+		l.withProducers(func(s *producers) { s.truncate(end, rebuilt) })
 	}
 	if removed {
 		return l.writeSnapshot(end)
@@ -95,11 +95,11 @@ func (l *Log) truncate(to int64) error {
 	return nil
 }
 
-// cutEpochs forgets the epochs that begin at or above end, where the log ends. If none is left
+// truncateEpochs drops the epochs that begin at or above end, where the log ends. If none is left
 // although there are batches below the log's start, the epoch of the last batch is recorded as beginning
 // at that start, as in any log whose records are all deleted. The epoch cache has to account
 // for every stored batch. The caller holds the writer's lock.
-func (l *Log) cutEpochs(end int64) error {
+func (l *Log) truncateEpochs(end int64) error {
 	left := l.epochs.load().truncateFromEnd(end)
 	if len(left) == 0 {
 		epoch, err := l.view.lastEpoch()
@@ -118,7 +118,7 @@ func (l *Log) Reset(offset int64) error {
 		return l.dir.reject(metadata.ErrOffsetOutOfRange, "reset to %d", offset)
 	}
 	defer l.logEnd.lockWriter()()
-	if err := l.logEnd.ready(); err != nil {
+	if err := l.logEnd.checkAndFlush(); err != nil {
 		return err
 	}
 	defer l.logEnd.lockSync()()
@@ -153,7 +153,7 @@ func (l *Log) replaceAllSegments(gone []*segment.Segment, base, next int64) erro
 		return l.dir.fail("make a segment", err)
 	}
 	l.view.segments.Store(&[]*segment.Segment{s})
-	l.logEnd.move(next, s.End(), s)
+	l.logEnd.moveTo(next, s.End(), s)
 	l.dir.entriesChanged.Store(true)
 	return l.logEnd.syncLocked()
 }
@@ -176,7 +176,7 @@ func (l *Log) SetLogStart(offset int64) error {
 		return err
 	}
 	if end := l.view.end.Load(); offset > end {
-		return l.dir.reject(metadata.ErrOffsetOutOfRange, "start at %d behind the end %d", offset, end)
+		return l.dir.reject(metadata.ErrOffsetOutOfRange, "log start %d is beyond the log end %d", offset, end)
 	}
 	if offset <= l.view.start.Load() {
 		return nil

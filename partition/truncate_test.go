@@ -36,7 +36,7 @@ func TestTruncate(t *testing.T) {
 				require.Len(t, values(t, l, 0), int(c.end))
 			}
 			check(l)
-			disk.PowerLoss() // the cut is durable, unless there was none
+			disk.PowerLoss() // the truncation is durable, if it removed anything
 			cut := c.end < 24
 			l, _, err = partition.Open(disk, dir, partition.Config{SegmentBytes: 250})
 			require.NoError(t, err)
@@ -52,9 +52,9 @@ func TestTruncate(t *testing.T) {
 	}
 }
 
-func TestSegmentsThatWereCutOffStayAway(t *testing.T) {
+func TestTruncate_RemovesSegmentsDurably(t *testing.T) {
 	disk := vfs.NewMem(0)
-	cfg := partition.Config{SegmentBytes: one}
+	cfg := partition.Config{SegmentBytes: oneBatchSize}
 	l := open(t, disk, cfg)
 	appendTo(t, l, 0, "a")
 	appendTo(t, l, 0, "b")

@@ -28,8 +28,8 @@ func patch(b []byte, change func(b []byte)) []byte {
 
 func put32(b []byte, at int, v uint32) { binary.BigEndian.PutUint32(b[at:], v) }
 
-// rewritten returns a batch of one record, whose bytes, without the length, are those that change
-// returns.
+// rewritten returns a batch of one record whose encoding, without its length, has been modified by
+// change.
 func rewritten(change func(record []byte) []byte) []byte {
 	b := batchtest.NewBatch("value")
 	record := change(append([]byte{}, b[62:]...))
@@ -37,12 +37,12 @@ func rewritten(change func(record []byte) []byte) []byte {
 	return batchtest.Seal(b)
 }
 
-// overlong encodes the varint of one byte at the front of b in six, which is more than clients read.
+// overlong re-encodes the one-byte varint at the front of b in six bytes, which is more than clients read.
 func overlong(b []byte) []byte {
 	return append([]byte{b[0] | 0x80, 0x80, 0x80, 0x80, 0x80, 0}, b[1:]...)
 }
 
-func TestRefusedBatches(t *testing.T) {
+func TestRejectedBatches(t *testing.T) {
 	newBatch := func() []byte { return batchtest.NewBatch("a", "b") }
 	with := func(change func(*batchtest.Spec)) []byte {
 		s := batchtest.Spec{Records: batchtest.Values("a", "b")}
@@ -81,7 +81,7 @@ func TestRefusedBatches(t *testing.T) {
 		"more records than said":   {patch(newBatch(), func(b []byte) { put32(b, 23, 0); put32(b, 57, 1) }), partition.Config{}, metadata.ErrInvalidRecord},
 		"a huge count":             {patch(newBatch(), func(b []byte) { put32(b, 23, 1<<31-2); put32(b, 57, 1<<31-1) }), partition.Config{}, metadata.ErrInvalidRecord},
 		"a control batch":          {with(func(s *batchtest.Spec) { s.Control = true }), partition.Config{}, metadata.ErrInvalidRecord},
-		"nobody's transaction":     {with(func(s *batchtest.Spec) { s.Transactional = true }), partition.Config{}, metadata.ErrInvalidRecord},
+		"transactional, no id":     {with(func(s *batchtest.Spec) { s.Transactional = true }), partition.Config{}, metadata.ErrInvalidRecord},
 		"unknown attributes":       {with(func(s *batchtest.Spec) { s.Attributes = 1 << 9 }), partition.Config{}, metadata.ErrInvalidRecord},
 		"producer, no sequence":    {with(func(s *batchtest.Spec) { s.Producer = &batchtest.Producer{ID: 1, Sequence: -1} }), partition.Config{}, metadata.ErrInvalidRecord},
 		"producer, no epoch":       {with(func(s *batchtest.Spec) { s.Producer = &batchtest.Producer{ID: 1, Epoch: -1} }), partition.Config{}, metadata.ErrInvalidRecord},
@@ -130,9 +130,9 @@ func TestRefusedBatches(t *testing.T) {
 // repetitive is what every compressor makes smaller.
 var repetitive = strings.Repeat("one pizza, two pizzas, three pizzas; ", 30)
 
-// A client may blame only the records that are named, so all bad ones are. A bad timestamp decides
-// the error.
-func TestEveryRefusedRecordIsNamed(t *testing.T) {
+// A client may treat only the listed records as bad, so the error must list all of them. A bad timestamp
+// decides the error code.
+func TestRecordError_ListsEveryRejectedRecord(t *testing.T) {
 	keyed := func(at time.Duration) batchtest.Record {
 		return batchtest.Record{Key: []byte("k"), Timestamp: now.Add(at).UnixMilli()}
 	}
@@ -148,21 +148,21 @@ func TestEveryRefusedRecordIsNamed(t *testing.T) {
 		l := open(t, vfs.NewMem(1), partition.Config{Compacted: true, TimestampBeforeMax: time.Hour, TimestampAfterMax: time.Hour})
 		_, err := l.AppendAsLeader(batchtest.Spec{Records: x.records}.Bytes(), 0, now)
 		require.ErrorIs(t, err, x.want)
-		var refused *record.Error
-		require.ErrorAs(t, err, &refused)
-		require.Len(t, refused.Records, len(x.named))
-		for _, r := range refused.Records {
+		var rejected *record.Error
+		require.ErrorAs(t, err, &rejected)
+		require.Len(t, rejected.Records, len(x.named))
+		for _, r := range rejected.Records {
 			require.Contains(t, r.Why, x.named[r.Index])
 		}
 	}
 }
 
-func TestAnErrorNamesNotTooManyRecords(t *testing.T) {
+func TestRecordError_LimitsListedRecords(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{Compacted: true})
 	_, err := l.AppendAsLeader(batchtest.Spec{Codec: codec.ZSTD, Records: make([]batchtest.Record, 100_000)}.Bytes(), 0, now)
-	var refused *record.Error
-	require.ErrorAs(t, err, &refused)
-	require.Len(t, refused.Records, 10_000)
+	var rejected *record.Error
+	require.ErrorAs(t, err, &rejected)
+	require.Len(t, rejected.Records, 10_000)
 }
 
 // Kafka ignores the beginning of a further batch, and so does a log here. None of it is written.
@@ -204,7 +204,7 @@ func TestNoTimestampIsAccepted(t *testing.T) {
 	}
 }
 
-// Nor does it matter how far below zero the batch counts from, if its records have no timestamp.
+// Records without a timestamp are accepted even if the batch's base timestamp is hugely negative.
 func TestNoTimestampFromAnAbsurdBase(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{TimestampBeforeMax: time.Hour})
 	b := rewritten(func(r []byte) []byte {
@@ -215,7 +215,7 @@ func TestNoTimestampFromAnAbsurdBase(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Whoever sends microseconds can switch the checks off as in Kafka.
+// The timestamp checks can be turned off as in Kafka, for clients that send microseconds.
 func TestNoLimitOfTimestamps(t *testing.T) {
 	broker, err := metadata.NewBrokerConfig(nil)
 	require.NoError(t, err)
@@ -228,7 +228,7 @@ func TestNoLimitOfTimestamps(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Only a compaction decides until when tombstones stay.
+// The log clears a delete horizon that a client has set, because only a compaction may set one.
 func TestClientsSetNoDeleteHorizon(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{})
 	_, err := l.AppendAsLeader(batchtest.Spec{Records: batchtest.Values("a"), Attributes: 1 << 6}.Bytes(), 0, now)
@@ -265,9 +265,9 @@ func TestLogAppendTimeOfAnotherTopic(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, native, got)
 	_, err = l.AppendAsLeader(foreign.Bytes(), 0, now.Add(2*time.Minute))
-	var refused *record.Error
-	require.ErrorAs(t, err, &refused)
-	require.Len(t, refused.Records, 2)
+	var rejected *record.Error
+	require.ErrorAs(t, err, &rejected)
+	require.Len(t, rejected.Records, 2)
 }
 
 func TestAWrongMaxTimestampIsCorrected(t *testing.T) {
@@ -297,7 +297,7 @@ func TestCompressionTypeOfTheTopic(t *testing.T) {
 }
 
 // FuzzBatch sends any bytes to a leader and to a follower. Each appends what it can read back, or
-// refuses with an error that a client can be told.
+// rejects the bytes with an error that has a Kafka error code.
 func FuzzBatch(f *testing.F) {
 	f.Add(batchtest.NewBatch("a", "b"), false)
 	f.Add(batchtest.At(0, 3, "a", "b"), true)
@@ -312,7 +312,7 @@ func FuzzBatch(f *testing.F) {
 		l := open(t, vfs.NewMem(1), partition.Config{})
 		known := []error{metadata.ErrInvalidRecord, metadata.ErrCorruptMessage, metadata.ErrInvalidTimestamp,
 			metadata.ErrUnknownServer, metadata.ErrMessageTooLarge}
-		tellable := func(err error) bool {
+		isClientError := func(err error) bool {
 			for _, e := range known {
 				if errors.Is(err, e) {
 					return true
@@ -321,11 +321,11 @@ func FuzzBatch(f *testing.F) {
 			return err == nil
 		}
 		info, err := l.AppendAsFollower(append([]byte{}, b...), 1<<30)
-		require.True(t, tellable(err), "%v", err)
+		require.True(t, isClientError(err), "%v", err)
 		end := l.LogEndOffset()
 		require.Equal(t, info.LastOffset+1, end+map[bool]int64{true: 1}[err != nil])
 		_, err = l.AppendAsLeader(b, 1<<31-1, now)
-		require.True(t, tellable(err), "%v", err)
+		require.True(t, isClientError(err), "%v", err)
 		if l.LogEndOffset() > 0 {
 			got, err := l.Read(nil, 0, l.LogEndOffset(), 1<<30, true)
 			require.NoError(t, err)

@@ -23,9 +23,9 @@ func (f countedFile) ReadAt(b []byte, at int64) (int, error) {
 	return f.File.ReadAt(b, at)
 }
 
-// A reader that begins while the log is being cut sees half of that. It reads again until the cut
-// is whole, rather than take the log for damaged.
-func TestReadersDoNotBelieveHalfACut(t *testing.T) {
+// A reader that begins while segments are being removed sees a half-updated view. It must retry until the
+// update is complete, and not report the log as damaged.
+func TestRead_RetriesDuringViewChange(t *testing.T) {
 	l, _, err := Open(vfs.NewMem(1), "orders-0", Config{SegmentBytes: 100})
 	require.NoError(t, err)
 	defer l.Close()
@@ -47,18 +47,18 @@ func TestReadersDoNotBelieveHalfACut(t *testing.T) {
 	require.ErrorIs(t, err, metadata.ErrOffsetOutOfRange)
 
 	l.view.generation.Add(1)
-	looks := int64(0)
+	searches := int64(0)
 	found, err := l.view.searchConsistently(func() (segment.TimedOffset, error) {
-		if looks++; looks == 2 {
+		if searches++; searches == 2 {
 			l.view.generation.Add(1)
 		}
-		return segment.TimedOffset{Offset: looks}, nil
+		return segment.TimedOffset{Offset: searches}, nil
 	})
 	require.NoError(t, err)
 	require.EqualValues(t, 3, found.Offset)
 }
 
-func TestNothingIsLentDuringACut(t *testing.T) {
+func TestLend_FailsDuringViewChange(t *testing.T) {
 	l, _, err := Open(vfs.NewMem(1), "orders-0", Config{})
 	require.NoError(t, err)
 	defer l.Close()

@@ -46,9 +46,9 @@ func (t *logEnd) unlockWriter() {
 	t.writer.cond.Broadcast()
 }
 
-// writeLocked waits until everything up to the append with this number is written. If it finds
+// awaitWriteLocked waits until everything up to the append with this number is written. If it finds
 // the lock free, it does the write itself.
-func (t *logEnd) writeLocked(number uint64) error {
+func (t *logEnd) awaitWriteLocked(number uint64) error {
 	for number > t.written.number {
 		if err := t.dir.usable(); err != nil {
 			return err
@@ -93,10 +93,10 @@ const (
 	efficientWriteBytes = 128 << 10
 )
 
-// writeStagedLocked writes the oldest staged batches, as many as tail.unwritten returns at once. The
+// writeStagedLocked writes the oldest staged batches, as many as tail.unwrittenSpans returns at once. The
 // caller holds the writer's lock, and logEnd.mu, which is released during the write.
 func (t *logEnd) writeStagedLocked() {
-	spans, upTo := t.tail.unwritten(t.writer.spans[:0], t.written)
+	spans, upTo := t.tail.unwrittenSpans(t.writer.spans[:0], t.written)
 	at := t.written.fileEnd.Position()
 	t.mu.Unlock()
 	var err error
@@ -112,6 +112,6 @@ func (t *logEnd) writeStagedLocked() {
 	t.mu.Lock()
 	t.writer.spans = spans[:0]
 	if err == nil {
-		t.wroteLocked(upTo)
+		t.markWrittenLocked(upTo)
 	}
 }

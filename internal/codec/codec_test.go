@@ -24,7 +24,7 @@ func content(n int) []byte {
 	return b
 }
 
-func TestWhatIsPackedUnpacksAgain(t *testing.T) {
+func TestCompress_RoundTrips(t *testing.T) {
 	var d codec.Decoder
 	for _, c := range append(packed, codec.None) {
 		for _, n := range []int{0, 1, 100, 70_000, 300_000} {
@@ -38,7 +38,7 @@ func TestWhatIsPackedUnpacksAgain(t *testing.T) {
 	}
 }
 
-func TestClientsCanReadWhatIsPacked(t *testing.T) {
+func TestCompress_ReadableByKgo(t *testing.T) {
 	src := content(5000)
 	for _, c := range packed {
 		p, err := codec.Compress(c, src)
@@ -66,8 +66,8 @@ func TestSnappyFramesOfTheJavaClient(t *testing.T) {
 	require.Error(t, err)
 }
 
-// A decompression bomb of any kind is refused, and costs memory of the limit's order at most.
-func TestBombIsRefused(t *testing.T) {
+// A decompression bomb is rejected for every codec, and allocates at most a small multiple of the limit.
+func TestDecompress_RejectsBombs(t *testing.T) {
 	for _, c := range []codec.Type{codec.Gzip, codec.LZ4, codec.ZSTD} {
 		p, err := codec.Compress(c, make([]byte, codec.MaxUnpacked+1))
 		require.NoError(t, err)
@@ -85,7 +85,7 @@ func TestBombIsRefused(t *testing.T) {
 
 var countAllocations = true
 
-func TestUnpackingReusesItsBuffers(t *testing.T) {
+func TestDecompress_ReusesBuffers(t *testing.T) {
 	for _, c := range packed {
 		p, err := codec.Compress(c, content(100_000))
 		require.NoError(t, err)

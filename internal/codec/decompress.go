@@ -19,7 +19,7 @@ import (
 const MaxUnpacked = 128 << 20
 
 // ErrTooLarge is returned for data that would decompress to more than MaxUnpacked bytes.
-var ErrTooLarge = fmt.Errorf("unpacks to more than %d bytes", MaxUnpacked)
+var ErrTooLarge = fmt.Errorf("decompresses to more than %d bytes", MaxUnpacked)
 
 // maxRetainedBytes is the size of the largest buffer that a Decoder keeps for reuse.
 const maxRetainedBytes = 4 << 20

@@ -41,7 +41,7 @@ func checkSingleLZ4Frame(src []byte) error {
 		return io.ErrUnexpectedEOF
 	}
 	if binary.LittleEndian.Uint32(src) != lz4Magic {
-		return errors.New("lz4: this is no frame, or of an old or skippable kind")
+		return errors.New("lz4: the data is not a frame, or is a legacy or skippable frame")
 	}
 	flags := src[4]
 	if flags&lz4Independent == 0 {

@@ -58,7 +58,7 @@ func TestPortable(t *testing.T) {
 	}
 }
 
-// What Kafka refuses for a damaged or missing part of its frame is no content for a Decoder either.
+// Damaged or incomplete lz4 frames, which Kafka rejects, are rejected by Decompress or by Portable.
 func TestDamagedLZ4(t *testing.T) {
 	whole, err := codec.Compress(codec.LZ4, content(300))
 	require.NoError(t, err)

@@ -2,5 +2,5 @@
 
 package codec_test
 
-// The race detector makes pools drop what they hold, so the number of allocations says nothing.
+// The race detector makes pools drop what they hold, so allocation counts are meaningless.
 func init() { countAllocations = false }

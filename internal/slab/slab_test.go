@@ -42,7 +42,7 @@ func TestBorrowedBytesAreNeverTakenForShared(t *testing.T) {
 }
 
 // An append to the bytes of a span must not write into what follows them.
-func TestASpanHasNoRoomBehindIt(t *testing.T) {
+func TestSpan_HasNoSpareCapacity(t *testing.T) {
 	s := slab.Of([]byte("abcd"))
 	_ = append(s.Span(0, 2).Bytes(), 'X')
 	b := []byte("abcd")
@@ -51,7 +51,7 @@ func TestASpanHasNoRoomBehindIt(t *testing.T) {
 	require.Equal(t, "abcd", string(b))
 }
 
-func TestACopyIsFull(t *testing.T) {
+func TestOf_HasNoSpareCapacity(t *testing.T) {
 	for n := range 100 {
 		m := slab.Of(make([]byte, n)).Memory()
 		require.Equal(t, [2]int{n, n}, [2]int{len(m), cap(m)})
@@ -65,9 +65,9 @@ func TestSpansAddUp(t *testing.T) {
 	require.Equal(t, ">axycd", string(slab.AppendTo([]byte(">"), spans)))
 }
 
-// A reused slab is free when its maker and all owners of its spans are done with it, in whatever
+// A reused slab is free when its creator and all owners of its spans have released it, in whatever
 // order and however the spans were cut and joined on their way.
-func TestAReusedSlabIsFreeWhenAllIsGivenBack(t *testing.T) {
+func TestSlab_ReusedAfterLastRelease(t *testing.T) {
 	free := 0
 	s := slab.Reused(100, func() { free++ })
 	for round := range 3 {
@@ -93,7 +93,7 @@ func TestAReusedSlabIsFreeWhenAllIsGivenBack(t *testing.T) {
 	a := s.Span(0, 10)
 	s.Retire()
 	a.GiveBack()
-	require.Panics(t, func() { a.GiveBack() }, "somebody else may have the memory by now")
+	require.Panics(t, func() { a.GiveBack() }, "the memory may have been reused by now")
 
 	lasting := slab.New(10).Span(0, 10)
 	require.True(t, lasting.Lasts())

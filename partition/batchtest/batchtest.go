@@ -31,7 +31,7 @@ type Record struct {
 type Producer struct {
 	ID       int64
 	Epoch    int16
-	Sequence int32 // of the first record
+	Sequence int32 // sequence number of the first record
 }
 
 // A Spec describes a batch to be built. Fields left at zero get the values that a plain client would send.

@@ -45,7 +45,7 @@ type filter struct {
 func (f *filter) decompress(b record.Batch) ([]byte, error) {
 	records, err := f.decoder.Decompress(b.Codec(), b.Records())
 	if err != nil {
-		return nil, record.Fault("its records cannot be unpacked: " + err.Error())
+		return nil, record.Fault("its records cannot be decompressed: " + err.Error())
 	}
 	return records, nil
 }
@@ -104,7 +104,7 @@ func (f *filter) appendRemaining(out []byte, b record.Batch, mustKeep bool) ([]b
 
 // retained is what remains of a batch.
 type retained struct {
-	records []byte // unpacked, as they were
+	records []byte // decompressed, with their original timestamps
 	count   int32
 	newest  int64 // largest timestamp, from the batch's base
 	horizon bool  // the delete horizon is to be set
@@ -121,7 +121,7 @@ func (f *filter) retain(b record.Batch) (s retained, err error) {
 	s.newest = math.MinInt64
 	expires := b.NextOffset() <= f.mapped && !b.HasHorizon()
 	w := b.Iterate(s.records)
-	whole := true // so far
+	whole := true // true while no record has been dropped
 	for w.Next() {
 		if !f.stays(b, &w.Record) {
 			if whole {
@@ -175,7 +175,7 @@ func (f *filter) appendRetained(out []byte, b record.Batch, s retained) ([]byte,
 	if b.Codec() != codec.None {
 		var err error
 		if packed, err = codec.Compress(b.Codec(), s.records); err != nil {
-			return out, record.Fault("what remains of its records cannot be packed: " + err.Error())
+			return out, record.Fault("its remaining records cannot be compressed: " + err.Error())
 		}
 	}
 	at := len(out)

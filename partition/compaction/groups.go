@@ -10,7 +10,7 @@ import (
 // end is where the last of them ends.
 func groupSegments(segments []*segment.Segment, end int64, limits *segment.Limits) (groups [][]*segment.Segment) {
 	var bytes, entries, times int64
-	base := int64(0) // of the group
+	base := int64(0) // base offset of the current group
 	for i, s := range segments {
 		size := s.Size()
 		n, m := s.IndexSizes()

@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-func TestSequencesAfterTheLargest(t *testing.T) {
+func TestAddSequence_WrapsAround(t *testing.T) {
 	require.EqualValues(t, 0, record.AddSequence(math.MaxInt32, 1))
 	require.EqualValues(t, math.MaxInt32, record.AddSequence(math.MaxInt32-1, 1))
 	require.EqualValues(t, 4, record.AddSequence(math.MaxInt32-5, 10))

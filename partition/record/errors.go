@@ -11,7 +11,7 @@ type Error struct {
 
 // A BadRecord identifies a rejected record and gives the reason.
 type BadRecord struct {
-	Index int32 // in its batch
+	Index int32 // position of the record in its batch
 	Why   string
 }
 

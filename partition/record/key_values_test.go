@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-func TestABatchSaysWhatItWasMadeOf(t *testing.T) {
+func TestBatchOf_RoundTripsThroughKeyValues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		field := rapid.OneOf(rapid.Just[[]byte](nil), rapid.SliceOf(rapid.Byte()))
 		var made []record.KeyValue

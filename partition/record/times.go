@@ -6,7 +6,7 @@ import "github.com/brokersim/brokersim/internal/codec"
 func (b Batch) Times(decoder *codec.Decoder, yield func(offset, timestamp int64) bool) error {
 	records, err := decoder.Decompress(b.Codec(), b.Records())
 	if err != nil {
-		return Fault("its records cannot be unpacked: " + err.Error())
+		return Fault("its records cannot be decompressed: " + err.Error())
 	}
 	w := b.Iterate(records)
 	for w.Next() {

@@ -9,7 +9,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// FuzzMarker puts anything behind the header of a marker. What is taken for a marker survives its encoding.
+// FuzzMarker puts arbitrary bytes after the header of a marker. Whatever decodes as a marker must round-trip.
 func FuzzMarker(f *testing.F) {
 	p := metadata.Producer{ID: 7, Epoch: 3}
 	good := MarkerBatchOf(metadata.Marker{Producer: p, Commit: true, CoordinatorEpoch: 5}, 0)

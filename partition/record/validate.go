@@ -88,7 +88,7 @@ func (v *Validator) records(b Batch) ([]byte, error) {
 	if errors.Is(err, codec.ErrTooLarge) {
 		return nil, batchError{metadata.ErrMessageTooLarge, err.Error()}
 	}
-	return nil, batchError{metadata.ErrUnknownServer, "its records cannot be unpacked: " + err.Error()}
+	return nil, batchError{metadata.ErrUnknownServer, "its records cannot be decompressed: " + err.Error()}
 }
 
 // A batchError says why a batch as a whole is rejected.
@@ -126,7 +126,7 @@ func singleBatch(b []byte) (Batch, error) {
 // firstBatch returns the first batch in b, in whatever format and perhaps without a whole header. It
 // returns nil if there is none, or only its beginning.
 func firstBatch(b []byte) (Batch, error) {
-	const smallest = 14 // what follows the length in format 0, the smallest one
+	const smallest = 14 // bytes after the length field in the smallest message, which has format 0
 	if len(b) < lengthOverhead {
 		return nil, nil
 	}

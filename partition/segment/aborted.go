@@ -31,7 +31,7 @@ var abortedFormat = format[Aborted]{
 		field := func(i int) int64 { return int64(binary.BigEndian.Uint64(b[2+8*i:])) }
 		return Aborted{field(0), field(1), field(2), field(3)}
 	},
-	ascends: func(before, a Aborted) bool { return a.Marker > before.Marker && a.FirstOffset < a.Marker },
+	canFollow: func(before, a Aborted) bool { return a.Marker > before.Marker && a.FirstOffset < a.Marker },
 }
 
 // An abortedIndex lists the aborted transactions whose markers are in a segment, sorted by marker offset.
@@ -47,7 +47,7 @@ func (x *abortedIndex) from(offset int64) []Aborted {
 }
 
 // truncate forgets the entries whose markers lie at or above end.
-func (x *abortedIndex) truncate(end int64) { x.keep(countUpTo(x.load(), end-1, compareMarker)) }
+func (x *abortedIndex) truncate(end int64) { x.keepFirst(countUpTo(x.load(), end-1, compareMarker)) }
 
 // sync makes the file durable. It does not create a file for an empty index.
 func (x *abortedIndex) sync() error {
@@ -107,5 +107,5 @@ func (s Found) LoadAborted(known Checksum, recoveryPoint int64) (ok bool, err er
 		return false, err
 	}
 	first := x.decode(b)
-	return !x.ascends(x.before, first) || first.Marker < s.Base || first.Marker >= recoveryPoint, nil
+	return !x.canFollow(x.before, first) || first.Marker < s.Base || first.Marker >= recoveryPoint, nil
 }

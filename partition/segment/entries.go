@@ -22,7 +22,7 @@ type entries[E any] struct {
 
 	// A reader loads list first and n second. A writer that grows or shortens the list stores
 	// them so that a reader with the old list never gets an n that reaches into what the writer
-	// changes. See keep.
+	// changes. See keepFirst.
 	list atomic.Pointer[[]E]
 	n    atomic.Int64
 
@@ -55,9 +55,9 @@ func (x *entries[E]) add(e E) {
 	x.n.Store(n + 1)
 }
 
-// keep drops all but the first n entries. Readers that hold the old list may continue to use it,
+// keepFirst drops all but the first n entries. Readers that hold the old list may continue to use it,
 // because it is never written again. A flush must follow, to remove the entries from the file too.
-func (x *entries[E]) keep(n int) {
+func (x *entries[E]) keepFirst(n int) {
 	kept := slices.Clone(x.load()[:n])
 	x.n.Store(int64(n))
 	x.publish(kept)
@@ -142,7 +142,7 @@ func (x *entries[E]) read(known Checksum) (ok bool, err error) {
 	list, before := make([]E, 0, known.Entries), x.before
 	for ; len(b) > 0; b = b[x.size:] {
 		e := x.decode(b)
-		if !x.ascends(before, e) {
+		if !x.canFollow(before, e) {
 			return false, nil
 		}
 		list, before = append(list, e), e
@@ -176,12 +176,12 @@ func (x *entries[E]) sum() Checksum {
 
 // A format says how entries are encoded in a file.
 type format[E any] struct {
-	suffix  string // of the file's name
-	size    int64
-	encode  func([]byte, E) []byte
-	decode  func([]byte) E
-	before  E                      // the value that the first entry is compared with
-	ascends func(before, e E) bool // whether e can be the next entry
+	suffix    string // suffix of the file name
+	size      int64
+	encode    func([]byte, E) []byte
+	decode    func([]byte) E
+	before    E                      // the value that the first entry is compared with
+	canFollow func(before, e E) bool // whether e can be the next entry
 }
 
 func (f *format[E]) encodeAll(list []E) []byte {

@@ -1,7 +1,7 @@
 package segment
 
-// inOrder runs the steps one after the other, and stops at the first error.
-func inOrder(steps ...func() error) error {
+// runInOrder runs the steps one after the other, and stops at the first error.
+func runInOrder(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
@@ -12,17 +12,17 @@ func inOrder(steps ...func() error) error {
 
 // FlushIndexes brings the files of the indexes up to date.
 func (s *Segment) FlushIndexes() error {
-	return inOrder(s.index.flush, s.times.flush, s.aborted.flush, s.checksums.flush)
+	return runInOrder(s.index.flush, s.times.flush, s.aborted.flush, s.checksums.flush)
 }
 
 // syncIndexes brings the index files up to date and makes them durable.
 func (s *Segment) syncIndexes() error {
-	return inOrder(s.index.sync, s.times.sync, s.aborted.sync, s.checksums.save)
+	return runInOrder(s.index.sync, s.times.sync, s.aborted.sync, s.checksums.save)
 }
 
 // Sync flushes the indexes and fsyncs the batches. If necessary, it fsyncs the header checksums first.
 func (s *Segment) Sync() error {
-	return inOrder(s.FlushIndexes, s.checksums.sync, s.File.Sync)
+	return runInOrder(s.FlushIndexes, s.checksums.sync, s.File.Sync)
 }
 
 // WriteMilestone writes the header checksums up to end, the position at which an upcoming append will end.
@@ -31,7 +31,7 @@ func (s *Segment) WriteMilestone(end int64, gaps bool) error {
 	if !s.checksums.covered {
 		return nil
 	}
-	s.checksums.mark(end)
+	s.checksums.addEntry(end)
 	if err := s.checksums.flush(); err != nil {
 		return err
 	}
@@ -43,4 +43,4 @@ func (s *Segment) WriteMilestone(end int64, gaps bool) error {
 func (s *Segment) SyncMilestonesFirst() { s.checksums.syncFirst.Store(true) }
 
 // FinishTimes adds the last entry of the time index, before the segment is sealed or closed.
-func (s *Segment) FinishTimes() { s.times.mark() }
+func (s *Segment) FinishTimes() { s.times.addEntry() }

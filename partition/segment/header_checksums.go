@@ -67,8 +67,8 @@ func (m *headerChecksums) track(h record.Batch, position int64, interval int) {
 	m.next, m.epoch = h.NextOffset(), h.LeaderEpoch()
 }
 
-// mark adds an entry at position, which must be the end of the segment, unless there is one.
-func (m *headerChecksums) mark(position int64) {
+// addEntry adds an entry at position, which must be the end of the segment, unless there is one.
+func (m *headerChecksums) addEntry(position int64) {
 	if m.last.Position() < position {
 		m.add(Milestone{uint32(position), m.sum})
 	}
@@ -84,8 +84,8 @@ func (m *headerChecksums) cut(end Milestone) (shorter bool) {
 	if n == len(list) {
 		return false
 	}
-	m.keep(n)
-	m.mark(end.Position())
+	m.keepFirst(n)
+	m.addEntry(end.Position())
 	return true
 }
 
@@ -117,7 +117,7 @@ var checksumFormat = format[Milestone]{
 	decode: func(b []byte) Milestone {
 		return Milestone{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[4:])}
 	},
-	ascends: func(before, m Milestone) bool { return m.position > before.position },
+	canFollow: func(before, m Milestone) bool { return m.position > before.position },
 }
 
 // A readableEnd is the position up to which a segment may be read, and the checksum of the headers up to

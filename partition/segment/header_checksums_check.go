@@ -24,7 +24,7 @@ func (e *AlteredError) Error() string { return e.Why }
 const (
 	Unvouched      = "nothing vouches for its offset and epoch" // it was never synced, or has changed
 	Unfinished     = "its append was not finished"
-	headersChanged = "a header from there on is not what was written"
+	headersChanged = "a batch header at or after this position has changed since it was written"
 )
 
 // CheckMilestones begins a check of the header checksums at a position. known adds checksums after those in the file.

@@ -26,7 +26,7 @@ func (m *headerChecksums) read(size int64) error {
 	for ; len(b) >= checksumEntrySize; b = b[checksumEntrySize:] {
 		e := m.decode(b)
 		valid := string(m.encode(nil, e)) == string(b[:checksumEntrySize])
-		if !valid || len(list) == 0 && e != firstChecksum(m.location.Base) || len(list) > 0 && !m.ascends(list[len(list)-1], e) {
+		if !valid || len(list) == 0 && e != firstChecksum(m.location.Base) || len(list) > 0 && !m.canFollow(list[len(list)-1], e) {
 			break
 		}
 		list = append(list, e)

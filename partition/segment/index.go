@@ -18,17 +18,17 @@ type indexEntry struct{ offset, position int32 }
 // index.interval.bytes.
 type index struct {
 	entries[indexEntry]
-	since int // bytes appended since the last entry; for the writer only
+	bytesSinceEntry int // bytes appended since the last entry; for the writer only
 }
 
 // track is called for each batch appended at position. It adds an entry if more than interval
 // bytes have been appended since the last one, and reports whether it did.
 func (x *index) track(offset, position int64, size, interval int) (added bool) {
-	if x.since > interval && offset <= math.MaxInt32 && position <= math.MaxInt32 {
+	if x.bytesSinceEntry > interval && offset <= math.MaxInt32 && position <= math.MaxInt32 {
 		x.add(indexEntry{int32(offset), int32(position)})
-		x.since, added = 0, true
+		x.bytesSinceEntry, added = 0, true
 	}
-	x.since += size
+	x.bytesSinceEntry += size
 	return added
 }
 
@@ -61,8 +61,8 @@ func comparePosition(e indexEntry, position int64) int {
 // truncate forgets the entries at or after position. A flush must follow.
 func (x *index) truncate(position int64) {
 	keep, _ := slices.BinarySearchFunc(x.load(), position, comparePosition)
-	x.keep(keep)
-	x.since = 0
+	x.keepFirst(keep)
+	x.bytesSinceEntry = 0
 }
 
 // lastEntryIs reports whether the last entry is for a batch that ends at offset, which is relative to
@@ -81,5 +81,5 @@ var indexFormat = format[indexEntry]{
 	decode: func(b []byte) indexEntry {
 		return indexEntry{int32(binary.BigEndian.Uint32(b)), int32(binary.BigEndian.Uint32(b[4:]))}
 	},
-	ascends: func(before, e indexEntry) bool { return e.offset > before.offset && e.position > before.position },
+	canFollow: func(before, e indexEntry) bool { return e.offset > before.offset && e.position > before.position },
 }

@@ -27,6 +27,6 @@ func TestIndexLookup(t *testing.T) {
 	old := x.load()
 	x.truncate(50_000)
 	x.add(indexEntry{7777, 50_001})
-	require.Equal(t, indexEntry{500, 50_000}, old[50], "who holds the old list keeps it")
+	require.Equal(t, indexEntry{500, 50_000}, old[50], "a reader's old list is unchanged")
 	require.Len(t, x.load(), 51)
 }

@@ -30,7 +30,7 @@ func List(disk vfs.FS, dir string, names []string) (found Files, err error) {
 		}
 	}
 	for _, name := range names {
-		if stray(name, names) {
+		if isStrayFile(name, names) {
 			if err := disk.Remove(path.Join(dir, name)); err != nil {
 				return found, err
 			}
@@ -49,12 +49,12 @@ func List(disk vfs.FS, dir string, names []string) (found Files, err error) {
 	return found, nil
 }
 
-// stray reports whether a file is not needed any more: it was being removed, it was never
+// isStrayFile reports whether a file is not needed any more: it was being removed, it was never
 // finished, or it is an index without a segment. names lists all files in the directory.
-func stray(name string, names []string) bool {
+func isStrayFile(name string, names []string) bool {
 	of, isIndex := indexBase(name)
 	if !isIndex {
-		return leftover(name)
+		return isLeftoverFile(name)
 	}
 	_, there := slices.BinarySearch(names, FileName("", of, BatchesSuffix))
 	return !there
@@ -156,7 +156,7 @@ func swapEnd(disk vfs.FS, dir string, base int64) (end int64, err error) {
 	return end, nil
 }
 
-// leftover reports whether a file was being removed, or was never finished.
-func leftover(name string) bool {
+// isLeftoverFile reports whether a file was being removed, or was never finished.
+func isLeftoverFile(name string) bool {
 	return strings.HasSuffix(name, ".tmp") || path.Ext(name) == deletedSuffix
 }

@@ -75,7 +75,7 @@ func (s Found) endsMatch(known Seal, in *Reader, mayBeAt func(h record.Batch, ro
 		e := list[len(list)-1]
 		at, next = int64(e.position), NoOffset
 	}
-	s.index.since = int(known.Size - at)
+	s.index.bytesSinceEntry = int(known.Size - at)
 	in.Begin(s.Segment)
 	for at < known.Size {
 		head, err := in.Window(at, record.HeaderSize, known.Size)
@@ -98,7 +98,7 @@ func (s Found) endsMatch(known Seal, in *Reader, mayBeAt func(h record.Batch, ro
 // Forget empties the indexes of a segment that is about to be read whole.
 func (s Found) Forget() {
 	s.index.truncate(0)
-	s.times.keep(0)
+	s.times.keepFirst(0)
 	s.index.stale, s.times.stale = true, true
 }
 
@@ -122,7 +122,7 @@ func (s Found) CompleteMilestones() error {
 	if s.checksums.covered && !s.checksums.incomplete {
 		return nil
 	}
-	s.checksums.mark(s.Size())
+	s.checksums.addEntry(s.Size())
 	return s.checksums.save()
 }
 

@@ -7,10 +7,10 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// A renamable is an open file that can be renamed while other goroutines use it. Windows does not
+// A renamableFile is an open file that can be renamed while other goroutines use it. Windows does not
 // rename an open file, so rename closes the file and opens it again. A call that overlaps with a
 // rename waits for it and is repeated.
-type renamable struct{ current atomic.Pointer[handle] }
+type renamableFile struct{ current atomic.Pointer[handle] }
 
 // A handle is the open file from one rename to the next.
 type handle struct {
@@ -20,15 +20,15 @@ type handle struct {
 	replaced chan struct{} // closed when the next handle is the current one
 }
 
-func newRenamable(file vfs.File) *renamable {
-	f := new(renamable)
+func newRenamableFile(file vfs.File) *renamableFile {
+	f := new(renamableFile)
 	f.current.Store(&handle{file: file, replaced: make(chan struct{})})
 	return f
 }
 
 // rename gives the file another name. If that fails, the file stays readable under the old one. The
 // caller must not call rename or Close concurrently.
-func (f *renamable) rename(disk vfs.FS, from, to string) error {
+func (f *renamableFile) rename(disk vfs.FS, from, to string) error {
 	old := f.current.Load()
 	if old.err != nil {
 		return old.err
@@ -49,7 +49,7 @@ func (f *renamable) rename(disk vfs.FS, from, to string) error {
 }
 
 // use calls op with the open file, and again if a rename has closed that file meanwhile.
-func (f *renamable) use(op func(vfs.File) error) error {
+func (f *renamableFile) use(op func(vfs.File) error) error {
 	for {
 		h := f.current.Load()
 		if h.err != nil {
@@ -62,25 +62,25 @@ func (f *renamable) use(op func(vfs.File) error) error {
 	}
 }
 
-func (f *renamable) ReadAt(p []byte, off int64) (n int, err error) {
+func (f *renamableFile) ReadAt(p []byte, off int64) (n int, err error) {
 	err = f.use(func(file vfs.File) error { n, err = file.ReadAt(p, off); return err })
 	return n, err
 }
 
-func (f *renamable) WriteAt(p []byte, off int64) (n int, err error) {
+func (f *renamableFile) WriteAt(p []byte, off int64) (n int, err error) {
 	err = f.use(func(file vfs.File) error { n, err = file.WriteAt(p, off); return err })
 	return n, err
 }
 
-func (f *renamable) Size() (size int64, err error) {
+func (f *renamableFile) Size() (size int64, err error) {
 	err = f.use(func(file vfs.File) error { size, err = file.Size(); return err })
 	return size, err
 }
 
-func (f *renamable) Truncate(size int64) error {
+func (f *renamableFile) Truncate(size int64) error {
 	return f.use(func(file vfs.File) error { return file.Truncate(size) })
 }
 
-func (f *renamable) Sync() error { return f.use(vfs.File.Sync) }
+func (f *renamableFile) Sync() error { return f.use(vfs.File.Sync) }
 
-func (f *renamable) Close() error { return f.use(vfs.File.Close) }
+func (f *renamableFile) Close() error { return f.use(vfs.File.Close) }

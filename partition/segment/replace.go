@@ -56,9 +56,9 @@ func (s Replacement) Write(batches []byte) error {
 
 // Finish makes a replacement durable, except for the names of its files.
 func (s Replacement) Finish() error {
-	s.times.mark()
-	s.checksums.mark(s.Size())
-	return inOrder(s.syncIndexes, s.File.Sync)
+	s.times.addEntry()
+	s.checksums.addEntry(s.Size())
+	return runInOrder(s.syncIndexes, s.File.Sync)
 }
 
 // Discard removes a replacement that will not be used. The next Open removes any file that Discard
@@ -74,7 +74,7 @@ func (s Replacement) Discard() {
 func (s Replacement) Announce() error {
 	for _, suffix := range replacementSuffixes {
 		if f := s.file(suffix); *f != nil {
-			*f = newRenamable(*f)
+			*f = newRenamableFile(*f)
 		}
 		if err := s.rename(suffix, s.name(suffix), FileName(s.dir, s.Base, suffix)+swapSuffix); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (s Replacement) Announce() error {
 
 // rename renames one of the replacement's files, if it has that file. The file stays usable.
 func (s Replacement) rename(suffix, from, to string) error {
-	if f, ok := (*s.file(suffix)).(*renamable); ok {
+	if f, ok := (*s.file(suffix)).(*renamableFile); ok {
 		return f.rename(s.disk, from, to)
 	}
 	return nil

@@ -15,10 +15,10 @@ import (
 // verifies each header checksum that it reaches. Results based on headers after the last verified
 // checksum must not be trusted until CheckSeen has returned nil.
 type Scanner struct {
-	s      *Segment
-	window []byte // scratch; nil: made when it is needed
-	have   int    // bytes of it that are filled
-	at     int64  // position of the window
+	s           *Segment
+	window      []byte // scratch; nil: made when it is needed
+	filledBytes int    // bytes of it that are filled
+	at          int64  // position of the window
 
 	Pos     int64       // position of the next header
 	sum     uint32      // checksum of the headers before Pos
@@ -70,7 +70,7 @@ func (sc *Scanner) Headers() iter.Seq[record.Batch] {
 // Whole returns the complete batch whose header Headers has just yielded, after verifying its CRC. The batch
 // is valid for as long as the header is.
 func (sc *Scanner) Whole(h record.Batch) (b record.Batch, err error) {
-	if i := sc.Pos - sc.at; i+h.Size() <= int64(sc.have) {
+	if i := sc.Pos - sc.at; i+h.Size() <= int64(sc.filledBytes) {
 		b = sc.window[i : i+h.Size()]
 	} else if b, err = sc.s.Read(nil, sc.Pos, h.Size()); err != nil {
 		return nil, err
@@ -86,15 +86,15 @@ func (sc *Scanner) next() (record.Batch, error) {
 	if sc.window == nil {
 		sc.window = make([]byte, Window)
 	}
-	if sc.Pos < sc.at || sc.Pos+record.HeaderSize > sc.at+int64(sc.have) {
+	if sc.Pos < sc.at || sc.Pos+record.HeaderSize > sc.at+int64(sc.filledBytes) {
 		n := int(min(int64(len(sc.window)), sc.End.Position()-sc.Pos))
 		if err := sc.s.ReadFull(sc.window[:n], sc.Pos); err != nil {
 			return nil, err
 		}
-		sc.at, sc.have = sc.Pos, n
+		sc.at, sc.filledBytes = sc.Pos, n
 	}
 	i := int(sc.Pos - sc.at)
-	b := record.Batch(sc.window[i:min(i+record.HeaderSize, sc.have)])
+	b := record.Batch(sc.window[i:min(i+record.HeaderSize, sc.filledBytes)])
 	return b, sc.Check(b)
 }
 
@@ -124,7 +124,7 @@ func (sc *Scanner) Pass(h record.Batch) error {
 		sc.ahead = sc.ahead[min(1, len(sc.ahead)):]
 		return nil
 	}
-	return sc.s.Corrupt(sc.Checked, fmt.Sprintf("a header from there to byte %d is not what was written", want.Position()))
+	return sc.s.Corrupt(sc.Checked, fmt.Sprintf("a batch header between this position and byte %d has changed since it was written", want.Position()))
 }
 
 // oneDamagedBatch reports whether a single damaged batch explains a mismatch of the header checksum:

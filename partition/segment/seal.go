@@ -4,7 +4,7 @@ package segment
 // appends, the seal still describes a prefix of the segment.
 type Seal struct {
 	Outline
-	Aborted Checksum // of its .txnindex
+	Aborted Checksum // checksum of the .txnindex file
 }
 
 // An Outline is the part of a seal that every snapshot has.
@@ -32,7 +32,7 @@ func (s *Segment) Seal(batches bool) (known Seal, fresh bool, err error) {
 	if s.sealed != nil && s.sealed.Size == s.Size() {
 		return *s.sealed, false, nil
 	}
-	s.checksums.mark(s.Size())
+	s.checksums.addEntry(s.Size())
 	if batches {
 		err = s.File.Sync()
 	}

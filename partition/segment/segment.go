@@ -34,7 +34,7 @@ func (p *location) name(suffix string) string { return FileName(p.dir, p.Base, s
 // any goroutine may read below size.
 type Segment struct {
 	location
-	Name  string // of the file with the batches
+	Name  string // path of the .log file
 	File  vfs.File
 	size  readableEnd // bytes that may be read
 	index index
@@ -45,7 +45,7 @@ type Segment struct {
 
 	// For the writer only.
 	age    ageInfo
-	sealed *Seal // what was durable the last time that a snapshot was written; nil: not known
+	sealed *Seal // the seal from the last snapshot; nil if there is none or it is out of date
 }
 
 // FileName returns the name of a file that is named after an offset.
@@ -128,7 +128,7 @@ func (s *Segment) Note(b record.Batch, position int64, interval int) {
 	s.checksums.track(b, position, interval)
 	s.times.track(offset, b.NewestTimestamp())
 	if s.index.track(offset, position, int(b.Size()), interval) {
-		s.times.mark()
+		s.times.addEntry()
 	}
 }
 

@@ -13,15 +13,15 @@ const readChunkBytes = 1 << 20
 // A Reader reads the batches of a segment from beginning to end. Each byte is read once, unless a
 // batch is larger than the window.
 type Reader struct {
-	s    *Segment
-	buf  []byte // scratch, kept from one segment to the next
-	at   int64  // position of buf in the segment
-	have int
+	s           *Segment
+	buf         []byte // scratch, kept from one segment to the next
+	at          int64  // position of buf in the segment
+	filledBytes int
 }
 
 // Begin switches to another segment, and releases the buffer if a large batch has enlarged it.
 func (w *Reader) Begin(s *Segment) {
-	w.s, w.at, w.have = s, 0, 0
+	w.s, w.at, w.filledBytes = s, 0, 0
 	if len(w.buf) > readChunkBytes {
 		w.buf = nil
 	}
@@ -31,23 +31,23 @@ func (w *Reader) Begin(s *Segment) {
 // valid until the next call.
 func (w *Reader) Window(position, n, end int64) ([]byte, error) {
 	n = min(n, end-position)
-	if i := position - w.at; i >= 0 && i+n <= int64(w.have) {
+	if i := position - w.at; i >= 0 && i+n <= int64(w.filledBytes) {
 		return w.buf[i : i+n], nil
 	}
 	kept := 0
-	if i := position - w.at; i >= 0 && i < int64(w.have) {
-		kept = copy(w.buf, w.buf[i:w.have])
+	if i := position - w.at; i >= 0 && i < int64(w.filledBytes) {
+		kept = copy(w.buf, w.buf[i:w.filledBytes])
 	}
-	w.at, w.have = position, kept
+	w.at, w.filledBytes = position, kept
 	want := int(min(max(n, readChunkBytes), end-position))
 	if len(w.buf) < want {
 		w.buf = append(make([]byte, 0, want), w.buf[:kept]...)[:want]
 	}
 	if err := w.s.ReadFull(w.buf[kept:want], position+int64(kept)); err != nil {
-		w.have = 0
+		w.filledBytes = 0
 		return nil, err
 	}
-	w.have = want
+	w.filledBytes = want
 	return w.buf[:n], nil
 }
 

@@ -38,8 +38,8 @@ func (x *timeIndex) track(offset, timestamp int64) {
 	}
 }
 
-// mark adds an entry for the newest timestamp so far, unless the last entry is as new.
-func (x *timeIndex) mark() {
+// addEntry adds an entry for the newest timestamp so far, unless the last entry is as new.
+func (x *timeIndex) addEntry() {
 	newest, list := x.newest.Load(), x.load()
 	if newest < 0 || x.newestAt > math.MaxInt32 || len(list) > 0 && newest <= list[len(list)-1].timestamp {
 		return
@@ -76,7 +76,7 @@ func (x *timeIndex) countBefore(offset int64) int {
 // truncate forgets the batches that end at or above offset; newest is the newest timestamp of the
 // others. A flush must follow.
 func (x *timeIndex) truncate(offset int64, newest timeEntry) {
-	x.keep(x.countBefore(offset))
+	x.keepFirst(x.countBefore(offset))
 	x.newest.Store(newest.timestamp)
 	x.newestAt = int64(newest.offset)
 }
@@ -90,6 +90,6 @@ var timeFormat = format[timeEntry]{
 	decode: func(b []byte) timeEntry {
 		return timeEntry{int64(binary.BigEndian.Uint64(b)), int32(binary.BigEndian.Uint32(b[8:]))}
 	},
-	before:  timeEntry{record.NoTimestamp, -1},
-	ascends: func(before, e timeEntry) bool { return e.timestamp > before.timestamp && e.offset > before.offset },
+	before:    timeEntry{record.NoTimestamp, -1},
+	canFollow: func(before, e timeEntry) bool { return e.timestamp > before.timestamp && e.offset > before.offset },
 }
