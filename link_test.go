@@ -116,12 +116,14 @@ func TestKillOfAClientIsTheCauseOfItsRemoval(t *testing.T) {
 			if e.Kind == event.ClientKilled {
 				kills = append(kills, e.Seq)
 			}
-			if e.Kind == event.GroupMemberExpired && len(kills) > 0 {
+			if e.Kind == event.GroupMemberExpired {
 				require.Equal(t, []uint64{e.Cause}, kills)
+			}
+			if e.Kind == event.GroupGeneration && len(kills) > 0 {
 				break
 			}
 		}
-		require.Regexp(t, `(?s)kitchen: ann is a member.*ann leads the group.*client ann is killed.*kitchen: ann is removed`, strings.Join(lines, "\n"))
+		require.Regexp(t, `(?s)kitchen: ann is a member.*ann leads the group.*client ann is killed.*kitchen: ann is removed.*is over: ann `, strings.Join(lines, "\n"))
 	}
 	t.Run("over TCP", test)
 	t.Run("in memory", func(t *testing.T) {

@@ -44,11 +44,12 @@ func (t *groupEventSource) changed(before *metadata.Image, offset int64, c metad
 		return nil
 	}
 	var events []event.Event
+	first := groupMetadata
 	for _, change := range changes {
-		next := consumergroup.Replay(groupMetadata, change)
-		events = append(events, withLinks(recordEvents(c.ID, groupMetadata, change), groupMetadata, next)...)
-		groupMetadata = next
+		events = append(events, recordEvents(c.ID, groupMetadata, change)...)
+		groupMetadata = consumergroup.Replay(groupMetadata, change)
 	}
+	addLinks(events, first, groupMetadata)
 	if t.known == nil {
 		t.known = map[string]cachedGroup{}
 	}

@@ -7,12 +7,9 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// withLinks adds to the events of one group change the names of the client links through which the members connect.
+// addLinks adds to the events of one Raft entry the names of the client links through which the members connect.
 // If such a member expires, the event names the most recent kill of its link as a cause.
-func withLinks(events []event.Event, before, after *consumergroup.Facts) []event.Event {
-	if len(events) == 0 {
-		return nil
-	}
+func addLinks(events []event.Event, before, after *consumergroup.Facts) {
 	links := map[any]string{} // by member id
 	for _, group := range []*consumergroup.Facts{before, after} {
 		if group == nil {
@@ -26,7 +23,7 @@ func withLinks(events []event.Event, before, after *consumergroup.Facts) []event
 	}
 	for i := range events {
 		e := &events[i]
-		for idKey, linkKey := range map[string]string{"member": "link", "leader": "leader-link", "old": "old-link"} {
+		for idKey, linkKey := range map[string]string{"member": "link", "leader": "leader-link"} {
 			if link, ok := links[e.Data[idKey]]; ok {
 				e.Data[linkKey] = link
 			}
@@ -35,5 +32,4 @@ func withLinks(events []event.Event, before, after *consumergroup.Facts) []event
 			e.Because = append(e.Because, event.ProcessKey(event.ClientNode(link)))
 		}
 	}
-	return events
 }

@@ -59,8 +59,8 @@ const (
 )
 
 // Committed changes to consumer groups. These are emitted once per metadata offset. All have "group".
-// If the "member" connects through a link of the cluster, "link" is the link's name; "leader-link" and
-// "old-link" are the same for "leader" and "old".
+// If the "member" connects through a link of the cluster, "link" is the link's name; "leader-link" is
+// the same for the "leader".
 const (
 	GroupRebalancing    Kind = "group.rebalancing"     // a generation is over: "generation", "member" (who caused it, or ""), "why"
 	GroupMemberJoined   Kind = "group.member-joined"   // "member", "instance", "client", "host"

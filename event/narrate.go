@@ -232,7 +232,7 @@ func groupRebalancing(e Event) string {
 }
 
 func groupMemberReplaced(e Event) string {
-	return fmt.Sprintf("%s: %v replaces %v as instance %v", e.group(), e.member(), e.linkOr("old-link", "old"), e.get("instance"))
+	return fmt.Sprintf("%s: %v replaces %v as instance %v", e.group(), e.member(), e.get("old"), e.get("instance"))
 }
 
 func groupGeneration(e Event) string {

@@ -35,8 +35,8 @@ func TestEveryPartitionHasOneOwnerAfterEachStep(t *testing.T) {
 		} {
 			require.Contains(t, out.String(), line)
 		}
-		require.Regexp(t, `: till-4-... replaces till-4-... as instance till-4\n`, out.String())
-		require.Regexp(t, `: cay-... is removed: it was silent for its session\n`, out.String())
+		require.Regexp(t, `: dan replaces till-4-... as instance till-4\n`, out.String())
+		require.Regexp(t, `: cay is removed: it was silent for its session\n`, out.String())
 		require.Regexp(t, `(?m)^  the group coordinator is killed +[89] +- +- +- +[0-5 ]+ \*? +[0-5 ]+( \*)?$`, out.String())
 	})
 }
