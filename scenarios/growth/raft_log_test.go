@@ -21,7 +21,8 @@ func heapMiB() int {
 	return int(m.HeapAlloc >> 20)
 }
 
-// The test writes 30 MB to each of three nodes, and a node has two copies of its log: one is on its disk in memory.
+// The test writes 100 MB to each of three nodes, and a node has two copies of its log: one is on its disk in memory.
+// Untrimmed logs would hold 600 MB. What trimmed logs hold depends on when each node took its last snapshot.
 func TestRaftLog_MemoryDoesNotGrowWithWritesToOneZnode(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.ZooKeeper(0), brokersim.Brokers(1))
@@ -31,11 +32,11 @@ func TestRaftLog_MemoryDoesNotGrowWithWritesToOneZnode(t *testing.T) {
 		_, err = conn.Create("/state", nil, 0, zk.WorldACL(zk.PermAll))
 		require.NoError(t, err)
 		before := heapMiB()
-		for range 30 {
+		for range 100 {
 			_, err := conn.Set("/state", make([]byte, 1_000_000), -1)
 			require.NoError(t, err)
 		}
 		time.Sleep(2 * time.Second)
-		require.Less(t, heapMiB()-before, 100)
+		require.Less(t, heapMiB()-before, 250)
 	})
 }
