@@ -340,7 +340,7 @@ func TestG21_MaxMessageBytes(t *testing.T) {
 		require.Zero(t, produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch(value))).ErrorCode)
 		a := produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, -1, singleBatch(value+"x")))
 		require.Equal(t, kerr.MessageTooLarge.Code, a.ErrorCode)
-		require.Equal(t, "orders-0: refuse a batch: it is larger than max.message.bytes: message too large", *a.ErrorMessage)
+		require.Equal(t, "orders-0: reject a batch: it is larger than max.message.bytes: message too large", *a.ErrorMessage)
 	})
 }
 
