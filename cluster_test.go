@@ -162,7 +162,7 @@ func TestTakenPortIsOneClearError(t *testing.T) {
 	require.NoError(t, err)
 	again, err := brokersim.New(t.Context(), brokersim.Ports(port))
 	require.Nil(t, again)
-	require.ErrorContains(t, err, "is taken: end who uses it, or choose others with Ports")
+	require.ErrorContains(t, err, "is taken: stop the program that uses it, or choose other ports with Ports")
 }
 
 func TestCloseTwiceAndAfterwards(t *testing.T) {
