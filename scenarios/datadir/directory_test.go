@@ -67,8 +67,8 @@ func TestTopicsOfAContinuedCluster(t *testing.T) {
 		topic brokersim.Option
 		says  string
 	}{
-		{brokersim.Topic("orders", 2, 3), "with 1 partitions and 3 replicas"},
-		{brokersim.Topic("orders", 1, 2), "with 1 partitions and 3 replicas"},
+		{brokersim.Topic("orders", 2, 3), "with 1 partition and 3 replicas"},
+		{brokersim.Topic("orders", 1, 2), "with 1 partition and 3 replicas"},
 		{brokersim.Topic("orders", 1, 3, "flush.messages=1"), "without flush.messages: "},
 		{brokersim.Topic("orders", 1, 3, "min.insync.replicas=3"), "with min.insync.replicas=2: "},
 	} {

@@ -30,7 +30,7 @@ func TestWhatIsRefused(t *testing.T) {
 		require.ErrorIs(t, c.Reassign("orders", 7, 1), kerr.UnknownTopicOrPartition)
 		require.ErrorIs(t, c.Reassign("orders", 0), kerr.NoReassignmentInProgress)
 		_, err = c.AddBroker(brokersim.InRack("\xff"))
-		require.ErrorContains(t, err, "is no rack")
+		require.ErrorContains(t, err, "is not a valid rack name")
 		require.NoError(t, b.Kill())
 		require.ErrorContains(t, b.Decommission(), "the only replica of lonely-0")
 		require.Less(t, time.Since(began), time.Second)

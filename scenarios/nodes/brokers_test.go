@@ -111,7 +111,7 @@ func TestVerbsThatDoNotFit(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		b := c.Broker(2)
 		require.ErrorContains(t, b.Start(), "broker 2 is running already")
-		require.ErrorContains(t, b.Wipe(), "end it before its disk is taken away")
+		require.ErrorContains(t, b.Wipe(), "stop or kill it before wiping its disk")
 		b.Resume()
 		b.Pause()
 		b.Pause()
@@ -123,7 +123,7 @@ func TestVerbsThatDoNotFit(t *testing.T) {
 		require.Equal(t, brokersim.Killed, b.Process())
 		require.Nil(t, c.Cluster.Broker(0))
 		require.Nil(t, c.Cluster.Broker(9))
-		require.ErrorContains(t, c.Net().Cut([]brokersim.End{"broker-9"}, []brokersim.End{brokersim.Clients}).Err(), "no end of this network")
+		require.ErrorContains(t, c.Net().Cut([]brokersim.End{"broker-9"}, []brokersim.End{brokersim.Clients}).Err(), "not an endpoint of this network")
 		one := []brokersim.End{brokersim.B(1)}
 		require.ErrorContains(t, c.Net().Cut(nil, one).Err(), "there is no link between [] and [broker 1]")
 		require.ErrorContains(t, c.Net().Cut(one, one).Err(), "there is no link between [broker 1] and [broker 1]")

@@ -101,7 +101,7 @@ func TestKillDuringStop(t *testing.T) {
 				c.Broker(2).Disk().Slow(0, time.Hour) // nor does it matter what the broker would still like to sync
 				require.NoError(t, end(c.Broker(2)))
 				require.Less(t, time.Since(began), time.Second)
-				require.ErrorContains(t, <-stopped, "stop broker 2: it was ended at once meanwhile")
+				require.ErrorContains(t, <-stopped, "stop broker 2: it was killed or powered off meanwhile")
 				require.Equal(t, how, c.Broker(2).Process())
 				c.Heal()
 				require.NoError(t, c.Broker(2).Start())

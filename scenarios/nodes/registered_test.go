@@ -20,7 +20,7 @@ func TestARestartedBrokerDoesNotCountByItsOldRegistration(t *testing.T) {
 		require.NoError(t, b.Start())
 		full, why := brokersim.FullISR()(c.Snapshot())
 		require.False(t, full)
-		require.Contains(t, why, "has not caught up with a registration")
+		require.Contains(t, why, "has not caught up with its own registration")
 		cut.Heal()
 		c.Must(brokersim.FullISR())
 		after, _ := c.Snapshot().Broker(b.ID())
