@@ -1,6 +1,6 @@
 # Bare `make` prints the targets.
 GO ?= go
-TAGS ?= synctests# makes the Kafka client of the tests hold no mutex across a wait, as virtual time needs
+TAGS ?= synctests# with this tag franz-go holds no mutex while it waits, which virtual time requires
 
 BENCHSTAT = v0.0.0-20260908200009-22c9c6c9d4da
 
@@ -13,93 +13,99 @@ demo: ## kill a partition's leader under load and watch
 	$(GO) run ./examples/failover
 
 .PHONY: test
-test: ## the README's test command as the merge gate runs it; about two minutes
+test: ## run the tests as the merge gate does; about two minutes
 	.ci/run test
 
 .PHONY: race
-race: ## the tests, also those of groups in virtual time, under the race detector, as the merge gate runs them
+race: ## run the tests under the race detector, including those of groups in virtual time
 	.ci/run race
 
-.PHONY: whole
-whole: ## all tests with all their cases, where `make test` runs a sample: long tables, seeds, real files
+.PHONY: test-full
+test-full: ## run every case of every test (`make test` runs a sample of long tables, seeds and real files)
 	BROKERSIM_WHOLE=1 $(GO) test -tags $(TAGS) -count=1 -timeout 30m ./...
 
-.PHONY: often
-often: ## what depends on timing, a hundred times over
+.PHONY: stress
+stress: ## run the timing-dependent tests 100 times
 	$(GO) test -tags $(TAGS) -count=100 -timeout 60m . ./scenarios/... ./brokertest ./broker ./coordinator ./replication
 
-.PHONY: shaken
-shaken: ## the tests of PACKAGES, COUNT times (default 10), with a scheduler that holds goroutines back
+.PHONY: stress-sched
+stress-sched: ## run the tests of PACKAGES COUNT times (default 10) with a scheduler that delays goroutines at random
 	.ci/shake $(GO) test -tags $(TAGS) -vet=off -cpu 1 -short -count=$(or $(COUNT),10) -timeout 3h $(or $(PACKAGES),. ./scenarios/... ./brokertest)
 
 .PHONY: sim
-sim: ## whole clusters through misfortunes drawn from SEEDS seeds (default 100), from SEED on
+sim: ## run whole clusters under random faults, with SEEDS seeds (default 100) starting at SEED
 	$(GO) run ./simulation/night -seeds $(or $(SEEDS),100) -seed $(or $(SEED),1)
 
 .PHONY: kills
-kills: ## kill `brokersim up` for SECONDS (default 60), with clients beside it; SEED repeats the moments
+kills: ## kill `brokersim up` repeatedly under client load for SECONDS (default 60); SEED repeats the timing
 	./.ci/kills $(or $(SECONDS),60) $(SEED)
 
 .PHONY: fuzz
-fuzz: ## each fuzz target with FUZZ inputs (default 1000000x)
+fuzz: ## run each fuzz target with FUZZ inputs (default 1000000x)
 	./.ci/fuzz $(or $(FUZZ),1000000x)
 
 .PHONY: models
-models: ## the tests whose cases are drawn, each CHECKS times (default 2000; of themselves they do a hundred)
+models: ## run each property test with CHECKS cases (default 2000; a plain test run uses 100)
 	./.ci/models $(or $(CHECKS),2000)
 
 .PHONY: rewrite
-rewrite: ## rewrite the expectations of the scenario files; read the diff before committing it
+rewrite: ## regenerate the expected output of the data-driven tests; read the diff before committing it
 	$(GO) test ./replication ./coordinator/state ./consumergroup -rewrite
 
 .PHONY: dump-check
-dump-check: ## Kafka's own log-dump tool on our files, where there is Java (and Maven, to fetch it)
+dump-check: ## read our log files with Kafka's dump tool; needs Java, and Maven to fetch Kafka
 	.ci/must-run -C compat -tags $(TAGS) -run Dump ./kafka
 
 .PHONY: compat
-compat: ## Go clients other than ours, in groups over TCP (a module of its own)
+compat: ## test other Go clients in consumer groups over TCP (a separate module)
 	.ci/run clients
 
 .PHONY: browser
-browser: ## the page in a real browser, chromium (a module of its own)
+browser: ## test the viewer in Chromium (a separate module)
 	.ci/run browser
 
 .PHONY: bench
-bench: ## every benchmark once
+bench: ## run every benchmark once
 	$(GO) test -run '^$$' -bench . -benchtime 1x ./...
 
 .PHONY: bench-report
-bench-report: ## measures, and rewrites bench/RESULTS.md and the figures in the docs; a quarter of an hour, or ONLY=start,ack
+bench-report: ## measure, and update bench/RESULTS.md and the figures in the docs; 15 minutes, or less with ONLY=start,ack
 	$(GO) run ./bench/report -runs $(or $(RUNS),5) -only '$(ONLY)'
 
 .PHONY: bench-docs
-bench-docs: ## rewrites the same from bench/figures.txt, without measuring
+bench-docs: ## update the same files from bench/figures.txt, without measuring
 	$(GO) run ./bench/report -runs 0
 
-# What a change to the write path is likely to move, six times over as benchstat wants it.
+# The benchmarks that a change to the write path is likely to affect. benchstat needs six runs of each.
 BENCH_COMPARED = $(GO) test -run '^$$' -bench '^Benchmark(Limit|Append|EndToEnd)|^BenchmarkProduce/on=(memory|disk)/acks=all' -benchtime 0.3s -count 6 ./bench
 
 .PHONY: bench-baseline
-bench-baseline: ## what bench-compare compares with: run it before a change
+bench-baseline: ## record the baseline for bench-compare; run it before a change
 	$(BENCH_COMPARED) | tee bench/baseline.txt
 
 .PHONY: bench-compare
-bench-compare: ## what a change did since bench-baseline, told by benchstat
+bench-compare: ## compare the write path with the baseline, using benchstat
 	$(BENCH_COMPARED) > bench/changed.txt || { cat bench/changed.txt; exit 1; }
 	$(GO) run golang.org/x/perf/cmd/benchstat@$(BENCHSTAT) bench/baseline.txt bench/changed.txt
 
 .PHONY: api
-api: ## whether programs written against earlier releases still compile
+api: ## check that programs written against earlier releases still compile
 	.ci/api
 
 .PHONY: lint
-lint: ## gofmt, go vet, golangci-lint and shellcheck
+lint: ## run gofmt, go vet, golangci-lint and shellcheck
 	.ci/run format vet lint
 
 .PHONY: ci
-ci: ## the merge gate, which decides whether a change lands
+ci: ## run the merge gate
 	.ci/run
 
 .PHONY: nightly
-nightly: ## the slow and the random checks, or only STEPS="fuzz java"
+nightly: ## run the slow and the randomized checks, or only STEPS="fuzz java"
 	.ci/nightly $(STEPS)
+
+# Aliases, which `make help` does not list.
+.PHONY: whole often shaken
+whole: test-full
+often: stress
+shaken: stress-sched

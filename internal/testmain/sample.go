@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Whole reports whether this is a full run, in which BROKERSIM_WHOLE requests every case of every test (`make whole`).
+// Whole reports whether this is a full run, in which BROKERSIM_WHOLE requests every case of every test (`make test-full`).
 func Whole() bool { return os.Getenv("BROKERSIM_WHOLE") != "" }
 
 // Amount returns whole in a full run (see Whole), and sample otherwise.
@@ -45,6 +45,6 @@ func OneIn(t *testing.T, n uint32) {
 func OnlyWhole(t *testing.T) {
 	t.Helper()
 	if !Whole() && !flagChanged("test.run") {
-		t.Skip("not in the sample: `make whole` runs it")
+		t.Skip("not in the sample: `make test-full` runs it")
 	}
 }
