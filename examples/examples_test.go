@@ -15,11 +15,11 @@ import (
 	"github.com/brokersim/brokersim/examples/internal/story"
 )
 
-// Every main.go is listed in All, every example has a main.go, and the README lists every example.
+// Every main.go is listed in All, every example has a main.go, and docs/README.md lists every example.
 func TestEveryExampleIsListed(t *testing.T) {
 	programs, err := filepath.Glob("*/main.go")
 	require.NoError(t, err)
-	readme, err := os.ReadFile("../README.md")
+	index, err := os.ReadFile("../docs/README.md")
 	require.NoError(t, err)
 	var listed []string
 	for _, e := range All {
@@ -27,7 +27,7 @@ func TestEveryExampleIsListed(t *testing.T) {
 		main, err := os.ReadFile(listed[len(listed)-1])
 		require.NoError(t, err)
 		require.Contains(t, string(main), `examples.Main("`+e.Name+`")`)
-		require.Contains(t, string(readme), "| `examples/"+e.Name+"` | "+e.Shows+" |")
+		require.Contains(t, string(index), "| `examples/"+e.Name+"` | "+e.Shows+" |")
 	}
 	require.ElementsMatch(t, programs, listed)
 }
