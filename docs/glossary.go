@@ -1,4 +1,4 @@
-// Package docs carries the glossary into the command, which may be installed far from these pages.
+// Package docs embeds the glossary, so that the brokersim command can print it without the repository.
 package docs
 
 import (
@@ -12,12 +12,12 @@ var glossary string
 
 // An Entry is a row of the glossary.
 type Entry struct {
-	Words   []string // that it explains
+	Words   []string // the terms that the entry explains
 	Meaning string
-	Demo    string // the example that shows it
+	Demo    string // the name of the example that demonstrates them
 }
 
-// Glossary returns the entries in the order of the page.
+// Glossary returns the rows of glossary.md that name a demo, in the order of the file.
 func Glossary() (entries []Entry) {
 	for line := range strings.Lines(glossary) {
 		if cells := strings.Split(strings.Trim(line, "| \r\n"), " | "); len(cells) == 3 && cells[0] != "word" {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestEveryFlagIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/command.md")
+	page, err := os.ReadFile("../../docs/cli.md")
 	require.NoError(t, err)
 	flags := regexp.MustCompile(`--[a-z-]+`).FindAllString(upCommand().Flags().FlagUsages(), -1)
 	require.Greater(t, len(flags), 10)

@@ -3,7 +3,7 @@
 //	brokersim up                       three coordinator (Kafka's controller) nodes, three brokers on 127.0.0.1:9092..9094
 //	brokersim up -n 5 -t orders:3:2    five brokers and a topic
 //	brokersim up --data-dir ./data     a cluster whose data survives the process
-//	brokersim topic list               one of the subcommands for a running cluster; see docs/verbs.md
+//	brokersim topic list               one of the subcommands for a running cluster; see docs/cli.md
 //
 // While a cluster is up, shell commands such as "kill 2" on standard input inject faults.
 //

@@ -104,10 +104,10 @@ func TestShell_NodeCommands(t *testing.T) {
 	s.end(t)
 	require.Empty(t, s.errs.String())
 
-	page, err := os.ReadFile("../../docs/command.md")
+	page, err := os.ReadFile("../../docs/cli.md")
 	require.NoError(t, err)
 	for _, v := range allShellCommands() {
-		require.Contains(t, string(page), "| `"+v.name, "docs/command.md")
+		require.Contains(t, string(page), "| `"+v.name, "docs/cli.md")
 	}
 }
 
