@@ -36,7 +36,7 @@ func TestDocumentedFaults(t *testing.T) {
 
 		slow := c.Broker(2).Disk().Slow(50*time.Millisecond, 200*time.Millisecond) // each write, each sync
 		slow.Heal()
-		c.Broker(3).Disk().Fail(syscall.EIO) // the broker gives up at its next write
+		c.Broker(3).Disk().Fail(syscall.EIO) // the broker stops itself at its next write
 		c.Heal()
 
 		c.Broker(3).Kill()
@@ -46,7 +46,7 @@ func TestDocumentedFaults(t *testing.T) {
 
 		leader, others := []brokersim.End{brokersim.B(1)}, []brokersim.End{brokersim.B(2), brokersim.B(3)}
 		c.Net().Latency(leader, others, 20*time.Millisecond, 5*time.Millisecond) // 20 to 25 ms each way
-		c.Net().OneWay(leader, []brokersim.End{brokersim.Clients})               // requests arrive, answers do not
+		c.Net().OneWay(leader, []brokersim.End{brokersim.Clients})               // requests arrive, responses do not
 		c.Heal()
 
 		quorum := []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)}
@@ -56,7 +56,7 @@ func TestDocumentedFaults(t *testing.T) {
 
 		active := c.Coordinator().Active()
 		active.Kill()
-		c.Must(brokersim.ActiveCoordinator()) // the others have elected
+		c.Must(brokersim.ActiveCoordinator()) // the other nodes have elected a new one
 		active.Start()
 	})
 }

@@ -74,7 +74,7 @@ func TestDocumentChecks_RejectBadReferences(t *testing.T) {
 		require.Equal(t, ok, checkCodeSpan(t, ".", span) == "", "%s: %s", span, checkCodeSpan(t, ".", span))
 	}
 	for link, ok := range map[string]bool{
-		"testing.md": true, "testing.md#virtual-time": true, "../README.md": true, "#faults": true,
+		"testing.md": true, "testing.md#when-a-test-fails": true, "../README.md": true, "#faults": true,
 		"nothing.md": false, "testing.md#nothing": false, "#nothing": false,
 	} {
 		require.Equal(t, ok, checkLink(t, "docs/faults.md", link) == "", link)

@@ -21,7 +21,7 @@ func TestATransactionOutlivesItsBroker(t *testing.T) {
 	franz.Write(t, shop, "orders", "one pizza")
 	require.Zero(t, c.Partition("orders", 0).LastStable) // readers wait before the pizza
 
-	old := c.TransactionBroker("shop")
+	old := c.TransactionCoordinator("shop")
 	old.Kill()
 	old.Start()
 	c.Must(brokersim.FullISR())
