@@ -28,8 +28,8 @@ func (v versions) add(key, low, high int16) {
 	}
 }
 
-// recorded reads a file with a key, its lowest and its highest version on each line.
-func recorded(t *testing.T, file string) versions {
+// readVersions reads a file in which each line has an API key, its lowest version and its highest version.
+func readVersions(t *testing.T, file string) versions {
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	v := versions{}
@@ -44,7 +44,7 @@ func recorded(t *testing.T, file string) versions {
 	return v
 }
 
-// advertised asks a cluster what it answers.
+// advertised starts a cluster and returns the versions in its ApiVersions response.
 func advertised(t *testing.T) versions {
 	c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1))
 	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(t.Context(), clustertest.Client(t, c))
@@ -58,8 +58,8 @@ func advertised(t *testing.T) versions {
 
 const kafkaVersions = "../answers/testdata/api_versions.txt"
 
-// The table in docs/comparison.md is what the three systems say of themselves. Only the remarks in its last
-// column are written on the page, and are kept.
+// The table in docs/comparison.md must match the ApiVersions responses of brokersim, Kafka and kfake. Only the remarks
+// in its last column are written manually, and -rewrite keeps them.
 func TestDocumentedRequests(t *testing.T) {
 	const file, head = "../../docs/comparison.md", "| key | request | brokersim | Kafka | kfake | here |\n|---|---|---|---|---|---|\n"
 	brokertest.Virtual(t, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestDocumentedRequests(t *testing.T) {
 			remarks[row[1]] = row[2]
 		}
 
-		ours, kafka, kfake := advertised(t), recorded(t, kafkaVersions), recorded(t, "testdata/kfake_versions.txt")
+		ours, kafka, kfake := advertised(t), readVersions(t, kafkaVersions), readVersions(t, "testdata/kfake_versions.txt")
 		table := head
 		for key := range int16(kmsg.MaxKey + 1) {
 			if cmp.Or(ours[key], kafka[key], kfake[key]) != "" {
@@ -88,11 +88,11 @@ func TestDocumentedRequests(t *testing.T) {
 	})
 }
 
-// Of what Kafka lists, only the requests between share groups and their brokers are not listed here.
-func TestWhatKafkaListsIsListed(t *testing.T) {
+// brokersim lists every request that Kafka lists, except those between share groups and their brokers.
+func TestApiVersions_ListsKafkasRequests(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		ours := advertised(t)
-		for key := range recorded(t, kafkaVersions) {
+		for key := range readVersions(t, kafkaVersions) {
 			if ours[key] == "" {
 				require.Regexp(t, "^ShareFetch$|^ShareAcknowledge$|ShareGroupState", kmsg.NameForKey(key))
 			}

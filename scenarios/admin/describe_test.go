@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// Every broker tells how large its logs are, and that they are where they can only be.
+// Every broker reports the size of its logs and its only log directory. A log cannot be moved to another directory.
 func TestLogDirs(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 2), brokersim.Topic("bills", 1, 1))
@@ -54,7 +54,8 @@ func TestLogDirs(t *testing.T) {
 	})
 }
 
-// Topics are described in pages that fit together, with the replicas that may lead although they are out of sync.
+// DescribeTopicPartitions returns every partition exactly once for any page size, and reports the eligible leader
+// replicas (ELR).
 func TestTopicPartitionsInPages(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("a", 3, 2, "min.insync.replicas=2"), brokersim.Topic("b", 2, 2), brokersim.Topic("c", 1, 3))
@@ -104,7 +105,7 @@ func TestTopicPartitionsInPages(t *testing.T) {
 		c.Must(brokersim.NoLeader("a", 0))
 		c.Must(clustertest.EverybodyKnows)
 		req := kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: 1}
-		resp, err := req.RequestWith(t.Context(), cl.Broker(int(1+2+3-gone.ID()-last.ID()))) // the one that is left
+		resp, err := req.RequestWith(t.Context(), cl.Broker(int(1+2+3-gone.ID()-last.ID()))) // the remaining broker
 		require.NoError(t, err)
 		require.Equal(t, []int32{last.ID()}, resp.Topics[0].Partitions[0].LastKnownELR)
 	})

@@ -1,2 +1,2 @@
-// Package admin tests what operators' tools ask of a cluster.
+// Package admin tests the requests that administration tools send to a cluster.
 package admin

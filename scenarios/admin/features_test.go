@@ -17,7 +17,8 @@ import (
 
 const transactionVersion = "transaction.version"
 
-// finalized returns what a broker says of transaction.version, -1 for nothing, and its epoch.
+// finalized returns the level of transaction.version that a broker reports, or -1 if it reports none, and the finalized
+// features epoch.
 func finalized(t *testing.T, broker kmsg.Requestor) (level int16, epoch int64) {
 	t.Helper()
 	req := kmsg.NewPtrApiVersionsRequest()
@@ -47,23 +48,23 @@ func TestUpdateFeatures(t *testing.T) {
 			versions.SetMaxKeyVersion(kmsg.UpdateFeatures.Int16(), version)
 			cl := clustertest.Client(t, c, kgo.MaxVersions(versions))
 			for _, step := range []struct {
-				updates  updates
-				since    int16 // version
-				validate bool
-				refusal  string
-				level    int16 // afterwards
+				updates   updates
+				since     int16 // the first request version to which the step applies
+				validate  bool
+				wantError string
+				level     int16 // the expected level after the step
 			}{
 				{level: 2},
-				{updates: updates{up(transactionVersion, 1)}, refusal: "ask for a downgrade", level: 2},
-				{updates: updates{up(transactionVersion, 3)}, refusal: "the levels are 0 to 2", level: 2},
-				{updates: updates{down(transactionVersion, -1)}, refusal: "the levels are 0 to 2", level: 2},
-				{updates: updates{down(transactionVersion, 1), up("group.version", 1)}, refusal: "only level 0", level: 2},
-				{updates: updates{down("eligible.leader.replicas.version", 0)}, refusal: "only level 1", level: 2},
-				{updates: updates{up("metadata.version", 27)}, refusal: "no feature", level: 2},
-				{updates: updates{{Feature: transactionVersion, UpgradeType: 4}}, since: 1, refusal: "type 4", level: 2},
+				{updates: updates{up(transactionVersion, 1)}, wantError: "ask for a downgrade", level: 2},
+				{updates: updates{up(transactionVersion, 3)}, wantError: "the levels are 0 to 2", level: 2},
+				{updates: updates{down(transactionVersion, -1)}, wantError: "the levels are 0 to 2", level: 2},
+				{updates: updates{down(transactionVersion, 1), up("group.version", 1)}, wantError: "only level 0", level: 2},
+				{updates: updates{down("eligible.leader.replicas.version", 0)}, wantError: "only level 1", level: 2},
+				{updates: updates{up("metadata.version", 27)}, wantError: "no feature", level: 2},
+				{updates: updates{{Feature: transactionVersion, UpgradeType: 4}}, since: 1, wantError: "type 4", level: 2},
 				{updates: updates{down(transactionVersion, 1)}, since: 1, validate: true, level: 2},
 				{updates: updates{down("group.version", 0), down(transactionVersion, 1)}, level: 1},
-				{updates: updates{down(transactionVersion, 2)}, refusal: "ask for an upgrade", level: 1},
+				{updates: updates{down(transactionVersion, 2)}, wantError: "ask for an upgrade", level: 1},
 				{updates: updates{down(transactionVersion, 0)}, level: -1},
 				{updates: updates{up(transactionVersion, 2)}, level: 2},
 				{updates: updates{up(transactionVersion, 2)}, level: 2},
@@ -76,50 +77,51 @@ func TestUpdateFeatures(t *testing.T) {
 				req.FeatureUpdates, req.ValidateOnly = step.updates, step.validate
 				resp, err := req.RequestWith(t.Context(), cl)
 				require.NoError(t, err)
-				if step.refusal != "" {
+				if step.wantError != "" {
 					require.Equal(t, kerr.InvalidUpdateVersion.Code, resp.ErrorCode, "%+v", req)
-					require.Contains(t, *resp.ErrorMessage, step.refusal)
+					require.Contains(t, *resp.ErrorMessage, step.wantError)
 					require.Empty(t, resp.Results)
 				} else if require.Zero(t, resp.ErrorCode, "%+v", req); version < 2 {
 					require.Len(t, resp.Results, len(step.updates))
 				}
 				level, epoch := finalized(t, cl)
 				require.Equal(t, step.level, level, "%+v", req)
-				require.True(t, level == was || epoch > before, "another level has a higher epoch")
+				require.True(t, level == was || epoch > before, "the epoch must grow when the level changes")
 			}
 		}
 	})
 }
 
-// The level is in Raft's log and in its snapshots, and no broker ever names another one.
+// A feature's level is stored in the Raft log and its snapshots, so it survives a restart. No broker ever reports a
+// different level.
 func TestAFeatureKeepsItsLevel(t *testing.T) {
 	for _, snapshotEvery := range []int{1, 1000} {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.SnapshotEvery(snapshotEvery), brokersim.Feature(transactionVersion, 1))
-			allSay := func(want int16) {
+			requireLevel := func(want int16) {
 				t.Helper()
 				for _, b := range clustertest.Client(t, c).SeedBrokers() {
 					level, _ := finalized(t, b)
 					require.Equal(t, want, level)
 				}
 			}
-			allSay(1)
+			requireLevel(1)
 			node := c.Coordinator().Nodes()[0]
 			require.NoError(t, node.Kill())
 			for _, b := range c.Brokers() {
 				require.NoError(t, b.Kill())
 				require.NoError(t, b.Start())
 			}
-			allSay(-1)
+			requireLevel(-1)
 			require.NoError(t, node.Start())
 			for _, b := range clustertest.Client(t, c).SeedBrokers() {
 				_, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), b) // waits until the broker has caught up
 				require.NoError(t, err)
 			}
-			allSay(1)
+			requireLevel(1)
 			c.Must(brokersim.FullISR())
 			require.NoError(t, c.SetFeature(t.Context(), transactionVersion, 2))
-			allSay(2)
+			requireLevel(2)
 			require.ErrorContains(t, c.SetFeature(t.Context(), transactionVersion, 1<<16), "the levels are 0 to 2")
 		})
 	}

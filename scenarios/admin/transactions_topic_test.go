@@ -14,8 +14,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// The topic fits the cluster, and keeps its partitions: each transactional id is found by their number.
-func TestTheTopicOfTransactions(t *testing.T) {
+// The replication factor and min ISR of __transaction_state adapt to the cluster's size. The topic cannot be deleted or
+// extended, because transactional ids are mapped to partitions by the partition count.
+func TestTransactionsTopic_DefaultsAndFixedPartitions(t *testing.T) {
 	const topic = metadata.TransactionsTopic
 	for _, x := range []struct {
 		brokers, replicas int

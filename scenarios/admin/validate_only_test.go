@@ -14,9 +14,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// validated returns every request that can be validated only. Each changes something, and has a wrong item
-// as well if items fail alone.
-func validated() []kmsg.Request {
+// validatableRequests returns one request of every type that has ValidateOnly. Each request changes something. If its
+// items can fail individually, it also has an invalid item.
+func validatableRequests() []kmsg.Request {
 	const topic = kmsg.ConfigResourceTypeTopic
 	quota := func(client string, rate float64) kmsg.AlterClientQuotasRequestEntry {
 		return kmsg.AlterClientQuotasRequestEntry{
@@ -44,12 +44,12 @@ func validated() []kmsg.Request {
 	}
 }
 
-// What is only validated gets the answer of the real request, and changes nothing.
+// A request with ValidateOnly gets the same response as the real request, and changes nothing.
 func TestKAFKA13861_ValidateOnly(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
 		broker := clustertest.Client(t, c).Broker(1)
-		drawn := regexp.MustCompile(`"TopicID":\[.*?\]`)
+		randomIDs := regexp.MustCompile(`"TopicID":\[.*?\]`)
 		ask := func(req kmsg.Request, validate bool) (answer string, changed bool) {
 			before := c.Snapshot().Offset
 			validateOnly(req).SetBool(validate)
@@ -57,16 +57,16 @@ func TestKAFKA13861_ValidateOnly(t *testing.T) {
 			require.NoError(t, err)
 			text, err := json.Marshal(resp)
 			require.NoError(t, err)
-			return drawn.ReplaceAllString(string(text), ""), c.Snapshot().Offset != before
+			return randomIDs.ReplaceAllString(string(text), ""), c.Snapshot().Offset != before
 		}
 		asked := map[int16]bool{}
-		for _, req := range validated() {
+		for _, req := range validatableRequests() {
 			asked[req.Key()] = true
-			foretold, changed := ask(req, true)
+			predicted, changed := ask(req, true)
 			require.False(t, changed, "%T", req)
 			answer, changed := ask(req, false)
 			require.True(t, changed, "%T: %s", req, answer)
-			require.Equal(t, answer, foretold, "%T", req)
+			require.Equal(t, answer, predicted, "%T", req)
 		}
 		for key := range int16(kmsg.MaxKey + 1) {
 			if req := kmsg.RequestForKey(key); req != nil {

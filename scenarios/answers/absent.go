@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// absent asks for what is switched off: an authorizer, tokens, logins, other group protocols, and a
-// quorum whose voters change.
-func absent() []Case { return slices.Concat(security(), otherGroups(), voters()) }
+// unsupportedFeatures returns the cases for features that are turned off: ACLs, delegation tokens, SCRAM credentials,
+// the newer group protocols, and changes to the quorum's voters.
+func unsupportedFeatures() []Case { return slices.Concat(security(), otherGroups(), voters()) }
 
 func security() []Case {
 	const topics, literal, reading, allow = kmsg.ACLResourceTypeTopic, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLOperationRead, kmsg.ACLPermissionTypeAllow
@@ -24,36 +24,36 @@ func security() []Case {
 		return req
 	}
 	return []Case{
-		{Name: "DescribeACLs", Ask: asked(&kmsg.DescribeACLsRequest{Version: 3, ResourceType: topics, ResourcePatternType: literal, Operation: reading, PermissionType: allow})},
-		{Name: "CreateACLs", Ask: asked(&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{
+		{Name: "DescribeACLs", Ask: requests(&kmsg.DescribeACLsRequest{Version: 3, ResourceType: topics, ResourcePatternType: literal, Operation: reading, PermissionType: allow})},
+		{Name: "CreateACLs", Ask: requests(&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{
 			{ResourceType: topics, ResourceName: "log", ResourcePatternType: literal, Principal: "User:ann", Host: "*", Operation: reading, PermissionType: allow}}})},
-		{Name: "DeleteACLs", Ask: asked(&kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{
+		{Name: "DeleteACLs", Ask: requests(&kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{
 			{ResourceType: topics, ResourcePatternType: literal, Operation: reading, PermissionType: allow}}})},
-		{Name: "CreateDelegationToken", Ask: asked(&kmsg.CreateDelegationTokenRequest{Version: 3})},
-		{Name: "RenewDelegationToken", Ask: asked(&kmsg.RenewDelegationTokenRequest{Version: 2, HMAC: []byte("x")})},
-		{Name: "ExpireDelegationToken", Ask: asked(&kmsg.ExpireDelegationTokenRequest{Version: 2, HMAC: []byte("x")})},
-		{Name: "DescribeDelegationToken", Ask: asked(&kmsg.DescribeDelegationTokenRequest{Version: 3})},
-		{Name: "DescribeUserSCRAMCredentials of everybody", Ask: asked(users())},
-		{Name: "DescribeUserSCRAMCredentials of an unknown user", Ask: asked(users("ann"))},
-		{Name: "DescribeUserSCRAMCredentials of the same user twice", Ask: asked(users("ann", "ann"))},
-		{Name: "AlterUserSCRAMCredentials that deletes what is not there", Ask: asked(
+		{Name: "CreateDelegationToken", Ask: requests(&kmsg.CreateDelegationTokenRequest{Version: 3})},
+		{Name: "RenewDelegationToken", Ask: requests(&kmsg.RenewDelegationTokenRequest{Version: 2, HMAC: []byte("x")})},
+		{Name: "ExpireDelegationToken", Ask: requests(&kmsg.ExpireDelegationTokenRequest{Version: 2, HMAC: []byte("x")})},
+		{Name: "DescribeDelegationToken", Ask: requests(&kmsg.DescribeDelegationTokenRequest{Version: 3})},
+		{Name: "DescribeUserSCRAMCredentials of everybody", Ask: requests(users())},
+		{Name: "DescribeUserSCRAMCredentials of an unknown user", Ask: requests(users("ann"))},
+		{Name: "DescribeUserSCRAMCredentials of the same user twice", Ask: requests(users("ann", "ann"))},
+		{Name: "AlterUserSCRAMCredentials that deletes what is not there", Ask: requests(
 			&kmsg.AlterUserSCRAMCredentialsRequest{Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: "ann", Mechanism: 1}}})},
-		{Name: "AlterUserSCRAMCredentials with an unknown mechanism", Ask: asked(password("ann", 7, 4096))},
-		{Name: "AlterUserSCRAMCredentials without a name, and with too few iterations", Ask: asked(password("", 1, 4096), password("ann", 1, 1))},
-		{Name: "AlterUserSCRAMCredentials", Ask: asked(password("ann", 1, 4096))},
+		{Name: "AlterUserSCRAMCredentials with an unknown mechanism", Ask: requests(password("ann", 7, 4096))},
+		{Name: "AlterUserSCRAMCredentials without a name, and with too few iterations", Ask: requests(password("", 1, 4096), password("ann", 1, 1))},
+		{Name: "AlterUserSCRAMCredentials", Ask: requests(password("ann", 1, 4096))},
 	}
 }
 
 func otherGroups() []Case {
 	names := []string{"noted", "nothing"}
 	return []Case{
-		{Name: "ConsumerGroupDescribe", Ask: asked(&kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: names})},
-		{Name: "ShareGroupDescribe", Ask: asked(&kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: names})},
-		{Name: "StreamsGroupDescribe", Ask: asked(&kmsg.StreamsGroupDescribeRequest{Groups: names})},
-		{Name: "DescribeShareGroupOffsets", Ask: asked(&kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "g"}}})},
-		{Name: "AlterShareGroupOffsets", Ask: asked(&kmsg.AlterShareGroupOffsetsRequest{GroupID: "g", Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
+		{Name: "ConsumerGroupDescribe", Ask: requests(&kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: names})},
+		{Name: "ShareGroupDescribe", Ask: requests(&kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: names})},
+		{Name: "StreamsGroupDescribe", Ask: requests(&kmsg.StreamsGroupDescribeRequest{Groups: names})},
+		{Name: "DescribeShareGroupOffsets", Ask: requests(&kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "g"}}})},
+		{Name: "AlterShareGroupOffsets", Ask: requests(&kmsg.AlterShareGroupOffsetsRequest{GroupID: "g", Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
 			{Topic: "log", Partitions: make([]kmsg.AlterShareGroupOffsetsRequestTopicPartition, 1)}}})},
-		{Name: "DeleteShareGroupOffsets", Ask: asked(&kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g", Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: "log"}}})},
+		{Name: "DeleteShareGroupOffsets", Ask: requests(&kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g", Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: "log"}}})},
 	}
 }
 
@@ -66,9 +66,9 @@ func voters() []Case {
 		return &kmsg.RemoveRaftVoterRequest{ClusterID: cluster, VoterID: 7, VoterDirectoryID: directory}
 	}
 	return []Case{
-		{Name: "AddRaftVoter", Ask: asked(add(nil, someID))},
-		{Name: "RemoveRaftVoter", Ask: asked(remove(nil, someID))},
-		{Name: "a voter of another cluster", Ask: asked(add(new("another"), someID), remove(new("another"), someID))},
-		{Name: "a voter without a directory", Ask: asked(add(nil, [16]byte{}), remove(nil, [16]byte{}))},
+		{Name: "AddRaftVoter", Ask: requests(add(nil, someID))},
+		{Name: "RemoveRaftVoter", Ask: requests(remove(nil, someID))},
+		{Name: "a voter of another cluster", Ask: requests(add(new("another"), someID), remove(new("another"), someID))},
+		{Name: "a voter without a directory", Ask: requests(add(nil, [16]byte{}), remove(nil, [16]byte{}))},
 	}
 }

@@ -17,30 +17,30 @@ func admin() []Case {
 		described = append(described, describe(onTopic, name, "max.message.bytes", "cleanup.policy"))
 	}
 	return []Case{
-		{Name: "IncrementalAlterConfigs of a topic", Given: topic("set"), Ask: asked(alter(change(onTopic, "set", "max.message.bytes=3000")))},
-		{Name: "IncrementalAlterConfigs, to be checked only", Ask: asked(checked)},
-		{Name: "IncrementalAlterConfigs that adds to a list", Given: topic("added"), Ask: asked(as(alter(change(onTopic, "added", "cleanup.policy=compact")), add))},
-		{Name: "IncrementalAlterConfigs that adds to a number", Ask: asked(as(alter(change(onTopic, "set", "max.message.bytes=2000")), add))},
+		{Name: "IncrementalAlterConfigs of a topic", Given: topic("set"), Ask: requests(alter(change(onTopic, "set", "max.message.bytes=3000")))},
+		{Name: "IncrementalAlterConfigs, to be checked only", Ask: requests(checked)},
+		{Name: "IncrementalAlterConfigs that adds to a list", Given: topic("added"), Ask: requests(as(alter(change(onTopic, "added", "cleanup.policy=compact")), add))},
+		{Name: "IncrementalAlterConfigs that adds to a number", Ask: requests(as(alter(change(onTopic, "set", "max.message.bytes=2000")), add))},
 		{Name: "IncrementalAlterConfigs that gives back the default", Given: topic("given-back", "max.message.bytes=3000"),
-			Ask: asked(as(alter(change(onTopic, "given-back", "max.message.bytes", "no.such.config")), remove, remove))},
-		{Name: "IncrementalAlterConfigs without a value", Ask: asked(alter(change(onTopic, "set", "max.message.bytes")))},
-		{Name: "IncrementalAlterConfigs with an unknown operation", Ask: asked(as(alter(change(onTopic, "set", "max.message.bytes=1000")), 7))},
-		{Name: "IncrementalAlterConfigs that cannot be", Ask: asked(alter(change(onTopic, "set", "max.message.bytes=soon"), change(onTopic, "nothing", "max.message.bytes=1000"),
+			Ask: requests(as(alter(change(onTopic, "given-back", "max.message.bytes", "no.such.config")), remove, remove))},
+		{Name: "IncrementalAlterConfigs without a value", Ask: requests(alter(change(onTopic, "set", "max.message.bytes")))},
+		{Name: "IncrementalAlterConfigs with an unknown operation", Ask: requests(as(alter(change(onTopic, "set", "max.message.bytes=1000")), 7))},
+		{Name: "IncrementalAlterConfigs that cannot be", Ask: requests(alter(change(onTopic, "set", "max.message.bytes=soon"), change(onTopic, "nothing", "max.message.bytes=1000"),
 			change(onTopic, "nothing2", "max.message.bytes=soon"), change(onBroker, "7", "message.max.bytes=1000"), change(onBroker, "one", "message.max.bytes=1000"),
 			change(onBroker, "1", "num.partitions=3"), change(99, "set", "max.message.bytes=1000")))},
-		{Name: "IncrementalAlterConfigs of the same topic twice", Ask: asked(alter(change(onTopic, "set", "max.message.bytes=1000"), change(onTopic, "set", "segment.ms=1000")))},
-		{Name: "IncrementalAlterConfigs of the same config twice", Ask: asked(alter(change(onTopic, "set", "max.message.bytes=1000", "max.message.bytes=2000")))},
-		{Name: "IncrementalAlterConfigs of all brokers", Ask: asked(alter(change(onBroker, "", "message.max.bytes=5000")))},
-		{Name: "AlterConfigs, which replaces", Given: topic("replaced", "max.message.bytes=3000"), Ask: asked(replace("replaced", "cleanup.policy=compact"))},
+		{Name: "IncrementalAlterConfigs of the same topic twice", Ask: requests(alter(change(onTopic, "set", "max.message.bytes=1000"), change(onTopic, "set", "segment.ms=1000")))},
+		{Name: "IncrementalAlterConfigs of the same config twice", Ask: requests(alter(change(onTopic, "set", "max.message.bytes=1000", "max.message.bytes=2000")))},
+		{Name: "IncrementalAlterConfigs of all brokers", Ask: requests(alter(change(onBroker, "", "message.max.bytes=5000")))},
+		{Name: "AlterConfigs, which replaces", Given: topic("replaced", "max.message.bytes=3000"), Ask: requests(replace("replaced", "cleanup.policy=compact"))},
 
-		{Name: "CreatePartitions", Given: topic("grown"), Ask: asked(extend("grown", 2, 2), extend("grown", 3, 3), askMetadata(false, "grown"))},
-		{Name: "CreatePartitions that adds nothing", Ask: asked(extend("grown", 3), extend("grown", 2), extend("grown", 0), extend("grown", -1))},
-		{Name: "CreatePartitions of an unknown topic", Ask: asked(extend("nothing", 3))},
-		{Name: "CreatePartitions with replicas", Ask: asked(extend("grown", 5, 1), extend("grown", 4, 7), extend("grown", 4, 1))},
+		{Name: "CreatePartitions", Given: topic("grown"), Ask: requests(extend("grown", 2, 2), extend("grown", 3, 3), askMetadata(false, "grown"))},
+		{Name: "CreatePartitions that adds nothing", Ask: requests(extend("grown", 3), extend("grown", 2), extend("grown", 0), extend("grown", -1))},
+		{Name: "CreatePartitions of an unknown topic", Ask: requests(extend("nothing", 3))},
+		{Name: "CreatePartitions with replicas", Ask: requests(extend("grown", 5, 1), extend("grown", 4, 7), extend("grown", 4, 1))},
 
-		{Name: "DescribeTopicPartitions", Ask: asked(describePartitions(2, "grown", "set"), describePartitions(100, "nothing"), describePartitions(0, ".."))},
-		{Name: "DescribeTopicPartitions from a topic that is not asked for", Ask: asked(from(describePartitions(2, "grown"), "set", 0), from(describePartitions(2, "grown"), "grown", -1))},
-		{Name: "AlterReplicaLogDirs to a directory that does not exist", Ask: asked(moveLog("/elsewhere", "grown", 0))},
+		{Name: "DescribeTopicPartitions", Ask: requests(describePartitions(2, "grown", "set"), describePartitions(100, "nothing"), describePartitions(0, ".."))},
+		{Name: "DescribeTopicPartitions from a topic that is not asked for", Ask: requests(from(describePartitions(2, "grown"), "set", 0), from(describePartitions(2, "grown"), "grown", -1))},
+		{Name: "AlterReplicaLogDirs to a directory that does not exist", Ask: requests(moveLog("/elsewhere", "grown", 0))},
 		{Name: "DescribeConfigs after all these changes", Ask: described},
 	}
 }
@@ -74,7 +74,8 @@ func replace(topic string, configs ...string) *kmsg.AlterConfigsRequest {
 	return req
 }
 
-// extend asks for so many partitions in all; with replicas, for one more on these brokers.
+// extend returns a CreatePartitions request for a total of count partitions. If replicas are given, it assigns one new
+// partition to them.
 func extend(topic string, count int32, replicas ...int32) *kmsg.CreatePartitionsRequest {
 	req, t := kmsg.NewPtrCreatePartitionsRequest(), kmsg.NewCreatePartitionsRequestTopic()
 	t.Topic, t.Count = topic, count

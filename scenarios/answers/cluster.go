@@ -14,17 +14,17 @@ func nodes() []Case {
 	raft := []string{"LeaderID", "LeaderEpoch", "HighWatermark", "LogEndOffset", "LastFetchTimestamp", "LastCaughtUpTimestamp"}
 	const software = "answers"
 	return []Case{
-		{Name: "ApiVersions", Vague: []string{"FinalizedFeaturesEpoch"}, Ask: asked(&kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: software, ClientSoftwareVersion: "1"})},
-		{Name: "ApiVersions of a client with a name that none can have", Ask: asked(&kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "a b", ClientSoftwareVersion: "1"})},
-		{Name: "DescribeCluster", Ask: asked(describeCluster(1, false), to(2, version(0, describeCluster(1, false))))},
-		{Name: "DescribeCluster with what the client may do", Ask: asked(&kmsg.DescribeClusterRequest{IncludeClusterAuthorizedOperations: true})},
-		{Name: "DescribeCluster of the controllers", Ask: asked(describeCluster(2, false))},
-		{Name: "DescribeCluster of an unknown kind of node", Ask: asked(describeCluster(7, false))},
-		{Name: "DescribeQuorum", Vague: raft, Ask: asked(version(1, describeQuorum(metadataLog, 0)))},
-		{Name: "DescribeQuorum of another topic", Ask: asked(describeQuorum("log", 0))},
-		{Name: "DescribeQuorum of another partition", Ask: asked(describeQuorum(metadataLog, 1))},
-		{Name: "DescribeQuorum of nothing", Ask: asked(&kmsg.DescribeQuorumRequest{Version: 2})},
-		{Name: "UnregisterBroker of a broker that does not exist", Ask: asked(unregister(7), to(2, unregister(-1)))},
+		{Name: "ApiVersions", Vague: []string{"FinalizedFeaturesEpoch"}, Ask: requests(&kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: software, ClientSoftwareVersion: "1"})},
+		{Name: "ApiVersions of a client with a name that none can have", Ask: requests(&kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "a b", ClientSoftwareVersion: "1"})},
+		{Name: "DescribeCluster", Ask: requests(describeCluster(1, false), to(2, version(0, describeCluster(1, false))))},
+		{Name: "DescribeCluster with what the client may do", Ask: requests(&kmsg.DescribeClusterRequest{IncludeClusterAuthorizedOperations: true})},
+		{Name: "DescribeCluster of the controllers", Ask: requests(describeCluster(2, false))},
+		{Name: "DescribeCluster of an unknown kind of node", Ask: requests(describeCluster(7, false))},
+		{Name: "DescribeQuorum", Vague: raft, Ask: requests(version(1, describeQuorum(metadataLog, 0)))},
+		{Name: "DescribeQuorum of another topic", Ask: requests(describeQuorum("log", 0))},
+		{Name: "DescribeQuorum of another partition", Ask: requests(describeQuorum(metadataLog, 1))},
+		{Name: "DescribeQuorum of nothing", Ask: requests(&kmsg.DescribeQuorumRequest{Version: 2})},
+		{Name: "UnregisterBroker of a broker that does not exist", Ask: requests(unregister(7), to(2, unregister(-1)))},
 	}
 }
 
@@ -35,24 +35,24 @@ func placement() []Case {
 	}
 	counted := placed("misplaced", on{1})
 	counted.NumPartitions = 1
-	checked, doubled := extend("placed", 9), extend("placed", 9)
-	checked.ValidateOnly, doubled.Topics = true, append(doubled.Topics, doubled.Topics...)
+	checked, duplicated := extend("placed", 9), extend("placed", 9)
+	checked.ValidateOnly, duplicated.Topics = true, append(duplicated.Topics, duplicated.Topics...)
 	return []Case{
-		{Name: "CreateTopics with replicas", Ask: asked(to(2, createTopics(second(placed("placed", on{3, 1}), 1, on{2, 3}))), to(3, askMetadata(false, "placed")))},
-		{Name: "CreateTopics on a broker that does not exist", Ask: asked(createTopics(placed("misplaced", on{1, 7})))},
-		{Name: "CreateTopics on the same broker twice", Ask: asked(createTopics(placed("misplaced", on{1, 1})))},
-		{Name: "CreateTopics on no broker", Ask: asked(createTopics(placed("misplaced", on{})))},
-		{Name: "CreateTopics with replicas and a number of partitions", Ask: asked(createTopics(counted))},
-		{Name: "CreateTopics with partitions of different sizes", Ask: asked(createTopics(second(placed("uneven", on{1}), 1, on{2, 3})))},
-		{Name: "CreateTopics with a gap between partitions", Ask: asked(createTopics(second(placed("gap", on{1}), 2, on{2})))},
-		{Name: "CreatePartitions on two brokers", Ask: asked(to(3, extend("placed", 3, 2, 1)), state("placed"))},
-		{Name: "CreatePartitions with too few replicas, and too many", Ask: asked(extend("placed", 4, 1), extend("placed", 4, 1, 2, 3))},
-		{Name: "CreatePartitions on the same broker twice", Ask: asked(extend("placed", 4, 1, 1))},
-		{Name: "CreatePartitions of the same topic twice", Ask: asked(doubled)},
-		{Name: "CreatePartitions, to be checked only", Ask: asked(checked, state("placed"))},
-		{Name: "DescribeTopicPartitions page by page", Ask: asked(from(describePartitions(1, "placed", "set"), "placed", 1), from(describePartitions(2, "placed", "set"), "placed", 2))},
-		{Name: "DescribeTopicPartitions from beyond the last partition", Ask: asked(from(describePartitions(5, "placed", "set"), "placed", 7))},
-		{Name: "DeleteTopics through another broker", Ask: asked(to(2, deleteTopics("placed")), to(3, state("placed")), to(3, logDirs("placed")))},
+		{Name: "CreateTopics with replicas", Ask: requests(to(2, createTopics(second(placed("placed", on{3, 1}), 1, on{2, 3}))), to(3, askMetadata(false, "placed")))},
+		{Name: "CreateTopics on a broker that does not exist", Ask: requests(createTopics(placed("misplaced", on{1, 7})))},
+		{Name: "CreateTopics on the same broker twice", Ask: requests(createTopics(placed("misplaced", on{1, 1})))},
+		{Name: "CreateTopics on no broker", Ask: requests(createTopics(placed("misplaced", on{})))},
+		{Name: "CreateTopics with replicas and a number of partitions", Ask: requests(createTopics(counted))},
+		{Name: "CreateTopics with partitions of different sizes", Ask: requests(createTopics(second(placed("uneven", on{1}), 1, on{2, 3})))},
+		{Name: "CreateTopics with a gap between partitions", Ask: requests(createTopics(second(placed("gap", on{1}), 2, on{2})))},
+		{Name: "CreatePartitions on two brokers", Ask: requests(to(3, extend("placed", 3, 2, 1)), state("placed"))},
+		{Name: "CreatePartitions with too few replicas, and too many", Ask: requests(extend("placed", 4, 1), extend("placed", 4, 1, 2, 3))},
+		{Name: "CreatePartitions on the same broker twice", Ask: requests(extend("placed", 4, 1, 1))},
+		{Name: "CreatePartitions of the same topic twice", Ask: requests(duplicated)},
+		{Name: "CreatePartitions, to be checked only", Ask: requests(checked, state("placed"))},
+		{Name: "DescribeTopicPartitions page by page", Ask: requests(from(describePartitions(1, "placed", "set"), "placed", 1), from(describePartitions(2, "placed", "set"), "placed", 2))},
+		{Name: "DescribeTopicPartitions from beyond the last partition", Ask: requests(from(describePartitions(5, "placed", "set"), "placed", 7))},
+		{Name: "DeleteTopics through another broker", Ask: requests(to(2, deleteTopics("placed")), to(3, state("placed")), to(3, logDirs("placed")))},
 	}
 }
 
@@ -60,20 +60,20 @@ func groupAdmin() []Case {
 	forget := func(group, topic string) kmsg.Request {
 		return &kmsg.OffsetDeleteRequest{Group: group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: topic, Partitions: make([]kmsg.OffsetDeleteRequestTopicPartition, 1)}}}
 	}
-	const elsewhere transactor = "elsewhere"
+	const elsewhere transactionalID = "elsewhere"
 	return []Case{
-		{Name: "ListGroups", Vague: []string{"Groups"}, Ask: asked(&kmsg.ListGroupsRequest{Version: 5})},
-		{Name: "ListGroups of a broker that serves none", Ask: asked(to(2, &kmsg.ListGroupsRequest{Version: 5}))},
-		{Name: "ListGroups of an unknown state, and of another type", Ask: asked(
+		{Name: "ListGroups", Vague: []string{"Groups"}, Ask: requests(&kmsg.ListGroupsRequest{Version: 5})},
+		{Name: "ListGroups of a broker that serves none", Ask: requests(to(2, &kmsg.ListGroupsRequest{Version: 5}))},
+		{Name: "ListGroups of an unknown state, and of another type", Ask: requests(
 			&kmsg.ListGroupsRequest{Version: 5, StatesFilter: []string{"Sleepy"}}, &kmsg.ListGroupsRequest{Version: 5, TypesFilter: []string{"share"}})},
-		{Name: "OffsetDelete of an unknown topic", Given: asked(commit("forgetful", "log", "", nil)), Ask: asked(forget("forgetful", "nothing"))},
-		{Name: "OffsetDelete", Ask: asked(forget("forgetful", "log"), committed("forgetful", "log"))},
-		{Name: "OffsetDelete of a group that does not exist", Ask: asked(forget("nothing", "log"))},
-		{Name: "FindCoordinator through another broker", Ask: asked(to(2, findCoordinator(0, "g")), to(3, findCoordinator(1, "x")))},
-		{Name: "a member at the wrong broker", Ask: asked(to(2, join("g", "", nil)), to(2, syncGroup("g", "m", 1)), to(2, heartbeat("g", "m", 1)), to(2, leave("g", "m", nil)))},
-		{Name: "offsets at the wrong broker", Ask: asked(to(2, commit("g", "log", "", nil)), to(2, committed("g", "log")), to(2, forget("g", "log")))},
-		{Name: "DescribeGroups and DeleteGroups at the wrong broker", Ask: asked(to(2, describeGroup("g")), to(2, deleteGroup("g")))},
-		{Name: "a transaction at the wrong broker", Ask: asked(to(2, elsewhere.init()), to(2, elsewhere.addOffsets(0, "g")), to(2, elsewhere.describe()), to(2, listTransactions(".*")))},
+		{Name: "OffsetDelete of an unknown topic", Given: requests(commit("forgetful", "log", "", nil)), Ask: requests(forget("forgetful", "nothing"))},
+		{Name: "OffsetDelete", Ask: requests(forget("forgetful", "log"), committed("forgetful", "log"))},
+		{Name: "OffsetDelete of a group that does not exist", Ask: requests(forget("nothing", "log"))},
+		{Name: "FindCoordinator through another broker", Ask: requests(to(2, findCoordinator(0, "g")), to(3, findCoordinator(1, "x")))},
+		{Name: "a member at the wrong broker", Ask: requests(to(2, join("g", "", nil)), to(2, syncGroup("g", "m", 1)), to(2, heartbeat("g", "m", 1)), to(2, leave("g", "m", nil)))},
+		{Name: "offsets at the wrong broker", Ask: requests(to(2, commit("g", "log", "", nil)), to(2, committed("g", "log")), to(2, forget("g", "log")))},
+		{Name: "DescribeGroups and DeleteGroups at the wrong broker", Ask: requests(to(2, describeGroup("g")), to(2, deleteGroup("g")))},
+		{Name: "a transaction at the wrong broker", Ask: requests(to(2, elsewhere.init()), to(2, elsewhere.addOffsets(0, "g")), to(2, elsewhere.describe()), to(2, listTransactions(".*")))},
 	}
 }
 

@@ -35,8 +35,9 @@ func TestDifferencesAreDocumented(t *testing.T) {
 	}
 }
 
-// testdata/api_versions.txt, of which the table of API keys is made, says what Kafka has answered.
-func TestListOfVersionsIsKafkas(t *testing.T) {
+// testdata/api_versions.txt, from which the documented table of API keys is generated, matches Kafka's recorded
+// ApiVersions response.
+func TestAPIVersionsFileMatchesKafka(t *testing.T) {
 	kafkas, err := Read("testdata/kafka-4.1")
 	require.NoError(t, err)
 	line, want := regexp.MustCompile(`ApiKeys:(?: ApiKey=(\d+))?(?: MinVersion=(\d+))?(?: MaxVersion=(\d+))?`), ""

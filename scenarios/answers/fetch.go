@@ -12,23 +12,23 @@ func fetch() []Case {
 		return req
 	}
 	return []Case{
-		{Name: "fetch", Timed: true, Given: append(topic("log"), write("log", batchtest.NewBatch("a", "b"))), Ask: asked(read("log", 0, -1))},
-		{Name: "fetch at the end", Timed: true, Ask: asked(read("log", 2, -1))},
-		{Name: "fetch without partitions", Timed: true, Ask: asked(readNothing())},
-		{Name: "fetch beyond the end", Timed: true, Ask: asked(read("log", 3, -1))},
-		{Name: "fetch below 0", Timed: true, Ask: asked(read("log", -5, -1))},
-		{Name: "fetch with an old leader epoch, and with one that is to come", Timed: true, Ask: asked(read("log", 0, 7), read("log", 2, 7))},
-		{Name: "fetch from an unknown topic", Timed: true, Ask: asked(read("nothing", 0, -1))},
-		{Name: "fetch from an unknown topic id", Timed: true, Ask: asked(readID())},
-		{Name: "fetch in a session that does not exist", Timed: true, Ask: asked(inSession(7, 1, read("log", 0, -1)))},
-		{Name: "fetch that ends a session that does not exist", Timed: true, Ask: asked(inSession(7, -1, readNothing()))},
+		{Name: "fetch", Timed: true, Given: append(topic("log"), write("log", batchtest.NewBatch("a", "b"))), Ask: requests(read("log", 0, -1))},
+		{Name: "fetch at the end", Timed: true, Ask: requests(read("log", 2, -1))},
+		{Name: "fetch without partitions", Timed: true, Ask: requests(readNothing())},
+		{Name: "fetch beyond the end", Timed: true, Ask: requests(read("log", 3, -1))},
+		{Name: "fetch below 0", Timed: true, Ask: requests(read("log", -5, -1))},
+		{Name: "fetch with an old leader epoch, and with one that is to come", Timed: true, Ask: requests(read("log", 0, 7), read("log", 2, 7))},
+		{Name: "fetch from an unknown topic", Timed: true, Ask: requests(read("nothing", 0, -1))},
+		{Name: "fetch from an unknown topic id", Timed: true, Ask: requests(readID())},
+		{Name: "fetch in a session that does not exist", Timed: true, Ask: requests(inSession(7, 1, read("log", 0, -1)))},
+		{Name: "fetch that ends a session that does not exist", Timed: true, Ask: requests(inSession(7, -1, readNothing()))},
 
-		{Name: "ListOffsets of the start, the end, the newest record, and what only newer Kafkas know", Ask: asked(
+		{Name: "ListOffsets of the start, the end, the newest record, and what only newer Kafkas know", Ask: requests(
 			listOffsets("log", 0, -2), listOffsets("log", 0, -1), listOffsets("log", 0, -3), listOffsets("log", 0, -4), listOffsets("log", 0, -5), listOffsets("log", 0, -7))},
-		{Name: "ListOffsets by time", Ask: asked(listOffsets("log", 0, 0), listOffsets("log", 0, batchtest.Timestamp), listOffsets("log", 0, batchtest.Timestamp+1))},
-		{Name: "ListOffsets of an unknown partition, and of an unknown topic", Ask: asked(listOffsets("log", 7, -1), listOffsets("log", -1, -1), listOffsets("nothing", 0, -1))},
-		{Name: "ListOffsets with a leader epoch that is to come", Ask: asked(inEpoch(7, listOffsets("log", 0, -1)))},
-		{Name: "ListOffsets of one partition twice", Ask: asked(twice(listOffsets("log", 0, -1)))},
+		{Name: "ListOffsets by time", Ask: requests(listOffsets("log", 0, 0), listOffsets("log", 0, batchtest.Timestamp), listOffsets("log", 0, batchtest.Timestamp+1))},
+		{Name: "ListOffsets of an unknown partition, and of an unknown topic", Ask: requests(listOffsets("log", 7, -1), listOffsets("log", -1, -1), listOffsets("nothing", 0, -1))},
+		{Name: "ListOffsets with a leader epoch that is to come", Ask: requests(inEpoch(7, listOffsets("log", 0, -1)))},
+		{Name: "ListOffsets of one partition twice", Ask: requests(twice(listOffsets("log", 0, -1)))},
 	}
 }
 

@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// Answers are the answers to the cases of each subject, in order.
+// Answers holds the responses to the cases of each subject, in order.
 type Answers map[string][]Answer
 
-// An Answer is what a cluster answered to the requests of a case, in words.
+// An Answer holds a cluster's responses to the requests of one case, rendered as text.
 type Answer struct{ Case, Text string }
 
-// Recorded is the directory with Kafka's answers, from the root of the repository.
+// Recorded is the directory with Kafka's recorded responses, relative to the repository's root.
 const Recorded = "scenarios/answers/testdata/kafka-4.1"
 
-// Of returns the answer to a case, and "" if it was not asked.
+// Of returns the rendered responses of a case, or "" if the case was not run.
 func (a Answers) Of(subject, name string) string {
 	for _, answer := range a[subject] {
 		if answer.Case == name {

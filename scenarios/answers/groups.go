@@ -3,54 +3,54 @@ package answers
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 func groups() []Case {
-	// member joins a group of its own and takes its assignment: generation 1.
+	// member returns the requests with which a member joins a new group and gets its assignment in generation 1.
 	member := func(group string) []kmsg.Request {
-		return asked(findCoordinator(0, group), join(group, "", func(r *kmsg.JoinGroupRequest) { r.Version = 3 }), syncGroup(group, thisMember, 1))
+		return requests(findCoordinator(0, group), join(group, "", func(r *kmsg.JoinGroupRequest) { r.Version = 3 }), syncGroup(group, thisMember, 1))
 	}
 	instance := func(id string) *string { return &id }
 	return []Case{
-		{Name: "the first FindCoordinator, of which the offsets topic comes", Ask: asked(findCoordinator(0, "first"))},
-		{Name: "FindCoordinator for a group without a name", Given: asked(findCoordinator(0, "g"), move("__consumer_offsets", 1), moved("__consumer_offsets", 1), committed("g")), Ask: asked(findCoordinator(0, ""))},
-		{Name: "FindCoordinator of an unknown type", Ask: asked(findCoordinator(7, "g"))},
+		{Name: "the first FindCoordinator, of which the offsets topic comes", Ask: requests(findCoordinator(0, "first"))},
+		{Name: "FindCoordinator for a group without a name", Given: requests(findCoordinator(0, "g"), move("__consumer_offsets", 1), moved("__consumer_offsets", 1), committed("g")), Ask: requests(findCoordinator(0, ""))},
+		{Name: "FindCoordinator of an unknown type", Ask: requests(findCoordinator(7, "g"))},
 
-		{Name: "JoinGroup of a new member, without an id", Ask: asked(join("new", "", nil))},
-		{Name: "JoinGroup of a member that nobody knows", Ask: asked(join("new", "nobody", nil))},
-		{Name: "JoinGroup without a group", Ask: asked(join("", "", nil))},
-		{Name: "JoinGroup with a session that is too short", Ask: asked(join("new", "", func(r *kmsg.JoinGroupRequest) { r.SessionTimeoutMillis = 1 }))},
-		{Name: "JoinGroup with a session that is too long", Ask: asked(join("new", "", func(r *kmsg.JoinGroupRequest) { r.SessionTimeoutMillis = 1 << 30 }))},
-		{Name: "JoinGroup without protocols", Ask: asked(join("new", "", func(r *kmsg.JoinGroupRequest) { r.Protocols = nil }))},
-		{Name: "JoinGroup without a protocol type", Ask: asked(join("new", "", func(r *kmsg.JoinGroupRequest) { r.ProtocolType = "" }))},
+		{Name: "JoinGroup of a new member, without an id", Ask: requests(join("new", "", nil))},
+		{Name: "JoinGroup of a member that nobody knows", Ask: requests(join("new", "nobody", nil))},
+		{Name: "JoinGroup without a group", Ask: requests(join("", "", nil))},
+		{Name: "JoinGroup with a session that is too short", Ask: requests(join("new", "", func(r *kmsg.JoinGroupRequest) { r.SessionTimeoutMillis = 1 }))},
+		{Name: "JoinGroup with a session that is too long", Ask: requests(join("new", "", func(r *kmsg.JoinGroupRequest) { r.SessionTimeoutMillis = 1 << 30 }))},
+		{Name: "JoinGroup without protocols", Ask: requests(join("new", "", func(r *kmsg.JoinGroupRequest) { r.Protocols = nil }))},
+		{Name: "JoinGroup without a protocol type", Ask: requests(join("new", "", func(r *kmsg.JoinGroupRequest) { r.ProtocolType = "" }))},
 		{Name: "JoinGroup with a protocol that the group does not have", Given: member("other protocol"),
-			Ask: asked(join("other protocol", "", func(r *kmsg.JoinGroupRequest) { r.Version, r.Protocols[0].Name = 3, "sticky" }))},
+			Ask: requests(join("other protocol", "", func(r *kmsg.JoinGroupRequest) { r.Version, r.Protocols[0].Name = 3, "sticky" }))},
 		{Name: "JoinGroup with another protocol type", Given: member("other type"),
-			Ask: asked(join("other type", "", func(r *kmsg.JoinGroupRequest) { r.Version, r.ProtocolType = 3, "connect" }))},
+			Ask: requests(join("other type", "", func(r *kmsg.JoinGroupRequest) { r.Version, r.ProtocolType = 3, "connect" }))},
 		{Name: "JoinGroup of an instance with an id that nobody knows", Given: member("instance"),
-			Ask: asked(join("instance", "nobody", func(r *kmsg.JoinGroupRequest) { r.InstanceID = instance("a") }))},
+			Ask: requests(join("instance", "nobody", func(r *kmsg.JoinGroupRequest) { r.InstanceID = instance("a") }))},
 
-		{Name: "SyncGroup of a group that does not exist", Ask: asked(syncGroup("nothing", "nobody", 1))},
-		{Name: "SyncGroup without a group", Ask: asked(syncGroup("", "nobody", 1))},
-		{Name: "SyncGroup of a member that nobody knows", Given: member("sync"), Ask: asked(syncGroup("sync", "nobody", 1))},
-		{Name: "SyncGroup of another generation", Ask: asked(syncGroup("sync", thisMember, 7))},
-		{Name: "SyncGroup once more", Ask: asked(syncGroup("sync", thisMember, 1))},
+		{Name: "SyncGroup of a group that does not exist", Ask: requests(syncGroup("nothing", "nobody", 1))},
+		{Name: "SyncGroup without a group", Ask: requests(syncGroup("", "nobody", 1))},
+		{Name: "SyncGroup of a member that nobody knows", Given: member("sync"), Ask: requests(syncGroup("sync", "nobody", 1))},
+		{Name: "SyncGroup of another generation", Ask: requests(syncGroup("sync", thisMember, 7))},
+		{Name: "SyncGroup once more", Ask: requests(syncGroup("sync", thisMember, 1))},
 
-		{Name: "Heartbeat of a group that does not exist", Ask: asked(heartbeat("nothing", "nobody", 1))},
-		{Name: "Heartbeat without a group", Ask: asked(heartbeat("", "nobody", 1))},
-		{Name: "Heartbeat of a member that nobody knows", Given: member("heartbeat"), Ask: asked(heartbeat("heartbeat", "nobody", 1))},
-		{Name: "Heartbeat of another generation", Ask: asked(heartbeat("heartbeat", thisMember, 7))},
-		{Name: "Heartbeat as it should be", Ask: asked(heartbeat("heartbeat", thisMember, 1))},
+		{Name: "Heartbeat of a group that does not exist", Ask: requests(heartbeat("nothing", "nobody", 1))},
+		{Name: "Heartbeat without a group", Ask: requests(heartbeat("", "nobody", 1))},
+		{Name: "Heartbeat of a member that nobody knows", Given: member("heartbeat"), Ask: requests(heartbeat("heartbeat", "nobody", 1))},
+		{Name: "Heartbeat of another generation", Ask: requests(heartbeat("heartbeat", thisMember, 7))},
+		{Name: "Heartbeat as it should be", Ask: requests(heartbeat("heartbeat", thisMember, 1))},
 
-		{Name: "LeaveGroup of a group that does not exist", Ask: asked(leave("nothing", "nobody", nil))},
-		{Name: "LeaveGroup without a group", Ask: asked(leave("", "nobody", nil))},
-		{Name: "LeaveGroup of a member that nobody knows", Given: member("leave"), Ask: asked(leave("leave", "nobody", nil))},
-		{Name: "LeaveGroup of an instance that nobody knows", Ask: asked(leave("leave", "", instance("nobody")))},
-		{Name: "LeaveGroup, and what is left then", Ask: asked(leave("leave", thisMember, nil), heartbeat("leave", thisMember, 1), describeGroup("leave"))},
+		{Name: "LeaveGroup of a group that does not exist", Ask: requests(leave("nothing", "nobody", nil))},
+		{Name: "LeaveGroup without a group", Ask: requests(leave("", "nobody", nil))},
+		{Name: "LeaveGroup of a member that nobody knows", Given: member("leave"), Ask: requests(leave("leave", "nobody", nil))},
+		{Name: "LeaveGroup of an instance that nobody knows", Ask: requests(leave("leave", "", instance("nobody")))},
+		{Name: "LeaveGroup, and what is left then", Ask: requests(leave("leave", thisMember, nil), heartbeat("leave", thisMember, 1), describeGroup("leave"))},
 
-		{Name: "DescribeGroups of a group that does not exist", Ask: asked(describeGroup("nothing"), version(6, describeGroup("nothing")))},
-		{Name: "DeleteGroups of a group that does not exist", Ask: asked(deleteGroup("nothing"))},
-		{Name: "DeleteGroups of a group with members", Given: member("busy"), Ask: asked(deleteGroup("busy"))},
+		{Name: "DescribeGroups of a group that does not exist", Ask: requests(describeGroup("nothing"), version(6, describeGroup("nothing")))},
+		{Name: "DeleteGroups of a group that does not exist", Ask: requests(deleteGroup("nothing"))},
+		{Name: "DeleteGroups of a group with members", Given: member("busy"), Ask: requests(deleteGroup("busy"))},
 
-		{Name: "ConsumerGroupHeartbeat where only the classic protocol is allowed", Ask: asked(newConsumer("modern"))},
-		{Name: "ShareGroupHeartbeat where there are no share groups", Ask: asked(newSharer("modern"))},
+		{Name: "ConsumerGroupHeartbeat where only the classic protocol is allowed", Ask: requests(joinConsumerGroup("modern"))},
+		{Name: "ShareGroupHeartbeat where there are no share groups", Ask: requests(joinShareGroup("modern"))},
 	}
 }
 
@@ -66,16 +66,16 @@ func deleteGroup(name string) *kmsg.DeleteGroupsRequest {
 	return req
 }
 
-// newConsumer joins a group by the protocol of KIP-848.
-func newConsumer(group string) *kmsg.ConsumerGroupHeartbeatRequest {
+// joinConsumerGroup returns the heartbeat that joins a group with the protocol of KIP-848.
+func joinConsumerGroup(group string) *kmsg.ConsumerGroupHeartbeatRequest {
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	req.Group, req.MemberID, req.RebalanceTimeoutMillis = group, "AAAAAAAAAAAAAAAAAAAAAA", 10_000
 	req.SubscribedTopicNames, req.Topics = []string{"nothing"}, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	return req
 }
 
-// newSharer joins a share group.
-func newSharer(group string) *kmsg.ShareGroupHeartbeatRequest {
+// joinShareGroup returns the heartbeat that joins a share group.
+func joinShareGroup(group string) *kmsg.ShareGroupHeartbeatRequest {
 	req := kmsg.NewPtrShareGroupHeartbeatRequest()
 	req.Version = 1
 	req.GroupID, req.MemberID, req.SubscribedTopicNames = group, "AAAAAAAAAAAAAAAAAAAAAA", []string{"nothing"}

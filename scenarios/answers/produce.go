@@ -19,51 +19,51 @@ func produce() []Case {
 	}
 	keyed := batchtest.Record{Key: []byte("k"), Value: []byte("v")}
 	return []Case{
-		{Name: "produce", Given: topic("menu"), Ask: asked(write("menu", pizza))},
-		{Name: "produce to an unknown topic", Ask: asked(write("nothing", pizza))},
-		{Name: "produce to an unknown partition", Ask: asked(toPartition(7, write("menu", pizza)))},
-		{Name: "produce with acks=7", Ask: asked(withAcks(7, write("menu", pizza)))},
-		{Name: "produce with a transactional id, without a transaction", Ask: asked(transactor("nobody").sends(10, "menu", pizza))},
+		{Name: "produce", Given: topic("menu"), Ask: requests(write("menu", pizza))},
+		{Name: "produce to an unknown topic", Ask: requests(write("nothing", pizza))},
+		{Name: "produce to an unknown partition", Ask: requests(toPartition(7, write("menu", pizza)))},
+		{Name: "produce with acks=7", Ask: requests(withAcks(7, write("menu", pizza)))},
+		{Name: "produce with a transactional id, without a transaction", Ask: requests(transactionalID("nobody").sends(10, "menu", pizza))},
 
-		{Name: "a batch with a wrong checksum", Ask: asked(write("menu", changed(func(b []byte) { b[17]++ })))},
-		{Name: "a batch whose first offset is not 0", Ask: asked(write("menu", batchtest.Spec{BaseOffset: 5, Records: batchtest.Values("a")}.Bytes()))},
-		{Name: "a batch with fewer records than it says", Ask: asked(write("menu", changed(func(b []byte) { b[60] = 3; b[26] = 2; batchtest.Seal(b) })))},
-		{Name: "a batch that is cut off", Ask: asked(write("menu", pizza[:len(pizza)-3]))},
-		{Name: "two batches for one partition", Ask: asked(write("menu", append(batchtest.NewBatch("a"), batchtest.NewBatch("b")...)))},
-		{Name: "no batch", Ask: asked(write("menu", []byte{}))},
-		{Name: "a batch without records", Ask: asked(write("menu", batchtest.Spec{}.Bytes()))},
-		{Name: "a control batch", Ask: asked(write("menu", batchtest.Spec{Control: true, Records: batchtest.Values("a")}.Bytes()))},
-		{Name: "a transactional batch", Ask: asked(write("menu", batchtest.Spec{Transactional: true, Producer: &batchtest.Producer{ID: 1}, Records: batchtest.Values("a")}.Bytes()))},
-		{Name: "a message of format 0", Ask: asked(write("menu", message(0)))},
-		{Name: "a message of format 1", Ask: asked(write("menu", message(1)))},
+		{Name: "a batch with a wrong checksum", Ask: requests(write("menu", changed(func(b []byte) { b[17]++ })))},
+		{Name: "a batch whose first offset is not 0", Ask: requests(write("menu", batchtest.Spec{BaseOffset: 5, Records: batchtest.Values("a")}.Bytes()))},
+		{Name: "a batch with fewer records than it says", Ask: requests(write("menu", changed(func(b []byte) { b[60] = 3; b[26] = 2; batchtest.Seal(b) })))},
+		{Name: "a batch that is cut off", Ask: requests(write("menu", pizza[:len(pizza)-3]))},
+		{Name: "two batches for one partition", Ask: requests(write("menu", append(batchtest.NewBatch("a"), batchtest.NewBatch("b")...)))},
+		{Name: "no batch", Ask: requests(write("menu", []byte{}))},
+		{Name: "a batch without records", Ask: requests(write("menu", batchtest.Spec{}.Bytes()))},
+		{Name: "a control batch", Ask: requests(write("menu", batchtest.Spec{Control: true, Records: batchtest.Values("a")}.Bytes()))},
+		{Name: "a transactional batch", Ask: requests(write("menu", batchtest.Spec{Transactional: true, Producer: &batchtest.Producer{ID: 1}, Records: batchtest.Values("a")}.Bytes()))},
+		{Name: "a message of format 0", Ask: requests(write("menu", message(0)))},
+		{Name: "a message of format 1", Ask: requests(write("menu", message(1)))},
 
-		{Name: "lz4 with blocks that are linked", Ask: asked(write("menu", packed(3, linkedLZ4)))},
-		{Name: "S2 sold as snappy", Ask: asked(write("menu", packed(2, func(b []byte) []byte { return s2.Encode(nil, b) })))},
-		{Name: "a codec that does not exist", Ask: asked(write("menu", packed(6, func(b []byte) []byte { return b })))},
-		{Name: "gzip that is none", Ask: asked(write("menu", packed(1, func(b []byte) []byte { return b })))},
+		{Name: "lz4 with blocks that are linked", Ask: requests(write("menu", compressedBatch(3, linkedLZ4)))},
+		{Name: "S2 sold as snappy", Ask: requests(write("menu", compressedBatch(2, func(b []byte) []byte { return s2.Encode(nil, b) })))},
+		{Name: "a codec that does not exist", Ask: requests(write("menu", compressedBatch(6, func(b []byte) []byte { return b })))},
+		{Name: "gzip that is none", Ask: requests(write("menu", compressedBatch(1, func(b []byte) []byte { return b })))},
 
-		{Name: "a batch larger than max.message.bytes", Given: topic("small", "max.message.bytes=1000"), Ask: asked(write("small", batchtest.Sized(1, 2000)))},
+		{Name: "a batch larger than max.message.bytes", Given: topic("small", "max.message.bytes=1000"), Ask: requests(write("small", batchtest.Sized(1, 2000)))},
 		{Name: "a batch larger than segment.bytes", Given: topic("narrow", "segment.bytes=1048576", "max.message.bytes=4194304"),
-			Ask: asked(write("narrow", batchtest.Sized(1, 2<<20)))},
+			Ask: requests(write("narrow", batchtest.Sized(1, 2<<20)))},
 
-		{Name: "records from a time that is too far ahead", Ask: asked(write("menu", batchtest.Spec{Records: []batchtest.Record{
+		{Name: "records from a time that is too far ahead", Ask: requests(write("menu", batchtest.Spec{Records: []batchtest.Record{
 			{Value: []byte("now")}, {Value: []byte("in 9999"), Timestamp: 253370764800000}, {Value: []byte("in 9999"), Timestamp: 253370764800000},
 		}}.Bytes()))},
 		{Name: "records from a time that is too long ago", Given: topic("recent", "message.timestamp.before.max.ms=1000"),
-			Ask: asked(write("recent", batchtest.Spec{Records: []batchtest.Record{{Value: []byte("in 1970"), Timestamp: 1000}, {Value: []byte("in 1970"), Timestamp: 2000}}}.Bytes()))},
+			Ask: requests(write("recent", batchtest.Spec{Records: []batchtest.Record{{Value: []byte("in 1970"), Timestamp: 1000}, {Value: []byte("in 1970"), Timestamp: 2000}}}.Bytes()))},
 		{Name: "records without a key in a compacted topic", Given: topic("compacted", "cleanup.policy=compact"),
-			Ask: asked(write("compacted", batchtest.Spec{Records: []batchtest.Record{keyed, {Value: []byte("v")}, {Value: []byte("v")}}}.Bytes()))},
+			Ask: requests(write("compacted", batchtest.Spec{Records: []batchtest.Record{keyed, {Value: []byte("v")}, {Value: []byte("v")}}}.Bytes()))},
 
-		{Name: "an idempotent producer that begins in the middle", Given: topic("numbered"), Ask: asked(write("numbered", numbered(100, 0, 5)))},
-		{Name: "an idempotent producer that leaves a gap", Given: asked(write("numbered", numbered(101, 0, 0))), Ask: asked(write("numbered", numbered(101, 0, 5)))},
-		{Name: "an idempotent producer that repeats itself", Ask: asked(write("numbered", numbered(101, 0, 0)))},
-		{Name: "an idempotent producer whose epoch is over", Given: asked(write("numbered", numbered(102, 3, 0))), Ask: asked(write("numbered", numbered(102, 2, 1)))},
-		{Name: "an idempotent producer that begins a new epoch in the middle", Ask: asked(write("numbered", numbered(102, 4, 5)))},
+		{Name: "an idempotent producer that begins in the middle", Given: topic("numbered"), Ask: requests(write("numbered", idempotentBatch(100, 0, 5)))},
+		{Name: "an idempotent producer that leaves a gap", Given: requests(write("numbered", idempotentBatch(101, 0, 0))), Ask: requests(write("numbered", idempotentBatch(101, 0, 5)))},
+		{Name: "an idempotent producer that repeats itself", Ask: requests(write("numbered", idempotentBatch(101, 0, 0)))},
+		{Name: "an idempotent producer whose epoch is over", Given: requests(write("numbered", idempotentBatch(102, 3, 0))), Ask: requests(write("numbered", idempotentBatch(102, 2, 1)))},
+		{Name: "an idempotent producer that begins a new epoch in the middle", Ask: requests(write("numbered", idempotentBatch(102, 4, 5)))},
 	}
 }
 
-// numbered returns a batch of an idempotent producer.
-func numbered(producer int64, epoch int16, sequence int32) []byte {
+// idempotentBatch returns a batch of an idempotent producer.
+func idempotentBatch(producer int64, epoch int16, sequence int32) []byte {
 	return batchtest.Spec{Producer: &batchtest.Producer{ID: producer, Epoch: epoch, Sequence: sequence}, Records: batchtest.Values("a")}.Bytes()
 }
 
@@ -77,8 +77,9 @@ func withAcks(acks int16, req *kmsg.ProduceRequest) *kmsg.ProduceRequest {
 	return req
 }
 
-// packed returns a batch whose records somebody else has compressed, and says that it was this codec.
-func packed(codec byte, compress func([]byte) []byte) []byte {
+// compressedBatch returns a batch whose records are transformed by compress and whose attributes name codec. The two
+// need not match.
+func compressedBatch(codec byte, compress func([]byte) []byte) []byte {
 	const attributes, records = 22, 61
 	b := batchtest.Sized(2, 2000)
 	b = append(b[:records:records], compress(b[records:])...)
@@ -86,14 +87,14 @@ func packed(codec byte, compress func([]byte) []byte) []byte {
 	return batchtest.Seal(b)
 }
 
-// linkedLZ4 returns an lz4 frame that says that its blocks are linked. It has one block, not compressed.
+// linkedLZ4 returns an lz4 frame with the flag for linked blocks. It has one uncompressed block.
 func linkedLZ4(b []byte) []byte {
 	frame := []byte{0x04, 0x22, 0x4d, 0x18, 0x40, 0x40, 0xc0}
 	frame = binary.LittleEndian.AppendUint32(frame, 1<<31|uint32(len(b)))
 	return append(append(frame, b...), 0, 0, 0, 0)
 }
 
-// message returns a message of the formats before batches.
+// message returns a message in format 0 or 1, which predate record batches.
 func message(format byte) []byte {
 	body := []byte{format, 0}
 	if format == 1 {

@@ -11,23 +11,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// hidden are the fields that are not compared: the clusters' names, and how errors are worded.
+// hidden lists the fields that are not compared, such as addresses, cluster ids and error messages.
 var hidden = []string{"Version", "UnknownTags", "Host", "Port", "ClusterID", "ErrorMessage", "Documentation"}
 
-// masked are the fields of which only is compared whether they are set. A number is not if it is -1.
+// masked lists the fields whose values are not compared, only whether they are set. The number -1 counts as not set.
 var masked = []string{"TopicID", "MemberID", "ProducerID", "StartTimestamp", "LastTimestamp", "ControllerID", "ThrottleMillis", "Dir", "TotalBytes", "UsableBytes"}
 
 // unordered are the lists whose items have neither a name nor an order. They are sorted as text.
 var unordered = []string{"Brokers", "Entries", "Entity", "Values", "ConfigResources", "CurrentVoters", "Nodes", "Groups"}
 
-// shown are the fields that are written even if they have their default.
-var shown = []string{"Partition", "RelativeOffset", "BaseOffset", "Offset", "HighWatermark", "ErrorCode", "ProducerEpoch", "FirstOffset", "CurrentTxnStartOffset"}
+// alwaysRendered lists the fields that are rendered even if they have their default value.
+var alwaysRendered = []string{"Partition", "RelativeOffset", "BaseOffset", "Offset", "HighWatermark", "ErrorCode", "ProducerEpoch", "FirstOffset", "CurrentTxnStartOffset"}
 
-// naming are the fields that are written beside an error. The others mean nothing then.
-var naming = []string{"ErrorCode", "Topic", "TopicID", "Partition", "Name", "Group", "Key", "MemberID", "InstanceID", "ResourceType", "ResourceName", "State", "User", "GroupID"}
+// renderedWithError lists the fields that are rendered in a structure with an error code. Its other fields are
+// meaningless then.
+var renderedWithError = []string{"ErrorCode", "Topic", "TopicID", "Partition", "Name", "Group", "Key", "MemberID", "InstanceID", "ResourceType", "ResourceName", "State", "User", "GroupID"}
 
-// rendered returns a response with a line for each structure in it. Most fields are left out if they
-// have their default, and what stands beside an error. Of the vague ones it says only that they are set.
+// rendered formats a response as text, with one line for each structure. It omits most fields that have their default
+// value or accompany an error. For the vague fields it shows only that they are set.
 func rendered(resp kmsg.Response, vague ...string) string {
 	var w strings.Builder
 	renderStruct(&w, reflect.ValueOf(resp).Elem(), "", "  ", vague)
@@ -35,8 +36,8 @@ func rendered(resp kmsg.Response, vague ...string) string {
 }
 
 func renderStruct(w *strings.Builder, v reflect.Value, name, indent string, vague []string) {
-	usual := reflect.New(v.Type())
-	usual.Interface().(interface{ Default() }).Default()
+	defaults := reflect.New(v.Type())
+	defaults.Interface().(interface{ Default() }).Default()
 	words, deeper := []string{}, indent+"  "
 	if name == "" {
 		deeper = indent
@@ -46,24 +47,24 @@ func renderStruct(w *strings.Builder, v reflect.Value, name, indent string, vagu
 	failed := code.IsValid() && !code.IsZero()
 	for i := range v.NumField() {
 		field, value := v.Type().Field(i).Name, v.Field(i)
-		isDefault := reflect.DeepEqual(value.Interface(), usual.Elem().Field(i).Interface())
+		isDefault := reflect.DeepEqual(value.Interface(), defaults.Elem().Field(i).Interface())
 		switch {
-		case slices.Contains(hidden, field), isDefault && !slices.Contains(shown, field):
+		case slices.Contains(hidden, field), isDefault && !slices.Contains(alwaysRendered, field):
 		case slices.Contains(vague, field):
 			words = append(words, field+"=...")
 		case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Struct:
 			below.WriteString(renderList(value, field, deeper, vague))
 		case value.Kind() == reflect.Struct:
 			renderStruct(&below, value, field, deeper, vague)
-		case failed && !slices.Contains(naming, field):
+		case failed && !slices.Contains(renderedWithError, field):
 		case strings.HasSuffix(field, "ErrorCode"):
 			words = append(words, errorName(int16(value.Int())))
-		case slices.Contains(masked, field) && word(value) != "-1", field == "LeaderID" && value.Kind() == reflect.String:
+		case slices.Contains(masked, field) && formatValue(value) != "-1", field == "LeaderID" && value.Kind() == reflect.String:
 			words = append(words, field+"=...")
-		case field == "ISR": // in the order in which they happened to join
+		case field == "ISR": // sorted, because the order depends on when each replica joined
 			words = append(words, fmt.Sprint("ISR=", slices.Sorted(slices.Values(value.Interface().([]int32)))))
 		default:
-			words = append(words, field+"="+word(value))
+			words = append(words, field+"="+formatValue(value))
 		}
 	}
 	if name != "" {
@@ -88,7 +89,7 @@ func renderList(v reflect.Value, name, indent string, vague []string) string {
 	return strings.Join(items, "")
 }
 
-func word(v reflect.Value) string {
+func formatValue(v reflect.Value) string {
 	if v.Kind() == reflect.Pointer {
 		if v.IsNil() {
 			return "null"
@@ -109,7 +110,7 @@ func word(v reflect.Value) string {
 	return fmt.Sprint(v.Interface())
 }
 
-// errorName returns a code as Kafka calls it.
+// errorName returns Kafka's name for an error code.
 func errorName(code int16) string {
 	if err := kerr.TypedErrorForCode(code); err != nil {
 		return err.Message
@@ -134,7 +135,7 @@ func key(v reflect.Value) string {
 			if f.CanInt() {
 				return fmt.Sprintf("%010d", f.Int())
 			}
-			return word(f)
+			return formatValue(f)
 		}
 	}
 	return ""

@@ -9,11 +9,11 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// thisMember stands for the id that the last JoinGroup was given.
+// thisMember is a placeholder for the member id in the last JoinGroup response.
 const thisMember = "(this member)"
 
-// signed puts a member's id into a request where it says thisMember.
-func signed(req kmsg.Request, member string) kmsg.Request {
+// withMemberID replaces the placeholder thisMember in a request with a member id.
+func withMemberID(req kmsg.Request, member string) kmsg.Request {
 	if f := reflect.ValueOf(req).Elem().FieldByName("MemberID"); f.IsValid() && f.String() == thisMember {
 		f.SetString(member)
 	}
@@ -64,7 +64,8 @@ func topic(name string, configs ...string) []kmsg.Request {
 	return []kmsg.Request{createTopics(placed(name, on{1}, configs...)), listOffsets(name, 0, -1)}
 }
 
-// on lists the replicas of a partition. Cases name them, since clusters choose at random.
+// on lists the replicas of a partition. The cases assign replicas explicitly, because a cluster would choose them at
+// random.
 type on = []int32
 
 func placed(name string, replicas on, configs ...string) kmsg.CreateTopicsRequestTopic {
@@ -75,7 +76,7 @@ func placed(name string, replicas on, configs ...string) kmsg.CreateTopicsReques
 
 // filled creates a topic with one partition that has two committed records.
 func filled(name string, replicas on, configs ...string) []kmsg.Request {
-	return asked(createTopics(placed(name, replicas, configs...)), to(replicas[0], write(name, batchtest.NewBatch("a", "b"))))
+	return requests(createTopics(placed(name, replicas, configs...)), to(replicas[0], write(name, batchtest.NewBatch("a", "b"))))
 }
 
 // pair splits name=value; without a value it is null.
@@ -100,7 +101,7 @@ func newTopic(name string, partitions int32, replicas int16, configs ...string) 
 
 func createTopics(topics ...kmsg.CreateTopicsRequestTopic) *kmsg.CreateTopicsRequest {
 	req := kmsg.NewPtrCreateTopicsRequest()
-	req.Version, req.Topics, req.TimeoutMillis = 4, topics, 10_000 // later ones list all configs of the topic
+	req.Version, req.Topics, req.TimeoutMillis = 4, topics, 10_000 // later versions list all configs of the topic
 	return req
 }
 
@@ -168,7 +169,8 @@ func findCoordinator(kind int8, keys ...string) *kmsg.FindCoordinatorRequest {
 	return req
 }
 
-// join joins with a protocol that members may give any bytes to.
+// join returns a JoinGroup request for the range protocol with placeholder metadata. If with is not nil, it modifies the
+// request.
 func join(group, member string, with func(*kmsg.JoinGroupRequest)) *kmsg.JoinGroupRequest {
 	req := kmsg.NewPtrJoinGroupRequest()
 	req.Version, req.Group, req.MemberID, req.ProtocolType = 5, group, member, "consumer"

@@ -7,12 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// barrierTopic has a config that counts the barriers.
+// barrierTopic is the topic whose retention.bytes config is set to the number of each barrier.
 const barrierTopic = "barrier"
 
-// settle waits for what req causes after its answer, which would race with the next request: the
-// markers of a transaction, or a change on its way to the brokers.
-func (a *asker) settle(ctx context.Context, req kmsg.Request) error {
+// settle waits for the effects of req that follow its response and would race with the next request: the markers of a
+// transaction, or the propagation of a metadata change to the brokers.
+func (a *runner) settle(ctx context.Context, req kmsg.Request) error {
 	switch kmsg.Key(req.Key()) {
 	case kmsg.EndTxn, kmsg.InitProducerID:
 		return a.repeat(ctx, listTransactions(".*", "PrepareCommit", "PrepareAbort"), func(resp kmsg.Response) bool {
@@ -28,7 +28,8 @@ func (a *asker) settle(ctx context.Context, req kmsg.Request) error {
 	default:
 		return nil
 	}
-	// Kafka's brokers show a change before they act on it, but act before they show the next one.
+	// Two barriers are needed, because a Kafka broker reports a change before it acts on it, but acts on it before it
+	// reports the next one.
 	if err := a.barrier(ctx); err != nil {
 		return err
 	}
@@ -36,7 +37,7 @@ func (a *asker) settle(ctx context.Context, req kmsg.Request) error {
 }
 
 // barrier writes to the metadata log and waits until every broker has read that far.
-func (a *asker) barrier(ctx context.Context) error {
+func (a *runner) barrier(ctx context.Context) error {
 	a.barriers++
 	count := strconv.Itoa(a.barriers)
 	if err := a.prepare(ctx, alter(change(onTopic, barrierTopic, "retention.bytes="+count))); err != nil {

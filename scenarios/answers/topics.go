@@ -9,37 +9,37 @@ import (
 func topics() []Case {
 	long := strings.Repeat("x", 250)
 	return []Case{
-		{Name: "Metadata of an unknown topic, which creates it", Ask: asked(askMetadata(true, "made"))},
-		{Name: "Metadata of an unknown topic, which may not create it", Ask: asked(askMetadata(false, "unmade"))},
-		{Name: "Metadata of names that no topic can have", Ask: asked(askMetadata(true, "", "..", "a/b", long))},
-		{Name: "Metadata of an unknown topic id", Ask: asked(byID())},
-		{Name: "Metadata of no topics", Ask: asked(askMetadata(true))},
+		{Name: "Metadata of an unknown topic, which creates it", Ask: requests(askMetadata(true, "made"))},
+		{Name: "Metadata of an unknown topic, which may not create it", Ask: requests(askMetadata(false, "unmade"))},
+		{Name: "Metadata of names that no topic can have", Ask: requests(askMetadata(true, "", "..", "a/b", long))},
+		{Name: "Metadata of an unknown topic id", Ask: requests(byID())},
+		{Name: "Metadata of no topics", Ask: requests(askMetadata(true))},
 
-		{Name: "CreateTopics", Ask: asked(version(7, createTopics(newTopic("sized", 3, 1, "retention.ms=1000"))))},
-		{Name: "CreateTopics with defaults for both numbers", Ask: asked(createTopics(newTopic("unsized", -1, -1)))},
-		{Name: "CreateTopics of a topic that exists", Ask: asked(createTopics(newTopic("sized", 3, 1)))},
-		{Name: "CreateTopics of the same topic twice", Ask: asked(createTopics(newTopic("twice", 1, 1), newTopic("twice", 1, 1)))},
-		{Name: "CreateTopics with a name that differs in a dot", Given: topic("one.name"), Ask: asked(createTopics(newTopic("one_name", 1, 1)))},
-		{Name: "CreateTopics with names that no topic can have", Ask: asked(createTopics(newTopic("", 1, 1), newTopic("..", 1, 1), newTopic("a/b", 1, 1), newTopic(long, 1, 1)))},
-		{Name: "CreateTopics with numbers that make no sense", Ask: asked(
+		{Name: "CreateTopics", Ask: requests(version(7, createTopics(newTopic("sized", 3, 1, "retention.ms=1000"))))},
+		{Name: "CreateTopics with defaults for both numbers", Ask: requests(createTopics(newTopic("unsized", -1, -1)))},
+		{Name: "CreateTopics of a topic that exists", Ask: requests(createTopics(newTopic("sized", 3, 1)))},
+		{Name: "CreateTopics of the same topic twice", Ask: requests(createTopics(newTopic("twice", 1, 1), newTopic("twice", 1, 1)))},
+		{Name: "CreateTopics with a name that differs in a dot", Given: topic("one.name"), Ask: requests(createTopics(newTopic("one_name", 1, 1)))},
+		{Name: "CreateTopics with names that no topic can have", Ask: requests(createTopics(newTopic("", 1, 1), newTopic("..", 1, 1), newTopic("a/b", 1, 1), newTopic(long, 1, 1)))},
+		{Name: "CreateTopics with numbers that make no sense", Ask: requests(
 			createTopics(newTopic("bad0", 0, 1), newTopic("bad1", -2, 1), newTopic("bad2", 1, 0), newTopic("bad3", 1, -2), newTopic("bad4", 1, 4)))},
-		{Name: "CreateTopics with configs that make no sense", Ask: asked(
+		{Name: "CreateTopics with configs that make no sense", Ask: requests(
 			createTopics(newTopic("bad5", 1, 1, "no.such.config=1"), newTopic("bad6", 1, 1, "retention.ms=soon"), newTopic("bad7", 1, 1, "cleanup.policy=burn"),
 				newTopic("bad8", 1, 1, "retention.ms"), newTopic("bad9", 1, 1, "min.insync.replicas=0")))},
-		{Name: "CreateTopics, to be checked only", Ask: asked(onlyChecked(createTopics(newTopic("checked", 1, 1))), askMetadata(false, "checked"))},
+		{Name: "CreateTopics, to be checked only", Ask: requests(onlyChecked(createTopics(newTopic("checked", 1, 1))), askMetadata(false, "checked"))},
 
-		{Name: "DeleteTopics of an unknown topic", Ask: asked(deleteTopics("nothing"))},
-		{Name: "DeleteTopics of the same topic twice", Given: topic("burnt"), Ask: asked(deleteTopics("burnt", "burnt"))},
-		{Name: "DeleteTopics of names that no topic can have", Ask: asked(deleteTopics("", ".."))},
+		{Name: "DeleteTopics of an unknown topic", Ask: requests(deleteTopics("nothing"))},
+		{Name: "DeleteTopics of the same topic twice", Given: topic("burnt"), Ask: requests(deleteTopics("burnt", "burnt"))},
+		{Name: "DeleteTopics of names that no topic can have", Ask: requests(deleteTopics("", ".."))},
 
 		{Name: "DescribeConfigs of a topic", Given: topic("described", "retention.ms=1000"),
-			Ask: asked(describe(kmsg.ConfigResourceTypeTopic, "described", "cleanup.policy", "max.message.bytes", "compression.type", "segment.bytes", "min.cleanable.dirty.ratio"))},
-		{Name: "DescribeConfigs of a config that the topic has", Ask: asked(describe(kmsg.ConfigResourceTypeTopic, "described", "retention.ms"))},
-		{Name: "DescribeConfigs of min.insync.replicas", Ask: asked(describe(kmsg.ConfigResourceTypeTopic, "described", "min.insync.replicas"))},
-		{Name: "DescribeConfigs of a config that does not exist", Ask: asked(describe(kmsg.ConfigResourceTypeTopic, "described", "no.such.config"))},
-		{Name: "DescribeConfigs of an unknown topic", Ask: asked(describe(kmsg.ConfigResourceTypeTopic, "nothing"))},
-		{Name: "DescribeConfigs of a broker that does not exist", Ask: asked(describe(kmsg.ConfigResourceTypeBroker, "7"))},
-		{Name: "DescribeConfigs of a broker without a number", Ask: asked(describe(kmsg.ConfigResourceTypeBroker, "one"))},
+			Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "cleanup.policy", "max.message.bytes", "compression.type", "segment.bytes", "min.cleanable.dirty.ratio"))},
+		{Name: "DescribeConfigs of a config that the topic has", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "retention.ms"))},
+		{Name: "DescribeConfigs of min.insync.replicas", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "min.insync.replicas"))},
+		{Name: "DescribeConfigs of a config that does not exist", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "no.such.config"))},
+		{Name: "DescribeConfigs of an unknown topic", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "nothing"))},
+		{Name: "DescribeConfigs of a broker that does not exist", Ask: requests(describe(kmsg.ConfigResourceTypeBroker, "7"))},
+		{Name: "DescribeConfigs of a broker without a number", Ask: requests(describe(kmsg.ConfigResourceTypeBroker, "one"))},
 	}
 }
 
@@ -48,7 +48,7 @@ func onlyChecked(req *kmsg.CreateTopicsRequest) *kmsg.CreateTopicsRequest {
 	return req
 }
 
-// someID is the id of no topic.
+// someID is a topic id that no topic has.
 var someID = [16]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}
 
 func byID() *kmsg.MetadataRequest {

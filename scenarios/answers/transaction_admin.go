@@ -7,50 +7,50 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionAdmin are the cases about what kafka-transactions and kafka-features send.
-func transactionAdmin() []Case { return slices.Concat(listing(), marking(), features()) }
+// transactionAdmin returns the cases for the requests that the tools kafka-transactions and kafka-features send.
+func transactionAdmin() []Case { return slices.Concat(listingCases(), markerCases(), features()) }
 
-func listing() []Case {
-	const idle, open transactor = "listed-idle", "listed-open"
+func listingCases() []Case {
+	const idle, open transactionalID = "listed-idle", "listed-open"
 	const both = "listed-.*"
 	ofProducer, forAnHour := listTransactions(both), listTransactions(string(open))
 	ofProducer.ProducerIDFilters, forAnHour.DurationFilterMillis = []int64{thisProducer}, 3_600_000
 	return []Case{
-		{Name: "ListTransactions", Given: idle.starts(open.starts(open.write(tv2, 0, 0))...), Ask: asked(listTransactions(both))},
-		{Name: "ListTransactions by state", Ask: asked(listTransactions(both, "Ongoing"), listTransactions(both, "Dead", "PrepareEpochFence"))},
-		{Name: "ListTransactions by a state that does not exist", Ask: asked(listTransactions(both, "ongoing"), listTransactions(both, "Empty", "Asleep"))},
-		{Name: "ListTransactions by producer id", Ask: asked(ofProducer)},
-		{Name: "ListTransactions by duration", Ask: asked(forAnHour)},
-		{Name: "ListTransactions by a pattern that matches a part", Ask: asked(listTransactions("listed"))},
-		{Name: "ListTransactions by a pattern that is none", Ask: asked(listTransactions("("))},
-		{Name: "DescribeTransactions of an id that nobody knows, and of an empty one", Given: asked(open.abort(tv2, 0)), Ask: asked(unknown.describe(), transactor("").describe())},
-		{Name: "DescribeProducers where there are none", Ask: asked(idle.producers())},
-		{Name: "DescribeProducers of what does not exist", Ask: asked(describeProducers("nothing", 0), describeProducers(string(idle), 7))},
-		{Name: "DescribeProducers of a name that no topic can have", Ask: asked(describeProducers("no/thing", 0))},
-		{Name: "DescribeProducers of an idempotent producer", Given: asked(write(string(idle), numbered(otherProducer, 3, 0))), Ask: asked(idle.producers())},
+		{Name: "ListTransactions", Given: idle.starts(open.starts(open.write(tv2, 0, 0))...), Ask: requests(listTransactions(both))},
+		{Name: "ListTransactions by state", Ask: requests(listTransactions(both, "Ongoing"), listTransactions(both, "Dead", "PrepareEpochFence"))},
+		{Name: "ListTransactions by a state that does not exist", Ask: requests(listTransactions(both, "ongoing"), listTransactions(both, "Empty", "Asleep"))},
+		{Name: "ListTransactions by producer id", Ask: requests(ofProducer)},
+		{Name: "ListTransactions by duration", Ask: requests(forAnHour)},
+		{Name: "ListTransactions by a pattern that matches a part", Ask: requests(listTransactions("listed"))},
+		{Name: "ListTransactions by a pattern that is none", Ask: requests(listTransactions("("))},
+		{Name: "DescribeTransactions of an id that nobody knows, and of an empty one", Given: requests(open.abort(tv2, 0)), Ask: requests(unknown.describe(), transactionalID("").describe())},
+		{Name: "DescribeProducers where there are none", Ask: requests(idle.producers())},
+		{Name: "DescribeProducers of what does not exist", Ask: requests(describeProducers("nothing", 0), describeProducers(string(idle), 7))},
+		{Name: "DescribeProducers of a name that no topic can have", Ask: requests(describeProducers("no/thing", 0))},
+		{Name: "DescribeProducers of an idempotent producer", Given: requests(write(string(idle), idempotentBatch(otherProducer, 3, 0))), Ask: requests(idle.producers())},
 	}
 }
 
-func marking() []Case {
-	const x transactor = "marked"
-	abort := func(topic transactor, epoch int16, coordinatorEpoch int32) kmsg.Request {
+func markerCases() []Case {
+	const x transactionalID = "marked"
+	abort := func(topic transactionalID, epoch int16, coordinatorEpoch int32) kmsg.Request {
 		return &kmsg.WriteTxnMarkersRequest{Version: 1, Markers: []kmsg.WriteTxnMarkersRequestMarker{{
 			ProducerID: thisProducer, ProducerEpoch: epoch, CoordinatorEpoch: coordinatorEpoch,
 			Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: string(topic), Partitions: []int32{0}}},
 		}}}
 	}
 	return []Case{
-		{Name: "WriteTxnMarkers with an old epoch", Given: x.starts(x.init(), x.write(tv2, 1, 0)), Ask: asked(abort(x, 0, 0))},
-		{Name: "WriteTxnMarkers to a topic that does not exist", Ask: asked(abort("nothing", 1, 0))},
-		{Name: "WriteTxnMarkers aborts a transaction", Ask: asked(abort(x, 1, 0), x.producers(), readCommitted(x, 0))},
-		{Name: "WriteTxnMarkers of a later coordinator, and of an earlier one", Given: asked(x.abort(tv2, 1)), Ask: asked(abort(x, 2, 5), abort(x, 2, 4), x.producers())},
+		{Name: "WriteTxnMarkers with an old epoch", Given: x.starts(x.init(), x.write(tv2, 1, 0)), Ask: requests(abort(x, 0, 0))},
+		{Name: "WriteTxnMarkers to a topic that does not exist", Ask: requests(abort("nothing", 1, 0))},
+		{Name: "WriteTxnMarkers aborts a transaction", Ask: requests(abort(x, 1, 0), x.producers(), readCommitted(x, 0))},
+		{Name: "WriteTxnMarkers of a later coordinator, and of an earlier one", Given: requests(x.abort(tv2, 1)), Ask: requests(abort(x, 2, 5), abort(x, 2, 4), x.producers())},
 	}
 }
 
 func features() []Case {
 	const name = "transaction.version"
 	const up, down = 1, 2
-	const x, slow transactor = "level-1", "slow-level-1"
+	const x, slow transactionalID = "level-1", "slow-level-1"
 	update := func(feature string, level int16, way int8) *kmsg.UpdateFeaturesRequest {
 		return &kmsg.UpdateFeaturesRequest{Version: 2, TimeoutMillis: 10_000,
 			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level, UpgradeType: way}}}
@@ -61,25 +61,25 @@ func features() []Case {
 	checked := update(name, 0, down)
 	checked.ValidateOnly = true
 	return []Case{
-		{Name: "UpdateFeatures to the level that there is", Given: asked(finalized(2)), Ask: asked(update(name, 2, up), version(1, update(name, 2, up)))},
-		{Name: "UpdateFeatures to levels that do not exist", Ask: asked(update(name, 9, up), version(1, update(name, 9, up)), update(name, -1, down))},
-		{Name: "UpdateFeatures of a feature that does not exist", Ask: asked(update("no.such.version", 1, up))},
-		{Name: "UpdateFeatures of an unknown type", Ask: asked(update(name, 2, 7))},
-		{Name: "UpdateFeatures, to be checked only", Ask: asked(checked)},
-		{Name: "UpdateFeatures up to a lower level", Ask: asked(update(name, 1, up), version(0, update(name, 1, up)))},
-		{Name: "UpdateFeatures down", Ask: asked(update(name, 1, down))},
+		{Name: "UpdateFeatures to the level that there is", Given: requests(finalized(2)), Ask: requests(update(name, 2, up), version(1, update(name, 2, up)))},
+		{Name: "UpdateFeatures to levels that do not exist", Ask: requests(update(name, 9, up), version(1, update(name, 9, up)), update(name, -1, down))},
+		{Name: "UpdateFeatures of a feature that does not exist", Ask: requests(update("no.such.version", 1, up))},
+		{Name: "UpdateFeatures of an unknown type", Ask: requests(update(name, 2, 7))},
+		{Name: "UpdateFeatures, to be checked only", Ask: requests(checked)},
+		{Name: "UpdateFeatures up to a lower level", Ask: requests(update(name, 1, up), version(0, update(name, 1, up)))},
+		{Name: "UpdateFeatures down", Ask: requests(update(name, 1, down))},
 		{Name: "level 1: a second instance aborts the transaction of the first", Given: x.starts(finalized(1), x.add(0), x.write(tv1, 0, 0)),
-			Ask: asked(x.init(), x.describe(), x.init(), x.producers(), x.commit(tv1, 0))},
-		{Name: "level 1: requests of TV2", Ask: asked(x.write(tv2, 2, 0), x.commit(tv2, 2))},
+			Ask: requests(x.init(), x.describe(), x.init(), x.producers(), x.commit(tv1, 0))},
+		{Name: "level 1: requests of TV2", Ask: requests(x.write(tv2, 2, 0), x.commit(tv2, 2))},
 		{Name: "level 1: after the timeout", Given: slow.starts(slow.initWithTimeout(1), slow.add(1), awaited{slow.describe(), "CompleteAbort"}),
-			Ask: asked(slow.describe(), slow.write(tv1, 1, 0), slow.abort(tv1, 1))},
-		{Name: "level 1: InitProducerID with its epoch, after the timeout", Ask: asked(slow.initAs(thisProducer, 1))},
-		{Name: "UpdateFeatures down to a higher level", Ask: asked(update(name, 2, down))},
-		{Name: "UpdateFeatures up", Ask: asked(update(name, 2, up))},
+			Ask: requests(slow.describe(), slow.write(tv1, 1, 0), slow.abort(tv1, 1))},
+		{Name: "level 1: InitProducerID with its epoch, after the timeout", Ask: requests(slow.initAs(thisProducer, 1))},
+		{Name: "UpdateFeatures down to a higher level", Ask: requests(update(name, 2, down))},
+		{Name: "UpdateFeatures up", Ask: requests(update(name, 2, up))},
 	}
 }
 
-// listTransactions lists the ids that match a pattern, in any state if none is named.
+// listTransactions lists the transactional ids that match a pattern. Without states, it lists ids in any state.
 func listTransactions(pattern string, states ...string) *kmsg.ListTransactionsRequest {
 	req := kmsg.NewPtrListTransactionsRequest()
 	req.Version, req.TransactionalIDPattern, req.StateFilters = 2, &pattern, states

@@ -73,10 +73,10 @@ var compacting = []brokersim.Option{
 	brokersim.Topic("orders", 1, 3, "min.insync.replicas=2", "cleanup.policy=compact", "segment.bytes=1500", "flush.messages=1", "delete.retention.ms=5000"),
 }
 
-// The newest acknowledged value of every key outlives leaders, restarts, power
-// losses and disks, on every replica, while each replica compacts its log by itself.
+// The newest acknowledged value of every key survives leader changes, restarts, power losses and wiped disks on every
+// replica, while each replica compacts its log independently.
 func TestTheNewestValueOfEachKeySurvives(t *testing.T) {
-	for name, misfortune := range map[string]func(t *testing.T, b *brokersim.Broker){
+	for name, fault := range map[string]func(t *testing.T, b *brokersim.Broker){
 		"kill":  func(t *testing.T, b *brokersim.Broker) { require.NoError(t, b.Kill()) },
 		"stop":  func(t *testing.T, b *brokersim.Broker) { require.NoError(t, b.Stop()) },
 		"power": func(t *testing.T, b *brokersim.Broker) { require.NoError(t, b.PowerOff()) },
@@ -89,10 +89,10 @@ func TestTheNewestValueOfEachKeySurvives(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
 				c := brokertest.Start(t, compacting...)
 				u := startUpdates(t, c, 5)
-				for range 4 { // each time whichever broker leads
+				for range 4 { // the fault always hits the current leader
 					time.Sleep(2 * time.Second)
 					old := c.Leader("orders", 0)
-					misfortune(t, old)
+					fault(t, old)
 					c.Must(brokersim.NewLeader("orders", 0, old.ID()))
 					time.Sleep(time.Second)
 					c.CheckInvariants()
@@ -119,7 +119,7 @@ func TestTheNewestValueOfEachKeySurvives(t *testing.T) {
 }
 
 // A deleted key finally disappears from every replica, and so does its tombstone.
-func TestDeletedKeysGo(t *testing.T) {
+func TestDeletedKeysAreRemoved(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, compacting...)
 		p := clustertest.Producer(t, c)
@@ -143,7 +143,7 @@ func TestDeletedKeysGo(t *testing.T) {
 			}
 			return n
 		}
-		require.Equal(t, 1, tombstones(), "for whoever reads now")
+		require.Equal(t, 1, tombstones(), "a consumer still sees the tombstone")
 		time.Sleep(10 * time.Second)
 		fill()
 		for range 3 {
@@ -186,8 +186,8 @@ func TestCompactedLogsOutliveTheirBrokers(t *testing.T) {
 	})
 }
 
-// A topic that is no longer compacted still has gaps in its log. A replica that begins anew copies
-// them, and the others need not be equal.
+// The log of a topic that is no longer compacted still has gaps. A wiped replica copies those gaps, and the replicas'
+// logs need not be identical.
 func TestCompactionIsSwitchedOff(t *testing.T) {
 	dir := t.TempDir()
 	orders := brokersim.Topic("orders", 1, 3, "segment.bytes=1500")

@@ -83,7 +83,7 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 		time.Sleep(6 * time.Minute)
 		require.Equal(t, 2, segments(t, c), "the segments that begin at 6 and at 8")
 
-		// Everything is deleted: the last segment stays until records come and go.
+		// When all records are deleted, the last segment remains until further records are written and deleted.
 		low, err := deleteBefore(t.Context(), p, -1, time.Second)
 		require.NoError(t, err)
 		require.EqualValues(t, 10, low)
@@ -102,9 +102,9 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 	})
 }
 
-// A dead broker does not delay an answer. A new replica begins at the leader's
-// log start offset, which lies within a batch here.
-func TestDeleteRecordsDoesNotWaitForTheDead(t *testing.T) {
+// A dead broker does not delay the response. A new replica begins at the leader's log start offset, which lies within a
+// batch here.
+func TestDeleteRecords_DoesNotWaitForDeadBroker(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, clustertest.Orders())
 		p := clustertest.Producer(t, c, kgo.ProducerLinger(10*time.Millisecond))
@@ -134,8 +134,8 @@ func TestDeleteRecordsDoesNotWaitForTheDead(t *testing.T) {
 	})
 }
 
-// A leader waits for a silent replica until the replica's session or the client's timeout ends.
-func TestDeleteRecordsWaitsForTheSilent(t *testing.T) {
+// The leader waits for a paused replica until that broker's session or the request times out.
+func TestDeleteRecords_WaitsForPausedReplica(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.KafkaTimings(), clustertest.Orders())
 		silent := c.Followers("orders", 0)[1]
@@ -149,7 +149,7 @@ func TestDeleteRecordsWaitsForTheSilent(t *testing.T) {
 		_, err = deleteBefore(t.Context(), p, 2, 2*time.Second)
 		require.ErrorIs(t, err, kerr.RequestTimedOut)
 		require.InDelta(t, 2, time.Since(began).Seconds(), 0.5)
-		require.EqualValues(t, 2, earliest(t, p), "deleted all the same, on the leader")
+		require.EqualValues(t, 2, earliest(t, p), "the leader has deleted the records despite the timeout")
 		low, err := deleteBefore(t.Context(), p, 2, time.Minute)
 		require.NoError(t, err)
 		require.EqualValues(t, 2, low)
@@ -162,7 +162,7 @@ func TestDeleteRecordsWaitsForTheSilent(t *testing.T) {
 	})
 }
 
-// A leader that dies while a client waits answers nobody, and the client asks the next leader.
+// If the leader dies while a DeleteRecords request waits, the client retries at the next leader.
 func TestDeleteRecordsAcrossAFailover(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, clustertest.Orders())
@@ -181,7 +181,7 @@ func TestDeleteRecordsAcrossAFailover(t *testing.T) {
 		require.Empty(t, answered)
 		require.NoError(t, leader.Kill())
 		c.Heal()
-		<-answered // deleted or not: either answer is right
+		<-answered // the deletion may succeed or fail
 		c.Must(brokersim.NewLeader("orders", 0, leader.ID()))
 		time.Sleep(100 * time.Millisecond) // every broker knows the new leader by then
 		low, err := deleteBefore(t.Context(), clustertest.Client(t, c), 2, 20*time.Second)
@@ -194,7 +194,7 @@ func TestDeleteRecordsAcrossAFailover(t *testing.T) {
 	})
 }
 
-// Whatever ends all brokers, records that a broker reported as deleted stay deleted.
+// Records that a broker reported as deleted stay deleted after all brokers are killed, stopped or powered off.
 func TestDeletedRecordsDoNotComeBack(t *testing.T) {
 	ends := map[string]func(b *brokersim.Broker) error{
 		"kill": (*brokersim.Broker).Kill, "power": (*brokersim.Broker).PowerOff, "stop": (*brokersim.Broker).Stop,
@@ -228,15 +228,15 @@ func TestDeletedRecordsDoNotComeBack(t *testing.T) {
 
 // Random faults happen while a client keeps deleting records. The partition
 // never starts below an offset that a broker reported.
-func TestDeletionsInAStorm(t *testing.T) {
+func TestDeleteRecords_UnderRandomFaults(t *testing.T) {
 	for seed := range testmain.Amount[uint64](1, 4) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			brokertest.Virtual(t, func(t *testing.T) { deletionStorm(t, seed) })
+			brokertest.Virtual(t, func(t *testing.T) { deleteUnderRandomFaults(t, seed) })
 		})
 	}
 }
 
-func deletionStorm(t *testing.T, seed uint64) {
+func deleteUnderRandomFaults(t *testing.T, seed uint64) {
 	c := brokertest.Start(t, brokersim.Seed(seed), clustertest.Orders("flush.messages=1", "segment.bytes=1024"))
 	rng := rand.New(rand.NewPCG(seed, 7))
 	p := clustertest.Producer(t, c)
@@ -286,7 +286,7 @@ func deletionStorm(t *testing.T, seed uint64) {
 	require.Empty(t, clustertest.UncleanElections(t, c))
 }
 
-// The same on a real disk, and across an orderly stop of the whole cluster.
+// Deleted records stay deleted in a data directory, across clean shutdowns of the whole cluster.
 func TestADirectoryRemembersWhatIsDeleted(t *testing.T) {
 	dir := t.TempDir()
 	for round := range int64(3) {

@@ -1,5 +1,5 @@
-// Package cleanup tests how records leave a partition, by compaction and by DeleteRecords, while
-// brokers come and go: what has to stay stays, and what is gone does not come back.
+// Package cleanup tests compaction and DeleteRecords while brokers fail and restart. Records that must be kept survive,
+// and deleted records do not reappear.
 //
 // Start reading at compaction_test.go.
 package cleanup

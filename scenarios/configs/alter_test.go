@@ -18,17 +18,17 @@ import (
 )
 
 // An operator changes configs one by one, and sees at each step where their values come from.
-func TestConfigsAreLaidOverEachOther(t *testing.T) {
+func TestConfigPrecedence(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3), brokersim.BrokerConfig("log.retention.ms=4000000"))
 		admin := kadm.NewClient(clustertest.Client(t, c))
 		value := func(n string) *string { return &n }
 		onTopic := func(changes ...kadm.AlterConfig) error {
-			return altered(admin.AlterTopicConfigs(t.Context(), changes, "orders"))
+			return alterError(admin.AlterTopicConfigs(t.Context(), changes, "orders"))
 		}
 		requireRetention := func(want string, source kmsg.ConfigSource) {
 			t.Helper()
-			c.Must(clustertest.EverybodyKnows) // the broker that is asked may not be the one that was told
+			c.Must(clustertest.EverybodyKnows) // another broker than the one that handled the change may describe it
 			described, err := admin.DescribeTopicConfigs(t.Context(), "orders")
 			require.NoError(t, err)
 			for _, config := range described[0].Configs {
@@ -39,7 +39,7 @@ func TestConfigsAreLaidOverEachOther(t *testing.T) {
 			}
 		}
 		requireRetention("4000000", kmsg.ConfigSourceStaticBrokerConfig)
-		require.NoError(t, altered(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: "log.retention.ms", Value: value("3000000")}})))
+		require.NoError(t, alterError(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: "log.retention.ms", Value: value("3000000")}})))
 		requireRetention("3000000", kmsg.ConfigSourceDynamicDefaultBrokerConfig)
 		require.NoError(t, onTopic(kadm.AlterConfig{Name: "retention.ms", Value: value("1000000")}))
 		requireRetention("1000000", kmsg.ConfigSourceDynamicTopicConfig)
@@ -50,13 +50,13 @@ func TestConfigsAreLaidOverEachOther(t *testing.T) {
 
 		require.NoError(t, onTopic(kadm.AlterConfig{Op: kadm.DeleteConfig, Name: "retention.ms"}))
 		requireRetention("3000000", kmsg.ConfigSourceDynamicDefaultBrokerConfig)
-		require.NoError(t, altered(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: "log.retention.ms"}})))
+		require.NoError(t, alterError(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: "log.retention.ms"}})))
 		requireRetention("4000000", kmsg.ConfigSourceStaticBrokerConfig)
 	})
 }
 
-// One wrong item fails alone, with its reason, and what is only validated changes nothing.
-func TestChangesThatAreRefused(t *testing.T) {
+// An invalid resource fails with an error message and does not affect the others. ValidateOnly changes nothing.
+func TestInvalidConfigChangesAreRejected(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3), brokersim.Topic("bills", 1, 3))
 		cl := clustertest.Client(t, c)
@@ -110,13 +110,13 @@ func TestChangesThatAreRefused(t *testing.T) {
 	})
 }
 
-// The older request replaces whatever is set.
+// AlterConfigs, unlike IncrementalAlterConfigs, replaces all dynamic configs of the resource.
 func TestAlterConfigsReplaces(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "retention.ms=1000000", "segment.ms=2000000"))
 		cl := clustertest.Client(t, c)
 		value := "3000000"
-		require.NoError(t, altered(kadm.NewClient(cl).AlterTopicConfigsState(t.Context(), []kadm.AlterConfig{{Name: "segment.ms", Value: &value}}, "orders")))
+		require.NoError(t, alterError(kadm.NewClient(cl).AlterTopicConfigsState(t.Context(), []kadm.AlterConfig{{Name: "segment.ms", Value: &value}}, "orders")))
 		c.Must(clustertest.EverybodyKnows)
 		described, err := kadm.NewClient(cl).DescribeTopicConfigs(t.Context(), "orders")
 		require.NoError(t, err)
@@ -130,7 +130,7 @@ func TestAlterConfigsReplaces(t *testing.T) {
 	})
 }
 
-// A raised minimum holds back the next record, and a lowered one lets it pass, without a restart.
+// Raising min.insync.replicas rejects the next record, and lowering it accepts the next one, without a restart.
 func TestMinISRWhileOrdersFlow(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
@@ -142,7 +142,7 @@ func TestMinISRWhileOrdersFlow(t *testing.T) {
 			min  string
 			fits bool
 		}{{"2", true}, {"3", false}, {"1", true}}, testmain.Amount(1, 300)) {
-			require.NoError(t, altered(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "min.insync.replicas", Value: &step.min}}, "orders")))
+			require.NoError(t, alterError(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "min.insync.replicas", Value: &step.min}}, "orders")))
 			c.Must(clustertest.EverybodyKnows)
 			err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("x")}).FirstErr()
 			require.Equal(t, step.fits, err == nil, "%s: %v", step.min, err)

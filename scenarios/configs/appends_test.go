@@ -15,27 +15,27 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// effectsOnAppends are effects on a record that is written.
+// effectsOnAppends covers the configs that affect how records are appended.
 var effectsOnAppends = []effect{
 	{
 		config: "compression.type", value: "gzip", without: "none", with: "gzip",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			require.NoError(t, write(t, c, kgo.StringRecord(strings.Repeat("x", 100))))
 			return []string{"none", "gzip"}[read(t, c, 1)[0].Attrs.CompressionType()]
 		},
 	},
 	{
 		config: "max.message.bytes", value: "1000", without: [2]string{}, with: [2]string{"", "MESSAGE_TOO_LARGE"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			return [2]string{
-				refusal(write(t, c, kgo.StringRecord(strings.Repeat("x", 900)))),
-				refusal(write(t, c, kgo.StringRecord(strings.Repeat("x", 1000)))),
+				errorName(write(t, c, kgo.StringRecord(strings.Repeat("x", 900)))),
+				errorName(write(t, c, kgo.StringRecord(strings.Repeat("x", 1000)))),
 			}
 		},
 	},
 	{
 		config: "message.timestamp.type", value: "LogAppendTime", without: "as sent", with: "the leader's",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			sent := time.Now().Add(-time.Hour).Truncate(time.Millisecond)
 			require.NoError(t, write(t, c, &kgo.Record{Value: []byte("x"), Timestamp: sent}))
 			r := read(t, c, 1)[0]
@@ -51,19 +51,19 @@ var effectsOnAppends = []effect{
 	},
 	{
 		config: "message.timestamp.before.max.ms", value: "60000", without: [2]string{}, with: [2]string{"", "INVALID_TIMESTAMP"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			return [2]string{writeFrom(t, c, -59*time.Second), writeFrom(t, c, -61*time.Second)}
 		},
 	},
 	{
 		config: "message.timestamp.after.max.ms", value: "60000", without: [2]string{}, with: [2]string{"", "INVALID_TIMESTAMP"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			return [2]string{writeFrom(t, c, 59*time.Second), writeFrom(t, c, 61*time.Second)}
 		},
 	},
 	{
 		config: "flush.messages", value: "1", without: "before the disk has it", with: "when the disk has it",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			require.NoError(t, write(t, c, kgo.StringRecord("the first also makes files")))
 			c.Broker(1).Disk().Slow(0, time.Second)
 			began := time.Now()
@@ -76,9 +76,9 @@ var effectsOnAppends = []effect{
 	},
 	{
 		config: "producer.id.expiration.ms", value: "60000", without: "OUT_OF_ORDER_SEQUENCE_NUMBER", with: "",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			require.Empty(t, writeInSequence(t, c, 0))
-			require.NotEmpty(t, writeInSequence(t, c, 5), "remembered for a while")
+			require.NotEmpty(t, writeInSequence(t, c, 5), "the producer has not expired yet")
 			time.Sleep(2 * time.Minute)
 			return writeInSequence(t, c, 5)
 		},
@@ -99,10 +99,10 @@ func write(t *testing.T, c *brokertest.C, records ...*kgo.Record) error {
 	return nil
 }
 
-// writeFrom writes a record whose timestamp is that far from now, and returns the refusal.
+// writeFrom writes a record whose timestamp differs from the current time by away, and returns the error's name.
 func writeFrom(t *testing.T, c *brokertest.C, away time.Duration) string {
 	t.Helper()
-	return refusal(write(t, c, &kgo.Record{Value: []byte("x"), Timestamp: time.Now().Add(away)}))
+	return errorName(write(t, c, &kgo.Record{Value: []byte("x"), Timestamp: time.Now().Add(away)}))
 }
 
 // read reads the first n records.
@@ -119,8 +119,8 @@ func read(t *testing.T, c *brokertest.C, n int) (records []*kgo.Record) {
 	return records
 }
 
-// refusal returns the name of the error that a client was answered with, or "" if there was none.
-func refusal(err error) string {
+// errorName returns Kafka's name of the error that a client received, or "" for nil.
+func errorName(err error) string {
 	if answer, ok := errors.AsType[*kerr.Error](err); ok {
 		return answer.Message
 	}

@@ -18,21 +18,20 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// effectsOnBrokers are effects on how brokers answer requests and how they show
-// that they are alive.
+// effectsOnBrokers covers the configs that affect request handling and broker heartbeats.
 var effectsOnBrokers = []effect{
 	{
 		config: "auto.create.topics.enable", value: "false", without: "", with: "UNKNOWN_TOPIC_OR_PARTITION",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			req := kmsg.NewPtrMetadataRequest()
 			topic := kmsg.NewMetadataRequestTopic()
 			topic.Topic = kmsg.StringPtr("fresh")
 			req.Topics, req.AllowAutoTopicCreation = append(req.Topics, topic), true
 			cl, last := clustertest.Client(t, c), ""
-			for range 10 { // the first answer may come before the topic exists
+			for range 10 { // the first response may come before the topic exists
 				resp, err := req.RequestWith(t.Context(), cl)
 				require.NoError(t, err)
-				if last = refusal(kerr.ErrorForCode(resp.Topics[0].ErrorCode)); last == "" {
+				if last = errorName(kerr.ErrorForCode(resp.Topics[0].ErrorCode)); last == "" {
 					break
 				}
 				time.Sleep(time.Second)
@@ -42,15 +41,15 @@ var effectsOnBrokers = []effect{
 	},
 	{
 		config: "num.partitions", value: "3", without: 1, with: 3,
-		look: func(t *testing.T, c *brokertest.C) any { return len(unsized(t, c).Partitions) },
+		observe: func(t *testing.T, c *brokertest.C) any { return len(createWithDefaults(t, c).Partitions) },
 	},
 	{
 		config: "default.replication.factor", value: "2", brokers: 2, without: 1, with: 2,
-		look: func(t *testing.T, c *brokertest.C) any { return len(unsized(t, c).Partitions[0].Replicas) },
+		observe: func(t *testing.T, c *brokertest.C) any { return len(createWithDefaults(t, c).Partitions[0].Replicas) },
 	},
 	{
 		config: "broker.session.timeout.ms", value: "5000", brokers: 2, without: time.Second, with: 5 * time.Second,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			began := time.Now()
 			c.Broker(2).Pause()
 			c.Must(brokersim.Registered(2, brokersim.Fenced))
@@ -59,14 +58,14 @@ var effectsOnBrokers = []effect{
 	},
 	{
 		config: "broker.heartbeat.interval.ms", value: "500", without: 50, with: 20,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			time.Sleep(1050 * time.Millisecond) // to begin between two heartbeats
-			return counted(c, brokersim.B(1), brokersim.Q(1), kmsg.BrokerHeartbeat, func() { time.Sleep(10 * time.Second) })
+			return countRequests(c, brokersim.B(1), brokersim.Q(1), kmsg.BrokerHeartbeat, func() { time.Sleep(10 * time.Second) })
 		},
 	},
 	{
 		config: "socket.request.max.bytes", value: "10000", without: "waits for the rest", with: "closes the connection",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			conn, err := c.Dial(t.Context(), "tcp", c.Addrs()[0])
 			require.NoError(t, err)
 			defer conn.Close()
@@ -86,8 +85,8 @@ func isTimeout(err error) bool {
 	return ok && timeout.Timeout()
 }
 
-// unsized creates a topic without saying how many partitions and replicas it should have.
-func unsized(t *testing.T, c *brokertest.C) kadm.TopicDetail {
+// createWithDefaults creates a topic with the default partition count and replication factor.
+func createWithDefaults(t *testing.T, c *brokertest.C) kadm.TopicDetail {
 	t.Helper()
 	admin := kadm.NewClient(clustertest.Client(t, c))
 	_, err := admin.CreateTopic(t.Context(), -1, -1, nil, "unsized")
@@ -98,8 +97,7 @@ func unsized(t *testing.T, c *brokertest.C) kadm.TopicDetail {
 	return topics["unsized"]
 }
 
-// writeInSequence writes one record as an idempotent producer would, and returns
-// the refusal.
+// writeInSequence writes one record as an idempotent producer would, and returns the error's name.
 func writeInSequence(t *testing.T, c *brokertest.C, sequence int32) string {
 	t.Helper()
 	now := time.Now().UnixMilli()
@@ -117,5 +115,5 @@ func writeInSequence(t *testing.T, c *brokertest.C, sequence int32) string {
 	cl := clustertest.Client(t, c, kgo.MaxVersions(kversion.V3_8_0()))
 	resp, err := req.RequestWith(t.Context(), cl)
 	require.NoError(t, err)
-	return refusal(kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
+	return errorName(kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
 }

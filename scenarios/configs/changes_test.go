@@ -17,8 +17,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A topic's own value stands however often the defaults behind it change: in what is described, in what
-// the log does, and after a restart.
+// A topic's config overrides the broker defaults however often those change. This holds in DescribeConfigs, in the log's
+// behaviour, and after a restart.
 func TestKAFKA9254_DefaultKeepsOverrides(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig("message.max.bytes=9000"),
@@ -26,13 +26,13 @@ func TestKAFKA9254_DefaultKeepsOverrides(t *testing.T) {
 		admin := kadm.NewClient(clustertest.Client(t, c))
 		requireOverride := func() {
 			t.Helper()
-			time.Sleep(time.Millisecond) // leaders hear of a change on another goroutine
+			time.Sleep(time.Millisecond) // leaders apply a config change on another goroutine
 			require.NoError(t, write(t, c, &kgo.Record{Topic: "orders", Value: make([]byte, 4000)}))
 			require.ErrorIs(t, write(t, c, &kgo.Record{Topic: "bills", Value: make([]byte, 4000)}), kerr.MessageTooLarge)
 		}
 		for i, brokers := range [][]int32{nil, nil, {1}} {
 			change := []kadm.AlterConfig{{Name: "message.max.bytes", Value: new(fmt.Sprint(1000 * (i + 1)))}}
-			require.NoError(t, altered(admin.AlterBrokerConfigs(t.Context(), change, brokers...)))
+			require.NoError(t, alterError(admin.AlterBrokerConfigs(t.Context(), change, brokers...)))
 			requireOverride()
 		}
 		clustertest.RestartAll(t, c, (*brokersim.Node).Kill, (*brokersim.Broker).Kill)
@@ -54,7 +54,8 @@ func TestKAFKA9254_DefaultKeepsOverrides(t *testing.T) {
 	})
 }
 
-// Whichever way cleanup.policy changes, each key keeps its last value, and the cleaner works just while it is asked to.
+// When cleanup.policy switches between delete and compact, each key keeps its last value, and the cleaner runs only
+// while the policy is compact.
 func TestKIP71_PolicyThereAndBack(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig("log.cleaner.backoff.ms=500"),
@@ -62,7 +63,7 @@ func TestKIP71_PolicyThereAndBack(t *testing.T) {
 		last, kept := map[string]string{}, 0
 		for round, policy := range []string{"delete", "compact", "delete", "compact"} {
 			change := []kadm.AlterConfig{{Name: "cleanup.policy", Value: &policy}}
-			require.NoError(t, altered(kadm.NewClient(clustertest.Client(t, c)).AlterTopicConfigs(t.Context(), change, "orders")))
+			require.NoError(t, alterError(kadm.NewClient(clustertest.Client(t, c)).AlterTopicConfigs(t.Context(), change, "orders")))
 			var records []*kgo.Record
 			for i, key := range []string{fmt.Sprint("only in ", round), "a", "b", "a", "b", "a", "b", "a", "b"} {
 				last[key] = fmt.Sprint(round, i, strings.Repeat("x", 450))

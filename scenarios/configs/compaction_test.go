@@ -19,27 +19,27 @@ import (
 // segments is full, which takes three of the updates below.
 var compactSoon = []string{"cleanup.policy=compact", "segment.bytes=2000"}
 
-// effectsOnCompaction are effects on which records compaction keeps.
+// effectsOnCompaction covers the configs that affect which records compaction keeps.
 var effectsOnCompaction = []effect{
 	{
-		config: "cleanup.policy", value: "compact", without: 10, with: 2, beside: compactSoon[1:],
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "cleanup.policy", value: "compact", without: 10, with: 2, topicConfigs: compactSoon[1:],
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(20 * time.Second)
 			return len(clustertest.Remaining(t, c))
 		},
 	},
 	{
-		config: "log.cleaner.backoff.ms", value: "1000", without: 10, with: 2, beside: compactSoon,
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "log.cleaner.backoff.ms", value: "1000", without: 10, with: 2, topicConfigs: compactSoon,
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(5 * time.Second)
 			return len(clustertest.Remaining(t, c))
 		},
 	},
 	{
-		config: "log.cleaner.dedupe.buffer.size", value: "1", without: "one turn", with: "2 turns", beside: append(compactSoon, "min.cleanable.dirty.ratio=0.1"),
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "log.cleaner.dedupe.buffer.size", value: "1", without: "one turn", with: "2 turns", topicConfigs: append(compactSoon, "min.cleanable.dirty.ratio=0.1"),
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")
 			time.Sleep(20 * time.Second)
 			require.Len(t, clustertest.Remaining(t, c), 10)
@@ -50,24 +50,24 @@ var effectsOnCompaction = []effect{
 		},
 	},
 	{
-		config: "min.cleanable.dirty.ratio", value: "1", without: 2, with: 10, beside: compactSoon,
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "min.cleanable.dirty.ratio", value: "1", without: 2, with: 10, topicConfigs: compactSoon,
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(20 * time.Second)
 			return len(clustertest.Remaining(t, c))
 		},
 	},
 	{
-		config: "min.compaction.lag.ms", value: "3600000", without: 2, with: 10, beside: compactSoon,
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "min.compaction.lag.ms", value: "3600000", without: 2, with: 10, topicConfigs: compactSoon,
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(20 * time.Second)
 			return len(clustertest.Remaining(t, c))
 		},
 	},
 	{
-		config: "max.compaction.lag.ms", value: "60000", without: 3, with: 2, beside: []string{"cleanup.policy=compact", "min.cleanable.dirty.ratio=1"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "max.compaction.lag.ms", value: "60000", without: 3, with: 2, topicConfigs: []string{"cleanup.policy=compact", "min.cleanable.dirty.ratio=1"},
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k")
 			time.Sleep(2 * time.Minute)
 			updates(t, c, "k")
@@ -76,8 +76,8 @@ var effectsOnCompaction = []effect{
 		},
 	},
 	{
-		config: "delete.retention.ms", value: "1000", without: "the tombstone stays", with: "the tombstone goes", beside: compactSoon,
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "delete.retention.ms", value: "1000", without: "the tombstone stays", with: "the tombstone goes", topicConfigs: compactSoon,
+		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k")
 			require.NoError(t, write(t, c, &kgo.Record{Key: []byte("k")}))
 			updates(t, c, "a", "b", "c")
@@ -103,17 +103,17 @@ func updates(t *testing.T, c *brokertest.C, keys ...string) {
 	}
 }
 
-// A compacted topic refuses records without a key, since it could not tell them apart.
-func TestACompactedTopicAsksForKeys(t *testing.T) {
+// A compacted topic rejects records without a key, because compaction works by key.
+func TestCompactedTopic_RequiresKeys(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1, compactSoon...))
-		require.Equal(t, "INVALID_RECORD", refusal(write(t, c, kgo.StringRecord("x"))))
+		require.Equal(t, "INVALID_RECORD", errorName(write(t, c, kgo.StringRecord("x"))))
 		require.NoError(t, write(t, c, kgo.KeyStringRecord("k", "x")))
 	})
 }
 
 // With cleanup.policy=compact,delete old segments are deleted, too.
-func TestACompactedTopicMayForget(t *testing.T) {
+func TestCompactAndDeletePolicy_DeletesOldSegments(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1),
 			brokersim.Topic("orders", 1, 1, "cleanup.policy=compact,delete", "segment.bytes=2000", "retention.ms=60000"))

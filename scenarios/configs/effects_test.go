@@ -19,15 +19,15 @@ import (
 type effect struct {
 	config, value string
 
-	// look examines a cluster that has the topic orders with one partition. It
-	// returns without if the config is not set, and with if it is.
-	look          func(t *testing.T, c *brokertest.C) any
+	// observe examines a cluster that has the topic orders with one partition. It must return the value without if the
+	// config is not set, and the value with if it is.
+	observe       func(t *testing.T, c *brokertest.C) any
 	without, with any
 
-	brokers int      // 1 if not set
-	rf      int      // of orders, 1 if not set
-	beside  []string // other configs of orders, the same in every cluster
-	given   []string // other configs of the brokers, likewise
+	brokers       int      // 1 if not set
+	rf            int      // replication factor of orders, 1 if not set
+	topicConfigs  []string // other configs of orders, set in every run
+	brokerConfigs []string // other configs of the brokers, set in every run
 }
 
 // effects covers every config that has an effect. Configs of topics are checked
@@ -44,7 +44,7 @@ func TestEveryConfigHasItsEffect(t *testing.T) {
 	}
 }
 
-// Zero is a value, not the absence of one.
+// A config that is set to zero is not treated as unset.
 func TestZeroHasItsEffect(t *testing.T) {
 	for config, want := range map[string]any{
 		"flush.ms":                               "kept",
@@ -66,22 +66,22 @@ func TestZeroHasItsEffect(t *testing.T) {
 	}
 }
 
-// check starts a cluster of its own, in virtual time, and looks at it.
+// check starts a new cluster in virtual time, sets the config at p, and compares the observed effect with p.want.
 func (e effect) check(t *testing.T, p place) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(max(1, e.brokers)), brokersim.Coordinators(1),
-			brokersim.BrokerConfig(append(p.broker, e.given...)...), brokersim.Topic("orders", 1, max(1, e.rf), append(p.topic, e.beside...)...))
+			brokersim.BrokerConfig(append(p.broker, e.brokerConfigs...)...), brokersim.Topic("orders", 1, max(1, e.rf), append(p.topic, e.topicConfigs...)...))
 		if p.running != nil {
 			require.NoError(t, p.running(kadm.NewClient(clustertest.Client(t, c))))
 		}
-		require.Equal(t, p.want, e.look(t, c))
+		require.Equal(t, p.want, e.observe(t, c))
 	})
 }
 
-// A place is somewhere that a config can be set, and the effect that is seen then.
+// A place is one way to set a config, together with the expected effect.
 type place struct {
 	topic, broker []string
-	running       func(*kadm.Client) error // sets it while the cluster runs; nil: the options do
+	running       func(*kadm.Client) error // sets the config at run time; nil if it is set at startup
 	want          any
 }
 
@@ -95,7 +95,7 @@ func (e effect) places() map[string]place {
 	if definition(e.config).Scope == metadata.TopicScope {
 		places["on the topic"] = place{topic: set, want: e.with}
 		places["on the topic, while it runs"] = place{want: e.with, running: func(admin *kadm.Client) error {
-			return altered(admin.AlterTopicConfigs(context.Background(), []kadm.AlterConfig{{Name: e.config, Value: &e.value}}, "orders"))
+			return alterError(admin.AlterTopicConfigs(context.Background(), []kadm.AlterConfig{{Name: e.config, Value: &e.value}}, "orders"))
 		}}
 	} else {
 		name = e.config
@@ -103,13 +103,13 @@ func (e effect) places() map[string]place {
 	}
 	if name != "" && definition(name).Dynamic {
 		places["by "+name+", while it runs"] = place{want: e.with, running: func(admin *kadm.Client) error {
-			return altered(admin.AlterBrokerConfigs(context.Background(), []kadm.AlterConfig{{Name: name, Value: &e.value}}))
+			return alterError(admin.AlterBrokerConfigs(context.Background(), []kadm.AlterConfig{{Name: name, Value: &e.value}}))
 		}}
 	}
 	return places
 }
 
-func altered(answers kadm.AlterConfigsResponses, err error) error {
+func alterError(answers kadm.AlterConfigsResponses, err error) error {
 	for _, a := range answers {
 		err = errors.Join(err, a.Err)
 	}
@@ -124,8 +124,8 @@ func definition(config string) metadata.ConfigDef {
 // brokerDefault returns the broker's config that gives a topic's config its default, or "" if there is none.
 func brokerDefault(config string) string { return definition(config).Broker }
 
-// Only a config that is marked NoEffect tells its user that it does nothing, so every other one needs a
-// row above.
+// Every config that is not marked NoEffect must have a row in effects, because only marked configs warn the user that
+// they do nothing.
 func TestNoConfigWithoutAnEffect(t *testing.T) {
 	var accepted, seen []string
 	for _, d := range metadata.ConfigDefs() {
@@ -138,12 +138,12 @@ func TestNoConfigWithoutAnEffect(t *testing.T) {
 		if name := brokerDefault(e.config); name != "" {
 			seen = append(seen, name)
 		}
-		require.NotNil(t, e.look, e.config)
+		require.NotNil(t, e.observe, e.config)
 	}
 	require.ElementsMatch(t, accepted, seen)
 }
 
-// The configs that are described are exactly those that are accepted, but for Kafka's internal ones.
+// DescribeConfigs lists exactly the accepted configs, except for Kafka's internal ones.
 func TestDescribedConfigsAreTheAcceptedOnes(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))

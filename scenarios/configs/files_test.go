@@ -17,33 +17,33 @@ import (
 	"github.com/brokersim/brokersim/internal/machine"
 )
 
-// effectsOnFiles are effects on the log's files on disk.
+// effectsOnFiles covers the configs that affect the log's files on disk.
 var effectsOnFiles = []effect{
 	{
 		config: "segment.bytes", value: "2000", without: 1, with: 4,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return len(files(t, c, ".log"))
 		},
 	},
 	{
 		config: "index.interval.bytes", value: "500", without: 1, with: 9,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			require.NoError(t, c.Broker(1).Stop()) // an index need not be on disk before that
 			return int(files(t, c, ".index")["00000000000000000000.index"] / 8)
 		},
 	},
 	{
-		config: "segment.index.bytes", value: "32", without: 1, with: 2, beside: []string{"index.interval.bytes=500"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "segment.index.bytes", value: "32", without: 1, with: 2, topicConfigs: []string{"index.interval.bytes=500"},
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return len(files(t, c, ".log"))
 		},
 	},
 	{
 		config: "segment.ms", value: "60000", without: 1, with: 2,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			require.NoError(t, write(t, c, kgo.StringRecord("x")))
 			time.Sleep(time.Minute + time.Second)
 			require.NoError(t, write(t, c, kgo.StringRecord("x")))
@@ -52,28 +52,28 @@ var effectsOnFiles = []effect{
 	},
 	{
 		config: "retention.ms", value: "60000", without: int64(0), with: int64(10),
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return startAfter(t, c, 10*time.Minute)
 		},
 	},
 	{
 		config: "log.retention.minutes", value: "1", without: int64(0), with: int64(10),
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return startAfter(t, c, 10*time.Minute)
 		},
 	},
 	{
-		config: "log.retention.hours", value: "1", without: int64(0), with: int64(10), given: slowHeartbeats,
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "log.retention.hours", value: "1", without: int64(0), with: int64(10), brokerConfigs: slowHeartbeats,
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return startAfter(t, c, 70*time.Minute)
 		},
 	},
 	{
-		config: "log.roll.hours", value: "1", without: 1, with: 2, given: slowHeartbeats,
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "log.roll.hours", value: "1", without: 1, with: 2, brokerConfigs: slowHeartbeats,
+		observe: func(t *testing.T, c *brokertest.C) any {
 			require.NoError(t, write(t, c, kgo.StringRecord("x")))
 			time.Sleep(time.Hour + time.Second)
 			require.NoError(t, write(t, c, kgo.StringRecord("x")))
@@ -81,21 +81,21 @@ var effectsOnFiles = []effect{
 		},
 	},
 	{
-		config: "retention.bytes", value: "3000", without: int64(0), with: int64(3), beside: []string{"segment.bytes=2000"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "retention.bytes", value: "3000", without: int64(0), with: int64(3), topicConfigs: []string{"segment.bytes=2000"},
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return startAfter(t, c, 10*time.Minute)
 		},
 	},
 	{
-		config: "log.retention.check.interval.ms", value: "10000", without: int64(0), with: int64(10), beside: []string{"retention.ms=1000"},
-		look: func(t *testing.T, c *brokertest.C) any {
+		config: "log.retention.check.interval.ms", value: "10000", without: int64(0), with: int64(10), topicConfigs: []string{"retention.ms=1000"},
+		observe: func(t *testing.T, c *brokertest.C) any {
 			tenBatches(t, c)
 			return startAfter(t, c, 20*time.Second)
 		},
 	},
-	{config: "flush.ms", value: "1000", without: "lost in a power loss", with: "kept", look: afterPowerLoss},
-	{config: "log.flush.scheduler.interval.ms", value: "1000", without: "lost in a power loss", with: "kept", look: afterPowerLoss},
+	{config: "flush.ms", value: "1000", without: "lost in a power loss", with: "kept", observe: afterPowerLoss},
+	{config: "log.flush.scheduler.interval.ms", value: "1000", without: "lost in a power loss", with: "kept", observe: afterPowerLoss},
 }
 
 // slowHeartbeats make an hour of virtual time cheap.
@@ -114,8 +114,7 @@ func afterPowerLoss(t *testing.T, c *brokertest.C) any {
 	return "kept"
 }
 
-// startAfter lets time pass and returns where the log starts then. No file may
-// be left of what lies below.
+// startAfter sleeps for d and returns the log start offset. It fails if a segment below that offset remains.
 func startAfter(t *testing.T, c *brokertest.C, d time.Duration) int64 {
 	t.Helper()
 	time.Sleep(d)

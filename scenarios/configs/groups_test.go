@@ -19,12 +19,11 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// effectsOnGroups are effects on who may be a member of a group, and on how long
-// and where the offsets that the group has committed are kept.
+// effectsOnGroups covers the configs that affect group membership and the storage and retention of committed offsets.
 var effectsOnGroups = []effect{
 	{
 		config: "group.initial.rebalance.delay.ms", value: "7000", without: time.Duration(0), with: 7 * time.Second,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			cl := clustertest.Client(t, c)
 			joinAs(t, cl, "first", "", 10*time.Second) // __consumer_offsets exists now
 			began := time.Now()
@@ -34,35 +33,35 @@ var effectsOnGroups = []effect{
 	},
 	{
 		config: "group.min.session.timeout.ms", value: "1000", without: "INVALID_SESSION_TIMEOUT", with: "",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			return joinAs(t, clustertest.Client(t, c), "billing", "a", time.Second)
 		},
 	},
 	{
 		config: "group.max.session.timeout.ms", value: "20000", without: "", with: "INVALID_SESSION_TIMEOUT",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			return joinAs(t, clustertest.Client(t, c), "billing", "a", 21*time.Second)
 		},
 	},
 	{
 		config: "group.max.size", value: "1", without: "", with: "GROUP_MAX_SIZE_REACHED",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			cl := clustertest.Client(t, c)
 			require.Empty(t, joinAs(t, cl, "billing", "a", 10*time.Second))
-			return joinAs(t, cl, "billing", "b", 10*time.Second) // a member that is let in waits until the first one, which is silent, has expired
+			return joinAs(t, cl, "billing", "b", 10*time.Second) // if b is admitted, its join waits until a's session expires
 		},
 	},
 	{
 		config: "offsets.topic.num.partitions", value: "7", without: 50, with: 7,
-		look: func(t *testing.T, c *brokertest.C) any { return len(offsetsTopic(t, c).Partitions) },
+		observe: func(t *testing.T, c *brokertest.C) any { return len(offsetsTopic(t, c).Partitions) },
 	},
 	{
 		config: "offsets.topic.replication.factor", value: "1", brokers: 2, without: 2, with: 1,
-		look: func(t *testing.T, c *brokertest.C) any { return len(offsetsTopic(t, c).Partitions[0].Replicas) },
+		observe: func(t *testing.T, c *brokertest.C) any { return len(offsetsTopic(t, c).Partitions[0].Replicas) },
 	},
 	{
 		config: "offsets.retention.minutes", value: "3", without: "kept", with: "forgotten",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			require.Empty(t, commitAs(t, c, ""))
 			time.Sleep(2 * time.Minute)
 			require.Equal(t, "kept", offsetAfter(t, c, 0))
@@ -72,21 +71,21 @@ var effectsOnGroups = []effect{
 	{
 		// An offset that expires at once is gone only when the next check finds it.
 		config: "offsets.retention.check.interval.ms", value: "5000", without: "kept", with: "forgotten",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			expireAtOnce(t, c)
 			c.CreateTopic("other", 1, 1)
-			_, err := kadm.NewClient(clustertest.Client(t, c)).DeleteTopic(t.Context(), "other") // the sweep for its offsets is no check
+			_, err := kadm.NewClient(clustertest.Client(t, c)).DeleteTopic(t.Context(), "other") // removing its offsets must not trigger the expiry check
 			require.NoError(t, err)
 			return offsetAfter(t, c, 10*time.Second)
 		},
 	},
 	{
 		config: "offset.metadata.max.bytes", value: "10", without: "", with: "OFFSET_METADATA_TOO_LARGE",
-		look: func(t *testing.T, c *brokertest.C) any { return commitAs(t, c, strings.Repeat("x", 11)) },
+		observe: func(t *testing.T, c *brokertest.C) any { return commitAs(t, c, strings.Repeat("x", 11)) },
 	},
 }
 
-// joinAs joins a group as a member that never sends heartbeats, and returns the refusal.
+// joinAs joins a group as a member that never sends heartbeats, and returns the error's name.
 func joinAs(t *testing.T, cl *kgo.Client, group, name string, session time.Duration) string {
 	t.Helper()
 	req := kmsg.NewPtrJoinGroupRequest()
@@ -97,7 +96,7 @@ func joinAs(t *testing.T, cl *kgo.Client, group, name string, session time.Durat
 		require.NoError(t, err)
 		err = kerr.ErrorForCode(resp.ErrorCode)
 		if err != kerr.MemberIDRequired || name == "" {
-			return refusal(err)
+			return errorName(err)
 		}
 		req.MemberID = resp.MemberID
 	}
@@ -113,15 +112,15 @@ func offsetsTopic(t *testing.T, c *brokertest.C) kadm.TopicDetail {
 	return topics[metadata.OffsetsTopic]
 }
 
-// commitAs commits an offset of orders-0, with a note, as a simple consumer, and
-// returns the refusal.
+// commitAs commits an offset of orders-0 without being a group member, with note as its metadata, and returns the
+// error's name.
 func commitAs(t *testing.T, c *brokertest.C, note string) string {
 	t.Helper()
 	var offsets kadm.Offsets
 	offsets.Add(kadm.Offset{Topic: "orders", At: 0, LeaderEpoch: -1, Metadata: note})
 	committed, err := kadm.NewClient(clustertest.Client(t, c)).CommitOffsets(t.Context(), "billing", offsets)
 	require.NoError(t, err)
-	return refusal(committed.Error())
+	return errorName(committed.Error())
 }
 
 // expireAtOnce commits an offset of orders-0 that expires at once, as old clients could.

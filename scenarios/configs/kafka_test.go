@@ -48,8 +48,8 @@ func TestAConfigWithoutAnEffectIsStoredAndReportedOnce(t *testing.T) {
 		created, err := admin.CreateTopic(t.Context(), 1, 1, map[string]*string{"preallocate": new("false"), "segment.jitter.ms": new(" 5")}, "bills")
 		require.NoError(t, err)
 		require.Equal(t, "5", *created.Configs["segment.jitter.ms"].Value)
-		require.NoError(t, altered(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "compression.lz4.level", Value: new("3")}}, "orders")))
-		require.NoError(t, altered(admin.AlterBrokerConfigsState(t.Context(), []kadm.AlterConfig{{Name: "num.io.threads", Value: new("16")}}, 2)))
+		require.NoError(t, alterError(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "compression.lz4.level", Value: new("3")}}, "orders")))
+		require.NoError(t, alterError(admin.AlterBrokerConfigsState(t.Context(), []kadm.AlterConfig{{Name: "num.io.threads", Value: new("16")}}, 2)))
 		_, err = admin.CreateTopic(t.Context(), 1, 1, map[string]*string{"remote.storage.enable": new("true")}, "tiered")
 		require.ErrorIs(t, err, kerr.InvalidConfig)
 
@@ -82,7 +82,7 @@ func TestAPasswordIsNeitherDescribedNorNarrated(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig(static+"=secret"))
 		admin := kadm.NewClient(clustertest.Client(t, c))
-		require.NoError(t, altered(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: dynamic, Value: new("secret")}}, 1)))
+		require.NoError(t, alterError(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: dynamic, Value: new("secret")}}, 1)))
 		described := byName(t)(admin.DescribeBrokerConfigs(t.Context(), 1))
 		for _, name := range []string{static, dynamic} {
 			require.True(t, described[name].Sensitive, name)
@@ -100,7 +100,7 @@ func TestATopicWithoutACleanupPolicyKeepsItsRecords(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1, "retention.ms=1000"))
 		admin := kadm.NewClient(clustertest.Client(t, c))
 		subtract := kadm.AlterConfig{Op: kadm.SubtractConfig, Name: "cleanup.policy", Value: new("delete")}
-		require.NoError(t, altered(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{subtract}, "orders")))
+		require.NoError(t, alterError(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{subtract}, "orders")))
 		tenBatches(t, c)
 		require.Zero(t, startAfter(t, c, 10*time.Minute))
 

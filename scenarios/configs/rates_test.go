@@ -16,11 +16,11 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// effectsOnRates are effects on how fast replicas are copied, and on which of them consumers read.
+// effectsOnRates covers the configs for replication throttles and for fetching from followers.
 var effectsOnRates = slices.Concat(throttleEffects("leader"), throttleEffects("follower"), []effect{{
 	config: "replica.selector.class", value: "org.apache.kafka.common.replica.RackAwareReplicaSelector", brokers: 2, rf: 2,
 	without: kerr.NotLeaderForPartition.Code, with: int16(0),
-	look: func(t *testing.T, c *brokertest.C) any {
+	observe: func(t *testing.T, c *brokertest.C) any {
 		require.NoError(t, write(t, c, kgo.StringRecord("x")))
 		cl := clustertest.Client(t, c)
 		topics, err := kadm.NewClient(cl).ListTopics(t.Context(), "orders")
@@ -33,18 +33,19 @@ var effectsOnRates = slices.Concat(throttleEffects("leader"), throttleEffects("f
 	},
 }})
 
-// throttleEffects returns the rows of a rate and of its list. Neither does anything without the other.
+// throttleEffects returns the rows for the throttled rate and the throttled replicas of one side, leader or follower.
+// Each of the two configs has an effect only together with the other.
 func throttleEffects(side string) []effect {
 	rate, list := side+".replication.throttled.rate", side+".replication.throttled.replicas"
 	return []effect{
-		{config: rate, value: "1000", beside: []string{list + "=*"}, brokers: 2, rf: 2, without: false, with: true, look: catchesUpSlowly},
-		{config: list, value: "0:1,0:2", given: []string{rate + "=1000"}, brokers: 2, rf: 2, without: false, with: true, look: catchesUpSlowly},
+		{config: rate, value: "1000", topicConfigs: []string{list + "=*"}, brokers: 2, rf: 2, without: false, with: true, observe: catchesUpSlowly},
+		{config: list, value: "0:1,0:2", brokerConfigs: []string{rate + "=1000"}, brokers: 2, rf: 2, without: false, with: true, observe: catchesUpSlowly},
 	}
 }
 
 func catchesUpSlowly(t *testing.T, c *brokertest.C) any {
 	follower := c.Followers("orders", 0)[0]
-	// The leader must know this incarnation, or it takes the next one for a member that was just in sync.
+	// The leader must see a fetch from this follower process. Otherwise it treats the restarted one as recently in sync.
 	require.NoError(t, write(t, c, kgo.StringRecord("both have it")))
 	require.NoError(t, follower.Kill())
 	c.Must(brokersim.NotInISR("orders", 0, follower.ID()))

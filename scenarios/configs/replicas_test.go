@@ -13,21 +13,21 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// effectsOnReplicas are effects on how replicas agree and on which of them leads.
+// effectsOnReplicas covers the configs that affect replication and leader election.
 var effectsOnReplicas = []effect{
 	{
 		config: "min.insync.replicas", value: "2", brokers: 2, rf: 2, without: "", with: "NOT_ENOUGH_REPLICAS",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			follower := c.Followers("orders", 0)[0]
 			require.NoError(t, write(t, c, kgo.StringRecord("both have it")))
 			require.NoError(t, follower.Kill())
 			c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
-			return refusal(write(t, c, kgo.StringRecord("x")))
+			return errorName(write(t, c, kgo.StringRecord("x")))
 		},
 	},
 	{
 		config: "unclean.leader.election.enable", value: "true", brokers: 2, rf: 2, without: "nobody leads", with: "who lacks a record leads",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			leader, follower := c.Leader("orders", 0), c.Followers("orders", 0)[0]
 			require.NoError(t, follower.Kill())
 			c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
@@ -42,7 +42,7 @@ var effectsOnReplicas = []effect{
 	},
 	{
 		config: "replica.lag.time.max.ms", value: "20000", brokers: 2, rf: 2, without: "left", with: "still in",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			follower := c.Followers("orders", 0)[0]
 			follower.Disk().Slow(time.Hour, 0)
 			cl := clustertest.Producer(t, c)
@@ -56,21 +56,21 @@ var effectsOnReplicas = []effect{
 	},
 	{
 		config: "replica.fetch.wait.max.ms", value: "100", brokers: 2, rf: 2, without: 20, with: 100,
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			follower, leader := c.Followers("orders", 0)[0], c.Leader("orders", 0)
-			time.Sleep(time.Second) // until the topic is old news
-			n := counted(c, brokersim.B(follower.ID()), brokersim.B(leader.ID()), kmsg.Fetch, func() { time.Sleep(10 * time.Second) })
-			return (n + 2) / 5 * 5 // one more or less, as the ends fall
+			time.Sleep(time.Second) // until the effects of creating the topic have settled
+			n := countRequests(c, brokersim.B(follower.ID()), brokersim.B(leader.ID()), kmsg.Fetch, func() { time.Sleep(10 * time.Second) })
+			return (n + 2) / 5 * 5 // rounded, because the interval may include one fetch more or less
 		},
 	},
 	{
 		config: "replica.fetch.max.bytes", value: "1", brokers: 2, rf: 2, without: "several batches a fetch", with: "one batch a fetch",
-		look: func(t *testing.T, c *brokertest.C) any {
+		observe: func(t *testing.T, c *brokertest.C) any {
 			follower, leader := c.Followers("orders", 0)[0], c.Leader("orders", 0)
 			require.NoError(t, follower.Kill())
 			c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
 			tenBatches(t, c)
-			fetches := counted(c, brokersim.B(follower.ID()), brokersim.B(leader.ID()), kmsg.Fetch, func() {
+			fetches := countRequests(c, brokersim.B(follower.ID()), brokersim.B(leader.ID()), kmsg.Fetch, func() {
 				require.NoError(t, follower.Start())
 				c.Must(brokersim.Replicated("orders", 0, 10))
 			})
@@ -82,15 +82,15 @@ var effectsOnReplicas = []effect{
 	},
 	{
 		config: "auto.leader.rebalance.enable", value: "false", brokers: 2, rf: 2, without: preferred, with: other,
-		look: func(t *testing.T, c *brokertest.C) any { return leaderAfterReturn(t, c, 10*time.Minute) },
+		observe: func(t *testing.T, c *brokertest.C) any { return leaderAfterReturn(t, c, 10*time.Minute) },
 	},
 	{
 		config: "leader.imbalance.check.interval.seconds", value: "10", brokers: 2, rf: 2, without: other, with: preferred,
-		look: func(t *testing.T, c *brokertest.C) any { return leaderAfterReturn(t, c, 15*time.Second) },
+		observe: func(t *testing.T, c *brokertest.C) any { return leaderAfterReturn(t, c, 15*time.Second) },
 	},
 	{
 		config: "leader.imbalance.per.broker.percentage", value: "100", brokers: 2, rf: 2, without: preferred, with: other,
-		look: func(t *testing.T, c *brokertest.C) any { return leaderAfterReturn(t, c, 10*time.Minute) },
+		observe: func(t *testing.T, c *brokertest.C) any { return leaderAfterReturn(t, c, 10*time.Minute) },
 	},
 }
 
@@ -113,8 +113,8 @@ func leaderAfterReturn(t *testing.T, c *brokertest.C, while time.Duration) strin
 	return other
 }
 
-// counted returns how many requests go from one end to another while meanwhile runs.
-func counted(c *brokertest.C, from, to brokersim.End, key kmsg.Key, meanwhile func()) int {
+// countRequests returns how many requests with this key go from one endpoint to another while meanwhile runs.
+func countRequests(c *brokertest.C, from, to brokersim.End, key kmsg.Key, meanwhile func()) int {
 	n, stop := clustertest.CountRequests(c, from, to, key)
 	defer stop()
 	meanwhile()

@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A strict cluster cuts off the last batch of an answer where the limit is, as Kafka does. The first
-// one is always whole. By default all are.
+// A strict cluster truncates the last batch of a fetch response at the size limit, as Kafka does. The first batch is
+// always complete. Without Strict, all batches are complete.
 func TestTheLastBatchMayBeCutOff(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		brokertest.Virtual(t, func(t *testing.T) {

@@ -38,8 +38,9 @@ func shorten(t *testing.T, disk vfs.FS, name string, to float64) {
 	require.NoError(t, f.Sync())
 }
 
-// ofLog finds the n-th file with that suffix in the log orders-0, from the end if n is negative.
-func ofLog(suffix string, n int) func(t *testing.T, disk vfs.FS) string {
+// logFile returns a function that finds the n-th file with that suffix in the log orders-0, counted from the end if n is
+// negative.
+func logFile(suffix string, n int) func(t *testing.T, disk vfs.FS) string {
 	return func(t *testing.T, disk vfs.FS) string {
 		names, err := disk.List("orders-0")
 		require.NoError(t, err)
@@ -60,16 +61,16 @@ func named(name string) func(*testing.T, vfs.FS) string {
 
 // brokerFiles is every kind of file that a broker keeps.
 var brokerFiles = map[string]func(t *testing.T, disk vfs.FS) string{
-	"first log":       ofLog(".log", 0),
-	"sealed log":      ofLog(".log", 1),
-	"last sealed log": ofLog(".log", -2),
-	"active log":      ofLog(".log", -1),
-	"sealed index":    ofLog(".index", 1),
-	"active index":    ofLog(".index", -1),
-	"time index":      ofLog(".timeindex", 1),
-	"milestones":      ofLog(".milestones", 1),
-	"last milestones": ofLog(".milestones", -1),
-	"snapshot":        ofLog(".snapshot", -1),
+	"first log":       logFile(".log", 0),
+	"sealed log":      logFile(".log", 1),
+	"last sealed log": logFile(".log", -2),
+	"active log":      logFile(".log", -1),
+	"sealed index":    logFile(".index", 1),
+	"active index":    logFile(".index", -1),
+	"time index":      logFile(".timeindex", 1),
+	"milestones":      logFile(".milestones", 1),
+	"last milestones": logFile(".milestones", -1),
+	"snapshot":        logFile(".snapshot", -1),
 	"leader epochs":   named("orders-0/leader-epoch-checkpoint"),
 	"topic id":        named("orders-0/partition.metadata"),
 	"high watermarks": named("replication-offset-checkpoint"),
@@ -83,14 +84,14 @@ var brokerFiles = map[string]func(t *testing.T, disk vfs.FS) string{
 // eachDamage runs f for every damage to every kind of file, or for a sample of them.
 func eachDamage(t *testing.T, f func(t *testing.T, c *brokertest.C, what damage)) {
 	for file, find := range brokerFiles {
-		for how, hurt := range damages {
+		for how, corrupt := range damages {
 			if file == "the whole log" && how != "removed" {
 				continue
 			}
 			t.Run(file+" "+how, func(t *testing.T) {
 				testmain.OneIn(t, 7)
 				clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
-					f(t, c, damage{file, how, find, hurt})
+					f(t, c, damage{file, how, find, corrupt})
 				}, clustertest.SmallSegments())
 			})
 		}
@@ -101,11 +102,11 @@ func eachDamage(t *testing.T, f func(t *testing.T, c *brokertest.C, what damage)
 type damage struct {
 	file, how string
 	find      func(t *testing.T, disk vfs.FS) string
-	hurt      func(t *testing.T, disk vfs.FS, name string)
+	corrupt   func(t *testing.T, disk vfs.FS, name string)
 }
 
-// befall damages the file on a broker's disk. done is false if there is no such file.
-func (d damage) befall(t *testing.T, b *brokersim.Broker) (done bool) {
+// apply damages the file on a broker's disk. done is false if there is no such file.
+func (d damage) apply(t *testing.T, b *brokersim.Broker) (done bool) {
 	disk := machine.Of(b).Disk
 	name := d.find(t, disk)
 	if name != "orders-0" {
@@ -116,7 +117,7 @@ func (d damage) befall(t *testing.T, b *brokersim.Broker) (done bool) {
 		require.NoError(t, err)
 		f.Close()
 	}
-	d.hurt(t, disk, name)
+	d.corrupt(t, disk, name)
 	return true
 }
 
@@ -130,9 +131,8 @@ func filled(t *testing.T, c *brokertest.C) *clustertest.Load {
 	return l
 }
 
-// restart starts a broker after damage. Without its identity the broker refuses
-// to start, and needs a new disk. Otherwise it may stop as soon as it finds the
-// damage; then it says so, and is started once more.
+// restart starts a broker after damage. If its meta.properties is damaged, the start fails and restart wipes the disk.
+// Otherwise the broker may find the damage, report it and stop; restart then starts it again.
 func (d damage) restart(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 	t.Helper()
 	err := b.Start()
@@ -144,11 +144,11 @@ func (d damage) restart(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 		return
 	}
 	time.Sleep(2 * time.Second)
-	startAnew(t, c, b)
+	restartIfStopped(t, c, b)
 }
 
-// startAnew starts a broker again if it has found damage and stopped.
-func startAnew(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
+// restartIfStopped starts a broker again if it has found damage and stopped.
+func restartIfStopped(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 	t.Helper()
 	if !b.Process().Up() {
 		clustertest.GaveUp(t, c, b, "corrupt")
@@ -168,7 +168,7 @@ func TestDamageOfABrokerThatIsDown(t *testing.T) {
 		}
 		require.NoError(t, end(hurt))
 		c.Must(brokersim.NewLeader("orders", 0, hurt.ID()))
-		if !d.befall(t, hurt) {
+		if !d.apply(t, hurt) {
 			t.Skipf("there is no %s here", d.file)
 		}
 		d.restart(t, c, hurt)
@@ -178,11 +178,10 @@ func TestDamageOfABrokerThatIsDown(t *testing.T) {
 	})
 }
 
-// The same, but the damaged broker was the last one in sync. It does not lead with
-// records missing: either it leads with everything, or another broker does that is
-// known to have everything. A bit that has flipped in a place that is not read at a
-// start is found soon afterwards; then the broker leads only until another one can.
-func TestDamageOfTheLastOne(t *testing.T) {
+// The damaged broker was the last in-sync replica. The next leader must have every record, whether it is this broker or
+// another one. A flipped bit in a place that is not read at startup is found soon afterwards, and the broker then leads
+// only until another one can.
+func TestDamageOfLastInSyncReplica(t *testing.T) {
 	eachDamage(t, func(t *testing.T, c *brokertest.C, d damage) {
 		l := filled(t, c)
 		hurt, others := c.Leader("orders", 0), c.Followers("orders", 0)
@@ -196,7 +195,7 @@ func TestDamageOfTheLastOne(t *testing.T) {
 			require.NoError(t, hurt.Kill())
 		}
 		c.Must(brokersim.NoLeader("orders", 0))
-		if !d.befall(t, hurt) {
+		if !d.apply(t, hurt) {
 			t.Skipf("there is no %s here", d.file)
 		}
 		d.restart(t, c, hurt)
@@ -204,7 +203,7 @@ func TestDamageOfTheLastOne(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		require.NoError(t, others[1].Start())
 		time.Sleep(3 * time.Second)
-		startAnew(t, c, hurt) // it went on for as long as no other broker could lead
+		restartIfStopped(t, c, hurt) // it kept running while no other broker could lead
 		c.Must(brokersim.HasLeader("orders", 0))
 		l.More(t)
 		l.EqualAgain(t)
@@ -212,13 +211,13 @@ func TestDamageOfTheLastOne(t *testing.T) {
 	})
 }
 
-// A file is damaged while its broker runs. Nothing wrong is served, and after a
-// restart of that broker, and then of all brokers at once, all replicas are equal.
-func TestDamageBelowARunningBroker(t *testing.T) {
+// A file is damaged while its broker runs. Consumers get no corrupt data, and all replicas are equal after a restart of
+// that broker and again after a restart of all brokers.
+func TestDamageWhileBrokerRuns(t *testing.T) {
 	eachDamage(t, func(t *testing.T, c *brokertest.C, d damage) {
 		l := filled(t, c)
 		hurt := c.Leader("orders", 0)
-		if !d.befall(t, hurt) {
+		if !d.apply(t, hurt) {
 			t.Skipf("there is no %s here", d.file)
 		}
 		n := len(l.Acked)

@@ -30,7 +30,7 @@ func TestTheFirstSegmentIsGone(t *testing.T) {
 				b := c.Leader("orders", 0)
 				require.NoError(t, b.Stop())
 				require.NoError(t, machine.Of(b).Disk.Remove("orders-0/00000000000000000000.log"))
-				for range 2 { // what it has concluded outlasts a crash
+				for range 2 { // the result of the recovery must survive a crash
 					require.NoError(t, b.Start())
 					require.NoError(t, b.Kill())
 				}

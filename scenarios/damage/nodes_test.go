@@ -17,9 +17,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// quorumOf makes the coordinator decide so much that there are snapshots, and
-// kills one of its nodes.
-func quorumOf(t *testing.T, c *brokertest.C, topics int) (down *brokersim.Node, l *clustertest.Load) {
+// snapshotAndKillNode creates enough topics for Raft to take snapshots, and then kills one coordinator node.
+func snapshotAndKillNode(t *testing.T, c *brokertest.C, topics int) (down *brokersim.Node, l *clustertest.Load) {
 	t.Helper()
 	l = clustertest.StartSlowLoad(t, c)
 	for i := range topics {
@@ -32,9 +31,9 @@ func quorumOf(t *testing.T, c *brokertest.C, topics int) (down *brokersim.Node, 
 	return down, l
 }
 
-// goesOn starts a node after damage. Either the node refuses with one line that names the
-// damage, and the others decide without it, or it takes part and knows what the others know.
-func goesOn(t *testing.T, c *brokertest.C, node *brokersim.Node, l *clustertest.Load, says ...string) (refused bool) {
+// restartDamagedNode starts a coordinator node after damage. Either the start fails with a one-line error that contains
+// one of says, and the quorum continues without the node, or the node joins and catches up.
+func restartDamagedNode(t *testing.T, c *brokertest.C, node *brokersim.Node, l *clustertest.Load, says ...string) (failed bool) {
 	t.Helper()
 	if err := node.Start(); err != nil {
 		ok := false
@@ -44,28 +43,29 @@ func goesOn(t *testing.T, c *brokertest.C, node *brokersim.Node, l *clustertest.
 		require.True(t, ok, "%v", err)
 		require.NotContains(t, err.Error(), "\n")
 		require.Equal(t, brokersim.Failed, node.Process())
-		refused = true
+		failed = true
 	}
 	c.CreateTopic("after", 1, 1)
 	c.Must(func(s brokersim.Snapshot) (bool, string) {
 		for _, n := range s.Quorum.Nodes {
 			if n.Process.Up() && n.Offset != s.Offset {
-				return false, "every node to know everything"
+				return false, "every node to apply the whole metadata log"
 			}
 		}
 		return true, ""
 	})
 	l.EqualAgain(t)
-	return refused
+	return failed
 }
 
-// Damage in the files of a coordinator node: its journal in memory, its snapshots.
+// The test damages a coordinator node's journal and snapshots on the in-memory disk, and its meta.properties on real
+// files.
 func TestDamageOfACoordinatorNode(t *testing.T) {
 	for file, kind := range map[string]string{"raft.log": "memory", "snapshot-": "memory", "meta.properties": "files"} {
 		for how, hurt := range damages {
 			t.Run(file+" "+how, func(t *testing.T) {
 				clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
-					node, l := quorumOf(t, c, 6)
+					node, l := snapshotAndKillNode(t, c, 6)
 					disk, done := machine.Of(node).Disk, false
 					names, err := disk.List(".")
 					require.NoError(t, err)
@@ -76,19 +76,19 @@ func TestDamageOfACoordinatorNode(t *testing.T) {
 						}
 					}
 					require.True(t, done, "there is no %s here", file)
-					goesOn(t, c, node, l, "is corrupt", "the newest whole snapshot ends at", "meta.properties")
+					restartDamagedNode(t, c, node, l, "is corrupt", "the newest whole snapshot ends at", "meta.properties")
 				}, clustertest.SmallSegments(), brokersim.SnapshotEvery(4))
 			})
 		}
 	}
 }
 
-// Damage to an entry of the database is noticed, and no damage anywhere in it brings the process down.
+// A damaged entry in raft.db is detected, and no damage to that file crashes the process.
 func TestDamageOfADatabase(t *testing.T) {
 	dir, topics := t.TempDir(), 12
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, clustertest.SmallSegments(), brokersim.DataDir(dir))
-		node, l := quorumOf(t, c, topics)
+		node, l := snapshotAndKillNode(t, c, topics)
 		disk, err := vfs.NewOS(filepath.Join(dir, node.Name()))
 		require.NoError(t, err)
 		whole, err := vfs.ReadFile(disk, "raft.db")
@@ -105,14 +105,14 @@ func TestDamageOfADatabase(t *testing.T) {
 		for i := 0; i < topics; i += 3 {
 			name := fmt.Appendf(nil, "topic-%d", i)
 			require.Contains(t, string(whole), string(name))
-			err := startsOn(bytes.ReplaceAll(whole, name, bytes.ToUpper(name))) // pages that are free have copies
+			err := startsOn(bytes.ReplaceAll(whole, name, bytes.ToUpper(name))) // free pages also hold copies of the name
 			require.ErrorContains(t, err, "raft.db: ")
 			require.NotContains(t, err.Error(), "\n")
 		}
 		for at := 0; at < len(whole); at += len(whole) / 8 {
 			damaged := bytes.Clone(whole)
 			damaged[at] ^= 1
-			if err := startsOn(damaged); err != nil { // else what was hit is not in use
+			if err := startsOn(damaged); err != nil { // the start succeeds if the byte is unused
 				require.ErrorContains(t, err, "raft.db: ")
 				require.NotContains(t, err.Error(), "\n")
 			}
@@ -128,6 +128,6 @@ func TestDamageOfADatabase(t *testing.T) {
 			}
 		}
 		require.NoError(t, vfs.WriteFileSynced(disk, "raft.db", whole))
-		require.False(t, goesOn(t, c, node, l))
+		require.False(t, restartDamagedNode(t, c, node, l))
 	})
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// The last known leader finds that its log does not say which topic it belongs to.
-// The broker does not take it for a deleted topic's log and lead with an empty
-// one. It says what is wrong, and leads with everything once the file is repaired.
-func TestTheLastOneDoesNotThrowItsLogAway(t *testing.T) {
+// The topic id in the last known leader's partition.metadata is missing or damaged. The broker must not treat the log as
+// that of a deleted topic and lead with an empty one. It reports the damage and stops, and leads with all records once
+// the file is repaired.
+func TestDamagedTopicID_LastLeaderKeepsItsLog(t *testing.T) {
 	const name = "orders-0/partition.metadata"
 	for how, hurt := range map[string]func(t *testing.T, disk vfs.FS){
 		"removed":       func(t *testing.T, disk vfs.FS) { require.NoError(t, disk.Remove(name)) },

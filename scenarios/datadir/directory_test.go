@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// once runs f on the cluster in a directory, and closes the cluster when f has returned.
-func once(t *testing.T, dir string, f func(t *testing.T, c *brokertest.C), opts ...brokersim.Option) {
+// withCluster runs f on the cluster in a directory, and closes the cluster when f has returned.
+func withCluster(t *testing.T, dir string, f func(t *testing.T, c *brokertest.C), opts ...brokersim.Option) {
 	t.Helper()
 	ok := t.Run("", func(t *testing.T) {
 		f(t, brokertest.Start(t, append([]brokersim.Option{brokersim.DataDir(dir)}, opts...)...))
@@ -26,11 +26,11 @@ func once(t *testing.T, dir string, f func(t *testing.T, c *brokertest.C), opts 
 
 func TestADirectoryIsContinued(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(t.TempDir(), "data [12 %s") // a name is a name, whatever it would mean as a pattern
+	dir := filepath.Join(t.TempDir(), "data [12 %s") // glob and format characters must be taken literally
 	var want []string
 	var before brokersim.Snapshot
 	for round := range 3 {
-		once(t, dir, func(t *testing.T, c *brokertest.C) {
+		withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 			now := c.Snapshot()
 			require.Len(t, now.Partitions[0].ISR, 3)
 			if round > 0 {
@@ -41,7 +41,7 @@ func TestADirectoryIsContinued(t *testing.T) {
 					require.Greater(t, now.Brokers[i].Epoch, before.Brokers[i].Epoch)
 				}
 				for _, e := range clustertest.Events(t, c) {
-					require.NotEqual(t, event.TopicCreated, e.Kind, "what happened before is no news")
+					require.NotEqual(t, event.TopicCreated, e.Kind, "earlier changes must not be reported again")
 					require.NotEqual(t, true, e.Data["unclean"], "%v", e)
 				}
 			}
@@ -55,12 +55,12 @@ func TestADirectoryIsContinued(t *testing.T) {
 	}
 }
 
-// A topic that exists must be as the option says.
+// If a topic already exists in the directory, the Topic option must match it.
 func TestTopicsOfAContinuedCluster(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	once(t, dir, func(*testing.T, *brokertest.C) {}, clustertest.Orders())
-	once(t, dir, func(t *testing.T, c *brokertest.C) {
+	withCluster(t, dir, func(*testing.T, *brokertest.C) {}, clustertest.Orders())
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.Len(t, c.Snapshot().Partitions, 3, "orders is there, payments is made")
 	}, clustertest.Orders(), brokersim.Topic("payments", 2, 1))
 	for _, wrong := range []struct {
@@ -76,7 +76,7 @@ func TestTopicsOfAContinuedCluster(t *testing.T) {
 		require.ErrorContains(t, err, wrong.says)
 		require.ErrorContains(t, err, dir)
 	}
-	once(t, dir, func(t *testing.T, c *brokertest.C) { c.Must(brokersim.FullISR()) })
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) { c.Must(brokersim.FullISR()) })
 }
 
 // All nodes are killed and started again: nothing that was acknowledged is lost,
@@ -95,7 +95,7 @@ func TestWholeClusterKilledOnDisk(t *testing.T) {
 	}
 }
 
-// All nodes lose power at once: what was synced is there, and nothing else was promised.
+// All nodes lose power at once. Synced records survive, and unsynced ones may be lost.
 func TestWholeClusterLosesPowerOnDisk(t *testing.T) {
 	t.Parallel()
 	for name, synced := range map[string]bool{"flush.messages=1": true, "flush.messages=9223372036854775807": false} {
@@ -143,7 +143,7 @@ func TestWaysToLoseABrokerOnDisk(t *testing.T) {
 		require.NoError(t, c.Broker(2).Kill())
 		require.NoError(t, c.Broker(2).Wipe())
 	})
-	once(t, dir, func(t *testing.T, c *brokertest.C) {
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, want, clustertest.Consume(t, c, len(want)))
 	}, clustertest.Orders())
 }
@@ -172,7 +172,7 @@ func TestCoordinatorNodesOnDisk(t *testing.T) {
 }
 
 // A disk of real files can have the same faults as one in memory.
-func TestIllDisksOnDisk(t *testing.T) {
+func TestDiskFaultsOnRealFiles(t *testing.T) {
 	t.Parallel()
 	c := brokertest.Start(t, brokersim.DataDir(t.TempDir()), clustertest.Orders())
 	p := clustertest.Producer(t, c)

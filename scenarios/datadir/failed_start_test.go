@@ -14,17 +14,17 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// A node that gives up while the cluster starts ends the start, at once and with the node's reason.
+// If a node fails while the cluster starts, New returns immediately with that node's error.
 func TestANodeGivesUpWhileTheClusterStarts(t *testing.T) {
 	for node, c := range map[string]struct {
-		file string // is no directory, or no database
+		file string // a file of zeros is written here, where a directory or database belongs
 		why  error
 	}{
 		"broker 3":      {"broker-3/orders-0", syscall.ENOTDIR},
 		"coordinator 2": {"coordinator-2/raft.db", bolterrors.ErrInvalid},
 	} {
 		t.Run(node, func(t *testing.T) {
-			dir := made(t)
+			dir := newDataDir(t)
 			require.NoError(t, os.WriteFile(filepath.Join(dir, c.file), make([]byte, 1<<16), 0o644))
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()

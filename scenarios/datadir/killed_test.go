@@ -55,13 +55,14 @@ func TestChildProcess(t *testing.T) {
 	}
 }
 
-// A start that was cut off while it wrote cluster.json leaves half of it under another name.
+// A process that is killed while it writes cluster.json leaves an incomplete cluster.json.tmp, which must not prevent
+// the next start.
 func TestProcessKilledBeforeItBegan(t *testing.T) {
 	dir := t.TempDir()
 	for _, left := range []string{".lock", "cluster.json.tmp"} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, left), nil, 0o644))
 	}
-	once(t, dir, func(t *testing.T, c *brokertest.C) { c.Must(brokersim.FullISR()) })
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) { c.Must(brokersim.FullISR()) })
 	require.NoFileExists(t, filepath.Join(dir, "cluster.json.tmp"))
 }
 
@@ -99,7 +100,7 @@ func TestProcessKilled(t *testing.T) {
 			_, err := brokersim.New(t.Context(), brokersim.DataDir(dir))
 			require.ErrorContains(t, err, "it is in use by another cluster")
 		})
-		once(t, dir, func(t *testing.T, c *brokertest.C) {
+		withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 			high := c.Partition("orders", 0).HighWatermark
 			read := map[string]bool{}
 			for _, v := range clustertest.Consume(t, c, int(high)) {

@@ -30,14 +30,14 @@ func unpack(t *testing.T, name string) (dir string) {
 	return dir
 }
 
-// An old log is decided by the values that it was written with, whatever the options say now.
+// An old metadata log is replayed with the config values that it was written with, regardless of the current options.
 func TestADirectoryOfFormat2(t *testing.T) {
 	want := append(clustertest.Values("before", 5), clustertest.Values("after", 5)...)
 	for _, minISR := range []string{"1", "2", "3"} {
 		t.Run("min.insync.replicas="+minISR, func(t *testing.T) {
 			dir := format2(t)
 			for range 2 {
-				once(t, dir, func(t *testing.T, c *brokertest.C) {
+				withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 					require.Empty(t, clustertest.UncleanElections(t, c))
 					require.Equal(t, want, clustertest.Consume(t, c, len(want)))
 				}, brokersim.Coordinators(1), brokersim.BrokerConfig("min.insync.replicas="+minISR))
@@ -46,8 +46,8 @@ func TestADirectoryOfFormat2(t *testing.T) {
 	}
 }
 
-// Each start has another min.insync.replicas, and each one ends with a leader that may be the only one
-// who has the newest records. None of them is ever missing.
+// Each start uses a different min.insync.replicas, and ends with a leader that may be the only replica with the newest
+// records. No record is ever lost.
 func TestOptionsThatChange(t *testing.T) {
 	dir := t.TempDir()
 	var want []string

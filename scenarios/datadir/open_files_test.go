@@ -18,13 +18,15 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// frugal is a test whose clusters share a cache of open files.
-type frugal struct {
+// sharedFileCache wraps a test so that its clusters share a cache of open files.
+type sharedFileCache struct {
 	*testing.T
 	files *openfiles.Cache
 }
 
-func (f frugal) Context() context.Context { return machine.WithOpenFiles(f.T.Context(), f.files) }
+func (f sharedFileCache) Context() context.Context {
+	return machine.WithOpenFiles(f.T.Context(), f.files)
+}
 
 // logFiles counts the files of logs below a directory, and how many of them this process has open.
 func logFiles(t *testing.T, dir string) (all, open int) {
@@ -43,7 +45,8 @@ func logFiles(t *testing.T, dir string) (all, open int) {
 	return all, open
 }
 
-// A cluster has as many segments and partitions as its disk has room for. Few of their files are open at a time.
+// The limit on open files does not limit the number of segments or partitions, because only a few files are open at a
+// time.
 func TestFewOpenFilesAreEnough(t *testing.T) {
 	for name, topic := range map[string]brokersim.Option{
 		"segments":   brokersim.Topic("orders", 1, 3, "segment.bytes=500"),
@@ -55,7 +58,7 @@ func TestFewOpenFilesAreEnough(t *testing.T) {
 			values := clustertest.Values(strings.Repeat("a record of some length ", 10), 60)
 			for round := range 2 { // the directory opens again
 				t.Run("", func(t *testing.T) {
-					c := brokertest.Start(frugal{t, files}, brokersim.DataDir(dir), topic)
+					c := brokertest.Start(sharedFileCache{t, files}, brokersim.DataDir(dir), topic)
 					clustertest.Produce(t, clustertest.Producer(t, c), values...)
 					require.ElementsMatch(t, slices.Repeat(values, round+1), clustertest.Consume(t, c, len(values)*(round+1)))
 					all, open := logFiles(t, dir)

@@ -16,12 +16,11 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// What an earlier release has written is there, and stays when this one has written to it. The
-// process of testdata/14a694d.zip ended without Close. It had written 300 orders, of which a group
-// had read 250, and 50 prices of ten items. After half of the orders, the leader of orders-0 was
-// killed and came back.
+// The data of an earlier release is readable, also after this version has written to the directory. The process that
+// wrote testdata/14a694d.zip ended without Close. It had written 300 orders, of which a group had read 250, and 50
+// prices of ten items. After half of the orders, the leader of orders-0 was killed and restarted.
 func TestADirectoryOfAnEarlierRelease(t *testing.T) {
-	dir := released(t)
+	dir := unpackFormat1(t)
 	for more := range 3 { // orders that were added to each partition since
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.DataDir(dir), brokersim.Coordinators(1), brokersim.BrokerConfig("min.insync.replicas=2"))
@@ -63,7 +62,7 @@ func TestADirectoryOfAnEarlierRelease(t *testing.T) {
 }
 
 func TestABrokerOfAReleasedDirectoryIsReplaced(t *testing.T) {
-	dir := released(t)
+	dir := unpackFormat1(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.DataDir(dir))
 		_, err := c.AddBroker()
@@ -77,13 +76,13 @@ func TestABrokerOfAReleasedDirectoryIsReplaced(t *testing.T) {
 	})
 }
 
-// released unpacks the directory of format 1.
-func released(t *testing.T) (dir string) {
+// unpackFormat1 unpacks the data directory of format 1, which release 14a694d wrote.
+func unpackFormat1(t *testing.T) (dir string) {
 	t.Helper()
 	dir = unpack(t, "14a694d.zip")
 	disk, err := vfs.NewOS(dir)
 	require.NoError(t, err)
-	for _, node := range []string{"broker-1", "broker-2", "broker-3"} { // as if this machine had run since then
+	for _, node := range []string{"broker-1", "broker-2", "broker-3"} { // pretend that the machine has not rebooted since
 		replace(node+"/broker-epoch", "b40974ca-1db3-46e8-94e2-868589ecddb0", disk.Session())(t, dir)
 	}
 	return dir

@@ -17,9 +17,9 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// in runs f with the cluster of a directory, in virtual time, which begins at the same moment for each
-// cluster: so what the last one left open has not timed out.
-func in(t *testing.T, dir string, f func(*testing.T, *brokertest.C), opts ...brokersim.Option) {
+// withVirtualCluster runs f on the cluster in a directory, in virtual time. Virtual time starts at the same instant for
+// each cluster, so a transaction that the previous cluster left open has not timed out.
+func withVirtualCluster(t *testing.T, dir string, f func(*testing.T, *brokertest.C), opts ...brokersim.Option) {
 	t.Helper()
 	brokertest.Virtual(t, func(t *testing.T) {
 		f(t, brokertest.Start(t, append(opts, brokersim.DataDir(dir), brokersim.Coordinators(1),
@@ -57,7 +57,7 @@ func leaveTransactions(t *testing.T, c *brokertest.C) {
 	}
 }
 
-// findTransactions finds what leaveTransactions has left, and commits the open one.
+// findTransactions checks the transactions that leaveTransactions wrote, and commits the open one.
 func findTransactions(t *testing.T, c *brokertest.C) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -89,7 +89,7 @@ func findTransactions(t *testing.T, c *brokertest.C) {
 // testdata/format-4.zip is what leaveTransactions left with transaction.version=1. Broker 3 was killed,
 // the others were closed.
 func TestADirectoryOfFormat4(t *testing.T) {
-	in(t, unpack(t, "format-4.zip"), func(t *testing.T, c *brokertest.C) {
+	withVirtualCluster(t, unpack(t, "format-4.zip"), func(t *testing.T, c *brokertest.C) {
 		findTransactions(t, c)
 		req := &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 		resp, err := req.RequestWith(t.Context(), clustertest.Client(t, c))
@@ -101,7 +101,7 @@ func TestADirectoryOfFormat4(t *testing.T) {
 // In testdata/format-3.zip a client has created __transaction_state with three partitions, deleted it,
 // created it with one and added another. Of these steps the second and the last are refused today.
 func TestADirectoryOfFormat3(t *testing.T) {
-	in(t, unpack(t, "format-3.zip"), func(t *testing.T, c *brokertest.C) {
+	withVirtualCluster(t, unpack(t, "format-3.zip"), func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, clustertest.Values("before", 5), clustertest.Consume(t, c, 5))
 		require.Len(t, c.Snapshot().Partitions, 1+2)
 		require.Equal(t, "compact", config(t, kadm.NewClient(clustertest.Client(t, c)), metadata.TransactionsTopic, "cleanup.policy"))
@@ -110,15 +110,15 @@ func TestADirectoryOfFormat3(t *testing.T) {
 	})
 }
 
-// A cluster of format 1 learns transactions, and keeps them through the end of all its processes.
+// A directory of format 1 predates transactions. They work there too, and survive when all nodes are killed.
 func TestTransactionsOutliveAKilledCluster(t *testing.T) {
-	dir := released(t)
-	in(t, dir, func(t *testing.T, c *brokertest.C) {
+	dir := unpackFormat1(t)
+	withVirtualCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		leaveTransactions(t, c)
 		require.NoError(t, c.Coordinator().Nodes()[0].Kill())
 		for _, b := range c.Brokers() {
 			require.NoError(t, b.Kill())
 		}
 	})
-	in(t, dir, findTransactions)
+	withVirtualCluster(t, dir, findTransactions)
 }

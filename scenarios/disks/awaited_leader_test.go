@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A broker tells its replicas their roles one by one, and clients only when it has told them all. A
-// slow disk draws that out. Whoever has waited for a leader must find that it answers as one.
-func TestALeaderThatWasWaitedForAnswers(t *testing.T) {
+// A broker assigns roles to its replicas one by one, and shows the new metadata to clients only afterwards, which takes
+// long on a slow disk. Once HasLeader holds, the leader must serve clients.
+func TestHasLeader_WaitsUntilLeaderServesClients(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1))
 		defer c.Broker(1).Disk().Slow(20*time.Millisecond, 20*time.Millisecond).Heal()

@@ -1,5 +1,5 @@
-// Package disks tests what nodes do when their disk refuses an operation or delays it: disks that
-// are full, fail at the n-th operation, or still hold a call when its node has been killed.
+// Package disks tests how nodes handle disk operations that fail or are slow: disks that are full, fail at the n-th
+// operation, or still have a call in progress when the node is killed.
 //
 // Start reading at full_test.go.
 package disks

@@ -16,14 +16,14 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// Several syncs fail at once on a disk that is also slow. Writing down why the
-// broker gives up takes a while, and time goes on meanwhile.
+// Several syncs fail at once on a disk that is also slow. The broker takes a while to record its failure on disk, and
+// virtual time must keep advancing meanwhile.
 func TestSeveralSyncsFailOnASlowDisk(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 6, 3, "min.insync.replicas=2", "flush.messages=1"))
 		b := c.Leader("orders", 0)
 		b.Disk().Slow(300*time.Millisecond, 300*time.Millisecond)
-		ill := machine.Of(b).Faults.Fail(vfs.OpSync, "*.log", syscall.EIO)
+		heal := machine.Of(b).Faults.Fail(vfs.OpSync, "*.log", syscall.EIO)
 		var producers []*kgo.Client
 		for i := range int32(6) {
 			p := clustertest.Client(t, c, kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -32,7 +32,7 @@ func TestSeveralSyncsFailOnASlowDisk(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 		clustertest.GaveUp(t, c, b, "input/output error")
-		ill()
+		heal()
 		c.Heal()
 		require.NoError(t, b.Start())
 		c.Must(brokersim.FullISR())

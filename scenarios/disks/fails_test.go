@@ -53,9 +53,8 @@ func TestDiskFailsAtTheNthOperation(t *testing.T) {
 	}
 }
 
-// A failed sync is never tried again, and what it should have saved does not
-// count any more: the broker comes back without claiming that its disk is
-// complete, though the disk has lost nothing that it knows of.
+// A failed sync is never retried, and the data that it covered is no longer trusted. The broker registers as uncleanly
+// restarted, even though no loss is visible on the disk.
 func TestAFailedSyncIsNotRepeated(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)
@@ -71,7 +70,7 @@ func TestAFailedSyncIsNotRepeated(t *testing.T) {
 	}, clustertest.SmallSegments("flush.messages=1"))
 }
 
-// The same when the disk has no room to record the failure.
+// The broker also registers as uncleanly restarted if the disk had no room to record the failed sync.
 func TestAFailedSyncOnAFullDisk(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)
@@ -108,8 +107,7 @@ func TestReadsThatFail(t *testing.T) {
 	}, clustertest.SmallSegments())
 }
 
-// A slow disk makes everybody wait but loses nothing. Heartbeats need no disk,
-// so no broker is fenced.
+// A slow disk delays producers but loses nothing. Heartbeats need no disk, so no broker is fenced.
 func TestASlowSyncLosesNothing(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartLoad(t, c)
@@ -130,7 +128,7 @@ func TestASlowSyncLosesNothing(t *testing.T) {
 
 // A disk that fails takes its broker down, but no acknowledged record is lost.
 func TestFailingDiskTakesBrokerDown(t *testing.T) {
-	for name, ail := range map[string]func(*brokersim.Disk) *brokersim.Fault{
+	for name, inject := range map[string]func(*brokersim.Disk) *brokersim.Fault{
 		"full":   (*brokersim.Disk).Full,
 		"broken": func(d *brokersim.Disk) *brokersim.Fault { return d.Fail(syscall.EIO) },
 	} {
@@ -140,7 +138,7 @@ func TestFailingDiskTakesBrokerDown(t *testing.T) {
 				p := clustertest.Producer(t, c)
 				clustertest.Produce(t, p, "a")
 				leader := c.Leader("orders", 0)
-				f := ail(leader.Disk())
+				f := inject(leader.Disk())
 				clustertest.Produce(t, p, "b")
 				c.Must(brokersim.NewLeader("orders", 0, leader.ID()))
 				c.Must(func(s brokersim.Snapshot) (bool, string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// noRoomFor makes a broker's disk refuse one sort of file for lack of space.
+// noRoomFor makes writes to the files that match name fail with ENOSPC on a broker's disk.
 func noRoomFor(b *brokersim.Broker, name string) (heal func()) {
 	return machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.NeedsRoom, Name: name, Err: syscall.ENOSPC, Keep: 5})
 }
@@ -82,8 +82,8 @@ func moveLeaders(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 	require.NoError(t, old.Start())
 }
 
-// A controlled shutdown on a full disk reports that it could not put everything in order. The
-// next start does not need the proof of a clean shutdown, since the disk has lost nothing.
+// A controlled shutdown on a full disk returns an error because it cannot write the clean shutdown file. The next start
+// does not need that file, since the disk has lost nothing.
 func TestStopOnAFullDisk(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)

@@ -102,12 +102,12 @@ func TestAllDisksFull(t *testing.T) {
 			require.NoError(t, b.Start())
 		}
 		l.EqualAgain(t)
-		require.Empty(t, clustertest.UncleanElections(t, c), "nothing was lost, and everybody can tell")
+		require.Empty(t, clustertest.UncleanElections(t, c), "nothing was lost, so no election is unclean")
 	}, clustertest.SmallSegments())
 }
 
-// A coordinator node whose disk is full leaves, and the others decide. It never acks what it
-// has not stored: with two of three disks full there is no majority, and nothing is decided.
+// A coordinator node whose disk is full fails, and the other nodes continue. A node never acknowledges an entry that it
+// has not stored, so with two of three disks full no entry is committed.
 func TestDiskFullOfCoordinatorNodes(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)
@@ -144,7 +144,7 @@ func TestDiskFullOfCoordinatorNodes(t *testing.T) {
 	}, clustertest.SmallSegments(), brokersim.SnapshotEvery(16))
 }
 
-// A node whose snapshot finds no room ends: Raft would retry for ever, and its log would grow.
+// A node fails if it has no room for a snapshot. Otherwise Raft would retry forever while its log grows.
 func TestNoRoomForASnapshot(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		node := c.Coordinator().Active()

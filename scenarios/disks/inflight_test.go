@@ -21,8 +21,8 @@ var changes = map[string]vfs.Op{
 	"write": vfs.OpWrite, "sync": vfs.OpSync, "rename": vfs.OpRename, "create": vfs.OpCreate, "sync of names": vfs.OpSyncDir, "truncate": vfs.OpTruncate,
 }
 
-// spied restarts a broker on a disk that a spy watches.
-func spied(t *testing.T, c *brokertest.C, b *brokersim.Broker) (s *spy) {
+// restartWithSpy restarts a broker with its disk wrapped in a spy.
+func restartWithSpy(t *testing.T, c *brokertest.C, b *brokersim.Broker) (s *spy) {
 	t.Helper()
 	require.NoError(t, b.Kill())
 	c.Must(brokersim.NotInISR("orders", 0, b.ID()))
@@ -34,8 +34,8 @@ func spied(t *testing.T, c *brokertest.C, b *brokersim.Broker) (s *spy) {
 	return s
 }
 
-// provoke makes a broker do the operation if the load alone does not. To truncate
-// its log, the broker has to have led and written what nobody has fetched.
+// provoke makes a broker perform op if the load alone would not. For a truncation, it makes the broker lead and append a
+// record that no follower fetches.
 func provoke(t *testing.T, c *brokertest.C, b *brokersim.Broker, op vfs.Op) {
 	t.Helper()
 	if op != vfs.OpTruncate {
@@ -63,8 +63,8 @@ func provoke(t *testing.T, c *brokertest.C, b *brokersim.Broker, op vfs.Op) {
 	cut.Heal()
 }
 
-// A broker is killed during a disk call, and started again at once. Then the
-// call is let go. It does not reach the disk of a later incarnation.
+// A broker is killed while a disk call is held, and the call is released before the broker restarts. The call must not
+// reach the disk of the next incarnation.
 func TestInFlightWhenABrokerIsKilled(t *testing.T) {
 	for name, op := range changes {
 		for _, kind := range clustertest.DiskKinds {
@@ -72,12 +72,12 @@ func TestInFlightWhenABrokerIsKilled(t *testing.T) {
 				clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
 					l := clustertest.StartSlowLoad(t, c)
 					b := c.Leader("orders", 0)
-					s := spied(t, c, b)
+					s := restartWithSpy(t, c, b)
 					held, release := machine.Of(b).Faults.Hold(op, "")
 					defer release()
 					provoke(t, c, b, op)
 					<-held
-					require.NoError(t, b.Kill(), "it does not wait for what is slow")
+					require.NoError(t, b.Kill(), "Kill does not wait for the held call")
 					s.ended.Store(true)
 					release()
 					require.NoError(t, b.Start())
@@ -91,8 +91,8 @@ func TestInFlightWhenABrokerIsKilled(t *testing.T) {
 	}
 }
 
-// A call that is inside the kernel cannot be called back. The end of the
-// incarnation waits until the call has returned, and so does the next start.
+// A call that is already in the kernel cannot be canceled. Kill and PowerOff wait until it has returned, and so does the
+// next Start.
 func TestInsideOfTheKernelWhenABrokerEnds(t *testing.T) {
 	for end, lose := range map[string]func(*brokersim.Broker) error{"kill": (*brokersim.Broker).Kill, "power off": (*brokersim.Broker).PowerOff} {
 		for name, op := range changes {
@@ -104,7 +104,7 @@ func TestInsideOfTheKernelWhenABrokerEnds(t *testing.T) {
 					clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
 						l := clustertest.StartSlowLoad(t, c)
 						b := c.Leader("orders", 0)
-						s, inside := spied(t, c, b), newStall(op)
+						s, inside := restartWithSpy(t, c, b), newStall(op)
 						s.stall.Store(inside)
 						provoke(t, c, b, op)
 						<-inside.held
@@ -131,8 +131,7 @@ func TestInsideOfTheKernelWhenABrokerEnds(t *testing.T) {
 	}
 }
 
-// The same for coordinator nodes: a decision that was being written when its node
-// was killed is not in the log of the next incarnation, unless it was there before.
+// A Raft entry that a coordinator node was writing when it was killed must not reach the disk after the kill.
 func TestInFlightWhenACoordinatorNodeIsKilled(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)
@@ -161,7 +160,7 @@ func TestInFlightWhenACoordinatorNodeIsKilled(t *testing.T) {
 			c.Must(func(now brokersim.Snapshot) (bool, string) {
 				for _, n := range now.Quorum.Nodes {
 					if n.Offset != now.Offset {
-						return false, "every node to know everything"
+						return false, "every node to apply the whole metadata log"
 					}
 				}
 				return true, ""

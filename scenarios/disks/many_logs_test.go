@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// The brokers need several sessions to make the logs of a big topic, and follow no metadata
-// meanwhile. All of them do, so nobody has to wait for them, and nobody could lead in their place.
-func TestMakingManyLogsFencesNobody(t *testing.T) {
+// Creating the logs of a big topic takes the brokers longer than several session timeouts, and they apply no metadata
+// meanwhile. No broker is fenced, because all are equally far behind and none could lead in another's place.
+func TestCreatingManyLogs_FencesNoBroker(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		for _, b := range c.Brokers() {

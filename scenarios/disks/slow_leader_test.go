@@ -11,8 +11,8 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// A leader with a slow disk begins its role some time after its followers have begun to ask, and
-// refuses them until then. They all get back into the ISR, even if nobody writes.
+// A leader with a slow disk takes up its role after its followers have begun to fetch, and rejects their fetches until
+// then. They all rejoin the ISR, even if no producer writes.
 func TestFollowersOfASlowLeaderJoinAgain(t *testing.T) {
 	for seed := range testmain.Amount[uint64](4, 20) {
 		brokertest.Virtual(t, func(t *testing.T) {

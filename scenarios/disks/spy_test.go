@@ -7,9 +7,8 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// A spy is a disk as one incarnation of a node uses it. It counts the changes
-// that the incarnation makes after it has ended, and can hold an operation
-// inside the disk, where nobody can call it back.
+// A spy wraps the disk of one incarnation of a node. It counts the changes that the incarnation makes after it has
+// ended, and can block an operation inside the disk, where it cannot be canceled.
 type spy struct {
 	machine.Disk
 	ended atomic.Bool

@@ -176,7 +176,7 @@ func TestWindows_ATopicFollowsADeletedOneThatDiffersInCase(t *testing.T) {
 		r, err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "Orders"}).First()
 		require.NoError(t, err)
 		require.Zero(t, r.Offset)
-		time.Sleep(10 * time.Second) // no late removal takes the new log
+		time.Sleep(10 * time.Second) // a delayed removal must not delete the new log
 		for _, b := range c.Brokers() {
 			require.True(t, has(b, ".", "Orders-0/"))
 		}

@@ -18,35 +18,35 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// A promise is a row of the table "What an ack survives" in docs/durability.md: a setting, and
-// for each crash whether the ack survives it.
-type promise struct {
-	name    string
-	acks    kgo.Acks
-	minISR  int
-	configs []string
-	wait    time.Duration // between the acks and the crash
-	yes     string        // the crashes that it survives
+// A guarantee is a row of the table "What an ack survives" in docs/durability.md: a setting, and the crashes that
+// acknowledged records survive with it.
+type guarantee struct {
+	name     string
+	acks     kgo.Acks
+	minISR   int
+	configs  []string
+	wait     time.Duration // between the acks and the crash
+	survives string        // the crashes that it survives
 }
 
-var promises = []promise{
+var guarantees = []guarantee{
 	{name: "acks=0", acks: kgo.NoAck(), minISR: 2},
 	{name: "acks=1", acks: kgo.LeaderAck(), minISR: 2},
-	{name: "all, min ISR 1", acks: kgo.AllISRAcks(), minISR: 1, yes: "killed stopped full"},
-	{name: "all, min ISR 1, flush.messages=1", acks: kgo.AllISRAcks(), minISR: 1, configs: []string{"flush.messages=1"}, yes: "killed stopped full power-1 power"},
-	{name: "all, min ISR 2", acks: kgo.AllISRAcks(), minISR: 2, yes: "killed stopped full power-1 disk-1"},
-	{name: "all, min ISR 2, flush.ms", acks: kgo.AllISRAcks(), minISR: 2, configs: []string{"flush.ms=100"}, wait: 200 * time.Millisecond, yes: "killed stopped full power-1 disk-1 power"},
-	{name: "all, min ISR 2, flush.messages=1", acks: kgo.AllISRAcks(), minISR: 2, configs: []string{"flush.messages=1"}, yes: "killed stopped full power-1 disk-1 power"},
+	{name: "all, min ISR 1", acks: kgo.AllISRAcks(), minISR: 1, survives: "killed stopped full"},
+	{name: "all, min ISR 1, flush.messages=1", acks: kgo.AllISRAcks(), minISR: 1, configs: []string{"flush.messages=1"}, survives: "killed stopped full power-1 power"},
+	{name: "all, min ISR 2", acks: kgo.AllISRAcks(), minISR: 2, survives: "killed stopped full power-1 disk-1"},
+	{name: "all, min ISR 2, flush.ms", acks: kgo.AllISRAcks(), minISR: 2, configs: []string{"flush.ms=100"}, wait: 200 * time.Millisecond, survives: "killed stopped full power-1 disk-1 power"},
+	{name: "all, min ISR 2, flush.messages=1", acks: kgo.AllISRAcks(), minISR: 2, configs: []string{"flush.messages=1"}, survives: "killed stopped full power-1 disk-1 power"},
 }
 
-// crashes are the columns: what befalls the brokers that run.
+// crashes are the columns of the table: the faults that hit the running brokers.
 var crashes = map[string]func(t *testing.T, leader *brokersim.Broker, all []*brokersim.Broker){
 	"killed": func(t *testing.T, _ *brokersim.Broker, all []*brokersim.Broker) {
 		each(t, all, (*brokersim.Broker).Kill)
 	},
 	"stopped": func(_ *testing.T, _ *brokersim.Broker, all []*brokersim.Broker) {
 		for _, b := range all {
-			_ = b.Stop() // nobody can take over from the last one
+			_ = b.Stop() // fails for the last broker, which has no successor
 		}
 	},
 	"power": func(t *testing.T, _ *brokersim.Broker, all []*brokersim.Broker) {
@@ -78,16 +78,16 @@ func each(t *testing.T, all []*brokersim.Broker, lose func(*brokersim.Broker) er
 	}
 }
 
-// Every cell of the table, in the worst case that the setting allows: of the replicas, as
-// few are in sync as it takes for the ack. On real files, which lose all that was not
-// synced, a cell without a promise is seen to lose something.
+// The test checks every cell of the table in the worst case that the setting allows: only as many replicas are in sync
+// as the ack needs. On real files, which lose all unsynced data, it also checks that a cell without a guarantee does
+// lose records.
 func TestWhatAnAckSurvives(t *testing.T) {
-	for _, p := range promises {
-		for crash, befall := range crashes {
+	for _, p := range guarantees {
+		for crash, inject := range crashes {
 			column, _, _ := strings.Cut(crash, " ")
-			promised := strings.Contains(" "+p.yes+" ", " "+column+" ")
+			guaranteed := strings.Contains(" "+p.survives+" ", " "+column+" ")
 			for _, kind := range clustertest.DiskKinds {
-				if kind == "memory" && !promised {
+				if kind == "memory" && !guaranteed {
 					continue // by luck it may keep everything
 				}
 				t.Run(fmt.Sprintf("%s/%s/%s", p.name, crash, kind), func(t *testing.T) {
@@ -95,9 +95,9 @@ func TestWhatAnAckSurvives(t *testing.T) {
 					clustertest.OnDisk(t, kind, func(t *testing.T, c *brokertest.C) {
 						acked := p.write(t, c)
 						time.Sleep(p.wait)
-						befall(t, c.Leader("orders", 0), running(c))
+						inject(t, c.Leader("orders", 0), running(c))
 						lost := lostAfter(t, c, acked)
-						if promised {
+						if guaranteed {
 							require.Empty(t, lost, "of %d", len(acked))
 						} else {
 							require.NotEmpty(t, lost, "the table promises too little")
@@ -118,9 +118,9 @@ func running(c *brokertest.C) (all []*brokersim.Broker) {
 	return all
 }
 
-// write has records acked by no more replicas than it takes. What needs no replica but the
-// leader is written to one that is cut off, until another leads.
-func (p promise) write(t *testing.T, c *brokertest.C) (acked []string) {
+// write produces records that reach only as many replicas as the ack needs. With acks=0 or acks=1 it isolates the leader
+// first, and afterwards waits for a new leader.
+func (p guarantee) write(t *testing.T, c *brokertest.C) (acked []string) {
 	t.Helper()
 	leader, followers := c.Leader("orders", 0), c.Followers("orders", 0)
 	cl := clustertest.Producer(t, c, kgo.RequiredAcks(p.acks), kgo.DisableIdempotentWrite())
@@ -144,10 +144,10 @@ func (p promise) write(t *testing.T, c *brokertest.C) (acked []string) {
 	return acked
 }
 
-// lostAfter starts everybody again, and returns what of acked is not there.
+// lostAfter heals all faults, restarts the brokers, and returns the acknowledged records that are missing.
 func lostAfter(t *testing.T, c *brokertest.C, acked []string) (lost []string) {
 	t.Helper()
-	time.Sleep(3 * time.Second) // sessions end, full disks are found out
+	time.Sleep(3 * time.Second) // until sessions time out and brokers notice full disks
 	for _, b := range c.Brokers() {
 		machine.Of(b).Faults.HealAll()
 	}

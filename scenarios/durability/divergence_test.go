@@ -61,11 +61,10 @@ func truncatedTo(t *testing.T, c *brokertest.C) (to any) {
 	return to
 }
 
-// S02: both replicas lose power. The leader's disk has kept one record of two, the
-// follower's both. The leader comes back first and writes another record at offset 1. The
-// follower finds out that its own record there is a different one, and takes the leader's.
-// A lost record is the price of min.insync.replicas=1, and the election says so.
-func TestS02DivergenceAfterBothCrash(t *testing.T) {
+// Both replicas lose power. The leader's disk keeps one of two records, and the follower's keeps both. The leader comes
+// back first and writes another record at offset 1. The follower detects the divergence, truncates its log and fetches
+// the leader's record. min.insync.replicas=1 allows this loss, and the election is reported as unclean.
+func TestDivergenceAfterBothReplicasCrash(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		p := clustertest.Producer(t, c)
 		clustertest.Produce(t, p, "m0", "m1")
@@ -90,11 +89,11 @@ func TestS02DivergenceAfterBothCrash(t *testing.T) {
 	}, brokersim.Brokers(2), brokersim.Topic("orders", 1, 2, "flush.messages=1"))
 }
 
-// S03: a hundred records are on both replicas. Half of the leader's log is gone
+// A hundred records are on both replicas. Half of the leader's log is gone
 // after a power loss, and the leader writes two batches of 77 records. The other
 // replica's log now ends in the middle of one of them. That replica truncates
 // its log to where the histories diverge, and its offsets never run backwards.
-func TestS03BatchOffsetsGoBackwards(t *testing.T) {
+func TestDivergenceInsideABatch(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		p := clustertest.Producer(t, c)
 		clustertest.Produce(t, p, clustertest.Values("m", 100)...)

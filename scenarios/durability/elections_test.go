@@ -59,7 +59,7 @@ func TestAnEmptyDiskNeitherLeadsNorJoins(t *testing.T) {
 		c.Must(brokersim.NewLeader("orders", 0, empty.ID()))
 		cut.Heal()
 
-		joined := joining(t, c, empty.ID())
+		joined := awaitISRJoin(t, c, empty.ID())
 		require.GreaterOrEqual(t, joined.LEO, acked, "it had everything when it joined")
 		c.Must(brokersim.FullISR())
 		c.Must(brokersim.Replicated("orders", 0, acked))
@@ -68,8 +68,8 @@ func TestAnEmptyDiskNeitherLeadsNorJoins(t *testing.T) {
 	})
 }
 
-// joining returns a replica as it is when it is first seen in the ISR.
-func joining(t *testing.T, c *brokertest.C, id int32) (r brokersim.ReplicaState) {
+// awaitISRJoin waits until a replica is in the ISR, and returns its state at that point.
+func awaitISRJoin(t *testing.T, c *brokertest.C, id int32) (r brokersim.ReplicaState) {
 	c.Must(brokersim.InISR("orders", 0, id))
 	r, ok := c.Partition("orders", 0).Replica(id)
 	require.True(t, ok)
@@ -119,7 +119,7 @@ func TestPowerFailureOfAllBrokers(t *testing.T) {
 // Two of three brokers lose power, the first of them while it is behind anyway,
 // and the third is killed. Min ISR 2 survives that: the killed broker has
 // everything that was acked and leads, though the others come back first.
-func TestS17ELRElectionAfterTwoPowerLosses(t *testing.T) {
+func TestELRElectionAfterTwoPowerLosses(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 		l := clustertest.StartLoad(t, c)
@@ -153,8 +153,8 @@ func TestS17ELRElectionAfterTwoPowerLosses(t *testing.T) {
 	})
 }
 
-// The only replica loses power, and with it the claim to have everything. No other
-// broker has more, so it leads again with what it has left, and the election says so.
+// The only replica loses power, so it may have lost records. No other broker has more, so it is elected as the last
+// known leader, and the election is reported as unclean.
 func TestLastKnownLeader(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 1))

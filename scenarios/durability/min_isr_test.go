@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// While a record waits for its replicas, they leave the ISR. The producer is not told of a failure:
-// it would send the record again, and without idempotence the log would have it twice. It is acked
-// when a replica is back, or its time runs out.
+// The followers leave the ISR while a record waits for them. The leader does not return an error right away, because the
+// producer would retry and, without idempotence, create a duplicate. It acknowledges the record when a follower is back,
+// unless the request times out first.
 func TestARecordWaitsForReplicasThatAreAway(t *testing.T) {
 	for _, x := range []struct {
 		name       string

@@ -14,10 +14,10 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// S19: all nodes go down at once, and min.insync.replicas - 1 replicas lose what
+// All nodes go down at once, and min.insync.replicas - 1 replicas lose what
 // their disks had not synced; the others keep what they wrote. Nothing that was
 // acked is lost, though nothing was synced, whichever broker comes back first.
-func TestS19PowerLossOfMinISRMinusOne(t *testing.T) {
+func TestPowerLossOfMinISRMinusOne(t *testing.T) {
 	for name, choose := range map[string]func(c *brokertest.C) *brokersim.Broker{
 		"the leader": func(c *brokertest.C) *brokersim.Broker { return c.Leader("orders", 0) },
 		"a follower": func(c *brokertest.C) *brokersim.Broker { return c.Followers("orders", 0)[0] },
@@ -57,10 +57,10 @@ func TestS19PowerLossOfMinISRMinusOne(t *testing.T) {
 	}
 }
 
-// S19, the other side: all replicas lose power at once. By default, as in Kafka,
-// what was acked without a sync may be lost. The election says so, and what is
-// left is the beginning of what was acked. With flush.messages=1 nothing is lost.
-func TestS19PowerLossOfAll(t *testing.T) {
+// All replicas lose power at once. By default, as in Kafka, acknowledged records that were not synced may be lost. The
+// election is reported as unclean, and the log is a prefix of the acknowledged records. With flush.messages=1 nothing is
+// lost.
+func TestPowerLossOfAllReplicas(t *testing.T) {
 	for name, safe := range map[string]bool{"by default": false, "flush.messages=1": true} {
 		t.Run(name, func(t *testing.T) {
 			flush := "flush.messages=9223372036854775807"
@@ -72,7 +72,7 @@ func TestS19PowerLossOfAll(t *testing.T) {
 				time.Sleep(300 * time.Millisecond)
 				l.Stop()
 				clustertest.RestartAll(t, c, (*brokersim.Node).PowerOff, (*brokersim.Broker).PowerOff)
-				require.NotEmpty(t, clustertest.UncleanElections(t, c), "a possible loss is told")
+				require.NotEmpty(t, clustertest.UncleanElections(t, c), "a possible loss is reported")
 				end := c.Partition("orders", 0).Replicas[0].LEO
 				c.Must(brokersim.Replicated("orders", 0, end))
 				if safe {
@@ -92,9 +92,9 @@ func TestS19PowerLossOfAll(t *testing.T) {
 	}
 }
 
-// S36: a broker loses power while it writes the checkpoint of the leader epochs, at every
+// A broker loses power while it writes the checkpoint of the leader epochs, at every
 // step of the write. The checkpoint is rebuilt from the log, and nothing else is missing.
-func TestS36EpochCheckpointTornByPowerLoss(t *testing.T) {
+func TestEpochCheckpoint_TornByPowerLoss(t *testing.T) {
 	for step, op := range map[string]vfs.Op{
 		"create": vfs.OpCreate, "write": vfs.OpWrite, "sync": vfs.OpSync, "rename": vfs.OpRename,
 	} {
@@ -144,7 +144,7 @@ func TestS36EpochCheckpointTornByPowerLoss(t *testing.T) {
 }
 
 // The checkpoint is gone from every broker at once. It holds nothing that the log does not have.
-func TestS36WithNoCheckpointAtAll(t *testing.T) {
+func TestEpochCheckpoint_MissingOnAllBrokers(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		p := clustertest.Producer(t, c)
 		clustertest.Produce(t, p, "a")

@@ -60,14 +60,14 @@ func powerFailureOfSynced(t *testing.T, rf int, opts ...brokersim.Option) {
 		require.NoError(t, b.PowerOff())
 	}
 	mu.Lock()
-	require.Greater(t, len(acked), 8*int(lasts/syncTakes), "acks, beside the syncs that there was time for")
+	require.Greater(t, len(acked), 8*int(lasts/syncTakes), "each sync should cover many acks")
 	mu.Unlock()
 	stop()
 	for _, b := range c.Brokers() {
 		require.NoError(t, b.Start())
 	}
 	c.Must(brokersim.FullISR())
-	producers.Wait() // an idempotent client gives up nothing that may have been written
+	producers.Wait() // an idempotent producer keeps retrying records that may have been written
 	clustertest.Produce(t, clustertest.Producer(t, c), "after")
 	there := map[string]bool{}
 	end := int(c.Partition("orders", 0).HighWatermark)

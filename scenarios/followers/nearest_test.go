@@ -18,8 +18,8 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// A region is three brokers, each in a rack named after its id. Consumers are in the rack of near, which
-// is the last in line to lead.
+// A region is a cluster of three brokers, each in a rack named after its id. Consumers are in the rack of the broker
+// near, which is the last in the partition's list of replicas.
 type region struct {
 	*brokertest.C
 	t                 *testing.T
@@ -69,17 +69,18 @@ func TestKAFKA14372_LaggingFollowerNotPreferred(t *testing.T) {
 		fetches := r.fetchesFrom(r.leader)
 		before := r.consumer()
 		require.Equal(t, []string{"first"}, before(time.Second))
-		require.EqualValues(t, 1, fetches.Load(), "the leader only shows the way")
+		require.EqualValues(t, 1, fetches.Load(), "the leader only redirects the consumer")
 
 		r.cut(r.leader, r.near)
 		clustertest.Produce(t, clustertest.Producer(t, r.C), "second")
 		r.Must(brokersim.NotInISR("orders", 0, r.near.ID()))
 		require.Equal(t, []string{"first", "second"}, r.consumer()(time.Second))
-		require.Empty(t, before(time.Second), "nobody ends the lease of a reader that is there already")
+		require.Empty(t, before(time.Second), "an existing consumer stays with the lagging follower")
 	})
 }
 
-// uncommitted leaves a record on the leader and on near alone, and returns what is read meanwhile.
+// uncommitted writes a record that reaches only the leader and near, so it is not committed, and returns what the
+// consumer reads meanwhile.
 func (r region) uncommitted(read func(time.Duration) []string) []string {
 	require.Equal(r.t, []string{"first"}, read(time.Second))
 	r.cut(r.leader, r.far)
@@ -105,12 +106,12 @@ func TestKIP392_SwitchDuringFailover(t *testing.T) {
 	})
 }
 
-func TestAFollowerThatServesToItsLogEndIsFoundOut(t *testing.T) {
+func TestFollowerWithoutGuard_ServesUncommittedRecords(t *testing.T) {
 	defer guard.FollowerServesCommitted.Remove()()
 	inRegion(t, func(t *testing.T, r region) { require.Equal(t, []string{"doomed"}, r.uncommitted(r.consumer())) })
 }
 
-// The reader's fetch may wait for 5 s, so it is the follower's high watermark that wakes it.
+// The consumer's fetch may wait for 5 s, so a timely record shows that the follower's high watermark woke the fetch.
 func TestReadCommittedFromAFollower(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	inRegion(t, func(t *testing.T, r region) {

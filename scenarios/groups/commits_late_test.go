@@ -10,74 +10,74 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// S43: a process is stopped in generation 1. When it goes on and commits what it
-// had done, another thread of it has joined generation 2.
-func TestS43ZombieMemberCommit(t *testing.T) {
-	killed(t, guard.Generation, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
-		a.works(s.home, 5)
-		s.ruleEnds()
-		s.share(s.home, a, b)
+// A member is suspended in generation 1. When it resumes and commits its offsets, another of its threads has already
+// joined generation 2. The commit must be rejected.
+func TestZombieMemberCommit(t *testing.T) {
+	withAndWithoutGuard(t, guard.Generation, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
+		a.joinAndCommit(s.home, 5)
+		s.removeGuard()
+		s.addMember(s.home, a, b)
 		require.NoError(s.t, b.commit(s.home, b.generation, 9))
 		err := a.commit(s.home, 1, 7)
-		if now := b.shows(s.home); err == nil || now != 9 {
+		if now := b.awaitCommitted(s.home); err == nil || now != 9 {
 			return fmt.Sprintf("a commit of generation 1 in generation %d ends with %v, and %d is committed", b.generation, err, now)
 		}
 		return ""
 	})
 }
 
-// A commit is under way on a slow disk while the next generation forms. A member of
-// that generation must not see what was committed before, and then find it overwritten.
+// A commit is in progress on a slow disk while the next generation forms. A member of that generation must not read the
+// previous offset and later find it overwritten by that commit.
 func TestACommitUnderWayWhenTheNextGenerationForms(t *testing.T) {
-	killed(t, guard.FenceBeforeAnswer, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
-		a.works(s.home, 5)
-		s.ruleEnds()
+	withAndWithoutGuard(t, guard.FenceBeforeAnswer, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
+		a.joinAndCommit(s.home, 5)
+		s.removeGuard()
 		slow := s.home.Disk().Slow(2*time.Second, 0)
-		committed := a.commits(s.home, 1, 7)
+		committed := a.startCommit(s.home, 1, 7)
 		time.Sleep(10 * time.Millisecond)
-		joined := b.joins(s.home) // a does not rejoin in time, and is removed
+		joined := b.startJoin(s.home) // a does not rejoin in time, and is removed
 		require.NoError(s.t, <-joined)
-		began := b.shows(s.home)
+		began := b.awaitCommitted(s.home)
 		err := <-committed
 		slow.Heal()
-		if now := b.shows(s.home); now != began {
+		if now := b.awaitCommitted(s.home); now != began {
 			return fmt.Sprintf("generation %d began at %d, and a commit of generation 1 that ends with %v makes it %d", b.generation, began, err, now)
 		}
 		return ""
 	})
 }
 
-// The group's broker replays late. What a member of the next generation commits
-// must not be overwritten by a member that is let in by the facts of the last one.
-func TestACommitByFactsThatAreOver(t *testing.T) {
-	killed(t, guard.ReplayBeforeAnswer, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
-		a.works(s.home, 5)
-		s.ruleEnds()
-		hears := s.deafen(s.home)
-		joined := b.joins(s.home)
-		return late(s, a, b, joined, hears)
+// The group coordinator lags behind the metadata log. Once a member of the next generation has joined, the coordinator
+// must not accept a commit that only the previous generation's group metadata allows.
+func TestCommitCheckedAgainstStaleGroupMetadata(t *testing.T) {
+	withAndWithoutGuard(t, guard.ReplayBeforeAnswer, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
+		a.joinAndCommit(s.home, 5)
+		s.removeGuard()
+		releaseMetadata := s.holdMetadata(s.home)
+		joined := b.startJoin(s.home)
+		return checkLateCommits(s, a, b, joined, releaseMetadata)
 	})
 }
 
-// S47: another process takes the place of a static member, in the same generation.
-func TestS47TheOldSelfOfAStaticMemberCommits(t *testing.T) {
-	killed(t, guard.ReplayBeforeAnswer, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
+// A new process replaces a static member within the same generation. The old process must no longer be able to commit.
+func TestReplacedStaticMemberCannotCommit(t *testing.T) {
+	withAndWithoutGuard(t, guard.ReplayBeforeAnswer, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
 		name := "till"
 		a.instance, b.instance = &name, &name
-		a.works(s.home, 5)
-		s.ruleEnds()
-		hears := s.deafen(s.home)
-		return late(s, a, b, b.joins(s.home), hears)
+		a.joinAndCommit(s.home, 5)
+		s.removeGuard()
+		releaseMetadata := s.holdMetadata(s.home)
+		return checkLateCommits(s, a, b, b.startJoin(s.home), releaseMetadata)
 	})
 }
 
-// late lets a commit before and after b has heard that a's membership is over.
-// Once b has heard that, no commit of a's may succeed.
-func late(s *groupStory, a, b *hand, joined <-chan error, hears func()) string {
+// checkLateCommits makes a commit once before and once after the broker catches up, and describes any violation. No
+// commit from a may succeed after b has received its JoinGroup response, which implies that a's membership has ended.
+func checkLateCommits(s *groupScenario, a, b *rawClient, joined <-chan error, releaseMetadata func()) string {
 	heard := false
 	select {
 	case err := <-joined:
@@ -85,14 +85,14 @@ func late(s *groupStory, a, b *hand, joined <-chan error, hears func()) string {
 		heard = true
 	case <-time.After(2 * time.Second):
 	}
-	before := a.commit(s.home, a.generation, 7) // allowed as long as b has not heard
+	before := a.commit(s.home, a.generation, 7) // allowed as long as b has no response
 	if !heard {
-		hears()
+		releaseMetadata()
 		require.NoError(s.t, <-joined)
 	}
-	began := b.shows(s.home)
+	began := b.awaitCommitted(s.home)
 	err := a.commit(s.home, a.generation, 8)
-	if now := b.shows(s.home); heard && before == nil || err == nil || now != began {
+	if now := b.awaitCommitted(s.home); heard && before == nil || err == nil || now != began {
 		return fmt.Sprintf("b is in generation %d and began at %d; commits of a's end with %v and %v, and make it %d", b.generation, began, before, err, now)
 	}
 	return ""

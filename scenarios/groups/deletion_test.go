@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func (s *groupStory) deleteTopic(name string) {
+func (s *groupScenario) deleteTopic(name string) {
 	s.t.Helper()
 	_, err := kadm.NewClient(s.admin).DeleteTopic(s.t.Context(), name)
 	require.NoError(s.t, err)
@@ -22,7 +22,7 @@ func (s *groupStory) deleteTopic(name string) {
 
 // commitInTransaction commits an offset of orders-0 for the group "billing". The transaction stays open until
 // the caller calls end.
-func (s *groupStory) commitInTransaction(offset int64) (end func(commit bool)) {
+func (s *groupScenario) commitInTransaction(offset int64) (end func(commit bool)) {
 	t, ctx := s.t, s.t.Context()
 	init := kmsg.NewPtrInitProducerIDRequest()
 	init.TransactionalID, init.TransactionTimeoutMillis = kmsg.StringPtr("copier"), 900_000
@@ -48,7 +48,7 @@ func (s *groupStory) commitInTransaction(offset int64) (end func(commit bool)) {
 }
 
 // stableOffset returns the offset of orders-0 at which a new member of the group "billing" would begin.
-func (s *groupStory) stableOffset() (int64, error) {
+func (s *groupScenario) stableOffset() (int64, error) {
 	req := kmsg.OffsetFetchRequest{Group: "billing", RequireStable: true, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: "orders", Partitions: []int32{0}}}}
 	resp, err := req.RequestWith(s.t.Context(), s.admin)
 	require.NoError(s.t, err)
@@ -59,9 +59,9 @@ func (s *groupStory) stableOffset() (int64, error) {
 func TestPendingOffsets_DeletedWithTheirTopic(t *testing.T) {
 	for name, committedBefore := range map[string]bool{"only pending": false, "pending and committed": true} {
 		t.Run(name, func(t *testing.T) {
-			withOneBroker(t, func(s *groupStory, admin *kadm.Client) {
+			withOneBroker(t, func(s *groupScenario, admin *kadm.Client) {
 				if committedBefore {
-					commitByHand(s.t, admin, "billing", "orders", 3)
+					commitAsAdmin(s.t, admin, "billing", "orders", 3)
 				}
 				end := s.commitInTransaction(5)
 				_, err := s.stableOffset()
@@ -84,8 +84,8 @@ func TestPendingOffsets_DeletedWithTheirTopic(t *testing.T) {
 // tombstones as soon as it has loaded, not at the next expiry check.
 func TestOffsets_OfATopicDeletedWhileTheCoordinatorLoads(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		s := newGroupStory(t)
-		s.hand().works(s.home, 5)
+		s := newGroupScenario(t)
+		s.rawClient().joinAndCommit(s.home, 5)
 		alone := s.cutOff(s.next)
 		s.elect()
 		s.deleteTopic("orders")
@@ -105,35 +105,35 @@ func TestOffsets_OfATopicDeletedWhileTheCoordinatorLoads(t *testing.T) {
 // or with the next expiry check, and a restart changes neither state.
 func TestGroupWithoutMembers_OutlivesItsLastOffset(t *testing.T) {
 	const check = 30 * time.Second
-	losses := map[string]func(*groupStory, *kadm.Client){
-		"topic deleted": func(s *groupStory, admin *kadm.Client) {
-			commitByHand(s.t, admin, "billing", "orders", 5)
+	losses := map[string]func(*groupScenario, *kadm.Client){
+		"topic deleted": func(s *groupScenario, admin *kadm.Client) {
+			commitAsAdmin(s.t, admin, "billing", "orders", 5)
 			s.deleteTopic("orders")
 		},
-		"offset deleted": func(s *groupStory, admin *kadm.Client) {
-			commitByHand(s.t, admin, "billing", "orders", 5)
+		"offset deleted": func(s *groupScenario, admin *kadm.Client) {
+			commitAsAdmin(s.t, admin, "billing", "orders", 5)
 			for range 2 { // The second request finds the group, too.
 				_, err := admin.DeleteOffsets(s.t.Context(), "billing", kadm.TopicsSet{"orders": {0: {}}})
 				require.NoError(s.t, err)
 			}
 		},
-		"transaction aborted": func(s *groupStory, _ *kadm.Client) { s.commitInTransaction(5)(false) },
-		"topic of a pending offset deleted": func(s *groupStory, _ *kadm.Client) {
+		"transaction aborted": func(s *groupScenario, _ *kadm.Client) { s.commitInTransaction(5)(false) },
+		"topic of a pending offset deleted": func(s *groupScenario, _ *kadm.Client) {
 			s.commitInTransaction(5)
 			s.deleteTopic("orders")
 		},
 	}
-	ends := map[string]func(*groupStory, *kadm.Client){
-		"deleted": func(s *groupStory, admin *kadm.Client) {
+	ends := map[string]func(*groupScenario, *kadm.Client){
+		"deleted": func(s *groupScenario, admin *kadm.Client) {
 			_, err := admin.DeleteGroup(s.t.Context(), "billing")
 			require.NoError(s.t, err)
 		},
-		"expired": func(*groupStory, *kadm.Client) { time.Sleep(check + time.Second) },
+		"expired": func(*groupScenario, *kadm.Client) { time.Sleep(check + time.Second) },
 	}
 	for lossName, lose := range losses {
 		for endName, end := range ends {
 			t.Run(lossName+"/"+endName, func(t *testing.T) {
-				withOneBroker(t, func(s *groupStory, admin *kadm.Client) {
+				withOneBroker(t, func(s *groupScenario, admin *kadm.Client) {
 					lose(s, admin)
 					time.Sleep(time.Second)
 					s.requireState("Empty")

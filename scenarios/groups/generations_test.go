@@ -15,15 +15,15 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// A member joins while another one is at work. The next generation waits until that
-// one has rejoined: it has a minute to do so, and first commits what it has done.
-func TestAGenerationWaitsForWhoIsAtWork(t *testing.T) {
-	killed(t, guard.JoinBarrier, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
+// A member joins while another one is processing records. The next generation waits for the busy member, which has a
+// minute to rejoin and commits its offsets first.
+func TestRebalance_WaitsForBusyMember(t *testing.T) {
+	withAndWithoutGuard(t, guard.JoinBarrier, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
 		a.rebalance = time.Minute
-		a.works(s.home, 5)
-		s.ruleEnds()
-		joined := b.joins(s.home)
+		a.joinAndCommit(s.home, 5)
+		s.removeGuard()
+		joined := b.startJoin(s.home)
 		time.Sleep(time.Second)
 		if err := a.commit(s.home, a.generation, 7); err != nil {
 			require.NoError(s.t, <-joined)
@@ -31,13 +31,13 @@ func TestAGenerationWaitsForWhoIsAtWork(t *testing.T) {
 		}
 		require.NoError(s.t, a.join(s.home))
 		require.NoError(s.t, <-joined)
-		require.EqualValues(s.t, 7, b.shows(s.home))
+		require.EqualValues(s.t, 7, b.awaitCommitted(s.home))
 		return ""
 	})
 }
 
 // cutActive cuts the active coordinator node off from the other coordinator nodes.
-func (s *groupStory) cutActive() *brokersim.Fault {
+func (s *groupScenario) cutActive() *brokersim.Fault {
 	active := s.c.Coordinator().Active()
 	var others []brokersim.End
 	for _, n := range s.c.Coordinator().Nodes() {
@@ -48,31 +48,30 @@ func (s *groupStory) cutActive() *brokersim.Fault {
 	return s.c.Net().Cut([]brokersim.End{brokersim.Q(active.ID())}, others)
 }
 
-// The active coordinator node is cut off from the others when it forms a
-// generation. Nobody may hear of that generation, since it is never committed,
-// and the group's broker still lets the last one commit.
+// The active coordinator node is cut off from the others while it forms a generation. No member may learn of that
+// generation, because it is never committed and the group coordinator still accepts commits from the previous one.
 func TestAGenerationThatIsNeverCommitted(t *testing.T) {
-	killed(t, guard.AnswerAfterFact, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
+	withAndWithoutGuard(t, guard.AnswerAfterFact, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
 		a.rebalance, b.rebalance = time.Minute, time.Minute
-		a.works(s.home, 5)
-		s.share(s.home, a, b)
+		a.joinAndCommit(s.home, 5)
+		s.addMember(s.home, a, b)
 		again := *a
-		_ = again.joins(s.home) // as another thread of a: everybody has to rejoin
+		_ = again.startJoin(s.home) // acts as another thread of a, and starts a rebalance
 		time.Sleep(10 * time.Millisecond)
-		s.ruleEnds()
+		s.removeGuard()
 		alone := s.cutActive()
-		return late(s, a, b, b.joins(s.home), alone.Heal)
+		return checkLateCommits(s, a, b, b.startJoin(s.home), alone.Heal)
 	})
 }
 
 // Another node becomes the active coordinator, and the group stays in its generation.
 func TestAGenerationOutlivesTheActiveCoordinator(t *testing.T) {
-	killed(t, guard.SameGeneration, func(s *groupStory) string {
-		a, b := s.hand(), s.hand()
-		a.works(s.home, 5)
-		s.share(s.home, a, b)
-		s.ruleEnds()
+	withAndWithoutGuard(t, guard.SameGeneration, func(s *groupScenario) string {
+		a, b := s.rawClient(), s.rawClient()
+		a.joinAndCommit(s.home, 5)
+		s.addMember(s.home, a, b)
+		s.removeGuard()
 		require.NoError(s.t, s.c.Coordinator().Active().Kill())
 		time.Sleep(3 * time.Second)
 		if errs := [2]error{a.heartbeat(s.home), b.heartbeat(s.home)}; errs != [2]error{} {
@@ -82,27 +81,27 @@ func TestAGenerationOutlivesTheActiveCoordinator(t *testing.T) {
 	})
 }
 
-// The answer to a join is lost on its way to the group's broker, which asks again. Both
-// requests must count for the same member, or the group has one more that does not exist.
+// The response to a forwarded join is lost, so the group coordinator forwards it again. Both requests must count for the
+// same member, or the group gets a member that does not exist.
 func TestAJoinThatIsSentAgain(t *testing.T) {
-	killed(t, guard.OneMember, func(s *groupStory) string {
+	withAndWithoutGuard(t, guard.OneMember, func(s *groupScenario) string {
 		old := kversion.Stable()
 		old.SetMaxKeyVersion(kmsg.JoinGroup.Int16(), 3) // such a client joins without having been given an id
-		a := s.hand(kgo.MaxVersions(old))
-		require.EqualValues(s.t, -1, s.hand().shows(s.home), "its broker is ready")
-		s.ruleEnds()
-		lost := s.loseAnswers(s.home)
-		joined := a.joins(s.home)
+		a := s.rawClient(kgo.MaxVersions(old))
+		require.EqualValues(s.t, -1, s.rawClient().awaitCommitted(s.home), "its broker is ready")
+		s.removeGuard()
+		lost := s.dropResponses(s.home)
+		joined := a.startJoin(s.home)
 		time.Sleep(100 * time.Millisecond)
 		lost()
 		select {
 		case err := <-joined:
 			require.NoError(s.t, err)
 		case <-time.After(10 * time.Second):
-			return "a member joins alone, and the group waits for somebody else"
+			return "a member joins alone, and the group waits for a member that does not exist"
 		}
-		if slices.Sort(a.roll); !slices.Equal(a.roll, []string{a.id}) {
-			return fmt.Sprintf("%s alone joins, and the members are %v", a.id, a.roll)
+		if slices.Sort(a.memberIDs); !slices.Equal(a.memberIDs, []string{a.id}) {
+			return fmt.Sprintf("%s alone joins, and the members are %v", a.id, a.memberIDs)
 		}
 		require.NoError(s.t, a.sync(s.home))
 		return ""
@@ -112,14 +111,14 @@ func TestAJoinThatIsSentAgain(t *testing.T) {
 // A static member is restarted. It takes its own place in the current
 // generation, and no other member notices.
 func TestAStaticMemberBounces(t *testing.T) {
-	killed(t, guard.OneInstance, func(s *groupStory) string {
-		a, b, next := s.hand(), s.hand(), s.hand()
+	withAndWithoutGuard(t, guard.OneInstance, func(s *groupScenario) string {
+		a, b, next := s.rawClient(), s.rawClient(), s.rawClient()
 		name := "till"
 		a.instance, next.instance = &name, &name
-		a.works(s.home, 5)
-		s.share(s.home, a, b)
-		s.ruleEnds()
-		joined := next.joins(s.home)
+		a.joinAndCommit(s.home, 5)
+		s.addMember(s.home, a, b)
+		s.removeGuard()
+		joined := next.startJoin(s.home)
 		time.Sleep(100 * time.Millisecond)
 		if err := b.heartbeat(s.home); err != nil {
 			return fmt.Sprintf("%s is restarted, and the other member is told %v", name, err)
@@ -132,7 +131,7 @@ func TestAStaticMemberBounces(t *testing.T) {
 	})
 }
 
-// loseAnswers makes the network drop the coordinator's answers to what a broker relays.
-func (s *groupStory) loseAnswers(b *brokersim.Broker) (end func()) {
+// dropResponses makes the network drop the responses to the requests that a broker forwards to the active coordinator.
+func (s *groupScenario) dropResponses(b *brokersim.Broker) (end func()) {
 	return s.intercept(b, kmsg.Envelope, brokersim.DropResponse).Heal
 }

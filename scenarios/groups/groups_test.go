@@ -33,7 +33,7 @@ func inGroups(t *testing.T, f func(t *testing.T, c *brokertest.C, admin *kadm.Cl
 	})
 }
 
-// worker returns a member of the group "billing" that commits when it is told to.
+// worker returns a member of the group "billing" with automatic commits turned off.
 func worker(t *testing.T, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	return clustertest.Client(t, c, append([]kgo.Opt{
 		kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
@@ -41,7 +41,7 @@ func worker(t *testing.T, c *brokertest.C, opts ...kgo.Opt) *kgo.Client {
 	}, opts...)...)
 }
 
-// work polls until it has n records, commits them, and returns how often each one came.
+// work polls until it has n records, commits them, and returns how often each value was delivered.
 func work(t *testing.T, w *kgo.Client, n int) map[string]int {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -82,11 +82,11 @@ func TestAGroupWorksThroughATopic(t *testing.T) {
 	})
 }
 
-func TestTheOffsetsTopicIsTheClustersOwn(t *testing.T) {
+func TestOffsetsTopicIsInternal(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		ctx := t.Context()
 		_, there := c.Snapshot().Partition("__consumer_offsets", 0)
-		require.False(t, there, "it is made when somebody needs it")
+		require.False(t, there, "the topic is created on first use")
 		require.NoError(t, admin.CommitAllOffsets(ctx, "billing", kadm.OffsetsFromFetches(nil)))
 		work(t, worker(t, c), 1)
 
@@ -115,13 +115,13 @@ func TestTheOffsetsTopicIsTheClustersOwn(t *testing.T) {
 	})
 }
 
-// When a member dies, its partitions move after its session. When the group's
-// broker and the active coordinator node die, no member notices.
+// When a member dies, its partitions move after its session times out. When the group coordinator or the active
+// coordinator node dies, the group does not rebalance.
 func TestDeathsInAndAroundAGroup(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		ws := []*kgo.Client{worker(t, c, kgo.InstanceID("a")), worker(t, c, kgo.InstanceID("b"))}
 		for _, w := range ws {
-			go func() { // joined by the client's Close, which ends its polls
+			go func() { // the goroutine ends when the client is closed
 				for t.Context().Err() == nil && !w.PollFetches(t.Context()).IsClientClosed() {
 				}
 			}()
@@ -161,7 +161,7 @@ func TestDeathsInAndAroundAGroup(t *testing.T) {
 		require.NoError(t, c.Broker(coordinator["billing"].Coordinator.NodeID).Kill())
 		time.Sleep(20 * time.Second)
 		stable(2)
-		require.Equal(t, before, generations(), "nor when the group's broker does")
+		require.Equal(t, before, generations(), "the group coordinator dies and no consumer notices")
 
 		ws[1].Close() // a static member does not leave
 		time.Sleep(3 * time.Second)
@@ -241,7 +241,8 @@ func TestDeletingGroupsAndOffsets(t *testing.T) {
 	})
 }
 
-// Decisions wait for a coordinator, work does not: a member that has partitions goes on with them.
+// A rebalance needs an active coordinator, but a member that already has partitions keeps consuming and committing
+// without one.
 func TestAGroupGoesOnWithoutACoordinator(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		p := clustertest.Producer(t, c)
@@ -269,8 +270,8 @@ func TestAGroupGoesOnWithoutACoordinator(t *testing.T) {
 	})
 }
 
-// With min.insync.replicas=2 a broker that is the only one left cannot know what is committed. It is
-// the groups' broker all the same, and their members are not silent.
+// With min.insync.replicas=2, the only remaining broker cannot finish loading, because it cannot know which records are
+// committed. It is still the group coordinator, and the members' sessions must not expire.
 func TestMembersLiveWhileTheirBrokerLoads(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		w := worker(t, c)

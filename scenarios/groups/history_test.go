@@ -14,9 +14,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// toldMember starts a member that reads records, commits them, and tells its
-// history, until stop is called.
-func toldMember(t *testing.T, c *brokertest.C, name string, opts ...kgo.Opt) (stop func()) {
+// recordedMember starts a member that consumes records, commits them, and records its actions in the group's history,
+// until stop is called.
+func recordedMember(t *testing.T, c *brokertest.C, name string, opts ...kgo.Opt) (stop func()) {
 	t.Helper()
 	m := c.History("billing").Join(name)
 	gone := func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.Revoked(p) }
@@ -53,8 +53,8 @@ func toldMember(t *testing.T, c *brokertest.C, name string, opts ...kgo.Opt) (st
 	}
 }
 
-// Members come and leave, brokers and coordinator nodes die. The group's history,
-// as its members tell it, breaks no rule, and every record is delivered.
+// Members join and leave while brokers and coordinator nodes die. The recorded history passes the checker, and every
+// record is delivered.
 func TestHistoryOfAGroupThroughDeaths(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	for _, balancer := range []kgo.GroupBalancer{kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()} {
@@ -80,7 +80,7 @@ func groupThroughDeaths(t *testing.T, balancer kgo.GroupBalancer) {
 	}()
 	stops := map[string]func(){}
 	for _, name := range []string{"ann", "bob", "cat"} {
-		stops[name] = toldMember(t, c, name, kgo.Balancers(balancer))
+		stops[name] = recordedMember(t, c, name, kgo.Balancers(balancer))
 	}
 	c.Must(brokersim.GroupStable("billing", 3))
 	for range 2 {
@@ -95,7 +95,7 @@ func groupThroughDeaths(t *testing.T, balancer kgo.GroupBalancer) {
 		c.Must(brokersim.GroupStable("billing", 2))
 		active := c.Coordinator().Active()
 		require.NoError(t, active.Kill())
-		stops["bob"] = toldMember(t, c, "bob", kgo.Balancers(balancer))
+		stops["bob"] = recordedMember(t, c, "bob", kgo.Balancers(balancer))
 		c.Must(brokersim.GroupStable("billing", 3))
 		require.NoError(t, active.Start())
 		time.Sleep(5 * time.Second)

@@ -16,16 +16,15 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// owners records which member believes that it owns which of the twelve
-// partitions of ledger, as the members' clients tell them. A member is told
-// before a partition is taken from it, and commits nothing then.
+// owners tracks which member owns each of the twelve partitions of ledger, according to the clients' rebalance
+// callbacks. A member is notified before a partition is revoked, and commits nothing at that point.
 type owners struct {
 	t *testing.T
 	c *brokertest.C
 
-	mu      sync.Mutex
-	of      map[int32]string
-	doubles []string
+	mu        sync.Mutex
+	of        map[int32]string
+	conflicts []string
 	// How often a partition was given to a member, and taken from a live one.
 	given, taken int
 }
@@ -55,7 +54,7 @@ func (o *owners) member(name string, opts ...kgo.Opt) *kgo.Client {
 			defer o.mu.Unlock()
 			for _, p := range ps["ledger"] {
 				if other := o.of[p]; other != "" {
-					o.doubles = append(o.doubles, fmt.Sprintf("%s is given %d while %s has it", name, p, other))
+					o.conflicts = append(o.conflicts, fmt.Sprintf("%s is given %d while %s has it", name, p, other))
 				}
 				o.of[p] = name
 				o.given++
@@ -76,7 +75,7 @@ func (o *owners) settle(admin *kadm.Client, members, partitions int) {
 	o.t.Helper()
 	var g kadm.DescribedGroup
 	still, covered := 0, 0
-	for looks := 0; still < 30 && looks < 1200; looks++ {
+	for polls := 0; still < 30 && polls < 1200; polls++ {
 		time.Sleep(100 * time.Millisecond)
 		all, err := admin.DescribeGroups(o.t.Context(), "billing")
 		g = all["billing"]
@@ -85,10 +84,10 @@ func (o *owners) settle(admin *kadm.Client, members, partitions int) {
 			still = 0
 		}
 	}
-	require.Equal(o.t, 30, still, "%s with %d members, %d of %d partitions are somebody's", g.State, len(g.Members), covered, partitions)
+	require.Equal(o.t, 30, still, "%s with %d members, %d of %d partitions have an owner", g.State, len(g.Members), covered, partitions)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	require.Empty(o.t, o.doubles)
+	require.Empty(o.t, o.conflicts)
 }
 
 // now returns which member owns which partition.
@@ -102,7 +101,7 @@ func (o *owners) now() map[int32]string {
 	return of
 }
 
-// forget restarts the counts, and returns how many partitions were taken.
+// forget resets the counters, and returns how many partitions were revoked.
 func (o *owners) forget() (taken int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -110,9 +109,9 @@ func (o *owners) forget() (taken int) {
 	return taken
 }
 
-// S48: members of a cooperative group keep what stays theirs through every
-// rebalance, and no partition ever has two owners, whichever node dies around them.
-func TestS48NoDoubleOwnerCooperative(t *testing.T) {
+// Members of a cooperative group keep the partitions that do not move, through every rebalance. No partition ever has
+// two owners, whichever node dies.
+func TestCooperativeRebalance_NoDoubleOwner(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		const partitions = 12
 		o := watchOwners(t, c)
@@ -127,14 +126,14 @@ func TestS48NoDoubleOwnerCooperative(t *testing.T) {
 			for p, is := range o.now() {
 				if is != before[p] {
 					moved++
-					require.Equal(t, name, is, "nothing moves but to who is new")
+					require.Equal(t, name, is, "partitions move only to the new member")
 				}
 			}
 			require.Equal(t, partitions/(i+2), moved)
-			require.Equal(t, moved, o.forget(), "what stays is taken from nobody")
+			require.Equal(t, moved, o.forget(), "only partitions that move are revoked")
 		}
 
-		// A death around a group at rest moves no partition.
+		// The death of the group coordinator moves no partition while the group is stable.
 		before := o.now()
 		described, err := admin.DescribeGroups(t.Context(), "billing")
 		require.NoError(t, err)
@@ -143,8 +142,7 @@ func TestS48NoDoubleOwnerCooperative(t *testing.T) {
 		o.settle(admin, 3, partitions)
 		require.Equal(t, before, o.now())
 
-		// A death in the middle of a rebalance may: a client whose join breaks
-		// off gives up what it has.
+		// A death during a rebalance may move partitions, because a client whose join fails gives up its assignment.
 		require.NoError(t, home.Start())
 		c.Must(brokersim.FullISR())
 		described, err = admin.DescribeGroups(t.Context(), "billing")
@@ -166,26 +164,26 @@ func TestS48NoDoubleOwnerCooperative(t *testing.T) {
 	}, brokersim.Topic("ledger", 12, 3))
 }
 
-// S45: members come and go faster than the group can settle. No partition has two owners
-// on the way, and when the members have come to rest every partition has an owner.
-func TestS45RebalanceStorm(t *testing.T) {
+// Members join and leave faster than the group can rebalance. No partition ever has two owners, and every partition has
+// one when the changes stop.
+func TestRebalanceStorm(t *testing.T) {
 	for name, balancer := range map[string]kgo.GroupBalancer{"eager": kgo.RangeBalancer(), "cooperative": kgo.CooperativeStickyBalancer()} {
 		t.Run(name, func(t *testing.T) {
 			inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 				const partitions = 12
 				o := watchOwners(t, c)
-				draw := rand.New(rand.NewPCG(45, 1))
+				rng := rand.New(rand.NewPCG(45, 1))
 				var at []*kgo.Client
 				for i := range 40 {
-					if len(at) < 2 || draw.IntN(5) < 3 {
+					if len(at) < 2 || rng.IntN(5) < 3 {
 						at = append(at, o.member(fmt.Sprint("m", i), kgo.Balancers(balancer)))
 					} else {
-						leaves := draw.IntN(len(at))
+						leaves := rng.IntN(len(at))
 						at[leaves].Close()
 						at[leaves] = at[len(at)-1]
 						at = at[:len(at)-1]
 					}
-					time.Sleep(time.Duration(draw.IntN(700)) * time.Millisecond)
+					time.Sleep(time.Duration(rng.IntN(700)) * time.Millisecond)
 				}
 				o.settle(admin, len(at), partitions)
 				o.mu.Lock()

@@ -17,14 +17,14 @@ import (
 )
 
 // withOneBroker runs f with a cluster whose only broker coordinates every group, also after a restart.
-func withOneBroker(t *testing.T, f func(s *groupStory, admin *kadm.Client), opts ...brokersim.Option) {
+func withOneBroker(t *testing.T, f func(s *groupScenario, admin *kadm.Client), opts ...brokersim.Option) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, append([]brokersim.Option{
 			brokersim.Brokers(1), brokersim.Topic("orders", 1, 1),
 			brokersim.BrokerConfig("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1"),
 		}, opts...)...)
-		s := &groupStory{t: t, c: c, home: c.Broker(1), admin: clustertest.Client(t, c, kgo.MaxVersions(kversion.V3_5_0()))}
+		s := &groupScenario{t: t, c: c, home: c.Broker(1), admin: clustertest.Client(t, c, kgo.MaxVersions(kversion.V3_5_0()))}
 		clustertest.Produce(t, clustertest.Producer(t, c), "0", "1", "2", "3", "4")
 		admin := kadm.NewClient(s.admin)
 		require.NoError(t, admin.FindGroupCoordinators(t.Context(), "billing").Error())
@@ -32,14 +32,14 @@ func withOneBroker(t *testing.T, f func(s *groupStory, admin *kadm.Client), opts
 	})
 }
 
-func (s *groupStory) restart() {
+func (s *groupScenario) restart() {
 	s.t.Helper()
 	require.NoError(s.t, s.home.Stop())
 	require.NoError(s.t, s.home.Start())
 }
 
 // requireState checks the state of the group "billing" in DescribeGroups, in ListGroups and in the snapshot.
-func (s *groupStory) requireState(want string) {
+func (s *groupScenario) requireState(want string) {
 	s.t.Helper()
 	admin := kadm.NewClient(s.admin)
 	described, err := admin.DescribeGroups(s.t.Context(), "billing")
@@ -58,17 +58,17 @@ func (s *groupStory) requireState(want string) {
 // A restarted broker replays many metadata entries at once. It must still know the metadata offset of the
 // group's last change, because the deletion is a compare-and-set on that offset.
 func TestGroup_DeletedAfterItsCoordinatorRestarted(t *testing.T) {
-	for name, remove := range map[string]func(*groupStory, *kadm.Client){
-		"by request": func(s *groupStory, admin *kadm.Client) {
+	for name, remove := range map[string]func(*groupScenario, *kadm.Client){
+		"by request": func(s *groupScenario, admin *kadm.Client) {
 			_, err := admin.DeleteGroup(s.t.Context(), "billing")
 			require.NoError(s.t, err)
 		},
-		"by expiry": func(*groupStory, *kadm.Client) { time.Sleep(80 * time.Second) },
+		"by expiry": func(*groupScenario, *kadm.Client) { time.Sleep(80 * time.Second) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			withOneBroker(t, func(s *groupStory, admin *kadm.Client) {
-				a := s.hand()
-				a.works(s.home, 5)
+			withOneBroker(t, func(s *groupScenario, admin *kadm.Client) {
+				a := s.rawClient()
+				a.joinAndCommit(s.home, 5)
 				require.NoError(s.t, a.leave(s.home))
 				s.restart()
 				remove(s, admin)
@@ -80,8 +80,8 @@ func TestGroup_DeletedAfterItsCoordinatorRestarted(t *testing.T) {
 
 // A restarted broker leads nothing until it is unfenced. A client that asks earlier must not get an empty list.
 func TestListGroups_BeforeARestartedBrokerIsUnfenced(t *testing.T) {
-	withOneBroker(t, func(s *groupStory, admin *kadm.Client) {
-		commitByHand(s.t, admin, "billing", "orders", 5)
+	withOneBroker(t, func(s *groupScenario, admin *kadm.Client) {
+		commitAsAdmin(s.t, admin, "billing", "orders", 5)
 		require.NoError(s.t, s.home.Stop())
 		heartbeats := s.intercept(s.home, kmsg.BrokerHeartbeat, brokersim.HoldRequest)
 		require.NoError(s.t, s.home.Start())
@@ -95,7 +95,7 @@ func TestListGroups_BeforeARestartedBrokerIsUnfenced(t *testing.T) {
 // A restarted broker numbers its forwarded requests from 1 again. The active coordinator must not take them for
 // copies of those of the previous process.
 func TestForwardedRequests_TakeEffectAfterARestart(t *testing.T) {
-	withOneBroker(t, func(s *groupStory, admin *kadm.Client) {
+	withOneBroker(t, func(s *groupScenario, admin *kadm.Client) {
 		for range 3 {
 			for range metadata.Lanes {
 				_, err := admin.CreateTopic(s.t.Context(), 1, 1, nil, "other")

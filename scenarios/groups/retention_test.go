@@ -11,24 +11,24 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// commitByHand commits an offset of partition 0 of a topic for a group without members.
-func commitByHand(t *testing.T, admin *kadm.Client, group, topic string, offset int64) {
+// commitAsAdmin commits an offset of partition 0 of a topic for a group without members.
+func commitAsAdmin(t *testing.T, admin *kadm.Client, group, topic string, offset int64) {
 	t.Helper()
 	var os kadm.Offsets
 	os.AddOffset(topic, 0, offset, -1)
 	require.NoError(t, admin.CommitAllOffsets(t.Context(), group, os))
 }
 
-// A topic is deleted, and the groups' broker deletes the offsets of it, one group after the other.
-// That takes a while, because replication is slow. Meanwhile a topic is created and a later group
-// commits an offset of it.
+// A topic is deleted, and the group coordinator deletes its offsets group by group, which takes a while because
+// replication is slow. Meanwhile a new topic is created, and a group that has not been processed yet commits an offset
+// for it. That offset must survive.
 func TestACommitOfATopicThatIsNewerThanTheSweep(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		c.CreateTopic("old", 1, 3)
 		for _, group := range []string{"a", "b", "c"} {
-			commitByHand(t, admin, group, "old", 1)
+			commitAsAdmin(t, admin, group, "old", 1)
 		}
-		commitByHand(t, admin, "last", "orders", 1)
+		commitAsAdmin(t, admin, "last", "orders", 1)
 		var all []brokersim.End
 		for _, b := range c.Brokers() {
 			all = append(all, brokersim.B(b.ID()))
@@ -37,7 +37,7 @@ func TestACommitOfATopicThatIsNewerThanTheSweep(t *testing.T) {
 		_, err := admin.DeleteTopics(t.Context(), "old")
 		require.NoError(t, err)
 		c.CreateTopic("new", 1, 3)
-		commitByHand(t, admin, "last", "new", 0)
+		commitAsAdmin(t, admin, "last", "new", 0)
 		time.Sleep(5 * time.Second)
 		committed, err := admin.FetchOffsets(t.Context(), "last")
 		require.NoError(t, err)

@@ -15,14 +15,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// beating makes a member send heartbeats, to whichever broker is the group's, until stop is called.
-func (h *hand) beating() (stop func() error) {
+// startHeartbeats makes a member send heartbeats to the current group coordinator until stop is called.
+func (h *rawClient) startHeartbeats() (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
 		for ctx.Err() == nil {
 			if home := h.s.c.Cluster.Leader(metadata.OffsetsTopic, 0); home != nil && home.Process().Up() {
-				if err := h.heartbeat(home); isOver(err) {
+				if err := h.heartbeat(home); endsMembership(err) {
 					ended <- err
 					return
 				}
@@ -34,11 +34,11 @@ func (h *hand) beating() (stop func() error) {
 	return func() error { cancel(); return <-ended }
 }
 
-// The group's broker is silent for longer than its members' sessions, and
-// shorter than its own. No member could be heard, so none has expired.
+// The group coordinator is paused for longer than the members' session timeout, but not long enough to be fenced. No
+// member expires, because no heartbeat could have been received.
 func TestSessionsStandStillWhileTheBrokerIsSilent(t *testing.T) {
-	killed(t, guard.StandStill, func(s *groupStory) string {
-		return s.oneGeneration(time.Second, func() {
+	withAndWithoutGuard(t, guard.StandStill, func(s *groupScenario) string {
+		return s.checkMembersSurvive(time.Second, func() {
 			s.home.Pause()
 			time.Sleep(3 * time.Second)
 			s.home.Resume()
@@ -47,13 +47,14 @@ func TestSessionsStandStillWhileTheBrokerIsSilent(t *testing.T) {
 	})
 }
 
-// The group's broker dies, and every member's session is shorter than the broker's.
+// The group coordinator dies. The members stay in the group, although their session timeout is shorter than the
+// broker's.
 func TestAGroupOutlivesItsBroker(t *testing.T) {
 	for name, dies := range map[string]func(*brokersim.Broker) error{"killed": (*brokersim.Broker).Kill, "power": (*brokersim.Broker).PowerOff} {
 		t.Run(name, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				s := newGroupStory(t)
-				require.Empty(t, s.oneGeneration(time.Second, func() {
+				s := newGroupScenario(t)
+				require.Empty(t, s.checkMembersSurvive(time.Second, func() {
 					require.NoError(t, dies(s.home))
 					time.Sleep(15 * time.Second)
 				}))
@@ -62,13 +63,13 @@ func TestAGroupOutlivesItsBroker(t *testing.T) {
 	}
 }
 
-// The group's broker cannot reach the coordinator nodes for a little longer than its members'
-// sessions, and for less than three of its heartbeats. It answers the members itself, and tells the
-// active coordinator of them afterwards.
+// The group coordinator cannot reach the coordinator nodes for a little longer than the members' session timeout, but
+// for less than three of its own heartbeat intervals. It answers the members' heartbeats itself, and reports them to the
+// active coordinator afterwards.
 func TestMembersOutliveAShortCut(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		s := newGroupStory(t, brokersim.BrokerConfig("broker.heartbeat.interval.ms=2000"))
-		require.Empty(t, s.oneGeneration(3*time.Second, func() {
+		s := newGroupScenario(t, brokersim.BrokerConfig("broker.heartbeat.interval.ms=2000"))
+		require.Empty(t, s.checkMembersSurvive(3*time.Second, func() {
 			cut := s.cutFromCoordinators(s.home)
 			time.Sleep(3500 * time.Millisecond)
 			cut.Heal()
@@ -77,13 +78,14 @@ func TestMembersOutliveAShortCut(t *testing.T) {
 	})
 }
 
-// A join is the first that the coordinator hears of a broker for a while, and the group has nobody yet.
-func TestAJoinEndsItsBrokersSilence(t *testing.T) {
+// The broker's heartbeats have been held for a while when it forwards the first join of an empty group. The join must
+// succeed.
+func TestJoinSucceedsWhileBrokerHeartbeatsAreHeld(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		s := newGroupStory(t)
+		s := newGroupScenario(t)
 		defer s.intercept(s.home, kmsg.BrokerHeartbeat, brokersim.HoldRequest).Heal()
 		time.Sleep(2 * time.Second)
-		s.hand().works(s.home, 5)
+		s.rawClient().joinAndCommit(s.home, 5)
 	})
 }
 
@@ -91,27 +93,27 @@ func TestAJoinEndsItsBrokersSilence(t *testing.T) {
 // keep a dead member in its group.
 func TestADeadMemberOnASlowNetwork(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		s := newGroupStory(t)
-		a := s.hand()
+		s := newGroupScenario(t)
+		a := s.rawClient()
 		a.session = 5 * time.Second
 		defer s.c.Net().Latency([]brokersim.End{brokersim.B(s.home.ID())}, s.quorum(), 150*time.Millisecond, 0).Heal()
-		a.works(s.home, 5)
+		a.joinAndCommit(s.home, 5)
 		dies := time.Now()
 		s.c.Must(brokersim.GroupEmpty("billing"))
 		require.InDelta(t, 5, time.Since(dies).Seconds(), 2)
 	})
 }
 
-// oneGeneration makes two members with such a session heartbeat while through runs, and says which
-// of them lost its membership.
-func (s *groupStory) oneGeneration(session time.Duration, through func()) (wrong string) {
-	a, b := s.hand(), s.hand()
+// checkMembersSurvive makes two members with this session timeout send heartbeats while through runs. It describes each
+// member that lost its membership.
+func (s *groupScenario) checkMembersSurvive(session time.Duration, through func()) (wrong string) {
+	a, b := s.rawClient(), s.rawClient()
 	a.session, b.session = session, session
-	a.works(s.home, 5)
-	s.share(s.home, a, b)
-	beats := []func() error{a.beating(), b.beating()}
-	time.Sleep(time.Millisecond) // a heartbeat that is under way to a broker without power hangs for longer than a session
-	s.ruleEnds()
+	a.joinAndCommit(s.home, 5)
+	s.addMember(s.home, a, b)
+	beats := []func() error{a.startHeartbeats(), b.startHeartbeats()}
+	time.Sleep(time.Millisecond) // a heartbeat in flight to a powered-off broker would hang for longer than a session
+	s.removeGuard()
 	through()
 	for _, stop := range beats {
 		if err := stop(); err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// The first client of all that looks for its group's broker has __consumer_offsets made. Kafka
-// refuses it meanwhile; without Strict it waits.
+// The first FindCoordinator request for a group creates __consumer_offsets. Kafka and Strict reject the request
+// meanwhile; by default it waits.
 func TestTheFirstFindCoordinator(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts []brokersim.Option
@@ -26,21 +26,21 @@ func TestTheFirstFindCoordinator(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				s := &groupStory{t: t, c: brokertest.Start(t, c.opts...)}
+				s := &groupScenario{t: t, c: brokertest.Start(t, c.opts...)}
 				for _, want := range c.want {
 					find := kmsg.NewPtrFindCoordinatorRequest()
 					find.CoordinatorKeys = []string{"billing"}
-					answer, err := s.hand().ask(s.c.Broker(1), find)
+					response, err := s.rawClient().request(s.c.Broker(1), find)
 					require.NoError(t, err)
-					require.Equal(t, want, kerr.ErrorForCode(answer.(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode))
+					require.Equal(t, want, kerr.ErrorForCode(response.(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode))
 				}
 			})
 		})
 	}
 }
 
-// The group's new broker does not know yet what is committed, because its replicas cannot be reached.
-// With Strict it says so at once, as in Kafka.
+// The new group coordinator cannot finish loading, because it cannot reach the other replicas. With Strict it returns
+// COORDINATOR_LOAD_IN_PROGRESS immediately, as Kafka does.
 func TestABrokerThatIsLoading(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts []brokersim.Option
@@ -51,16 +51,16 @@ func TestABrokerThatIsLoading(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				s := newGroupStory(t, c.opts...)
-				a := s.hand()
-				a.works(s.home, 5)
+				s := newGroupScenario(t, c.opts...)
+				a := s.rawClient()
+				a.joinAndCommit(s.home, 5)
 				alone := s.cutOff(s.next)
 				s.elect()
 				began := time.Now()
 				require.Equal(t, kerr.CoordinatorLoadInProgress, a.join(s.next))
 				require.InDelta(t, c.wait, time.Since(began), float64(50*time.Millisecond))
 				alone.Heal()
-				require.EqualValues(t, 5, a.shows(s.next))
+				require.EqualValues(t, 5, a.awaitCommitted(s.next))
 			})
 		})
 	}
@@ -81,14 +81,14 @@ func TestTooFewBrokersForGroups(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				s := &groupStory{t: t, c: brokertest.Start(t, append(c.opts, brokersim.Brokers(1))...)}
+				s := &groupScenario{t: t, c: brokertest.Start(t, append(c.opts, brokersim.Brokers(1))...)}
 				var last error
 				for range 3 { // Kafka refuses the first one in any case
 					find := kmsg.NewPtrFindCoordinatorRequest()
 					find.CoordinatorKeys = []string{"billing"}
-					answer, err := s.hand().ask(s.c.Broker(1), find)
+					response, err := s.rawClient().request(s.c.Broker(1), find)
 					require.NoError(t, err)
-					last = kerr.ErrorForCode(answer.(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode)
+					last = kerr.ErrorForCode(response.(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode)
 				}
 				require.Equal(t, c.want, last)
 				said := 0

@@ -15,9 +15,9 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A member for which a group has no room is told so, and people are told whom it was and which limit.
-// The others do not notice.
-func TestAGroupWithoutRoom(t *testing.T) {
+// A member that would exceed the group's size limit is rejected, and one event names the client and the limit. The other
+// members are not affected.
+func TestGroupSizeLimits(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.BrokerConfig("group.max.size=2"))
 		cl := clustertest.Client(t, c, kgo.ClientID("shop"))

@@ -18,7 +18,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-func TestWhatIsRefused(t *testing.T) {
+func TestInvalidClusterChangesAreRejected(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := start(t, brokersim.Topic("lonely", 1, 1), brokersim.Topic("orders", 1, 3))
 		b, began := c.Leader("lonely", 0), time.Now()
@@ -84,7 +84,8 @@ func TestDecommissionGivesUpAndGoesOn(t *testing.T) {
 	})
 }
 
-// Close comes after so many events of brokers that come and go. The bubble finds what is left running.
+// Close is called after a varying number of events while brokers are added and decommissioned. The synctest bubble
+// detects leaked goroutines.
 func TestCloseAmidChanges(t *testing.T) {
 	for events := uint64(1); events < 30; events += 4 {
 		brokertest.Virtual(t, func(t *testing.T) {

@@ -14,14 +14,14 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// life runs one of the clusters that follow each other in a directory.
-func life(t *testing.T, dir string, f func(*testing.T, *brokertest.C), opts ...brokersim.Option) {
+// withCluster runs f on the cluster in a directory, in virtual time, and then closes the cluster.
+func withCluster(t *testing.T, dir string, f func(*testing.T, *brokertest.C), opts ...brokersim.Option) {
 	brokertest.Virtual(t, func(t *testing.T) { f(t, brokertest.Start(t, append(opts, brokersim.DataDir(dir))...)) })
 }
 
 func TestADirectoryKnowsItsNodes(t *testing.T) {
 	dir := t.TempDir()
-	life(t, dir, func(t *testing.T, c *brokertest.C) {
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		clustertest.Produce(t, clustertest.Producer(t, c), "kept")
 		add(t, c, brokersim.InRack("b"))
 		require.NoError(t, c.Broker(1).Decommission())
@@ -32,7 +32,7 @@ func TestADirectoryKnowsItsNodes(t *testing.T) {
 	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir), brokersim.Brokers(3))
 	require.ErrorContains(t, err, "say Brokers(1)")
 
-	life(t, dir, func(t *testing.T, c *brokertest.C) {
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, []int32{2}, ids(c))
 		require.Equal(t, "b", c.Snapshot().Brokers[0].Rack)
 		require.Equal(t, []string{"kept"}, clustertest.Consume(t, c, 1))
@@ -44,11 +44,11 @@ func TestADirectoryKnowsItsNodes(t *testing.T) {
 	require.ErrorContains(t, err, "broker-4: its meta.properties is missing")
 }
 
-// The process ends when one broker is recorded but has never run, and the files of another one that is
-// gone are still there. A partition is on its way, too.
+// The process ends while one broker is recorded but has never run, the files of a decommissioned broker still exist, and
+// a reassignment is in progress.
 func TestACrashAmidChanges(t *testing.T) {
 	dir := t.TempDir()
-	life(t, dir, func(t *testing.T, c *brokertest.C) {
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.NoError(t, add(t, c).Decommission())
 		require.NoError(t, add(t, c).Kill())
 		require.NoError(t, c.Reassign("orders", 0, 3))
@@ -59,7 +59,7 @@ func TestACrashAmidChanges(t *testing.T) {
 	require.NoError(t, data.Add(machine.Joiner{}))
 	require.NoError(t, data.Close())
 
-	life(t, dir, func(t *testing.T, c *brokertest.C) {
+	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, []int32{1, 3, 4}, ids(c))
 		require.NoDirExists(t, filepath.Join(dir, "broker-2"))
 		c.Must(brokersim.Reassigned("orders", 0, 3))

@@ -38,8 +38,8 @@ func ids(c *brokertest.C) (all []int32) {
 	return all
 }
 
-// underLoad has an operator work on a cluster while orders are written to it. Every order must be
-// acknowledged, and in the end be there once and in its place.
+// underLoad runs operate on a cluster while a producer writes orders to it. Every order must be acknowledged, and
+// finally be in the log exactly once, at its acknowledged offset.
 func underLoad(t *testing.T, operate func(*testing.T, *brokertest.C)) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -62,9 +62,9 @@ func underLoad(t *testing.T, operate func(*testing.T, *brokertest.C)) {
 				time.Sleep(3 * time.Millisecond)
 			}
 		})
-		goesOn(c)
+		awaitMoreRecords(c)
 		operate(t, c)
-		goesOn(c)
+		awaitMoreRecords(c)
 		enough.Store(true)
 		writing.Wait()
 
@@ -78,8 +78,8 @@ func underLoad(t *testing.T, operate func(*testing.T, *brokertest.C)) {
 	})
 }
 
-// goesOn waits for some more orders.
-func goesOn(c *brokertest.C) {
+// awaitMoreRecords waits until five more records are committed.
+func awaitMoreRecords(c *brokertest.C) {
 	c.Must(brokersim.HasLeader("orders", 0))
 	c.Must(brokersim.Committed("orders", 0, c.Partition("orders", 0).HighWatermark+5))
 }
@@ -95,7 +95,7 @@ func TestRollingRestart(t *testing.T) {
 }
 
 func TestReplacedBroker(t *testing.T) {
-	for name, harm := range map[string]func(*brokersim.Broker) error{
+	for name, fault := range map[string]func(*brokersim.Broker) error{
 		"running":  func(*brokersim.Broker) error { return nil },
 		"killed":   (*brokersim.Broker).Kill,
 		"off":      (*brokersim.Broker).PowerOff,
@@ -108,7 +108,7 @@ func TestReplacedBroker(t *testing.T) {
 				offsets.AddOffset("orders", 0, 3, -1)
 				require.NoError(t, kadm.NewClient(clustertest.Client(t, c)).CommitAllOffsets(t.Context(), "billing", offsets))
 				old := c.Leader("orders", 0)
-				require.NoError(t, harm(old))
+				require.NoError(t, fault(old))
 				add(t, c)
 				require.NoError(t, old.Decommission())
 
@@ -131,7 +131,7 @@ func TestMovedPartition(t *testing.T) {
 		away := add(t, c).Isolate()
 		require.NoError(t, c.Reassign("orders", 0, 4, 5, 3))
 		c.Must(brokersim.InISR("orders", 0, 4))
-		goesOn(c)
+		awaitMoreRecords(c)
 		var dump strings.Builder
 		c.Dump(&dump)
 		require.Regexp(t, `moves +to \[4 5 3\] +adding \[4 5\] +removing \[1 2\]`, dump.String())

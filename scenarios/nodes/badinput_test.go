@@ -23,25 +23,24 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Everything that a client can get wrong is thrown at a cluster under load. Each
-// mistake gets its answer, and the cluster takes no harm: what was acked is
-// there, no handler panicked, no broker was fenced, no goroutine is left.
-func TestBadInputHurtsNobody(t *testing.T) {
-	brokertest.Virtual(t, func(t *testing.T) { throwEverything(t) })
+// A cluster under load receives every kind of invalid input. Each request gets the expected error, and the cluster stays
+// healthy: no acknowledged record is lost, no handler panics, no broker is fenced, and no goroutine leaks.
+func TestBadInputLeavesClusterHealthy(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) { sendAllBadInput(t) })
 }
 
-func TestBadInputOverSockets(t *testing.T) { throwEverything(t) }
+func TestBadInputOverSockets(t *testing.T) { sendAllBadInput(t) }
 
-func throwEverything(t *testing.T, opts ...brokersim.Option) {
-	complaints := &complaints{}
-	c := brokertest.Start(t, append(opts, brokersim.Logger(slog.New(complaints)),
+func sendAllBadInput(t *testing.T, opts ...brokersim.Option) {
+	warningLog := &warningLog{}
+	c := brokertest.Start(t, append(opts, brokersim.Logger(slog.New(warningLog)),
 		brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"), brokersim.Topic("bin", 1, 3, "max.message.bytes=2000"))...)
 	before := c.Snapshot()
 	l := clustertest.StartLoad(t, c)
 	for _, b := range c.Brokers() {
-		throwFrames(t, c, b.Addr())
-		throwSpoiled(t, c, b.Addr())
-		throwRequests(t, c, b.Addr())
+		sendInvalidFrames(t, c, b.Addr())
+		sendCorruptedRequests(t, c, b.Addr())
+		sendWrongRequests(t, c, b.Addr())
 	}
 	l.Stop()
 	require.Empty(t, l.Failed)
@@ -52,13 +51,13 @@ func throwEverything(t *testing.T, opts ...brokersim.Option) {
 		require.Equal(t, brokersim.Running, b.Process)
 	}
 	require.Equal(t, before.Partitions[1].LeaderEpoch, after.Partitions[1].LeaderEpoch)
-	require.Empty(t, complaints.about("panicked"))
+	require.Empty(t, warningLog.about("panicked"))
 	require.Zero(t, c.Partition("bin", 0).HighWatermark, "nothing of it got into a log")
 }
 
-// throwFrames sends bytes that are not a valid request. The connection ends: the
+// sendInvalidFrames sends bytes that are not a valid request. The connection ends: the
 // broker closes it, unless the client has hung up in the middle of a frame.
-func throwFrames(t *testing.T, c *brokertest.C, addr string) {
+func sendInvalidFrames(t *testing.T, c *brokertest.C, addr string) {
 	header := func(key, version int16, body ...byte) []byte {
 		b := binary.BigEndian.AppendUint16(nil, uint16(key))
 		b = binary.BigEndian.AppendUint16(b, uint16(version))
@@ -115,9 +114,9 @@ func throwFrames(t *testing.T, c *brokertest.C, addr string) {
 	}
 }
 
-// throwSpoiled sends requests of every kind with some of their bytes changed or
-// their end missing. The answers do not matter.
-func throwSpoiled(t *testing.T, c *brokertest.C, addr string) {
+// sendCorruptedRequests sends requests of every kind with some bytes changed or with their end missing. It ignores the
+// responses.
+func sendCorruptedRequests(t *testing.T, c *brokertest.C, addr string) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	for _, req := range wrongRequests(c) {
 		for range 3 {
@@ -140,8 +139,8 @@ func throwSpoiled(t *testing.T, c *brokertest.C, addr string) {
 	}
 }
 
-// throwRequests sends requests that are well formed but wrong, and checks the errors.
-func throwRequests(t *testing.T, c *brokertest.C, addr string) {
+// sendWrongRequests sends requests that are well formed but invalid, and checks the errors.
+func sendWrongRequests(t *testing.T, c *brokertest.C, addr string) {
 	cl := wire.NewClient(wire.ClientConfig{Dial: func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", addr) }})
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -159,20 +158,20 @@ func throwRequests(t *testing.T, c *brokertest.C, addr string) {
 	}
 }
 
-// Nodes talk to each other with Kafka's messages. A stranger who sends such messages,
-// but wrong ones, is refused; a second process with a broker's id is one example.
+// Invalid requests to the internal listeners are rejected, for example the registration of a second process with a
+// running broker's id.
 func TestBadInputBetweenNodes(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		complaints := &complaints{}
-		c := brokertest.Start(t, brokersim.Logger(slog.New(complaints)), brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
+		warningLog := &warningLog{}
+		c := brokertest.Start(t, brokersim.Logger(slog.New(warningLog)), brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 		before := c.Snapshot()
 		l := clustertest.StartLoad(t, c)
 		for _, port := range []int{9090, 9091} {
 			for i := range 3 {
-				throwGarbage(t, c, fmt.Sprintf("coordinator-%d:%d", i+1, port))
+				sendGarbage(t, c, fmt.Sprintf("coordinator-%d:%d", i+1, port))
 			}
 		}
-		throwGarbage(t, c, "broker-1:9090")
+		sendGarbage(t, c, "broker-1:9090")
 		active := c.Coordinator().Active().Name() + ":9090"
 		cl := wire.NewClient(wire.ClientConfig{Dial: func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", active) }})
 		defer cl.Close()
@@ -200,12 +199,12 @@ func TestBadInputBetweenNodes(t *testing.T) {
 			require.Equal(t, before.Brokers[i], brokersim.BrokerState{ID: b.ID, Rack: b.Rack, Process: b.Process,
 				Registration: b.Registration, Epoch: b.Epoch, Offset: before.Brokers[i].Offset})
 		}
-		require.Empty(t, complaints.about("panicked"))
+		require.Empty(t, warningLog.about("panicked"))
 	})
 }
 
-// throwGarbage sends random bytes, with and without the length of a frame before them.
-func throwGarbage(t *testing.T, c *brokertest.C, addr string) {
+// sendGarbage sends random bytes, with and without a frame's length prefix.
+func sendGarbage(t *testing.T, c *brokertest.C, addr string) {
 	rng := rand.New(rand.NewPCG(uint64(len(addr)), 3))
 	for i := range 60 {
 		garbage := make([]byte, 1+rng.IntN(200))
@@ -234,18 +233,18 @@ func clusterID(t *testing.T, c *brokertest.C) string {
 	return *resp.ClusterID
 }
 
-// complaints is a log handler that keeps the warnings of nodes.
-type complaints struct {
+// warningLog is a log handler that collects the nodes' warnings.
+type warningLog struct {
 	mu   sync.Mutex
 	said []string
 }
 
-func (c *complaints) Enabled(_ context.Context, level slog.Level) bool {
+func (c *warningLog) Enabled(_ context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn
 }
-func (c *complaints) WithAttrs([]slog.Attr) slog.Handler { return c }
-func (c *complaints) WithGroup(string) slog.Handler      { return c }
-func (c *complaints) Handle(_ context.Context, r slog.Record) error {
+func (c *warningLog) WithAttrs([]slog.Attr) slog.Handler { return c }
+func (c *warningLog) WithGroup(string) slog.Handler      { return c }
+func (c *warningLog) Handle(_ context.Context, r slog.Record) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var b strings.Builder
@@ -255,7 +254,7 @@ func (c *complaints) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-func (c *complaints) about(word string) (some []string) {
+func (c *warningLog) about(word string) (some []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range c.said {

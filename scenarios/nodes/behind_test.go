@@ -15,8 +15,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A broker that has missed hundreds of decisions catches up from a snapshot, and
-// so does a coordinator node.
+// A broker that has missed hundreds of metadata changes catches up from a snapshot, and so does a coordinator node.
 func TestFarBehindNodesAreFedBySnapshot(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.SnapshotEvery(64), brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -57,7 +56,7 @@ func TestFarBehindNodesAreFedBySnapshot(t *testing.T) {
 		c.Must(func(s brokersim.Snapshot) (bool, string) {
 			b, _ := s.Broker(away.ID())
 			i := slices.IndexFunc(s.Quorum.Nodes, func(n brokersim.NodeState) bool { return n.Name == node.Name() })
-			return b.Offset == s.Offset && s.Quorum.Nodes[i].Offset == s.Offset, "everybody to know everything"
+			return b.Offset == s.Offset && s.Quorum.Nodes[i].Offset == s.Offset, "both nodes to apply the whole metadata log"
 		})
 		l.Stop()
 		require.Empty(t, l.Failed)
@@ -66,9 +65,9 @@ func TestFarBehindNodesAreFedBySnapshot(t *testing.T) {
 	})
 }
 
-// S33: a topic is deleted and created again under the same name while a broker is down.
-// What that broker has on its disk belongs to another topic, and nobody reads it.
-func TestS33RecreatedTopicIsAnotherTopic(t *testing.T) {
+// A topic is deleted and created again under the same name while a broker is down. The log on that broker's disk belongs
+// to the old topic, and is never served.
+func TestRecreatedTopicIsAnotherTopic(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		p := clustertest.Producer(t, c)
@@ -84,7 +83,7 @@ func TestS33RecreatedTopicIsAnotherTopic(t *testing.T) {
 		made, err := admin.CreateTopic(t.Context(), 1, 3, nil, "orders")
 		require.NoError(t, err)
 		require.NoError(t, made.Err)
-		c.Must(clustertest.EverybodyKnows) // kgo gives up on a topic whose old id it has been told
+		c.Must(clustertest.EverybodyKnows) // kgo gives up on a topic if it first sees the old topic id
 		fresh := clustertest.Producer(t, c)
 		clustertest.Produce(t, fresh, "new-1")
 		require.NoError(t, away.Start())
@@ -94,6 +93,6 @@ func TestS33RecreatedTopicIsAnotherTopic(t *testing.T) {
 		r, ok := c.Partition("orders", 0).Replica(away.ID())
 		require.True(t, ok)
 		require.Equal(t, int64(1), r.LEO, "three old orders are no part of it")
-		require.Zero(t, clustertest.Count(t, c, event.LogTruncated), "it was not cut but taken away")
+		require.Zero(t, clustertest.Count(t, c, event.LogTruncated), "the old log is deleted, not truncated")
 	})
 }

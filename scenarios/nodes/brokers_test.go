@@ -53,8 +53,8 @@ func TestWaysToLoseABroker(t *testing.T) {
 	}
 }
 
-// A broker's death is noticed at once, its silence after a session.
-func TestDeathAndSilence(t *testing.T) {
+// A killed broker is detected immediately. An unresponsive one is detected when its session times out.
+func TestFailureDetectionTimes(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		took := func(lose func(*brokersim.Broker)) time.Duration {
@@ -106,7 +106,7 @@ func TestEventsNameTheirCauses(t *testing.T) {
 	})
 }
 
-func TestVerbsThatDoNotFit(t *testing.T) {
+func TestOperationsInTheWrongState(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		b := c.Broker(2)

@@ -16,15 +16,15 @@ import (
 
 // Whatever happens to one broker and one coordinator node at a time, in any
 // order, every acknowledged record is there, once, in every replica.
-func TestOneMisfortuneAfterAnother(t *testing.T) {
+func TestOneFaultAfterAnother(t *testing.T) {
 	for seed := range testmain.Amount[uint64](3, 8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			brokertest.Virtual(t, func(t *testing.T) { misfortunes(t, seed) })
+			brokertest.Virtual(t, func(t *testing.T) { runFaultSequence(t, seed) })
 		})
 	}
 }
 
-func misfortunes(t *testing.T, seed uint64) {
+func runFaultSequence(t *testing.T, seed uint64) {
 	c := brokertest.Start(t, brokersim.Seed(seed), brokersim.SnapshotEvery(16),
 		brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -37,7 +37,7 @@ func misfortunes(t *testing.T, seed uint64) {
 	}
 	for range 12 {
 		next()
-		undo := misfortune(t, c, rng)
+		undo := injectFault(t, c, rng)
 		time.Sleep(time.Duration(rng.IntN(2000)) * time.Millisecond)
 		next()
 		c.CheckInvariants()
@@ -51,8 +51,8 @@ func misfortunes(t *testing.T, seed uint64) {
 	require.Equal(t, acked, clustertest.Consume(t, c, len(acked)))
 }
 
-// misfortune does something to one node, and returns how to undo it.
-func misfortune(t *testing.T, c *brokertest.C, rng *rand.Rand) (undo func()) {
+// injectFault injects a random fault into a broker, a coordinator node or both, and returns a function that undoes it.
+func injectFault(t *testing.T, c *brokertest.C, rng *rand.Rand) (undo func()) {
 	b := c.Brokers()[rng.IntN(3)]
 	n := c.Coordinator().Nodes()[rng.IntN(3)]
 	restart := func(ends ...func() error) func() {

@@ -16,11 +16,11 @@ import (
 func TestCloseInAnyState(t *testing.T) {
 	for name, hurt := range map[string]func(c *brokersim.Cluster){
 		"healthy":            func(*brokersim.Cluster) {},
-		"everybody paused":   everybody((*brokersim.Broker).Pause, (*brokersim.Node).Pause),
-		"everybody killed":   everybody(func(b *brokersim.Broker) { b.Kill() }, func(n *brokersim.Node) { n.Kill() }),
-		"everybody off":      everybody(func(b *brokersim.Broker) { b.PowerOff() }, func(n *brokersim.Node) { n.PowerOff() }),
-		"everybody isolated": everybody(func(b *brokersim.Broker) { b.Isolate() }, func(n *brokersim.Node) { n.Isolate() }),
-		"disks stuck":        everybody(func(b *brokersim.Broker) { b.Disk().Slow(time.Hour, time.Hour) }, func(n *brokersim.Node) { n.Disk().Slow(time.Hour, time.Hour) }),
+		"everybody paused":   onAllNodes((*brokersim.Broker).Pause, (*brokersim.Node).Pause),
+		"everybody killed":   onAllNodes(func(b *brokersim.Broker) { b.Kill() }, func(n *brokersim.Node) { n.Kill() }),
+		"everybody off":      onAllNodes(func(b *brokersim.Broker) { b.PowerOff() }, func(n *brokersim.Node) { n.PowerOff() }),
+		"everybody isolated": onAllNodes(func(b *brokersim.Broker) { b.Isolate() }, func(n *brokersim.Node) { n.Isolate() }),
+		"disks stuck":        onAllNodes(func(b *brokersim.Broker) { b.Disk().Slow(time.Hour, time.Hour) }, func(n *brokersim.Node) { n.Disk().Slow(time.Hour, time.Hour) }),
 		"a stop that waits":  func(c *brokersim.Cluster) { withoutCoordinator(c, func(b *brokersim.Broker) { b.Stop() }) },
 		"a topic being created": func(c *brokersim.Cluster) {
 			withoutCoordinator(c, func(*brokersim.Broker) { c.CreateTopic("late", 1, 1) })
@@ -40,7 +40,7 @@ func TestCloseInAnyState(t *testing.T) {
 	}
 }
 
-func everybody(broker func(*brokersim.Broker), node func(*brokersim.Node)) func(*brokersim.Cluster) {
+func onAllNodes(broker func(*brokersim.Broker), node func(*brokersim.Node)) func(*brokersim.Cluster) {
 	return func(c *brokersim.Cluster) {
 		for _, n := range c.Coordinator().Nodes() {
 			node(n)
@@ -72,7 +72,7 @@ func TestKillWithAStuckDisk(t *testing.T) {
 	})
 }
 
-// A broker that cannot take leave of the coordinator ends all the same, and Stop says so.
+// A broker stops even if no coordinator can confirm its controlled shutdown, and Stop returns an error.
 func TestStopWithoutCoordinator(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
@@ -85,7 +85,7 @@ func TestStopWithoutCoordinator(t *testing.T) {
 	})
 }
 
-// Whoever kills a broker that is just taking leave does not wait for that.
+// Kill and PowerOff do not wait for a controlled shutdown that is in progress.
 func TestKillDuringStop(t *testing.T) {
 	for how, end := range map[brokersim.Process]func(*brokersim.Broker) error{
 		brokersim.Killed: (*brokersim.Broker).Kill, brokersim.Off: (*brokersim.Broker).PowerOff,
@@ -98,7 +98,7 @@ func TestKillDuringStop(t *testing.T) {
 				time.Sleep(time.Second)
 				began := time.Now()
 				c.Heal()
-				c.Broker(2).Disk().Slow(0, time.Hour) // nor does it matter what the broker would still like to sync
+				c.Broker(2).Disk().Slow(0, time.Hour) // they do not wait for the broker's final syncs either
 				require.NoError(t, end(c.Broker(2)))
 				require.Less(t, time.Since(began), time.Second)
 				require.ErrorContains(t, <-stopped, "stop broker 2: it was killed or powered off meanwhile")
@@ -110,7 +110,7 @@ func TestKillDuringStop(t *testing.T) {
 	}
 }
 
-// What is called while the cluster closes leaves nothing behind, and says why it did nothing.
+// Start and Kill calls that race with Close leave nothing running, and Start returns ErrClosed afterwards.
 func TestStartDuringClose(t *testing.T) {
 	for range 20 {
 		brokertest.Virtual(t, func(t *testing.T) {
@@ -136,9 +136,8 @@ func TestStartDuringClose(t *testing.T) {
 	}
 }
 
-// Operations on a broker that are called at once wait for each other, and nobody
-// sees a state in between.
-func TestVerbsAtOnce(t *testing.T) {
+// Concurrent operations on a broker are serialized, and no caller sees an intermediate state.
+func TestConcurrentOperations(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		b := c.Broker(1)

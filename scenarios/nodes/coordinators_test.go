@@ -97,8 +97,8 @@ func newActive(not int32) brokersim.Cond {
 	}
 }
 
-// The active coordinator node sleeps, wakes up and decides nothing. The data path
-// does not notice, and no broker is blamed for the time that the node slept.
+// The active coordinator node is paused, and changes nothing when it resumes. Producers are not delayed, and no broker
+// is fenced for heartbeats that the node missed during the pause.
 func TestPausedActiveCoordinatorUnderLoad(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -119,8 +119,8 @@ func TestPausedActiveCoordinatorUnderLoad(t *testing.T) {
 	})
 }
 
-// Five coordinator nodes can lose any two. When a third one is gone, the cluster
-// can decide nothing, but the data path goes on.
+// A quorum of five coordinator nodes tolerates the loss of any two. When a third is gone, the metadata cannot change,
+// but producers continue.
 func TestFiveCoordinatorNodesLoseTwo(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(5), brokersim.SnapshotEvery(64), brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -158,8 +158,7 @@ func TestFiveCoordinatorNodesLoseTwo(t *testing.T) {
 	})
 }
 
-// A quorum of one coordinator node: while it is down nothing is decided, and it
-// comes back with everything that it knew.
+// While the only coordinator node is down, the metadata cannot change. The node restarts with its full state.
 func TestOneCoordinatorNodeAlone(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.SnapshotEvery(64), brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))

@@ -13,7 +13,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// others returns the ends of all nodes except this broker, but not that of the clients.
+// others returns the network endpoints of all nodes except b. The clients' endpoint is not included.
 func others(c *brokertest.C, b *brokersim.Broker) (all []brokersim.End) {
 	for _, other := range c.Brokers() {
 		if other.ID() != b.ID() {
@@ -47,9 +47,8 @@ func TestOneWayCutsOfALeader(t *testing.T) {
 					f := cut(c, old)
 					require.NoError(t, f.Err())
 					c.Must(brokersim.NewLeader("orders", 0, old.ID()))
-					// A heartbeat whose answer is lost still shows that the
-					// broker is alive. That works until the broker, which does
-					// not learn what is decided, counts as silent.
+					// A heartbeat whose response is lost still keeps the broker's session alive, but only until the
+					// broker, which receives no metadata, has fallen too far behind.
 					require.Less(t, time.Since(began), 5*time.Second)
 					time.Sleep(2 * time.Second)
 					f.Heal()
@@ -132,9 +131,9 @@ func TestIsolatedFollower(t *testing.T) {
 	})
 }
 
-// S27: a leader that was away for longer than its session comes back and believes that
-// it still leads. Nothing that it accepts then is acked, and it rejoins as a follower.
-func TestS27PausedLeaderComesBack(t *testing.T) {
+// A leader that was paused for longer than its session timeout resumes and believes that it still leads. It acknowledges
+// no record that it accepts then, and rejoins as a follower.
+func TestPausedLeaderComesBack(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 		l := clustertest.StartLoad(t, c)

@@ -13,8 +13,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// A client that asks a deposed leader learns from the answer which broker leads now
-// (KIP-951). It goes there at once, although it may ask for metadata only every minute.
+// The response of a former leader names the current one (KIP-951). The client switches immediately, although it may
+// request metadata only once a minute.
 func TestClientFollowsTheHint(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -30,10 +30,10 @@ func TestClientFollowsTheHint(t *testing.T) {
 		clustertest.Produce(t, cl, "a")
 		require.Len(t, cl.PollFetches(t.Context()).Records(), 1)
 		time.Sleep(2 * time.Minute)
-		clustertest.Produce(t, cl, "b") // its metadata is as new as can be
+		clustertest.Produce(t, cl, "b") // the client's metadata is fresh now
 		require.Len(t, cl.PollFetches(t.Context()).Records(), 1)
-		// A fetch that is under way is sent on so soon that the new leader may not have
-		// heard of its role yet. As with Kafka, that costs the client a metadata request.
+		// A fetch in flight would be redirected so quickly that the new leader might not know its role yet. As with
+		// Kafka, that would cost the client a metadata request, so fetching is paused.
 		cl.PauseFetchTopics("orders")
 		time.Sleep(time.Minute)
 

@@ -26,8 +26,8 @@ func liveHeap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// growth returns how much more memory is reachable after a while than after two minutes. The while is
-// eight minutes, or as many hours as BROKERSIM_HOURS says; an hour takes about ten seconds.
+// growth returns by how many bytes the live heap grows after a warm-up of two minutes. It measures for eight minutes of
+// virtual time, or for BROKERSIM_HOURS hours.
 func growth(t *testing.T) int64 {
 	while := 8 * time.Minute
 	if hours := os.Getenv("BROKERSIM_HOURS"); hours != "" {
@@ -41,7 +41,7 @@ func growth(t *testing.T) int64 {
 	return liveHeap() - before
 }
 
-// What a cluster needs to remember does not depend on how long it has been running.
+// An idle cluster's memory use does not grow over time.
 func TestAnIdleClusterDoesNotGrow(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		brokertest.Start(t, brokersim.Topic("orders", 3, 3))

@@ -25,7 +25,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A process that may not open as many files as a cluster needs is told so before anything starts.
+// New fails before it starts anything if the limit on open files is too low for the cluster.
 func TestTooFewOpenFilesAreRefused(t *testing.T) {
 	few := machine.WithOpenFiles(t.Context(), openfiles.NewCache(24))
 	_, err := brokersim.New(few, brokersim.DataDir(t.TempDir()))
@@ -35,7 +35,7 @@ func TestTooFewOpenFilesAreRefused(t *testing.T) {
 	require.NoError(t, c.Close())
 }
 
-// A node that finds no file left says how many there are.
+// A node that runs out of file descriptors names the limit in its error.
 func TestANodeThatRunsOutOfFilesNamesTheLimit(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, clustertest.Orders())
@@ -69,7 +69,7 @@ func TestChildWithFewFiles(t *testing.T) {
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
-// Clients for whom no file is left wait, and are served once others have gone. That is told once.
+// When the process has no file descriptors left, new clients wait until others disconnect. One event reports this.
 func TestClientsBeyondTheLimitOfOpenFiles(t *testing.T) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// The coordinator hears nothing of a power loss, and still has the old process as unfenced and in sync.
+// The coordinator does not notice a power loss, and still lists the old process as unfenced and in sync. FullISR must
+// not hold until the new process has registered.
 func TestARestartedBrokerDoesNotCountByItsOldRegistration(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))

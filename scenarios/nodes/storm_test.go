@@ -43,7 +43,7 @@ func storm(t *testing.T, seed uint64) {
 		unsynced := false           // whether a broker has lost unsynced records in this round
 		for range 1 + rng.IntN(3) {
 			time.Sleep(time.Duration(rng.IntN(700)) * time.Millisecond)
-			strike(c, rng, &stopping, &unsynced)
+			injectRandomFault(c, rng, &stopping, &unsynced)
 		}
 		time.Sleep(time.Duration(rng.IntN(2500)) * time.Millisecond)
 		c.CheckInvariants()
@@ -68,9 +68,9 @@ func storm(t *testing.T, seed uint64) {
 	l.Kept(t)
 }
 
-// strike does something to some node. An operation that is not possible, because
-// the broker is just being stopped, does nothing.
-func strike(c *brokertest.C, rng *rand.Rand, stopping *sync.WaitGroup, unsynced *bool) {
+// injectRandomFault injects a random fault into a random node. A fault that is impossible, because the broker is being
+// stopped, has no effect.
+func injectRandomFault(c *brokertest.C, rng *rand.Rand, stopping *sync.WaitGroup, unsynced *bool) {
 	b := c.Brokers()[rng.IntN(3)]
 	other := c.Brokers()[rng.IntN(3)]
 	n := c.Coordinator().Nodes()[rng.IntN(3)]

@@ -17,8 +17,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// What is too large for the protocol or for the metadata log reaches no coordinator node. Its client is
-// told, and people are told once which limit it was.
+// A request that is too large for the protocol or for the metadata log reaches no coordinator node. The client gets an
+// error, and one event names each limit.
 func TestRequestsThatAreTooLarge(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t)
@@ -52,7 +52,7 @@ func TestRequestsThatAreTooLarge(t *testing.T) {
 		}
 		require.Equal(t, before, c.Snapshot().Offset)
 
-		// What is quoted is longer than what was sent.
+		// The error message quotes the value, and escaping makes it longer than the request's string.
 		resp, err := create(4, 1, "orders", strings.Repeat("\x01", 30_000))
 		require.NoError(t, err)
 		require.Equal(t, kerr.InvalidConfig.Code, resp.Topics[0].ErrorCode)

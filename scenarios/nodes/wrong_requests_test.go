@@ -11,20 +11,20 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// A wrong request is well formed, but must be refused.
-type wrong struct {
+// A wrongRequest is well formed, but must be rejected.
+type wrongRequest struct {
 	name     string
 	req      kmsg.Request
 	want     *kerr.Error
 	code     func(kmsg.Response) int16
-	atLeader bool // a broker that does not lead says so instead
+	atLeader bool // only the leader returns want; other brokers return NOT_LEADER_OR_FOLLOWER
 }
 
-func wrongRequests(c *brokertest.C) []wrong {
+func wrongRequests(c *brokertest.C) []wrongRequest {
 	return append(append(wrongProduces(), wrongReads()...), wrongAdmin(c)...)
 }
 
-func wrongProduces() (all []wrong) {
+func wrongProduces() (all []wrongRequest) {
 	good := func() []byte { return batchtest.NewBatch("a", "b") }
 	changed := func(f func(b []byte)) []byte {
 		b := good()
@@ -53,14 +53,14 @@ func wrongProduces() (all []wrong) {
 		req := kmsg.NewPtrProduceRequest()
 		req.Version, req.Acks, req.TimeoutMillis = 9, x.acks, 5000
 		req.Topics = []kmsg.ProduceRequestTopic{{Topic: x.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: x.records}}}}
-		all = append(all, wrong{x.name, req, x.want, func(r kmsg.Response) int16 {
+		all = append(all, wrongRequest{x.name, req, x.want, func(r kmsg.Response) int16 {
 			return r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
 		}, x.topic == "bin" && x.acks == -1})
 	}
 	return all
 }
 
-func wrongReads() []wrong {
+func wrongReads() []wrongRequest {
 	fetch := func(topic string, offset int64) *kmsg.FetchRequest {
 		req := kmsg.NewPtrFetchRequest()
 		req.Version, req.MaxBytes, req.SessionEpoch = 12, 1<<20, -1
@@ -79,7 +79,7 @@ func wrongReads() []wrong {
 	list.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: "ghosts", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Timestamp: -1, CurrentLeaderEpoch: -1}}}}
 	future := fetch("bin", 0)
 	future.Topics[0].Partitions[0].CurrentLeaderEpoch = 77
-	return []wrong{
+	return []wrongRequest{
 		{"fetch of an unknown topic", fetch("ghosts", 0), kerr.UnknownTopicOrPartition, fetched, false},
 		{"fetch of an unknown id", byID, kerr.UnknownTopicID, fetched, false},
 		{"fetch past the end", fetch("bin", 99), kerr.OffsetOutOfRange, fetched, true},
@@ -92,7 +92,7 @@ func wrongReads() []wrong {
 	}
 }
 
-func wrongAdmin(c *brokertest.C) (all []wrong) {
+func wrongAdmin(c *brokertest.C) (all []wrongRequest) {
 	create := func(name string, want *kerr.Error, topic string, partitions int32, rf int16, change ...func(*kmsg.CreateTopicsRequestTopic)) {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.Version, req.TimeoutMillis = 7, 10_000
@@ -100,7 +100,7 @@ func wrongAdmin(c *brokertest.C) (all []wrong) {
 		for _, f := range change {
 			f(&req.Topics[0])
 		}
-		all = append(all, wrong{name, req, want, func(r kmsg.Response) int16 { return r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode }, false})
+		all = append(all, wrongRequest{name, req, want, func(r kmsg.Response) int16 { return r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode }, false})
 	}
 	assigned := func(replicas ...[]int32) func(*kmsg.CreateTopicsRequestTopic) {
 		return func(t *kmsg.CreateTopicsRequestTopic) {
@@ -141,10 +141,10 @@ func wrongAdmin(c *brokertest.C) (all []wrong) {
 	meta := kmsg.NewPtrMetadataRequest()
 	meta.Version, meta.Topics = 12, []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr("bad name")}}
 	return append(all,
-		wrong{"delete what is not there", drop, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode }, false},
-		wrong{"elect where nothing is", elect, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.ElectLeadersResponse).Topics[0].Partitions[0].ErrorCode }, false},
-		wrong{"configs of what is not there", describe, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeConfigsResponse).Resources[0].ErrorCode }, false},
-		wrong{"transactional id without a timeout", tx, kerr.InvalidTransactionTimeout, func(r kmsg.Response) int16 { return r.(*kmsg.InitProducerIDResponse).ErrorCode }, false},
-		wrong{"metadata of a bad name", meta, kerr.InvalidTopicException, func(r kmsg.Response) int16 { return r.(*kmsg.MetadataResponse).Topics[0].ErrorCode }, false},
+		wrongRequest{"delete what is not there", drop, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode }, false},
+		wrongRequest{"elect where nothing is", elect, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.ElectLeadersResponse).Topics[0].Partitions[0].ErrorCode }, false},
+		wrongRequest{"configs of what is not there", describe, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeConfigsResponse).Resources[0].ErrorCode }, false},
+		wrongRequest{"transactional id without a timeout", tx, kerr.InvalidTransactionTimeout, func(r kmsg.Response) int16 { return r.(*kmsg.InitProducerIDResponse).ErrorCode }, false},
+		wrongRequest{"metadata of a bad name", meta, kerr.InvalidTopicException, func(r kmsg.Response) int16 { return r.(*kmsg.MetadataResponse).Topics[0].ErrorCode }, false},
 	)
 }

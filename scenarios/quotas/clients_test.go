@@ -23,8 +23,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// limited runs f on one broker where the default entity of a type has a quota.
-func limited(t *testing.T, entity, key string, value float64, f func(t *testing.T, c *brokertest.C)) {
+// withQuota runs f on a cluster of one broker, in which the default entity of a type has a quota.
+func withQuota(t *testing.T, entity, key string, value float64, f func(t *testing.T, c *brokertest.C)) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
 		alter(t, c, entity, kadm.AlterClientQuotaOp{Key: key, Value: value})
@@ -41,8 +41,8 @@ func alter(t *testing.T, c *brokertest.C, entity string, op kadm.AlterClientQuot
 	c.Must(clustertest.EverybodyKnows)
 }
 
-// deaf returns a client that ignores the throttle time in its answers.
-func deaf(t *testing.T, c *brokertest.C) *wire.Client {
+// rawClient returns a client that ignores the throttle time in its responses.
+func rawClient(t *testing.T, c *brokertest.C) *wire.Client {
 	cl := wire.NewClient(wire.ClientConfig{ClientID: "deaf", Dial: func(ctx context.Context) (net.Conn, error) {
 		return c.Dial(ctx, "tcp", c.Addrs()[0])
 	}})
@@ -66,7 +66,7 @@ func tenKB(n int) []string { return clustertest.Values(strings.Repeat("x", 10_00
 
 func TestKIP219_MutedNotLost(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	limited(t, "client-id", "producer_byte_rate", 20_000, func(t *testing.T, c *brokertest.C) {
+	withQuota(t, "client-id", "producer_byte_rate", 20_000, func(t *testing.T, c *brokertest.C) {
 		cl := uncompressed(t, c, kgo.ProducerBatchMaxBytes(11_000), kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(time.Second))
 		values := tenKB(240)
 		offer := func(values []string) (stored int64) { // at three times the quota
@@ -92,17 +92,17 @@ func TestKIP219_MutedNotLost(t *testing.T) {
 
 func TestTheThrottleComesAfterTheEffect(t *testing.T) {
 	stored := func(acks int16) (n int64) {
-		limited(t, "user", "producer_byte_rate", 800, func(t *testing.T, c *brokertest.C) {
-			cl, began := deaf(t, c), time.Now()
+		withQuota(t, "user", "producer_byte_rate", 800, func(t *testing.T, c *brokertest.C) {
+			cl, began := rawClient(t, c), time.Now()
 			produce := func() *kmsg.ProduceResponse {
 				return ask[*kmsg.ProduceResponse](t, cl, &kmsg.ProduceRequest{Version: 9, Acks: acks, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{
 					{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batchtest.NewBatch(tenKB(1)...)}}}}})
 			}
-			told := produce().ThrottleMillis
-			require.InDelta(t, 2600, told, 100)
+			throttleMillis := produce().ThrottleMillis
+			require.InDelta(t, 2600, throttleMillis, 100)
 			require.Less(t, time.Since(began), 100*time.Millisecond, "the answer is not delayed")
 			n = produce().Topics[0].Partitions[0].BaseOffset + 1
-			require.InDelta(t, told, time.Since(began).Milliseconds(), 100, "the next request is")
+			require.InDelta(t, throttleMillis, time.Since(began).Milliseconds(), 100, "the next request is delayed")
 		})
 		return n
 	}
@@ -118,7 +118,7 @@ func TestAThrottledConsumerMissesNothing(t *testing.T) {
 		records int
 		seconds float64
 	}{{10_500, 25, 14}, {900, 2, 11}} { // in the second, one batch is larger than the burst
-		limited(t, "client-id", "consumer_byte_rate", x.rate, func(t *testing.T, c *brokertest.C) {
+		withQuota(t, "client-id", "consumer_byte_rate", x.rate, func(t *testing.T, c *brokertest.C) {
 			values := tenKB(x.records)
 			clustertest.Produce(t, uncompressed(t, c), values...)
 			began := time.Now()
@@ -129,8 +129,8 @@ func TestAThrottledConsumerMissesNothing(t *testing.T) {
 }
 
 func TestRequestTime(t *testing.T) {
-	limited(t, "client-id", "request_percentage", 0.1, func(t *testing.T, c *brokertest.C) {
-		cl, began := deaf(t, c), time.Now()
+	withQuota(t, "client-id", "request_percentage", 0.1, func(t *testing.T, c *brokertest.C) {
+		cl, began := rawClient(t, c), time.Now()
 		for range 131 { // 100 in a burst, then 10 a second
 			ask[*kmsg.MetadataResponse](t, cl, &kmsg.MetadataRequest{Version: 9})
 		}
@@ -139,14 +139,14 @@ func TestRequestTime(t *testing.T) {
 }
 
 func TestMutations(t *testing.T) {
-	limited(t, "client-id", "controller_mutation_rate", 0.5, func(t *testing.T, c *brokertest.C) {
+	withQuota(t, "client-id", "controller_mutation_rate", 0.5, func(t *testing.T, c *brokertest.C) {
 		exceeded := kerr.ThrottlingQuotaExceeded.Code
 		create := func(version int16, names ...string) (codes []int16, throttle int32) {
 			req := &kmsg.CreateTopicsRequest{Version: version, TimeoutMillis: 5000}
 			for _, name := range names {
 				req.Topics = append(req.Topics, kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 7, ReplicationFactor: 1})
 			}
-			resp := ask[*kmsg.CreateTopicsResponse](t, deaf(t, c), req)
+			resp := ask[*kmsg.CreateTopicsResponse](t, rawClient(t, c), req)
 			for _, topic := range resp.Topics {
 				codes = append(codes, topic.ErrorCode)
 			}
@@ -156,9 +156,9 @@ func TestMutations(t *testing.T) {
 		codes, throttle := create(7, "a", "b")
 		require.Equal(t, []int16{0, exceeded}, codes)
 		require.InDelta(t, 3000, throttle, 200)
-		require.Equal(t, exceeded, ask[*kmsg.CreatePartitionsResponse](t, deaf(t, c),
+		require.Equal(t, exceeded, ask[*kmsg.CreatePartitionsResponse](t, rawClient(t, c),
 			&kmsg.CreatePartitionsRequest{Version: 3, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "a", Count: 8}}}).Topics[0].ErrorCode)
-		cl, remove := deaf(t, c), &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 5000, TopicNames: []string{"a"}}
+		cl, remove := rawClient(t, c), &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 5000, TopicNames: []string{"a"}}
 		require.Equal(t, exceeded, ask[*kmsg.DeleteTopicsResponse](t, cl, remove).Topics[0].ErrorCode)
 		require.Zero(t, ask[*kmsg.DeleteTopicsResponse](t, cl, remove).Topics[0].ErrorCode, "after the mute")
 
@@ -169,15 +169,15 @@ func TestMutations(t *testing.T) {
 }
 
 func TestConnections(t *testing.T) {
-	limited(t, "ip", "connection_creation_rate", 1, func(t *testing.T, c *brokertest.C) {
+	withQuota(t, "ip", "connection_creation_rate", 1, func(t *testing.T, c *brokertest.C) {
 		for n := 1; n <= 12; n++ { // the eleventh is held for a second, which makes room for the twelfth
-			_, err := deaf(t, c).Do(t.Context(), &kmsg.MetadataRequest{Version: 9})
+			_, err := rawClient(t, c).Do(t.Context(), &kmsg.MetadataRequest{Version: 9})
 			require.Equal(t, n == 11, err != nil, "connection %d: %v", n, err)
 		}
 	})
 }
 
-func TestBrokersAreNoClients(t *testing.T) {
+func TestQuotasDoNotApplyToReplication(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), clustertest.Orders())
 		alter(t, c, "user", kadm.AlterClientQuotaOp{Key: "consumer_byte_rate", Value: 1})

@@ -31,13 +31,13 @@ func onOneBroker(t *testing.T, f func(t *testing.T, c *brokertest.C)) {
 func TestIPQuota_AppliesInAnySpelling(t *testing.T) {
 	for name, throttled := range map[string]int{"127.0.0.1": 1, "::ffff:127.0.0.1": 1, "localhost": 1, "127.0.0.2": 0} {
 		onOneBroker(t, func(t *testing.T, c *brokertest.C) {
-			admin := deaf(t, c)
+			admin := rawClient(t, c)
 			req := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry("ip", name, "connection_creation_rate")}}
 			require.Zero(t, ask[*kmsg.AlterClientQuotasResponse](t, admin, req).Entries[0].ErrorCode, name)
 			described := ask[*kmsg.DescribeClientQuotasResponse](t, admin, &kmsg.DescribeClientQuotasRequest{})
 			require.Equal(t, name, *described.Entries[0].Entity[0].Name)
 			for range 11 {
-				_, _ = deaf(t, c).Do(t.Context(), &kmsg.MetadataRequest{Version: 9}) // the last connection may be closed
+				_, _ = rawClient(t, c).Do(t.Context(), &kmsg.MetadataRequest{Version: 9}) // the last connection may be closed
 			}
 			require.Equal(t, throttled, clustertest.Count(t, c, event.ClientThrottled), name)
 		})
@@ -47,7 +47,7 @@ func TestIPQuota_AppliesInAnySpelling(t *testing.T) {
 func TestEmptyClientID_HasOnlyUserQuotas(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	for entity, throttled := range map[string]int{"client-id": 0, "user": 1} {
-		limited(t, entity, "producer_byte_rate", 800, func(t *testing.T, c *brokertest.C) {
+		withQuota(t, entity, "producer_byte_rate", 800, func(t *testing.T, c *brokertest.C) {
 			clustertest.Produce(t, uncompressed(t, c, kgo.ClientID("")), tenKB(1)...)
 			require.Equal(t, throttled, clustertest.Count(t, c, event.ClientThrottled), entity)
 		})
@@ -56,7 +56,7 @@ func TestEmptyClientID_HasOnlyUserQuotas(t *testing.T) {
 
 func TestAlterClientQuotas_AtMost10000InOneRequest(t *testing.T) {
 	onOneBroker(t, func(t *testing.T, c *brokertest.C) {
-		admin, req := deaf(t, c), new(kmsg.AlterClientQuotasRequest)
+		admin, req := rawClient(t, c), new(kmsg.AlterClientQuotasRequest)
 		for i := range 2500 {
 			req.Entries = append(req.Entries,
 				entry("client-id", fmt.Sprint(i), "producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"))

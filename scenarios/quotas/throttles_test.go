@@ -17,7 +17,7 @@ func TestKIP73_ThrottleBelowWriteRate(t *testing.T) {
 		t.Run(side, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
 				c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2, side+".replication.throttled.replicas=*"),
-					brokersim.BrokerConfig("replica.fetch.max.bytes=25000")) // the first answer is never throttled, and must not bring everything
+					brokersim.BrokerConfig("replica.fetch.max.bytes=25000")) // the first fetch is never throttled, and must not copy the whole log
 				cl := uncompressed(t, c)
 				admin := kadm.NewClient(cl)
 				setRate := func(rate string) {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestKAFKA16540_MinISRClearsELR(t *testing.T) {
-	run(t, []int32{1, 2}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2}, func(t *testing.T, r *fixture) {
 		r.configure("min.insync.replicas", "2")
 		r.kill(2)
 		require.Equal(t, []int32{2}, r.Partition("orders", 0).ELR)
@@ -20,12 +20,12 @@ func TestKAFKA16540_MinISRClearsELR(t *testing.T) {
 		r.start(2)
 		require.Equal(t, metadata.NoLeader, r.Partition("orders", 0).Leader)
 		r.start(1)
-		r.rests(1, 2)
+		r.requireSettledOn(1, 2)
 	})
 }
 
 func TestAConfigReachesAnOpenLog(t *testing.T) {
-	run(t, []int32{4}, func(t *testing.T, r *rig) {
+	run(t, []int32{4}, func(t *testing.T, r *fixture) {
 		segmentsWith := func(size string) int {
 			r.configure("segment.bytes", size)
 			r.write()

@@ -1,5 +1,5 @@
-// Package reassign tests that partitions move between the brokers of a whole cluster without losing a
-// record, whoever dies and whatever the operator asks for meanwhile.
+// Package reassign tests that partition reassignments lose no record, whichever node dies and whatever the operator
+// requests meanwhile.
 //
 // Start reading at moves_test.go.
 package reassign

@@ -17,7 +17,7 @@ import (
 )
 
 func TestAMoveUnderLoad(t *testing.T) {
-	run(t, []int32{1, 2}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2}, func(t *testing.T, r *fixture) {
 		r.start(5)
 		load := clustertest.StartSlowLoad(t, r.C)
 		for _, to := range [][]int32{{3, 4, 5}, {1}, {2, 1}} {
@@ -28,49 +28,49 @@ func TestAMoveUnderLoad(t *testing.T) {
 		load.Stop()
 		require.Empty(t, load.Failed)
 		r.written = append(r.written, load.Acked...)
-		r.rests(2, 1)
+		r.requireSettledOn(2, 1)
 	})
 }
 
 func TestKAFKA19975_SickReplicaStays(t *testing.T) {
-	run(t, []int32{1, 2, 3}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2, 3}, func(t *testing.T, r *fixture) {
 		r.kill(3)
 		r.move(2, 3, 4)
-		r.rests(2, 3, 4)
+		r.requireSettledOn(2, 3, 4)
 		require.Equal(t, []int32{2, 4}, r.Partition("orders", 0).ISR)
 	})
 }
 
 func TestKIP455_RollbackByName(t *testing.T) {
-	run(t, []int32{1, 2, 3}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2, 3}, func(t *testing.T, r *fixture) {
 		r.move(3, 4, 5)
 		r.Must(brokersim.InISR("orders", 0, 4))
 		require.Equal(t, []string{"[3 4 5 1 2] +[4 5] -[1 2]"}, r.listed())
 		r.move(1, 2, 3)
-		r.rests(1, 2, 3)
+		r.requireSettledOn(1, 2, 3)
 		require.ErrorIs(t, r.reassign("orders", nil), kerr.NoReassignmentInProgress)
 	})
 }
 
 func TestKAFKA13972_CancelDeletes(t *testing.T) {
-	run(t, []int32{1, 2}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2}, func(t *testing.T, r *fixture) {
 		r.move(4, 5)
 		r.Must(brokersim.InISR("orders", 0, 4))
 		require.Equal(t, 1, r.files(4, ".", "orders-0"))
 		r.cancel()
-		r.rests(1, 2)
+		r.requireSettledOn(1, 2)
 		cut := r.Net().Cut([]brokersim.End{brokersim.B(4)}, []brokersim.End{brokersim.B(1)})
 		r.move(4)
 		again, ok := r.Partition("orders", 0).Replica(4)
 		require.True(t, ok)
 		require.Zero(t, again.LEO)
 		cut.Heal()
-		r.rests(4)
+		r.requireSettledOn(4)
 	})
 }
 
 func TestKIP455_OverrideWhileNewLeads(t *testing.T) {
-	run(t, []int32{1, 2, 3}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2, 3}, func(t *testing.T, r *fixture) {
 		r.move(4, 5, 1)
 		r.Must(brokersim.InISR("orders", 0, 4))
 		r.ask(kmsg.NewPtrElectLeadersRequest())
@@ -79,29 +79,29 @@ func TestKIP455_OverrideWhileNewLeads(t *testing.T) {
 		r.Must(brokersim.LedBy("orders", 0, 4))
 		r.write()
 		r.cancel()
-		r.rests(1, 2, 3)
+		r.requireSettledOn(1, 2, 3)
 		require.Zero(t, clustertest.Count(t, r.C, event.LeaderLost))
 	})
 }
 
-// The fetch that broker 2 has parked speaks of a log that it is about to delete, and must not bring it
+// Broker 2's waiting fetch reports the offsets of a log that the broker is about to delete. That fetch must not bring it
 // back into the ISR.
 func TestKAFKA10371_DroppedWhileFetching(t *testing.T) {
-	run(t, []int32{1, 2}, func(t *testing.T, r *rig) {
+	run(t, []int32{1, 2}, func(t *testing.T, r *fixture) {
 		r.Broker(2).Pause()
 		r.move(1)
 		r.move(1, 2)
-		time.Sleep(600 * time.Millisecond) // longer than a fetch is parked, shorter than a session
+		time.Sleep(600 * time.Millisecond) // longer than a fetch waits, shorter than the session timeout
 		require.Equal(t, []string{"[1 2] +[2] -[]"}, r.listed())
 		r.Broker(2).Resume()
 		r.Must(brokersim.InISR("orders", 0, 2))
 		r.kill(1)
-		r.rests(1, 2)
+		r.requireSettledOn(1, 2)
 	})
 }
 
 func TestKIP966_GrowUnderMinISR(t *testing.T) {
-	run(t, []int32{1}, func(t *testing.T, r *rig) {
+	run(t, []int32{1}, func(t *testing.T, r *fixture) {
 		r.configure("min.insync.replicas", "2")
 		r.write()
 		r.move(1, 5)
@@ -112,12 +112,12 @@ func TestKIP966_GrowUnderMinISR(t *testing.T) {
 		r.written = append(r.written, "taken")
 		r.start(5)
 		r.Must(brokersim.FullISR())
-		r.rests(1, 5)
+		r.requireSettledOn(1, 5)
 	})
 }
 
 func TestInternalTopicsMove(t *testing.T) {
-	run(t, []int32{1}, func(t *testing.T, r *rig) {
+	run(t, []int32{1}, func(t *testing.T, r *fixture) {
 		clustertest.NeedVirtualClients(t)
 		admin := kadm.NewClient(clustertest.Client(t, r.C))
 		var offsets kadm.Offsets

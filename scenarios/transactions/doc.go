@@ -1,3 +1,3 @@
-// Package transactions tests transactions in whole clusters, message by message. Most stories are named
-// after the KIP or the bug of Apache Kafka that they retell. Start reading at story_test.go.
+// Package transactions tests transactions in whole clusters, request by request. Most scenarios are named after the KIP
+// or Apache Kafka bug that they reproduce. Start reading at scenario_test.go.
 package transactions

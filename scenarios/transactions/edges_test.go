@@ -16,20 +16,20 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// plain is a batch of no transaction.
+// plain is a non-transactional batch.
 var plain = batchtest.Spec{Records: batchtest.Values("-")}
 
-// What is refused in the middle of a transaction leaves no trace in it. scenarios/answers has many more
-// refusals, each beside Kafka's.
+// A request that is rejected during a transaction does not affect that transaction. scenarios/answers compares many more
+// rejections with Kafka's.
 func TestBadInputLosesNothing(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		s.ErrorIs(p.end(commit), metadata.ErrInvalidTxnState, "without a begin")
 		p.writes("1", "a")
 
-		ahead, stranger := p.echo(), p.echo()
-		ahead.becomes(p.ID, p.Epoch+1)
-		stranger.becomes(p.ID+1, 0)
+		ahead, stranger := p.clone(), p.clone()
+		ahead.setIdentity(p.ID, p.Epoch+1)
+		stranger.setIdentity(p.ID+1, 0)
 		s.ErrorIs(ahead.end(abort), metadata.ErrProducerFenced)
 		s.ErrorIs(ahead.produce("a", "x"), metadata.ErrInvalidProducerEpoch)
 		s.ErrorIs(ahead.produce("b", "x"), metadata.ErrInvalidProducerEpoch)
@@ -39,7 +39,7 @@ func TestBadInputLosesNothing(t *testing.T) {
 		control := p.batch("a", "x")
 		control.Control = true
 		s.ErrorIs(p.send(new(id), "a", control), metadata.ErrInvalidRecord)
-		s.ErrorIs(s.mark("a", metadata.Marker{Producer: metadata.NoProducer}), metadata.ErrInvalidRequest)
+		s.ErrorIs(s.sendMarker("a", metadata.Marker{Producer: metadata.NoProducer}), metadata.ErrInvalidRequest)
 		long := p.initRequest()
 		long.TransactionTimeoutMillis = 900_001
 		resp, err := ask[*kmsg.InitProducerIDResponse](s, metadata.TransactionsTopic, long)
@@ -52,9 +52,9 @@ func TestBadInputLosesNothing(t *testing.T) {
 	})
 }
 
-// One broker is enough, with nothing set.
+// Transactions work on a single broker with the default configs.
 func TestOneBroker(t *testing.T) {
-	inBoth(t, func(s *story, _ metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, _ metadata.TransactionVersion) {
 		clustertest.NeedVirtualClients(s.t)
 		cl := clustertest.Producer(s.t, s.c, kgo.TransactionalID(id))
 		for i, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort, kgo.TryCommit} {
@@ -66,11 +66,11 @@ func TestOneBroker(t *testing.T) {
 	}, brokersim.Brokers(1), brokersim.Topic("orders", 1, 1))
 }
 
-// While the markers of a transaction take a moment, the next one waits. A strict cluster leaves that to
-// clients of TV1, as Kafka does.
-func TestWhoWaitsForMarkers(t *testing.T) {
-	next := func(s *story, v metadata.TransactionVersion) error {
-		s.between(1, 2, kmsg.WriteTxnMarkers, brokersim.Delay(50*time.Millisecond))
+// The next transaction's first request waits while the previous one's markers are being written. With Strict, a TV1
+// client gets CONCURRENT_TRANSACTIONS instead and must retry, as in Kafka.
+func TestNextTransactionWaitsForMarkers(t *testing.T) {
+	next := func(s *scenario, v metadata.TransactionVersion) error {
+		s.intercept(1, 2, kmsg.WriteTxnMarkers, brokersim.Delay(50*time.Millisecond))
 		p := s.producer(v)
 		p.writes("1", "a")
 		s.NoError(p.end(commit))
@@ -79,14 +79,14 @@ func TestWhoWaitsForMarkers(t *testing.T) {
 		}
 		return p.produce("a", "2")
 	}
-	inBoth(t, func(s *story, v metadata.TransactionVersion) { s.NoError(next(s, v)) })
-	tell(t, func(s *story) { s.NoError(next(s, tv2)) }, brokersim.Strict())
-	tell(t, func(s *story) { s.ErrorIs(next(s, tv1), metadata.ErrConcurrentTransactions) }, brokersim.Strict())
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) { s.NoError(next(s, v)) })
+	runScenario(t, func(s *scenario) { s.NoError(next(s, tv2)) }, brokersim.Strict())
+	runScenario(t, func(s *scenario) { s.ErrorIs(next(s, tv1), metadata.ErrConcurrentTransactions) }, brokersim.Strict())
 }
 
-// Without enough replicas of __transaction_state nothing begins, and an event says why.
+// No transaction begins while __transaction_state has too few in-sync replicas, and an event reports the reason.
 func TestTransactionsWaitForReplicas(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		p := s.producer(tv2)
 		s.kill(2)
 		s.kill(3)

@@ -15,12 +15,12 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A second program takes the id while the first is at work.
+// A second producer initializes the transactional id while the first has an open transaction, and fences it.
 func TestKIP98_TwoInstances(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		first := s.producer(v)
 		first.writes("1", "a")
-		markers := s.between(1, 2, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
+		markers := s.intercept(1, 2, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
 		second := &producer{s: s, v: v, Producer: metadata.NoProducer}
 		s.ErrorIs(second.init(), metadata.ErrConcurrentTransactions)
 		markers.Heal()
@@ -31,26 +31,26 @@ func TestKIP98_TwoInstances(t *testing.T) {
 
 		s.ErrorIs(first.produce("a", "3"), metadata.ErrInvalidProducerEpoch)
 		s.ErrorIs(first.produce("b", "3"), metadata.ErrInvalidProducerEpoch)
-		s.Error(first.commitOffset(nobody, 1))
+		s.Error(first.commitOffset(noMember, 1))
 		for _, err := range []error{first.add("b"), first.end(commit), first.end(abort), first.init()} {
 			s.ErrorIs(err, metadata.ErrProducerFenced)
 		}
 		s.NoError(second.end(commit))
 		s.Equal("2", s.read("a")+s.read("b"))
 	})
-	guarded(t, guard.FenceAborts, false, true, func(s *story) (hangs bool) {
+	withAndWithoutGuard(t, guard.FenceAborts, false, true, func(s *scenario) (hangs bool) {
 		s.producer(tv2).writes("1", "a")
 		s.producer(tv2)
 		time.Sleep(overdue)
-		return s.held("a")
+		return s.hasOpenTransaction("a")
 	})
 }
 
-// A transaction takes the last epoch, and the id's broker dies before it is complete. Package transaction
-// tells the other ways in which that epoch can end.
+// A transaction uses the highest producer epoch, and the transaction coordinator dies before it is complete. Package
+// transaction tests the other ways in which that epoch can end.
 func TestKAFKA20310_EpochExhausted(t *testing.T) {
 	testmain.OnlyWhole(t)
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		s.create(metadata.TransactionsTopic, 1)
 		s.create("a", 2)
 		p, client := s.producer(tv2), s.connect(s.c.Broker(1))
@@ -61,8 +61,8 @@ func TestKAFKA20310_EpochExhausted(t *testing.T) {
 			}
 		}
 		p.writes("1", "a")
-		markers := s.between(1, 2, kmsg.WriteTxnMarkers, brokersim.DropRequest)
-		again := p.echo()
+		markers := s.intercept(1, 2, kmsg.WriteTxnMarkers, brokersim.DropRequest)
+		again := p.clone()
 		s.NoError(p.end(commit))
 		s.NotEqual(again.ID, p.ID)
 		s.Zero(p.Epoch)
@@ -78,13 +78,13 @@ func TestKAFKA20310_EpochExhausted(t *testing.T) {
 	}, brokersim.Brokers(2))
 }
 
-// The cluster goes to TV2 while a producer is at work. It takes its next epoch first, as Java's does, so
-// that a late request of the older protocol adds nothing to a transaction of the newer.
+// The cluster is upgraded to TV2 during a transaction. The producer bumps its epoch before it switches, as the Java
+// client does, so that a late TV1 request cannot add a partition to a TV2 transaction.
 func TestKAFKA18227_UpgradeInFlight(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		p := s.producer(tv1)
 		p.writes("1", "a", "b")
-		late := p.echo()
+		late := p.clone()
 		s.NoError(s.c.SetFeature(s.t.Context(), "transaction.version", 2))
 		s.NoError(p.end(commit))
 		s.NoError(p.init())
@@ -97,9 +97,9 @@ func TestKAFKA18227_UpgradeInFlight(t *testing.T) {
 	}, level(tv1))
 }
 
-// The id's broker dies in each state in which no marker is on its way.
+// The transaction coordinator dies in each state in which no marker is in flight, and the state survives.
 func TestEveryStateSurvivesAFailover(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		failover := func(state string) {
 			s.settle()
 			before, leader := s.describe(), s.c.Leader(metadata.TransactionsTopic, 0).ID()
@@ -109,7 +109,7 @@ func TestEveryStateSurvivesAFailover(t *testing.T) {
 			s.Equal(before, s.describe())
 		}
 		p := s.producer(v)
-		again := p.echo()
+		again := p.clone()
 		s.NoError(p.init())
 		failover("Empty")
 		s.NoError(again.init())
@@ -130,9 +130,10 @@ func TestEveryStateSurvivesAFailover(t *testing.T) {
 	})
 }
 
-// An id expires, but not while its transaction is open, and the next broker does not know it either.
+// A transactional id expires, but not while its transaction is open. It stays expired at the next transaction
+// coordinator.
 func TestAnIDExpires(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		p := s.producer(tv2)
 		p.writes("1", "a")
 		time.Sleep(2 * time.Second)
@@ -148,7 +149,7 @@ func TestAnIDExpires(t *testing.T) {
 }
 
 // last returns the newest event of a kind.
-func (s *story) last(kind event.Kind) (last event.Event) {
+func (s *scenario) last(kind event.Kind) (last event.Event) {
 	for _, e := range clustertest.Events(s.t, s.c) {
 		if e.Kind == kind {
 			last = e
@@ -158,8 +159,8 @@ func (s *story) last(kind event.Kind) (last event.Event) {
 	return last
 }
 
-// causes returns the kinds of that event, its cause, and so on.
-func (s *story) causes(kind event.Kind) (kinds []event.Kind) {
+// causes returns the chain of causes of the newest event of a kind: its own kind, that of its cause, and so on.
+func (s *scenario) causes(kind event.Kind) (kinds []event.Kind) {
 	all := clustertest.Events(s.t, s.c)
 	for seq := s.last(kind).Seq; seq != 0; seq = all[seq-1].Cause {
 		kinds = append(kinds, all[seq-1].Kind)

@@ -13,40 +13,40 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A transaction's first batch is late, and comes when the transaction has timed out. Nothing would ever
-// end it (KAFKA-14402).
+// A transaction's first batch for a partition arrives after the transaction has timed out. It must be rejected, because
+// no marker would ever end it (KAFKA-14402).
 func TestKIP890_ProduceAfterAbort(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		p.writes("1", "b")
 		time.Sleep(overdue)
-		s.ErrorIs(p.produce("a", "1"), metadata.ErrInvalidProducerEpoch, "says the id's broker")
-		s.ErrorIs(p.produce("b", "2"), metadata.ErrInvalidProducerEpoch, "says the marker")
-		s.False(s.held("a") || s.held("b"))
+		s.ErrorIs(p.produce("a", "1"), metadata.ErrInvalidProducerEpoch, "rejected by the transaction coordinator")
+		s.ErrorIs(p.produce("b", "2"), metadata.ErrInvalidProducerEpoch, "rejected because of the abort marker's epoch")
+		s.False(s.hasOpenTransaction("a") || s.hasOpenTransaction("b"))
 	})
-	// The id's broker has said yes, but the abort overtakes its answer.
-	guarded(t, guard.Ticket, false, true, func(s *story) (hangs bool) {
+	// The transaction coordinator has verified the partition, but the abort marker overtakes its response.
+	withAndWithoutGuard(t, guard.Ticket, false, true, func(s *scenario) (hangs bool) {
 		p := s.producer(tv1)
 		s.NoError(p.add("a"))
-		yes := s.between(2, 1, kmsg.AddPartitionsToTxn, brokersim.HoldResponse)
-		produced := meanwhile(func() error { return p.produce("a", "1") })
+		verification := s.intercept(2, 1, kmsg.AddPartitionsToTxn, brokersim.HoldResponse)
+		produced := inBackground(func() error { return p.produce("a", "1") })
 		s.NoError(p.end(abort))
 		s.settle()
-		yes.Heal()
+		verification.Heal()
 		if err := produced(); guard.Ticket.Holds() {
 			s.ErrorIs(err, metadata.ErrInvalidTxnState)
 		}
 		time.Sleep(overdue)
-		return s.held("a")
+		return s.hasOpenTransaction("a")
 	})
 }
 
-// The copy of a commit arrives when the next transaction is open. Only TV2 can tell.
+// A duplicate EndTxn arrives when the next transaction is open. Only TV2 can detect this.
 func TestKIP890_LateEndTxn(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		p.writes("1", "a")
-		late := p.echo()
+		late := p.clone()
 		s.NoError(p.end(commit))
 		p.writes("2", "a")
 		if err := late.end(commit); v == tv1 {
@@ -60,15 +60,15 @@ func TestKIP890_LateEndTxn(t *testing.T) {
 	})
 }
 
-// The copy of a commit marker arrives when the next transaction, which has the marker's epoch, has records
+// A duplicate commit marker arrives when the next transaction, which has the marker's epoch, already has records
 // (KAFKA-19446).
 func TestKIP1228_LateMarkerSameEpoch(t *testing.T) {
-	guarded(t, guard.MarkerEpoch, "1", "12", func(s *story) string {
+	withAndWithoutGuard(t, guard.MarkerEpoch, "1", "12", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a")
 		s.NoError(p.end(commit))
 		p.writes("2", "a")
-		if err := s.mark("a", metadata.Marker{Producer: p.Producer, Commit: true, Version: tv2}); guard.MarkerEpoch.Holds() {
+		if err := s.sendMarker("a", metadata.Marker{Producer: p.Producer, Commit: true, Version: tv2}); guard.MarkerEpoch.Holds() {
 			s.ErrorIs(err, metadata.ErrInvalidProducerEpoch)
 		}
 		s.NoError(p.end(abort))
@@ -76,24 +76,25 @@ func TestKIP1228_LateMarkerSameEpoch(t *testing.T) {
 	})
 }
 
-// A producer's records are older than producer.id.expiration.ms, but its marker is not. So the partition
-// still knows which broker of the id is the newest.
+// A producer's records are older than producer.id.expiration.ms, but its marker is not. So the partition still knows the
+// newest coordinator epoch, and rejects a marker from an older transaction coordinator.
 func TestKAFKA9144_IdleProducer(t *testing.T) {
-	guarded(t, guard.CoordinatorEpoch, metadata.ErrTransactionCoordinatorFenced, nil, func(s *story) error {
+	withAndWithoutGuard(t, guard.CoordinatorEpoch, metadata.ErrTransactionCoordinatorFenced, nil, func(s *scenario) error {
 		p := s.producer(tv1)
 		p.writes("1", "a")
 		s.kill(1)
 		time.Sleep(2200 * time.Millisecond)
 		s.NoError(p.end(commit))
 		time.Sleep(900 * time.Millisecond)
-		s.NoError(p.send(nil, "a", plain)) // an append has silent producers forgotten
-		return s.mark("a", metadata.Marker{Producer: p.Producer, CoordinatorEpoch: 0})
+		s.NoError(p.send(nil, "a", plain)) // an append expires idle producers
+		return s.sendMarker("a", metadata.Marker{Producer: p.Producer, CoordinatorEpoch: 0})
 	}, brokersim.BrokerConfig("producer.id.expiration.ms=1000"))
 }
 
-// A commit comes around the moment at which its transaction is found overdue. The answer is true.
+// A commit arrives just before, at, or just after the scan that times the transaction out. The response must match the
+// actual outcome.
 func TestKAFKA6119_TimeoutRace(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		p.writes("0", "a")
 		time.Sleep(overdue)

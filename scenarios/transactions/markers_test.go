@@ -13,12 +13,12 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A marker is written, but its answer is lost. The same marker has to be accepted again.
+// A marker is written, but the response is lost. The leader must accept the same marker again.
 func TestKAFKA19999_MarkerRetriedAfterLostAnswer(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		p.writes("1", "a", "b")
-		lost := s.between(1, 2, kmsg.WriteTxnMarkers, brokersim.DropResponse)
+		lost := s.intercept(1, 2, kmsg.WriteTxnMarkers, brokersim.DropResponse)
 		s.NoError(p.end(commit))
 		s.settle()
 		s.Greater(s.c.Partition("a", 0).HighWatermark, int64(2), "a record and several markers")
@@ -30,13 +30,14 @@ func TestKAFKA19999_MarkerRetriedAfterLostAnswer(t *testing.T) {
 	})
 }
 
-// The id's broker dies when one partition has its marker and the other has not.
-func TestTheNextBrokerFinishes(t *testing.T) {
-	guarded(t, guard.MarkAgain, "1 1", "1 ", func(s *story) string {
+// The transaction coordinator dies when one partition has its marker and the other does not. The next coordinator sends
+// the markers again.
+func TestNextCoordinatorSendsRemainingMarkers(t *testing.T) {
+	withAndWithoutGuard(t, guard.MarkAgain, "1 1", "1 ", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a", "b")
-		s.between(1, 3, kmsg.WriteTxnMarkers, brokersim.DropRequest)
-		again := p.echo()
+		s.intercept(1, 3, kmsg.WriteTxnMarkers, brokersim.DropRequest)
+		again := p.clone()
 		s.NoError(p.end(commit))
 		s.settle()
 		s.kill(1)
@@ -50,37 +51,37 @@ func TestTheNextBrokerFinishes(t *testing.T) {
 	})
 }
 
-// The id's broker dies with a decision that no follower has. The next one lets the transaction time out,
-// so nobody may have heard of a commit.
-func TestADecisionThatIsLost(t *testing.T) {
-	guarded(t, guard.AnswerAfterPrepare, "answered: false, a: , b: ", "answered: true, a: 1, b: ", func(s *story) string {
+// The transaction coordinator dies with a PrepareCommit record that no follower has. The next coordinator lets the
+// transaction time out, so the producer must not have been told that it committed.
+func TestPrepareRecord_Lost(t *testing.T) {
+	withAndWithoutGuard(t, guard.AnswerAfterPrepare, "answered: false, a: , b: ", "answered: true, a: 1, b: ", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a", "b")
-		s.between(1, 3, kmsg.WriteTxnMarkers, brokersim.DropRequest)
-		s.stopCopying()
-		ended := meanwhile(func() error { return p.end(commit) })
+		s.intercept(1, 3, kmsg.WriteTxnMarkers, brokersim.DropRequest)
+		s.stopReplication()
+		ended := inBackground(func() error { return p.end(commit) })
 		s.kill(1)
 		time.Sleep(overdue)
 		return fmt.Sprintf("answered: %v, a: %s, b: %s", ended() == nil, s.read("a"), s.read("b"))
 	})
 }
 
-// stopCopying keeps the followers from fetching from broker 1.
-func (s *story) stopCopying() {
-	s.between(2, 1, kmsg.Fetch, brokersim.HoldRequest)
-	s.between(3, 1, kmsg.Fetch, brokersim.HoldRequest)
-	time.Sleep(600 * time.Millisecond) // until the fetches that wait there are answered
+// stopReplication keeps the followers from fetching from broker 1.
+func (s *scenario) stopReplication() {
+	s.intercept(2, 1, kmsg.Fetch, brokersim.HoldRequest)
+	s.intercept(3, 1, kmsg.Fetch, brokersim.HoldRequest)
+	time.Sleep(600 * time.Millisecond) // until the fetches that are already waiting have returned
 }
 
-// A decision is committed after its producer was told to try again. It is carried out all the same, and
-// nothing else can be decided in between.
-func TestADecisionThatIsLate(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+// A PrepareCommit record is replicated after the producer got a retriable error. The commit still completes, and neither
+// a timeout nor an abort can intervene.
+func TestPrepareRecord_CommittedLate(t *testing.T) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		p.writes("1", "a")
-		s.stopCopying()
+		s.stopReplication()
 		s.ErrorIs(p.end(commit), metadata.ErrCoordinatorNotAvailable)
-		s.True(s.held("a"), "although its timeout is over")
+		s.True(s.hasOpenTransaction("a"), "although its timeout is over")
 		s.c.Heal()
 		s.Equal("1", s.read("a"))
 		s.ErrorIs(p.end(abort), metadata.ErrInvalidTxnState)
@@ -88,15 +89,15 @@ func TestADecisionThatIsLate(t *testing.T) {
 	})
 }
 
-// A broker loses an id and gets it back while its markers are on their way. What becomes of those does
-// not concern the ones that it sends then.
+// A broker loses the role of transaction coordinator and regains it while its markers are in flight. The outcome of the
+// old markers must not affect the ones that it sends afterwards.
 func TestKAFKA16352_OldMarkersCancelNew(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		p.writes("1", "a", "b")
-		s.between(1, 2, kmsg.WriteTxnMarkers, brokersim.HoldRequest) // to be refused, after those of broker 2
-		s.between(1, 3, kmsg.WriteTxnMarkers, brokersim.HoldResponse)
-		s.between(2, 3, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
+		s.intercept(1, 2, kmsg.WriteTxnMarkers, brokersim.HoldRequest) // these arrive after broker 2's markers, and are rejected
+		s.intercept(1, 3, kmsg.WriteTxnMarkers, brokersim.HoldResponse)
+		s.intercept(2, 3, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
 		s.NoError(p.end(commit))
 		silent := s.c.Net().OneWay([]brokersim.End{brokersim.B(1)}, []brokersim.End{brokersim.Q(1)})
 		s.c.Must(brokersim.LedBy(metadata.TransactionsTopic, 0, 2))
@@ -116,12 +117,12 @@ func TestKAFKA16352_OldMarkersCancelNew(t *testing.T) {
 	})
 }
 
-// A producer aborts nothing while the markers of its last commit are on their way. It is not fenced.
+// A producer aborts an empty transaction while the markers of its last commit are in flight. It must not be fenced.
 func TestKAFKA18464_CommitThenEmptyAbort(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		p := s.producer(tv2)
 		p.writes("1", "a")
-		markers := s.between(1, 2, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
+		markers := s.intercept(1, 2, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
 		s.NoError(p.end(commit))
 		s.ErrorIs(p.end(abort), metadata.ErrConcurrentTransactions)
 		s.ErrorIs(p.produce("b", "2"), metadata.ErrConcurrentTransactions)
@@ -132,13 +133,13 @@ func TestKAFKA18464_CommitThenEmptyAbort(t *testing.T) {
 	})
 }
 
-// A deleted partition needs no marker. One without a leader does.
+// A transaction needs no marker for a deleted partition, but must wait for a partition that only has no leader.
 func TestKAFKA5202_NoLeaderIsNotDeleted(t *testing.T) {
 	t.Run("deleted and created again", func(t *testing.T) {
-		tell(t, func(s *story) {
+		runScenario(t, func(s *scenario) {
 			p := s.producer(tv2)
 			p.writes("1", "a", "b", "alone")
-			markers := s.between(1, 3, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
+			markers := s.intercept(1, 3, kmsg.WriteTxnMarkers, brokersim.HoldRequest)
 			s.NoError(p.end(commit))
 			_, err := ask[*kmsg.DeleteTopicsResponse](s, "a", &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 1000, TopicNames: []string{"b", "alone"}})
 			s.NoError(err)
@@ -149,7 +150,7 @@ func TestKAFKA5202_NoLeaderIsNotDeleted(t *testing.T) {
 			s.Zero(s.c.Partition("alone", 0).HighWatermark)
 		})
 	})
-	guarded(t, guard.MarkLeaderless, "PrepareCommit, then 1", "CompleteCommit, then ", func(s *story) string {
+	withAndWithoutGuard(t, guard.MarkLeaderless, "PrepareCommit, then 1", "CompleteCommit, then ", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a", "alone")
 		s.kill(3)
@@ -161,15 +162,16 @@ func TestKAFKA5202_NoLeaderIsNotDeleted(t *testing.T) {
 	})
 }
 
-// A leader that has lost power answers nothing. Its marker goes to the next one as soon as there is one.
+// A leader that has lost power never responds. The coordinator sends the marker to the next leader as soon as one is
+// elected.
 func TestAMarkerFollowsTheLeader(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		p := s.producer(tv2)
 		p.writes("1", "b")
 		s.NoError(s.c.Broker(3).PowerOff())
 		s.NoError(p.end(commit))
 		s.c.Must(brokersim.NewLeader("b", 0, 3))
-		s.False(s.held("b"))
+		s.False(s.hasOpenTransaction("b"))
 		s.start(3)
 		p.writes("2", "alone")
 		s.NoError(p.end(commit))

@@ -11,28 +11,28 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// A producer sends each request once, when the story says so, and returns the error of the answer.
+// A producer is a raw transactional producer. Each method sends its request once, and returns the error in the response.
 type producer struct {
-	s *story
+	s *scenario
 	v metadata.TransactionVersion
 	metadata.Producer
 	next map[string]int32 // sequence numbers, by topic
 }
 
-// producer returns one that has the id.
-func (s *story) producer(v metadata.TransactionVersion) *producer {
+// producer returns a producer that has initialized the transactional id.
+func (s *scenario) producer(v metadata.TransactionVersion) *producer {
 	p := &producer{s: s, v: v, Producer: metadata.NoProducer}
 	s.NoError(p.init())
 	return p
 }
 
-// echo returns a producer that sends what p would send now: the network's late copy.
-func (p *producer) echo() *producer { return &producer{p.s, p.v, p.Producer, maps.Clone(p.next)} }
+// clone returns a copy of p in its current state. Scenarios use it to send delayed duplicates of p's requests.
+func (p *producer) clone() *producer { return &producer{p.s, p.v, p.Producer, maps.Clone(p.next)} }
 
-// version returns the first version of a request with TV2, or the last without.
+// version returns the version of a request for p's protocol, given the first version that implies TV2.
 func (p *producer) version(first int16) int16 { return first - int16(tv2-p.v) }
 
-func (p *producer) becomes(id int64, epoch int16) {
+func (p *producer) setIdentity(id int64, epoch int16) {
 	p.Producer, p.next = metadata.Producer{ID: id, Epoch: epoch}, map[string]int32{}
 }
 
@@ -48,7 +48,7 @@ func (p *producer) init() error {
 		return err
 	}
 	if resp.ErrorCode == 0 {
-		p.becomes(resp.ProducerID, resp.ProducerEpoch)
+		p.setIdentity(resp.ProducerID, resp.ProducerEpoch)
 	}
 	return wire.Err(resp.ErrorCode)
 }
@@ -63,7 +63,7 @@ func (p *producer) add(topic string) error {
 	return wire.Err(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// writes adds topics, if the protocol leaves that to the producer, and writes a value to each.
+// writes produces a value to each topic. With TV1 it first adds the partition to the transaction.
 func (p *producer) writes(value string, topics ...string) {
 	for _, topic := range topics {
 		if p.v < tv2 {
@@ -106,18 +106,18 @@ func (p *producer) end(commit bool) error {
 		return err
 	}
 	if resp.ErrorCode == 0 && p.v == tv2 {
-		p.becomes(resp.ProducerID, resp.ProducerEpoch)
+		p.setIdentity(resp.ProducerID, resp.ProducerEpoch)
 	}
 	return wire.Err(resp.ErrorCode)
 }
 
-// A member is one of the group; nobody is none.
+// A member identifies a member of the group. noMember is used for commits from outside the group.
 type member struct {
 	id         string
 	generation int32
 }
 
-var nobody = member{generation: -1}
+var noMember = member{generation: -1}
 
 // commitOffset commits the group's offset in "a", within the transaction.
 func (p *producer) commitOffset(m member, offset int64) error {
@@ -142,8 +142,8 @@ func (p *producer) commitOffset(m member, offset int64) error {
 	return wire.Err(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// mark sends a marker, as a broker of the id would.
-func (s *story) mark(topic string, m metadata.Marker) error {
+// sendMarker sends a transaction marker, as a transaction coordinator would.
+func (s *scenario) sendMarker(topic string, m metadata.Marker) error {
 	resp, err := ask[*kmsg.WriteTxnMarkersResponse](s, topic, &kmsg.WriteTxnMarkersRequest{Version: 2, Markers: []kmsg.WriteTxnMarkersRequestMarker{{
 		ProducerID: m.ID, ProducerEpoch: m.Epoch, Committed: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch, TransactionVersion: int8(m.Version),
 		Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: topic, Partitions: []int32{0}}},

@@ -18,7 +18,7 @@ import (
 )
 
 // limitBatches sets max.message.bytes of a topic.
-func (s *story) limitBatches(topic string, bytes int) {
+func (s *scenario) limitBatches(topic string, bytes int) {
 	resp, err := ask[*kmsg.IncrementalAlterConfigsResponse](s, topic, &kmsg.IncrementalAlterConfigsRequest{
 		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
@@ -31,7 +31,7 @@ func (s *story) limitBatches(topic string, bytes int) {
 }
 
 // register has the transaction coordinator record an id.
-func (s *story) register(id string) {
+func (s *scenario) register(id string) {
 	resp, err := ask[*kmsg.InitProducerIDResponse](s, metadata.TransactionsTopic, &kmsg.InitProducerIDRequest{
 		Version: 5, TransactionalID: &id, TransactionTimeoutMillis: 1000, ProducerID: -1, ProducerEpoch: -1,
 	})
@@ -40,7 +40,7 @@ func (s *story) register(id string) {
 }
 
 // list returns the transactional ids that match a pattern.
-func (s *story) list(pattern string) (ids []string, code int16) {
+func (s *scenario) list(pattern string) (ids []string, code int16) {
 	resp, err := ask[*kmsg.ListTransactionsResponse](s, metadata.TransactionsTopic, &kmsg.ListTransactionsRequest{
 		Version: 2, DurationFilterMillis: -1, TransactionalIDPattern: &pattern,
 	})
@@ -54,7 +54,7 @@ func (s *story) list(pattern string) (ids []string, code int16) {
 // The Prepare record is longer than the record that adds a partition. Under the smallest limit that admits the
 // partition, the Prepare record must still fit.
 func TestAddPartition_RejectedUnlessThePrepareRecordFits(t *testing.T) {
-	inBoth(t, func(s *story, v metadata.TransactionVersion) {
+	inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 		p := s.producer(v)
 		add := func() error {
 			if v < tv2 {
@@ -87,24 +87,24 @@ func TestAddPartition_RejectedUnlessThePrepareRecordFits(t *testing.T) {
 
 func TestOpenTransaction_EndsAfterTheLimitIsLowered(t *testing.T) {
 	for name, c := range map[string]struct {
-		end  func(*story, *producer)
+		end  func(*scenario, *producer)
 		read string
 	}{
-		"commit":  {func(s *story, p *producer) { s.NoError(p.end(commit)) }, "1"},
-		"abort":   {func(s *story, p *producer) { s.NoError(p.end(abort)) }, ""},
-		"timeout": {func(*story, *producer) { time.Sleep(overdue) }, ""},
-		"timeout at the next transaction coordinator": {func(s *story, _ *producer) {
+		"commit":  {func(s *scenario, p *producer) { s.NoError(p.end(commit)) }, "1"},
+		"abort":   {func(s *scenario, p *producer) { s.NoError(p.end(abort)) }, ""},
+		"timeout": {func(*scenario, *producer) { time.Sleep(overdue) }, ""},
+		"timeout at the next transaction coordinator": {func(s *scenario, _ *producer) {
 			s.kill(1)
 			time.Sleep(overdue)
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBoth(t, func(s *story, v metadata.TransactionVersion) {
+			inBothVersions(t, func(s *scenario, v metadata.TransactionVersion) {
 				p := s.producer(v)
 				p.writes("1", "a")
 				s.limitBatches(metadata.TransactionsTopic, 1)
 				c.end(s, p)
-				s.False(s.held("a"))
+				s.False(s.hasOpenTransaction("a"))
 				s.Contains(s.describe().State, "Complete")
 				s.Equal(c.read, s.read("a"))
 			})
@@ -113,7 +113,7 @@ func TestOpenTransaction_EndsAfterTheLimitIsLowered(t *testing.T) {
 }
 
 func TestTransactionalIDs_ExpireUnderAnyLimit(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		for i := range 20 {
 			s.register(strings.Repeat("x", 1+20*i))
 		}
@@ -125,7 +125,7 @@ func TestTransactionalIDs_ExpireUnderAnyLimit(t *testing.T) {
 }
 
 func TestOffsets_DeletedUnderAnyLimit(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		req := &kmsg.OffsetCommitRequest{Version: 7, Group: group, Generation: -1}
 		for _, topic := range []string{"a", "b", "alone"} {
 			req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1}}})
@@ -144,9 +144,9 @@ func TestOffsets_DeletedUnderAnyLimit(t *testing.T) {
 // A WriteTxnMarkers request repeats the topic's name for each partition, so it is the largest request of this test.
 func TestMarkers_SplitBySocketRequestMaxBytes(t *testing.T) {
 	long := strings.Repeat("t", 200)
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		s.c.CreateTopic(long, 30, 1)
-		s.between(1, 2, kmsg.DescribeACLs, brokersim.Delay(1)) // requests on this link are encoded
+		s.intercept(1, 2, kmsg.DescribeACLs, brokersim.Delay(1)) // requests on this link are encoded
 		p := s.producer(tv1)
 		topic := kmsg.AddPartitionsToTxnRequestTopic{Topic: long}
 		for i := range int32(30) {
@@ -167,7 +167,7 @@ func TestMarkers_SplitBySocketRequestMaxBytes(t *testing.T) {
 }
 
 func TestListTransactions_LimitsItsPattern(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		s.register("shop-1")
 		s.register("shop-12")
 		for _, pattern := range []string{`shop-\d`, `[a-z]{1,1000}-.{0,1}`, "shop-1|" + strings.Repeat("x", 1017)} {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-func TestAnswersAreZooKeepers(t *testing.T) {
-	tell(t, func(s *story) {
+func TestResponsesMatchZooKeeper(t *testing.T) {
+	runScenario(t, func(s *scenario) {
 		script, err := os.ReadFile("testdata/answers.txt")
 		s.NoError(err)
 		p, lines := NewPlayer(func() net.Conn { return s.dial(2) }), strings.Split(string(script), "\n")
@@ -19,7 +19,7 @@ func TestAnswersAreZooKeepers(t *testing.T) {
 			}
 			if difference, differs := strings.CutPrefix(lines[i+1], "\there: "); differs {
 				ours, reason, _ := strings.Cut(difference, " # ")
-				s.True(ours != want && reason != "", "line %d is no difference with a reason", i+2)
+				s.True(ours != want && reason != "", "line %d must differ from ZooKeeper's response and give a reason", i+2)
 				want = ours
 			}
 			if got := p.Play(request); got != want {

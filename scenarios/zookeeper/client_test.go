@@ -16,28 +16,28 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// A story is about a cluster with doors, in virtual time. At first node 1 is active.
-type story struct {
+// A scenario is a cluster with ZooKeeper listeners, in virtual time. At first node 1 is the active coordinator.
+type scenario struct {
 	*require.Assertions
 	t *testing.T
 	c *brokertest.C
 }
 
-const timeout = 4 * time.Second // of sessions
+const timeout = 4 * time.Second // the session timeout
 
 var open = zk.WorldACL(zk.PermAll)
 
-func tell(t *testing.T, f func(s *story), opts ...brokersim.Option) {
+func runScenario(t *testing.T, f func(s *scenario), opts ...brokersim.Option) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, append([]brokersim.Option{brokersim.ZooKeeper(0), brokersim.Brokers(1)}, opts...)...)
-		f(&story{require.New(t), t, c})
+		f(&scenario{require.New(t), t, c})
 	})
 }
 
-func (s *story) node(id int32) *brokersim.Node { return s.c.Coordinator().Node(id) }
+func (s *scenario) node(id int32) *brokersim.Node { return s.c.Coordinator().Node(id) }
 
 // connect returns a client that has a session, and tries these nodes in turn.
-func (s *story) connect(nodes ...int32) *zk.Conn {
+func (s *scenario) connect(nodes ...int32) *zk.Conn {
 	var addrs []string
 	for _, id := range nodes {
 		addrs = append(addrs, s.c.ZooKeeperAddrs()[id-1])
@@ -45,40 +45,40 @@ func (s *story) connect(nodes ...int32) *zk.Conn {
 	conn, _, err := gozk.Connect(s.c, addrs, timeout)
 	s.NoError(err)
 	s.t.Cleanup(conn.Close)
-	s.served(conn)
+	s.awaitSync(conn)
 	return conn
 }
 
-// served waits until a client knows all that is committed.
-func (s *story) served(conn *zk.Conn) {
+// awaitSync waits until a sync succeeds, after which the client sees every committed write.
+func (s *scenario) awaitSync(conn *zk.Conn) {
 	s.Eventually(func() bool { _, err := conn.Sync("/"); return err == nil }, time.Minute, 50*time.Millisecond)
 }
 
-func (s *story) create(conn *zk.Conn, path, data string, flags int32) string {
+func (s *scenario) create(conn *zk.Conn, path, data string, flags int32) string {
 	path, err := conn.Create(path, []byte(data), flags, open)
 	s.NoError(err)
 	return path
 }
 
-func (s *story) get(conn *zk.Conn, path string) string {
+func (s *scenario) get(conn *zk.Conn, path string) string {
 	data, _, err := conn.Get(path)
 	s.NoError(err, path)
 	return string(data)
 }
 
-func (s *story) children(conn *zk.Conn, path string) []string {
+func (s *scenario) children(conn *zk.Conn, path string) []string {
 	names, _, err := conn.Children(path)
 	s.NoError(err, path)
 	return names
 }
 
-func (s *story) exists(conn *zk.Conn, path string) bool {
+func (s *scenario) exists(conn *zk.Conn, path string) bool {
 	is, _, err := conn.Exists(path)
 	s.NoError(err, path)
 	return is
 }
 
-func (s *story) fired(watch <-chan zk.Event) zk.EventType {
+func (s *scenario) awaitWatch(watch <-chan zk.Event) zk.EventType {
 	select {
 	case e := <-watch:
 		return e.Type
@@ -88,29 +88,29 @@ func (s *story) fired(watch <-chan zk.Event) zk.EventType {
 	}
 }
 
-// A hand is a client that sends what the story says, and sees the order of what comes.
-type hand struct {
-	s *story
+// A rawClient sends individual ZooKeeper requests, and exposes the order of responses and watch events.
+type rawClient struct {
+	s *scenario
 	net.Conn
 	session znode.Session
 	events  []znode.Change
 }
 
-func (s *story) dial(node int32) *hand {
+func (s *scenario) dial(node int32) *rawClient {
 	conn, err := s.c.Dial(s.t.Context(), "tcp", s.c.ZooKeeperAddrs()[node-1])
 	s.NoError(err)
 	s.t.Cleanup(func() { conn.Close() })
-	return &hand{s: s, Conn: conn}
+	return &rawClient{s: s, Conn: conn}
 }
 
-func hello(seen int64, with znode.Session) jute.Fields {
+func connectRequest(seen int64, with znode.Session) jute.Fields {
 	return jute.Fields{}.Int(0).Long(seen).Int(int32(timeout.Milliseconds())).Long(with.ID).Buffer(with.Password[:])
 }
 
-// hand asks a node for a session: the one that is named, or with the zero Session another.
-func (s *story) hand(node int32, with znode.Session) *hand {
+// rawClient connects to a node and resumes the session with, or opens a new one if with is the zero Session.
+func (s *scenario) rawClient(node int32, with znode.Session) *rawClient {
 	h := s.dial(node)
-	h.send(hello(0, with))
+	h.send(connectRequest(0, with))
 	frame, err := jute.ReadFrame(h)
 	s.NoError(err)
 	r := jute.NewReader(frame)
@@ -119,7 +119,7 @@ func (s *story) hand(node int32, with znode.Session) *hand {
 	return h
 }
 
-func (h *hand) send(message jute.Fields) { _, _ = h.Write(jute.Fields{}.Buffer(message)) }
+func (h *rawClient) send(message jute.Fields) { _, _ = h.Write(jute.Fields{}.Buffer(message)) }
 
 func request(code jute.OpCode) jute.Fields { return jute.Fields{}.Int(1).Int(int32(code)) }
 
@@ -127,8 +127,8 @@ func creation(path string, mode znode.Mode) jute.Fields {
 	return request(jute.Create).Text(path).Buffer(nil).ACL(znode.MayAll).Int(int32(mode))
 }
 
-// ask returns the body of the answer, or its error, or that of the connection.
-func (h *hand) ask(q jute.Fields) (*jute.Reader, error) {
+// ask sends a request and returns the response's body or error. It returns net.ErrClosed if the connection closes.
+func (h *rawClient) ask(q jute.Fields) (*jute.Reader, error) {
 	h.send(q)
 	for {
 		frame, err := jute.ReadFrame(h)
@@ -148,13 +148,14 @@ func (h *hand) ask(q jute.Fields) (*jute.Reader, error) {
 	}
 }
 
-func (h *hand) try(q jute.Fields) error {
+func (h *rawClient) try(q jute.Fields) error {
 	_, err := h.ask(q)
 	return err
 }
 
-// heard returns the events of all that is committed, since the last call, as in "+/a ~/a */ -/a".
-func (h *hand) heard() string {
+// takeEvents syncs, and returns the watch events since the last call in the form "+/a ~/a */ -/a": created, data
+// changed, children changed, deleted.
+func (h *rawClient) takeEvents() string {
 	h.s.NoError(h.try(request(jute.Sync).Text("/")))
 	var all []string
 	for _, e := range h.events {

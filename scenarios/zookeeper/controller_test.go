@@ -16,7 +16,7 @@ import (
 func TestController_SameAfterReplay(t *testing.T) {
 	for name, opts := range map[string][]brokersim.Option{"in memory": nil, "in a directory": {brokersim.DataDir(t.TempDir())}} {
 		t.Run(name, func(t *testing.T) {
-			tell(t, func(s *story) {
+			runScenario(t, func(s *scenario) {
 				conn, _, err := gozk.Connect(s.c, s.c.ZooKeeperAddrs()[:1], 30*time.Second)
 				s.NoError(err)
 				defer conn.Close()
@@ -28,7 +28,7 @@ func TestController_SameAfterReplay(t *testing.T) {
 				s.NoError(s.node(1).Kill())
 				s.c.Must(brokersim.ActiveCoordinator())
 				s.NoError(s.node(1).Start())
-				s.Equal(zk.EventNodeDataChanged, s.fired(elected))
+				s.Equal(zk.EventNodeDataChanged, s.awaitWatch(elected))
 				s.Empty(unchanged)
 
 				s.Contains(s.get(conn, "/controller"), fmt.Sprintf(`"brokerid":%d`, s.c.Coordinator().Active().ID()))
@@ -48,11 +48,11 @@ func TestController_SameAfterReplay(t *testing.T) {
 
 // In Kafka each election writes /controller, even if the same node wins.
 func TestController_ChangesWhenTheSameNodeIsElectedAgain(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		_, _, elected, err := s.connect(1).GetW("/controller")
 		s.NoError(err)
 		s.NoError(s.node(1).Kill())
 		s.NoError(s.node(1).Start())
-		s.Equal(zk.EventNodeDataChanged, s.fired(elected))
+		s.Equal(zk.EventNodeDataChanged, s.awaitWatch(elected))
 	}, brokersim.Coordinators(1))
 }

@@ -20,8 +20,8 @@ import (
 )
 
 func TestBadInput(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		s.NoError(h.try(creation("/mine", znode.Ephemeral)))
 		for _, path := range []string{"", "a", "/a/", "//", "/a/../b", "/a\x00", "/\xff", "/brokers//ids"} {
 			s.ErrorIs(h.try(creation(path, znode.Persistent)), znode.ErrBadArguments, "%q", path)
@@ -31,9 +31,9 @@ func TestBadInput(t *testing.T) {
 		s.ErrorIs(h.try(creation("/mine/a", 0)), znode.ErrNoChildrenForEphemerals)
 		s.ErrorIs(h.try(request(jute.Create).Text("/a").Buffer(nil).Int(1).Int(31).Text("digest").Text("ann:x").Int(0)), znode.ErrInvalidACL)
 
-		s.Zero(s.hand(3, znode.Session{ID: h.session.ID}).session, "a wrong password")
-		s.Zero(s.hand(3, znode.Session{ID: 1 << 40}).session)
-		s.ErrorIs(s.dial(3).try(hello(1<<40, znode.Session{})), net.ErrClosed)
+		s.Zero(s.rawClient(3, znode.Session{ID: h.session.ID}).session, "a wrong password")
+		s.Zero(s.rawClient(3, znode.Session{ID: 1 << 40}).session)
+		s.ErrorIs(s.dial(3).try(connectRequest(1<<40, znode.Session{})), net.ErrClosed)
 		s.NoError(h.try(request(jute.Ping)), "the session is where it was")
 
 		for _, c := range []struct {
@@ -47,14 +47,14 @@ func TestBadInput(t *testing.T) {
 		} {
 			s.ErrorIs(h.try(c.q), c.want)
 			s.ErrorIs(h.try(request(jute.Ping)), net.ErrClosed)
-			h = s.hand(2, h.session)
+			h = s.rawClient(2, h.session)
 		}
 		s.NoError(h.try(request(jute.SetData).Text("/mine").Buffer(make([]byte, jute.MaxFrame-100)).Int(0)))
-		s.Contains(s.refusals(), "1048575 are allowed")
+		s.Contains(s.rejections(), "1048575 are allowed")
 	})
 }
 
-func (s *story) refusals() (all string) {
+func (s *scenario) rejections() (all string) {
 	for _, e := range clustertest.Events(s.t, s.c) {
 		if e.Kind == event.ClientRefused {
 			all += event.Narrate(e) + "\n"
@@ -63,9 +63,9 @@ func (s *story) refusals() (all string) {
 	return all
 }
 
-// Over TCP, where a fault that names a request of Kafka's does not mistake ZooKeeper's for one.
-func TestWords(t *testing.T) {
-	s := &story{require.New(t), t, brokertest.Start(t, brokersim.ZooKeeper(0), brokersim.Brokers(1), brokersim.Coordinators(1))}
+// The test runs over TCP, and also checks that a fault for a Kafka request does not affect ZooKeeper's requests.
+func TestFourLetterWords(t *testing.T) {
+	s := &scenario{require.New(t), t, brokertest.Start(t, brokersim.ZooKeeper(0), brokersim.Brokers(1), brokersim.Coordinators(1))}
 	s.c.Net().Intercept([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.Q(1)}, kmsg.Produce.Int16(), brokersim.DropRequest)
 	s.create(s.connect(1), "/mine", "", zk.FlagEphemeral)
 	for word, want := range map[string]string{
@@ -74,9 +74,9 @@ func TestWords(t *testing.T) {
 	} {
 		h := s.dial(1)
 		fmt.Fprintln(h, word)
-		answer, err := io.ReadAll(h)
+		response, err := io.ReadAll(h)
 		s.NoError(err)
-		s.Contains(string(answer), want)
+		s.Contains(string(response), want)
 	}
 	stats, _ := zk.FLWSrvr(s.c.ZooKeeperAddrs(), time.Minute)
 	s.NoError(stats[0].Error)
@@ -85,7 +85,7 @@ func TestWords(t *testing.T) {
 	s.EqualValues(s.count(s.connect(1), "/"), stats[0].NodeCount)
 }
 
-func (s *story) count(conn *zk.Conn, path string) int {
+func (s *scenario) count(conn *zk.Conn, path string) int {
 	n := 1
 	for _, name := range s.children(conn, path) {
 		n += s.count(conn, znode.Join(path, name))
@@ -93,7 +93,7 @@ func (s *story) count(conn *zk.Conn, path string) int {
 	return n
 }
 
-func TestPortsThatCannotBe(t *testing.T) {
+func TestInvalidPortsAreRejected(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer taken.Close()

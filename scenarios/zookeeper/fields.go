@@ -10,11 +10,11 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// An operation has a letter for each field: text or bytes, a vector of texts, bool, int, long, ACL, stat,
-// the marked zxid, the parts of a multi.
+// An operation describes the fields of a request and its response with one letter each: t is text or bytes, v a vector
+// of texts, b a bool, i an int, l a long, a an ACL, s a stat, z the marked zxid, and m the parts of a multi.
 type operation struct {
-	code            jute.OpCode
-	request, answer string
+	code              jute.OpCode
+	request, response string
 }
 
 var operations = map[string]operation{
@@ -109,13 +109,13 @@ func (p *Player) parts(r *jute.Reader) (all []string) {
 		}
 		for name, op := range operations {
 			if op.code == jute.OpCode(code) {
-				all = append(all, fmt.Sprintf("%s(%d) %s;", name, err, p.decode(r, op.answer)))
+				all = append(all, fmt.Sprintf("%s(%d) %s;", name, err, p.decode(r, op.response)))
 			}
 		}
 	}
 }
 
-// stat leaves out what differs between servers: of zxids and times it keeps the order.
+// stat formats a Stat without the values that differ between servers. For zxids and times it shows only their order.
 func (p *Player) stat(r *jute.Reader) string {
 	czxid, mzxid, ctime, mtime := r.Long(), r.Long(), r.Long(), r.Long()
 	version, cversion, aversion, owner, length, children, pzxid := r.Int(), r.Int(), r.Int(), r.Long(), r.Int(), r.Int(), r.Long()

@@ -19,7 +19,7 @@ import (
 const state = "/brokers/topics/orders/partitions/0/state"
 
 func TestWatchOnStateTellsOfFailover(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		conn, p := s.connect(2), s.c.Partition("orders", 0)
 		_, stat, err := conn.Get(fmt.Sprint("/brokers/ids/", p.Leader))
 		s.NoError(err)
@@ -32,25 +32,25 @@ func TestWatchOnStateTellsOfFailover(t *testing.T) {
 
 		killed := time.Now()
 		s.NoError(s.c.Broker(p.Leader).Kill())
-		s.Equal(zk.EventNodeDataChanged, s.fired(changed))
+		s.Equal(zk.EventNodeDataChanged, s.awaitWatch(changed))
 		s.Less(time.Since(killed), 50*time.Millisecond)
-		s.Equal(zk.EventNodeChildrenChanged, s.fired(fewer))
+		s.Equal(zk.EventNodeChildrenChanged, s.awaitWatch(fewer))
 		s.JSONEq(fmt.Sprintf(`{"version":1,"leader":%d,"leader_epoch":1,"controller_epoch":1,"isr":[%[1]d]}`, p.Assigned[1]), s.get(conn, state))
 
 		_, _, changed, _ = conn.GetW(state)
 		_, _, elected, _ := conn.GetW("/controller")
 		s.NoError(s.node(1).Kill())
-		s.Equal(zk.EventNodeDataChanged, s.fired(elected))
-		s.served(conn)
+		s.Equal(zk.EventNodeDataChanged, s.awaitWatch(elected))
+		s.awaitSync(conn)
 		s.Contains(s.get(conn, "/controller"), fmt.Sprintf(`"brokerid":%d`, s.c.Coordinator().Active().ID()))
 		s.Empty(changed)
 	}, brokersim.Brokers(3), brokersim.Topic("orders", 1, 2))
 }
 
-// BenchmarkZooKeeperWatch in bench has the real time that this takes.
+// BenchmarkZooKeeperWatch in bench measures how long this takes in real time.
 func TestTenThousandPartitionsWakeOnlyTheirWatchers(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		s.NoError(h.try(request(jute.AddWatch).Text(state).Int(0)))
 		s.NoError(s.c.Broker(1).Kill())
 		time.Sleep(50 * time.Millisecond)
@@ -59,16 +59,16 @@ func TestTenThousandPartitionsWakeOnlyTheirWatchers(t *testing.T) {
 	}, brokersim.Topic("orders", testmain.Amount(500, 10_000), 1))
 }
 
-// A mirror is a client that reads a znode only when a watch says so. It must always have what a client
-// has that reads everything.
+// A mirror is a cache of all znodes that updates an entry only on a watch event. It must always equal a full read of the
+// tree.
 type mirror struct {
-	*hand
+	*rawClient
 	conn *zk.Conn
 	has  map[string]string
 }
 
-func (s *story) mirror(conn *zk.Conn) *mirror {
-	m := &mirror{hand: s.hand(3, znode.Session{}), conn: conn}
+func (s *scenario) mirror(conn *zk.Conn) *mirror {
+	m := &mirror{rawClient: s.rawClient(3, znode.Session{}), conn: conn}
 	s.NoError(m.try(request(jute.AddWatch).Text("/").Int(1)))
 	m.has = m.everything("/", map[string]string{})
 	return m
@@ -85,7 +85,7 @@ func (m *mirror) everything(path string, all map[string]string) map[string]strin
 func (m *mirror) check() {
 	time.Sleep(333 * time.Millisecond)
 	all := m.everything("/", map[string]string{})
-	for e := range strings.FieldsSeq(m.heard()) {
+	for e := range strings.FieldsSeq(m.takeEvents()) {
 		_, had := m.has[e[1:]]
 		m.s.Equal(e[0] != '+', had, e)
 		if m.has[e[1:]] = all[e[1:]]; e[0] == '-' {
@@ -95,9 +95,9 @@ func (m *mirror) check() {
 	m.s.Equal(all, m.has)
 }
 
-// What the tools of Kafka 2.8 write. compat runs the tools themselves.
+// The test performs the writes of Kafka 2.8's admin tools. The tests in compat run the tools themselves.
 func TestWritesOfKafkasTools(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		conn := s.connect(2)
 		m := s.mirror(conn)
 		set := func(path, data string) error {
@@ -145,7 +145,7 @@ func TestWritesOfKafkasTools(t *testing.T) {
 			s.ErrorIs(set("/brokers/topics/orders", bad), zk.ErrBadArguments)
 		}
 		s.ErrorIs(set("/config/topics/orders", `{"config":{"colour":"red"}}`), zk.ErrBadArguments)
-		s.Contains(s.refusals(), "colour")
+		s.Contains(s.rejections(), "colour")
 		s.ErrorIs(set(state, "{}"), zk.ErrNoAuth)
 		s.ErrorIs(conn.Delete("/controller", -1), zk.ErrNoAuth)
 		s.NoError(create("/admin/delete_topics/orders", ""))
@@ -155,7 +155,7 @@ func TestWritesOfKafkasTools(t *testing.T) {
 
 func TestConsumersShowWhoOwnsWhat(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		m := s.mirror(s.connect(2))
 		member := clustertest.Client(s.t, s.c, kgo.ConsumerGroup("billing/eu"), kgo.ConsumeTopics("orders"))
 		m.check()

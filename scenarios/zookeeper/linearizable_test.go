@@ -25,7 +25,7 @@ type register struct {
 	version int32
 }
 
-// An access is a read that has seen a register, or a write of its data that presumes its version.
+// An access is a read with the register that it returned, or a conditional write with its data and expected version.
 type access struct {
 	register
 	writes bool
@@ -49,28 +49,28 @@ var model = (&porcupine.NondeterministicModel{
 	},
 }).ToModel()
 
-// Four clients compare and set while nodes die, pause and are cut off. Reads that follow a sync are judged
-// with the writes. Without it they may be old, which the checker must notice, but never older than what
-// the same client has seen.
+// Four clients compare and set while nodes die, pause and are cut off. Reads that follow a sync must be linearizable
+// with the writes. Reads without a sync may be stale, which the checker must detect, but never older than what the same
+// client has already seen.
 func TestWritesAreLinearizable(t *testing.T) {
 	for seed := range testmain.Amount[uint64](1, 20) {
-		tell(t, func(s *story) { s.True(porcupine.CheckOperations(model, s.contend(seed, true)), "seed %d", seed) }, brokersim.SnapshotEvery(64))
+		runScenario(t, func(s *scenario) { s.True(porcupine.CheckOperations(model, s.contend(seed, true)), "seed %d", seed) }, brokersim.SnapshotEvery(64))
 	}
 	noticed := false
 	for seed := uint64(0); seed < 10 && !noticed; seed++ { // not every run has an old read
-		tell(t, func(s *story) { noticed = !porcupine.CheckOperations(model, s.contend(seed, false)) })
+		runScenario(t, func(s *scenario) { noticed = !porcupine.CheckOperations(model, s.contend(seed, false)) })
 	}
 	if !noticed {
 		t.Error("the checker finds no old read among those without a sync")
 	}
 }
 
-func (s *story) contend(seed uint64, synced bool) []porcupine.Operation {
+func (s *scenario) contend(seed uint64, synced bool) []porcupine.Operation {
 	s.create(s.connect(1), "/r", "", 0)
 	s.c.Net().Latency([]brokersim.End{brokersim.Q(3)}, []brokersim.End{brokersim.Q(1), brokersim.Q(2)}, 40*time.Millisecond, 10*time.Millisecond)
 	ctx, stop := context.WithCancel(s.t.Context())
 	var clients sync.WaitGroup
-	var clock atomic.Int64 // virtual time would call all at once that waits for nothing
+	var clock atomic.Int64 // a logical clock, because virtual time stands still during operations that do not wait
 	histories := make([][]porcupine.Operation, 4)
 	for i := range int32(4) {
 		c := contender{conn: s.connect(i%3+1, (i+1)%3+1, (i+2)%3+1), t: s.t, clock: &clock, synced: synced}
@@ -79,7 +79,7 @@ func (s *story) contend(seed uint64, synced bool) []porcupine.Operation {
 	rng := rand.New(rand.NewPCG(seed, 99))
 	for range 5 {
 		time.Sleep(time.Second)
-		s.harm(rng)
+		s.injectFault(rng)
 	}
 	stop()
 	clients.Wait()
@@ -89,8 +89,8 @@ func (s *story) contend(seed uint64, synced bool) []porcupine.Operation {
 	return slices.Concat(histories...)
 }
 
-// harm takes a node away for a while, more often than not the active one.
-func (s *story) harm(rng *rand.Rand) {
+// injectFault makes a node unavailable for a while. It picks the active node more often than the others.
+func (s *scenario) injectFault(rng *rand.Rand) {
 	n := s.c.Coordinator().Active()
 	if n == nil || rng.IntN(2) == 0 {
 		n = s.node(1 + rng.Int32N(3))
@@ -127,7 +127,7 @@ func (c contender) run(ctx context.Context, rng *rand.Rand) (history []porcupine
 		if seen.version < newest {
 			c.t.Errorf("version %d after %d", seen.version, newest)
 		}
-		// A write without an answer has taken effect before the next answer in its session, or never will.
+		// A write without a response either took effect before the next response in its session, or never will.
 		if last := len(history) - 1; last >= 0 && session == c.conn.SessionID() {
 			history[last].Return = min(history[last].Return, c.clock.Add(1))
 		}

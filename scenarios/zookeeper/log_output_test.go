@@ -22,11 +22,11 @@ func TestCoordinatorFaults_LogNoRaftWarnings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var output strings.Builder
 			logger := slog.New(slog.NewTextHandler(&output, &slog.HandlerOptions{Level: slog.LevelWarn}))
-			tell(t, func(s *story) {
+			runScenario(t, func(s *scenario) {
 				heal := inject(s.node(1))
 				conn := s.connect(2, 3)
 				for range 150 {
-					s.served(conn)
+					s.awaitSync(conn)
 				}
 				time.Sleep(5 * time.Second)
 				heal()

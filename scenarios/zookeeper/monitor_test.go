@@ -11,7 +11,7 @@ import (
 )
 
 // monitor returns a node's response to mntr, by key without "zk_".
-func (s *story) monitor(node int32) map[string]string {
+func (s *scenario) monitor(node int32) map[string]string {
 	h := s.dial(node)
 	fmt.Fprintln(h, "mntr")
 	text, err := io.ReadAll(h)
@@ -25,7 +25,7 @@ func (s *story) monitor(node int32) map[string]string {
 }
 
 func TestMonitor_CountsFollowers(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		expect := func(n string) {
 			for range 3 { // Raft sends less often once the cluster has been idle for a while.
 				time.Sleep(3 * time.Second)
@@ -44,8 +44,8 @@ func TestMonitor_CountsFollowers(t *testing.T) {
 }
 
 func TestMonitor_ReportsLatencies(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(1, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(1, znode.Session{})
 		s.NoError(h.try(getData("/", false)))
 		before := s.monitor(1)["approximate_data_size"]
 		defer s.node(1).Disk().Slow(0, 30*time.Millisecond).Heal()

@@ -20,7 +20,7 @@ type response struct {
 }
 
 // sendAll sends requests without waiting for a response. Their xids count from 0.
-func (h *hand) sendAll(requests []jute.Fields) {
+func (h *rawClient) sendAll(requests []jute.Fields) {
 	var frames jute.Fields
 	for xid, q := range requests {
 		frames = frames.Buffer(append(jute.Fields{}.Int(int32(xid)), q[4:]...))
@@ -29,7 +29,7 @@ func (h *hand) sendAll(requests []jute.Fields) {
 }
 
 // receive returns the next n messages, or fewer if the connection closes.
-func (h *hand) receive(n int) (all []response) {
+func (h *rawClient) receive(n int) (all []response) {
 	for len(all) < n {
 		frame, err := jute.ReadFrame(h)
 		if err != nil {
@@ -41,7 +41,7 @@ func (h *hand) receive(n int) (all []response) {
 	return all
 }
 
-func (s *story) delayQuorum(latency time.Duration) {
+func (s *scenario) delayQuorum(latency time.Duration) {
 	quorum := []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)}
 	s.c.Net().Latency(quorum, quorum, latency, 0)
 }
@@ -64,8 +64,8 @@ func increments(path string, n int) (requests []jute.Fields) {
 
 func TestPipeline_WritesShareRoundTrips(t *testing.T) {
 	for node := int32(1); node <= 2; node++ {
-		tell(t, func(s *story) {
-			h := s.hand(node, znode.Session{})
+		runScenario(t, func(s *scenario) {
+			h := s.rawClient(node, znode.Session{})
 			s.NoError(h.try(creation("/n", znode.Persistent)))
 			s.delayQuorum(10 * time.Millisecond)
 			began := time.Now()
@@ -86,8 +86,8 @@ func TestPipeline_WritesShareRoundTrips(t *testing.T) {
 // response, and before the response to the next write. A write that fails does not affect the others.
 func TestPipeline_ReadsKeepTheirPlace(t *testing.T) {
 	const rounds = 100
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		s.NoError(h.try(creation("/n", znode.Persistent)))
 		s.delayQuorum(10 * time.Millisecond)
 		var requests []jute.Fields
@@ -110,8 +110,8 @@ func TestPipeline_ReadsKeepTheirPlace(t *testing.T) {
 
 // A write to one of Kafka's znodes and the end of the session are not pipelined, but keep their place too.
 func TestPipeline_OtherRequestsKeepTheirPlace(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		topic := request(jute.Create).Text("/brokers/topics/orders").Text(`{"partitions":{"0":[1]}}`).ACL(znode.MayAll).Int(0)
 		h.sendAll([]jute.Fields{
 			creation("/a", znode.Persistent), getData("/brokers/topics/orders", false), topic, getData("/brokers/topics/orders", false),
@@ -129,8 +129,8 @@ func TestPipeline_OtherRequestsKeepTheirPlace(t *testing.T) {
 // The active node dies among the writes. Those that take effect are the first ones, with no gap, and they include
 // every write that has a response.
 func TestPipeline_FailoverLeavesAPrefix(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		s.NoError(h.try(creation("/jobs", znode.Persistent)))
 		s.delayQuorum(10 * time.Millisecond)
 		var requests []jute.Fields
@@ -151,8 +151,8 @@ func TestPipeline_FailoverLeavesAPrefix(t *testing.T) {
 
 // The writes take longer than the session's timeout, so the client must get responses in between.
 func TestPipeline_RespondsWhileLaterWritesWait(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		s.NoError(h.try(creation("/n", znode.Ephemeral)))
 		s.delayQuorum(timeout / 25)
 		began := time.Now()
@@ -169,8 +169,8 @@ func TestPipeline_RespondsWhileLaterWritesWait(t *testing.T) {
 
 // The writes that travel to the active node together are larger than any request that a broker accepts.
 func TestPipeline_IgnoresTheRequestLimitOfBrokers(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		s.NoError(h.try(creation("/n", znode.Persistent)))
 		s.delayQuorum(time.Millisecond)
 		var requests []jute.Fields

@@ -16,10 +16,10 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// Arrow stands between a request of the script and its answer.
+// Arrow separates a request in the script from its response.
 const Arrow = " => "
 
-// A Player sends the requests of a script, whose head explains them, to one server.
+// A Player sends the requests of a script to one server. The script's header explains their syntax.
 type Player struct {
 	dial    func() net.Conn
 	clients map[string]*client
@@ -28,45 +28,47 @@ type Player struct {
 }
 
 type client struct {
-	net.Conn // nil: hung up
+	net.Conn // nil once the server has closed the connection
 	session  znode.Session
 }
 
-// NewPlayer returns one. The caller closes what it has dialed.
+// NewPlayer returns a Player that connects with dial. The caller must close those connections.
 func NewPlayer(dial func() net.Conn) *Player {
 	return &Player{dial: dial, clients: map[string]*client{}}
 }
 
-// Play sends a request. It returns the answer, and what else each client is told.
+// Play sends the request on one line of the script. It returns the response, and the watch events and disconnections of
+// every client.
 func (p *Player) Play(line string) string {
 	words := strings.Fields(line)
-	var told []string
+	var results []string
 	switch who, op := words[0], operations[words[1]]; words[1] {
 	case "mark":
 		p.marked = p.seen
 	case "connect":
-		told = []string{p.connect(who, words[2], words[3:])}
+		results = []string{p.connect(who, words[2], words[3:])}
 	default:
-		events, answer, _ := p.ask(p.clients[who], op, words[2:])
-		told = append(events, answer)
+		events, response, _ := p.ask(p.clients[who], op, words[2:])
+		results = append(events, response)
 	}
 	newest := p.seen
 	for _, who := range slices.Sorted(maps.Keys(p.clients)) {
 		if c := p.clients[who]; c.Conn != nil {
-			events, answer, zxid := p.ask(c, operations["sync"], []string{"/"})
+			events, response, zxid := p.ask(c, operations["sync"], []string{"/"})
 			if newest = max(newest, zxid); c.Conn == nil {
-				events = append(events, answer)
+				events = append(events, response)
 			}
 			if events != nil {
-				told = append(told, fmt.Sprint(who, events))
+				results = append(results, fmt.Sprint(who, events))
 			}
 		}
 	}
 	p.seen = newest
-	return cmp.Or(strings.Join(told, " "), "ok")
+	return cmp.Or(strings.Join(results, " "), "ok")
 }
 
-// connect asks for a session, or with a name for that client's, or with a further word without its password.
+// connect opens a session. If as names another client, it resumes that client's session instead; with a further word in
+// as, it sends a wrong password.
 func (p *Player) connect(who, timeout string, as []string) string {
 	var had znode.Session
 	if len(as) > 0 {
@@ -89,10 +91,10 @@ func (p *Player) connect(who, timeout string, as []string) string {
 
 func (c *client) send(message jute.Fields) {
 	c.SetDeadline(time.Now().Add(20 * time.Second))
-	_, _ = c.Write(jute.Fields{}.Buffer(message)) // then no answer comes
+	_, _ = c.Write(jute.Fields{}.Buffer(message)) // a failed write shows up as a missing response
 }
 
-func (p *Player) ask(c *client, op operation, args []string) (events []string, answer string, zxid int64) {
+func (p *Player) ask(c *client, op operation, args []string) (events []string, response string, zxid int64) {
 	if c.Conn == nil {
 		return nil, "closed", 0
 	}
@@ -114,17 +116,17 @@ func (p *Player) ask(c *client, op operation, args []string) (events []string, a
 			}
 		case code != 0:
 			if e := znode.Error(code); e == znode.ErrUnimplemented || e == znode.ErrAuthFailed {
-				_, _ = jute.ReadFrame(c) // ZooKeeper hangs up a little later, and might answer once more
+				_, _ = jute.ReadFrame(c) // ZooKeeper closes the connection a little later, and might respond once more
 			}
 			return events, znode.Error(code).Error(), zxid
 		default:
-			answer = p.decode(r, op.answer)
+			response = p.decode(r, op.response)
 			if r.Err() != nil {
-				answer += " and too little"
+				response += " and too little"
 			} else if r.Bool(); r.Err() == nil {
-				answer += " and more"
+				response += " and more"
 			}
-			return events, answer, zxid
+			return events, response, zxid
 		}
 	}
 }

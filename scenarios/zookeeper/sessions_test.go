@@ -18,11 +18,12 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// The node dies that a lock's holder talks to, whether it is the active one or not.
+// The node that a lock holder is connected to dies, whether or not it is the active one. The session and its lock
+// survive.
 func TestSessionOutlivesItsNode(t *testing.T) {
 	for dies := int32(1); dies <= 2; dies++ {
 		for _, end := range []func(*brokersim.Node) error{(*brokersim.Node).Kill, (*brokersim.Node).PowerOff} {
-			tell(t, func(s *story) {
+			runScenario(t, func(s *scenario) {
 				holder, other := s.connect(dies, 3), s.connect(3)
 				session := holder.SessionID()
 				s.NoError(zk.NewLock(holder, "/lock", open).Lock())
@@ -32,23 +33,23 @@ func TestSessionOutlivesItsNode(t *testing.T) {
 				s.NoError(err)
 
 				s.NoError(end(s.node(dies)))
-				s.served(other)
+				s.awaitSync(other)
 				s.create(other, "/meanwhile", "", 0)
-				s.Equal(zk.EventNodeCreated, s.fired(missed))
+				s.Equal(zk.EventNodeCreated, s.awaitWatch(missed))
 				time.Sleep(2 * timeout)
 				s.Equal(session, holder.SessionID())
 				s.Len(s.children(other, "/lock"), 1)
 				s.Empty(later)
 				_, err = other.Set("/lock", nil, -1)
 				s.NoError(err)
-				s.Equal(zk.EventNodeDataChanged, s.fired(later))
+				s.Equal(zk.EventNodeDataChanged, s.awaitWatch(later))
 			})
 		}
 	}
 }
 
 func TestSilentClientLosesItsEphemerals(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		silent, other := s.connect(2), s.connect(3)
 		for _, parent := range []string{"/a", "/b"} {
 			s.create(silent, parent, "", 0)
@@ -56,12 +57,12 @@ func TestSilentClientLosesItsEphemerals(t *testing.T) {
 		}
 		_, _, own, err := silent.GetW("/a")
 		s.NoError(err)
-		s.served(other)
+		s.awaitSync(other)
 		_, _, gone, err := other.ExistsW("/a/mine")
 		s.NoError(err)
 
 		cut, since := s.c.Net().Cut([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.Q(2)}), time.Now()
-		s.Equal(zk.EventNodeDeleted, s.fired(gone))
+		s.Equal(zk.EventNodeDeleted, s.awaitWatch(gone))
 		s.InDelta(timeout.Seconds(), time.Since(since).Seconds(), 0.4)
 		_, a, _ := other.Exists("/a")
 		_, b, _ := other.Exists("/b")
@@ -74,7 +75,7 @@ func TestSilentClientLosesItsEphemerals(t *testing.T) {
 
 func TestSlowActiveNodeExpiresNobody(t *testing.T) {
 	for _, nodes := range [][]int32{{1}, {2, 3}} {
-		tell(t, func(s *story) {
+		runScenario(t, func(s *scenario) {
 			conn := s.connect(nodes...)
 			s.create(conn, "/mine", "", zk.FlagEphemeral)
 			s.node(1).Pause()
@@ -86,23 +87,23 @@ func TestSlowActiveNodeExpiresNobody(t *testing.T) {
 	}
 }
 
-// guarded tells a story twice: something bad happens without the rule, and not with it.
-func guarded(t *testing.T, by guard.Guard, f func(s *story) (bad bool)) {
-	tell(t, func(s *story) { s.False(f(s)) })
+// withAndWithoutGuard runs a scenario twice. It must report a violation without the guard, and none with it.
+func withAndWithoutGuard(t *testing.T, by guard.Guard, f func(s *scenario) (bad bool)) {
+	runScenario(t, func(s *scenario) { s.False(f(s)) })
 	defer by.Remove()()
-	tell(t, func(s *story) { s.True(f(s), "without m%d %s", by, by) })
+	runScenario(t, func(s *scenario) { s.True(f(s), "without m%d %s", by, by) })
 }
 
-// A write is on its way to the active node when its client gives up, goes to another node, and finds that
-// it has not happened.
+// A write is in flight to the active node when its client reconnects to another node. The write must not take effect
+// afterwards, because the client may already have seen that it did not happen.
 func TestOldConnectionCannotWrite(t *testing.T) {
-	guarded(t, guard.NewestAttachment, func(s *story) (happens bool) {
-		old := s.hand(2, znode.Session{})
+	withAndWithoutGuard(t, guard.NewestAttachment, func(s *scenario) (happens bool) {
+		old := s.rawClient(2, znode.Session{})
 		s.NoError(old.try(request(jute.Ping)))
 		held := s.c.Net().Intercept([]brokersim.End{brokersim.Q(2)}, []brokersim.End{brokersim.Q(1)}, kmsg.Envelope.Int16(), brokersim.HoldRequest)
 		old.send(creation("/late", znode.Persistent))
 		time.Sleep(time.Millisecond)
-		moved := s.hand(3, old.session)
+		moved := s.rawClient(3, old.session)
 		s.Equal(old.session, moved.session)
 		s.ErrorIs(old.try(request(jute.Ping)), net.ErrClosed)
 		held.Heal()
@@ -111,10 +112,10 @@ func TestOldConnectionCannotWrite(t *testing.T) {
 	})
 }
 
-// A node is cut off from the others, but not from a lock's holder. The holder must know before the lock
-// goes to another.
-func TestACutOffNodeKeepsNobodyBelieving(t *testing.T) {
-	guarded(t, guard.VouchFirst, func(s *story) (twoHolders bool) {
+// A node is cut off from the other nodes, but not from a lock holder. The holder must be disconnected before another
+// client gets the lock.
+func TestIsolatedNode_DisconnectsLockHolderFirst(t *testing.T) {
+	withAndWithoutGuard(t, guard.VouchFirst, func(s *scenario) (twoHolders bool) {
 		holder, next := s.connect(2), s.connect(3)
 		s.NoError(zk.NewLock(holder, "/lock", open).Lock())
 		s.node(2).Isolate()
@@ -123,10 +124,10 @@ func TestACutOffNodeKeepsNobodyBelieving(t *testing.T) {
 	})
 }
 
-// All nodes lose power, with and without snapshots, and one has missed so much that it is sent one.
+// All nodes lose power, with and without snapshots. One node has missed so many entries that it is sent a snapshot.
 func TestZnodesSurviveTheRestartOfAll(t *testing.T) {
 	for _, every := range []int{16, 8192} {
-		tell(t, func(s *story) {
+		runScenario(t, func(s *scenario) {
 			conn := s.connect(1, 2, 3)
 			s.create(conn, "/mine", "me", zk.FlagEphemeral)
 			s.create(conn, "/queue", "", 0)
@@ -149,28 +150,28 @@ func TestZnodesSurviveTheRestartOfAll(t *testing.T) {
 			s.Equal("me", s.get(late, "/mine"))
 			s.Equal("/queue/n-0000000150", s.create(conn, "/queue/n-", "", zk.FlagSequence))
 			conn.Close()
-			s.served(late)
+			s.awaitSync(late)
 			s.False(s.exists(late, "/mine"))
 		}, brokersim.SnapshotEvery(every))
 	}
 }
 
-// The next cluster in a directory has the znodes, also after one that had no doors.
+// The next cluster in a data directory has the znodes, even if a cluster without ZooKeeper listeners ran in between.
 func TestZnodesAreInTheDataDir(t *testing.T) {
 	dir, often := brokersim.DataDir(t.TempDir()), brokersim.SnapshotEvery(2)
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		s.create(s.connect(2), "/kept", "here", 0)
-		s.NoError(s.hand(1, znode.Session{}).try(creation("/orphan", znode.Ephemeral)))
+		s.NoError(s.rawClient(1, znode.Session{}).try(creation("/orphan", znode.Ephemeral)))
 	}, dir)
 	brokertest.Virtual(t, func(t *testing.T) {
 		require.Empty(t, brokertest.Start(t, dir, often, brokersim.Brokers(1)).ZooKeeperAddrs())
 		time.Sleep(3 * time.Second)
 	})
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		conn := s.connect(3)
 		s.Equal("here", s.get(conn, "/kept"))
 		_, _, gone, err := conn.GetW("/orphan")
 		s.NoError(err)
-		s.Equal(zk.EventNodeDeleted, s.fired(gone))
+		s.Equal(zk.EventNodeDeleted, s.awaitWatch(gone))
 	}, dir)
 }

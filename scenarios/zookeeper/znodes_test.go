@@ -17,9 +17,9 @@ import (
 )
 
 func TestEventComesBeforeTheAnswerThatShowsIt(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		writes := testmain.Amount(300, 10_000)
-		writer, reader := s.connect(1), s.hand(2, znode.Session{})
+		writer, reader := s.connect(1), s.rawClient(2, znode.Session{})
 		s.NoError(reader.try(creation("/n", znode.Persistent)))
 		var failed atomic.Bool
 		var writing sync.WaitGroup
@@ -47,12 +47,12 @@ func TestEventComesBeforeTheAnswerThatShowsIt(t *testing.T) {
 	})
 }
 
-func TestWhatEachWatchIsTold(t *testing.T) {
-	tell(t, func(s *story) {
+func TestEventsOfEachWatchType(t *testing.T) {
+	runScenario(t, func(s *scenario) {
 		conn := s.connect(1)
 		s.create(conn, "/a", "", 0)
 		data, children := request(jute.GetData).Text("/a").Bool(true), request(jute.GetChildren).Text("/a").Bool(true)
-		watchers := map[string]*hand{}
+		watchers := map[string]*rawClient{}
 		for want, requests := range map[string][]jute.Fields{
 			"~/a":                 {data, data},
 			"*/a":                 {children},
@@ -61,7 +61,7 @@ func TestWhatEachWatchIsTold(t *testing.T) {
 			"+/a/b ~/a -/a/b -/a": {request(jute.AddWatch).Text("/").Int(1), request(jute.AddWatch).Text("/a").Int(1)},
 			"":                    {data, children, request(jute.RemoveWatches).Text("/a").Int(3), request(jute.GetData).Text("/a/b").Bool(true)},
 		} {
-			watchers[want] = s.hand(2, znode.Session{})
+			watchers[want] = s.rawClient(2, znode.Session{})
 			for _, q := range requests {
 				s.NotErrorIs(watchers[want].try(q), net.ErrClosed)
 			}
@@ -70,15 +70,15 @@ func TestWhatEachWatchIsTold(t *testing.T) {
 			&zk.DeleteRequest{Path: "/a/b"}, &zk.DeleteRequest{Path: "/a", Version: 1})
 		s.NoError(err)
 		for want, h := range watchers {
-			s.Equal(want, h.heard())
+			s.Equal(want, h.takeEvents())
 			s.ErrorIs(h.try(request(jute.CheckWatches).Text("/a").Int(2)), znode.ErrNoWatcher)
 		}
 	})
 }
 
 func TestMultiIsAllOrNothing(t *testing.T) {
-	tell(t, func(s *story) {
-		conn, watcher := s.connect(2), s.hand(3, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		conn, watcher := s.connect(2), s.rawClient(3, znode.Session{})
 		s.NoError(watcher.try(request(jute.AddWatch).Text("/").Int(1)))
 		for want, middle := range map[error]any{
 			zk.ErrBadVersion: &zk.CheckVersionRequest{Path: "/a", Version: 7},
@@ -90,14 +90,14 @@ func TestMultiIsAllOrNothing(t *testing.T) {
 			s.ErrorIs(results[1].Error, want)
 			s.ErrorContains(results[2].Error, "-2")
 			s.False(s.exists(conn, "/a"))
-			s.Empty(watcher.heard())
+			s.Empty(watcher.takeEvents())
 		}
 	})
 }
 
 func TestContainersAndTimesToLive(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		for _, path := range []string{"/unused", "/emptied", "/full"} {
 			s.NoError(h.try(request(jute.CreateContainer).Text(path).Buffer(nil).ACL(znode.MayAll).Int(int32(znode.Container))))
 		}
@@ -117,8 +117,8 @@ func TestContainersAndTimesToLive(t *testing.T) {
 
 // As in ZooKeeper, the request's type decides whether a znode is a container, and its flags do not.
 func TestContainers_MadeByTheRequestType(t *testing.T) {
-	tell(t, func(s *story) {
-		h := s.hand(2, znode.Session{})
+	runScenario(t, func(s *scenario) {
+		h := s.rawClient(2, znode.Session{})
 		cases := []struct {
 			code      jute.OpCode
 			mode      znode.Mode

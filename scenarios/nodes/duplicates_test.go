@@ -63,13 +63,13 @@ func withAdministrator(t *testing.T, f func(t *testing.T, c *brokertest.C, a adm
 	})
 }
 
-// forwards intercepts what broker 1 has the active coordinator do for clients.
-func forwards(c *brokertest.C, do brokersim.Action) *brokersim.Fault {
+// interceptForwarded intercepts the client requests that broker 1 forwards to the active coordinator.
+func interceptForwarded(c *brokertest.C, do brokersim.Action) *brokersim.Fault {
 	return c.Net().Intercept([]brokersim.End{brokersim.B(1)}, []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)}, kmsg.Envelope.Int16(), do)
 }
 
-// killActive ends the active coordinator after a second, by which time it has carried out what it
-// was asked for. The answers that f holds back or drops are lost with it.
+// killActive kills the active coordinator after a second, by which time it has executed the forwarded request. The
+// responses that f holds back or drops are lost.
 func killActive(c *brokertest.C, f *brokersim.Fault) {
 	time.AfterFunc(time.Second, func() {
 		_ = c.Coordinator().Active().Kill()
@@ -77,10 +77,10 @@ func killActive(c *brokertest.C, f *brokersim.Fault) {
 	})
 }
 
-// While a coordinator is slow, but alive, its answer is waited for.
+// A broker waits for a slow coordinator's response, and does not forward the request again.
 func TestASlowAnswerIsWaitedFor(t *testing.T) {
 	withAdministrator(t, func(t *testing.T, c *brokertest.C, a administrator) {
-		held := forwards(c, brokersim.HoldResponse)
+		held := interceptForwarded(c, brokersim.HoldResponse)
 		time.AfterFunc(5*time.Second, func() { held.Heal() })
 		sent, stop := clustertest.CountRequests(c, brokersim.B(1), brokersim.Q(c.Coordinator().Active().ID()), kmsg.Envelope)
 		defer stop()
@@ -90,16 +90,16 @@ func TestASlowAnswerIsWaitedFor(t *testing.T) {
 	})
 }
 
-// If the answer to a request is lost, the broker sends the request again. The coordinator
-// recognizes it, also after a failover and from a snapshot: the client gets the first answer.
-func TestASecondCopyHasTheAnswerOfTheFirst(t *testing.T) {
+// If the response to a forwarded request is lost, the broker forwards it again. The coordinator recognizes the
+// duplicate, also after a failover, and the client gets the original response.
+func TestDuplicateRequest_GetsFirstResponse(t *testing.T) {
 	withAdministrator(t, func(t *testing.T, c *brokertest.C, a administrator) {
-		dropped := forwards(c, brokersim.DropResponse)
+		dropped := interceptForwarded(c, brokersim.DropResponse)
 		time.AfterFunc(100*time.Millisecond, func() { dropped.Heal() })
 		codes, ids := a.create(1, "orders", "old", "a/b")
 		require.Equal(t, []int16{0, 36, 17}, codes)
 
-		killActive(c, forwards(c, brokersim.HoldResponse))
+		killActive(c, interceptForwarded(c, brokersim.HoldResponse))
 		codes, more := a.create(1, "orders", "payments")
 		require.Equal(t, []int16{36, 0}, codes)
 
@@ -108,10 +108,11 @@ func TestASecondCopyHasTheAnswerOfTheFirst(t *testing.T) {
 	})
 }
 
-// The coordinator nodes have restarted from snapshots, and the log no longer has the first copy.
-func TestASecondCopyIsRecognizedFromASnapshot(t *testing.T) {
+// A duplicate is recognized even after the coordinator nodes have restarted from snapshots, when the Raft log no longer
+// has the original request.
+func TestDuplicateRequest_RecognizedFromSnapshot(t *testing.T) {
 	withAdministrator(t, func(t *testing.T, c *brokertest.C, a administrator) {
-		held := forwards(c, brokersim.HoldResponse)
+		held := interceptForwarded(c, brokersim.HoldResponse)
 		done := make(chan []int16, 1)
 		go func() {
 			codes, _ := a.create(1, "orders")
@@ -133,11 +134,10 @@ func TestASecondCopyIsRecognizedFromASnapshot(t *testing.T) {
 	})
 }
 
-// A topic that is created after another one of its name was deleted is not deleted by a second copy
-// of that request.
-func TestASecondCopyDeletesNothingMore(t *testing.T) {
+// A duplicate DeleteTopics request does not delete a new topic that has the same name as the deleted one.
+func TestDuplicateRequest_DeletesNothingMore(t *testing.T) {
 	withAdministrator(t, func(t *testing.T, c *brokertest.C, a administrator) {
-		held := forwards(c, brokersim.HoldResponse)
+		held := interceptForwarded(c, brokersim.HoldResponse)
 		killActive(c, held)
 		deleted := make(chan int16, 1)
 		go func() { deleted <- a.delete(1, "old") }()

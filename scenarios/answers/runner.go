@@ -15,29 +15,30 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// patience bounds a request. An answer that takes longer than prompt has waited for something.
+// requestTimeout bounds each request, and maxWait is the MaxWaitMillis of fetches. A response that takes at least
+// immediateLimit is recorded as "after a wait".
 const (
-	patience = 20 * time.Second
-	maxWait  = 3 * time.Second
-	prompt   = 2 * time.Second
+	requestTimeout = 20 * time.Second
+	maxWait        = 3 * time.Second
+	immediateLimit = 2 * time.Second
 )
 
-// A Cluster has brokers 1, 2 and 3, with Config and Racks, and has not been used.
+// A Cluster is the cluster under test. It must be new, and have brokers 1, 2 and 3 configured with Config and Racks.
 type Cluster struct {
 	Dial func(ctx context.Context, broker int32) (net.Conn, error)
-	Stop func(broker int32) error // shuts it down in order
+	Stop func(broker int32) error // performs a controlled shutdown
 }
 
-// Run asks every question and returns the answers by subject and case. If a case cannot be asked it
-// goes on with the next one, and returns the errors beside the answers.
+// Run runs every case and returns the responses by subject and case. If a case fails, Run continues with the next one,
+// and returns the errors together with the responses.
 func Run(ctx context.Context, cluster Cluster) (Answers, error) {
-	a := asker{stop: cluster.Stop, brokers: map[int32]*wire.Client{}}
+	a := runner{stop: cluster.Stop, brokers: map[int32]*wire.Client{}}
 	for id := int32(1); int(id) <= len(Racks); id++ {
 		dial := func(ctx context.Context) (net.Conn, error) { return cluster.Dial(ctx, id) }
 		a.brokers[id] = wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: clientID})
 		defer a.brokers[id].Close()
 	}
-	if _, err := a.answer(ctx, Case{Given: asked(
+	if _, err := a.runCase(ctx, Case{Given: requests(
 		awaited{askMetadata(false), "NodeID=2"}, awaited{askMetadata(false), "NodeID=3"},
 		createTopics(placed(barrierTopic, on{1}), placed("__transaction_state", on{1}, "cleanup.policy=compact")),
 	)}); err != nil {
@@ -46,7 +47,7 @@ func Run(ctx context.Context, cluster Cluster) (Answers, error) {
 	all, failed := Answers{}, []error{}
 	for _, s := range subjects() {
 		for _, c := range s.Cases {
-			text, err := a.answer(ctx, c)
+			text, err := a.runCase(ctx, c)
 			if err != nil {
 				failed = append(failed, fmt.Errorf("%s: %s: %w", s.Name, c.Name, err))
 			}
@@ -58,16 +59,16 @@ func Run(ctx context.Context, cluster Cluster) (Answers, error) {
 
 const clientID = "answers"
 
-// An asker sends requests to a cluster, one at a time.
-type asker struct {
-	brokers  map[int32]*wire.Client // those that run
+// A runner sends the requests of the cases to a cluster, one at a time.
+type runner struct {
+	brokers  map[int32]*wire.Client // clients of the running brokers
 	stop     func(broker int32) error
-	barriers int    // how many have been passed
-	member   string // the id that the last JoinGroup was given
-	producer int64  // and the last InitProducerID
+	barriers int    // number of barriers so far
+	member   string // the member id in the last JoinGroup response
+	producer int64  // the producer id in the last InitProducerID response
 }
 
-func (a *asker) answer(ctx context.Context, c Case) (string, error) {
+func (a *runner) runCase(ctx context.Context, c Case) (string, error) {
 	if c.Stop != 0 {
 		delete(a.brokers, c.Stop)
 		if err := a.stop(c.Stop); err != nil {
@@ -91,16 +92,16 @@ func (a *asker) answer(ctx context.Context, c Case) (string, error) {
 			return "", ctx.Err()
 		}
 		fmt.Fprintf(&text, "%s v%d", kmsg.NameForKey(req.Key()), req.GetVersion())
-		if broker, _ := addressee(req); broker != 1 {
+		if broker, _ := targetBroker(req); broker != 1 {
 			fmt.Fprintf(&text, " to broker %d", broker)
 		}
 		if c.Timed {
-			text.WriteString(map[bool]string{true: ", at once", false: ", after a wait"}[took < prompt])
+			text.WriteString(map[bool]string{true: ", at once", false: ", after a wait"}[took < immediateLimit])
 		}
 		text.WriteString("\n")
 		switch {
 		case errors.Is(err, context.DeadlineExceeded):
-			return "", fmt.Errorf("no answer within %v", patience)
+			return "", fmt.Errorf("no answer within %v", requestTimeout)
 		case err != nil:
 			text.WriteString("  the connection is closed\n")
 		default:
@@ -113,13 +114,13 @@ func (a *asker) answer(ctx context.Context, c Case) (string, error) {
 	return text.String(), nil
 }
 
-// do sends a request, with the latest ids where it says thisMember or thisProducer.
-func (a *asker) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// do sends a request, after replacing the placeholders thisMember and thisProducer with the latest ids.
+func (a *runner) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	broker, req := addressee(req)
-	signAsProducer(reflect.ValueOf(req).Elem(), a.producer)
-	resp, err := a.brokers[broker].Do(ctx, signed(req, a.member))
+	broker, req := targetBroker(req)
+	setProducerID(reflect.ValueOf(req).Elem(), a.producer)
+	resp, err := a.brokers[broker].Do(ctx, withMemberID(req, a.member))
 	if joined, ok := resp.(*kmsg.JoinGroupResponse); ok && joined.MemberID != "" {
 		a.member = joined.MemberID
 	}
@@ -129,9 +130,9 @@ func (a *asker) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
 	return resp, err
 }
 
-// prepare sends a request until the answer has no error: a broker needs a moment to learn of a
-// topic that was created, or to find the group's coordinator.
-func (a *asker) prepare(ctx context.Context, req kmsg.Request) error {
+// prepare repeats a setup request until its response has no error, because a broker needs a moment to learn of a new
+// topic or to find the group coordinator.
+func (a *runner) prepare(ctx context.Context, req kmsg.Request) error {
 	words := ""
 	if w, ok := req.(awaited); ok {
 		req, words = w.Request, w.words
@@ -139,10 +140,10 @@ func (a *asker) prepare(ctx context.Context, req kmsg.Request) error {
 	return a.repeat(ctx, req, func(resp kmsg.Response) bool { return words == "" || strings.Contains(rendered(resp), words) })
 }
 
-// repeat sends a request until the answer has no error and is good. It gives up at an error that
-// will not pass.
-func (a *asker) repeat(ctx context.Context, req kmsg.Request, good func(kmsg.Response) bool) error {
-	for end := time.Now().Add(patience); ; {
+// repeat sends a request until the response has no error and good accepts it. It gives up on an error that is not
+// retriable, or after requestTimeout.
+func (a *runner) repeat(ctx context.Context, req kmsg.Request, good func(kmsg.Response) bool) error {
+	for end := time.Now().Add(requestTimeout); ; {
 		resp, err := a.do(ctx, req)
 		if err != nil {
 			return err

@@ -13,8 +13,8 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// bytesOf returns the content of every file below a directory, and names every directory.
-func bytesOf(t *testing.T, dir string) map[string]string {
+// dirContents returns the content of every file below a directory by path. Subdirectories have the value "directory".
+func dirContents(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	require.NoError(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -29,7 +29,7 @@ func bytesOf(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-func made(t *testing.T, opts ...brokersim.Option) (dir string) {
+func newDataDir(t *testing.T, opts ...brokersim.Option) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	c, err := brokersim.New(t.Context(), append(opts, brokersim.DataDir(dir))...)
@@ -65,12 +65,12 @@ func exchange(node, with string, other func(t *testing.T) string) func(*testing.
 }
 
 // Whatever is wrong with a directory is reported in one line, and nothing in it is changed.
-func TestDirectoriesThatAreRefused(t *testing.T) {
-	another := func(t *testing.T) string { return made(t, brokersim.Topic("orders", 1, 3)) }
+func TestInvalidDirectoriesAreRejected(t *testing.T) {
+	another := func(t *testing.T) string { return newDataDir(t, brokersim.Topic("orders", 1, 3)) }
 	for name, c := range map[string]struct {
-		spoil func(t *testing.T, dir string)
-		opts  []brokersim.Option
-		says  string
+		damage func(t *testing.T, dir string)
+		opts   []brokersim.Option
+		says   string
 	}{
 		"other things": {func(t *testing.T, dir string) {
 			remove("cluster.json")(t, dir)
@@ -95,26 +95,26 @@ func TestDirectoriesThatAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir := made(t)
-			if c.spoil != nil {
-				c.spoil(t, dir)
+			dir := newDataDir(t)
+			if c.damage != nil {
+				c.damage(t, dir)
 			}
-			before := bytesOf(t, dir)
+			before := dirContents(t, dir)
 			_, err := brokersim.New(t.Context(), append(c.opts, brokersim.DataDir(dir))...)
 			require.ErrorContains(t, err, c.says)
 			require.ErrorContains(t, err, dir)
 			require.NotContains(t, err.Error(), "\n")
-			require.Equal(t, before, bytesOf(t, dir))
+			require.Equal(t, before, dirContents(t, dir))
 		})
 	}
 }
 
-func TestADirectoryThatIsNoneOfOurs(t *testing.T) {
+func TestForeignDirectoryIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "thesis.tex"), []byte("chapter 1"), 0o644))
 	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir))
 	require.ErrorContains(t, err, "holds other things, such as thesis.tex: name a directory that does not exist yet")
-	require.Equal(t, map[string]string{dir: "directory", filepath.Join(dir, "thesis.tex"): "chapter 1"}, bytesOf(t, dir))
+	require.Equal(t, map[string]string{dir: "directory", filepath.Join(dir, "thesis.tex"): "chapter 1"}, dirContents(t, dir))
 
 	file := filepath.Join(dir, "thesis.tex")
 	_, err = brokersim.New(t.Context(), brokersim.DataDir(file))
@@ -145,5 +145,5 @@ func TestADirectoryThatWasNotUsed(t *testing.T) {
 	require.ErrorContains(t, err, "is taken")
 	_, err = os.Stat(dir)
 	require.ErrorIs(t, err, fs.ErrNotExist)
-	once(t, dir, func(*testing.T, *brokertest.C) {}, brokersim.Brokers(5), brokersim.Coordinators(1))
+	withCluster(t, dir, func(*testing.T, *brokertest.C) {}, brokersim.Brokers(5), brokersim.Coordinators(1))
 }

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	thisProducer  = 1 << 40 // stands for the id that the last InitProducerID was given
-	otherProducer = 1 << 41 // an id that nobody was given
+	thisProducer  = 1 << 40 // placeholder for the producer id in the last InitProducerID response
+	otherProducer = 1 << 41 // a producer id that was never assigned
 )
 
-// signAsProducer puts a producer's id into a request, and into its batches, where they say thisProducer.
-func signAsProducer(v reflect.Value, id int64) {
+// setProducerID replaces the placeholder thisProducer with id, in a request and in its batches.
+func setProducerID(v reflect.Value, id int64) {
 	const idInBatch = 43
 	switch {
 	case v.Kind() == reflect.Int64 && v.Int() == thisProducer:
@@ -27,22 +27,22 @@ func signAsProducer(v reflect.Value, id int64) {
 		}
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
-			signAsProducer(v.Index(i), id)
+			setProducerID(v.Index(i), id)
 		}
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
-			signAsProducer(v.Field(i), id)
+			setProducerID(v.Field(i), id)
 		}
 	}
 }
 
-// byAnother gives a request a producer id that does not belong to its transactional id.
-func byAnother(req kmsg.Request) kmsg.Request {
-	signAsProducer(reflect.ValueOf(req).Elem(), otherProducer)
+// withOtherProducerID gives a request a producer id that does not belong to its transactional id.
+func withOtherProducerID(req kmsg.Request) kmsg.Request {
+	setProducerID(reflect.ValueOf(req).Elem(), otherProducer)
 	return req
 }
 
-// A protocol is the versions of requests by which a broker knows TV1 from TV2.
+// A protocol holds the request versions by which a broker distinguishes transaction version 1 (TV1) from TV2.
 type protocol struct{ produce, offsets, end int16 }
 
 var (
@@ -50,35 +50,36 @@ var (
 	tv2 = protocol{produce: 12, offsets: 5, end: 5}
 )
 
-// A transactor is a transactional id that writes to partition 0 of the topic with the same name.
-// The cases spell out its epochs.
-type transactor string
+// A transactionalID builds the requests of a producer that writes to partition 0 of the topic with the same name. The
+// cases pass the producer epoch explicitly.
+type transactionalID string
 
-// The records are from the year 2000 and Kafka's markers from today: each would begin a segment.
+// oneSegment turns off time-based segment rolling. The records have timestamps from the year 2000 and Kafka's markers
+// have the current time, so each marker would otherwise begin a new segment.
 const oneSegment = "segment.ms=9000000000000"
 
-// starts creates the topic and gets epoch 0, and then does what follows.
-func (x transactor) starts(then ...kmsg.Request) []kmsg.Request {
+// starts returns the requests that create the topic and obtain epoch 0, followed by then.
+func (x transactionalID) starts(then ...kmsg.Request) []kmsg.Request {
 	return append(append(topic(string(x), oneSegment), x.init()), then...)
 }
 
-func (x transactor) init() *kmsg.InitProducerIDRequest { return x.initWithTimeout(600_000) }
+func (x transactionalID) init() *kmsg.InitProducerIDRequest { return x.initWithTimeout(600_000) }
 
-func (x transactor) initWithTimeout(ms int32) *kmsg.InitProducerIDRequest {
+func (x transactionalID) initWithTimeout(ms int32) *kmsg.InitProducerIDRequest {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 5, new(string(x)), ms
 	return req
 }
 
 // initAs asks for the epoch after the one that the producer has (KIP-360).
-func (x transactor) initAs(id int64, epoch int16) *kmsg.InitProducerIDRequest {
+func (x transactionalID) initAs(id int64, epoch int16) *kmsg.InitProducerIDRequest {
 	req := x.init()
 	req.ProducerID, req.ProducerEpoch = id, epoch
 	return req
 }
 
-// add adds its own partition, and partition 0 of further topics.
-func (x transactor) add(epoch int16, further ...string) *kmsg.AddPartitionsToTxnRequest {
+// add returns an AddPartitionsToTxn request for x's partition and for partition 0 of the further topics.
+func (x transactionalID) add(epoch int16, further ...string) *kmsg.AddPartitionsToTxnRequest {
 	req := kmsg.NewPtrAddPartitionsToTxnRequest()
 	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 3, string(x), thisProducer, epoch
 	for _, name := range append(further, string(x)) {
@@ -87,8 +88,8 @@ func (x transactor) add(epoch int16, further ...string) *kmsg.AddPartitionsToTxn
 	return req
 }
 
-// verify asks whether its partition has been added, as the partition's leader does.
-func (x transactor) verify(epoch int16) *kmsg.AddPartitionsToTxnRequest {
+// verify returns the request with which a partition's leader checks that x's partition was added to the transaction.
+func (x transactionalID) verify(epoch int16) *kmsg.AddPartitionsToTxnRequest {
 	return &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{{
 		TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch, VerifyOnly: true,
 		Topics: []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: string(x), Partitions: []int32{0}}},
@@ -96,12 +97,12 @@ func (x transactor) verify(epoch int16) *kmsg.AddPartitionsToTxnRequest {
 }
 
 // write produces one record in a transaction.
-func (x transactor) write(p protocol, epoch int16, sequence int32) *kmsg.ProduceRequest {
+func (x transactionalID) write(p protocol, epoch int16, sequence int32) *kmsg.ProduceRequest {
 	return x.sends(p.produce, string(x), inTransaction(epoch, sequence).Bytes())
 }
 
 // sends produces any batch under the transactional id.
-func (x transactor) sends(v int16, topic string, batch []byte) *kmsg.ProduceRequest {
+func (x transactionalID) sends(v int16, topic string, batch []byte) *kmsg.ProduceRequest {
 	req := version(v, write(topic, batch))
 	req.TransactionID = new(string(x))
 	return req
@@ -111,12 +112,12 @@ func inTransaction(epoch int16, sequence int32) batchtest.Spec {
 	return batchtest.Spec{Transactional: true, Producer: &batchtest.Producer{ID: thisProducer, Epoch: epoch, Sequence: sequence}, Records: batchtest.Values("a")}
 }
 
-func (x transactor) addOffsets(epoch int16, group string) *kmsg.AddOffsetsToTxnRequest {
+func (x transactionalID) addOffsets(epoch int16, group string) *kmsg.AddOffsetsToTxnRequest {
 	return &kmsg.AddOffsetsToTxnRequest{Version: 4, TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch, Group: group}
 }
 
 // offset commits an offset of its partition for offsetsGroup.
-func (x transactor) offset(p protocol, epoch int16, offset int64, with ...func(*kmsg.TxnOffsetCommitRequest)) *kmsg.TxnOffsetCommitRequest {
+func (x transactionalID) offset(p protocol, epoch int16, offset int64, with ...func(*kmsg.TxnOffsetCommitRequest)) *kmsg.TxnOffsetCommitRequest {
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
 	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = p.offsets, string(x), thisProducer, epoch, offsetsGroup
 	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: string(x), Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
@@ -126,21 +127,21 @@ func (x transactor) offset(p protocol, epoch int16, offset int64, with ...func(*
 	return req
 }
 
-func (x transactor) abort(p protocol, epoch int16) *kmsg.EndTxnRequest {
+func (x transactionalID) abort(p protocol, epoch int16) *kmsg.EndTxnRequest {
 	return &kmsg.EndTxnRequest{Version: p.end, TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch}
 }
 
-func (x transactor) commit(p protocol, epoch int16) *kmsg.EndTxnRequest {
+func (x transactionalID) commit(p protocol, epoch int16) *kmsg.EndTxnRequest {
 	req := x.abort(p, epoch)
 	req.Commit = true
 	return req
 }
 
-func (x transactor) describe() *kmsg.DescribeTransactionsRequest {
+func (x transactionalID) describe() *kmsg.DescribeTransactionsRequest {
 	return &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{string(x)}}
 }
 
 // producers describes the producers of its partition.
-func (x transactor) producers() *kmsg.DescribeProducersRequest {
+func (x transactionalID) producers() *kmsg.DescribeProducersRequest {
 	return describeProducers(string(x), 0)
 }

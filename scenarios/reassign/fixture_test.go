@@ -18,19 +18,19 @@ import (
 	"github.com/brokersim/brokersim/internal/machine"
 )
 
-// A rig is a cluster of five brokers with the partition orders-0, and an operator. Broker 5 is down at
-// first, so a move that adds it lasts until the test starts it.
-type rig struct {
+// A fixture is a cluster of five brokers with the partition orders-0, and helpers for admin requests. Broker 5 is down
+// at first, so a reassignment that adds it lasts until the test starts it.
+type fixture struct {
 	*brokertest.C
 	t       *testing.T
 	written []string
 }
 
 // run runs f in virtual time, once orders-0 has some records on these replicas.
-func run(t *testing.T, replicas []int32, f func(*testing.T, *rig), opts ...brokersim.Option) {
+func run(t *testing.T, replicas []int32, f func(*testing.T, *fixture), opts ...brokersim.Option) {
 	t.Helper()
 	brokertest.Virtual(t, func(t *testing.T) {
-		r := &rig{C: brokertest.Start(t, append(opts, brokersim.Brokers(5))...), t: t}
+		r := &fixture{C: brokertest.Start(t, append(opts, brokersim.Brokers(5))...), t: t}
 		r.kill(5)
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.Topics = []kmsg.CreateTopicsRequestTopic{{
@@ -44,7 +44,7 @@ func run(t *testing.T, replicas []int32, f func(*testing.T, *rig), opts ...broke
 }
 
 // ask sends a request to the broker with the highest id of those that run.
-func (r *rig) ask(req kmsg.Request) kmsg.Response {
+func (r *fixture) ask(req kmsg.Request) kmsg.Response {
 	r.t.Helper()
 	var addr string
 	for _, b := range r.Brokers() {
@@ -60,7 +60,7 @@ func (r *rig) ask(req kmsg.Request) kmsg.Response {
 	return resp
 }
 
-func (r *rig) reassign(topic string, to []int32) error {
+func (r *fixture) reassign(topic string, to []int32) error {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: to}},
@@ -70,11 +70,11 @@ func (r *rig) reassign(topic string, to []int32) error {
 	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-func (r *rig) move(to ...int32) { require.NoError(r.t, r.reassign("orders", to)) }
-func (r *rig) cancel()          { r.move() }
+func (r *fixture) move(to ...int32) { require.NoError(r.t, r.reassign("orders", to)) }
+func (r *fixture) cancel()          { r.move() }
 
-// listed returns the moves that are under way: replicas, who is added, who is removed.
-func (r *rig) listed() (moves []string) {
+// listed returns the reassignments in progress, each as its replicas, adding replicas and removing replicas.
+func (r *fixture) listed() (moves []string) {
 	resp := r.ask(kmsg.NewPtrListPartitionReassignmentsRequest()).(*kmsg.ListPartitionReassignmentsResponse)
 	require.Zero(r.t, resp.ErrorCode)
 	for _, t := range resp.Topics {
@@ -85,7 +85,7 @@ func (r *rig) listed() (moves []string) {
 	return moves
 }
 
-func (r *rig) configure(name, value string) {
+func (r *fixture) configure(name, value string) {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
@@ -94,22 +94,22 @@ func (r *rig) configure(name, value string) {
 	require.Zero(r.t, r.ask(req).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
 }
 
-func (r *rig) kill(ids ...int32) {
+func (r *fixture) kill(ids ...int32) {
 	for _, id := range ids {
 		require.NoError(r.t, r.Broker(id).Kill())
 		r.Must(brokersim.Registered(id, brokersim.Fenced))
 	}
 }
 
-func (r *rig) start(ids ...int32) {
+func (r *fixture) start(ids ...int32) {
 	for _, id := range ids {
 		require.NoError(r.t, r.Broker(id).Start())
 		r.Must(brokersim.Registered(id, brokersim.Unfenced))
 	}
 }
 
-// write has three more records acknowledged.
-func (r *rig) write() {
+// write produces three more records and waits for their acks.
+func (r *fixture) write() {
 	values := clustertest.Values(strconv.Itoa(len(r.written)), 3)
 	clustertest.Produce(r.t, clustertest.Producer(r.t, r.C), values...)
 	r.written = append(r.written, values...)
@@ -123,9 +123,9 @@ func on(topic string, replicas ...int32) brokersim.Cond {
 	}
 }
 
-// rests requires that orders-0 comes to rest on these replicas, takes records and has all, and that no
-// other broker that runs has a log of it.
-func (r *rig) rests(replicas ...int32) {
+// requireSettledOn waits until orders-0 has exactly these replicas. It checks that the partition accepts writes and has
+// every record, and that every other running broker deletes its log of it.
+func (r *fixture) requireSettledOn(replicas ...int32) {
 	r.t.Helper()
 	r.Must(on("orders", replicas...))
 	require.Empty(r.t, r.listed())
@@ -142,7 +142,7 @@ func (r *rig) rests(replicas ...int32) {
 }
 
 // files counts the names in a broker's directory that contain part.
-func (r *rig) files(broker int32, dir, part string) int {
+func (r *fixture) files(broker int32, dir, part string) int {
 	names, err := machine.Of(r.Broker(broker)).Disk.List(dir)
 	require.NoError(r.t, err)
 	return len(slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(name, part) }))

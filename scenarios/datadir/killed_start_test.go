@@ -22,8 +22,9 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// Wherever a start is cut off, the next one completes the cluster, with all that was acknowledged
-// before. Each start is filmed, and each copy of the directory is what a kill would have left just then.
+// A cluster that is killed at any point of its startup can be started again, and has all records that were acknowledged
+// before. The test copies the directory repeatedly during each start; each copy is what a kill at that moment would have
+// left.
 func TestEveryMomentOfAStartCanBeKilled(t *testing.T) {
 	pause, tried := 20*time.Millisecond, 1
 	if testmain.Whole() {
@@ -34,14 +35,14 @@ func TestEveryMomentOfAStartCanBeKilled(t *testing.T) {
 	rng := testmain.Rand(t)
 	for _, start := range []string{"the first", "after a kill", "after a clean stop"} {
 		if start == "after a clean stop" {
-			once(t, dir, func(*testing.T, *brokertest.C) {}, clustertest.Orders())
+			withCluster(t, dir, func(*testing.T, *brokertest.C) {}, clustertest.Orders())
 		}
-		moments, more := film(t, dir, pause)
-		t.Logf("%s start: %d moments", start, len(moments))
-		rng.Shuffle(len(moments), func(i, j int) { moments[i], moments[j] = moments[j], moments[i] })
-		for _, moment := range moments[:min(tried, len(moments))] {
+		dirCopies, more := captureStartup(t, dir, pause)
+		t.Logf("%s start: %d moments", start, len(dirCopies))
+		rng.Shuffle(len(dirCopies), func(i, j int) { dirCopies[i], dirCopies[j] = dirCopies[j], dirCopies[i] })
+		for _, moment := range dirCopies[:min(tried, len(dirCopies))] {
 			t.Run(start+"/"+filepath.Base(moment), func(t *testing.T) {
-				once(t, moment, func(t *testing.T, c *brokertest.C) {
+				withCluster(t, moment, func(t *testing.T, c *brokertest.C) {
 					clustertest.Produce(t, clustertest.Producer(t, c), "next")
 					kept := 0
 					for _, value := range clustertest.Consume(t, c, int(c.Partition("orders", 0).HighWatermark)) {
@@ -57,9 +58,9 @@ func TestEveryMomentOfAStartCanBeKilled(t *testing.T) {
 	}
 }
 
-// film starts the child process, and kills it after its first acks. Until then it stops the process
-// every now and then, and copies the directory if that has changed.
-func film(t *testing.T, dir string, pause time.Duration) (moments, acked []string) {
+// captureStartup starts the child process and kills it after its first acks. Until then it repeatedly suspends the
+// process, and copies the directory if it has changed.
+func captureStartup(t *testing.T, dir string, pause time.Duration) (dirCopies, acked []string) {
 	t.Helper()
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestChildProcess$")
 	child.Env = append(os.Environ(), childDir+"="+dir)
@@ -80,10 +81,10 @@ func film(t *testing.T, dir string, pause time.Duration) (moments, acked []strin
 		_, err := syscall.Wait4(child.Process.Pid, &status, syscall.WUNTRACED, nil)
 		require.NoError(t, err)
 		require.True(t, status.Stopped())
-		if looks := look(t, dir); looks != last {
-			last = looks
-			moments = append(moments, filepath.Join(copies, fmt.Sprint(len(moments))))
-			require.NoError(t, os.CopyFS(moments[len(moments)-1], os.DirFS(dir)))
+		if checksum := checksumDir(t, dir); checksum != last {
+			last = checksum
+			dirCopies = append(dirCopies, filepath.Join(copies, fmt.Sprint(len(dirCopies))))
+			require.NoError(t, os.CopyFS(dirCopies[len(dirCopies)-1], os.DirFS(dir)))
 		}
 		require.NoError(t, syscall.Kill(child.Process.Pid, syscall.SIGCONT))
 		time.Sleep(pause)
@@ -95,11 +96,11 @@ func film(t *testing.T, dir string, pause time.Duration) (moments, acked []strin
 		}
 	}
 	require.Error(t, child.Wait())
-	return moments, acked
+	return dirCopies, acked
 }
 
-// look returns a sum of everything in a directory.
-func look(t *testing.T, dir string) uint64 {
+// checksumDir returns a checksum of all names and contents in a directory.
+func checksumDir(t *testing.T, dir string) uint64 {
 	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
 	require.NoError(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		fmt.Fprintln(sum, path)

@@ -16,10 +16,11 @@ import (
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 
-// A client relies on its locks for two thirds of its timeout after any answer, however long that has taken.
-func TestASlowAnswerPromisesAsMuchAsAnother(t *testing.T) {
-	tell(t, func(s *story) {
-		holder, other := s.hand(2, znode.Session{}), s.connect(3)
+// A client relies on its locks for two thirds of its session timeout after any response, however slow that response was.
+// The session must not expire within that time.
+func TestSlowResponse_StillExtendsSession(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		holder, other := s.rawClient(2, znode.Session{}), s.connect(3)
 		s.NoError(holder.try(request(jute.Ping)))
 		held := s.c.Net().Intercept([]brokersim.End{brokersim.Q(2)}, []brokersim.End{brokersim.Q(1)}, kmsg.Envelope.Int16(), brokersim.HoldRequest)
 		time.AfterFunc(timeout*6/10, func() { held.Heal() })
@@ -29,10 +30,11 @@ func TestASlowAnswerPromisesAsMuchAsAnother(t *testing.T) {
 	})
 }
 
-// A client wakes up too late, at a node that has not applied the end of its session.
+// A client sends a request after its session has expired, to a node that has not applied the expiry yet. The node must
+// not serve it.
 func TestANodeThatIsBehindServesNoExpiredSession(t *testing.T) {
-	tell(t, func(s *story) {
-		sleeper, other := s.hand(2, znode.Session{}), s.connect(3)
+	runScenario(t, func(s *scenario) {
+		sleeper, other := s.rawClient(2, znode.Session{}), s.connect(3)
 		s.NoError(sleeper.try(creation("/lock", znode.Ephemeral)))
 		defer s.node(2).Disk().Slow(0, timeout).Heal()
 		time.Sleep(timeout + 700*time.Millisecond)
@@ -41,9 +43,10 @@ func TestANodeThatIsBehindServesNoExpiredSession(t *testing.T) {
 	})
 }
 
-// The holder's node is cut off, and thinks that it is active for longer than the shortest session lasts.
+// The lock holder's node is cut off, and believes that it is active for longer than the shortest session timeout. The
+// holder must be disconnected before its lock is released.
 func TestTheShortestSessionHasItsLockAloneInAnElection(t *testing.T) {
-	tell(t, func(s *story) {
+	runScenario(t, func(s *scenario) {
 		holder, _, err := gozk.Connect(s.c, s.c.ZooKeeperAddrs()[:1], 400*time.Millisecond)
 		s.NoError(err)
 		defer holder.Close()
@@ -53,17 +56,17 @@ func TestTheShortestSessionHasItsLockAloneInAnElection(t *testing.T) {
 		_, _, gone, err := other.GetW("/lock")
 		s.NoError(err)
 		s.node(1).Isolate()
-		s.Equal(zk.EventNodeDeleted, s.fired(gone))
+		s.Equal(zk.EventNodeDeleted, s.awaitWatch(gone))
 		s.NotEqual(zk.StateHasSession, holder.State())
 	})
 }
 
-// A node applies no entry while it answers a read. So one may cost its length plus the cluster's size, and
-// not their product.
+// A node applies no entries while it serves a read. So the cost of a MultiRead must be proportional to its length plus
+// the cluster's size, not to their product.
 func TestALongReadComputesEachZnodeOnce(t *testing.T) {
 	const partitions, parts = 200, 1000
-	tell(t, func(s *story) {
-		h, q := s.hand(2, znode.Session{}), request(jute.MultiRead)
+	runScenario(t, func(s *scenario) {
+		h, q := s.rawClient(2, znode.Session{}), request(jute.MultiRead)
 		for i := range parts {
 			path := []string{"/brokers/topics/orders", "/brokers/topics/orders/partitions", fmt.Sprint("/config/brokers/", i)}[i%3]
 			q = q.Part(jute.GetData, 0).Text(path).Bool(false)

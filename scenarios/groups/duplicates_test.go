@@ -18,18 +18,18 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// A group's broker relays a request again when it hears no answer. These tests let both copies
-// arrive: the second one must change nothing, and have the answer of the first.
+// A group coordinator forwards a request to the active coordinator again if it gets no response. In these tests both
+// copies arrive. The duplicate must change nothing, and must get the same response as the original.
 
-// copies are the ways in which two copies arrive of what a broker relays meanwhile: the answer to the
-// first one is lost, or the node that has carried it out dies before it can answer.
-var copies = map[string]func(s *groupStory, meanwhile func()){
-	"the answer is lost": func(s *groupStory, meanwhile func()) {
-		found := s.loseAnswers(s.home)
+// duplicateFaults are the faults that duplicate the requests that a broker forwards while meanwhile runs: the response
+// is lost, or the node that executed the request dies before it responds.
+var duplicateFaults = map[string]func(s *groupScenario, meanwhile func()){
+	"the answer is lost": func(s *groupScenario, meanwhile func()) {
+		found := s.dropResponses(s.home)
 		meanwhile()
 		found()
 	},
-	"the active coordinator dies": func(s *groupStory, meanwhile func()) {
+	"the active coordinator dies": func(s *groupScenario, meanwhile func()) {
 		held := s.intercept(s.home, kmsg.Envelope, brokersim.HoldResponse)
 		meanwhile()
 		require.NoError(s.t, s.c.Coordinator().Active().Kill())
@@ -38,44 +38,44 @@ var copies = map[string]func(s *groupStory, meanwhile func()){
 }
 
 func TestALeaveThatIsSentAgain(t *testing.T) {
-	for why, copied := range copies {
+	for why, duplicate := range duplicateFaults {
 		for _, version := range []int16{2, 5} {
 			t.Run(fmt.Sprintf("%s, version %d", why, version), func(t *testing.T) {
 				brokertest.Virtual(t, func(t *testing.T) {
-					s := newGroupStory(t)
+					s := newGroupScenario(t)
 					known := kversion.Stable()
 					known.SetMaxKeyVersion(kmsg.LeaveGroup.Int16(), version)
-					a := s.hand(kgo.MaxVersions(known))
-					require.NoError(t, patiently(func() error { return a.join(s.home) }))
+					a := s.rawClient(kgo.MaxVersions(known))
+					require.NoError(t, retry(func() error { return a.join(s.home) }))
 					var left <-chan error
-					copied(s, func() {
-						left = a.leaves(s.home)
+					duplicate(s, func() {
+						left = a.startLeave(s.home)
 						s.c.Must(brokersim.GroupEmpty("billing"))
 					})
 					require.NoError(t, <-left)
-					require.ErrorContains(t, a.leave(s.home), "UNKNOWN_MEMBER_ID", "it asks once more, and knows that it has left")
+					require.ErrorContains(t, a.leave(s.home), "UNKNOWN_MEMBER_ID", "a new LeaveGroup request finds that the member has left")
 				})
 			})
 		}
 	}
 }
 
-// An administrator removes a static member by its name. The member's next process joins before the
-// second copy arrives, and stays.
+// An administrator removes a static member by its instance id. The member's next process joins before the duplicate
+// request arrives, and must stay in the group.
 func TestTheNextProcessIsNotRemoved(t *testing.T) {
-	for why, copied := range copies {
+	for why, duplicate := range duplicateFaults {
 		t.Run(why, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				s := newGroupStory(t)
+				s := newGroupScenario(t)
 				name := "till"
-				a, next, admin := s.hand(), s.hand(), s.hand()
+				a, next, admin := s.rawClient(), s.rawClient(), s.rawClient()
 				a.instance, next.instance, admin.instance = &name, &name, &name
-				a.works(s.home, 5)
+				a.joinAndCommit(s.home, 5)
 				var left, joined <-chan error
-				copied(s, func() {
-					left = admin.leaves(s.home)
+				duplicate(s, func() {
+					left = admin.startLeave(s.home)
 					s.c.Must(brokersim.GroupEmpty("billing"))
-					joined = next.joins(s.home)
+					joined = next.startJoin(s.home)
 					s.c.Must(brokersim.GroupGeneration("billing", 3))
 				})
 				require.NoError(t, <-left)
@@ -89,25 +89,25 @@ func TestTheNextProcessIsNotRemoved(t *testing.T) {
 }
 
 func TestASyncThatIsSentAgain(t *testing.T) {
-	for why, copied := range copies {
+	for why, duplicate := range duplicateFaults {
 		t.Run(why, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
-				s := newGroupStory(t)
-				a, b := s.hand(), s.hand()
-				a.rebalance, b.rebalance = time.Minute, time.Minute // for so long they wait for an answer
-				a.works(s.home, 5)
-				joined := b.joins(s.home)
+				s := newGroupScenario(t)
+				a, b := s.rawClient(), s.rawClient()
+				a.rebalance, b.rebalance = time.Minute, time.Minute // this is how long they wait for a response
+				a.joinAndCommit(s.home, 5)
+				joined := b.startJoin(s.home)
 				time.Sleep(10 * time.Millisecond)
 				require.NoError(t, a.join(s.home))
 				require.NoError(t, <-joined)
 				var synced [2]<-chan error
-				copied(s, func() {
-					synced = [2]<-chan error{a.syncs(s.home), b.syncs(s.home)}
+				duplicate(s, func() {
+					synced = [2]<-chan error{a.startSync(s.home), b.startSync(s.home)}
 					s.c.Must(brokersim.GroupStable("billing", 2))
 				})
 				require.NoError(t, <-synced[0])
 				require.NoError(t, <-synced[1])
-				for _, m := range []*hand{a, b} {
+				for _, m := range []*rawClient{a, b} {
 					require.NoError(t, m.commit(s.home, m.generation, 6))
 				}
 			})
@@ -115,29 +115,29 @@ func TestASyncThatIsSentAgain(t *testing.T) {
 	}
 }
 
-// The group may have formed again when the second copy arrives. It stays, and the first one has been
-// deleted all the same.
+// A group may have formed again when the duplicate DeleteGroups request arrives. The new group stays, and the request
+// still reports that the old one was deleted.
 func TestADeletionThatIsSentAgain(t *testing.T) {
-	for why, copied := range copies {
+	for why, duplicate := range duplicateFaults {
 		for _, again := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, formed again: %v", why, again), func(t *testing.T) {
 				brokertest.Virtual(t, func(t *testing.T) {
-					s := newGroupStory(t)
+					s := newGroupScenario(t)
 					name := "till"
-					a, next := s.hand(), s.hand()
-					next.instance = &name // it is a member with its first request
-					a.works(s.home, 5)
+					a, next := s.rawClient(), s.rawClient()
+					next.instance = &name // a static member joins with its first request
+					a.joinAndCommit(s.home, 5)
 					require.NoError(t, a.leave(s.home))
 					deleted, joined := make(chan error, 1), make(<-chan error)
-					copied(s, func() {
+					duplicate(s, func() {
 						go func() {
 							answers, err := kadm.NewClient(s.admin).DeleteGroups(t.Context(), "billing")
 							deleted <- errors.Join(err, answers.Error())
 						}()
 						s.c.Must(brokersim.GroupGone("billing"))
 						if again {
-							synctest.Wait() // a join in the very moment is told to ask again, and that answer would be held
-							joined = next.joins(s.home)
+							synctest.Wait() // an immediate join would get a retriable error, and that response would be held
+							joined = next.startJoin(s.home)
 							s.c.Must(brokersim.GroupGeneration("billing", 1))
 						}
 					})
@@ -153,24 +153,24 @@ func TestADeletionThatIsSentAgain(t *testing.T) {
 	}
 }
 
-// A static member is restarted. A node that was active before is asked for the place of the first
-// process, late: it has become active again, and the second process is at work.
+// A static member is restarted. The first process's forwarded join is delayed, and reaches a node that has meanwhile
+// become the active coordinator again. It must not replace the second process.
 func TestAStaticJoinThatComesLate(t *testing.T) {
-	killed(t, guard.OneMember, func(s *groupStory) string {
+	withAndWithoutGuard(t, guard.OneMember, func(s *groupScenario) string {
 		name := "till"
-		a, next := s.hand(), s.hand()
+		a, next := s.rawClient(), s.rawClient()
 		a.instance, next.instance = &name, &name
-		require.EqualValues(s.t, -1, next.shows(s.home), "its broker is ready")
+		require.EqualValues(s.t, -1, next.awaitCommitted(s.home), "its broker is ready")
 		first := s.c.Coordinator().Active()
 		late := s.c.Net().Intercept([]brokersim.End{brokersim.B(s.home.ID())}, []brokersim.End{brokersim.Q(first.ID())}, kmsg.Envelope.Int16(), brokersim.HoldRequest)
-		joined := a.joins(s.home)
+		joined := a.startJoin(s.home)
 		time.Sleep(10 * time.Millisecond)
 		alone := s.cutActive()
 		require.NoError(s.t, <-joined)
-		next.works(s.home, 5)
+		next.joinAndCommit(s.home, 5)
 		alone.Heal()
 		s.activate(first)
-		s.ruleEnds()
+		s.removeGuard()
 		late.Heal()
 		time.Sleep(10 * time.Millisecond)
 		if err := next.heartbeat(s.home); err != nil {
@@ -180,9 +180,9 @@ func TestAStaticJoinThatComesLate(t *testing.T) {
 	})
 }
 
-// activate makes a node the active coordinator: of the three nodes, the one that is active is cut
-// off, and the third one has missed the news.
-func (s *groupStory) activate(node *brokersim.Node) {
+// activate makes node the active coordinator. It lets the third node miss a metadata change, so that only node can win
+// the election, and then cuts off the active one.
+func (s *groupScenario) activate(node *brokersim.Node) {
 	s.t.Helper()
 	active := s.c.Coordinator().Active()
 	var third *brokersim.Node
@@ -193,10 +193,10 @@ func (s *groupStory) activate(node *brokersim.Node) {
 	}
 	end := func(n *brokersim.Node) []brokersim.End { return []brokersim.End{brokersim.Q(n.ID())} }
 	time.Sleep(time.Second)
-	ignorant := s.c.Net().Cut(end(third), append(end(active), end(node)...))
-	s.news()
+	lagging := s.c.Net().Cut(end(third), append(end(active), end(node)...))
+	s.changeMetadata()
 	s.c.Net().Cut(end(active), append(end(third), end(node)...))
-	ignorant.Heal()
+	lagging.Heal()
 	s.c.Must(func(now brokersim.Snapshot) (bool, string) {
 		return now.Quorum.Active == node.Name(), node.Name() + " to be active"
 	})

@@ -21,8 +21,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// rot flips one bit in the middle of a broker's log of orders-0.
-func rot(t *testing.T, b *brokersim.Broker) {
+// flipLogBit flips one bit in the middle of a broker's log of orders-0.
+func flipLogBit(t *testing.T, b *brokersim.Broker) {
 	time.Sleep(15 * time.Second) // until the middle of the log is not in memory any more
 	files := machine.Of(b).Disk
 	f, err := files.Open("orders-0/00000000000000000000.log")
@@ -45,10 +45,10 @@ func rot(t *testing.T, b *brokersim.Broker) {
 	require.NoError(t, f.Sync())
 }
 
-// S20: a bit of a committed record flips on the disk of a broker that is down. The broker
-// notices when it comes back. What it has is not trusted, it takes everything from the
-// damage on from the leader, and no other replica deletes anything because of it.
-func TestS20RottenDisk(t *testing.T) {
+// A bit of a committed record flips on the disk of a broker that is down. The broker detects this at startup and is no
+// longer trusted to have all records. It fetches everything after the damage from the leader, and no other replica
+// truncates its log.
+func TestBitFlip_OnStoppedBroker(t *testing.T) {
 	for name, choose := range map[string]func(c *brokertest.C) *brokersim.Broker{
 		"of a follower":   func(c *brokertest.C) *brokersim.Broker { return c.Followers("orders", 0)[0] },
 		"of the leader":   func(c *brokertest.C) *brokersim.Broker { return c.Leader("orders", 0) },
@@ -59,26 +59,26 @@ func TestS20RottenDisk(t *testing.T) {
 				l := clustertest.StartLoad(t, c)
 				time.Sleep(300 * time.Millisecond)
 				if choose != nil {
-					rotten := choose(c)
-					require.NoError(t, rotten.Kill())
-					c.Must(brokersim.NotInISR("orders", 0, rotten.ID()))
-					rot(t, rotten)
-					require.NoError(t, rotten.Start())
+					damaged := choose(c)
+					require.NoError(t, damaged.Kill())
+					c.Must(brokersim.NotInISR("orders", 0, damaged.ID()))
+					flipLogBit(t, damaged)
+					require.NoError(t, damaged.Start())
 				} else {
 					l.Stop()
-					rotten, others := c.Leader("orders", 0), c.Followers("orders", 0)
+					damaged, others := c.Leader("orders", 0), c.Followers("orders", 0)
 					require.NoError(t, others[0].Kill())
 					c.Must(brokersim.NotInISR("orders", 0, others[0].ID()))
 					require.NoError(t, others[1].Kill())
-					c.Must(brokersim.ISR("orders", 0, rotten.ID()))
-					require.NoError(t, rotten.Kill())
+					c.Must(brokersim.ISR("orders", 0, damaged.ID()))
+					require.NoError(t, damaged.Kill())
 					c.Must(brokersim.NoLeader("orders", 0))
-					rot(t, rotten)
-					require.NoError(t, rotten.Start())
+					flipLogBit(t, damaged)
+					require.NoError(t, damaged.Start())
 					require.NoError(t, others[0].Start())
-					c.Must(brokersim.Registered(rotten.ID(), brokersim.Unfenced))
+					c.Must(brokersim.Registered(damaged.ID(), brokersim.Unfenced))
 					time.Sleep(3 * time.Second)
-					require.Equal(t, int32(-1), c.Partition("orders", 0).Leader, "rather nobody")
+					require.Equal(t, int32(-1), c.Partition("orders", 0).Leader, "no leader is better than a damaged one")
 					require.NoError(t, others[1].Start())
 					c.Must(brokersim.LedBy("orders", 0, others[1].ID()))
 				}
@@ -92,32 +92,31 @@ func TestS20RottenDisk(t *testing.T) {
 	}
 }
 
-// A bit flips on the disk of a running leader, in what the leader wrote itself. Whoever
-// reads there first is told nothing wrong: the leader stops and names the place,
-// another broker leads, and the reader continues there without a gap. When the broker
-// comes back, it does not claim to have everything, and fetches what was damaged.
-func TestRotBelowARunningLeader(t *testing.T) {
+// A bit flips on the disk of a running leader, in a batch that it wrote itself. The first consumer to read there gets no
+// corrupt data: the leader reports the position and stops, another broker leads, and the consumer continues without a
+// gap. The broker then registers as uncleanly restarted, and fetches the damaged records again.
+func TestBitFlip_OnRunningLeader(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartLoad(t, c)
 		time.Sleep(2 * time.Second)
-		rotten := c.Leader("orders", 0)
-		epoch := clustertest.BrokerState(t, c, rotten).Epoch
-		rot(t, rotten)
+		damaged := c.Leader("orders", 0)
+		epoch := clustertest.BrokerState(t, c, damaged).Epoch
+		flipLogBit(t, damaged)
 		n := int(c.Partition("orders", 0).HighWatermark)
 		read := clustertest.Consume(t, c, n)
-		clustertest.GaveUp(t, c, rotten, "orders-0/00000000000000000000.log is corrupt at byte ", "its checksum is wrong")
-		require.NoError(t, rotten.Start())
+		clustertest.GaveUp(t, c, damaged, "orders-0/00000000000000000000.log is corrupt at byte ", "its checksum is wrong")
+		require.NoError(t, damaged.Start())
 		l.EqualAgain(t)
 		require.Equal(t, l.Acked[:n], read[:n])
-		require.Equal(t, false, clustertest.Registration(t, c, rotten, epoch).Data["clean"])
+		require.Equal(t, false, clustertest.Registration(t, c, damaged, epoch).Data["clean"])
 		require.Empty(t, clustertest.UncleanElections(t, c))
 		require.Equal(t, 2, clustertest.Count(t, c, event.LogDamaged), "found by a read, and at the start")
 	}, clustertest.Orders())
 }
 
-// The damaged leader is alone in the ISR, so there is no better one. It goes on,
-// answers that the damaged record is damaged, and serves all others as they were.
-func TestRotBelowALeaderThatIsAlone(t *testing.T) {
+// The damaged leader is the only in-sync replica, so no other broker can replace it. It keeps running, returns
+// CORRUPT_MESSAGE for the damaged record, and serves all other records.
+func TestBitFlip_OnOnlyInSyncReplica(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartLoad(t, c)
 		time.Sleep(2 * time.Second)
@@ -127,13 +126,13 @@ func TestRotBelowALeaderThatIsAlone(t *testing.T) {
 			require.NoError(t, b.Kill())
 			c.Must(brokersim.NotInISR("orders", 0, b.ID()))
 		}
-		rotten := c.Leader("orders", 0)
+		damaged := c.Leader("orders", 0)
 		c.Must(func(s brokersim.Snapshot) (bool, string) {
 			p, _ := s.Partition("orders", 0)
 			return len(p.MaximalISR) == 1, "the leader to know that it is alone"
 		})
-		rot(t, rotten)
-		cl := wire.NewClient(wire.ClientConfig{Dial: func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", rotten.Addr()) }})
+		flipLogBit(t, damaged)
+		cl := wire.NewClient(wire.ClientConfig{Dial: func(ctx context.Context) (net.Conn, error) { return c.Dial(ctx, "tcp", damaged.Addr()) }})
 		defer cl.Close()
 		corrupt := 0
 		for at := range l.Acked {
@@ -152,19 +151,19 @@ func TestRotBelowALeaderThatIsAlone(t *testing.T) {
 			require.Contains(t, string(batch), l.Acked[at])
 		}
 		require.Equal(t, 1, corrupt)
-		require.True(t, rotten.Process().Up())
-		require.Equal(t, 1, clustertest.Count(t, c, event.LogDamaged), "it is told once")
+		require.True(t, damaged.Process().Up())
+		require.Equal(t, 1, clustertest.Count(t, c, event.LogDamaged), "the damage is reported once")
 
-		// The others, which lack nothing, come back. Now the leader gives up by itself.
+		// The other replicas, which have every record, come back. Now the leader stops by itself.
 		for _, b := range c.Brokers() {
-			if b != rotten {
+			if b != damaged {
 				require.NoError(t, b.Start())
 			}
 		}
-		c.Must(brokersim.NewLeader("orders", 0, rotten.ID()))
-		clustertest.GaveUp(t, c, rotten, "its checksum is wrong")
+		c.Must(brokersim.NewLeader("orders", 0, damaged.ID()))
+		clustertest.GaveUp(t, c, damaged, "its checksum is wrong")
 		require.Equal(t, l.Acked, clustertest.Consume(t, c, len(l.Acked)))
-		require.NoError(t, rotten.Start())
+		require.NoError(t, damaged.Start())
 		l.EqualAgain(t)
 		require.Empty(t, clustertest.UncleanElections(t, c))
 	}, clustertest.Orders())
