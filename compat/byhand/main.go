@@ -1,6 +1,6 @@
-// Command byhand tells the same story with each client that is installed, and prints a table of
-// what came of it: while the client writes with each of its codecs and a group of two reads, the
-// leader of a partition dies and comes back.
+// Command byhand runs the same failover scenario with each installed client, and prints a table of the results. While
+// the client writes with each of its codecs and a group of two members reads, a partition's leader is killed and
+// restarted.
 //
 //	go run ./byhand            # in the directory compat
 //	go run ./byhand kafkajs    # one client
@@ -34,14 +34,14 @@ var clients = []client{
 	{name: "kafka-python", command: []string{"python3", "kafka_python.py"}},
 	{name: "aiokafka", command: []string{"python3", "aio.py"}},
 	{name: "kafkajs", command: []string{"node", "kafkajs.js"}},
-	{name: "@platformatic/kafka", command: []string{"node", "platformatic.js"}, spare: true},
+	{name: "@platformatic/kafka", command: []string{"node", "platformatic.js"}, keepGroupCoordinator: true},
 	{name: "kafka-clients", command: []string{"./java.sh"}},
 }
 
 type client struct {
-	name    string
-	command []string
-	spare   bool // the group's broker is not killed: the client's process would end
+	name                 string
+	command              []string
+	keepGroupCoordinator bool // do not kill the group coordinator, because the client's process would exit
 }
 
 func main() {
@@ -51,7 +51,7 @@ func main() {
 		if len(os.Args) > 1 && !slices.Contains(os.Args[1:], c.name) {
 			continue
 		}
-		row, err := c.tell()
+		row, err := c.run()
 		if err != nil {
 			fmt.Fprintf(os.Stderr, "%s: %v\n", c.name, err)
 			continue
@@ -60,11 +60,11 @@ func main() {
 	}
 }
 
-// verdict is the last line of a script.
-var verdict = regexp.MustCompile(`(?m)^\S+ (.*) codecs=(\S+) acked=(\d+) read=(\d+) lost=(\d+) doubled=(\d+)\s*\z`)
+// summaryLine matches the last line that a script prints.
+var summaryLine = regexp.MustCompile(`(?m)^\S+ (.*) codecs=(\S+) acked=(\d+) read=(\d+) lost=(\d+) doubled=(\d+)\s*\z`)
 
-// tell runs a script on a cluster of its own and returns its row of the table.
-func (cl client) tell() (row string, err error) {
+// run runs the client's script against a new cluster, and returns its row of the table.
+func (cl client) run() (row string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	c, err := brokersim.New(ctx, brokersim.Ports(22100), brokersim.Topic("orders", 3, 3, "min.insync.replicas=2"))
@@ -72,10 +72,10 @@ func (cl client) tell() (row string, err error) {
 		return "", err
 	}
 	defer c.Close()
-	var said bytes.Buffer
+	var output bytes.Buffer
 	script := exec.CommandContext(ctx, cl.command[0], append(cl.command[1:], c.Addrs()[0], "orders", "billing")...)
 	_, file, _, _ := runtime.Caller(0)
-	script.Dir, script.Stdout, script.Stderr = filepath.Dir(file), &said, &said
+	script.Dir, script.Stdout, script.Stderr = filepath.Dir(file), &output, &output
 	input, err := script.StdinPipe()
 	if err != nil {
 		return "", err
@@ -88,33 +88,33 @@ func (cl client) tell() (row string, err error) {
 		ended <- script.Wait()
 		cancel() // nothing more will be written
 	}()
-	failed := failover(ctx, c, cl.spare)
+	failed := failover(ctx, c, cl.keepGroupCoordinator)
 	input.Close()
 	if err := <-ended; err != nil || failed != nil {
-		return "", fmt.Errorf("%w: %s", cmp.Or(err, failed), last(said.String()))
+		return "", fmt.Errorf("%w: %s", cmp.Or(err, failed), tail(output.String()))
 	}
-	counts := verdict.FindStringSubmatch(said.String())
+	counts := summaryLine.FindStringSubmatch(output.String())
 	if counts == nil {
-		return "", fmt.Errorf("no verdict: %s", said.String())
+		return "", fmt.Errorf("the script printed no summary line: %s", output.String())
 	}
 	return strings.Join(counts[1:], " | "), nil
 }
 
-// failover kills the leader of a partition under the client, and starts it again. It is the group's
-// broker, unless that is to be spared.
-func failover(ctx context.Context, c *brokersim.Cluster, spare bool) error {
-	if err := cmp.Or(c.Wait(ctx, brokersim.GroupStable("billing", 2)), goesOn(ctx, c)); err != nil {
+// failover kills and restarts a partition's leader while the client runs. That broker is also the group coordinator,
+// unless keepGroupCoordinator is set.
+func failover(ctx context.Context, c *brokersim.Cluster, keepGroupCoordinator bool) error {
+	if err := cmp.Or(c.Wait(ctx, brokersim.GroupStable("billing", 2)), awaitProgress(ctx, c)); err != nil {
 		return err
 	}
-	p := victim(c.Snapshot(), spare)
+	p := victim(c.Snapshot(), keepGroupCoordinator)
 	old := c.Leader("orders", p)
 	for _, step := range []func() error{
 		old.Kill,
 		func() error { return c.Wait(ctx, brokersim.NewLeader("orders", p, old.ID())) },
-		func() error { return goesOn(ctx, c) },
+		func() error { return awaitProgress(ctx, c) },
 		old.Start,
 		func() error { return c.Wait(ctx, brokersim.FullISR()) },
-		func() error { return goesOn(ctx, c) },
+		func() error { return awaitProgress(ctx, c) },
 	} {
 		if err := step(); err != nil {
 			return err
@@ -123,17 +123,17 @@ func failover(ctx context.Context, c *brokersim.Cluster, spare bool) error {
 	return nil
 }
 
-// victim returns the partition whose leader is the group's broker, or else one whose leader is not.
+// victim returns the partition that the group coordinator leads or, with keepGroupCoordinator, one that it does not.
 // Each of the three brokers leads a partition.
-func victim(s brokersim.Snapshot, spare bool) int32 {
+func victim(s brokersim.Snapshot, keepGroupCoordinator bool) int32 {
 	groups := slices.IndexFunc(s.Groups, func(g brokersim.GroupState) bool { return g.ID == "billing" })
 	return s.Partitions[slices.IndexFunc(s.Partitions, func(p brokersim.PartitionState) bool {
-		return p.Topic == "orders" && (p.Leader == s.Groups[groups].Broker) != spare
+		return p.Topic == "orders" && (p.Leader == s.Groups[groups].Broker) != keepGroupCoordinator
 	})].Partition
 }
 
-// goesOn waits until every partition has 200 more records.
-func goesOn(ctx context.Context, c *brokersim.Cluster) error {
+// awaitProgress waits until every partition has 200 more records.
+func awaitProgress(ctx context.Context, c *brokersim.Cluster) error {
 	var all []brokersim.Cond
 	for _, p := range c.Snapshot().Partitions {
 		if p.Topic == "orders" {
@@ -143,4 +143,4 @@ func goesOn(ctx context.Context, c *brokersim.Cluster) error {
 	return c.Wait(ctx, brokersim.All(all...))
 }
 
-func last(text string) string { return text[max(0, len(text)-4000):] }
+func tail(text string) string { return text[max(0, len(text)-4000):] }

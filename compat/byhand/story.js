@@ -1,5 +1,5 @@
-// What the JavaScript clients share: the records that are written until standard input ends, and
-// the account of them.
+// Shared by the JavaScript clients: generates records until standard input ends, and
+// counts those that are acknowledged and read.
 const [bootstrap, topic, group] = process.argv.slice(2)
 const acked = new Set()
 const places = new Map()
@@ -9,14 +9,14 @@ process.stdin.resume().on('end', () => { ending = true })
 const pause = ms => new Promise(resolve => setTimeout(resolve, ms))
 const missing = () => [...acked].filter(value => !places.has(value)).length
 
-// write has ten records at a time sent, for all partitions, until standard input ends.
+// write sends ten records at a time, spread over all partitions, until standard input ends.
 async function write (codec, send) {
   for (let i = 0; !ending; i += 10) {
     const values = Array.from({ length: 10 }, (_, n) => `${codec} ${i + n}` + ' pizza'.repeat(50))
     try {
       await send(values)
       values.forEach(value => acked.add(value))
-    } catch {} // what was not acknowledged is not missed
+    } catch {} // unacknowledged records do not count as lost
     await pause(5)
   }
 }
@@ -26,7 +26,7 @@ function note (partition, offset, value) {
   places.get(value).add(`${partition}@${offset}`)
 }
 
-// untilRead waits until all that was acknowledged is read, for as long as more of it is.
+// untilRead waits until all acknowledged records are read, or reading stops making progress.
 async function untilRead () {
   for (let left = missing(), since = Date.now(); left > 0 && Date.now() - since < 30_000; await pause(100)) {
     const now = missing()

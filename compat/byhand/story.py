@@ -1,5 +1,5 @@
-# What the Python clients share: the records that are written until standard input ends, and the
-# account of them.
+# Shared by the Python clients: generates records until standard input ends, and
+# counts those that are acknowledged and read.
 import sys
 import threading
 import time
@@ -39,10 +39,10 @@ def batches(codec):
         i += 10
 
 
-def until_read(story, patience=30):
-    """Waits until all that was acknowledged is read, for as long as more of it is."""
+def until_read(story, timeout=30):
+    """Waits until all acknowledged records are read, or reading stops making progress."""
     left, since = story.missing(), time.monotonic()
-    while left and time.monotonic() - since < patience:
+    while left and time.monotonic() - since < timeout:
         time.sleep(0.1)
         now = story.missing()
         if now < left:

@@ -1,13 +1,11 @@
-// Package clients puts several Go clients, franz-go among them, through the same story: a group
-// works through a topic over TCP while its members come, go and die, and while the group's broker
-// dies.
+// Package clients runs the same scenarios with several Go clients: franz-go, sarama and kafka-go.
 //
-// story_test.go is the story. Each client takes part with a function that joins a member:
-// franz_test.go, sarama_test.go, kafkago_test.go. The brokers are asked which partitions a member
-// has, so that all clients are judged in the same way. A member dies by its link: all its
-// connections end at once and it gets no others, as when its process is killed.
+// In groups_test.go, a group consumes a topic over TCP while members join, leave and crash, and while the group
+// coordinator is killed. franz_test.go, sarama_test.go and kafkago_test.go each provide a function that adds a member.
+// The test reads the assignments from the brokers, so that all clients are checked in the same way. It crashes a member
+// by killing its Link, which closes all its connections and prevents new ones.
 //
-// failover_test.go has the same clients write with every codec while a leader dies, and counts what
-// is read back. transactions_test.go has their programs for package pricing. settings_test.go has the
-// settings that the documents show, in real and in virtual time.
+// In failover_test.go, the same clients write with every codec while a leader is killed, and the test counts what is
+// read back. transactions_test.go has their programs for package pricing. settings_test.go tests the settings that
+// the documentation shows, in real and in virtual time.
 package clients

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Injected errors have the effect on franz-go that a broker's own would have.
+// franz-go handles injected errors as it would handle real ones from a broker.
 func TestInjectedErrorsReachFranz(t *testing.T) {
 	gone := []kgo.Opt{kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.ConsumeStartOffset(kgo.NewOffset().At(0))}
-	member := []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.HeartbeatInterval(beat)}
+	member := []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.HeartbeatInterval(interval)}
 	run(t, []failure{
 		{api: kmsg.Produce, err: kerr.MessageTooLarge, try: write},
 		{api: kmsg.Produce, err: kerr.NotLeaderForPartition, try: write, retried: true},
@@ -81,27 +81,29 @@ func TestInjectedErrorsReachFranz(t *testing.T) {
 	}, func(err error, want *kerr.Error) bool { return errors.Is(err, want) })
 }
 
-func franz(t *testing.T, at string, opts ...kgo.Opt) *kgo.Client {
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(at), kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(beat))...)
+func franz(t *testing.T, addr string, opts ...kgo.Opt) *kgo.Client {
+	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(addr), kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(interval))...)
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
 	return cl
 }
 
 // write produces a record.
-func write(ctx context.Context, t *testing.T, at string) error {
-	return franz(t, at).ProduceSync(ctx, kgo.StringRecord("a")).FirstErr()
+func write(ctx context.Context, t *testing.T, addr string) error {
+	return franz(t, addr).ProduceSync(ctx, kgo.StringRecord("a")).FirstErr()
 }
 
 // read returns a function that consumes a record.
 func read(opts ...kgo.Opt) func(context.Context, *testing.T, string) error {
-	return func(ctx context.Context, t *testing.T, at string) error {
-		require.NoError(t, write(ctx, t, at))
-		return franz(t, at, opts...).PollFetches(ctx).Err()
+	return func(ctx context.Context, t *testing.T, addr string) error {
+		require.NoError(t, write(ctx, t, addr))
+		return franz(t, addr, opts...).PollFetches(ctx).Err()
 	}
 }
 
-// administer returns a function that runs f.
+// administer adapts f, which needs an admin client, to failure.try.
 func administer(f func(context.Context, *kadm.Client) error) func(context.Context, *testing.T, string) error {
-	return func(ctx context.Context, t *testing.T, at string) error { return f(ctx, kadm.NewClient(franz(t, at))) }
+	return func(ctx context.Context, t *testing.T, addr string) error {
+		return f(ctx, kadm.NewClient(franz(t, addr)))
+	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Injected errors have the effect on sarama that a broker's own would have. It does not look at the
-// error of ListGroups.
+// sarama handles injected errors as it would handle real ones from a broker. ListGroups is omitted because sarama
+// ignores its error code.
 func TestInjectedErrorsReachSarama(t *testing.T) {
 	first := map[string]map[int32]int64{topic: {0: sarama.OffsetOldest}}
 	run(t, []failure{
@@ -69,16 +69,16 @@ func TestInjectedErrorsReachSarama(t *testing.T) {
 func saramaConfig() *sarama.Config {
 	cfg := sarama.NewConfig()
 	cfg.Version = sarama.V2_8_0_0
-	cfg.Metadata.Retry.Backoff, cfg.Producer.Retry.Backoff, cfg.Consumer.Retry.Backoff = beat, beat, beat
-	cfg.Consumer.Group.Rebalance.Retry.Backoff = beat
+	cfg.Metadata.Retry.Backoff, cfg.Producer.Retry.Backoff, cfg.Consumer.Retry.Backoff = interval, interval, interval
+	cfg.Consumer.Group.Rebalance.Retry.Backoff = interval
 	cfg.Consumer.Offsets.Initial, cfg.Consumer.Return.Errors = sarama.OffsetOldest, true
 	cfg.Producer.Return.Successes, cfg.Producer.Idempotent, cfg.Producer.RequiredAcks, cfg.Net.MaxOpenRequests = true, true, sarama.WaitForAll, 1
 	return cfg
 }
 
 // saramaWrite produces a record.
-func saramaWrite(_ context.Context, _ *testing.T, at string) error {
-	p, err := sarama.NewSyncProducer([]string{at}, saramaConfig())
+func saramaWrite(_ context.Context, _ *testing.T, addr string) error {
+	p, err := sarama.NewSyncProducer([]string{addr}, saramaConfig())
 	if err != nil {
 		return err
 	}
@@ -88,9 +88,9 @@ func saramaWrite(_ context.Context, _ *testing.T, at string) error {
 }
 
 // saramaRead consumes a record without a group.
-func saramaRead(ctx context.Context, t *testing.T, at string) error {
-	require.NoError(t, saramaWrite(ctx, t, at))
-	c, err := sarama.NewConsumer([]string{at}, saramaConfig())
+func saramaRead(ctx context.Context, t *testing.T, addr string) error {
+	require.NoError(t, saramaWrite(ctx, t, addr))
+	c, err := sarama.NewConsumer([]string{addr}, saramaConfig())
 	require.NoError(t, err)
 	defer c.Close()
 	p, err := c.ConsumePartition(topic, 0, sarama.OffsetOldest)
@@ -107,24 +107,24 @@ func saramaRead(ctx context.Context, t *testing.T, at string) error {
 }
 
 // saramaJoin consumes a record as the member of a group.
-func saramaJoin(ctx context.Context, t *testing.T, at string) error {
-	require.NoError(t, saramaWrite(ctx, t, at))
-	g, err := sarama.NewConsumerGroup([]string{at}, group, saramaConfig())
+func saramaJoin(ctx context.Context, t *testing.T, addr string) error {
+	require.NoError(t, saramaWrite(ctx, t, addr))
+	g, err := sarama.NewConsumerGroup([]string{addr}, group, saramaConfig())
 	require.NoError(t, err)
 	defer g.Close()
 	ctx, done := context.WithTimeout(ctx, 20*time.Second)
 	defer done()
-	err = g.Consume(ctx, []string{topic}, saramaHandler{seat{note: func(string) { done() }}})
+	err = g.Consume(ctx, []string{topic}, saramaHandler{memberConfig{onRecord: func(string) { done() }}})
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return ctx.Err()
 	}
 	return err
 }
 
-// saramaAdmin returns a function that runs f.
+// saramaAdmin adapts f, which needs an admin client, to failure.try.
 func saramaAdmin(f func(sarama.ClusterAdmin) error) func(context.Context, *testing.T, string) error {
-	return func(_ context.Context, t *testing.T, at string) error {
-		a, err := sarama.NewClusterAdmin([]string{at}, saramaConfig())
+	return func(_ context.Context, t *testing.T, addr string) error {
+		a, err := sarama.NewClusterAdmin([]string{addr}, saramaConfig())
 		require.NoError(t, err)
 		defer a.Close()
 		return f(a)

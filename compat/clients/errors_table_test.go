@@ -12,18 +12,18 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// A failure is a request that a broker answers with an injected error.
+// A failure is a test case in which a broker responds to one request with an injected error.
 type failure struct {
 	api kmsg.Key
 	err *kerr.Error
-	// try makes a new client send such a request, and returns what the program is told.
-	try func(ctx context.Context, t *testing.T, at string) error
-	// The client tries again by itself, so that the program is not told.
+	// try makes a new client send such a request, and returns the error that the application sees.
+	try func(ctx context.Context, t *testing.T, addr string) error
+	// retried is set if the client retries internally, so that the application sees no error.
 	retried bool
 }
 
-// run injects each error into a cluster of its own, and requires that is reports the error of the
-// request, or that the client has tried again.
+// run injects each error into a new cluster. It requires that the client either retries successfully or returns an
+// error that the function is recognizes as the injected one.
 func run(t *testing.T, failures []failure, is func(error, *kerr.Error) bool) {
 	for _, f := range failures {
 		t.Run(f.api.Name()+" "+f.err.Message, func(t *testing.T) {
@@ -38,7 +38,7 @@ func run(t *testing.T, failures []failure, is func(error, *kerr.Error) bool) {
 			if f.retried {
 				require.NoError(t, err)
 			} else {
-				require.True(t, is(err, f.err), "the program is told: %v", err)
+				require.True(t, is(err, f.err), "the client returned: %v", err)
 			}
 		})
 	}

@@ -22,7 +22,7 @@ var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 // The leader of a partition dies while each client writes with every codec and two members read.
 // Everything that was acknowledged is read, and only a producer that is not idempotent may have
 // written a record twice.
-func TestWhatWasAckedIsRead(t *testing.T) {
+func TestFailover_AckedRecordsAreRead(t *testing.T) {
 	for client, c := range map[string]struct {
 		open       func(t *testing.T, addrs []string, codec string) send
 		join       join
@@ -34,34 +34,34 @@ func TestWhatWasAckedIsRead(t *testing.T) {
 	} {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			h := newHouse(t, c.join)
-			h.sit("a")
-			h.sit("b")
-			h.shared("a", "b")
+			h := newFixture(t, c.join)
+			h.addMember("a")
+			h.addMember("b")
+			h.awaitShared("a", "b")
 			l := startLoad(t, h, c.open)
 
 			old := h.c.Leader(topic, 0)
-			l.goesOn()
+			l.awaitProgress()
 			require.NoError(t, old.Kill())
 			require.NoError(t, h.c.Wait(t.Context(), brokersim.NewLeader(topic, 0, old.ID())))
-			l.goesOn()
+			l.awaitProgress()
 			require.NoError(t, old.Start())
 			require.NoError(t, h.c.Wait(t.Context(), brokersim.FullISR()))
-			l.goesOn()
+			l.awaitProgress()
 			l.stop()
 
 			h.until("all is read", func() (bool, any) { unread := l.unread(); return len(unread) == 0, unread })
-			doubled := h.doubled()
-			t.Logf("acked=%v lost=0 doubled=%d", l.counts(), doubled)
+			duplicates := h.countDuplicates()
+			t.Logf("acked=%v lost=0 doubled=%d", l.counts(), duplicates)
 			if c.idempotent {
-				require.Zero(t, doubled)
+				require.Zero(t, duplicates)
 			}
 		})
 	}
 }
 
-// doubled returns how many records of the topic repeat an earlier one.
-func (h *house) doubled() (n int) {
+// countDuplicates returns how many records of the topic repeat an earlier one.
+func (h *fixture) countDuplicates() (n int) {
 	stored := int64(0)
 	for _, p := range h.c.Snapshot().Partitions {
 		if p.Topic == topic {
@@ -88,7 +88,7 @@ func (h *house) doubled() (n int) {
 
 // A load is a client that writes, with a producer for each codec, until it is stopped.
 type load struct {
-	h    *house
+	h    *fixture
 	once sync.Once
 	end  chan struct{}
 	done sync.WaitGroup
@@ -97,7 +97,7 @@ type load struct {
 	acked map[string][]string // values by codec
 }
 
-func startLoad(t *testing.T, h *house, open func(t *testing.T, addrs []string, codec string) send) *load {
+func startLoad(t *testing.T, h *fixture, open func(t *testing.T, addrs []string, codec string) send) *load {
 	l := &load{h: h, end: make(chan struct{}), acked: map[string][]string{}}
 	for _, codec := range codecs {
 		send := open(t, h.c.Addrs(), codec)
@@ -130,8 +130,8 @@ func (l *load) stop() {
 	l.done.Wait()
 }
 
-// goesOn waits until 50 more records with each codec are acknowledged.
-func (l *load) goesOn() {
+// awaitProgress waits until 50 more records with each codec are acknowledged.
+func (l *load) awaitProgress() {
 	l.h.t.Helper()
 	before := l.counts()
 	l.h.until("the load goes on", func() (bool, any) {

@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// joinFranz returns a join with franz-go.
+// joinFranz returns a function that adds a franz-go member to the group.
 func joinFranz(opts ...kgo.Opt) join {
-	return func(t *testing.T, s seat) (leave func()) {
+	return func(t *testing.T, s memberConfig) (leave func()) {
 		cl, err := kgo.NewClient(append([]kgo.Opt{
 			kgo.SeedBrokers(s.addrs...), kgo.Dialer(s.link.Dial), kgo.ClientID(s.name),
 			kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-			kgo.SessionTimeout(session), kgo.HeartbeatInterval(beat), kgo.MetadataMinAge(beat), kgo.AutoCommitMarks(),
+			kgo.SessionTimeout(session), kgo.HeartbeatInterval(interval), kgo.MetadataMinAge(interval), kgo.AutoCommitMarks(),
 		}, append(opts, instance(s)...)...)...)
 		require.NoError(t, err)
 		ctx, stop := context.WithCancel(context.Background())
@@ -23,7 +23,7 @@ func joinFranz(opts ...kgo.Opt) join {
 			defer close(done)
 			for ctx.Err() == nil {
 				cl.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
-					s.note(string(r.Value))
+					s.onRecord(string(r.Value))
 					cl.MarkCommitRecords(r)
 				})
 			}
@@ -41,7 +41,7 @@ func openFranz(t *testing.T, addrs []string, codec string) send {
 	codecs := map[string]kgo.CompressionCodec{
 		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	}
-	cl, err := kgo.NewClient(kgo.SeedBrokers(addrs...), kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(beat), kgo.AlwaysRetryEOF(),
+	cl, err := kgo.NewClient(kgo.SeedBrokers(addrs...), kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(interval), kgo.AlwaysRetryEOF(),
 		kgo.ProducerBatchCompression(codecs[codec]))
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
@@ -50,7 +50,7 @@ func openFranz(t *testing.T, addrs []string, codec string) send {
 	}
 }
 
-func instance(s seat) []kgo.Opt {
+func instance(s memberConfig) []kgo.Opt {
 	if s.instance == "" {
 		return nil
 	}

@@ -9,12 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// joinKafkaGo is a join with kafka-go's Reader.
-func joinKafkaGo(t *testing.T, s seat) (leave func()) {
+// joinKafkaGo adds a kafka-go Reader to the group.
+func joinKafkaGo(t *testing.T, s memberConfig) (leave func()) {
 	r := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: s.addrs, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset,
 		Dialer:         &kafka.Dialer{ClientID: s.name, DialFunc: s.link.Dial},
-		SessionTimeout: session, HeartbeatInterval: beat, JoinGroupBackoff: beat, ReadBackoffMin: beat, ReadBackoffMax: beat, MaxWait: beat,
+		SessionTimeout: session, HeartbeatInterval: interval, JoinGroupBackoff: interval, ReadBackoffMin: interval, ReadBackoffMax: interval, MaxWait: interval,
 	})
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -23,7 +23,7 @@ func joinKafkaGo(t *testing.T, s seat) (leave func()) {
 		for ctx.Err() == nil {
 			m, err := r.FetchMessage(ctx)
 			if err == nil {
-				s.note(string(m.Value))
+				s.onRecord(string(m.Value))
 				_ = r.CommitMessages(ctx, m) // ReadMessage would commit first, and forget the record if that fails
 			}
 		}
@@ -40,7 +40,7 @@ func joinKafkaGo(t *testing.T, s seat) (leave func()) {
 func openKafkaGo(t *testing.T, addrs []string, codec string) send {
 	w := &kafka.Writer{
 		Addr: kafka.TCP(addrs...), Topic: topic, Balancer: &kafka.Hash{}, RequiredAcks: kafka.RequireAll, MaxAttempts: 100,
-		BatchTimeout: time.Millisecond, WriteBackoffMin: beat, WriteBackoffMax: beat, Transport: &kafka.Transport{MetadataTTL: beat},
+		BatchTimeout: time.Millisecond, WriteBackoffMin: interval, WriteBackoffMax: interval, Transport: &kafka.Transport{MetadataTTL: interval},
 	}
 	if codec != "none" {
 		require.NoError(t, w.Compression.UnmarshalText([]byte(codec)))

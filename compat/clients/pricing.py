@@ -28,7 +28,7 @@ def price(orders):
 
 
 def send_offsets():
-    """Ends the process if librdkafka waits for a group's broker that is gone: see docs/clients.md."""
+    """Ends the process if librdkafka waits for a group coordinator that is gone: see docs/clients.md."""
     faulthandler.dump_traceback_later(5, exit=True)
     try:
         producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata())

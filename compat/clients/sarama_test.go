@@ -8,17 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// joinSarama returns a join with sarama, which speaks as it does to a Kafka of this version.
+// joinSarama returns a function that adds a sarama member, configured for the given Kafka version, to the group.
 func joinSarama(version sarama.KafkaVersion, strategy sarama.BalanceStrategy) join {
-	return func(t *testing.T, s seat) (leave func()) {
+	return func(t *testing.T, s memberConfig) (leave func()) {
 		cfg := sarama.NewConfig()
 		cfg.Version, cfg.ClientID = version, s.name
 		cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, saramaDialer{s.link}
-		cfg.Metadata.Retry.Backoff = beat
+		cfg.Metadata.Retry.Backoff = interval
 		cfg.Consumer.Offsets.Initial = sarama.OffsetOldest
-		cfg.Consumer.Offsets.AutoCommit.Interval = beat
-		cfg.Consumer.Group.Session.Timeout, cfg.Consumer.Group.Heartbeat.Interval = session, beat
-		cfg.Consumer.Group.Rebalance.Retry.Backoff = beat
+		cfg.Consumer.Offsets.AutoCommit.Interval = interval
+		cfg.Consumer.Group.Session.Timeout, cfg.Consumer.Group.Heartbeat.Interval = session, interval
+		cfg.Consumer.Group.Rebalance.Retry.Backoff = interval
 		cfg.Consumer.Group.Rebalance.GroupStrategies = []sarama.BalanceStrategy{strategy}
 		cfg.Consumer.Group.InstanceId = s.instance
 		g, err := sarama.NewConsumerGroup(s.addrs, group, cfg)
@@ -28,7 +28,7 @@ func joinSarama(version sarama.KafkaVersion, strategy sarama.BalanceStrategy) jo
 		go func() {
 			defer close(done)
 			for ctx.Err() == nil {
-				_ = g.Consume(ctx, []string{topic}, saramaHandler{s}) // ends with each generation; the story checks what came of it
+				_ = g.Consume(ctx, []string{topic}, saramaHandler{s}) // returns at each rebalance; the test checks the outcome
 			}
 		}()
 		return func() {
@@ -39,7 +39,7 @@ func joinSarama(version sarama.KafkaVersion, strategy sarama.BalanceStrategy) jo
 	}
 }
 
-type saramaHandler struct{ seat seat }
+type saramaHandler struct{ memberConfig memberConfig }
 
 func (saramaHandler) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (saramaHandler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
@@ -51,7 +51,7 @@ func (h saramaHandler) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.Cons
 			if !ok {
 				return nil
 			}
-			h.seat.note(string(m.Value))
+			h.memberConfig.onRecord(string(m.Value))
 			s.MarkMessage(m, "")
 		case <-s.Context().Done():
 			return nil
@@ -65,7 +65,7 @@ func openSarama(t *testing.T, addrs []string, codec string) send {
 	require.NoError(t, cfg.Producer.Compression.UnmarshalText([]byte(codec)))
 	cfg.Producer.Idempotent, cfg.Net.MaxOpenRequests = true, 1
 	cfg.Producer.RequiredAcks, cfg.Producer.Return.Successes = sarama.WaitForAll, true
-	cfg.Producer.Retry.Max, cfg.Producer.Retry.Backoff = 100, beat
+	cfg.Producer.Retry.Max, cfg.Producer.Retry.Backoff = 100, interval
 	p, err := sarama.NewSyncProducer(addrs, cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { p.Close() })

@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// The settings that docs/testing.md shows.
+// The settings that docs/clients.md shows.
 
 type saramaDialer struct{ link *brokersim.Link }
 
@@ -59,29 +59,29 @@ func kafkaGoReader(t *testing.T, link *brokersim.Link, group, topic string) *kaf
 	return r
 }
 
-// A user starts a producer, and a consumer that notes what it reads until the test ends.
-type user func(t *testing.T, link *brokersim.Link, note func(string)) send
+// A clientStarter starts a producer, and a consumer that calls onRecord for each record until the test ends.
+type clientStarter func(t *testing.T, link *brokersim.Link, onRecord func(string)) send
 
-func useSarama(t *testing.T, link *brokersim.Link, note func(string)) send {
+func useSarama(t *testing.T, link *brokersim.Link, onRecord func(string)) send {
 	p, err := sarama.NewSyncProducer(link.Addrs(), saramaSettings(link))
 	require.NoError(t, err)
 	g, err := sarama.NewConsumerGroup(link.Addrs(), group, saramaSettings(link))
 	require.NoError(t, err)
 	t.Cleanup(func() { p.Close(); g.Close() })
-	untilTheEnd(t, func() { _ = g.Consume(t.Context(), []string{topic}, saramaHandler{seat{note: note}}) })
+	loopUntilTestEnds(t, func() { _ = g.Consume(t.Context(), []string{topic}, saramaHandler{memberConfig{onRecord: onRecord}}) })
 	return func(value string) error {
 		_, _, err := p.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder(value)})
 		return err
 	}
 }
 
-// useKafkaGo reads without a group if that is "".
-func useKafkaGo(group string) user {
-	return func(t *testing.T, link *brokersim.Link, note func(string)) send {
+// useKafkaGo returns a clientStarter for kafka-go. If group is empty, the consumer reads without a group.
+func useKafkaGo(group string) clientStarter {
+	return func(t *testing.T, link *brokersim.Link, onRecord func(string)) send {
 		w, r := kafkaGoWriter(t, link, topic), kafkaGoReader(t, link, group, topic)
-		untilTheEnd(t, func() {
+		loopUntilTestEnds(t, func() {
 			if m, err := r.FetchMessage(t.Context()); err == nil {
-				note(string(m.Value))
+				onRecord(string(m.Value))
 				_ = r.CommitMessages(t.Context(), m)
 			}
 		})
@@ -89,7 +89,7 @@ func useKafkaGo(group string) user {
 	}
 }
 
-func untilTheEnd(t *testing.T, step func()) {
+func loopUntilTestEnds(t *testing.T, step func()) {
 	var loop sync.WaitGroup
 	t.Cleanup(loop.Wait)
 	loop.Go(func() {
@@ -99,8 +99,8 @@ func untilTheEnd(t *testing.T, step func()) {
 	})
 }
 
-// through returns a test in which one record is written and read before a fault, and one after it.
-func (use user) through(fault func(*brokertest.C)) func(*testing.T) {
+// testWithFault returns a test in which one record is written and read before a fault, and one after it.
+func (use clientStarter) testWithFault(fault func(*brokertest.C)) func(*testing.T) {
 	return func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic(topic, 1, 3))
 		var read sync.Map
@@ -117,22 +117,22 @@ func (use user) through(fault func(*brokertest.C)) func(*testing.T) {
 
 func killLeader(c *brokertest.C) { c.Leader(topic, 0).Kill() }
 
-func TestSettingsOutliveALeader(t *testing.T) {
-	t.Run("sarama", user(useSarama).through(killLeader))
-	t.Run("kafka-go", useKafkaGo(group).through(killLeader))
+func TestSettings_SurviveLeaderKill(t *testing.T) {
+	t.Run("sarama", clientStarter(useSarama).testWithFault(killLeader))
+	t.Run("kafka-go", useKafkaGo(group).testWithFault(killLeader))
 }
 
-// sarama cannot do this: it holds a broker's mutex while it waits for the answer. So does a member
-// of kafka-go with the connection that its commits and heartbeats share, which therefore meets no fault.
+// sarama cannot run in virtual time, because it holds a per-broker mutex while it waits for a response. A kafka-go
+// group member does the same on the connection that its commits and heartbeats share, so the group case has no fault.
 func TestKafkaGoInVirtualTime(t *testing.T) {
 	t.Run("in a group", func(t *testing.T) {
-		brokertest.Virtual(t, useKafkaGo(group).through(func(*brokertest.C) { time.Sleep(10 * time.Second) }))
+		brokertest.Virtual(t, useKafkaGo(group).testWithFault(func(*brokertest.C) { time.Sleep(10 * time.Second) }))
 	})
 	for name, fault := range map[string]func(*brokertest.C){
 		"kill":    killLeader,
 		"power":   func(c *brokertest.C) { c.Leader(topic, 0).PowerOff() },
 		"latency": func(c *brokertest.C) { c.Client("shop").Latency(20*time.Millisecond, 0) },
 	} {
-		t.Run(name, func(t *testing.T) { brokertest.Virtual(t, useKafkaGo("").through(fault)) })
+		t.Run(name, func(t *testing.T) { brokertest.Virtual(t, useKafkaGo("").testWithFault(fault)) })
 	}
 }

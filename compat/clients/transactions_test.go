@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/compat/pricing"
 )
 
-// Each order is priced once, while transactions are aborted and their brokers die.
+// Each order is priced exactly once, although transactions are aborted and brokers are killed.
 func TestExactlyOnce(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -46,13 +46,13 @@ func TestExactlyOnceWithConfluentKafka(t *testing.T) {
 func priceWithFranz(ctx context.Context, addrs []string, commit func() bool) error {
 	s, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(addrs...), kgo.TransactionalID(pricing.Name),
 		kgo.ConsumerGroup(pricing.Name), kgo.ConsumeTopics(pricing.In), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.SessionTimeout(session), kgo.HeartbeatInterval(beat), kgo.FetchMaxWait(beat),
-		kgo.MetadataMinAge(beat), kgo.RetryBackoffFn(func(int) time.Duration { return beat }), kgo.AlwaysRetryEOF())
+		kgo.SessionTimeout(session), kgo.HeartbeatInterval(interval), kgo.FetchMaxWait(interval),
+		kgo.MetadataMinAge(interval), kgo.RetryBackoffFn(func(int) time.Duration { return interval }), kgo.AlwaysRetryEOF())
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	// This ends what an earlier life has left open, whose offsets the group would wait for.
+	// Initializing the producer aborts a transaction left open by an earlier run, whose offsets would block the group.
 	if _, _, err := s.Client().ProducerID(ctx); err != nil {
 		return err
 	}
@@ -75,8 +75,8 @@ func priceWithFranz(ctx context.Context, addrs []string, commit func() bool) err
 	return ctx.Err()
 }
 
-// priceWithSarama reads its partitions without being a member. sarama never asks for stable offsets,
-// so a member that joins again can be given those from before its last commit.
+// priceWithSarama reads its partitions without joining the group. sarama never requests stable offsets (KIP-447), so
+// a member that rejoins could get the offsets from before its last commit.
 func priceWithSarama(version sarama.KafkaVersion) pricing.Program {
 	return func(ctx context.Context, addrs []string, commit func() bool) error {
 		cfg := sarama.NewConfig()
@@ -84,9 +84,9 @@ func priceWithSarama(version sarama.KafkaVersion) pricing.Program {
 		cfg.Producer.Idempotent, cfg.Net.MaxOpenRequests = true, 1
 		cfg.Producer.RequiredAcks, cfg.Producer.Return.Successes = sarama.WaitForAll, true
 		cfg.Producer.Retry.Max, cfg.Metadata.Retry.Max = 100, 100
-		cfg.Metadata.Retry.Backoff, cfg.Consumer.Retry.Backoff = beat, beat
+		cfg.Metadata.Retry.Backoff, cfg.Consumer.Retry.Backoff = interval, interval
 		cfg.Consumer.IsolationLevel = sarama.ReadCommitted
-		producer, err := sarama.NewSyncProducer(addrs, cfg) // first: it ends what an earlier life has left open
+		producer, err := sarama.NewSyncProducer(addrs, cfg) // first, to abort a transaction left open by an earlier run
 		if err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func priceWithSarama(version sarama.KafkaVersion) pricing.Program {
 	}
 }
 
-// sendWithSarama begins a transaction with the prices and the offset of orders of one partition.
+// sendWithSarama begins a transaction, and adds the prices and the consumed offset. All orders are from one partition.
 func sendWithSarama(producer sarama.SyncProducer, orders []*sarama.ConsumerMessage) error {
 	if err := producer.BeginTxn(); err != nil {
 		return err
@@ -123,7 +123,7 @@ func sendWithSarama(producer sarama.SyncProducer, orders []*sarama.ConsumerMessa
 	return producer.AddMessageToTxn(orders[len(orders)-1], pricing.Name, nil)
 }
 
-// consumeWithSarama hands out the orders from the group's offsets on, of one partition at a time.
+// consumeWithSarama reads from the group's committed offsets, and calls price with orders of one partition at a time.
 func consumeWithSarama(ctx context.Context, addrs []string, cfg *sarama.Config, price func([]*sarama.ConsumerMessage) error) error {
 	admin, err := sarama.NewClusterAdmin(addrs, cfg)
 	if err != nil {
@@ -163,7 +163,7 @@ func consumeWithSarama(ctx context.Context, addrs []string, cfg *sarama.Config, 
 			if err := price(orders); err != nil {
 				return err
 			}
-		case <-time.After(beat):
+		case <-time.After(interval):
 		}
 	}
 	return ctx.Err()

@@ -18,7 +18,7 @@ import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 /**
  * Opens logs with the code that Kafka's broker opens its own with, and prints what that finds, a line of JSON for each:
- * Open clean|unclean append|read DIRECTORY... After a clean stop Kafka believes the indexes, otherwise it makes them anew.
+ * Open clean|unclean append|read DIRECTORY... After a clean stop Kafka trusts the indexes; otherwise it rebuilds them.
  */
 public class Open {
     static final ObjectMapper json = new ObjectMapper();

@@ -13,9 +13,9 @@ import (
 	"github.com/brokersim/brokersim/scenarios/answers"
 )
 
-var rewrite = flag.Bool("rewrite", false, "record Kafka's answers anew")
+var rewrite = flag.Bool("rewrite", false, "record Kafka's responses again")
 
-// Kafka answers as scenarios/answers has recorded it. With -rewrite this records it.
+// A real Kafka's responses match those recorded in scenarios/answers. With -rewrite, the test updates the recording.
 func TestAnswersOfKafka(t *testing.T) {
 	nodes := startKafka(t, answers.Racks, append(answers.Config,
 		"group.coordinator.rebalance.protocols=classic",
@@ -38,9 +38,9 @@ func TestAnswersOfKafka(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, want, got)
 
-	refused := everyCall(t, nodes[0].addr)
+	rejected := everyCall(t, nodes[0].addr)
 	if *rewrite {
-		require.NoError(t, os.WriteFile(refusedCalls, refused, 0o644))
+		require.NoError(t, os.WriteFile(rejectedCallsFile, rejected, 0o644))
 	}
-	requireRefusedCalls(t, refused)
+	requireRejectedCalls(t, rejected)
 }

@@ -18,14 +18,14 @@ import (
 
 // A node is a process of a real Kafka, which is broker and controller.
 type node struct {
-	addr  string
-	cmd   *exec.Cmd
-	said  bytes.Buffer
-	ended chan struct{}
+	addr   string
+	cmd    *exec.Cmd
+	output bytes.Buffer
+	ended  chan struct{}
 }
 
 // startKafka starts a node in each rack, with ids from 1 and on free ports from 22000 on, and
-// returns once they accept clients. The test's end ends them.
+// returns once they accept clients. They are killed when the test ends.
 func startKafka(t *testing.T, racks []string, config ...string) (nodes []*node) {
 	t.Helper()
 	addrs := freeAddrs(t, 2*len(racks))
@@ -64,7 +64,7 @@ func startNode(t *testing.T, addr, properties string) *node {
 	require.NoError(t, err, "%s", out)
 
 	n := &node{addr: addr, cmd: exec.CommandContext(t.Context(), "java", javaArgs(t, "kafka.Kafka", file)...), ended: make(chan struct{})}
-	n.cmd.Stdout, n.cmd.Stderr = &n.said, &n.said
+	n.cmd.Stdout, n.cmd.Stderr = &n.output, &n.output
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // if the test is ended from outside
 	require.NoError(t, n.cmd.Start())
 	go func() {
@@ -85,7 +85,7 @@ func (n *node) await(t *testing.T) {
 		}
 		select {
 		case <-n.ended:
-			require.FailNow(t, "Kafka has ended", "%v: %s", n.cmd.ProcessState, n.said.String())
+			require.FailNow(t, "Kafka has ended", "%v: %s", n.cmd.ProcessState, n.output.String())
 		case <-deadline:
 			require.FailNow(t, "Kafka does not accept clients")
 		case <-time.After(50 * time.Millisecond):
@@ -93,7 +93,7 @@ func (n *node) await(t *testing.T) {
 	}
 }
 
-// stop shuts the node down in order.
+// stop shuts the node down gracefully.
 func (n *node) stop() error {
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (n *node) stop() error {
 	}
 }
 
-// freeAddrs returns addresses at which nobody listens.
+// freeAddrs returns n unused loopback addresses.
 func freeAddrs(t *testing.T, n int) (addrs []string) {
 	t.Helper()
 	for port := 22000; len(addrs) < n; port++ {

@@ -14,8 +14,7 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Kafka's code reads the same from a compacted log as ours does, and the log's indexes lead where
-// they should.
+// Kafka's code and brokersim read the same records from a compacted log, and Kafka finds its indexes valid.
 func TestDumpCompacted(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
@@ -24,8 +23,8 @@ func TestDumpCompacted(t *testing.T) {
 		brokersim.Topic("keyed", 1, 1, append(small, "cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01")...))
 	require.NoError(t, err)
 	defer c.Close()
-	acked, log := new(ledger), filepath.Join(dir, "broker-1", "keyed-0")
-	w := writer{t, c, acked.note}
+	acked, log := new(ackedRecords), filepath.Join(dir, "broker-1", "keyed-0")
+	w := writer{t, c, acked.add}
 	for round := range 3 { // a producer for each round, so that the last batch of one may lose all its records
 		w.with([]kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression(), kgo.Lz4Compression())}, func(cl *kgo.Client) {
 			for b := range 100 {
@@ -38,29 +37,29 @@ func TestDumpCompacted(t *testing.T) {
 				})
 			}
 		})
-		w.until("the cleaner was there", func() bool { return written(log) < 12_000 })
+		w.until("the log is compacted", func() bool { return written(log) < 12_000 })
 	}
 	require.NoError(t, c.Close())
 
-	out, complaints := dumpTool(t, files(t, dir, ".log"), "--deep-iteration", "--print-data-log")
-	require.Empty(t, slices.DeleteFunc(complaints, func(s string) bool { return strings.HasPrefix(s, "Non-consecutive offsets in") }), "gaps are no fault")
+	out, problems := dumpTool(t, files(t, dir, ".log"), "--deep-iteration", "--print-data-log")
+	require.Empty(t, slices.DeleteFunc(problems, func(s string) bool { return strings.HasPrefix(s, "Non-consecutive offsets in") }), "gaps are no fault")
 	require.Contains(t, out, "deleteHorizonMs: OptionalLong[")
 	for _, flag := range []string{"--verify-index-only", "--index-sanity-check"} {
-		_, complaints = dumpTool(t, files(t, dir, ".index", ".timeindex"), flag)
-		require.Empty(t, complaints)
+		_, problems = dumpTool(t, files(t, dir, ".index", ".timeindex"), flag)
+		require.Empty(t, problems)
 	}
 	last := map[string]string{}
 	for _, r := range acked.since("keyed", 0) {
 		last[string(r.Key)] = fmt.Sprint(r.Offset, string(r.Value))
 	}
 	crashed := copies(t, []string{log})
-	clean, anew := openWithKafka(t, "clean", "read", []string{log})[0], openWithKafka(t, "unclean", "read", crashed)[0]
-	for _, found := range []opened{clean, anew} {
+	clean, rebuilt := openWithKafka(t, "clean", "read", []string{log})[0], openWithKafka(t, "unclean", "read", crashed)[0]
+	for _, found := range []logContents{clean, rebuilt} {
 		// Lookups by time are not compared: Kafka looks only into the first segment with a batch
 		// that claims to be new enough, even if the cleaner has emptied that batch.
 		found.Lookups = nil
 		found.Producers = nil
-		require.Equal(t, ours(t, log, found), found)
+		require.Equal(t, openWithBrokersim(t, log, found), found)
 		require.Less(t, len(found.Records), 600)
 		kept := map[string]string{}
 		for _, r := range found.Records {

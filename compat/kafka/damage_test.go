@@ -13,8 +13,7 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// The check itself must be able to fail: whatever is damaged, the tool says so in words that are
-// recognised as a complaint.
+// This tests the check itself: for each kind of damage, DumpLogSegments prints a line that problemPattern matches.
 func TestDumpFindsDamage(t *testing.T) {
 	kafka(t)
 	whole := writeOne(t)
@@ -39,14 +38,14 @@ func TestDumpFindsDamage(t *testing.T) {
 			require.NoError(t, os.CopyFS(dir, os.DirFS(whole)))
 			found, err := filepath.Glob(filepath.Join(dir, "*"+d.suffix))
 			require.NoError(t, err)
-			_, complaints := dumpTool(t, found, d.flag)
-			require.Empty(t, complaints, "before")
+			_, problems := dumpTool(t, found, d.flag)
+			require.Empty(t, problems, "before")
 			b, err := os.ReadFile(found[0])
 			require.NoError(t, err)
 			require.NoError(t, os.WriteFile(found[0], d.damage(b), 0o644))
-			_, complaints = dumpTool(t, found, d.flag)
-			require.NotEmpty(t, complaints)
-			t.Log(complaints[0])
+			_, problems = dumpTool(t, found, d.flag)
+			require.NotEmpty(t, problems)
+			t.Log(problems[0])
 		})
 	}
 }

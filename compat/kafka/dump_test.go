@@ -12,16 +12,15 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// On every broker, a cluster that was closed leaves files that Kafka's tool does not complain
-// about, with all the records in them.
+// After a clean shutdown, DumpLogSegments finds all records, and no problem, in the files of every broker.
 func TestDumpAfterAStop(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
 	c, err := brokersim.New(t.Context(), options(dir)...)
 	require.NoError(t, err)
 	defer c.Close()
-	acked := new(ledger)
-	writer{t, c, acked.note}.everything()
+	acked := new(ackedRecords)
+	writer{t, c, acked.add}.writeAllVariants()
 	starts := map[string]int64{}
 	for _, p := range c.Snapshot().Partitions {
 		for _, r := range p.Replicas {
@@ -34,8 +33,8 @@ func TestDumpAfterAStop(t *testing.T) {
 	compare(t, dir, acked, starts)
 }
 
-// So does a cluster whose process was killed while it wrote, and the next one, which recovers
-// what the first has left.
+// DumpLogSegments finds all acknowledged records, and no problem, after the cluster's process was killed during
+// writes, and again after a new cluster has recovered the files.
 func TestDumpAfterAKill(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
@@ -53,7 +52,7 @@ func TestDumpAfterAKill(t *testing.T) {
 // compare runs Kafka's tool over all files. In the log of each broker, it looks for every record
 // that was acknowledged, from the log start on. starts is nil if the log starts are not known;
 // records that retention has removed are then missing at the front.
-func compare(t *testing.T, dir string, acked *ledger, starts map[string]int64) {
+func compare(t *testing.T, dir string, acked *ackedRecords, starts map[string]int64) {
 	t.Helper()
 	logs, err := filepath.Glob(filepath.Join(dir, "broker-*", "*-0"))
 	require.NoError(t, err)
@@ -68,8 +67,8 @@ func compare(t *testing.T, dir string, acked *ledger, starts map[string]int64) {
 		if !ok && len(found) > 0 {
 			start = found[0].offset
 		}
-		// Files may reach below the log start, until retention comes round.
-		found = slices.DeleteFunc(found, func(r printed) bool { return r.offset < start })
+		// Files may still hold records below the log start offset, until retention deletes them.
+		found = slices.DeleteFunc(found, func(r dumpedRecord) bool { return r.offset < start })
 		require.True(t, start == 0 || topic == "short", "%s begins at %d", name, start)
 		want := acked.since(topic, start)
 		if topic != "empty" {
@@ -80,14 +79,13 @@ func compare(t *testing.T, dir string, acked *ledger, starts map[string]int64) {
 		}
 		for i, r := range want { // offsets are dense
 			require.Less(t, i, len(found), name)
-			require.Equal(t, shown(r, found[i]), found[i], name)
+			require.Equal(t, expectedDump(r, found[i]), found[i], name)
 		}
 	}
 }
 
-// dumpAll lets the tool go over every file in every way that it knows, and returns the records by
-// log.
-func dumpAll(t *testing.T, dir string) map[string][]printed {
+// dumpAll runs DumpLogSegments on every file with all applicable checks, and returns the records by log directory.
+func dumpAll(t *testing.T, dir string) map[string][]dumpedRecord {
 	t.Helper()
 	segments, indexes := files(t, dir, ".log"), files(t, dir, ".index", ".timeindex")
 	require.Greater(t, len(segments), 100)
@@ -96,18 +94,18 @@ func dumpAll(t *testing.T, dir string) map[string][]printed {
 			require.Subset(t, indexes, []string{base + ".index", base + ".timeindex"})
 		}
 	}
-	out, complaints := dumpTool(t, segments, "--deep-iteration", "--print-data-log")
-	require.Empty(t, complaints)
+	out, problems := dumpTool(t, segments, "--deep-iteration", "--print-data-log")
+	require.Empty(t, problems)
 	for _, flag := range []string{"--verify-index-only", "--index-sanity-check"} {
-		out, complaints := dumpTool(t, indexes, flag)
-		require.Empty(t, complaints, flag)
+		out, problems := dumpTool(t, indexes, flag)
+		require.Empty(t, problems, flag)
 		require.Equal(t, len(indexes), strings.Count(out, "Dumping "))
 	}
 	if snapshots := files(t, dir, ".snapshot", ".txnindex"); len(snapshots) > 0 {
-		_, complaints := dumpTool(t, snapshots)
-		require.Empty(t, complaints)
+		_, problems := dumpTool(t, snapshots)
+		require.Empty(t, problems)
 	}
-	logs, shown := map[string][]printed{}, recordsIn(t, out)
+	logs, shown := map[string][]dumpedRecord{}, recordsIn(t, out)
 	require.Len(t, shown, len(segments))
 	for _, name := range segments { // sorted, so in the order of offsets
 		logs[filepath.Dir(name)] = append(logs[filepath.Dir(name)], shown[name]...)

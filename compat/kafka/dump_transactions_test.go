@@ -14,11 +14,11 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Kafka's tool reads what transactions leave on every broker, under each transaction.version: markers,
-// the index of aborted ones, an open one in the snapshot, and the steps in __transaction_state.
+// DumpLogSegments reads the transaction data of every broker, under each transaction.version: markers, the index of
+// aborted transactions, an open transaction in the producer snapshot, and the records of __transaction_state.
 func TestDumpTransactions(t *testing.T) {
 	kafka(t)
-	for level, bump := range []int{0, 0, 1} { // of the epoch, with each transaction
+	for level, bump := range []int{0, 0, 1} { // bump is how much each transaction raises the producer epoch
 		t.Run(fmt.Sprint("TV", level), func(t *testing.T) {
 			dir := t.TempDir()
 			a, b := interleave(t, dir, level)
@@ -27,8 +27,8 @@ func TestDumpTransactions(t *testing.T) {
 				names, err := filepath.Glob(filepath.Join(dir, "broker-*", pattern))
 				require.NoError(t, err)
 				require.NotEmpty(t, names, pattern)
-				out, complaints := dumpTool(t, names, flags...)
-				require.Empty(t, complaints)
+				out, problems := dumpTool(t, names, flags...)
+				require.Empty(t, problems)
 				return out
 			}
 

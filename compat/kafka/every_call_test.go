@@ -10,16 +10,16 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// refusedCalls holds what EveryCall.java prints with a real Kafka. TestAnswersOfKafka records it.
-const refusedCalls = "testdata/refused_calls.txt"
+// rejectedCallsFile holds what EveryCall.java prints with a real Kafka. TestAnswersOfKafka records it.
+const rejectedCallsFile = "testdata/refused_calls.txt"
 
-// Each method of Java's Admin succeeds where it does with Kafka, and else throws what it throws there.
+// Each method of Java's Admin has the same outcome as with Kafka: it succeeds, or throws the same exception.
 func TestEveryCallOfAdmin(t *testing.T) {
 	kafka(t)
 	c, err := brokersim.New(t.Context())
 	require.NoError(t, err)
 	defer c.Close()
-	requireRefusedCalls(t, everyCall(t, c.Addrs()[0]))
+	requireRejectedCalls(t, everyCall(t, c.Addrs()[0]))
 }
 
 func everyCall(t *testing.T, addr string) []byte {
@@ -32,9 +32,9 @@ func everyCall(t *testing.T, addr string) []byte {
 	return out
 }
 
-func requireRefusedCalls(t *testing.T, got []byte) {
+func requireRejectedCalls(t *testing.T, got []byte) {
 	t.Helper()
-	want, err := os.ReadFile(refusedCalls)
+	want, err := os.ReadFile(rejectedCallsFile)
 	require.NoError(t, err)
 	require.Equal(t, string(want), string(got))
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Kafka's tool reads what groups have committed, on every broker: everything that may be in a
-// commit, what was deleted, and what a new leader writes.
+// DumpLogSegments decodes __consumer_offsets on every broker: commits with all their fields, tombstones, and the
+// record that a new leader writes.
 func TestDumpCommittedOffsets(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
@@ -65,13 +65,13 @@ func TestDumpCommittedOffsets(t *testing.T) {
 		logs, err := filepath.Glob(filepath.Join(broker, "__consumer_offsets-*", "*.log"))
 		require.NoError(t, err)
 		require.Len(t, logs, 3)
-		out, complaints := dumpTool(t, logs, "--offsets-decoder")
-		require.Empty(t, complaints)
-		require.Equal(t, shownCommits(want), decodedCommits(t, recordsIn(t, out)), broker)
+		out, problems := dumpTool(t, logs, "--offsets-decoder")
+		require.Empty(t, problems)
+		require.Equal(t, expectedCommits(want), decodedCommits(t, recordsIn(t, out)), broker)
 		indexes, err := filepath.Glob(filepath.Join(broker, "__consumer_offsets-*", "*index"))
 		require.NoError(t, err)
-		_, complaints = dumpTool(t, indexes, "--index-sanity-check")
-		require.Empty(t, complaints)
+		_, problems = dumpTool(t, indexes, "--index-sanity-check")
+		require.Empty(t, problems)
 	}
 }
 
@@ -90,8 +90,7 @@ func (g committer) commit(group, topic string, partition int32, at int64, note s
 	require.NoError(g.t, rs.Error())
 }
 
-// expiring commits an offset as old clients did, which said how long to keep it. Such a commit
-// has another format.
+// expiring commits an offset with a retention time, as old clients did. Such a commit is stored in another format.
 func (g committer) expiring(group, topic string, partition int32) {
 	g.t.Helper()
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
@@ -107,8 +106,8 @@ func (g committer) expiring(group, topic string, partition int32) {
 	require.Zero(g.t, resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// shownCommits returns what the tool should show of the groups' commits.
-func shownCommits(all map[string]kadm.OffsetResponses) map[string]string {
+// expectedCommits returns the groups' commits as DumpLogSegments should show them.
+func expectedCommits(all map[string]kadm.OffsetResponses) map[string]string {
 	shown := map[string]string{}
 	for group, rs := range all {
 		rs.Each(func(o kadm.OffsetResponse) {
@@ -118,9 +117,8 @@ func shownCommits(all map[string]kadm.OffsetResponses) map[string]string {
 	return shown
 }
 
-// decodedCommits returns what is left of the commits that the tool has decoded, by group and
-// partition.
-func decodedCommits(t *testing.T, files map[string][]printed) map[string]string {
+// decodedCommits replays the dumped commits and tombstones, and returns the remaining commits by group and partition.
+func decodedCommits(t *testing.T, files map[string][]dumpedRecord) map[string]string {
 	t.Helper()
 	kept, deleted := map[string]string{}, 0
 	for _, records := range files {

@@ -22,8 +22,8 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// opened is what Kafka's code, or ours, finds in a log.
-type opened struct {
+// logContents is what Kafka's code or brokersim's finds in a log.
+type logContents struct {
 	Dir        string
 	Start, End int64
 	Epochs     []partition.EpochStart
@@ -48,16 +48,16 @@ type openedRecord struct {
 	Key, Value        *string
 }
 
-// Kafka's own code opens the logs of a cluster that was closed, trusts their indexes, and finds
-// the same records, epochs and times in them as we do. It finds the same, and the producers,
-// after it has rebuilt the indexes. We can read what it then appends to the logs.
+// Kafka's log code opens the logs of a closed cluster, trusts their indexes, and finds the same records, epochs and
+// timestamps as brokersim. After rebuilding the indexes, it finds the same again, plus the producer state. brokersim
+// can read the records that Kafka then appends.
 func TestDumpKafkaOpensOurLogs(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
 	c, err := brokersim.New(t.Context(), options(dir)...)
 	require.NoError(t, err)
 	defer c.Close()
-	writer{t, c, new(ledger).note}.everything()
+	writer{t, c, new(ackedRecords).add}.writeAllVariants()
 	require.NoError(t, c.Close())
 	logs, err := filepath.Glob(filepath.Join(dir, "broker-1", "*-0"))
 	require.NoError(t, err)
@@ -69,19 +69,19 @@ func TestDumpKafkaOpensOurLogs(t *testing.T) {
 	}
 
 	clean := openWithKafka(t, "clean", "read", logs)
-	anew := openWithKafka(t, "unclean", "append", crashed)
+	rebuilt := openWithKafka(t, "unclean", "append", crashed)
 	for i := range logs {
-		producersGoOn(t, logs[i], anew[i])
-		if !snapshots[logs[i]] { // without one, a clean start knows no producers
-			clean[i].Producers = anew[i].Producers
+		requireProducersContinue(t, logs[i], rebuilt[i])
+		if !snapshots[logs[i]] { // without a producer snapshot, Kafka loads no producers after a clean shutdown
+			clean[i].Producers = rebuilt[i].Producers
 		}
-		anew[i].Dir = clean[i].Dir
-		require.Equal(t, ours(t, logs[i], clean[i]), clean[i], logs[i])
-		require.Equal(t, clean[i], anew[i], "with indexes that Kafka has made anew")
+		rebuilt[i].Dir = clean[i].Dir
+		require.Equal(t, openWithBrokersim(t, logs[i], clean[i]), clean[i], logs[i])
+		require.Equal(t, clean[i], rebuilt[i], "with indexes that Kafka has made anew")
 	}
 	for i, found := range openWithKafka(t, "clean", "read", crashed) {
 		require.Len(t, found.Records, len(clean[i].Records)+80)
-		require.Equal(t, ours(t, crashed[i], found), found, "with what Kafka has appended")
+		require.Equal(t, openWithBrokersim(t, crashed[i], found), found, "with what Kafka has appended")
 	}
 }
 
@@ -97,14 +97,14 @@ func copies(t *testing.T, logs []string) (dirs []string) {
 	return dirs
 }
 
-func openWithKafka(t *testing.T, stopped, then string, logs []string) (all []opened) {
+func openWithKafka(t *testing.T, stopped, then string, logs []string) (all []logContents) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "java", append(javaArgs(t, "Open.java", stopped, then), logs...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	require.NoError(t, err)
 	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
-		var o opened
+		var o logContents
 		require.NoError(t, d.Decode(&o))
 		all = append(all, o)
 	}
@@ -112,13 +112,13 @@ func openWithKafka(t *testing.T, stopped, then string, logs []string) (all []ope
 	return all
 }
 
-// ours returns what we find in a copy of a log, with the same lookups by time.
-func ours(t *testing.T, log string, asked opened) opened {
+// openWithBrokersim returns what brokersim finds in a copy of the log. It repeats the timestamp lookups of asked.
+func openWithBrokersim(t *testing.T, log string, asked logContents) logContents {
 	t.Helper()
 	l := openCopy(t, log)
 	defer l.Close()
 	require.NoError(t, l.SetLogStart(asked.Start))
-	o := opened{Dir: asked.Dir, Start: l.LogStartOffset(), End: l.LogEndOffset(), Epochs: l.Epochs(), Records: []openedRecord{}, Producers: asked.Producers}
+	o := logContents{Dir: asked.Dir, Start: l.LogStartOffset(), End: l.LogEndOffset(), Epochs: l.Epochs(), Records: []openedRecord{}, Producers: asked.Producers}
 	if o.Epochs == nil {
 		o.Epochs = []partition.EpochStart{}
 	}
@@ -140,8 +140,8 @@ func ours(t *testing.T, log string, asked opened) opened {
 	return o
 }
 
-// producersGoOn checks that a producer may go on where Kafka's code expects it.
-func producersGoOn(t *testing.T, log string, found opened) {
+// requireProducersContinue checks that brokersim expects the same next sequence number from each producer as Kafka.
+func requireProducersContinue(t *testing.T, log string, found logContents) {
 	t.Helper()
 	l := openCopy(t, log)
 	defer l.Close()

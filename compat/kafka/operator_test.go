@@ -21,7 +21,7 @@ import (
 type operator struct {
 	terminal
 	c    *brokertest.C
-	down bool // broker 4 is
+	down bool // whether broker 4 is stopped
 }
 
 // Kafka's tools administer a cluster, also while one of its brokers is down.
@@ -51,11 +51,11 @@ func newOperator(t *testing.T, sh shell, down bool) operator {
 
 func (o operator) topics() {
 	o.run("kafka-topics @ --alter --topic orders --partitions 3", "^$")
-	o.watch("kafka-topics @ --describe --topic orders", "PartitionCount: 3 .* Partition: 0 Leader: 1 Replicas: 1,2,4 Isr: "+o.either("1,2,4", "1,2")+" Elr:")
+	o.poll("kafka-topics @ --describe --topic orders", "PartitionCount: 3 .* Partition: 0 Leader: 1 Replicas: 1,2,4 Isr: "+o.either("1,2,4", "1,2")+" Elr:")
 	o.run("kafka-topics @ --describe --under-replicated-partitions", o.either("^$", "orders Partition: 0"))
 	o.fails("kafka-topics @ --alter --topic orders --partitions 2", "Error while executing topic command .*3")
 	o.run("kafka-topics @ --delete --topic orders", "^$")
-	o.watch("kafka-topics @ --list", "^$")
+	o.poll("kafka-topics @ --list", "^$")
 }
 
 func (o operator) configs() {
@@ -78,9 +78,9 @@ func (o operator) quotas() {
 func (o operator) setAndDelete(entity, name, value string) {
 	tool := "kafka-configs @ " + entity
 	o.run(tool+" --alter --add-config "+name+"="+value, "Completed updating")
-	o.watch(tool+" --describe", name+"="+value)
+	o.poll(tool+" --describe", name+"="+value)
 	o.run(tool+" --alter --delete-config "+name, "Completed updating")
-	o.watch(tool+" --describe", "^[^=]*$")
+	o.poll(tool+" --describe", "^[^=]*$")
 }
 
 func (o operator) reassign() {
@@ -90,30 +90,30 @@ func (o operator) reassign() {
 	tool := "kafka-reassign-partitions @ --reassignment-json-file " + o.file(plan)
 	o.run(tool+" --execute", "Successfully started")
 	o.c.Must(brokersim.ISR("orders", 0, 1, 2, 3))
-	o.watch(tool+" --verify", "orders-0 is completed")
+	o.poll(tool+" --verify", "orders-0 is completed")
 }
 
-// throttle keeps off broker 4: the tool sets a rate on each broker of a move, and waits for a dead one.
+// throttle avoids broker 4, because the tool sets a rate on each broker of a reassignment and waits for a dead one.
 func (o operator) throttle() {
 	o.run(o.plan("1,2")+" --execute", "Successfully started")
-	o.watch(o.plan("1,2")+" --verify", "orders-0 is completed")
+	o.poll(o.plan("1,2")+" --verify", "orders-0 is completed")
 	for range 8 {
 		o.write(strings.Repeat("x", 600_000))
 	}
 	tool := o.plan("3,2")
 	o.run(tool+" --execute --throttle 1", "throttle limit was set to 1 B/s")
 	o.run("kafka-reassign-partitions @ --list", "orders-0: replicas: 3,2,1. adding: 3. removing: 1.")
-	o.watch("kafka-topics @ --describe --topic orders", "Adding Replicas: 3 Removing Replicas: 1")
+	o.poll("kafka-topics @ --describe --topic orders", "Adding Replicas: 3 Removing Replicas: 1")
 	o.run(tool+" --verify", "orders-0 is still in progress")
 	o.run(tool+" --cancel", "Successfully cancelled")
-	o.watch("kafka-topics @ --describe --topic orders", "Replicas: 1,2 Isr")
+	o.poll("kafka-topics @ --describe --topic orders", "Replicas: 1,2 Isr")
 
 	o.run(tool+" --execute --throttle 1", "Successfully started")
 	o.run(tool+" --execute --additional --throttle 100000000", "throttle limit was set to 100000000 B/s")
 	o.c.Must(brokersim.ISR("orders", 0, 2, 3))
-	o.watch(tool+" --verify", "orders-0 is completed.*Clearing topic-level throttles")
-	o.watch("kafka-configs @ --describe --topic orders", "^[^=]*$")
-	o.watch("kafka-configs @ --describe --broker 3", "^[^=]*$")
+	o.poll(tool+" --verify", "orders-0 is completed.*Clearing topic-level throttles")
+	o.poll("kafka-configs @ --describe --topic orders", "^[^=]*$")
+	o.poll("kafka-configs @ --describe --broker 3", "^[^=]*$")
 }
 
 func (o operator) logDirs() {
@@ -128,13 +128,13 @@ func (o operator) quorum() {
 
 func (o operator) unregister() {
 	const list = "kafka-cluster list-endpoints @ --include-fenced-brokers"
-	o.watch(list, o.either(" d unfenced", " d fenced"))
+	o.poll(list, o.either(" d unfenced", " d fenced"))
 	o.fails("kafka-cluster unregister @ --id 7", "BrokerIdNotRegistered|not registered")
 	if !o.down {
 		o.stopBroker()
 	}
 	o.run("kafka-cluster unregister @ --id 4", "Broker 4 is no longer registered")
-	o.watch(list, `TYPE( \d \S+ \d+ [abc] unfenced broker){3}$`)
+	o.poll(list, `TYPE( \d \S+ \d+ [abc] unfenced broker){3}$`)
 }
 
 func (o operator) offsets() {
@@ -152,7 +152,7 @@ func (o operator) election() {
 	o.c.Must(brokersim.LedBy("orders", 0, 2))
 }
 
-// rack reads in the racks of both followers. A fault on broker 2 then shows who reads from there.
+// rack consumes from the racks of both followers. An error injected on broker 2 then shows which consumer uses it.
 func (o operator) rack() {
 	const read = "kafka-console-consumer @ --topic orders --partition 0 --offset earliest --max-messages 3 --timeout-ms 20000 " +
 		"--consumer-property enable.auto.commit=false --consumer-property client.rack="
@@ -171,7 +171,7 @@ func (o operator) groups() {
 	o.run(tool+"--group billing --delete", "was successful")
 }
 
-// either chooses by whether broker 4 is up.
+// either returns up if broker 4 is running, and otherwise down.
 func (o operator) either(up, down string) string {
 	if o.down {
 		return down

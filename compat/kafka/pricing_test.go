@@ -9,8 +9,8 @@ import (
 	"github.com/brokersim/brokersim/compat/pricing"
 )
 
-// Java's producer and Kafka Streams price each order once, while transactions are aborted and their
-// brokers die.
+// Java's producer and Kafka Streams price each order exactly once, although transactions are aborted and brokers are
+// killed.
 func TestExactlyOnce(t *testing.T) {
 	run := func(name string, level int, args ...string) {
 		t.Run(name, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// classes are what Kafka's scripts run.
+// classes maps each of Kafka's scripts to its main class.
 var classes = map[string]string{
 	"kafka-cluster":             "org.apache.kafka.tools.ClusterTool",
 	"kafka-configs":             "kafka.admin.ConfigCommand",
@@ -53,8 +53,8 @@ type terminal struct {
 	addrs []string
 }
 
-// try runs a command line, in which @ stands for the cluster's addresses. In what the tool has
-// printed, all white space is made a blank.
+// try runs a command line, in which @ stands for --bootstrap-server and the cluster's addresses. It returns the output,
+// with each run of white space replaced by one space.
 func (t terminal) try(line string) (printed string, ok bool) {
 	t.Helper()
 	script, args, _ := strings.Cut(line, " ")
@@ -84,9 +84,9 @@ func (t terminal) fails(line, want string) {
 	require.Regexp(t, want, printed, line)
 }
 
-// watch repeats a command, which must succeed each time, until it prints a match of want. The
-// broker that a tool asks may not have heard of the last change yet.
-func (t terminal) watch(line, want string) {
+// poll repeats a command, which must succeed each time, until its output matches want. The broker that the tool
+// contacts may not have the latest metadata yet.
+func (t terminal) poll(line, want string) {
 	t.Helper()
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
 		if regexp.MustCompile(want).MatchString(t.run(line, "")) {

@@ -39,41 +39,40 @@ func javaArgs(t *testing.T, program string, args ...string) []string {
 }
 
 // dumpTool runs DumpLogSegments on files. Its output includes its standard error.
-func dumpTool(t *testing.T, files []string, flags ...string) (out string, complaints []string) {
+func dumpTool(t *testing.T, files []string, flags ...string) (out string, problems []string) {
 	t.Helper()
 	args := javaArgs(t, "kafka.tools.DumpLogSegments", flags...)
 	cmd := exec.CommandContext(t.Context(), "java", append(args, "--files", strings.Join(files, ","))...)
 	var both bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &both, &both
 	err := cmd.Run()
-	complaints = complaintsIn(both.String())
-	if err != nil && len(complaints) == 0 {
-		complaints = []string{err.Error() + ": " + both.String()}
+	problems = problemsIn(both.String())
+	if err != nil && len(problems) == 0 {
+		problems = []string{err.Error() + ": " + both.String()}
 	}
-	return both.String(), complaints
+	return both.String(), problems
 }
 
-// complaint matches what the tool, or the code of Kafka's that it calls, says of files that are
-// not as they should be.
-var complaint = regexp.MustCompile(`(?i)exception|mismatch|out of order|not found|non-consecutive|invalid|isvalid: false|corrupt|error|could not|ignoring unknown`)
+// problemPattern matches the messages that DumpLogSegments prints about damaged files.
+var problemPattern = regexp.MustCompile(`(?i)exception|mismatch|out of order|not found|non-consecutive|invalid|isvalid: false|corrupt|error|could not|ignoring unknown`)
 
-// fine matches what looks like a complaint and is none.
-var fine = regexp.MustCompile(`isvalid: true|passed sanity check`)
+// harmlessPattern matches success messages, which are removed from a line before problemPattern is applied.
+var harmlessPattern = regexp.MustCompile(`isvalid: true|passed sanity check`)
 
-func complaintsIn(out string) (found []string) {
+func problemsIn(out string) (found []string) {
 	for line := range strings.Lines(out) {
 		if strings.HasPrefix(line, "| offset:") || strings.HasPrefix(line, "Dumping ") {
 			continue // a record may contain anything, and so may the name of a directory
 		}
-		if complaint.MatchString(fine.ReplaceAllString(line, "")) {
+		if problemPattern.MatchString(harmlessPattern.ReplaceAllString(line, "")) {
 			found = append(found, strings.TrimSpace(line))
 		}
 	}
 	return found
 }
 
-// A printed record is what the tool prints of one.
-type printed struct {
+// A dumpedRecord is one record as DumpLogSegments prints it.
+type dumpedRecord struct {
 	offset         int64
 	timestamp      int64
 	key, value     string
@@ -84,9 +83,9 @@ type printed struct {
 var recordLine = regexp.MustCompile(`^\| offset: (\d+) (?:CreateTime|LogAppendTime): (-?\d+) keySize: (-?\d+) valueSize: (-?\d+)(?: sequence: -?\d+)? headerKeys: \[(.*?)\](.*)$`)
 
 // recordsIn returns the records that a dump shows, by file.
-func recordsIn(t *testing.T, out string) map[string][]printed {
+func recordsIn(t *testing.T, out string) map[string][]dumpedRecord {
 	t.Helper()
-	files, file := map[string][]printed{}, ""
+	files, file := map[string][]dumpedRecord{}, ""
 	for line := range strings.Lines(out) {
 		line = strings.TrimSuffix(line, "\n")
 		if name, ok := strings.CutPrefix(line, "Dumping "); ok {
@@ -101,7 +100,7 @@ func recordsIn(t *testing.T, out string) map[string][]printed {
 		offset, err1 := strconv.ParseInt(m[1], 10, 64)
 		timestamp, err2 := strconv.ParseInt(m[2], 10, 64)
 		require.NoError(t, errors.Join(err1, err2))
-		r := printed{offset: offset, timestamp: timestamp, headers: m[5], hasKey: m[3] != "-1", hasVal: m[4] != "-1"}
+		r := dumpedRecord{offset: offset, timestamp: timestamp, headers: m[5], hasKey: m[3] != "-1", hasVal: m[4] != "-1"}
 		rest := m[6]
 		if r.hasVal {
 			before, value, ok := strings.Cut(rest, " payload: ")

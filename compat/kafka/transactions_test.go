@@ -17,7 +17,7 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// kafka-transactions tells a transaction that hangs from one that is only slow, and ends it.
+// kafka-transactions distinguishes a hanging transaction from a slow one, and aborts it.
 func TestKafkaTransactionsEndsAHangingOne(t *testing.T) {
 	kafka(t)
 	c, err := brokersim.New(t.Context(), brokersim.Topic("orders", 1, 3),
@@ -27,7 +27,7 @@ func TestKafkaTransactionsEndsAHangingOne(t *testing.T) {
 	tool := func(args string) string { return adminTool(t, c, "TransactionsCommand", args) }
 	const orders = " --topic orders --partition 0"
 
-	hanging := hang(t, c, "careless")
+	hanging := writeHangingTransaction(t, c, "careless")
 	cl, slow := transactional(t, c, "slow")
 	require.NoError(t, cl.BeginTransaction())
 	require.NoError(t, cl.ProduceSync(t.Context(), &kgo.Record{Value: []byte("slow"), Timestamp: time.Now().Add(-time.Hour)}).FirstErr())
@@ -52,7 +52,7 @@ func TestKafkaTransactionsEndsAHangingOne(t *testing.T) {
 	require.Equal(t, "slow", string(fetches.Records()[0].Value))
 }
 
-// kafka-features shows transaction.version, and takes it down and up.
+// kafka-features describes, downgrades and upgrades transaction.version.
 func TestKafkaFeatures(t *testing.T) {
 	kafka(t)
 	c, err := brokersim.New(t.Context(), brokersim.Brokers(1))
@@ -66,8 +66,9 @@ func TestKafkaFeatures(t *testing.T) {
 	require.Regexp(t, level+"2", tool("describe"))
 }
 
-// hang writes an old transactional batch to orders-0 as in TV1, but without adding the partition.
-func hang(t *testing.T, c *brokersim.Cluster, id string) (producer int64) {
+// writeHangingTransaction writes a transactional batch with an old timestamp to orders-0 as in TV1, but without
+// sending AddPartitionsToTxn.
+func writeHangingTransaction(t *testing.T, c *brokersim.Cluster, id string) (producer int64) {
 	tv1 := kversion.Stable()
 	tv1.SetMaxKeyVersion(kmsg.Produce.Int16(), 11)
 	cl, producer := transactional(t, c, id, kgo.MaxVersions(tv1))

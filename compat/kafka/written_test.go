@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// small makes many segments, each with an index of some entries.
+// small holds topic configs that produce many segments, each with several index entries.
 var small = []string{"segment.bytes=3000", "index.interval.bytes=300"}
 
 // options returns the options of the cluster.
@@ -36,8 +36,8 @@ type writer struct {
 	acked func(r *kgo.Record)
 }
 
-// everything writes whatever makes a difference to the files.
-func (w writer) everything() {
+// writeAllVariants writes every kind of data that affects the files: codecs, record shapes, epochs and retention.
+func (w writer) writeAllVariants() {
 	for i, codec := range []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
 		w.with([]kgo.Opt{kgo.ProducerBatchCompression(codec), kgo.DisableIdempotentWrite()}, func(cl *kgo.Client) {
 			for b := range 10 {

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// order writes the orders and returns what is to become of them.
-func (s *story) order() (priced []string) {
+// writeOrders writes the orders, and returns the values that the program should produce from them.
+func (s *scenario) writeOrders() (priced []string) {
 	var records []*kgo.Record
 	for i := range int32(orders) {
 		order := fmt.Sprint("order ", i)
@@ -21,8 +21,8 @@ func (s *story) order() (priced []string) {
 	return priced
 }
 
-// position returns how many orders the group has committed, and 0 while its broker cannot say.
-func (s *story) position(ctx context.Context) (sum int64) {
+// position returns how many orders the group has committed, or 0 if the offsets cannot be fetched.
+func (s *scenario) position(ctx context.Context) (sum int64) {
 	offsets, err := s.adm.FetchOffsets(ctx, Name)
 	if err != nil {
 		return 0
@@ -31,15 +31,15 @@ func (s *story) position(ctx context.Context) (sum int64) {
 	return sum
 }
 
-// read returns the values of Out. It reads up to a record without a value that it puts at the end of
-// each partition, which a transaction that is left open would hold back.
-func (s *story) read(isolation kgo.IsolationLevel) (values []string) {
+// read returns the values in Out. It appends a record without a value to each partition and reads up to it, so a
+// read_committed read times out if a transaction was left open.
+func (s *scenario) read(isolation kgo.IsolationLevel) (values []string) {
 	var ends []*kgo.Record
 	for p := range int32(Partitions) {
 		ends = append(ends, &kgo.Record{Topic: Out, Partition: p})
 	}
 	s.write(ends)
-	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.t.Context(), timeout)
 	defer cancel()
 	consumer := s.client(kgo.ConsumeTopics(Out), kgo.FetchIsolationLevel(isolation))
 	for left := Partitions; left > 0; {
@@ -56,11 +56,11 @@ func (s *story) read(isolation kgo.IsolationLevel) (values []string) {
 	return values
 }
 
-func (s *story) write(records []*kgo.Record) {
+func (s *scenario) write(records []*kgo.Record) {
 	require.NoError(s.t, s.client(kgo.RecordPartitioner(kgo.ManualPartitioner())).ProduceSync(s.t.Context(), records...).FirstErr())
 }
 
-func (s *story) client(opts ...kgo.Opt) *kgo.Client {
+func (s *scenario) client(opts ...kgo.Opt) *kgo.Client {
 	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.c.Addrs()...), kgo.MetadataMinAge(tick))...)
 	require.NoError(s.t, err)
 	s.t.Cleanup(cl.Close)

@@ -1,8 +1,8 @@
-// Package pricing puts a consume-transform-produce program through aborts and failovers, and counts
-// what it has written. Each client with transactions takes part with a [Program] of its own.
+// Package pricing runs a consume-transform-produce program through aborts and failovers, and checks its output. Each
+// client library that supports transactions provides its own [Program].
 //
-// A program stops before the end of each transaction and asks whether to commit. That is when
-// brokers die, so each death finds a transaction open, however fast or slow the client is.
+// A program pauses before it ends each transaction, and asks whether to commit. Brokers are killed during that pause,
+// so a transaction is always open at the time, regardless of the client's speed.
 package pricing
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// What all programs agree on.
+// These constants are shared by all programs.
 const (
 	In, Out    = "orders", "priced"
 	Partitions = 3
@@ -29,33 +29,33 @@ const (
 )
 
 const (
-	orders   = 300
-	lives    = 10 // of a program
-	patience = 3 * time.Minute
-	tick     = 20 * time.Millisecond
+	orders      = 300
+	maxFailures = 10 // the program is not restarted after this many failures
+	timeout     = 3 * time.Minute
+	tick        = 20 * time.Millisecond
 )
 
-// A Program reads In and writes each value, behind Prefix, to Out, until ctx ends. When it has sent
-// up to AtOnce records in a transaction, it asks whether to commit. After an abort it does them again.
+// A Program reads In and writes each value, prefixed with Prefix, to Out, until ctx ends. After sending up to AtOnce
+// records in a transaction, it calls commit to learn whether to commit. After an abort it processes the records again.
 type Program func(ctx context.Context, addrs []string, commit func() bool) error
 
 // A step is what happens to one transaction.
 type step struct {
-	dies  func(*story) int32 // nil: nobody
-	abort bool
+	victim func(*scenario) int32 // returns the broker to kill; nil kills none
+	abort  bool
 }
 
-// script is for the first transactions; the others are committed. A broker stays dead until the
-// next one is to die.
+// script lists the steps for the first transactions; later ones are committed. A killed broker stays down until the
+// next kill.
 var script = []step{
 	{}, {abort: true}, {},
-	{dies: (*story).leader}, {},
-	{dies: (*story).transactionsBroker}, {},
-	{dies: (*story).leader, abort: true}, {},
-	{dies: (*story).transactionsBroker, abort: true}, {},
+	{victim: (*scenario).leader}, {},
+	{victim: (*scenario).transactionCoordinator}, {},
+	{victim: (*scenario).leader, abort: true}, {},
+	{victim: (*scenario).transactionCoordinator, abort: true}, {},
 }
 
-type story struct {
+type scenario struct {
 	t    *testing.T
 	c    *brokertest.C
 	adm  *kadm.Client
@@ -63,27 +63,27 @@ type story struct {
 }
 
 // Run fails the test unless the program prices each order exactly once. A program that fails is
-// started again, as by a supervisor; Run returns why it did.
+// restarted, as by a supervisor; Run returns the errors of those failures.
 func Run(t *testing.T, program Program, opts ...brokersim.Option) (failures []error) {
-	s := &story{t: t, c: brokertest.Start(t, append(opts, brokersim.Topic(In, Partitions, 3), brokersim.Topic(Out, Partitions, 3),
+	s := &scenario{t: t, c: brokertest.Start(t, append(opts, brokersim.Topic(In, Partitions, 3), brokersim.Topic(Out, Partitions, 3),
 		brokersim.BrokerConfig("offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3", "group.initial.rebalance.delay.ms=0"))...)}
 	s.adm = kadm.NewClient(s.client())
-	want := s.order()
+	want := s.writeOrders()
 
-	ctx, stop := context.WithTimeout(t.Context(), patience)
-	asks := make(chan chan<- bool)
+	ctx, stop := context.WithTimeout(t.Context(), timeout)
+	requests := make(chan chan<- bool)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer stop()
 	running.Go(func() {
 		defer stop()
-		failures = s.supervise(ctx, program, asks)
+		failures = s.supervise(ctx, program, requests)
 	})
-	s.direct(ctx, asks)
+	s.runScript(ctx, requests)
 	stop()
 	running.Wait()
 
-	s.revive()
+	s.restartDead()
 	committed, written := s.read(kgo.ReadCommitted()), s.read(kgo.ReadUncommitted())
 	require.ElementsMatch(t, want, committed)
 	require.Greater(t, len(written), orders, "aborted records are in the log")
@@ -91,22 +91,22 @@ func Run(t *testing.T, program Program, opts ...brokersim.Option) (failures []er
 	return failures
 }
 
-// supervise runs the program until ctx ends or it has no life left.
-func (s *story) supervise(ctx context.Context, program Program, asks chan<- chan<- bool) (failures []error) {
+// supervise runs and restarts the program until ctx ends or it has failed maxFailures times.
+func (s *scenario) supervise(ctx context.Context, program Program, requests chan<- chan<- bool) (failures []error) {
 	commit := func() bool {
-		answer := make(chan bool, 1)
+		decision := make(chan bool, 1)
 		select {
-		case asks <- answer:
+		case requests <- decision:
 		case <-ctx.Done():
 		}
 		select {
-		case commit := <-answer:
+		case commit := <-decision:
 			return commit
 		case <-ctx.Done():
 			return false
 		}
 	}
-	for len(failures) < lives {
+	for len(failures) < maxFailures {
 		err := program(ctx, s.c.Addrs(), commit)
 		if ctx.Err() != nil {
 			break
@@ -117,33 +117,33 @@ func (s *story) supervise(ctx context.Context, program Program, asks chan<- chan
 	return failures
 }
 
-// direct answers the program by the script, until its group has committed every order.
-func (s *story) direct(ctx context.Context, asks <-chan chan<- bool) {
+// runScript decides each of the program's transactions according to script, until the group has committed every order.
+func (s *scenario) runScript(ctx context.Context, requests <-chan chan<- bool) {
 	for n := 0; n < len(script) || s.position(ctx) < orders; {
 		select {
-		case answer := <-asks:
-			answer <- n >= len(script) || s.play(script[n])
+		case decision := <-requests:
+			decision <- n >= len(script) || s.runStep(script[n])
 			n++
 		case <-time.After(tick):
 		case <-ctx.Done():
-			require.FailNow(s.t, "the program does not get through", "it has asked %d times", n)
+			require.FailNow(s.t, "the program did not finish", "it reached the end of %d transactions", n)
 		}
 	}
 }
 
-func (s *story) play(step step) (commit bool) {
+func (s *scenario) runStep(step step) (commit bool) {
 	if step.abort {
 		s.leader() // waits until there is something to abort
 	}
-	if step.dies != nil {
-		s.revive()
-		s.dead = s.c.Broker(step.dies(s))
+	if step.victim != nil {
+		s.restartDead()
+		s.dead = s.c.Broker(step.victim(s))
 		require.NoError(s.t, s.dead.Kill())
 	}
 	return !step.abort
 }
 
-func (s *story) revive() {
+func (s *scenario) restartDead() {
 	if s.dead != nil {
 		require.NoError(s.t, s.dead.Start())
 		s.c.Must(brokersim.FullISR())
@@ -152,7 +152,7 @@ func (s *story) revive() {
 }
 
 // leader returns the leader of a partition that has records of the open transaction.
-func (s *story) leader() (broker int32) {
+func (s *scenario) leader() (broker int32) {
 	s.c.Must(func(now brokersim.Snapshot) (bool, string) {
 		for _, p := range now.Partitions {
 			if p.Topic == Out && p.LastStable < p.HighWatermark {
@@ -165,8 +165,9 @@ func (s *story) leader() (broker int32) {
 	return broker
 }
 
-// transactionsBroker goes by the state, since Kafka Streams makes up its transactional ids.
-func (s *story) transactionsBroker() (broker int32) {
+// transactionCoordinator returns the transaction coordinator of the open transaction. It searches by state, because
+// Kafka Streams generates its own transactional ids.
+func (s *scenario) transactionCoordinator() (broker int32) {
 	s.c.Must(func(now brokersim.Snapshot) (bool, string) {
 		for _, txn := range now.Transactions {
 			if txn.State == "Ongoing" {

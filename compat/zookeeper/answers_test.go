@@ -12,7 +12,7 @@ import (
 	script "github.com/brokersim/brokersim/scenarios/zookeeper"
 )
 
-var rewrite = flag.Bool("rewrite", false, "record the real ZooKeeper's answers")
+var rewrite = flag.Bool("rewrite", false, "record the real ZooKeeper's responses")
 
 func TestAnswersOfARealZooKeeper(t *testing.T) {
 	const file = "../../scenarios/zookeeper/testdata/answers.txt"

@@ -23,9 +23,10 @@ func cluster(t *testing.T) (c *brokertest.C, connect string) {
 	return c, strings.Join(c.ZooKeeperAddrs(), ",")
 }
 
-// havoc kills each coordinator node in turn, until that many sessions are at the others. So every client
-// loses its node, and the active one dies, too. Then it kills the leader of orders.
-func havoc(t *testing.T, c *brokertest.C, sessions int) {
+// killNodesAndLeader kills and restarts each coordinator node in turn, and each time waits until the running nodes
+// have all the sessions. So every client loses its server, and the active coordinator fails too. Finally it kills the
+// leader of orders.
+func killNodesAndLeader(t *testing.T, c *brokertest.C, sessions int) {
 	await := func(serving int) {
 		require.Eventually(t, func() bool {
 			stats := ""
@@ -53,8 +54,8 @@ func stat(addr string) string {
 	}
 	defer conn.Close()
 	fmt.Fprint(conn, "stat")
-	answer, _ := io.ReadAll(conn)
-	return string(answer)
+	response, _ := io.ReadAll(conn)
+	return string(response)
 }
 
 func TestZkCli(t *testing.T) {
@@ -72,7 +73,7 @@ func TestZkCli(t *testing.T) {
 	cli.enter("getAllChildrenNumber /app", "^2$")
 	cli.enter("delete /controller", "Insufficient permission")
 	cli.enter("get -w "+state, `"leader_epoch":0`)
-	havoc(t, c, 1)
+	killNodesAndLeader(t, c, 1)
 	cli.await("NodeDataChanged path:" + state)
 	cli.enter("getEphemerals", `\[/app/me-0000000000\]`)
 	cli.enter("deleteall /app", `NodeDeleted path:/app `)
@@ -91,10 +92,10 @@ func TestKazoo(t *testing.T) {
 	recipes(t, c, start(t, "python3", "-u", "recipes.py", connect, state))
 }
 
-// recipes accompanies a program that has two sessions, and judges for itself.
+// recipes injects the faults for a program that opens two sessions and makes its own assertions.
 func recipes(t *testing.T, c *brokertest.C, p program) {
 	p.await("^ready$")
-	havoc(t, c, 2)
+	killNodesAndLeader(t, c, 2)
 	p.enter("", "^all held$")
 }
 
@@ -113,7 +114,7 @@ func TestGoZooKeeper(t *testing.T) {
 	require.NoError(t, lock.Lock())
 	_, _, changed, err := bob.GetW(state)
 	require.NoError(t, err)
-	havoc(t, c, 2)
+	killNodesAndLeader(t, c, 2)
 	require.Equal(t, zk.EventNodeDataChanged, (<-changed).Type)
 	require.NoError(t, lock.Unlock(), "its znode has outlived the nodes")
 	require.NoError(t, zk.NewLock(bob, "/app/lock", open).Lock())

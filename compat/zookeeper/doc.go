@@ -1,5 +1,5 @@
-// Package zookeeper runs ZooKeeper's clients and the tools of Kafka 2.8, unmodified, against the coordinator's
-// doors, and asks a real ZooKeeper what scenarios/zookeeper asks a door.
+// Package zookeeper runs unmodified ZooKeeper clients and the tools of Kafka 2.8 against the ZooKeeper servers of the
+// coordinator (Kafka's controller). It also sends the requests of scenarios/zookeeper to a real ZooKeeper.
 //
 // It needs Java 17, Maven to fetch the jars once, and Python with kazoo. A test that lacks one says so and is
 // skipped.

@@ -69,7 +69,7 @@ func (p program) await(want string) (printed string) {
 	}
 }
 
-// enter types a line, and awaits another.
+// enter writes a line to the program's input, and waits for an output line that matches want.
 func (p program) enter(line, want string) string {
 	p.t.Helper()
 	fmt.Fprintln(p.in, line)

@@ -17,13 +17,13 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// A ledger knows the records that were acknowledged, by topic.
-type ledger struct {
+// ackedRecords holds the acknowledged records, by topic.
+type ackedRecords struct {
 	mu      sync.Mutex
 	records map[string][]*kgo.Record
 }
 
-func (l *ledger) note(r *kgo.Record) {
+func (l *ackedRecords) add(r *kgo.Record) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.records == nil {
@@ -34,7 +34,7 @@ func (l *ledger) note(r *kgo.Record) {
 
 // since returns the records that were acknowledged from an offset on, in the order of their
 // offsets.
-func (l *ledger) since(topic string, start int64) []*kgo.Record {
+func (l *ackedRecords) since(topic string, start int64) []*kgo.Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	byOffset := func(a, b *kgo.Record) int { return cmp.Compare(a.Offset, b.Offset) }
@@ -43,10 +43,10 @@ func (l *ledger) since(topic string, start int64) []*kgo.Record {
 	return l.records[topic][i:]
 }
 
-// shown returns a record as the tool should show it. If the topic lets the leader set the
-// timestamps, the one that was found is taken.
-func shown(r *kgo.Record, found printed) printed {
-	out := printed{
+// expectedDump returns r as DumpLogSegments should print it. For the topic with LogAppendTime, it takes the timestamp
+// from found.
+func expectedDump(r *kgo.Record, found dumpedRecord) dumpedRecord {
+	out := dumpedRecord{
 		offset: r.Offset, timestamp: r.Timestamp.UnixMilli(), key: string(r.Key), value: string(r.Value),
 		hasKey: r.Key != nil, hasVal: r.Value != nil,
 	}
@@ -61,11 +61,11 @@ func shown(r *kgo.Record, found printed) printed {
 	return out
 }
 
-// childDir names the directory that a child process is to use.
+// childDir is the environment variable that passes the data directory to the child process.
 const childDir = "BROKERSIM_DUMP_CHILD_DIR"
 
-// TestChildProcess is no test, but the work of the process that will be killed. It writes
-// everything, and then one batch after the other, and prints each record that is acknowledged.
+// TestChildProcess is the body of the child process that TestDumpAfterAKill kills. It writes every kind of data, then
+// keeps writing batches, and prints each acknowledged record.
 func TestChildProcess(t *testing.T) {
 	dir := os.Getenv(childDir)
 	if dir == "" {
@@ -75,26 +75,25 @@ func TestChildProcess(t *testing.T) {
 	require.NoError(t, err)
 	out := json.NewEncoder(os.Stdout)
 	w := writer{t, c, func(r *kgo.Record) {
-		said := *r
-		said.Context = nil
-		_ = out.Encode(said)
+		copied := *r
+		copied.Context = nil
+		_ = out.Encode(copied)
 	}}
-	w.everything()
+	w.writeAllVariants()
 	w.with(nil, func(cl *kgo.Client) {
 		for {
-			for _, topic := range []string{"idempotent", "epochs", "packed", last} {
+			for _, topic := range []string{"idempotent", "epochs", "packed", growingTopic} {
 				w.batch(cl, topic, 3, func(int) *kgo.Record { return &kgo.Record{Key: []byte("k"), Value: []byte("until it is killed")} })
 			}
 		}
 	})
 }
 
-// last is a topic that has the more records, the longer the child lives.
-const last = "one"
+// growingTopic is the topic whose record count decides when the child is killed.
+const growingTopic = "one"
 
-// killedChild lets a child process write everything, and kills it without a warning while it goes
-// on writing.
-func killedChild(t *testing.T, dir string) *ledger {
+// killedChild runs TestChildProcess, kills it while it is writing, and returns the records that were acknowledged.
+func killedChild(t *testing.T, dir string) *ackedRecords {
 	t.Helper()
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestChildProcess$")
 	child.Env = append(os.Environ(), childDir+"="+dir)
@@ -102,7 +101,7 @@ func killedChild(t *testing.T, dir string) *ledger {
 	out, err := child.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, child.Start())
-	acked := new(ledger)
+	acked := new(ackedRecords)
 	lines, killed := bufio.NewScanner(out), false
 	for lines.Scan() {
 		r := new(kgo.Record)
@@ -110,8 +109,8 @@ func killedChild(t *testing.T, dir string) *ledger {
 			continue
 		}
 		require.NoError(t, json.Unmarshal(lines.Bytes(), r))
-		acked.note(r)
-		if !killed && r.Topic == last && strings.HasPrefix(string(r.Value), "until") && len(acked.records[last]) > 400 {
+		acked.add(r)
+		if !killed && r.Topic == growingTopic && strings.HasPrefix(string(r.Value), "until") && len(acked.records[growingTopic]) > 400 {
 			require.NoError(t, child.Process.Kill())
 			killed = true
 		}

@@ -21,19 +21,19 @@ const (
 	partitions = 3
 	group      = "billing"
 	session    = 3 * time.Second
-	beat       = 100 * time.Millisecond
+	interval   = 100 * time.Millisecond
 )
 
 // A join adds a member to the group. The member reads and commits until leave is called.
-type join func(t *testing.T, s seat) (leave func())
+type join func(t *testing.T, s memberConfig) (leave func())
 
-// A seat is what a member needs to take part.
-type seat struct {
+// A memberConfig holds what a client needs to join the group.
+type memberConfig struct {
 	name     string // its client id
-	instance string // of a static member
+	instance string // group.instance.id; empty unless the member is static
 	addrs    []string
 	link     *brokersim.Link
-	note     func(record string)
+	onRecord func(record string)
 }
 
 var joins = map[string]join{
@@ -45,70 +45,70 @@ var joins = map[string]join{
 	"kafka-go":              joinKafkaGo,
 }
 
-// Members come, leave and die, and so does the group's broker. Each time, every partition has one
-// reader again, nothing is left unread, and a member that comes later begins where the group was.
+// Members join, leave and crash, and the group coordinator is killed. After each change, every partition has one
+// reader again and no record stays unread. A member that joins later resumes from the committed offsets.
 func TestAGroupWhoseMembersComeAndGo(t *testing.T) {
 	for client, join := range joins {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			h := newHouse(t, join)
-			a := h.sit("a")
-			h.given(map[string]int{"a": 3})
+			h := newFixture(t, join)
+			a := h.addMember("a")
+			h.awaitAssignment(map[string]int{"a": 3})
 			h.write(30)
-			h.read()
+			h.awaitAllRead()
 
-			b := h.sit("b")
-			h.shared("a", "b")
+			b := h.addMember("b")
+			h.awaitShared("a", "b")
 			b.leave()
-			h.given(map[string]int{"a": 3})
+			h.awaitAssignment(map[string]int{"a": 3})
 
-			d := h.sit("d")
-			h.shared("a", "d")
+			d := h.addMember("d")
+			h.awaitShared("a", "d")
 			d.link.Kill()
-			h.given(map[string]int{"a": 3})
+			h.awaitAssignment(map[string]int{"a": 3})
 
-			require.NoError(t, h.broker().Kill())
+			require.NoError(t, h.groupCoordinator().Kill())
 			h.write(30)
-			h.read()
-			h.given(map[string]int{"a": 3})
+			h.awaitAllRead()
+			h.awaitAssignment(map[string]int{"a": 3})
 			a.leave()
-			h.given(map[string]int{})
-			h.committed()
+			h.awaitAssignment(map[string]int{})
+			h.awaitCommitted()
 
-			before := h.noted()
+			before := h.readCount()
 			h.write(6)
-			h.sit("e")
-			h.read()
-			require.Equal(t, before+6, h.noted(), "it goes on where the group was")
+			h.addMember("e")
+			h.awaitAllRead()
+			require.Equal(t, before+6, h.readCount(), "the new member should resume from the committed offsets")
 		})
 	}
 }
 
-// A static member that comes back in time gets what it had, and no other member notices: the
-// generation is the same.
+// A static member that returns within its session timeout gets its partitions back without a rebalance, so the other
+// member is not affected.
 func TestAStaticMemberComesBack(t *testing.T) {
 	for _, client := range []string{"franz-go, range", "sarama, newest"} {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			h := newHouse(t, joins[client])
-			h.sitAs("a", "first")
-			b := h.sitAs("b", "second")
-			h.shared("a", "b")
+			h := newFixture(t, joins[client])
+			h.addStaticMember("a", "first")
+			b := h.addStaticMember("b", "second")
+			h.awaitShared("a", "b")
 			h.write(30)
-			h.read()
+			h.awaitAllRead()
 			was := h.describe()
 			b.link.Kill()
-			h.sitAs("b2", "second")
-			h.shared("a", "b2")
+			h.addStaticMember("b2", "second")
+			h.awaitShared("a", "b2")
 			require.Equal(t, memberOf(was, "a"), memberOf(h.describe(), "a"))
 			h.write(30)
-			h.read()
+			h.awaitAllRead()
 		})
 	}
 }
 
-// A house is a cluster with a group in it.
-type house struct {
+// A fixture is a cluster with one consumer group, and a count of the records that the members have read.
+type fixture struct {
 	t    *testing.T
 	c    *brokersim.Cluster
 	join join
@@ -121,38 +121,38 @@ type house struct {
 }
 
 type member struct {
-	seat
+	memberConfig
 	leave func()
 }
 
-func newHouse(t *testing.T, join join) *house {
+func newFixture(t *testing.T, join join) *fixture {
 	c, err := brokersim.New(t.Context(), brokersim.Topic(topic, partitions, 3, "min.insync.replicas=2"),
 		brokersim.BrokerConfig("group.min.session.timeout.ms=1000"))
 	require.NoError(t, err)
 	t.Cleanup(func() { c.Close() })
-	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(beat))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(interval))
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
-	return &house{t: t, c: c, join: join, kgo: cl, adm: kadm.NewClient(cl), seen: map[string]int{}}
+	return &fixture{t: t, c: c, join: join, kgo: cl, adm: kadm.NewClient(cl), seen: map[string]int{}}
 }
 
-func (h *house) sit(name string) member { return h.sitAs(name, "") }
+func (h *fixture) addMember(name string) member { return h.addStaticMember(name, "") }
 
-func (h *house) sitAs(name, instance string) member {
-	s := seat{name: name, instance: instance, addrs: h.c.Addrs(), link: h.c.Client(name), note: h.note}
+func (h *fixture) addStaticMember(name, instance string) member {
+	s := memberConfig{name: name, instance: instance, addrs: h.c.Addrs(), link: h.c.Client(name), onRecord: h.onRecord}
 	leave := sync.OnceFunc(h.join(h.t, s))
 	h.t.Cleanup(leave)
 	return member{s, leave}
 }
 
-func (h *house) note(record string) {
+func (h *fixture) onRecord(record string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.seen[record]++
 }
 
-// noted returns how many records were read, counting each time.
-func (h *house) noted() (n int) {
+// readCount returns how many records were read, including repeated reads.
+func (h *fixture) readCount() (n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, times := range h.seen {
@@ -162,7 +162,7 @@ func (h *house) noted() (n int) {
 }
 
 // write writes n records, spread over the partitions.
-func (h *house) write(n int) {
+func (h *fixture) write(n int) {
 	for range n {
 		r := &kgo.Record{Key: fmt.Append(nil, h.written), Value: fmt.Append(nil, "order ", h.written)}
 		h.kgo.Produce(h.t.Context(), r, func(_ *kgo.Record, err error) {
@@ -175,8 +175,8 @@ func (h *house) write(n int) {
 	require.NoError(h.t, h.kgo.Flush(h.t.Context()))
 }
 
-// read waits until everything that was written has been read.
-func (h *house) read() {
+// awaitAllRead waits until everything that was written has been read.
+func (h *fixture) awaitAllRead() {
 	h.until("all is read", func() (bool, any) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -184,8 +184,8 @@ func (h *house) read() {
 	})
 }
 
-// given waits until the group is settled and each member has this many partitions.
-func (h *house) given(want map[string]int) {
+// awaitAssignment waits until the group is stable (or empty) and each member has the wanted number of partitions.
+func (h *fixture) awaitAssignment(want map[string]int) {
 	h.until(fmt.Sprint("given ", want), func() (bool, any) {
 		d := h.describe()
 		got := map[string]int{}
@@ -196,8 +196,8 @@ func (h *house) given(want map[string]int) {
 	})
 }
 
-// shared waits until these members share the partitions.
-func (h *house) shared(names ...string) {
+// awaitShared waits until exactly these members own all partitions, each at least one.
+func (h *fixture) awaitShared(names ...string) {
 	h.until(fmt.Sprint("shared by ", names), func() (bool, any) {
 		d := h.describe()
 		a := assignment(d)
@@ -211,8 +211,8 @@ func (h *house) shared(names ...string) {
 	})
 }
 
-// committed waits until the group has committed all that was written.
-func (h *house) committed() {
+// awaitCommitted waits until the group has committed all that was written.
+func (h *fixture) awaitCommitted() {
 	h.until("all is committed", func() (bool, any) {
 		os, err := h.adm.FetchOffsets(h.t.Context(), group)
 		if err != nil {
@@ -224,10 +224,12 @@ func (h *house) committed() {
 	})
 }
 
-// broker returns the group's broker.
-func (h *house) broker() *brokersim.Broker { return h.c.Broker(h.describe().Coordinator.NodeID) }
+// groupCoordinator returns the broker that serves the group.
+func (h *fixture) groupCoordinator() *brokersim.Broker {
+	return h.c.Broker(h.describe().Coordinator.NodeID)
+}
 
-func (h *house) describe() kadm.DescribedGroup {
+func (h *fixture) describe() kadm.DescribedGroup {
 	ctx, cancel := context.WithTimeout(h.t.Context(), 5*time.Second)
 	defer cancel()
 	ds, err := h.adm.DescribeGroups(ctx, group)
@@ -261,7 +263,7 @@ func memberOf(d kadm.DescribedGroup, name string) string {
 	return ""
 }
 
-func (h *house) until(what string, done func() (bool, any)) {
+func (h *fixture) until(what string, done func() (bool, any)) {
 	h.t.Helper()
 	var last any
 	for end := time.Now().Add(40 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -271,5 +273,5 @@ func (h *house) until(what string, done func() (bool, any)) {
 		}
 		last = is
 	}
-	require.FailNow(h.t, what, "it is %v", last)
+	require.FailNow(h.t, what, "last state: %v", last)
 }
