@@ -19,13 +19,15 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// BenchmarkAppend measures how near an append to a log comes to the machine's limit. as=log is to
-// be compared with as=limit, which is write(2) of 256 KiB chunks into fresh files on disk, and
-// CRC-32C and one copy of the same bytes in memory. as=call is write(2) of as much as a log can
-// write at a time if every appender waits for its batch: what the price of a call leaves of the
-// limit, whoever makes the call. as=pair is what it leaves if one goroutine does nothing but check
-// and copy batches, while another writes them. An operation is one batch, or one write. All sides
-// remove what they have written after every 256 MiB.
+// BenchmarkAppend compares appends to a log with what the machine allows. as=log is the log itself, and the other
+// variants are baselines:
+//
+//   - as=limit is write(2) of 256 KiB chunks into new files on disk, or, in memory, CRC-32C and one copy of the bytes.
+//   - as=call is write(2) of the most that a log can write at once if every appender waits for its batch. It shows
+//     how much of the limit is lost to system calls alone.
+//   - as=pair has one goroutine that only checksums and copies batches while another one writes them.
+//
+// An operation is one batch or one write. All variants delete what they have written after every 256 MiB.
 func BenchmarkAppend(b *testing.B) {
 	for _, size := range []int{1 << 10, 16 << 10} {
 		b.Run(fmt.Sprintf("on=disk/batch=%dKiB/appenders=1", size>>10), func(b *testing.B) {
@@ -45,7 +47,7 @@ func BenchmarkAppend(b *testing.B) {
 		b.Run("as=limit", rawWrites)
 	})
 	b.Run("on=memory/batch=16KiB/appenders=1", func(b *testing.B) {
-		b.Run("as=log", func(b *testing.B) { appendAlone(b, touched(b), 16<<10) })
+		b.Run("as=log", func(b *testing.B) { appendAlone(b, pretouchedMemDisk(b), 16<<10) })
 		b.Run("as=limit", func(b *testing.B) {
 			to := newRing(b)
 			for b.Loop() {
@@ -63,10 +65,9 @@ func onDisk(b *testing.B) vfs.FS {
 	return disk
 }
 
-// touched returns a disk in memory. The process has already touched as much memory as will be
-// written to the disk at a time, and as will wait for the garbage collector meanwhile, since the
-// limit copies to touched memory too.
-func touched(b *testing.B) vfs.FS {
+// pretouchedMemDisk returns an in-memory disk. It first touches enough memory for the disk's contents and for the
+// garbage that awaits collection, because the baseline also copies into memory that causes no page faults.
+func pretouchedMemDisk(b *testing.B) vfs.FS {
 	var before [][]byte
 	for at := 0; at < 3*fileSize; at += 16 << 10 {
 		before = append(before, bytes.Repeat([]byte{1}, 16<<10))
@@ -83,8 +84,7 @@ func openEmpty(b *testing.B, disk vfs.FS) *partition.Log {
 	return l
 }
 
-// batchOf returns a batch of one record that has size bytes altogether, and a time at which the
-// batch is not too old.
+// batchOf returns a one-record batch whose total length is size, and a current time that its timestamp is valid for.
 func batchOf(size int) ([]byte, time.Time) {
 	batch := batchtest.Sized(1, size-(len(batchtest.Sized(1, size))-size))
 	return batch, time.UnixMilli(batchtest.Timestamp)
@@ -108,8 +108,8 @@ func appendAlone(b *testing.B, disk vfs.FS, size int) {
 	require.EqualValues(b, b.N, l.LogEndOffset())
 }
 
-// appendTogether lets appenders share the log's writes. They stop whenever the log is full, and what
-// they have written is removed.
+// appendTogether runs concurrent appenders, which share the log's writes. After every fileSize bytes it stops them and
+// empties the log.
 func appendTogether(b *testing.B, disk vfs.FS, size, appenders int) {
 	l := openEmpty(b, disk)
 	batch, now := batchOf(size)
@@ -138,7 +138,7 @@ func appendTogether(b *testing.B, disk vfs.FS, size, appenders int) {
 	require.EqualValues(b, b.N, l.LogEndOffset())
 }
 
-// writeAsAPair copies batches into one buffer while the others are written.
+// writeAsAPair checksums and copies batches into one buffer while a second goroutine writes the full buffers.
 func writeAsAPair(b *testing.B, size int) {
 	w := freshFiles{dir: b.TempDir(), limit: fileSize}
 	defer w.close()

@@ -23,10 +23,9 @@ const (
 	perBatch       = 16 // records of 1 KiB
 )
 
-// BenchmarkCompaction measures how fast a log on disk is compacted: 256 MiB of updates to a tenth
-// as many keys, and as many records that all stay, so that nothing is written. of-raw compares
-// this speed with that of the least that could be done: read every byte once, compute checksums,
-// and write and sync what stays.
+// BenchmarkCompaction measures how fast a 256 MiB log on disk is compacted. With keys=10%, each key has ten records.
+// With keys=all, every key is unique, so nothing is rewritten. of-raw compares the speed with the minimum work:
+// read and checksum every byte once, then write and sync the records that remain.
 func BenchmarkCompaction(b *testing.B) {
 	records := compactedBytes / (perBatch * 1024) * perBatch
 	for name, keys := range map[string]int{"keys=10%": records / 10, "keys=all": records} {
@@ -54,7 +53,7 @@ func BenchmarkCompaction(b *testing.B) {
 					require.EqualValues(b, keys, done.RecordsAfter)
 					require.Equal(b, size, done.BytesBefore)
 				} else {
-					require.Zero(b, done.BytesBefore, "nothing is obsolete, and so nothing written")
+					require.Zero(b, done.BytesBefore, "no record is obsolete, so nothing should be rewritten")
 				}
 				requireNewest(b, l, records, keys)
 				require.NoError(b, l.Close())
@@ -72,7 +71,7 @@ func BenchmarkCompaction(b *testing.B) {
 	}
 }
 
-// fillLog makes a log whose records go round the keys, and begins an active segment after them.
+// fillLog creates a log whose records cycle through the keys, and then rolls a new active segment.
 func fillLog(b *testing.B, dir string, records, keys int) *partition.Log {
 	disk, err := vfs.NewOS(dir)
 	require.NoError(b, err)
@@ -137,8 +136,7 @@ func writeSynced(b *testing.B, name string, n int64) {
 	require.NoError(b, f.Sync())
 }
 
-// requireNewest reads the log and checks that it has as many records as there are keys, and the
-// one in the active segment.
+// requireNewest checks that the log has one record per key, plus the record in the active segment.
 func requireNewest(b *testing.B, l *partition.Log, records, keys int) {
 	from, seen := int64(0), 0
 	var buf []byte
@@ -151,5 +149,5 @@ func requireNewest(b *testing.B, l *partition.Log, records, keys int) {
 			seen += int(batch.Count())
 		}
 	}
-	require.Equal(b, keys+1, seen, "and the active one")
+	require.Equal(b, keys+1, seen, "one record per key, plus one in the active segment")
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkCoordinatorFailover measures what the loss of the active coordinator costs. On the
-// data path it should cost nothing: the p99 of acks during the two seconds after the loss is
-// reported next to that of the two seconds before.
+// BenchmarkCoordinatorFailover measures how the loss of the active coordinator affects producers, which should not
+// notice it. It reports the p99 ack latency of the two seconds before the loss and of the two seconds after it.
 func BenchmarkCoordinatorFailover(b *testing.B) {
 	c := brokertest.Start(b, brokersim.Topic(topic, 6, 3))
 	l := startLoad(b, c, tuned()...)
@@ -21,20 +20,20 @@ func BenchmarkCoordinatorFailover(b *testing.B) {
 	var took, normal, during []time.Duration
 	for b.Loop() {
 		before := time.Now()
-		pass(stretch)
+		sleep(stretch)
 		old := c.Coordinator().Active()
 		crash := time.Now()
 		require.NoError(b, old.Kill())
 		c.Must(brokersim.ActiveCoordinator())
 		took = append(took, time.Since(crash))
-		pass(stretch - time.Since(crash))
+		sleep(stretch - time.Since(crash))
 		after := time.Now()
-		pass(200 * time.Millisecond) // let the last acks come
+		sleep(200 * time.Millisecond) // let the last acks come
 
 		b.StopTimer()
 		normal = append(normal, l.between(before, crash)...)
 		during = append(during, l.between(crash, after)...)
-		l.forget()
+		l.clearAcks()
 		require.NoError(b, old.Start())
 		b.StartTimer()
 	}
@@ -49,5 +48,5 @@ func BenchmarkCoordinatorFailover(b *testing.B) {
 	b.ReportMetric(ms(quantile(during, 0.99))/ms(quantile(normal, 0.99)), "during/normal")
 }
 
-// pass lets time go by.
-func pass(d time.Duration) { <-time.After(d) }
+// sleep blocks for d.
+func sleep(d time.Duration) { <-time.After(d) }

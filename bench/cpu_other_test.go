@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// busy returns the CPU time that the program itself has used, without its garbage collector. The
-// runtime knows this as of the last collection, so busy makes one.
-func busy() time.Duration {
+// cpuTime returns the CPU time that the process has used, excluding the garbage collector. The runtime updates
+// these metrics only during a collection, so cpuTime forces one.
+func cpuTime() time.Duration {
 	runtime.GC()
 	names := []string{"/cpu/classes/total:cpu-seconds", "/cpu/classes/idle:cpu-seconds", "/cpu/classes/gc/total:cpu-seconds"}
 	s := make([]metrics.Sample, len(names))

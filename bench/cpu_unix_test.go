@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// busy returns the CPU time that the process has used on all cores. It includes the garbage
-// collector as far as that runs by itself: a collection made for the measurement would cost, with
-// ten thousand partitions, ten times as much as all the rest.
-func busy() time.Duration {
+// cpuTime returns the CPU time that the process has used on all cores, including garbage collection. It does not
+// force a collection, because with ten thousand partitions that would cost far more than the measured work.
+func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		panic(err)

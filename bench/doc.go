@@ -1,6 +1,5 @@
-// Package bench measures the speed of the whole cluster, with one question in each file.
+// Package bench contains benchmarks of the whole cluster, one subject per file.
 //
-// Each benchmark checks that the work that it times really happened, and its name says what was
-// asked: BenchmarkFailover/by=death/client=tuned. README.md tells how to run the benchmarks and
-// how to read what they print.
+// Each benchmark checks that the timed work was really done, and its name lists its parameters, as in
+// BenchmarkFailover/by=death/client=tuned. README.md explains how to run the benchmarks and read their output.
 package bench

@@ -12,24 +12,23 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// BenchmarkEndToEnd measures the time from a record's produce until a consumer that waits for the
-// record has it. The records have 1 KiB and come one after the other: the next one is produced
-// when the last was polled. It heeds -size and -linger.
+// BenchmarkEndToEnd measures the time from producing a 1 KiB record until a waiting consumer receives it. The next
+// record is produced only after the previous one was polled. It supports -size and -linger.
 func BenchmarkEndToEnd(b *testing.B) {
 	for _, on := range []string{"memory", "disk"} {
 		for _, rf := range []int{1, 3} {
-			b.Run(fmt.Sprintf("on=%s/rf=%d", on, rf)+asked.Name("size", "linger"), func(b *testing.B) { endToEnd(b, on, rf) })
+			b.Run(fmt.Sprintf("on=%s/rf=%d", on, rf)+workloadFlags.Name("size", "linger"), func(b *testing.B) { endToEnd(b, on, rf) })
 		}
 	}
 }
 
 func endToEnd(b *testing.B, on string, rf int) {
 	c := startOn(b, on, brokersim.Topic(topic, 1, rf))
-	producer := newClient(b, c, kgo.ProducerLinger(asked.Linger))
+	producer := newClient(b, c, kgo.ProducerLinger(workloadFlags.Linger))
 	defer producer.Close()
 	consumer := newClient(b, c, kgo.ConsumeTopics(topic))
 	defer consumer.Close()
-	took, value, next := newHistogram(), make([]byte, asked.Size), int64(0)
+	took, value, next := newHistogram(), make([]byte, workloadFlags.Size), int64(0)
 	once := func() {
 		began := time.Now()
 		producer.Produce(context.Background(), &kgo.Record{Value: value}, nil)
@@ -56,5 +55,5 @@ func endToEnd(b *testing.B, on string, rf int) {
 	}
 	took.report(b)
 	require.EqualValues(b, 200+b.N, next)
-	requireOnAll(b, c, rf, next)
+	requireReplicated(b, c, rf, next)
 }

@@ -13,10 +13,9 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// What does an acknowledgement cost the brokers themselves? Batches of one record of 1 KiB are
-// produced one after the other over a connection in memory, by a client that does nothing but
-// write requests and read answers. With GOMAXPROCS=1 ns/op is the processor time of it all,
-// which varies far less than latency does.
+// BenchmarkExchange measures the brokers' own cost of an acknowledgement. A minimal client produces batches of one
+// 1 KiB record, one at a time, over an in-memory connection. With GOMAXPROCS=1, ns/op is the total CPU time, which
+// varies far less than latency does.
 func BenchmarkExchange(b *testing.B) {
 	for _, rf := range []int{1, 3} {
 		b.Run(fmt.Sprintf("rf=%d", rf), func(b *testing.B) {
@@ -39,12 +38,12 @@ func BenchmarkExchange(b *testing.B) {
 				}
 				next++
 			}
-			requireOnAll(b, c, rf, next)
+			requireReplicated(b, c, rf, next)
 		})
 	}
 }
 
-// produceOne is a request that appends a batch to the only partition and waits for all replicas.
+// produceOne returns an acks=all request that appends batch to partition 0.
 func produceOne(batch []byte) kmsg.Request {
 	partition := kmsg.NewProduceRequestTopicPartition()
 	partition.Records = batch

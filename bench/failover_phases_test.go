@@ -12,16 +12,15 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// failoverTimes says when each step between a crash and the first ack happened, for one
-// partition.
+// failoverTimes holds the time of each step between a crash and the first ack, for one partition.
 type failoverTimes struct {
-	noticed time.Time // the process was found to be gone, or silent for too long
+	noticed time.Time // the coordinator found the process dead, or its session expired
 	fenced  time.Time
 	elected time.Time
 	leads   time.Time // the new leader has begun its epoch
 }
 
-// findFailover reads these times from the events.
+// findFailover reads the failoverTimes of a partition from the events after since.
 func findFailover(tb testing.TB, c *brokertest.C, since uint64, broker, partition int32) (f failoverTimes) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -46,11 +45,11 @@ func findFailover(tb testing.TB, c *brokertest.C, since uint64, broker, partitio
 			}
 		}
 	}
-	require.FailNow(tb, "the broker was not fenced, or nobody led after it")
+	require.FailNow(tb, "the broker was not fenced, or no new leader took over")
 	return f
 }
 
-// phases are how long each part of several failovers took.
+// phases collects the duration of each phase over several failovers.
 type phases struct{ notice, elect, lead, ack []time.Duration }
 
 func (p *phases) add(crash time.Time, f failoverTimes, ack time.Time) {

@@ -13,48 +13,47 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// BenchmarkFailover measures how long a partition is without a leader that a client can write to,
-// with default settings, three brokers, six partitions, replication factor three, real time and
-// TCP. One leader is lost under a load of one record a millisecond. The time runs to the first
-// ack of a record that was placed afterwards in one of the leader's partitions.
+// BenchmarkFailover measures how long a client cannot write to a partition whose leader fails. It uses default
+// settings, three brokers, six partitions, replication factor three, real time and TCP. The leader fails under a load
+// of one record per millisecond. The time runs until the first ack of a record that was sent after the failure to one
+// of that leader's partitions.
 //
-// By death, the process is killed, and the coordinator finds that its port refuses connections.
-// By silence, it is killed while the coordinator cannot reach it, and so has to wait for the
-// session's end. By power loss, no connection breaks, neither the coordinator's nor the client's.
-// Then the client's own timeouts count: here 300 ms for a produce, and 500 ms after that for the
-// answer.
+//   - by=death kills the broker, and the coordinator notices that its port refuses connections.
+//   - by=silence kills it while it is cut off from the coordinator, which must wait for the session timeout.
+//   - by=power-loss closes no connection, neither the coordinator's nor the client's. The client's own timeouts then
+//     matter: here 300 ms for a produce request, plus 500 ms for its response.
 func BenchmarkFailover(b *testing.B) {
 	kill := (*brokersim.Broker).Kill
 	for _, way := range []struct {
 		name string
-		loss loss
+		loss brokerFault
 		opts []kgo.Opt
 	}{
-		{"by=death/client=tuned", loss{end: kill}, tuned()},
-		{"by=death/client=default", loss{end: kill}, nil},
-		{"by=silence/client=tuned", loss{end: kill, unseen: true}, tuned()},
-		{"by=silence/client=default", loss{end: kill, unseen: true}, nil},
-		{"by=power-loss/client=tuned", loss{end: (*brokersim.Broker).PowerOff}, append(tuned(),
+		{"by=death/client=tuned", brokerFault{end: kill}, tuned()},
+		{"by=death/client=default", brokerFault{end: kill}, nil},
+		{"by=silence/client=tuned", brokerFault{end: kill, isolated: true}, tuned()},
+		{"by=silence/client=default", brokerFault{end: kill, isolated: true}, nil},
+		{"by=power-loss/client=tuned", brokerFault{end: (*brokersim.Broker).PowerOff}, append(tuned(),
 			kgo.ProduceRequestTimeout(300*time.Millisecond), kgo.RequestTimeoutOverhead(500*time.Millisecond))},
 	} {
 		b.Run(way.name, func(b *testing.B) { failover(b, way.loss, way.opts) })
 	}
 }
 
-// A loss is a way to lose a broker.
-type loss struct {
-	end    func(*brokersim.Broker) error
-	unseen bool // the coordinator cannot reach it
+// A brokerFault describes how a broker fails.
+type brokerFault struct {
+	end      func(*brokersim.Broker) error
+	isolated bool // cut the broker off from the coordinator first
 }
 
-func (l loss) of(c *brokertest.C, broker *brokersim.Broker) error {
-	if l.unseen {
+func (l brokerFault) inject(c *brokertest.C, broker *brokersim.Broker) error {
+	if l.isolated {
 		c.Net().Cut([]brokersim.End{brokersim.B(broker.ID())}, []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)})
 	}
 	return l.end(broker)
 }
 
-func failover(b *testing.B, loss loss, opts []kgo.Opt) {
+func failover(b *testing.B, loss brokerFault, opts []kgo.Opt) {
 	c := brokertest.Start(b, brokersim.Topic(topic, 6, 3))
 	l := startLoad(b, c, opts...)
 	l.firstAfter(b, time.Now(), []int32{0, 1, 2, 3, 4, 5})
@@ -65,7 +64,7 @@ func failover(b *testing.B, loss loss, opts []kgo.Opt) {
 		victim := c.Leader(topic, 0)
 		before := c.Snapshot()
 		crash := time.Now()
-		require.NoError(b, loss.of(c, victim))
+		require.NoError(b, loss.inject(c, victim))
 		first := l.firstAfter(b, crash, ledBy(before, victim.ID()))
 		whole = append(whole, first.acked.Sub(crash))
 		f := findFailover(b, c, before.Seq, victim.ID(), first.partition)
@@ -76,7 +75,7 @@ func failover(b *testing.B, loss loss, opts []kgo.Opt) {
 		c.Heal()
 		require.NoError(b, victim.Start())
 		c.Must(brokersim.FullISR())
-		l.forget()
+		l.clearAcks()
 		b.StartTimer()
 	}
 	l.close(b)
@@ -97,8 +96,8 @@ func ledBy(s brokersim.Snapshot, broker int32) (partitions []int32) {
 	return partitions
 }
 
-// BenchmarkNoSpuriousFencing checks that a busy machine does not look like a dead one: every core
-// spins for thirty seconds under load, and no broker may be fenced.
+// BenchmarkNoSpuriousFencing checks that CPU starvation does not get a live broker fenced. It keeps every core busy
+// for thirty seconds while a client produces.
 func BenchmarkNoSpuriousFencing(b *testing.B) {
 	for b.Loop() {
 		c := brokertest.Start(b, brokersim.Topic(topic, 6, 3))

@@ -26,21 +26,20 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// BenchmarkFetch measures how fast records that were written long ago are read again, from files.
-// as=limit is read(2) of the same file in pieces of 1 MiB, and as=log reads the log in such
-// pieces. as=fetch sends one Fetch request after the other over TCP. Its client reads each answer
-// into memory that it has used before and looks only at the offsets, so that broker and network
-// are what is timed. as=plain is the least that such an exchange can be: a goroutine that reads
-// 1 MiB, computes its checksum and sends it. as=consumer is kgo, which takes new memory for each
-// answer and unpacks every record.
+// BenchmarkFetch measures how fast old records are read from files.
 //
-// With cache=cold, the operating system forgets the file before each pass. An operation is a pass
-// over 256 MiB, and MB/s is that of the median pass. Where a hypervisor has to find the memory
-// for the cache, a pass takes several times as long, whoever reads. This happens to the first
-// pass over a file, which is not timed, and now and then to another.
+//   - as=limit is read(2) of the same file in 1 MiB pieces, and as=log reads the log in such pieces.
+//   - as=fetch sends Fetch requests over TCP, one at a time. The client reuses its buffer and reads only the offsets,
+//     so the result reflects the broker and the network.
+//   - as=plain is the baseline for as=fetch: a goroutine that reads 1 MiB, computes its checksum and sends it.
+//   - as=consumer is kgo, which allocates memory for each response and decodes every record.
+//
+// With cache=cold, the file is dropped from the page cache before each pass. An operation is one pass over 256 MiB,
+// and MB/s is that of the median pass. A pass takes several times as long if the hypervisor must first allocate memory
+// for the page cache. This happens in the first pass over a file, which is not timed, and occasionally in later ones.
 func BenchmarkFetch(b *testing.B) {
 	dir := b.TempDir()
-	c := brokertest.Start(b, quiet, brokersim.Brokers(1), brokersim.DataDir(dir), brokersim.Topic(topic, 1, 1))
+	c := brokertest.Start(b, discardLogs, brokersim.Brokers(1), brokersim.DataDir(dir), brokersim.Topic(topic, 1, 1))
 	client := newClient(b, c, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.BrokerMaxReadBytes(64<<20))
 	defer client.Close()
 	value := make([]byte, 1<<10)
@@ -49,7 +48,7 @@ func BenchmarkFetch(b *testing.B) {
 	send(b, client, value, records)
 	brokers := filepath.Join(dir, "broker-1", topic+"-0", "00000000000000000000.log")
 	alone := b.TempDir()
-	l := writeOld(b, alone, brokers)
+	l := copyToColdLog(b, alone, brokers)
 	own := filepath.Join(alone, "orders-0", "00000000000000000000.log")
 	size := sizeOf(b, brokers)
 	require.Equal(b, size, sizeOf(b, own))
@@ -57,8 +56,8 @@ func BenchmarkFetch(b *testing.B) {
 		return c.Dial(ctx, "tcp", c.Broker(1).Addr())
 	}})
 	defer conn.Close()
-	old := oldReads(topicID(b, client))
-	plain := servePlainly(b, own)
+	old := newFetchRequest(topicID(b, client))
+	plain := startPlainServer(b, own)
 
 	for _, cache := range []string{"warm", "cold"} {
 		for _, way := range []struct {
@@ -74,7 +73,7 @@ func BenchmarkFetch(b *testing.B) {
 			b.Run("cache="+cache+"/as="+way.as, func(b *testing.B) {
 				timedPasses(b, size, func() {
 					if cache == "cold" {
-						forget(b, way.file)
+						dropFromPageCache(b, way.file)
 					}
 				}, way.pass)
 			})
@@ -82,7 +81,7 @@ func BenchmarkFetch(b *testing.B) {
 	}
 }
 
-// timedPasses times passes over size bytes, but not what is done before each.
+// timedPasses reports the median speed of pass, which must read size bytes. It calls before, untimed, ahead of each pass.
 func timedPasses(b *testing.B, size int64, before func(), pass func() int64) {
 	before()
 	require.Equal(b, size, pass())
@@ -105,9 +104,8 @@ func sizeOf(b *testing.B, file string) int64 {
 	return info.Size()
 }
 
-// writeOld copies the batches of a file into a log and opens the log again, so that it has none
-// of them in memory.
-func writeOld(b *testing.B, dir, file string) *partition.Log {
+// copyToColdLog copies the batches of a file into a new log and reopens the log, so that it caches none of them.
+func copyToColdLog(b *testing.B, dir, file string) *partition.Log {
 	disk, err := vfs.NewOS(dir)
 	require.NoError(b, err)
 	l, _, err := partition.Open(disk, "orders-0", partition.Config{})
@@ -152,25 +150,25 @@ func readFile(b *testing.B, name string) (n int64) {
 	}
 }
 
-// fetchAll asks for 1 MiB at a time and looks only at the offsets.
+// fetchAll fetches the whole partition in 1 MiB responses, without decoding records, and returns the number of bytes.
 func fetchAll(b *testing.B, conn *wire.Client, req *kmsg.FetchRequest, records int64) (n int64) {
 	want := &req.Topics[0].Partitions[0]
 	for want.FetchOffset = 0; want.FetchOffset < records; {
-		answer, err := conn.Fetch(context.Background(), req, 0)
+		fetched, err := conn.Fetch(context.Background(), req, 0)
 		require.NoError(b, err)
-		got := answer.Response.Topics[0].Partitions[0]
+		got := fetched.Response.Topics[0].Partitions[0]
 		require.NoError(b, kerr.ErrorForCode(got.ErrorCode))
-		for batch := range record.Batches(answer.Records[0][0].Bytes()) {
+		for batch := range record.Batches(fetched.Records[0][0].Bytes()) {
 			want.FetchOffset = batch.NextOffset()
 			n += batch.Size()
 		}
-		answer.GiveBack()
+		fetched.GiveBack()
 	}
 	return n
 }
 
-// oldReads returns the request that fetchAll sends.
-func oldReads(id [16]byte) *kmsg.FetchRequest {
+// newFetchRequest returns the request that fetchAll sends.
+func newFetchRequest(id [16]byte) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.MaxBytes, req.MinBytes, req.SessionEpoch = 16, 8<<20, 1, -1
 	t := kmsg.NewFetchRequestTopic()
@@ -207,18 +205,18 @@ func consumeAll(b *testing.B, c *brokertest.C, records int64) {
 	}
 }
 
-// A plainServer sends a file over and over, in pieces of 1 MiB. Each has to be asked for.
+// A plainServer sends a file repeatedly, one 1 MiB piece per request.
 type plainServer struct {
 	nc   net.Conn // the client's end
 	size int64    // of the file
 	buf  []byte   // the client's
 }
 
-// question is the length of what asks for a piece, and that of a small Fetch request. Linux answers
-// half as fast over a connection that is asked with 16 bytes or fewer.
-const question = 100
+// requestSize is the length of a request to a plainServer, about that of a small Fetch request. It must not be tiny:
+// with requests of 16 bytes or fewer, Linux delivers the responses much more slowly.
+const requestSize = 100
 
-func servePlainly(b *testing.B, name string) *plainServer {
+func startPlainServer(b *testing.B, name string) *plainServer {
 	file, err := os.Open(name)
 	require.NoError(b, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -231,7 +229,7 @@ func servePlainly(b *testing.B, name string) *plainServer {
 			return
 		}
 		defer nc.Close()
-		buf, asked, sum := make([]byte, 1<<20), make([]byte, question), uint32(0)
+		buf, asked, sum := make([]byte, 1<<20), make([]byte, requestSize), uint32(0)
 		for at := int64(0); ; at %= p.size {
 			if _, err := io.ReadFull(nc, asked); err != nil {
 				return
@@ -256,7 +254,7 @@ func servePlainly(b *testing.B, name string) *plainServer {
 
 func (p *plainServer) pass(b *testing.B) (n int64) {
 	for n < p.size {
-		_, err := p.nc.Write(p.buf[:question])
+		_, err := p.nc.Write(p.buf[:requestSize])
 		require.NoError(b, err)
 		k, err := io.ReadFull(p.nc, p.buf[:min(p.size-n, int64(len(p.buf)))])
 		require.NoError(b, err)

@@ -21,13 +21,11 @@ import (
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
-// BenchmarkFsync measures what it costs to have each record on the disk before it is
-// acknowledged, and what producers gain by sharing syncs. There is one partition with
-// flush.messages=1. The records have 1 KiB, each in a batch of its own, and a producer waits for
-// each ack.
+// BenchmarkFsync measures the cost of an fsync before each ack, and how much producers gain by sharing fsyncs. There
+// is one partition with flush.messages=1. Each batch has one 1 KiB record, and a producer waits for each ack.
 //
-// x-raw is acks per second, divided by raw syncs per second: the same bytes are written to a file
-// and synced one after the other, before and after the measurement, in the same run.
+// x-raw is acks per second divided by raw fsyncs per second. The raw rate comes from writing and syncing the same
+// batches to a plain file, one at a time, before and after the measurement.
 func BenchmarkFsync(b *testing.B) {
 	for _, producers := range []int{1, 64} {
 		b.Run(fmt.Sprintf("on=log/producers=%d", producers), func(b *testing.B) { fsyncLog(b, producers) })
@@ -39,7 +37,7 @@ func BenchmarkFsync(b *testing.B) {
 	}
 }
 
-// fsyncLog appends to a log.
+// fsyncLog runs the benchmark directly on a log, without a cluster.
 func fsyncLog(b *testing.B, producers int) {
 	root, err := vfs.NewOS(b.TempDir())
 	require.NoError(b, err)
@@ -48,7 +46,7 @@ func fsyncLog(b *testing.B, producers int) {
 	l, _, err := partition.Open(disk, "orders-0", cfg)
 	require.NoError(b, err)
 	now := time.UnixMilli(batchtest.Timestamp)
-	synced := measured(b, producers, func(int) func() error {
+	synced := measureAcks(b, producers, func(int) func() error {
 		batch := batchtest.Sized(1, 1024)
 		return func() error {
 			info, err := l.AppendAsLeader(batch, 0, now)
@@ -67,10 +65,10 @@ func fsyncLog(b *testing.B, producers int) {
 	require.NoError(b, l.Close())
 }
 
-// fsyncCluster has a client for each producer, so that none adds to the batches of another.
+// fsyncCluster runs the benchmark on a cluster. Each producer has its own client, so records never share a batch.
 func fsyncCluster(b *testing.B, rf, producers int) {
 	c := brokertest.Start(b, brokersim.DataDir(b.TempDir()), brokersim.Topic(topic, 1, rf, "flush.messages=1"))
-	measured(b, producers, func(int) func() error {
+	measureAcks(b, producers, func(int) func() error {
 		client := newClient(b, c)
 		b.Cleanup(client.Close)
 		record := &kgo.Record{Value: make([]byte, 1024)}
@@ -83,9 +81,9 @@ func fsyncCluster(b *testing.B, rf, producers int) {
 	c.Must(brokersim.Replicated(topic, 0, int64(b.N)))
 }
 
-// measured lets producers do b.N things at the same time, and reports how many they do per
-// second, next to raw syncs. It returns by how much count has grown.
-func measured(b *testing.B, producers int, producer func(i int) func() error, count func() int64) (grown int64) {
+// measureAcks makes the producers do b.N operations in total, concurrently, and reports their rate compared with raw
+// fsyncs. It returns how much count increased meanwhile.
+func measureAcks(b *testing.B, producers int, producer func(i int) func() error, count func() int64) (grown int64) {
 	todo := make([]func() error, producers)
 	for i := range todo {
 		todo[i] = producer(i)
@@ -140,7 +138,7 @@ func rawSyncs(b *testing.B) (perSecond float64) {
 	return perSecond
 }
 
-// A countedFS counts the syncs of files with batches.
+// A countedFS counts the fsyncs of .log files.
 type countedFS struct {
 	vfs.FS
 	syncs atomic.Int64

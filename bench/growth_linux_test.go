@@ -21,13 +21,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-var scale = flag.Float64("growth", 0, "compare ten times the work with the usual work, times this factor; 0: do not")
+var scale = flag.Float64("growth", 0, "run TestGrowth, with its workloads multiplied by this factor; 0 skips it")
 
-// mostGrowth is how many times as fast as the work processor time may grow.
-const mostGrowth = 1.6
+// maxGrowth is the largest allowed increase in CPU time per unit of work when the work grows tenfold.
+const maxGrowth = 1.6
 
-// TestGrowth does some work at its usual size and ten times as much of it, and fails if the processor
-// time of `brokersim up` grows much faster than the work.
+// TestGrowth runs each workload at its usual size and at ten times that size. It fails if the CPU time of
+// `brokersim up` grows much faster than the work.
 func TestGrowth(t *testing.T) {
 	if *scale == 0 {
 		t.Skip("takes long: see README.md")
@@ -39,31 +39,31 @@ func TestGrowth(t *testing.T) {
 		work  string
 		usual int
 		on    string
-		do    func(g *growing, n int)
+		do    func(g *growthRun, n int)
 	}{
-		{"topics, one by one", 200, "memory", (*growing).topics},
-		{"partitions", 1000, "memory", (*growing).partitions},
-		{"partitions", 100, "disk", func(g *growing, n int) { g.partitions(n); g.restart(syscall.SIGINT) }},
-		{"groups that commit", 200, "memory", (*growing).commits},
-		{"groups with a member", 100, "memory", (*growing).groups},
-		{"members of a group", 100, "memory", (*growing).members},
-		{"clients", 10, "memory", (*growing).clients},
-		{"records", 200_000, "disk", func(g *growing, n int) { g.records(n); g.restart(syscall.SIGKILL) }},
+		{"topics, one by one", 200, "memory", (*growthRun).topics},
+		{"partitions", 1000, "memory", (*growthRun).partitions},
+		{"partitions", 100, "disk", func(g *growthRun, n int) { g.partitions(n); g.restart(syscall.SIGINT) }},
+		{"groups that commit", 200, "memory", (*growthRun).commits},
+		{"groups with a member", 100, "memory", (*growthRun).groups},
+		{"members of a group", 100, "memory", (*growthRun).members},
+		{"clients", 10, "memory", (*growthRun).clients},
+		{"records", 200_000, "disk", func(g *growthRun, n int) { g.records(n); g.restart(syscall.SIGKILL) }},
 	} {
 		t.Run(row.work+" on "+row.on, func(t *testing.T) {
 			usual, tenfold := max(1, int(float64(row.usual)**scale)), max(1, int(10*float64(row.usual)**scale))
-			few, many := grow(t, command, row.on, usual, row.do), grow(t, command, row.on, tenfold, row.do)
+			few, many := measureGrowth(t, command, row.on, usual, row.do), measureGrowth(t, command, row.on, tenfold, row.do)
 			for i, step := range few {
 				growth := many[i].took.Seconds() / step.took.Seconds() * float64(usual) / float64(tenfold)
 				t.Logf("%-20s %-8s%8d: %7.3f s%9d: %7.3f s   grows %.2f times as fast as the work", row.work, step.name, usual, step.took.Seconds(), tenfold, many[i].took.Seconds(), growth)
-				assert.LessOrEqual(t, growth, mostGrowth, "%s: %s", row.work, step.name)
+				assert.LessOrEqual(t, growth, maxGrowth, "%s: %s", row.work, step.name)
 			}
 		})
 	}
 }
 
-// growing is `brokersim up` in a process of its own, at work.
-type growing struct {
+// A growthRun runs one workload against `brokersim up` in a child process.
+type growthRun struct {
 	testing.TB
 	command []string
 	process *exec.Cmd
@@ -71,14 +71,14 @@ type growing struct {
 	steps   []step
 }
 
-// A step is a part of the work, and the processor time that it took.
+// A step is one part of a workload, with the CPU time that it took.
 type step struct {
 	name string
 	took time.Duration
 }
 
-func grow(t *testing.T, command, on string, n int, do func(*growing, int)) []step {
-	g := &growing{TB: t, command: []string{command, "up", "--port", "0", "--listen", "127.0.0.1"}}
+func measureGrowth(t *testing.T, command, on string, n int, do func(*growthRun, int)) []step {
+	g := &growthRun{TB: t, command: []string{command, "up", "--port", "0", "--listen", "127.0.0.1"}}
 	if on == "disk" {
 		g.command = append(g.command, "--data-dir", t.TempDir())
 	}
@@ -88,7 +88,7 @@ func grow(t *testing.T, command, on string, n int, do func(*growing, int)) []ste
 	return g.steps
 }
 
-func (g *growing) start() {
+func (g *growthRun) start() {
 	g.process = exec.CommandContext(g.Context(), g.command[0], g.command[1:]...)
 	out, err := g.process.StdoutPipe()
 	require.NoError(g, err)
@@ -102,14 +102,14 @@ func (g *growing) start() {
 	}()
 }
 
-func (g *growing) end(signal syscall.Signal) {
+func (g *growthRun) end(signal syscall.Signal) {
 	require.NoError(g, g.process.Process.Signal(signal))
 	err := g.process.Wait()
 	require.Equal(g, signal == syscall.SIGKILL, err != nil, "%v", err)
 }
 
-// busy returns the processor time of the process so far.
-func (g *growing) busy() time.Duration {
+// cpuTime returns the CPU time that the child process has used so far.
+func (g *growthRun) cpuTime() time.Duration {
 	clock := ^g.process.Process.Pid<<3 | 2 // as clock_getcpuclockid(3) makes it
 	var now syscall.Timespec
 	_, _, failed := syscall.Syscall(syscall.SYS_CLOCK_GETTIME, uintptr(clock), uintptr(unsafe.Pointer(&now)), 0)
@@ -117,69 +117,69 @@ func (g *growing) busy() time.Duration {
 	return time.Duration(now.Nano())
 }
 
-func (g *growing) step(name string, do func()) {
-	before := g.busy()
+func (g *growthRun) step(name string, do func()) {
+	before := g.cpuTime()
 	do()
-	g.steps = append(g.steps, step{name, g.busy() - before})
+	g.steps = append(g.steps, step{name, g.cpuTime() - before})
 }
 
-// restart ends the process. The step is the next one's time until it serves clients.
-func (g *growing) restart(signal syscall.Signal) {
+// restart restarts the process, and records as a step the CPU time that the new process uses until it serves clients.
+func (g *growthRun) restart(signal syscall.Signal) {
 	g.end(signal)
 	g.start()
-	g.steps = append(g.steps, step{"restart", g.busy()})
+	g.steps = append(g.steps, step{"restart", g.cpuTime()})
 }
 
-func (g *growing) Addrs() []string { return g.addrs }
+func (g *growthRun) Addrs() []string { return g.addrs }
 
-func (g *growing) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+func (g *growthRun) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, network, addr)
 }
 
-func (g *growing) client(opts ...kgo.Opt) *kgo.Client {
+func (g *growthRun) client(opts ...kgo.Opt) *kgo.Client {
 	client := newClient(g, g, append(opts, tuned()...)...)
 	g.Cleanup(client.Close)
 	return client
 }
 
-// make makes a topic with three replicas.
-func (g *growing) make(admin *kadm.Client, name string, partitions int) {
+// createTopic creates a topic with three replicas.
+func (g *growthRun) createTopic(admin *kadm.Client, name string, partitions int) {
 	_, err := admin.CreateTopic(g.Context(), int32(partitions), 3, nil, name)
 	require.NoError(g, err)
 }
 
-func (g *growing) topics(n int) {
+func (g *growthRun) topics(n int) {
 	admin := kadm.NewClient(g.client())
 	g.step("make", func() {
 		for i := range n {
-			g.make(admin, fmt.Sprint("topic-", i), 1)
+			g.createTopic(admin, fmt.Sprint("topic-", i), 1)
 		}
 	})
 }
 
-func (g *growing) partitions(n int) {
+func (g *growthRun) partitions(n int) {
 	writer := g.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	g.step("make", func() {
-		g.make(kadm.NewClient(writer), topic, n)
+		g.createTopic(kadm.NewClient(writer), topic, n)
 		sendEvenly(g, writer, []byte("one each"), n, n)
 	})
 }
 
-func (g *growing) commits(n int) {
-	g.make(kadm.NewClient(g.client()), topic, 1)
-	require.NotEmpty(g, groupBroker(g, g, group)) // __consumer_offsets is there
+func (g *growthRun) commits(n int) {
+	g.createTopic(kadm.NewClient(g.client()), topic, 1)
+	require.NotEmpty(g, groupCoordinatorAddr(g, g, group)) // __consumer_offsets is there
 	g.step("commit", func() {
 		for i := range n {
 			m := newMembers(g, g, fmt.Sprint("group-", i), 1)[0]
-			m.generation, m.owns = -1, []int32{0} // of nobody in particular
+			m.generation, m.owns = -1, []int32{0} // commit without being a member
 			require.NoError(g, m.commit(g.Context(), "done"))
 			m.conn.Close()
 		}
 	})
 }
 
-func (g *growing) groups(n int) {
-	require.NotEmpty(g, groupBroker(g, g, group))
+func (g *growthRun) groups(n int) {
+	require.NotEmpty(g, groupCoordinatorAddr(g, g, group))
 	g.step("join", func() {
 		for i := range n {
 			joinAll(g, newMembers(g, g, fmt.Sprint("group-", i), 1))
@@ -187,15 +187,15 @@ func (g *growing) groups(n int) {
 	})
 }
 
-func (g *growing) members(n int) {
+func (g *growthRun) members(n int) {
 	members := newMembers(g, g, group, n)
 	g.step("join", func() { joinAll(g, members) })
 }
 
 // clients has each client write to a partition of its own, and read it.
-func (g *growing) clients(n int) {
+func (g *growthRun) clients(n int) {
 	const records = 1000
-	g.make(kadm.NewClient(g.client()), topic, n)
+	g.createTopic(kadm.NewClient(g.client()), topic, n)
 	g.step("work", func() {
 		var all sync.WaitGroup
 		for i := range n {
@@ -212,13 +212,13 @@ func (g *growing) clients(n int) {
 	})
 }
 
-func (g *growing) records(n int) {
-	g.make(kadm.NewClient(g.client()), topic, 3)
+func (g *growthRun) records(n int) {
+	g.createTopic(kadm.NewClient(g.client()), topic, 3)
 	g.step("write", func() { send(g, g.client(), make([]byte, 100), n) })
 	g.step("read", func() { receive(g, g.client(kgo.ConsumeTopics(topic)), n) })
 }
 
-func receive(g *growing, client *kgo.Client, records int) {
+func receive(g *growthRun, client *kgo.Client, records int) {
 	for got := 0; got < records; {
 		fetches := client.PollFetches(g.Context())
 		require.NoError(g, fetches.Err())

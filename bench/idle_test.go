@@ -15,16 +15,16 @@ import (
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
-// TestAnIdleHourIsCheap measures the processor time of a simulated hour, on one processor, beside that of bare
-// timers. It is a test because a benchmark can have no virtual time.
+// TestAnIdleHourIsCheap measures the CPU time of one virtual hour on one core, compared with an hour of plain timers.
+// It is a test because benchmarks cannot run in virtual time.
 func TestAnIdleHourIsCheap(t *testing.T) {
 	testmain.OnlyWhole(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	hour := func(of string, f func(*testing.T)) time.Duration {
 		runtime.GC()
-		began := busy()
+		began := cpuTime()
 		brokertest.Virtual(t, f)
-		took := busy() - began
+		took := cpuTime() - began
 		fmt.Printf("BenchmarkIdleHour/of=%s 1 %d ns/op\n", of, took)
 		return took
 	}
@@ -34,7 +34,7 @@ func TestAnIdleHourIsCheap(t *testing.T) {
 	}
 }
 
-// timers are twenty goroutines that wake ten times a second, for an hour.
+// timers is the baseline: twenty goroutines that wake ten times a second for an hour.
 func timers(*testing.T) {
 	var all sync.WaitGroup
 	for range 20 {
@@ -47,8 +47,8 @@ func timers(*testing.T) {
 	all.Wait()
 }
 
-// idleCluster is an hour of three brokers and three coordinator nodes, with a client that writes once a
-// minute. A cluster that is left alone decides nothing.
+// idleCluster runs three brokers and three coordinator nodes for an hour, with a client that writes once a minute.
+// The metadata must not change during that time.
 func idleCluster(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Topic(topic, 3, 3))
 	client := newClient(t, c)
@@ -63,7 +63,7 @@ func idleCluster(t *testing.T) {
 		tick()
 	}
 	after := c.Snapshot()
-	require.Equal(t, before.Offset, after.Offset, "something was decided")
+	require.Equal(t, before.Offset, after.Offset, "the metadata changed")
 	records := int64(0)
 	for _, p := range after.Partitions {
 		records += p.HighWatermark

@@ -8,12 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// BenchmarkLimitDisk measures what the machine allows: the least that any program must do to
-// write to a disk, in the same run and on the same disk as what is compared with it.
+// BenchmarkLimitDisk measures the raw speed of the disk, as a baseline for other benchmarks of the same run.
 //
-// of=write is write(2) in chunks of 256 KiB into fresh files, which is the speed of the page
-// cache and not of the device. of=fsync writes 4 KiB and syncs them. of=read is read(2) of 1 MiB
-// of what was written just before.
+// of=write is write(2) of 256 KiB chunks into new files, which measures the page cache, not the device. of=fsync
+// writes and syncs 4 KiB. of=read is read(2) of 1 MiB pieces of a file that was just written.
 func BenchmarkLimitDisk(b *testing.B) {
 	b.Run("of=write", rawWrites)
 	b.Run("of=fsync", rawFsyncs)
@@ -22,7 +20,7 @@ func BenchmarkLimitDisk(b *testing.B) {
 
 const (
 	rawChunk = 256 << 10
-	fileSize = 256 << 20 // then another file begins
+	fileSize = 256 << 20 // the size at which a new file is started
 )
 
 func rawWrites(b *testing.B) { rawWritesOf(b, rawChunk) }
@@ -79,8 +77,8 @@ func rawReads(b *testing.B) {
 	require.EqualValues(b, b.N*len(piece), sum)
 }
 
-// freshFiles writes one file after the other, of limit bytes each, and removes those that are
-// full, since how far the page cache is behind is not the question.
+// freshFiles writes a sequence of files of limit bytes each. It deletes each full file, so that writeback of the page
+// cache does not affect the result.
 type freshFiles struct {
 	dir          string
 	limit        int64

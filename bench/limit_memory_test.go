@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// BenchmarkLimitMemory measures what the memory allows. of=copy moves 16 KiB at a time into
-// 256 MiB that are not in the caches. of=crc is CRC-32C of the same bytes. of=touch writes to
-// memory that the operating system has to hand out first, which is what growing costs.
+// BenchmarkLimitMemory measures the raw speed of memory. of=copy copies 16 KiB at a time into a 256 MiB buffer, which
+// exceeds the CPU caches. of=crc is CRC-32C of the same bytes. of=touch writes to newly allocated pages, which shows
+// the page-fault cost of a growing heap.
 func BenchmarkLimitMemory(b *testing.B) {
 	b.Run("of=copy", func(b *testing.B) {
 		to := newRing(b)
@@ -41,7 +41,7 @@ func BenchmarkLimitMemory(b *testing.B) {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// A ring takes copies of one batch of 16 KiB.
+// A ring is a circular buffer into which one 16 KiB batch is copied repeatedly.
 type ring struct {
 	batch, to []byte
 	at        int
@@ -51,7 +51,7 @@ type ring struct {
 func newRing(b *testing.B) *ring {
 	r := &ring{batch: make([]byte, 16<<10), to: make([]byte, fileSize)}
 	fill(r.batch)
-	fill(r.to) // touched
+	fill(r.to) // take the page faults before timing
 	b.SetBytes(int64(len(r.batch)))
 	return r
 }

@@ -10,14 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// BenchmarkLimitNetwork measures what loopback TCP allows, which clients connect over.
-// of=round-trip sends 100 bytes and gets as many back. of=stream writes to one connection in
-// pieces of 256 KiB. of=answer sends 100 bytes and gets 1 MiB back, one after the other, from
-// memory to memory: no Fetch of that size can be faster.
+// BenchmarkLimitNetwork measures the raw speed of loopback TCP, which clients use. of=round-trip echoes 100 bytes.
+// of=stream writes 256 KiB pieces to one connection. of=answer sends 100 bytes and receives 1 MiB from memory, one
+// request at a time, which is an upper bound for a Fetch of that size.
 func BenchmarkLimitNetwork(b *testing.B) {
 	b.Run("of=round-trip", roundTrips)
 	b.Run("of=stream", stream)
-	b.Run("of=answer", answers)
+	b.Run("of=answer", largeResponses)
 }
 
 func roundTrips(b *testing.B) {
@@ -38,20 +37,20 @@ func roundTrips(b *testing.B) {
 	took.report(b)
 }
 
-func answers(b *testing.B) {
-	answer, message := make([]byte, 1<<20), make([]byte, 100)
+func largeResponses(b *testing.B) {
+	response, message := make([]byte, 1<<20), make([]byte, 100)
 	client := dialTo(b, func(c net.Conn) {
 		for asked := make([]byte, len(message)); ; {
 			if _, err := io.ReadFull(c, asked); err != nil {
 				return
 			}
-			if _, err := c.Write(answer); err != nil {
+			if _, err := c.Write(response); err != nil {
 				return
 			}
 		}
 	})
-	b.SetBytes(int64(len(answer)))
-	for into := make([]byte, len(answer)); b.Loop(); {
+	b.SetBytes(int64(len(response)))
+	for into := make([]byte, len(response)); b.Loop(); {
 		if _, err := client.Write(message); err != nil {
 			b.Fatal(err)
 		}
@@ -80,18 +79,18 @@ func stream(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	client.hangUp()
+	client.closeAndWait()
 	require.EqualValues(b, b.N*rawChunk, received)
 }
 
-// A dialed connection can wait until its other end has read everything: hangUp does.
-type dialed struct {
+// A serverConn is a connection to a test server. closeAndWait closes it and waits until the server has read everything.
+type serverConn struct {
 	net.Conn
-	hangUp func()
+	closeAndWait func()
 }
 
 // dialTo connects to a server that serves one connection.
-func dialTo(b *testing.B, serve func(net.Conn)) dialed {
+func dialTo(b *testing.B, serve func(net.Conn)) serverConn {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(b, err)
 	var served sync.WaitGroup
@@ -105,7 +104,7 @@ func dialTo(b *testing.B, serve func(net.Conn)) dialed {
 	})
 	c, err := net.Dial("tcp", l.Addr().String())
 	require.NoError(b, err)
-	d := dialed{c, sync.OnceFunc(func() { c.Close(); served.Wait() })}
-	b.Cleanup(d.hangUp)
+	d := serverConn{c, sync.OnceFunc(func() { c.Close(); served.Wait() })}
+	b.Cleanup(d.closeAndWait)
 	return d
 }

@@ -19,24 +19,24 @@ import (
 
 const topic = "orders"
 
-// quiet keeps what nodes log out of the figures.
-var quiet = brokersim.Logger(slog.New(slog.DiscardHandler))
+// discardLogs turns off the nodes' logging, so that it does not affect the results.
+var discardLogs = brokersim.Logger(slog.New(slog.DiscardHandler))
 
-// tuned makes kgo refresh its metadata and retry after 20 ms. With its defaults (up to 5 s, and
-// 250 ms), a failover would measure nothing else.
+// tuned makes kgo refresh its metadata and retry after 20 ms. Its defaults (up to 5 s, and 250 ms) would dominate
+// the failover time.
 func tuned() []kgo.Opt {
 	pause := 20 * time.Millisecond
 	return []kgo.Opt{kgo.MetadataMinAge(pause), kgo.RetryBackoffFn(func(int) time.Duration { return pause })}
 }
 
-// served is what a client needs to know of a cluster.
-type served interface {
+// endpoints is what a client needs to connect to a cluster.
+type endpoints interface {
 	Addrs() []string
 	Dial(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // newClient returns an ordinary client without linger.
-func newClient(tb testing.TB, c served, opts ...kgo.Opt) *kgo.Client {
+func newClient(tb testing.TB, c endpoints, opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(c.Addrs()...),
 		kgo.Dialer(c.Dial),
@@ -48,8 +48,8 @@ func newClient(tb testing.TB, c served, opts ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// A load produces one record a millisecond, keyed so that all partitions get
-// some, until it is stopped. It remembers when each record was placed and acked.
+// A load produces one record per millisecond until it is stopped, with keys that cover all partitions. It records
+// when each record was sent and acknowledged.
 type load struct {
 	client *kgo.Client
 	stop   context.CancelFunc
@@ -63,8 +63,8 @@ type load struct {
 
 // An ack is one acknowledged record.
 type ack struct {
-	placed, acked time.Time
-	partition     int32
+	sent, acked time.Time
+	partition   int32
 }
 
 func startLoad(tb testing.TB, c *brokertest.C, opts ...kgo.Opt) *load {
@@ -83,12 +83,12 @@ func (l *load) run(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
-		placed := time.Now()
+		sent := time.Now()
 		record := &kgo.Record{Key: fmt.Append(nil, "order-", i), Value: make([]byte, 100)}
 		l.wg.Add(1)
 		l.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 			defer l.wg.Done()
-			l.acked(ack{placed, time.Now(), r.Partition}, err)
+			l.acked(ack{sent, time.Now(), r.Partition}, err)
 		})
 	}
 }
@@ -105,13 +105,12 @@ func (l *load) acked(a ack, err error) {
 	l.changed = make(chan struct{})
 }
 
-// firstAfter waits for the first ack of a record that was placed after the given
-// moment in one of the partitions.
+// firstAfter waits for the first ack of a record that was sent after moment to one of the partitions.
 func (l *load) firstAfter(tb testing.TB, moment time.Time, partitions []int32) ack {
 	for deadline := time.After(30 * time.Second); ; {
 		l.mu.Lock()
 		i := slices.IndexFunc(l.acks, func(a ack) bool {
-			return a.placed.After(moment) && slices.Contains(partitions, a.partition)
+			return a.sent.After(moment) && slices.Contains(partitions, a.partition)
 		})
 		var found ack
 		if i >= 0 {
@@ -130,22 +129,22 @@ func (l *load) firstAfter(tb testing.TB, moment time.Time, partitions []int32) a
 	}
 }
 
-// between returns how long the acks of records placed in a stretch of time took.
+// between returns the sorted ack latencies of the records that were sent between from and to.
 func (l *load) between(from, to time.Time) []time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var took []time.Duration
 	for _, a := range l.acks {
-		if a.placed.After(from) && a.placed.Before(to) {
-			took = append(took, a.acked.Sub(a.placed))
+		if a.sent.After(from) && a.sent.Before(to) {
+			took = append(took, a.acked.Sub(a.sent))
 		}
 	}
 	slices.Sort(took)
 	return took
 }
 
-// forget drops the acks so far, so that looking through them stays quick.
-func (l *load) forget() {
+// clearAcks drops the recorded acks, so that searching them stays fast.
+func (l *load) clearAcks() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.acks = l.acks[:0]

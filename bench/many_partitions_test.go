@@ -15,19 +15,20 @@ import (
 	"github.com/brokersim/brokersim/event"
 )
 
-// BenchmarkManyPartitions measures what partitions cost, with three brokers and replication
-// factor three, in memory. An operation is a whole life: the topic is created (create-ms, until
-// every partition has a full ISR and a leader that knows of its role); the cluster is left alone
-// (heap-MiB; with ten thousand partitions also idle-%, of one core); a client writes 1 KiB
-// records evenly to all partitions (records/s); and one broker is killed (leaders-ms, from its
-// fencing until each partition that it led is served by another leader).
+// BenchmarkManyPartitions measures the cost of many partitions, with three brokers and replication factor three, in
+// memory. An operation runs these steps on a new cluster:
+//
+//  1. Create the topic, and wait until every partition has a full ISR and a serving leader (create-ms).
+//  2. Leave the cluster idle (heap-MiB; with ten thousand partitions also idle-%, of one core).
+//  3. Write 1 KiB records evenly to all partitions (records/s).
+//  4. Kill one broker (leaders-ms, from its fencing until other leaders serve all its partitions).
 func BenchmarkManyPartitions(b *testing.B) {
 	for _, n := range []int{10, 100, 1_000, 10_000} {
 		b.Run(fmt.Sprintf("partitions=%d", n), func(b *testing.B) { manyPartitions(b, n, n == 10_000) })
 	}
 }
 
-func manyPartitions(b *testing.B, n int, alone bool) {
+func manyPartitions(b *testing.B, n int, measureIdle bool) {
 	var created, leaders time.Duration
 	var heap, idle, rate float64
 	for b.Loop() {
@@ -36,34 +37,33 @@ func manyPartitions(b *testing.B, n int, alone bool) {
 		began := time.Now()
 		if err := c.CreateTopic(topic, n, 3); err != nil {
 			_ = c.Close()
-			b.Fatalf("%d partitions are more than it can create: %v", n, err)
+			b.Fatalf("cannot create %d partitions: %v", n, err)
 		}
 		must(b, c, brokersim.FullISR())
 		created += time.Since(began)
 
 		heap += float64(liveHeap()-before) / (1 << 20)
-		if alone {
+		if measureIdle {
 			idle += idleLoad()
 		}
 		rate += evenLoad(b, c, n)
-		leaders += loseOne(b, c)
+		leaders += killOneLeader(b, c)
 		require.NoError(b, c.Close())
 	}
 	count := float64(b.N)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(ms(created)/count, "create-ms")
 	b.ReportMetric(heap/count, "heap-MiB")
-	if alone {
+	if measureIdle {
 		b.ReportMetric(100*idle/count, "idle-%")
 	}
 	b.ReportMetric(rate/count, "records/s")
 	b.ReportMetric(ms(leaders)/count, "leaders-ms")
 }
 
-// startLarge starts a cluster that remembers as many events as thousands of partitions cause at
-// once.
+// startLarge starts a cluster whose event log can hold the burst of events that thousands of partitions cause.
 func startLarge(b *testing.B) *brokersim.Cluster {
-	c, err := brokersim.New(b.Context(), quiet, brokersim.EventCapacity(1<<16))
+	c, err := brokersim.New(b.Context(), discardLogs, brokersim.EventCapacity(1<<16))
 	require.NoError(b, err)
 	return c
 }
@@ -74,17 +74,16 @@ func must(b *testing.B, c *brokersim.Cluster, cond brokersim.Cond) {
 	require.NoError(b, c.Wait(ctx, cond))
 }
 
-// idleLoad returns the share of one core that the process uses while nobody asks for anything.
+// idleLoad returns the share of one core that the process uses while there are no client requests.
 func idleLoad() float64 {
-	debug.FreeOSMemory()  // else the memory of an earlier cluster would be given back bit by bit
-	pass(6 * time.Second) // the checkpoint after the creation is not idleness
-	before, began := busy(), time.Now()
-	pass(5 * time.Second) // with one checkpoint and several ticks
-	return float64(busy()-before) / float64(time.Since(began))
+	debug.FreeOSMemory()   // otherwise the runtime would release an earlier cluster's memory during the measurement
+	sleep(6 * time.Second) // skip the checkpoint that follows the topic's creation
+	before, began := cpuTime(), time.Now()
+	sleep(5 * time.Second) // with one checkpoint and several ticks
+	return float64(cpuTime()-before) / float64(time.Since(began))
 }
 
-// evenLoad writes to one partition after the other, and returns how many records were
-// acknowledged per second.
+// evenLoad writes to the partitions round-robin, and returns the acknowledged records per second.
 func evenLoad(b *testing.B, c *brokersim.Cluster, partitions int) float64 {
 	const records = 200_000
 	client := newClient(b, c, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -116,13 +115,12 @@ func sendEvenly(b testing.TB, client *kgo.Client, value []byte, partitions, reco
 	require.NoError(b, failed)
 }
 
-// loseOne kills a broker and returns how long after its fencing every partition had a leader
-// again.
-func loseOne(b *testing.B, c *brokersim.Cluster) time.Duration {
+// killOneLeader kills a broker and returns the time from its fencing until every partition has a leader again.
+func killOneLeader(b *testing.B, c *brokersim.Cluster) time.Duration {
 	must(b, c, brokersim.FullISR()) // on a busy machine, a load can throw followers out of the ISR
 	victim := c.Leader(topic, 0)
 	since := c.Snapshot().Seq
-	runtime.GC() // or the garbage of the load is collected during some failovers, and takes longer than they do
+	runtime.GC() // otherwise a collection of the load's garbage may run during the failover and dominate it
 	fenced := make(chan time.Time, 1)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -140,7 +138,7 @@ func loseOne(b *testing.B, c *brokersim.Cluster) time.Duration {
 	return time.Since(at)
 }
 
-// othersLead holds when each partition is led, in its newest epoch, by another broker.
+// othersLead holds when a broker other than gone leads each partition, in the partition's latest leader epoch.
 func othersLead(gone int32) brokersim.Cond {
 	return func(s brokersim.Snapshot) (bool, string) {
 		for _, p := range s.Partitions {

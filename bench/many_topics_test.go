@@ -13,9 +13,8 @@ import (
 	"github.com/brokersim/brokersim/internal/clustertest"
 )
 
-// BenchmarkOneMoreTopic measures what one change costs a cluster that has many topics already: the
-// processor time of the process, client included, to create a topic, to change a config of one, and to
-// delete one. Each topic has one partition with three replicas.
+// BenchmarkOneMoreTopic measures the CPU time, client included, to create a topic, change one of its configs and delete
+// it, in a cluster that already has many topics. Each topic has one partition with three replicas.
 func BenchmarkOneMoreTopic(b *testing.B) {
 	for _, n := range []int{100, 20_000} {
 		b.Run(fmt.Sprintf("topics=%d", n), func(b *testing.B) { oneMoreTopic(b, n) })
@@ -45,11 +44,11 @@ func oneMoreTopic(b *testing.B, have int) {
 	minISR := "2"
 	var create, alter, remove time.Duration
 	each := func(total *time.Duration, what func(ctx context.Context, name string) error) {
-		before := busy()
+		before := cpuTime()
 		for i := range changes {
 			require.NoError(b, what(b.Context(), name(have+i)))
 		}
-		*total += busy() - before
+		*total += cpuTime() - before
 	}
 	for b.Loop() {
 		each(&create, func(ctx context.Context, name string) error {
@@ -57,11 +56,11 @@ func oneMoreTopic(b *testing.B, have int) {
 			return err
 		})
 		each(&alter, func(ctx context.Context, name string) error {
-			answers, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "min.insync.replicas", Value: &minISR}}, name)
+			results, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "min.insync.replicas", Value: &minISR}}, name)
 			if err != nil {
 				return err
 			}
-			return answers[0].Err
+			return results[0].Err
 		})
 		each(&remove, func(ctx context.Context, name string) error {
 			_, err := admin.DeleteTopic(ctx, name)

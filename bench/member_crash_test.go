@@ -16,35 +16,34 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkMemberCrash measures how long nobody reads what a crashed member owned. Three franz-go
-// consumers read three partitions over TCP, under a load of one record a millisecond. The
-// connections of one member break, and it sends nothing more. The time runs until other members
-// have got the first record of each partition that it owned.
+// BenchmarkMemberCrash measures how long the partitions of a crashed group member stay unread. Three franz-go
+// consumers read three partitions over TCP, under a load of one record per millisecond. Then one member loses all its
+// connections. The time runs until other members have received a record from each of its partitions.
 //
-// This cannot take less than the session timeout minus the age of the last heartbeat, and the
-// other members hear of the rebalance with their next heartbeat. excess-max-ms and excess-p50-ms
-// are what comes on top of the session timeout and one heartbeat interval.
+// The minimum is the session timeout minus the age of the last heartbeat, and the other members learn of the rebalance
+// only with their next heartbeat. So excess-max-ms and excess-p50-ms report the time beyond the session timeout plus
+// one heartbeat interval.
 func BenchmarkMemberCrash(b *testing.B) {
 	const session, heartbeat = time.Second, 100 * time.Millisecond
 	c := brokertest.Start(b, brokersim.Topic(topic, 3, 2), brokersim.BrokerConfig("group.min.session.timeout.ms=1000"))
 	l := startLoad(b, c, tuned()...)
-	r := &readers{tb: b, cluster: c, session: session, heartbeat: heartbeat, news: make(chan struct{}, 1), seen: map[int32]sighting{}}
+	r := &readers{tb: b, cluster: c, session: session, heartbeat: heartbeat, changed: make(chan struct{}, 1), seen: map[int32]ownership{}}
 	for range 3 {
 		r.join()
 	}
 	var took []time.Duration
 	for b.Loop() {
-		r.settle(3)
+		r.awaitBalanced(3)
 		victim := r.all[0]
 		r.all = r.all[1:]
 		crash := time.Now()
 		victim.cut()
-		took = append(took, r.takenOver(victim, crash).Sub(crash))
+		took = append(took, r.awaitTakeover(victim, crash).Sub(crash))
 
 		b.StopTimer()
 		victim.close()
 		r.join()
-		l.forget()
+		l.clearAcks()
 		b.StartTimer()
 	}
 	for _, m := range r.all {
@@ -58,20 +57,20 @@ func BenchmarkMemberCrash(b *testing.B) {
 	b.ReportMetric(ms(quantile(took, 0.5)-session-heartbeat), "excess-p50-ms")
 }
 
-// readers are the members of a group, with the newest reader of each partition.
+// readers tracks the members of a group, and which of them last read each partition.
 type readers struct {
 	tb                 testing.TB
 	cluster            *brokertest.C
 	session, heartbeat time.Duration
 	all                []*reader
-	news               chan struct{} // one slot
+	changed            chan struct{} // one slot
 
 	mu   sync.Mutex
-	seen map[int32]sighting
+	seen map[int32]ownership
 }
 
-// A sighting says who reads a partition, and since when.
-type sighting struct {
+// An ownership records which member reads a partition, and since when.
+type ownership struct {
 	by *reader
 	at time.Time
 }
@@ -100,27 +99,26 @@ func (r *readers) join() {
 			if fetches.IsClientClosed() {
 				return
 			}
-			fetches.EachRecord(func(rec *kgo.Record) { r.saw(rec.Partition, m) })
+			fetches.EachRecord(func(rec *kgo.Record) { r.recordOwner(rec.Partition, m) })
 		}
 	})
 }
 
-func (r *readers) saw(partition int32, by *reader) {
+func (r *readers) recordOwner(partition int32, by *reader) {
 	r.mu.Lock()
 	if r.seen[partition].by != by {
-		r.seen[partition] = sighting{by, time.Now()}
+		r.seen[partition] = ownership{by, time.Now()}
 	}
 	r.mu.Unlock()
 	select {
-	case r.news <- struct{}{}:
+	case r.changed <- struct{}{}:
 	default:
 	}
 }
 
-// settle waits until each partition is read, and the readers are this many different members that
-// are all alive.
-func (r *readers) settle(members int) {
-	r.await(func(seen map[int32]sighting) bool {
+// awaitBalanced waits until every partition is being read, by exactly this many live members in total.
+func (r *readers) awaitBalanced(members int) {
+	r.await(func(seen map[int32]ownership) bool {
 		by := map[*reader]bool{}
 		for _, s := range seen {
 			by[s.by] = slices.Contains(r.all, s.by)
@@ -129,10 +127,9 @@ func (r *readers) settle(members int) {
 	})
 }
 
-// takenOver waits until others read everything that the victim owned, and returns since when they
-// do.
-func (r *readers) takenOver(victim *reader, crash time.Time) (last time.Time) {
-	r.await(func(seen map[int32]sighting) bool {
+// awaitTakeover waits until other members read all the victim's partitions, and returns when the last one took over.
+func (r *readers) awaitTakeover(victim *reader, crash time.Time) (last time.Time) {
+	r.await(func(seen map[int32]ownership) bool {
 		last = crash
 		for _, s := range seen {
 			if s.by == victim {
@@ -148,7 +145,7 @@ func (r *readers) takenOver(victim *reader, crash time.Time) (last time.Time) {
 	return last
 }
 
-func (r *readers) await(done func(map[int32]sighting) bool) {
+func (r *readers) await(done func(map[int32]ownership) bool) {
 	deadline := time.After(30 * time.Second)
 	for {
 		r.mu.Lock()
@@ -158,7 +155,7 @@ func (r *readers) await(done func(map[int32]sighting) bool) {
 			return
 		}
 		select {
-		case <-r.news:
+		case <-r.changed:
 		case <-deadline:
 			require.FailNow(r.tb, "the group's partitions are not read")
 		}
@@ -180,7 +177,7 @@ func (m *reader) dial(ctx context.Context, c *brokertest.C, network, addr string
 	return conn, nil
 }
 
-// cut breaks every connection for good, so that the member cannot say that it leaves.
+// cut closes all connections and prevents new ones, so that the member cannot send LeaveGroup.
 func (m *reader) cut() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -16,9 +16,8 @@ import (
 
 const group = "billing"
 
-// A member is a member of a group, as bare as it can be: it sends requests over a connection of
-// its own and does nothing else, so that the client is not what is measured. It sends no
-// heartbeats by itself.
+// A member is a minimal group member that sends raw requests over its own connection, so that a benchmark does not
+// measure a client library. It sends no heartbeats.
 type member struct {
 	conn       *wire.Client
 	group      string
@@ -28,26 +27,26 @@ type member struct {
 	owns       []int32
 }
 
-// newMembers opens n connections to the group's broker.
-func newMembers(tb testing.TB, c served, group string, n int) []*member {
-	addr := groupBroker(tb, c, group)
+// newMembers returns n members, each with its own connection to the group coordinator.
+func newMembers(tb testing.TB, c endpoints, group string, n int) []*member {
+	addr := groupCoordinatorAddr(tb, c, group)
 	members := make([]*member, n)
 	for i := range members {
-		members[i] = &member{conn: connected(c, addr), group: group}
+		members[i] = &member{conn: newWireClient(c, addr), group: group}
 		tb.Cleanup(func() { _ = members[i].conn.Close() })
 	}
 	return members
 }
 
-func connected(c served, addr string) *wire.Client {
+func newWireClient(c endpoints, addr string) *wire.Client {
 	return wire.NewClient(wire.ClientConfig{ClientID: "bench", Dial: func(ctx context.Context) (net.Conn, error) {
 		return c.Dial(ctx, "tcp", addr)
 	}})
 }
 
-// groupBroker waits until the group's broker serves it, and returns its address.
-func groupBroker(tb testing.TB, c served, group string) string {
-	first := connected(c, c.Addrs()[0])
+// groupCoordinatorAddr waits until the group coordinator serves the group, and returns its address.
+func groupCoordinatorAddr(tb testing.TB, c endpoints, group string) string {
+	first := newWireClient(c, c.Addrs()[0])
 	defer first.Close()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{group}
@@ -56,7 +55,7 @@ func groupBroker(tb testing.TB, c served, group string) string {
 		require.NoError(tb, err)
 		at := resp.(*kmsg.FindCoordinatorResponse).Coordinators[0]
 		if at.ErrorCode != 0 {
-			pass(10 * time.Millisecond)
+			sleep(10 * time.Millisecond)
 			continue
 		}
 		addr := c.Addrs()[at.NodeID-1]
@@ -64,23 +63,23 @@ func groupBroker(tb testing.TB, c served, group string) string {
 			return addr
 		}
 	}
-	require.FailNow(tb, "the group has no broker")
+	require.FailNow(tb, "no group coordinator was found")
 	return ""
 }
 
-// serves reports whether the broker knows what the group has committed.
-func serves(tb testing.TB, c served, addr, group string) bool {
-	conn := connected(c, addr)
+// serves reports whether the broker at addr has loaded the group's committed offsets.
+func serves(tb testing.TB, c endpoints, addr, group string) bool {
+	conn := newWireClient(c, addr)
 	defer conn.Close()
-	if _, err := committed(tb.Context(), conn, group, nil); err != nil {
-		pass(10 * time.Millisecond)
+	if _, err := committedMetadata(tb.Context(), conn, group, nil); err != nil {
+		sleep(10 * time.Millisecond)
 		return false
 	}
 	return true
 }
 
-// committed returns the notes that the group has committed with its offsets of some partitions.
-func committed(ctx context.Context, conn *wire.Client, group string, partitions []int32) (map[int32]string, error) {
+// committedMetadata returns the metadata strings of the group's committed offsets, by partition.
+func committedMetadata(ctx context.Context, conn *wire.Client, group string, partitions []int32) (map[int32]string, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Version = 8
 	t := kmsg.NewOffsetFetchRequestGroupTopic()
@@ -93,8 +92,8 @@ func committed(ctx context.Context, conn *wire.Client, group string, partitions 
 		return nil, err
 	}
 	notes := map[int32]string{}
-	answer := resp.(*kmsg.OffsetFetchResponse).Groups[0]
-	for _, t := range answer.Topics {
+	groupResp := resp.(*kmsg.OffsetFetchResponse).Groups[0]
+	for _, t := range groupResp.Topics {
 		for _, p := range t.Partitions {
 			if p.Metadata != nil {
 				notes[p.Partition] = *p.Metadata
@@ -102,7 +101,7 @@ func committed(ctx context.Context, conn *wire.Client, group string, partitions 
 			err = errors.Join(err, kerr.ErrorForCode(p.ErrorCode))
 		}
 	}
-	return notes, errors.Join(err, kerr.ErrorForCode(answer.ErrorCode))
+	return notes, errors.Join(err, kerr.ErrorForCode(groupResp.ErrorCode))
 }
 
 // join joins the group and syncs, as clients do, until the member is in a generation and knows
@@ -113,7 +112,7 @@ func (m *member) join(ctx context.Context) error {
 		switch {
 		case errors.Is(err, kerr.MemberIDRequired), errors.Is(err, kerr.RebalanceInProgress):
 		case errors.Is(err, kerr.UnknownMemberID):
-			m.id = "" // it came from a coordinator that is no longer active: a busy machine has elections
+			m.id = "" // the id came from a previous active coordinator; a busy machine can cause elections
 		default:
 			return err
 		}
@@ -180,7 +179,7 @@ func onePartition(p int32) []byte {
 	return a.AppendTo(nil)
 }
 
-// commit commits offset 0 of the member's partition, with a note.
+// commit commits offset 0 of the member's partition, with note as the offset metadata.
 func (m *member) commit(ctx context.Context, note string) error {
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
 	p.Partition, p.Offset, p.Metadata = m.owns[0], 0, &note

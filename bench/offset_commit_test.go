@@ -16,10 +16,9 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkOffsetCommit measures how many offset commits there can be per second. There is one
-// group, and so one partition of __consumer_offsets, with three replicas in memory. Each member
-// commits one partition again and again, over a connection of its own, and waits for each answer.
-// Nothing else is going on.
+// BenchmarkOffsetCommit measures offset commits per second in an otherwise idle cluster. There is one group, so all
+// commits go to one partition of __consumer_offsets, with three replicas in memory. Each member commits one partition
+// repeatedly over its own connection, and waits for each response.
 func BenchmarkOffsetCommit(b *testing.B) {
 	for _, members := range []int{1, 64} {
 		b.Run(fmt.Sprintf("members=%d/rf=3", members), func(b *testing.B) { offsetCommits(b, members) })
@@ -38,7 +37,7 @@ func offsetCommits(b *testing.B, n int) {
 	var next atomic.Int64
 	b.ReportAllocs()
 	b.ResetTimer()
-	each(b, members, func(ctx context.Context, i int, m *member) error {
+	forEachMember(b, members, func(ctx context.Context, i int, m *member) error {
 		for {
 			k := next.Add(1)
 			if k > int64(b.N) {
@@ -53,7 +52,7 @@ func offsetCommits(b *testing.B, n int) {
 	})
 	b.StopTimer()
 
-	kept, err := committed(b.Context(), members[0].conn, group, partitionsOf(members))
+	kept, err := committedMetadata(b.Context(), members[0].conn, group, partitionsOf(members))
 	require.NoError(b, err)
 	for i, m := range members {
 		require.Equal(b, last[i], kept[m.owns[0]], "what member %d committed last", i)
@@ -75,11 +74,11 @@ func partitionsOf(members []*member) (all []int32) {
 
 // joinAll lets all members join at once.
 func joinAll(tb testing.TB, members []*member) {
-	each(tb, members, func(ctx context.Context, _ int, m *member) error { return m.join(ctx) })
+	forEachMember(tb, members, func(ctx context.Context, _ int, m *member) error { return m.join(ctx) })
 }
 
-// each lets all members do something at the same time, and waits for the last.
-func each(tb testing.TB, members []*member, do func(ctx context.Context, i int, m *member) error) {
+// forEachMember calls do for all members concurrently, and waits for all calls.
+func forEachMember(tb testing.TB, members []*member, do func(ctx context.Context, i int, m *member) error) {
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {

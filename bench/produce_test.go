@@ -14,19 +14,19 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// asked is the load that the flags ask for.
-var asked = workload.Flags(flag.CommandLine)
+// workloadFlags holds the values of -size, -partitions, -clients and -linger.
+var workloadFlags = workload.Flags(flag.CommandLine)
 
-// BenchmarkProduce measures what each promise costs. One asynchronous client sends records of
-// 1 KiB to six partitions over TCP. An operation is a load of 64 MiB, or of a million records if they
-// are small, until its last record is acknowledged. It heeds -size, -partitions, -clients and -linger.
+// BenchmarkProduce measures throughput by acks, replication factor and storage. One asynchronous client sends 1 KiB
+// records to six partitions over TCP. An operation sends 64 MiB, or a million records if they are small, and waits for
+// the last ack. It supports -size, -partitions, -clients and -linger.
 func BenchmarkProduce(b *testing.B) {
-	load := workload.Sized(asked.Size) + asked.Name("partitions", "clients", "linger")
+	load := workload.Sized(workloadFlags.Size) + workloadFlags.Name("partitions", "clients", "linger")
 	for _, on := range []string{"memory", "disk"} {
 		for _, acks := range []string{"1", "all"} {
 			for _, rf := range []int{1, 3} {
 				b.Run(fmt.Sprintf("on=%s/acks=%s/rf=%d/record=%s", on, acks, rf, load), func(b *testing.B) {
-					produce(b, on, acks, rf, asked.Size)
+					produce(b, on, acks, rf, workloadFlags.Size)
 				})
 			}
 		}
@@ -35,12 +35,12 @@ func BenchmarkProduce(b *testing.B) {
 
 func produce(b *testing.B, on, acks string, rf, size int) {
 	load := min(64<<20/size, 1<<20) // records
-	c := startOn(b, on, brokersim.Topic(topic, asked.Partitions, rf))
-	opts := []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(asked.Linger)}
+	c := startOn(b, on, brokersim.Topic(topic, workloadFlags.Partitions, rf))
+	opts := []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(workloadFlags.Linger)}
 	if acks == "1" {
 		opts = append(opts, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 	}
-	clients := make([]*kgo.Client, asked.Clients)
+	clients := make([]*kgo.Client, workloadFlags.Clients)
 	for i := range clients {
 		clients[i] = newClient(b, c, opts...)
 		defer clients[i].Close()
@@ -48,22 +48,22 @@ func produce(b *testing.B, on, acks string, rf, size int) {
 	value := make([]byte, size)
 	fill(value)
 	share := func(client, records int) error { return trySend(clients[client], value, records) }
-	first := max(load/64, asked.Clients) // for connections and producer ids
-	require.NoError(b, asked.Share(first, share))
+	first := max(load/64, workloadFlags.Clients) // for connections and producer ids
+	require.NoError(b, workloadFlags.Share(first, share))
 
 	b.SetBytes(int64(load * size))
 	b.ReportAllocs()
 	for b.Loop() {
-		require.NoError(b, asked.Share(load, share))
+		require.NoError(b, workloadFlags.Share(load, share))
 	}
 	records := b.N * load
 	b.ReportMetric(float64(records)/b.Elapsed().Seconds(), "records/s")
-	requireOnAll(b, c, rf, int64(first+records))
+	requireReplicated(b, c, rf, int64(first+records))
 }
 
 // startOn starts a cluster in memory or on disk, with logging turned off.
 func startOn(b testing.TB, on string, opts ...brokersim.Option) *brokertest.C {
-	opts = append(opts, quiet)
+	opts = append(opts, discardLogs)
 	if on == "disk" {
 		opts = append(opts, brokersim.DataDir(b.TempDir()))
 	}
@@ -93,8 +93,8 @@ func trySend(client *kgo.Client, value []byte, records int) error {
 	return failed
 }
 
-// requireOnAll checks that the topic holds this many records, each on rf brokers.
-func requireOnAll(tb testing.TB, c *brokertest.C, rf int, records int64) {
+// requireReplicated checks that the topic holds this many records, each on rf brokers.
+func requireReplicated(tb testing.TB, c *brokertest.C, rf int, records int64) {
 	var logs, copies int64
 	c.Must(func(s brokersim.Snapshot) (bool, string) {
 		logs, copies = 0, 0

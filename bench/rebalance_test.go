@@ -13,13 +13,12 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkRebalance measures how long a big group takes to rebalance. All members except one are
-// waiting in JoinGroup. The time runs from the last one's join to the last member's assignment.
-// Each member has a connection of its own, in memory. whole-ms begins with the first join, and so
-// includes the time in which the coordinator hears of each member, but not the pause in which the
-// joins arrive.
+// BenchmarkRebalance measures how long a large group takes to rebalance. Each member has its own in-memory connection.
+// All members but one wait in JoinGroup, and the time runs from the last member's join until every member has its
+// assignment. whole-ms starts at the first join, so it includes the coordinator's handling of every join; the pause
+// before the last join is subtracted.
 //
-// Nobody waits for heartbeats here. A real client adds the time until its next one.
+// The members rejoin without waiting for a heartbeat. A real client adds the time until its next one.
 func BenchmarkRebalance(b *testing.B) {
 	for _, n := range []int{10, 100, 1_000} {
 		b.Run(fmt.Sprintf("members=%d/partitions=%d", n, n), func(b *testing.B) { rebalance(b, n) })
@@ -35,21 +34,21 @@ func rebalance(b *testing.B, n int) {
 
 	leader := slices.IndexFunc(members, func(m *member) bool { return m.leads })
 	require.GreaterOrEqual(b, leader, 0)
-	members[0], members[leader] = members[leader], members[0] // its join is what ends a generation
+	members[0], members[leader] = members[leader], members[0] // the leader's join starts the rebalance
 	const settle = 300 * time.Millisecond
 	var fromLast, whole []time.Duration
 	for b.Loop() {
 		before := members[0].generation
 		began := time.Now()
 		var last time.Time
-		each(b, members, func(ctx context.Context, i int, m *member) error {
+		forEachMember(b, members, func(ctx context.Context, i int, m *member) error {
 			switch i {
 			case 0:
 			case n - 1:
-				pass(settle)
+				sleep(settle)
 				last = time.Now()
 			default:
-				pass(10 * time.Millisecond) // by then, the leader's join has arrived
+				sleep(10 * time.Millisecond) // by then, the leader's join has arrived
 			}
 			return m.join(ctx)
 		})

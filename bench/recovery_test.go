@@ -17,11 +17,9 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// BenchmarkRecovery measures how fast a broker starts again after its process crashed. A log of
-// 1 GiB lies in the active segment as a whole, so that all of it has to be read and checked. This
-// alternates with the least that anybody could do: read the same file in pieces of 1 MiB and
-// compute the checksum of each batch. clean-ms is how long the same log takes after a stop in
-// good order.
+// BenchmarkRecovery measures how fast a log opens after a crash. The whole 1 GiB log is in the active segment, so
+// recovery must read and check all of it. Recovery alternates with a baseline that reads the same file in 1 MiB pieces
+// and computes each batch's checksum. clean-ms is the time to open the same log after a clean shutdown.
 func BenchmarkRecovery(b *testing.B) {
 	const size, rounds = 1 << 30, 5
 	root := b.TempDir()

@@ -10,10 +10,9 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// BenchmarkReplication measures how fast a follower catches up that has nothing. One broker of
-// three loses its disk. An operation lasts from its start with an empty disk until it is in every
-// ISR again. It has to copy 256 MiB in six partitions from the leaders, over the network in
-// memory.
+// BenchmarkReplication measures how fast an empty follower catches up. One of three brokers loses its disk. An
+// operation lasts from its restart until it is in every ISR again, for which it copies 256 MiB in six partitions over
+// the in-memory network.
 func BenchmarkReplication(b *testing.B) {
 	for _, on := range []string{"memory", "disk"} {
 		b.Run("on="+on, func(b *testing.B) { catchUp(b, on) })
@@ -43,5 +42,5 @@ func catchUp(b *testing.B, on string) {
 		took += time.Since(began)
 	}
 	b.ReportMetric(ms(took)/float64(b.N), "ms/catch-up")
-	requireOnAll(b, c, 3, records)
+	requireReplicated(b, c, 3, records)
 }

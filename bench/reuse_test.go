@@ -10,9 +10,8 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// On real disks, a batch lies in the same reused memory from the leader's append until the last
-// follower has written it, and everybody on the way gives it back. If one of them forgot to, each
-// record would cost new memory of its size.
+// With real disks, a batch stays in one pooled buffer from the leader's append until the last follower has written
+// it. If any holder failed to release the buffer, every record would allocate its own size in new memory.
 func TestReplicationReusesItsMemory(t *testing.T) {
 	c := startOn(t, "disk", brokersim.Topic(topic, 1, 3))
 	client := newClient(t, c, kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -23,9 +22,9 @@ func TestReplicationReusesItsMemory(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	send(t, client, value, records)
 	runtime.ReadMemStats(&after)
-	requireOnAll(t, c, 3, int64(2*records))
+	requireReplicated(t, c, 3, int64(2*records))
 	spent := int(after.TotalAlloc-before.TotalAlloc) / records
-	if !raceEnabled { // which makes pools forget some of what they are given
+	if !raceEnabled { // with the race detector, sync.Pool randomly drops items
 		require.Less(t, spent, len(value)/2, "bytes of new memory for a record")
 	}
 }

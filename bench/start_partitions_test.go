@@ -13,9 +13,9 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// BenchmarkStartPartitions measures the start of a cluster whose partitions, with three replicas and
-// two records each, are on disk after a clean stop: until every broker is unfenced and every ISR is full.
-// cpu-ms/replica is the processor time of the whole process. Ten thousand partitions have to be asked for.
+// BenchmarkStartPartitions measures a restart from disk after a clean shutdown, until every broker is unfenced and
+// every ISR is full. Each partition has three replicas and two records. cpu-ms/replica is the CPU time of the whole
+// process. The case with ten thousand partitions runs only if -bench names it.
 func BenchmarkStartPartitions(b *testing.B) {
 	for _, n := range []int{100, 1_000, 10_000} {
 		b.Run(fmt.Sprintf("partitions=%d", n), func(b *testing.B) {
@@ -28,8 +28,8 @@ func BenchmarkStartPartitions(b *testing.B) {
 }
 
 func startPartitions(b *testing.B, n int) {
-	// With Kafka's timings, a slow disk gets nobody fenced.
-	options := []brokersim.Option{quiet, brokersim.EventCapacity(1 << 16), brokersim.KafkaTimings(), brokersim.DataDir(b.TempDir())}
+	// Kafka's longer timeouts keep a slow disk from getting a broker fenced.
+	options := []brokersim.Option{discardLogs, brokersim.EventCapacity(1 << 16), brokersim.KafkaTimings(), brokersim.DataDir(b.TempDir())}
 	c, err := brokersim.New(b.Context(), options...)
 	require.NoError(b, err)
 	require.NoError(b, c.CreateTopic(topic, n, 3))
@@ -40,10 +40,10 @@ func startPartitions(b *testing.B, n int) {
 
 	var cpu time.Duration
 	for b.Loop() {
-		before := busy()
+		before := cpuTime()
 		c, err := brokersim.New(b.Context(), options...)
 		require.NoError(b, err)
-		cpu += busy() - before
+		cpu += cpuTime() - before
 		b.StopTimer()
 		require.Len(b, c.Snapshot().Partitions, n)
 		require.NoError(b, c.Close())

@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkStart measures the time from nothing to the first acknowledged record, with three
+// BenchmarkStart measures the time from starting a new cluster to the first acknowledged record, with three
 // coordinator nodes, three brokers, a topic with replication factor three, and a client over TCP.
 func BenchmarkStart(b *testing.B) {
 	for b.Loop() {

@@ -12,9 +12,9 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkTransactions measures a transaction of 100 records of 100 bytes, from its begin until the
-// commit is answered, by transaction.version and by the partitions that it is spread over. They have
-// three replicas in memory. One producer begins each transaction when the one before it is answered.
+// BenchmarkTransactions measures a transaction of 100 records of 100 bytes, from its start until the commit response,
+// by transaction.version and number of partitions. Each partition has three replicas in memory. One producer runs the
+// transactions back to back.
 func BenchmarkTransactions(b *testing.B) {
 	for _, version := range []int{1, 2} {
 		for _, partitions := range []int{1, 10} {
@@ -24,7 +24,7 @@ func BenchmarkTransactions(b *testing.B) {
 }
 
 func transactions(b *testing.B, version, partitions int) {
-	c := brokertest.Start(b, quiet, brokersim.Topic(topic, partitions, 3), brokersim.Feature("transaction.version", version))
+	c := brokertest.Start(b, discardLogs, brokersim.Topic(topic, partitions, 3), brokersim.Feature("transaction.version", version))
 	client := newClient(b, c, kgo.TransactionalID("till"), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer client.Close()
 	value, records := make([]byte, 100), make([]*kgo.Record, 100)

@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/clients/gozk"
 )
 
-// BenchmarkZooKeeperWatch measures the time from the kill of a partition's leader until a watch on its state
-// fires, at a node that is not the active one. The broker has a replica of every partition.
+// BenchmarkZooKeeperWatch measures the time from killing a partition's leader until a watch on the partition's state
+// fires, on a coordinator node that is not the active one. The killed broker has a replica of every partition.
 func BenchmarkZooKeeperWatch(b *testing.B) {
 	for _, partitions := range []int{3, 10_000} {
 		b.Run(fmt.Sprint("partitions=", partitions), func(b *testing.B) {

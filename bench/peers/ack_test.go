@@ -11,19 +11,18 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// BenchmarkAck measures how long it takes until all in-sync replicas have acknowledged one
-// record, if the client sends the next only then. An operation is 4,000 records of 1 KiB, or as
-// many as patience allows. It heeds -size and -linger.
+// BenchmarkAck measures the ack latency of one record with acks=all. The client sends the next record only after the
+// ack. An operation is 4,000 records of 1 KiB, or as many as fit into maxOperationTime. It supports -size and -linger.
 func BenchmarkAck(b *testing.B) {
 	for _, q := range []struct {
-		where string
-		who   []contender
+		where   string
+		systems []system
 	}{
-		{"on=memory/net=tcp", []contender{nothing(), nothingTwiceTold(), nothingTwiceFetched(), ours(1, "memory"), inMemory(), ours(3, "memory"), nats("memory")}},
-		{"on=disk/net=tcp", []contender{onDisk(), nothingWritten(), ours(3, "disk"), nats("disk"), kafka()}},
-		{"on=memory/net=memory", []contender{ours(3, "memory", brokersim.InMemoryClients()), virtual()}},
+		{"on=memory/net=tcp", []system{nothing(), nothingViaChannels(), nothingViaFetch(), brokersimSystem(1, "memory"), kfakeInMemory(), brokersimSystem(3, "memory"), nats("memory")}},
+		{"on=disk/net=tcp", []system{kfakeOnDisk(), nothingOnDisk(), brokersimSystem(3, "disk"), nats("disk"), kafka()}},
+		{"on=memory/net=memory", []system{brokersimSystem(3, "memory", brokersim.InMemoryClients()), kfakeVirtualNetwork()}},
 	} {
-		b.Run(q.where+asked.Name("size", "linger"), func(b *testing.B) { little.against(b, q.who, 1, ack) })
+		b.Run(q.where+workloadFlags.Name("size", "linger"), func(b *testing.B) { smallHeap.runEach(b, q.systems, 1, ack) })
 	}
 }
 
@@ -31,11 +30,11 @@ func ack(b *testing.B, c cluster) {
 	const records = 4_000
 	p := c.producer(b)
 	defer p.close()
-	value := payload(asked.Size)
+	value := payload(workloadFlags.Size)
 	sent, took := int64(0), newHistogram()
 	one := func() {
 		began := time.Now()
-		err := p.one(value)
+		err := p.sendOne(value)
 		_ = took.RecordValue(int64(time.Since(began)))
 		if err != nil {
 			b.Fatal(err)
@@ -47,23 +46,23 @@ func ack(b *testing.B, c cluster) {
 	c.requireRecords(b, sent)
 }
 
-// BenchmarkAckInTurns measures the p50 of BenchmarkAck as a multiple of kfake's. The two take turns of a hundred
-// records, so that both meet the same machine, and differences of a few percent show.
+// BenchmarkAckInTurns measures the p50 of BenchmarkAck as a multiple of kfake's. The two systems alternate every
+// hundred records, so that noise on the machine affects both alike and differences of a few percent are visible.
 func BenchmarkAckInTurns(b *testing.B) {
 	const turns, records = 64, 100
 	value := payload(1 << 10)
-	who := []contender{nothing(), ours(1, "memory"), nothingTwiceFetched(), ours(3, "memory")}
-	little.against(b, who, 1, func(b *testing.B, c cluster) {
-		rival := inMemory().start(b, 1)
-		defer rival.close()
-		p, q := c.producer(b), rival.producer(b)
+	systems := []system{nothing(), brokersimSystem(1, "memory"), nothingViaFetch(), brokersimSystem(3, "memory")}
+	smallHeap.runEach(b, systems, 1, func(b *testing.B, c cluster) {
+		baseline := kfakeInMemory().start(b, 1)
+		defer baseline.close()
+		p, q := c.producer(b), baseline.producer(b)
 		defer p.close()
 		defer q.close()
 		turn := func(p producer) float64 {
 			took := make([]float64, records)
 			for i := range took {
 				began := time.Now()
-				err := p.one(value)
+				err := p.sendOne(value)
 				took[i] = float64(time.Since(began))
 				require.NoError(b, err)
 			}
@@ -85,33 +84,33 @@ func p50(values []float64) float64 {
 	return values[len(values)/2]
 }
 
-// patience is how long an operation goes on with one record after the other, at most.
-const patience = 3 * time.Second
+// maxOperationTime limits an operation that sends one record or transaction at a time.
+const maxOperationTime = 3 * time.Second
 
-// repeat calls one that many times for each operation, or until patience runs out. Before the
-// first operation it does an eighth of that, which does not count.
+// repeat calls one the given number of times per operation, or until maxOperationTime has passed. It first warms up
+// with an eighth as many calls, which are not recorded.
 func repeat(b *testing.B, times int, took *hdrhistogram.Histogram, one func()) {
-	within := func(times int, patience time.Duration) (done int64) {
-		for end := time.Now().Add(patience); done < int64(times) && time.Now().Before(end); done++ {
+	within := func(times int, limit time.Duration) (done int64) {
+		for end := time.Now().Add(limit); done < int64(times) && time.Now().Before(end); done++ {
 			one()
 		}
 		return done
 	}
-	within(times/8, patience/2)
+	within(times/8, maxOperationTime/2)
 	took.Reset()
 	done := int64(0)
 	for b.Loop() {
-		done += within(times, patience)
+		done += within(times, maxOperationTime)
 	}
 	require.Equal(b, done, took.TotalCount())
 }
 
-// newHistogram takes durations from a microsecond to a minute.
+// newHistogram returns a histogram for durations from a microsecond to a minute.
 func newHistogram() *hdrhistogram.Histogram {
 	return hdrhistogram.New(int64(time.Microsecond), int64(time.Minute), 3)
 }
 
-// report reports the quantiles. A distribution can be drawn from the finer ones.
+// report reports enough latency quantiles to plot the distribution.
 func report(b *testing.B, took *hdrhistogram.Histogram) {
 	for _, q := range []struct {
 		of   float64

@@ -11,29 +11,28 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// quiet keeps what nodes log out of the figures.
-var quiet = brokersim.Logger(slog.New(slog.DiscardHandler))
+// discardLogs turns off the nodes' logging, so that it does not affect the results.
+var discardLogs = brokersim.Logger(slog.New(slog.DiscardHandler))
 
-// ours returns brokersim: three brokers, three coordinator nodes, default settings.
-// Nothing is traced.
-func ours(rf int, where string, opts ...brokersim.Option) contender {
-	promise := fmt.Sprintf("on %d of 3 brokers, each with a log of its own, written to %s; not synced", rf, where)
+// brokersimSystem returns brokersim with three brokers, three coordinator nodes, default settings and no tracing.
+func brokersimSystem(rf int, where string, opts ...brokersim.Option) system {
+	guarantee := fmt.Sprintf("on %d of 3 brokers, each with a log of its own, written to %s; not synced", rf, where)
 	if where == "memory" && rf > 1 {
-		promise += "; each has checked what it has, and the bytes of batches from 1 KiB on are there once for all of them"
+		guarantee += "; each verifies the checksum, but batches of 1 KiB or more are stored once and shared"
 	}
-	return contender{
-		name:    fmt.Sprintf("brokersim-rf%d", rf),
-		promise: promise,
+	return system{
+		name:      fmt.Sprintf("brokersim-rf%d", rf),
+		guarantee: guarantee,
 		start: func(tb testing.TB, partitions int) cluster {
-			all := append([]brokersim.Option{brokersim.Topic(topic, partitions, rf), quiet}, opts...)
+			all := append([]brokersim.Option{brokersim.Topic(topic, partitions, rf), discardLogs}, opts...)
 			if where == "disk" {
 				all = append(all, brokersim.DataDir(tb.TempDir()))
 			}
 			c := brokertest.Start(tb, all...)
-			return &speaker{
+			return &kafkaAPICluster{
 				topic: topic, addrs: c.Addrs(), dial: c.Dial,
-				whole: func(tb testing.TB, records int64) { requireReplicas(tb, c, rf, records) },
-				stop:  func() { require.NoError(tb, c.Close()) },
+				checkReplicas: func(tb testing.TB, records int64) { requireReplicas(tb, c, rf, records) },
+				stop:          func() { require.NoError(tb, c.Close()) },
 			}
 		},
 	}

@@ -13,17 +13,15 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 )
 
-// BenchmarkFailover measures how long nobody takes writes after the leader's node has crashed,
-// with the default settings of each system, three nodes and three replicas. An operation is one
-// crash: of a process by SIGKILL, or of a broker of brokersim by Kill, after which its port
-// refuses connections too. The time runs from there to the acknowledgement of the first record
-// that was produced after the crash.
+// BenchmarkFailover measures how long writes are unavailable after the leader's node crashes, with each system's
+// default settings, three nodes and three replicas. An operation is one crash: SIGKILL for a process, or Kill for a
+// brokersim broker, whose port then also refuses connections. The time runs until the ack of the first record that is
+// produced after the crash.
 //
-// brokersim-rf3 sees that a port refuses connections. brokersim-rf3-unseen is kept from seeing
-// it, as if a cable were cut, and waits for the session's end. client=tuned looks for the new
-// leader every 20 ms; client=default is kgo with its 5 seconds between two refreshes of the
-// metadata. NATS has its own client, connected to a server that survives. Tuned, it sends again
-// after 100 ms, by default after 5 seconds.
+// In brokersim-rf3, the coordinator notices the closed port. In brokersim-rf3-unseen, the broker is cut off first, so
+// the coordinator waits for the session timeout. client=tuned looks for the new leader every 20 ms, and client=default
+// is kgo with its 5 seconds between metadata refreshes. NATS uses its own client, connected to a surviving server. It
+// resends after 100 ms when tuned, and after 5 seconds by default.
 func BenchmarkFailover(b *testing.B) {
 	pause := 20 * time.Millisecond
 	tuned := []kgo.Opt{kgo.MetadataMinAge(pause), kgo.RetryBackoffFn(func(int) time.Duration { return pause })}
@@ -31,26 +29,26 @@ func BenchmarkFailover(b *testing.B) {
 	b.Run("client=default", func(b *testing.B) { failovers(b, nil, 0) })
 }
 
-// A crasher has a leader that can be crashed.
+// A crasher is a system whose leader the benchmark can crash and restore.
 type crasher interface {
 	start(tb testing.TB)
-	one() error // produces a record and waits for its ack, if need be for a long time
+	sendOne() error // produces a record and waits for its ack, through a failover if necessary
 	crash(tb testing.TB)
 	repair(tb testing.TB) // before the next crash
 	close(tb testing.TB)
 }
 
-func failovers(b *testing.B, opts []kgo.Opt, patience time.Duration) {
-	for _, who := range []struct {
+func failovers(b *testing.B, opts []kgo.Opt, ackTimeout time.Duration) {
+	for _, sys := range []struct {
 		name string
 		crasher
 	}{
-		{"brokersim-rf3", &oursCrash{opts: opts}},
-		{"brokersim-rf3-unseen", &oursCrash{opts: opts, unseen: true}},
-		{"nats-r3", &natsCrash{patience: patience}},
+		{"brokersim-rf3", &brokersimCrash{opts: opts}},
+		{"brokersim-rf3-unseen", &brokersimCrash{opts: opts, unseen: true}},
+		{"nats-r3", &natsCrash{ackTimeout: ackTimeout}},
 		{"kafka-rf3", &kafkaCrash{opts: opts}},
 	} {
-		b.Run("system="+who.name, func(b *testing.B) { failover(b, who.crasher) })
+		b.Run("system="+sys.name, func(b *testing.B) { failover(b, sys.crasher) })
 	}
 }
 
@@ -65,20 +63,20 @@ func failover(b *testing.B, c crasher) {
 			c.repair(b)
 		}
 		for end := time.Now().Add(500 * time.Millisecond); time.Now().Before(end); {
-			require.NoError(b, c.one())
+			require.NoError(b, c.sendOne())
 		}
 		b.StartTimer()
 		began := time.Now()
 		c.crash(b)
-		require.NoError(b, c.one())
+		require.NoError(b, c.sendOne())
 		took += time.Since(began)
 		crashed = true
 	}
 	b.ReportMetric(float64(took)/float64(time.Millisecond)/float64(b.N), "ms/failover")
 }
 
-// oursCrash crashes a broker of brokersim.
-type oursCrash struct {
+// brokersimCrash kills a brokersim broker.
+type brokersimCrash struct {
 	opts   []kgo.Opt
 	unseen bool
 	c      *brokertest.C
@@ -86,15 +84,15 @@ type oursCrash struct {
 	victim *brokersim.Broker
 }
 
-func (o *oursCrash) start(tb testing.TB) {
-	o.c = brokertest.Start(tb, quiet, brokersim.Topic(topic, 1, 3))
-	s := &speaker{topic: topic, addrs: o.c.Addrs()}
+func (o *brokersimCrash) start(tb testing.TB) {
+	o.c = brokertest.Start(tb, discardLogs, brokersim.Topic(topic, 1, 3))
+	s := &kafkaAPICluster{topic: topic, addrs: o.c.Addrs()}
 	o.client = s.client(tb, o.opts...)
 }
 
-func (o *oursCrash) one() error { return kgoProducer{o.client}.one([]byte("order")) }
+func (o *brokersimCrash) sendOne() error { return kgoProducer{o.client}.sendOne([]byte("order")) }
 
-func (o *oursCrash) crash(tb testing.TB) {
+func (o *brokersimCrash) crash(tb testing.TB) {
 	o.victim = o.c.Leader(topic, 0)
 	if o.unseen {
 		o.c.Net().Cut([]brokersim.End{brokersim.B(o.victim.ID())}, []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)})
@@ -102,25 +100,25 @@ func (o *oursCrash) crash(tb testing.TB) {
 	require.NoError(tb, o.victim.Kill())
 }
 
-func (o *oursCrash) repair(tb testing.TB) {
+func (o *brokersimCrash) repair(tb testing.TB) {
 	o.c.Heal()
 	require.NoError(tb, o.victim.Start())
 	o.c.Must(brokersim.FullISR())
 }
 
-func (o *oursCrash) close(testing.TB) { o.client.Close() }
+func (o *brokersimCrash) close(testing.TB) { o.client.Close() }
 
 // kafkaCrash kills the process of an Apache Kafka node.
 type kafkaCrash struct {
 	opts   []kgo.Opt
 	nodes  *kafkaNodes
-	topic  *speaker
+	topic  *kafkaAPICluster
 	client *kgo.Client
 	victim int
 }
 
 func (k *kafkaCrash) start(tb testing.TB) {
-	if why := kafka().absent(); why != "" {
+	if why := kafka().skipReason(); why != "" {
 		tb.Skipf("kafka-rf3 is left out: %s", why)
 	}
 	k.nodes = warmKafka(tb)
@@ -128,7 +126,7 @@ func (k *kafkaCrash) start(tb testing.TB) {
 	k.client = k.topic.client(tb, k.opts...)
 }
 
-func (k *kafkaCrash) one() error { return kgoProducer{k.client}.one([]byte("order")) }
+func (k *kafkaCrash) sendOne() error { return kgoProducer{k.client}.sendOne([]byte("order")) }
 
 func (k *kafkaCrash) crash(tb testing.TB) {
 	topics, err := kadm.NewClient(k.client).ListTopics(context.Background(), k.topic.topic)
@@ -145,7 +143,7 @@ func (k *kafkaCrash) repair(tb testing.TB) {
 	require.Eventually(tb, func() bool { return k.topic.insync(admin) }, 3*time.Minute, 100*time.Millisecond)
 }
 
-// close leaves a whole cluster behind, since others use it too.
+// close restarts the killed node, because other benchmarks share the cluster.
 func (k *kafkaCrash) close(tb testing.TB) {
 	k.repair(tb)
 	k.client.Close()

@@ -12,28 +12,28 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A heap says what memory the process has when a load begins. The first touch of a page that the
-// operating system has to hand out costs several times as much as the write to it, and can be
-// most of what is measured. So the two cases are measured separately.
+// A heap is the state of the process's memory when a load starts. The first access to a new page causes a page fault,
+// which costs several times as much as the write and can dominate the result. So new and used heaps are measured
+// separately.
 type heap string
 
 const (
-	fresh  heap = "new"    // everything is touched for the first time, as in a short go test
-	used   heap = "used"   // the process has had 2 GiB before
-	little heap = "little" // it has had 128 MiB, which is enough for one record at a time
+	newHeap   heap = "new"    // every page is touched for the first time, as in a short go test
+	usedHeap  heap = "used"   // the process has already touched 2 GiB
+	smallHeap heap = "little" // the process has already touched 128 MiB, enough for one record at a time
 )
 
-// prepare brings the heap into this state. It first syncs all dirty pages to the disks: the
-// kernel slows writers down, tenfold here, once a tenth of the memory is dirty.
+// prepare brings the heap into this state. It first syncs all dirty pages to disk, because the kernel throttles
+// writers once a tenth of the memory is dirty.
 func (h heap) prepare() {
 	syscall.Sync()
-	if h == fresh {
+	if h == newHeap {
 		debug.FreeOSMemory()
 		return
 	}
 	const chunk, page = 16 << 20, 4 << 10
 	held := make([][]byte, 128)
-	if h == little {
+	if h == smallHeap {
 		held = held[:8]
 	}
 	for i := range held {
@@ -47,8 +47,8 @@ func (h heap) prepare() {
 	runtime.GC()
 }
 
-// touchPageCache makes the kernel use more memory for a file than three copies of a load need, which
-// is given in bytes: the first touch of a page costs as much there as in a heap.
+// touchPageCache writes and deletes a file that is larger than three copies of load bytes. The first use of a page
+// is as expensive in the page cache as in the heap, and should not be timed.
 func touchPageCache(b *testing.B, load int) {
 	f, err := os.Create(filepath.Join(b.TempDir(), "touched"))
 	require.NoError(b, err)

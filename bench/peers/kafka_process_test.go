@@ -36,7 +36,7 @@ type kafkaNodes struct {
 	configs   []string
 	processes []*process
 
-	transacted sync.Once // see kafkaForTransactions
+	warmTransactionsOnce sync.Once // see kafkaForTransactions
 }
 
 func startKafka(tb testing.TB) *kafkaNodes {
@@ -97,8 +97,7 @@ func format(tb testing.TB, config string) {
 	require.NoError(tb, err, "%s", out)
 }
 
-// copyFormat gives another node the files that formatting gave the first, since formatting takes
-// a JVM.
+// copyFormat copies the first node's formatted directory for another node, to avoid starting a JVM for each.
 func copyFormat(tb testing.TB, from, to string, id int) {
 	require.NoError(tb, os.CopyFS(to, os.DirFS(from)))
 	file := filepath.Join(to, "meta.properties")

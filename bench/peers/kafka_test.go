@@ -12,13 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// kafka returns Apache Kafka, which needs Java and something to find its jars with. One cluster
-// serves all questions of a run, with a topic for each.
-func kafka() contender {
-	return contender{
-		name:    "kafka-rf3",
-		promise: "on 3 of 3 brokers, each a process, written to files; not synced",
-		absent: func() string {
+// kafka returns Apache Kafka, which needs Java, and Maven or KAFKA_CLASSPATH for its jars. All benchmarks of a run
+// share one cluster, and each uses its own topic.
+func kafka() system {
+	return system{
+		name:      "kafka-rf3",
+		guarantee: "on 3 of 3 brokers, each a process, written to files; not synced",
+		skipReason: func() string {
 			if _, err := classpath(); err != nil {
 				return err.Error()
 			}
@@ -31,12 +31,12 @@ func kafka() contender {
 // warmPartitions gives each broker two partitions to lead while it warms up.
 const warmPartitions = 6
 
-// warmKafka returns a running cluster whose code has been compiled, by five seconds of load with
+// warmKafka returns the shared cluster. The first call starts it and warms up the JIT compiler with five seconds of
 // large and small requests.
 func warmKafka(tb testing.TB) *kafkaNodes {
-	theKafka.mu.Lock()
-	defer theKafka.mu.Unlock()
-	if theKafka.nodes == nil {
+	sharedKafka.mu.Lock()
+	defer sharedKafka.mu.Unlock()
+	if sharedKafka.nodes == nil {
 		k := startKafka(tb)
 		s := newTopic(tb, k, warmPartitions)
 		defer s.close()
@@ -45,24 +45,24 @@ func warmKafka(tb testing.TB) *kafkaNodes {
 		for value, end := payload(1<<10), time.Now().Add(5*time.Second); time.Now().Before(end); {
 			require.NoError(tb, p.send(value, 4_000))
 			for range 200 {
-				require.NoError(tb, p.one(value))
+				require.NoError(tb, p.sendOne(value))
 			}
 		}
-		theKafka.nodes = k
+		sharedKafka.nodes = k
 	}
-	return theKafka.nodes
+	return sharedKafka.nodes
 }
 
-var theKafka struct {
+var sharedKafka struct {
 	mu     sync.Mutex
 	nodes  *kafkaNodes
 	topics int
 }
 
 // newTopic creates a topic and waits until it has its leaders and replicas.
-func newTopic(tb testing.TB, k *kafkaNodes, partitions int) *speaker {
-	theKafka.topics++
-	s := &speaker{topic: fmt.Sprintf("orders-%d", theKafka.topics), addrs: k.addrs}
+func newTopic(tb testing.TB, k *kafkaNodes, partitions int) *kafkaAPICluster {
+	sharedKafka.topics++
+	s := &kafkaAPICluster{topic: fmt.Sprintf("orders-%d", sharedKafka.topics), addrs: k.addrs}
 	client, err := kgo.NewClient(kgo.SeedBrokers(k.addrs...), kgo.MetadataMinAge(100*time.Millisecond))
 	require.NoError(tb, err)
 	admin := kadm.NewClient(client)
@@ -77,7 +77,7 @@ func newTopic(tb testing.TB, k *kafkaNodes, partitions int) *speaker {
 		return err == nil
 	}, 3*time.Minute, 100*time.Millisecond, "Kafka does not start")
 	require.Eventually(tb, func() bool { return s.insync(admin) }, 30*time.Second, 50*time.Millisecond)
-	s.whole = func(tb testing.TB, _ int64) { require.True(tb, s.insync(admin), "a replica fell behind") }
+	s.checkReplicas = func(tb testing.TB, _ int64) { require.True(tb, s.insync(admin), "a replica fell behind") }
 	s.stop = func() {
 		_, _ = admin.DeleteTopic(context.Background(), s.topic)
 		client.Close()
@@ -86,7 +86,7 @@ func newTopic(tb testing.TB, k *kafkaNodes, partitions int) *speaker {
 }
 
 // insync reports whether all replicas of the topic are in sync.
-func (s *speaker) insync(admin *kadm.Client) bool {
+func (s *kafkaAPICluster) insync(admin *kadm.Client) bool {
 	topics, err := admin.ListTopics(context.Background(), s.topic)
 	if err != nil || topics.Error() != nil {
 		return false

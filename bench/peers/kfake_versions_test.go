@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-var rewrite = flag.Bool("rewrite", false, "record what kfake answers to ApiVersions")
+var rewrite = flag.Bool("rewrite", false, "record kfake's ApiVersions response")
 
-// The table of requests in docs/comparison.md has kfake's column from a file, so that the main module
-// need not depend on kfake.
+// The table of requests in docs/comparison.md takes kfake's versions from a recorded file, so that the main module
+// need not depend on kfake. This test checks that the file is current.
 func TestKfakeVersionsAreRecorded(t *testing.T) {
 	const file = "../../scenarios/admin/testdata/kfake_versions.txt"
 	fake, err := kfake.NewCluster(kfake.NumBrokers(1))

@@ -10,21 +10,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// A speaker is a cluster that speaks Kafka's protocol. Its client is always kgo.
-type speaker struct {
-	topic string
-	addrs []string
-	dial  func(ctx context.Context, network, addr string) (net.Conn, error) // nil: TCP
-	whole func(tb testing.TB, records int64)                                // checks the replicas; nil: nobody can
-	stop  func()
+// A kafkaAPICluster is any cluster that speaks Kafka's protocol. Its client is always kgo.
+type kafkaAPICluster struct {
+	topic         string
+	addrs         []string
+	dial          func(ctx context.Context, network, addr string) (net.Conn, error) // nil: TCP
+	checkReplicas func(tb testing.TB, records int64)                                // nil if the replicas cannot be checked
+	stop          func()
 }
 
-func (s *speaker) close() { s.stop() }
+func (s *kafkaAPICluster) close() { s.stop() }
 
-// client returns the kgo client that all such systems get. It has kgo's defaults, which are
-// idempotent and acks=all, but neither linger nor compression, which would be measured instead of
-// the server.
-func (s *speaker) client(tb testing.TB, opts ...kgo.Opt) *kgo.Client {
+// client returns the kgo client that all these systems use. It has kgo's defaults (idempotent, acks=all), but no
+// linger and no compression, which would hide the server's cost.
+func (s *kafkaAPICluster) client(tb testing.TB, opts ...kgo.Opt) *kgo.Client {
 	all := []kgo.Opt{
 		kgo.SeedBrokers(s.addrs...),
 		kgo.DefaultProduceTopic(s.topic),
@@ -39,7 +38,7 @@ func (s *speaker) client(tb testing.TB, opts ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-func (s *speaker) requireRecords(tb testing.TB, records int64) {
+func (s *kafkaAPICluster) requireRecords(tb testing.TB, records int64) {
 	client := s.client(tb)
 	defer client.Close()
 	ends, err := kadm.NewClient(client).ListEndOffsets(context.Background(), s.topic)
@@ -48,13 +47,13 @@ func (s *speaker) requireRecords(tb testing.TB, records int64) {
 	sum := int64(0)
 	ends.Each(func(o kadm.ListedOffset) { sum += o.Offset })
 	require.Equal(tb, records, sum)
-	if s.whole != nil {
-		s.whole(tb, records)
+	if s.checkReplicas != nil {
+		s.checkReplicas(tb, records)
 	}
 }
 
-func (s *speaker) producer(tb testing.TB) producer {
-	return kgoProducer{s.client(tb, kgo.ProducerLinger(asked.Linger))}
+func (s *kafkaAPICluster) producer(tb testing.TB) producer {
+	return kgoProducer{s.client(tb, kgo.ProducerLinger(workloadFlags.Linger))}
 }
 
 type kgoProducer struct{ client *kgo.Client }
@@ -73,9 +72,9 @@ func (p kgoProducer) send(value []byte, records int) error {
 	if err := p.client.Flush(context.Background()); err != nil {
 		return err
 	}
-	return complete(acked, records, failed)
+	return loadError(acked, records, failed)
 }
 
-func (p kgoProducer) one(value []byte) error {
+func (p kgoProducer) sendOne(value []byte) error {
 	return p.client.ProduceSync(context.Background(), &kgo.Record{Value: value}).FirstErr()
 }

@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-var rounds = flag.Int("rounds", 0, "do everything so often, and say which run it is")
+var rounds = flag.Int("rounds", 0, "run all benchmarks this many times, and print the number of each run")
 
 func TestMain(m *testing.M) {
 	runNode() // does not return in a child process that is a node
-	for _, c := range []contender{
-		ours(1, "memory"), ours(3, "memory"), ours(3, "disk"), inMemory(), onDisk(), nats("memory"), nats("disk"), kafka(), nothing(),
-		nothingTwiceTold(), nothingTwiceFetched(), nothingThriceChecked(), nothingWritten(),
+	for _, c := range []system{
+		brokersimSystem(1, "memory"), brokersimSystem(3, "memory"), brokersimSystem(3, "disk"), kfakeInMemory(), kfakeOnDisk(), nats("memory"), nats("disk"), kafka(), nothing(),
+		nothingViaChannels(), nothingViaFetch(), nothingWithChecksums(), nothingOnDisk(),
 	} {
-		fmt.Printf("promise: %s: %s\n", c.name, c.promise) // for those who read the figures
+		fmt.Printf("promise: %s: %s\n", c.name, c.guarantee) // bench/report copies these lines into RESULTS.md
 	}
 	flag.Parse()
 	code := m.Run
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 		code = func() int { return inRounds(m) }
 	}
 	failed := code()
-	for _, end := range slices.Backward(ends) {
+	for _, end := range slices.Backward(cleanups) {
 		end()
 	}
 	os.Exit(failed)
@@ -44,7 +44,7 @@ func inRounds(m *testing.M) (failed int) {
 	return failed
 }
 
-// ends are the functions to call when all benchmarks are over, the last one first.
-var ends []func()
+// cleanups are called in reverse order after all benchmarks have finished.
+var cleanups []func()
 
-func atEnd(f func()) { ends = append(ends, f) }
+func atEnd(f func()) { cleanups = append(cleanups, f) }

@@ -13,13 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pending is how many messages of a NATS client may be unacknowledged: as many as the records
-// that kgo buffers, instead of NATS's own 4,000.
-const pending = 50_000
+// maxPending limits the unacknowledged messages of a NATS client. It matches kgo's buffer; NATS's default is 4,000.
+const maxPending = 50_000
 
-// patient makes the client try for ten seconds and not for half a second while a stream has no leader:
-// on a busy machine NATS now and then elects another one.
-var patient = jetstream.WithRetryAttempts(40)
+// retryLonger makes the client retry for ten seconds instead of half a second while a stream has no leader, because
+// a busy machine causes occasional elections.
+var retryLonger = jetstream.WithRetryAttempts(40)
 
 func streamName(i int) string { return fmt.Sprintf("orders-%d", i) }
 
@@ -33,8 +32,8 @@ func (n *natsCluster) createStreams(tb testing.TB) {
 	}
 }
 
-// create creates a stream as soon as the servers let it: right after their start, too few of them
-// may be known to be there, and a request may never be answered.
+// create creates a stream, with retries. Right after their start, the servers may not have discovered each other
+// yet, and a request may get no response.
 func create(tb testing.TB, js jetstream.JetStream, cfg jetstream.StreamConfig) {
 	var err error
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
@@ -68,7 +67,7 @@ func (n *natsCluster) requireRecords(tb testing.TB, records int64) {
 
 func (n *natsCluster) producer(tb testing.TB) producer { return n.connect(tb) }
 
-// natsProducer sends to one stream after the other.
+// natsProducer sends to the streams round-robin.
 type natsProducer struct {
 	conn     *natsgo.Conn
 	js       jetstream.JetStream
@@ -81,7 +80,7 @@ func (n *natsCluster) connect(tb testing.TB) *natsProducer {
 	conn, err := natsgo.Connect(strings.Join(n.urls, ","))
 	require.NoError(tb, err)
 	p := &natsProducer{conn: conn}
-	p.js, err = jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(pending),
+	p.js, err = jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(maxPending),
 		jetstream.WithPublishAsyncErrHandler(func(_ jetstream.JetStream, _ *natsgo.Msg, err error) { p.failed.Store(&err) }))
 	require.NoError(tb, err)
 	for i := range n.streams {
@@ -99,7 +98,7 @@ func (p *natsProducer) subject() string {
 
 func (p *natsProducer) send(value []byte, records int) error {
 	for range records {
-		if _, err := p.js.PublishAsync(p.subject(), value, jetstream.WithStallWait(time.Minute), patient); err != nil {
+		if _, err := p.js.PublishAsync(p.subject(), value, jetstream.WithStallWait(time.Minute), retryLonger); err != nil {
 			return err
 		}
 	}
@@ -114,7 +113,7 @@ func (p *natsProducer) send(value []byte, records int) error {
 	return nil
 }
 
-func (p *natsProducer) one(value []byte) error {
-	_, err := p.js.Publish(context.Background(), p.subject(), value, patient)
+func (p *natsProducer) sendOne(value []byte) error {
+	_, err := p.js.Publish(context.Background(), p.subject(), value, retryLonger)
 	return err
 }

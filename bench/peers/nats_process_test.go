@@ -17,12 +17,12 @@ import (
 // natsCrash kills the process of a NATS server, which is a child process that runs this same
 // program.
 type natsCrash struct {
-	patience time.Duration // for an ack, until the client sends again; 0 is the client's own 5 s
-	nodes    []natsNode
-	running  []*process
-	conn     *natsgo.Conn
-	js       jetstream.JetStream
-	victim   int
+	ackTimeout time.Duration // how long the client waits before it resends; 0 means its default of 5 s
+	nodes      []natsNode
+	running    []*process
+	conn       *natsgo.Conn
+	js         jetstream.JetStream
+	victim     int
 }
 
 // nodeVariable tells a child process which server it is.
@@ -92,7 +92,7 @@ func (n *natsCrash) createStream(tb testing.TB) {
 	create(tb, n.js, jetstream.StreamConfig{
 		Name: topic, Subjects: []string{topic}, Storage: jetstream.MemoryStorage, Replicas: 3,
 	})
-	n.whole(tb)
+	n.awaitReplicas(tb)
 }
 
 func (n *natsCrash) info(tb testing.TB) *jetstream.ClusterInfo {
@@ -107,8 +107,8 @@ func (n *natsCrash) leader(tb testing.TB) (id int) {
 	return id
 }
 
-// whole waits until every replica follows.
-func (n *natsCrash) whole(tb testing.TB) {
+// awaitReplicas waits until the stream has a leader and two followers that are caught up.
+func (n *natsCrash) awaitReplicas(tb testing.TB) {
 	require.Eventually(tb, func() bool {
 		c := n.info(tb)
 		for _, r := range c.Replicas {
@@ -120,11 +120,11 @@ func (n *natsCrash) whole(tb testing.TB) {
 	}, time.Minute, 50*time.Millisecond, "a replica does not follow")
 }
 
-func (n *natsCrash) one() (err error) {
+func (n *natsCrash) sendOne() (err error) {
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		ctx, cancel := context.Background(), func() {}
-		if n.patience > 0 {
-			ctx, cancel = context.WithTimeout(ctx, n.patience)
+		if n.ackTimeout > 0 {
+			ctx, cancel = context.WithTimeout(ctx, n.ackTimeout)
 		}
 		_, err = n.js.Publish(ctx, topic, []byte("order"))
 		cancel()
@@ -144,7 +144,7 @@ func (n *natsCrash) crash(tb testing.TB) {
 func (n *natsCrash) repair(tb testing.TB) {
 	n.running[n.victim].end()
 	n.running[n.victim] = n.run(tb, n.victim)
-	n.whole(tb)
+	n.awaitReplicas(tb)
 	if leader := n.leader(tb); n.conn.ConnectedServerName() == fmt.Sprintf("node-%d", leader) {
 		n.conn.Close()
 		n.connect(tb, (leader+1)%3)

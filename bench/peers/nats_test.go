@@ -15,16 +15,16 @@ import (
 )
 
 // nats returns NATS JetStream: three servers in this process, streams with three replicas,
-// default settings. A stream takes the place of a partition, since it is a stream that has one
-// Raft group and one order.
-func nats(where string) contender {
+// default settings. A stream corresponds to a partition, because it is NATS's unit of ordering and has its own Raft
+// group.
+func nats(where string) system {
 	storage, how := jetstream.MemoryStorage, "in memory"
 	if where == "disk" {
 		storage, how = jetstream.FileStorage, "written to files, synced every two minutes"
 	}
-	return contender{
-		name:    "nats-r3",
-		promise: "on 2 of 3 servers, " + how,
+	return system{
+		name:      "nats-r3",
+		guarantee: "on 2 of 3 servers, " + how,
 		start: func(tb testing.TB, partitions int) cluster {
 			n := &natsCluster{storage: storage, streams: partitions, replicas: 3}
 			n.servers = startNATS(tb, 3)
@@ -90,8 +90,8 @@ func startNATS(tb testing.TB, nodes int) (servers []*server.Server) {
 	return servers
 }
 
-// freePorts returns ports that nobody listens on. They lie below those that operating systems give to
-// outgoing connections, one of which could take a port before its server does.
+// freePorts returns unused ports. They are below the ephemeral range, so that an outgoing connection cannot take one
+// before its server binds it.
 func freePorts(tb testing.TB, n int) (ports []int) {
 	for tries := 0; len(ports) < n; tries++ {
 		port := 20_000 + rand.IntN(10_000)

@@ -14,16 +14,16 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A replication starts the followers of one connection to nothing. tell returns when each of them has a
-// copy of a produce request.
-type replication func(join *sync.WaitGroup) (tell func(frame []byte), stop func())
+// A replication starts the simulated followers for one connection to a noopServer. forward returns once each
+// follower has a copy of the produce request.
+type replication func(join *sync.WaitGroup) (forward func(frame []byte), stop func())
 
-func unreplicated(*sync.WaitGroup) (tell func([]byte), stop func()) {
+func unreplicated(*sync.WaitGroup) (forward func([]byte), stop func()) {
 	return func([]byte) {}, func() {}
 }
 
-// checked keeps a copy of each request, and computes the checksum of the request once and that of the copy twice.
-func checked(tb testing.TB) replication {
+// withChecksums keeps a copy of each request, and computes the checksum of the request once and of the copy twice.
+func withChecksums(tb testing.TB) replication {
 	return func(*sync.WaitGroup) (func([]byte), func()) {
 		var kept [][]byte
 		return func(frame []byte) {
@@ -38,8 +38,9 @@ func checked(tb testing.TB) replication {
 	}
 }
 
-// twoFollowers runs follow twice. Each takes frames from news until that is closed, and says when it has one.
-func twoFollowers(join *sync.WaitGroup, follow func(news <-chan []byte, copied chan<- struct{})) (tell func([]byte), stop func()) {
+// twoFollowers runs follow in two goroutines. Each receives frames until the channel is closed, and signals copied
+// after each frame.
+func twoFollowers(join *sync.WaitGroup, follow func(frames <-chan []byte, copied chan<- struct{})) (forward func([]byte), stop func()) {
 	first, second, copied := make(chan []byte), make(chan []byte), make(chan struct{}, 2)
 	join.Go(func() { follow(first, copied) })
 	join.Go(func() { follow(second, copied) })
@@ -51,27 +52,27 @@ func twoFollowers(join *sync.WaitGroup, follow func(news <-chan []byte, copied c
 	}, func() { close(first); close(second) }
 }
 
-// told replicates through channels. If there is a disk, all three write to it.
-func told(disk string) replication {
+// viaChannels replicates through channels. If disk names a directory, the leader and both followers write files in it.
+func viaChannels(disk string) replication {
 	return func(join *sync.WaitGroup) (func([]byte), func()) {
-		tell, stop := twoFollowers(join, func(news <-chan []byte, copied chan<- struct{}) {
-			keep, done := keeper(disk)
+		forward, stop := twoFollowers(join, func(frames <-chan []byte, copied chan<- struct{}) {
+			store, done := newStore(disk)
 			defer done()
-			for frame := range news {
-				keep(frame)
+			for frame := range frames {
+				store(frame)
 				copied <- struct{}{}
 			}
 		})
 		if disk == "" {
-			return tell, stop
+			return forward, stop
 		}
-		keep, done := keeper(disk)
-		return func(frame []byte) { keep(frame); tell(frame) }, func() { stop(); done() }
+		store, done := newStore(disk)
+		return func(frame []byte) { store(frame); forward(frame) }, func() { stop(); done() }
 	}
 }
 
-// keeper returns what a replica does with a request: it copies it, or writes it to a file.
-func keeper(disk string) (keep func(frame []byte), done func()) {
+// newStore returns the function with which a replica stores a request: it copies it, or writes it to a file in disk.
+func newStore(disk string) (store func(frame []byte), done func()) {
 	if disk == "" {
 		var held []byte
 		return func(frame []byte) { held = append(held[:0], frame...) }, func() {}
@@ -80,22 +81,22 @@ func keeper(disk string) (keep func(frame []byte), done func()) {
 	if err != nil {
 		panic(err)
 	}
-	keep = func(frame []byte) {
+	store = func(frame []byte) {
 		if _, err := file.Write(frame); err != nil {
 			panic(err)
 		}
 	}
-	return keep, func() { file.Close() }
+	return store, func() { file.Close() }
 }
 
-// fetched replicates by Fetch: a request waits for news, and the next one says that they have arrived.
-func fetched(tb testing.TB) replication {
+// viaFetch replicates with Fetch requests. Each waits for a frame, and the next request confirms its arrival.
+func viaFetch(tb testing.TB) replication {
 	castagnoli := crc32.MakeTable(crc32.Castagnoli)
 	return func(join *sync.WaitGroup) (func([]byte), func()) {
 		var sum uint32 // of the newest frame
-		tell, stop := twoFollowers(join, func(news <-chan []byte, copied chan<- struct{}) {
+		forward, stop := twoFollowers(join, func(frames <-chan []byte, copied chan<- struct{}) {
 			follower, leader := bare.Connect(tb)
-			join.Go(func() { answerFetches(leader, news, copied) })
+			join.Go(func() { serveFetches(leader, frames, copied) })
 			asked := []kmsg.FetchRequestTopicPartition{kmsg.NewFetchRequestTopicPartition()}
 			req := &kmsg.FetchRequest{Version: 18, Topics: []kmsg.FetchRequestTopic{{Partitions: asked}}}
 			for resp := req.ResponseKind().(*kmsg.FetchResponse); follower.Ask(req, resp) == nil; asked[0].FetchOffset++ {
@@ -105,18 +106,18 @@ func fetched(tb testing.TB) replication {
 			}
 			follower.Close()
 		})
-		return func(frame []byte) { sum = crc32.Checksum(frame, castagnoli); tell(frame) }, stop
+		return func(frame []byte) { sum = crc32.Checksum(frame, castagnoli); forward(frame) }, stop
 	}
 }
 
-func answerFetches(leader *bare.End, news <-chan []byte, copied chan<- struct{}) {
-	timer, answer := time.NewTimer(0), []kmsg.FetchResponseTopicPartition{kmsg.NewFetchResponseTopicPartition()}
-	topics := []kmsg.FetchResponseTopic{{Partitions: answer}}
+func serveFetches(leader *bare.End, frames <-chan []byte, copied chan<- struct{}) {
+	timer, partitions := time.NewTimer(0), []kmsg.FetchResponseTopicPartition{kmsg.NewFetchResponseTopicPartition()}
+	topics := []kmsg.FetchResponseTopic{{Partitions: partitions}}
 	leader.Serve(func(req kmsg.Request, resp kmsg.Response) {
 		if req.(*kmsg.FetchRequest).Topics[0].Partitions[0].FetchOffset > 0 {
 			copied <- struct{}{}
 		}
-		if answer[0].RecordBatches = bare.Await(news, timer, time.Hour); answer[0].RecordBatches == nil {
+		if partitions[0].RecordBatches = bare.Await(frames, timer, time.Hour); partitions[0].RecordBatches == nil {
 			leader.Close()
 		}
 		resp.(*kmsg.FetchResponse).Topics = topics

@@ -18,21 +18,20 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// nothing is not a system, but what remains of any system if its own work costs nothing: three
-// brokers that read a produce request and acknowledge it, without keeping or checking a byte. Its
-// figures contain what the client and the network cost every system, so no server does better.
-func nothing() contender {
-	return contender{
-		name:    "nothing",
-		promise: "nowhere: it is read and forgotten. A limit, not a system",
+// nothing returns the no-op baseline: three brokers that read and acknowledge produce requests without storing or
+// checking them. It measures only the client and the network, so no real server can be faster.
+func nothing() system {
+	return system{
+		name:      "nothing",
+		guarantee: "not stored: it is read and discarded. A no-op baseline",
 		start: func(tb testing.TB, partitions int) cluster {
 			return startNothing(tb, partitions, unreplicated, onLoopback)
 		},
 	}
 }
 
-// nothingInMemory is nothing with clients that connect over brokersim's network in memory.
-func nothingInMemory() contender {
+// nothingInMemory is the no-op baseline with clients that connect over brokersim's in-memory network.
+func nothingInMemory() system {
 	c := nothing()
 	c.start = func(tb testing.TB, partitions int) cluster {
 		n := network.New(1)
@@ -46,44 +45,43 @@ func nothingInMemory() contender {
 	return c
 }
 
-// nothingTwiceTold is nothing, but before a record is acknowledged two other goroutines have
-// copied it and said so. That is the least that replication to two followers in the same process
-// can cost: they are told through channels, not in messages that can be cut, delayed or lost.
-func nothingTwiceTold() contender {
-	return nothingBut("nothing-rf3", "nowhere: two goroutines are told, and forget it",
-		func(testing.TB) replication { return told("") })
+// nothingViaChannels is the no-op baseline in which two other goroutines copy each request before it is acknowledged.
+// This is the minimum cost of replication to two followers in one process, since it uses channels instead of network
+// messages that can be cut, delayed or lost.
+func nothingViaChannels() system {
+	return nothingWith("nothing-rf3", "not stored: two goroutines copy and discard it",
+		func(testing.TB) replication { return viaChannels("") })
 }
 
-// nothingTwiceFetched is nothingTwiceTold by Kafka's protocol, over a network that could be cut. Each
-// of the three computes a checksum. None has a log, a session, an epoch or an ISR.
-func nothingTwiceFetched() contender {
-	return nothingBut("nothing-fetched", "nowhere: two goroutines fetch it, check it, and forget it", fetched)
+// nothingViaFetch is like nothingViaChannels, but the followers send Fetch requests over the simulated network. All
+// three replicas compute a checksum. There are no logs, sessions, epochs or ISRs.
+func nothingViaFetch() system {
+	return nothingWith("nothing-fetched", "not stored: two goroutines fetch, check and discard it", viaFetch)
 }
 
-// nothingThriceChecked is nothing with the work on the bytes that three replicas in memory cannot do without:
-// one copy that is kept, and a checksum for each. No goroutine is told, and no record is looked at.
-func nothingThriceChecked() contender {
-	return nothingBut("nothing-checked", "in memory, once, where nobody could find it; its checksum is computed three times", checked)
+// nothingWithChecksums is the no-op baseline plus the per-byte work that three in-memory replicas need: one stored
+// copy and three checksums. It uses no other goroutines and parses no records.
+func nothingWithChecksums() system {
+	return nothingWith("nothing-checked", "in memory, once, without an index; its checksum is computed three times", withChecksums)
 }
 
-// nothingWritten is nothingTwiceTold on disk: the broker and both goroutines each write the
-// request to a file of their own, with one write(2), before it is acknowledged. That is the least
-// that three copies in the page cache can cost.
-func nothingWritten() contender {
-	return nothingBut("nothing-rf3", "written to three files that nobody could read",
-		func(tb testing.TB) replication { return told(tb.TempDir()) })
+// nothingOnDisk is like nothingViaChannels, but the broker and both followers each write the request to their own file
+// with one write(2) before the ack. This is the minimum cost of three copies in the page cache.
+func nothingOnDisk() system {
+	return nothingWith("nothing-rf3", "written to three files without an index",
+		func(tb testing.TB) replication { return viaChannels(tb.TempDir()) })
 }
 
-// nothingBut is nothing that replicates in some way.
-func nothingBut(name, promise string, replicate func(testing.TB) replication) contender {
-	return contender{name: name, promise: promise + ". A limit, not a system", start: func(tb testing.TB, partitions int) cluster {
+// nothingWith returns a no-op baseline that uses the given replication.
+func nothingWith(name, guarantee string, replicate func(testing.TB) replication) system {
+	return system{name: name, guarantee: guarantee + ". A no-op baseline", start: func(tb testing.TB, partitions int) cluster {
 		return startNothing(tb, partitions, replicate(tb), onLoopback)
 	}}
 }
 
 func onLoopback(int) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 
-type forgetful struct {
+type noopServer struct {
 	brokers    []net.Listener
 	partitions int
 	ends       []atomic.Int64 // by partition: how many records were sent to it
@@ -91,9 +89,9 @@ type forgetful struct {
 	conns      sync.WaitGroup
 }
 
-func startNothing(tb testing.TB, partitions int, replicate replication, listen func(broker int) (net.Listener, error)) *speaker {
-	f := &forgetful{partitions: partitions, ends: make([]atomic.Int64, partitions), replicate: replicate}
-	s := &speaker{topic: topic, stop: func() { f.close(tb) }}
+func startNothing(tb testing.TB, partitions int, replicate replication, listen func(broker int) (net.Listener, error)) *kafkaAPICluster {
+	f := &noopServer{partitions: partitions, ends: make([]atomic.Int64, partitions), replicate: replicate}
+	s := &kafkaAPICluster{topic: topic, stop: func() { f.close(tb) }}
 	for i := range 3 {
 		l, err := listen(i)
 		require.NoError(tb, err)
@@ -114,20 +112,20 @@ func startNothing(tb testing.TB, partitions int, replicate replication, listen f
 }
 
 // close waits until the clients are gone.
-func (f *forgetful) close(tb testing.TB) {
+func (f *noopServer) close(tb testing.TB) {
 	for _, l := range f.brokers {
 		require.NoError(tb, l.Close())
 	}
 	f.conns.Wait()
 }
 
-// serve reads requests and answers them, all in one goroutine.
-func (f *forgetful) serve(nc net.Conn) {
+// serve reads requests and writes the responses, all in one goroutine.
+func (f *noopServer) serve(nc net.Conn) {
 	defer nc.Close()
-	tell, stop := f.replicate(&f.conns)
+	forward, stop := f.replicate(&f.conns)
 	defer stop()
 	r, head := bufio.NewReaderSize(nc, 8<<10), make([]byte, 4)
-	var frame, answer []byte
+	var frame, encoded []byte
 	for {
 		if _, err := io.ReadFull(r, head); err != nil {
 			return
@@ -151,18 +149,18 @@ func (f *forgetful) serve(nc net.Conn) {
 		}
 		resp := req.ResponseKind()
 		resp.SetVersion(h.Version)
-		f.answer(req, resp)
+		f.fillResponse(req, resp)
 		if req.Key() == int16(kmsg.Produce) {
-			tell(frame)
+			forward(frame)
 		}
-		answer = wire.AppendResponse(answer[:0], h.CorrelationID, resp)
-		if _, err := nc.Write(answer); err != nil {
+		encoded = wire.AppendResponse(encoded[:0], h.CorrelationID, resp)
+		if _, err := nc.Write(encoded); err != nil {
 			return
 		}
 	}
 }
 
-func (f *forgetful) answer(req kmsg.Request, to kmsg.Response) {
+func (f *noopServer) fillResponse(req kmsg.Request, to kmsg.Response) {
 	switch resp := to.(type) {
 	case *kmsg.ApiVersionsResponse:
 		for key, most := range map[int16]int16{0: 9, 2: 5, 3: 9, 18: 3, 22: 4} {
@@ -199,7 +197,7 @@ func (f *forgetful) answer(req kmsg.Request, to kmsg.Response) {
 	}
 }
 
-func (f *forgetful) describe(resp *kmsg.MetadataResponse) {
+func (f *noopServer) describe(resp *kmsg.MetadataResponse) {
 	for i, l := range f.brokers {
 		host, port, _ := net.SplitHostPort(l.Addr().String())
 		number, _ := strconv.Atoi(port)

@@ -10,16 +10,16 @@ import (
 )
 
 // BenchmarkPartitions measures what it costs to spread the same records over more partitions. An
-// operation is 100,000 records of 1 KiB to one partition after the other, in memory, over TCP.
+// operation is 100,000 records of 1 KiB, sent round-robin to the partitions, in memory, over TCP.
 func BenchmarkPartitions(b *testing.B) {
 	for _, n := range []int{10, 100, 1_000, 10_000} {
 		b.Run(fmt.Sprintf("partitions=%d", n), func(b *testing.B) {
-			used.against(b, []contender{nothing(), ours(3, "memory"), inMemory()}, n, func(b *testing.B, c cluster) { spread(b, c.(*speaker), n) })
+			usedHeap.runEach(b, []system{nothing(), brokersimSystem(3, "memory"), kfakeInMemory()}, n, func(b *testing.B, c cluster) { spread(b, c.(*kafkaAPICluster), n) })
 		})
 	}
 }
 
-func spread(b *testing.B, s *speaker, partitions int) {
+func spread(b *testing.B, s *kafkaAPICluster, partitions int) {
 	const records = 100_000
 	client := s.client(b, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer client.Close()

@@ -13,18 +13,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A process is a node that can crash. It ends with the process that started it, however that one
-// ends: a shell beside the node waits for the end of its own input, and then kills the node.
+// A process is a node in a child process. It cannot outlive the benchmark, even if that is killed: a watchdog shell
+// waits until its standard input closes, and then kills the node.
 type process struct {
 	shell *exec.Cmd
 	stdin io.Closer
 	pid   int
 }
 
-const watch = `"$@" </dev/null >/dev/null 2>&1 & echo $!; read _; kill -9 $! 2>/dev/null; exit 0`
+const watchdogScript = `"$@" </dev/null >/dev/null 2>&1 & echo $!; read _; kill -9 $! 2>/dev/null; exit 0`
 
 func startProcess(tb testing.TB, env []string, command ...string) *process {
-	p := &process{shell: exec.Command("sh", append([]string{"-c", watch, "sh"}, command...)...)}
+	p := &process{shell: exec.Command("sh", append([]string{"-c", watchdogScript, "sh"}, command...)...)}
 	p.shell.Env = append(os.Environ(), env...)
 	stdin, err := p.shell.StdinPipe()
 	require.NoError(tb, err)

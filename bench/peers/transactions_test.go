@@ -14,24 +14,26 @@ import (
 
 const perTransaction = 100
 
-// BenchmarkTransactions measures how many transactions one producer commits in a second, and how
-// long one takes from its begin until the commit is answered. Each has 100 records for one
-// partition, and begins when the one before it is answered: so it also waits for that one's marker.
-// An operation is 1,000 transactions, or as many as patience allows.
+// BenchmarkTransactions measures how many transactions one producer commits per second, and the time from the start of
+// each until the commit response. Each has 100 records for one partition. It starts right after the previous commit
+// response, so it also waits for the previous marker. An operation is 1,000 transactions, or as many as fit into
+// maxOperationTime.
 func BenchmarkTransactions(b *testing.B) {
 	for _, record := range []struct {
 		name string
 		size int
 	}{{"record=100B", 100}, {"record=1KiB", 1 << 10}} {
-		ask := func(b *testing.B, c cluster) { transactions(b, c.(*speaker), payload(record.size)) }
-		b.Run(record.name+"/on=memory", func(b *testing.B) { little.against(b, []contender{inMemory(), ours(3, "memory")}, 1, ask) })
+		measure := func(b *testing.B, c cluster) { transactions(b, c.(*kafkaAPICluster), payload(record.size)) }
+		b.Run(record.name+"/on=memory", func(b *testing.B) {
+			smallHeap.runEach(b, []system{kfakeInMemory(), brokersimSystem(3, "memory")}, 1, measure)
+		})
 		b.Run(record.name+"/on=disk", func(b *testing.B) {
-			little.against(b, []contender{onDisk(), ours(3, "disk"), kafkaForTransactions()}, 1, ask)
+			smallHeap.runEach(b, []system{kfakeOnDisk(), brokersimSystem(3, "disk"), kafkaForTransactions()}, 1, measure)
 		})
 	}
 }
 
-func transactions(b *testing.B, s *speaker, value []byte) {
+func transactions(b *testing.B, s *kafkaAPICluster, value []byte) {
 	const times, records = 1_000, perTransaction
 	p := kgoProducer{s.client(b, kgo.TransactionalID(s.topic))}
 	defer p.close()
@@ -60,18 +62,18 @@ func (p kgoProducer) transact(value []byte) error {
 	return p.client.EndTransaction(context.Background(), kgo.TryCommit)
 }
 
-// kafkaForTransactions returns Apache Kafka after its code for transactions has been compiled, too.
-func kafkaForTransactions() contender {
+// kafkaForTransactions returns Apache Kafka with the JIT compiler also warmed up for transactions.
+func kafkaForTransactions() system {
 	c := kafka()
 	c.start = func(tb testing.TB, partitions int) cluster {
 		k := warmKafka(tb)
-		k.transacted.Do(func() { warmTransactions(tb, k) })
+		k.warmTransactionsOnce.Do(func() { warmTransactions(tb, k) })
 		return newTopic(tb, k, partitions)
 	}
 	return c
 }
 
-// warmTransactions takes many producers, since one alone mostly waits.
+// warmTransactions runs transactions for thirty seconds. It uses many producers, because a single one mostly waits.
 func warmTransactions(tb testing.TB, k *kafkaNodes) {
 	s := newTopic(tb, k, warmPartitions)
 	defer s.close()
@@ -91,7 +93,7 @@ func warmTransactions(tb testing.TB, k *kafkaNodes) {
 }
 
 // requireCommitted checks that a read_committed consumer is given this many records.
-func (s *speaker) requireCommitted(tb testing.TB, records int64) {
+func (s *kafkaAPICluster) requireCommitted(tb testing.TB, records int64) {
 	consumer := s.client(tb, kgo.ConsumeTopics(s.topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer consumer.Close()
 	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)

@@ -8,10 +8,10 @@ import (
 
 // A chart shows lines over categories, with a logarithmic axis of values.
 type chart struct {
-	title, under string
-	x            string
-	categories   []string
-	lines        []curve
+	title, subtitle string
+	x               string
+	categories      []string
+	lines           []curve
 }
 
 // A curve has a spread for each category; an empty one leaves a gap.
@@ -21,8 +21,8 @@ type curve struct {
 	dashed bool
 }
 
-// colors are those of the systems, the same in every picture. People with any kind of color
-// vision can tell them apart, and lines have names at their ends.
+// colors gives each system the same color in every plot. The palette is safe for color-blind readers, and each line
+// is also labeled at its end.
 var colors = []struct{ prefix, color string }{
 	{"brokersim RF 3", "#0b5fa5"}, {"brokersim RF 1", "#4fa3e0"}, {"kfake", "#d1660a"},
 	{"NATS", "#2f8f5b"}, {"Kafka", "#8a4fa0"}, {"create", "#0b5fa5"}, {"leaders", "#d1660a"}, {"heap", "#2f8f5b"},
@@ -38,7 +38,7 @@ func colorOf(name string) string {
 }
 
 func (ch chart) svg() []byte {
-	c := newCanvas(ch.title, ch.under, height)
+	c := newCanvas(ch.title, ch.subtitle, height)
 	var all []float64
 	for _, l := range ch.lines {
 		for _, s := range l.values {
@@ -55,7 +55,7 @@ func (ch chart) svg() []byte {
 		c.text(left-8, y.at(v)+4, "end", short(v), "")
 	}
 	for i, name := range ch.categories {
-		c.text(ch.place(i), top+innerH+20, "middle", name, "")
+		c.text(ch.xOf(i), top+innerH+20, "middle", name, "")
 	}
 	c.line(left, top+innerH, left+innerW, top+innerH, "#9aa5b1")
 	c.text(left+innerW/2, height-16, "middle", ch.x, `fill="#616e7c"`)
@@ -66,8 +66,8 @@ func (ch chart) svg() []byte {
 	return c.done()
 }
 
-// place returns where a category stands on the x axis.
-func (ch chart) place(i int) float64 {
+// xOf returns the x coordinate of category i.
+func (ch chart) xOf(i int) float64 {
 	return left + innerW*(float64(i)+0.5)/float64(len(ch.categories))
 }
 
@@ -77,7 +77,7 @@ func (ch chart) draw(c *canvas, l curve, y logAxis) {
 		if len(s) == 0 {
 			continue
 		}
-		x := ch.place(i)
+		x := ch.xOf(i)
 		path = append(path, fmt.Sprintf("%.1f,%.1f", x, y.at(s.median())))
 		upper = append(upper, fmt.Sprintf("%.1f,%.1f", x, y.at(s.max())))
 		lower = append(lower, fmt.Sprintf("%.1f,%.1f", x, y.at(s.min())))
@@ -92,7 +92,7 @@ func (ch chart) draw(c *canvas, l curve, y logAxis) {
 	fmt.Fprintf(c, `<polyline points="%s" fill="none" stroke="%s" stroke-width="2"%s/>`+"\n", strings.Join(path, " "), colorOf(l.name), dash)
 }
 
-// names writes each line's name beside its end, and moves apart those that would overlap.
+// names draws a label at the end of each line, and moves overlapping labels apart.
 func (ch chart) names(c *canvas, y logAxis) {
 	type label struct {
 		name    string
@@ -103,7 +103,7 @@ func (ch chart) names(c *canvas, y logAxis) {
 	for _, l := range ch.lines {
 		for i, s := range slices.Backward(l.values) {
 			if len(s) > 0 {
-				labels = append(labels, label{l.name, ch.place(i), y.at(s.median()), y.at(s.median())})
+				labels = append(labels, label{l.name, ch.xOf(i), y.at(s.median()), y.at(s.median())})
 				break
 			}
 		}

@@ -36,25 +36,25 @@ func TestDocumentsAgreeWithTheFigures(t *testing.T) {
 	}
 }
 
-func holding(text []byte) fs.FS { return fstest.MapFS{figuresFile: {Data: text}} }
+func figuresFS(text []byte) fs.FS { return fstest.MapFS{figuresFile: {Data: text}} }
 
-func TestMeasuringSomeKeepsTheRest(t *testing.T) {
-	r, err := readResults(holding(parsed(t).text()))
+func TestMerge_KeepsOtherFigures(t *testing.T) {
+	r, err := readResults(figuresFS(parsed(t).text()))
 	require.NoError(t, err)
 	require.Equal(t, parsed(t), r)
 	ours, theirs := figure{acks + "brokersim-rf1", "p50-us"}, figure{acks + "kfake", "p50-us"}
-	r.take(sampled(t, "run: 1\nBenchmark"+ours.name+" 1 5 p50-us\n"), time.Time{})
+	r.merge(sampled(t, "run: 1\nBenchmark"+ours.name+" 1 5 p50-us\n"), time.Time{})
 	require.Equal(t, spread{5, 5, 5}, r.of(ours))
 	require.Equal(t, spread{90, 95, 100}, r.of(theirs))
-	require.Equal(t, spread{0.7, 0.85, 1}, r.ratio(ours, theirs), "figures of two sittings are not compared")
-	require.Len(t, r.sittings, 2)
-	r.take(sampled(t, threeRuns), time.Time{})
-	require.Len(t, r.sittings, 1)
+	require.Equal(t, spread{0.7, 0.85, 1}, r.ratio(ours, theirs), "figures of different sessions must not be compared")
+	require.Len(t, r.sessions, 2)
+	r.merge(sampled(t, threeRuns), time.Time{})
+	require.Len(t, r.sessions, 1)
 }
 
 func TestQuotesAreFilled(t *testing.T) {
 	r := parsed(t)
-	r.take(sampled(t, "BenchmarkIdleHour/of=cluster 1 1234000000 ns/op\nBenchmarkIdleHour/of=timers 1 617000000 ns/op\n"+
+	r.merge(sampled(t, "BenchmarkIdleHour/of=cluster 1 1234000000 ns/op\nBenchmarkIdleHour/of=timers 1 617000000 ns/op\n"+
 		strings.Repeat("BenchmarkOffsetCommit/members=64/rf=3-2 1 33712 commits/s\n", 5)), time.Time{})
 	for name, want := range map[string]string{
 		"idle-hour": "1.2 s (one run)", "idle-timers": "2.0 times (one run)", "offset-commits": "34,000", "start": "not measured",
@@ -81,8 +81,8 @@ func FuzzReadResults(f *testing.F) {
 	f.Add([]byte("promise: a: b\nsitting: today\nStart\tms/start\t5\t1\t2\t3\n"))
 	f.Add([]byte("Start\tms/start\t5\t1\n"))
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		if r, err := readResults(holding(text)); err == nil {
-			r.page(io.Discard)
+		if r, err := readResults(figuresFS(text)); err == nil {
+			r.writeMarkdown(io.Discard)
 		}
 	})
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/brokersim/brokersim/internal/nearest"
 )
 
-// A document quotes a figure between two comments, which its reader does not see:
+// A document quotes a figure between two HTML comments, which are not rendered:
 //
 //	<!--=start-->7.6 ms<!--/-->
 const quoteBegins, quoteEnds = "<!--=", "<!--/-->"
 
 var quoted = regexp.MustCompile(quoteBegins + `([\w-]+)-->[^<\n]*` + quoteEnds)
 
-// fill returns the document with the present value in the place of each quote.
+// fill replaces each quoted figure in the document with its current value.
 func (r *results) fill(document string) (filled string, err error) {
 	open := strings.Count(document, quoteBegins)
 	filled = quoted.ReplaceAllStringFunc(document, func(old string) string {
@@ -31,7 +31,7 @@ func (r *results) fill(document string) (filled string, err error) {
 			err = fmt.Errorf("bench/report/quotes.go has no figure %q%s", name, nearest.Hint(name, slices.Collect(maps.Keys(quotes))))
 			return old
 		}
-		return quoteBegins + name + "-->" + q.in(r) + quoteEnds
+		return quoteBegins + name + "-->" + q.format(r) + quoteEnds
 	})
 	if open > 0 {
 		return "", errors.New("a figure that begins with " + quoteBegins + " must end with " + quoteEnds + " in the same line")
@@ -39,14 +39,14 @@ func (r *results) fill(document string) (filled string, err error) {
 	return filled, err
 }
 
-// A quote is a figure as documents show it.
+// A quote is a figure that documents can include, with the function that formats it.
 type quote struct {
 	figure
 	show func(float64) string
 }
 
-// in returns the median, and says so if it is that of fewer runs than documents promise.
-func (q quote) in(r *results) string {
+// format returns the formatted median, followed by the number of runs if there were fewer than five.
+func (q quote) format(r *results) string {
 	switch e := r.entries[q.figure]; {
 	case e.runs == 0:
 		return "not measured"
@@ -59,7 +59,7 @@ func (q quote) in(r *results) string {
 	}
 }
 
-// rounded shows two significant digits, which is all that another day repeats.
+// rounded formats v with two significant digits, because further digits are not reproducible.
 func rounded(v float64) string {
 	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'e', 1, 64), 64)
 	if size := math.Abs(v); size >= 1 && size < 10 {
@@ -72,7 +72,7 @@ func rounded(v float64) string {
 	return text
 }
 
-func with(unit string) func(float64) string {
+func withUnit(unit string) func(float64) string {
 	return func(v float64) string { return rounded(v) + " " + unit }
 }
 

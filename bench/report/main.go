@@ -1,6 +1,6 @@
-// Command report compares brokersim with the machine and with its peers. It keeps what it measures in
-// bench/figures.txt, and writes from that file bench/RESULTS.md, the plots, and every figure that
-// README.md and docs quote.
+// Command report compares brokersim with the machine's limits and with other systems. It stores the measurements in
+// bench/figures.txt, and from that file generates bench/RESULTS.md, the plots, and every figure that README.md and
+// docs quote.
 //
 //	go run ./bench/report                    # five runs of everything
 //	go run ./bench/report -only start,ack    # these sections; the others keep their figures
@@ -43,7 +43,7 @@ func report(runs int, only, from, raw string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.files(project); err != nil { // before minutes are spent
+	if _, err := r.files(project); err != nil { // fail early, before minutes of measuring
 		return err
 	}
 	chosen, err := choose(only)
@@ -51,7 +51,7 @@ func report(runs int, only, from, raw string) error {
 		return err
 	}
 	var text []byte
-	var failed error // what was measured counts all the same
+	var failed error // the results of successful steps are saved even if another step fails
 	if from != "" {
 		if text, err = os.ReadFile(from); err != nil {
 			return err
@@ -66,7 +66,7 @@ func report(runs int, only, from, raw string) error {
 	if err != nil {
 		return err
 	}
-	r.take(measured, time.Now())
+	r.merge(measured, time.Now())
 	files, err := r.files(project)
 	for name, content := range files {
 		err = errors.Join(err, os.WriteFile(name, content, 0o644))
@@ -74,12 +74,12 @@ func report(runs int, only, from, raw string) error {
 	return errors.Join(failed, err)
 }
 
-// files returns, by their paths, what the files that show figures must hold.
+// files returns the content of every generated file and of every document that quotes figures, by path.
 func (r *results) files(project fs.FS) (map[string][]byte, error) {
 	var page bytes.Buffer
-	r.page(&page)
+	r.writeMarkdown(&page)
 	files := map[string][]byte{figuresFile: r.text(), "bench/RESULTS.md": page.Bytes()}
-	for name, plot := range pictures(r) {
+	for name, plot := range plots(r) {
 		files["bench/plots/"+name+".svg"] = plot.svg()
 	}
 	documents, err := fs.Glob(project, "docs/*.md")

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// measure runs all steps once, then all of them again, and so on, so that whatever else happens
-// on the machine affects them all. First come the steps that measure the log and brokersim alone,
-// then those that compare it with peers. measure returns what go test printed, also if steps failed.
+// measure runs the steps in rounds, so that noise on the machine affects them all alike. It first runs the steps that
+// measure only brokersim, then those that compare it with other systems. It returns the output of go test, even if
+// some steps failed.
 func measure(runs int, chosen []step) ([]byte, error) {
 	tmp, err := os.MkdirTemp("", "brokersim-bench")
 	if err != nil {
@@ -41,7 +41,7 @@ func measure(runs int, chosen []step) ([]byte, error) {
 	do := func(s step, what string, args ...string) {
 		fmt.Fprintf(os.Stderr, "%8v  %s: %s\n", time.Since(began).Round(time.Second), what, s.section)
 		from := out.Len()
-		if err := s.run(binaries[s.module], &out, args...); err != nil { // what was measured counts all the same
+		if err := s.run(binaries[s.module], &out, args...); err != nil { // keep the partial output and continue
 			fmt.Fprintf(os.Stderr, "failed: %s in %s: %v\n%s", s.bench, s.module, err, failures(out.Bytes()[from:]))
 			failed++
 		}
@@ -70,8 +70,8 @@ func measure(runs int, chosen []step) ([]byte, error) {
 
 var cpuFamily = regexp.MustCompile(`(?m)^cpu family\s*: (\d+)$`)
 
-// familyLine returns a line like go test's about the processor, with its family, or "" if cpuinfo names none.
-// Virtual machines give one name to processors that differ threefold.
+// familyLine returns a "cpu:" line in go test's format with the CPU family, or "" if cpuinfo has none. Virtual machines
+// report the same model name for CPUs of very different speed.
 func familyLine(cpuinfo []byte) string {
 	m := cpuFamily.FindSubmatch(cpuinfo)
 	if m == nil {

@@ -16,7 +16,7 @@ var quotes = map[string]quote{
 	"silence":          {figure{silence, "p50-ms"}, millis},
 	"silence-fenced":   {figure{silence, "fencing-to-ack-p50-ms"}, millis},
 	"power-loss":       {figure{"Failover/by=power-loss/client=tuned", "p50-ms"}, millis},
-	"coordinator-lost": {figure{"CoordinatorFailover", "during/normal"}, with("times")},
+	"coordinator-lost": {figure{"CoordinatorFailover", "during/normal"}, withUnit("times")},
 	"rebalance":        {figure{"Rebalance/members=1000/partitions=1000", "last-join-to-assigned-p50-ms"}, millis},
 	"offset-commits":   {figure{"OffsetCommit/members=64/rf=3", "commits/s"}, rounded},
 	"member-crash":     {figure{"MemberCrash", "excess-max-ms"}, millis},
@@ -26,26 +26,26 @@ var quotes = map[string]quote{
 	"watch-many":       {figure{watch + "10000", "p50-ms"}, millis},
 	"idle-hour":        {figure{idleHour + "cluster", "ns/op"}, nanos},
 	"idle-timers":      times("ns/op", idleHour, "cluster", "timers"),
-	"idle-core":        {figure{"IdleCluster", "%core"}, with("%")},
+	"idle-core":        {figure{"IdleCluster", "%core"}, withUnit("%")},
 	"many-created":     {figure{many + "10000", "create-ms"}, millis},
 	"many-rate":        times("records/s", many, "10000", "10"),
-	"recovery":         {figure{"Recovery", "recovery/reading"}, with("times")},
+	"recovery":         {figure{"Recovery", "recovery/reading"}, withUnit("times")},
 	"recovery-clean":   {figure{"Recovery", "clean-ms"}, millis},
 	"fsync":            {figure{"Fsync/on=log/producers=1", "x-raw"}, rounded},
 	"fsync-shared":     {figure{"Fsync/on=log/producers=64", "x-raw"}, rounded},
 	"fsync-rf1":        {figure{"Fsync/on=cluster/rf=1/producers=64", "x-raw"}, rounded},
 	"fsync-rf3":        {figure{"Fsync/on=cluster/rf=3/producers=64", "x-raw"}, rounded},
-	"compact-tenth":    {figure{"Compaction/keys=10%", "MB/s"}, with("MB/s")},
-	"compact-all":      {figure{"Compaction/keys=all", "MB/s"}, with("MB/s")},
+	"compact-tenth":    {figure{"Compaction/keys=10%", "MB/s"}, withUnit("MB/s")},
+	"compact-all":      {figure{"Compaction/keys=all", "MB/s"}, withUnit("MB/s")},
 
 	"rate-rf1-kfake":     times("records/s", produce+"used/system=", "brokersim-rf1", "kfake"),
 	"rate-rf1-kfake-new": times("records/s", produce+"new/system=", "brokersim-rf1", "kfake"),
 	"rate-kfake":         times("records/s", produce+"used/system=", rf3, "kfake"),
 	"rate-kfake-new":     times("records/s", produce+"new/system=", rf3, "kfake"),
-	"rate-nats":          times("records/s", rivals+"memory/system=", rf3, "nats-r3"),
+	"rate-nats":          times("records/s", replicated+"memory/system=", rf3, "nats-r3"),
 	"rate-disk-kfake":    times("records/s", onDisk, rf3, "kfake"),
-	"rate-disk-nats":     times("records/s", rivals+"disk/system=", rf3, "nats-r3"),
-	"rate-disk-kafka":    times("records/s", rivals+"disk/system=", rf3, "kafka-rf3"),
+	"rate-disk-nats":     times("records/s", replicated+"disk/system=", rf3, "nats-r3"),
+	"rate-disk-kafka":    times("records/s", replicated+"disk/system=", rf3, "kafka-rf3"),
 	"txns-kfake":         times("txns/s", txnSmall+"memory/system=", rf3, "kfake"),
 	"txns-large-kfake":   times("txns/s", txnLarge+"memory/system=", rf3, "kfake"),
 	"txns-large-kafka":   times("txns/s", txnLarge+"disk/system=", rf3, "kafka-rf3"),
@@ -63,7 +63,7 @@ var quotes = map[string]quote{
 	"crash-nats":         {figure{failover + "nats-r3", "ms/failover"}, millis},
 }
 
-// times quotes the ratio of two benchmarks whose names begin alike.
+// times quotes the ratio of the benchmark both+of to the benchmark both+over.
 func times(unit, both, of, over string) quote {
-	return quote{figure{both + of, unit}.over(figure{both + over, unit}), with("times")}
+	return quote{figure{both + of, unit}.over(figure{both + over, unit}), withUnit("times")}
 }

@@ -39,11 +39,11 @@ func sampled(t *testing.T, text string) *samples {
 
 func parsed(t *testing.T) *results {
 	r := &results{entries: map[figure]entry{}}
-	r.take(sampled(t, threeRuns), time.Time{})
+	r.merge(sampled(t, threeRuns), time.Time{})
 	return r
 }
 
-func TestARatioIsOfFiguresOfOneRun(t *testing.T) {
+func TestRatio_UsesFiguresOfOneRun(t *testing.T) {
 	r := sampled(t, threeRuns)
 	s := r.ratio(figure{acks + "brokersim-rf1", "p50-us"}, figure{acks + "kfake", "p50-us"})
 	require.Equal(t, spread{0.7, 1}, s)
@@ -58,17 +58,17 @@ func TestTheProcessorsFamilyIsPartOfTheMachine(t *testing.T) {
 	require.Empty(t, familyLine([]byte("processor\t: 0\nCPU architecture: 8\n")))
 }
 
-func TestWhatIsNotThereIsLeftOutByName(t *testing.T) {
+func TestResults_MarkMissingFigures(t *testing.T) {
 	var page bytes.Buffer
-	parsed(t).page(&page)
+	parsed(t).writeMarkdown(&page)
 	require.Contains(t, page.String(), "| one record at a time, RF 1: p50 | 0.85 | 0.70 .. 1.00 | ≤ 0.90 | met | 0.40 |")
-	require.Contains(t, page.String(), "| 1 KiB records, disk, beside Apache Kafka | left out | | ≥ 3.00 | | |")
+	require.Contains(t, page.String(), "| 1 KiB records, disk, compared with Apache Kafka | not measured | | ≥ 3.00 | | |")
 	require.Contains(t, page.String(), "| kfake, memory | in memory, once |")
 }
 
 func TestPicturesAreXML(t *testing.T) {
 	r := parsed(t)
-	for name, p := range pictures(r) {
+	for name, p := range plots(r) {
 		require.Contains(t, order, name)
 		d := xml.NewDecoder(bytes.NewReader(p.svg()))
 		for {

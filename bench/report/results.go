@@ -15,24 +15,24 @@ import (
 // figuresFile is the one source of every figure that the project states.
 const figuresFile = "bench/figures.txt"
 
-// results are the newest value of every figure, and of every ratio that a target names. Ratios are kept
-// and not computed from what is kept, since only figures of one run may be compared.
+// results holds the latest value of every figure, and of every ratio that a target uses. Ratios are stored, not
+// computed from the stored figures, because only figures of the same run may be compared.
 type results struct {
-	promises []string // what an acknowledgement means, by system
-	sittings []string // when, on what and under which load figures were measured; the oldest first
-	entries  map[figure]entry
+	guarantees []string // what an acknowledgement means, by system
+	sessions   []string // measurement sessions ("sitting:" in the file): date, machine and load; oldest first
+	entries    map[figure]entry
 }
 
-// An entry is what is kept of the runs of one figure.
+// An entry summarizes the runs of one figure.
 type entry struct {
-	sitting string
+	session string
 	runs    int
 	spread  // the smallest, the median and the largest
 }
 
 const dividedBy = " over "
 
-// over returns the figure under which the ratio of f to b is kept, or f if b is empty.
+// over returns the key under which the ratio of f to b is stored, or f if b is empty.
 func (f figure) over(b figure) figure {
 	if b.name == "" {
 		return f
@@ -43,20 +43,20 @@ func (f figure) over(b figure) figure {
 func (r *results) of(f figure) spread       { return r.entries[f].spread }
 func (r *results) ratio(a, b figure) spread { return r.of(a.over(b)) }
 
-// take replaces what was measured, and keeps the rest.
-func (r *results) take(m *samples, now time.Time) {
-	sitting := fmt.Sprintf("%s: %s; %d cores, %s", now.Format(time.DateOnly), strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
+// merge replaces the figures that m has measured, and keeps the others.
+func (r *results) merge(m *samples, now time.Time) {
+	session := fmt.Sprintf("%s: %s; %d cores, %s", now.Format(time.DateOnly), strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
 	if len(m.load) > 0 {
-		sitting += "; load " + strings.Join(m.load, ", ")
+		session += "; load " + strings.Join(m.load, ", ")
 	}
 	keep := func(a, b figure) {
 		if s := m.ratio(a, b); len(s) > 0 {
-			r.entries[a.over(b)] = entry{sitting, len(s), spread{s.min(), s.median(), s.max()}}
+			r.entries[a.over(b)] = entry{session, len(s), spread{s.min(), s.median(), s.max()}}
 		}
 	}
 	for name, units := range m.figures {
 		for unit := range units {
-			if unit != "ns/op" || len(units) == 1 { // any other unit says it better
+			if unit != "ns/op" || len(units) == 1 { // drop ns/op if the benchmark reports a more specific metric
 				keep(figure{name, unit}, figure{})
 			}
 		}
@@ -65,14 +65,14 @@ func (r *results) take(m *samples, now time.Time) {
 		keep(t.of, t.over)
 		keep(t.best, t.bestOver)
 	}
-	if len(m.promises) > 0 {
-		r.promises = m.promises
+	if len(m.guarantees) > 0 {
+		r.guarantees = m.guarantees
 	}
 	used := map[string]bool{}
 	for _, e := range r.entries {
-		used[e.sitting] = true
+		used[e.session] = true
 	}
-	r.sittings = slices.DeleteFunc(addOnce(r.sittings, sitting), func(s string) bool { return !used[s] })
+	r.sessions = slices.DeleteFunc(addOnce(r.sessions, session), func(s string) bool { return !used[s] })
 }
 
 func (r *results) figures() []figure {
@@ -84,13 +84,13 @@ func (r *results) figures() []figure {
 // text returns the content of figuresFile.
 func (r *results) text() []byte {
 	w := bytes.NewBufferString("# Written by bench/report. Benchmark, unit, runs; then smallest, median and largest, or the median alone.\n")
-	for _, p := range r.promises {
+	for _, p := range r.guarantees {
 		fmt.Fprintf(w, "promise: %s\n", p)
 	}
-	for _, sitting := range r.sittings {
-		fmt.Fprintf(w, "sitting: %s\n", sitting)
+	for _, session := range r.sessions {
+		fmt.Fprintf(w, "sitting: %s\n", session)
 		for _, f := range r.figures() {
-			if e := r.entries[f]; e.sitting == sitting {
+			if e := r.entries[f]; e.session == session {
 				fmt.Fprintf(w, "%s\t%s\t%d", f.name, f.unit, e.runs)
 				for _, v := range e.spread {
 					fmt.Fprintf(w, "\t%g", v)
@@ -112,18 +112,18 @@ func readResults(project fs.FS) (*results, error) {
 		switch key, value, _ := strings.Cut(line, ": "); {
 		case line == "" || line[0] == '#':
 		case key == "promise":
-			r.promises = append(r.promises, value)
+			r.guarantees = append(r.guarantees, value)
 		case key == "sitting":
-			r.sittings = append(r.sittings, value)
+			r.sessions = append(r.sessions, value)
 		case !r.readEntry(strings.Split(line, "\t")):
-			return nil, fmt.Errorf("%s:%d: this is no figure of a sitting", figuresFile, i+1)
+			return nil, fmt.Errorf("%s:%d: expected a figure, after a sitting: line", figuresFile, i+1)
 		}
 	}
 	return r, nil
 }
 
 func (r *results) readEntry(cells []string) bool {
-	if len(cells) < 4 || len(r.sittings) == 0 {
+	if len(cells) < 4 || len(r.sessions) == 0 {
 		return false
 	}
 	var numbers spread
@@ -134,6 +134,6 @@ func (r *results) readEntry(cells []string) bool {
 		}
 		numbers = append(numbers, v)
 	}
-	r.entries[figure{cells[0], cells[1]}] = entry{r.sittings[len(r.sittings)-1], int(numbers[0]), numbers[1:]}
+	r.entries[figure{cells[0], cells[1]}] = entry{r.sessions[len(r.sessions)-1], int(numbers[0]), numbers[1:]}
 	return true
 }

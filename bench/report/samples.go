@@ -11,13 +11,13 @@ import (
 
 // samples are the figures of several runs, by the benchmark's name and then by the unit.
 type samples struct {
-	machine  []string // goos, goarch, cpu
-	load     []string // load averages before each run
-	promises []string // what an acknowledgement means, by system
-	figures  map[string]map[string][]sample
+	machine    []string // goos, goarch, cpu
+	load       []string // load averages before each run
+	guarantees []string // what an acknowledgement means, by system
+	figures    map[string]map[string][]sample
 }
 
-// A sample is the value that one run gave. Another run may have none, because something failed.
+// A sample is the value of a figure in one run. A failed run has no sample.
 type sample struct {
 	run   int
 	value float64
@@ -42,7 +42,7 @@ func parse(r io.Reader) (*samples, error) {
 		case "load":
 			got.load = append(got.load, value)
 		case "promise":
-			got.promises = addOnce(got.promises, value)
+			got.guarantees = addOnce(got.guarantees, value)
 		}
 		m := line.FindStringSubmatch(text)
 		if m == nil {
@@ -74,7 +74,7 @@ func (r *samples) add(name, unit string, s sample) {
 	r.figures[name][unit] = append(r.figures[name][unit], s)
 }
 
-// A figure is one unit of one benchmark.
+// A figure identifies one metric of one benchmark.
 type figure struct{ name, unit string }
 
 func (r *samples) of(f figure) (s spread) {

@@ -10,53 +10,53 @@ import (
 
 // A step is one call of a test binary in each run.
 type step struct {
-	section   string // both sides of a ratio are in one
+	section   string // the name for -only; both sides of a ratio must be in the same section
 	module    string // the folder of the package that is measured
 	bench     string // a pattern, without "Benchmark"
 	benchtime string
 }
 
 const (
-	alone  = "bench"
-	beside = "bench/peers"
+	ownModule   = "bench"
+	peersModule = "bench/peers"
 
-	// asTest in the place of a benchtime marks a test that prints the lines of a benchmark, because only
-	// tests can have virtual time. It runs on one core.
+	// asTest, used as a benchtime, marks a test that prints benchmark lines, because only tests can run in virtual
+	// time. It runs on one core.
 	asTest = ""
 )
 
-// steps are the short version of all benchmarks. In most of them an operation is a whole piece of
-// work, so one is enough.
+// steps is the subset of the benchmarks that the report runs. In most of them an operation is a complete workload, so
+// one iteration is enough.
 var steps = []step{
-	{"log", alone, "Limit", "0.2s"},
-	{"log", alone, "Append$", "0.3s"},
-	{"log", alone, "Fetch$/cache=cold", "3x"},
-	{"log", alone, "Replication$", "1x"},
-	{"disk", alone, "(Recovery|Compaction)$", "1x"},
-	{"disk", alone, "Fsync$", "0.3s"},
-	{"start", alone, "Start$", "20x"},
-	{"idle", alone, "AnIdleHourIsCheap$", asTest},
-	{"idle", alone, "IdleCluster$", "1x"},
-	{"partitions", alone, "ManyPartitions$", "1x"},
-	{"partitions", beside, "Partitions$/partitions=(10|10000)$/system=nothing", "1x"},
-	{"failover", alone, "Failover$/by=(death|silence)/client=tuned", "1x"},
-	{"failover", alone, "CoordinatorFailover$", "1x"},
-	{"failover-slow", alone, "Failover$/by=death/client=default", "1x"},
-	{"failover-slow", alone, "Failover$/by=power-loss", "1x"},
-	{"failover-peers", beside, "Failover$/client=tuned", "1x"},
-	{"groups", alone, "Rebalance$/members=1000$", "1x"},
-	{"groups", alone, "OffsetCommit$/members=64", "20000x"},
-	{"groups", alone, "MemberCrash$", "1x"},
-	{"zookeeper", alone, "ZooKeeperWatch$", "1x"},
-	{"produce", beside, "Produce$/record=1KiB$", "1x"},
-	{"produce-sizes", beside, "Produce$/record=(100B|128KiB)$", "1x"},
-	{"replicated", beside, "ProduceReplicated$/record=1KiB", "1x"},
-	{"ack", beside, "Ack$/on=.*/net=tcp", "1x"},
-	{"ack", beside, "AckInTurns$/system=brokersim-rf3", "1x"},
-	{"ack", beside, "EndToEnd$/on=memory", "1x"},
-	{"transactions", alone, "Transactions$/version=2", "500x"},
-	{"transactions", beside, "Transactions$/record=.*/on=memory", "1x"},
-	{"transactions-disk", beside, "Transactions$/record=.*/on=disk", "1x"},
+	{"log", ownModule, "Limit", "0.2s"},
+	{"log", ownModule, "Append$", "0.3s"},
+	{"log", ownModule, "Fetch$/cache=cold", "3x"},
+	{"log", ownModule, "Replication$", "1x"},
+	{"disk", ownModule, "(Recovery|Compaction)$", "1x"},
+	{"disk", ownModule, "Fsync$", "0.3s"},
+	{"start", ownModule, "Start$", "20x"},
+	{"idle", ownModule, "AnIdleHourIsCheap$", asTest},
+	{"idle", ownModule, "IdleCluster$", "1x"},
+	{"partitions", ownModule, "ManyPartitions$", "1x"},
+	{"partitions", peersModule, "Partitions$/partitions=(10|10000)$/system=nothing", "1x"},
+	{"failover", ownModule, "Failover$/by=(death|silence)/client=tuned", "1x"},
+	{"failover", ownModule, "CoordinatorFailover$", "1x"},
+	{"failover-slow", ownModule, "Failover$/by=death/client=default", "1x"},
+	{"failover-slow", ownModule, "Failover$/by=power-loss", "1x"},
+	{"failover-peers", peersModule, "Failover$/client=tuned", "1x"},
+	{"groups", ownModule, "Rebalance$/members=1000$", "1x"},
+	{"groups", ownModule, "OffsetCommit$/members=64", "20000x"},
+	{"groups", ownModule, "MemberCrash$", "1x"},
+	{"zookeeper", ownModule, "ZooKeeperWatch$", "1x"},
+	{"produce", peersModule, "Produce$/record=1KiB$", "1x"},
+	{"produce-sizes", peersModule, "Produce$/record=(100B|128KiB)$", "1x"},
+	{"replicated", peersModule, "ProduceReplicated$/record=1KiB", "1x"},
+	{"ack", peersModule, "Ack$/on=.*/net=tcp", "1x"},
+	{"ack", peersModule, "AckInTurns$/system=brokersim-rf3", "1x"},
+	{"ack", peersModule, "EndToEnd$/on=memory", "1x"},
+	{"transactions", ownModule, "Transactions$/version=2", "500x"},
+	{"transactions", peersModule, "Transactions$/record=.*/on=memory", "1x"},
+	{"transactions-disk", peersModule, "Transactions$/record=.*/on=disk", "1x"},
 }
 
 func sections() (names []string) {
@@ -66,7 +66,7 @@ func sections() (names []string) {
 	return names
 }
 
-// choose returns the steps of the sections in a list with commas, or all if it is empty.
+// choose returns the steps of the sections in a comma-separated list, or all steps if the list is empty.
 func choose(only string) ([]step, error) {
 	names := strings.Fields(strings.ReplaceAll(only, ",", " "))
 	for _, name := range names {
@@ -77,16 +77,16 @@ func choose(only string) ([]step, error) {
 	return slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return len(names) > 0 && !slices.Contains(names, s.section) }), nil
 }
 
-// split makes one step of those of the peers, whose pattern has alternatives. Its process goes through
-// all runs by itself, since Apache Kafka takes long to start.
+// split separates the steps of bench from those of bench/peers, and merges the latter into one step. That step's
+// process does all runs itself, because Apache Kafka takes long to start.
 func split(chosen []step) (own []step, peers step) {
 	var names, patterns []string
 	for _, s := range chosen {
-		if s.module == alone {
+		if s.module == ownModule {
 			own = append(own, s)
 		} else {
 			names, patterns = addOnce(names, s.section), append(patterns, s.bench)
 		}
 	}
-	return own, step{strings.Join(names, ","), beside, strings.Join(patterns, "|^Benchmark"), "1x"}
+	return own, step{strings.Join(names, ","), peersModule, strings.Join(patterns, "|^Benchmark"), "1x"}
 }

@@ -19,12 +19,12 @@ const (
 // A canvas collects the elements of a picture.
 type canvas struct{ bytes.Buffer }
 
-func newCanvas(title, under string, high int) *canvas {
+func newCanvas(title, subtitle string, high int) *canvas {
 	c := &canvas{}
 	fmt.Fprintf(c, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" width="%d" height="%d" font-family="system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif" font-size="12" fill="#1f2933">`+"\n", width, high, width, high)
 	fmt.Fprintf(c, `<rect width="%d" height="%d" fill="#fff"/>`+"\n", width, high)
 	c.text(left, 22, "start", title, `font-size="15" font-weight="600"`)
-	c.text(left, 39, "start", under, `fill="#616e7c"`)
+	c.text(left, 39, "start", subtitle, `fill="#616e7c"`)
 	return c
 }
 
@@ -41,7 +41,7 @@ func (c *canvas) done() []byte {
 	return c.Bytes()
 }
 
-// A logAxis maps values to places, with the same length for each decade.
+// A logAxis maps values between from and to logarithmically to coordinates between low and high.
 type logAxis struct{ from, to, low, high float64 }
 
 // newLogAxis covers the values with some room on both sides.

@@ -2,109 +2,109 @@ package main
 
 // A target is a ratio, or a single figure if over is empty, and the bound that it should keep.
 type target struct {
-	group string
-	what  string
-	of    figure
-	over  figure
-	bound float64
-	most  bool // the bound is an upper one
+	group      string
+	what       string
+	of         figure
+	over       figure
+	bound      float64
+	upperBound bool // bound is a maximum, not a minimum
 
-	// The best that anybody could reach, if that is measured: the same ratio, with something in
-	// our place that does nothing.
+	// best divided by bestOver is the best reachable result, if it is measured: the same ratio with a no-op
+	// baseline in place of brokersim.
 	best, bestOver figure
 }
 
-// within adds the limit to a target: best, divided by the same figure as in the target.
-func (t target) within(best string) target { return t.withinRatio(best, t.over.name) }
+// withLimit adds a baseline to the target: the benchmark best, divided by the target's own denominator.
+func (t target) withLimit(best string) target { return t.withLimitRatio(best, t.over.name) }
 
-func (t target) withinRatio(best, over string) target {
+func (t target) withLimitRatio(best, over string) target {
 	t.best, t.bestOver = figure{best, t.of.unit}, figure{over, t.over.unit}
 	return t
 }
 
 func (t target) met(s spread) bool {
-	if t.most {
+	if t.upperBound {
 		return s.median() <= t.bound
 	}
 	return s.median() >= t.bound
 }
 
 const (
-	logs     = "One log beside the machine's limit"
-	clients  = "One client over TCP, beside kfake"
-	others   = "Beside those who replicate"
-	crashes  = "After a crash"
-	growth   = "Ten thousand partitions, replication factor 3, in memory"
-	reading  = "Reading"
-	commits  = "Transactions of 100 records, one producer, RF 3"
-	idle     = "An idle cluster of three and three"
-	watches  = "From a leader's death until a ZooKeeper watch fires"
-	idleHour = "IdleHour/of="
-	watch    = "ZooKeeperWatch/partitions="
-	produce  = "Produce/record=1KiB/on=memory/net=tcp/heap="
-	small    = "Produce/record=100B/on=memory/net=tcp/heap=used/system="
-	inMemory = "Produce/record=1KiB/on=memory/net=memory/heap="
-	onDisk   = "Produce/record=1KiB/on=disk/net=tcp/heap=used/system="
-	acks     = "Ack/on=memory/net=tcp/system="
-	acksDisk = "Ack/on=disk/net=tcp/system="
-	rivals   = "ProduceReplicated/record=1KiB/on="
-	failover = "Failover/client=tuned/system="
-	txnSmall = "Transactions/record=100B/on="
-	txnLarge = "Transactions/record=1KiB/on="
-	many     = "ManyPartitions/partitions="
+	logs       = "One log compared with the machine's limit"
+	clients    = "One client over TCP, compared with kfake"
+	others     = "Compared with replicating systems"
+	crashes    = "After a crash"
+	growth     = "Ten thousand partitions, replication factor 3, in memory"
+	reading    = "Reading"
+	commits    = "Transactions of 100 records, one producer, RF 3"
+	idle       = "An idle cluster of three brokers and three coordinator nodes"
+	watches    = "From a leader's death until a ZooKeeper watch fires"
+	idleHour   = "IdleHour/of="
+	watch      = "ZooKeeperWatch/partitions="
+	produce    = "Produce/record=1KiB/on=memory/net=tcp/heap="
+	small      = "Produce/record=100B/on=memory/net=tcp/heap=used/system="
+	inMemory   = "Produce/record=1KiB/on=memory/net=memory/heap="
+	onDisk     = "Produce/record=1KiB/on=disk/net=tcp/heap=used/system="
+	acks       = "Ack/on=memory/net=tcp/system="
+	acksDisk   = "Ack/on=disk/net=tcp/system="
+	replicated = "ProduceReplicated/record=1KiB/on="
+	failover   = "Failover/client=tuned/system="
+	txnSmall   = "Transactions/record=100B/on="
+	txnLarge   = "Transactions/record=1KiB/on="
+	many       = "ManyPartitions/partitions="
 )
 
 // targets are what the figures are compared with.
 var targets = []target{
-	ratio(logs, "append, disk, 16 KiB batches, 1 appender, beside write(2) of 256 KiB", "MB/s", "Append/on=disk/batch=16KiB/appenders=1/as=log", "Append/on=disk/batch=16KiB/appenders=1/as=limit", 0.85).within("Append/on=disk/batch=16KiB/appenders=1/as=call"),
-	ratio(logs, "the same, 32 appenders", "MB/s", "Append/on=disk/batch=16KiB/appenders=32/as=log", "Append/on=disk/batch=16KiB/appenders=32/as=limit", 0.85).within("Append/on=disk/batch=16KiB/appenders=32/as=pair"),
-	ratio(logs, "append, disk, 1 KiB batches, 16 appenders, beside the same", "MB/s", "Append/on=disk/batch=1KiB/appenders=16/as=log", "Append/on=disk/batch=1KiB/appenders=16/as=limit", 0.5).within("Append/on=disk/batch=1KiB/appenders=16/as=call"),
-	ratio(logs, "append, memory, 16 KiB batches, beside CRC-32C and one copy", "MB/s", "Append/on=memory/batch=16KiB/appenders=1/as=log", "Append/on=memory/batch=16KiB/appenders=1/as=limit", 0.5),
+	ratio(logs, "append, disk, 16 KiB batches, 1 appender, compared with write(2) of 256 KiB", "MB/s", "Append/on=disk/batch=16KiB/appenders=1/as=log", "Append/on=disk/batch=16KiB/appenders=1/as=limit", 0.85).withLimit("Append/on=disk/batch=16KiB/appenders=1/as=call"),
+	ratio(logs, "the same, 32 appenders", "MB/s", "Append/on=disk/batch=16KiB/appenders=32/as=log", "Append/on=disk/batch=16KiB/appenders=32/as=limit", 0.85).withLimit("Append/on=disk/batch=16KiB/appenders=32/as=pair"),
+	ratio(logs, "append, disk, 1 KiB batches, 16 appenders, compared with the same", "MB/s", "Append/on=disk/batch=1KiB/appenders=16/as=log", "Append/on=disk/batch=1KiB/appenders=16/as=limit", 0.5).withLimit("Append/on=disk/batch=1KiB/appenders=16/as=call"),
+	ratio(logs, "append, memory, 16 KiB batches, compared with CRC-32C and one copy", "MB/s", "Append/on=memory/batch=16KiB/appenders=1/as=log", "Append/on=memory/batch=16KiB/appenders=1/as=limit", 0.5),
 	limit(logs, "allocations for an append on disk", "allocs/op", "Append/on=disk/batch=16KiB/appenders=1/as=log", 0),
 
-	ratio(clients, "1 KiB records, memory, RF 1, used heap", "records/s", produce+"used/system=brokersim-rf1", produce+"used/system=kfake", 1.8).within(produce + "used/system=nothing"),
-	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf1", produce+"new/system=kfake", 1.8).within(produce + "new/system=nothing"),
-	ratio(clients, "1 KiB records, memory, RF 3, used heap", "records/s", produce+"used/system=brokersim-rf3", produce+"used/system=kfake", 1.3).within(produce + "used/system=nothing-checked"),
-	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf3", produce+"new/system=kfake", 1.3).within(produce + "new/system=nothing"),
-	ratio(clients, "100-byte records, memory, RF 1", "records/s", small+"brokersim-rf1", small+"kfake", 0.95).within(small + "nothing"),
-	ratio(clients, "100-byte records, memory, RF 3", "records/s", small+"brokersim-rf3", small+"kfake", 0.95).within(small + "nothing"),
-	ratio(clients, "1 KiB records, disk, RF 3, beside kfake with DataDir", "records/s", onDisk+"brokersim-rf3", onDisk+"kfake", 0.8).within(onDisk + "nothing-rf3"),
-	ratio(clients, "1 KiB records, memory, RF 3, clients in memory on both sides", "records/s", inMemory+"used/system=brokersim-rf3", inMemory+"used/system=kfake", 1.7).within(inMemory + "used/system=nothing"),
+	ratio(clients, "1 KiB records, memory, RF 1, used heap", "records/s", produce+"used/system=brokersim-rf1", produce+"used/system=kfake", 1.8).withLimit(produce + "used/system=nothing"),
+	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf1", produce+"new/system=kfake", 1.8).withLimit(produce + "new/system=nothing"),
+	ratio(clients, "1 KiB records, memory, RF 3, used heap", "records/s", produce+"used/system=brokersim-rf3", produce+"used/system=kfake", 1.3).withLimit(produce + "used/system=nothing-checked"),
+	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf3", produce+"new/system=kfake", 1.3).withLimit(produce + "new/system=nothing"),
+	ratio(clients, "100-byte records, memory, RF 1", "records/s", small+"brokersim-rf1", small+"kfake", 0.95).withLimit(small + "nothing"),
+	ratio(clients, "100-byte records, memory, RF 3", "records/s", small+"brokersim-rf3", small+"kfake", 0.95).withLimit(small + "nothing"),
+	ratio(clients, "1 KiB records, disk, RF 3, compared with kfake with DataDir", "records/s", onDisk+"brokersim-rf3", onDisk+"kfake", 0.8).withLimit(onDisk + "nothing-rf3"),
+	ratio(clients, "1 KiB records, memory, RF 3, clients in memory on both sides", "records/s", inMemory+"used/system=brokersim-rf3", inMemory+"used/system=kfake", 1.7).withLimit(inMemory + "used/system=nothing"),
 	ratio(clients, "the same, new heap", "records/s", inMemory+"new/system=brokersim-rf3", inMemory+"new/system=kfake", 1.7),
-	atMost(clients, "one record at a time, RF 1: p50", "p50-us", acks+"brokersim-rf1", acks+"kfake", 0.9).within(acks + "nothing"),
-	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).within(acks + "nothing-fetched"),
+	atMost(clients, "one record at a time, RF 1: p50", "p50-us", acks+"brokersim-rf1", acks+"kfake", 0.9).withLimit(acks + "nothing"),
+	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).withLimit(acks + "nothing-fetched"),
 	limit(clients, "the same, in turns of a hundred records", "x-kfake", "AckInTurns/system=brokersim-rf3", 1.4),
 	limit(clients, "one record at a time, RF 3: p99, in µs", "p99-us", acks+"brokersim-rf3", 1000),
 
-	ratio(others, "1 KiB records, memory, beside NATS JetStream", "records/s", rivals+"memory/system=brokersim-rf3", rivals+"memory/system=nats-r3", 8),
-	ratio(others, "1 KiB records, disk, beside NATS JetStream", "records/s", rivals+"disk/system=brokersim-rf3", rivals+"disk/system=nats-r3", 8).within(rivals + "disk/system=nothing-rf3"),
-	ratio(others, "1 KiB records, disk, beside Apache Kafka", "records/s", rivals+"disk/system=brokersim-rf3", rivals+"disk/system=kafka-rf3", 3),
-	atMost(others, "one record at a time, memory: p50 beside NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 0.5).within(acks + "nothing-fetched"),
-	atMost(others, "one record at a time, disk: p50 beside NATS JetStream", "p50-us", acksDisk+"brokersim-rf3", acksDisk+"nats-r3", 0.5).within(acksDisk + "nothing-rf3"),
-	atMost(others, "one record at a time, disk: p99 beside Apache Kafka", "p99-us", acksDisk+"brokersim-rf3", acksDisk+"kafka-rf3", 1./3),
+	ratio(others, "1 KiB records, memory, compared with NATS JetStream", "records/s", replicated+"memory/system=brokersim-rf3", replicated+"memory/system=nats-r3", 8),
+	ratio(others, "1 KiB records, disk, compared with NATS JetStream", "records/s", replicated+"disk/system=brokersim-rf3", replicated+"disk/system=nats-r3", 8).withLimit(replicated + "disk/system=nothing-rf3"),
+	ratio(others, "1 KiB records, disk, compared with Apache Kafka", "records/s", replicated+"disk/system=brokersim-rf3", replicated+"disk/system=kafka-rf3", 3),
+	atMost(others, "one record at a time, memory: p50 compared with NATS JetStream", "p50-us", acks+"brokersim-rf3", acks+"nats-r3", 0.5).withLimit(acks + "nothing-fetched"),
+	atMost(others, "one record at a time, disk: p50 compared with NATS JetStream", "p50-us", acksDisk+"brokersim-rf3", acksDisk+"nats-r3", 0.5).withLimit(acksDisk + "nothing-rf3"),
+	atMost(others, "one record at a time, disk: p99 compared with Apache Kafka", "p99-us", acksDisk+"brokersim-rf3", acksDisk+"kafka-rf3", 1./3),
 
-	ratio(commits, "a second, 100-byte records, memory, beside kfake", "txns/s", txnSmall+"memory/system=brokersim-rf3", txnSmall+"memory/system=kfake", 0.5),
+	ratio(commits, "per second, 100-byte records, memory, compared with kfake", "txns/s", txnSmall+"memory/system=brokersim-rf3", txnSmall+"memory/system=kfake", 0.5),
 	ratio(commits, "the same, 1 KiB records", "txns/s", txnLarge+"memory/system=brokersim-rf3", txnLarge+"memory/system=kfake", 0.5),
-	ratio(commits, "a second, 100-byte records, disk, beside Apache Kafka", "txns/s", txnSmall+"disk/system=brokersim-rf3", txnSmall+"disk/system=kafka-rf3", 3),
+	ratio(commits, "per second, 100-byte records, disk, compared with Apache Kafka", "txns/s", txnSmall+"disk/system=brokersim-rf3", txnSmall+"disk/system=kafka-rf3", 3),
 	ratio(commits, "the same, 1 KiB records", "txns/s", txnLarge+"disk/system=brokersim-rf3", txnLarge+"disk/system=kafka-rf3", 3),
 
-	ratio(crashes, "crash to ack, NATS JetStream beside us", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3", 10),
-	ratio(crashes, "crash to ack, Apache Kafka beside us", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3", 10),
-	ratio(crashes, "NATS JetStream beside us, if nobody sees the crash", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3-unseen", 3),
-	ratio(crashes, "Apache Kafka beside us, if nobody sees the crash", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3-unseen", 3),
-	limit(crashes, "start of three and three to the first ack, in ms", "ms/start", "Start", 40),
+	ratio(crashes, "crash to ack, NATS JetStream compared with brokersim", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3", 10),
+	ratio(crashes, "crash to ack, Apache Kafka compared with brokersim", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3", 10),
+	ratio(crashes, "NATS JetStream compared with brokersim, if only the session timeout detects the crash", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3-unseen", 3),
+	ratio(crashes, "Apache Kafka compared with brokersim, if only the session timeout detects the crash", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3-unseen", 3),
+	limit(crashes, "start of three brokers and three coordinator nodes to the first ack, in ms", "ms/start", "Start", 40),
 
 	limit(growth, "created, in ms", "create-ms", many+"10000", 5000),
 	limit(growth, "heap, in MiB", "heap-MiB", many+"10000", 1024),
 	limit(growth, "idle, in % of one core", "idle-%", many+"10000", 3),
-	ratio(growth, "producing evenly to all, beside ten partitions", "records/s", many+"10000", many+"10", 0.15).withinRatio("Partitions/partitions=10000/system=nothing", "Partitions/partitions=10/system=nothing"),
+	ratio(growth, "producing evenly to all, compared with ten partitions", "records/s", many+"10000", many+"10", 0.15).withLimitRatio("Partitions/partitions=10000/system=nothing", "Partitions/partitions=10/system=nothing"),
 	limit(growth, "every partition has a leader again after a broker was fenced, in ms", "leaders-ms", many+"10000", 500),
 
-	ratio(reading, "old data on disk, cold, read from the log, beside read(2) of 1 MiB", "MB/s", "Fetch/cache=cold/as=log", "Fetch/cache=cold/as=limit", 0.7),
-	ratio(reading, "the same through Fetch over TCP", "MB/s", "Fetch/cache=cold/as=fetch", "Fetch/cache=cold/as=limit", 0.7).within("Fetch/cache=cold/as=plain"),
-	atMost(reading, "from produce to poll, RF 3, memory: p50 beside kfake", "p50-us", "EndToEnd/on=memory/net=tcp/system=brokersim-rf3", "EndToEnd/on=memory/net=tcp/system=kfake", 1.5),
+	ratio(reading, "old data on disk, cold, read from the log, compared with read(2) of 1 MiB", "MB/s", "Fetch/cache=cold/as=log", "Fetch/cache=cold/as=limit", 0.7),
+	ratio(reading, "the same through Fetch over TCP", "MB/s", "Fetch/cache=cold/as=fetch", "Fetch/cache=cold/as=limit", 0.7).withLimit("Fetch/cache=cold/as=plain"),
+	atMost(reading, "from produce to poll, RF 3, memory: p50 compared with kfake", "p50-us", "EndToEnd/on=memory/net=tcp/system=brokersim-rf3", "EndToEnd/on=memory/net=tcp/system=kfake", 1.5),
 
-	atMost(idle, "a virtual hour beside one of bare timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3),
+	atMost(idle, "a virtual hour compared with one of plain timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3),
 	limit(idle, "in real time, in % of one core", "%core", "IdleCluster", 0.72),
 
 	limit(watches, "3 partitions, in ms", "p50-ms", watch+"3", 50),
@@ -116,10 +116,10 @@ func ratio(group, what, unit, of, over string, bound float64) target {
 }
 
 func atMost(group, what, unit, of, over string, bound float64) target {
-	return target{group: group, what: what, of: figure{of, unit}, over: figure{over, unit}, bound: bound, most: true}
+	return target{group: group, what: what, of: figure{of, unit}, over: figure{over, unit}, bound: bound, upperBound: true}
 }
 
 // limit returns a target for a single figure, with an upper bound.
 func limit(group, what, unit, of string, bound float64) target {
-	return target{group: group, what: what, of: figure{of, unit}, bound: bound, most: true}
+	return target{group: group, what: what, of: figure{of, unit}, bound: bound, upperBound: true}
 }

@@ -2,15 +2,13 @@ package main
 
 import "fmt"
 
-// A timeline shows what follows a crash, on a logarithmic axis of time. It has a row for each way
-// to fail over, cut into phases.
+// A timeline shows the phases after a crash on a logarithmic time axis, with one row for each kind of failover.
 type timeline struct {
-	title, under string
-	rows         []row
+	title, subtitle string
+	rows            []row
 }
 
-// A row ends when the client has its ack. A system that is only seen from outside has a single
-// phase without a name.
+// A row ends when the client gets its ack. A system whose phases cannot be observed has a single unnamed phase.
 type row struct {
 	name   string
 	phases []phase
@@ -25,13 +23,13 @@ var phaseColors = map[string]string{
 	"noticed": "#d1660a", "leader elected": "#8a4fa0", "leads": "#2f8f5b", "client's ack": "#0b5fa5", "": "#9aa5b1",
 }
 
-const rowHeight, firstMoment = 46, 0.1
+const rowHeight, minMillis = 46, 0.1
 
 func (t timeline) svg() []byte {
 	const names = 150 // more room on the left than other pictures need
 	high := top + rowHeight*len(t.rows) + foot + 24
-	c := newCanvas(t.title, t.under, high)
-	end := firstMoment * 10
+	c := newCanvas(t.title, t.subtitle, high)
+	end := minMillis * 10
 	for _, r := range t.rows {
 		sum := 0.0
 		for _, p := range r.phases {
@@ -39,11 +37,11 @@ func (t timeline) svg() []byte {
 		}
 		end = max(end, sum)
 	}
-	x := logAxis{firstMoment, end * 1.2, left + names - 40, width - 90}
+	x := logAxis{minMillis, end * 1.2, left + names - 40, width - 90}
 	bottom := float64(top + rowHeight*len(t.rows))
 	for _, v := range x.ticks() {
 		c.line(x.at(v), top, x.at(v), bottom, "#e4e7eb")
-		c.text(x.at(v), bottom+18, "middle", moment(v), "")
+		c.text(x.at(v), bottom+18, "middle", formatMillis(v), "")
 	}
 	for i, r := range t.rows {
 		y := float64(top + rowHeight*i + 12)
@@ -54,7 +52,7 @@ func (t timeline) svg() []byte {
 			fmt.Fprintf(c, `<rect x="%.1f" y="%.1f" width="%.1f" height="24" fill="%s"/>`+"\n", from, y, max(1.5, to-from), phaseColors[p.name])
 			at += p.took
 		}
-		c.text(x.at(at)+6, y+16, "start", moment(at), `font-weight="600"`)
+		c.text(x.at(at)+6, y+16, "start", formatMillis(at), `font-weight="600"`)
 	}
 	at := float64(left + names - 40)
 	for _, name := range []string{"noticed", "leader elected", "leads", "client's ack", ""} {
@@ -69,8 +67,8 @@ func (t timeline) svg() []byte {
 	return c.done()
 }
 
-// moment formats a time, which is given in ms, as ms or seconds.
-func moment(ms float64) string {
+// formatMillis formats a duration in milliseconds as ms or seconds.
+func formatMillis(ms float64) string {
 	if ms >= 1000 {
 		return fmt.Sprintf("%.3g s", ms/1000)
 	}

@@ -1,5 +1,5 @@
-// Package bare has Kafka's messages on the simulated network and nothing around them, for the benchmarks
-// that show a limit. It believes every byte.
+// Package bare exchanges Kafka messages over the simulated network with the least possible overhead, for baseline
+// benchmarks. It does not validate its input.
 package bare
 
 import (
@@ -17,16 +17,16 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// An End is one end of a connection, for one goroutine and one kind of request in a flexible version.
+// An End is one end of a connection. It supports one goroutine and one request type, in a flexible version.
 type End struct {
 	net.Conn
-	tb        testing.TB
-	in        *bufio.Reader
-	got, sent []byte
+	tb             testing.TB
+	in             *bufio.Reader
+	received, sent []byte
 }
 
 // Connect returns both ends of a connection.
-func Connect(tb testing.TB) (asker, answerer *End) {
+func Connect(tb testing.TB) (client, server *End) {
 	n := network.New(1)
 	end := func(nc net.Conn, err error) *End {
 		if err != nil {
@@ -42,7 +42,7 @@ func Connect(tb testing.TB) (asker, answerer *End) {
 	return end(n.Host("here").DialContext(tb.Context(), "tcp", "there:1")), end(l.Accept())
 }
 
-// Ask sends req, and reads the answer into resp under a deadline.
+// Ask sends req and reads the response into resp, with a read deadline.
 func (e *End) Ask(req kmsg.Request, resp kmsg.Response) error {
 	const header = 5
 	e.SetReadDeadline(time.Now().Add(time.Minute))
@@ -53,16 +53,16 @@ func (e *End) Ask(req kmsg.Request, resp kmsg.Response) error {
 	if err := e.receive(); err != nil {
 		return err
 	}
-	return resp.ReadFrom(e.got[header:])
+	return resp.ReadFrom(e.received[header:])
 }
 
-// Serve answers requests until the connection ends. Both messages are the same each time.
-func (e *End) Serve(answer func(kmsg.Request, kmsg.Response)) {
+// Serve handles requests until the connection closes. It reuses one request and one response object for all calls.
+func (e *End) Serve(handle func(kmsg.Request, kmsg.Response)) {
 	defer e.Close()
 	var req kmsg.Request
 	var resp kmsg.Response
 	for e.receive() == nil {
-		h, body, _, _ := wire.ParseHeader(e.got)
+		h, body, _, _ := wire.ParseHeader(e.received)
 		if req == nil {
 			req = kmsg.RequestForKey(h.Key)
 			req.SetVersion(h.Version)
@@ -72,7 +72,7 @@ func (e *End) Serve(answer func(kmsg.Request, kmsg.Response)) {
 			e.tb.Error(err)
 			return
 		}
-		answer(req, resp)
+		handle(req, resp)
 		e.sent = wire.AppendResponse(e.sent[:0], h.CorrelationID, resp)
 		if _, err := e.Write(e.sent); err != nil {
 			return
@@ -86,18 +86,18 @@ func (e *End) receive() error {
 		return err
 	}
 	size := int(binary.BigEndian.Uint32(head))
-	_, _ = e.in.Discard(len(head)) // they are there
-	e.got = slices.Grow(e.got[:0], size)[:size]
-	_, err = io.ReadFull(e.in, e.got)
+	_, _ = e.in.Discard(len(head)) // cannot fail after Peek
+	e.received = slices.Grow(e.received[:0], size)[:size]
+	_, err = io.ReadFull(e.in, e.received)
 	return err
 }
 
-// Await returns the next news, or the zero value after d.
-func Await[T any](news <-chan T, timer *time.Timer, d time.Duration) (got T) {
+// Await returns the next value from ch, or the zero value after d.
+func Await[T any](ch <-chan T, timer *time.Timer, d time.Duration) (got T) {
 	if d > 0 {
 		timer.Reset(d)
 		select {
-		case got = <-news:
+		case got = <-ch:
 		case <-timer.C:
 		}
 	}

@@ -1,6 +1,5 @@
-// Package workload holds the flags with which the main benchmarks take a load of one's own: -size,
-// -partitions, -clients and -linger. What is set shows in a benchmark's name, so that its figures are
-// not taken for the usual ones.
+// Package workload defines the flags that customize the load of the main benchmarks: -size, -partitions, -clients and
+// -linger. A flag that is set appears in the benchmark's name, so its results are not mistaken for the default ones.
 package workload
 
 import (
@@ -14,7 +13,7 @@ import (
 	"time"
 )
 
-// A Workload is what the flags say.
+// A Workload holds the values of the flags.
 type Workload struct {
 	Size       int // of a record's value, in bytes
 	Partitions int
@@ -24,7 +23,7 @@ type Workload struct {
 	flags *flag.FlagSet
 }
 
-// maxSize leaves a record room in the largest batch that every system takes by default.
+// maxSize is the largest record size. Such a record fits into the default batch size limit of every system.
 const maxSize = 900 << 10
 
 // Flags defines the flags, and returns the workload that they change.
@@ -63,7 +62,7 @@ func (w *Workload) setSize(text string) error {
 	return nil
 }
 
-// Sizes returns the size that was asked for, or else the usual ones.
+// Sizes returns the value of -size if that flag was set, and otherwise usual.
 func (w *Workload) Sizes(usual ...int) []int {
 	if w.Name("size") != "" {
 		return []int{w.Size}
@@ -72,17 +71,17 @@ func (w *Workload) Sizes(usual ...int) []int {
 }
 
 // Name returns a part of a benchmark's name, such as "/clients=4", for each of these flags that was given.
-func (w *Workload) Name(heeded ...string) (name string) {
+func (w *Workload) Name(supported ...string) (name string) {
 	values := map[string]any{"size": Sized(w.Size), "partitions": w.Partitions, "clients": w.Clients, "linger": w.Linger}
 	w.flags.Visit(func(f *flag.Flag) {
-		if slices.Contains(heeded, f.Name) {
+		if slices.Contains(supported, f.Name) {
 			name += fmt.Sprintf("/%s=%v", f.Name, values[f.Name])
 		}
 	})
 	return name
 }
 
-// Share has all clients send their shares of the records at the same time, and waits for them.
+// Share splits the records among the clients, calls send for all clients concurrently, and waits for them.
 func (w *Workload) Share(records int, send func(client, records int) error) error {
 	var others sync.WaitGroup
 	errs := make([]error, w.Clients)
@@ -94,7 +93,7 @@ func (w *Workload) Share(records int, send func(client, records int) error) erro
 	return errors.Join(errs...)
 }
 
-// Sized returns a size as names of benchmarks have it.
+// Sized formats a size for a benchmark name, such as "1KiB" or "100B".
 func Sized(n int) string {
 	if n%(1<<10) == 0 {
 		return fmt.Sprintf("%dKiB", n>>10)

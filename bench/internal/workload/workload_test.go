@@ -15,7 +15,7 @@ func parse(args ...string) (*Workload, error) {
 	return w, flags.Parse(args)
 }
 
-func TestWhatIsGivenIsNamedAndShared(t *testing.T) {
+func TestFlags_AppearInNameAndSplitLoad(t *testing.T) {
 	w, err := parse("-size=16KiB", "-clients=3", "-linger=5ms")
 	require.NoError(t, err)
 	require.Equal(t, []int{16384}, w.Sizes(100, 1024))
@@ -25,7 +25,7 @@ func TestWhatIsGivenIsNamedAndShared(t *testing.T) {
 	require.Equal(t, []int{3, 4, 4}, shares)
 }
 
-func TestWhatCannotWorkIsRefused(t *testing.T) {
+func TestFlags_RejectBadValues(t *testing.T) {
 	for _, arg := range []string{"-size=0", "-size=901KiB", "-size=1MB", "-clients=0", "-partitions=10001", "-linger=5", "-linger=-1s"} {
 		_, err := parse(arg)
 		require.ErrorContains(t, err, "name a", arg)

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// forget makes the operating system drop a file from its cache.
-func forget(b *testing.B, file string) {
+// dropFromPageCache evicts a file from the operating system's page cache.
+func dropFromPageCache(b *testing.B, file string) {
 	const dontNeed = 4 // POSIX_FADV_DONTNEED
 	f, err := os.Open(file)
 	require.NoError(b, err)

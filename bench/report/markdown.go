@@ -7,24 +7,24 @@ import (
 	"strings"
 )
 
-// page writes RESULTS.md.
-func (r *results) page(w io.Writer) {
+// writeMarkdown writes RESULTS.md.
+func (r *results) writeMarkdown(w io.Writer) {
 	fmt.Fprintf(w, `# Results
 
 %[1]smake bench-report%[1]s measures, keeps the figures in [figures.txt](figures.txt), and writes this page from them.
 [README.md](README.md) explains what is measured.
 
-Each ratio compares two figures of the same run, measured one after the other. The tables show the median ratio with the smallest
-and the largest. The column *limit* is the same ratio with something in brokersim's place that does no work, or only what is
-unavoidable: a server that acknowledges and keeps nothing, or write(2) of as much as one write of the log holds. Where the limit misses the target, too, no
-implementation can reach it on this machine. [LIMITS.md](LIMITS.md) explains each target that is missed.
+Each ratio compares two figures of the same run. The tables show the median, the minimum and the maximum. The column *limit*
+is the same ratio with a baseline in brokersim's place: a no-op server, or plain write(2) calls of the size that the log writes.
+If the baseline also misses the target, no implementation can reach it on this machine.
+[Optimizations and limits](../docs/optimizations.md#limits) explains the missed targets.
 
-Each figure is from the last sitting that measured it. The load is the average before each run, including the report's own work;
-above the number of cores, the machine was shared.
+Each figure comes from the last of these measurement sessions that included it. The load is the load average before each run,
+including the report's own work. A value above the number of cores means that the machine was shared.
 
 `, "`")
-	for i, sitting := range r.sittings {
-		fmt.Fprintf(w, "%d. %s\n", i+1, sitting)
+	for i, session := range r.sessions {
+		fmt.Fprintf(w, "%d. %s\n", i+1, session)
 	}
 	r.targets(w)
 	r.systems(w)
@@ -35,10 +35,10 @@ above the number of cores, the machine was shared.
 	r.all(w)
 }
 
-// origin returns the cells that say of how many runs a figure is, and of which sitting.
+// origin returns two table cells: the number of runs behind a figure, and the number of its measurement session.
 func (r *results) origin(f figure) string {
 	e := r.entries[f]
-	return fmt.Sprintf("%d | %d", e.runs, slices.Index(r.sittings, e.sitting)+1)
+	return fmt.Sprintf("%d | %d", e.runs, slices.Index(r.sessions, e.session)+1)
 }
 
 func (r *results) targets(w io.Writer) {
@@ -46,15 +46,15 @@ func (r *results) targets(w io.Writer) {
 	for _, t := range targets {
 		if t.group != group {
 			group = t.group
-			fmt.Fprintf(w, "\n## %s\n\n| | median | min .. max | target | | limit | runs | sitting |\n|---|--:|--:|--:|---|--:|--:|--:|\n", group)
+			fmt.Fprintf(w, "\n## %s\n\n| | median | min .. max | target | | limit | runs | session |\n|---|--:|--:|--:|---|--:|--:|--:|\n", group)
 		}
 		s, sign := r.ratio(t.of, t.over), "≥"
-		if t.most {
+		if t.upperBound {
 			sign = "≤"
 		}
 		bound := fmt.Sprintf("%s %s", sign, number(t.bound))
 		if len(s) == 0 {
-			fmt.Fprintf(w, "| %s | left out | | %s | | | | |\n", t.what, bound)
+			fmt.Fprintf(w, "| %s | not measured | | %s | | | | |\n", t.what, bound)
 			continue
 		}
 		verdict := "missed"
@@ -73,7 +73,7 @@ func (r *results) targets(w io.Writer) {
 // printed it.
 func (r *results) systems(w io.Writer) {
 	fmt.Fprint(w, "\n## What an acknowledgement means\n\n| system | a record is |\n|---|---|\n")
-	for _, p := range r.promises {
+	for _, p := range r.guarantees {
 		name, what, _ := strings.Cut(p, ": ")
 		fmt.Fprintf(w, "| %s | %s |\n", name, what)
 	}
@@ -81,7 +81,7 @@ func (r *results) systems(w io.Writer) {
 
 // all writes every figure.
 func (r *results) all(w io.Writer) {
-	fmt.Fprint(w, "## Every figure\n\nMedian (smallest .. largest).\n\n| benchmark | | runs | sitting |\n|---|---|--:|--:|\n")
+	fmt.Fprint(w, "## Every figure\n\nMedian (smallest .. largest).\n\n| benchmark | | runs | session |\n|---|---|--:|--:|\n")
 	var rows []figure // the first of each benchmark
 	cells := map[string][]string{}
 	for _, f := range r.figures() {

@@ -3,7 +3,7 @@ package main
 // order is the order in which RESULTS.md shows the pictures.
 var order = []string{"throughput-by-record-size", "latency", "throughput-by-partitions", "failover", "growth"}
 
-func pictures(r *results) map[string]drawing {
+func plots(r *results) map[string]drawing {
 	return map[string]drawing{
 		"throughput-by-record-size": r.bySize(),
 		"latency":                   r.latency(),
@@ -13,7 +13,7 @@ func pictures(r *results) map[string]drawing {
 	}
 }
 
-// curve returns one unit of a benchmark for several values in its name.
+// curve returns one metric of the benchmarks named before+v+after, for each v in values.
 func (r *results) curve(name, before string, values []string, after, unit string) curve {
 	c := curve{name: name}
 	for _, v := range values {
@@ -33,7 +33,7 @@ func (r *results) bySize() drawing {
 		return c
 	}
 	return chart{
-		title: "Throughput by size of record, MB/s", under: "one asynchronous client, acks=all, six partitions; solid lines in memory, dashed ones on disk",
+		title: "Throughput by size of record, MB/s", subtitle: "one asynchronous client, acks=all, six partitions; solid lines in memory, dashed ones on disk",
 		x: "size of a record", categories: sizes,
 		lines: []curve{
 			tcp("brokersim RF 1", "brokersim-rf1"), tcp("kfake (one copy)", "kfake"), tcp("brokersim RF 3", "brokersim-rf3"),
@@ -52,7 +52,7 @@ func (r *results) latency() drawing {
 		return c
 	}
 	return chart{
-		title: "Time to the ack of one record, µs", under: "1 KiB, acks=all, the next one is sent then; solid lines in memory, dashed ones on disk",
+		title: "Time to the ack of one record, µs", subtitle: "1 KiB, acks=all, the next one is sent then; solid lines in memory, dashed ones on disk",
 		x: "share of the records that were acknowledged within it", categories: quantiles,
 		lines: []curve{
 			of("brokersim RF 1", "memory", "brokersim-rf1"), of("kfake (one copy)", "memory", "kfake"), of("brokersim RF 3", "memory", "brokersim-rf3"),
@@ -65,7 +65,7 @@ var counts = []string{"10", "100", "1000", "10000"}
 
 func (r *results) byPartitions() drawing {
 	return chart{
-		title: "Throughput by number of partitions, records/s", under: "1 KiB records evenly to all partitions, acks=all, in memory, three brokers",
+		title: "Throughput by number of partitions, records/s", subtitle: "1 KiB records evenly to all partitions, acks=all, in memory, three brokers",
 		x: "partitions", categories: counts,
 		lines: []curve{r.curve("brokersim RF 3", many, counts, "", "records/s")},
 	}
@@ -73,7 +73,7 @@ func (r *results) byPartitions() drawing {
 
 func (r *results) growth() drawing {
 	return chart{
-		title: "Cost as the work grows", under: "replication factor 3, in memory, three brokers",
+		title: "Cost as the work grows", subtitle: "replication factor 3, in memory, three brokers",
 		x: "partitions", categories: counts,
 		lines: []curve{
 			r.curve("create, ms", many, counts, "", "create-ms"),
@@ -84,7 +84,7 @@ func (r *results) growth() drawing {
 }
 
 func (r *results) failover() drawing {
-	t := timeline{title: "From a crash to the client's next ack", under: "medians, default settings of the servers; clients look for the new leader every 20 ms, NATS's sends again after 100 ms"}
+	t := timeline{title: "From a crash to the client's next ack", subtitle: "medians, default settings of the servers; clients look for the new leader every 20 ms, NATS's sends again after 100 ms"}
 	for _, way := range []struct{ name, by string }{{"brokersim", "death"}, {"brokersim, unseen", "silence"}} {
 		name := "Failover/by=" + way.by + "/client=tuned"
 		line := row{name: way.name}
