@@ -137,7 +137,7 @@ func (r *testQuorum) active() *Node {
 	return nil
 }
 
-// activeBut waits for an active coordinator other than the node id.
+// activeOtherThan waits for an active coordinator other than the node id.
 func (r *testQuorum) activeOtherThan(id int32) *Node {
 	r.t.Helper()
 	var found *Node

@@ -127,5 +127,5 @@ func TestCommitsWithoutABeginning(t *testing.T) {
 	m.Committed(0, "orders", 0, 2)
 	m.Committed(0, "orders", 0, 1)
 	require.Len(t, g.Broken(), 1)
-	require.ErrorContains(t, g.Broken()[0], "2 records of orders-0 below the committed offset 2")
+	require.ErrorContains(t, g.Broken()[0], "orders-0: records below the committed offset 2 were never delivered: 2 in total")
 }

@@ -14,9 +14,9 @@ func TestWriteLock_GrantedToRemainingWaitersInOrder(t *testing.T) {
 		var s writeLock
 		var order []int
 		require.True(t, s.tryAcquire())
-		for i, patience := range []time.Duration{time.Hour, time.Second, time.Hour} {
+		for i, timeout := range []time.Duration{time.Hour, time.Second, time.Hour} {
 			go func() {
-				ctx, cancel := context.WithTimeout(t.Context(), patience)
+				ctx, cancel := context.WithTimeout(t.Context(), timeout)
 				defer cancel()
 				if s.acquire(ctx) == nil {
 					order = append(order, i)

@@ -101,7 +101,7 @@ func TestInvalidPortsAreRejected(t *testing.T) {
 		"ZooKeeper(-1): each":          {brokersim.ZooKeeper(-1)},
 		"between 1 and 65535":          {brokersim.ZooKeeper(65535)},
 		"port 9092 is a broker's":      {brokersim.ZooKeeper(9090), brokersim.Ports(9092)},
-		"choose others with ZooKeeper": {brokersim.ZooKeeper(taken.Addr().(*net.TCPAddr).Port), brokersim.Coordinators(1)},
+		"choose other ports with ZooKeeper": {brokersim.ZooKeeper(taken.Addr().(*net.TCPAddr).Port), brokersim.Coordinators(1)},
 	} {
 		_, err := brokersim.New(t.Context(), opts...)
 		require.ErrorContains(t, err, want)
