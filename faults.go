@@ -153,7 +153,7 @@ func (d *Disk) Slow(write, fsync time.Duration) *Fault {
 	if write < 0 || fsync < 0 {
 		return d.c.faults.notInjected(fmt.Errorf("Slow(%v, %v): time cannot be negative", write, fsync))
 	}
-	return d.inject(fmt.Sprintf("slow disk: %v a write, %v a sync", write, fsync), d.on.Faults.SlowBy(write, fsync))
+	return d.inject(fmt.Sprintf("slow disk: %v per write, %v per sync", write, fsync), d.on.Faults.SlowBy(write, fsync))
 }
 
 // Full makes everything that needs more space fail with ENOSPC.
@@ -255,7 +255,7 @@ func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
 		})
 		return response
 	})
-	what := fmt.Sprintf("the next %s to %v answered with %s", plural(n, keyName(apiKey)+" request"), b.process, err.Message)
+	what := fmt.Sprintf("the next %s to %v will fail with %s", plural(n, keyName(apiKey)+" request"), b.process, err.Message)
 	heal := b.c.network.Intercept([]string{string(Clients)}, []string{b.process.Name}, apiKey, act)
 	return b.c.faults.inject("", what, func() {
 		heal()

@@ -202,7 +202,7 @@ const (
 
 func (h hold) action(_ *Cluster, healed <-chan struct{}) (network.Action, string, error) {
 	if h == HoldResponse {
-		return network.HoldResponse(healed), "answers held", nil
+		return network.HoldResponse(healed), "responses held", nil
 	}
 	return network.HoldRequest(healed), "requests held", nil
 }
@@ -219,7 +219,7 @@ const (
 
 func (d drop) action(*Cluster, <-chan struct{}) (network.Action, string, error) {
 	if d == DropResponse {
-		return network.DropResponse, "answers dropped", nil
+		return network.DropResponse, "responses dropped", nil
 	}
 	return network.DropRequest, "requests dropped", nil
 }
@@ -235,5 +235,5 @@ func (a errorAction) action(c *Cluster, _ <-chan struct{}) (network.Action, stri
 		return nil, "", errors.New("Answer(nil): name an error, as in kerr.NotController")
 	}
 	reply := func(m network.Message) []byte { return c.errorResponse(m, a.err.Code) }
-	return network.Answer(errorDelay, reply), "answered with " + a.err.Message, nil
+	return network.Answer(errorDelay, reply), "requests fail with " + a.err.Message, nil
 }

@@ -14,7 +14,7 @@ func (c *Cluster) start(ctx context.Context) error {
 	defer abort(nil)
 	c.events.Tap(func(e Event) {
 		if e.Kind == event.BrokerFailed || e.Kind == event.CoordinatorFailed {
-			abort(fmt.Errorf("%s gave up: %w", strings.Replace(e.Node, "-", " ", 1), e.Data["error"].(error)))
+			abort(fmt.Errorf("%s stopped after an error: %w", strings.Replace(e.Node, "-", " ", 1), e.Data["error"].(error)))
 		}
 	})
 	err := c.becomeReady(startCtx)

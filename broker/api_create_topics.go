@@ -68,7 +68,7 @@ func fillNullConfigs(resp *kmsg.CreateTopicsResponse) {
 func (b *Broker) createTopic(name string) error {
 	resp, ok := b.createWithDefaults([]string{name}).(*kmsg.CreateTopicsResponse)
 	if !ok || len(resp.Topics) != 1 {
-		return fmt.Errorf("%w: no answer", metadata.ErrUnknownServer)
+		return fmt.Errorf("%w: no valid CreateTopics response", metadata.ErrUnknownServer)
 	}
 	err := wire.Err(resp.Topics[0].ErrorCode)
 	if message := resp.Topics[0].ErrorMessage; err != nil && message != nil {

@@ -121,9 +121,9 @@ func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, node
 // unreachable returns the error of a request that found no active coordinator.
 func unreachable(ended, last error) error {
 	if last == nil {
-		return fmt.Errorf("%w: no coordinator answered: %w", metadata.ErrBrokerNotAvailable, ended)
+		return fmt.Errorf("%w: no coordinator node responded: %w", metadata.ErrBrokerNotAvailable, ended)
 	}
-	return fmt.Errorf("%w: no coordinator answered: %w; the last one: %w", metadata.ErrBrokerNotAvailable, ended, last)
+	return fmt.Errorf("%w: no coordinator node responded: %w; last error: %w", metadata.ErrBrokerNotAvailable, ended, last)
 }
 
 // tryNode sends req to one node. It returns early when another node turns out to be active, since this node's

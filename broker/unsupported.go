@@ -69,7 +69,7 @@ const maxMetadataWriteBytes = 8 << 20
 // rejectTooLarge rejects a request that is larger than maxMetadataWriteBytes.
 func (b *Broker) rejectTooLarge(r *wire.Request) wire.Reply {
 	b.Refused(r.Conn, wire.Refusal{
-		ClientID: r.ClientID, What: kmsg.NameForKey(r.Key) + " for so much",
+		ClientID: r.ClientID, What: "an oversized " + kmsg.NameForKey(r.Key) + " request",
 		Why: fmt.Sprintf("it has %d bytes, and %d are allowed; send several requests", r.Size, maxMetadataWriteBytes),
 	})
 	return reject(r, kerr.PolicyViolation.Code)
@@ -87,7 +87,7 @@ const shareKey = 2
 
 // These reasons appear both in events and in the error messages of responses.
 const (
-	noAuthentication = "nobody has to authenticate here"
+	noAuthentication = "this cluster does not use authentication"
 	staticQuorum     = "the coordinator nodes are fixed; choose their number when the cluster is made"
 )
 

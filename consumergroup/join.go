@@ -51,9 +51,9 @@ func (g *Group) join(r Join) {
 func (g *Group) mayJoin(r Join) error {
 	switch {
 	case len(r.NewMemberID) > math.MaxInt16: // The id contains the client's name, and must fit into a protocol string.
-		return fmt.Errorf("a client's name of more than 32000 bytes: %w", metadata.ErrInvalidRequest)
+		return fmt.Errorf("the client's name is too long: its member id would exceed %d bytes: %w", math.MaxInt16, metadata.ErrInvalidRequest)
 	case r.SessionTimeout < g.config.MinSessionTimeout || r.SessionTimeout > g.config.MaxSessionTimeout:
-		return fmt.Errorf("a session of %v, allowed are %v to %v: %w",
+		return fmt.Errorf("the session timeout of %v is outside the allowed range of %v to %v: %w",
 			r.SessionTimeout, g.config.MinSessionTimeout, g.config.MaxSessionTimeout, metadata.ErrInvalidSessionTimeout)
 	case r.MemberID != "" && !g.exists:
 		return fmt.Errorf("%q: %w", r.MemberID, metadata.ErrUnknownMemberID)

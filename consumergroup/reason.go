@@ -16,8 +16,8 @@ const (
 )
 
 var reasons = [...]string{
-	Joins: "joins", Changes: "brings something new", Returns: "is back", Leaves: "leaves", Silent: "was silent for its session",
-	Late: "did not rejoin in time", Unsynced: "did not ask for its assignment in time", NoRoom: "finds no room in the group",
+	Joins: "joins", Changes: "changes its subscription or metadata", Returns: "rejoins after a restart", Leaves: "leaves", Silent: "exceeded its session timeout",
+	Late: "did not rejoin in time", Unsynced: "did not ask for its assignment in time", NoRoom: "does not fit within group.max.size",
 }
 
 // String describes what the member did.

@@ -27,21 +27,21 @@ const (
 // Decisions of the coordinator. These are emitted once per metadata offset, except for the first
 // three, which are observations of the active coordinator.
 const (
-	CoordinatorActive  Kind = "coordinator.active" // "term"
-	BrokerGone         Kind = "broker.gone"        // the broker's port refused a connection: "broker", "epoch"
-	SessionExpired     Kind = "session.expired"    // the broker sent no heartbeat for too long: "broker", "epoch", "silent" (time.Duration)
-	BrokerRegistered   Kind = "broker.registered"  // "broker", "epoch", "clean" (bool)
-	BrokerUnfenced     Kind = "broker.unfenced"    // "broker", "epoch"
-	BrokerFenced       Kind = "broker.fenced"      // "broker", "epoch", "reason"
-	BrokerShuttingDown Kind = "broker.shutting-down"
-	TopicCreated       Kind = "topic.created"  // "partitions", "rf"
-	TopicExtended      Kind = "topic.extended" // it has more partitions: "partitions" (in all), "from" (before)
-	TopicDeleted       Kind = "topic.deleted"  //
-	LeaderElected      Kind = "leader.elected" // "leader", "epoch", "why", "from" (old leader, -1 none), "unclean" (bool)
-	LeaderLost         Kind = "leader.lost"    // no replica is eligible: "from", "epoch"
-	ISRShrunk          Kind = "isr.shrunk"     // "isr", "left" ([]int32 both)
-	ISRGrown           Kind = "isr.grown"      // "isr", "joined"
-	ELRChanged         Kind = "elr.changed"    // "elr"
+	CoordinatorActive  Kind = "coordinator.active"   // "term"
+	BrokerGone         Kind = "broker.gone"          // the broker's port refused a connection: "broker", "epoch"
+	SessionExpired     Kind = "session.expired"      // the broker sent no heartbeat for too long: "broker", "epoch", "silent" (time.Duration)
+	BrokerRegistered   Kind = "broker.registered"    // "broker", "epoch", "clean" (bool)
+	BrokerUnfenced     Kind = "broker.unfenced"      // "broker", "epoch"
+	BrokerFenced       Kind = "broker.fenced"        // "broker", "epoch", "reason"
+	BrokerShuttingDown Kind = "broker.shutting-down" // "broker", "epoch"
+	TopicCreated       Kind = "topic.created"        // "partitions", "rf"
+	TopicExtended      Kind = "topic.extended"       // it has more partitions: "partitions" (in all), "from" (before)
+	TopicDeleted       Kind = "topic.deleted"        //
+	LeaderElected      Kind = "leader.elected"       // "leader", "epoch", "why", "from" (old leader, -1 none), "unclean" (bool)
+	LeaderLost         Kind = "leader.lost"          // no replica is eligible: "from", "epoch"
+	ISRShrunk          Kind = "isr.shrunk"           // "isr", "left" ([]int32 both)
+	ISRGrown           Kind = "isr.grown"            // "isr", "joined"
+	ELRChanged         Kind = "elr.changed"          // "elr"
 )
 
 // Events that result from administrative operations.
@@ -103,16 +103,16 @@ const ZooKeeperSessionExpired Kind = "zookeeper.session-expired"
 
 // Events about replicas. The broker that hosts the replica emits these.
 const (
-	LogRecovered  Kind = "log.recovered"   // "leo", "torn" (bytes cut from the tail)
-	LogDamaged    Kind = "log.damaged"     // "error" (file and position), "stays" (bool: the replica stays in service, because no other has better data)
-	LogTruncated  Kind = "log.truncated"   // "from", "to" (offsets), "why"
-	LogReset      Kind = "log.reset"       // "to": the whole log is dropped and refetched from this offset
-	LogStartMoved Kind = "log.start-moved" // "from", "to" (offsets): the records between them are deleted; "why"
-	LogCompacted  Kind = "log.compacted"   // "from", "to" (the offsets that were dirty); about the part that was rewritten: "records", "kept", "bytes", "left"
-	OffsetsLoaded Kind = "offsets.loaded"  // this replica leads, so its broker is the group coordinator for this partition: "groups", "offsets" (how many), "epoch"
-	EpochStarted  Kind = "epoch.started"   // this replica leads: "epoch", "offset"
-	HWAdvanced    Kind = "hw.advanced"     // "hw"; only on request
-	CaughtUp      Kind = "replica.caught-up"
-	UnderMinISR   Kind = "isr.under-min"  // the leader rejected a write with acks=all: "isr", "min" (min.insync.replicas); once for each ISR
-	FetcherFailed Kind = "fetcher.failed" // "leader", "error"; once per outage
+	LogRecovered  Kind = "log.recovered"     // "leo", "torn" (bytes cut from the tail)
+	LogDamaged    Kind = "log.damaged"       // "error" (file and position), "stays" (bool: the replica stays in service, because no other has better data)
+	LogTruncated  Kind = "log.truncated"     // "from", "to" (offsets), "why"
+	LogReset      Kind = "log.reset"         // "to": the whole log is dropped and refetched from this offset
+	LogStartMoved Kind = "log.start-moved"   // "from", "to" (offsets): the records between them are deleted; "why"
+	LogCompacted  Kind = "log.compacted"     // "from", "to" (the offsets that were dirty); about the part that was rewritten: "records", "kept", "bytes", "left"
+	OffsetsLoaded Kind = "offsets.loaded"    // this replica leads, so its broker is the group coordinator for this partition: "groups", "offsets" (how many), "epoch"
+	EpochStarted  Kind = "epoch.started"     // this replica leads: "epoch", "offset"
+	HWAdvanced    Kind = "hw.advanced"       // "hw"; only on request
+	CaughtUp      Kind = "replica.caught-up" // "leo" (the log end offset)
+	UnderMinISR   Kind = "isr.under-min"     // the leader rejected a write with acks=all: "isr", "min" (min.insync.replicas); once for each ISR
+	FetcherFailed Kind = "fetcher.failed"    // "leader", "error"; once per outage
 )

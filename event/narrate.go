@@ -103,7 +103,7 @@ var narrations = map[Kind]func(Event) string{
 	GroupDeleted: func(e Event) string { return e.group() + " is deleted" },
 
 	ClientRefused: func(e Event) string {
-		return fmt.Sprintf("client %v is refused %v: %v", e.get("client"), e.get("what"), e.get("why"))
+		return fmt.Sprintf("rejected %v from client %v: %v", e.get("what"), e.get("client"), e.get("why"))
 	},
 	ClientsWait: func(e Event) string { return fmt.Sprintf("clients that connect have to wait: %v", e.get("why")) },
 	GroupsWait:  waiting("groups"),
@@ -156,7 +156,9 @@ func stopped(e Event) string {
 	return e.nodeName() + " is stopped after a controlled shutdown"
 }
 
-func nodeFailed(e Event) string { return fmt.Sprintf("%s gave up: %v", e.nodeName(), e.get("error")) }
+func nodeFailed(e Event) string {
+	return fmt.Sprintf("%s stopped after an error: %v", e.nodeName(), e.get("error"))
+}
 
 // aboutBroker returns a narration that consists of the broker in Data["broker"] and the given text.
 func aboutBroker(what string) func(Event) string {

@@ -60,8 +60,8 @@ func sampleEvents() []Event {
 		{Kind: ISRGrown, Topic: "orders", Data: data{"isr": []int32{3, 2}, "joined": []int32{2}}},
 		{Kind: ELRChanged, Topic: "orders", Data: data{"elr": []int32{}}},
 		{Kind: LeaderElected, Topic: "orders", Data: data{"leader": int32(1), "epoch": int32(6), "why": "nobody better is left", "from": int32(-1), "unclean": true}},
-		{Kind: GroupMemberExpired, Data: data{"group": "billing", "member": "a-1", "why": "was silent for its session"}},
-		{Kind: GroupRebalancing, Data: data{"group": "billing", "generation": int32(6), "member": "a-1", "why": "was silent for its session"}},
+		{Kind: GroupMemberExpired, Data: data{"group": "billing", "member": "a-1", "why": "exceeded its session timeout"}},
+		{Kind: GroupRebalancing, Data: data{"group": "billing", "generation": int32(6), "member": "a-1", "why": "exceeded its session timeout"}},
 		{Kind: GroupMemberJoined, Data: data{"group": "billing", "member": "b-1", "instance": "", "client": "b", "host": "/127.0.0.1"}},
 		{Kind: GroupGeneration, Data: data{"group": "billing", "generation": int32(7), "members": 2, "leader": "c-1", "protocol": "range"}},
 		{Kind: GroupStable, Data: data{"group": "billing", "generation": int32(7), "members": 2}},
@@ -70,7 +70,7 @@ func sampleEvents() []Event {
 		{Kind: GroupGeneration, Data: data{"group": "billing", "generation": int32(8), "members": 0}},
 		{Kind: GroupDeleted, Data: data{"group": "billing"}},
 		{Kind: GroupsWait, Topic: "__consumer_offsets", Part: 6, Data: data{"why": "1 replica is in sync, and min.insync.replicas is 2"}},
-		{Kind: ClientRefused, Node: "broker-1", Part: -1, Data: data{"client": "127.0.0.1:50412 (shop)", "what": "SASL", "why": "nobody has to authenticate here"}},
+		{Kind: ClientRefused, Node: "broker-1", Part: -1, Data: data{"client": "127.0.0.1:50412 (shop)", "what": "SASL", "why": "this cluster does not use authentication"}},
 		{Kind: OffsetsLoaded, Node: "broker-2", Topic: "__consumer_offsets", Part: 17, Data: data{"groups": 2, "offsets": 6, "epoch": int32(1)}},
 		{Kind: BrokerPaused, Node: "broker-3"},
 		{Kind: BrokerResumed, Node: "broker-3"},
@@ -163,7 +163,7 @@ func TestNarrateSurvivesMissingData(t *testing.T) {
 // Clients choose their own names, and the narration may be printed to a terminal.
 func TestNarrate_EscapesControlCharacters(t *testing.T) {
 	e := Event{Kind: ClientRefused, Data: map[string]any{"client": "\x1b[2J\nJürgen \u202e\u009b", "what": "TLS", "why": "日本"}}
-	require.Equal(t, `client \x1b[2J\nJürgen \u202e\u009b is refused TLS: 日本`, Narrate(e))
+	require.Equal(t, `rejected TLS from client \x1b[2J\nJürgen \u202e\u009b: 日本`, Narrate(e))
 }
 
 func TestNarratorSkips(t *testing.T) {

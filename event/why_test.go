@@ -26,6 +26,6 @@ func TestWhy_DependsOnTheKindOfElection(t *testing.T) {
 	}
 	require.Contains(t, elected("first live replica in the ISR", false), "in sync")
 	require.Contains(t, elected("preferred replica", false), "first in the partition's list")
-	require.Contains(t, elected("from the ELR: first live one of [2], who hold everything committed", false), "out of sync, yet")
-	require.Contains(t, elected("unclean: first live replica, nobody eligible is live", true), "unclean")
+	require.Contains(t, elected("from the ELR: first live replica of [2], which hold all committed records", false), "out of sync, yet")
+	require.Contains(t, elected("unclean: first live replica, no eligible replica is live", true), "unclean")
 }

@@ -20,7 +20,7 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.commits("bob-1", 2, 10)
 			h.fetches(10, "bob-1")
 		},
-		"an owner that was silent for its session": func(h *fakeGroupHistory) {
+		"an owner that exceeded its session timeout": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
 			h.heartbeatOK(ann)
 			h.after(4 * time.Second)

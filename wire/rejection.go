@@ -90,7 +90,7 @@ func (c *Conn) rejectSASLToken(frame []byte) bool {
 	if !isSASLToken(frame) {
 		return false
 	}
-	c.reportRejection(nil, "SASL", "nobody has to authenticate here; set security.protocol=PLAINTEXT")
+	c.reportRejection(nil, "SASL", "this cluster does not use authentication; set security.protocol=PLAINTEXT")
 	return true
 }
 

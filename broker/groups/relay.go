@@ -90,7 +90,7 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 }
 
 // errRelayTimeout is the error of a relay that has timed out.
-var errRelayTimeout = errors.New("the active coordinator does not answer")
+var errRelayTimeout = errors.New("the active coordinator does not respond")
 
 // doWithin is like do, but fails with errRelayTimeout after timeout. If timeout is 0, it waits for as long as
 // mayConfirmAlone succeeds. After that, the client must look up the group coordinator again.

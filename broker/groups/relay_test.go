@@ -18,7 +18,7 @@ import (
 type unreachable struct{}
 
 func (unreachable) Do(context.Context, kmsg.Request) (kmsg.Response, error) {
-	return nil, fmt.Errorf("%w: no coordinator answered", metadata.ErrBrokerNotAvailable)
+	return nil, fmt.Errorf("%w: no coordinator node responded", metadata.ErrBrokerNotAvailable)
 }
 
 // Group clients do not expect BROKER_NOT_AVAILABLE, the error of a broker that reaches no coordinator. They get
@@ -35,6 +35,6 @@ func TestARelayThatFindsNoCoordinator(t *testing.T) {
 		require.ErrorIs(t, err, metadata.ErrCoordinatorNotAvailable, kmsg.NameForKey(req.Key()))
 		require.NotErrorIs(t, err, metadata.ErrBrokerNotAvailable)
 		require.Equal(t, kerr.CoordinatorNotAvailable.Code, wire.Code(err))
-		require.ErrorContains(t, err, "no coordinator answered", "it says why")
+		require.ErrorContains(t, err, "no coordinator node responded", "it says why")
 	}
 }

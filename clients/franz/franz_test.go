@@ -57,7 +57,7 @@ func TestReadingAndGivingUp(t *testing.T) {
 		cl := franz.Client(t, c, kgo.ConsumeTopics("orders"))
 		franz.Write(t, cl, "orders", "a", "b", "c")
 		require.Equal(t, []string{"a", "b"}, franz.Values(franz.Read(t, cl, 2)))
-		require.Equal(t, `read 1 of 2 records of ["orders"]: gave up after 30s`, fatalMessage(t, func(tb franz.TB) { franz.Read(tb, cl, 2) }))
+		require.Equal(t, `read 1 of 2 records of ["orders"]: timed out after 30s`, fatalMessage(t, func(tb franz.TB) { franz.Read(tb, cl, 2) }))
 		require.Empty(t, franz.ReadAll(t, c, "bills"))
 		require.Contains(t, fatalMessage(t, func(tb franz.TB) { franz.ReadAll(tb, c, "ordres") }), `did you mean "orders"?`)
 

@@ -12,7 +12,7 @@ import (
 // waitTimeout is how long a function that takes a TB waits.
 const waitTimeout = 30 * time.Second
 
-var errGaveUp = fmt.Errorf("gave up after %v", waitTimeout)
+var errGaveUp = fmt.Errorf("timed out after %v", waitTimeout)
 
 // waitContext returns a context that ends after waitTimeout. It is not derived from the test's context, which is
 // already canceled when cleanups run.

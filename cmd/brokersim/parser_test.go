@@ -15,10 +15,10 @@ func TestShellCommands_InjectFaults(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(2), brokersim.Coordinators(1))
 		for _, l := range [][2]string{
-			{"Slow Disk 2", "broker 2: slow disk: 3s a write, 3s a sync"},
-			{"slow active 1ms 2ms", "coordinator 1: slow disk: 1ms a write, 2ms a sync"},
+			{"Slow Disk 2", "broker 2: slow disk: 3s per write, 3s per sync"},
+			{"slow active 1ms 2ms", "coordinator 1: slow disk: 1ms per write, 2ms per sync"},
 			{"cut 1 2, coordinator 1", "broker 1 cut from broker 2, coordinator 1"},
-			{"slow Active Controller 1ms 2ms", "coordinator 1: slow disk: 1ms a write, 2ms a sync"},
+			{"slow Active Controller 1ms 2ms", "coordinator 1: slow disk: 1ms per write, 2ms per sync"},
 			{"cut 1 2, controller 1", "broker 1 cut from broker 2, coordinator 1"},
 			{"cut 1 2,Controller-1", "broker 1 cut from broker 2, coordinator 1"},
 			{"cut brokers controllers,clients", "broker 1, broker 2 cut from coordinator 1, clients"},
@@ -28,9 +28,9 @@ func TestShellCommands_InjectFaults(t *testing.T) {
 			{"latency 1 20ms 5ms", "20ms±5ms between broker 1 and broker 2, coordinator 1, clients"},
 			{"bandwidth 1 clients 1.5KB/s", "1500 bytes a second"},
 			{"loss 1 2 30%", "0.3 a second"},
-			{"intercept clients 1 produce drop-response", "Produce from clients to broker 1: answers dropped"},
+			{"intercept clients 1 produce drop-response", "Produce from clients to broker 1: responses dropped"},
 			{"intercept 1 2 Fetch delay 1s", "delayed by 1s"},
-			{"failnext 1 Produce not_enough_replicas 3", "3 Produce requests to broker 1 answered with NOT_ENOUGH_REPLICAS"},
+			{"failnext 1 Produce not_enough_replicas 3", "3 Produce requests to broker 1 will fail with NOT_ENOUGH_REPLICAS"},
 			{"full disk 1", "broker 1: full disk"},
 			{"fail disk 1", "broker 1: failing disk"},
 		} {

@@ -44,7 +44,7 @@ func (b *topicBuilder) extend(t *metadata.Topic, to MorePartitions) ([]metadata.
 	case t == nil:
 		return nil, fmt.Errorf("%w: %q", metadata.ErrUnknownTopicOrPartition, to.Topic)
 	case t.Name == metadata.OffsetsTopic:
-		return nil, fmt.Errorf("%w: %s is the cluster's own, and finds each group by the number of its partitions", metadata.ErrInvalidTopic, t.Name)
+		return nil, fmt.Errorf("%w: %s is an internal topic, and its partition count determines which partition stores each group", metadata.ErrInvalidTopic, t.Name)
 	case int(to.Count) <= len(t.Partitions):
 		return nil, fmt.Errorf("%w: topic %q has %d partitions, and can only get more, not %d", metadata.ErrInvalidPartitions, t.Name, len(t.Partitions), to.Count)
 	}

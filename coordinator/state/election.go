@@ -94,20 +94,20 @@ func (r rules) elect(p metadata.Partition, a intent) (int32, reason) {
 		if len(p.ISR) > 0 {
 			return p.Replicas[i], reason{text: "first live replica in the ISR"}
 		}
-		return p.Replicas[i], reason{text: fmt.Sprintf("from the ELR: first live one of %v, who hold everything committed", p.ELR)}
+		return p.Replicas[i], reason{text: fmt.Sprintf("from the ELR: first live replica of %v, which hold all committed records", p.ELR)}
 	}
 	if len(eligible) == 0 && r.live[p.LastKnownLeader] {
 		return p.LastKnownLeader, reason{text: "unclean: the last known leader, ISR and ELR are empty", unclean: true}
 	}
 	if r.unclean || a.unclean {
 		if i := slices.IndexFunc(p.Replicas, func(id int32) bool { return r.live[id] }); i >= 0 {
-			return p.Replicas[i], reason{text: "unclean: first live replica, nobody eligible is live", unclean: true}
+			return p.Replicas[i], reason{text: "unclean: first live replica, no eligible replica is live", unclean: true}
 		}
 	}
 	if len(eligible) == 0 {
-		return metadata.NoLeader, reason{text: "nobody is eligible: ISR and ELR are empty"}
+		return metadata.NoLeader, reason{text: "no replica is eligible: ISR and ELR are empty"}
 	}
-	return metadata.NoLeader, reason{text: fmt.Sprintf("nobody eligible is live: ISR empty, ELR %v", eligible)}
+	return metadata.NoLeader, reason{text: fmt.Sprintf("no eligible replica is live: ISR empty, ELR %v", eligible)}
 }
 
 // filterIDs returns the ids for which fits is true, in order, or nil if there are none.

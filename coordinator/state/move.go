@@ -24,7 +24,7 @@ func (r rules) decide(p metadata.Partition, a intent) (metadata.Partition, reaso
 	if canComplete(p) {
 		leader := p.Leader
 		if p, _ = r.applyIntent(withFinalReplicas(p, p.To), keep(p)); p.Leader != leader {
-			why = reason{text: "first in-sync replica of those that it has moved to"}
+			why = reason{text: "first in-sync replica of the new assignment"}
 		}
 	}
 	// A removed replica deletes its log. If it were added again in the same leader epoch, the leader could still rely

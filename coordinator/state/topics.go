@@ -130,7 +130,7 @@ func (b *topicBuilder) checkName(name string) error {
 		return err
 	}
 	if name == metadataTopic {
-		return fmt.Errorf("%w: %q is the cluster's own", metadata.ErrInvalidTopic, name)
+		return fmt.Errorf("%w: %q is reserved for internal use", metadata.ErrInvalidTopic, name)
 	}
 	if b.w.image.TopicByName(name) != nil {
 		return fmt.Errorf("%w: %q", metadata.ErrTopicAlreadyExists, name)
@@ -225,7 +225,7 @@ func (c DeleteTopics) apply(w *execution) {
 		}
 		if t.Name == metadata.OffsetsTopic {
 			w.result.Deleted = append(w.result.Deleted, DeletedTopic{
-				TopicRef: ref, Err: fmt.Errorf("%w: %s is the cluster's own", metadata.ErrInvalidTopic, t.Name),
+				TopicRef: ref, Err: fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, t.Name),
 			})
 			continue
 		}

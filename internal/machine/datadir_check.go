@@ -16,10 +16,10 @@ import (
 func (d *DataDir) check(brokers, coordinators int) error {
 	id := d.identity
 	if n := len(id.Brokers()); n != brokers {
-		return fmt.Errorf("it holds a cluster of %d brokers, not %d: say Brokers(%d), or name another directory", n, brokers, n)
+		return fmt.Errorf("it holds a cluster of %d brokers, not %d: use Brokers(%d), or name another directory", n, brokers, n)
 	}
 	if id.Coordinators != coordinators {
-		return fmt.Errorf("it holds a cluster of %d coordinator nodes, not %d: say Coordinators(%d), or name another directory",
+		return fmt.Errorf("it holds a cluster of %d coordinator nodes, not %d: use Coordinators(%d), or name another directory",
 			id.Coordinators, coordinators, id.Coordinators)
 	}
 	for _, node := range d.nodes() {

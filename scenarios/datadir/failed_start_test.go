@@ -29,7 +29,7 @@ func TestANodeGivesUpWhileTheClusterStarts(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 			_, err := brokersim.New(ctx, brokersim.DataDir(dir), brokersim.Topic("orders", 1, 3))
-			require.ErrorContains(t, err, node+" gave up: ")
+			require.ErrorContains(t, err, node+" stopped after an error: ")
 			require.ErrorIs(t, err, c.why)
 			require.NotContains(t, err.Error(), "\n")
 		})

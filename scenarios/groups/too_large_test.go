@@ -56,6 +56,6 @@ func TestGroupSizeLimits(t *testing.T) {
 			}
 		}
 		require.Len(t, told, 1)
-		require.Regexp(t, `^client \S+ \(shop\) is refused room: group billing: .* 4500\d+ bytes .* 4000000 are allowed`, told[0])
+		require.Regexp(t, `^rejected a group request over a size limit from client \S+ \(shop\): group billing: .* 4500\d+ bytes .* 4000000 are allowed`, told[0])
 	})
 }

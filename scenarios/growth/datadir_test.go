@@ -30,7 +30,7 @@ func TestADirectoryKnowsItsNodes(t *testing.T) {
 	}, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
 
 	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir), brokersim.Brokers(3))
-	require.ErrorContains(t, err, "say Brokers(1)")
+	require.ErrorContains(t, err, "use Brokers(1)")
 
 	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, []int32{2}, ids(c))

@@ -66,6 +66,6 @@ func TestRequestsThatAreTooLarge(t *testing.T) {
 		}
 		require.Len(t, told, 2)
 		require.Contains(t, told[0], "a string of more than 32767 bytes")
-		require.Regexp(t, `\(shop\) is refused CreateTopics for so much: it has 90\d+ bytes, and 8388608 are allowed`, told[1])
+		require.Regexp(t, `^rejected an oversized CreateTopics request from client \S+ \(shop\): it has 90\d+ bytes, and 8388608 are allowed`, told[1])
 	})
 }

@@ -36,7 +36,7 @@ func TestEveryPartitionHasOneOwnerAfterEachStep(t *testing.T) {
 			require.Contains(t, out.String(), line)
 		}
 		require.Regexp(t, `: dan replaces till-4-... as instance till-4\n`, out.String())
-		require.Regexp(t, `: cay is removed: it was silent for its session\n`, out.String())
+		require.Regexp(t, `: cay is removed: it exceeded its session timeout\n`, out.String())
 		require.Regexp(t, `(?m)^  the group coordinator is killed +[89] +- +- +- +[0-5 ]+ \*? +[0-5 ]+( \*)?$`, out.String())
 	})
 }

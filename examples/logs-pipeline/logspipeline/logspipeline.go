@@ -111,7 +111,7 @@ func (p *pipeline) flow(ctx context.Context, victim *brokersim.Broker) error {
 		return err
 	}
 	g, _ := p.cluster.Snapshot().Group(group)
-	p.stage.Say("the group has committed them all, at broker %d", g.Broker)
+	p.stage.Say("the group has committed them all; its group coordinator is broker %d", g.Broker)
 	return nil
 }
 

@@ -24,7 +24,7 @@ func TestEveryOrderIsProcessedDespiteCrashes(t *testing.T) {
 		require.Contains(t, out.String(), line)
 	}
 	require.Regexp(t, `: ann is a member\n`, out.String())
-	require.Regexp(t, `: bob is removed: it was silent for its session\n`, out.String())
+	require.Regexp(t, `: bob is removed: it exceeded its session timeout\n`, out.String())
 	require.Regexp(t, `generation \d+: ann \[[0-2]\], bob \[[0-2]\], cay \[[0-2]\]; 300 orders placed`, out.String())
 	require.Regexp(t, `generation \d+: ann \[[012 ]+\], cay \[[012 ]+\]; 1600 orders placed`, out.String())
 }
