@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/brokersim/brokersim/coordinator/znode"
@@ -48,6 +49,7 @@ func TestMonitor_ReportsLatencies(t *testing.T) {
 		h := s.rawClient(1, znode.Session{})
 		s.NoError(h.try(getData("/", false)))
 		before := s.monitor(1)["approximate_data_size"]
+		synctest.Wait() // An entry from the start of the cluster must not be synced before the create.
 		defer s.node(1).Disk().Slow(0, 30*time.Millisecond).Heal()
 		s.NoError(h.try(creation("/a", znode.Persistent)))
 		values := s.monitor(1)
