@@ -99,7 +99,7 @@ func (g *Group) giveID(r Join) {
 	g.pending = append(g.pending, pendingMember{r.NewMemberID, g.now.Add(r.SessionTimeout)})
 	if !g.exists {
 		g.since = g.realNow()
-		g.record(g.formed())
+		g.record(g.formedRecord())
 	}
 	g.respond(r.Token, metadata.ErrMemberIDRequired, JoinReply{MemberID: r.NewMemberID})
 }

@@ -106,7 +106,7 @@ func (g *Group) complete() {
 	g.initial, g.since = false, g.realNow()
 	if len(g.members) == 0 {
 		g.state, g.protocol, g.leader = Empty, "", ""
-		g.record(g.formed())
+		g.record(g.formedRecord())
 		return
 	}
 	g.state, g.protocol = CompletingRebalance, g.vote()
@@ -115,7 +115,7 @@ func (g *Group) complete() {
 		m.Assignment, m.committed, m.isNew, m.unsynced = "", true, false, true
 		g.renew(m)
 	}
-	g.record(g.formed())
+	g.record(g.formedRecord())
 	for _, m := range g.members {
 		if m.join != 0 {
 			g.respond(m.join, nil, g.joinReply(m, true))
@@ -153,8 +153,8 @@ func (g *Group) leaderJoined() bool {
 	return true
 }
 
-// formed returns a Formed record with the current state of the group.
-func (g *Group) formed() Formed {
+// formedRecord returns a Formed record with the current state of the group.
+func (g *Group) formedRecord() Formed {
 	f := Formed{Facts{
 		State: g.state, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,
 		Since: g.since,

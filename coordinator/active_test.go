@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// unfenced starts brokers and waits until they are unfenced.
+// startUnfenced starts brokers and waits until they are unfenced.
 func (r *testQuorum) startUnfenced(ids ...int32) []*fakeBroker {
 	r.t.Helper()
 	var bs []*fakeBroker

@@ -56,7 +56,7 @@ func (r *testQuorum) groupMetadata(id string) *consumergroup.Facts {
 	return groupMetadata
 }
 
-// stable makes new members join and sync.
+// formStableGroup makes new members join and sync.
 func formStableGroup(b *relayingBroker, group string, ids ...string) []*groupMember {
 	var members []*groupMember
 	for _, id := range ids {

@@ -15,8 +15,8 @@ import (
 // configs of topics, of the forwarding broker, or of all brokers (the name ""). Loggers, client metrics and groups
 // are not supported.
 
-// noBroker is the sender of a request that comes from a ZooKeeper server. Such a request may change the configs of
-// any broker.
+// noBroker takes the place of the forwarding broker's id when a request comes from a ZooKeeper server instead. Such a
+// request may change the configs of any broker, whereas a forwarded one may name only the broker that forwarded it.
 const noBroker = 0
 
 func (a *activeCoordinator) alterConfigs(req kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {

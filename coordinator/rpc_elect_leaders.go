@@ -44,7 +44,7 @@ func (a *activeCoordinator) electLeaders(req *kmsg.ElectLeadersRequest, propose 
 	return resp, nil
 }
 
-// electable returns the partitions that the request names, each with the name of its topic, or nil if
+// requestedPartitions returns the partitions that the request names, each with the name of its topic, or nil if
 // it asks for all. The id of an unknown topic is zero.
 func (a *activeCoordinator) requestedPartitions(req *kmsg.ElectLeadersRequest) (partitions []metadata.TopicIDPartition, topics []string) {
 	if req.Topics == nil {

@@ -109,7 +109,7 @@ func (a *activeCoordinator) runAction(s heartbeatAction, b metadata.Broker) erro
 	return err
 }
 
-// release makes sure that the broker is fenced, so that the cluster no longer depends on it.
+// ensureFenced makes sure that the broker is fenced, so that the cluster no longer depends on it.
 func (a *activeCoordinator) ensureFenced(b metadata.Broker) error {
 	if b.Fenced {
 		return a.n.verifyLeadership(a.ctx)

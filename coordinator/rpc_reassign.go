@@ -52,5 +52,6 @@ func reassign(req *kmsg.AlterPartitionAssignmentsRequest, propose proposer) (kms
 	return resp, nil
 }
 
-// maxReassignments is how many partitions one request may name. Kafka changes no more at once.
+// maxReassignments is the most partitions that one request may reassign. A larger request gets POLICY_VIOLATION.
+// Kafka also limits one request to this many changes.
 const maxReassignments = 10_000

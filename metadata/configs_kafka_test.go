@@ -41,7 +41,8 @@ func TestEveryConfigOfKafkaIsAcceptedAtItsDefault(t *testing.T) {
 	require.Greater(t, len(all[BrokerScope]), 300)
 }
 
-// Replaying an entry of the edition must not accept a config that was rejected when the entry was written.
+// The dynamic configs and values that kafka4Edition accepts must never change (see ConfigEdition). Raft entries record
+// their edition, and a replay must not accept a config that was rejected when the entry was written.
 func TestTheEditionOfKafka4StaysAsItIs(t *testing.T) {
 	sum := crc32.NewIEEE()
 	for _, d := range allConfigDefs {

@@ -39,8 +39,9 @@
 // configs.go is the table of the configs that have an effect. It gives each one's type, our default and Kafka's,
 // and the field of [TopicConfig] or [BrokerConfig] that it sets. Kafka's other configs (configs_kafka.go) are only
 // validated, stored and described. No other package parses or validates a config, and a name that is in neither
-// table is an [ErrInvalidConfig]. Read [ConfigEdition] before you add one. Client quotas are not configs; they have
-// their own entities and keys (quotas.go).
+// table is an [ErrInvalidConfig]. An edition is a version of the set of configs and their accepted values; read
+// [ConfigEdition] before you add a config. Client quotas are not configs; they have their own
+// entities and keys (quotas.go).
 //
 // # Encoding
 //

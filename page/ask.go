@@ -19,7 +19,7 @@ type question struct {
 // is the cluster's state before the event, and contains everything that the user needs to answer.
 func questionFor(before state, e brokersim.Event) *question {
 	if e.Kind == event.GroupMemberLeft || e.Kind == event.GroupMemberExpired {
-		return whoTakesOver(before, fmt.Sprint(e.Data["group"]))
+		return takeoverQuestion(before, fmt.Sprint(e.Data["group"]))
 	}
 	name := partition(e.Topic, e.Part)
 	if e.Part < 0 || before.at("parts", name) == nil {
@@ -27,7 +27,7 @@ func questionFor(before state, e brokersim.Event) *question {
 	}
 	switch e.Kind {
 	case event.LeaderElected, event.LeaderLost:
-		return whoLeads(before, name, toInt64(e.Data["leader"]))
+		return leaderQuestion(before, name, toInt64(e.Data["leader"]))
 	case event.LogTruncated:
 		return &question{
 			Text:    fmt.Sprintf("Broker %s has records of %s that the leader does not have. What happens to them?", numberOf(e.Node), name),
@@ -37,8 +37,8 @@ func questionFor(before state, e brokersim.Event) *question {
 	return nil
 }
 
-// whoLeads asks which broker will lead a partition. next is the correct broker, or 0 if there will be no leader.
-func whoLeads(before state, name string, next int64) *question {
+// leaderQuestion asks which broker will lead a partition. next is the correct broker, or 0 if there will be no leader.
+func leaderQuestion(before state, name string, next int64) *question {
 	on, _ := before.at("parts", name, "on").([]any)
 	if len(on) < 2 {
 		return nil
@@ -63,8 +63,8 @@ func whoLeads(before state, name string, next int64) *question {
 	return q
 }
 
-// whoTakesOver asks what happens to the partitions of a member that is gone, if the group has other members.
-func whoTakesOver(before state, group string) *question {
+// takeoverQuestion asks what happens to the partitions of a member that is gone, if the group has other members.
+func takeoverQuestion(before state, group string) *question {
 	if toInt64(before.at("groups", group, "members")) < 2 {
 		return nil
 	}
@@ -74,8 +74,8 @@ func whoTakesOver(before state, group string) *question {
 	}
 }
 
-// whenAcknowledged asks when a partition's new leader acknowledges a write with acks=all.
-func whenAcknowledged(before state, name string) *question {
+// acknowledgementQuestion asks when a partition's new leader acknowledges a write with acks=all.
+func acknowledgementQuestion(before state, name string) *question {
 	inSync, _ := before.at("parts", name, "isr").([]any)
 	return &question{
 		Text: fmt.Sprintf("A producer sends to %s with acks=all. The ISR has size %d, and the minimum is %d. When is the write acknowledged?",

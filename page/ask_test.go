@@ -47,5 +47,5 @@ func TestQuestions(t *testing.T) {
 		require.Equal(t, c.text, text, c.kind)
 		require.Equal(t, c.right, right, c.kind)
 	}
-	require.Contains(t, whenAcknowledged(before, "orders-0").Text, "The ISR has size 1, and the minimum is 1")
+	require.Contains(t, acknowledgementQuestion(before, "orders-0").Text, "The ISR has size 1, and the minimum is 1")
 }

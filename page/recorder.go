@@ -172,7 +172,7 @@ func (r *Recorder) sample(t *run, s brokersim.Snapshot) bool {
 		if records > 0 {
 			delete(t.elected, name)
 			r.append(t, line{
-				MS: ms, Kind: "epoch.committed", Part: name, Cause: election, Ask: whenAcknowledged(t.now, name),
+				MS: ms, Kind: "epoch.committed", Part: name, Cause: election, Ask: acknowledgementQuestion(t.now, name),
 				Say: fmt.Sprintf("%s: producers continue, the first records of epoch %d are committed", name, epoch),
 				Why: "The in-sync replicas have copied them from the leader, so they are acknowledged, and consumers can read them.",
 			})

@@ -69,7 +69,8 @@
 // A snapshot describes the log below an offset, at a time when all of that part was durable: the size
 // of each segment, the checksums of its headers and indexes, the leader epochs, and the
 // producers. One is written at each roll, and by Checkpoint when a broker shuts down cleanly.
-// The offset of the newest snapshot is the recovery point.
+// Kafka's snapshots have only the producers; one that also has the rest is called an extended snapshot.
+// The offset of the newest extended snapshot is the recovery point.
 //
 // Below the recovery point, Open compares each segment with the snapshot: its size, its indexes,
 // its first batch, and the batches from its last index entry on, whose epochs and offsets also confirm

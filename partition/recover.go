@@ -30,10 +30,10 @@ type Recovery struct {
 	Corrupt []*segment.CorruptError
 }
 
-// A recovery rebuilds a log's state from its files. Below the recovery point, the offset of the
-// newest extended snapshot, it only compares the segments with the snapshot. Above that point, it
-// reads and checks every batch. If it finds something that invalidates an earlier decision,
-// it starts another attempt, which takes that finding into account.
+// A recovery rebuilds a log's state from its files. It starts from the newest extended snapshot: a snapshot file that
+// describes the segments as well as the producers. That snapshot's offset is the recovery point. Below it, recovery
+// only compares the segments with their description. Above it, recovery reads and checks every batch. If it finds
+// that an earlier decision was wrong, such as trusting the snapshot, it notes that and starts another attempt.
 //
 // For each segment, compareWithSnapshot (recover_snapshot.go) decides where to begin reading, readBatches
 // (recover_batches.go) finds where the valid batches end, and reportDamage (recover_damage.go) classifies

@@ -68,10 +68,10 @@ func (t *logEnd) awaitWriteLocked(number uint64) error {
 	return nil
 }
 
-// gatherLocked gives the appenders that the previous write woke, if there were several, a chance
-// to stage their next batch before this write begins, and goes on for as long as more arrive:
-// writing all their batches at once costs little more than writing this one alone. Once there is
-// enough for an efficient write it begins, and the others stage their batches meanwhile.
+// gatherLocked briefly delays a write so that concurrent appenders can add their batches to it, because one write of
+// many batches costs little more than a write of one. It does so only if the previous write served several appenders,
+// which are likely to append again. It yields the processor until no new batches arrive, efficientWriteBytes are
+// staged (waiting to be written), or it has yielded maxYields times.
 func (t *logEnd) gatherLocked() {
 	gathered := func() bool { return t.staged.fileEnd.Position()-t.written.fileEnd.Position() >= efficientWriteBytes }
 	for i, idle := 0, 0; t.writer.lastWriteAppends > 1 && i < maxYields && idle < maxIdleYields && !gathered(); i++ {

@@ -126,7 +126,7 @@ func TestClose_WakesAllWaiters(t *testing.T) {
 	})
 }
 
-// A counted is a Subscriber that counts its calls.
+// A countingSubscriber is a Subscriber that counts its calls.
 type countingSubscriber struct{ n atomic.Int64 }
 
 func (c *countingSubscriber) News(*Replica, Change) { c.n.Add(1) }

@@ -157,8 +157,9 @@ func (c *clientConn) sendInterrupt() {
 	}
 }
 
-// Release is like Close, for the goroutine that makes the requests of a OneAtATime client. It also detaches from
-// the latest request's context, which may live much longer than the client.
+// Release closes a OneAtATime client, like Close, but only the goroutine that makes the client's requests may call it.
+// It also removes the callback that the client registered on the latest request's context. That context may live much
+// longer than the client, and would keep the connection in memory.
 func (c *Client) Release() {
 	c.Close()
 	c.detachOldContext(c.ctx)

@@ -139,7 +139,8 @@ func (e *fetchEncoder) records(spans []slab.Span) {
 	e.gaps = append(e.gaps, gap{at: len(e.b), from: from, to: len(e.lent)})
 }
 
-// ownRecords appends the records from the response's own RecordBatches field.
+// ownRecords encodes b, a partition's RecordBatches field, as that partition's records. It is used when the caller has
+// not supplied the records separately as spans. A nil b is encoded as null.
 func (e *fetchEncoder) ownRecords(b []byte) {
 	if b == nil {
 		e.length(-1)

@@ -9,8 +9,8 @@ type target struct {
 	bound      float64
 	upperBound bool // bound is a maximum, not a minimum
 
-	// best divided by bestOver is the best reachable result, if it is measured: the same ratio with a no-op
-	// baseline in place of brokersim.
+	// best and bestOver are the numerator and denominator of the best ratio that any server could reach. They are
+	// measured with a no-op baseline in place of brokersim, and are unset if the target has no such baseline.
 	best, bestOver figure
 }
 

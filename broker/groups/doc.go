@@ -11,6 +11,10 @@
 //	   │                              │ under older metadata is in flight, and no member lease forbids it
 //	   └─────► api_offset_commit.go ──► shard.go ──► package shards ──► __consumer_offsets
 //
+// A shard is this broker's state for one partition of __consumer_offsets in one leader epoch. A member lease is the
+// guarantee that a member keeps its partitions for one session after this broker accepted its heartbeat or commit
+// without asking the active coordinator.
+//
 // # Rules
 //
 //   - An offset commit is validated against the replayed group metadata while no other commit is being

@@ -30,9 +30,11 @@ type Config struct {
 	LeaseEnd func() time.Time
 	// Forward sends a request to the active coordinator, which executes it only once even if it is resent.
 	Forward func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
-	// Admit returns the verification guard with which a producer may write to a replica in its transaction.
+	// Admit checks with the transaction coordinator that r's partition belongs to the open transaction of producer p,
+	// whose transactional id is id. It returns the verification guard (KIP-890) that the append to r must present.
 	Admit func(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error)
-	// Guarded returns the response to r that later computes, or an error response if later panics.
+	// Guarded calls the function later and returns its response. If that function panics, Guarded returns an error
+	// response to r.
 	Guarded func(r *wire.Request, later func() kmsg.Response) kmsg.Response
 }
 

@@ -12,6 +12,8 @@
 //	    │                          AddPartitionsToTxn (admit.go)│           │WriteTxnMarkers (markers.go)
 //	    └────── Produce, TxnOffsetCommit ──────────────────► a partition's leader
 //
+// A shard is the broker's state for one partition of __transaction_state in one leader epoch (package shards).
+//
 // # Rules
 //
 //   - A step is computed from the newest entry, committed or not. But it has no visible effect before it

@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Progress is what a leader has learned about a follower from its responses. Raft tracks the same, but does not
-// expose it.
+// Progress is what a Raft leader has learned about a follower from its responses. The Raft library tracks the same,
+// but does not expose it. A follower is quiescent while it is up to date and gets only heartbeats (quiescence.go).
 type Progress struct {
 	Has   uint64    // the follower has the log up to this index
 	Heard time.Time // when the follower last accepted a request; heartbeats count only while it is quiescent

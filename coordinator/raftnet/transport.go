@@ -4,6 +4,9 @@
 // of an idle cluster's cost (TestAnIdleHourIsCheap in bench). It gives every message the same timeout regardless of
 // size, and so retries a large one forever on a slow link. And it does not wait for its goroutines to end.
 //
+// A follower is quiescent when it has accepted the same request several times and responds to heartbeats quickly.
+// The transport then delays further duplicates of that request.
+//
 // A connection carries one request at a time. transport.go sends requests, serve.go responds to them, conn.go handles
 // frames, and messages.go encodes their content. quiescence.go delays requests that repeat what a follower already
 // knows.

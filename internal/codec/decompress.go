@@ -151,7 +151,7 @@ func eachBlock(src []byte, f func(block []byte) error) error {
 	return nil
 }
 
-// unsnap appends the content of one snappy block to buf.
+// decodeSnappyBlock appends the content of one snappy block to buf.
 func decodeSnappyBlock(buf, src []byte) ([]byte, error) {
 	n, err := s2.DecodedLen(src)
 	if err != nil {

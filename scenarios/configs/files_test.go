@@ -22,14 +22,14 @@ var effectsOnFiles = []effect{
 	{
 		config: "segment.bytes", value: "2000", without: 1, with: 4,
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return len(files(t, c, ".log"))
 		},
 	},
 	{
 		config: "index.interval.bytes", value: "500", without: 1, with: 9,
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			require.NoError(t, c.Broker(1).Stop()) // an index need not be on disk before that
 			return int(files(t, c, ".index")["00000000000000000000.index"] / 8)
 		},
@@ -37,7 +37,7 @@ var effectsOnFiles = []effect{
 	{
 		config: "segment.index.bytes", value: "32", without: 1, with: 2, topicConfigs: []string{"index.interval.bytes=500"},
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return len(files(t, c, ".log"))
 		},
 	},
@@ -53,21 +53,21 @@ var effectsOnFiles = []effect{
 	{
 		config: "retention.ms", value: "60000", without: int64(0), with: int64(10),
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return startAfter(t, c, 10*time.Minute)
 		},
 	},
 	{
 		config: "log.retention.minutes", value: "1", without: int64(0), with: int64(10),
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return startAfter(t, c, 10*time.Minute)
 		},
 	},
 	{
 		config: "log.retention.hours", value: "1", without: int64(0), with: int64(10), brokerConfigs: slowHeartbeats,
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return startAfter(t, c, 70*time.Minute)
 		},
 	},
@@ -83,14 +83,14 @@ var effectsOnFiles = []effect{
 	{
 		config: "retention.bytes", value: "3000", without: int64(0), with: int64(3), topicConfigs: []string{"segment.bytes=2000"},
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return startAfter(t, c, 10*time.Minute)
 		},
 	},
 	{
 		config: "log.retention.check.interval.ms", value: "10000", without: int64(0), with: int64(10), topicConfigs: []string{"retention.ms=1000"},
 		observe: func(t *testing.T, c *brokertest.C) any {
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			return startAfter(t, c, 20*time.Second)
 		},
 	},
@@ -103,7 +103,7 @@ var slowHeartbeats = []string{"broker.heartbeat.interval.ms=5000"}
 
 // afterPowerLoss reports whether records that are three seconds old survive a power loss.
 func afterPowerLoss(t *testing.T, c *brokertest.C) any {
-	tenBatches(t, c)
+	writeTenBatches(t, c)
 	time.Sleep(3 * time.Second)
 	require.NoError(t, c.Broker(1).PowerOff())
 	require.NoError(t, c.Broker(1).Start())
@@ -127,8 +127,8 @@ func startAfter(t *testing.T, c *brokertest.C, d time.Duration) int64 {
 	return start
 }
 
-// tenBatches writes ten batches of a little more than 500 bytes.
-func tenBatches(t *testing.T, c *brokertest.C) {
+// writeTenBatches writes ten batches of a little more than 500 bytes.
+func writeTenBatches(t *testing.T, c *brokertest.C) {
 	t.Helper()
 	for range 10 {
 		require.NoError(t, write(t, c, kgo.StringRecord(strings.Repeat("x", 450))))

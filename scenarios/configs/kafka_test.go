@@ -101,7 +101,7 @@ func TestATopicWithoutACleanupPolicyKeepsItsRecords(t *testing.T) {
 		admin := kadm.NewClient(clustertest.Client(t, c))
 		subtract := kadm.AlterConfig{Op: kadm.SubtractConfig, Name: "cleanup.policy", Value: new("delete")}
 		require.NoError(t, alterError(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{subtract}, "orders")))
-		tenBatches(t, c)
+		writeTenBatches(t, c)
 		require.Zero(t, startAfter(t, c, 10*time.Minute))
 
 		deleted, err := admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 4}}})
@@ -117,7 +117,7 @@ func TestKafkasSmallestValuesWork(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Brokers(2), brokersim.Coordinators(1),
 			brokersim.BrokerConfig("log.cleaner.backoff.ms=0", "replica.fetch.wait.max.ms=0", "log.retention.check.interval.ms=50"),
 			brokersim.Topic("orders", 1, 2, "segment.index.bytes=4", "index.interval.bytes=0", "retention.bytes=-9223372036854775808"))
-		tenBatches(t, c)
+		writeTenBatches(t, c)
 		require.Zero(t, startAfter(t, c, 100*time.Millisecond))
 		require.Len(t, read(t, c, 10), 10)
 	})

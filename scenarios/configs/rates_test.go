@@ -49,7 +49,7 @@ func catchesUpSlowly(t *testing.T, c *brokertest.C) any {
 	require.NoError(t, write(t, c, kgo.StringRecord("both have it")))
 	require.NoError(t, follower.Kill())
 	c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
-	tenBatches(t, c)
+	writeTenBatches(t, c)
 	began := time.Now()
 	require.NoError(t, follower.Start())
 	c.Must(brokersim.Replicated("orders", 0, 11))

@@ -69,7 +69,7 @@ var effectsOnReplicas = []effect{
 			follower, leader := c.Followers("orders", 0)[0], c.Leader("orders", 0)
 			require.NoError(t, follower.Kill())
 			c.Must(brokersim.NotInISR("orders", 0, follower.ID()))
-			tenBatches(t, c)
+			writeTenBatches(t, c)
 			fetches := countRequests(c, brokersim.B(follower.ID()), brokersim.B(leader.ID()), kmsg.Fetch, func() {
 				require.NoError(t, follower.Start())
 				c.Must(brokersim.Replicated("orders", 0, 10))

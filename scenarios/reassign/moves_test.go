@@ -32,7 +32,7 @@ func TestAMoveUnderLoad(t *testing.T) {
 	})
 }
 
-func TestKAFKA19975_SickReplicaStays(t *testing.T) {
+func TestKAFKA19975_MoveCompletesWhileARetainedReplicaIsDown(t *testing.T) {
 	run(t, []int32{1, 2, 3}, func(t *testing.T, r *fixture) {
 		r.kill(3)
 		r.move(2, 3, 4)
