@@ -1,9 +1,15 @@
 package brokersim
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/brokersim/brokersim/broker"
+	"github.com/brokersim/brokersim/broker/groups"
+	"github.com/brokersim/brokersim/consumergroup"
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -128,4 +134,238 @@ func (c *Cluster) quorumState() QuorumState {
 		q.Nodes = append(q.Nodes, s)
 	}
 	return q
+}
+
+// Partition returns the state of one partition. If there is no such partition, its Leader is -1.
+func (c *Cluster) Partition(topic string, partition int32) PartitionState {
+	if known := c.latestImage().TopicByName(topic); known != nil {
+		tp := metadata.TopicIDPartition{Topic: known.ID, Partition: partition}
+		replicas := c.replicasOf(tp)
+		image := c.latestImage() // read after the replicas, as in Snapshot
+		if _, ok := image.Partition(tp); ok {
+			t := image.TopicByID(tp.Topic)
+			return c.partitionState(t, tp, c.configs.In(image, metadata.AnyBroker).Topic(t.Configs), replicas)
+		}
+	}
+	return PartitionState{
+		Topic: topic, Partition: partition, Leader: metadata.NoLeader, LastKnownLeader: metadata.NoLeader,
+		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
+	}
+}
+
+// A replicaReport is the status of one replica, as reported by the broker that hosts it.
+type replicaReport struct {
+	broker    int32
+	status    broker.ReplicaStatus
+	published *metadata.Image // the image that the broker serves to clients; its replicas get each image earlier
+}
+
+func (c *Cluster) replicas() map[metadata.TopicIDPartition][]replicaReport {
+	all := map[metadata.TopicIDPartition][]replicaReport{}
+	for _, b := range c.brokers() {
+		if run, ok := b.process.Current(); ok {
+			for _, r := range run.Replicas() {
+				all[r.ID] = append(all[r.ID], replicaReport{b.id, r, run.Image()})
+			}
+		}
+	}
+	return all
+}
+
+func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []replicaReport) {
+	for _, b := range c.brokers() {
+		if run, ok := b.process.Current(); ok {
+			if r, hosted := run.Replica(tp); hosted {
+				all = append(all, replicaReport{b.id, r, run.Image()})
+			}
+		}
+	}
+	return all
+}
+
+func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition, config metadata.TopicConfig, replicas []replicaReport) PartitionState {
+	p := t.Partitions[tp.Partition]
+	state := PartitionState{
+		Topic: t.Name, Partition: tp.Partition,
+		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
+		Assigned: slices.Clone(p.Replicas), ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR),
+		Adding: p.Adding(), Removing: p.Removing(),
+		LastKnownLeader: p.LastKnownLeader, Recovering: p.Recovering,
+		MinISR:        metadata.EffectiveMinISR(config.MinInsyncReplicas, len(p.Replicas)),
+		Compacted:     config.CleanupPolicy.Compact() || c.onceCompacted(replicas),
+		HighWatermark: -1, LastStable: -1, LowWatermark: -1,
+	}
+	leader := func(h replicaReport) bool { return h.broker == p.Leader && h.status.Role == broker.Leading }
+	var followers []broker.FollowerStatus
+	if i := slices.IndexFunc(replicas, leader); i >= 0 {
+		l := replicas[i].status
+		state.HighWatermark, state.MaximalISR, followers = l.HighWatermark, slices.Clone(l.MaximalISR), l.Followers
+		state.LowWatermark, state.LastStable = l.LowWatermark, l.LastStableOffset
+		published, ok := replicas[i].published.Partition(tp)
+		state.Unannounced = !ok || published.LeaderEpoch < p.LeaderEpoch
+	}
+	for _, id := range p.Replicas {
+		if i := slices.IndexFunc(replicas, func(h replicaReport) bool { return h.broker == id }); i >= 0 {
+			state.Replicas = append(state.Replicas, replicaState(replicas[i], p, followers))
+		}
+	}
+	return state
+}
+
+// onceCompacted reports whether the topic was compacted in the past, judging by offset gaps in its replicas. A
+// follower accepts any gaps that it is sent, so gaps count as evidence only if cleanup.policy may have been
+// different, in this process or an earlier one. Otherwise they are corruption, which the invariant checks must see.
+func (c *Cluster) onceCompacted(replicas []replicaReport) bool {
+	possible := c.policyChanged.Load() || c.data != nil && c.data.Continued()
+	return possible && slices.ContainsFunc(replicas, func(h replicaReport) bool { return h.status.Gaps })
+}
+
+// recordPolicyChange sets policyChanged, for onceCompacted, when an event changes a cleanup policy.
+func (c *Cluster) recordPolicyChange(e Event) {
+	if e.Kind == event.ConfigChanged && (e.Data["name"] == "cleanup.policy" || e.Data["name"] == "log.cleanup.policy") {
+		c.policyChanged.Store(true)
+	}
+}
+
+func replicaState(h replicaReport, p metadata.Partition, followers []broker.FollowerStatus) ReplicaState {
+	r := ReplicaState{
+		Broker: h.broker, LogStart: h.status.LogStartOffset, LEO: h.status.LogEndOffset, HW: h.status.HighWatermark,
+		Leads: h.status.Role == broker.Leading, LeaderEpoch: h.status.LeaderEpoch, LSO: h.status.LastStableOffset,
+		InSync: slices.Contains(p.ISR, h.broker), Eligible: slices.Contains(p.ELR, h.broker), KnownStart: -1, KnownLEO: -1,
+	}
+	if h.broker == p.Leader && r.Leads {
+		r.KnownStart, r.KnownLEO = r.LogStart, r.LEO
+	}
+	for _, e := range h.status.EpochStarts {
+		r.EpochStarts = append(r.EpochStarts, EpochStart{e.Epoch, e.Offset})
+	}
+	for _, o := range h.status.Open {
+		r.Open = append(r.Open, OpenTransaction{o.Producer.ID, o.Producer.Epoch, o.FirstOffset})
+	}
+	for _, f := range followers {
+		if f.Broker == h.broker {
+			r.KnownStart, r.KnownLEO, r.LastCaughtUp = f.LogStart, f.LogEndOffset, f.LastCaughtUp
+		}
+	}
+	return r
+}
+
+// groupMetadataCache caches decoded group metadata, because most groups do not change between snapshots.
+type groupMetadataCache struct {
+	mu   sync.Mutex
+	byID map[string]cachedGroup
+}
+
+type cachedGroup struct {
+	offset int64 // metadata offset of the group's newest record
+	meta   *consumergroup.Facts
+}
+
+// decodeAll returns the group metadata of all groups in an image. It omits groups whose metadata cannot be decoded.
+func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumergroup.Facts {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	metas, known := map[string]*consumergroup.Facts{}, map[string]cachedGroup{}
+	for _, id := range im.GroupIDs() {
+		stored, _ := im.Group(id)
+		k, ok := b.byID[id]
+		if !ok || k.offset != stored.Offset {
+			f, err := consumergroup.FactsOf(stored)
+			if err != nil || f == nil {
+				continue
+			}
+			k = cachedGroup{stored.Offset, f}
+		}
+		metas[id], known[id] = k.meta, k
+	}
+	b.byID = known
+	return metas
+}
+
+// committedOffsets returns, by broker, what the running brokers know of committed offsets.
+func (c *Cluster) committedOffsets() map[int32][]groups.OffsetsStatus {
+	all := map[int32][]groups.OffsetsStatus{}
+	for _, b := range c.brokers() {
+		if run, ok := b.process.Current(); ok {
+			all[b.id] = run.CommittedOffsets()
+		}
+	}
+	return all
+}
+
+// addGroups adds the groups to s: those with group metadata, and those that only have committed offsets. It takes
+// offsets only from the leader of each __consumer_offsets partition in the current leader epoch, because a replaced
+// leader may not know yet that it was replaced.
+func (c *Cluster) addGroups(s *Snapshot, im *metadata.Image, committed map[int32][]groups.OffsetsStatus) {
+	metas := c.groups.decodeAll(im)
+	if len(metas) == 0 && len(committed) == 0 {
+		return
+	}
+	topic := im.TopicByName(metadata.OffsetsTopic)
+	if topic == nil {
+		return
+	}
+	offsets := map[string]groups.CommittedOffsets{}
+	s.offsetsServed = make([]bool, len(topic.Partitions))
+	for id, partitions := range committed {
+		for _, p := range partitions {
+			if int(p.Partition) >= len(topic.Partitions) {
+				continue
+			}
+			if now := topic.Partitions[p.Partition]; now.Leader == id && now.LeaderEpoch == p.LeaderEpoch {
+				s.offsetsServed[p.Partition] = true
+				maps.Copy(offsets, p.Groups)
+			}
+		}
+	}
+	ids := slices.Collect(maps.Keys(metas))
+	for id := range offsets {
+		if metas[id] == nil {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		g := groupState(id, metas[id])
+		at := metadata.GroupPartition(id, len(topic.Partitions))
+		if g.Broker = topic.Partitions[at].Leader; s.offsetsServed[at] {
+			g.setOffsets(offsets[id])
+		}
+		s.Groups = append(s.Groups, g)
+	}
+}
+
+func groupState(id string, f *consumergroup.Facts) GroupState {
+	g := GroupState{ID: id, Kind: consumergroup.Kind, State: consumergroup.Empty.String(), Broker: metadata.NoLeader}
+	if f == nil {
+		return g
+	}
+	g.State, g.ProtocolType = f.State.String(), f.ProtocolType
+	g.Generation, g.Protocol, g.Leader = f.Generation, f.Protocol, f.Leader
+	for _, m := range f.Members {
+		g.Members = append(g.Members, groupMember(f, m))
+	}
+	return g
+}
+
+func groupMember(f *consumergroup.Facts, m consumergroup.Member) GroupMember {
+	member := GroupMember{ID: m.ID, Instance: m.Instance, ClientID: m.ClientID, Host: m.ClientHost, Owns: map[string][]int32{}}
+	if topics, ok := f.Subscription(m); ok {
+		member.Subscribed = append([]string{}, topics...)
+		slices.Sort(member.Subscribed)
+	}
+	if owned, _ := f.Owned(m); owned != nil {
+		member.Owns = owned
+	}
+	for _, partitions := range member.Owns {
+		slices.Sort(partitions)
+	}
+	return member
+}
+
+func (g *GroupState) setOffsets(o groups.CommittedOffsets) {
+	g.Offsets, g.Pending = map[TopicPartition]int64{}, o.Pending
+	for p, offset := range o.Offsets {
+		g.Offsets[TopicPartition{p.Topic, p.Partition}] = offset
+	}
 }

@@ -1,6 +1,7 @@
 package brokersim
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -9,8 +10,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/network"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -187,4 +192,105 @@ func (c *Cluster) Listeners() (names []string) {
 		names = append(names, l.Name)
 	}
 	return names
+}
+
+// dialTimeout is the timeout of Dial, the same as that of kgo's default dialer. It is needed because kgo passes a
+// custom dialer a context without a deadline.
+const dialTimeout = 10 * time.Second
+
+// Dial connects a client to an address that the cluster advertises, even if the host name set with [Advertise] does
+// not resolve on this machine. Its signature fits kgo.Dialer and the dial hooks of other clients. With
+// [InMemoryClients], clients must use Dial; otherwise they may also dial the addresses themselves. Dial times out
+// after ten seconds.
+func (c *Cluster) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	return c.dial(ctx, c.clients, network, addr)
+}
+
+// Dials returns how often clients have tried to connect through [Cluster.Dial] or a [Link] that was not killed.
+func (c *Cluster) Dials() int { return int(c.dials.Load()) }
+
+func (c *Cluster) dial(ctx context.Context, from *network.Host, network, addr string) (net.Conn, error) {
+	c.dials.Add(1)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	addr = c.boundAddr(addr)
+	if c.cfg.inMemory {
+		conn, err := from.DialContext(ctx, network, addr)
+		if err != nil {
+			clock.Sleep(ctx, errorDelay) // otherwise a client that redials at once would stop virtual time
+		}
+		return conn, err
+	}
+	if from != c.clients {
+		return from.DialTCP(ctx, network, addr)
+	}
+	var d net.Dialer // the network attributes sockets that no host has registered to Clients
+	return d.DialContext(ctx, network, addr)
+}
+
+// boundAddr translates a broker's advertised address to the address that the broker listens on. It returns other
+// addresses unchanged.
+func (c *Cluster) boundAddr(addr string) string {
+	for _, b := range c.brokers() {
+		for _, a := range b.addresses {
+			if a.Advertised() == addr {
+				return a.Bound()
+			}
+		}
+	}
+	return addr
+}
+
+// ZooKeeper starts a ZooKeeper-compatible server on each coordinator node. Its clients see the znodes that Kafka
+// used to keep in ZooKeeper, and can create their own, with sessions, watches and locks.
+//
+// Node 1 listens on port, and each further node on the next port; with 0 they take free ports. The servers listen
+// on loopback regardless of [Listen], or in memory with [InMemoryClients]. [Cluster.ZooKeeperAddrs] returns their
+// addresses, and [Cluster.Dial] reaches them.
+func ZooKeeper(port int) Option { return option(func(c *config) { c.zooKeeper = &port }) }
+
+// ZooKeeperAddrs returns the addresses of the [ZooKeeper] servers, ordered by node id. Joined with commas, they
+// form a connect string.
+func (c *Cluster) ZooKeeperAddrs() (addrs []string) {
+	for _, n := range c.nodes {
+		if n.zooKeeperAddr != nil {
+			addrs = append(addrs, n.zooKeeperAddr.Advertised())
+		}
+	}
+	return addrs
+}
+
+// zooKeeperAddr returns the address of a node's ZooKeeper server, or nil if it has none.
+func (c *config) zooKeeperAddr(node int32) *machine.Address {
+	if c.zooKeeper == nil {
+		return nil
+	}
+	port := *c.zooKeeper
+	if port > 0 {
+		port += int(node) - 1
+	}
+	return machine.NewDoor(event.CoordinatorNode(node), port, c.inMemory, c.reserved)
+}
+
+func (c *config) checkZooKeeper() (errs []error) {
+	if c.zooKeeper == nil || *c.zooKeeper == 0 {
+		return nil
+	}
+	first := *c.zooKeeper
+	for port := first; port < first+c.coordinators || port == first; port++ {
+		switch {
+		case port < 0 || port > maxPort:
+			return []error{fmt.Errorf("ZooKeeper(%d): each coordinator node needs a port between 1 and 65535; 2181 is the usual first one", first)}
+		case c.reserved(port):
+			return []error{fmt.Errorf("ZooKeeper(%d): port %d is a broker's; name another one, such as 2181", first, port)}
+		}
+	}
+	return nil
+}
+
+// reserved reports whether an option gives the port to some broker.
+func (c *config) reserved(port int) bool {
+	return slices.ContainsFunc(c.roster.Brokers(), func(id int32) bool {
+		return slices.ContainsFunc(c.roster.Addresses(id, c.listeners()), func(a *machine.Address) bool { return a.Port() == port })
+	})
 }

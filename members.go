@@ -1,11 +1,16 @@
 package brokersim
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
 	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/machine"
@@ -135,4 +140,177 @@ func (c *Cluster) removeBroker(b *Broker) error {
 		return c.data.Sweep()
 	}
 	return b.process.Wipe()
+}
+
+var errDecommissioned = errors.New("it is decommissioned")
+
+// Decommission removes the broker from the cluster permanently, whether it is running or down. It reassigns each of
+// the broker's replicas to another broker, including those of internal topics, and waits for the reassignments to
+// complete. It then stops the broker, unregisters it and discards its disk. The id is never reused.
+//
+// If some partition could not keep its replication factor, nothing is moved and the error wraps [ErrTooFewBrokers].
+// Decommission fails if the reassignments make no progress for 30 session timeouts, and at least 30 seconds. In
+// that case they continue, the broker stays in the cluster, and Decommission may be called again. Concurrent calls
+// run one at a time.
+func (b *Broker) Decommission() error {
+	c := b.mustExist().c
+	if err := c.withSemaphore(c.members.leaving, b.decommission); err != nil {
+		return fmt.Errorf("decommission %v: %w", b.process, err)
+	}
+	return nil
+}
+
+// decommission implements Decommission. It updates the data directory last, so that after a crash at any earlier
+// step the broker is still a member and starts with the others.
+func (b *Broker) decommission() error {
+	c := b.c
+	if b.decommissioned.Load() {
+		return errDecommissioned
+	}
+	if err := b.drain(); err != nil {
+		return err
+	}
+	b.decommissioned.Store(true)
+	defer func() { b.decommissioned.Store(c.Broker(b.id) == nil) }()
+	b.stopProcess()
+	if err := b.unregister(); err != nil {
+		return err
+	}
+	if err := b.drain(); err != nil { // while it was registered, a topic could still be placed on it
+		return err
+	}
+	return c.withSemaphore(c.members.changing, func() error { return c.removeBroker(b) })
+}
+
+// maxMovesPerRequest limits the size of a reassignment request, and therefore of an entry in the metadata log.
+const maxMovesPerRequest = 1000
+
+// drain reassigns the broker's replicas and returns when no partition is assigned to it. It plans again if the
+// broker gets a replica meanwhile, for example because a topic is created or a reassignment is cancelled.
+func (b *Broker) drain() error {
+	for {
+		moves, err := movesFrom(b.c.Snapshot(), b.id)
+		if err != nil {
+			return err
+		}
+		for some := range slices.Chunk(moves, maxMovesPerRequest) {
+			if err := b.c.reassign(some); err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) { // the topic was deleted meanwhile
+				return err
+			}
+		}
+		before := backlog(b.c.Snapshot(), b.id)
+		if before == 0 {
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(b.c.life, b.c.stepTimeout())
+		err = b.c.Wait(ctx, noMovesFrom(b.id))
+		cancel()
+		if err != nil && (b.c.isClosing() || backlog(b.c.Snapshot(), b.id) >= before) {
+			return err
+		}
+	}
+}
+
+// stopProcess ends the broker's process, with a controlled shutdown if the broker is unfenced. It ignores errors,
+// also if the process is already down, because the broker no longer has replicas.
+func (b *Broker) stopProcess() {
+	if unfenced, _ := Registered(b.id, Unfenced)(b.c.snapshotOf("")); unfenced {
+		_ = b.stop()
+	}
+	_ = b.process.Kill()
+	_ = b.process.Close()
+}
+
+// unregister sends UnregisterBroker and waits until no running broker lists this broker in its metadata.
+func (b *Broker) unregister() error {
+	ctx, cancel := context.WithTimeout(b.c.life, b.c.stepTimeout())
+	defer cancel()
+	req := kmsg.NewPtrUnregisterBrokerRequest()
+	req.BrokerID = b.id
+	err := b.c.sendAdminRequest(ctx, "unregister", req, func(resp kmsg.Response, _ bool) error {
+		r := resp.(*kmsg.UnregisterBrokerResponse)
+		return responseError("unregister", r.ErrorCode, r.ErrorMessage)
+	})
+	if err != nil && !errors.Is(err, kerr.BrokerIDNotRegistered) {
+		return err
+	}
+	return b.c.awaitTopic(ctx, "", All(Registered(b.id, Unknown), metadataPropagated()))
+}
+
+// ErrTooFewBrokers means that the remaining brokers cannot take over the replicas of a broker that is to be
+// decommissioned.
+var ErrTooFewBrokers = errors.New("too few brokers would be left")
+
+// movesFrom plans the reassignments that take every replica off the leaving broker. Each replica keeps its position
+// in the replica list. It goes to the rack with the fewest replicas of its partition, and within that rack to the
+// broker with the fewest replicas overall.
+func movesFrom(s Snapshot, leaving int32) (moves []move, _ error) {
+	var candidates []int32
+	racks, replicaCount := map[int32]string{}, map[int32]int{}
+	for _, b := range s.Brokers {
+		racks[b.ID] = b.Rack
+		if b.ID != leaving && b.Process == Running && b.Registration == Unfenced {
+			candidates = append(candidates, b.ID)
+		}
+	}
+	if len(candidates) == 0 {
+		return nil, fmt.Errorf("%w: no other broker is running and unfenced; add or start one first", ErrTooFewBrokers)
+	}
+	for _, p := range s.Partitions {
+		for _, id := range p.target() {
+			replicaCount[id]++
+		}
+	}
+	for _, p := range s.Partitions {
+		at, to := TopicPartition{p.Topic, p.Partition}, p.target()
+		place := slices.Index(to, leaving)
+		if place < 0 {
+			continue
+		}
+		if b, _ := s.Broker(leaving); len(p.Assigned) == 1 && !b.Process.Up() {
+			return nil, fmt.Errorf("it is %s and has the only replica of %v: start it first, or delete the topic", b.Process, at)
+		}
+		free := slices.DeleteFunc(slices.Clone(candidates), func(id int32) bool { return slices.Contains(to, id) })
+		if len(free) == 0 {
+			return nil, fmt.Errorf("%w: %v has %s, on %v, and no other broker is running and unfenced; add or start one, or reassign it to fewer",
+				ErrTooFewBrokers, at, plural(len(to), "replica"), to)
+		}
+		inRack := map[string]int{racks[leaving]: -1}
+		for _, id := range to {
+			inRack[racks[id]]++
+		}
+		to[place] = slices.MinFunc(free, func(a, b int32) int {
+			return cmp.Or(inRack[racks[a]]-inRack[racks[b]], replicaCount[a]-replicaCount[b])
+		})
+		replicaCount[to[place]]++
+		moves = append(moves, move{at, to})
+	}
+	return moves, nil
+}
+
+// backlog measures the work left before a broker can leave: the number of its partitions, plus the records that
+// their new replicas still have to copy. drain uses it to detect progress.
+func backlog(s Snapshot, leaving int32) (n int64) {
+	for _, p := range s.Partitions {
+		if slices.Contains(p.Assigned, leaving) {
+			n++
+			for _, id := range p.Adding {
+				r, _ := p.Replica(id)
+				n += max(0, p.HighWatermark-r.LEO)
+			}
+		}
+	}
+	return n
+}
+
+// noMovesFrom holds when no reassignment is removing a replica from the broker.
+func noMovesFrom(broker int32) Cond {
+	return func(s Snapshot) (bool, string) {
+		for _, p := range s.Partitions {
+			if slices.Contains(p.Removing, broker) {
+				return false, fmt.Sprintf("%s-%d to move to %v: leader %d, ISR %v", p.Topic, p.Partition, p.target(), p.Leader, p.ISR)
+			}
+		}
+		return true, ""
+	}
 }

@@ -1,10 +1,14 @@
 package brokersim
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"net"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/nearest"
 	"github.com/brokersim/brokersim/internal/network"
 )
@@ -236,4 +241,114 @@ func (a errorAction) action(c *Cluster, _ <-chan struct{}) (network.Action, stri
 	}
 	reply := func(m network.Message) []byte { return c.errorResponse(m, a.err.Code) }
 	return network.Answer(errorDelay, reply), "requests fail with " + a.err.Message, nil
+}
+
+// A Link is one client's own network path to the brokers and the [ZooKeeper] servers, so that a test can inject
+// faults into this client alone. Faults that name [Clients] apply to it, too.
+type Link struct {
+	c    *Cluster
+	name string
+	host *network.Host
+	life context.Context // ends with Kill
+	end  context.CancelFunc
+}
+
+// links holds the newest link of each client.
+type links struct {
+	mu  sync.Mutex // held across Host.Kill and Host.Revive, which do not block
+	all map[End]*Link
+}
+
+func (ls *links) ends() []End {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	return slices.Sorted(maps.Keys(ls.all))
+}
+
+// killed returns the names of the clients whose newest link is killed.
+func (ls *links) killed() (names []string) {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	for _, l := range ls.all {
+		if l.life.Err() != nil {
+			names = append(names, l.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Client returns the link of the client with that name, which is made on first use:
+//
+//	ann := c.Client("ann")
+//	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(ann.Dial))
+//	...
+//	ann.Kill()
+//
+// After a Kill, Client returns a new link, which represents the restarted program. Faults that are still in force
+// for the name apply to the new link. The killed link stays unusable.
+func (c *Cluster) Client(name string) *Link {
+	c.links.mu.Lock()
+	defer c.links.mu.Unlock()
+	host := c.network.Host(network.Client(name))
+	if l := c.links.all[End(host.Name())]; l != nil && l.life.Err() == nil {
+		return l
+	}
+	host.Revive()
+	l := &Link{c: c, name: name, host: host}
+	l.life, l.end = context.WithCancel(context.Background())
+	c.links.all[l.End()] = l
+	return l
+}
+
+// End returns the client's end of the [Network], for faults between it and some of the nodes.
+func (l *Link) End() End { return End(l.host.Name()) }
+
+// Addrs returns [Cluster.Addrs], so that a link can be passed in place of its cluster when setting up a client.
+func (l *Link) Addrs() []string { return l.c.Addrs() }
+
+// Dial is [Cluster.Dial] for this client. After Kill, it returns an error that wraps net.ErrClosed.
+func (l *Link) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	if l.life.Err() == nil {
+		alive, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(l.life, cancel)()
+		conn, err := l.c.dial(alive, l.host, network, addr)
+		if l.life.Err() == nil {
+			return conn, err
+		}
+		if err == nil {
+			conn.Close()
+		}
+	}
+	clock.Sleep(ctx, errorDelay)
+	return nil, fmt.Errorf("client %s is killed: %w", l.name, net.ErrClosed)
+}
+
+// Kill simulates a crash of the client's process. Its connections are reset and it cannot open new ones, so it
+// cannot commit, abort or leave its group. Its goroutines keep running until the client is closed. To simulate a
+// silent failure in which the brokers see no reset, call Cut first. Kill emits event.ClientKilled, which becomes
+// the cause of the event when the client's group session times out.
+func (l *Link) Kill() {
+	l.c.links.mu.Lock()
+	defer l.c.links.mu.Unlock()
+	if l.life.Err() == nil {
+		node := event.ClientNode(l.name)
+		l.c.events.Emit(event.Event{Kind: event.ClientKilled, Node: node, Part: -1, Key: event.ProcessKey(node)})
+		l.end()
+		l.host.Kill()
+	}
+}
+
+// Cut is [Network.Cut] between this client and [AllNodes].
+func (l *Link) Cut() *Fault { return l.c.Net().Cut([]End{l.End()}, []End{AllNodes}) }
+
+// Latency is [Network.Latency] between this client and [AllNodes].
+func (l *Link) Latency(d, jitter time.Duration) *Fault {
+	return l.c.Net().Latency([]End{l.End()}, []End{AllNodes}, d, jitter)
+}
+
+// Bandwidth is [Network.Bandwidth] between this client and each of [AllNodes].
+func (l *Link) Bandwidth(bytesPerSec int) *Fault {
+	return l.c.Net().Bandwidth([]End{l.End()}, []End{AllNodes}, bytesPerSec)
 }

@@ -1,4 +1,4 @@
-package brokersim_test
+package nodes
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package brokersim_test
+package repotest
 
 import (
 	"cmp"
@@ -85,7 +85,8 @@ func TestDocumentChecks_RejectBadReferences(t *testing.T) {
 func TestDocumentsQuoteCodeThatRuns(t *testing.T) {
 	sources := []string{
 		"examples/first-test/service_test.go", "compat/clients/settings_test.go",
-		"examples/first-test/orders_test.go", "examples/first-test/transactions_test.go", "examples/first-test/lock_test.go", "docs_faults_test.go", "example_test.go",
+		"examples/first-test/orders_test.go", "examples/first-test/transactions_test.go", "examples/first-test/lock_test.go",
+		"internal/repotest/docs_faults_test.go", "example_test.go",
 	}
 	text := ""
 	for _, source := range sources {
