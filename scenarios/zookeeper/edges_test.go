@@ -98,9 +98,9 @@ func TestInvalidPortsAreRejected(t *testing.T) {
 	require.NoError(t, err)
 	defer taken.Close()
 	for want, opts := range map[string][]brokersim.Option{
-		"ZooKeeper(-1): each":          {brokersim.ZooKeeper(-1)},
-		"between 1 and 65535":          {brokersim.ZooKeeper(65535)},
-		"port 9092 is a broker's":      {brokersim.ZooKeeper(9090), brokersim.Ports(9092)},
+		"ZooKeeper(-1): each":               {brokersim.ZooKeeper(-1)},
+		"between 1 and 65535":               {brokersim.ZooKeeper(65535)},
+		"port 9092 is a broker's":           {brokersim.ZooKeeper(9090), brokersim.Ports(9092)},
 		"choose other ports with ZooKeeper": {brokersim.ZooKeeper(taken.Addr().(*net.TCPAddr).Port), brokersim.Coordinators(1)},
 	} {
 		_, err := brokersim.New(t.Context(), opts...)
