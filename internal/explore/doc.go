@@ -1,0 +1,22 @@
+// Package explore searches for the faults that make a test fail. brokertest.Explore is its public API, and package
+// simulation uses it to test the cluster itself.
+//
+// A story is a function that starts a cluster and programs, and checks what they did. A [Run] executes a story once
+// under a [Schedule], which is a seed and a list of faults. Each fault has a trigger: a time, or the nth occurrence
+// of a [Point], such as "cook-1 sends OffsetCommit".
+//
+//	run without faults ─► Survey ─► Draw ─► Schedule ─► Run ─► Outcome ─► failed? ─► shrink
+//	                                 ▲                           │
+//	                                 └──── what else happened ───┘
+//
+// These parts are pure, and see runs only through a function that returns an [Outcome]:
+//
+//   - schedule.go and parse.go have the schedule and its text, whose grammar is part of the API.
+//   - draw.go makes random schedules, search.go runs them, and shrink.go reduces one that fails.
+//
+// These parts drive one run, in virtual or in real time:
+//
+//   - run.go executes the story, and tb.go records its failures in place of the real test.
+//   - inject.go counts the points and starts the faults, which kinds.go lists.
+//   - program.go starts and restarts the user's programs, and conn.go finds the points on their connections.
+package explore

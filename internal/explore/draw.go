@@ -1,0 +1,151 @@
+package explore
+
+import (
+	"cmp"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxDrawn is the largest number of faults in a random schedule.
+const maxDrawn = 8
+
+// durations are the durations of faults, shortest first. They lie on both sides of Kafka's usual timeouts.
+var durations = []time.Duration{
+	100 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second, 5 * time.Second, 10 * time.Second, 20 * time.Second, time.Minute,
+}
+
+// A drawer makes random schedules.
+type drawer struct {
+	baseline  Survey // of the run without faults
+	kinds     []Kind
+	durations []time.Duration
+}
+
+// draw returns the schedule for a seed. One schedule in three continues one of the earlier runs, if there are any: it
+// adds faults at points that only the faults of that run have caused, such as a rebalance or a retry.
+func (d drawer) draw(seed uint64, earlier []Outcome) Schedule {
+	rng := rand.New(rand.NewPCG(seed, 7))
+	s, more, survey, skip := Schedule{Seed: seed}, 1+rng.IntN(maxDrawn), d.baseline, map[Point]int(nil)
+	if len(earlier) > 0 && rng.IntN(3) == 0 {
+		base := pick(rng, earlier)
+		if faults := base.Injected(); len(faults) > 0 && len(faults) <= maxDrawn-2 {
+			s, more, survey, skip = Schedule{base.Schedule.Seed, faults}, 1+rng.IntN(2), base.Survey, d.baseline.Counts
+		}
+	}
+	points := slices.DeleteFunc(slices.SortedFunc(maps.Keys(survey.Counts), comparePoints), func(p Point) bool {
+		return survey.Counts[p] <= skip[p] || p.Actor == clusterActor && strings.HasPrefix(p.Object, "fault.")
+	})
+	weights := pointWeights(points)
+	for range more {
+		var f Fault
+		if len(points) == 0 || rng.IntN(5) == 0 {
+			f.At = time.Duration(rng.Int64N(survey.Length.Milliseconds()+1)) * time.Millisecond
+		} else {
+			f.Point = points[pickIndex(rng, weights)] // the point first, or thousands of fetches would crowd out a few commits
+			f.N = skip[f.Point] + 1 + rng.IntN(survey.Counts[f.Point]-skip[f.Point])
+		}
+		if d.drawAction(rng, &f, survey) {
+			s.Faults = append(s.Faults, f)
+		}
+	}
+	return s
+}
+
+// pointWeights favours the points at which a program changes something. The effects of a program share a limited
+// weight, because a program may give each of its effects a name of its own.
+func pointWeights(points []Point) []float64 {
+	effects := map[string]float64{}
+	for _, p := range points {
+		if p.Verb == does {
+			effects[p.Actor]++
+		}
+	}
+	weights := make([]float64, len(points))
+	for i, p := range points {
+		switch {
+		case p.Verb == does:
+			weights[i] = min(12, 36/effects[p.Actor])
+		case p.isWork():
+			weights[i] = 6
+		default:
+			weights[i] = 1
+		}
+	}
+	return weights
+}
+
+// isWork reports whether a program changes records, offsets or the outside world at this point.
+func (p Point) isWork() bool {
+	return p.Verb == does || p.isMessage() && slices.Contains([]string{"Produce", "OffsetCommit", "TxnOffsetCommit", "EndTxn"}, p.Object)
+}
+
+// drawAction draws the kind, target and duration of a fault. It returns false if no kind has a target in this story.
+func (d drawer) drawAction(rng *rand.Rand, f *Fault, survey Survey) bool {
+	var weights []float64
+	for _, k := range d.kinds {
+		for class, weight := range k.Weights {
+			weights = append(weights, float64(weight*min(1, len(survey.Targets[class]))))
+		}
+	}
+	i := pickIndex(rng, weights)
+	if i < 0 {
+		return false
+	}
+	kind, class := d.kinds[i/len(Weights{})], Class(i%len(Weights{}))
+	f.Kind, f.Target = kind.Name, pick(rng, survey.Targets[class])
+	switch related := rng.IntN(5) > 0; { // most faults hit what the trigger is about
+	case class == Programs && related && f.N > 0 && f.Point.Actor != clusterActor:
+		f.Target = f.Point.Actor
+	case class == Brokers && related && f.Point.isMessage():
+		f.Target = peerTarget
+	case class == Coordinators && related:
+		f.Target = coordinatorTarget
+	}
+	if !kind.Instant {
+		f.For = d.drawDuration(rng, class, survey.SessionTimeout)
+	}
+	return true
+}
+
+// drawDuration draws the duration of a fault. A program often stays away for a little longer than its session, so that
+// another member of its group takes over.
+func (d drawer) drawDuration(rng *rand.Rand, class Class, sessionTimeout time.Duration) time.Duration {
+	if d.durations != nil {
+		return pick(rng, d.durations)
+	}
+	if class == Programs && sessionTimeout > 0 && rng.IntN(4) == 0 {
+		return min(sessionTimeout, 5*time.Minute) + 10*time.Second
+	}
+	if rng.IntN(20) == 0 { // the longest duration costs the most CPU time
+		return durations[len(durations)-1]
+	}
+	return pick(rng, durations[:len(durations)-1])
+}
+
+// shorter returns the longest duration of a fault that is below this one, or 0.
+func (d drawer) shorter(than time.Duration) time.Duration {
+	all := durations
+	if d.durations != nil {
+		all = d.durations
+	}
+	if i, _ := slices.BinarySearchFunc(all, than, cmp.Compare); i > 0 {
+		return all[i-1]
+	}
+	return 0
+}
+
+func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
+
+// pickIndex returns a random index with a probability in proportion to its weight, or -1 if all weights are 0.
+func pickIndex(rng *rand.Rand, weights []float64) int {
+	chosen, total := -1, 0.0
+	for i, w := range weights {
+		if total += w; w > 0 && rng.Float64()*total <= w {
+			chosen = i
+		}
+	}
+	return chosen
+}

@@ -1,0 +1,105 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokersim/brokersim/internal/nearest"
+)
+
+// An Outcome is the result of a run.
+type Outcome struct {
+	Schedule Schedule
+	Faults   []FaultResult // one for each fault of the schedule
+	Survey   Survey
+	Length   time.Duration // of the whole story, including the time after Calm
+
+	Failures []Failure // the first few
+	// Fatal is true if the failure has affected the real test, so that no further run is possible.
+	Fatal bool
+	// Skipped is the story's reason for calling Skip, or "" if it did not.
+	Skipped string
+
+	Timeline []string // the newest faults, errors and restarts of programs, with their times
+	Log      []string // the newest lines that the story and its cluster have logged
+}
+
+// A FaultResult says what became of one fault of a schedule.
+type FaultResult struct {
+	Injected bool
+	At       time.Duration // since the start of the cluster
+	Target   string        // the actual target, such as "broker-2" for "peer"
+	Reason   string        // why it was not injected although its trigger occurred
+}
+
+// A Failure is a failed check, a panic or a hang of a story.
+type Failure struct {
+	Text  string
+	Place string // file and line in the user's code, or "" if there is none
+	// Check identifies the check that failed, whatever values it has found. Shrinking keeps to the same check.
+	Check string
+}
+
+func (f Failure) String() string {
+	if f.Place == "" {
+		return f.Text
+	}
+	return f.Place + ": " + f.Text
+}
+
+// A Survey says where a fault could have begun in a run: it covers the time from Start to Calm.
+type Survey struct {
+	Length         time.Duration
+	Counts         map[Point]int
+	Targets        [3][]string   // by Class
+	SessionTimeout time.Duration // the longest with which a program has joined a group
+}
+
+// Failed reports whether the story has failed.
+func (o Outcome) Failed() bool { return len(o.Failures) > 0 }
+
+// FailsLike reports whether both runs have failed, and first at the same check.
+func (o Outcome) FailsLike(other Outcome) bool {
+	return o.Failed() && other.Failed() && o.Failures[0].Check == other.Failures[0].Check
+}
+
+// Injected returns the faults of the schedule that took place.
+func (o Outcome) Injected() (faults []Fault) {
+	for i, f := range o.Schedule.Faults {
+		if o.Faults[i].Injected {
+			faults = append(faults, f)
+		}
+	}
+	return faults
+}
+
+// Missed returns a line for each fault of the schedule that did not take place, with the reason.
+func (o Outcome) Missed() (lines []string) {
+	for i, f := range o.Schedule.Faults {
+		if result := o.Faults[i]; !result.Injected && result.Reason != "" {
+			lines = append(lines, fmt.Sprintf("%q: %s", f, result.Reason))
+		} else if !result.Injected {
+			lines = append(lines, fmt.Sprintf("%q: %s", f, o.Survey.explainMissingTrigger(f)))
+		}
+	}
+	return lines
+}
+
+func (s Survey) explainMissingTrigger(f Fault) string {
+	switch programs := s.Targets[Programs]; {
+	case f.N == 0:
+		return fmt.Sprintf("the story called Calm or ended after %v", s.Length)
+	case s.Counts[f.Point] > 0:
+		return fmt.Sprintf("the last occurrence before Calm was #%d", s.Counts[f.Point])
+	case f.Point.Actor != clusterActor && !slices.Contains(programs, f.Point.Actor):
+		return fmt.Sprintf("the story has no program %s%s", f.Point.Actor, nearest.Hint(f.Point.Actor, programs))
+	}
+	var objects []string
+	for p := range s.Counts {
+		if p.Actor == f.Point.Actor && p.Verb == f.Point.Verb {
+			objects = append(objects, p.Object)
+		}
+	}
+	return fmt.Sprintf("%q never occurred before Calm%s", f.Point, nearest.Hint(f.Point.Object, objects))
+}

@@ -1,0 +1,157 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// roundSize is how many schedules a search draws at once. They depend only on the runs of the previous round, so a search
+// draws the same schedules with any number of workers, and remembers no more than one round.
+const roundSize = 64
+
+// A Search runs a story under random schedules until it fails.
+type Search struct {
+	Kinds     []Kind
+	Durations []time.Duration // of the faults, shortest first; nil means those for virtual time
+	Runs      int             // with faults
+	FirstSeed uint64
+	Workers   int // how many runs execute at once; 0 means 1
+
+	// Play executes one run. A story that takes longer than the timeout must fail.
+	Play func(s Schedule, timeout time.Duration) Outcome
+	// Expired, if not nil, reports that there is no time for a further run.
+	Expired func(shrinking bool) bool
+	// Progress, if not nil, is called after each run that has passed, by one goroutine at a time.
+	Progress func(Totals)
+}
+
+// A Result is the result of a search.
+type Result struct {
+	Totals
+	Baseline Outcome // the run without faults; if it fails or is skipped, it is the only one
+
+	Number     int     // of the first run that failed, from 1; 0 if there was none
+	Found      Outcome // that run
+	Shrunk     Outcome // the smallest run that fails at the same check
+	ShrinkRuns int
+}
+
+// Totals count the runs with faults that have passed.
+type Totals struct {
+	Runs     int
+	Injected [3]int          // faults that took place, by the Class of their target
+	worked   map[string]bool // for each program, whether it has produced, committed or called Do before Calm
+}
+
+// Run executes the search, and shrinks the first failure.
+func (s Search) Run() Result {
+	result := Result{Baseline: s.Play(Schedule{Seed: s.FirstSeed}, MaxLength), Totals: Totals{worked: map[string]bool{}}}
+	if result.Baseline.Failed() || result.Baseline.Skipped != "" {
+		return result
+	}
+	result.noteWork(result.Baseline.Survey)
+	d := drawer{baseline: result.Baseline.Survey, kinds: s.Kinds, durations: s.Durations}
+	play := func(schedule Schedule) Outcome { return s.Play(schedule, result.Timeout()) }
+
+	var earlier []Outcome
+	for first := 0; first < s.Runs; first += roundSize {
+		schedules := make([]Schedule, min(roundSize, s.Runs-first))
+		for i := range schedules {
+			schedules[i] = d.draw(s.FirstSeed+uint64(first+i), earlier)
+		}
+		earlier = s.playRound(schedules, play, &result.Totals)
+		if i := slices.IndexFunc(earlier, Outcome.Failed); i >= 0 {
+			if fatal := slices.IndexFunc(earlier, func(o Outcome) bool { return o.Fatal }); fatal >= 0 {
+				i = fatal
+			}
+			result.Number, result.Found = first+i+1, earlier[i]
+			result.Shrunk, result.ShrinkRuns = d.shrink(result.Found, play, func() bool { return s.expired(true) })
+			break
+		}
+		if len(earlier) < len(schedules) {
+			break
+		}
+	}
+	return result
+}
+
+// Timeout returns how long a run with faults may take.
+func (r Result) Timeout() time.Duration {
+	return min(MaxLength, (2*r.Baseline.Length + 15*time.Minute).Truncate(time.Minute))
+}
+
+func (s Search) expired(shrinking bool) bool { return s.Expired != nil && s.Expired(shrinking) }
+
+// playRound plays the schedules in order, until one fails or the time is up. It returns the outcomes of those that it
+// has played.
+func (s Search) playRound(schedules []Schedule, play func(Schedule) Outcome, totals *Totals) []Outcome {
+	var mu sync.Mutex
+	outcomes, started, failed := make([]Outcome, len(schedules)), 0, false
+	var workers sync.WaitGroup
+	for range max(1, s.Workers) {
+		workers.Go(func() {
+			mu.Lock()
+			defer mu.Unlock()
+			for started < len(schedules) && !failed && !s.expired(false) {
+				i := started
+				started++
+				mu.Unlock()
+				o := play(schedules[i])
+				mu.Lock()
+				if failed = failed || o.Failed(); !o.Failed() {
+					o.Timeline, o.Log = nil, nil
+					totals.add(o)
+				}
+				if outcomes[i] = o; !failed && s.Progress != nil {
+					s.Progress(*totals)
+				}
+			}
+		})
+	}
+	workers.Wait()
+	return outcomes[:started]
+}
+
+func (t *Totals) add(o Outcome) {
+	t.Runs++
+	for _, f := range o.Faults {
+		if f.Injected {
+			t.Injected[classOf(f.Target)]++
+		}
+	}
+	t.noteWork(o.Survey)
+}
+
+func (t *Totals) noteWork(s Survey) {
+	for p := range s.Counts {
+		if p.isWork() {
+			t.worked[p.Actor] = true
+		}
+	}
+}
+
+// Faults returns how many faults took place.
+func (t Totals) Faults() int {
+	return t.Injected[Programs] + t.Injected[Brokers] + t.Injected[Coordinators]
+}
+
+// Warnings says in which ways a search that has passed could not have found a bug.
+func (r Result) Warnings() (warnings []string) {
+	survey := r.Baseline.Survey
+	programs := survey.Targets[Programs]
+	switch {
+	case r.Faults() == 0:
+		warnings = append(warnings, fmt.Sprintf("no fault took place in the %v between Start and Calm, so the search has tested nothing. "+
+			"Let the programs work before Calm, and allow faults that apply to them", survey.Length))
+	case len(programs) == 0:
+		warnings = append(warnings, "the story has no program, so only the cluster had faults. Start the code under test with Go")
+	}
+	if idle := slices.DeleteFunc(slices.Clone(programs), func(name string) bool { return r.worked[name] }); len(idle) > 0 {
+		warnings = append(warnings, fmt.Sprintf("in no run did %s produce, commit or call Do before Calm, so no fault could interrupt that. "+
+			"Dial through the Program, and call Calm after the work has been done", strings.Join(idle, " or ")))
+	}
+	return warnings
+}
