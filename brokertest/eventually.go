@@ -10,7 +10,7 @@ import "time"
 // holds runs in the caller's goroutine, concurrently with the program, so it must take the program's locks.
 func (c *C) Eventually(what string, holds func() bool) {
 	c.tb.Helper()
-	c.Within(waitTimeout, what, holds)
+	c.Within(c.waitTimeout, what, holds)
 }
 
 // Within is [C.Eventually] with a custom timeout.

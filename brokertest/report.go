@@ -2,13 +2,16 @@ package brokertest
 
 import (
 	"bytes"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/page"
 )
 
@@ -25,7 +28,7 @@ type report struct {
 
 func newReport(tb TB, virtual bool) *report {
 	r := &report{tb: tb, virtual: virtual, journal: newJournal()}
-	if _, benchmark := tb.(interface{ Loop() bool }); !benchmark && keepsArtifacts() {
+	if _, benchmark := tb.(interface{ Loop() bool }); !benchmark && keepsArtifacts(tb) {
 		f, err := os.Create(filepath.Join(tb.ArtifactDir(), "trace.jsonl"))
 		if err != nil {
 			tb.Logf("cannot create the trace file: %v", err)
@@ -36,8 +39,11 @@ func newReport(tb TB, virtual bool) *report {
 	return r
 }
 
-// keepsArtifacts reports whether go test was told to keep the artifacts of tests.
-func keepsArtifacts() bool {
+// keepsArtifacts reports whether go test was told to keep the artifacts of tests. A search keeps those of one run.
+func keepsArtifacts(tb TB) bool {
+	if run := runOf(tb); run != nil {
+		return run.KeepsArtifacts()
+	}
 	f := flag.Lookup("test.artifacts")
 	return f != nil && f.Value.String() == "true"
 }
@@ -56,6 +62,10 @@ func (r *report) capture(c *brokersim.Cluster) {
 	b.WriteString(r.journal.recentEvents())
 	if r.virtual && r.journal.neverDialed() {
 		fmt.Fprintln(&b, noDialHint)
+	}
+	if r.trace == nil && runOf(r.tb) != nil {
+		r.text = b.String()
+		return
 	}
 	if r.trace == nil {
 		r.text = b.String() + "for the full state, the trace and a viewer page, add -artifacts to go test"
@@ -88,10 +98,24 @@ func (r *report) close(at uint64, violations ...error) {
 	if r.page == "" {
 		return
 	}
+	if run := runOf(r.tb); run != nil {
+		violations = withStory(violations, run.Outcome())
+	}
 	r.recorder.Fail(at, violations...)
 	if err := r.recorder.Save(r.page); err != nil {
 		r.tb.Logf("%v", err)
 	}
+}
+
+// withStory adds the story's own failures to the violations of a run, and its schedule to the first of them.
+func withStory(violations []error, o explore.Outcome) (all []error) {
+	for _, f := range o.Failures {
+		all = append(all, errors.New(f.String()))
+	}
+	if all = slices.Concat(violations, all); len(all) > 0 {
+		all[0] = fmt.Errorf("%w (%s)", all[0], strings.ReplaceAll(o.Schedule.String(), "\n", "; "))
+	}
+	return all
 }
 
 func lines(head string, errs []error) string {

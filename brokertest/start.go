@@ -38,6 +38,7 @@ type C struct {
 	tb            TB
 	report        *report
 	virtual       bool
+	waitTimeout   time.Duration
 	initialTopics map[string]bool // topics that were there when the test began
 	unruly        sync.Map        // set of the group ids passed to Unruly
 
@@ -53,12 +54,16 @@ type C struct {
 // includes. The given options win over Start's own.
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
-	c := &C{tb: tb, virtual: inBubble(), eventTracker: newEventTracker()}
+	c := &C{tb: tb, virtual: inBubble(), waitTimeout: waitTimeout, eventTracker: newEventTracker()}
 	c.report = newReport(tb, c.virtual)
-	if !c.virtual {
-		tb.Cleanup(watch(tb)) // runs after the cleanups registered later, which may hang too
+	if runOf(tb) != nil { // a run has a watchdog
+		c.waitTimeout = runWaitTimeout
+	} else {
+		if !c.virtual {
+			tb.Cleanup(watch(tb)) // runs after the cleanups registered later, which may hang too
+		}
+		registerWithWatcher(tb, c.report.journal)
 	}
-	registerWithWatcher(tb, c.report.journal)
 	own := []brokersim.Option{brokersim.Logger(slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})))}
 	if c.virtual {
 		own = append(own, brokersim.InMemoryClients())
@@ -118,13 +123,17 @@ func (c *C) cleanUp() {
 	}
 }
 
-// waitTimeout is how long Must and Eventually wait.
-const waitTimeout = 30 * time.Second
+const (
+	// waitTimeout is how long Must and Eventually wait.
+	waitTimeout = 30 * time.Second
+	// runWaitTimeout replaces it in a Run. It is longer than the usual session, rebalance and transaction timeouts.
+	runWaitTimeout = 2 * time.Minute
+)
 
 // Must waits until cond holds, 30 seconds at most, and ends the test if it does not.
 func (c *C) Must(cond brokersim.Cond) {
 	c.tb.Helper()
-	ctx, cancel := context.WithTimeout(c.tb.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(c.tb.Context(), c.waitTimeout)
 	defer cancel()
 	if err := c.Wait(ctx, cond); err != nil {
 		c.tb.Fatalf("%v", err)

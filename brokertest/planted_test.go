@@ -1,0 +1,77 @@
+package brokertest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/testmain"
+)
+
+// plantedBugs lists the bugs that a search must find, each with a part of the story's message.
+var plantedBugs = []struct {
+	program func(*Run, bug)
+	bug     bug
+	message string
+}{
+	{relay, "commit before processing", "has no meal"},
+	{relay, "no flush before the commit", "has no meal"},
+	{relay, "a produce error is ignored", "has no meal"},
+	{relay, "acks=1", "has no meal"},
+	{relay, "retries without idempotence", "is in the topic twice"},
+	{ledger, "state is kept across a revoke", "the count of orders-"},
+	{ledger, "a zombie writes", "was charged 2 times"},
+	{exactlyOnce, "read_uncommitted", "committed orders have become"},
+}
+
+func needVirtualGroups(t *testing.T) {
+	t.Helper()
+	if !hasSynctestsTag && !exact.Enabled() {
+		t.Skip("franz-go's group consumer needs -tags synctests in virtual time")
+	}
+}
+
+// search is Explore without its output, so that a test can expect a failure.
+func search(t *testing.T, story func(*Run), firstSeed uint64, opts ...ExploreOption) explore.Result {
+	t.Helper()
+	s, err := newSearch(opts)
+	require.NoError(t, err)
+	p := newPlayer(t, story)
+	s.FirstSeed += firstSeed
+	s.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome { return p.play(s, timeout, "").Outcome }
+	return s.Run()
+}
+
+// Each bug is searched for three times, from different seeds.
+func TestPlantedBugsAreFound(t *testing.T) {
+	testmain.OnlyWhole(t) // a search may miss a bug by chance
+	needVirtualGroups(t)
+	failures, small := 0, 0
+	for _, planted := range plantedBugs {
+		t.Run(string(planted.bug), func(t *testing.T) {
+			for i := range uint64(3) {
+				result := search(t, func(r *Run) { planted.program(r, planted.bug) }, 1000*i, Runs(200))
+				require.Empty(t, result.Baseline.Failures, "an ordinary test does not find the bug")
+				require.Positive(t, result.Number, "the search has missed the bug")
+				t.Logf("run %d, and %d runs to shrink it: %v\n%v", result.Number, result.ShrinkRuns, result.Shrunk.Failures[0], result.Shrunk.Schedule)
+				require.Contains(t, result.Shrunk.Failures[0].Text, planted.message)
+				if failures++; len(result.Shrunk.Schedule.Faults) <= 2 {
+					small++
+				}
+			}
+		})
+	}
+	t.Logf("%d of %d failures have shrunk to two faults or fewer", small, failures)
+	require.GreaterOrEqual(t, 5*small, 3*failures, "fewer than three of five failures have shrunk to two faults or fewer")
+}
+
+func TestCorrectProgramsPass(t *testing.T) {
+	testmain.OnlyWhole(t)
+	needVirtualGroups(t)
+	for name, program := range map[string]func(*Run, bug){"relay": relay, "ledger": ledger, "exactly once": exactlyOnce} {
+		t.Run(name, func(t *testing.T) { Explore(t, func(r *Run) { program(r, "") }, Runs(300)) })
+	}
+}

@@ -1,0 +1,159 @@
+package brokertest
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/crashnote"
+	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/explore"
+)
+
+// A player executes the runs of one story, each in a synctest bubble of its own.
+type player struct {
+	t               *testing.T
+	story           func(*Run)
+	failedBefore    bool // the test had failed before the first run
+	began, deadline time.Time
+	crashNote       *crashnote.Monitor // may be nil
+
+	mu      sync.Mutex
+	running []*explore.Schedule
+	slowest time.Duration // the longest real time that a run has taken
+}
+
+// A played is the outcome of a run, and how its goroutines were scheduled.
+type played struct {
+	explore.Outcome
+	steps exact.Report
+}
+
+func newPlayer(t *testing.T, story func(*Run)) *player {
+	t.Helper()
+	if story == nil {
+		t.Fatal("the story is nil")
+	}
+	if inBubble() {
+		t.Fatal("Explore and Replay give each run its own virtual time; call them outside Virtual")
+	}
+	p := &player{t: t, story: story, failedBefore: t.Failed(), began: time.Now()}
+	p.deadline, _ = t.Deadline()
+	return p
+}
+
+// reserve returns the time before the test's deadline at which a search stops. Half of it is for shrinking.
+func (p *player) reserve() time.Duration {
+	total := p.deadline.Sub(p.began)
+	return max(total/10, min(total/2, 20*time.Second))
+}
+
+// expired reports whether the test's deadline is too near for another run.
+func (p *player) expired(shrinking bool) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	reserve := p.reserve()
+	if shrinking {
+		reserve /= 2
+	}
+	return !p.deadline.IsZero() && time.Until(p.deadline) < reserve+2*p.slowest
+}
+
+// play executes one run. With an artifactDir, a run that fails saves its trace and the viewer's file there.
+func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir string) played {
+	defer p.track(&s)()
+	w := &watchdog{}
+	if !p.deadline.IsZero() {
+		w.deadline = p.deadline.Add(-p.reserve() / 4)
+	}
+	config := explore.Config{Kinds: explore.Kinds, Timeout: timeout, ArtifactDir: artifactDir, Where: w.where}
+	if !hasSynctestsTag && !exact.Enabled() {
+		config.CheckRequest = requireSynctestsTag
+	}
+
+	ended := make(chan played, 1)
+	go func() { // If the bubble hangs, this goroutine remains.
+		result := played{Outcome: explore.Outcome{Schedule: s}}
+		var run *explore.Run
+		steps := func() exact.Report { return exact.Report{} }
+		defer func() {
+			switch value := recover(); {
+			case value == nil:
+			case strings.Contains(fmt.Sprint(value), "blocked goroutines remain"): // as a crashed program may leave them
+				run.Discard()
+				w.forget()
+			default:
+				panic(value)
+			}
+			result.steps = steps()
+			ended <- result
+		}()
+		synctest.Test(p.t, func(t *testing.T) {
+			steps = exact.Begin(t, s.Seed)
+			run = explore.NewRun(t, s, config)
+			w.watch(run)
+			result.Outcome = run.Execute(func() {
+				w.noteStory()
+				p.story(&Run{TB: run, watchdog: w})
+				w.requireCluster(run)
+			})
+			time.Sleep(time.Minute) // so that goroutines can exit whose client's Close does not wait for them
+		})
+	}()
+
+	result, hang := w.await(ended)
+	switch {
+	case hang != "":
+		result.Schedule = s
+		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: hang})
+	case !p.failedBefore && p.t.Failed():
+		const text = "the test itself has failed during a run: through a data race, or because the story used the *testing.T instead of its Run"
+		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: text})
+	case result.Failed() && result.Failures[0].Text == missingTag:
+		result.Fatal, result.Failures = true, []explore.Failure{{Text: missingTag}}
+	}
+	return result
+}
+
+// track keeps the schedule in the crash note until done is called, and measures the run.
+func (p *player) track(s *explore.Schedule) (done func()) {
+	update := func(change func()) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		change()
+		var note strings.Builder
+		for _, s := range p.running {
+			fmt.Fprintf(&note, "\n%s: the process ended during this run:\n\n%s\n\n", p.t.Name(), p.replayCall(*s))
+		}
+		p.crashNote.Set(note.String())
+	}
+	began := time.Now()
+	update(func() { p.running = append(p.running, s) })
+	return func() {
+		update(func() {
+			p.running = slices.DeleteFunc(p.running, func(other *explore.Schedule) bool { return other == s })
+			p.slowest = max(p.slowest, time.Since(began))
+		})
+	}
+}
+
+const missingTag = `run this test with "go test -tags synctests" or "brokersim test". ` +
+	"Without the tag, franz-go's group consumer holds a mutex while it waits, which stops virtual time"
+
+// requireSynctestsTag ends a run as soon as franz-go joins a group.
+func requireSynctestsTag(r *explore.Run, apiKey int16) {
+	if apiKey != kmsg.JoinGroup.Int16() {
+		return
+	}
+	stack := make([]byte, 4096)
+	if strings.Contains(string(stack[:runtime.Stack(stack, false)]), franzGo) {
+		go r.Fatalf("%s", missingTag) // in another goroutine, because Fatalf ends its caller
+	}
+}

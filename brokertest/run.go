@@ -1,0 +1,79 @@
+package brokertest
+
+import (
+	"context"
+	"net"
+	"testing"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/explore"
+)
+
+// A Run is one execution of a story by [Explore] or [Replay], in virtual time. Pass it wherever a test's *testing.T would
+// go. Its failures end this run, and not the test. Any goroutine of the story may call Fatal.
+type Run struct {
+	testing.TB // an *explore.Run
+
+	watchdog *watchdog // nil in real time
+}
+
+// runOf returns the run that tb stands for, or nil if tb is an ordinary test.
+func runOf(tb TB) *explore.Run {
+	if r, ok := tb.(*Run); ok {
+		tb = r.TB
+	}
+	run, _ := tb.(*explore.Run)
+	return run
+}
+
+// Start is the package's [Start] for the cluster of this run, whose seed is that of the schedule. Faults begin when
+// it returns. [C.Must] and [C.Eventually] wait for up to two minutes here, because a client may need that long to recover.
+func (r *Run) Start(opts ...brokersim.Option) *C {
+	r.Helper()
+	run := runOf(r)
+	c := Start(r, append([]brokersim.Option{brokersim.InMemoryClients(), brokersim.Seed(run.Seed())}, opts...)...)
+	r.watchdog.add(c.report.journal)
+	if err := run.Attach(c.Cluster); err != nil {
+		r.Fatalf("%v", err)
+	}
+	return c
+}
+
+// Go runs main as a program with that name, as an orchestrator would run a process. It calls main again after a crash
+// or a restart, and one second after main has returned an error. The channel done is closed when main has returned nil
+// without being interrupted. Programs that are still running end with the story.
+//
+// The variables that main declares are the program's memory, which a crash destroys. The variables of the story are
+// its database, which main must change only through [Program.Do]. main must connect through its [Program], and
+// should return soon after its context ends.
+func (r *Run) Go(name string, main func(context.Context, *Program) error) (done <-chan struct{}) {
+	r.Helper()
+	return runOf(r).Go(name, func(ctx context.Context, p *explore.Process) error {
+		return main(ctx, &Program{Link: p.Link, process: p})
+	})
+}
+
+// Calm lets no further fault begin, and waits until those in force are over and every ISR is full again. Call it after
+// the programs have been given their work, and before you check the result. The programs may still be catching up.
+func (r *Run) Calm() { runOf(r).Calm() }
+
+// A Program is one process of a program that [Run.Go] has started. Use it in place of the cluster to set up a client, as in
+// franz.Reach(p), or give the client its Addrs and Dial. A fault can begin before each request and each response.
+type Program struct {
+	*brokersim.Link
+
+	process *explore.Process
+}
+
+// Dial opens a connection of this process, to a broker or a ZooKeeper server.
+func (p *Program) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	return p.process.Dial(ctx, network, addr)
+}
+
+// Do calls effect, which stands for something that the program does outside Kafka, such as a write to a database. A fault
+// can begin just before it, and a schedule then names it by what, as in "when cook-1 does charge #3".
+//
+// Go cannot stop a goroutine, so the code of a paused or crashed program keeps running. Do gives its effects the right
+// behaviour: it waits while the program is paused, and after a crash it returns an error without calling effect. Take
+// locks inside effect, because virtual time stops if another goroutine waits for a mutex that the caller holds.
+func (p *Program) Do(what string, effect func()) error { return p.process.Do(what, effect) }
