@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
@@ -49,7 +50,7 @@ func (a *alterPartitionManager) propose(p replication.Proposal) {
 	a.mu.Lock()
 	a.enqueue(p)
 	a.mu.Unlock()
-	signal(a.wake)
+	worker.Signal(a.wake)
 }
 
 func (a *alterPartitionManager) enqueue(p replication.Proposal) {

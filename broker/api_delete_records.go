@@ -22,6 +22,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 	"github.com/brokersim/brokersim/wire"
@@ -92,7 +93,7 @@ func deletionsOf(req *kmsg.DeleteRecordsRequest) []deletion {
 
 // deleteLocally moves the start of the leader's log.
 func (b *Broker) deleteLocally(ctx context.Context, im *metadata.Image, d *deletion) {
-	d.replica, _, d.err = b.lookup.replica(im, byName(d.Topic), d.Partition)
+	d.replica, _, d.err = b.lookup.Replica(im, hosted.ByName(d.Topic), d.Partition)
 	switch {
 	case metadata.InternalTopic(d.Topic) && !errors.Is(d.err, metadata.ErrUnknownTopicOrPartition):
 		d.err = fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, d.Topic)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -45,7 +46,7 @@ func (b *Broker) describeCluster(_ context.Context, r *wire.Request, req *kmsg.D
 			continue
 		}
 		resp.Brokers = append(resp.Brokers, kmsg.DescribeClusterResponseBroker{
-			NodeID: broker.ID, Host: e.Host, Port: e.Port, Rack: rackOf(broker), IsFenced: broker.Fenced,
+			NodeID: broker.ID, Host: e.Host, Port: e.Port, Rack: hosted.RackOf(broker), IsFenced: broker.Fenced,
 		})
 	}
 	resp.ControllerID = b.controllerID(im)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -63,7 +64,7 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 		if err := metadata.ValidateTopicName(name); err != nil {
 			return nil, err
 		}
-		topic, err := byName(name).find(b.Image())
+		topic, err := hosted.ByName(name).Find(b.Image())
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -37,7 +38,7 @@ func (b *Broker) producersOf(im *metadata.Image, tp metadata.TopicPartition) (ac
 	if err := metadata.ValidateTopicName(tp.Topic); err != nil {
 		return nil, err
 	}
-	r, _, err := b.lookup.replica(im, byName(tp.Topic), tp.Partition)
+	r, _, err := b.lookup.Replica(im, hosted.ByName(tp.Topic), tp.Partition)
 	if err != nil {
 		return nil, err
 	}

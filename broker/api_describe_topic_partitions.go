@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -70,7 +71,7 @@ func (d *describer) page(name string, from, room int32) kmsg.DescribeTopicPartit
 	t.Topic, t.Partitions = &name, []kmsg.DescribeTopicPartitionsResponseTopicPartition{}
 	known := d.image.TopicByName(name)
 	if known == nil {
-		absent := d.requestedTopic(byName(name))
+		absent := d.requestedTopic(hosted.ByName(name))
 		t.ErrorCode, t.IsInternal = absent.ErrorCode, absent.IsInternal
 		return t
 	}

@@ -35,6 +35,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/quota"
 	"github.com/brokersim/brokersim/wire"
@@ -56,7 +57,7 @@ var errFetchSessionTopicID = errors.New("fetch session topic id error")
 // A fetchServer handles the fetches of consumers and followers.
 type fetchServer struct {
 	cfg          Config
-	lookup       *lookup
+	lookup       *hosted.Lookup
 	quotas       *clientQuotas
 	sessions     fetchSessions
 	buffers      recordBuffers
@@ -65,7 +66,7 @@ type fetchServer struct {
 	wide         wideAppends
 }
 
-func newFetchServer(cfg Config, lookup *lookup, quotas *clientQuotas) *fetchServer {
+func newFetchServer(cfg Config, lookup *hosted.Lookup, quotas *clientQuotas) *fetchServer {
 	s := &fetchServer{cfg: cfg, lookup: lookup, quotas: quotas}
 	s.throttle.rate = func() int64 { return cfg.config().LeaderThrottledRate }
 	s.sessions.init(cfg.Seed, time.Now())
@@ -166,7 +167,7 @@ func (server *fetchServer) mayHaveSession(follower int32) bool {
 	if follower < 0 {
 		return true
 	}
-	_, known := server.lookup.image().Broker(follower)
+	_, known := server.lookup.Image().Broker(follower)
 	return known
 }
 

@@ -129,7 +129,7 @@ func TestFetchSession_ReplacedSessionDoesNotUpdateFollower(t *testing.T) {
 		begins.Topics[0].Partitions[0].FetchOffset = 1
 		require.Zero(t, mustRequest[*kmsg.FetchResponse](t, c.peer(1), begins).ErrorCode)
 		known := func() int64 {
-			return c.brokers[1].replicas.replica(metadata.TopicIDPartition{Topic: topic.ID}).Status().Followers[0].LogEndOffset
+			return c.brokers[1].replicas.Replica(metadata.TopicIDPartition{Topic: topic.ID}).Status().Followers[0].LogEndOffset
 		}
 		require.EqualValues(t, 1, known())
 		<-ended
@@ -147,7 +147,7 @@ func TestFetch_FollowerPositionRecordedAfterRejectedRead(t *testing.T) {
 			topic := c.createTopic("orders", [][]int32{{1, 2}})
 			c.brokers[2].powerOff() // the test sends its fetches instead
 			produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, 1, singleBatch("x")))
-			leader := c.brokers[1].replicas.replica(metadata.TopicIDPartition{Topic: topic.ID})
+			leader := c.brokers[1].replicas.Replica(metadata.TopicIDPartition{Topic: topic.ID})
 			known := func() int64 { return leader.Status().Followers[0].LogEndOffset }
 
 			s := newFetchSession(true, 2)

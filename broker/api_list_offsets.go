@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 	"github.com/brokersim/brokersim/replication"
@@ -79,7 +80,7 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 
 func (b *Broker) listOffset(im *metadata.Image, topic string, p kmsg.ListOffsetsRequestTopicPartition, req *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
 	a := kmsg.NewListOffsetsResponseTopicPartition()
-	r, _, err := b.lookup.replica(im, byName(topic), p.Partition)
+	r, _, err := b.lookup.Replica(im, hosted.ByName(topic), p.Partition)
 	if err == nil && req.ReplicaID == debuggingReplica && (p.Timestamp == latestTimestamp || p.Timestamp == earliestTimestamp) {
 		a.Offset, a.LeaderEpoch, err = r.OwnOffset(p.CurrentLeaderEpoch, p.Timestamp == latestTimestamp)
 	} else if err == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -27,24 +28,24 @@ func (b *Broker) describeLogDirs(req *kmsg.DescribeLogDirsRequest) kmsg.Response
 			asked[metadata.TopicPartition{Topic: t.Topic, Partition: p}] = true
 		}
 	}
-	var logs []*hostedReplica
-	for h := range b.replicas.each() {
-		if req.Topics == nil || asked[h.name()] {
+	var logs []*hosted.Replica
+	for h := range b.replicas.All() {
+		if req.Topics == nil || asked[h.Name()] {
 			logs = append(logs, h)
 		}
 	}
-	slices.SortFunc(logs, func(a, b *hostedReplica) int { return a.name().Compare(b.name()) })
+	slices.SortFunc(logs, func(a, b *hosted.Replica) int { return a.Name().Compare(b.Name()) })
 
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	dir.Dir, dir.Topics = b.logDir(), []kmsg.DescribeLogDirsResponseDirTopic{}
 	for _, h := range logs {
-		name := h.name()
+		name := h.Name()
 		if n := len(dir.Topics); n == 0 || dir.Topics[n-1].Topic != name.Topic {
 			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: name.Topic})
 		}
 		p := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
-		p.Partition, p.Size = name.Partition, h.log.Size()
-		p.OffsetLag = max(0, h.replica.HighWatermark()-h.log.LogEndOffset())
+		p.Partition, p.Size = name.Partition, h.Log.Size()
+		p.OffsetLag = max(0, h.Replica.HighWatermark()-h.Log.LogEndOffset())
 		t := &dir.Topics[len(dir.Topics)-1]
 		t.Partitions = append(t.Partitions, p)
 	}
@@ -79,7 +80,7 @@ func (b *Broker) checkLogDirMove(im *metadata.Image, dir, topic string, partitio
 		return kerr.LogDirNotFound.Code
 	case t == nil || partition < 0 || int(partition) >= len(t.Partitions):
 		return kerr.UnknownTopicOrPartition.Code
-	case b.replicas.get(metadata.TopicIDPartition{Topic: t.ID, Partition: partition}) == nil:
+	case b.replicas.Get(metadata.TopicIDPartition{Topic: t.ID, Partition: partition}) == nil:
 		return kerr.ReplicaNotAvailable.Code
 	}
 	return 0

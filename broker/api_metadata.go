@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -109,7 +110,7 @@ func (d *describer) brokers() []kmsg.MetadataResponseBroker {
 	brokers := []kmsg.MetadataResponseBroker{}
 	for _, known := range d.image.Brokers() {
 		if broker, e, ok := d.liveEndpoint(known.ID); ok {
-			brokers = append(brokers, kmsg.MetadataResponseBroker{NodeID: broker.ID, Host: e.Host, Port: e.Port, Rack: rackOf(broker)})
+			brokers = append(brokers, kmsg.MetadataResponseBroker{NodeID: broker.ID, Host: e.Host, Port: e.Port, Rack: hosted.RackOf(broker)})
 		}
 	}
 	return brokers
@@ -130,11 +131,11 @@ func (d *describer) topics(req *kmsg.MetadataRequest) []kmsg.MetadataResponseTop
 	}
 	seen := map[name]bool{}
 	for _, want := range req.Topics {
-		ref := topicRef{id: want.TopicID, byID: want.TopicID != [16]byte{}}
-		if !ref.byID {
-			ref.name = *want.Topic
+		ref := hosted.TopicRef{ID: want.TopicID, ByID: want.TopicID != [16]byte{}}
+		if !ref.ByID {
+			ref.Name = *want.Topic
 		}
-		if n := (name{ref.id, ref.name}); !seen[n] {
+		if n := (name{ref.ID, ref.Name}); !seen[n] {
 			seen[n] = true
 			topics = append(topics, d.requestedTopic(ref))
 		}
@@ -143,26 +144,26 @@ func (d *describer) topics(req *kmsg.MetadataRequest) []kmsg.MetadataResponseTop
 }
 
 // requestedTopic describes one topic that the request names. The topic may not exist.
-func (d *describer) requestedTopic(ref topicRef) kmsg.MetadataResponseTopic {
-	if !ref.byID {
-		if err := metadata.ValidateTopicName(ref.name); err != nil {
+func (d *describer) requestedTopic(ref hosted.TopicRef) kmsg.MetadataResponseTopic {
+	if !ref.ByID {
+		if err := metadata.ValidateTopicName(ref.Name); err != nil {
 			return d.topicError(ref, err)
 		}
 	}
-	t, err := ref.find(d.image)
+	t, err := ref.Find(d.image)
 	if err != nil {
 		return d.topicError(ref, err)
 	}
 	return d.topic(t)
 }
 
-func (d *describer) topicError(ref topicRef, err error) kmsg.MetadataResponseTopic {
+func (d *describer) topicError(ref hosted.TopicRef, err error) kmsg.MetadataResponseTopic {
 	topic := kmsg.NewMetadataResponseTopic()
-	topic.ErrorCode, topic.TopicID = wire.Code(err), ref.id
-	if !ref.byID {
-		topic.Topic = &ref.name
+	topic.ErrorCode, topic.TopicID = wire.Code(err), ref.ID
+	if !ref.ByID {
+		topic.Topic = &ref.Name
 	}
-	topic.IsInternal = metadata.InternalTopic(ref.name)
+	topic.IsInternal = metadata.InternalTopic(ref.Name)
 	topic.Partitions = []kmsg.MetadataResponseTopicPartition{}
 	return topic
 }

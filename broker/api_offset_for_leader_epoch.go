@@ -9,6 +9,7 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -21,7 +22,7 @@ func (b *Broker) offsetForLeaderEpoch(req *kmsg.OffsetForLeaderEpochRequest) kms
 		for _, p := range t.Partitions {
 			a := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
 			a.Partition = p.Partition
-			r, _, err := b.lookup.replica(im, byName(t.Topic), p.Partition)
+			r, _, err := b.lookup.Replica(im, hosted.ByName(t.Topic), p.Partition)
 			if err == nil {
 				end, e := r.EndOffsetForEpoch(p.CurrentLeaderEpoch, p.LeaderEpoch)
 				if err = e; err == nil {

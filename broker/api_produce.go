@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/replication"
@@ -110,11 +111,11 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 func (b *Broker) findReplicas(req *kmsg.ProduceRequest) (results []produceResult) {
 	im := b.Image()
 	for _, t := range req.Topics {
-		ref := topicRef{t.TopicID, t.Topic, req.Version >= 13}
+		ref := hosted.TopicRef{ID: t.TopicID, Name: t.Topic, ByID: req.Version >= 13}
 		results = slices.Grow(results, len(t.Partitions))
 		for _, p := range t.Partitions {
 			one := produceResult{batch: p.Records, partition: p.Partition}
-			one.replica, one.tp, one.err = b.lookup.replica(im, ref, p.Partition)
+			one.replica, one.tp, one.err = b.lookup.Replica(im, ref, p.Partition)
 			results = append(results, one)
 		}
 	}
@@ -166,7 +167,7 @@ func checkBatch(batch []byte, version int16) error {
 
 func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, results []produceResult) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.ProduceResponse)
-	hints := b.lookup.leaderHints(r)
+	hints := b.lookup.LeaderHints(r)
 	for _, t := range req.Topics {
 		topic := kmsg.NewProduceResponseTopic()
 		topic.Topic, topic.TopicID = t.Topic, t.TopicID
@@ -177,16 +178,16 @@ func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, resu
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
-	for _, n := range hints.nodes {
+	for _, n := range hints.Nodes {
 		node := kmsg.NewProduceResponseBroker()
-		node.NodeID, node.Host, node.Port, node.Rack = n.id, n.endpoint.Host, n.endpoint.Port, n.rack
+		node.NodeID, node.Host, node.Port, node.Rack = n.ID, n.Endpoint.Host, n.Endpoint.Port, n.Rack
 		resp.Brokers = append(resp.Brokers, node)
 	}
 	return resp
 }
 
 // response returns the partition's part of the Produce response.
-func (p *produceResult) response(hints *leaderHints, version int16) kmsg.ProduceResponseTopicPartition {
+func (p *produceResult) response(hints *hosted.LeaderHints, version int16) kmsg.ProduceResponseTopicPartition {
 	a := kmsg.NewProduceResponseTopicPartition()
 	a.Partition = p.partition
 	if p.err == nil {
@@ -202,8 +203,8 @@ func (p *produceResult) response(hints *leaderHints, version int16) kmsg.Produce
 			a.ErrorRecords = append(a.ErrorRecords, kmsg.ProduceResponseTopicPartitionErrorRecord{RelativeOffset: r.Index, ErrorMessage: &r.Why})
 		}
 	}
-	if version >= 10 && hints.appliesTo(a.ErrorCode) {
-		a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.leader(p.tp)
+	if version >= 10 && hints.AppliesTo(a.ErrorCode) {
+		a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.Leader(p.tp)
 	}
 	return a
 }

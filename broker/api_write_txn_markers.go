@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
@@ -31,7 +32,7 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 			meant := wire.MeantBy(&t.UnknownTags)
 			for _, partition := range t.Partitions {
 				var p produceResult
-				p.replica, _, p.err = b.lookup.replica(b.Image(), topicRef{meant.Topic, t.Topic, !meant.Topic.IsZero()}, partition)
+				p.replica, _, p.err = b.lookup.Replica(b.Image(), hosted.TopicRef{ID: meant.Topic, Name: t.Topic, ByID: !meant.Topic.IsZero()}, partition)
 				if p.err == nil {
 					p.appended, p.err = b.appendMarker(ctx, p.replica, meant.LeaderEpoch, marker)
 				}

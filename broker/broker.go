@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/brokersim/brokersim/broker/groups"
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/transactions"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/gate"
@@ -84,8 +86,8 @@ type Broker struct {
 	epoch       atomic.Int64 // broker epoch; -1 before the first registration
 	images      *images
 	configs     atomic.Pointer[metadata.BrokerConfig] // the configs according to images.pending
-	replicas    *replicaTable
-	lookup      *lookup
+	replicas    *hosted.Table
+	lookup      *hosted.Lookup
 	checkpoints *checkpoints
 	logs        *logManager
 	disk        *brokerDisk
@@ -94,7 +96,7 @@ type Broker struct {
 	requests    *coordinatorChannel // for clients' requests that need the coordinator
 	channels    []*coordinatorChannel
 	servers     []*wire.Server
-	loops       []loop
+	loops       []worker.Loop
 
 	// The request handlers use the following fields.
 	apis         apis // what the listeners serve
@@ -105,13 +107,6 @@ type Broker struct {
 	creation     autoCreation
 	ready        atomic.Bool  // set once requests no longer need to wait for the broker to start; see awaitReady
 	panics       atomic.Int64 // handlers that panicked; see Panics
-}
-
-// A loop is a background task that runs in its own goroutine until its context ends. If it fails before that, the
-// broker fails.
-type loop struct {
-	what string
-	run  func(context.Context) error
 }
 
 // Start recovers the logs on the disk, begins to serve, and registers the broker in the background.
@@ -133,8 +128,8 @@ func Start(cfg Config) (*Broker, error) {
 	b.serve()
 	for _, l := range b.loops {
 		b.wg.Go(func() {
-			if err := l.run(b.ctx); err != nil {
-				b.fail(fmt.Errorf("%s: %w", l.what, err))
+			if err := l.Run(b.ctx); err != nil {
+				b.fail(fmt.Errorf("%s: %w", l.What, err))
 			}
 		})
 	}
@@ -220,7 +215,7 @@ func (b *Broker) Close() error {
 // stopGoroutines stops every goroutine and waits for it to exit. The files stay open.
 func (b *Broker) stopGoroutines() {
 	b.cancel()
-	b.replicas.close()
+	b.replicas.Close()
 	for _, s := range b.servers {
 		s.Close()
 	}
@@ -228,7 +223,7 @@ func (b *Broker) stopGoroutines() {
 		c.Close()
 	}
 	b.wg.Wait()
-	b.replicas.close() // closes the replicas that were created in the meantime
+	b.replicas.Close() // closes the replicas that were created in the meantime
 }
 
 // fail reports to Config.Failed, at most once, that the broker cannot continue.
@@ -256,11 +251,11 @@ func (b *Broker) Epoch() int64 { return b.epoch.Load() }
 func (b *Broker) Image() *metadata.Image { return b.images.published.Load() }
 
 // Replicas returns the status of every replica that this broker hosts.
-func (b *Broker) Replicas() []replication.Status { return b.replicas.status() }
+func (b *Broker) Replicas() []replication.Status { return b.replicas.Status() }
 
 // Replica returns the status of one replica, and whether this broker hosts it.
 func (b *Broker) Replica(tp metadata.TopicIDPartition) (replication.Status, bool) {
-	r := b.replicas.replica(tp)
+	r := b.replicas.Replica(tp)
 	if r == nil {
 		return replication.Status{}, false
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -27,7 +28,7 @@ const recoveryPointsFile = "recovery-point-offset-checkpoint"
 // checkpoints writes the broker's checkpoint files, which hold the offsets of each log that the log's own files do
 // not record. Periodic writes happen on the goroutine that calls run. The other methods are safe for concurrent use.
 type checkpoints struct {
-	replicas *replicaTable
+	replicas *hosted.Table
 	failed   func(error) // reports a disk failure
 
 	highWatermarks highWatermarks
@@ -36,7 +37,7 @@ type checkpoints struct {
 	recoveryPoints checkpointFile
 }
 
-func newCheckpoints(disk vfs.FS, replicas *replicaTable, failed func(error)) *checkpoints {
+func newCheckpoints(disk vfs.FS, replicas *hosted.Table, failed func(error)) *checkpoints {
 	return &checkpoints{
 		replicas: replicas, failed: failed,
 		highWatermarks: highWatermarks{newCheckpointFile(disk, highWatermarksFile)},
@@ -90,17 +91,17 @@ func (c *checkpoints) writeAll() error {
 
 func (c *checkpoints) writeRecoveryPoints() error {
 	defer c.recoveryPoints.lock()()
-	return c.recoveryPoints.replace(c.replicas.offsets(func(h *hostedReplica) int64 { return h.log.RecoveryPoint() }))
+	return c.recoveryPoints.replace(c.offsets(func(h *hosted.Replica) int64 { return h.Log.RecoveryPoint() }))
 }
 
 // writeHighWatermarks writes the checkpoint of the high watermarks, if it has changed. Until it is
 // known which logs belong here, the file is left as it was found.
 func (c *checkpoints) writeHighWatermarks() error {
-	if !c.replicas.complete.Load() {
+	if !c.replicas.Complete() {
 		return nil
 	}
 	return c.highWatermarks.write(func() offsetCheckpoint {
-		return c.replicas.offsets(func(h *hostedReplica) int64 { return h.replica.HighWatermark() })
+		return c.offsets(func(h *hosted.Replica) int64 { return h.Replica.HighWatermark() })
 	})
 }
 
@@ -108,12 +109,12 @@ func (c *checkpoints) writeHighWatermarks() error {
 // changed. An error means that the disk has failed, and takes the broker down.
 func (c *checkpoints) SaveLogStarts() error {
 	starts := func() offsetCheckpoint {
-		return c.replicas.offsets(func(h *hostedReplica) int64 { return h.log.LogStartOffset() })
+		return c.offsets(func(h *hosted.Replica) int64 { return h.Log.LogStartOffset() })
 	}
 	err := c.logStarts.write(starts, func(starts offsetCheckpoint) {
-		for h := range c.replicas.each() {
-			if start, known := starts[h.name()]; known {
-				h.replica.SetDurableStart(start)
+		for h := range c.replicas.All() {
+			if start, known := starts[h.Name()]; known {
+				h.Replica.SetDurableStart(start)
 			}
 		}
 	})
@@ -147,4 +148,13 @@ func (c *checkpoints) beforeRemoval(tp metadata.TopicPartition) error {
 // beforeCreation deletes the entries of an earlier log that had the same name as a new one.
 func (c *checkpoints) beforeCreation(tp metadata.TopicPartition) error {
 	return errors.Join(c.logStarts.forget(tp), c.cleanerOffsets.forget(tp), c.highWatermarks.forget(tp))
+}
+
+// offsets returns a checkpoint that maps each replica to the result of calling of on it.
+func (c *checkpoints) offsets(of func(*hosted.Replica) int64) offsetCheckpoint {
+	all := offsetCheckpoint{}
+	for h := range c.replicas.All() {
+		all[h.Name()] = of(h)
+	}
+	return all
 }

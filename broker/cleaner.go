@@ -6,6 +6,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/partition"
 )
@@ -14,19 +16,19 @@ import (
 // that calls run.
 type cleaner struct {
 	cfg      Config
-	replicas *replicaTable
+	replicas *hosted.Table
 	offsets  *cleanerOffsets
 	memory   *partition.Cleaner
-	size     int64                   // the maximum size of memory, in bytes
-	damaged  map[*hostedReplica]bool // damaged logs, which are not compacted again until a restart
-	tried    map[*hostedReplica]bool // logs whose compaction failed since the last backoff
-	wake     chan struct{}           // capacity 1; signals that configs changed
+	size     int64                    // the maximum size of memory, in bytes
+	damaged  map[*hosted.Replica]bool // damaged logs, which are not compacted again until a restart
+	tried    map[*hosted.Replica]bool // logs whose compaction failed since the last backoff
+	wake     chan struct{}            // capacity 1; signals that configs changed
 }
 
-func newCleaner(cfg Config, replicas *replicaTable, offsets *cleanerOffsets) *cleaner {
+func newCleaner(cfg Config, replicas *hosted.Table, offsets *cleanerOffsets) *cleaner {
 	return &cleaner{
 		cfg: cfg, replicas: replicas, offsets: offsets,
-		damaged: map[*hostedReplica]bool{}, tried: map[*hostedReplica]bool{}, wake: make(chan struct{}, 1),
+		damaged: map[*hosted.Replica]bool{}, tried: map[*hosted.Replica]bool{}, wake: make(chan struct{}, 1),
 	}
 }
 
@@ -60,7 +62,7 @@ func (c *cleaner) run(ctx context.Context) error {
 }
 
 // configChanged makes the cleaner read its backoff config again. It never blocks.
-func (c *cleaner) configChanged() { signal(c.wake) }
+func (c *cleaner) configChanged() { worker.Signal(c.wake) }
 
 // wait sleeps for log.cleaner.backoff.ms. If that config changes during the sleep, the new value applies from the
 // start of the sleep.
@@ -86,16 +88,16 @@ func (c *cleaner) cleanDirtiest(now time.Time, passGate func() error) (more bool
 	if h == nil {
 		return false, nil
 	}
-	from := c.offsets.begin(h.name())
-	done, err := h.replica.Compact(c.memory, now, from, passGate)
+	from := c.offsets.begin(h.Name())
+	done, err := h.Replica.Compact(c.memory, now, from, passGate)
 	switch damage, damaged := errors.AsType[*partition.CorruptError](err); {
 	case err == nil:
 		return true, c.offsets.advance(done.To)
 	case damaged:
 		c.damaged[h] = true // the readable part is still served, and reads of the damaged part fail
-		c.cfg.Logger.Warn("a damaged log is not compacted any more", "log", h.dir, "error", damage)
+		c.cfg.Logger.Warn("a damaged log is not compacted any more", "log", h.Dir, "error", damage)
 	case errno.Is(err, syscall.ENOSPC):
-		c.cfg.Logger.Warn("no room to compact a log", "log", h.dir, "error", err)
+		c.cfg.Logger.Warn("no room to compact a log", "log", h.Dir, "error", err)
 	}
 	c.tried[h] = true // no need to report a disk failure here; the replica has done that
 	return true, nil
@@ -103,16 +105,16 @@ func (c *cleaner) cleanDirtiest(now time.Time, passGate func() error) (more bool
 
 // dirtiest returns the log with the largest dirty share among those that are due, nil if there are
 // none.
-func (c *cleaner) dirtiest(now time.Time) (dirtiest *hostedReplica) {
+func (c *cleaner) dirtiest(now time.Time) (dirtiest *hosted.Replica) {
 	most := -1.0
-	for h := range c.replicas.each() {
-		config := h.config.Load()
+	for h := range c.replicas.All() {
+		config := h.Config.Load()
 		if !config.CleanupPolicy.Compact() || c.damaged[h] || c.tried[h] {
 			continue
 		}
-		from := c.offsets.of(h.name())
-		d := h.replica.Dirtiness(now, from)
-		if d.Due(config.MinCleanableDirtyRatio) && (d.Ratio() > most || d.Ratio() == most && h.dir < dirtiest.dir) {
+		from := c.offsets.of(h.Name())
+		d := h.Replica.Dirtiness(now, from)
+		if d.Due(config.MinCleanableDirtyRatio) && (d.Ratio() > most || d.Ratio() == most && h.Dir < dirtiest.Dir) {
 			dirtiest, most = h, d.Ratio()
 		}
 	}

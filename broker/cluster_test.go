@@ -298,7 +298,7 @@ func (c *cluster) replica(b *Broker, topic string, partition int32) *replication
 	if t == nil {
 		return nil
 	}
-	return b.replicas.replica(metadata.TopicIDPartition{Topic: t.ID, Partition: partition})
+	return b.replicas.Replica(metadata.TopicIDPartition{Topic: t.ID, Partition: partition})
 }
 
 func (c *cluster) state(b *Broker, topic string, partition int32) metadata.Partition {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -15,7 +16,7 @@ func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	}
 	resp := &f.buffer.response
 	*resp = kmsg.FetchResponse{Version: req.Version, SessionID: f.session.id, Topics: resp.Topics[:0]}
-	hints := f.server.lookup.leaderHints(r)
+	hints := f.server.lookup.LeaderHints(r)
 	responsePartitions := f.responsePartitions()
 	room := f.buffer.roomFor(len(responsePartitions))
 	for i, p := range responsePartitions {
@@ -26,9 +27,9 @@ func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 		t.Partitions = append(t.Partitions, p.response(&hints, req.Version))
 		f.buffer.records = append(f.buffer.records, p.read.records)
 	}
-	for _, n := range hints.nodes {
+	for _, n := range hints.Nodes {
 		node := kmsg.NewFetchResponseBroker()
-		node.NodeID, node.Host, node.Port, node.Rack = n.id, n.endpoint.Host, n.endpoint.Port, n.rack
+		node.NodeID, node.Host, node.Port, node.Rack = n.ID, n.Endpoint.Host, n.Endpoint.Port, n.Rack
 		resp.Brokers = append(resp.Brokers, node)
 	}
 	return wire.Reply{Response: resp, Records: f.buffer.records, Release: f.buffer.release}
@@ -74,7 +75,7 @@ var (
 )
 
 // response returns the partition's part of the response, and records the offsets that were sent.
-func (p *fetchPartition) response(hints *leaderHints, version int16) kmsg.FetchResponseTopicPartition {
+func (p *fetchPartition) response(hints *hosted.LeaderHints, version int16) kmsg.FetchResponseTopicPartition {
 	l := &p.read
 	a := kmsg.NewFetchResponseTopicPartition()
 	a.Partition = p.key.partition
@@ -89,8 +90,8 @@ func (p *fetchPartition) response(hints *leaderHints, version int16) kmsg.FetchR
 		a.ErrorCode = fetchCode(l.err)
 		a.HighWatermark, a.LastStableOffset = -1, -1
 		p.sentHW, p.sentLogStart = -1, -1
-		if version >= 16 && hints.appliesTo(a.ErrorCode) {
-			a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.leader(l.tp)
+		if version >= 16 && hints.AppliesTo(a.ErrorCode) {
+			a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.Leader(l.tp)
 		}
 	case l.diverging != nil:
 		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = l.diverging.Epoch, l.diverging.Offset

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 )
@@ -146,7 +147,7 @@ func (p *fetchPartition) News(_ *replication.Replica, what replication.Change) {
 	if !consumer && what == replication.HighWatermarkMoved {
 		return
 	}
-	signal(s.wake)
+	worker.Signal(s.wake)
 }
 
 // push puts p at the end of the queue, unless it is queued already.

@@ -31,6 +31,6 @@ func (f *fetch) renewStanding(now time.Time) (wait time.Duration, ok bool) {
 		return 0, false
 	}
 	wait = clock.InStep(f.server.cfg.config().ReplicaFetchWaitMax, now)
-	follower, _ := f.server.lookup.image().Broker(f.session.follower)
+	follower, _ := f.server.lookup.Image().Broker(f.session.follower)
 	return wait, follower.Epoch == f.followerEpoch && wait <= f.standing.until.Sub(now) && f.standing.conn.Undisturbed()
 }

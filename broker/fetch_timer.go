@@ -1,6 +1,10 @@
 package broker
 
-import "time"
+import (
+	"time"
+
+	"github.com/brokersim/brokersim/broker/internal/worker"
+)
 
 // A wakeTimer wakes the requests of a session at their deadline, or earlier. The requests of a busy fetcher finish
 // long before their deadline, so they do not reset the timer. Only a request for which it fires too early resets it.
@@ -15,7 +19,7 @@ func (a *wakeTimer) fireBy(end time.Time) <-chan struct{} {
 	switch {
 	case a.timer == nil:
 		fired := make(chan struct{}, 1)
-		*a = wakeTimer{time.AfterFunc(time.Until(end), func() { signal(fired) }), fired, end}
+		*a = wakeTimer{time.AfterFunc(time.Until(end), func() { worker.Signal(fired) }), fired, end}
 	case a.due.IsZero() || end.Before(a.due):
 		a.timer.Reset(time.Until(end))
 		a.due = end

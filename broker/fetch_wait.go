@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/internal/slab"
@@ -321,8 +322,8 @@ func (f *fetch) logStartAdvanced(p *fetchPartition) bool {
 
 // find returns the replica that the partition is fetched from.
 func (f *fetch) find(p *fetchPartition) (*replication.Replica, error) {
-	im := f.server.lookup.image()
-	r, tp, err := f.server.lookup.replica(im, topicRef{p.key.id, p.key.name, f.session.byID}, p.key.partition)
+	im := f.server.lookup.Image()
+	r, tp, err := f.server.lookup.Replica(im, hosted.TopicRef{ID: p.key.id, Name: p.key.name, ByID: f.session.byID}, p.key.partition)
 	p.read.tp = tp
 	if err == nil && p.name == "" {
 		p.name = r.Topic()

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 )
@@ -47,31 +48,31 @@ func (f *runningFetcher) queue(id metadata.TopicIDPartition, r *replication.Repl
 
 // follow assigns a replica to the fetcher for its leader. A replica that is the leader, or has no leader, is removed
 // from its fetcher.
-func (f *fetchers) follow(h *hostedReplica, p metadata.Partition) {
+func (f *fetchers) follow(h *hosted.Replica, p metadata.Partition) {
 	if p.Leader == f.cfg.ID || p.Leader == metadata.NoLeader {
 		f.unfollow(h)
 		return
 	}
-	if h.leader == p.Leader && h.epoch == p.LeaderEpoch {
+	if h.Leader == p.Leader && h.Epoch == p.LeaderEpoch {
 		return
 	}
-	if h.leader != p.Leader {
+	if h.Leader != p.Leader {
 		f.unfollow(h)
 		f.fetcherFor(p.Leader).replicaCount++
 	}
-	h.leader, h.epoch = p.Leader, p.LeaderEpoch
-	f.running[h.leader].queue(h.replica.ID(), h.replica)
+	h.Leader, h.Epoch = p.Leader, p.LeaderEpoch
+	f.running[h.Leader].queue(h.Replica.ID(), h.Replica)
 }
 
 // unfollow ends the fetching of a replica.
-func (f *fetchers) unfollow(h *hostedReplica) {
-	if h.leader == metadata.NoLeader {
+func (f *fetchers) unfollow(h *hosted.Replica) {
+	if h.Leader == metadata.NoLeader {
 		return
 	}
-	from := f.running[h.leader]
-	from.queue(h.replica.ID(), nil)
+	from := f.running[h.Leader]
+	from.queue(h.Replica.ID(), nil)
 	from.replicaCount--
-	h.leader = metadata.NoLeader
+	h.Leader = metadata.NoLeader
 }
 
 // fetcherFor returns the fetcher for a leader, and starts it if there is none.

@@ -4,16 +4,19 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 )
 
 // A flusher implements flush.ms: it syncs a record at most that long after the record was written, give or take a
 // quarter of the interval. Topics without flush.ms, which is the default, cause no work. The flusher works on the
 // goroutine that calls run.
 type flusher struct {
-	passGate   func() error               // blocks while the broker is paused
-	configured *workQueue[*hostedReplica] // replicas whose flush.ms may have changed
+	passGate   func() error                   // blocks while the broker is paused
+	configured *worker.Queue[*hosted.Replica] // replicas whose flush.ms may have changed
 
-	logs map[*hostedReplica]flushState // the replicas that have flush.ms set
+	logs map[*hosted.Replica]flushState // the replicas that have flush.ms set
 }
 
 // A flushState tracks the records of a log that the flusher has not synced yet.
@@ -23,7 +26,7 @@ type flushState struct {
 }
 
 func newFlusher(passGate func() error) *flusher {
-	return &flusher{passGate: passGate, configured: newWorkQueue[*hostedReplica](), logs: map[*hostedReplica]flushState{}}
+	return &flusher{passGate: passGate, configured: worker.NewQueue[*hosted.Replica](), logs: map[*hosted.Replica]flushState{}}
 }
 
 // run syncs logs until ctx ends or a sync fails.
@@ -36,8 +39,8 @@ func (f *flusher) run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-f.configured.wake:
-			f.updateConfigs(f.configured.all())
+		case <-f.configured.Added():
+			f.updateConfigs(f.configured.All())
 		case <-due:
 		}
 		if err := f.passGate(); err != nil {
@@ -53,9 +56,9 @@ func (f *flusher) run(ctx context.Context) error {
 const maxFlushInterval = 365 * 24 * time.Hour
 
 // updateConfigs starts or stops tracking each replica, according to its current flush.ms.
-func (f *flusher) updateConfigs(replicas []*hostedReplica) {
+func (f *flusher) updateConfigs(replicas []*hosted.Replica) {
 	for _, h := range replicas {
-		if h.flushInterval() >= maxFlushInterval {
+		if flushInterval(h) >= maxFlushInterval {
 			delete(f.logs, h)
 		} else if _, known := f.logs[h]; !known {
 			f.logs[h] = flushState{}
@@ -67,7 +70,7 @@ func (f *flusher) updateConfigs(replicas []*hostedReplica) {
 func (f *flusher) shortest() time.Duration {
 	shortest := maxFlushInterval
 	for h := range f.logs {
-		shortest = min(shortest, h.flushInterval())
+		shortest = min(shortest, flushInterval(h))
 	}
 	return shortest
 }
@@ -75,18 +78,18 @@ func (f *flusher) shortest() time.Duration {
 // flush syncs the logs that are due.
 func (f *flusher) flush(now time.Time) error {
 	for h, state := range f.logs {
-		if h.dropped.Load() {
+		if h.Dropped() {
 			delete(f.logs, h)
 			continue
 		}
-		switch end := h.log.LogEndOffset(); {
+		switch end := h.Log.LogEndOffset(); {
 		case end == state.end:
 			state.since = time.Time{}
 		case state.since.IsZero():
 			state.since = now
-		case now.Sub(state.since) >= h.flushInterval():
-			if err := h.log.Sync(); err != nil {
-				return fmt.Errorf("syncing the log %s: %w", h.dir, err)
+		case now.Sub(state.since) >= flushInterval(h):
+			if err := h.Log.Sync(); err != nil {
+				return fmt.Errorf("syncing the log %s: %w", h.Dir, err)
 			}
 			state = flushState{end: end}
 		}
@@ -94,3 +97,6 @@ func (f *flusher) flush(now time.Time) error {
 	}
 	return nil
 }
+
+// flushInterval returns flush.ms of the replica's topic; 0 means as soon as possible.
+func flushInterval(h *hosted.Replica) time.Duration { return h.Config.Load().FlushInterval }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
@@ -98,7 +99,7 @@ func (s *lifecycleManager) onMetadataAdvanced(im *metadata.Image) {
 }
 
 // heartbeatNow makes the next heartbeat due immediately.
-func (s *lifecycleManager) heartbeatNow() { signal(s.heartbeatDue) }
+func (s *lifecycleManager) heartbeatNow() { worker.Signal(s.heartbeatDue) }
 
 // closeOnce closes c if it is open. Only one goroutine may call it for the same channel.
 func closeOnce(c chan struct{}) {

@@ -71,7 +71,7 @@ func (b *Broker) TransactionLog(tp metadata.TopicIDPartition, from, to int64) (e
 // scan calls visit for each stored batch that holds records in [from, to). The batch's memory is reused after visit
 // returns.
 func (b *Broker) scan(tp metadata.TopicIDPartition, from, to int64, visit func(record.Batch)) error {
-	r := b.replicas.replica(tp)
+	r := b.replicas.Replica(tp)
 	if r == nil {
 		return fmt.Errorf("%w: broker %d hosts no replica of partition %d", metadata.ErrReplicaNotAvailable, b.cfg.ID, tp.Partition)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -15,7 +16,7 @@ import (
 // startup, only the replicaManager's goroutine modifies the set of recovered logs.
 type logManager struct {
 	cfg         Config
-	replicas    *replicaTable
+	replicas    *hosted.Table
 	checkpoints *checkpoints
 	remover     *logRemover
 	tails       *partition.Tails // bounds the memory of the logs' tails
@@ -28,7 +29,7 @@ type logManager struct {
 // tailMemory limits the memory in which a broker caches the tails of its logs, for fetchers that read near the end.
 const tailMemory = 64 << 20
 
-func newLogManager(cfg Config, replicas *replicaTable, checkpoints *checkpoints, failed func(error)) *logManager {
+func newLogManager(cfg Config, replicas *hosted.Table, checkpoints *checkpoints, failed func(error)) *logManager {
 	return &logManager{
 		cfg: cfg, replicas: replicas, checkpoints: checkpoints, remover: newLogRemover(cfg.FS, checkpoints.beforeRemoval, failed),
 		tails: partition.NewTails(tailMemory), commons: new(partition.Commons), recovered: map[string]*recoveredLog{},
@@ -129,8 +130,8 @@ func (m *logManager) checkpointAll() (map[string]int64, error) {
 // all returns every log that is not being removed, by directory.
 func (m *logManager) all() map[string]*partition.Log {
 	logs := map[string]*partition.Log{}
-	for h := range m.replicas.each() {
-		logs[h.dir] = h.log
+	for h := range m.replicas.All() {
+		logs[h.Dir] = h.Log
 	}
 	for dir, found := range m.recovered {
 		logs[dir] = found.log

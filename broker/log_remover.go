@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -60,9 +61,9 @@ func (r *logRemover) add(next removal) {
 		next.log.Close()
 		return
 	}
-	signal(r.wake)
+	worker.Signal(r.wake)
 	if next.done != nil {
-		signal(r.urgent)
+		worker.Signal(r.urgent)
 	}
 }
 
@@ -72,7 +73,7 @@ func (r *logRemover) wait(dir string) {
 	gone := r.gone[r.names.Key(dir)]
 	r.mu.Unlock()
 	if gone != nil {
-		signal(r.urgent)
+		worker.Signal(r.urgent)
 		<-gone
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/groups"
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/broker/transactions"
 	"github.com/brokersim/brokersim/metadata"
@@ -28,12 +30,12 @@ func (b *Broker) connectParts() {
 	relays, beats := channel(0), channel(session)
 
 	manager := b.connectReplicas(altering)
-	b.lookup = &lookup{self: cfg.ID, images: b.images, replicas: b.replicas}
+	b.lookup = hosted.NewLookup(cfg.ID, b.replicas, &b.images.published, &b.images.pending)
 	b.quotas = &clientQuotas{images: b.images, events: cfg.Events, node: b.node}
 	b.fetches = newFetchServer(cfg, b.lookup, b.quotas)
 	host := shards.Broker{
 		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
-		Replica: b.replicas.replica, Image: b.Image, Until: b.waitForImage, CreateTopic: b.createTopic,
+		Replica: b.replicas.Replica, Image: b.Image, Until: b.waitForImage, CreateTopic: b.createTopic,
 	}
 	b.transactions = transactions.New(b.ctx, transactions.Config{
 		Broker: host, ProducerID: newProducerIDs(cfg.ID, b.epoch.Load, b.requests.Do).next,
@@ -53,11 +55,11 @@ func (b *Broker) connectParts() {
 		registered: b.lifecycle.registered, changed: func(c metadataChange) { b.applyChange(manager, c) }, onPublished: b.onPublished,
 	}
 	b.loops = append(b.loops,
-		loop{"registration and heartbeats", b.lifecycle.run},
-		loop{"following the metadata log", follower.run},
-		loop{"expiring offsets", b.groups.Expire},
-		loop{"keeping members alive", b.groups.KeepAlive},
-		loop{"timing out transactions", b.transactions.Expire},
+		worker.Loop{What: "registration and heartbeats", Run: b.lifecycle.run},
+		worker.Loop{What: "following the metadata log", Run: follower.run},
+		worker.Loop{What: "expiring offsets", Run: b.groups.Expire},
+		worker.Loop{What: "keeping members alive", Run: b.groups.KeepAlive},
+		worker.Loop{What: "timing out transactions", Run: b.transactions.Expire},
 	)
 }
 
@@ -81,16 +83,16 @@ func (b *Broker) onPublished(im *metadata.Image) {
 // connectReplicas creates the components that manage the replicas, their logs and their files.
 func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	cfg := b.cfg
-	b.replicas = new(replicaTable)
+	b.replicas = new(hosted.Table)
 	b.checkpoints = newCheckpoints(cfg.FS, b.replicas, b.fail)
 	b.logs = newLogManager(cfg, b.replicas, b.checkpoints, b.fail)
 	b.disk = &brokerDisk{cfg: cfg, logs: b.logs, checkpoints: b.checkpoints}
 	b.ticker = newTicker(cfg, b.replicas)
 	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
-	isrChanges := newAlterPartitionManager(cfg, b.epoch.Load, altering.Do, b.images.pending.Load, b.replicas.replica)
+	isrChanges := newAlterPartitionManager(cfg, b.epoch.Load, altering.Do, b.images.pending.Load, b.replicas.Replica)
 	m := &replicaManager{
 		cfg: cfg, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints, ticker: b.ticker,
-		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: newWorkQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
+		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: worker.NewQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
 		fetchers: &fetchers{
 			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
 			image: b.images.pending.Load, starts: b.checkpoints, running: map[int32]*runningFetcher{},
@@ -103,16 +105,16 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 		Starts:     b.checkpoints, Events: cfg.Events, Node: b.node, Failed: b.fail,
 	}
 	b.loops = append(b.loops,
-		loop{"changing ISRs", isrChanges.run},
-		loop{"ticking", b.ticker.run},
-		loop{"deleting old segments", retention.run},
-		loop{"compacting", m.cleaner.run},
-		loop{"writing checkpoints", func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
-		loop{"expiring producers", retention.expireProducers},
-		loop{"removing logs", b.logs.remover.run},
-		loop{"changing replica roles", m.beginRoles},
-		loop{"scrubbing logs", m.scrubs.run},
-		loop{"flushing", m.flusher.run},
+		worker.Loop{What: "changing ISRs", Run: isrChanges.run},
+		worker.Loop{What: "ticking", Run: b.ticker.run},
+		worker.Loop{What: "deleting old segments", Run: retention.run},
+		worker.Loop{What: "compacting", Run: m.cleaner.run},
+		worker.Loop{What: "writing checkpoints", Run: func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
+		worker.Loop{What: "expiring producers", Run: retention.expireProducers},
+		worker.Loop{What: "removing logs", Run: b.logs.remover.run},
+		worker.Loop{What: "changing replica roles", Run: m.beginRoles},
+		worker.Loop{What: "scrubbing logs", Run: m.scrubs.run},
+		worker.Loop{What: "flushing", Run: m.flusher.run},
 	)
 	return m
 }

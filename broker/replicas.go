@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
@@ -16,13 +18,13 @@ import (
 type replicaManager struct {
 	cfg         Config
 	images      *images
-	replicas    *replicaTable
+	replicas    *hosted.Table
 	logs        *logManager
 	checkpoints *checkpoints
 	ticker      *ticker
 	flusher     *flusher
 	cleaner     *cleaner
-	roles       *workQueue[*replication.Replica] // replicas whose role change needs the disk
+	roles       *worker.Queue[*replication.Replica] // replicas whose role change needs the disk
 	scrubs      *scrubber
 	fetchers    *fetchers
 	failed      func(error) // reports a disk failure
@@ -46,8 +48,8 @@ func (m *replicaManager) applyChange(c metadataChange) {
 
 // applyImage updates every replica to match im.
 func (m *replicaManager) applyImage(im *metadata.Image) error {
-	for h := range m.replicas.each() {
-		if !hosts(im, h.replica.ID(), m.cfg.ID) {
+	for h := range m.replicas.All() {
+		if !hosts(im, h.Replica.ID(), m.cfg.ID) {
 			m.drop(h)
 		}
 	}
@@ -61,7 +63,7 @@ func (m *replicaManager) applyImage(im *metadata.Image) error {
 		}
 	}
 	lowerMinISR()
-	m.replicas.complete.Store(true)
+	m.replicas.MarkComplete()
 	m.logs.discardUnclaimed(im)
 	return nil
 }
@@ -114,7 +116,7 @@ func (m *replicaManager) applyDeltas(c metadataChange) error {
 
 // update brings one partition to its state in im.
 func (m *replicaManager) update(im *metadata.Image, tp metadata.TopicIDPartition) error {
-	h := m.replicas.get(tp)
+	h := m.replicas.Get(tp)
 	if !hosts(im, tp, m.cfg.ID) {
 		if h != nil {
 			m.drop(h)
@@ -128,8 +130,8 @@ func (m *replicaManager) update(im *metadata.Image, tp metadata.TopicIDPartition
 			return err
 		}
 	}
-	if begun := h.replica.Apply(state, time.Now()); !begun {
-		m.roles.add(h.replica)
+	if begun := h.Replica.Apply(state, time.Now()); !begun {
+		m.roles.Add(h.Replica)
 	}
 	m.fetchers.follow(h, state)
 	return nil
@@ -139,7 +141,7 @@ func (m *replicaManager) update(im *metadata.Image, tp metadata.TopicIDPartition
 // This runs in its own goroutine, so that the metadata follower does not wait for the disk.
 func (m *replicaManager) beginRoles(ctx context.Context) error {
 	for {
-		replicas, err := m.roles.take(ctx)
+		replicas, err := m.roles.Take(ctx)
 		if err != nil {
 			return err
 		}
@@ -156,26 +158,26 @@ func hosts(im *metadata.Image, tp metadata.TopicIDPartition, broker int32) bool 
 }
 
 // createReplica opens the log of tp and creates its replica.
-func (m *replicaManager) createReplica(topic *metadata.Topic, tp metadata.TopicIDPartition, state metadata.Partition) (*hostedReplica, error) {
+func (m *replicaManager) createReplica(topic *metadata.Topic, tp metadata.TopicIDPartition, state metadata.Partition) (*hosted.Replica, error) {
 	name := metadata.TopicPartition{Topic: topic.Name, Partition: tp.Partition}
 	config := m.cfg.config().Topic(topic.Configs)
 	log, err := m.logs.open(name, topic.ID, m.logs.config(&config, topic.ID), state)
 	if err != nil {
 		return nil, err
 	}
-	h := &hostedReplica{log: log.Log, dir: name.String(), leader: metadata.NoLeader}
-	h.config.Store(&config)
+	h := &hosted.Replica{Log: log.Log, Dir: name.String(), Leader: metadata.NoLeader}
+	h.Config.Store(&config)
 	own := m.shared
-	own.Topic, own.ID, own.Log = topic.Name, tp, h.log
+	own.Topic, own.ID, own.Log = topic.Name, tp, h.Log
 	own.HighWatermark = log.highWatermark
-	own.Config = func() metadata.TopicConfig { return *h.config.Load() }
+	own.Config = func() metadata.TopicConfig { return *h.Config.Load() }
 	own.OnTickNeeded = func() { m.ticker.queue.add(h) }
 	own.Cut = func(to int64) error { return m.checkpoints.cleanerOffsets.truncated(name, to) }
-	h.replica = replication.NewReplica(own)
-	m.replicas.add(h)
+	h.Replica = replication.NewReplica(own)
+	m.replicas.Add(h)
 	m.scrubs.add(h, log.unreadBelow)
 	if config.FlushInterval < maxFlushInterval {
-		m.flusher.configured.add(h)
+		m.flusher.configured.Add(h)
 	}
 	return h, nil
 }
@@ -186,26 +188,26 @@ func (m *replicaManager) createReplica(topic *metadata.Topic, tp metadata.TopicI
 // then makes the replicas act on their new configs, before any client can see them.
 func (m *replicaManager) configure(topics []*metadata.Topic) (lowerMinISR func()) {
 	var smaller []func()
-	var configured []*hostedReplica
+	var configured []*hosted.Replica
 	for _, topic := range topics {
 		if topic == nil {
 			continue // the topic has been deleted
 		}
 		config := m.cfg.config().Topic(topic.Configs)
 		for p := range topic.Partitions {
-			h := m.replicas.get(metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(p)})
+			h := m.replicas.Get(metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(p)})
 			if h == nil {
 				continue
 			}
 			if guard.ConfigReachesLog.Holds() {
-				h.log.SetConfig(m.logs.config(&config, topic.ID))
+				h.Log.SetConfig(m.logs.config(&config, topic.ID))
 			}
 			next := config
-			if now := h.config.Load().MinInsyncReplicas; now > next.MinInsyncReplicas {
+			if now := h.Config.Load().MinInsyncReplicas; now > next.MinInsyncReplicas {
 				next.MinInsyncReplicas = now
-				smaller = append(smaller, func() { h.config.Store(&config) })
+				smaller = append(smaller, func() { h.Config.Store(&config) })
 			}
-			h.config.Store(&next)
+			h.Config.Store(&next)
 			configured = append(configured, h)
 		}
 	}
@@ -214,8 +216,8 @@ func (m *replicaManager) configure(topics []*metadata.Topic) (lowerMinISR func()
 			store()
 		}
 		for _, h := range configured {
-			h.replica.Reconfigure(time.Now())
-			m.flusher.configured.add(h)
+			h.Replica.Reconfigure(time.Now())
+			m.flusher.configured.Add(h)
 		}
 	}
 }
@@ -226,17 +228,16 @@ func (m *replicaManager) dropTopic(topic *metadata.Topic) {
 		return
 	}
 	for p := range topic.Partitions {
-		if h := m.replicas.get(metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(p)}); h != nil {
+		if h := m.replicas.Get(metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(p)}); h != nil {
 			m.drop(h)
 		}
 	}
 }
 
 // drop closes a replica and schedules the removal of its log.
-func (m *replicaManager) drop(h *hostedReplica) {
-	m.replicas.remove(h)
-	h.dropped.Store(true)
+func (m *replicaManager) drop(h *hosted.Replica) {
+	m.replicas.Remove(h)
 	m.fetchers.unfollow(h)
-	h.replica.Close()
-	m.logs.discard(m.images.pending.Load(), h.replica.ID().Topic, h.dir, h.log)
+	h.Replica.Close()
+	m.logs.discard(m.images.pending.Load(), h.Replica.ID().Topic, h.Dir, h.Log)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
@@ -11,7 +12,7 @@ import (
 // expireProducers.
 type retention struct {
 	cfg         Config
-	replicas    *replicaTable
+	replicas    *hosted.Table
 	checkpoints *checkpoints
 }
 
@@ -24,10 +25,10 @@ func (r *retention) run(ctx context.Context) error {
 		if err := r.cfg.Gate.Pass(); err != nil {
 			return err
 		}
-		for h := range r.replicas.each() {
+		for h := range r.replicas.All() {
 			// A replica whose disk has failed has reported that itself, and one that was dropped
 			// meanwhile does not matter.
-			_ = h.replica.Retain(ctx, time.Now())
+			_ = h.Replica.Retain(ctx, time.Now())
 		}
 		if err := r.checkpoints.SaveLogStarts(); err != nil {
 			return err
@@ -49,8 +50,8 @@ func (r *retention) expireProducers(ctx context.Context) error {
 		if err := r.cfg.Gate.Pass(); err != nil {
 			return err
 		}
-		for h := range r.replicas.each() {
-			h.log.ExpireProducers(time.Now())
+		for h := range r.replicas.All() {
+			h.Log.ExpireProducers(time.Now())
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
@@ -12,12 +14,12 @@ import (
 // replica. Kafka has no equivalent. The scrubber is rate-limited, and works on the goroutine that calls run.
 type scrubber struct {
 	passGate func() error // blocks while the broker is paused
-	queue    *workQueue[scrubRange]
+	queue    *worker.Queue[scrubRange]
 }
 
 // A scrubRange is the part of a log, below the offset upTo, that is to be verified.
 type scrubRange struct {
-	log  *hostedReplica
+	log  *hosted.Replica
 	upTo int64
 }
 
@@ -29,20 +31,20 @@ const (
 )
 
 func newScrubber(passGate func() error) *scrubber {
-	return &scrubber{passGate: passGate, queue: newWorkQueue[scrubRange]()}
+	return &scrubber{passGate: passGate, queue: worker.NewQueue[scrubRange]()}
 }
 
 // add schedules the replica's log to be scrubbed below upTo. It never blocks.
-func (s *scrubber) add(h *hostedReplica, upTo int64) {
-	if upTo > h.log.LogStartOffset() {
-		s.queue.add(scrubRange{h, upTo})
+func (s *scrubber) add(h *hosted.Replica, upTo int64) {
+	if upTo > h.Log.LogStartOffset() {
+		s.queue.Add(scrubRange{h, upTo})
 	}
 }
 
 // run scrubs until ctx ends.
 func (s *scrubber) run(ctx context.Context) error {
 	for {
-		queue, err := s.queue.take(ctx)
+		queue, err := s.queue.Take(ctx)
 		if err != nil {
 			return err
 		}
@@ -52,7 +54,7 @@ func (s *scrubber) run(ctx context.Context) error {
 				if err := s.passGate(); err != nil {
 					return err
 				}
-				next, n, err := u.log.replica.Scrub(buf, from, u.upTo)
+				next, n, err := u.log.Replica.Scrub(buf, from, u.upTo)
 				if err != nil || next <= from {
 					break // the replica has reported the error, or the log was cut off
 				}

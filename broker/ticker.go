@@ -2,8 +2,11 @@ package broker
 
 import (
 	"context"
+	"sync"
 	"time"
 
+	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/clock"
 )
 
@@ -15,21 +18,21 @@ const sweepEvery = time.Minute
 // followers that may now join. The ticker works on the goroutine that calls run.
 type ticker struct {
 	cfg      Config
-	replicas *replicaTable
+	replicas *hosted.Table
 	queue    *tickQueue
 	now      chan struct{} // capacity 1; signals that all replicas should be ticked now
 
 	rounds uint64
-	before []*hostedReplica // the replicas that were queued at the last round
-	swept  time.Time        // when the last sweep ran
+	before []*hosted.Replica // the replicas that were queued at the last round
+	swept  time.Time         // when the last sweep ran
 }
 
-func newTicker(cfg Config, replicas *replicaTable) *ticker {
+func newTicker(cfg Config, replicas *hosted.Table) *ticker {
 	return &ticker{cfg: cfg, replicas: replicas, queue: new(tickQueue), now: make(chan struct{}, 1)}
 }
 
 // tickAll requests an immediate tick of all replicas, after a broker has registered or unregistered. It never blocks.
-func (t *ticker) tickAll() { signal(t.now) }
+func (t *ticker) tickAll() { worker.Signal(t.now) }
 
 // run ticks the queued replicas twice per replica.lag.time.max.ms, until ctx ends.
 func (t *ticker) run(ctx context.Context) error {
@@ -56,8 +59,8 @@ func (t *ticker) run(ctx context.Context) error {
 
 // all ticks every replica. The queued ones are ticked again in the next round, which also calls Rest on their logs.
 func (t *ticker) all() {
-	for h := range t.replicas.each() {
-		h.replica.Tick(time.Now())
+	for h := range t.replicas.All() {
+		h.Replica.Tick(time.Now())
 	}
 }
 
@@ -72,16 +75,16 @@ func (t *ticker) round() {
 	}
 	now := t.queue.take()
 	for _, h := range now {
-		again := h.round == t.rounds
-		h.round = t.rounds
-		if !again && !h.dropped.Load() {
-			h.replica.Tick(time.Now())
-			h.log.Rest()
+		again := h.Round == t.rounds
+		h.Round = t.rounds
+		if !again && !h.Dropped() {
+			h.Replica.Tick(time.Now())
+			h.Log.Rest()
 		}
 	}
 	for _, h := range t.before {
-		if h.round != t.rounds && !h.dropped.Load() {
-			h.log.Rest()
+		if h.Round != t.rounds && !h.Dropped() {
+			h.Log.Rest()
 		}
 	}
 	t.before = now
@@ -90,8 +93,44 @@ func (t *ticker) round() {
 // sweep is a round that covers every replica.
 func (t *ticker) sweep() {
 	t.before = t.queue.take()
-	for h := range t.replicas.each() {
-		h.replica.Tick(time.Now())
-		h.log.Rest()
+	for h := range t.replicas.All() {
+		h.Replica.Tick(time.Now())
+		h.Log.Rest()
 	}
+}
+
+// A tickQueue holds the replicas that have changed since they were last ticked. The ticker's regular rounds visit
+// only these, and the high watermark and log start checkpoints are not written while there are none. So the cost of
+// an idle broker does not depend on how many logs it has.
+type tickQueue struct {
+	mu      sync.Mutex
+	list    []*hosted.Replica
+	version uint64 // incremented by each add, and by each take that returns replicas
+}
+
+// add adds a replica. A replica calls it once, and not again until it is ticked. add never blocks.
+func (s *tickQueue) add(h *hosted.Replica) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.list = append(s.list, h)
+	s.version++
+}
+
+// take returns the replicas that were added since the last call.
+func (s *tickQueue) take() []*hosted.Replica {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := s.list
+	if len(list) > 0 {
+		s.list, s.version = nil, s.version+1
+	}
+	return list
+}
+
+// since reports whether any replica may have changed since the call that returned version, and returns the version to
+// pass next time. Call it before reading the replicas' state, so that no change is missed.
+func (s *tickQueue) since(version uint64) (now uint64, changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.version, s.version != version || len(s.list) > 0
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim/broker/internal/hosted"
 )
 
 // since reports every change, and stops reporting it once the replica has been ticked.
@@ -12,19 +14,19 @@ func TestTickQueue_SinceReportsEachChange(t *testing.T) {
 	var s tickQueue
 	version, changed := s.since(0)
 	require.False(t, changed)
-	one, two := new(hostedReplica), new(hostedReplica)
+	one, two := new(hosted.Replica), new(hosted.Replica)
 	s.add(one)
 	version, changed = s.since(version)
 	require.True(t, changed)
 	version, changed = s.since(version)
 	require.True(t, changed, "a queued replica may keep changing without being added again")
-	require.Equal(t, []*hostedReplica{one}, s.take())
+	require.Equal(t, []*hosted.Replica{one}, s.take())
 	version, changed = s.since(version)
 	require.True(t, changed, "changes from before the tick are still reported")
 	version, changed = s.since(version)
 	require.False(t, changed)
 	s.add(two)
-	require.Equal(t, []*hostedReplica{two}, s.take())
+	require.Equal(t, []*hosted.Replica{two}, s.take())
 	require.Empty(t, s.take())
 	version, changed = s.since(version)
 	require.True(t, changed)
