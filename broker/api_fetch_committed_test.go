@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
@@ -48,7 +49,7 @@ func (h openTxnPartition) abort() {
 
 func (h openTxnPartition) committedFrom(offset int64) *kmsg.FetchRequest {
 	req := fetchRequest(13, h.topic, 0)
-	req.IsolationLevel, req.Topics[0].Partitions[0].FetchOffset = readCommitted, offset
+	req.IsolationLevel, req.Topics[0].Partitions[0].FetchOffset = fetch.ReadCommitted, offset
 	return req
 }
 
@@ -131,10 +132,10 @@ func TestListOffsetsWithReadCommitted(t *testing.T) {
 			return found
 		}
 		require.Equal(t, []int64{0, 3, 1, 1, 0}, offsets(0))
-		require.Equal(t, []int64{0, 1, -1, -1, 0}, offsets(readCommitted))
+		require.Equal(t, []int64{0, 1, -1, -1, 0}, offsets(fetch.ReadCommitted))
 		_, err := h.log.DeleteRecords(t.Context(), 2)
 		require.NoError(t, err)
-		require.Equal(t, []int64{2, 2, -1, -1, -1}, offsets(readCommitted), "the last stable offset is not below the log start")
+		require.Equal(t, []int64{2, 2, -1, -1, -1}, offsets(fetch.ReadCommitted), "the last stable offset is not below the log start")
 	})
 }
 

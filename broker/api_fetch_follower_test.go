@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/replication"
 )
 
 // asFollower turns req into a fetch of a broker's replica.
@@ -135,38 +134,4 @@ func TestFetchSession_ReplacedSessionDoesNotUpdateFollower(t *testing.T) {
 		<-ended
 		require.EqualValues(t, 1, known(), "the old session's offset 0 is ignored")
 	})
-}
-
-// A partition may be read twice for one request: a leader whose epoch has not begun rejects its followers, and the
-// epoch may begin before the response is sent. The second read must then record the follower's position, because the
-// follower sends it only once.
-func TestFetch_FollowerPositionRecordedAfterRejectedRead(t *testing.T) {
-	for _, sentHW := range []int64{-1, 0} { // the high watermark that was sent to the follower in the previous epoch
-		synctest.Test(t, func(t *testing.T) {
-			c := startCluster(t, 2, "replica.lag.time.max.ms=20000", "broker.session.timeout.ms=10000")
-			topic := c.createTopic("orders", [][]int32{{1, 2}})
-			c.brokers[2].powerOff() // the test sends its fetches instead
-			produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, 1, singleBatch("x")))
-			leader := c.brokers[1].replicas.Replica(metadata.TopicIDPartition{Topic: topic.ID})
-			known := func() int64 { return leader.Status().Followers[0].LogEndOffset }
-
-			s := newFetchSession(true, 2)
-			s.watching, s.number = true, 1000
-			defer s.close()
-			s.update(fetchRequest(18, topic, 0))
-			p := s.parts[s.key("", topic.ID, 0)]
-			p.offset, p.currentEpoch, p.sentHW = 1, leader.Status().LeaderEpoch+1, sentHW
-			f := &fetch{server: c.brokers[1].fetches, session: s, followerEpoch: c.brokers[2].Epoch(), minBytes: 1, maxBytes: 1 << 20}
-			f.readQueued()
-			require.ErrorIs(t, p.read.err, metadata.ErrUnknownLeaderEpoch)
-			require.NotEqualValues(t, 1, known())
-
-			p.currentEpoch-- // has the same effect as a rise of the leader's epoch
-			p.News(leader, replication.LogEndMoved)
-			f.passes = 0 // continues the same pass
-			f.readQueued()
-			require.NoError(t, p.read.err)
-			require.EqualValues(t, 1, known())
-		})
-	}
 }

@@ -141,8 +141,7 @@ func TestG14_SessionErrors(t *testing.T) {
 		resp := mustRequest[*kmsg.FetchResponse](t, client, req)
 		require.NotEqual(t, old, resp.SessionID, "a new one in its place")
 		require.Equal(t, kerr.FetchSessionIDNotFound.Code, code(old, 1, 13))
-		clients, _ := c.brokers[1].fetches.sessions.count()
-		require.Equal(t, 1, clients)
+		require.Len(t, c.brokers[1].fetches.Sessions(), 1)
 	})
 }
 
@@ -259,13 +258,13 @@ func TestFetchSession_ReadsOnlyChangedPartitions(t *testing.T) {
 		topic := c.createTopic("orders", assignment)
 		f := &fetcher{t: t, client: c.client(1), topic: topic}
 		f.begin(all...)
-		s := c.brokers[1].fetches.sessions.byID[f.id]
-		require.Zero(t, s.queueLen(), "no partition is queued")
+		queued := func() int { return c.brokers[1].fetches.Sessions()[f.id].Queued }
+		require.Zero(t, queued(), "no partition is queued")
 		produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 77, 1, singleBatch("x")))
-		require.Equal(t, 1, s.queueLen())
+		require.Equal(t, 1, queued())
 		require.Equal(t, []int32{77}, partitionsIn(f.fetch()))
 		require.Empty(t, partitionsIn(f.fetch(77)))
-		require.Zero(t, s.queueLen())
+		require.Zero(t, queued())
 	})
 }
 
@@ -346,7 +345,6 @@ func TestFetch_WithoutPartitions(t *testing.T) {
 			require.Equal(t, x.keeps, resp.SessionID != 0, x.what)
 			session = resp.SessionID
 		}
-		clients, _ := c.brokers[1].fetches.sessions.count()
-		require.Zero(t, clients)
+		require.Empty(t, c.brokers[1].fetches.Sessions())
 	})
 }

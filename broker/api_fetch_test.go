@@ -10,7 +10,17 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/metadata"
+)
+
+// The values that the tests expect of package fetch.
+const (
+	newSessionEpoch   int32 = 0
+	noSessionEpoch    int32 = -1
+	maxClientSessions       = 1000
+	sessionIdleMax          = 2 * time.Minute
+	errorOnlyDelay          = time.Millisecond
 )
 
 // fetchRequest returns a fetch without a session that does not wait. It names the topic by id from
@@ -67,7 +77,7 @@ func TestFetchInEveryVersion(t *testing.T) {
 				require.Equal(t, "orders", resp.Topics[0].Topic)
 			}
 
-			req.Topics[0].Partitions[0].FetchOffset, req.IsolationLevel = 3, readCommitted
+			req.Topics[0].Partitions[0].FetchOffset, req.IsolationLevel = 3, fetch.ReadCommitted
 			a = onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req))
 			require.Empty(t, a.RecordBatches)
 			require.NotNil(t, a.RecordBatches, "null would fail some clients")
@@ -225,12 +235,9 @@ func TestFetchEndsWithItsConnection(t *testing.T) {
 		_, err = conn.Write(appendFrame(1, req))
 		require.NoError(t, err)
 		synctest.Wait()
-		sessions := &c.brokers[1].fetches.sessions
 		busy := func() (n int) {
-			sessions.mu.Lock()
-			defer sessions.mu.Unlock()
-			for _, s := range sessions.byID {
-				if s.busy && s.follower < 0 {
+			for _, s := range c.brokers[1].fetches.Sessions() {
+				if s.InUse && s.Follower < 0 {
 					n++
 				}
 			}

@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -86,7 +87,7 @@ func (b *Broker) listOffset(im *metadata.Image, topic string, p kmsg.ListOffsets
 	} else if err == nil {
 		var at partition.TimedOffset
 		at, err = offsetAt(r, p.Timestamp, p.CurrentLeaderEpoch, req.Version)
-		if err == nil && req.IsolationLevel == readCommitted {
+		if err == nil && req.IsolationLevel == fetch.ReadCommitted {
 			at, err = stableOnly(r, p, at)
 		}
 		a.Offset, a.Timestamp, a.LeaderEpoch = at.Offset, at.Timestamp, at.LeaderEpoch

@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
@@ -80,7 +81,7 @@ func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.Produce
 func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produceResult, appended, failed bool) {
 	results, now, errorBudget := b.findReplicas(req), time.Now(), maxRecordErrors
 	var waiting []transactionalBatch
-	b.fetches.wide.each(results, req.Acks, func(i int) {
+	inAppendOrder(b.fetches, results, req.Acks, func(i int) {
 		p := &results[i]
 		if p.err == nil && metadata.InternalTopic(p.replica.Topic()) {
 			p.err = fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, p.replica.Topic())
@@ -207,4 +208,34 @@ func (p *produceResult) response(hints *hosted.LeaderHints, version int16) kmsg.
 		a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = hints.Leader(p.tp)
 	}
 	return a
+}
+
+// widePartitions is the number of partitions from which a produce request counts as wide.
+const widePartitions = 256
+
+// inAppendOrder calls do with the index of each batch of a request. For a wide request it goes by partition number,
+// which is the order in which the replicas were allocated in memory. Followers are then notified in the same order.
+// Batches for one partition keep their order.
+//
+// Followers wait only for requests with acks=all, whose producers wait for the followers in turn. Other producers
+// could make the followers fall behind.
+func inAppendOrder(fetches *fetch.Server, batches []produceResult, acks int16, do func(i int)) {
+	if len(batches) < widePartitions {
+		for i := range batches {
+			do(i)
+		}
+		return
+	}
+	order := make([]int64, len(batches))
+	for i := range batches {
+		order[i] = int64(batches[i].partition)<<32 | int64(i)
+	}
+	slices.Sort(order)
+	if acks == -1 {
+		fetches.BeginWideAppend()
+		defer fetches.EndWideAppend()
+	}
+	for _, key := range order {
+		do(int(int32(key)))
+	}
 }

@@ -27,7 +27,7 @@ import (
 func (b *Broker) apiTable() apis {
 	return apis{
 		serve(kmsg.Produce, 3, 13, b.produce, inline),
-		serve(kmsg.Fetch, 4, 18, b.fetches.fetch),
+		serve(kmsg.Fetch, 4, 18, b.fetches.Handle),
 		serve(kmsg.ListOffsets, 1, 11, simpleHandler(b.listOffsets)),
 		serve(kmsg.Metadata, 0, 13, b.describeMetadata),
 		serve(kmsg.OffsetCommit, 2, 10, b.groups.OffsetCommit),

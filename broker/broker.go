@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brokersim/brokersim/broker/groups"
+	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/transactions"
@@ -100,7 +101,7 @@ type Broker struct {
 
 	// The request handlers use the following fields.
 	apis         apis // what the listeners serve
-	fetches      *fetchServer
+	fetches      *fetch.Server
 	quotas       *clientQuotas
 	groups       *groups.Groups
 	transactions *transactions.Transactions

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/groups"
+	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/shards"
@@ -32,7 +33,10 @@ func (b *Broker) connectParts() {
 	manager := b.connectReplicas(altering)
 	b.lookup = hosted.NewLookup(cfg.ID, b.replicas, &b.images.published, &b.images.pending)
 	b.quotas = &clientQuotas{images: b.images, events: cfg.Events, node: b.node}
-	b.fetches = newFetchServer(cfg, b.lookup, b.quotas)
+	b.fetches = fetch.NewServer(fetch.Config{
+		Lookup: b.lookup, Configs: cfg.config, Quotas: b.quotas, MaxStandingTime: maxStandingTime, Seed: cfg.Seed,
+		Throttle: &throttle{rate: func() int64 { return cfg.config().LeaderThrottledRate }},
+	})
 	host := shards.Broker{
 		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
 		Replica: b.replicas.Replica, Image: b.Image, Until: b.waitForImage, CreateTopic: b.createTopic,

@@ -44,6 +44,10 @@ type peer struct {
 // replica.socket.timeout.ms.
 const replicaSocketTimeout = 30 * time.Second
 
+// maxStandingTime limits how long the leader holds one standing fetch. This time counts towards the follower's
+// replicaSocketTimeout.
+const maxStandingTime = replicaSocketTimeout / 3
+
 // dialBroker connects to a broker's listener for other brokers.
 func (cfg Config) dialBroker(ctx context.Context, im *metadata.Image, id int32) (net.Conn, error) {
 	b, _ := im.Broker(id)

@@ -73,8 +73,8 @@ func TestAFollowerThatIsBehindWaitsForNoWideRequest(t *testing.T) {
 		topic := c.createTopic("orders", [][]int32{{1, 2}})
 		c.brokers[2].powerOff() // the test sends its fetches instead
 		produceOne(t, c.client(1), produceRequest(9, "orders", [16]byte{}, 0, 1, singleBatch("x")))
-		c.brokers[1].fetches.wide.begin()
-		defer c.brokers[1].fetches.wide.end()
+		c.brokers[1].fetches.BeginWideAppend()
+		defer c.brokers[1].fetches.EndWideAppend()
 		for room, waits := range map[int32]time.Duration{1: 0, 1 << 20: 300 * time.Millisecond} {
 			req := asFollower(fetchRequest(18, topic, 0), c.brokers[2])
 			req.MaxWaitMillis, req.MaxBytes, req.SessionEpoch = 300, room, 0

@@ -35,7 +35,7 @@ func withMutationQuota[Q kmsg.Request](b *Broker, strictFrom int16, plain func(c
 	metered func(context.Context, Q, *mutationCharges) kmsg.Response,
 ) handler[Q] {
 	return func(ctx context.Context, r *wire.Request, req Q) wire.Reply {
-		q, ok := b.quotas.of(r, metadata.ControllerMutationRate)
+		q, ok := b.quotas.Of(r, metadata.ControllerMutationRate)
 		if !ok {
 			return forwarded(b, plain)(ctx, r, req)
 		}
@@ -53,8 +53,8 @@ func (m *mutationCharges) chargeOrReject(topic string, partitions int) bool {
 		return false
 	}
 	if !m.strict {
-		m.quotas.charge(m.quota, (*quota.Bucket).Take, float64(partitions))
-	} else if m.quotas.charge(m.quota, (*quota.Bucket).TakeUnlessOver, float64(partitions)) > 0 {
+		m.quotas.Charge(m.quota, (*quota.Bucket).Take, float64(partitions))
+	} else if m.quotas.Charge(m.quota, (*quota.Bucket).TakeUnlessOver, float64(partitions)) > 0 {
 		m.rejected = append(m.rejected, topic)
 		return true
 	}
@@ -65,7 +65,7 @@ func (m *mutationCharges) chargeOrReject(topic string, partitions int) bool {
 // refundIfFailed refunds the charge for a topic if code shows that the operation definitely failed.
 func (m *mutationCharges) refundIfFailed(topic string, code int16) {
 	if n := m.paid[topic]; n > 0 && code != 0 && code != kerr.RequestTimedOut.Code {
-		m.quotas.charge(m.quota, (*quota.Bucket).Take, -float64(n))
+		m.quotas.Charge(m.quota, (*quota.Bucket).Take, -float64(n))
 		delete(m.paid, topic)
 	}
 }
@@ -74,7 +74,7 @@ func (m *mutationCharges) delay() time.Duration {
 	if m.strict && len(m.rejected) == 0 {
 		return 0
 	}
-	return m.quotas.charge(m.quota, (*quota.Bucket).Take, 0)
+	return m.quotas.Charge(m.quota, (*quota.Bucket).Take, 0)
 }
 
 func mutationsExceeded() (code int16, message *string) {

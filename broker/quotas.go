@@ -2,9 +2,10 @@ package broker
 
 // This file enforces client quotas. A request over quota is still executed and gets its response immediately. The
 // response carries a throttle time, and the connection's next request waits for that long (KIP-219). Each broker
-// counts separately, and never on the INTERNAL listener.
+// counts separately, and never on the INTERNAL listener. The file also has the replication throttle.
 
 import (
+	"math"
 	"net/netip"
 	"sync"
 	"time"
@@ -38,8 +39,8 @@ func (c *clientQuotas) appliesTo(conn *wire.Conn) bool {
 	return c.images.published.Load().HasQuotas() && conn.Listener() != metadata.InternalListener
 }
 
-// of returns the quota with this key that applies to a request, if there is one.
-func (c *clientQuotas) of(r *wire.Request, key string) (quota.Quota, bool) {
+// Of returns the quota with this key that applies to a request, if there is one.
+func (c *clientQuotas) Of(r *wire.Request, key string) (quota.Quota, bool) {
 	if !c.appliesTo(r.Conn) {
 		return quota.Quota{}, false
 	}
@@ -50,8 +51,8 @@ func (c *clientQuotas) of(r *wire.Request, key string) (quota.Quota, bool) {
 	return quota.OfClient(c.images.published.Load(), key, client)
 }
 
-// charge charges n units against q and returns the throttle time.
-func (c *clientQuotas) charge(q quota.Quota, take quota.Rule, n float64) time.Duration {
+// Charge charges n units against q and returns the throttle time.
+func (c *clientQuotas) Charge(q quota.Quota, take quota.Rule, n float64) time.Duration {
 	c.mu.Lock()
 	delay, report := c.ledger.Charge(q, take, n, time.Now())
 	c.mu.Unlock()
@@ -67,8 +68,8 @@ func (c *clientQuotas) charge(q quota.Quota, take quota.Rule, n float64) time.Du
 func (c *clientQuotas) meter(r *wire.Request, handle func() wire.Reply) (reply wire.Reply) {
 	var delay time.Duration
 	if r.Key == kmsg.Produce.Int16() {
-		if q, ok := c.of(r, metadata.ProducerByteRate); ok {
-			delay = c.charge(q, (*quota.Bucket).Take, float64(r.Size))
+		if q, ok := c.Of(r, metadata.ProducerByteRate); ok {
+			delay = c.Charge(q, (*quota.Bucket).Take, float64(r.Size))
 		}
 	}
 	if delay == 0 || guard.EffectBeforeThrottle.Holds() {
@@ -76,8 +77,8 @@ func (c *clientQuotas) meter(r *wire.Request, handle func() wire.Reply) (reply w
 	} else {
 		reply = reject(r, kerr.RequestTimedOut.Code)
 	}
-	if q, ok := c.of(r, metadata.RequestPercentage); ok && !reply.None { // as in Kafka, acks=0 is exempt
-		delay = max(delay, c.charge(q, (*quota.Bucket).TakeForgiving, requestCost))
+	if q, ok := c.Of(r, metadata.RequestPercentage); ok && !reply.None { // as in Kafka, acks=0 is exempt
+		delay = max(delay, c.Charge(q, (*quota.Bucket).TakeForgiving, requestCost))
 	}
 	if delay = max(delay, reply.Mute); delay == 0 {
 		return reply
@@ -111,5 +112,39 @@ func (c *clientQuotas) throttleConnection(conn *wire.Conn) time.Duration {
 	if !ok {
 		return 0
 	}
-	return min(c.charge(q, (*quota.Bucket).TakeIfFits, 1), time.Second)
+	return min(c.Charge(q, (*quota.Bucket).TakeIfFits, 1), time.Second)
+}
+
+// throttleRecheck is the longest that a throttled replica waits before it checks the throttle again, since the rate
+// may have been raised.
+const throttleRecheck = 250 * time.Millisecond
+
+// A throttle implements replication.Throttle. A broker has one for its leaders and one for its followers.
+type throttle struct {
+	rate func() int64 // the currently configured bytes per second
+
+	mu     sync.Mutex
+	bucket quota.Bucket
+}
+
+func (t *throttle) On() bool { return t.rate() < math.MaxInt64 }
+
+func (t *throttle) Allow(n int, now time.Time) (allowed int, wait time.Duration) {
+	if wait := t.take(0, now); wait > 0 {
+		return 0, min(wait, throttleRecheck)
+	}
+	return t.limit().AtOnce(n), 0
+}
+
+func (t *throttle) Count(n int, now time.Time) { t.take(n, now) }
+
+func (t *throttle) take(n int, now time.Time) time.Duration {
+	limit := t.limit()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.bucket.Take(limit, float64(n), now)
+}
+
+func (t *throttle) limit() quota.Limit {
+	return quota.Limit{Rate: float64(t.rate()), Burst: time.Second}
 }

@@ -1,4 +1,4 @@
-package broker
+package fetch
 
 import (
 	"math"
@@ -22,11 +22,11 @@ const (
 	noSessionEpoch  int32 = -1 // uses no session, and closes the one that the request names
 )
 
-// fetchSessions holds the fetch sessions of one broker. Clients share 1000 slots. A new session
+// sessionCache holds the fetch sessions of one broker. Clients share 1000 slots. A new session
 // takes a free slot, or that of a session that was idle for two minutes, or that of a smaller
 // session that is two minutes old. Otherwise it is declined, and the client names all partitions in
 // each fetch. A follower always gets a session, one for each broker, which takes no slot.
-type fetchSessions struct {
+type sessionCache struct {
 	mu        sync.Mutex
 	byID      map[int32]*fetchSession
 	followers map[int32]*fetchSession // by broker
@@ -37,14 +37,14 @@ type fetchSessions struct {
 
 // init seeds the session ids so that they differ from those of the broker's previous incarnation.
 // Otherwise a session of that incarnation could be mistaken for a new one.
-func (c *fetchSessions) init(seed uint64, now time.Time) {
+func (c *sessionCache) init(seed uint64, now time.Time) {
 	c.byID, c.followers = map[int32]*fetchSession{}, map[int32]*fetchSession{}
 	c.rng = rand.New(rand.NewPCG(seed, uint64(now.UnixNano())))
 }
 
 // open gives s a slot and an id, and marks it as in use. It returns false if the session is
 // declined.
-func (c *fetchSessions) open(s *fetchSession, now time.Time) bool {
+func (c *sessionCache) open(s *fetchSession, now time.Time) bool {
 	c.mu.Lock()
 	evicted, ok := c.openLocked(s, now)
 	c.mu.Unlock()
@@ -54,7 +54,7 @@ func (c *fetchSessions) open(s *fetchSession, now time.Time) bool {
 	return ok
 }
 
-func (c *fetchSessions) openLocked(s *fetchSession, now time.Time) (evicted *fetchSession, ok bool) {
+func (c *sessionCache) openLocked(s *fetchSession, now time.Time) (evicted *fetchSession, ok bool) {
 	switch {
 	case s.follower >= 0:
 		evicted = c.removeLocked(c.followers[s.follower])
@@ -78,7 +78,7 @@ func (c *fetchSessions) openLocked(s *fetchSession, now time.Time) (evicted *fet
 }
 
 // victimLocked returns the session that has to make room for s, or nil.
-func (c *fetchSessions) victimLocked(s *fetchSession, now time.Time) *fetchSession {
+func (c *sessionCache) victimLocked(s *fetchSession, now time.Time) *fetchSession {
 	var stalest, smallest *fetchSession
 	for _, v := range c.byID {
 		if v.busy || v.follower >= 0 {
@@ -100,7 +100,7 @@ func (c *fetchSessions) victimLocked(s *fetchSession, now time.Time) *fetchSessi
 
 // begin returns the session that a request names, and marks it as in use. The request must be the
 // one that follows the session's last one.
-func (c *fetchSessions) begin(id, epoch int32, byID bool, follower int32) (*fetchSession, error) {
+func (c *sessionCache) begin(id, epoch int32, byID bool, follower int32) (*fetchSession, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.byID[id]
@@ -120,7 +120,7 @@ func (c *fetchSessions) begin(id, epoch int32, byID bool, follower int32) (*fetc
 }
 
 // end marks a session as no longer in use, and closes it if it was removed meanwhile.
-func (c *fetchSessions) end(s *fetchSession, now time.Time) {
+func (c *sessionCache) end(s *fetchSession, now time.Time) {
 	c.mu.Lock()
 	s.busy, s.used, s.size = false, now, len(s.parts)
 	gone := s.removed
@@ -131,7 +131,7 @@ func (c *fetchSessions) end(s *fetchSession, now time.Time) {
 }
 
 // remove removes the session that has this id, if it is the fetcher's.
-func (c *fetchSessions) remove(id, follower int32) {
+func (c *sessionCache) remove(id, follower int32) {
 	c.mu.Lock()
 	s := c.byID[id]
 	if s != nil && s.follower == follower {
@@ -147,7 +147,7 @@ func (c *fetchSessions) remove(id, follower int32) {
 
 // removeLocked removes s and returns it for the caller to close, once it holds no lock. It returns
 // nil if a request is using s, which will then close it.
-func (c *fetchSessions) removeLocked(s *fetchSession) *fetchSession {
+func (c *sessionCache) removeLocked(s *fetchSession) *fetchSession {
 	if s == nil {
 		return nil
 	}
@@ -164,9 +164,22 @@ func (c *fetchSessions) removeLocked(s *fetchSession) *fetchSession {
 	return s
 }
 
-// count returns the number of sessions of clients and of followers.
-func (c *fetchSessions) count() (clients, followers int) {
+// A SessionStatus describes a fetch session at one moment.
+type SessionStatus struct {
+	Follower int32 // the id of the broker that fetches; -1 for a consumer
+	Epoch    int32 // the session epoch that the next request must have
+	InUse    bool  // a request is using the session
+	Queued   int   // how many partitions the next request will read
+}
+
+// Sessions returns the status of each session, by session id.
+func (server *Server) Sessions() map[int32]SessionStatus {
+	c := &server.sessions
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.clients, len(c.followers)
+	all := make(map[int32]SessionStatus, len(c.byID))
+	for id, s := range c.byID {
+		all[id] = SessionStatus{Follower: s.follower, Epoch: s.epoch, InUse: s.busy, Queued: s.queueLen()}
+	}
+	return all
 }

@@ -1,4 +1,4 @@
-package broker
+package fetch
 
 import (
 	"slices"
@@ -16,7 +16,7 @@ func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	}
 	resp := &f.buffer.response
 	*resp = kmsg.FetchResponse{Version: req.Version, SessionID: f.session.id, Topics: resp.Topics[:0]}
-	hints := f.server.lookup.LeaderHints(r)
+	hints := f.server.cfg.Lookup.LeaderHints(r)
 	responsePartitions := f.responsePartitions()
 	room := f.buffer.roomFor(len(responsePartitions))
 	for i, p := range responsePartitions {

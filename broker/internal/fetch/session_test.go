@@ -1,4 +1,4 @@
-package broker
+package fetch
 
 import (
 	"fmt"
@@ -104,13 +104,13 @@ func TestSessionQueueIsAQueue(t *testing.T) {
 	})
 }
 
-func newSessions() *fetchSessions {
-	c := &fetchSessions{}
+func newSessions() *sessionCache {
+	c := &sessionCache{}
 	c.init(1, time.Unix(0, 0))
 	return c
 }
 
-func (c *fetchSessions) mustOpen(t *testing.T, s *fetchSession, now time.Time) int32 {
+func (c *sessionCache) mustOpen(t *testing.T, s *fetchSession, now time.Time) int32 {
 	t.Helper()
 	require.True(t, c.open(s, now))
 	require.Positive(t, s.id)
@@ -208,7 +208,7 @@ func TestFollowerHasOneSession(t *testing.T) {
 func TestSessionIDsDifferBetweenIncarnations(t *testing.T) {
 	seen := map[int32]string{}
 	for run := range 5 {
-		c := &fetchSessions{}
+		c := &sessionCache{}
 		c.init(1, time.Unix(int64(run), 0))
 		for i := range 10 {
 			id := c.mustOpen(t, sessionOf(-1, 0), time.Unix(0, 0))
@@ -259,4 +259,11 @@ func TestManyPartitionsComeFirstAgain(t *testing.T) {
 	back()
 	require.Equal(t, all, s.order())
 	require.Less(t, testing.AllocsPerRun(1, func() { back(); s.order() }), 100.0)
+}
+
+// count returns the number of sessions of clients and of followers.
+func (c *sessionCache) count() (clients, followers int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.clients, len(c.followers)
 }

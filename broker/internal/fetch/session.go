@@ -1,4 +1,4 @@
-package broker
+package fetch
 
 import (
 	"sync"
@@ -25,7 +25,7 @@ type fetchSession struct {
 	followerEpoch int64 // the follower's broker epoch; -1 if its requests have none
 	number        int64 // sequence number among this broker's sessions, in order of creation
 
-	// Guarded by fetchSessions.mu.
+	// Guarded by sessionCache.mu.
 	epoch   int32 // the session epoch that the next request must have
 	busy    bool  // a request is using the session
 	removed bool  // the session was removed; if it is busy, its request closes it when done

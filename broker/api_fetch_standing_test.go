@@ -19,11 +19,8 @@ func idlePair(t *testing.T, test func(t *testing.T, c *testCluster, fetches func
 		c.createTopic("orders", [][]int32{{1, 2}})
 		time.Sleep(6123 * time.Millisecond)
 		count := func() (n int32) {
-			sessions := &c.brokers[1].fetches.sessions
-			sessions.mu.Lock()
-			defer sessions.mu.Unlock()
-			for _, s := range sessions.byID {
-				n += s.epoch
+			for _, s := range c.brokers[1].fetches.Sessions() {
+				n += s.Epoch
 			}
 			return n
 		}

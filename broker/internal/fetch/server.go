@@ -1,31 +1,4 @@
-package broker
-
-// Fetch (key 1), versions 4 to 18, for consumers and for followers: a follower is a consumer that
-// names its broker id and may read past the high watermark.
-//
-// The response is sent when MinBytes are available, when a partition has an error or diverges, or after MaxWait. If
-// neither the request nor its session has a partition, the response is immediate: a Java consumer that closes ends
-// its session with such a fetch. One fetch of an idle follower may replace several consecutive ones
-// (fetch_standing.go).
-//
-// MaxBytes and each partition's limit are enforced (KIP-74), but the first batch of a response is always complete,
-// however large it is. So are all other batches, except that a strict cluster cuts off the last one at the limit, as
-// Kafka does for consumers (fetch_partial_batch.go). The partitions of a session (KIP-227) are read in queue order. A
-// partition that returned records moves to the end of the queue, and one whose records did not fit comes first next
-// time, so that none starves.
-//
-// A read_committed consumer receives, and waits for, only records below the last stable offset. These include batches
-// of aborted transactions: the response lists those transactions, and the consumer drops their batches.
-//
-// With replica.selector.class, from version 11 on, followers serve consumers too, and the leader redirects a consumer
-// to a replica in its rack (KIP-392). That and the leader's replication throttle are in fetch_read.go.
-//
-// Not implemented: the high watermark that KIP-1166 lets a fetcher send, which is ignored.
-//
-// Version 7 adds sessions; 9 the fetcher's current leader epoch; 10 zstd, for which earlier versions get
-// UNSUPPORTED_COMPRESSION_TYPE (KIP-110); 12 the flexible encoding, the epoch of the last fetched record, and
-// diverging epochs in the response; 13 topic ids; 15 the follower's broker epoch (KIP-903); and 16 the leader's
-// address with NOT_LEADER_OR_FOLLOWER (KIP-951).
+package fetch
 
 import (
 	"context"
@@ -38,6 +11,7 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/quota"
+	"github.com/brokersim/brokersim/replication"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -47,34 +21,49 @@ const (
 	maxFetchWait  = 5 * time.Minute
 )
 
-// readCommitted is the isolation level, in Fetch and ListOffsets, that hides undecided transactions.
-const readCommitted = 1
+// ReadCommitted is the isolation level, in Fetch and ListOffsets, that hides undecided transactions.
+const ReadCommitted = 1
 
 // errFetchSessionTopicID is the error of a request that uses topic ids in a session that uses
 // names, or the reverse.
 var errFetchSessionTopicID = errors.New("fetch session topic id error")
 
-// A fetchServer handles the fetches of consumers and followers.
-type fetchServer struct {
+// Config is what a Server needs from its broker.
+type Config struct {
+	Lookup          *hosted.Lookup
+	Configs         func() *metadata.BrokerConfig // returns the current configs, which may change at any time
+	Quotas          Quotas
+	Throttle        replication.Throttle // limits what leaders send to followers outside the ISR
+	MaxStandingTime time.Duration        // how long a leader may hold the fetch of an idle follower; see standingFetch
+	Seed            uint64               // for session ids
+}
+
+// Quotas is the broker's account of what its clients have used.
+type Quotas interface {
+	// Of returns the quota with this key that applies to a request, if there is one.
+	Of(r *wire.Request, key string) (quota.Quota, bool)
+	// Charge charges n units against q and returns the throttle time.
+	Charge(q quota.Quota, take quota.Rule, n float64) time.Duration
+}
+
+// A Server handles the fetches of consumers and followers. Its methods are safe for concurrent use.
+type Server struct {
 	cfg          Config
-	lookup       *hosted.Lookup
-	quotas       *clientQuotas
-	sessions     fetchSessions
+	sessions     sessionCache
 	buffers      recordBuffers
 	emptyBuffers recordBuffers // for responses without records, so that they do not keep large buffers alive on an idle broker
-	throttle     throttle
 	wide         wideAppends
 }
 
-func newFetchServer(cfg Config, lookup *hosted.Lookup, quotas *clientQuotas) *fetchServer {
-	s := &fetchServer{cfg: cfg, lookup: lookup, quotas: quotas}
-	s.throttle.rate = func() int64 { return cfg.config().LeaderThrottledRate }
+// NewServer returns a Server without sessions.
+func NewServer(cfg Config) *Server {
+	s := &Server{cfg: cfg}
 	s.sessions.init(cfg.Seed, time.Now())
 	return s
 }
 
-// fetch handles a Fetch request. It returns when the response is complete.
-func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
+// Handle handles a Fetch request. It returns when the response is complete.
+func (server *Server) Handle(ctx context.Context, r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	follower, epoch := fetcherOf(req)
 	if follower >= 0 && r.Conn.Listener() != metadata.InternalListener {
 		return rejectFetch(req, metadata.ErrClusterAuthorizationFailed)
@@ -85,13 +74,13 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 	}
 	f := &fetch{
 		server: server, session: session, followerEpoch: epoch,
-		anyReplica: follower < 0 && req.Version >= 11 && server.cfg.config().NearestReplica, rack: req.Rack,
+		anyReplica: follower < 0 && req.Version >= 11 && server.cfg.Configs().NearestReplica, rack: req.Rack,
 		noZstd:   req.Version < 10,
 		full:     req.SessionEpoch == newSessionEpoch || req.SessionEpoch == noSessionEpoch,
 		maxBytes: int(min(max(0, req.MaxBytes), maxFetchBytes)),
 		visited:  session.visited[:0],
 	}
-	q, limited := server.quotas.of(r, metadata.ConsumerByteRate)
+	q, limited := server.cfg.Quotas.Of(r, metadata.ConsumerByteRate)
 	if limited {
 		f.maxBytes = q.Limit.AtOnce(f.maxBytes)
 	}
@@ -100,16 +89,16 @@ func (server *fetchServer) fetch(ctx context.Context, r *wire.Request, req *kmsg
 	if follower >= 0 {
 		f.interrupt = r.Conn.Behind()
 		if wire.Standing(req) {
-			f.standing = standingFetch{r.Conn, time.Now().Add(maxStandingTime)}
+			f.standing = standingFetch{r.Conn, time.Now().Add(server.cfg.MaxStandingTime)}
 		}
 		if !session.lastResponseFull {
-			f.wideWaitLeft = min(maxWait, server.cfg.config().ReplicaLagTimeMax/4)
+			f.wideWaitLeft = min(maxWait, server.cfg.Configs().ReplicaLagTimeMax/4)
 		}
 	}
 	defer f.finish() // even if the request ends in a panic
 	f.run(ctx, maxWait)
 	if limited && f.bytes > 0 {
-		if delay := server.quotas.charge(q, (*quota.Bucket).TakeIfFits, float64(f.bytes)); delay > 0 {
+		if delay := server.cfg.Quotas.Charge(q, (*quota.Bucket).TakeIfFits, float64(f.bytes)); delay > 0 {
 			return wire.Reply{Response: f.throttledResponse(req), Mute: delay}
 		}
 	}
@@ -130,7 +119,7 @@ func rejectFetch(req *kmsg.FetchRequest, err error) wire.Reply {
 // openSession returns the request's session, marked as in use and updated from the request. A follower's session is
 // valid for one broker epoch only. If it continued under a new epoch, the leader would not read its partitions, and
 // so not see the new epoch, until they change.
-func (server *fetchServer) openSession(req *kmsg.FetchRequest, follower int32, epoch int64) (*fetchSession, error) {
+func (server *Server) openSession(req *kmsg.FetchRequest, follower int32, epoch int64) (*fetchSession, error) {
 	c, byID := &server.sessions, req.Version >= 13
 	switch req.SessionEpoch {
 	case newSessionEpoch, noSessionEpoch:
@@ -163,18 +152,18 @@ func (server *fetchServer) openSession(req *kmsg.FetchRequest, follower int32, e
 
 // mayHaveSession reports whether a fetcher may have a session. Followers that the cluster does not
 // know may not, so that the number of followers' sessions is bounded.
-func (server *fetchServer) mayHaveSession(follower int32) bool {
+func (server *Server) mayHaveSession(follower int32) bool {
 	if follower < 0 {
 		return true
 	}
-	_, known := server.lookup.Image().Broker(follower)
+	_, known := server.cfg.Lookup.Image().Broker(follower)
 	return known
 }
 
 // update applies the request's added, changed and forgotten partitions to the session, and queues the partitions that
 // the request lists.
 func (s *fetchSession) update(req *kmsg.FetchRequest) {
-	if committed := s.follower < 0 && req.IsolationLevel == readCommitted; committed != s.readCommitted {
+	if committed := s.follower < 0 && req.IsolationLevel == ReadCommitted; committed != s.readCommitted {
 		s.readCommitted = committed
 		for _, p := range s.parts {
 			s.push(p) // the new isolation level may expose more records, although the partition is unchanged
@@ -241,4 +230,12 @@ func fetchCode(err error) int16 {
 		return kerr.FetchSessionTopicIDError.Code
 	}
 	return wire.Code(err)
+}
+
+// fetcherOf returns the broker that fetches, -1 for a consumer, and its broker epoch.
+func fetcherOf(req *kmsg.FetchRequest) (id int32, epoch int64) {
+	if req.Version >= 15 {
+		return max(req.ReplicaState.ID, -1), req.ReplicaState.Epoch
+	}
+	return max(req.ReplicaID, -1), -1
 }

@@ -1,4 +1,4 @@
-package broker
+package fetch
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestFetch_ResendsHighWatermarkInNewLeaderEpoch(t *testing.T) {
 	s, req := sessionOf(2, 0), fetchOf(0)
 	p := s.pop()
 	p.read = readState{highWatermark: 306}
-	p.response(&hosted.LeaderHints{}, fetchVersion)
+	p.response(&hosted.LeaderHints{}, 18)
 	s.update(req)
 	require.False(t, p.hasChanges())
 	req.Topics[0].Partitions[0].CurrentLeaderEpoch++
