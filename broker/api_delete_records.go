@@ -54,7 +54,7 @@ func (b *Broker) deleteRecords(ctx context.Context, req *kmsg.DeleteRecordsReque
 	if !waiting {
 		return wire.Reply{Response: deleteRecordsResponse(req, deletions)}
 	}
-	if err := b.checkpoints.SaveLogStarts(); err != nil {
+	if err := b.logs.LogStarts().SaveLogStarts(); err != nil {
 		for i := range deletions {
 			if d := &deletions[i]; d.err == nil {
 				d.err = fmt.Errorf("%w: %w", metadata.ErrStorage, err)

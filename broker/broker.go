@@ -12,6 +12,7 @@ import (
 	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/logdir"
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/transactions"
 	"github.com/brokersim/brokersim/event"
@@ -68,8 +69,8 @@ type Config struct {
 //   - the metadata follower, which also applies changes to the replicas;
 //   - a fetcher for each broker that leads a partition that this broker follows;
 //   - the alterPartitionManager, which sends ISR changes to the coordinator;
-//   - one each for role changes, the ticker, the flusher, checkpoints, producer expiration, retention, the log
-//     remover, the scrubber and the cleaner;
+//   - one each for role changes and the ticker;
+//   - one for each loop of logdir.Manager, such as the flusher and the cleaner;
 //   - for groups, one for each partition of __consumer_offsets that is being loaded, one for each request that is
 //     being relayed, one that expires offsets, and one that keeps members alive;
 //   - those of transactions.Transactions;
@@ -84,20 +85,18 @@ type Broker struct {
 	stopOnce sync.Once // run by whichever of Stop and Close comes first
 	broken   atomic.Bool
 
-	epoch       atomic.Int64 // broker epoch; -1 before the first registration
-	images      *images
-	configs     atomic.Pointer[metadata.BrokerConfig] // the configs according to images.pending
-	replicas    *hosted.Table
-	lookup      *hosted.Lookup
-	checkpoints *checkpoints
-	logs        *logManager
-	disk        *brokerDisk
-	ticker      *ticker
-	lifecycle   *lifecycleManager
-	requests    *coordinatorChannel // for clients' requests that need the coordinator
-	channels    []*coordinatorChannel
-	servers     []*wire.Server
-	loops       []worker.Loop
+	epoch     atomic.Int64 // broker epoch; -1 before the first registration
+	images    *images
+	configs   atomic.Pointer[metadata.BrokerConfig] // the configs according to images.pending
+	replicas  *hosted.Table
+	lookup    *hosted.Lookup
+	logs      *logdir.Manager
+	ticker    *ticker
+	lifecycle *lifecycleManager
+	requests  *coordinatorChannel // for clients' requests that need the coordinator
+	channels  []*coordinatorChannel
+	servers   []*wire.Server
+	loops     []worker.Loop
 
 	// The request handlers use the following fields.
 	apis         apis // what the listeners serve
@@ -115,17 +114,16 @@ type Broker struct {
 // on, and closes them if Start fails.
 func Start(cfg Config) (*Broker, error) {
 	b := newBroker(cfg)
-	identity, v, err := b.disk.open()
+	restart, err := b.logs.Recover()
 	if err != nil {
 		b.cancel()
-		b.logs.close()
+		b.logs.Close()
 		for _, l := range b.cfg.Listeners {
 			l.Close()
 		}
 		return nil, fmt.Errorf("starting %s: %w", b.node, err)
 	}
-	b.cfg.Logger.Info("starting", "clean", v.clean, "why", v.why, "last-epoch", v.epoch)
-	b.lifecycle.directory, b.lifecycle.cleanEpoch, b.lifecycle.lastKnownEpoch = identity.directory, v.previousEpoch(), v.epoch
+	b.lifecycle.directory, b.lifecycle.cleanEpoch, b.lifecycle.lastKnownEpoch = restart.Directory, restart.CleanEpoch, restart.LastEpoch
 	b.serve()
 	for _, l := range b.loops {
 		b.wg.Go(func() {
@@ -196,9 +194,9 @@ func (b *Broker) Stop() (err error) {
 	b.stopOnce.Do(func() {
 		b.stopGoroutines()
 		if !b.broken.Load() {
-			err = b.disk.writeCleanShutdown(b.lifecycle.lastCleanEpoch())
+			err = b.logs.WriteCleanShutdown(b.lifecycle.lastCleanEpoch())
 		}
-		b.logs.close()
+		b.logs.Close()
 	})
 	return err
 }
@@ -208,7 +206,7 @@ func (b *Broker) Stop() (err error) {
 func (b *Broker) Close() error {
 	b.stopOnce.Do(func() {
 		b.stopGoroutines()
-		b.logs.close()
+		b.logs.Close()
 	})
 	return nil
 }
@@ -236,7 +234,7 @@ func (b *Broker) fail(err error) {
 		return // do not wait for the first caller, which writes to the disk
 	}
 	b.cfg.Logger.Error("the broker cannot go on", "error", err)
-	b.disk.markUnclean(err, max(b.epoch.Load(), b.lifecycle.lastKnownEpoch))
+	b.logs.MarkUnclean(err, max(b.epoch.Load(), b.lifecycle.lastKnownEpoch))
 	if b.cfg.Failed != nil {
 		b.cfg.Failed(fmt.Errorf("%s: %w", b.node, err))
 	}

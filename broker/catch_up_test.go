@@ -90,8 +90,7 @@ func TestHighWatermarksSurviveACrash(t *testing.T) {
 
 		c.kill(c.brokers[1])
 		// This high watermark is above the end of the log, and is lowered to it.
-		forged := offsetCheckpoint{{Topic: "orders", Partition: 0}: 99}
-		require.NoError(t, vfs.WriteFileSynced(c.brokers[1].disk, highWatermarksFile, forged.encode()))
+		require.NoError(t, vfs.WriteFileSynced(c.brokers[1].disk, highWatermarksFile, []byte("0\n1\norders 0 99\n")))
 		b = c.start(1)
 		c.awaitUnfenced()
 		require.Equal(t, int64(2), c.replica(b, "orders", 0).HighWatermark())
@@ -120,8 +119,8 @@ func TestStart_RejectsDiskOfAnotherCluster(t *testing.T) {
 		configs, err := metadata.NewBrokerConfig(nil)
 		require.NoError(t, err)
 		disk := vfs.NewMem(1)
-		foreign := metaProperties{clusterID: "another", nodeID: 1, directory: newUUID()}
-		require.NoError(t, vfs.WriteFileSynced(disk, metaPropertiesFile, foreign.encode()))
+		foreign := "cluster.id=another\ndirectory.id=" + newUUID().String() + "\nnode.id=1\nversion=1\n"
+		require.NoError(t, vfs.WriteFileSynced(disk, metaPropertiesFile, []byte(foreign)))
 		l, err := net.Host("broker-1").Listen("broker-1:9090", true)
 		require.NoError(t, err)
 		_, err = Start(Config{ID: 1, ClusterID: "mine", FS: disk, Config: configs, Coordinators: []string{"coordinator-1:9090"},

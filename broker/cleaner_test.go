@@ -10,7 +10,6 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/vfs"
-	"github.com/brokersim/brokersim/metadata"
 )
 
 // createUpdatedTopic creates a compacted topic and appends ten updates of one key, which fill several segments.
@@ -47,7 +46,9 @@ func TestTheCleanerRemembersWhereItWas(t *testing.T) {
 		c.kill(c.brokers[1])
 		again := c.start(1)
 		c.eventually("it hosts orders again", func() bool { return c.replica(again, "orders", 0) != nil })
-		require.EqualValues(t, 8, again.checkpoints.cleanerOffsets.of(metadata.TopicPartition{Topic: "orders", Partition: 0}))
+		text, err = vfs.ReadFile(c.brokers[1].disk, cleanerOffsetsFile)
+		require.NoError(t, err)
+		require.Equal(t, "0\n1\norders 0 8\n", string(text))
 		c.requireNoFailures()
 	})
 }

@@ -40,17 +40,18 @@
 //   - A metadata image is published only after the replicas have applied it. So when a client sees a new leader, that
 //     replica already leads.
 //   - The metadata follower waits for the disk only to create a new log. Role changes that need the disk run in
-//     another goroutine, and so does the deletion of logs (log_remover.go).
+//     another goroutine, and so does the deletion of logs (package logdir).
 //   - The broker writes its broker epoch to disk before it asks to be unfenced. At the next start, that epoch, the
 //     disk session (which changes with a power loss) and the clean-shutdown file show whether acknowledged data may
-//     have been lost (incarnation.go, KIP-966).
+//     have been lost (KIP-966).
 //   - A new log start offset is written to disk before it is reported, either to the client of a DeleteRecords or to
-//     the leader in a follower's fetch (log_starts.go). If that checkpoint is lost, the restart is unclean.
+//     the leader in a follower's fetch. If that checkpoint is lost, the restart is unclean.
 //   - A disk failure stops the broker, through Config.Failed. So does corruption in the log of a leader that another
 //     replica can replace. Nothing is retried.
 //   - Work that a timer starts passes the gate (package internal/gate, which blocks while the broker is paused)
 //     before it decides anything. So a resumed broker acts on current state.
-//   - Package groups handles the requests of consumer groups.
+//   - Package groups handles the requests of consumer groups, and package fetch handles Fetch. Package logdir owns the
+//     disk, and lists its files. Package hosted has the table of replicas.
 //   - Bad input leads to an error in the response or to a closed connection.
 //
 // # Lifecycle
@@ -62,22 +63,10 @@
 // other brokers, Stop ends the broker immediately but cleanly, and Close ends it like a crash. All three wait for
 // every goroutine to exit.
 //
-// # The disk
-//
-//	meta.properties                   which broker of which cluster the disk belongs to
-//	broker-epoch                      the last registration and its disk session
-//	.kafka_cleanshutdown              there after a clean stop: the epoch, and every log's end
-//	replication-offset-checkpoint     high watermarks
-//	log-start-offset-checkpoint       where logs start, if not at offset 0
-//	cleaner-offset-checkpoint         how far each log is compacted
-//	recovery-point-offset-checkpoint  how far each log is durable, for Kafka's tools
-//	orders-0/                         one log: see package partition
-//	orders-0.*-delete/                a log being removed, gone after the next start at the latest
-//
 // # Where to start reading
 //
 // broker.go and parts.go assemble the broker. For registration, read registration.go, heartbeat.go and
 // coordinator_channel.go. For metadata changes, read metadata.go, replicas.go and fetchers.go. For the path of a
-// record, read apis.go, dispatch.go, api_produce.go, api_fetch.go and, for the follower's side, peer.go. For consumer
+// record, read apis.go, dispatch.go, api_produce.go, package fetch and, for the follower's side, peer.go. For consumer
 // groups, read api_find_coordinator.go and package groups.
 package broker

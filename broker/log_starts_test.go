@@ -9,8 +9,6 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/vfs"
-	"github.com/brokersim/brokersim/metadata"
-	"github.com/brokersim/brokersim/partition"
 )
 
 // A broker that comes back remembers where a log starts, although no file of the log says so. A
@@ -48,35 +46,6 @@ func TestLogStartsAreRemembered(t *testing.T) {
 	})
 }
 
-func TestLogStarts_EntryRemovedWithItsLog(t *testing.T) {
-	disk := vfs.NewMem(0)
-	s, orders, cups := &logStarts{newCheckpointFile(disk, logStartsFile)}, metadata.TopicPartition{Topic: "orders", Partition: 0}, metadata.TopicPartition{Topic: "cups", Partition: 3}
-	onDisk := func() string {
-		text, err := vfs.ReadFile(disk, logStartsFile)
-		require.NoError(t, err)
-		return string(text)
-	}
-	var kept offsetCheckpoint
-	write := func(starts offsetCheckpoint) {
-		require.NoError(t, s.write(func() offsetCheckpoint { return starts }, func(c offsetCheckpoint) { kept = c }))
-		require.Equal(t, starts, kept)
-	}
-	write(offsetCheckpoint{orders: 7, cups: 9})
-	write(offsetCheckpoint{cups: 0})
-	require.Equal(t, "0\n1\norders 0 7\n", onDisk(), "an omitted log keeps its entry, since it may not be claimed yet")
-	require.NoError(t, s.forget(orders))
-	require.Equal(t, "0\n0\n", onDisk())
-
-	// A log that a power loss has cut off below its start goes on at its start.
-	s.written = offsetCheckpoint{orders: 7}
-	log, _, err := partition.Open(disk, "orders-0", partition.Config{})
-	require.NoError(t, err)
-	defer log.Close()
-	require.NoError(t, s.restore(orders, log))
-	require.EqualValues(t, 7, log.LogStartOffset())
-	require.EqualValues(t, 7, log.LogEndOffset())
-}
-
 // Without this checkpoint a broker does not know what was deleted. It leaves the ISR as after a
 // power loss, and comes back with its leader's log start.
 func TestLogStarts_LostCheckpointMakesRestartUnclean(t *testing.T) {
@@ -95,7 +64,7 @@ func TestLogStarts_LostCheckpointMakesRestartUnclean(t *testing.T) {
 				require.NoError(t, r.AwaitCommitted(t.Context(), a))
 				d, err := r.DeleteRecords(t.Context(), 2)
 				require.NoError(t, err)
-				require.NoError(t, leader.checkpoints.SaveLogStarts())
+				require.NoError(t, leader.logs.LogStarts().SaveLogStarts())
 				low, err := r.AwaitLowWatermark(t.Context(), d)
 				require.NoError(t, err)
 				require.EqualValues(t, 2, low)
@@ -135,8 +104,8 @@ func TestALowerLogStartIsOnTheDiskFirst(t *testing.T) {
 		id := 3 - leader.ID()
 		n := c.brokers[id]
 		follower := c.replica(n.broker, "orders", 0)
-		require.NoError(t, n.broker.checkpoints.LowerLogStart(follower, 9, func() error { return follower.Log().Reset(9) }))
-		require.NoError(t, n.broker.checkpoints.SaveLogStarts())
+		require.NoError(t, n.broker.logs.LogStarts().LowerLogStart(follower, 9, func() error { return follower.Log().Reset(9) }))
+		require.NoError(t, n.broker.logs.LogStarts().SaveLogStarts())
 		entry := func() string {
 			text, err := vfs.ReadFile(n.disk, logStartsFile)
 			require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/logdir"
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/broker/transactions"
@@ -52,7 +53,7 @@ func (b *Broker) connectParts() {
 	})
 	b.apis = b.apiTable()
 
-	b.lifecycle = newLifecycleManager(cfg, heartbeats, &b.epoch, b.images, b.disk.saveEpoch)
+	b.lifecycle = newLifecycleManager(cfg, heartbeats, &b.epoch, b.images, b.logs.SaveEpoch)
 	follower := &metadataFollower{
 		self: cfg.ID, cluster: cfg.ClusterID, channel: following, wait: cfg.config().ReplicaFetchWaitMax,
 		epoch: b.epoch.Load, logger: cfg.Logger, images: b.images, next: b.images.pending.Load(),
@@ -88,37 +89,31 @@ func (b *Broker) onPublished(im *metadata.Image) {
 func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	cfg := b.cfg
 	b.replicas = new(hosted.Table)
-	b.checkpoints = newCheckpoints(cfg.FS, b.replicas, b.fail)
-	b.logs = newLogManager(cfg, b.replicas, b.checkpoints, b.fail)
-	b.disk = &brokerDisk{cfg: cfg, logs: b.logs, checkpoints: b.checkpoints}
 	b.ticker = newTicker(cfg, b.replicas)
-	retention := &retention{cfg: cfg, replicas: b.replicas, checkpoints: b.checkpoints}
+	b.logs = logdir.NewManager(logdir.Config{
+		ID: cfg.ID, ClusterID: cfg.ClusterID, FS: cfg.FS, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger,
+		Configs: cfg.config, Replicas: b.replicas, ChangedSince: b.ticker.queue.since, Failed: b.fail,
+	})
 	isrChanges := newAlterPartitionManager(cfg, b.epoch.Load, altering.Do, b.images.pending.Load, b.replicas.Replica)
 	m := &replicaManager{
-		cfg: cfg, images: b.images, replicas: b.replicas, logs: b.logs, checkpoints: b.checkpoints, ticker: b.ticker,
-		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, b.replicas, &b.checkpoints.cleanerOffsets), roles: worker.NewQueue[*replication.Replica](), scrubs: newScrubber(cfg.Gate.Pass), failed: b.fail,
+		cfg: cfg, images: b.images, replicas: b.replicas, logs: b.logs, ticker: b.ticker,
+		roles: worker.NewQueue[*replication.Replica](), failed: b.fail,
 		fetchers: &fetchers{
 			cfg: cfg, node: b.node, ctx: b.ctx, join: &b.wg, epoch: b.epoch.Load,
-			image: b.images.pending.Load, starts: b.checkpoints, running: map[int32]*runningFetcher{},
+			image: b.images.pending.Load, starts: b.logs.LogStarts(), running: map[int32]*runningFetcher{},
 			throttle: &throttle{rate: func() int64 { return cfg.config().FollowerThrottledRate }},
 		},
 	}
 	m.shared = replication.ReplicaConfig{
 		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.pending.Load, Propose: isrChanges.propose,
 		LagTimeMax: func() time.Duration { return cfg.config().ReplicaLagTimeMax },
-		Starts:     b.checkpoints, Events: cfg.Events, Node: b.node, Failed: b.fail,
+		Starts:     b.logs.LogStarts(), Events: cfg.Events, Node: b.node, Failed: b.fail,
 	}
 	b.loops = append(b.loops,
 		worker.Loop{What: "changing ISRs", Run: isrChanges.run},
 		worker.Loop{What: "ticking", Run: b.ticker.run},
-		worker.Loop{What: "deleting old segments", Run: retention.run},
-		worker.Loop{What: "compacting", Run: m.cleaner.run},
-		worker.Loop{What: "writing checkpoints", Run: func(ctx context.Context) error { return b.checkpoints.run(ctx, cfg.Gate.Pass, b.ticker.queue) }},
-		worker.Loop{What: "expiring producers", Run: retention.expireProducers},
-		worker.Loop{What: "removing logs", Run: b.logs.remover.run},
 		worker.Loop{What: "changing replica roles", Run: m.beginRoles},
-		worker.Loop{What: "scrubbing logs", Run: m.scrubs.run},
-		worker.Loop{What: "flushing", Run: m.flusher.run},
 	)
+	b.loops = append(b.loops, b.logs.Loops()...)
 	return m
 }

@@ -8,26 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/internal/vfs"
-	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )
-
-// A broker that has failed to open a log because its topic id does not match may process more changes to the
-// partition before it stops. Each attempt must fail, or the broker would remove the log after all.
-func TestLogManager_TopicMismatchFailsEveryTime(t *testing.T) {
-	name := metadata.TopicPartition{Topic: "orders", Partition: 0}
-	logs := &logManager{
-		cfg:        Config{ID: 1},
-		recovered:  map[string]*recoveredLog{name.String(): {topic: metadata.UUID{2}}},
-		watermarks: offsetCheckpoint{name: 1},
-	}
-	state := metadata.Partition{Replicas: []int32{1}, LastKnownLeader: 1}
-	for range 3 {
-		_, err := logs.open(name, metadata.UUID{1}, partition.Config{}, state)
-		require.ErrorContains(t, err, "it names the topic")
-		require.Contains(t, logs.recovered, name.String())
-	}
-}
 
 // A topic is deleted and recreated on the same broker, which is paused and then killed before it learns of either.
 // The new topic relies on that broker, but the log that the broker finds belongs to the old topic.

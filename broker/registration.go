@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync/atomic"
 	"time"
 
@@ -156,4 +157,9 @@ func (s *lifecycleManager) request() *kmsg.BrokerRegistrationRequest {
 		req.Listeners = append(req.Listeners, listener)
 	}
 	return req
+}
+
+// newUUID returns a random id that no other process has.
+func newUUID() metadata.UUID {
+	return metadata.NewUUID(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/internal/logdir"
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
@@ -16,18 +17,14 @@ import (
 // assigns each follower to a fetcher. Only the metadata follower's goroutine calls applyChange, whose cost depends
 // only on the size of the change.
 type replicaManager struct {
-	cfg         Config
-	images      *images
-	replicas    *hosted.Table
-	logs        *logManager
-	checkpoints *checkpoints
-	ticker      *ticker
-	flusher     *flusher
-	cleaner     *cleaner
-	roles       *worker.Queue[*replication.Replica] // replicas whose role change needs the disk
-	scrubs      *scrubber
-	fetchers    *fetchers
-	failed      func(error) // reports a disk failure
+	cfg      Config
+	images   *images
+	replicas *hosted.Table
+	logs     *logdir.Manager
+	ticker   *ticker
+	roles    *worker.Queue[*replication.Replica] // replicas whose role change needs the disk
+	fetchers *fetchers
+	failed   func(error) // reports a disk failure
 
 	shared replication.ReplicaConfig // the config common to all replicas, so that they share its closures
 }
@@ -53,7 +50,7 @@ func (m *replicaManager) applyImage(im *metadata.Image) error {
 			m.drop(h)
 		}
 	}
-	m.logs.discardDeleted(im)
+	m.logs.DiscardDeleted(im)
 	lowerMinISR := m.configure(slices.Collect(im.Topics()))
 	for topic := range im.Topics() {
 		for p := range topic.Partitions {
@@ -64,7 +61,7 @@ func (m *replicaManager) applyImage(im *metadata.Image) error {
 	}
 	lowerMinISR()
 	m.replicas.MarkComplete()
-	m.logs.discardUnclaimed(im)
+	m.logs.DiscardUnclaimed(im)
 	return nil
 }
 
@@ -99,7 +96,7 @@ func (m *replicaManager) applyDeltas(c metadataChange) error {
 	}
 	if len(configured) > 0 {
 		defer m.configure(configured)()
-		m.cleaner.configChanged()
+		m.logs.BrokerConfigChanged()
 	}
 	done := make(map[metadata.TopicIDPartition]bool, len(touched))
 	for _, tp := range touched {
@@ -161,7 +158,7 @@ func hosts(im *metadata.Image, tp metadata.TopicIDPartition, broker int32) bool 
 func (m *replicaManager) createReplica(topic *metadata.Topic, tp metadata.TopicIDPartition, state metadata.Partition) (*hosted.Replica, error) {
 	name := metadata.TopicPartition{Topic: topic.Name, Partition: tp.Partition}
 	config := m.cfg.config().Topic(topic.Configs)
-	log, err := m.logs.open(name, topic.ID, m.logs.config(&config, topic.ID), state)
+	log, err := m.logs.Open(name, topic.ID, m.logs.LogConfig(&config, topic.ID), state)
 	if err != nil {
 		return nil, err
 	}
@@ -169,16 +166,13 @@ func (m *replicaManager) createReplica(topic *metadata.Topic, tp metadata.TopicI
 	h.Config.Store(&config)
 	own := m.shared
 	own.Topic, own.ID, own.Log = topic.Name, tp, h.Log
-	own.HighWatermark = log.highWatermark
+	own.HighWatermark = log.HighWatermark
 	own.Config = func() metadata.TopicConfig { return *h.Config.Load() }
 	own.OnTickNeeded = func() { m.ticker.queue.add(h) }
-	own.Cut = func(to int64) error { return m.checkpoints.cleanerOffsets.truncated(name, to) }
+	own.Cut = func(to int64) error { return m.logs.Truncated(name, to) }
 	h.Replica = replication.NewReplica(own)
 	m.replicas.Add(h)
-	m.scrubs.add(h, log.unreadBelow)
-	if config.FlushInterval < maxFlushInterval {
-		m.flusher.configured.Add(h)
-	}
+	m.logs.Maintain(h, log)
 	return h, nil
 }
 
@@ -200,7 +194,7 @@ func (m *replicaManager) configure(topics []*metadata.Topic) (lowerMinISR func()
 				continue
 			}
 			if guard.ConfigReachesLog.Holds() {
-				h.Log.SetConfig(m.logs.config(&config, topic.ID))
+				h.Log.SetConfig(m.logs.LogConfig(&config, topic.ID))
 			}
 			next := config
 			if now := h.Config.Load().MinInsyncReplicas; now > next.MinInsyncReplicas {
@@ -217,7 +211,7 @@ func (m *replicaManager) configure(topics []*metadata.Topic) (lowerMinISR func()
 		}
 		for _, h := range configured {
 			h.Replica.Reconfigure(time.Now())
-			m.flusher.configured.Add(h)
+			m.logs.TopicConfigChanged(h)
 		}
 	}
 }
@@ -239,5 +233,5 @@ func (m *replicaManager) drop(h *hosted.Replica) {
 	m.replicas.Remove(h)
 	m.fetchers.unfollow(h)
 	h.Replica.Close()
-	m.logs.discard(m.images.pending.Load(), h.Replica.ID().Topic, h.Dir, h.Log)
+	m.logs.Discard(m.images.pending.Load(), h.Replica.ID().Topic, h.Dir, h.Log)
 }

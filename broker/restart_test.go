@@ -15,6 +15,19 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
+// The files that the tests expect package logdir to write, and how often. All are Kafka's.
+const (
+	metaPropertiesFile = "meta.properties"
+	cleanShutdownFile  = ".kafka_cleanshutdown"
+	highWatermarksFile = "replication-offset-checkpoint"
+	logStartsFile      = "log-start-offset-checkpoint"
+	cleanerOffsetsFile = "cleaner-offset-checkpoint"
+	recoveryPointsFile = "recovery-point-offset-checkpoint"
+
+	checkpointEvery     = 5 * time.Second
+	recoveryPointsEvery = time.Minute
+)
+
 // A producer sends its last five batches again to a broker that was stopped in good order or
 // killed, and has come back. The broker recognises each batch, although retention has removed the
 // records of some, and knows the producer's next sequence number.

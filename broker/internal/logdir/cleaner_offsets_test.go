@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"testing"
@@ -8,6 +8,7 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
+	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
 func TestTheCleanersCheckpoint(t *testing.T) {
@@ -55,7 +56,7 @@ func TestCleanerCheckpoint_ClampedOnRestore(t *testing.T) {
 	require.NoError(t, err)
 	defer log.Close()
 	for _, value := range []string{"a", "b"} {
-		_, err := log.AppendAsFollower(singleBatch(value), 0)
+		_, err := log.AppendAsFollower(batchtest.NewBatch(value), 0)
 		require.NoError(t, err)
 		break
 	}

@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"os"
@@ -13,7 +13,7 @@ import (
 
 // kafkaFiles has the log directory of an Apache Kafka that was stopped cleanly, and that of one
 // that was killed.
-const kafkaFiles = "../partition/testdata/kafka-4.1"
+const kafkaFiles = "../../../partition/testdata/kafka-4.1"
 
 // The checkpoints and meta.properties that Kafka wrote are parsed correctly.
 func TestKafkasFilesBesideTheLogs(t *testing.T) {

@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
-	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/errno"
 	"github.com/brokersim/brokersim/partition"
 )
@@ -45,7 +44,7 @@ func (c *cleaner) run(ctx context.Context) error {
 		if err := c.wait(ctx); err != nil {
 			return err
 		}
-		if size := c.cfg.config().CleanerDedupeBuffer; size != c.size {
+		if size := c.cfg.Configs().CleanerDedupeBuffer; size != c.size {
 			c.memory, c.size = partition.NewCleaner(size), size
 		}
 		clear(c.tried)
@@ -61,14 +60,11 @@ func (c *cleaner) run(ctx context.Context) error {
 	}
 }
 
-// configChanged makes the cleaner read its backoff config again. It never blocks.
-func (c *cleaner) configChanged() { worker.Signal(c.wake) }
-
 // wait sleeps for log.cleaner.backoff.ms. If that config changes during the sleep, the new value applies from the
 // start of the sleep.
 func (c *cleaner) wait(ctx context.Context) error {
 	for began := time.Now(); ; {
-		left := c.cfg.config().CleanerBackoff - time.Since(began)
+		left := c.cfg.Configs().CleanerBackoff - time.Since(began)
 		if left <= 0 {
 			return nil
 		}

@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"context"
@@ -49,7 +49,7 @@ func newCheckpoints(disk vfs.FS, replicas *hosted.Table, failed func(error)) *ch
 
 // run writes the high watermarks and the log starts every few seconds, if anything has happened, and
 // the recovery points every minute, until ctx ends.
-func (c *checkpoints) run(ctx context.Context, passGate func() error, queue *tickQueue) error {
+func (c *checkpoints) run(ctx context.Context, passGate func() error, changedSince func(uint64) (uint64, bool)) error {
 	var version uint64
 	var written time.Time // when the recovery points were last written
 	for {
@@ -66,7 +66,7 @@ func (c *checkpoints) run(ctx context.Context, passGate func() error, queue *tic
 			}
 		}
 		var changed bool
-		if version, changed = queue.since(version); !changed {
+		if version, changed = changedSince(version); !changed {
 			continue
 		}
 		if err := c.SaveLogStarts(); err != nil {
@@ -157,4 +157,27 @@ func (c *checkpoints) offsets(of func(*hosted.Replica) int64) offsetCheckpoint {
 		all[h.Name()] = of(h)
 	}
 	return all
+}
+
+// highWatermarksFile records each replica's high watermark every few seconds, in the format of
+// Kafka's replication-offset-checkpoint: a version, a count, and a line "topic partition offset"
+// for each. A high watermark that is too low only has to be learned again. One above the log's end
+// shows that the log has lost something (incarnation.go), and is clamped.
+const highWatermarksFile = "replication-offset-checkpoint"
+
+// highWatermarks maintains highWatermarksFile. A log that ends below its checkpointed high watermark is considered to
+// have lost data, so an entry must be removed together with its log. The methods are safe for concurrent use.
+type highWatermarks struct{ checkpointFile }
+
+// write updates the file with the result of collect. It calls collect only once it holds the lock, because a log may
+// be removed while write waits for the lock.
+func (f *highWatermarks) write(collect func() offsetCheckpoint) error {
+	defer f.lock()()
+	return f.replace(collect())
+}
+
+func (f *highWatermarks) has(tp metadata.TopicPartition) bool {
+	defer f.lock()()
+	_, there := f.written[tp]
+	return there
 }

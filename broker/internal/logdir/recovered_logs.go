@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"errors"
@@ -26,7 +26,7 @@ func (f *recoveredLog) start() int64 { return f.log.LogStartOffset() - f.missing
 // recover opens every log on the disk and returns what recovery found, by directory. A log that is missing although
 // its high watermark was checkpointed counts as empty. The remains of logs that were being removed are deleted.
 // recover stops at the first I/O error.
-func (m *logManager) recover() (map[string]logEvidence, error) {
+func (m *Manager) recover() (map[string]logEvidence, error) {
 	names, err := m.cfg.FS.List(".")
 	if err != nil {
 		return nil, fmt.Errorf("listing the logs: %w", err)
@@ -46,7 +46,7 @@ func (m *logManager) recover() (map[string]logEvidence, error) {
 	if err != nil {
 		return nil, err
 	}
-	for dir, o := range opened { // register them first, so that logManager.close closes them after an error
+	for dir, o := range opened { // register them first, so that Manager.Close closes them after an error
 		m.recovered[dir] = &recoveredLog{log: o.log}
 	}
 	results := map[string]logEvidence{}
@@ -66,7 +66,7 @@ func (m *logManager) recover() (map[string]logEvidence, error) {
 	return results, nil
 }
 
-func (m *logManager) recoverLog(dir string, tp metadata.TopicPartition, opened openedLog) (logEvidence, error) {
+func (m *Manager) recoverLog(dir string, tp metadata.TopicPartition, opened openedLog) (logEvidence, error) {
 	id, topicVerified, err := partition.ReadTopicID(m.cfg.FS, dir)
 	if err != nil {
 		return logEvidence{}, err
@@ -88,7 +88,7 @@ func (m *logManager) recoverLog(dir string, tp metadata.TopicPartition, opened o
 }
 
 // checkMetadataFiles adds to r the damage that only the log start checkpoint or the topic id file reveals.
-func (m *logManager) checkMetadataFiles(tp metadata.TopicPartition, found *recoveredLog, r *partition.Recovery) error {
+func (m *Manager) checkMetadataFiles(tp metadata.TopicPartition, found *recoveredLog, r *partition.Recovery) error {
 	damage := func(file, why string) {
 		r.Corrupt = append(r.Corrupt, &partition.CorruptError{File: file, Why: why})
 	}
@@ -109,7 +109,7 @@ func (m *logManager) checkMetadataFiles(tp metadata.TopicPartition, found *recov
 }
 
 // emit emits an event about what was found in a log.
-func (m *logManager) emit(kind event.Kind, tp metadata.TopicPartition, data map[string]any) {
+func (m *Manager) emit(kind event.Kind, tp metadata.TopicPartition, data map[string]any) {
 	node := event.BrokerNode(m.cfg.ID)
 	m.cfg.Events.Emit(event.Event{
 		Kind: kind, Node: node, Topic: tp.Topic, Part: tp.Partition,
@@ -122,7 +122,7 @@ func (m *logManager) emit(kind event.Kind, tp metadata.TopicPartition, data map[
 // committed records, and the recovered log with that name does not carry this topic's id. The log would be removed,
 // and the other replicas would then truncate their copies. There is no error if a valid checksum proves that the log
 // belongs to another, deleted topic, because then the new topic has no data here to lose.
-func (m *logManager) checkTopicIdentity(name metadata.TopicPartition, topic metadata.UUID, state metadata.Partition, committed int64) error {
+func (m *Manager) checkTopicIdentity(name metadata.TopicPartition, topic metadata.UUID, state metadata.Partition, committed int64) error {
 	found := m.recovered[name.String()]
 	self := m.cfg.ID
 	counted := slices.Contains(state.ISR, self) || slices.Contains(state.ELR, self) || state.LastKnownLeader == self
@@ -138,7 +138,7 @@ func (m *logManager) checkTopicIdentity(name metadata.TopicPartition, topic meta
 
 // repairMissingStart handles a log whose first records are missing. If another replica has the committed records, the
 // log is emptied, so that it fetches everything again. Otherwise the log continues with the records that remain.
-func (m *logManager) repairMissingStart(name metadata.TopicPartition, found *recoveredLog, state metadata.Partition) error {
+func (m *Manager) repairMissingStart(name metadata.TopicPartition, found *recoveredLog, state metadata.Partition) error {
 	if found.missingRecords == 0 {
 		return nil
 	}
@@ -153,7 +153,7 @@ func (m *logManager) repairMissingStart(name metadata.TopicPartition, found *rec
 // claim returns the log that was found in dir, if it belongs to the topic with that id. A log of
 // the same name that belongs to another topic is removed: its topic was deleted while the broker
 // was away.
-func (m *logManager) claim(dir string, topic metadata.UUID) *recoveredLog {
+func (m *Manager) claim(dir string, topic metadata.UUID) *recoveredLog {
 	found := m.recovered[dir]
 	if found == nil {
 		return nil
@@ -167,9 +167,9 @@ func (m *logManager) claim(dir string, topic metadata.UUID) *recoveredLog {
 	return nil
 }
 
-// discardDeleted removes the recovered logs whose topic names are not in im. Call it before any log is created: on a
+// DiscardDeleted removes the recovered logs whose topic names are not in im. Call it before any log is created: on a
 // case-insensitive disk, a new topic whose name differs only in case needs the same directory.
-func (m *logManager) discardDeleted(im *metadata.Image) {
+func (m *Manager) DiscardDeleted(im *metadata.Image) {
 	for dir, found := range m.recovered {
 		if tp, _ := parseLogDir(dir); im.TopicByName(tp.Topic) == nil {
 			m.cfg.Logger.Info("removing the log of a deleted topic", "log", dir, "topic-id", found.topic)
@@ -179,11 +179,11 @@ func (m *logManager) discardDeleted(im *metadata.Image) {
 	}
 }
 
-// discardUnclaimed removes the recovered logs that are no longer assigned to this broker.
-func (m *logManager) discardUnclaimed(im *metadata.Image) {
+// DiscardUnclaimed removes the recovered logs that are no longer assigned to this broker.
+func (m *Manager) DiscardUnclaimed(im *metadata.Image) {
 	for dir, found := range m.recovered {
 		m.cfg.Logger.Info("removing a log that is not assigned to this broker", "log", dir)
-		m.discard(im, found.topic, dir, found.log)
+		m.Discard(im, found.topic, dir, found.log)
 	}
 	clear(m.recovered)
 }

@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"context"
@@ -19,7 +19,7 @@ type retention struct {
 // run removes old segments every log.retention.check.interval.ms until ctx ends.
 func (r *retention) run(ctx context.Context) error {
 	for {
-		if err := clock.Sleep(ctx, r.cfg.config().RetentionCheck); err != nil {
+		if err := clock.Sleep(ctx, r.cfg.Configs().RetentionCheck); err != nil {
 			return err
 		}
 		if err := r.cfg.Gate.Pass(); err != nil {

@@ -1,4 +1,4 @@
-package broker
+package logdir
 
 import (
 	"fmt"
@@ -18,9 +18,9 @@ type openedLog struct {
 
 // openLogs opens the logs in these directories, as many at a time as there are processors, since
 // recovery spends most of its time on checksums. If one cannot be opened, none stays open.
-func (m *logManager) openLogs(dirs []string) (map[string]openedLog, error) {
+func (m *Manager) openLogs(dirs []string) (map[string]openedLog, error) {
 	// Use the default config, because the topics' configs are unknown until the metadata log has been read.
-	config := m.config(&m.cfg.config().TopicDefaults, metadata.UUID{})
+	config := m.LogConfig(&m.cfg.Configs().TopicDefaults, metadata.UUID{})
 	logs, errs := make([]openedLog, len(dirs)), make([]error, len(dirs))
 	var next atomic.Int64
 	var wg sync.WaitGroup
