@@ -25,7 +25,7 @@ func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Respon
 	results := wire.ConfigAnswers(resp)
 	for i, c := range changes {
 		if i < len(results) && malformed[i] == nil && whyNoConfigs[kmsg.ConfigResourceType(c.Type)] != "" {
-			results[i].Set(b.alterConfigless(c))
+			results[i].Set(alterConfigless(b.cfg.ID, c))
 		}
 	}
 	if !ok || validateOnly {

@@ -21,29 +21,29 @@ var whyNoConfigs = map[kmsg.ConfigResourceType]string{
 }
 
 // checkConfiglessName validates the name of a configless resource.
-func (b *Broker) checkConfiglessName(kind kmsg.ConfigResourceType, name string) error {
+func checkConfiglessName(self int32, kind kmsg.ConfigResourceType, name string) error {
 	switch {
 	case name == "":
 		return fmt.Errorf("%w: a resource of type %s needs a name", metadata.ErrInvalidRequest, kind)
 	case kind == kmsg.ConfigResourceTypeBrokerLogger:
-		return b.checkOwnBrokerID(name)
+		return checkOwnBrokerID(self, name)
 	}
 	return nil
 }
 
 // checkOwnBrokerID returns an error unless the resource name is this broker's id.
-func (b *Broker) checkOwnBrokerID(name string) error {
-	if name != strconv.Itoa(int(b.cfg.ID)) {
-		return fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, b.cfg.ID, name)
+func checkOwnBrokerID(self int32, name string) error {
+	if name != strconv.Itoa(int(self)) {
+		return fmt.Errorf("%w: this is broker %d; ask broker %q itself", metadata.ErrInvalidRequest, self, name)
 	}
 	return nil
 }
 
 // alterConfigless returns the error for a change to a configless resource, or nil if the change only deletes configs.
 // As in Kafka, even a deletion fails for a logger that does not exist.
-func (b *Broker) alterConfigless(r metadata.ResourceChange) error {
+func alterConfigless(self int32, r metadata.ResourceChange) error {
 	kind := kmsg.ConfigResourceType(r.Type)
-	if err := b.checkConfiglessName(kind, r.Name); err != nil {
+	if err := checkConfiglessName(self, kind, r.Name); err != nil {
 		return err
 	}
 	logger, unknown := kind == kmsg.ConfigResourceTypeBrokerLogger, metadata.ErrInvalidConfig

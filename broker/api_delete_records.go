@@ -48,7 +48,7 @@ func (b *Broker) deleteRecords(ctx context.Context, req *kmsg.DeleteRecordsReque
 	im, waiting := b.Image(), false
 	for i := range deletions {
 		d := &deletions[i]
-		b.deleteLocally(ctx, im, d)
+		deleteLocally(ctx, b.lookup, im, d)
 		waiting = waiting || d.err == nil
 	}
 	if !waiting {
@@ -92,8 +92,8 @@ func deletionsOf(req *kmsg.DeleteRecordsRequest) []deletion {
 }
 
 // deleteLocally moves the start of the leader's log.
-func (b *Broker) deleteLocally(ctx context.Context, im *metadata.Image, d *deletion) {
-	d.replica, _, d.err = b.lookup.Replica(im, hosted.ByName(d.Topic), d.Partition)
+func deleteLocally(ctx context.Context, lookup *hosted.Lookup, im *metadata.Image, d *deletion) {
+	d.replica, _, d.err = lookup.Replica(im, hosted.ByName(d.Topic), d.Partition)
 	switch {
 	case metadata.InternalTopic(d.Topic) && !errors.Is(d.err, metadata.ErrUnknownTopicOrPartition):
 		d.err = fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, d.Topic)

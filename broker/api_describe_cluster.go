@@ -49,7 +49,7 @@ func (b *Broker) describeCluster(_ context.Context, r *wire.Request, req *kmsg.D
 			NodeID: broker.ID, Host: e.Host, Port: e.Port, Rack: hosted.RackOf(broker), IsFenced: broker.Fenced,
 		})
 	}
-	resp.ControllerID = b.controllerID(im)
+	resp.ControllerID = controllerID(b.cfg.ID, im)
 	if req.IncludeClusterAuthorizedOperations {
 		resp.ClusterAuthorizedOperations = clusterOperations
 	}

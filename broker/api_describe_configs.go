@@ -40,7 +40,7 @@ func (b *Broker) describeConfigs(req *kmsg.DescribeConfigsRequest) kmsg.Response
 		var entries []metadata.ConfigEntry
 		err := errRepeatedResources
 		if !named[resource] || repeats <= maxRepeatedResources {
-			entries, err = b.configsOf(want.ResourceType, want.ResourceName)
+			entries, err = configsOf(&b.cfg, b.Image(), want.ResourceType, want.ResourceName)
 		}
 		named[resource] = true
 		if err != nil {
@@ -58,28 +58,28 @@ func (b *Broker) describeConfigs(req *kmsg.DescribeConfigsRequest) kmsg.Response
 
 // configsOf returns every config of a topic or of this broker. An empty broker name selects the dynamic cluster-wide
 // defaults.
-func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadata.ConfigEntry, error) {
+func configsOf(cfg *Config, im *metadata.Image, kind kmsg.ConfigResourceType, name string) ([]metadata.ConfigEntry, error) {
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
 		if err := metadata.ValidateTopicName(name); err != nil {
 			return nil, err
 		}
-		topic, err := hosted.ByName(name).Find(b.Image())
+		topic, err := hosted.ByName(name).Find(im)
 		if err != nil {
 			return nil, err
 		}
-		return b.cfg.config().DescribeTopic(topic.Configs), nil
+		return cfg.config().DescribeTopic(topic.Configs), nil
 	case kmsg.ConfigResourceTypeBroker:
 		if name == "" {
-			return b.Image().DescribeAllBrokers(), nil
+			return im.DescribeAllBrokers(), nil
 		}
-		if err := b.checkOwnBrokerID(name); err != nil {
+		if err := checkOwnBrokerID(cfg.ID, name); err != nil {
 			return nil, err
 		}
-		return b.withIdentity(b.cfg.config().DescribeBroker()), nil
+		return withIdentity(cfg, cfg.config().DescribeBroker()), nil
 	default:
 		if whyNoConfigs[kind] != "" {
-			return nil, b.checkConfiglessName(kind, name)
+			return nil, checkConfiglessName(cfg.ID, kind, name)
 		}
 		return nil, fmt.Errorf("%w: no resource has type %d", metadata.ErrInvalidRequest, kind)
 	}
@@ -87,9 +87,9 @@ func (b *Broker) configsOf(kind kmsg.ConfigResourceType, name string) ([]metadat
 
 // withIdentity puts this broker's id and rack into its configs. Options set them, but tools look for them
 // among the configs.
-func (b *Broker) withIdentity(entries []metadata.ConfigEntry) []metadata.ConfigEntry {
-	id := strconv.Itoa(int(b.cfg.ID))
-	identity := map[string]string{"broker.id": id, "node.id": id, "broker.rack": b.cfg.Rack}
+func withIdentity(cfg *Config, entries []metadata.ConfigEntry) []metadata.ConfigEntry {
+	id := strconv.Itoa(int(cfg.ID))
+	identity := map[string]string{"broker.id": id, "node.id": id, "broker.rack": cfg.Rack}
 	for i := range entries {
 		if e := &entries[i]; identity[e.Name] != "" {
 			e.Value, e.Null, e.Source = identity[e.Name], false, metadata.StaticSource

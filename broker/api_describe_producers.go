@@ -21,7 +21,7 @@ func (b *Broker) describeProducers(req *kmsg.DescribeProducersRequest) kmsg.Resp
 		for _, n := range t.Partitions {
 			if tp := (metadata.TopicPartition{Topic: t.Topic, Partition: n}); !responded[tp] {
 				responded[tp] = true
-				producers, err := b.producersOf(im, tp)
+				producers, err := producersOf(b.lookup, im, tp)
 				topic.Partitions = append(topic.Partitions, kmsg.DescribeProducersResponseTopicPartition{
 					Partition: n, ErrorCode: wire.Code(err), ActiveProducers: producers,
 				})
@@ -34,11 +34,11 @@ func (b *Broker) describeProducers(req *kmsg.DescribeProducersRequest) kmsg.Resp
 
 type activeProducer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
 
-func (b *Broker) producersOf(im *metadata.Image, tp metadata.TopicPartition) (active []activeProducer, err error) {
+func producersOf(lookup *hosted.Lookup, im *metadata.Image, tp metadata.TopicPartition) (active []activeProducer, err error) {
 	if err := metadata.ValidateTopicName(tp.Topic); err != nil {
 		return nil, err
 	}
-	r, _, err := b.lookup.Replica(im, hosted.ByName(tp.Topic), tp.Partition)
+	r, _, err := lookup.Replica(im, hosted.ByName(tp.Topic), tp.Partition)
 	if err != nil {
 		return nil, err
 	}

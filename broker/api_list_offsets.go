@@ -67,7 +67,7 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 				a.ErrorCode = kerr.InvalidRequest.Code // as in Kafka: it is not clear which of them is meant
 				responded[id] = true
 			default:
-				a = b.listOffset(im, t.Topic, p, req)
+				a = listOffset(b.lookup, im, t.Topic, p, req)
 			}
 			a.Partition = p.Partition
 			topic.Partitions = append(topic.Partitions, a)
@@ -79,9 +79,9 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 	return resp
 }
 
-func (b *Broker) listOffset(im *metadata.Image, topic string, p kmsg.ListOffsetsRequestTopicPartition, req *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
+func listOffset(lookup *hosted.Lookup, im *metadata.Image, topic string, p kmsg.ListOffsetsRequestTopicPartition, req *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
 	a := kmsg.NewListOffsetsResponseTopicPartition()
-	r, _, err := b.lookup.Replica(im, hosted.ByName(topic), p.Partition)
+	r, _, err := lookup.Replica(im, hosted.ByName(topic), p.Partition)
 	if err == nil && req.ReplicaID == debuggingReplica && (p.Timestamp == latestTimestamp || p.Timestamp == earliestTimestamp) {
 		a.Offset, a.LeaderEpoch, err = r.OwnOffset(p.CurrentLeaderEpoch, p.Timestamp == latestTimestamp)
 	} else if err == nil {

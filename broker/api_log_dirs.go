@@ -19,9 +19,14 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func (b *Broker) logDir() string { return "/" + b.node }
+// A logDirsHandler handles the requests about log directories.
+type logDirsHandler struct {
+	path     string // the name that clients see for the broker's only directory
+	lookup   *hosted.Lookup
+	replicas *hosted.Table
+}
 
-func (b *Broker) describeLogDirs(req *kmsg.DescribeLogDirsRequest) kmsg.Response {
+func (l *logDirsHandler) describeLogDirs(req *kmsg.DescribeLogDirsRequest) kmsg.Response {
 	asked := map[metadata.TopicPartition]bool{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
@@ -29,7 +34,7 @@ func (b *Broker) describeLogDirs(req *kmsg.DescribeLogDirsRequest) kmsg.Response
 		}
 	}
 	var logs []*hosted.Replica
-	for h := range b.replicas.All() {
+	for h := range l.replicas.All() {
 		if req.Topics == nil || asked[h.Name()] {
 			logs = append(logs, h)
 		}
@@ -37,7 +42,7 @@ func (b *Broker) describeLogDirs(req *kmsg.DescribeLogDirsRequest) kmsg.Response
 	slices.SortFunc(logs, func(a, b *hosted.Replica) int { return a.Name().Compare(b.Name()) })
 
 	dir := kmsg.NewDescribeLogDirsResponseDir()
-	dir.Dir, dir.Topics = b.logDir(), []kmsg.DescribeLogDirsResponseDirTopic{}
+	dir.Dir, dir.Topics = l.path, []kmsg.DescribeLogDirsResponseDirTopic{}
 	for _, h := range logs {
 		name := h.Name()
 		if n := len(dir.Topics); n == 0 || dir.Topics[n-1].Topic != name.Topic {
@@ -54,16 +59,16 @@ func (b *Broker) describeLogDirs(req *kmsg.DescribeLogDirsRequest) kmsg.Response
 	return resp
 }
 
-func (b *Broker) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
+func (l *logDirsHandler) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.AlterReplicaLogDirsResponse)
 	resp.Topics = []kmsg.AlterReplicaLogDirsResponseTopic{}
-	im := b.Image()
+	im := l.lookup.Image()
 	for _, dir := range req.Dirs {
 		for _, t := range dir.Topics {
 			response := kmsg.AlterReplicaLogDirsResponseTopic{Topic: t.Topic}
 			for _, n := range t.Partitions {
 				p := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
-				p.Partition, p.ErrorCode = n, b.checkLogDirMove(im, dir.Dir, t.Topic, n)
+				p.Partition, p.ErrorCode = n, l.checkLogDirMove(im, dir.Dir, t.Topic, n)
 				response.Partitions = append(response.Partitions, p)
 			}
 			resp.Topics = append(resp.Topics, response)
@@ -73,14 +78,14 @@ func (b *Broker) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) kmsg.
 }
 
 // checkLogDirMove returns Kafka's error code for moving a log to dir, or 0 if the log is already there.
-func (b *Broker) checkLogDirMove(im *metadata.Image, dir, topic string, partition int32) int16 {
+func (l *logDirsHandler) checkLogDirMove(im *metadata.Image, dir, topic string, partition int32) int16 {
 	t := im.TopicByName(topic)
 	switch {
-	case dir != b.logDir():
+	case dir != l.path:
 		return kerr.LogDirNotFound.Code
 	case t == nil || partition < 0 || int(partition) >= len(t.Partitions):
 		return kerr.UnknownTopicOrPartition.Code
-	case b.replicas.Get(metadata.TopicIDPartition{Topic: t.ID, Partition: partition}) == nil:
+	case l.replicas.Get(metadata.TopicIDPartition{Topic: t.ID, Partition: partition}) == nil:
 		return kerr.ReplicaNotAvailable.Code
 	}
 	return 0

@@ -42,7 +42,7 @@ func (b *Broker) describeMetadata(_ context.Context, r *wire.Request, req *kmsg.
 	if req.Version < 4 || req.AllowAutoTopicCreation {
 		im, rejected = b.createMissingTopics(req, im)
 	}
-	resp := b.metadataResponse(im, req, r.Conn.Listener())
+	resp := metadataResponse(&b.cfg, im, req, r.Conn.Listener())
 	for i := range resp.Topics {
 		if t := &resp.Topics[i]; t.ErrorCode == kerr.UnknownTopicOrPartition.Code && t.Topic != nil && rejected[*t.Topic] != 0 {
 			t.ErrorCode = rejected[*t.Topic]
@@ -52,11 +52,11 @@ func (b *Broker) describeMetadata(_ context.Context, r *wire.Request, req *kmsg.
 }
 
 // metadataResponse builds the response to a well-formed request from im, with the addresses of one listener.
-func (b *Broker) metadataResponse(im *metadata.Image, req *kmsg.MetadataRequest, listener string) *kmsg.MetadataResponse {
+func metadataResponse(cfg *Config, im *metadata.Image, req *kmsg.MetadataRequest, listener string) *kmsg.MetadataResponse {
 	resp := req.ResponseKind().(*kmsg.MetadataResponse)
 	d := describer{image: im, listener: listener, version: req.Version, operations: req.IncludeTopicAuthorizedOperations}
-	resp.ClusterID = kmsg.StringPtr(b.cfg.ClusterID)
-	resp.ControllerID = b.controllerID(d.image)
+	resp.ClusterID = kmsg.StringPtr(cfg.ClusterID)
+	resp.ControllerID = controllerID(cfg.ID, d.image)
 	resp.Brokers = d.brokers()
 	resp.Topics = d.topics(req)
 	if req.IncludeClusterAuthorizedOperations {
@@ -75,9 +75,9 @@ func malformedMetadata(req *kmsg.MetadataRequest) bool {
 }
 
 // controllerID returns the id of an unfenced broker: this one if possible, -1 if there is none.
-func (b *Broker) controllerID(im *metadata.Image) int32 {
-	if me, ok := im.Broker(b.cfg.ID); ok && !me.Fenced {
-		return b.cfg.ID
+func controllerID(self int32, im *metadata.Image) int32 {
+	if me, ok := im.Broker(self); ok && !me.Fenced {
+		return self
 	}
 	for _, broker := range im.Brokers() {
 		if !broker.Fenced {

@@ -27,6 +27,7 @@ import (
 
 	"github.com/brokersim/brokersim/broker/internal/fetch"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/broker/transactions"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/replication"
@@ -35,6 +36,13 @@ import (
 
 // maxProduceWait bounds the timeout that a producer may ask for.
 const maxProduceWait = 5 * time.Minute
+
+// A produceHandler handles Produce requests.
+type produceHandler struct {
+	lookup       *hosted.Lookup
+	fetches      *fetch.Server
+	transactions *transactions.Transactions
+}
 
 // A produceResult is one partition of a produce request and the result of its append.
 type produceResult struct {
@@ -48,12 +56,12 @@ type produceResult struct {
 
 // produce appends each batch, and responds when the batch is replicated as acks requires. The batches alias the
 // request's memory, and none is used after produce returns.
-func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.ProduceRequest) wire.Reply {
+func (h *produceHandler) produce(ctx context.Context, r *wire.Request, req *kmsg.ProduceRequest) wire.Reply {
 	if req.Acks < -1 || req.Acks > 1 {
 		return reject(r, kerr.InvalidRequiredAcks.Code)
 	}
 	deadline := time.Now().Add(min(max(0, time.Duration(req.TimeoutMillis)*time.Millisecond), maxProduceWait))
-	results, appended, failed := b.appendAll(ctx, req)
+	results, appended, failed := h.appendAll(ctx, req)
 	synced := awaitSynced(results)
 	switch {
 	case req.Acks == 0 && synced == nil:
@@ -61,9 +69,9 @@ func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.Produce
 	case req.Acks == 0:
 		return wire.Reply{None: true, Close: failed, Later: func() kmsg.Response { synced(); return nil }}
 	case !appended || req.Acks == 1 && synced == nil:
-		return wire.Reply{Response: b.produceResponse(r, req, results)}
+		return wire.Reply{Response: h.produceResponse(r, req, results)}
 	case synced == nil && committedAlready(results):
-		return wire.Reply{Response: b.produceResponse(r, req, results)}
+		return wire.Reply{Response: h.produceResponse(r, req, results)}
 	}
 	return wire.Reply{Later: func() kmsg.Response {
 		if synced != nil {
@@ -72,16 +80,16 @@ func (b *Broker) produce(ctx context.Context, r *wire.Request, req *kmsg.Produce
 		if req.Acks != 1 {
 			awaitProduced(ctx, r.Conn, results, deadline)
 		}
-		return b.produceResponse(r, req, results)
+		return h.produceResponse(r, req, results)
 	}}
 }
 
 // appendAll appends every batch of req. It reports whether any was appended, so that there is
 // something to wait for, and whether any failed.
-func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produceResult, appended, failed bool) {
-	results, now, errorBudget := b.findReplicas(req), time.Now(), maxRecordErrors
+func (h *produceHandler) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (results []produceResult, appended, failed bool) {
+	results, now, errorBudget := h.findReplicas(req), time.Now(), maxRecordErrors
 	var waiting []transactionalBatch
-	inAppendOrder(b.fetches, results, req.Acks, func(i int) {
+	inAppendOrder(h.fetches, results, req.Acks, func(i int) {
 		p := &results[i]
 		if p.err == nil && metadata.InternalTopic(p.replica.Topic()) {
 			p.err = fmt.Errorf("%w: %s is an internal topic", metadata.ErrInvalidTopic, p.replica.Topic())
@@ -99,7 +107,7 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 		}
 	})
 	if waiting != nil {
-		b.appendTransactional(ctx, req, waiting, results)
+		h.appendTransactional(ctx, req, waiting, results)
 	}
 	for i := range results {
 		appended = appended || results[i].err == nil
@@ -109,14 +117,14 @@ func (b *Broker) appendAll(ctx context.Context, req *kmsg.ProduceRequest) (resul
 }
 
 // findReplicas finds the replica for each batch of req, in request order.
-func (b *Broker) findReplicas(req *kmsg.ProduceRequest) (results []produceResult) {
-	im := b.Image()
+func (h *produceHandler) findReplicas(req *kmsg.ProduceRequest) (results []produceResult) {
+	im := h.lookup.Image()
 	for _, t := range req.Topics {
 		ref := hosted.TopicRef{ID: t.TopicID, Name: t.Topic, ByID: req.Version >= 13}
 		results = slices.Grow(results, len(t.Partitions))
 		for _, p := range t.Partitions {
 			one := produceResult{batch: p.Records, partition: p.Partition}
-			one.replica, one.tp, one.err = b.lookup.Replica(im, ref, p.Partition)
+			one.replica, one.tp, one.err = h.lookup.Replica(im, ref, p.Partition)
 			results = append(results, one)
 		}
 	}
@@ -166,9 +174,9 @@ func checkBatch(batch []byte, version int16) error {
 	return nil
 }
 
-func (b *Broker) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, results []produceResult) kmsg.Response {
+func (h *produceHandler) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, results []produceResult) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.ProduceResponse)
-	hints := b.lookup.LeaderHints(r)
+	hints := h.lookup.LeaderHints(r)
 	for _, t := range req.Topics {
 		topic := kmsg.NewProduceResponseTopic()
 		topic.Topic, topic.TopicID = t.Topic, t.TopicID

@@ -16,7 +16,7 @@ import (
 )
 
 func (b *Broker) addRaftVoter(req *kmsg.AddRaftVoterRequest) kmsg.Response {
-	err := b.checkVoter(req.ClusterID, req.VoterID, req.VoterDirectoryID)
+	err := checkVoter(b.cfg.ClusterID, req.ClusterID, req.VoterID, req.VoterDirectoryID)
 	if err == nil && len(req.Listeners) == 0 {
 		err = fmt.Errorf("%w: a voter needs a listener", metadata.ErrInvalidRequest)
 	}
@@ -24,13 +24,13 @@ func (b *Broker) addRaftVoter(req *kmsg.AddRaftVoterRequest) kmsg.Response {
 }
 
 func (b *Broker) removeRaftVoter(req *kmsg.RemoveRaftVoterRequest) kmsg.Response {
-	return rejectVoterChange(req, b.checkVoter(req.ClusterID, req.VoterID, req.VoterDirectoryID))
+	return rejectVoterChange(req, checkVoter(b.cfg.ClusterID, req.ClusterID, req.VoterID, req.VoterDirectoryID))
 }
 
-func (b *Broker) checkVoter(cluster *string, id int32, directory [16]byte) error {
+func checkVoter(ownCluster string, cluster *string, id int32, directory [16]byte) error {
 	switch {
-	case cluster != nil && *cluster != b.cfg.ClusterID:
-		return fmt.Errorf("%w: this is %q, not %q", metadata.ErrInconsistentClusterID, b.cfg.ClusterID, *cluster)
+	case cluster != nil && *cluster != ownCluster:
+		return fmt.Errorf("%w: this is %q, not %q", metadata.ErrInconsistentClusterID, ownCluster, *cluster)
 	case id < 0 || directory == [16]byte{}:
 		return fmt.Errorf("%w: a voter needs an id and a directory id", metadata.ErrInvalidRequest)
 	}

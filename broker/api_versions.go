@@ -31,7 +31,7 @@ const produceAdvertisedLow = 0
 
 func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVersionsRequest) wire.Reply {
 	resp := req.ResponseKind().(*kmsg.ApiVersionsResponse)
-	if resp.ErrorCode = b.checkClient(req); resp.ErrorCode != 0 {
+	if resp.ErrorCode = checkClient(&b.cfg, req); resp.ErrorCode != 0 {
 		return wire.Reply{Response: resp}
 	}
 	for _, a := range b.apis.forListener(r.Conn.Listener()) {
@@ -50,7 +50,7 @@ func (b *Broker) apiVersions(_ context.Context, r *wire.Request, req *kmsg.ApiVe
 
 // checkClient validates the client's software name and version, and the cluster and node ids that it expects. It
 // returns an error code, or 0.
-func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
+func checkClient(cfg *Config, req *kmsg.ApiVersionsRequest) int16 {
 	if req.Version >= 3 && !(softwareName.MatchString(req.ClientSoftwareName) && softwareName.MatchString(req.ClientSoftwareVersion)) {
 		return kerr.InvalidRequest.Code
 	}
@@ -60,7 +60,7 @@ func (b *Broker) checkClient(req *kmsg.ApiVersionsRequest) int16 {
 	switch {
 	case (req.ClusterID == nil) != (req.NodeID == -1):
 		return kerr.InvalidRequest.Code
-	case req.ClusterID != nil && (*req.ClusterID != b.cfg.ClusterID || req.NodeID != b.cfg.ID):
+	case req.ClusterID != nil && (*req.ClusterID != cfg.ClusterID || req.NodeID != cfg.ID):
 		return kerr.RebootstrapRequired.Code
 	}
 	return 0

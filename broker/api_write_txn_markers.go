@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/metadata"
@@ -34,7 +35,7 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 				var p produceResult
 				p.replica, _, p.err = b.lookup.Replica(b.Image(), hosted.TopicRef{ID: meant.Topic, Name: t.Topic, ByID: !meant.Topic.IsZero()}, partition)
 				if p.err == nil {
-					p.appended, p.err = b.appendMarker(ctx, p.replica, meant.LeaderEpoch, marker)
+					p.appended, p.err = appendMarker(ctx, b.groups, p.replica, meant.LeaderEpoch, marker)
 				}
 				results = append(results, p)
 			}
@@ -49,14 +50,14 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 	return markersResponse(req, results)
 }
 
-func (b *Broker) appendMarker(ctx context.Context, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
+func appendMarker(ctx context.Context, groupCoordinator *groups.Groups, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
 	switch {
 	case m.ID < 0 || m.Epoch < 0:
 		return replication.Appended{}, fmt.Errorf("%w: a marker has the invalid producer %v", metadata.ErrInvalidRequest, m.Producer)
 	case r.Topic() != metadata.OffsetsTopic:
 		return r.AppendMarker(ctx, leaderEpoch, m, time.Now())
 	}
-	a, err := b.groups.AppendMarker(ctx, r.ID().Partition, leaderEpoch, m)
+	a, err := groupCoordinator.AppendMarker(ctx, r.ID().Partition, leaderEpoch, m)
 	if errors.Is(err, metadata.ErrCoordinatorLoadInProgress) || errors.Is(err, metadata.ErrNotCoordinator) {
 		err = metadata.ErrNotLeaderOrFollower // the sender of markers understands only partition errors
 	}

@@ -25,8 +25,10 @@ import (
 // are not advertised; other clients fail immediately or fall back to the classic protocol. The same applies to the
 // admin requests for such groups: a client whose ConsumerGroupDescribe is rejected falls back to DescribeGroups.
 func (b *Broker) apiTable() apis {
+	produces := &produceHandler{lookup: b.lookup, fetches: b.fetches, transactions: b.transactions}
+	logDirs := &logDirsHandler{path: "/" + b.node, lookup: b.lookup, replicas: b.replicas}
 	return apis{
-		serve(kmsg.Produce, 3, 13, b.produce, inline),
+		serve(kmsg.Produce, 3, 13, produces.produce, inline),
 		serve(kmsg.Fetch, 4, 18, b.fetches.Handle),
 		serve(kmsg.ListOffsets, 1, 11, simpleHandler(b.listOffsets)),
 		serve(kmsg.Metadata, 0, 13, b.describeMetadata),
@@ -55,8 +57,8 @@ func (b *Broker) apiTable() apis {
 		serve(kmsg.CreateACLs, 1, 3, rejectWithMessage(kerr.SecurityDisabled)),
 		serve(kmsg.DeleteACLs, 1, 3, rejectWithMessage(kerr.SecurityDisabled)),
 		serve(kmsg.DescribeConfigs, 0, 4, simpleHandler(b.describeConfigs)),
-		serve(kmsg.AlterReplicaLogDirs, 1, 2, simpleHandler(b.alterReplicaLogDirs)),
-		serve(kmsg.DescribeLogDirs, 1, 5, simpleHandler(b.describeLogDirs)),
+		serve(kmsg.AlterReplicaLogDirs, 1, 2, simpleHandler(logDirs.alterReplicaLogDirs)),
+		serve(kmsg.DescribeLogDirs, 1, 5, simpleHandler(logDirs.describeLogDirs)),
 		serve(kmsg.AlterConfigs, 0, 2, forwarded(b, b.alterConfigs), writesMetadata),
 		serve(kmsg.SASLAuthenticate, 0, 2, rejectWith(kerr.IllegalSaslState), beforeReady),
 		serve(kmsg.CreatePartitions, 0, 3, withMutationQuota(b, 3, b.createPartitions, b.createPartitionsMetered), writesMetadata),

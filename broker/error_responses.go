@@ -24,7 +24,7 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 	case *kmsg.FetchRequest:
 		resp = b.fetches.ErrorResponse(req, code)
 	case *kmsg.MetadataRequest:
-		resp = b.metadataErrorResponse(req, listener, code)
+		resp = metadataErrorResponse(&b.cfg, b.Image(), req, listener, code)
 	default:
 		resp = wire.ErrorAnswer(req, code)
 	}
@@ -36,11 +36,11 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 
 // metadataErrorResponse lists the brokers as usual, and sets code on each topic, or on each partition if the error
 // concerns the partition's leader. It returns nil if the response has no topic.
-func (b *Broker) metadataErrorResponse(req *kmsg.MetadataRequest, listener string, code int16) kmsg.Response {
+func metadataErrorResponse(cfg *Config, im *metadata.Image, req *kmsg.MetadataRequest, listener string, code int16) kmsg.Response {
 	if malformedMetadata(req) {
 		return wire.ErrorAnswer(req, kerr.InvalidRequest.Code)
 	}
-	resp := b.metadataResponse(b.Image(), req, listener)
+	resp := metadataResponse(cfg, im, req, listener)
 	if code == kerr.RebootstrapRequired.Code && req.Version >= 13 {
 		resp.ErrorCode = code
 		return resp

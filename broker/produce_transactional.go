@@ -29,7 +29,7 @@ func transactional(batch record.Batch) bool {
 
 // appendTransactional appends the batches that the transaction coordinator admits (KIP-890). The connection's next
 // request waits in the meantime, so that batches stay in order.
-func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceRequest, batches []transactionalBatch, results []produceResult) {
+func (h *produceHandler) appendTransactional(ctx context.Context, req *kmsg.ProduceRequest, batches []transactionalBatch, results []produceResult) {
 	if err := checkTransactional(req, batches); err != nil {
 		for _, batch := range batches {
 			results[batch.result].err = err
@@ -40,7 +40,7 @@ func (b *Broker) appendTransactional(ctx context.Context, req *kmsg.ProduceReque
 	for i, batch := range batches {
 		admissions[i] = transactions.Admission{Replica: results[batch.result].replica, Sequence: batch.BaseSequence()}
 	}
-	b.transactions.Admit(*req.TransactionID, batches[0].Producer(), wire.TransactionVersion(req), admissions)
+	h.transactions.Admit(*req.TransactionID, batches[0].Producer(), wire.TransactionVersion(req), admissions)
 	now, errorBudget := time.Now(), maxRecordErrors
 	for i, a := range admissions {
 		switch p := &results[batches[i].result]; {
