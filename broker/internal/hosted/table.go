@@ -26,6 +26,7 @@ type Replica struct {
 
 	Round   uint64 // the last round of the ticker that ticked this replica; only the ticker uses it
 	dropped atomic.Bool
+	slot    int // the index in Table.ordered; only Add and Remove use it
 }
 
 // Dropped reports whether the replica was removed from the table.
@@ -41,6 +42,11 @@ func (h *Replica) Name() metadata.TopicPartition {
 type Table struct {
 	topics   sync.Map // metadata.UUID -> *topicReplicas
 	complete atomic.Bool
+
+	// ordered lists the replicas in the order in which they were added, because a sync.Map's order differs from run to
+	// run. A removed replica leaves a nil slot until the next call of compact.
+	ordered atomic.Pointer[[]atomic.Pointer[Replica]]
+	count   int // number of replicas; only Add and Remove use it
 }
 
 // A topicReplicas holds a topic's replicas in a slice indexed by partition, so that a request for thousands of
@@ -78,6 +84,15 @@ func (t *Table) Add(h *Replica) {
 	}
 	topic.replicas[tp.Partition].Store(h)
 	topic.count++
+
+	slots := t.slots()
+	if len(slots) == cap(slots) {
+		slots = t.compact()
+	}
+	h.slot, slots = len(slots), slots[:len(slots)+1]
+	slots[h.slot].Store(h)
+	t.ordered.Store(&slots)
+	t.count++
 }
 
 // Remove removes a replica and marks it as dropped.
@@ -87,6 +102,42 @@ func (t *Table) Remove(h *Replica) {
 	if topic := t.topic(tp.Topic); topic != nil && topic.replicas[tp.Partition].CompareAndSwap(h, nil) {
 		if topic.count--; topic.count == 0 {
 			t.topics.Delete(tp.Topic)
+		}
+		slots := t.slots()
+		slots[h.slot].Store(nil)
+		if t.count--; t.count < len(slots)/2 {
+			t.compact()
+		}
+	}
+}
+
+func (t *Table) slots() []atomic.Pointer[Replica] {
+	if slots := t.ordered.Load(); slots != nil {
+		return *slots
+	}
+	return nil
+}
+
+// compact replaces t.ordered with a copy that has no nil slots and has room to grow, and returns the copy. It runs
+// rarely enough that Add and Remove take constant time on average.
+func (t *Table) compact() []atomic.Pointer[Replica] {
+	slots := make([]atomic.Pointer[Replica], 0, 2*t.count+1)
+	for h := range t.All() {
+		h.slot, slots = len(slots), slots[:len(slots)+1]
+		slots[h.slot].Store(h)
+	}
+	t.ordered.Store(&slots)
+	return slots
+}
+
+// All yields every replica, in the order in which they were added. It may omit those that are added meanwhile.
+func (t *Table) All() iter.Seq[*Replica] {
+	return func(yield func(*Replica) bool) {
+		slots := t.slots()
+		for i := range slots {
+			if h := slots[i].Load(); h != nil && !h.Dropped() && !yield(h) {
+				return
+			}
 		}
 	}
 }
@@ -103,20 +154,6 @@ func (t *Table) Replica(tp metadata.TopicIDPartition) *replication.Replica {
 		return h.Replica
 	}
 	return nil
-}
-
-// All yields every replica, in no order.
-func (t *Table) All() iter.Seq[*Replica] {
-	return func(yield func(*Replica) bool) {
-		for _, topic := range t.topics.Range {
-			replicas := topic.(*topicReplicas).replicas
-			for i := range replicas {
-				if h := replicas[i].Load(); h != nil && !yield(h) {
-					return
-				}
-			}
-		}
-	}
 }
 
 // Status returns the status of every replica, sorted by topic and partition.

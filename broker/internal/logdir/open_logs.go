@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"fmt"
-	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -16,15 +15,18 @@ type openedLog struct {
 	recovery partition.Recovery
 }
 
-// openLogs opens the logs in these directories, as many at a time as there are processors, since
-// recovery spends most of its time on checksums. If one cannot be opened, none stays open.
+// recoveryThreads is how many logs are opened at a time, like Kafka's num.recovery.threads.per.data.dir. Recovery
+// spends most of its time on checksums. The number is fixed, so that a start takes the same steps on every machine.
+const recoveryThreads = 4
+
+// openLogs opens the logs in these directories. If one cannot be opened, none stays open.
 func (m *Manager) openLogs(dirs []string) (map[string]openedLog, error) {
 	// Use the default config, because the topics' configs are unknown until the metadata log has been read.
 	config := m.LogConfig(&m.cfg.Configs().TopicDefaults, metadata.UUID{})
 	logs, errs := make([]openedLog, len(dirs)), make([]error, len(dirs))
 	var next atomic.Int64
 	var wg sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(dirs)) {
+	for range min(recoveryThreads, len(dirs)) {
 		wg.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(dirs)); i = next.Add(1) - 1 {
 				logs[i].log, logs[i].recovery, errs[i] = partition.Open(m.cfg.FS, dirs[i], config)
