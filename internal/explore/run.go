@@ -174,7 +174,8 @@ func (r *Run) popCleanup() (f func()) {
 	defer r.mu.Unlock()
 	if r.ended = len(r.cleanups) == 0; !r.ended {
 		last := len(r.cleanups) - 1
-		f, r.cleanups = r.cleanups[last], slices.Delete(r.cleanups, last, last+1)
+		f = r.cleanups[last]
+		r.cleanups = slices.Delete(r.cleanups, last, last+1)
 	}
 	return f
 }
