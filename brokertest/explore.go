@@ -47,7 +47,7 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 	defer p.crashNote.Close()
 
 	began, reported := time.Now(), time.Now()
-	search.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome { return p.play(s, timeout, "").Outcome }
+	search.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome { return p.play(s, timeout, "") }
 	search.Expired = p.expired
 	search.Progress = func(sofar explore.Totals) {
 		if time.Since(reported) >= progressInterval {
@@ -199,7 +199,7 @@ func Replay(t *testing.T, story func(*Run), schedule string) {
 			t.Skip(o.Skipped)
 		}
 		if i == 0 || len(o.Injected()) > len(closest.Injected()) {
-			closest = o.Outcome
+			closest = o
 		}
 	}
 	if missed := closest.Missed(); len(missed) > 0 {

@@ -30,7 +30,7 @@ func (p *player) failSearch(result explore.Result) {
 	} else {
 		summary += fmt.Sprintf("%s reduced them to %d", plural(result.ShrinkRuns, "more run"), len(o.Injected()))
 	}
-	p.fail(o, "", summary+". To run it again:\n\n"+p.replayCall(o.Schedule)+"\n", p.repeat(played{Outcome: o}, result.Timeout()))
+	p.fail(o, "", summary+". To run it again:\n\n"+p.replayCall(o.Schedule)+"\n", p.repeat(o, result.Timeout()))
 }
 
 // failWithoutFaults ends the test of a story that needs no fault to fail.
@@ -38,20 +38,20 @@ func (p *player) failWithoutFaults(o explore.Outcome, timeout time.Duration) {
 	if o.Failures[0].Text == missingTag {
 		p.fail(explore.Outcome{Failures: o.Failures}, "")
 	}
-	p.fail(o, "the story fails without any fault:", "To run it again:\n\n"+p.replayCall(o.Schedule)+"\n", p.repeat(played{Outcome: o}, timeout), logOf(o))
+	p.fail(o, "the story fails without any fault:", "To run it again:\n\n"+p.replayCall(o.Schedule)+"\n", p.repeat(o, timeout), logOf(o))
 }
 
 // failReplay ends the test with a run of Replay that has failed.
-func (p *player) failReplay(failed played) {
+func (p *player) failReplay(failed explore.Outcome) {
 	if len(failed.Schedule.Faults) == 0 || failed.Failures[0].Text == missingTag {
-		p.failWithoutFaults(failed.Outcome, explore.MaxLength)
+		p.failWithoutFaults(failed, explore.MaxLength)
 	}
 	if !failed.Fatal {
 		if plain := p.play(explore.Schedule{Seed: failed.Schedule.Seed}, explore.MaxLength, ""); plain.Failed() {
-			p.failWithoutFaults(plain.Outcome, explore.MaxLength)
+			p.failWithoutFaults(plain, explore.MaxLength)
 		}
 	}
-	p.fail(failed.Outcome, "", fmt.Sprintf("The seed of this run was %d.", failed.Schedule.Seed), p.repeat(failed, explore.MaxLength), logOf(failed.Outcome))
+	p.fail(failed, "", fmt.Sprintf("The seed of this run was %d.", failed.Schedule.Seed), p.repeat(failed, explore.MaxLength), logOf(failed))
 }
 
 // maxTimeline is how many lines of a run's timeline follow its failure.
@@ -92,41 +92,52 @@ func (p *player) replayCall(s explore.Schedule) string {
 	return fmt.Sprintf("\tbrokertest.Replay(t, %s, `\n\t\t%s`)", name, strings.ReplaceAll(s.String(), "\n", "\n\t\t"))
 }
 
-// repeat runs a failed schedule again, with the seeds that Replay would use, until it fails at the same check. That run saves
-// the viewer's file. repeat returns the text that names the file and says how well the failure repeats.
-func (p *player) repeat(failed played, timeout time.Duration) string {
+// repeat runs a failed schedule again. It returns the lines that name the viewer's file and say how well the failure repeats.
+func (p *player) repeat(failed explore.Outcome, timeout time.Duration) string {
 	if failed.Fatal {
 		return ""
 	}
-	dir, err := p.artifactDir()
-	if err != nil {
+	var second exact.Report
+	if exact.Enabled() {
+		second = p.play(failed.Schedule, timeout, "").Steps
+	}
+	exactness := exact.Compare(failed.Steps, second)
+	page, attempts, err := p.record(failed, timeout)
+	switch {
+	case err != nil:
 		return fmt.Sprintf("The viewer's file cannot be saved: %v", err)
+	case attempts == 0:
+		return fmt.Sprintf("It did not fail again in %d attempts, so there is no file for the viewer; %s.", replaySeeds, exactness)
+	case page != "":
+		page = fmt.Sprintf("To step through it, open %s in a browser.\n", page)
 	}
-	s, tries := failed.Schedule, uint64(0)
-	for ; tries < replaySeeds && (tries == 0 || !p.expired(true)); tries++ {
-		again := p.play(explore.Schedule{Seed: s.Seed + tries, Faults: s.Faults}, timeout, dir)
-		if again.Fatal {
-			break
-		}
-		if !again.FailsLike(failed.Outcome) {
-			continue
-		}
-		text := ""
-		if page := filepath.Join(dir, "page.html"); fileExists(page) {
-			text = fmt.Sprintf("To step through it, open %s in a browser.\n", page)
-		}
-		return text + fmt.Sprintf("It failed again at attempt %d; %s.", tries+1, p.exactness(again, timeout, dir))
-	}
-	return fmt.Sprintf("It did not fail again in %s, so there is no file for the viewer; %s.",
-		plural(int(tries), "attempt"), p.exactness(p.play(s, timeout, ""), timeout, ""))
+	return page + fmt.Sprintf("It failed again at attempt %d; %s.", attempts, exactness)
 }
 
-// exactness says whether a second run of the same schedule takes the same steps.
-func (p *player) exactness(first played, timeout time.Duration, artifactDir string) string {
-	if !exact.Enabled() {
-		return exact.Compare(exact.Report{}, exact.Report{})
+// record runs a failed schedule with the seeds that Replay would use, until it fails at the same check. It returns the
+// viewer's file of that run, if it had a cluster, and the number of attempts, or 0 if none has failed.
+func (p *player) record(failed explore.Outcome, timeout time.Duration) (page string, attempts int, err error) {
+	dir, err := p.artifactDir()
+	if err != nil {
+		return "", 0, err
 	}
-	return exact.Compare(first.steps, p.play(first.Schedule, timeout, artifactDir).steps)
+	for i := range replaySeeds {
+		again := p.play(explore.Schedule{Seed: failed.Schedule.Seed + uint64(i), Faults: failed.Schedule.Faults}, timeout, dir)
+		if again.FailsLike(failed) {
+			attempts = i + 1
+			break
+		}
+		if again.Fatal {
+			return "", 0, fmt.Errorf("its run has failed differently: %v", again.Failures[len(again.Failures)-1])
+		}
+	}
+	if page = filepath.Join(dir, "page.html"); attempts > 0 && fileExists(page) {
+		return page, attempts, nil
+	}
+	if !keepsArtifacts(p.t) {
+		err = os.RemoveAll(dir)
+	}
+	return "", attempts, err
 }
 
 // artifactDir returns a directory for the viewer's file that remains after the test.

@@ -1,6 +1,8 @@
 package brokertest
 
 import (
+	"os"
+	"regexp"
 	"testing"
 	"time"
 
@@ -27,7 +29,7 @@ var plantedBugs = []struct {
 	{exactlyOnce, "read_uncommitted", "committed orders have become"},
 }
 
-func needVirtualGroups(t *testing.T) {
+func needVirtualGroups(t testing.TB) {
 	t.Helper()
 	if !hasSynctestsTag && !exact.Enabled() {
 		t.Skip("franz-go's group consumer needs -tags synctests in virtual time")
@@ -41,7 +43,7 @@ func search(t *testing.T, story func(*Run), firstSeed uint64, opts ...ExploreOpt
 	require.NoError(t, err)
 	p := newPlayer(t, story)
 	s.FirstSeed += firstSeed
-	s.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome { return p.play(s, timeout, "").Outcome }
+	s.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome { return p.play(s, timeout, "") }
 	return s.Run()
 }
 
@@ -73,5 +75,31 @@ func TestCorrectProgramsPass(t *testing.T) {
 	needVirtualGroups(t)
 	for name, program := range map[string]func(*Run, bug){"relay": relay, "ledger": ledger, "exactly once": exactlyOnce} {
 		t.Run(name, func(t *testing.T) { Explore(t, func(r *Run) { program(r, "") }, Runs(300)) })
+	}
+}
+
+// The guide has a schedule for each bug. With the bug, one of Replay's runs must fail; without it, Replay must pass.
+func TestTheGuidesSchedulesExposeTheBugs(t *testing.T) {
+	testmain.OnlyWhole(t)
+	needVirtualGroups(t)
+	guide, err := os.ReadFile("../docs/fault-search.md")
+	require.NoError(t, err)
+	for _, planted := range plantedBugs {
+		t.Run(string(planted.bug), func(t *testing.T) {
+			row := regexp.MustCompile(`\n\| ` + string(planted.bug) + " \\| `(.*?)` \\|").FindSubmatch(guide)
+			require.NotNil(t, row, "the guide does not list this bug")
+			s, err := explore.Parse(string(row[1]), explore.Kinds)
+			require.NoError(t, err)
+			p, failed := newPlayer(t, func(r *Run) { planted.program(r, planted.bug) }), 0
+			for s.Seed = 1; s.Seed <= replaySeeds; s.Seed++ {
+				if o := p.play(s, explore.MaxLength, ""); o.Failed() {
+					require.Contains(t, o.Failures[0].Text, planted.message)
+					failed++
+				}
+			}
+			t.Logf("%d of %d runs have failed", failed, replaySeeds)
+			require.Positive(t, failed)
+			Replay(t, func(r *Run) { planted.program(r, "") }, string(row[1]))
+		})
 	}
 }

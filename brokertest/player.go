@@ -30,12 +30,6 @@ type player struct {
 	slowest time.Duration // the longest real time that a run has taken
 }
 
-// A played is the outcome of a run, and how its goroutines were scheduled.
-type played struct {
-	explore.Outcome
-	steps exact.Report
-}
-
 func newPlayer(t *testing.T, story func(*Run)) *player {
 	t.Helper()
 	if story == nil {
@@ -67,7 +61,7 @@ func (p *player) expired(shrinking bool) bool {
 }
 
 // play executes one run. With an artifactDir, a run that fails saves its trace and the viewer's file there.
-func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir string) played {
+func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir string) explore.Outcome {
 	defer p.track(&s)()
 	w := &watchdog{}
 	if !p.deadline.IsZero() {
@@ -78,9 +72,9 @@ func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir str
 		config.CheckRequest = requireSynctestsTag
 	}
 
-	ended := make(chan played, 1)
+	ended := make(chan explore.Outcome, 1)
 	go func() { // If the bubble hangs, this goroutine remains.
-		result := played{Outcome: explore.Outcome{Schedule: s}}
+		result := explore.Outcome{Schedule: s}
 		var run *explore.Run
 		steps := func() exact.Report { return exact.Report{} }
 		defer func() {
@@ -92,17 +86,21 @@ func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir str
 			default:
 				panic(value)
 			}
-			result.steps = steps()
+			result.Steps = steps()
 			ended <- result
 		}()
 		synctest.Test(p.t, func(t *testing.T) {
 			steps = exact.Begin(t, s.Seed)
 			run = explore.NewRun(t, s, config)
 			w.watch(run)
-			result.Outcome = run.Execute(func() {
+			result = run.Execute(func() {
 				w.noteStory()
 				p.story(&Run{TB: run, watchdog: w})
 				w.requireCluster(run)
+				if !run.Failed() {
+					run.Calm()
+					time.Sleep(time.Second) // the programs finish what they are doing before their histories are checked
+				}
 			})
 			time.Sleep(time.Minute) // so that goroutines can exit whose client's Close does not wait for them
 		})

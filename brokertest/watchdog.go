@@ -100,7 +100,7 @@ func (w *watchdog) outcome() (progress int64, o explore.Outcome) {
 }
 
 // await returns the result of the run. If the run hangs, it returns what has happened so far, and a diagnosis.
-func (w *watchdog) await(ended <-chan played) (result played, diagnosis string) {
+func (w *watchdog) await(ended <-chan explore.Outcome) (result explore.Outcome, diagnosis string) {
 	ticker := time.NewTicker(watchdogInterval)
 	defer ticker.Stop()
 	for last, still := int64(-1), 0; ; {
@@ -110,7 +110,7 @@ func (w *watchdog) await(ended <-chan played) (result played, diagnosis string) 
 		case <-ticker.C:
 		}
 		var progress int64
-		if progress, result.Outcome = w.outcome(); progress == last {
+		if progress, result = w.outcome(); progress == last {
 			still++
 		} else {
 			last, still = progress, 0

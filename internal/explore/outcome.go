@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/nearest"
 )
 
@@ -20,6 +21,8 @@ type Outcome struct {
 	Fatal bool
 	// Skipped is the story's reason for calling Skip, or "" if it did not.
 	Skipped string
+
+	Steps exact.Report // how the goroutines were scheduled; the caller of Execute sets it
 
 	Timeline []string // the newest faults, errors and restarts of programs, with their times
 	Log      []string // the newest lines that the story and its cluster have logged

@@ -131,13 +131,15 @@ func (r *Run) Helper() {
 func (r *Run) fail(text string) {
 	pcs := make([]uintptr, 64)
 	pcs = pcs[:runtime.Callers(2, pcs)]
-	f := Failure{Text: strings.TrimRight(text, "\n"), Check: fmt.Sprint(pcs)}
-	for frames, more := runtime.CallersFrames(pcs), true; more && f.Place == ""; {
+	f := Failure{Text: strings.TrimRight(text, "\n")}
+	for frames, more := runtime.CallersFrames(pcs), true; more; {
 		var frame runtime.Frame
 		frame, more = frames.Next()
-		if _, helper := r.helperFunctions.Load(frame.Function); !helper && !isOwnFrame(frame) {
-			f.Place = fmt.Sprintf("%s:%d", path.Base(frame.File), frame.Line)
+		place := fmt.Sprintf("%s:%d", path.Base(frame.File), frame.Line)
+		if _, helper := r.helperFunctions.Load(frame.Function); f.Place == "" && !helper && !isOwnFrame(frame) {
+			f.Place = place
 		}
+		f.Check += place + " "
 	}
 	r.record(f)
 }

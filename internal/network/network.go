@@ -71,6 +71,9 @@ func (n *Network) Close() error {
 		h.Kill()
 	}
 	n.wg.Wait()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	clear(n.links) // a client may keep one of its connections, and through it the network
 	return nil
 }
 

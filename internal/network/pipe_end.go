@@ -79,6 +79,7 @@ func (p *pipe) closeRead(err, writerErr error) {
 	defer p.mu.Unlock()
 	if p.readErr == nil {
 		p.readErr = err
+		p.acceptDirect = nil // it refers to the whole server, which a client's closed connection must not keep in memory
 		p.readDeadline.stopLocked()
 		if p.arrival != nil {
 			p.arrival.Stop()
