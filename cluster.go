@@ -36,13 +36,13 @@ type Cluster struct {
 	clients *network.Host
 	links   links
 	dials   atomic.Int64
-	world   *machine.World // what the nodes share
+	env     *machine.Environment // what the nodes share
 
 	observer machine.Observer[*Cluster] // set by package brokertest; otherwise its functions are nil
 
 	nodes         []*Node
 	nodeProcesses machine.Processes
-	members       members
+	brokerSet     brokerSet
 
 	background        sync.WaitGroup  // counts the goroutines of TraceTo and Beside
 	stopBackground    func()          // cancels the context of the Beside functions
@@ -84,7 +84,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 		if data, err = machine.OpenDataDir(*cfg.dataDir, cfg.brokers, cfg.coordinators, configs, files); err != nil {
 			return nil, fmt.Errorf("brokersim: %w", err)
 		}
-		cfg.roster = data.Roster() // it may have changed before the directory was locked
+		cfg.membership = data.Membership() // it may have changed before the directory was locked
 	}
 	c := build(cfg, configs, data)
 	observer, observed := machine.ObserverOf[*Cluster](ctx)
@@ -107,7 +107,7 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 	c := &Cluster{
 		cfg: cfg, configs: configs, data: data, started: time.Now(),
 		events: event.NewLog(cfg.eventCapacity), clientsAllowed: make(chan struct{}),
-		members: members{roster: cfg.roster, changing: make(chan struct{}, 1), leaving: make(chan struct{}, 1)},
+		brokerSet: brokerSet{membership: cfg.membership, changing: make(chan struct{}, 1), leaving: make(chan struct{}, 1)},
 	}
 	c.life, c.end = context.WithCancelCause(context.Background())
 	ids := rand.NewPCG(c.seed("cluster"), cfg.seed)
@@ -121,8 +121,8 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 	c.faults = &faults{events: c.events, noEffect: noEffect{required: cfg.requireFaults}}
 	c.events.Tap(c.recordPolicyChange)
 	c.network = network.New(c.seed("network"))
-	c.world = &machine.World{
-		Network: c.network, Events: c.events, Log: cfg.logger.Handler(), Label: fmt.Sprintf("%s@%p", c.id, c), Life: c.life,
+	c.env = &machine.Environment{
+		Network: c.network, Events: c.events, Log: cfg.logger.Handler(), Label: fmt.Sprintf("%s@%p", c.id, c), Context: c.life,
 	}
 	c.links.all = map[End]*Link{}
 	c.clients = c.network.Host(string(Clients))
@@ -131,8 +131,8 @@ func build(cfg config, configs *metadata.BrokerConfig, data *machine.DataDir) *C
 		c.nodes, c.nodeProcesses = append(c.nodes, n), append(c.nodeProcesses, n.process)
 	}
 	var brokers []*Broker
-	for _, id := range cfg.roster.Brokers() {
-		brokers = append(brokers, newBroker(c, cfg.roster, id))
+	for _, id := range cfg.membership.Brokers() {
+		brokers = append(brokers, newBroker(c, cfg.membership, id))
 	}
 	c.setBrokers(brokers)
 	return c
@@ -152,8 +152,8 @@ func (c *Cluster) Close() error {
 		c.background.Wait() // Beside functions may use the cluster until they return
 		c.end(ErrClosed)
 		c.faults.close()
-		c.members.changing <- struct{}{} // wait for AddBroker, so that its broker is stopped with the others
-		defer func() { <-c.members.changing }()
+		c.brokerSet.changing <- struct{}{} // wait for AddBroker, so that its broker is stopped with the others
+		defer func() { <-c.brokerSet.changing }()
 		// The coordinator stops first, so that it cannot fence the brokers as they stop.
 		errs := []error{c.faults.noEffect.close(), c.nodeProcesses.Close(), c.brokerProcesses().Close()}
 		c.network.Close()
@@ -168,7 +168,7 @@ func (c *Cluster) Close() error {
 // Goroutines returns the stacks of the running goroutines that the cluster's nodes have started. Goroutines with
 // equal stacks share one entry, which includes their count. After Close there should be none, so Goroutines then
 // waits up to five seconds for those that are still exiting. It stops the world briefly.
-func (c *Cluster) Goroutines() []string { return c.world.Goroutines() }
+func (c *Cluster) Goroutines() []string { return c.env.Goroutines() }
 
 // isClosing reports whether Close was called.
 func (c *Cluster) isClosing() bool { return c.life.Err() != nil }
@@ -280,9 +280,9 @@ func (c *Cluster) seed(part string) uint64 {
 // otherwise in memory.
 func (c *Cluster) machine(node string) *machine.Machine {
 	if c.data != nil {
-		return c.world.Machine(node, c.data.Disk(node))
+		return c.env.Machine(node, c.data.Disk(node))
 	}
-	return c.world.Machine(node, machine.MemoryDisk(c.seed("disk of "+node)))
+	return c.env.Machine(node, machine.MemoryDisk(c.seed("disk of "+node)))
 }
 
 // start starts the cluster. If a node fails during startup, it returns that node's error.
@@ -360,12 +360,12 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer nodes.Dismiss()
+	defer nodes.CloseUnlessStarted()
 	brokers, err := c.brokerProcesses().Prepare()
 	if err != nil {
 		return err
 	}
-	defer brokers.Dismiss()
+	defer brokers.CloseUnlessStarted()
 	if c.data != nil {
 		if err := c.data.Mount(); err != nil {
 			return err

@@ -216,7 +216,7 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 // follower accepts any gaps that it is sent, so gaps count as evidence only if cleanup.policy may have been
 // different, in this process or an earlier one. Otherwise they are corruption, which the invariant checks must see.
 func (c *Cluster) onceCompacted(replicas []replicaReport) bool {
-	possible := c.policyChanged.Load() || c.data != nil && c.data.Continued()
+	possible := c.policyChanged.Load() || c.data != nil && c.data.Existed()
 	return possible && slices.ContainsFunc(replicas, func(h replicaReport) bool { return h.status.Gaps })
 }
 
@@ -258,19 +258,19 @@ type groupMetadataCache struct {
 
 type cachedGroup struct {
 	offset int64 // metadata offset of the group's newest record
-	meta   *consumergroup.Facts
+	meta   *consumergroup.Metadata
 }
 
 // decodeAll returns the group metadata of all groups in an image. It omits groups whose metadata cannot be decoded.
-func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumergroup.Facts {
+func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumergroup.Metadata {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	metas, known := map[string]*consumergroup.Facts{}, map[string]cachedGroup{}
+	metas, known := map[string]*consumergroup.Metadata{}, map[string]cachedGroup{}
 	for _, id := range im.GroupIDs() {
 		stored, _ := im.Group(id)
 		k, ok := b.byID[id]
 		if !ok || k.offset != stored.Offset {
-			f, err := consumergroup.FactsOf(stored)
+			f, err := consumergroup.MetadataOf(stored)
 			if err != nil || f == nil {
 				continue
 			}
@@ -335,7 +335,7 @@ func (c *Cluster) addGroups(s *Snapshot, im *metadata.Image, committed map[int32
 	}
 }
 
-func groupState(id string, f *consumergroup.Facts) GroupState {
+func groupState(id string, f *consumergroup.Metadata) GroupState {
 	g := GroupState{ID: id, Kind: consumergroup.Kind, State: consumergroup.Empty.String(), Broker: metadata.NoLeader}
 	if f == nil {
 		return g
@@ -348,7 +348,7 @@ func groupState(id string, f *consumergroup.Facts) GroupState {
 	return g
 }
 
-func groupMember(f *consumergroup.Facts, m consumergroup.Member) GroupMember {
+func groupMember(f *consumergroup.Metadata, m consumergroup.Member) GroupMember {
 	member := GroupMember{ID: m.ID, Instance: m.Instance, ClientID: m.ClientID, Host: m.ClientHost, Owns: map[string][]int32{}}
 	if topics, ok := f.Subscription(m); ok {
 		member.Subscribed = append([]string{}, topics...)

@@ -58,7 +58,7 @@ func (c *config) listeners() []machine.Listener {
 			l.Hosts = c.hosts
 		}
 		if before := all[len(all)-1]; l.FirstPort == 0 && before.FirstPort > 0 {
-			l.FirstPort = before.FirstPort + c.roster.Founders
+			l.FirstPort = before.FirstPort + c.membership.InitialBrokers
 		}
 		all = append(all, l)
 	}
@@ -75,7 +75,7 @@ func (c *config) checkListeners() (errs []error) {
 	if c.inMemory && len(c.extraListeners) > 0 {
 		errs = append(errs, errors.New("Listener and InMemoryClients contradict each other: in memory every client can use the first address; leave one out"))
 	}
-	if last := c.firstPort + c.roster.Founders - 1; c.firstPort < 0 || last > maxPort {
+	if last := c.firstPort + c.membership.InitialBrokers - 1; c.firstPort < 0 || last > maxPort {
 		errs = append(errs, fmt.Errorf("Ports(%d): the ports %d to %d must lie between 1 and 65535", c.firstPort, c.firstPort, last))
 	}
 	if len(c.hosts) == 0 || slices.Contains(c.hosts, "") {
@@ -124,12 +124,12 @@ const maxPort = 65535
 func (c *config) checkPorts() (errs []error) {
 	all := c.listeners()
 	for i, l := range all {
-		last := l.FirstPort + c.roster.Founders - 1
+		last := l.FirstPort + c.membership.InitialBrokers - 1
 		if last > maxPort {
 			errs = append(errs, fmt.Errorf("%v: its ports would be %d to %d, and the last possible one is 65535; name a lower one", c.extraListeners[i-1], l.FirstPort, last))
 		}
 		for _, before := range all[:i] {
-			if end := before.FirstPort + c.roster.Founders; l.FirstPort > 0 && before.FirstPort > 0 && l.FirstPort < end && before.FirstPort <= last {
+			if end := before.FirstPort + c.membership.InitialBrokers; l.FirstPort > 0 && before.FirstPort > 0 && l.FirstPort < end && before.FirstPort <= last {
 				errs = append(errs, fmt.Errorf("%v: its ports %d to %d overlap with %d to %d of %s; name another one, such as %d",
 					c.extraListeners[i-1], l.FirstPort, last, before.FirstPort, end-1, before.Name, end))
 			}
@@ -269,7 +269,7 @@ func (c *config) zooKeeperAddr(node int32) *machine.Address {
 	if port > 0 {
 		port += int(node) - 1
 	}
-	return machine.NewDoor(event.CoordinatorNode(node), port, c.inMemory, c.reserved)
+	return machine.NewZooKeeperAddress(event.CoordinatorNode(node), port, c.inMemory, c.reserved)
 }
 
 func (c *config) checkZooKeeper() (errs []error) {
@@ -290,7 +290,7 @@ func (c *config) checkZooKeeper() (errs []error) {
 
 // reserved reports whether an option gives the port to some broker.
 func (c *config) reserved(port int) bool {
-	return slices.ContainsFunc(c.roster.Brokers(), func(id int32) bool {
-		return slices.ContainsFunc(c.roster.Addresses(id, c.listeners()), func(a *machine.Address) bool { return a.Port() == port })
+	return slices.ContainsFunc(c.membership.Brokers(), func(id int32) bool {
+		return slices.ContainsFunc(c.membership.Addresses(id, c.listeners()), func(a *machine.Address) bool { return a.Port() == port })
 	})
 }

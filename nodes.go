@@ -55,7 +55,7 @@ func newNode(c *Cluster, id int32) *Node {
 	n.holder = on.Holder()
 	n.process = machine.NewProcess(on, machine.Program[*coordinator.Node]{ // no Finish: Close stops the node as a crash would
 		Listen: n.listen, Start: n.serve,
-		Kinds: machine.Kinds{
+		Kinds: machine.EventKinds{
 			Started: event.CoordinatorStarted, Killed: event.CoordinatorKilled, PoweredOff: event.CoordinatorPowerOff,
 			Paused: event.CoordinatorPaused, Resumed: event.CoordinatorResumed, Failed: event.CoordinatorFailed,
 		},
@@ -100,7 +100,7 @@ func (n *Node) listen(host *network.Host) ([]net.Listener, error) {
 func (n *Node) serve(in machine.Incarnation, on []net.Listener) (*coordinator.Node, error) {
 	name, database, founding := event.CoordinatorNode(n.id), "", n.c.configs
 	if n.c.data != nil {
-		database, founding = n.c.data.Database(name), n.c.data.Founding()
+		database, founding = n.c.data.Database(name), n.c.data.InitialConfigs()
 	}
 	var zooKeeper net.Listener
 	if n.zooKeeperAddr != nil {
@@ -211,13 +211,13 @@ type Broker struct {
 // machine.Of.
 type holder = machine.Holder
 
-func newBroker(c *Cluster, roster machine.Roster, id int32) *Broker {
-	b := &Broker{c: c, id: id, rack: roster.Rack(id, c.cfg.racks), addresses: roster.Addresses(id, c.cfg.listeners())}
+func newBroker(c *Cluster, membership machine.Membership, id int32) *Broker {
+	b := &Broker{c: c, id: id, rack: membership.Rack(id, c.cfg.racks), addresses: membership.Addresses(id, c.cfg.listeners())}
 	on := c.machine(event.BrokerNode(id))
 	b.holder = on.Holder()
 	b.process = machine.NewProcess(on, machine.Program[*broker.Broker]{
 		Listen: b.listen, Start: b.serve, Finish: (*broker.Broker).Stop,
-		Kinds: machine.Kinds{
+		Kinds: machine.EventKinds{
 			Started: event.BrokerStarted, Stopped: event.BrokerStopped, Killed: event.BrokerKilled, PoweredOff: event.BrokerPoweredOff,
 			Paused: event.BrokerPaused, Resumed: event.BrokerResumed, Failed: event.BrokerFailed,
 		},

@@ -22,8 +22,8 @@ type Option interface{ apply(*config) }
 // config holds the values of the options, unvalidated. resolve validates them.
 type config struct {
 	brokers, coordinators       int
-	brokersSet, coordinatorsSet bool           // whether an option set the count
-	roster                      machine.Roster // the nodes at startup; resolve sets it
+	brokersSet, coordinatorsSet bool               // whether an option set the count
+	membership                  machine.Membership // the nodes at startup; resolve sets it
 	topics                      []topic
 	features                    []feature
 	kafkaTimings                bool
@@ -177,7 +177,7 @@ func SnapshotEvery(entries int) Option {
 // resolve validates all options and returns the configuration of the nodes. The error lists every mistake and how
 // to fix it.
 func (c *config) resolve() (*metadata.BrokerConfig, error) {
-	c.loadRoster()
+	c.loadMembership()
 	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics(), c.checkFeatures())
 	kv, kvErrs := c.brokerConfigs()
 	errs = append(errs, kvErrs...)
@@ -193,14 +193,14 @@ func (c *config) resolve() (*metadata.BrokerConfig, error) {
 	return &scaled, nil
 }
 
-// loadRoster sets the roster from the data directory if that contains a cluster, and otherwise from the options.
-func (c *config) loadRoster() {
-	c.roster = machine.Roster{Founders: c.brokers, Coordinators: c.coordinators}
+// loadMembership sets the membership from the data directory if that contains a cluster, and otherwise from the options.
+func (c *config) loadMembership() {
+	c.membership = machine.Membership{InitialBrokers: c.brokers, Coordinators: c.coordinators}
 	if c.dataDir == nil {
 		return
 	}
-	if found, ok := machine.RosterIn(*c.dataDir); ok {
-		c.roster = found
+	if found, ok := machine.ReadMembership(*c.dataDir); ok {
+		c.membership = found
 		if !c.brokersSet {
 			c.brokers = len(found.Brokers())
 		}
@@ -217,7 +217,7 @@ func (c *config) checkNodes() (errs []error) {
 	if !slices.Contains(machine.QuorumSizes, c.coordinators) {
 		errs = append(errs, fmt.Errorf("Coordinators(%d): a quorum has 1, 3 or 5 nodes; an even number survives no more crashes than the odd one below it", c.coordinators))
 	}
-	if len(c.racks) > max(c.brokers, c.roster.Founders) {
+	if len(c.racks) > max(c.brokers, c.membership.InitialBrokers) {
 		errs = append(errs, fmt.Errorf("Racks: %s for %s; name at most one for each broker", plural(len(c.racks), "rack"), plural(c.brokers, "broker")))
 	}
 	if !(c.timescale > 0 && c.timescale <= 1e6) {

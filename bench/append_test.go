@@ -60,7 +60,7 @@ func BenchmarkAppend(b *testing.B) {
 
 func onDisk(b *testing.B) vfs.FS {
 	dir := b.TempDir()
-	disk := vfs.NewDirectory(filepath.Join(dir, "disk"), filepath.Join(dir, "aside"), openfiles.OfProcess())
+	disk := vfs.NewDirectory(filepath.Join(dir, "disk"), filepath.Join(dir, "aside"), openfiles.ProcessCache())
 	require.NoError(b, disk.Mount())
 	return disk
 }

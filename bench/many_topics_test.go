@@ -39,7 +39,7 @@ func oneMoreTopic(b *testing.B, have int) {
 		require.NoError(b, err)
 		require.NoError(b, created.Error())
 	}
-	must(b, c, brokersim.All(brokersim.FullISR(), clustertest.EverybodyKnows))
+	must(b, c, brokersim.All(brokersim.FullISR(), clustertest.MetadataPropagated))
 
 	minISR := "2"
 	var create, alter, remove time.Duration

@@ -21,7 +21,7 @@ var workloadFlags = workload.Flags(flag.CommandLine)
 // records to six partitions over TCP. An operation sends 64 MiB, or a million records if they are small, and waits for
 // the last ack. It supports -size, -partitions, -clients and -linger.
 func BenchmarkProduce(b *testing.B) {
-	load := workload.Sized(workloadFlags.Size) + workloadFlags.Name("partitions", "clients", "linger")
+	load := workload.FormatSize(workloadFlags.Size) + workloadFlags.Name("partitions", "clients", "linger")
 	for _, on := range []string{"memory", "disk"} {
 		for _, acks := range []string{"1", "all"} {
 			for _, rf := range []int{1, 3} {
@@ -49,12 +49,12 @@ func produce(b *testing.B, on, acks string, rf, size int) {
 	fill(value)
 	share := func(client, records int) error { return trySend(clients[client], value, records) }
 	first := max(load/64, workloadFlags.Clients) // for connections and producer ids
-	require.NoError(b, workloadFlags.Share(first, share))
+	require.NoError(b, workloadFlags.Distribute(first, share))
 
 	b.SetBytes(int64(load * size))
 	b.ReportAllocs()
 	for b.Loop() {
-		require.NoError(b, workloadFlags.Share(load, share))
+		require.NoError(b, workloadFlags.Distribute(load, share))
 	}
 	records := b.N * load
 	b.ReportMetric(float64(records)/b.Elapsed().Seconds(), "records/s")

@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Commit identifies the sender of an offset commit.
-type Commit struct {
+// A Committer identifies the sender of an offset commit.
+type Committer struct {
 	MemberID, Instance string
 	// Generation is -1 for a client that takes no part in the group: an
 	// administrator, or a simple consumer.
@@ -25,7 +25,7 @@ type Commit struct {
 //   - ErrUnknownMemberID, ErrFencedInstanceID, ErrIllegalGeneration: the client is not a member,
 //     has been replaced, or is in another generation.
 //   - ErrRebalanceInProgress: the generation is not assigned yet.
-func CheckCommit(f *Facts, c Commit) error {
+func CheckCommit(f *Metadata, c Committer) error {
 	switch {
 	case c.Generation < 0 && (f == nil || f.State == Empty):
 		return nil // a simple consumer needs no group
@@ -52,7 +52,7 @@ func CheckCommit(f *Facts, c Commit) error {
 // CheckHeartbeat returns the result of a member's heartbeat from the group metadata that the group coordinator
 // has replayed, for when the active coordinator is unavailable. Errors: ErrUnknownMemberID,
 // ErrFencedInstanceID, ErrIllegalGeneration, ErrRebalanceInProgress.
-func CheckHeartbeat(f *Facts, h Heartbeat) error {
+func CheckHeartbeat(f *Metadata, h Heartbeat) error {
 	if err := checkMember(f, h.MemberID, h.Instance); err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func CheckHeartbeat(f *Facts, h Heartbeat) error {
 
 // CheckDelete returns an error unless the group may be deleted:
 // ErrNonEmptyGroup, ErrGroupIDNotFound.
-func CheckDelete(f *Facts) error {
+func CheckDelete(f *Metadata) error {
 	switch {
 	case f == nil:
 		return metadata.ErrGroupIDNotFound
@@ -80,7 +80,7 @@ func CheckDelete(f *Facts) error {
 // CheckOffsetDelete returns an error unless single offsets of the group may be deleted:
 // ErrNonEmptyGroup, ErrGroupIDNotFound. For a "consumer" group with members it returns nil, but
 // only offsets of topics that no member subscribes to may be deleted.
-func CheckOffsetDelete(f *Facts) error {
+func CheckOffsetDelete(f *Metadata) error {
 	if f != nil && f.ProtocolType == ConsumerProtocolType {
 		return nil
 	}
@@ -90,7 +90,7 @@ func CheckOffsetDelete(f *Facts) error {
 // ConsumerProtocolType is the protocol type of Kafka's consumers.
 const ConsumerProtocolType = "consumer"
 
-// A memberLookup finds the members of a group. Both the committed *Facts and the live *Group implement it.
+// A memberLookup finds the members of a group. Both the committed *Metadata and the live *Group implement it.
 type memberLookup interface {
 	hasMember(id string) bool
 	// instance returns the member id of a static member, "" if there is none.
@@ -118,9 +118,9 @@ func illegalGeneration(id string, named, current int32) error {
 	return fmt.Errorf("%q is in generation %d, the group in %d: %w", id, named, current, metadata.ErrIllegalGeneration)
 }
 
-func (f *Facts) hasMember(id string) bool { return f.find(id) >= 0 }
+func (f *Metadata) hasMember(id string) bool { return f.find(id) >= 0 }
 
-func (f *Facts) instance(instance string) string {
+func (f *Metadata) instance(instance string) string {
 	if f == nil {
 		return ""
 	}

@@ -10,36 +10,36 @@ import (
 
 // CheckCommit accepts and rejects the same commits as Kafka.
 func TestCheckCommit(t *testing.T) {
-	group := func(s State) *Facts {
-		f := &Facts{State: s, Generation: 5, ProtocolType: ConsumerProtocolType}
+	group := func(s State) *Metadata {
+		f := &Metadata{State: s, Generation: 5, ProtocolType: ConsumerProtocolType}
 		if s != Empty {
 			f.Members = []Member{{ID: "a"}, {ID: "b", Instance: "two"}}
 		}
 		return f
 	}
-	a := Commit{MemberID: "a", Generation: 5}
-	simple := Commit{Generation: -1}
+	a := Committer{MemberID: "a", Generation: 5}
+	simple := Committer{Generation: -1}
 	for name, c := range map[string]struct {
-		facts  *Facts
-		commit Commit
+		facts  *Metadata
+		commit Committer
 		want   error
 	}{
 		"a member":                               {group(Stable), a, nil},
 		"a member while others rejoin":           {group(PreparingRebalance), a, nil},
 		"a member that waits for its partitions": {group(CompletingRebalance), a, metadata.ErrRebalanceInProgress},
-		"in the generation before":               {group(Stable), Commit{MemberID: "a", Generation: 4}, metadata.ErrIllegalGeneration},
-		"in a generation to come":                {group(Stable), Commit{MemberID: "a", Generation: 6}, metadata.ErrIllegalGeneration},
-		"a member without a generation":          {group(Stable), Commit{MemberID: "a", Generation: -1}, metadata.ErrIllegalGeneration},
-		"nobody":                                 {group(Stable), Commit{MemberID: "z", Generation: 5}, metadata.ErrUnknownMemberID},
-		"a generation and no member":             {group(Stable), Commit{Generation: 5}, metadata.ErrUnknownMemberID},
-		"a static member":                        {group(Stable), Commit{MemberID: "b", Instance: "two", Generation: 5}, nil},
-		"a static member's process before":       {group(Stable), Commit{MemberID: "c", Instance: "two", Generation: 5}, metadata.ErrFencedInstanceID},
-		"an unknown instance":                    {group(Stable), Commit{MemberID: "b", Instance: "three", Generation: 5}, metadata.ErrUnknownMemberID},
-		"an instance without a generation":       {group(Stable), Commit{MemberID: "b", Instance: "two", Generation: -1}, metadata.ErrIllegalGeneration},
-		"the generation goes before the state":   {group(CompletingRebalance), Commit{MemberID: "a", Generation: 4}, metadata.ErrIllegalGeneration},
+		"in the generation before":               {group(Stable), Committer{MemberID: "a", Generation: 4}, metadata.ErrIllegalGeneration},
+		"in a generation to come":                {group(Stable), Committer{MemberID: "a", Generation: 6}, metadata.ErrIllegalGeneration},
+		"a member without a generation":          {group(Stable), Committer{MemberID: "a", Generation: -1}, metadata.ErrIllegalGeneration},
+		"nobody":                                 {group(Stable), Committer{MemberID: "z", Generation: 5}, metadata.ErrUnknownMemberID},
+		"a generation and no member":             {group(Stable), Committer{Generation: 5}, metadata.ErrUnknownMemberID},
+		"a static member":                        {group(Stable), Committer{MemberID: "b", Instance: "two", Generation: 5}, nil},
+		"a static member's process before":       {group(Stable), Committer{MemberID: "c", Instance: "two", Generation: 5}, metadata.ErrFencedInstanceID},
+		"an unknown instance":                    {group(Stable), Committer{MemberID: "b", Instance: "three", Generation: 5}, metadata.ErrUnknownMemberID},
+		"an instance without a generation":       {group(Stable), Committer{MemberID: "b", Instance: "two", Generation: -1}, metadata.ErrIllegalGeneration},
+		"the generation goes before the state":   {group(CompletingRebalance), Committer{MemberID: "a", Generation: 4}, metadata.ErrIllegalGeneration},
 
 		"a simple consumer":                       {group(Empty), simple, nil},
-		"a member's name without a generation":    {group(Empty), Commit{MemberID: "a", Generation: -1}, nil},
+		"a member's name without a generation":    {group(Empty), Committer{MemberID: "a", Generation: -1}, nil},
 		"a simple consumer beside members":        {group(Stable), simple, metadata.ErrUnknownMemberID},
 		"a simple consumer beside those who join": {group(PreparingRebalance), simple, metadata.ErrUnknownMemberID},
 		"a member of a group that is empty now":   {group(Empty), a, metadata.ErrUnknownMemberID},
@@ -53,20 +53,20 @@ func TestCheckCommit(t *testing.T) {
 func TestCheckDelete(t *testing.T) {
 	members := []Member{{ID: "a"}}
 	require.ErrorIs(t, CheckDelete(nil), metadata.ErrGroupIDNotFound)
-	require.NoError(t, CheckDelete(&Facts{}))
-	require.ErrorIs(t, CheckDelete(&Facts{State: Stable, Members: members}), metadata.ErrNonEmptyGroup)
+	require.NoError(t, CheckDelete(&Metadata{}))
+	require.ErrorIs(t, CheckDelete(&Metadata{State: Stable, Members: members}), metadata.ErrNonEmptyGroup)
 	require.ErrorIs(t, CheckOffsetDelete(nil), metadata.ErrGroupIDNotFound)
-	require.NoError(t, CheckOffsetDelete(&Facts{}))
-	require.NoError(t, CheckOffsetDelete(&Facts{State: Stable, ProtocolType: ConsumerProtocolType, Members: members}))
-	require.ErrorIs(t, CheckOffsetDelete(&Facts{State: Stable, ProtocolType: "connect", Members: members}), metadata.ErrNonEmptyGroup)
+	require.NoError(t, CheckOffsetDelete(&Metadata{}))
+	require.NoError(t, CheckOffsetDelete(&Metadata{State: Stable, ProtocolType: ConsumerProtocolType, Members: members}))
+	require.ErrorIs(t, CheckOffsetDelete(&Metadata{State: Stable, ProtocolType: "connect", Members: members}), metadata.ErrNonEmptyGroup)
 }
 
 func TestCheckHeartbeat(t *testing.T) {
-	f := &Facts{State: Stable, Generation: 5, Members: []Member{{ID: "a"}, {ID: "b", Instance: "two"}}}
+	f := &Metadata{State: Stable, Generation: 5, Members: []Member{{ID: "a"}, {ID: "b", Instance: "two"}}}
 	over := *f
 	over.State = PreparingRebalance
 	for name, c := range map[string]struct {
-		facts *Facts
+		facts *Metadata
 		beat  Heartbeat
 		want  error
 	}{

@@ -130,13 +130,13 @@ func (c *client) heartbeat() {
 // leave ends the membership. The client gives up its partitions first.
 func (c *client) leave() {
 	c.owned, c.phase = nil, leaving
-	c.w.send(c, func(t Token) Request { return Leave{t, []Leaver{{c.id, c.instance}}} })
+	c.w.send(c, func(t Token) Request { return Leave{t, []LeavingMember{{c.id, c.instance}}} })
 }
 
 func (c *client) commit() error {
-	err := c.w.commitOffsets(Commit{MemberID: c.id, Instance: c.instance, Generation: c.generation})
+	err := c.w.commitOffsets(Committer{MemberID: c.id, Instance: c.instance, Generation: c.generation})
 	if err == nil && c.w.group != nil {
-		c.w.apply(c.w.group.Handle(Alive{c.id, c.instance}, c.w.now))
+		c.w.apply(c.w.group.Handle(ImplicitHeartbeat{c.id, c.instance}, c.w.now))
 	}
 	return err
 }
@@ -174,7 +174,7 @@ func (c *client) lost(r Request) {
 }
 
 // receive processes a response.
-func (c *client) receive(r Request, a Answer) {
+func (c *client) receive(r Request, a Response) {
 	if h, ok := r.(Heartbeat); ok && (c.phase != working || h.MemberID != c.id || h.Generation != c.generation) {
 		return // it belongs to an earlier membership or generation
 	}
@@ -193,7 +193,7 @@ func (c *client) receive(r Request, a Answer) {
 	}
 }
 
-func (c *client) applyReply(r Request, a Answer) {
+func (c *client) applyReply(r Request, a Response) {
 	switch reply := a.Reply.(type) {
 	case JoinReply:
 		if c.generation >= 0 && reply.Generation > c.generation+1 {

@@ -5,16 +5,16 @@ import "time"
 // A Decision tells the caller what follows from an event.
 type Decision struct {
 	// Answers are the responses to send, to the current request or to earlier ones.
-	Answers []Answer
+	Answers []Response
 	// Propose must be committed as one entry; report the outcome with Committed, Failed or Close.
 	// There is only one proposal at a time: until its outcome is known, nothing else is decided.
-	Propose []Fact
+	Propose []Record
 	// Next is when to call Tick if nothing else happens before; zero means never.
 	Next time.Time
 }
 
-// An Answer is the response to one request.
-type Answer struct {
+// A Response is the response to one request.
+type Response struct {
 	To Token
 	// Offset is the newest offset of the metadata log that the response reflects. The group coordinator
 	// returns the response once it has replayed up to there.

@@ -7,9 +7,6 @@
 // store offsets either: those are records of __consumer_offsets, and this package only has the checks
 // that decide whether a client may commit them.
 //
-// Exported names call a group metadata record a [Fact], the resulting group metadata [Facts], and a
-// response an [Answer].
-//
 // # Where a group lives
 //
 // The group coordinator is a broker, as in Kafka, but the Group runs on the active coordinator (Kafka's
@@ -25,15 +22,15 @@
 //	                                                       Raft: one entry
 //	                                                            │
 //	                    Replay ◄───── metadata log ◄────────────┤
-//	                      │ up to Answer.Offset                 ▼
+//	                      │ up to Response.Offset               ▼
 //	◄── response ◄────────┴─────────────────────────────── Committed: the responses
 //
 //	OffsetCommit ─────► CheckCommit, by the replayed metadata,
-//	                    under the lock that appends ──► Alive (a heartbeat)
+//	                    under the lock that appends ──► ImplicitHeartbeat (a heartbeat)
 //
 // Elsewhere the Raft log holds commands, and the decision is made when they are applied. Here many
 // small events precede one decision (rejoins, expiring sessions), so the coordinator decides first,
-// and the entry holds the result: a list of [Fact]. Replay turns them into [Facts], which are the same
+// and the entry holds the result: a list of [Record]. Replay turns them into [Metadata], which is the same
 // on every coordinator node and every broker. Everything that a member may rely on is committed: state,
 // generation, protocol, group leader, and for each member its id, instance id, timeouts, subscription
 // and assignment. A member's epoch is the generation. State that matters only to waiting requests stays
@@ -91,7 +88,7 @@
 // # Another kind of group
 //
 // In a group of KIP-848 each member has its own epoch, heartbeats carry everything, and the
-// coordinator assigns. Such a group would have its own types in addition to [Group] and [Facts], and
+// coordinator assigns. Such a group would have its own types in addition to [Group] and [Metadata], and
 // records with new tags. CheckCommit would compare a member epoch where it compares a generation. Proposing
 // and committing, the clock, relays and failover would stay as they are. A group would change its kind
 // with a single record that holds the whole group.

@@ -60,9 +60,9 @@ func (g *Group) nextDeadline() (first time.Time) {
 
 // sessionEnded removes a member whose session has timed out.
 func (g *Group) sessionEnded(m *member) {
-	g.remove(Silent, m)
+	g.remove(ReasonSessionTimeout, m)
 	if g.state == Stable || g.state == CompletingRebalance {
-		g.prepareRebalance(Silent, m.ID)
+		g.prepareRebalance(ReasonSessionTimeout, m.ID)
 		return
 	}
 	g.completeIfJoined()
@@ -79,7 +79,7 @@ func (g *Group) syncTimedOut() {
 		}
 	}
 	if len(gone) > 0 {
-		g.remove(Unsynced, gone...)
-		g.prepareRebalance(Unsynced, gone[0].ID)
+		g.remove(ReasonNoSyncGroup, gone...)
+		g.prepareRebalance(ReasonNoSyncGroup, gone[0].ID)
 	}
 }

@@ -7,9 +7,9 @@ import (
 
 // The functions below format events for the output of the data-driven tests.
 
-func formatRecord(f Fact) string {
+func formatRecord(f Record) string {
 	switch f := f.(type) {
-	case Formed:
+	case GenerationFormed:
 		if len(f.Members) == 0 {
 			return fmt.Sprintf("%v in generation %d", f.State, f.Generation)
 		}
@@ -19,17 +19,17 @@ func formatRecord(f Fact) string {
 		}
 		return fmt.Sprintf("generation %d formed of %s, leader %s, protocol %s",
 			f.Generation, strings.Join(members, " "), f.Leader, f.Protocol)
-	case Rebalancing:
+	case RebalanceStarted:
 		return "members are to join"
-	case Assigned:
+	case AssignmentStored:
 		var given []string
 		for _, a := range f.Assignments {
 			given = append(given, fmt.Sprintf("%s [%s]", a.Member, a.Bytes))
 		}
 		return "assigned " + strings.Join(given, " ")
-	case Replaced:
+	case StaticMemberReplaced:
 		return fmt.Sprintf("%s is %s now", f.Old, f.New.ID)
-	case Removed:
+	case MembersRemoved:
 		words := strings.Join(f.Members, " ") + " removed"
 		if f.Leader != "" {
 			words += ", leader " + f.Leader
@@ -48,7 +48,7 @@ func formatRequest(c *call) string {
 	return fmt.Sprintf("%s's %s", who, strings.ToLower(strings.TrimPrefix(fmt.Sprintf("%T", c.request), "consumergroup.")))
 }
 
-func formatResponse(c *call, a Answer) string {
+func formatResponse(c *call, a Response) string {
 	words := formatRequest(c) + ": "
 	switch r := a.Reply.(type) {
 	case JoinReply:
@@ -101,7 +101,7 @@ func formatJoinReply(r JoinReply, err error) string {
 }
 
 // formatMetadata formats the committed group metadata, with a line for each member.
-func formatMetadata(f *Facts) []string {
+func formatMetadata(f *Metadata) []string {
 	if f == nil {
 		return []string{"no such group"}
 	}

@@ -14,8 +14,8 @@ import (
 type Group struct {
 	id        string
 	config    Config
-	committed *Facts // the committed group metadata; nil if the group does not exist
-	offset    int64  // metadata offset of the newest committed record
+	committed *Metadata // the committed group metadata; nil if the group does not exist
+	offset    int64     // metadata offset of the newest committed record
 
 	// The current state: the committed metadata, plus the changes that were recorded since.
 	exists                         bool
@@ -36,21 +36,21 @@ type Group struct {
 	syncDeadline      time.Time       // zero if all members have synced
 
 	time          clock
-	lastReachable time.Time // when the group coordinator was last known to be reachable, in real time
-	now           time.Time // the group's time of the current event
-	batch         []Fact    // recorded, but not proposed yet
-	out           []Answer  // responses of the current event
-	held          []Answer  // responses that wait for the proposal to be committed
-	proposed      []Fact
+	lastReachable time.Time  // when the group coordinator was last known to be reachable, in real time
+	now           time.Time  // the group's time of the current event
+	batch         []Record   // recorded, but not proposed yet
+	out           []Response // responses of the current event
+	held          []Response // responses that wait for the proposal to be committed
+	proposed      []Record
 	queue         []Request // requests that arrived since the proposal
 	moved         bool      // the group coordinator changed while a proposal was in flight
 }
 
 // Rebuild creates a group from its committed metadata, on a coordinator that has just become active:
-// the same generation, a full session for every member, and no waiting requests. facts is nil
+// the same generation, a full session for every member, and no waiting requests. committed is nil
 // for a group that does not exist yet.
-func Rebuild(id string, config Config, facts *Facts, offset int64, now time.Time) (*Group, Decision) {
-	g := &Group{id: id, config: config, byID: map[string]*member{}, committed: facts, offset: offset}
+func Rebuild(id string, config Config, committed *Metadata, offset int64, now time.Time) (*Group, Decision) {
+	g := &Group{id: id, config: config, byID: map[string]*member{}, committed: committed, offset: offset}
 	g.restart(now)
 	return g, g.decide(now)
 }
@@ -75,7 +75,7 @@ func (g *Group) handle(r Request) {
 		g.sync(r)
 	case Heartbeat:
 		g.respond(r.Token, g.heartbeat(r), nil)
-	case Alive:
+	case ImplicitHeartbeat:
 		g.alive(r)
 	case Leave:
 		g.leave(r)
@@ -91,7 +91,7 @@ func (g *Group) Freeze(since time.Time) {
 	if since.Before(g.lastReachable) {
 		since = g.lastReachable
 	}
-	if guard.StandStill.Holds() {
+	if guard.PauseSessionExpiry.Holds() {
 		g.time.stop(brokerUnreachable, since)
 	}
 }
@@ -105,7 +105,7 @@ func (g *Group) Thaw(now time.Time) Decision {
 
 // Facts returns the committed group metadata, or nil if the group does not exist, and the metadata offset of
 // the newest record.
-func (g *Group) Facts() (*Facts, int64) { return g.committed, g.offset }
+func (g *Group) Facts() (*Metadata, int64) { return g.committed, g.offset }
 
 // decide handles due timeouts and returns the decision for the current event. If changes were recorded, the
 // decision proposes them and the responses are held back; otherwise it contains the responses.
@@ -120,7 +120,7 @@ func (g *Group) decide(now time.Time) (d Decision) {
 	if len(g.batch) > 0 {
 		g.propose(now)
 		d.Propose = g.proposed
-		if !guard.AnswerAfterFact.Holds() {
+		if !guard.RespondAfterCommit.Holds() {
 			g.out, g.held = g.held, nil
 		}
 	}
@@ -140,7 +140,7 @@ func (g *Group) respond(to Token, err error, reply Reply) {
 	if err != nil {
 		err = fmt.Errorf("group %s: %w", g.id, err)
 	}
-	g.out = append(g.out, Answer{To: to, Err: err, Reply: reply})
+	g.out = append(g.out, Response{To: to, Err: err, Reply: reply})
 }
 
 // hasMember reports whether there is a member with that id, or one that is about to join.

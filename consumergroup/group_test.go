@@ -26,7 +26,7 @@ func joinOf(token Token, id string) Join {
 
 func TestAGroupThatDoesNotExistIsForgotten(t *testing.T) {
 	g := newGroup(t)
-	for _, r := range []Request{Heartbeat{Token: 1, MemberID: "a"}, Sync{Token: 2, MemberID: "a"}, Leave{4, []Leaver{{"a", ""}}}} {
+	for _, r := range []Request{Heartbeat{Token: 1, MemberID: "a"}, Sync{Token: 2, MemberID: "a"}, Leave{4, []LeavingMember{{"a", ""}}}} {
 		d := g.Handle(r, epoch)
 		require.Len(t, d.Answers, 1)
 		require.True(t, d.Propose == nil && d.Next.IsZero())
@@ -94,7 +94,7 @@ func TestAGroupKnowsTheRealTimeSinceWhenItIsEmpty(t *testing.T) {
 	g.Freeze(epoch)
 	now := epoch.Add(8 * 24 * time.Hour)
 	g.Thaw(now)
-	require.NotEmpty(t, g.Handle(Leave{2, []Leaver{{"a", ""}}}, now).Propose)
+	require.NotEmpty(t, g.Handle(Leave{2, []LeavingMember{{"a", ""}}}, now).Propose)
 	g.Committed(2, now)
 	f, _ := g.Facts()
 	require.Equal(t, Empty, f.State)
@@ -144,17 +144,17 @@ func TestMembersThatKnowManyProtocols(t *testing.T) {
 // make it too large is rejected, and the other members continue.
 func TestAGroupFitsIntoAnEntry(t *testing.T) {
 	g, offset := newGroup(t), int64(0)
-	settle := func(d Decision) (answers []Answer) {
+	settle := func(d Decision) (answers []Response) {
 		for answers = d.Answers; d.Propose != nil; answers = append(answers, d.Answers...) {
 			offset++
-			require.LessOrEqual(t, len(AppendFacts(nil, d.Propose)), metadata.MaxGroupFacts)
+			require.LessOrEqual(t, len(AppendRecords(nil, d.Propose)), metadata.MaxGroupRecordBytes)
 			d = g.Committed(offset, epoch)
 		}
 		facts, _ := g.Facts()
-		require.LessOrEqual(t, len(AppendFacts(nil, Whole(facts))), metadata.MaxGroupFacts)
+		require.LessOrEqual(t, len(AppendRecords(nil, SnapshotRecords(facts))), metadata.MaxGroupRecordBytes)
 		return answers
 	}
-	joins := func(token Token, id, member string, size int) []Answer {
+	joins := func(token Token, id, member string, size int) []Response {
 		r := joinOf(token, id)
 		r.MemberID, r.Protocols = member, []Protocol{{"range", strings.Repeat("x", size)}}
 		return settle(g.Handle(r, epoch))
@@ -167,7 +167,7 @@ func TestAGroupFitsIntoAnEntry(t *testing.T) {
 	require.ErrorContains(t, refused[0].Err, "4000000 are allowed")
 	require.Len(t, joins(4, "", "a", 1_500_000), 2, "a and b are in the next generation")
 
-	assigns := func(token Token, size int) []Answer {
+	assigns := func(token Token, size int) []Response {
 		return settle(g.Handle(Sync{Token: token, MemberID: "a", Generation: 2, Assignments: []Assignment{{"b", strings.Repeat("x", size)}}}, epoch))
 	}
 	require.ErrorIs(t, assigns(5, 1_100_000)[0].Err, metadata.ErrMessageTooLarge)

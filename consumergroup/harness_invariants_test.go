@@ -6,7 +6,7 @@ import (
 )
 
 // checkRecord checks the change that one group metadata record made.
-func (w *harness) checkRecord(before, after *Facts) {
+func (w *harness) checkRecord(before, after *Metadata) {
 	switch f, b := after, before; {
 	case f == nil, b == nil:
 	case f.Generation < b.Generation:

@@ -23,18 +23,18 @@ type harness struct {
 	// The coordinator. Its log outlives it.
 	group     *Group // nil if it is down
 	next      time.Time
-	committed *Facts   // committed
-	offset    int64    // of the newest entry
-	proposal  []Fact   // the proposal under way
-	slow      bool     // proposals wait until commit is called
-	log       [][]Fact // a deletion is an entry without records
+	committed *Metadata  // committed
+	offset    int64      // of the newest entry
+	proposal  []Record   // the proposal under way
+	slow      bool       // proposals wait until commit is called
+	log       [][]Record // a deletion is an entry without records
 
 	// The group coordinator.
-	replayed     *Facts
+	replayed     *Metadata
 	replayedN    int
-	lastIDMoment Moment   // of the newest member id
-	replayPaused bool     // replays nothing
-	answers      []Answer // to be passed on once the broker has replayed far enough
+	lastIDMoment LogicalTime // of the newest member id
+	replayPaused bool        // replays nothing
+	answers      []Response  // to be passed on once the broker has replayed far enough
 
 	clients        []*client
 	calls          map[Token]*call
@@ -98,7 +98,7 @@ func (w *harness) crash(committed bool) {
 		w.append(proposal)
 	}
 	for _, token := range w.waiting() {
-		answers := func(a Answer) bool { return a.To == token }
+		answers := func(a Response) bool { return a.To == token }
 		if slices.ContainsFunc(w.answers, answers) {
 			continue // Its response is already on its way.
 		}
@@ -163,10 +163,10 @@ func (w *harness) commit() {
 	w.apply(w.group.Committed(w.offset, w.now))
 }
 
-func (w *harness) append(entry []Fact) {
-	encoded := AppendFacts(nil, entry)
-	decoded, err := DecodeFacts(encoded)
-	if err != nil || string(AppendFacts(nil, decoded)) != string(encoded) {
+func (w *harness) append(entry []Record) {
+	encoded := AppendRecords(nil, entry)
+	decoded, err := DecodeRecords(encoded)
+	if err != nil || string(AppendRecords(nil, decoded)) != string(encoded) {
 		w.violation("records do not survive their encoding: %v", err)
 	}
 	w.log = append(w.log, decoded)
@@ -213,7 +213,7 @@ func (w *harness) deliver() {
 		w.replayedN++
 	}
 	for {
-		i := slices.IndexFunc(w.answers, func(a Answer) bool { return a.Offset <= int64(w.replayedN) })
+		i := slices.IndexFunc(w.answers, func(a Response) bool { return a.Offset <= int64(w.replayedN) })
 		if i < 0 {
 			return
 		}
@@ -258,7 +258,7 @@ func (w *harness) sleep(d time.Duration) {
 }
 
 // commitOffsets commits offsets at the group coordinator.
-func (w *harness) commitOffsets(c Commit) error {
+func (w *harness) commitOffsets(c Committer) error {
 	err := CheckCommit(w.replayed, c)
 	if err == nil && c.Generation >= 0 && c.Generation < w.newestReported {
 		w.violation("a commit of generation %d is accepted, and generation %d is at work", c.Generation, w.newestReported)

@@ -26,7 +26,7 @@ func (g *Group) heartbeat(r Heartbeat) error {
 }
 
 // alive renews the session of a member that has committed offsets.
-func (g *Group) alive(r Alive) {
+func (g *Group) alive(r ImplicitHeartbeat) {
 	if checkMember(g, r.MemberID, r.Instance) == nil {
 		g.renew(g.byID[r.MemberID])
 	}

@@ -87,7 +87,7 @@ func (g *Group) hasRoom(id string) bool {
 func (g *Group) evictForMaxSize(id string) {
 	g.dropPending(id)
 	if m := g.byID[id]; m != nil {
-		g.remove(NoRoom, m)
+		g.remove(ReasonGroupFull, m)
 	}
 	g.completeIfJoined()
 }
@@ -114,7 +114,7 @@ func (g *Group) add(r Join, id string) {
 	m.ID, m.Instance, m.ClientID, m.ClientHost = id, r.Instance, r.ClientID, r.ClientHost
 	g.insert(m)
 	g.update(m, r)
-	g.rebalance(Joins, m.ID)
+	g.rebalance(ReasonNewMember, m.ID)
 }
 
 // update copies the contents of a Join to its member, and makes the Join wait. An earlier Join of
@@ -138,7 +138,7 @@ func (g *Group) rejoin(r Join, m *member) {
 		g.respond(r.Token, nil, g.joinReply(m, g.state == CompletingRebalance))
 	default:
 		g.update(m, r)
-		g.rebalance(Changes, m.ID)
+		g.rebalance(ReasonSubscriptionChanged, m.ID)
 	}
 }
 

@@ -22,9 +22,9 @@ func (g *Group) leave(r Leave) {
 		results = append(results, LeaveResult{who, err})
 	}
 	if len(gone) > 0 {
-		g.remove(Leaves, gone...)
+		g.remove(ReasonLeaveGroup, gone...)
 		if g.state == Stable || g.state == CompletingRebalance {
-			g.prepareRebalance(Leaves, gone[0].ID)
+			g.prepareRebalance(ReasonLeaveGroup, gone[0].ID)
 		}
 	}
 	g.completeIfJoined()
@@ -33,7 +33,7 @@ func (g *Group) leave(r Leave) {
 
 // leaver returns the member that is to leave. For a pending member it drops the id and returns nil
 // without an error. An admin client names the instance and no member id.
-func (g *Group) leaver(who Leaver) (*member, error) {
+func (g *Group) leaver(who LeavingMember) (*member, error) {
 	switch {
 	case who.MemberID == "":
 		who.MemberID = g.instance(who.Instance)
@@ -50,11 +50,11 @@ func (g *Group) leaver(who Leaver) (*member, error) {
 	return g.byID[who.MemberID], nil
 }
 
-// MemberOf returns the id of the member that is to leave, from the group metadata that the group coordinator
+// LeavingMemberID returns the id of the member that is to leave, from the group metadata that the group coordinator
 // has replayed. It is "" if there is no such member.
-func MemberOf(f *Facts, who Leaver) string {
+func LeavingMemberID(f *Metadata, who LeavingMember) string {
 	switch {
-	case who == Leaver{}:
+	case who == LeavingMember{}:
 		return ""
 	case who.MemberID == "":
 		return f.instance(who.Instance)

@@ -65,7 +65,7 @@ func (g *Group) remove(why Reason, gone ...*member) {
 		}
 	}
 	if committed != nil {
-		g.record(Removed{Members: committed, Leader: g.leader, Why: why})
+		g.record(MembersRemoved{Members: committed, Leader: g.leader, Why: why})
 	}
 }
 

@@ -6,25 +6,25 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Moment is a logical timestamp of when a group coordinator received a request. A later request has a later
+// A LogicalTime is a logical timestamp of when a group coordinator received a request. A later request has a later
 // moment even if the group coordinator has changed, because the new one has replayed more of the metadata log.
-type Moment struct {
+type LogicalTime struct {
 	Replayed int64 // the metadata offset up to which the broker had replayed
 	Number   int64 // of the request, among those with the same offset
 }
 
 // Next returns the moment of the broker's next request.
-func (m Moment) Next(replayed int64) Moment {
+func (m LogicalTime) Next(replayed int64) LogicalTime {
 	if replayed > m.Replayed {
-		return Moment{Replayed: replayed}
+		return LogicalTime{Replayed: replayed}
 	}
-	return Moment{m.Replayed, m.Number + 1}
+	return LogicalTime{m.Replayed, m.Number + 1}
 }
 
 // NewMemberID returns the id for a new member: as in Kafka, the member's name and a UUID. Half of the
 // UUID is taken from a random one, so that the id cannot be guessed. The other half encodes the moment, so
 // that the ids show which of two processes came first.
-func NewMemberID(name string, random metadata.UUID, at Moment) string {
+func NewMemberID(name string, random metadata.UUID, at LogicalTime) string {
 	const number = 22 // bits; the offset has 40
 	random[6] = random[6]&0x0f | momentVersion<<4
 	binary.BigEndian.PutUint64(random[8:], 1<<63|uint64(at.Replayed)<<number&(1<<62-1)|uint64(min(at.Number, 1<<number-1)))

@@ -12,7 +12,7 @@ import (
 func TestMemberID_EncodesOrder(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	id := func(offset, number int64) string {
-		return NewMemberID("till-7", metadata.NewUUID(rng), Moment{offset, number})
+		return NewMemberID("till-7", metadata.NewUUID(rng), LogicalTime{offset, number})
 	}
 	for _, c := range []struct {
 		id, other string
@@ -29,8 +29,8 @@ func TestMemberID_EncodesOrder(t *testing.T) {
 	} {
 		require.Equal(t, c.before, madeBefore(c.id, c.other), "%s and %s", c.id, c.other)
 	}
-	made := Moment{7, 3}
-	require.Equal(t, []Moment{{7, 4}, {7, 4}, {8, 0}}, []Moment{made.Next(7), made.Next(6), made.Next(8)})
+	made := LogicalTime{7, 3}
+	require.Equal(t, []LogicalTime{{7, 4}, {7, 4}, {8, 0}}, []LogicalTime{made.Next(7), made.Next(6), made.Next(8)})
 
 	// An id from an earlier version is entirely random, so it has no order.
 	for range 1000 {

@@ -30,10 +30,10 @@ func (s State) String() string {
 	return "Unknown"
 }
 
-// Facts is the committed metadata of one group; a nil *Facts means that the group does not exist. It is
+// Metadata is the committed metadata of one group; a nil *Metadata means that the group does not exist. It is
 // immutable, so it may be shared: the active coordinator rebuilds a [Group] from it, and every
 // broker uses it to validate offset commits.
-type Facts struct {
+type Metadata struct {
 	State        State
 	Generation   int32  // of every member; 0 if none was formed yet
 	ProtocolType string // "consumer"; "" if the group never had members
@@ -60,36 +60,38 @@ type Protocol struct{ Name, Metadata string }
 // An Assignment is what one member is assigned.
 type Assignment struct{ Member, Bytes string }
 
-// A Fact is a group metadata record: one committed change of a group.
-type Fact interface {
-	replay(*Facts) *Facts
+// A Record is a group metadata record: one committed change of a group.
+type Record interface {
+	replay(*Metadata) *Metadata
 	tag() byte
 }
 
-// Formed is a record that replaces all of a group's metadata. Every generation begins with one, and it also
+// GenerationFormed is a record that replaces all of a group's metadata. Every generation begins with one, and it also
 // serves as the snapshot of a group.
-type Formed struct{ Facts }
+type GenerationFormed struct {
+	Facts // the group's [Metadata]; the field keeps the former name of its type
+}
 
-// Rebalancing records that the generation has ended and members have to rejoin. Why and Member, the member
+// RebalanceStarted records that the generation has ended and members have to rejoin. Why and Member, the member
 // that caused the rebalance or "", are only informational.
-type Rebalancing struct {
+type RebalanceStarted struct {
 	ProtocolType string
 	Why          Reason
 	Member       string
 }
 
-// Assigned records the group leader's assignment, which makes the generation Stable.
-type Assigned struct{ Assignments []Assignment }
+// AssignmentStored records the group leader's assignment, which makes the generation Stable.
+type AssignmentStored struct{ Assignments []Assignment }
 
-// Replaced records that a new process of a static member has taken its place. The old member id is fenced.
-type Replaced struct {
+// StaticMemberReplaced records that a new process of a static member has taken its place. The old member id is fenced.
+type StaticMemberReplaced struct {
 	Old string
 	New Member
 }
 
-// Removed records that Members are no longer in the group. Leader is the group leader among the
+// MembersRemoved records that Members are no longer in the group. Leader is the group leader among the
 // rest. Why is only informational.
-type Removed struct {
+type MembersRemoved struct {
 	Members []string
 	Leader  string
 	Why     Reason
@@ -97,30 +99,30 @@ type Removed struct {
 
 // Replay returns the group metadata after some changes; f itself does not change. A change that contradicts
 // f, which only happens if a disk returns wrong data, has no effect.
-func Replay(f *Facts, changes ...Fact) *Facts {
+func Replay(f *Metadata, changes ...Record) *Metadata {
 	for _, c := range changes {
 		f = c.replay(f)
 	}
 	return f
 }
 
-// Whole returns a snapshot of f: the records that rebuild it from nothing.
-func Whole(f *Facts) []Fact {
+// SnapshotRecords returns a snapshot of f: the records that rebuild it from nothing.
+func SnapshotRecords(f *Metadata) []Record {
 	if f == nil {
 		return nil
 	}
-	return []Fact{Formed{*f}}
+	return []Record{GenerationFormed{*f}}
 }
 
-func (c Formed) replay(*Facts) *Facts { return &c.Facts }
+func (c GenerationFormed) replay(*Metadata) *Metadata { return &c.Facts }
 
-func (c Rebalancing) replay(f *Facts) *Facts {
+func (c RebalanceStarted) replay(f *Metadata) *Metadata {
 	next := mutableCopy(f)
 	next.State, next.ProtocolType = PreparingRebalance, c.ProtocolType
 	return next
 }
 
-func (c Assigned) replay(f *Facts) *Facts {
+func (c AssignmentStored) replay(f *Metadata) *Metadata {
 	next := mutableCopy(f)
 	if next.State != CompletingRebalance {
 		return f
@@ -136,7 +138,7 @@ func (c Assigned) replay(f *Facts) *Facts {
 	return next
 }
 
-func (c Replaced) replay(f *Facts) *Facts {
+func (c StaticMemberReplaced) replay(f *Metadata) *Metadata {
 	next := mutableCopy(f)
 	i := next.find(c.Old)
 	if i < 0 {
@@ -149,7 +151,7 @@ func (c Replaced) replay(f *Facts) *Facts {
 	return next
 }
 
-func (c Removed) replay(f *Facts) *Facts {
+func (c MembersRemoved) replay(f *Metadata) *Metadata {
 	next := mutableCopy(f)
 	if len(next.Members) == 0 {
 		return f
@@ -160,9 +162,9 @@ func (c Removed) replay(f *Facts) *Facts {
 }
 
 // mutableCopy returns a copy of the group metadata that may be modified. If f is nil, it returns an empty group.
-func mutableCopy(f *Facts) *Facts {
+func mutableCopy(f *Metadata) *Metadata {
 	if f == nil {
-		return &Facts{}
+		return &Metadata{}
 	}
 	next := *f
 	next.Members = slices.Clone(f.Members)
@@ -170,18 +172,18 @@ func mutableCopy(f *Facts) *Facts {
 }
 
 // SessionTimeout returns the session timeout of a member of the group, 0 if there is no such member.
-func SessionTimeout(f *Facts, member string) time.Duration {
+func SessionTimeout(f *Metadata, member string) time.Duration {
 	if i := f.find(member); i >= 0 {
 		return f.Members[i].SessionTimeout
 	}
 	return 0
 }
 
-// Grace returns the duration of a member lease: how long a member may rely on its partitions after the group
+// LeaseDuration returns the duration of a member lease: how long a member may rely on its partitions after the group
 // coordinator has confirmed the membership without the active coordinator. It is the session timeout, or the
 // rebalance timeout if that is shorter, because a rebalance may have begun, and a member revokes its partitions
 // when it rejoins. It is 0 if there is no such member.
-func Grace(f *Facts, member string) time.Duration {
+func LeaseDuration(f *Metadata, member string) time.Duration {
 	i := f.find(member)
 	if i < 0 {
 		return 0
@@ -189,15 +191,15 @@ func Grace(f *Facts, member string) time.Duration {
 	return min(f.Members[i].SessionTimeout, f.Members[i].RebalanceTimeout)
 }
 
-// Rejoined reports whether a member certainly knows the group's current generation. A dynamic
+// KnowsGeneration reports whether a member certainly knows the group's current generation. A dynamic
 // member does, because it joined it. A static one may be in a generation without knowing it.
-func Rejoined(f *Facts, member string) bool {
+func KnowsGeneration(f *Metadata, member string) bool {
 	i := f.find(member)
 	return i >= 0 && f.Members[i].Instance == "" && f.State != PreparingRebalance
 }
 
 // find returns the index of a member, -1 if there is none with that id.
-func (f *Facts) find(id string) int {
+func (f *Metadata) find(id string) int {
 	if f == nil {
 		return -1
 	}

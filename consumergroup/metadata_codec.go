@@ -20,39 +20,39 @@ const (
 // recordsVersion is the first byte of every encoded list of group metadata records.
 const recordsVersion = 1
 
-func (Formed) tag() byte      { return tagFormed }
-func (Rebalancing) tag() byte { return tagRebalancing }
-func (Assigned) tag() byte    { return tagAssigned }
-func (Replaced) tag() byte    { return tagReplaced }
-func (Removed) tag() byte     { return tagRemoved }
+func (GenerationFormed) tag() byte     { return tagFormed }
+func (RebalanceStarted) tag() byte     { return tagRebalancing }
+func (AssignmentStored) tag() byte     { return tagAssigned }
+func (StaticMemberReplaced) tag() byte { return tagReplaced }
+func (MembersRemoved) tag() byte       { return tagRemoved }
 
-// AppendFacts appends the encoding of group metadata records to dst. The encoding is deterministic.
-func AppendFacts(dst []byte, facts []Fact) []byte {
+// AppendRecords appends the encoding of group metadata records to dst. The encoding is deterministic.
+func AppendRecords(dst []byte, records []Record) []byte {
 	e := metadata.Encoder{Buf: dst}
 	e.Byte(recordsVersion)
-	e.Len(len(facts))
-	for _, f := range facts {
+	e.Len(len(records))
+	for _, f := range records {
 		e.Byte(f.tag())
 		encodeRecord(&e, f)
 	}
 	return e.Buf
 }
 
-// DecodeFacts reads what AppendFacts wrote, or returns metadata.ErrMalformed. It is safe to call with any input.
-func DecodeFacts(b []byte) ([]Fact, error) {
+// DecodeRecords reads what AppendRecords wrote, or returns metadata.ErrMalformed. It is safe to call with any input.
+func DecodeRecords(b []byte) ([]Record, error) {
 	d := metadata.NewDecoder(b)
 	d.Version(recordsVersion)
-	facts := metadata.List(d, 1, decodeRecord)
+	records := metadata.DecodeList(d, 1, decodeRecord)
 	if err := d.End(); err != nil {
 		return nil, err
 	}
-	return facts, nil
+	return records, nil
 }
 
-// FactsOf decodes the committed metadata of a group, or returns nil if the group does not exist. If the bytes
+// MetadataOf decodes the committed metadata of a group, or returns nil if the group does not exist. If the bytes
 // are not valid records, the error is metadata.ErrUnknownServer.
-func FactsOf(g metadata.Group) (*Facts, error) {
-	var facts *Facts
+func MetadataOf(g metadata.Group) (*Metadata, error) {
+	var current *Metadata
 	for i := range 1 + len(g.Since) {
 		b := g.Whole
 		if i > 0 {
@@ -61,31 +61,31 @@ func FactsOf(g metadata.Group) (*Facts, error) {
 		if len(b) == 0 {
 			continue
 		}
-		changes, err := DecodeFacts(b)
+		changes, err := DecodeRecords(b)
 		if err != nil {
 			return nil, fmt.Errorf("%w: group metadata at metadata offset %d: %w", metadata.ErrUnknownServer, g.Offset, err)
 		}
-		facts = Replay(facts, changes...)
+		current = Replay(current, changes...)
 	}
-	return facts, nil
+	return current, nil
 }
 
-// FactsAt returns the committed metadata of a group in an image, or nil if the group does not exist.
-func FactsAt(im *metadata.Image, group string) (*Facts, error) {
+// MetadataAt returns the committed metadata of a group in an image, or nil if the group does not exist.
+func MetadataAt(im *metadata.Image, group string) (*Metadata, error) {
 	g, ok := im.Group(group)
 	if !ok {
 		return nil, nil
 	}
-	f, err := FactsOf(g)
+	f, err := MetadataOf(g)
 	if err != nil {
 		return nil, fmt.Errorf("group %q: %w", group, err)
 	}
 	return f, nil
 }
 
-func encodeRecord(e *metadata.Encoder, f Fact) {
+func encodeRecord(e *metadata.Encoder, f Record) {
 	switch f := f.(type) {
-	case Formed:
+	case GenerationFormed:
 		e.Byte(byte(f.State))
 		e.Int(int64(f.Generation))
 		e.String(f.ProtocolType)
@@ -93,42 +93,42 @@ func encodeRecord(e *metadata.Encoder, f Fact) {
 		e.String(f.Leader)
 		e.Int(f.Since)
 		encodeList(e, f.Members, encodeMember)
-	case Rebalancing:
+	case RebalanceStarted:
 		e.String(f.ProtocolType)
 		e.Byte(byte(f.Why))
 		e.String(f.Member)
-	case Assigned:
+	case AssignmentStored:
 		encodeList(e, f.Assignments, func(e *metadata.Encoder, a Assignment) {
 			e.String(a.Member)
 			encodeOpaque(e, a.Bytes)
 		})
-	case Replaced:
+	case StaticMemberReplaced:
 		e.String(f.Old)
 		encodeMember(e, f.New)
-	case Removed:
+	case MembersRemoved:
 		encodeList(e, f.Members, (*metadata.Encoder).String)
 		e.String(f.Leader)
 		e.Byte(byte(f.Why))
 	}
 }
 
-func decodeRecord(d *metadata.Decoder) Fact {
+func decodeRecord(d *metadata.Decoder) Record {
 	switch tag := d.Byte(); tag {
 	case tagFormed:
-		return Formed{Facts{
+		return GenerationFormed{Metadata{
 			State: decodeState(d), Generation: d.Int32(), ProtocolType: d.String(), Protocol: d.String(), Leader: d.String(),
-			Since: d.Int(), Members: metadata.List(d, 9, decodeMember),
+			Since: d.Int(), Members: metadata.DecodeList(d, 9, decodeMember),
 		}}
 	case tagRebalancing:
-		return Rebalancing{d.String(), decodeReason(d), d.String()}
+		return RebalanceStarted{d.String(), decodeReason(d), d.String()}
 	case tagAssigned:
-		return Assigned{metadata.List(d, 2, func(d *metadata.Decoder) Assignment {
+		return AssignmentStored{metadata.DecodeList(d, 2, func(d *metadata.Decoder) Assignment {
 			return Assignment{d.String(), decodeOpaque(d)}
 		})}
 	case tagReplaced:
-		return Replaced{d.String(), decodeMember(d)}
+		return StaticMemberReplaced{d.String(), decodeMember(d)}
 	case tagRemoved:
-		return Removed{metadata.List(d, 1, (*metadata.Decoder).String), d.String(), decodeReason(d)}
+		return MembersRemoved{metadata.DecodeList(d, 1, (*metadata.Decoder).String), d.String(), decodeReason(d)}
 	default:
 		d.Fail("unknown tag %d of a group metadata record", tag)
 		return nil
@@ -153,7 +153,7 @@ func decodeMember(d *metadata.Decoder) Member {
 	return Member{
 		ID: d.String(), Instance: d.String(), ClientID: d.String(), ClientHost: d.String(),
 		SessionTimeout: decodeTimeout(d), RebalanceTimeout: decodeTimeout(d),
-		Protocols: metadata.List(d, 2, func(d *metadata.Decoder) Protocol {
+		Protocols: metadata.DecodeList(d, 2, func(d *metadata.Decoder) Protocol {
 			return Protocol{d.String(), decodeOpaque(d)}
 		}),
 		Assignment: decodeOpaque(d),

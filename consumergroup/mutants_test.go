@@ -17,17 +17,17 @@ import (
 
 // testForGuard maps each guard to the data-driven test that fails without it.
 var testForGuard = map[guard.Guard]string{
-	guard.Generation:      "S43_ZombieMemberCommit",
-	guard.JoinBarrier:     "TwoJoinOneDies",
-	guard.AnswerAfterFact: "AnswerAfterFact",
-	guard.SameGeneration:  "S46_CoordinatorFailoverDuringRebalance",
-	guard.StandStill:      "SilentBroker",
-	guard.OneMember:       "RetriedJoin",
-	guard.OneInstance:     "S47_StaticMemberDuplicateInstance",
+	guard.Generation:         "S43_ZombieMemberCommit",
+	guard.JoinBarrier:        "TwoJoinOneDies",
+	guard.RespondAfterCommit: "RespondAfterCommit",
+	guard.SameGeneration:     "S46_CoordinatorFailoverDuringRebalance",
+	guard.PauseSessionExpiry: "SilentBroker",
+	guard.OneMember:          "RetriedJoin",
+	guard.OneInstance:        "S47_StaticMemberDuplicateInstance",
 }
 
 // Removing one of these guards breaks no safety invariant: members are only removed needlessly.
-var harmless = []guard.Guard{guard.StandStill}
+var harmless = []guard.Guard{guard.PauseSessionExpiry}
 
 const randomRuns = 500
 

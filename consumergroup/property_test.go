@@ -126,7 +126,7 @@ func (w *harness) applyEvent(e scriptEvent) {
 	case "delete":
 		w.delete()
 	case "simple":
-		_ = w.commitOffsets(Commit{Generation: -1})
+		_ = w.commitOffsets(Committer{Generation: -1})
 	default:
 		w.injectFault(e)
 	}
@@ -255,9 +255,9 @@ type lazy func() string
 
 func (l lazy) String() string { return l() }
 
-func encoded(log [][]Fact) (b []byte) {
+func encoded(log [][]Record) (b []byte) {
 	for _, entry := range log {
-		b = AppendFacts(b, entry)
+		b = AppendRecords(b, entry)
 	}
 	return b
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // record records a change that is to be committed. The caller has already made the change.
-func (g *Group) record(f Fact) {
+func (g *Group) record(f Record) {
 	g.batch = append(g.batch, f)
 	g.exists = true
 }
@@ -97,7 +97,7 @@ func (g *Group) resetAfterMove(now time.Time) {
 
 // Close fails all waiting requests with err. Call it when another node has become the active coordinator, or
 // when the outcome of a proposal is unknown. No other method may be called after it.
-func (g *Group) Close(err error) []Answer {
+func (g *Group) Close(err error) []Response {
 	for _, a := range g.held {
 		g.respond(a.To, err, nil)
 	}
@@ -126,7 +126,7 @@ func (g *Group) restart(now time.Time) {
 	g.initial, g.joinedDuringDelay, g.joinDeadline, g.syncDeadline = false, false, time.Time{}, time.Time{}
 	f := g.committed
 	if g.exists = f != nil; !g.exists {
-		f = &Facts{}
+		f = &Metadata{}
 	}
 	g.state, g.generation, g.since = f.State, f.Generation, f.Since
 	g.protocolType, g.protocol, g.leader = f.ProtocolType, f.Protocol, f.Leader
@@ -144,6 +144,6 @@ func (g *Group) restart(now time.Time) {
 	case g.state == CompletingRebalance:
 		g.syncDeadline = g.now.Add(g.rebalanceTimeout())
 	case g.state == Stable && len(g.members) > g.config.MaxSize:
-		g.prepareRebalance(NoRoom, "") // group.max.size was lowered
+		g.prepareRebalance(ReasonGroupFull, "") // group.max.size was lowered
 	}
 }

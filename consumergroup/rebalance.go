@@ -23,7 +23,7 @@ func (g *Group) rebalance(why Reason, who string) {
 func (g *Group) prepareRebalance(why Reason, who string) {
 	g.initial = g.state == Empty
 	g.state, g.syncDeadline = PreparingRebalance, time.Time{}
-	g.record(Rebalancing{g.protocolType, why, who})
+	g.record(RebalanceStarted{g.protocolType, why, who})
 	for _, m := range g.members {
 		m.unsynced = false
 		if m.sync != 0 {
@@ -93,7 +93,7 @@ func (g *Group) complete() {
 	g.joinDeadline = time.Time{}
 	late := slices.Collect(g.lateMembers())
 	if guard.JoinBarrier.Holds() && len(late) > 0 {
-		g.remove(Late, late...)
+		g.remove(ReasonRebalanceTimeout, late...)
 	}
 	if !g.leaderJoined() && len(g.members) > 0 {
 		// Only static members are left, and none of them has joined. Wait until their sessions
@@ -153,9 +153,9 @@ func (g *Group) leaderJoined() bool {
 	return true
 }
 
-// formedRecord returns a Formed record with the current state of the group.
-func (g *Group) formedRecord() Formed {
-	f := Formed{Facts{
+// formedRecord returns a GenerationFormed record with the current state of the group.
+func (g *Group) formedRecord() GenerationFormed {
+	f := GenerationFormed{Metadata{
 		State: g.state, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,
 		Since: g.since,
 	}}

@@ -71,33 +71,33 @@ type Heartbeat struct {
 	Age time.Duration
 }
 
-// Alive is a heartbeat without a response: the group coordinator has accepted an
+// ImplicitHeartbeat is a heartbeat without a response: the group coordinator has accepted an
 // offset commit of the member.
-type Alive struct{ MemberID, Instance string }
+type ImplicitHeartbeat struct{ MemberID, Instance string }
 
 // Leave ends memberships (LeaveGroup); before version 3 exactly one.
 type Leave struct {
 	Token   Token
-	Members []Leaver
+	Members []LeavingMember
 }
 
-// A Leaver is a member that leaves. An administrator names only the instance.
-type Leaver struct{ MemberID, Instance string }
+// A LeavingMember is a member that leaves. An administrator names only the instance.
+type LeavingMember struct{ MemberID, Instance string }
 
-// LeaveReply has a result for each Leaver, in the order of the request.
+// LeaveReply has a result for each LeavingMember, in the order of the request.
 type LeaveReply []LeaveResult
 
-// A LeaveResult is the result for one Leaver.
+// A LeaveResult is the result for one LeavingMember.
 type LeaveResult struct {
-	Leaver
+	Leaver // the [LeavingMember]; the field keeps the former name of its type
 	Err error
 }
 
-func (r Join) token() Token      { return r.Token }
-func (r Sync) token() Token      { return r.Token }
-func (r Heartbeat) token() Token { return r.Token }
-func (Alive) token() Token       { return 0 }
-func (r Leave) token() Token     { return r.Token }
+func (r Join) token() Token            { return r.Token }
+func (r Sync) token() Token            { return r.Token }
+func (r Heartbeat) token() Token       { return r.Token }
+func (ImplicitHeartbeat) token() Token { return 0 }
+func (r Leave) token() Token           { return r.Token }
 
 func (JoinReply) reply()  {}
 func (SyncReply) reply()  {}

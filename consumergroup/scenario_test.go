@@ -121,7 +121,7 @@ func (s *scenario) client(t *testing.T, d *datadriven.TestData) {
 	case "leave":
 		s.leave(d)
 	case "simple-commit":
-		s.w.logf("%s", result(s.w.commitOffsets(Commit{Generation: -1})))
+		s.w.logf("%s", result(s.w.commitOffsets(Committer{Generation: -1})))
 	case "delete":
 		s.w.delete()
 	}
@@ -222,14 +222,14 @@ func (s *scenario) leave(d *datadriven.TestData) {
 		s.w.client(d.CmdArgs[0].Key).leave()
 		return
 	}
-	var leavers []Leaver
+	var leavers []LeavingMember
 	for _, arg := range d.CmdArgs {
 		if arg.Key == "instance" {
-			leavers = append(leavers, Leaver{Instance: arg.Vals[0]})
+			leavers = append(leavers, LeavingMember{Instance: arg.Vals[0]})
 			continue
 		}
 		c := s.w.client(arg.Key)
-		leavers = append(leavers, Leaver{c.id, c.instance})
+		leavers = append(leavers, LeavingMember{c.id, c.instance})
 	}
 	s.w.send(nil, func(t Token) Request { return Leave{t, leavers} })
 }

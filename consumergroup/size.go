@@ -9,7 +9,7 @@ import (
 
 // MaxBytes limits the total size of a group's members: their names, their protocol metadata and their
 // assignments. The limit ensures that a group always fits into one entry of the
-// metadata log, which has room for metadata.MaxGroupFacts.
+// metadata log, which has room for metadata.MaxGroupRecordBytes.
 const MaxBytes = 4_000_000
 
 // size returns an upper bound on the bytes that a member takes in an entry.

@@ -27,7 +27,7 @@ func (g *Group) joinStatic(r Join) {
 	if g.state != Stable || g.vote() != g.protocol {
 		// A rebalance is also needed in CompletingRebalance, because the group leader may be assigning
 		// partitions to the old member id right now.
-		g.rebalance(Returns, m.ID)
+		g.rebalance(ReasonStaticRestart, m.ID)
 		return
 	}
 	reply := g.returningReply(m, r.SkipsAssignment)
@@ -52,7 +52,7 @@ func (g *Group) replace(old *member, r Join) *member {
 	g.update(m, r)
 	g.renew(m)
 	if m.committed {
-		g.record(Replaced{Old: old.ID, New: m.Member})
+		g.record(StaticMemberReplaced{Old: old.ID, New: m.Member})
 	}
 	g.failMemberRequests(old, fenced(m, old.ID))
 	return m

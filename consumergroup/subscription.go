@@ -11,7 +11,7 @@ import (
 
 // Subscription returns the topics that a member of a "consumer" group subscribes to, according to
 // the protocol that the group has chosen. ok is false if they cannot be decoded.
-func (f *Facts) Subscription(m Member) (topics []string, ok bool) {
+func (f *Metadata) Subscription(m Member) (topics []string, ok bool) {
 	if f.ProtocolType != ConsumerProtocolType {
 		return nil, false
 	}
@@ -28,7 +28,7 @@ func (f *Facts) Subscription(m Member) (topics []string, ok bool) {
 
 // Owned returns, by topic, the partitions that a member of a "consumer" group was assigned. ok is false if
 // they cannot be decoded.
-func (f *Facts) Owned(m Member) (partitions map[string][]int32, ok bool) {
+func (f *Metadata) Owned(m Member) (partitions map[string][]int32, ok bool) {
 	if f.ProtocolType != ConsumerProtocolType {
 		return nil, false
 	}
@@ -48,7 +48,7 @@ func (f *Facts) Owned(m Member) (partitions map[string][]int32, ok bool) {
 
 // Subscribes reports whether some member of the group subscribes to a topic. known is false if that
 // cannot be determined: the protocol type is not "consumer", or the group is between two generations.
-func Subscribes(f *Facts, topic string) (subscribes, known bool) {
+func Subscribes(f *Metadata, topic string) (subscribes, known bool) {
 	if f == nil {
 		return false, false
 	}

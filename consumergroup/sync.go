@@ -61,13 +61,13 @@ func (g *Group) assign(assignments []Assignment) {
 	for _, a := range assignments {
 		given[a.Member] = a.Bytes
 	}
-	fact := Assigned{make([]Assignment, 0, len(g.members))}
+	stored := AssignmentStored{make([]Assignment, 0, len(g.members))}
 	for _, m := range g.members {
 		m.Assignment = given[m.ID]
-		fact.Assignments = append(fact.Assignments, Assignment{m.ID, m.Assignment})
+		stored.Assignments = append(stored.Assignments, Assignment{m.ID, m.Assignment})
 	}
 	g.state = Stable
-	g.record(fact)
+	g.record(stored)
 	for _, m := range g.members {
 		if m.sync != 0 {
 			g.renew(m)

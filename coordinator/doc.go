@@ -106,7 +106,7 @@
 //     this node's metadata log.
 //   - If the outcome of a command is unknown, the response is NOT_CONTROLLER; every command is safe to retry. Most
 //     commands name the epoch that they expect. Requests forwarded for clients have a sequence number instead, and
-//     the state remembers their results (state.Once).
+//     the state remembers their results (state.DeduplicatedRequest).
 //   - The first entry of each term records the options on which decisions depend (takeOver in raft.go). The active
 //     node has applied that entry, so no decision is based on the options of an earlier start.
 //   - For a linearizable read, the node first reads the data from the fsm and then commits an empty entry to prove

@@ -130,7 +130,7 @@ func TestBrokersFollowConfigs(t *testing.T) {
 		const topics, brokers = kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBroker
 		r.alter(one, metadata.AllBrokers, metadata.ConfigChange{Name: "message.max.bytes", Value: "10"})
 		require.ErrorIs(t, one.produce(), metadata.ErrMessageTooLarge)
-		r.alter(one, metadata.OneBroker(1), metadata.ConfigChange{Name: "message.max.bytes", Value: "1000"})
+		r.alter(one, metadata.BrokerResource(1), metadata.ConfigChange{Name: "message.max.bytes", Value: "1000"})
 		require.NoError(t, one.produce())
 		value, sources := one.describe(topics, "orders", "max.message.bytes")
 		require.Equal(t, "1000", value)
@@ -139,7 +139,7 @@ func TestBrokersFollowConfigs(t *testing.T) {
 		require.Equal(t, "10", value)
 		require.Equal(t, []kmsg.ConfigSource{3}, sources)
 
-		r.alter(one, metadata.OneBroker(1), metadata.ConfigChange{Name: "message.max.bytes", Op: metadata.DeleteConfig})
+		r.alter(one, metadata.BrokerResource(1), metadata.ConfigChange{Name: "message.max.bytes", Op: metadata.DeleteConfig})
 		require.ErrorIs(t, one.produce(), metadata.ErrMessageTooLarge, "deleting gives back what is set for all brokers")
 		r.alter(one, metadata.AllBrokers, metadata.ConfigChange{Name: "message.max.bytes", Op: metadata.DeleteConfig})
 		require.NoError(t, one.produce())

@@ -38,7 +38,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	var result state.Result
 	var zkEntry zookeeper.Entry
 	switch {
-	case znode.Begins(l.Data):
+	case znode.HasMagicByte(l.Data):
 		zkEntry.Command, zkEntry.Result = f.znodeCommand(l)
 	case len(l.Data) > 0:
 		result = f.command(l)

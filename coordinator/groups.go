@@ -39,7 +39,7 @@ type groupManager struct {
 	lastContact map[int32]time.Time
 	topic       *metadata.Topic // the version of __consumer_offsets that the runners were last notified of
 	lastToken   consumergroup.Token
-	waiters     map[consumergroup.Token]chan<- consumergroup.Answer
+	waiters     map[consumergroup.Token]chan<- consumergroup.Response
 	queue       []proposal
 	inFlight    int
 }
@@ -53,7 +53,7 @@ type groupRequest struct {
 	group    string
 	relay    wire.Relay
 	make     func(consumergroup.Token) consumergroup.Request
-	response chan<- consumergroup.Answer // buffered, so that sending the response never blocks
+	response chan<- consumergroup.Response // buffered, so that sending the response never blocks
 }
 
 func newGroupManager(a *activeCoordinator) *groupManager {
@@ -61,7 +61,7 @@ func newGroupManager(a *activeCoordinator) *groupManager {
 	return &groupManager{
 		a: a, in: make(chan groupRequest), out: make(chan outcome), stopped: make(chan struct{}), wake: make(chan struct{}, 1),
 		pendingAlive: map[int32]time.Time{}, runners: map[string]*groupRunner{}, overdue: map[*groupRunner]bool{}, lastContact: map[int32]time.Time{},
-		waiters: map[consumergroup.Token]chan<- consumergroup.Answer{}, probes: map[int32]chan struct{}{},
+		waiters: map[consumergroup.Token]chan<- consumergroup.Response{}, probes: map[int32]chan struct{}{},
 		config: consumergroup.Config{
 			MinSessionTimeout: c.GroupMinSessionTimeout, MaxSessionTimeout: c.GroupMaxSessionTimeout,
 			InitialDelay: c.GroupInitialDelay, MaxSize: c.GroupMaxSize,
@@ -71,9 +71,9 @@ func newGroupManager(a *activeCoordinator) *groupManager {
 
 // dispatch passes a request to its group and waits for the response. If ctx ends or this node loses leadership first,
 // the response has ErrNotCoordinator.
-func (t *groupManager) dispatch(ctx context.Context, group string, relay wire.Relay, request func(consumergroup.Token) consumergroup.Request) consumergroup.Answer {
-	response := make(chan consumergroup.Answer, 1)
-	deposed := consumergroup.Answer{Err: fmt.Errorf("group %q: %w", group, metadata.ErrNotCoordinator)}
+func (t *groupManager) dispatch(ctx context.Context, group string, relay wire.Relay, request func(consumergroup.Token) consumergroup.Request) consumergroup.Response {
+	response := make(chan consumergroup.Response, 1)
+	deposed := consumergroup.Response{Err: fmt.Errorf("group %q: %w", group, metadata.ErrNotCoordinator)}
 	select {
 	case t.in <- groupRequest{group, relay, request, response}:
 	case <-t.stopped:
@@ -153,13 +153,13 @@ func (t *groupManager) handle(r groupRequest, now time.Time) {
 	im, _ := t.a.n.metadataLog.latest()
 	t.applyImage(im, now)
 	if err := t.checkRelay(r); err != nil {
-		r.response <- consumergroup.Answer{Err: err}
+		r.response <- consumergroup.Response{Err: err}
 		return
 	}
 	t.recordContact(r.relay.Broker, now) // must precede the lookup, because it may remove the runner
 	m, err := t.runner(r.group, now)
 	if err != nil {
-		r.response <- consumergroup.Answer{Err: err}
+		r.response <- consumergroup.Response{Err: err}
 		return
 	}
 	t.lastToken++
@@ -207,7 +207,7 @@ func (t *groupManager) applyDecision(m *groupRunner, d consumergroup.Decision, n
 	}
 }
 
-func (t *groupManager) sendResponses(responses []consumergroup.Answer) {
+func (t *groupManager) sendResponses(responses []consumergroup.Response) {
 	for _, a := range responses {
 		if w := t.waiters[a.To]; w != nil {
 			delete(t.waiters, a.To)

@@ -19,7 +19,7 @@ func TestDeleteGroup_ComparesOffset(t *testing.T) {
 		deleted := func(group string, presumes int64) int16 {
 			del := kmsg.NewPtrDeleteGroupsRequest()
 			del.Version, del.Groups = 2, []string{group}
-			wire.PutPresumed(del, presumes)
+			wire.PutExpectedGroupOffset(del, presumes)
 			env := kmsg.NewPtrEnvelopeRequest()
 			env.RequestData = wire.AppendRequest(nil, wire.Header{}, del)[4:]
 			answer := bs[0].others.do(bs[0].ctx, env).(*kmsg.EnvelopeResponse)

@@ -16,7 +16,7 @@ type groupEventSource struct {
 }
 
 type cachedGroup struct {
-	groupMetadata *consumergroup.Facts
+	groupMetadata *consumergroup.Metadata
 	offset        int64
 }
 
@@ -38,7 +38,7 @@ func (t *groupEventSource) changed(before *metadata.Image, offset int64, c metad
 		delete(t.known, c.ID)
 		return []event.Event{groupEvent(event.GroupDeleted, c.ID, nil)}
 	}
-	changes, err := consumergroup.DecodeFacts(c.Facts)
+	changes, err := consumergroup.DecodeRecords(c.Facts)
 	if err != nil {
 		delete(t.known, c.ID)
 		return nil
@@ -58,12 +58,12 @@ func (t *groupEventSource) changed(before *metadata.Image, offset int64, c metad
 }
 
 // before returns a group's metadata as it was before the current entry.
-func (t *groupEventSource) before(im *metadata.Image, id string) *consumergroup.Facts {
+func (t *groupEventSource) before(im *metadata.Image, id string) *consumergroup.Metadata {
 	g, ok := im.Group(id)
 	if k := t.known[id]; ok && k.offset == g.Offset {
 		return k.groupMetadata
 	}
-	groupMetadata, err := consumergroup.FactsOf(g)
+	groupMetadata, err := consumergroup.MetadataOf(g)
 	if err != nil {
 		return nil
 	}
@@ -72,21 +72,21 @@ func (t *groupEventSource) before(im *metadata.Image, id string) *consumergroup.
 
 // recordEvents returns the events for one group metadata record, given the metadata before it. A record that only
 // rewrites the complete group produces none.
-func recordEvents(id string, before *consumergroup.Facts, change consumergroup.Fact) []event.Event {
-	old := cmp.Or(before, &consumergroup.Facts{})
+func recordEvents(id string, before *consumergroup.Metadata, change consumergroup.Record) []event.Event {
+	old := cmp.Or(before, &consumergroup.Metadata{})
 	switch c := change.(type) {
-	case consumergroup.Rebalancing:
+	case consumergroup.RebalanceStarted:
 		e := groupEvent(event.GroupRebalancing, id, map[string]any{"generation": old.Generation, "member": c.Member, "why": c.Why.String()})
 		e.Key, e.Because = event.RebalanceKey(id, old.Generation), []event.Key{event.MemberKey(id, c.Member)}
 		return []event.Event{e}
-	case consumergroup.Removed:
+	case consumergroup.MembersRemoved:
 		return removedEvents(id, c)
-	case consumergroup.Replaced:
+	case consumergroup.StaticMemberReplaced:
 		return []event.Event{groupEvent(event.GroupMemberReplaced, id,
 			map[string]any{"member": c.New.ID, "old": c.Old, "instance": c.New.Instance})}
-	case consumergroup.Formed:
+	case consumergroup.GenerationFormed:
 		return formedEvents(id, old, c)
-	case consumergroup.Assigned:
+	case consumergroup.AssignmentStored:
 		e := groupEvent(event.GroupStable, id, map[string]any{"generation": old.Generation, "members": len(c.Assignments)})
 		e.Because = []event.Key{event.GenerationKey(id, old.Generation)}
 		return []event.Event{e}
@@ -94,9 +94,9 @@ func recordEvents(id string, before *consumergroup.Facts, change consumergroup.F
 	return nil
 }
 
-func removedEvents(id string, c consumergroup.Removed) []event.Event {
+func removedEvents(id string, c consumergroup.MembersRemoved) []event.Event {
 	kind := event.GroupMemberExpired
-	if c.Why == consumergroup.Leaves {
+	if c.Why == consumergroup.ReasonLeaveGroup {
 		kind = event.GroupMemberLeft
 	}
 	var events []event.Event
@@ -108,7 +108,7 @@ func removedEvents(id string, c consumergroup.Removed) []event.Event {
 	return events
 }
 
-func formedEvents(id string, old *consumergroup.Facts, c consumergroup.Formed) []event.Event {
+func formedEvents(id string, old *consumergroup.Metadata, c consumergroup.GenerationFormed) []event.Event {
 	if c.Generation == old.Generation {
 		return nil
 	}

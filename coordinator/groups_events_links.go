@@ -9,9 +9,9 @@ import (
 
 // addLinks adds to the events of one Raft entry the names of the client links through which the members connect.
 // If such a member expires, the event names the most recent kill of its link as a cause.
-func addLinks(events []event.Event, before, after *consumergroup.Facts) {
+func addLinks(events []event.Event, before, after *consumergroup.Metadata) {
 	links := map[any]string{} // by member id
-	for _, group := range []*consumergroup.Facts{before, after} {
+	for _, group := range []*consumergroup.Metadata{before, after} {
 		if group == nil {
 			continue
 		}

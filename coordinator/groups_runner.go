@@ -56,7 +56,7 @@ func (t *groupManager) rebuild(im *metadata.Image, id string, now time.Time) {
 
 func (t *groupManager) build(im *metadata.Image, id string, now time.Time) (*groupRunner, error) {
 	kept, _ := im.Group(id)
-	groupMetadata, err := consumergroup.FactsOf(kept)
+	groupMetadata, err := consumergroup.MetadataOf(kept)
 	if err != nil {
 		return nil, err
 	}
@@ -95,9 +95,9 @@ func (t *groupManager) runner(id string, now time.Time) (*groupRunner, error) {
 
 // proposal builds the command for the changes that a runner has decided on. From time to time the command replaces
 // the complete group metadata, which limits the bytes kept for the group.
-func (t *groupManager) proposal(m *groupRunner, changes []consumergroup.Fact) proposal {
+func (t *groupManager) proposal(m *groupRunner, changes []consumergroup.Record) proposal {
 	before, offset := m.group.Facts()
-	c := state.ChangeGroup{ID: m.id, Presumes: offset, Facts: consumergroup.AppendFacts(nil, changes)}
+	c := state.ChangeGroup{ID: m.id, Presumes: offset, Facts: consumergroup.AppendRecords(nil, changes)}
 	if before == nil {
 		c.Presumes = 0
 	}
@@ -105,16 +105,16 @@ func (t *groupManager) proposal(m *groupRunner, changes []consumergroup.Fact) pr
 	im, _ := t.a.n.metadataLog.latest()
 	kept, _ := im.Group(m.id)
 	last := changes[len(changes)-1]
-	_, formed := last.(consumergroup.Formed)
+	_, formed := last.(consumergroup.GenerationFormed)
 	switch {
 	case formed:
 		c.Whole = true
 	case before == nil, len(kept.Since) >= metadata.MaxGroupChanges/2, kept.Size()+len(c.Facts) > max(2*len(kept.Whole), smallGroup):
 		// The changes precede the complete metadata, because the events are derived from them.
-		c.Whole, c.Facts = true, consumergroup.AppendFacts(nil, append(changes[:len(changes):len(changes)], consumergroup.Whole(after)...))
+		c.Whole, c.Facts = true, consumergroup.AppendRecords(nil, append(changes[:len(changes):len(changes)], consumergroup.SnapshotRecords(after)...))
 	}
-	if len(c.Facts) > metadata.MaxGroupFacts { // the complete metadata always fits, but may not fit together with the changes
-		c.Whole, c.Facts = true, consumergroup.AppendFacts(nil, consumergroup.Whole(after))
+	if len(c.Facts) > metadata.MaxGroupRecordBytes { // the complete metadata always fits, but may not fit together with the changes
+		c.Whole, c.Facts = true, consumergroup.AppendRecords(nil, consumergroup.SnapshotRecords(after))
 	}
 	return proposal{m, c}
 }

@@ -49,9 +49,9 @@ func (r *testQuorum) offsetsLeader() int32 {
 	return r.active().Image().TopicByName(metadata.OffsetsTopic).Partitions[0].Leader
 }
 
-func (r *testQuorum) groupMetadata(id string) *consumergroup.Facts {
+func (r *testQuorum) groupMetadata(id string) *consumergroup.Metadata {
 	g, _ := r.active().Image().Group(id)
-	groupMetadata, err := consumergroup.FactsOf(g)
+	groupMetadata, err := consumergroup.MetadataOf(g)
 	require.NoError(r.t, err)
 	return groupMetadata
 }
@@ -179,7 +179,7 @@ func TestDeposedNode_FailsWaitingGroupRequests(t *testing.T) {
 		formStableGroup(bs[0], "billing", "a-1")
 		old := r.active()
 		a := old.active.Load()
-		answers := make(chan consumergroup.Answer, 2)
+		answers := make(chan consumergroup.Response, 2)
 		relay, _, err := wire.RelayOf(bs[0].envelope(kmsg.NewPtrHeartbeatRequest(), ""))
 		require.NoError(t, err)
 		ask := func(make func(consumergroup.Token) consumergroup.Request) {
@@ -198,7 +198,7 @@ func TestDeposedNode_FailsWaitingGroupRequests(t *testing.T) {
 		}
 		heal := r.net.Cut([]string{old.name}, others)
 		ask(func(to consumergroup.Token) consumergroup.Request { // is proposed but never committed
-			return consumergroup.Leave{Token: to, Members: []consumergroup.Leaver{{MemberID: "a-1"}}}
+			return consumergroup.Leave{Token: to, Members: []consumergroup.LeavingMember{{MemberID: "a-1"}}}
 		})
 		for range 2 {
 			require.ErrorIs(t, (<-answers).Err, metadata.ErrNotCoordinator)
@@ -235,7 +235,7 @@ func TestALostCompareAndSetRebuildsTheGroup(t *testing.T) {
 		n := r.active()
 		g, _ := n.Image().Group("billing")
 		change := state.ChangeGroup{ID: "billing", Presumes: g.Offset,
-			Facts: consumergroup.AppendFacts(nil, []consumergroup.Fact{consumergroup.Removed{Members: []string{"b-1"}, Leader: "a-1"}})}
+			Facts: consumergroup.AppendRecords(nil, []consumergroup.Record{consumergroup.MembersRemoved{Members: []string{"b-1"}, Leader: "a-1"}})}
 		_, err := n.propose(n.active.Load().ctx, change)
 		require.NoError(t, err)
 		require.ErrorIs(t, ms[0].leave(), metadata.ErrNotCoordinator)
@@ -345,7 +345,7 @@ func TestAGroupThatIsTooLargeIsRefused(t *testing.T) {
 	withGroupBrokers(t, func(r *testQuorum, bs []*relayingBroker) {
 		req := kmsg.NewPtrJoinGroupRequest()
 		req.Version, req.Group, req.SessionTimeoutMillis, req.RebalanceTimeoutMillis, req.ProtocolType = 3, "billing", 6000, 6000, "consumer"
-		req.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: make([]byte, metadata.MaxGroupFacts+1)}}
+		req.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: make([]byte, metadata.MaxGroupRecordBytes+1)}}
 		resp := bs[0].relay(bs[0].ctx, req, "large").(*kmsg.JoinGroupResponse)
 		require.ErrorIs(t, wire.Err(resp.ErrorCode), metadata.ErrGroupMaxSizeReached)
 		st := r.active().store
@@ -353,7 +353,7 @@ func TestAGroupThatIsTooLargeIsRefused(t *testing.T) {
 		for i := uint64(1); i <= last; i++ {
 			var l raft.Log
 			require.NoError(t, st.GetLog(i, &l))
-			require.Less(t, len(l.Data), metadata.MaxGroupFacts)
+			require.Less(t, len(l.Data), metadata.MaxGroupRecordBytes)
 		}
 		ms := formStableGroup(bs[0], "billing", "a-1")
 		require.Len(t, r.groupMetadata("billing").Members, 1)

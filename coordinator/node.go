@@ -166,7 +166,7 @@ func newNode(cfg Config) *Node {
 	}
 	n.server = wire.NewServer(wire.ServerConfig{
 		Listener: cfg.RPC, Name: metadata.InternalListener, Handler: n, Versions: acceptedVersions, Prompt: handledInline,
-		MaxRequestBytes: maxRequest + wire.EnvelopeRoom, Logger: n.logger, OnClose: n.connClosed,
+		MaxRequestBytes: maxRequest + wire.MaxEnvelopeOverhead, Logger: n.logger, OnClose: n.connClosed,
 	})
 	return n
 }

@@ -70,7 +70,7 @@ func TestEachStartHasItsOptions(t *testing.T) {
 					r.restart(minISR, 3, 2, 1)
 					r.requireConverged()
 					require.Equal(t, []int32{1}, orders().ELR)
-					require.Equal(t, minISR, r.active().Image().Configs(metadata.Options)["min.insync.replicas"])
+					require.Equal(t, minISR, r.active().Image().Configs(metadata.OptionsResource)["min.insync.replicas"])
 				}
 				r.commit(state.UnfenceBroker{ID: 1, Epoch: epochs[1]})
 				require.EqualValues(t, 1, orders().Leader)

@@ -57,7 +57,7 @@ func (b *relayingBroker) relay(ctx context.Context, req kmsg.Request, newID stri
 		inner := req.ResponseKind()
 		_, err = wire.DecodeResponse(env.ResponseData, inner)
 		require.NoError(b.r.t, err)
-		shown, err := wire.ShownUpTo(env)
+		shown, err := wire.MetadataOffsetOf(env)
 		require.NoError(b.r.t, err)
 		for b.image.Load().Offset() < shown && ctx.Err() == nil {
 			time.Sleep(time.Millisecond)

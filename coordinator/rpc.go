@@ -50,7 +50,7 @@ func (n *Node) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 	case *kmsg.FetchSnapshotRequest:
 		return wire.Reply{Response: n.fetchSnapshot(req)}
 	case *kmsg.EnvelopeRequest:
-		if op, ok := wire.ErrandOf(req); ok {
+		if op, ok := wire.ForwardedOpOf(req); ok {
 			return n.handleForwarded(r, req, op)
 		}
 	}
@@ -85,7 +85,7 @@ func (n *Node) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 		return n.replyAsync(r, func() kmsg.Response {
 			resp, err := a.describeQuorum(req)
 			if err != nil {
-				return wire.ErrorAnswer(req, wire.Code(err))
+				return wire.ErrorResponse(req, wire.Code(err))
 			}
 			return resp
 		})
@@ -103,7 +103,7 @@ func (n *Node) replyAsync(r *wire.Request, f func() kmsg.Response) wire.Reply {
 }
 
 func reject(req kmsg.Request, err error) wire.Reply {
-	return wire.Reply{Response: wire.ErrorAnswer(req, wire.Code(err))}
+	return wire.Reply{Response: wire.ErrorResponse(req, wire.Code(err))}
 }
 
 func apiVersions(req *kmsg.ApiVersionsRequest) kmsg.Response {

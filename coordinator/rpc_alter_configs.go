@@ -37,9 +37,9 @@ func (a *activeCoordinator) alterConfigs(req kmsg.Request, from int32, propose p
 			return nil, err
 		}
 	}
-	resp := wire.ErrorAnswer(req, 0) // a response without errors that lists the request's resources
+	resp := wire.ErrorResponse(req, 0) // a response without errors that lists the request's resources
 	altered := result.Altered
-	for i, entry := range wire.ConfigAnswers(resp) {
+	for i, entry := range wire.ConfigResults(resp) {
 		err := rejected[i]
 		if err == nil && len(altered) > 0 {
 			err, altered = altered[0].Err, altered[1:]

@@ -26,7 +26,7 @@ func (a *activeCoordinator) alterPartition(req *kmsg.AlterPartitionRequest) kmsg
 	}
 	result, err := a.n.propose(a.ctx, cmd)
 	if err != nil {
-		return wire.ErrorAnswer(req, wire.Code(err))
+		return wire.ErrorResponse(req, wire.Code(err))
 	}
 	resp := req.ResponseKind().(*kmsg.AlterPartitionResponse)
 	at := 0

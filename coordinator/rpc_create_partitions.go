@@ -34,7 +34,7 @@ func (a *activeCoordinator) createPartitions(req *kmsg.CreatePartitionsRequest, 
 		case n == 1 && err != nil:
 			addResult(t.Topic, err)
 		case n == 1:
-			cmd.Topics = append(cmd.Topics, state.MorePartitions{Topic: t.Topic, Count: t.Count, Assignment: assignment(t)})
+			cmd.Topics = append(cmd.Topics, state.NewPartitions{Topic: t.Topic, Count: t.Count, Assignment: assignment(t)})
 		case n > 1:
 			addResult(t.Topic, fmt.Errorf("%w: topic %s is listed more than once", metadata.ErrInvalidRequest, t.Topic))
 			named[t.Topic] = 0

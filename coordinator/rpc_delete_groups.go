@@ -16,7 +16,7 @@ import (
 // deleted and the response is INVALID_UPDATE_VERSION, after which the broker checks the group again.
 
 func (a *activeCoordinator) deleteGroup(req *kmsg.DeleteGroupsRequest, propose proposer) (kmsg.Response, error) {
-	presumed, err := wire.PresumedBy(req)
+	presumed, err := wire.ExpectedGroupOffsetOf(req)
 	if err == nil && len(req.Groups) != 1 {
 		err = fmt.Errorf("%w: the request names %d groups, but must name exactly one", metadata.ErrInvalidRequest, len(req.Groups))
 	}

@@ -31,7 +31,7 @@ func (a *activeCoordinator) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 		if !known {
 			return a.n.propose(a.ctx, c)
 		}
-		return a.n.propose(a.ctx, state.Once{Origin: origin, Request: c})
+		return a.n.propose(a.ctx, state.DeduplicatedRequest{Origin: origin, Request: c})
 	}
 	inner, err := a.admin(body, origin.Broker, propose)
 	if err != nil {

@@ -44,7 +44,7 @@ func (a *activeCoordinator) handleRelayed(ctx context.Context, req *kmsg.Envelop
 		return resp
 	}
 	resp.ResponseData = wire.AppendResponse(nil, h.CorrelationID, inner)[4:]
-	wire.PutShownUpTo(resp, offset)
+	wire.PutMetadataOffset(resp, offset)
 	return resp
 }
 
@@ -76,7 +76,7 @@ func (q relayedRequest) respond(body kmsg.Request) (kmsg.Response, int64, error)
 	return nil, 0, fmt.Errorf("%w: API key %d, relayed for a group", metadata.ErrUnsupportedVersion, body.Key())
 }
 
-func (q relayedRequest) dispatch(group string, request func(consumergroup.Token) consumergroup.Request) consumergroup.Answer {
+func (q relayedRequest) dispatch(group string, request func(consumergroup.Token) consumergroup.Request) consumergroup.Response {
 	a := q.groups.dispatch(q.ctx, group, q.relay, request)
 	if errors.Is(a.Err, metadata.ErrGroupMaxSizeReached) || errors.Is(a.Err, metadata.ErrMessageTooLarge) {
 		q.reportTooLarge(group, a.Err)
@@ -108,7 +108,7 @@ func (q relayedRequest) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) 
 	for _, p := range req.Protocols {
 		j.Protocols = append(j.Protocols, consumergroup.Protocol{Name: p.Name, Metadata: string(p.Metadata)})
 	}
-	var a consumergroup.Answer
+	var a consumergroup.Response
 	if j.MemberID == "" && j.NewMemberID == "" {
 		a.Err = fmt.Errorf("%w: the relaying broker did not generate a member id", metadata.ErrInvalidRequest)
 	} else {
@@ -173,10 +173,10 @@ func (q relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64
 	resp := req.ResponseKind().(*kmsg.LeaveGroupResponse)
 	l := consumergroup.Leave{}
 	for _, m := range req.Members {
-		l.Members = append(l.Members, consumergroup.Leaver{MemberID: m.MemberID, Instance: orEmpty(m.InstanceID)})
+		l.Members = append(l.Members, consumergroup.LeavingMember{MemberID: m.MemberID, Instance: orEmpty(m.InstanceID)})
 	}
 	if req.Version < 3 {
-		l.Members = []consumergroup.Leaver{{MemberID: req.MemberID}}
+		l.Members = []consumergroup.LeavingMember{{MemberID: req.MemberID}}
 	}
 	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { l.Token = t; return l })
 	resp.ErrorCode = wire.Code(a.Err)

@@ -24,7 +24,7 @@ func (a *activeCoordinator) allocateProducerIDs(req *kmsg.AllocateProducerIDsReq
 	}
 	r, err := a.n.propose(a.ctx, cmd)
 	if err != nil {
-		return wire.ErrorAnswer(req, wire.Code(err))
+		return wire.ErrorResponse(req, wire.Code(err))
 	}
 	resp := req.ResponseKind().(*kmsg.AllocateProducerIDsResponse)
 	resp.ProducerIDStart, resp.ProducerIDLen = r.FirstProducerID, producerIDBlock

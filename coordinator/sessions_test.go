@@ -12,7 +12,7 @@ func at(ms int) time.Time {
 	return time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(ms) * time.Millisecond)
 }
 
-func TestSilenceEndsASessionAfterExactlyOneTimeout(t *testing.T) {
+func TestSessionTracker_ExpiresASessionAfterExactlyOneTimeout(t *testing.T) {
 	s := newSessions(time.Second)
 	s.begin(1, 7, at(0))
 	s.heartbeat(1, 7, 7, false, at(200))

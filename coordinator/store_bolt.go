@@ -163,8 +163,8 @@ func (s *boltStore) write(do func() error) error {
 	if err != nil {
 		return err
 	}
-	if err = vfs.Strike(s.disk, vfs.OpWrite, "write", s.name); err == nil {
-		err = vfs.Strike(s.disk, vfs.OpSync, "sync", s.name)
+	if err = vfs.ApplyFaults(s.disk, vfs.OpWrite, "write", s.name); err == nil {
+		err = vfs.ApplyFaults(s.disk, vfs.OpSync, "sync", s.name)
 	}
 	if err == nil {
 		err = do()

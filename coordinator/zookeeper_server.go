@@ -22,7 +22,7 @@ import (
 // coordinator. It is nil on a node that has no ZooKeeper listener.
 type zkServer struct {
 	n            *Node
-	clients      *zookeeper.Door
+	clients      *zookeeper.Server
 	peers        map[int32]*wire.Client
 	unpropagated chan struct{} // one slot; filled when an entry was applied that a client of another node may be waiting for
 }
@@ -34,7 +34,7 @@ func (n *Node) startZooKeeper() {
 		dial := func(ctx context.Context) (net.Conn, error) { return n.cfg.Dial(ctx, "tcp", p.RPC) }
 		d.peers[p.ID] = wire.NewClient(wire.ClientConfig{Dial: dial, ClientID: n.name})
 	}
-	d.clients = zookeeper.NewDoor(zookeeper.Config{
+	d.clients = zookeeper.NewServer(zookeeper.Config{
 		Listener: n.cfg.ZooKeeper, Quorum: d, Tick: n.cfg.Broker.HeartbeatInterval, Started: n.cfg.Started, Node: n.name, Events: n.events,
 	})
 	d.reset(n.fsm.znodes.Load(), n.Image())
@@ -97,19 +97,19 @@ func (d *zkServer) CommitAll(ctx context.Context, commands []znode.Command) erro
 	for _, c := range commands {
 		e.Bytes(c.Encode())
 	}
-	_, err := d.send(ctx, wire.Commit, e.Buf)
+	_, err := d.send(ctx, wire.OpCommitZnodes, e.Buf)
 	return err
 }
 
 // Vouch implements [zookeeper.Quorum].
 func (d *zkServer) Vouch(ctx context.Context, s znode.Session) error {
-	_, err := d.send(ctx, wire.Vouch, znode.Command{Session: s}.Encode())
+	_, err := d.send(ctx, wire.OpTouchSession, znode.Command{Session: s}.Encode())
 	return err
 }
 
 // Administer implements [zookeeper.Quorum].
 func (d *zkServer) Administer(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	encoded, err := d.send(ctx, wire.Administer, wire.AppendRequest(nil, wire.Header{}, req)[4:])
+	encoded, err := d.send(ctx, wire.OpAdminRequest, wire.AppendRequest(nil, wire.Header{}, req)[4:])
 	if err != nil {
 		return nil, err
 	}
@@ -120,15 +120,15 @@ func (d *zkServer) Administer(ctx context.Context, req kmsg.Request) (kmsg.Respo
 
 // send forwards an operation to the active coordinator. It retries only if the operation is known not to have
 // started, or if it is idempotent (touching a session).
-func (d *zkServer) send(ctx context.Context, op wire.Errand, data []byte) ([]byte, error) {
+func (d *zkServer) send(ctx context.Context, op wire.ForwardedOp, data []byte) ([]byte, error) {
 	req := &kmsg.EnvelopeRequest{RequestData: data}
-	wire.PutErrand(req, op)
+	wire.PutForwardedOp(req, op)
 	for {
 		resp, err := d.sendToLeader(ctx, req)
 		switch {
 		case err == nil && resp.ErrorCode != wire.Code(errNotStarted):
 			return resp.ResponseData, wire.Err(resp.ErrorCode)
-		case err != nil && op != wire.Vouch && !neverSent(err):
+		case err != nil && op != wire.OpTouchSession && !neverSent(err):
 			return nil, err
 		}
 		if err := clock.Sleep(ctx, 20*time.Millisecond); err != nil {

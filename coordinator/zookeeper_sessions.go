@@ -19,17 +19,17 @@ type zkSessionTracker struct {
 	a *activeCoordinator
 
 	mu      sync.Mutex // no other lock is taken while it is held
-	silence znode.Silence
+	silence znode.SessionTracker
 }
 
 // handleForwarded handles an envelope in which a node's ZooKeeper server forwards an operation.
-func (n *Node) handleForwarded(r *wire.Request, req *kmsg.EnvelopeRequest, op wire.Errand) wire.Reply {
+func (n *Node) handleForwarded(r *wire.Request, req *kmsg.EnvelopeRequest, op wire.ForwardedOp) wire.Reply {
 	a := n.active.Load()
 	if a == nil {
 		return reject(req, errNotStarted)
 	}
 	reply := n.replyAsync(r, func() kmsg.Response {
-		if op == wire.Administer {
+		if op == wire.OpAdminRequest {
 			return a.envelope(req)
 		}
 		return &kmsg.EnvelopeResponse{ErrorCode: wire.Code(a.zkSessions.run(op, req.RequestData))}
@@ -38,8 +38,8 @@ func (n *Node) handleForwarded(r *wire.Request, req *kmsg.EnvelopeRequest, op wi
 	return reply
 }
 
-func (k *zkSessionTracker) run(op wire.Errand, data []byte) error {
-	if op == wire.Commit {
+func (k *zkSessionTracker) run(op wire.ForwardedOp, data []byte) error {
+	if op == wire.OpCommitZnodes {
 		return k.commitAll(data)
 	}
 	c, err := znode.DecodeCommand(data)
@@ -59,7 +59,7 @@ func (k *zkSessionTracker) run(op wire.Errand, data []byte) error {
 // commitAll commits the commands that zkServer.CommitAll has encoded, or none if one is malformed.
 func (k *zkSessionTracker) commitAll(data []byte) error {
 	d := metadata.NewDecoder(data)
-	entries := metadata.List(d, 1, func(d *metadata.Decoder) []byte {
+	entries := metadata.DecodeList(d, 1, func(d *metadata.Decoder) []byte {
 		entry := d.Bytes(zookeeper.MaxPipelineBytes)
 		if _, err := znode.DecodeCommand(entry); err != nil {
 			d.Fail("a command about znodes: %v", err)
@@ -99,7 +99,7 @@ func (k *zkSessionTracker) watch() {
 			k.a.spawn(func() { _ = k.commit(znode.Command{Kind: znode.Expire, Session: s}) })
 		}
 		if ticks%reapEvery == 0 && len(tree.Spent(now.UnixMilli())) > 0 {
-			k.a.spawn(func() { _ = k.commit(znode.Command{Kind: znode.Reap, Time: now.UnixMilli()}) })
+			k.a.spawn(func() { _ = k.commit(znode.Command{Kind: znode.DeleteExpiredNodes, Time: now.UnixMilli()}) })
 		}
 	}
 }

@@ -34,7 +34,7 @@ func AppendDeltas(dst []byte, deltas []Delta) []byte {
 func DecodeDeltas(b []byte) ([]Delta, error) {
 	d := NewDecoder(b)
 	d.Version(Version)
-	deltas := List(d, 2, decodeDelta)
+	deltas := DecodeList(d, 2, decodeDelta)
 	if err := d.End(); err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func decodeDelta(d *Decoder) Delta {
 	case tagPartitionChanged:
 		return PartitionChanged{TopicIDPartition: TopicIDPartition{Topic: d.UUID(), Partition: d.Int32()}, State: d.Partition()}
 	case tagPartitionsCreated:
-		return PartitionsCreated{Topic: d.UUID(), Partitions: List(d, 8, (*Decoder).Partition)}
+		return PartitionsCreated{Topic: d.UUID(), Partitions: DecodeList(d, 8, (*Decoder).Partition)}
 	case tagProducerIDsAllocated:
 		return ProducerIDsAllocated{Next: d.Int()}
 	case tagGroupChanged:
@@ -146,8 +146,8 @@ func DecodeImage(b []byte) (*Image, error) {
 	d := NewDecoder(b)
 	d.Version(Version)
 	im := &Image{offset: d.Int(), clusterID: d.String(), nextProducerID: d.Int()}
-	brokers := List(d, 20, (*Decoder).Broker)
-	topics := List(d, 19, (*Decoder).Topic)
+	brokers := DecodeList(d, 20, (*Decoder).Broker)
+	topics := DecodeList(d, 19, (*Decoder).Topic)
 	im.decodeGroups(d)
 	im.decodeConfigs(d)
 	im.decodeQuotas(d)

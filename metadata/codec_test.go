@@ -145,7 +145,7 @@ func sampleDeltas() []Delta {
 		ProducerIDsAllocated{1000},
 		GroupChanged{"billing", true, []byte("whole")},
 		GroupChanged{"billing", false, []byte("since")},
-		ResourceConfigured{OneBroker(1), map[string]string{"log.cleaner.backoff.ms": "5"}},
+		ResourceConfigured{BrokerResource(1), map[string]string{"log.cleaner.backoff.ms": "5"}},
 		PartitionsCreated{id, []Partition{p}},
 	}
 }

@@ -9,8 +9,8 @@ import (
 // AnyBroker is a broker id for which only the cluster-wide configs apply.
 const AnyBroker int32 = -1
 
-// OneBroker returns the resource of a broker, whose configs take precedence over those of AllBrokers.
-func OneBroker(id int32) ConfigResource {
+// BrokerResource returns the resource of a broker, whose configs take precedence over those of AllBrokers.
+func BrokerResource(id int32) ConfigResource {
 	return ConfigResource{Type: BrokerScope, Name: strconv.Itoa(int(id))}
 }
 
@@ -37,8 +37,8 @@ func (c *BrokerConfig) In(im *Image, broker int32) *BrokerConfig {
 		return c
 	}
 	now := *options
-	now.configLayers = configLayers{options, im.configs, broker, im.Configs(OneBroker(broker)), im.Configs(AllBrokers)}
-	now.applyRecordedOptions(im.Configs(Options))
+	now.configLayers = configLayers{options, im.configs, broker, im.Configs(BrokerResource(broker)), im.Configs(AllBrokers)}
+	now.applyRecordedOptions(im.Configs(OptionsResource))
 	for _, layer := range []map[string]string{now.onAll, now.onBroker} {
 		for name, value := range layer {
 			_ = now.set(name, value) // it was checked when it was set

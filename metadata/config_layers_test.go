@@ -20,7 +20,7 @@ func TestEachLayerTakesPrecedenceOverTheNext(t *testing.T) {
 	const topic, broker = "retention.ms", "log.retention.ms"
 	options, err := NewBrokerConfig(map[string]string{broker: "4"})
 	require.NoError(t, err)
-	im := configured(map[ConfigResource]map[string]string{OneBroker(1): {broker: "2"}, AllBrokers: {broker: "3"}})
+	im := configured(map[ConfigResource]map[string]string{BrokerResource(1): {broker: "2"}, AllBrokers: {broker: "3"}})
 
 	one, two := options.In(im, 1), options.In(im, 2)
 	require.Equal(t, 1*time.Millisecond, one.Topic(map[string]string{topic: "1"}).Retention)
@@ -38,7 +38,7 @@ func TestEachLayerTakesPrecedenceOverTheNext(t *testing.T) {
 	require.Equal(t, []ConfigSynonym{{broker, "3", AllBrokersSource}}, all[0].Synonyms)
 
 	// Deleting a config makes the next source take effect.
-	im = im.Apply(2, []Delta{ResourceConfigured{OneBroker(1), nil}})
+	im = im.Apply(2, []Delta{ResourceConfigured{BrokerResource(1), nil}})
 	require.Equal(t, 3*time.Millisecond, one.In(im, 1).Topic(nil).Retention)
 	im = im.Apply(3, []Delta{ResourceConfigured{AllBrokers, nil}})
 	require.Same(t, options, one.In(im, 1))
@@ -61,7 +61,7 @@ func TestRecordedOptions(t *testing.T) {
 	require.Equal(t, map[string]string{
 		"default.replication.factor": "1", "min.insync.replicas": "2", "num.partitions": "1", "unclean.leader.election.enable": "false",
 	}, options.Deciding())
-	im := configured(map[ConfigResource]map[string]string{Options: options.Deciding()})
+	im := configured(map[ConfigResource]map[string]string{OptionsResource: options.Deciding()})
 	c := defaultConfig.In(im, AnyBroker)
 	require.Equal(t, 2, c.TopicDefaults.MinInsyncReplicas)
 	require.Equal(t, defaultConfig.TopicDefaults.MaxMessageBytes, c.TopicDefaults.MaxMessageBytes)
@@ -120,10 +120,10 @@ func TestConfigsAreAlteredTogetherOrNotAtAll(t *testing.T) {
 		{"a broker's name on a topic", topic, []ConfigChange{{"log.retention.ms", SetConfig, "7"}}, nil, ErrInvalidConfig, "belongs to brokers"},
 		{"no operation", topic, []ConfigChange{{"segment.ms", 5, "7"}}, nil, ErrInvalidRequest, "number 5"},
 		{"all brokers", AllBrokers, []ConfigChange{{"retention.ms", DeleteConfig, ""}, {"min.insync.replicas", SetConfig, "2"}}, map[string]string{"min.insync.replicas": "2"}, nil, ""},
-		{"min ISR on one broker", OneBroker(1), []ConfigChange{{"min.insync.replicas", SetConfig, "2"}}, nil, ErrInvalidConfig, "set for all brokers"},
+		{"min ISR on one broker", BrokerResource(1), []ConfigChange{{"min.insync.replicas", SetConfig, "2"}}, nil, ErrInvalidConfig, "set for all brokers"},
 		{"all anew", topic, []ConfigChange{{Op: ClearConfigs}, {"segment.ms", SetConfig, "7"}}, map[string]string{"segment.ms": "7"}, nil, ""},
 		{"min ISR given back", AllBrokers, []ConfigChange{{"min.insync.replicas", DeleteConfig, ""}}, nil, ErrInvalidConfig, "not be deleted"},
-		{"not at run time", OneBroker(1), []ConfigChange{{"retention.ms", DeleteConfig, ""}, {"num.partitions", SetConfig, "2"}}, nil, ErrInvalidRequest, "cannot change at run time"},
+		{"not at run time", BrokerResource(1), []ConfigChange{{"retention.ms", DeleteConfig, ""}, {"num.partitions", SetConfig, "2"}}, nil, ErrInvalidRequest, "cannot change at run time"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := ResourceChange{c.on, c.changes}.Alter(was)

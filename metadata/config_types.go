@@ -117,16 +117,16 @@ type BrokerConfig struct {
 	TransactionalIDCheck          time.Duration
 	TransactionVerification       bool // with TV1, whether a leader verifies a transaction's first batch with the transaction coordinator
 
-	Likeness
+	Likeness // the [StrictOptions]; the field keeps the former name of its type
 
 	values map[string]string // text values of the configs that have an effect or were given; excludes dynamic configs
 	given  map[string]bool   // configs that were set explicitly
 	configLayers
 }
 
-// Likeness holds the options that make a cluster behave as strictly as Kafka where brokersim is more lenient by
+// StrictOptions holds the options that make a cluster behave as strictly as Kafka where brokersim is more lenient by
 // default. They come from the cluster's options; no config sets them.
-type Likeness struct {
+type StrictOptions struct {
 	// Strict turns off every leniency toward clients that Kafka's brokers do not have. docs/comparison.md lists
 	// them.
 	Strict bool

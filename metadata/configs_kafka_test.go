@@ -176,7 +176,7 @@ func TestAnEarlierEditionEditsListsAsItDid(t *testing.T) {
 }
 
 func TestTheConfigsOfABrokerDoNotGrowWithoutLimit(t *testing.T) {
-	change := ResourceChange{ConfigResource: OneBroker(1)}
+	change := ResourceChange{ConfigResource: BrokerResource(1)}
 	for i := range maxBrokerConfigBytes / maxLongConfigValue {
 		change.Changes = append(change.Changes, ConfigChange{fmt.Sprintf("listener.name.l%d.ssl.keystore.key", i), SetConfig, strings.Repeat("x", maxLongConfigValue)})
 	}

@@ -174,12 +174,12 @@ func (d *Decoder) UUID() (u UUID) {
 
 // Int32s reads a list of numbers; it returns nil for an empty one.
 func (d *Decoder) Int32s() []int32 {
-	return List(d, 1, (*Decoder).Int32)
+	return DecodeList(d, 1, (*Decoder).Int32)
 }
 
-// List reads a list of elements that take at least size bytes each; it returns
+// DecodeList reads a list of elements that take at least size bytes each; it returns
 // nil for an empty one.
-func List[T any](d *Decoder, size int, element func(*Decoder) T) []T {
+func DecodeList[T any](d *Decoder, size int, element func(*Decoder) T) []T {
 	n := d.Len(size)
 	if n == 0 {
 		return nil
@@ -219,7 +219,7 @@ func (d *Decoder) StringMap() map[string]string {
 func (d *Decoder) Broker() Broker {
 	return Broker{
 		ID: d.Int32(), Epoch: d.Int(), UnfencedEpoch: d.Int(), Incarnation: d.UUID(), Rack: d.String(),
-		Endpoints: List(d, 3, func(d *Decoder) Endpoint {
+		Endpoints: DecodeList(d, 3, func(d *Decoder) Endpoint {
 			return Endpoint{Name: d.String(), Host: d.String(), Port: d.Int32()}
 		}),
 		Fenced: d.Bool(), ShuttingDown: d.Bool(),
@@ -247,5 +247,5 @@ func (d *Decoder) Partition() Partition {
 
 // Topic reads a topic with its partitions.
 func (d *Decoder) Topic() Topic {
-	return Topic{ID: d.UUID(), Name: d.String(), Configs: d.StringMap(), Partitions: List(d, 8, (*Decoder).Partition)}
+	return Topic{ID: d.UUID(), Name: d.String(), Configs: d.StringMap(), Partitions: DecodeList(d, 8, (*Decoder).Partition)}
 }

@@ -4,8 +4,8 @@ import "slices"
 
 // Limits on the stored metadata of one group.
 const (
-	// MaxGroupFacts is the maximum size of one group metadata record (a snapshot or a change), in bytes.
-	MaxGroupFacts = 4 << 20
+	// MaxGroupRecordBytes is the maximum size of one group metadata record (a snapshot or a change), in bytes.
+	MaxGroupRecordBytes = 4 << 20
 	// MaxGroupChanges is how many changes of a group are kept before a snapshot has to replace them.
 	MaxGroupChanges = 64
 )
@@ -68,7 +68,7 @@ func (d GroupChanged) encode(e *Encoder) {
 }
 
 func decodeGroupChanged(d *Decoder) GroupChanged {
-	return GroupChanged{ID: d.String(), Whole: d.Bool(), Facts: d.Bytes(MaxGroupFacts)}
+	return GroupChanged{ID: d.String(), Whole: d.Bool(), Facts: d.Bytes(MaxGroupRecordBytes)}
 }
 
 // encodeGroups appends all groups. It appends nothing if there are no groups, configs or quotas, so that the
@@ -101,7 +101,7 @@ func (im *Image) decodeGroups(d *Decoder) {
 	}
 	for i := range n {
 		id := d.String()
-		g := Group{Offset: d.Int(), Whole: d.Bytes(MaxGroupFacts), Since: List(d, 1, func(d *Decoder) []byte { return d.Bytes(MaxGroupFacts) })}
+		g := Group{Offset: d.Int(), Whole: d.Bytes(MaxGroupRecordBytes), Since: DecodeList(d, 1, func(d *Decoder) []byte { return d.Bytes(MaxGroupRecordBytes) })}
 		if i > 0 && id <= last {
 			d.Fail("group %q is out of order", id)
 		}

@@ -54,7 +54,7 @@ func TestMalformedGroups_ReturnError(t *testing.T) {
 		"has an empty change": image(func(e *Encoder) { e.Len(1); group(e, "b", "") }),
 		"4194305 bytes": image(func(e *Encoder) {
 			e.Len(1)
-			group(e, "b", "x", string(make([]byte, MaxGroupFacts+1)))
+			group(e, "b", "x", string(make([]byte, MaxGroupRecordBytes+1)))
 		}),
 	} {
 		_, err := DecodeImage(b)

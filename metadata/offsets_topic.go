@@ -16,9 +16,9 @@ func OffsetsTopicConfigs() map[string]string {
 	}
 }
 
-// StricterOffsetsTopic reports whether configs are those that older versions set on OffsetsTopic:
+// IsLegacyOffsetsTopicConfig reports whether configs are those that older versions set on OffsetsTopic:
 // min.insync.replicas=2 and no unclean election, regardless of the brokers' defaults.
-func StricterOffsetsTopic(configs map[string]string) bool {
+func IsLegacyOffsetsTopicConfig(configs map[string]string) bool {
 	return configs["min.insync.replicas"] != "" && configs["unclean.leader.election.enable"] != ""
 }
 

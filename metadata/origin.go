@@ -6,13 +6,13 @@ package metadata
 type Origin struct {
 	Broker      int32
 	BrokerEpoch int64 // when the request was sent for the first time
-	Lane        int32 // the forwarding slot; below Lanes
+	Lane        int32 // the forwarding slot; below ForwardingSlots
 	Number      int64 // sequence number within the slot; above 0
 }
 
-// Lanes is the number of forwarding slots, which is how many requests a broker can forward to the active
+// ForwardingSlots is the number of forwarding slots, which is how many requests a broker can forward to the active
 // coordinator at a time. It may be raised but never lowered, because existing Raft logs contain slot numbers.
-const Lanes = 16
+const ForwardingSlots = 16
 
 // Origin appends an origin.
 func (e *Encoder) Origin(o Origin) {
@@ -25,7 +25,7 @@ func (e *Encoder) Origin(o Origin) {
 // Origin reads an origin.
 func (d *Decoder) Origin() Origin {
 	o := Origin{Broker: d.Int32(), BrokerEpoch: d.Int(), Lane: d.Int32(), Number: d.Int()}
-	if d.err == nil && (o.Lane < 0 || o.Lane >= Lanes || o.Number <= 0) {
+	if d.err == nil && (o.Lane < 0 || o.Lane >= ForwardingSlots || o.Number <= 0) {
 		d.Fail("invalid origin: request %d in forwarding slot %d", o.Number, o.Lane)
 		return Origin{}
 	}

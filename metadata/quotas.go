@@ -179,7 +179,7 @@ func (im *Image) decodeQuotas(d *Decoder) {
 	if !d.More() {
 		return
 	}
-	list := List(d, 6, decodeQuotasChanged)
+	list := DecodeList(d, 6, decodeQuotasChanged)
 	if len(list) == 0 {
 		d.Fail("the list has no quotas")
 	}

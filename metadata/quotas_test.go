@@ -70,7 +70,7 @@ func TestApply_CopiesNeitherAllQuotasNorAllConfigs(t *testing.T) {
 		"quotas": func(i int) Delta {
 			return QuotasChanged{QuotaEntity{User: QuotaName{QuotaNamed, strconv.Itoa(i)}}, map[string]float64{RequestPercentage: 1}}
 		},
-		"configs": func(i int) Delta { return ResourceConfigured{OneBroker(int32(i)), map[string]string{"a": "b"}} },
+		"configs": func(i int) Delta { return ResourceConfigured{BrokerResource(int32(i)), map[string]string{"a": "b"}} },
 	} {
 		bytesAmong := func(n int) uint64 {
 			var all []Delta

@@ -15,9 +15,9 @@ type ConfigResource struct {
 // AllBrokers is the resource of the cluster-wide defaults, which apply to every broker that does not override them.
 var AllBrokers = ConfigResource{Type: BrokerScope}
 
-// Options is the resource that records the cluster options on which the coordinator's decisions depend. Without
+// OptionsResource is the resource that records the cluster options on which the coordinator's decisions depend. Without
 // this record, a restart with other options could replay the same Raft entries with different results.
-var Options = ConfigResource{Type: optionScope}
+var OptionsResource = ConfigResource{Type: optionScope}
 
 // optionScope is a resource type that Kafka does not use, so clients cannot address it.
 const optionScope ConfigScope = 0
@@ -101,7 +101,7 @@ func (im *Image) decodeConfigs(d *Decoder) {
 	if !d.More() {
 		return
 	}
-	list := List(d, 5, decodeResourceConfigured)
+	list := DecodeList(d, 5, decodeResourceConfigured)
 	if len(list) == 0 && d.More() {
 		return
 	}

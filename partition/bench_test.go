@@ -119,7 +119,7 @@ func TestTheSteadyStateAllocatesNothing(t *testing.T) {
 					if kind == "leader" {
 						put32(batch, 53, uint32(sequence))
 						sequence += 20
-						batchtest.Seal(batch)
+						batchtest.FixLengthAndCRC(batch)
 						_, err = l.AppendAsLeader(batch, 0, now)
 					} else {
 						record.Batch(batch).SetBaseOffset(end)

@@ -33,12 +33,12 @@ func (l *Log) Checkpoint(now time.Time) error {
 	if l.RecoveryPoint() == end && !l.dir.entriesChanged.Load() {
 		return nil // nothing has changed since the last snapshot
 	}
-	return l.seal(end)
+	return l.checkpointAt(end)
 }
 
-// seal makes everything durable and writes a snapshot at an offset: the log's end, or where the
+// checkpointAt makes everything durable and writes a snapshot at an offset: the log's end, or where the
 // next batch will begin. The caller holds the writer's lock.
-func (l *Log) seal(at int64) error {
+func (l *Log) checkpointAt(at int64) error {
 	defer l.logEnd.lockSync()()
 	if err := l.dir.usable(); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (l *Log) writeSnapshot(at int64) error {
 		epochs = l.epochs.saved.truncateFromEnd(at + 1) // the log is empty: keep the epoch of its last records
 	}
 	segments, changed := l.view.list(), l.snapshots.recoveryPoint.Load() != at
-	var seals []segment.Seal
+	var checkpoints []segment.Checkpoint
 	for i, s := range segments {
 		if s.Size() == 0 {
 			continue
@@ -76,12 +76,12 @@ func (l *Log) writeSnapshot(at int64) error {
 			return l.dir.fail("sync a segment", err)
 		}
 		changed = changed || fresh
-		seals = append(seals, known)
+		checkpoints = append(checkpoints, known)
 	}
 	if !changed {
 		return nil
 	}
-	snap := snapshot{extended: true, epochs: epochs, seals: seals}
+	snap := snapshot{extended: true, epochs: epochs, checkpoints: checkpoints}
 	l.withProducers(func(s *producers) {
 		snap.producers, snap.unreplicated, snap.markersEnd = s.byID, s.stable.unreplicated, s.stable.markersEnd
 	})

@@ -14,13 +14,13 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// ErrGivenUp reports that a compaction was aborted because the log was truncated, reset or closed, or lost
+// ErrCompactionAborted reports that a compaction was aborted because the log was truncated, reset or closed, or lost
 // old segments. Segments that were not swapped in yet are dropped. The log is intact, and the compaction may
 // be tried again.
-var ErrGivenUp = errors.New("the log has changed during its compaction")
+var ErrCompactionAborted = errors.New("the log has changed during its compaction")
 
-// Compacted is the result of a compaction.
-type Compacted = compaction.Result
+// CompactionResult is the result of a compaction.
+type CompactionResult = compaction.Result
 
 // A Cleaner compacts logs. It holds the memory that this takes, which is reused from log to log.
 // It starts no goroutine, and may be used by one goroutine at a time.
@@ -48,16 +48,16 @@ func (c *compactionLock) end() {
 // on, as many as fit into the key map, and drops what they make obsolete in the whole log.
 // Offsets stay as they are. Other goroutines may use the log meanwhile.
 //
-// If there is an error, Compacted.To stays at FirstDirty, though some segments may be new. The
-// errors are ErrGivenUp, which wraps any error from Check; a CorruptError if a segment is damaged;
+// If there is an error, CompactionResult.To stays at FirstDirty, though some segments may be new. The
+// errors are ErrCompactionAborted, which wraps any error from Check; a CorruptError if a segment is damaged;
 // and ErrStorage. If the disk was full (syscall.ENOSPC), the log remains usable; after any
 // other failure of the disk it accepts no more appends.
-func (c *Cleaner) Compact(l *Log, now time.Time, how Compaction) (Compacted, error) {
+func (c *Cleaner) Compact(l *Log, now time.Time, how Compaction) (CompactionResult, error) {
 	l.compactionLock.semaphore <- struct{}{}
 	defer func() { <-l.compactionLock.semaphore }()
 	w := &compactionRun{log: l, check: how.Check}
 	job, err := w.begin(now, how)
-	done := Compacted{From: job.Dirty, To: job.Dirty}
+	done := CompactionResult{From: job.Dirty, To: job.Dirty}
 	if err != nil || job.Dirty == job.End {
 		return done, err
 	}
@@ -89,7 +89,7 @@ func (c *compactionRun) begin(now time.Time, how Compaction) (job compaction.Job
 	l := c.log
 	defer l.logEnd.lockWriter()()
 	if l.compactionLock.closing.Load() {
-		return job, fmt.Errorf("%s: compact: %w", l.dir.path, ErrGivenUp)
+		return job, fmt.Errorf("%s: compact: %w", l.dir.path, ErrCompactionAborted)
 	}
 	if err := l.dir.usable(); err != nil {
 		return job, err
@@ -111,11 +111,11 @@ func (c *compactionRun) begin(now time.Time, how Compaction) (job compaction.Job
 // checkAborted returns why the compaction must stop, or nil if it may continue.
 func (c *compactionRun) checkAborted() error {
 	if c.changed() {
-		return ErrGivenUp
+		return ErrCompactionAborted
 	}
 	if c.check != nil {
 		if err := c.check(); err != nil {
-			return fmt.Errorf("%w: %w", ErrGivenUp, err)
+			return fmt.Errorf("%w: %w", ErrCompactionAborted, err)
 		}
 	}
 	return nil
@@ -127,18 +127,18 @@ func (c *compactionRun) changed() bool {
 }
 
 // classifyError converts an error into the one that Compact returns. If the log was truncated or closed
-// meanwhile, the result is always ErrGivenUp, because a read that overlaps with a truncation can fail in
+// meanwhile, the result is always ErrCompactionAborted, because a read that overlaps with a truncation can fail in
 // any way.
 func (c *compactionRun) classifyError(err error) error {
 	l := c.log
 	if c.changed() {
-		err = ErrGivenUp
+		err = ErrCompactionAborted
 	}
 	corrupt, damaged := errors.AsType[*segment.CorruptError](err)
 	switch {
 	case damaged:
 		return corrupt
-	case errors.Is(err, ErrGivenUp), errors.Is(err, metadata.ErrStorage):
+	case errors.Is(err, ErrCompactionAborted), errors.Is(err, metadata.ErrStorage):
 		return fmt.Errorf("%s: compact: %w", l.dir.path, err)
 	case errno.Is(err, syscall.ENOSPC):
 		return l.dir.storageError("compact", err)

@@ -112,7 +112,7 @@ func batch(words ...string) batchtest.Spec { return batchtest.Spec{Records: keye
 func list(specs ...batchtest.Spec) []batchtest.Spec { return specs }
 
 // compact compacts everything below the log's end.
-func compact(t testing.TB, l *partition.Log, at time.Time, how partition.Compaction) partition.Compacted {
+func compact(t testing.TB, l *partition.Log, at time.Time, how partition.Compaction) partition.CompactionResult {
 	t.Helper()
 	how.Committed = l.LogEndOffset()
 	done, err := partition.NewCleaner(1<<20).Compact(l, at, how)

@@ -54,7 +54,7 @@ func TestALogIsUsedWhileItIsCompacted(t *testing.T) {
 				for !done.Load() {
 					got, err := cleaner.Compact(l, now, partition.Compaction{FirstDirty: clean, Committed: committed.Load()})
 					if err != nil {
-						require.ErrorIs(t, err, partition.ErrGivenUp)
+						require.ErrorIs(t, err, partition.ErrCompactionAborted)
 					}
 					clean = got.To
 					swaps.Add(int64(got.SegmentsLeft))

@@ -73,7 +73,7 @@ type compactionModel struct {
 	batches      []batchtest.Spec
 	hw           int64
 	durable      int64
-	clean        int64 // Compacted.To of the last compaction
+	clean        int64 // CompactionResult.To of the last compaction
 	compactedEnd int64 // no compaction has read anything at or above this offset
 	epoch        int32
 	sequence     [3]int32

@@ -13,7 +13,7 @@ func (c *compactionRun) replace(group []*segment.Segment, fresh segment.Replacem
 	defer l.logEnd.lockWriter()()
 	err := l.dir.usable()
 	if err == nil && l.view.generation.Load() != c.generation {
-		err = ErrGivenUp
+		err = ErrCompactionAborted
 	}
 	if err == nil {
 		err = l.gaps.allow(l.view.active())
@@ -59,18 +59,18 @@ func (c *compactionRun) renewSnapshot() error {
 	if c.at == 0 || l.dir.usable() != nil || l.snapshots.distrusted || l.view.generation.Load() != c.generation || len(l.snapshots.offsets) > 0 {
 		return nil
 	}
-	var seals []segment.Seal
+	var checkpoints []segment.Checkpoint
 	for _, s := range l.view.list() {
 		if s.Base >= c.at || s.Size() == 0 {
 			continue
 		}
-		known, err := c.sealOf(s)
+		known, err := c.renewedCheckpoint(s)
 		if err != nil {
 			return l.dir.fail("sync a segment", err)
 		}
-		seals = append(seals, known)
+		checkpoints = append(checkpoints, known)
 	}
-	c.snapshot.seals = seals
+	c.snapshot.checkpoints = checkpoints
 	err := l.snapshots.write(c.at, c.snapshot)
 	if errno.Is(err, syscall.ENOSPC) {
 		return nil
@@ -78,10 +78,10 @@ func (c *compactionRun) renewSnapshot() error {
 	return l.dir.fail("write a snapshot", err)
 }
 
-// sealOf returns a segment's seal for the renewed snapshot. A segment that the compaction has not reached keeps
-// its old seal, because the snapshot may be from a clean shutdown, and the segment may have grown since.
-func (c *compactionRun) sealOf(s *segment.Segment) (segment.Seal, error) {
-	if known, found := c.snapshot.seal(s.Base); found && s.Base >= c.end {
+// renewedCheckpoint returns a segment's checkpoint for the renewed snapshot. A segment that the compaction has not reached keeps
+// its old checkpoint, because the snapshot may be from a clean shutdown, and the segment may have grown since.
+func (c *compactionRun) renewedCheckpoint(s *segment.Segment) (segment.Checkpoint, error) {
+	if known, found := c.snapshot.checkpointOf(s.Base); found && s.Base >= c.end {
 		return known, nil
 	}
 	known, _, err := s.Seal(true)

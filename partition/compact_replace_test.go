@@ -166,7 +166,7 @@ func TestCompaction_AbortsWhenLogChanges(t *testing.T) {
 					require.NoError(t, err)
 					return
 				}
-				require.ErrorIs(t, err, partition.ErrGivenUp)
+				require.ErrorIs(t, err, partition.ErrCompactionAborted)
 				got := recordStrings(t, l)
 				twin := logWithObsoleteSegments(t, vfs.NewMem(0))
 				require.NoError(t, change(twin))
@@ -191,11 +191,11 @@ func TestClosingALogEndsItsCompaction(t *testing.T) {
 		return nil
 	}})
 	if err != nil {
-		require.ErrorIs(t, err, partition.ErrGivenUp)
+		require.ErrorIs(t, err, partition.ErrCompactionAborted)
 	}
 	<-closed
 	_, err = partition.NewCleaner(1<<20).Compact(l, now, partition.Compaction{})
-	require.ErrorIs(t, err, partition.ErrGivenUp)
+	require.ErrorIs(t, err, partition.ErrCompactionAborted)
 }
 
 // A full disk makes a compaction fail and does no other harm.
@@ -243,7 +243,7 @@ func FuzzCompaction(f *testing.F) {
 		require.NoError(t, err)
 		copy(raw[int(at)%len(raw):], damage)
 		for b := range record.Batches(raw) {
-			batchtest.Seal(b)
+			batchtest.FixLengthAndCRC(b)
 		}
 		file, err := disk.Open(name)
 		require.NoError(t, err)

@@ -73,7 +73,7 @@ func TestCompaction_WithDamagedNewestSnapshot(t *testing.T) {
 
 // Compactions of earlier versions could leave a snapshot that describes its last segment beyond its own offset.
 // Open ignores that snapshot, and must not conclude from it that records are missing.
-func TestSnapshot_SealBeyondItsOffsetLosesNoRecords(t *testing.T) {
+func TestSnapshot_CheckpointBeyondItsOffsetLosesNoRecords(t *testing.T) {
 	disk := diskWithMidSegmentSnapshot(t)
 	require.NoError(t, compactBelowFour(t, disk).Close())
 	require.NoError(t, disk.Rename(snapshotAt(6), snapshotAt(5)))

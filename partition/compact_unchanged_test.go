@@ -30,7 +30,7 @@ func TestASegmentThatWouldNotChangeIsLeftAlone(t *testing.T) {
 
 	disk.left = 0 // from here on, every change of the disk fails
 	done = compact(t, l, now.Add(time.Second), how)
-	require.Equal(t, partition.Compacted{To: done.To}, done)
+	require.Equal(t, partition.CompactionResult{To: done.To}, done)
 	require.EqualValues(t, 6, done.To, "the log counts as clean although nothing was rewritten")
 	require.Equal(t, left, recordStrings(t, l))
 

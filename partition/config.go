@@ -35,11 +35,11 @@ type Config struct {
 	ProducerIDExpiration time.Duration // producer.id.expiration.ms
 
 	// Tails bounds the memory of the tails of several logs; nil means no bound.
-	Tails *Tails
+	Tails *TailBudget
 
 	// Commons holds resources shared with other logs. If it is nil, the log shares nothing, so a thousand logs
 	// with compressed batches have a thousand decompressors (TestLogsShareTheirDecompressors).
-	Commons *Commons
+	Commons *SharedResources
 
 	// TopicID is kept in partition.metadata. If it is zero, it is neither written nor checked.
 	TopicID metadata.UUID

@@ -106,7 +106,7 @@
 // trusts nothing that comes from a disk, so a corrupt record is never served.
 //
 // The CRC of a batch does not cover its base offset and its leader epoch. Header checksums (type
-// segment.Milestone, in the .milestones files) protect these two fields; segment/doc.go explains how.
+// segment.HeaderChecksum, in the .milestones files) protect these two fields; segment/doc.go explains how.
 //
 // This protection is missing where there are no header checksums:
 //
@@ -176,12 +176,12 @@
 // validated when they were appended, and are not checked again. Older batches come from the files,
 // which are never trusted. A follower's log has no tail, since it has no readers. Rest releases
 // what the tail already held at the previous call, and the tails of a broker share a limited amount
-// of memory (Tails).
+// of memory (TailBudget).
 //
 // # Transactions
 //
 // A producer's first transactional batch opens a transaction, and its next marker ends it. A leader
-// accepts the first batch only with a verification guard (Ticket), and rejects a marker that comes too
+// accepts the first batch only with a verification guard (VerificationGuard), and rejects a marker that comes too
 // late (producers_check.go).
 //
 //	offset   0     1     2     3        4         5

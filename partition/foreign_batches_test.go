@@ -26,7 +26,7 @@ func TestNonPortableBatches_AreReadAndCompacted(t *testing.T) {
 			older.Records = keyed("a="+repetitive, "b="+repetitive)
 			newer.Records = keyed("b=" + repetitive)
 			newer.Records[0].Timestamp = batchtest.Timestamp + 5
-			require.Error(t, codec.Portable(foreign.Codec, record.Batch(older.Bytes()).Records()))
+			require.Error(t, codec.CheckPortable(foreign.Codec, record.Batch(older.Bytes()).Records()))
 			l := logWithSegments(t, disk, list(older, newer), list(batch("z=1")))
 			require.NoError(t, l.Close())
 

@@ -131,7 +131,7 @@ func (l *Log) Close() error {
 // roll begins a new segment. The old one is synced first, so that a crash can only ever tear the
 // last segment. The caller holds the writer's lock.
 func (l *Log) roll(base int64) error {
-	if err := l.seal(base); err != nil {
+	if err := l.checkpointAt(base); err != nil {
 		return err
 	}
 	s, err := segment.Create(l.dir.fs, l.dir.path, base)

@@ -41,7 +41,7 @@ type logEnd struct {
 type endPosition struct {
 	number  uint64 // number of the last append, counted since Open
 	next    int64  // the log end offset
-	fileEnd segment.Milestone
+	fileEnd segment.HeaderChecksum
 	active  *segment.Segment
 }
 
@@ -61,7 +61,7 @@ func (t *logEnd) begin(end, recoveryPoint int64, active *segment.Segment) {
 
 // moveTo sets where the next append goes, after a roll or a truncation. Everything that was written must
 // be visible, and the caller holds the writer's lock.
-func (t *logEnd) moveTo(next int64, fileEnd segment.Milestone, active *segment.Segment) {
+func (t *logEnd) moveTo(next int64, fileEnd segment.HeaderChecksum, active *segment.Segment) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.tail.drop()

@@ -39,7 +39,7 @@ func TestALogKeepsNothingThatItsRecoveryRead(t *testing.T) {
 func TestLogsShareTheirDecompressors(t *testing.T) {
 	const logs, size = 64, 64 << 10
 	batch := batchtest.Spec{Records: batchtest.Values(strings.Repeat("x", size)), Codec: codec.ZSTD}.Bytes()
-	allocated := func(commons *partition.Commons) uint64 {
+	allocated := func(commons *partition.SharedResources) uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		for range logs {
@@ -49,7 +49,7 @@ func TestLogsShareTheirDecompressors(t *testing.T) {
 		runtime.ReadMemStats(&after)
 		return (after.TotalAlloc - before.TotalAlloc) / logs
 	}
-	shared, own := allocated(new(partition.Commons)), allocated(nil)
+	shared, own := allocated(new(partition.SharedResources)), allocated(nil)
 	t.Logf("bytes for each log: %d shared, %d alone", shared, own)
 	require.Less(t, shared+size/2, own) // under the race detector, sync.Pool drops a quarter of its items
 }

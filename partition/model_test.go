@@ -231,7 +231,7 @@ func (m *model) appendAsFollower(t *rapid.T) {
 		require.NoError(t, err)
 		return
 	}
-	span := slab.Of(all).Span(0, len(all))
+	span := slab.CopyOf(all).Span(0, len(all))
 	m.lent = append(m.lent, lentSpan{span, string(all)})
 	_, err := m.log.AppendSpanAsFollower(span, m.epoch)
 	require.NoError(t, err)

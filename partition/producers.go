@@ -66,7 +66,7 @@ func (p *producer) newest() *batchMetadata { return &p.batches[(p.n-1)%batchesPe
 
 // record updates the producer state for a batch that was added to the log. For a data batch b needs only the
 // header; a control batch must be complete. If the batch aborts a transaction, record returns that transaction.
-func (s *producers) record(b incomingBatch) (a Aborted, aborts bool) {
+func (s *producers) record(b incomingBatch) (a AbortedTransaction, aborts bool) {
 	id, epoch := b.ProducerID(), b.ProducerEpoch()
 	if id < 0 || epoch < 0 {
 		return a, false
@@ -100,7 +100,7 @@ func (s *producers) record(b incomingBatch) (a Aborted, aborts bool) {
 }
 
 // recordMarker ends the producer's transaction, whether it is open in this log or only has a verification guard.
-func (s *producers) recordMarker(p *producer, b incomingBatch) (a Aborted, aborts bool) {
+func (s *producers) recordMarker(p *producer, b incomingBatch) (a AbortedTransaction, aborts bool) {
 	m, ok := b.Marker()
 	if !ok {
 		return a, false
@@ -114,7 +114,7 @@ func (s *producers) recordMarker(p *producer, b incomingBatch) (a Aborted, abort
 	if !p.inTransaction() {
 		return a, false
 	}
-	a = Aborted{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: s.stable.end(p.first, p.marker)}
+	a = AbortedTransaction{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: s.stable.end(p.first, p.marker)}
 	p.first = none
 	return a, !m.Commit
 }

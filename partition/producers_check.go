@@ -13,7 +13,7 @@ import (
 // An incomingBatch is a batch that is to be appended, with the leader's information that is not in its bytes.
 type incomingBatch struct {
 	record.Batch
-	guard   Ticket                      // the verification guard, for a transaction's first batch
+	guard   VerificationGuard           // the verification guard, for a transaction's first batch
 	version metadata.TransactionVersion // only for a marker
 }
 
@@ -46,12 +46,12 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 }
 
 // guardFor implements Log.TicketFor.
-func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
+func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
 	switch p := s.byID[who.ID]; {
 	case p.fencesEpoch(who.Epoch):
-		return Ticket{}, metadata.ErrInvalidProducerEpoch
+		return VerificationGuard{}, metadata.ErrInvalidProducerEpoch
 	case p.hasOpenTransactionIn(who.Epoch), p.findBatch(who.Epoch, sequence) != nil:
-		return Ticket{}, nil
+		return VerificationGuard{}, nil
 	case v >= metadata.TV2, sequence < 0:
 		sequence = 0 // each transaction has its own epoch, so its sequence numbers start at 0
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-var windows = sync.Pool{New: func() any { return new([segment.Window]byte) }}
+var windows = sync.Pool{New: func() any { return new([segment.ScanWindowBytes]byte) }}
 
 // Read appends to buf the batches that hold the offsets from `from` on and end at or below limit,
 // which is exclusive: a high watermark or the log end offset. Batches are always
@@ -96,7 +96,7 @@ type readRequest struct {
 // the segment's end, so that the next segment may have more. If it fails, the content of buf is
 // unchanged.
 func (r *readRequest) segment(buf []byte, s *segment.Segment) (out []byte, more bool, err error) {
-	window := windows.Get().(*[segment.Window]byte)
+	window := windows.Get().(*[segment.ScanWindowBytes]byte)
 	defer windows.Put(window)
 	sc := s.ScanFrom(r.from, window[:], !r.gaps)
 	if err := sc.Err(); err != nil {

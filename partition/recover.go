@@ -51,9 +51,9 @@ type recovery struct {
 	stream        segment.Reader
 
 	// What an attempt has found out for the next one.
-	snapshotsRejected bool                  // the snapshots are wrong
-	firstMismatch     *segment.Seal         // the seal of the first segment that differs from the snapshot
-	altered           *segment.AlteredError // where the log ends, because what follows is not what was written
+	snapshotsRejected bool                         // the snapshots are wrong
+	firstMismatch     *segment.Checkpoint          // the checkpoint of the first segment that differs from the snapshot
+	altered           *segment.HeaderMismatchError // where the log ends, because what follows is not what was written
 }
 
 // An attempt is one pass of a recovery over the segments. It holds the log state found so far.
@@ -129,7 +129,7 @@ func (r *recovery) readLog() (a *attempt, durableEnd int64, err error) {
 			return a, durableEnd, nil
 		}
 		a.close()
-		altered, restart := errors.AsType[*segment.AlteredError](err)
+		altered, restart := errors.AsType[*segment.HeaderMismatchError](err)
 		switch {
 		case errors.Is(err, errSnapshotMismatch):
 			r.snapshotsRejected = true
@@ -257,7 +257,7 @@ func (r *attempt) finish(durableEnd int64) error {
 		if sealed {
 			s.FinishTimes()
 		}
-		err := segment.Found{Segment: s}.CompleteMilestones()
+		err := segment.Unchecked{Segment: s}.CompleteMilestones()
 		if err == nil && sealed {
 			err = s.FlushIndexes()
 		}

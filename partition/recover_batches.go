@@ -11,7 +11,7 @@ import (
 // readBatches checks and indexes the batches of a segment from a position on. It returns
 // where the valid ones end, and why the next one is invalid. It compares the headers with the header
 // checksums in the segment's file, and then with those in known.
-func (r *attempt) readBatches(s segment.Found, from, size int64, known []segment.Milestone) (good int64, why string, err error) {
+func (r *attempt) readBatches(s segment.Unchecked, from, size int64, known []segment.HeaderChecksum) (good int64, why string, err error) {
 	interval := r.indexInterval
 	t := s.CheckMilestones(from, known)
 	r.stream.Begin(s.Segment)

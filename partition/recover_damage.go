@@ -34,7 +34,7 @@ func (r *attempt) validBatchFollows(s *segment.Segment, good, size int64, follow
 // torn tail or a corrupt range.
 func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following []int64, why string) error {
 	validFollows, err := len(following) > 0, error(nil)
-	if why != segment.Unvouched && why != segment.Unfinished { // such batches were never synced
+	if why != segment.ReasonUnverifiedHeader && why != segment.ReasonIncompleteAppend { // such batches were never synced
 		validFollows, err = r.validBatchFollows(s, good, size, following)
 	}
 	if err != nil {
@@ -46,7 +46,7 @@ func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following [
 	}
 	r.found.TornBytes += size - good
 	garbled, err := r.garbled(s, good, size)
-	r.found.Garbled = garbled && why != segment.Unfinished
+	r.found.Garbled = garbled && why != segment.ReasonIncompleteAppend
 	return err
 }
 

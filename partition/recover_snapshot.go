@@ -20,7 +20,7 @@ func (r *recovery) begin() (*attempt, error) {
 		first = r.bases[0] // an older snapshot is useless, since the batches between it and this segment are gone
 	}
 	s, at, err := r.snapshots.newest(first, math.MaxInt64)
-	s.seals = slices.DeleteFunc(s.seals, func(x segment.Seal) bool { return x.Base < first })
+	s.checkpoints = slices.DeleteFunc(s.checkpoints, func(x segment.Checkpoint) bool { return x.Base < first })
 	return &attempt{recovery: r, recoveryPoint: at, snapshot: s, epochs: s.epochs, producers: s.restore()}, err
 }
 
@@ -45,24 +45,24 @@ func (r *attempt) finishSnapshots(durableEnd int64) error {
 // segment's batches need not be read: 0 if all must be, because the snapshot does not know the
 // segment or an index has to be rebuilt. In the second case, known has the header checksum that the
 // batches must match.
-func (r *attempt) compareWithSnapshot(s segment.Found) (from int64, known []segment.Milestone, err error) {
-	i, found := slices.BinarySearchFunc(r.snapshot.seals, s.Base, compareSeal)
+func (r *attempt) compareWithSnapshot(s segment.Unchecked) (from int64, known []segment.HeaderChecksum, err error) {
+	i, found := slices.BinarySearchFunc(r.snapshot.checkpoints, s.Base, compareCheckpoint)
 	if !found {
 		return 0, nil, nil
 	}
 	if i > r.sealsFound {
-		return 0, nil, r.snapshotMismatch(r.snapshot.seals[r.sealsFound]) // its segment is missing
+		return 0, nil, r.snapshotMismatch(r.snapshot.checkpoints[r.sealsFound]) // its segment is missing
 	}
-	from, err = r.compareWithSeal(s, r.snapshot.seals[i], i+1 == len(r.snapshot.seals))
+	from, err = r.compareWithSeal(s, r.snapshot.checkpoints[i], i+1 == len(r.snapshot.checkpoints))
 	if err == nil && from == 0 {
-		known = []segment.Milestone{r.snapshot.seals[i].End()}
+		known = []segment.HeaderChecksum{r.snapshot.checkpoints[i].End()}
 	}
 	return from, known, err
 }
 
-// compareWithSeal compares a segment with its seal. It returns the position up to which the segment
+// compareWithSeal compares a segment with its checkpoint. It returns the position up to which the segment
 // need not be read, 0 if all of it must be.
-func (r *attempt) compareWithSeal(s segment.Found, known segment.Seal, last bool) (from int64, err error) {
+func (r *attempt) compareWithSeal(s segment.Unchecked, known segment.Checkpoint, last bool) (from int64, err error) {
 	size := s.Size()
 	if size < known.Size || size > known.Size && !last {
 		return 0, r.snapshotMismatch(known)
@@ -84,8 +84,8 @@ func (r *attempt) compareWithSeal(s segment.Found, known segment.Seal, last bool
 // loadAborted loads a segment's aborted transactions, as far as the snapshot has their checksum. Unlike the
 // other indexes, this one cannot be rebuilt from its segment alone, since a transaction may begin in an
 // earlier one: if it has changed, the whole log is read.
-func (r *attempt) loadAborted(s segment.Found) error {
-	known, _ := r.snapshot.seal(s.Base)
+func (r *attempt) loadAborted(s segment.Unchecked) error {
+	known, _ := r.snapshot.checkpointOf(s.Base)
 	if _, there := slices.BinarySearch(r.aborted, s.Base); !there && known.Aborted.Entries == 0 {
 		return nil
 	}
@@ -98,14 +98,14 @@ func (r *attempt) loadAborted(s segment.Found) error {
 
 // snapshotMismatch records the first segment that differs from the snapshot. The next attempt needs this in a
 // log with gaps, where missing offsets do not reveal that a segment is shorter than it was, or gone.
-func (r *attempt) snapshotMismatch(known segment.Seal) error {
+func (r *attempt) snapshotMismatch(known segment.Checkpoint) error {
 	if r.gaps {
 		r.firstMismatch = &known
 	}
 	return errSnapshotMismatch
 }
 
-func compareSeal(x segment.Seal, base int64) int { return cmp.Compare(x.Base, base) }
+func compareCheckpoint(x segment.Checkpoint, base int64) int { return cmp.Compare(x.Base, base) }
 
 // mayBeAt reports whether a header is plausible for a batch at an offset below the recovery point.
 // room is the number of bytes that are left for the batch.

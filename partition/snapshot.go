@@ -22,7 +22,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 //	  count int8, and for each recent batch, oldest first
 //	    last sequence int32 │ last offset int64 │ offset delta int32 │ leader's timestamp int64
 //	count int32, and for each leader epoch: epoch int32 │ start int64
-//	count int32, and for each segment: the outline of its seal
+//	count int32, and for each segment: its segment.BasicCheckpoint
 //
 // A log that has had a marker writes version 3, which continues with:
 //
@@ -37,16 +37,16 @@ type snapshot struct {
 	// durable before the snapshot was written, and that a log of these segments has these epochs.
 	extended     bool
 	epochs       epochStarts
-	seals        []segment.Seal    // oldest segment first
-	unreplicated []unreplicatedTxn // see stableOffsetTracker
-	markersEnd   int64             // see stableOffsetTracker
+	checkpoints  []segment.Checkpoint // oldest segment first
+	unreplicated []unreplicatedTxn    // see stableOffsetTracker
+	markersEnd   int64                // see stableOffsetTracker
 }
 
-// seal returns what the snapshot says of the segment that begins at base; the zero Seal if nothing.
-func (s *snapshot) seal(base int64) (known segment.Seal, found bool) {
-	i, found := slices.BinarySearchFunc(s.seals, base, compareSeal)
+// checkpointOf returns what the snapshot says of the segment that begins at base; the zero Checkpoint if nothing.
+func (s *snapshot) checkpointOf(base int64) (known segment.Checkpoint, found bool) {
+	i, found := slices.BinarySearchFunc(s.checkpoints, base, compareCheckpoint)
 	if found {
-		known = s.seals[i]
+		known = s.checkpoints[i]
 	}
 	return known, found
 }
@@ -115,11 +115,11 @@ func (s *snapshot) appendExtension(b []byte, ids []int64) []byte {
 			b, _ = binary.Append(b, binary.BigEndian, p.batches[i%batchesPerProducer].entry())
 		}
 	}
-	outlines := make([]segment.Outline, len(s.seals))
-	for i, x := range s.seals {
-		outlines[i] = x.Outline
+	basic := make([]segment.BasicCheckpoint, len(s.checkpoints))
+	for i, x := range s.checkpoints {
+		basic[i] = x.Outline
 	}
-	b = appendList(appendList(b, s.epochs), outlines)
+	b = appendList(appendList(b, s.epochs), basic)
 	if version == extensionVersion {
 		return b
 	}
@@ -127,7 +127,7 @@ func (s *snapshot) appendExtension(b []byte, ids []int64) []byte {
 	for _, id := range ids {
 		b = binary.BigEndian.AppendUint64(b, uint64(s.producers[id].marker))
 	}
-	for _, x := range s.seals {
+	for _, x := range s.checkpoints {
 		b, _ = binary.Append(b, binary.BigEndian, x.Aborted)
 	}
 	return appendList(b, s.unreplicated)

@@ -35,8 +35,8 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 		return s, !r.truncated
 	}
 	s.epochs = takeList[EpochStart](&r)
-	for _, x := range takeList[segment.Outline](&r) {
-		s.seals = append(s.seals, segment.Seal{Outline: x})
+	for _, x := range takeList[segment.BasicCheckpoint](&r) {
+		s.checkpoints = append(s.checkpoints, segment.Checkpoint{Outline: x})
 	}
 	if ours == markersVersion && !s.readMarkers(&r, producers, at) {
 		return snapshot{}, false
@@ -53,9 +53,9 @@ func (s *snapshot) readMarkers(r *fieldReader, producers []producerEntry, at int
 		p.marker = take[int64](r)
 		ok = ok && p.marker >= none && p.marker < s.markersEnd
 	}
-	for i := range s.seals {
-		s.seals[i].Aborted = take[segment.Checksum](r)
-		ok = ok && s.seals[i].Aborted.Entries >= 0
+	for i := range s.checkpoints {
+		s.checkpoints[i].Aborted = take[segment.IndexChecksum](r)
+		ok = ok && s.checkpoints[i].Aborted.Entries >= 0
 	}
 	s.unreplicated = takeList[unreplicatedTxn](r)
 	var before unreplicatedTxn
@@ -111,7 +111,7 @@ func (s *snapshot) plausible(at int64) bool {
 		before = e
 	}
 	base := int64(-1)
-	for _, x := range s.seals {
+	for _, x := range s.checkpoints {
 		if x.Base <= base || x.Base >= at || x.Size <= 0 || x.Size > math.MaxUint32 ||
 			x.Index.Entries < 0 || x.Times.Entries < 0 || x.NewestAt < 0 || x.NewestAt > math.MaxInt32+1 {
 			return false

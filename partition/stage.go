@@ -15,12 +15,12 @@ import (
 // Stage itself waits for the disk only if an epoch or a segment begins, or if a header checksum
 // has to be written before the batch.
 func (l *Log) Stage(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
-	return l.StageWithTicket(batch, Ticket{}, leaderEpoch, now)
+	return l.StageWithTicket(batch, VerificationGuard{}, leaderEpoch, now)
 }
 
 // StageWithTicket is like Stage for a batch that may begin a transaction. If it does, and the verification
-// guard (ticket) is not valid, the error is ErrInvalidTxnState.
-func (l *Log) StageWithTicket(batch []byte, ticket Ticket, leaderEpoch int32, now time.Time) (AppendInfo, error) {
+// guard is not valid, the error is ErrInvalidTxnState.
+func (l *Log) StageWithTicket(batch []byte, guard VerificationGuard, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	cfg := l.cfg.Load()
 	v := cfg.Commons.validator()
 	defer cfg.Commons.validators.Put(v)
@@ -28,7 +28,7 @@ func (l *Log) StageWithTicket(batch []byte, ticket Ticket, leaderEpoch int32, no
 	if err != nil {
 		return AppendInfo{}, fmt.Errorf("%s: reject a batch: %w", l.dir.path, err)
 	}
-	return l.stage(incomingBatch{Batch: b, guard: ticket}, leaderEpoch, cfg, now)
+	return l.stage(incomingBatch{Batch: b, guard: guard}, leaderEpoch, cfg, now)
 }
 
 // stage stages a batch that has already been validated.

@@ -61,7 +61,7 @@ func (t *tail) enoughWithoutLocked(b *block, pooled, sharedSize int) bool {
 // add appends a batch, which has its offset, to the tail; upTo is the log's end after it. To make room,
 // add may evict old blocks that are fully written; newest is the end of the written batches. The
 // caller holds logEnd.mu.
-func (t *tail) add(batch record.Batch, upTo, newest endPosition, budget *Tails) {
+func (t *tail) add(batch record.Batch, upTo, newest endPosition, budget *TailBudget) {
 	b := t.blockWithRoom(len(batch), newest, budget)
 	if len(b.buf) == 0 {
 		b.base = batch.BaseOffset()
@@ -83,7 +83,7 @@ func (t *tail) add(batch record.Batch, upTo, newest endPosition, budget *Tails) 
 
 // blockWithRoom returns the last block if it has room for a batch of that size, or else a new block that
 // is not in the tail yet. The caller holds logEnd.mu.
-func (t *tail) blockWithRoom(size int, newest endPosition, budget *Tails) *block {
+func (t *tail) blockWithRoom(size int, newest endPosition, budget *TailBudget) *block {
 	if n := len(t.blocks); n > 0 && cap(t.blocks[n-1].buf)-len(t.blocks[n-1].buf) >= size {
 		return t.blocks[n-1]
 	}

@@ -9,7 +9,7 @@ import (
 
 // A block is a part of a tail: whole batches, in one piece of memory.
 type block struct {
-	budget *Tails
+	budget *TailBudget
 	class  int         // index into blockSizes; len(blockSizes) if it is larger than all
 	buf    []byte      // the batches in it
 	slab   *slab.Slab  // holds buf
@@ -36,7 +36,7 @@ const busyBlockClass = 2
 
 var blockPools [len(blockSizes)]sync.Pool
 
-func takeBlock(budget *Tails, class, size int) *block {
+func takeBlock(budget *TailBudget, class, size int) *block {
 	var b *block
 	if class < len(blockSizes) {
 		size = blockSizes[class]
@@ -44,7 +44,7 @@ func takeBlock(budget *Tails, class, size int) *block {
 	}
 	if b == nil {
 		b = &block{class: class}
-		b.slab = slab.Reused(size, b.free)
+		b.slab = slab.NewReusable(size, b.free)
 		b.buf = b.slab.Memory()[:0]
 	}
 	b.budget = budget
@@ -74,22 +74,22 @@ func (b *block) free() {
 	blockPools[b.class].Put(b)
 }
 
-// Tails is the memory budget that the tails of a broker's logs share. When it is used up, each log
+// TailBudget is the memory budget that the tails of a broker's logs share. When it is used up, each log
 // continues with the smallest block that fits its batch.
-type Tails struct {
+type TailBudget struct {
 	limit int64
 	used  atomic.Int64
 }
 
-// NewTails returns a budget of about limit bytes for all tails together.
-func NewTails(limit int64) *Tails { return &Tails{limit: limit} }
+// NewTailBudget returns a budget of about limit bytes for all tails together.
+func NewTailBudget(limit int64) *TailBudget { return &TailBudget{limit: limit} }
 
 // Used returns how many bytes of the budget are in use.
-func (t *Tails) Used() int64 { return t.used.Load() }
+func (t *TailBudget) Used() int64 { return t.used.Load() }
 
-func (t *Tails) full() bool { return t != nil && t.used.Load() >= t.limit }
+func (t *TailBudget) full() bool { return t != nil && t.used.Load() >= t.limit }
 
-func (t *Tails) addUsed(n int) {
+func (t *TailBudget) addUsed(n int) {
 	if t != nil {
 		t.used.Add(int64(n))
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestATailWaitsForItsUsualReadersButNotForEver(t *testing.T) {
-	tails := partition.NewTails(1 << 30)
+	tails := partition.NewTailBudget(1 << 30)
 	l, _, err := partition.Open(copyingDisk{vfs.NewMem(1)}, dir, partition.Config{SegmentBytes: 1 << 30, Tails: tails})
 	require.NoError(t, err)
 	defer l.Close()

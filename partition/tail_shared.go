@@ -57,7 +57,7 @@ func (t *tail) copyToSharedBlock(batch record.Batch) (b *block, at int) {
 	b.base = batch.BaseOffset()
 	room := min(t.sharedSize, maxPackedSlabBytes)
 	if !busy || len(batch) >= minOwnSlabBytes || room < min(3*len(batch), maxPackedSlabBytes) {
-		b.shared, b.slab = true, slab.Of(batch)
+		b.shared, b.slab = true, slab.CopyOf(batch)
 		b.buf = b.slab.Memory()[:0]
 		return b, len(batch)
 	}

@@ -120,7 +120,7 @@ func TestLentBatchesStayUntilTheyAreGivenBack(t *testing.T) {
 		require.NoError(t, err)
 		spans, ok := l.Lend(nil, round, round+1, 1<<20, true)
 		require.True(t, ok)
-		require.False(t, spans[0].Lasts())
+		require.False(t, spans[0].Permanent())
 		_, err = follower.AppendSpanAsFollower(spans[0], 1)
 		require.NoError(t, err)
 		held, want = append(held, spans[0]), append(want, bytes.Clone(spans[0].Bytes()))

@@ -30,7 +30,7 @@ func dropTail(l *partition.Log) {
 // The tail returns exactly the bytes that the files do.
 func TestTheTailReadsAsTheFilesDo(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		tails := partition.NewTails(rapid.SampledFrom([]int64{0, 40 << 10, 1 << 30}).Draw(t, "room"))
+		tails := partition.NewTailBudget(rapid.SampledFrom([]int64{0, 40 << 10, 1 << 30}).Draw(t, "room"))
 		l, _, err := partition.Open(vfs.NewMem(1), dir, partition.Config{SegmentBytes: 4 << 20, Tails: tails})
 		require.NoError(t, err)
 		defer l.Close()
@@ -135,7 +135,7 @@ func TestATailEndsWithItsLeadership(t *testing.T) {
 // Readers run concurrently with appends, truncations and calls of Rest. No reader may see bytes other
 // than those appended at that offset.
 func TestTailUnderConcurrency(t *testing.T) {
-	tails := partition.NewTails(64 << 10)
+	tails := partition.NewTailBudget(64 << 10)
 	l := open(t, vfs.NewMem(1), partition.Config{SegmentBytes: 512 << 10, Tails: tails})
 	other := open(t, vfs.NewMem(1), partition.Config{Tails: tails}) // it shares the pools
 	var stop atomic.Bool

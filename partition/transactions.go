@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/partition/segment"
 )
 
-// Aborted is a transaction that was aborted.
-type Aborted = segment.Aborted
+// AbortedTransaction is a transaction that was aborted.
+type AbortedTransaction = segment.AbortedTransaction
 
 // An OpenTransaction has batches in a log, and no marker.
 type OpenTransaction struct {
@@ -29,14 +29,14 @@ type ProducerState struct {
 }
 
 // TicketFor returns the verification guard for a transactional batch that begins with a sequence number, or has
-// none (-1). It returns the zero Ticket if no verification is needed, because the transaction is open in this log or
+// none (-1). It returns the zero VerificationGuard if no verification is needed, because the transaction is open in this log or
 // the batch is a duplicate. It never waits, and fails with ErrInvalidProducerEpoch if the producer is fenced.
-func (l *Log) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
+func (l *Log) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
 	t, err := l.producers.guardFor(p, sequence, v, now)
 	if err != nil {
-		return Ticket{}, l.dir.reject(err, "%s", p)
+		return VerificationGuard{}, l.dir.reject(err, "%s", p)
 	}
 	return t, nil
 }
@@ -86,7 +86,7 @@ func (l *Log) Settle(committed int64) {
 // WithAborted calls read and returns the aborted transactions that overlap with the range that was read. read
 // must read from offset from, below the last stable offset, and return the offset after the data. If retention
 // or a compaction changes the log between the two steps, so that they might not match, read is called again.
-func (l *Log) WithAborted(from int64, read func() (next int64)) (aborted []Aborted) {
+func (l *Log) WithAborted(from int64, read func() (next int64)) (aborted []AbortedTransaction) {
 	for {
 		generation := l.view.generation.Load()
 		next := read()

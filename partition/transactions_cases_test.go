@@ -60,7 +60,7 @@ func markerSpec(m metadata.Marker) batchtest.Spec {
 }
 
 // appendWithGuard appends a batch as the leader, with a verification guard.
-func appendWithGuard(l *partition.Log, s batchtest.Spec, ticket partition.Ticket, at time.Time) (partition.AppendInfo, error) {
+func appendWithGuard(l *partition.Log, s batchtest.Spec, ticket partition.VerificationGuard, at time.Time) (partition.AppendInfo, error) {
 	info, err := l.StageWithTicket(s.Bytes(), ticket, 0, at)
 	if err != nil {
 		return info, err
@@ -94,7 +94,7 @@ func consume(t require.TestingT, l *partition.Log, from, hw int64, fetchBytes in
 		require.NotEmpty(t, batches, "from %d, below %d", from, stable)
 		dropping := map[int64]bool{}
 		for b := range record.Batches(batches) {
-			aborted = slices.DeleteFunc(aborted, func(a partition.Aborted) (begun bool) {
+			aborted = slices.DeleteFunc(aborted, func(a partition.AbortedTransaction) (begun bool) {
 				if begun = a.FirstOffset <= b.LastOffset(); begun {
 					dropping[a.ProducerID] = true
 				}

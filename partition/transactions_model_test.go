@@ -59,7 +59,7 @@ type transactionModel struct {
 	records      []modelRecord // by offset
 	epochs       [3]int16      // by producer id
 	start, hw    int64
-	clean        int64 // Compacted.To of the last compaction
+	clean        int64 // CompactionResult.To of the last compaction
 	compactedEnd int64 // no compaction has read anything at or above this offset
 }
 
@@ -101,7 +101,7 @@ func (m *transactionModel) produce(t *rapid.T, id int) {
 		words[i] = fmt.Sprintf("%c=%d", 'a'+rapid.IntRange(0, 8).Draw(t, "key"), m.end())
 		m.records = append(m.records, modelRecord{producer: id, word: words[i], batchEnd: end})
 	}
-	s, ticket, err := batch(words...), partition.Ticket{}, error(nil)
+	s, ticket, err := batch(words...), partition.VerificationGuard{}, error(nil)
 	if id >= 0 {
 		p, sequence := m.next(id)
 		s = inTransaction(p, sequence, words...)

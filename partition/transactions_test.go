@@ -26,14 +26,14 @@ func newTxnProducer(t *testing.T, v metadata.TransactionVersion) txnProducer {
 
 func producerAtEpoch(epoch int16) metadata.Producer { return metadata.Producer{ID: 1, Epoch: epoch} }
 
-func (x txnProducer) requestGuard(epoch int16, sequence int32) partition.Ticket {
+func (x txnProducer) requestGuard(epoch int16, sequence int32) partition.VerificationGuard {
 	x.t.Helper()
 	ticket, err := x.TicketFor(producerAtEpoch(epoch), sequence, x.version, now)
 	require.NoError(x.t, err)
 	return ticket
 }
 
-func (x txnProducer) send(epoch int16, sequence int32, ticket partition.Ticket) error {
+func (x txnProducer) send(epoch int16, sequence int32, ticket partition.VerificationGuard) error {
 	_, err := appendWithGuard(x.Log, inTransaction(producerAtEpoch(epoch), sequence, "a=1"), ticket, now)
 	return err
 }
@@ -50,12 +50,12 @@ func TestLateBatchesAndMarkersAreRejected(t *testing.T) {
 		want    error
 		script  func(x txnProducer) error
 	}{
-		guard.Ticket: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
+		guard.VerificationGuard: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
 			ticket := x.requestGuard(0, 0)
 			require.NoError(x.t, x.abort(0, 0))
 			return x.send(0, 0, ticket)
 		}},
-		guard.TicketUnique: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
+		guard.VerificationGuardUnique: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
 			ticket := x.requestGuard(0, 0)
 			require.NoError(x.t, x.abort(0, 0))
 			x.requestGuard(0, 0) // for an attempt that the transaction coordinator will reject
@@ -84,7 +84,7 @@ func TestLateBatchesAndMarkersAreRejected(t *testing.T) {
 
 func TestOnlyTheFirstBatchNeedsAVerificationGuard(t *testing.T) {
 	x := newTxnProducer(t, metadata.TV1)
-	var none partition.Ticket
+	var none partition.VerificationGuard
 	require.ErrorIs(t, x.send(3, 7, none), metadata.ErrInvalidTxnState)
 	require.ErrorIs(t, x.send(3, 7, x.requestGuard(99, 0)), metadata.ErrInvalidTxnState, "the verification guard of another epoch")
 	second, first := x.requestGuard(3, 8), x.requestGuard(3, 7)
@@ -110,9 +110,9 @@ func TestOnlyTheFirstBatchNeedsAVerificationGuard(t *testing.T) {
 	require.NoError(t, x.abort(4, 0))
 	_, err = x.TicketFor(producerAtEpoch(3), 11, metadata.TV1, now)
 	require.ErrorIs(t, err, metadata.ErrInvalidProducerEpoch)
-	require.ErrorIs(t, x.send(3, 11, partition.Unverified), metadata.ErrInvalidProducerEpoch)
+	require.ErrorIs(t, x.send(3, 11, partition.SkipVerification), metadata.ErrInvalidProducerEpoch)
 	require.ErrorIs(t, x.abort(3, 0), metadata.ErrInvalidProducerEpoch)
-	require.NoError(t, x.send(4, 0, partition.Unverified))
+	require.NoError(t, x.send(4, 0, partition.SkipVerification))
 }
 
 func TestATransactionOfTV2BeginsAtSequenceZero(t *testing.T) {

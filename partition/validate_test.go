@@ -23,7 +23,7 @@ import (
 // patch changes a batch and corrects its checksum.
 func patch(b []byte, change func(b []byte)) []byte {
 	change(b)
-	return batchtest.Seal(b)
+	return batchtest.FixLengthAndCRC(b)
 }
 
 func put32(b []byte, at int, v uint32) { binary.BigEndian.PutUint32(b[at:], v) }
@@ -34,7 +34,7 @@ func rewritten(change func(record []byte) []byte) []byte {
 	b := batchtest.NewBatch("value")
 	record := change(append([]byte{}, b[62:]...))
 	b = append(binary.AppendVarint(b[:61:61], int64(len(record))), record...)
-	return batchtest.Seal(b)
+	return batchtest.FixLengthAndCRC(b)
 }
 
 // overlong re-encodes the one-byte varint at the front of b in six bytes, which is more than clients read.
@@ -52,7 +52,7 @@ func TestRejectedBatches(t *testing.T) {
 	at := func(d time.Duration) []byte {
 		return with(func(s *batchtest.Spec) { s.Records[1].Timestamp = now.Add(d).UnixMilli() })
 	}
-	tooMuch, err := codec.Compress(codec.Gzip, make([]byte, codec.MaxUnpacked+1))
+	tooMuch, err := codec.Compress(codec.Gzip, make([]byte, codec.MaxDecompressedBytes+1))
 	require.NoError(t, err)
 
 	for name, c := range map[string]struct {
@@ -307,7 +307,7 @@ func FuzzBatch(f *testing.F) {
 	f.Add(patch(batchtest.NewBatch("a"), func(b []byte) { put32(b, 57, 1<<31-1) }), true)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
 		if seal && len(b) > 61 {
-			b = batchtest.Seal(b) // otherwise the checksum would keep everything out
+			b = batchtest.FixLengthAndCRC(b) // otherwise the checksum would keep everything out
 		}
 		l := open(t, vfs.NewMem(1), partition.Config{})
 		known := []error{metadata.ErrInvalidRecord, metadata.ErrCorruptMessage, metadata.ErrInvalidTimestamp,

@@ -8,17 +8,17 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Ticket is a verification guard (KIP-890), which a log requires for the first batch of a transaction. The
+// A VerificationGuard is the token (KIP-890) that a log requires for the first batch of a transaction. The
 // leader takes a guard, verifies with the transaction coordinator that the partition belongs to the transaction,
 // and appends with the guard. A marker that arrives in between invalidates the guard, because the verification
 // is then out of date, and the batch would open a transaction that never ends. The zero value means no guard.
-type Ticket struct {
+type VerificationGuard struct {
 	issued     *verificationGuard
 	unverified bool
 }
 
-// Unverified is a guard that every log accepts, for a broker that has transaction verification turned off.
-var Unverified = Ticket{unverified: true}
+// SkipVerification is a guard that every log accepts, for a broker that has transaction verification turned off.
+var SkipVerification = VerificationGuard{unverified: true}
 
 // guardLifetime is how long a guard stays valid after it was last requested. No request waits that long.
 const guardLifetime = 10 * time.Minute
@@ -35,7 +35,7 @@ type verificationGuard struct {
 type verificationGuards map[int64][]*verificationGuard
 
 // issue returns the producer's guard, and creates it if necessary. Batches that are in flight together share it.
-func (ts *verificationGuards) issue(p metadata.Producer, sequence int32, now time.Time) Ticket {
+func (ts *verificationGuards) issue(p metadata.Producer, sequence int32, now time.Time) VerificationGuard {
 	t := ts.of(p)
 	if t == nil {
 		if *ts == nil {
@@ -45,7 +45,7 @@ func (ts *verificationGuards) issue(p metadata.Producer, sequence int32, now tim
 		(*ts)[p.ID] = append((*ts)[p.ID], t)
 	}
 	t.lowestSequence, t.lastRequested = min(t.lowestSequence, sequence), now
-	return Ticket{issued: t}
+	return VerificationGuard{issued: t}
 }
 
 // of returns the valid guard of a producer, or nil if there is none.
@@ -59,12 +59,12 @@ func (ts verificationGuards) of(p metadata.Producer) *verificationGuard {
 }
 
 // admit reports whether a producer may begin a transaction with the guard that it presents.
-func (ts verificationGuards) admit(p metadata.Producer, presented Ticket) bool {
-	if presented.unverified || !guard.Ticket.Holds() {
+func (ts verificationGuards) admit(p metadata.Producer, presented VerificationGuard) bool {
+	if presented.unverified || !guard.VerificationGuard.Holds() {
 		return true
 	}
 	t := ts.of(p)
-	return t != nil && (t == presented.issued || !guard.TicketUnique.Holds())
+	return t != nil && (t == presented.issued || !guard.VerificationGuardUnique.Holds())
 }
 
 // invalidate removes the guards of a producer id up to and including an epoch.

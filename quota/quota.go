@@ -20,35 +20,35 @@ const (
 // A Quota is the limit that applies to a client.
 type Quota struct {
 	Client string // its id, or its address
-	Party  Party
+	Party  BucketKey
 	Limit  Limit
 }
 
-// A Party identifies the clients that share a bucket.
-type Party struct {
+// A BucketKey identifies the clients that share a bucket.
+type BucketKey struct {
 	Key    string
 	Client string
 	Shared bool // the bucket is for all clients, and Client is empty
 }
 
-// Settings looks up the quota that is configured for exactly one entity. *metadata.Image implements it.
-type Settings interface {
+// A Lookup finds up the quota that is configured for exactly one entity. *metadata.Image implements it.
+type Lookup interface {
 	Quota(of metadata.QuotaEntity, key string) (float64, bool)
 }
 
 // OfClient returns the quota with this key that applies to a client id, if there is one. The entity with
 // the more specific user wins, and then the one with the more specific client id. As in Kafka, the default
 // client id does not cover an empty one.
-func OfClient(s Settings, key, client string) (Quota, bool) {
+func OfClient(s Lookup, key, client string) (Quota, bool) {
 	for _, user := range candidates(anonymous) {
 		for _, id := range candidates(client) {
 			rate, ok := s.Quota(metadata.QuotaEntity{User: user, ClientID: id}, key)
 			if !ok || client == "" && id.Kind != metadata.QuotaAbsent {
 				continue
 			}
-			q := Quota{client, Party{Key: key, Client: client}, Limit{rate, burst}}
+			q := Quota{client, BucketKey{Key: key, Client: client}, Limit{rate, burst}}
 			if id.Kind == metadata.QuotaAbsent {
-				q.Party = Party{Key: key, Shared: true}
+				q.Party = BucketKey{Key: key, Shared: true}
 			}
 			if key == metadata.ControllerMutationRate {
 				q.Limit.Burst = mutationBurst
@@ -59,14 +59,14 @@ func OfClient(s Settings, key, client string) (Quota, bool) {
 	return Quota{}, false
 }
 
-// spellings is implemented by Settings that list the textual forms under which an IP address has quotas (*metadata.Image).
+// spellings is implemented by a Lookup that lists the textual forms under which an IP address has quotas (*metadata.Image).
 type spellings interface {
 	IPSpellings(ip string) iter.Seq[string]
 }
 
 // OfAddress returns the connection rate quota that applies to an IP address, if there is one. If several spellings
 // of the address have one, the lowest rate applies.
-func OfAddress(s Settings, ip string) (Quota, bool) {
+func OfAddress(s Lookup, ip string) (Quota, bool) {
 	const key = metadata.ConnectionCreationRate
 	names := slices.Values([]string{ip})
 	if s, ok := s.(spellings); ok {
@@ -83,7 +83,7 @@ func OfAddress(s Settings, ip string) (Quota, bool) {
 	if !found {
 		return Quota{}, false
 	}
-	return Quota{ip, Party{Key: key, Client: ip}, Limit{lowest, burst}}, true
+	return Quota{ip, BucketKey{Key: key, Client: ip}, Limit{lowest, burst}}, true
 }
 
 // candidates returns the entity names that match a name, most specific first: the name, the default, and absent.

@@ -58,10 +58,10 @@ func TestExtremeRates(t *testing.T) {
 	}
 }
 
-func TestALedgerIsBoundedAndForgets(t *testing.T) {
-	var l Ledger
+func TestUsageTracker_IsBoundedAndDropsIdleBuckets(t *testing.T) {
+	var l UsageTracker
 	charge := func(client int, second int64) bool {
-		_, first := l.Charge(Quota{Party: Party{Client: strconv.Itoa(client)}, Limit: Limit{1, burst}}, (*Bucket).Take, 11, time.Unix(second, 0))
+		_, first := l.Charge(Quota{Party: BucketKey{Client: strconv.Itoa(client)}, Limit: Limit{1, burst}}, (*Bucket).Take, 11, time.Unix(second, 0))
 		return first
 	}
 	for client := range maxAccounts + 5 {

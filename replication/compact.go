@@ -19,7 +19,7 @@ func (r *Replica) Dirtiness(now time.Time, firstDirty int64) partition.Dirtiness
 // Compact compacts the log with cleaner. It does not take the replica's write lock, and blocks the replica only
 // while a new segment replaces old ones. A full disk (syscall.ENOSPC) does not fail the replica. Corruption is
 // handled in the same way as when a read finds it.
-func (r *Replica) Compact(cleaner *partition.Cleaner, now time.Time, firstDirty int64, check func() error) (partition.Compacted, error) {
+func (r *Replica) Compact(cleaner *partition.Cleaner, now time.Time, firstDirty int64, check func() error) (partition.CompactionResult, error) {
 	how := r.compaction(firstDirty)
 	how.Check = check
 	done, err := cleaner.Compact(r.cfg.Log, now, how)

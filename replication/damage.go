@@ -60,7 +60,7 @@ func (r *Replica) resignIfDamaged() {
 func (r *Replica) mayResign(epoch int32) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch at := r.momentLocked(time.Now()); {
+	switch at := r.eventContextLocked(time.Now()); {
 	case r.state.LeaderEpoch != epoch:
 		return false
 	case r.role == Leading:
@@ -88,7 +88,7 @@ func (r *Replica) reportDamage(damage *partition.CorruptError, epoch int32, stay
 // MayResign reports whether the partition would get another leader if this one stopped now. That requires another
 // member of the committed ISR or of the ELR on an active broker; both have all committed records. ELR members count
 // because they could not rejoin the ISR under this leader: they would have to fetch the corrupt part of its log.
-func (l *Leader) MayResign(at Moment) bool {
+func (l *Leader) MayResign(at EventContext) bool {
 	for _, f := range l.followers {
 		eligible := l.inISR(f.broker) || slices.Contains(l.state.ELR, f.broker)
 		if b, ok := at.Brokers.Broker(f.broker); ok && b.Active() && eligible {

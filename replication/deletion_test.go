@@ -14,7 +14,7 @@ import (
 type deletion struct {
 	name    string
 	replica *Replica
-	done    Deleted
+	done    DeleteRecordsResult
 }
 
 // delete makes a broker delete records and immediately checkpoint its log start offset, unless the step says

@@ -93,7 +93,7 @@ func onError(resp FetchedPartition, log EpochLog) Step {
 func diverge(leader partition.EpochEnd, log EpochLog) Step {
 	end := log.LogEndOffset()
 	own := log.EndOffsetForEpoch(leader.Epoch)
-	if own.Epoch != leader.Epoch && own.Epoch >= 0 && guard.StepBack.Holds() {
+	if own.Epoch != leader.Epoch && own.Epoch >= 0 && guard.EpochFallback.Holds() {
 		return Step{Kind: TruncateTo, To: min(own.Offset, end),
 			Why: fmt.Sprintf("the leader has nothing of epoch %d", log.LatestEpoch())}
 	}
@@ -143,7 +143,7 @@ func divergence(req ReadRequest, log EpochLog) *partition.EpochEnd {
 		}
 		end = partition.EpochEnd{Epoch: log.LatestEpoch(), Offset: log.LogEndOffset()}
 	case end.Offset < req.Offset:
-	case end.Epoch < req.LastFetchedEpoch && guard.StepBack.Holds():
+	case end.Epoch < req.LastFetchedEpoch && guard.EpochFallback.Holds():
 	default:
 		return nil
 	}

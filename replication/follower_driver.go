@@ -114,7 +114,7 @@ func (r *Replica) appendFetched(req FetchPartition, resp FetchedPartition) error
 	if caughtUp {
 		r.emit(event.CaughtUp, req.CurrentLeaderEpoch, map[string]any{"leo": end})
 	}
-	r.applyConsequence(Consequence{Advanced: advanced})
+	r.applyConsequence(Actions{Advanced: advanced})
 	if advanced || further || slab.Size(resp.Records) > 0 {
 		r.notify(anyChange)
 	}

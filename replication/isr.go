@@ -12,9 +12,9 @@ import (
 // StateCommitted applies a newer partition state of the same leader epoch. This ends any proposal in flight: either
 // the state contains it, or it was made for an older partition epoch and can no longer be accepted. A state that is
 // not newer is ignored.
-func (l *Leader) StateCommitted(state metadata.Partition, at Moment) Consequence {
+func (l *Leader) StateCommitted(state metadata.Partition, at EventContext) Actions {
 	if state.PartitionEpoch <= l.state.PartitionEpoch {
-		return Consequence{}
+		return Actions{}
 	}
 	l.state, l.proposed = state, pendingISR{}
 	l.followers = l.followers.assigned(state.Replicas, l.self)
@@ -23,21 +23,21 @@ func (l *Leader) StateCommitted(state metadata.Partition, at Moment) Consequence
 
 // Answered handles the coordinator's response to a proposal (AlterPartition). An accepted proposal takes effect
 // only when it appears in the metadata log. A response to an older proposal is ignored.
-func (l *Leader) Answered(p Proposal, err error, at Moment) Consequence {
+func (l *Leader) Answered(p Proposal, err error, at EventContext) Actions {
 	if !l.proposed.matchesInFlight(p) {
-		return Consequence{}
+		return Actions{}
 	}
 	switch {
 	case err == nil:
 	case errors.Is(err, metadata.ErrIneligibleReplica):
-		return Consequence{Propose: l.proposalRejected(at)}
+		return Actions{Propose: l.proposalRejected(at)}
 	case isStaleStateError(err):
 		// The partition state has changed, possibly through a duplicate of this proposal. Until the metadata log
 		// delivers the new state, the high watermark keeps waiting for every proposed member.
 	default:
 		l.proposed.resend = true // the outcome is unknown, so send the proposal again
 	}
-	return Consequence{}
+	return Actions{}
 }
 
 // proposalRejected drops the proposal in flight, but the high watermark keeps waiting for its members. A proposal
@@ -45,7 +45,7 @@ func (l *Leader) Answered(p Proposal, err error, at Moment) Consequence {
 // other may still be accepted once the member is back, and the member may then be elected. So the leader proposes
 // the current ISR: when that is accepted, the partition epoch rises, which invalidates every older proposal. If
 // such a proposal is itself rejected, the next tick makes another one.
-func (l *Leader) proposalRejected(at Moment) *Proposal {
+func (l *Leader) proposalRejected(at EventContext) *Proposal {
 	before := len(l.proposed.inDoubt)
 	for _, m := range l.proposed.inFlight.ISR {
 		if m.Broker != l.self && !l.inISR(m.Broker) && !slices.Contains(l.proposed.inDoubt, m.Broker) {
@@ -74,23 +74,23 @@ func isStaleStateError(err error) bool {
 
 // Tick runs the periodic checks: it proposes to remove lagging followers from the ISR and to add eligible ones, and
 // resends a proposal whose outcome is unknown.
-func (l *Leader) Tick(at Moment) Consequence {
+func (l *Leader) Tick(at EventContext) Actions {
 	if l.proposed.inFlight != nil {
 		if !l.proposed.resend {
-			return Consequence{Advanced: l.advance(at)}
+			return Actions{Advanced: l.advance(at)}
 		}
 		l.proposed.resend = false
 		again := *l.proposed.inFlight
-		return Consequence{Advanced: l.advance(at), Propose: &again}
+		return Actions{Advanced: l.advance(at), Propose: &again}
 	}
 	advanced := l.advance(at)
-	return Consequence{Advanced: advanced, Propose: l.propose(at, true)}
+	return Actions{Advanced: advanced, Propose: l.propose(at, true)}
 }
 
 // propose returns a proposal that adds every replica that may join the ISR and, if shrink is set, removes lagging
 // ones. It returns nil if another proposal is in flight, or if the ISR would not change and the partition epoch
 // need not rise.
-func (l *Leader) propose(at Moment, shrink bool) *Proposal {
+func (l *Leader) propose(at EventContext, shrink bool) *Proposal {
 	if l.proposed.inFlight != nil {
 		return nil
 	}
@@ -135,10 +135,10 @@ func (l *Leader) propose(at Moment, shrink bool) *Proposal {
 //     a successful DeleteRecords.
 //   - Its broker is active and still has the broker epoch that it fetched with (KIP-841, KIP-903).
 //   - It is not part of a rejected proposal that may still be accepted (see proposalRejected).
-func (l *Leader) mayJoin(f *follower, at Moment) bool {
+func (l *Leader) mayJoin(f *follower, at EventContext) bool {
 	return f.logEnd >= l.hw && f.brokerEpoch >= 0 &&
 		(f.logEnd >= l.epochStart || !guard.PastEpochStart.Holds()) &&
-		(f.logStart >= l.logStart || !guard.JoinTrimmed.Holds()) &&
+		(f.logStart >= l.logStart || !guard.JoinAfterDeleteRecords.Holds()) &&
 		(!l.UnderMinISR() || !l.lags(f, at)) &&
 		eligible(f, at.Brokers) && !slices.Contains(l.proposed.inDoubt, f.broker)
 }
@@ -146,18 +146,18 @@ func (l *Leader) mayJoin(f *follower, at Moment) bool {
 // aboutToJoin reports whether the high watermark should wait for a follower outside the ISR, because the follower
 // has caught up and is eligible. Otherwise a follower that is always one fetch behind would never reach the high
 // watermark. The leader does not wait for a broker that is shutting down (KAFKA-15021).
-func (l *Leader) aboutToJoin(f *follower, at Moment) bool {
+func (l *Leader) aboutToJoin(f *follower, at EventContext) bool {
 	return !f.caughtUp.IsZero() && !l.lags(f, at) && eligible(f, at.Brokers)
 }
 
 // lags reports whether a follower is behind and has not caught up for more than replica.lag.time.max.ms.
-func (l *Leader) lags(f *follower, at Moment) bool {
+func (l *Leader) lags(f *follower, at EventContext) bool {
 	return f.logEnd != l.logEnd && at.Now.Sub(f.caughtUp) > l.settings.LagTimeMax
 }
 
 // eligible reports whether the broker that fetched may be in an ISR: it must be active, and
 // registered under the broker epoch that it fetched with.
-func eligible(f *follower, brokers Brokers) bool {
+func eligible(f *follower, brokers BrokerLookup) bool {
 	b, ok := brokers.Broker(f.broker)
 	return ok && b.Active() && b.Epoch == f.brokerEpoch
 }

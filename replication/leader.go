@@ -36,19 +36,19 @@ type LeaderSettings struct {
 	SelfEpoch  int64         // the leader's own broker epoch
 }
 
-// A Moment is the context of an event: the current time and the broker registrations at that time.
-type Moment struct {
+// An EventContext is the context of an event: the current time and the broker registrations at that time.
+type EventContext struct {
 	Now     time.Time
-	Brokers Brokers
+	Brokers BrokerLookup
 }
 
-// Brokers returns the newest registration of a broker. *metadata.Image implements it.
-type Brokers interface {
+// A BrokerLookup returns the newest registration of a broker. *metadata.Image implements it.
+type BrokerLookup interface {
 	Broker(id int32) (metadata.Broker, bool)
 }
 
-// A Consequence lists the actions that the caller of a Leader must perform after an event.
-type Consequence struct {
+// Actions lists what the caller of a Leader must do after an event.
+type Actions struct {
 	Advanced bool      // the high watermark moved
 	Trimmed  bool      // a follower's log start moved
 	Propose  *Proposal // to send to the coordinator
@@ -65,7 +65,7 @@ func (l *Leader) Configure(s LeaderSettings) { l.settings = s }
 // Begin starts the leadership that state announces. logEnd is the log end offset, where the leader
 // epoch begins. hw is the high watermark as far as the replica knows it, and becomes the leader's
 // first one.
-func (l *Leader) Begin(state metadata.Partition, logEnd, hw int64, at Moment) Consequence {
+func (l *Leader) Begin(state metadata.Partition, logEnd, hw int64, at EventContext) Actions {
 	l.state, l.proposed = state, pendingISR{}
 	l.epochStart, l.logEnd, l.hw = logEnd, logEnd, min(hw, logEnd)
 	l.followers = l.followers.assigned(state.Replicas, l.self)
@@ -87,9 +87,9 @@ func (l *Leader) Begin(state metadata.Partition, logEnd, hw int64, at Moment) Co
 func (l *Leader) StartsAt(offset int64) { l.logStart = offset }
 
 // Appended notes that the leader's own log now ends at logEnd.
-func (l *Leader) Appended(logEnd int64, at Moment) Consequence {
+func (l *Leader) Appended(logEnd int64, at EventContext) Actions {
 	if logEnd <= l.logEnd {
-		return Consequence{}
+		return Actions{}
 	}
 	for i := range l.followers {
 		// This follower had all records until now, so its lag starts now, even if its last fetch was long ago.
@@ -98,7 +98,7 @@ func (l *Leader) Appended(logEnd int64, at Moment) Consequence {
 		}
 	}
 	l.logEnd = logEnd
-	return Consequence{Advanced: l.advance(at)}
+	return Actions{Advanced: l.advance(at)}
 }
 
 // Fetched records a follower's position. Errors:
@@ -106,31 +106,31 @@ func (l *Leader) Appended(logEnd int64, at Moment) Consequence {
 //     metadata log will update.
 //   - ErrNotLeaderOrFollower: the fetch is stale. An earlier incarnation of the broker sent it, or a later fetch
 //     arrived first.
-func (l *Leader) Fetched(f FollowerFetch, at Moment) (Consequence, error) {
+func (l *Leader) Fetched(f FollowerFetch, at EventContext) (Actions, error) {
 	r := l.followers.of(f.Broker)
 	if r == nil {
-		return Consequence{}, fmt.Errorf("broker %d is no replica at partition epoch %d: %w",
+		return Actions{}, fmt.Errorf("broker %d is no replica at partition epoch %d: %w",
 			f.Broker, l.state.PartitionEpoch, metadata.ErrUnknownLeaderEpoch)
 	}
 	if f.BrokerEpoch < r.brokerEpoch {
-		return Consequence{}, fmt.Errorf("broker %d fetches with broker epoch %d, known as %d: %w",
+		return Actions{}, fmt.Errorf("broker %d fetches with broker epoch %d, known as %d: %w",
 			f.Broker, f.BrokerEpoch, r.brokerEpoch, metadata.ErrNotLeaderOrFollower)
 	}
 	if f.BrokerEpoch == r.brokerEpoch && f.Session < r.session {
-		return Consequence{}, fmt.Errorf("broker %d fetches in session %d, known in %d: %w",
+		return Actions{}, fmt.Errorf("broker %d fetches in session %d, known in %d: %w",
 			f.Broker, f.Session, r.session, metadata.ErrNotLeaderOrFollower)
 	}
 	if f.BrokerEpoch == r.brokerEpoch && f.BrokerEpoch >= 0 && f.Offset < r.logEnd {
 		// The session check above misses a delayed fetch that opens a session, because it gets its number on
 		// arrival. A log that matches the leader's only grows, so a lower offset shows that the fetch is stale.
-		return Consequence{}, fmt.Errorf("broker %d fetches from %d, known to have everything up to %d: %w",
+		return Actions{}, fmt.Errorf("broker %d fetches from %d, known to have everything up to %d: %w",
 			f.Broker, f.Offset, r.logEnd, metadata.ErrNotLeaderOrFollower)
 	}
 	moved := f.Offset != r.logEnd || f.BrokerEpoch != r.brokerEpoch
 	trimmed := f.LogStart != r.logStart
 	r.progress(f, l.logEnd, at.Now)
 	if !moved && l.inISR(r.broker) {
-		return Consequence{Trimmed: trimmed}, nil
+		return Actions{Trimmed: trimmed}, nil
 	}
 	c := l.advanceAndExpand(at)
 	c.Trimmed = trimmed
@@ -138,9 +138,9 @@ func (l *Leader) Fetched(f FollowerFetch, at Moment) (Consequence, error) {
 }
 
 // advanceAndExpand advances the high watermark, and proposes a larger ISR if replicas may join.
-func (l *Leader) advanceAndExpand(at Moment) Consequence {
+func (l *Leader) advanceAndExpand(at EventContext) Actions {
 	advanced := l.advance(at)
-	return Consequence{Advanced: advanced, Propose: l.propose(at, false)}
+	return Actions{Advanced: advanced, Propose: l.propose(at, false)}
 }
 
 // HighWatermark returns the first offset that is not committed.
@@ -164,7 +164,7 @@ func (l *Leader) EndOffset() (int64, error) {
 // about to join, and reports whether it moved. The high watermark is frozen while the ISR is smaller than
 // min.insync.replicas (KIP-966). So a replica that leaves the ISR during that time keeps all committed records and
 // can be in the ELR.
-func (l *Leader) advance(at Moment) bool {
+func (l *Leader) advance(at EventContext) bool {
 	if l.UnderMinISR() {
 		return false
 	}

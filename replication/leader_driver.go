@@ -17,7 +17,7 @@ func (r *Replica) Tick(now time.Time) {
 	r.Reconfigure(now)
 	r.resignIfDamaged()
 	r.mu.Lock()
-	needsTick := r.needsTickLocked(r.momentLocked(now))
+	needsTick := r.needsTickLocked(r.eventContextLocked(now))
 	r.mu.Unlock()
 	if needsTick {
 		r.requestTick()
@@ -27,7 +27,7 @@ func (r *Replica) Tick(now time.Time) {
 // Reconfigure makes a leader use the topic's current config. Call it when the config changes. It is the part of
 // Tick that never waits for the disk.
 func (r *Replica) Reconfigure(now time.Time) {
-	r.withLeader(now, func(l *Leader, at Moment) Consequence {
+	r.withLeader(now, func(l *Leader, at EventContext) Actions {
 		l.Configure(r.settingsLocked())
 		return l.Tick(at)
 	})
@@ -36,13 +36,13 @@ func (r *Replica) Reconfigure(now time.Time) {
 // Answered handles the coordinator's response to a proposal (AlterPartition). An accepted proposal takes effect
 // only when it appears in the metadata log.
 func (r *Replica) Answered(p Proposal, err error, now time.Time) {
-	r.withLeader(now, func(l *Leader, at Moment) Consequence { return l.Answered(p, err, at) })
+	r.withLeader(now, func(l *Leader, at EventContext) Actions { return l.Answered(p, err, at) })
 }
 
-// withLeader calls what with the Leader, if this replica leads, and applies the resulting Consequence.
-func (r *Replica) withLeader(now time.Time, what func(*Leader, Moment) Consequence) {
+// withLeader calls what with the Leader, if this replica leads, and applies the resulting Actions.
+func (r *Replica) withLeader(now time.Time, what func(*Leader, EventContext) Actions) {
 	r.mu.Lock()
-	at := r.momentLocked(now)
+	at := r.eventContextLocked(now)
 	if r.role != Leading {
 		r.mu.Unlock()
 		return
@@ -63,14 +63,14 @@ func (r *Replica) withLeader(now time.Time, what func(*Leader, Moment) Consequen
 }
 
 // publishLowLocked publishes the low watermark to the callers that wait for it.
-func (r *Replica) publishLowLocked(at Moment) {
+func (r *Replica) publishLowLocked(at EventContext) {
 	if r.role == Leading {
 		r.lowWatermark.set(watermarkState{leading: true, epoch: r.state.LeaderEpoch, offset: r.lowWatermarkLocked(at)})
 	}
 }
 
 // applyConsequence emits the high watermark event and sends the proposal of c, if any. The caller must not hold mu.
-func (r *Replica) applyConsequence(c Consequence) {
+func (r *Replica) applyConsequence(c Actions) {
 	if c.Advanced && r.cfg.Events.Wants(event.HWAdvanced) {
 		r.mu.Lock()
 		epoch, hw := r.state.LeaderEpoch, r.highWatermarkLocked()
@@ -108,9 +108,11 @@ func (r *Replica) reportUnderMinISR() {
 	})
 }
 
-// momentLocked returns the Moment for now. It reads the broker registrations under the lock, so that no decision
+// eventContextLocked returns the EventContext for now. It reads the broker registrations under the lock, so that no decision
 // uses older ones than an earlier Tick did. This matters because a broker change triggers only one Tick.
-func (r *Replica) momentLocked(now time.Time) Moment { return Moment{Now: now, Brokers: r.cfg.Image()} }
+func (r *Replica) eventContextLocked(now time.Time) EventContext {
+	return EventContext{Now: now, Brokers: r.cfg.Image()}
+}
 
 // settingsLocked returns the leader's current settings. It reads them under the lock so that they are at least as
 // new as the partition state. With a stale, smaller min.insync.replicas, the leader could commit records that

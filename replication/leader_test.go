@@ -44,9 +44,9 @@ func leading(t *testing.T, minISR int, logEnd, hw int64, isr ...int32) *testLead
 	return l
 }
 
-func (l *testLeader) at() Moment { return Moment{Now: l.now, Brokers: l.brokers} }
+func (l *testLeader) at() EventContext { return EventContext{Now: l.now, Brokers: l.brokers} }
 
-func (l *testLeader) fetch(broker int32, offset int64) Consequence {
+func (l *testLeader) fetch(broker int32, offset int64) Actions {
 	l.t.Helper()
 	c, err := l.Fetched(FollowerFetch{Broker: broker, BrokerEpoch: l.brokers[broker].Epoch, Offset: offset}, l.at())
 	require.NoError(l.t, err)
@@ -64,7 +64,7 @@ func members(p *Proposal) []int32 {
 	return ids
 }
 
-func (l *testLeader) commit(isr ...int32) Consequence {
+func (l *testLeader) commit(isr ...int32) Actions {
 	state := l.state
 	state.ISR, state.PartitionEpoch = isr, state.PartitionEpoch+1
 	return l.StateCommitted(state, l.at())
@@ -280,7 +280,7 @@ func BenchmarkLeaderFetched(b *testing.B) {
 	brokers := threeBrokers()
 	l := NewLeader(1, metadata.TopicIDPartition{})
 	l.Configure(LeaderSettings{MinISR: 2, LagTimeMax: lagTime, SelfEpoch: 10})
-	at := Moment{Now: time.Unix(1000, 0), Brokers: brokers}
+	at := EventContext{Now: time.Unix(1000, 0), Brokers: brokers}
 	l.Begin(metadata.Partition{Replicas: []int32{1, 2, 3}, ISR: []int32{1, 2, 3}, Leader: 1}, 0, 0, at)
 	b.ReportAllocs()
 	end := int64(0)
@@ -300,17 +300,17 @@ func BenchmarkLeaderFetched(b *testing.B) {
 
 // A leader may resign if a live member of the ISR can take over, and only then.
 func TestMayResign(t *testing.T) {
-	require.True(t, leading(t, 2, 5, 5, 1, 2, 3).MayResign(Moment{Brokers: threeBrokers()}))
-	require.True(t, leading(t, 2, 5, 5, 1, 3).MayResign(Moment{Brokers: threeBrokers()}))
-	require.False(t, leading(t, 2, 5, 5, 1).MayResign(Moment{Brokers: threeBrokers()}), "the leader is the only ISR member, although other brokers are alive")
+	require.True(t, leading(t, 2, 5, 5, 1, 2, 3).MayResign(EventContext{Brokers: threeBrokers()}))
+	require.True(t, leading(t, 2, 5, 5, 1, 3).MayResign(EventContext{Brokers: threeBrokers()}))
+	require.False(t, leading(t, 2, 5, 5, 1).MayResign(EventContext{Brokers: threeBrokers()}), "the leader is the only ISR member, although other brokers are alive")
 	alone := leading(t, 2, 5, 5, 1)
 	alone.state.ELR = []int32{3}
-	require.True(t, alone.MayResign(Moment{Brokers: threeBrokers()}), "out of sync, but broker 3 has all that is committed")
+	require.True(t, alone.MayResign(EventContext{Brokers: threeBrokers()}), "out of sync, but broker 3 has all that is committed")
 	brokers := threeBrokers()
 	brokers[2] = metadata.Broker{ID: 2, Epoch: 20, Fenced: true}
-	require.False(t, leading(t, 2, 5, 5, 1, 2).MayResign(Moment{Brokers: brokers}), "the other one is fenced")
+	require.False(t, leading(t, 2, 5, 5, 1, 2).MayResign(EventContext{Brokers: brokers}), "the other one is fenced")
 	brokers[2] = metadata.Broker{ID: 2, Epoch: 20, ShuttingDown: true}
-	require.False(t, leading(t, 2, 5, 5, 1, 2).MayResign(Moment{Brokers: brokers}), "the other one is leaving")
+	require.False(t, leading(t, 2, 5, 5, 1, 2).MayResign(EventContext{Brokers: brokers}), "the other one is leaving")
 	delete(brokers, 2)
-	require.False(t, leading(t, 2, 5, 5, 1, 2).MayResign(Moment{Brokers: brokers}), "the other one is not known")
+	require.False(t, leading(t, 2, 5, 5, 1, 2).MayResign(EventContext{Brokers: brokers}), "the other one is not known")
 }

@@ -13,8 +13,8 @@ import (
 // HighWatermarkOffset, given to DeleteRecords as an offset, stands for the high watermark.
 const HighWatermarkOffset int64 = -1
 
-// Deleted describes a DeleteRecords that the leader has carried out on its own log.
-type Deleted struct {
+// DeleteRecordsResult describes a DeleteRecords that the leader has carried out on its own log.
+type DeleteRecordsResult struct {
 	Before int64 // everything below is deleted
 	Epoch  int32 // leader epoch
 }
@@ -27,40 +27,40 @@ type Deleted struct {
 //   - ErrOffsetOutOfRange: offset is negative or above the high watermark.
 //   - ErrRequestTimedOut: ctx ended while waiting for the write lock; nothing was deleted.
 //   - ErrStorage: the disk failed.
-func (r *Replica) DeleteRecords(ctx context.Context, offset int64) (Deleted, error) {
+func (r *Replica) DeleteRecords(ctx context.Context, offset int64) (DeleteRecordsResult, error) {
 	if err := r.writeLock.acquire(ctx); err != nil {
-		return Deleted{}, fmt.Errorf("%s: waiting for the log: %w", r, metadata.ErrRequestTimedOut)
+		return DeleteRecordsResult{}, fmt.Errorf("%s: waiting for the log: %w", r, metadata.ErrRequestTimedOut)
 	}
 	defer r.releaseWriteLock()
 	r.beginRole()
 	d, err := r.mayDelete(offset)
 	if err != nil {
-		return Deleted{}, fmt.Errorf("%s: deleting the records below %d: %w", r, offset, err)
+		return DeleteRecordsResult{}, fmt.Errorf("%s: deleting the records below %d: %w", r, offset, err)
 	}
 	if err := r.moveLogStart(d.Before, d.Epoch, "its records were deleted"); err != nil {
-		return Deleted{}, fmt.Errorf("%s: %w", r, err)
+		return DeleteRecordsResult{}, fmt.Errorf("%s: %w", r, err)
 	}
 	return d, nil
 }
 
-func (r *Replica) mayDelete(offset int64) (Deleted, error) {
+func (r *Replica) mayDelete(offset int64) (DeleteRecordsResult, error) {
 	policy := r.cfg.Config().CleanupPolicy
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.role != Leading {
-		return Deleted{}, metadata.ErrNotLeaderOrFollower
+		return DeleteRecordsResult{}, metadata.ErrNotLeaderOrFollower
 	}
 	if policy.Compact() && !policy.Delete() {
-		return Deleted{}, fmt.Errorf("%w: cleanup.policy is %s", metadata.ErrPolicyViolation, policy)
+		return DeleteRecordsResult{}, fmt.Errorf("%w: cleanup.policy is %s", metadata.ErrPolicyViolation, policy)
 	}
 	hw := r.leader.HighWatermark()
 	if offset == HighWatermarkOffset {
 		offset = hw
 	}
 	if offset < 0 || offset > hw {
-		return Deleted{}, fmt.Errorf("%w: the high watermark is %d", metadata.ErrOffsetOutOfRange, hw)
+		return DeleteRecordsResult{}, fmt.Errorf("%w: the high watermark is %d", metadata.ErrOffsetOutOfRange, hw)
 	}
-	return Deleted{Before: offset, Epoch: r.leader.state.LeaderEpoch}, nil
+	return DeleteRecordsResult{Before: offset, Epoch: r.leader.state.LeaderEpoch}, nil
 }
 
 // moveLogStart raises the log start offset to offset, if it is lower. The caller holds the write lock.
@@ -93,7 +93,7 @@ func (r *Replica) logStartMoved(from int64, epoch int32, why string) {
 	r.notify(anyChange)
 }
 
-func noChange(*Leader, Moment) Consequence { return Consequence{} }
+func noChange(*Leader, EventContext) Actions { return Actions{} }
 
 // AwaitLowWatermark waits until the deletion is durable on every replica that is alive or could be elected next. It
 // returns the low watermark. Errors:
@@ -101,7 +101,7 @@ func noChange(*Leader, Moment) Consequence { return Consequence{} }
 //   - ErrRequestTimedOut: ctx ended first.
 //
 // After either error the records are deleted here, and may be deleted everywhere later.
-func (r *Replica) AwaitLowWatermark(ctx context.Context, d Deleted) (low int64, err error) {
+func (r *Replica) AwaitLowWatermark(ctx context.Context, d DeleteRecordsResult) (low int64, err error) {
 	r.withLeader(time.Now(), noChange) // recompute the low watermark: brokers may have come or gone
 	if err := r.lowWatermark.Wait(ctx, d.Epoch, d.Before); err != nil {
 		return -1, fmt.Errorf("%s: deleting the records below %d, leader epoch %d: %w", r, d.Before, d.Epoch, err)
@@ -114,10 +114,10 @@ func (r *Replica) AwaitLowWatermark(ctx context.Context, d Deleted) (low int64, 
 func (r *Replica) LowWatermark() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.lowWatermarkLocked(r.momentLocked(time.Now()))
+	return r.lowWatermarkLocked(r.eventContextLocked(time.Now()))
 }
 
-func (r *Replica) lowWatermarkLocked(at Moment) int64 {
+func (r *Replica) lowWatermarkLocked(at EventContext) int64 {
 	if r.role != Leading {
 		return -1
 	}

@@ -33,7 +33,7 @@ func TestOnlyTopicsThatDeleteMayBeDeletedFrom(t *testing.T) {
 		d, err := r.DeleteRecords(t.Context(), HighWatermarkOffset)
 		require.ErrorIs(t, err, want, policy)
 		if want == nil {
-			require.Equal(t, Deleted{Before: 3, Epoch: 4}, d)
+			require.Equal(t, DeleteRecordsResult{Before: 3, Epoch: 4}, d)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 // Nearest returns the preferred read replica for a consumer in rack that reads at offset. ok is false if the
 // consumer should stay with the leader. Among the ISR members in the rack that have the offset, it picks the
 // longest log, then the most recently caught up, then the highest id.
-func (l *Leader) Nearest(rack string, offset int64, brokers Brokers) (broker int32, ok bool) {
+func (l *Leader) Nearest(rack string, offset int64, brokers BrokerLookup) (broker int32, ok bool) {
 	inRack := func(id int32) bool {
 		b, known := brokers.Broker(id)
 		return known && b.Rack == rack

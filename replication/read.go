@@ -42,9 +42,9 @@ type ReadRequest struct {
 // A ReadResult is the result of a ReadRequest. If Err is set, the offsets are -1, except for the log start offset
 // with ErrOffsetOutOfRange.
 type ReadResult struct {
-	Records          []byte              // the buffer given to Read, with records appended
-	Lent             []slab.Span         // ReadRequest.LendTo with records appended; nil if they were not lent
-	Aborted          []partition.Aborted // aborted transactions that overlap the records, if ReadRequest.Committed is set
+	Records          []byte                         // the buffer given to Read, with records appended
+	Lent             []slab.Span                    // ReadRequest.LendTo with records appended; nil if they were not lent
+	Aborted          []partition.AbortedTransaction // aborted transactions that overlap the records, if ReadRequest.Committed is set
 	HighWatermark    int64
 	LastStableOffset int64
 	LogStartOffset   int64
@@ -165,7 +165,7 @@ func (r *Replica) divergence(req ReadRequest) *partition.EpochEnd {
 // trackFollower records a follower's position, and returns the resulting high watermark.
 func (r *Replica) trackFollower(req ReadRequest, epoch int32, now time.Time) (hw int64, err error) {
 	r.mu.Lock()
-	at := r.momentLocked(now)
+	at := r.eventContextLocked(now)
 	if r.role != Leading || r.leader.state.LeaderEpoch != epoch {
 		r.mu.Unlock()
 		return -1, fmt.Errorf("%s: %w", r, metadata.ErrNotLeaderOrFollower)

@@ -94,7 +94,7 @@ func (r *Replica) Apply(state metadata.Partition, now time.Time) (begun bool) {
 		r.state = state
 		pending := r.isPending()
 		r.mu.Unlock()
-		r.withLeader(now, func(l *Leader, at Moment) Consequence {
+		r.withLeader(now, func(l *Leader, at EventContext) Actions {
 			l.Configure(r.settingsLocked())
 			return l.StateCommitted(state, at)
 		})
@@ -147,8 +147,8 @@ func (r *Replica) beginRole() {
 			r.mu.Unlock()
 			continue // the role has changed again
 		}
-		var c Consequence
-		at := r.momentLocked(time.Now())
+		var c Actions
+		at := r.eventContextLocked(time.Now())
 		r.pending.Store(false)
 		if leading {
 			r.role = Leading

@@ -19,7 +19,7 @@ func led(epoch int32, isr ...int32) metadata.Partition {
 	return metadata.Partition{Replicas: []int32{1, 2, 3}, ISR: isr, Leader: 2, LeaderEpoch: epoch, PartitionEpoch: epoch}
 }
 
-func (r *Replica) mustAppend(t *testing.T, acks int16, values ...string) Appended {
+func (r *Replica) mustAppend(t *testing.T, acks int16, values ...string) AppendResult {
 	t.Helper()
 	a, err := r.Append(t.Context(), newBatch(time.Now(), nil, values...), acks, time.Now())
 	require.NoError(t, err)

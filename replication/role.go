@@ -85,7 +85,7 @@ func (r *roleState) mayAppend(acks int16, in int32) (epoch int32, err error) {
 }
 
 // needsTickLocked reports whether a Tick may have work to do even if no other event occurs.
-func (r *roleState) needsTickLocked(at Moment) bool {
+func (r *roleState) needsTickLocked(at EventContext) bool {
 	return r.isPending() || r.damage != nil || r.role == Leading && r.leader.NeedsTick(at)
 }
 

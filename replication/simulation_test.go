@@ -56,7 +56,7 @@ func TestSimulation(t *testing.T) {
 // them.
 var simulationKills = map[guard.Guard]uint64{
 	guard.TruncateByEpoch:       20,
-	guard.StepBack:              200,
+	guard.EpochFallback:         200,
 	guard.FetchedEpoch:          20,
 	guard.MaximalISR:            100,
 	guard.DivergingIsNoProgress: 100,

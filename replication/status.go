@@ -54,7 +54,7 @@ func (r *Replica) HighWatermark() int64 {
 func (r *Replica) Status() Status {
 	s := Status{Topic: r.cfg.Topic, ID: r.cfg.ID, Broker: r.cfg.Self, Leader: metadata.NoLeader}
 	r.mu.Lock()
-	s.LowWatermark = r.lowWatermarkLocked(r.momentLocked(time.Now()))
+	s.LowWatermark = r.lowWatermarkLocked(r.eventContextLocked(time.Now()))
 	s.Role, s.HighWatermark = r.role, r.highWatermarkLocked()
 	if r.applied {
 		s.Leader, s.LeaderEpoch, s.PartitionEpoch, s.ISR = r.state.Leader, r.state.LeaderEpoch, r.state.PartitionEpoch, r.state.ISR

@@ -23,7 +23,7 @@ type Throttle interface {
 func (r *Replica) ThrottledFor(follower int32, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	at := r.momentLocked(now)
+	at := r.eventContextLocked(now)
 	f := r.leader.followers.of(follower)
 	return r.role == Leading && f != nil && !r.leader.inMaximalISR(follower) && !r.leader.aboutToJoin(f, at) &&
 		r.cfg.Config().LeaderThrottled.Has(r.cfg.ID.Partition, r.cfg.Self)

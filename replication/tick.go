@@ -12,7 +12,7 @@ func (r *Replica) requestTick() {
 // happens: a follower is behind or may join the ISR, or a proposal is under way. A follower that is
 // out of the ISR and not eligible does not count: nothing changes for it until it fetches or its
 // broker's registration changes.
-func (l *Leader) NeedsTick(at Moment) bool {
+func (l *Leader) NeedsTick(at EventContext) bool {
 	if l.proposed.inFlight != nil || l.state.Recovering || len(l.proposed.inDoubt) > 0 || l.hw < l.logEnd {
 		return true
 	}

@@ -8,20 +8,20 @@ import (
 	"github.com/brokersim/brokersim/partition"
 )
 
-// A Ticket is a verification guard (KIP-890). It allows the first batch of a transaction to be appended, unless a
+// A VerificationGuard (KIP-890) allows the first batch of a transaction to be appended, unless a
 // marker was written after the guard was taken. The zero value means no guard.
-type Ticket = partition.Ticket
+type VerificationGuard = partition.VerificationGuard
 
-// Unverified is a verification guard that is always accepted.
-var Unverified = partition.Unverified
+// SkipVerification is a verification guard that is always accepted.
+var SkipVerification = partition.SkipVerification
 
 // TicketFor returns the verification guard that the caller takes before it verifies a batch with the transaction
-// coordinator. sequence is the batch's first sequence number, or -1. The zero Ticket means that no verification is
+// coordinator. sequence is the batch's first sequence number, or -1. The zero VerificationGuard means that no verification is
 // needed: the transaction is already open in this partition, or the batch is a duplicate. TicketFor does not wait
 // for appends. Errors: ErrNotLeaderOrFollower, ErrInvalidProducerEpoch.
-func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (Ticket, error) {
+func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
 	if _, _, err := r.checkLeadership(AnyEpoch); err != nil {
-		return Ticket{}, err
+		return VerificationGuard{}, err
 	}
 	return r.cfg.Log.TicketFor(p, sequence, v, now)
 }
@@ -29,7 +29,7 @@ func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.Tran
 // AppendTransactional is like AppendIn for a transactional batch. It fails with ErrInvalidTxnState if the
 // transaction is not open in this partition and the verification guard t is not valid. A batch without sequence
 // numbers is never treated as a duplicate.
-func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, batch []byte, t Ticket, acks int16, now time.Time) (Appended, error) {
+func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, batch []byte, t VerificationGuard, acks int16, now time.Time) (AppendResult, error) {
 	return r.append(ctx, acks, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
 		return r.cfg.Log.StageWithTicket(batch, t, epoch, now)
 	})
@@ -37,7 +37,7 @@ func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, ba
 
 // AppendMarker is like AppendIn with acks=all for a transaction marker; the caller then calls AwaitCommitted. It
 // fails with ErrInvalidProducerEpoch or ErrTransactionCoordinatorFenced if the marker has a stale epoch.
-func (r *Replica) AppendMarker(ctx context.Context, leaderEpoch int32, m metadata.Marker, now time.Time) (Appended, error) {
+func (r *Replica) AppendMarker(ctx context.Context, leaderEpoch int32, m metadata.Marker, now time.Time) (AppendResult, error) {
 	return r.append(ctx, acksAll, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
 		r.cfg.Log.Settle(r.HighWatermark())
 		return r.cfg.Log.StageMarker(m, epoch, now)

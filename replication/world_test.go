@@ -50,7 +50,7 @@ type exchange struct {
 type produced struct {
 	name     string
 	values   []string
-	at       Appended
+	at       AppendResult
 	broker   int32
 	replica  *Replica
 	acks     int16

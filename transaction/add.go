@@ -7,7 +7,7 @@ import (
 )
 
 // Add makes partitions part of p's transaction, and begins one if none is open.
-func (e Entry) Add(p metadata.Producer, partitions []Partition, v metadata.TransactionVersion, at Moment) (Step, error) {
+func (e Entry) Add(p metadata.Producer, partitions []Partition, v metadata.TransactionVersion, at StepContext) (Step, error) {
 	if e.State.Prepared() { // This check comes first, because p may be the producer of the next transaction.
 		return Step{}, e.stateError(metadata.ErrConcurrentTransactions)
 	}
@@ -24,7 +24,7 @@ func (e Entry) Add(p metadata.Producer, partitions []Partition, v metadata.Trans
 		return e.unchanged(), nil
 	}
 	e.Partitions, e.Version = slices.Clone(all), v // Clone drops the capacity that duplicates in the request used.
-	return e.to(Ongoing, Asked, at), nil
+	return e.to(Ongoing, ProducerRequested, at), nil
 }
 
 // Verify returns an error unless p may write to the transaction's partitions; see Has.

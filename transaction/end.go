@@ -8,7 +8,7 @@ import (
 
 // End prepares the commit or abort of p's transaction. A retry of a request that was already executed changes
 // nothing. With TV2, the response carries the step's Successor.
-func (e Entry) End(p metadata.Producer, commit bool, v metadata.TransactionVersion, at Moment) (Step, error) {
+func (e Entry) End(p metadata.Producer, commit bool, v metadata.TransactionVersion, at StepContext) (Step, error) {
 	if v < metadata.TV2 {
 		return e.endTV1(p, commit, at)
 	}
@@ -27,18 +27,18 @@ func (e Entry) End(p metadata.Producer, commit bool, v metadata.TransactionVersi
 		}
 		e.Started = at.Now // Allow the abort: a producer without a response cannot know whether a transaction has begun.
 	}
-	return e.prepareNextEpoch(commit, Asked, at)
+	return e.prepareNextEpoch(commit, ProducerRequested, at)
 }
 
 // endTV1 implements End for TV1, which keeps the epoch.
-func (e Entry) endTV1(p metadata.Producer, commit bool, at Moment) (Step, error) {
+func (e Entry) endTV1(p metadata.Producer, commit bool, at StepContext) (Step, error) {
 	if err := e.Verify(p); err != nil {
 		return Step{}, err
 	}
 	if e.State != Ongoing {
 		return e.endRetried(commit)
 	}
-	return e.prepare(commit, metadata.TV0, Asked, at), nil
+	return e.prepare(commit, metadata.TV0, ProducerRequested, at), nil
 }
 
 // endRetried handles an EndTxn that can only be a retry. It succeeds if the transaction ended with the same outcome.
@@ -55,7 +55,7 @@ func (e Entry) Overdue(now time.Time) bool {
 }
 
 // TimeOut aborts a transaction that is Overdue.
-func (e Entry) TimeOut(at Moment) (Step, error) {
+func (e Entry) TimeOut(at StepContext) (Step, error) {
 	if !e.Overdue(at.Now) {
 		return e.unchanged(), nil
 	}
@@ -64,7 +64,7 @@ func (e Entry) TimeOut(at Moment) (Step, error) {
 
 // fence aborts the open transaction in the next epoch, so that no leader accepts another batch of it.
 // With TV2 the producer can continue after it has aborted too; with TV1 it is fenced permanently.
-func (e Entry) fence(why Cause, at Moment) (Step, error) {
+func (e Entry) fence(why Cause, at StepContext) (Step, error) {
 	if at.Level >= metadata.TV2 {
 		return e.prepareNextEpoch(false, why, at)
 	}
@@ -72,7 +72,7 @@ func (e Entry) fence(why Cause, at Moment) (Step, error) {
 	return e.prepare(false, metadata.TV0, why, at), nil
 }
 
-func (e Entry) prepareNextEpoch(commit bool, why Cause, at Moment) (Step, error) {
+func (e Entry) prepareNextEpoch(commit bool, why Cause, at StepContext) (Step, error) {
 	if e.Producer.Epoch == lastEpoch {
 		if at.FreshID < 0 {
 			return Step{}, ErrNeedsFreshID
@@ -84,7 +84,7 @@ func (e Entry) prepareNextEpoch(commit bool, why Cause, at Moment) (Step, error)
 	return e.prepare(commit, metadata.TV2, why, at), nil
 }
 
-func (e Entry) prepare(commit bool, v metadata.TransactionVersion, why Cause, at Moment) Step {
+func (e Entry) prepare(commit bool, v metadata.TransactionVersion, why Cause, at StepContext) Step {
 	e.Version = v
 	if commit {
 		return e.to(PrepareCommit, why, at)
@@ -94,7 +94,7 @@ func (e Entry) prepare(commit bool, v metadata.TransactionVersion, why Cause, at
 
 // LongestPrepare returns the Prepare step with the longest record that can follow an Ongoing entry.
 func (e Entry) LongestPrepare() Step {
-	step, _ := e.prepareNextEpoch(false, Asked, Moment{Now: e.Updated}) // with a FreshID, here 0, it cannot fail
+	step, _ := e.prepareNextEpoch(false, ProducerRequested, StepContext{Now: e.Updated}) // with a FreshID, here 0, it cannot fail
 	return step
 }
 
@@ -113,13 +113,13 @@ func (e Entry) Successor() metadata.Producer {
 }
 
 // Complete ends a prepared transaction whose partitions all have their marker.
-func (e Entry) Complete(at Moment) (Step, error) {
+func (e Entry) Complete(at StepContext) (Step, error) {
 	if !e.State.Prepared() {
 		return Step{}, e.stateError(metadata.ErrInvalidTxnState)
 	}
 	e.Producer, e.NextID, e.Partitions = e.Successor(), -1, nil
 	if e.State.Commits() {
-		return e.to(CompleteCommit, Marked, at), nil
+		return e.to(CompleteCommit, MarkersWritten, at), nil
 	}
-	return e.to(CompleteAbort, Marked, at), nil
+	return e.to(CompleteAbort, MarkersWritten, at), nil
 }

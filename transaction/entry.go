@@ -30,8 +30,8 @@ var stateNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort"
 
 func (s State) String() string { return stateNames[s] }
 
-// NamesState reports whether Kafka has a state of that name. This includes PrepareEpochFence, which is never stored.
-func NamesState(name string) bool {
+// IsStateName reports whether Kafka has a state of that name. This includes PrepareEpochFence, which is never stored.
+func IsStateName(name string) bool {
 	return slices.Contains(stateNames[:], name) || name == "PrepareEpochFence"
 }
 
@@ -98,8 +98,8 @@ type Entry struct {
 	takenOver bool // a step with the cause TakenOver was already made for this producer; not persisted
 }
 
-// Unknown returns the entry of an id of which there is no record.
-func Unknown(id string) Entry {
+// UnknownEntry returns the entry of an id of which there is no record.
+func UnknownEntry(id string) Entry {
 	return Entry{ID: id, State: Dead, Producer: metadata.NoProducer, Last: metadata.NoProducer, NextID: -1}
 }
 

@@ -26,13 +26,13 @@ var (
 func TestKAFKA20310_EpochExhausted(t *testing.T) {
 	last := metadata.Producer{ID: 7, Epoch: lastEpoch}
 	open := Entry{ID: "t", Producer: last, Last: metadata.NoProducer, NextID: -1, State: Ongoing, Started: noon, Timeout: time.Second, Partitions: partitions}
-	for name, end := range map[string]func(Moment) (Step, error){
-		"committed":  func(at Moment) (Step, error) { return open.End(last, true, metadata.TV2, at) },
+	for name, end := range map[string]func(StepContext) (Step, error){
+		"committed":  func(at StepContext) (Step, error) { return open.End(last, true, metadata.TV2, at) },
 		"timed out":  open.TimeOut,
-		"taken over": func(at Moment) (Step, error) { return open.Init(metadata.NoProducer, time.Second, at) },
+		"taken over": func(at StepContext) (Step, error) { return open.Init(metadata.NoProducer, time.Second, at) },
 	} {
 		for _, level := range []metadata.TransactionVersion{metadata.TV1, metadata.TV2} {
-			at := Moment{Now: noon.Add(time.Minute), Level: level, FreshID: 8}
+			at := StepContext{Now: noon.Add(time.Minute), Level: level, FreshID: 8}
 			step, err := end(at)
 			require.NoError(t, err, name)
 			require.Equal(t, metadata.Producer{ID: 7, Epoch: math.MaxInt16}, step.Marker(0).Producer, name)
@@ -54,21 +54,21 @@ func TestKAFKA20310_EpochExhausted(t *testing.T) {
 // The rules hold for random requests from all past and current producers, in any order and in both protocols.
 func TestAnyRequestsKeepTheRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		e := Unknown("t")
+		e := UnknownEntry("t")
 		e.State, e.Timeout, e.Updated = Empty, time.Second, noon
 		e.Producer = metadata.Producer{Epoch: rapid.SampledFrom([]int16{0, lastEpoch - 2}).Draw(t, "epoch")}
 		issued, fenced := []metadata.Producer{metadata.NoProducer, e.Producer}, 1 // issued[:fenced] must be rejected
-		at, ids := Moment{Now: noon}, int64(0)
+		at, ids := StepContext{Now: noon}, int64(0)
 		version := rapid.SampledFrom([]metadata.TransactionVersion{metadata.TV0, metadata.TV2})
 		for range 50 {
 			who := len(issued) - 1 - rapid.IntRange(0, len(issued)-1).Draw(t, "age")
 			p, v, n := issued[who], version.Draw(t, "version"), rapid.IntRange(0, 3).Draw(t, "n")
 			what := rapid.SampledFrom([]string{"add", "end", "complete", "init", "take over", "time out"}).Draw(t, "what")
-			decide := map[string]func(Moment) (Step, error){
-				"add":       func(at Moment) (Step, error) { return e.Add(p, partitions[n:n+1], v, at) },
-				"end":       func(at Moment) (Step, error) { return e.End(p, n%2 == 0, v, at) },
-				"init":      func(at Moment) (Step, error) { return e.Init(p, time.Second, at) },
-				"take over": func(at Moment) (Step, error) { return e.Init(metadata.NoProducer, time.Second, at) },
+			decide := map[string]func(StepContext) (Step, error){
+				"add":       func(at StepContext) (Step, error) { return e.Add(p, partitions[n:n+1], v, at) },
+				"end":       func(at StepContext) (Step, error) { return e.End(p, n%2 == 0, v, at) },
+				"init":      func(at StepContext) (Step, error) { return e.Init(p, time.Second, at) },
+				"take over": func(at StepContext) (Step, error) { return e.Init(metadata.NoProducer, time.Second, at) },
 				"complete":  e.Complete, "time out": e.TimeOut,
 			}[what]
 			at.Now, at.Level, at.FreshID = at.Now.Add(400*time.Millisecond), version.Draw(t, "level"), -1

@@ -12,8 +12,8 @@ import (
 //
 // If a transaction is open, the step aborts it, and the producer has to retry when the abort is complete.
 // Otherwise the step leads to Empty, and the response carries its Producer.
-func (e Entry) Init(has metadata.Producer, timeout time.Duration, at Moment) (Step, error) {
-	why, resumes := Asked, has != metadata.NoProducer
+func (e Entry) Init(has metadata.Producer, timeout time.Duration, at StepContext) (Step, error) {
+	why, resumes := ProducerRequested, has != metadata.NoProducer
 	if !resumes && e.State != Dead && !e.takenOver {
 		why = TakenOver
 	}
@@ -40,9 +40,9 @@ func (e Entry) Init(has metadata.Producer, timeout time.Duration, at Moment) (St
 }
 
 // Expire deletes an id that has no open transaction and has not been updated for the given duration.
-func (e Entry) Expire(after time.Duration, at Moment) Step {
+func (e Entry) Expire(after time.Duration, at StepContext) Step {
 	if (e.State == Empty || e.State.Complete()) && at.Now.Sub(e.Updated) >= after {
-		return Step{Unknown(e.ID), Expired}
+		return Step{UnknownEntry(e.ID), Expired}
 	}
 	return e.unchanged()
 }

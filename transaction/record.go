@@ -76,7 +76,7 @@ func Read(key, value []byte) (Entry, error) {
 	if err := k.ReadFrom(key); err != nil || k.Version != 0 {
 		return Entry{}, fmt.Errorf("%w: a key of %d bytes names no transactional id", metadata.ErrCorruptMessage, len(key))
 	}
-	e := Unknown(k.TransactionalID)
+	e := UnknownEntry(k.TransactionalID)
 	if value == nil {
 		return e, nil
 	}

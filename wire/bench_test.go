@@ -23,7 +23,7 @@ func BenchmarkRoundTrip(b *testing.B) {
 		resp.Topics = []kmsg.FetchResponseTopic{{Topic: "orders", Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
 		return resp
 	}
-	lent := [][]slab.Span{{slab.Of(records).Span(0, len(records))}}
+	lent := [][]slab.Span{{slab.CopyOf(records).Span(0, len(records))}}
 	req := &kmsg.FetchRequest{Version: 12}
 	for name, c := range map[string]struct {
 		serial bool

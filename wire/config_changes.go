@@ -8,17 +8,17 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A ConfigAnswer refers to the error code and message of one resource in a response that alters configs.
-type ConfigAnswer struct {
+// A ConfigResult refers to the error code and message of one resource in a response that alters configs.
+type ConfigResult struct {
 	code    *int16
 	message **string
 }
 
 // Set stores the code and message of err; nil means success.
-func (a ConfigAnswer) Set(err error) { *a.code, *a.message = Code(err), Message(err) }
+func (a ConfigResult) Set(err error) { *a.code, *a.message = Code(err), Message(err) }
 
 // Done reports whether the change succeeded, or would have without ValidateOnly.
-func (a ConfigAnswer) Done() bool { return *a.code == 0 }
+func (a ConfigResult) Done() bool { return *a.code == 0 }
 
 // ConfigChanges returns the changes in an IncrementalAlterConfigs request, or in the older AlterConfigs, which
 // replaces all configs of a resource. refused has one entry for each change: an error if the request is invalid for
@@ -57,17 +57,17 @@ func ConfigChanges(req kmsg.Request) (changes []metadata.ResourceChange, refused
 	return changes, refused, validateOnly
 }
 
-// ConfigAnswers returns the result fields of an IncrementalAlterConfigs or AlterConfigs response, in the order of
+// ConfigResults returns the result fields of an IncrementalAlterConfigs or AlterConfigs response, in the order of
 // its resources.
-func ConfigAnswers(resp kmsg.Response) (answers []ConfigAnswer) {
+func ConfigResults(resp kmsg.Response) (answers []ConfigResult) {
 	switch resp := resp.(type) {
 	case *kmsg.IncrementalAlterConfigsResponse:
 		for i := range resp.Resources {
-			answers = append(answers, ConfigAnswer{&resp.Resources[i].ErrorCode, &resp.Resources[i].ErrorMessage})
+			answers = append(answers, ConfigResult{&resp.Resources[i].ErrorCode, &resp.Resources[i].ErrorMessage})
 		}
 	case *kmsg.AlterConfigsResponse:
 		for i := range resp.Resources {
-			answers = append(answers, ConfigAnswer{&resp.Resources[i].ErrorCode, &resp.Resources[i].ErrorMessage})
+			answers = append(answers, ConfigResult{&resp.Resources[i].ErrorCode, &resp.Resources[i].ErrorMessage})
 		}
 	}
 	return answers

@@ -51,7 +51,7 @@ func (f *follower) Handle(ctx context.Context, r *Request) Reply {
 	case <-r.Conn.Behind():
 	case <-ctx.Done():
 	}
-	s := slab.Reused(7, func() { f.freed.Add(1) })
+	s := slab.NewReusable(7, func() { f.freed.Add(1) })
 	defer s.Retire()
 	records := s.Span(0, copy(s.Memory(), "records"))
 	return Reply{Response: partitions(2), Records: [][]slab.Span{nil, {records}}, Release: func() { f.released.Add(1) }}

@@ -39,7 +39,7 @@
 //     uses them.
 //   - A frame for which the protocol has no response (an unknown key or version, garbage, an oversized frame)
 //     closes the connection after all earlier responses, as in Kafka. Only an unknown version of ApiVersions gets a
-//     response, in version 0. A [Host] receives a human-readable reason (rejection.go).
+//     response, in version 0. An [ExtendedHandler] receives a human-readable reason (rejection.go).
 //   - Input that Kafka rejects, such as a null in a non-nullable field, is rejected here too, so that a client
 //     cannot pass its tests here and fail against Kafka.
 //   - The records of a fetch are not copied into the response frame. The frame is sent in pieces, with one call

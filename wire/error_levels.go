@@ -74,16 +74,16 @@ func placeError(resp kmsg.Response, code int16) {
 	}
 }
 
-// ConcernsWholeFetch reports whether an error code applies to the fetch session or the whole request, rather than
+// IsTopLevelFetchError reports whether an error code applies to the fetch session or the whole request, rather than
 // to a partition.
-func ConcernsWholeFetch(code int16) bool {
+func IsTopLevelFetchError(code int16) bool {
 	return isOneOf(code, kerr.FetchSessionIDNotFound, kerr.InvalidFetchSessionEpoch, kerr.FetchSessionTopicIDError,
 		kerr.ClusterAuthorizationFailed, kerr.InvalidRequest, kerr.UnsupportedVersion)
 }
 
 // placeErrorInFetch is placeError for a Fetch response, which has no top-level error code before version 7.
 func placeErrorInFetch(r *kmsg.FetchResponse, code int16) {
-	if r.Version >= 7 && ConcernsWholeFetch(code) {
+	if r.Version >= 7 && IsTopLevelFetchError(code) {
 		r.Topics = []kmsg.FetchResponseTopic{}
 		return
 	}

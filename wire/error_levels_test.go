@@ -61,7 +61,7 @@ func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 		x.req.SetVersion(x.version)
 		frame := AppendRequest(nil, Header{}, x.req)
 		resp := x.req.ResponseKind()
-		_, err := DecodeResponse(ErrorAnswerFrame(frame[4:], x.err.Code), resp)
+		_, err := DecodeResponse(ErrorResponseFrame(frame[4:], x.err.Code), resp)
 		require.NoError(t, err)
 		where := errorsIn(reflect.ValueOf(resp).Elem(), "")
 		if _, whole := resp.(*kmsg.AlterPartitionResponse); whole && x.where == "" {
@@ -76,7 +76,7 @@ func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 func TestAnInjectedUnsupportedApiVersions(t *testing.T) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.Version = 4
-	resp := ErrorAnswer(req, kerr.UnsupportedVersion.Code).(*kmsg.ApiVersionsResponse)
+	resp := ErrorResponse(req, kerr.UnsupportedVersion.Code).(*kmsg.ApiVersionsResponse)
 	require.Zero(t, resp.Version)
 	require.Equal(t, []kmsg.ApiVersionsResponseApiKey{{ApiKey: apiVersions, MaxVersion: 3}}, resp.ApiKeys)
 }

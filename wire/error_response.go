@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ErrorAnswer returns an error response to req with the given code, either at the top level or for each item that
+// ErrorResponse returns an error response to req with the given code, either at the top level or for each item that
 // req names (a topic, a partition, a group, ...). If the response has fields for both, the error goes where Kafka
 // puts it (see placeError).
-func ErrorAnswer(req kmsg.Request, code int16) kmsg.Response {
+func ErrorResponse(req kmsg.Request, code int16) kmsg.Response {
 	if req.Key() == apiVersions && code == kerr.UnsupportedVersion.Code {
 		return unsupportedApiVersions(0, max(0, req.GetVersion()-1))
 	}
@@ -26,9 +26,9 @@ func ErrorAnswer(req kmsg.Request, code int16) kmsg.Response {
 	return resp
 }
 
-// ExplainedAnswer is like ErrorAnswer, and also sets the error message wherever the response has a field for one.
-func ExplainedAnswer(req kmsg.Request, code int16, message string) kmsg.Response {
-	resp := ErrorAnswer(req, code)
+// ErrorResponseWithMessage is like ErrorResponse, and also sets the error message wherever the response has a field for one.
+func ErrorResponseWithMessage(req kmsg.Request, code int16, message string) kmsg.Response {
+	resp := ErrorResponse(req, code)
 	setErrorMessages(reflect.ValueOf(resp).Elem(), reflect.ValueOf(&message))
 	return resp
 }
@@ -46,14 +46,14 @@ func setErrorMessages(item, message reflect.Value) {
 	}
 }
 
-// ErrorAnswerFrame is ErrorAnswer for encoded messages: it takes a request frame and returns a
+// ErrorResponseFrame is ErrorResponse for encoded messages: it takes a request frame and returns a
 // response frame, both without their length. It returns nil if the request cannot be read.
-func ErrorAnswerFrame(request []byte, code int16) []byte {
+func ErrorResponseFrame(request []byte, code int16) []byte {
 	h, req, err := DecodeRequest(request)
 	if err != nil {
 		return nil
 	}
-	return AppendResponse(nil, h.CorrelationID, ErrorAnswer(req, code))[4:]
+	return AppendResponse(nil, h.CorrelationID, ErrorResponse(req, code))[4:]
 }
 
 // mirror copies the fields of req to the fields of resp with the same names, recursing into lists, and sets every

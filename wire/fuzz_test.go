@@ -48,7 +48,7 @@ func FuzzFrame(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 0, 0, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		inBubble(t, ServerConfig{MaxRequestBytes: 1 << 20, Handler: HandlerFunc(func(ctx context.Context, r *Request) Reply {
-			return Reply{Response: ErrorAnswer(r.Body, 3)}
+			return Reply{Response: ErrorResponse(r.Body, 3)}
 		})}, func(r *rig) {
 			nc := r.raw()
 			nc.SetDeadline(time.Now().Add(time.Second)) // the server may wait for the rest of a frame
@@ -80,7 +80,7 @@ func FuzzRequest(f *testing.F) {
 		require.NoError(t, err)
 		require.Equal(t, h, h2)
 		require.Equal(t, again, AppendRequest(nil, h2, req2))
-		ErrorAnswerFrame(frame, 3)
+		ErrorResponseFrame(frame, 3)
 	})
 }
 

@@ -54,11 +54,11 @@ func TestMetadataBatches(t *testing.T) {
 	})
 }
 
-func TestErrorAnswer(t *testing.T) {
+func TestErrorResponse(t *testing.T) {
 	produce := kmsg.NewPtrProduceRequest()
 	produce.Version = 9
 	produce.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: 3}, {Partition: 4}}}}
-	got := ErrorAnswer(produce, 6).(*kmsg.ProduceResponse)
+	got := ErrorResponse(produce, 6).(*kmsg.ProduceResponse)
 	require.Equal(t, "orders", got.Topics[0].Topic)
 	require.Equal(t, int32(4), got.Topics[0].Partitions[1].Partition)
 	require.Equal(t, int16(6), got.Topics[0].Partitions[1].ErrorCode)
@@ -67,15 +67,15 @@ func TestErrorAnswer(t *testing.T) {
 	fetch := kmsg.NewPtrFetchRequest()
 	fetch.Version = 13
 	fetch.Topics = []kmsg.FetchRequestTopic{{TopicID: [16]byte{5}, Partitions: []kmsg.FetchRequestTopicPartition{{Partition: 1}}}}
-	fetched := ErrorAnswer(fetch, 56).(*kmsg.FetchResponse)
+	fetched := ErrorResponse(fetch, 56).(*kmsg.FetchResponse)
 	require.Zero(t, fetched.ErrorCode)
 	require.Equal(t, [16]byte{5}, fetched.Topics[0].TopicID)
 	require.Equal(t, int16(56), fetched.Topics[0].Partitions[0].ErrorCode)
 
 	forEveryVersion(func(req kmsg.Request) { // no kind of request makes it panic
 		frame := AppendRequest(nil, Header{CorrelationID: 5}, req)
-		answer := ErrorAnswerFrame(frame[4:], 3)
-		id, err := DecodeResponse(answer, ErrorAnswer(req, 3))
+		answer := ErrorResponseFrame(frame[4:], 3)
+		id, err := DecodeResponse(answer, ErrorResponse(req, 3))
 		require.NoError(t, err)
 		require.Equal(t, int32(5), id)
 	})

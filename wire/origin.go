@@ -27,17 +27,17 @@ func OriginOf(env *kmsg.EnvelopeRequest) (o metadata.Origin, ok bool, err error)
 	return readTag(&env.UnknownTags, tagOrigin, (*metadata.Decoder).Origin)
 }
 
-// PutPresumed adds a precondition to a request that deletes one group: the metadata offset of the group's latest
+// PutExpectedGroupOffset adds a precondition to a request that deletes one group: the metadata offset of the group's latest
 // change that the sender has seen. The request must have a flexible version.
-func PutPresumed(req *kmsg.DeleteGroupsRequest, offset int64) {
+func PutExpectedGroupOffset(req *kmsg.DeleteGroupsRequest, offset int64) {
 	e := metadata.Encoder{}
 	e.Int(offset)
 	req.UnknownTags.Set(tagSeenOffset, e.Buf)
 }
 
-// PresumedBy returns the offset that PutPresumed has added to a request. Without one, the request is
+// ExpectedGroupOffsetOf returns the offset that PutExpectedGroupOffset has added to a request. Without one, the request is
 // an ErrInvalidRequest.
-func PresumedBy(req *kmsg.DeleteGroupsRequest) (int64, error) {
+func ExpectedGroupOffsetOf(req *kmsg.DeleteGroupsRequest) (int64, error) {
 	offset, ok, err := readTag(&req.UnknownTags, tagSeenOffset, (*metadata.Decoder).Int)
 	if !ok {
 		err = fmt.Errorf("%w: the request lacks the metadata offset of the group's latest change", metadata.ErrInvalidRequest)

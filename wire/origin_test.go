@@ -14,7 +14,7 @@ func TestAnOriginTravelsInTheEnvelope(t *testing.T) {
 	_, ok, err := OriginOf(env)
 	require.False(t, ok)
 	require.NoError(t, err)
-	want := metadata.Origin{Broker: 3, BrokerEpoch: 700, Lane: metadata.Lanes - 1, Number: 1 << 40}
+	want := metadata.Origin{Broker: 3, BrokerEpoch: 700, Lane: metadata.ForwardingSlots - 1, Number: 1 << 40}
 	PutOrigin(env, want)
 	_, back, err := DecodeRequest(AppendRequest(nil, Header{}, env)[4:])
 	require.NoError(t, err)
@@ -26,7 +26,7 @@ func TestAnOriginTravelsInTheEnvelope(t *testing.T) {
 
 func FuzzOriginOf(f *testing.F) {
 	f.Add([]byte{2, 2, 2, 2})
-	f.Add([]byte{2, 2, 2 * metadata.Lanes, 2})
+	f.Add([]byte{2, 2, 2 * metadata.ForwardingSlots, 2})
 	f.Add([]byte{2, 2, 2, 0})
 	f.Add([]byte{2, 2, 1, 2, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -38,6 +38,6 @@ func FuzzOriginOf(f *testing.F) {
 			require.ErrorIs(t, err, metadata.ErrInvalidRequest)
 			return
 		}
-		require.True(t, o.Lane >= 0 && o.Lane < metadata.Lanes && o.Number > 0, "%+v", o)
+		require.True(t, o.Lane >= 0 && o.Lane < metadata.ForwardingSlots && o.Number > 0, "%+v", o)
 	})
 }

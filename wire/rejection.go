@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// A Host is a Handler that also sets the idle timeout of its connections and is notified of rejected input.
-type Host interface {
+// An ExtendedHandler is a Handler that also sets the idle timeout of its connections and is notified of rejected input.
+type ExtendedHandler interface {
 	Handler
 
 	// MaxIdle returns the idle timeout of connections to this listener; 0 means none.
 	MaxIdle(listener string) time.Duration
 
 	// Refused is called when the server rejects a client's input without calling Handle. It must not block.
-	Refused(c *Conn, r Refusal)
+	Refused(c *Conn, r Rejection)
 }
 
-// A Refusal describes a rejection: what the client sent, and why the server rejected it.
-type Refusal struct {
+// A Rejection describes what the client sent, and why the server rejected it.
+type Rejection struct {
 	ClientID  *string // nil if the client did not send one
 	What, Why string  // What stays the same when the client retries
 }
@@ -30,7 +30,7 @@ const plaintextOnlyHint = "this port speaks Kafka's protocol without encryption;
 // reportRejection notifies the host that the connection will be closed because of the client's input.
 func (c *Conn) reportRejection(clientID *string, what, why string) {
 	if c.server.host != nil {
-		c.server.host.Refused(c, Refusal{ClientID: clientID, What: what, Why: why})
+		c.server.host.Refused(c, Rejection{ClientID: clientID, What: what, Why: why})
 	}
 }
 

@@ -22,7 +22,7 @@ type strictHost struct {
 
 func (h *strictHost) MaxIdle(string) time.Duration { return h.idle }
 
-func (h *strictHost) Refused(_ *Conn, r Refusal) {
+func (h *strictHost) Refused(_ *Conn, r Rejection) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	client := "somebody"

@@ -24,9 +24,9 @@ type Relay struct {
 	Age time.Duration
 }
 
-// EnvelopeRoom is an upper bound on the bytes that an Envelope adds to its request. The largest part is a new
+// MaxEnvelopeOverhead is an upper bound on the bytes that an Envelope adds to its request. The largest part is a new
 // member's id, because it begins with the client id.
-const EnvelopeRoom = 64 << 10
+const MaxEnvelopeOverhead = 64 << 10
 
 // Private tags of Envelope, far above Kafka's.
 const (
@@ -57,16 +57,16 @@ func RelayOf(env *kmsg.EnvelopeRequest) (r Relay, ok bool, err error) {
 	})
 }
 
-// PutShownUpTo adds to a response the metadata offset of the committed group metadata that the response reflects.
+// PutMetadataOffset adds to a response the metadata offset of the committed group metadata that the response reflects.
 // The group coordinator holds the response until it has applied the metadata log up to that offset.
-func PutShownUpTo(env *kmsg.EnvelopeResponse, offset int64) {
+func PutMetadataOffset(env *kmsg.EnvelopeResponse, offset int64) {
 	e := metadata.Encoder{}
 	e.Int(offset)
 	env.UnknownTags.Set(tagVisibleOffset, e.Buf)
 }
 
-// ShownUpTo returns the offset that PutShownUpTo has added to a response, or 0 if there is none.
-func ShownUpTo(env *kmsg.EnvelopeResponse) (int64, error) {
+// MetadataOffsetOf returns the offset that PutMetadataOffset has added to a response, or 0 if there is none.
+func MetadataOffsetOf(env *kmsg.EnvelopeResponse) (int64, error) {
 	offset, _, err := readTag(&env.UnknownTags, tagVisibleOffset, (*metadata.Decoder).Int)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", metadata.ErrUnknownServer, err)

@@ -27,14 +27,14 @@ func TestRelayTravelsInTheEnvelope(t *testing.T) {
 	require.Equal(t, want, got)
 
 	resp := kmsg.NewPtrEnvelopeResponse()
-	offset, err := ShownUpTo(resp)
+	offset, err := MetadataOffsetOf(resp)
 	require.NoError(t, err)
 	require.Zero(t, offset)
-	PutShownUpTo(resp, 1<<40)
+	PutMetadataOffset(resp, 1<<40)
 	again := kmsg.NewPtrEnvelopeResponse()
 	_, err = DecodeResponse(AppendResponse(nil, 1, resp)[4:], again)
 	require.NoError(t, err)
-	offset, err = ShownUpTo(again)
+	offset, err = MetadataOffsetOf(again)
 	require.NoError(t, err)
 	require.Equal(t, int64(1<<40), offset)
 }
@@ -52,6 +52,6 @@ func TestMalformedRelay_ReturnsError(t *testing.T) {
 	}
 	resp := kmsg.NewPtrEnvelopeResponse()
 	resp.UnknownTags.Set(tagVisibleOffset, nil)
-	_, err := ShownUpTo(resp)
+	_, err := MetadataOffsetOf(resp)
 	require.Error(t, err)
 }

@@ -98,7 +98,7 @@ func TestResponseFrame_SpansMatchKmsg(t *testing.T) {
 
 // spansOf cuts b into spans, most of which are shared.
 func spansOf(rng *rand.Rand, b []byte) (spans []slab.Span) {
-	s := slab.Of(b)
+	s := slab.CopyOf(b)
 	for at := 0; at < len(b); {
 		to := min(len(b), at+1+rng.IntN(10_000))
 		span := s.Span(at, to)
@@ -235,7 +235,7 @@ func TestNoRecordsAreNotNull(t *testing.T) {
 
 func TestResponseFrame_ReleasesSentRecords(t *testing.T) {
 	var free atomic.Int32
-	s := slab.Reused(5_000, func() { free.Add(1) })
+	s := slab.NewReusable(5_000, func() { free.Add(1) })
 	for _, to := range []net.Conn{&sink{}, &pieceSink{}} {
 		l := getResponseFrame()
 		for _, size := range []int{5_000, minZeroCopyBytes - 1} { // the smaller records are copied into the frame

@@ -19,7 +19,7 @@ import (
 type ServerConfig struct {
 	Listener net.Listener
 	Name     string  // of the listener, as Kafka names them: INTERNAL, CLIENTS
-	Handler  Handler // may be a Host
+	Handler  Handler // may be an ExtendedHandler
 
 	// Versions returns the accepted versions of an API key; ok is false for a key that is not
 	// served. If it is nil, everything that kmsg can decode is accepted.
@@ -46,7 +46,7 @@ type ServerConfig struct {
 // goroutine. Close waits for all of them.
 type Server struct {
 	cfg    ServerConfig
-	host   Host            // the handler, if it implements Host
+	host   ExtendedHandler // the handler, if it implements ExtendedHandler
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // for the connections, and for Serve
@@ -67,7 +67,7 @@ func NewServer(cfg ServerConfig) *Server {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Server{cfg: cfg, conns: make(map[*Conn]struct{}), encodeAll: os.Getenv(encodeAllVariable) != ""}
-	s.host, _ = cfg.Handler.(Host)
+	s.host, _ = cfg.Handler.(ExtendedHandler)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }

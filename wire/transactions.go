@@ -16,29 +16,29 @@ func TransactionVersion(req kmsg.Request) metadata.TransactionVersion {
 	return metadata.TV0
 }
 
-// tagExpectedTopic is a private tag of a topic in AddPartitionsToTxn and WriteTxnMarkers. Its value is a Meant.
+// tagExpectedTopic is a private tag of a topic in AddPartitionsToTxn and WriteTxnMarkers. Its value is an ExpectedTopic.
 const tagExpectedTopic = 10_004
 
-// Meant holds the topic id and leader epoch that the sender expects, for requests whose standard fields carry only
+// ExpectedTopic holds the topic id and leader epoch that the sender expects, for requests whose standard fields carry only
 // the topic name.
-type Meant struct {
+type ExpectedTopic struct {
 	Topic       metadata.UUID
 	LeaderEpoch int32 // of the partitions; -1: any
 }
 
-// PutMeant adds m to the tags of a topic.
-func PutMeant(tags *kmsg.Tags, m Meant) {
+// PutExpectedTopic adds m to the tags of a topic.
+func PutExpectedTopic(tags *kmsg.Tags, m ExpectedTopic) {
 	e := metadata.Encoder{Buf: make([]byte, 0, 24)}
 	e.UUID(m.Topic)
 	e.Int(int64(m.LeaderEpoch))
 	tags.Set(tagExpectedTopic, e.Buf)
 }
 
-// MeantBy returns what PutMeant has added. Without that, the id is zero and the epoch -1.
-func MeantBy(tags *kmsg.Tags) Meant {
-	m, ok, err := readTag(tags, tagExpectedTopic, func(d *metadata.Decoder) Meant { return Meant{d.UUID(), d.Int32()} })
+// ExpectedTopicOf returns what PutExpectedTopic has added. Without that, the id is zero and the epoch -1.
+func ExpectedTopicOf(tags *kmsg.Tags) ExpectedTopic {
+	m, ok, err := readTag(tags, tagExpectedTopic, func(d *metadata.Decoder) ExpectedTopic { return ExpectedTopic{d.UUID(), d.Int32()} })
 	if !ok || err != nil {
-		return Meant{LeaderEpoch: -1}
+		return ExpectedTopic{LeaderEpoch: -1}
 	}
 	return m
 }

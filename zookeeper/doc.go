@@ -1,8 +1,8 @@
-// Package zookeeper is the ZooKeeper server of a coordinator (Kafka's controller) node. The server type is [Door].
+// Package zookeeper is the ZooKeeper server of a coordinator (Kafka's controller) node. The server type is [Server].
 //
 //	                       ┌─ read.go ──► the tree of users' znodes, and the view of Kafka's
 //	client ──► session.go ─┤                        ▲
-//	   ▲                   └─ write.go ──► Raft ──► Door.Apply, on every node
+//	   ▲                   └─ write.go ──► Raft ──► Server.Apply, on every node
 //	   └────── outbox.go ◄──── watches.go ◄─────────┘
 //
 // Users' znodes are a state machine in the coordinator's Raft log (package coordinator/znode). Kafka's znodes are

@@ -21,7 +21,7 @@ func isFourLetterWord(b []byte) bool {
 	return len(b) == 4 && !bytes.ContainsFunc(b, func(r rune) bool { return r < 'a' || r > 'z' })
 }
 
-func (d *Door) runFourLetterWord(word string) string {
+func (d *Server) runFourLetterWord(word string) string {
 	serves, active := d.cfg.Quorum.Role()
 	mode := "follower"
 	if active {
@@ -50,7 +50,7 @@ func (d *Door) runFourLetterWord(word string) string {
 }
 
 // statLocked returns the output of srvr or stat: the lines that tools parse, in ZooKeeper's order.
-func (d *Door) statLocked(mode string, withClients bool) string {
+func (d *Server) statLocked(mode string, withClients bool) string {
 	var b strings.Builder
 	// Parsers require a build date, so the cluster's start time is used.
 	fmt.Fprintf(&b, "Zookeeper version: %s, built on %s\n", version, d.cfg.Started.UTC().Format("01/02/2006 15:04 MST"))
@@ -68,7 +68,7 @@ func (d *Door) statLocked(mode string, withClients bool) string {
 	return b.String()
 }
 
-func (d *Door) monitorLocked(mode string) string {
+func (d *Server) monitorLocked(mode string) string {
 	watches, ephemerals, sessions := 0, 0, d.tree.Sessions()
 	for _, s := range d.sessions {
 		watches += len(s.watched.paths)
@@ -88,7 +88,7 @@ func (d *Door) monitorLocked(mode string) string {
 
 // describeMembers returns the lines of mntr about the quorum. As in ZooKeeper, only the leader reports followers.
 // ZooKeeper 3.6 renamed zk_followers to zk_learners, and monitoring tools read either.
-func (d *Door) describeMembers(active bool) string {
+func (d *Server) describeMembers(active bool) string {
 	e, ok := d.cfg.Quorum.(Ensemble)
 	if !ok {
 		return ""

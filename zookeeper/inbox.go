@@ -23,7 +23,7 @@ type request struct {
 	jute.Request
 	err       error // why it could not be decoded
 	arrived   time.Time
-	responded bool // guarded by Door.mu
+	responded bool // guarded by Server.mu
 }
 
 // An inbox holds the requests that arrive on a connection while earlier ones are being processed.

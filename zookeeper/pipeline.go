@@ -16,19 +16,19 @@ import (
 const maxPipelinedReads = 32
 
 // A pipeline is a run of one session's requests that starts and ends with a write. The writes go to the active node
-// together, and each becomes its own Raft entry. Door.Apply responds to a write when it applies the entry, and
+// together, and each becomes its own Raft entry. Server.Apply responds to a write when it applies the entry, and
 // then to the reads that follow the write. So a read sees all earlier writes of its session and no later one.
 //
 // A session has one pipeline at a time, which keeps the order between pipelines.
 type pipeline struct {
 	s        *session
-	pending  []*request    // the requests without a response; guarded by Door.mu
+	pending  []*request    // the requests without a response; guarded by Server.mu
 	advanced chan struct{} // one slot: the outbox has new responses
 }
 
 // commits reports whether the request is exactly one Raft entry, after which the session continues.
 func (q *request) commits() bool {
-	return q.err == nil && (q.Code == jute.Sync || q.Code == jute.Multi || q.Writes && !view.Shows(q.Path))
+	return q.err == nil && (q.Code == jute.Sync || q.Code == jute.Multi || q.Writes && !view.IsReserved(q.Path))
 }
 
 // pipelineLength returns how many of the first requests form a pipeline, or 0 if the first is not a write.

@@ -13,8 +13,8 @@ import (
 
 // getLocked returns a znode from the stored tree or from the view of Kafka's metadata. The root is stored, but has
 // children of both kinds.
-func (d *Door) getLocked(path string) (znode.Node, bool) {
-	if view.Shows(path) {
+func (d *Server) getLocked(path string) (znode.Node, bool) {
+	if view.IsReserved(path) {
 		return d.kafka.Get(path)
 	}
 	n, ok := d.tree.Get(path)
@@ -27,11 +27,11 @@ func (d *Door) getLocked(path string) (znode.Node, bool) {
 	return n, ok
 }
 
-func (d *Door) childrenLocked(path string) []string {
+func (d *Server) childrenLocked(path string) []string {
 	return append(d.kafka.Children(path), d.tree.Children(path)...)
 }
 
-func (d *Door) descendantsLocked(path string) int32 {
+func (d *Server) descendantsLocked(path string) int32 {
 	return int32(d.kafka.Descendants(path) + d.tree.Descendants(path))
 }
 

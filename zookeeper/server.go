@@ -29,7 +29,7 @@ type Quorum interface {
 	Role() (serves, active bool)
 }
 
-// An Ensemble is a Quorum that also commits batches and reports its members. With any other Quorum, a Door commits
+// An Ensemble is a Quorum that also commits batches and reports its members. With any other Quorum, a Server commits
 // one write at a time, and mntr reports no followers.
 type Ensemble interface {
 	Quorum
@@ -40,7 +40,7 @@ type Ensemble interface {
 	Members() (nodes, followers, synced int)
 }
 
-// Config is what a Door needs from its node. All fields must be set.
+// Config is what a Server needs from its node. All fields must be set.
 type Config struct {
 	Listener net.Listener
 	Quorum   Quorum
@@ -50,9 +50,9 @@ type Config struct {
 	Events   event.Sink
 }
 
-// A Door is the ZooKeeper server of one node. It has three goroutines for each connection, and a fourth while writes
+// A Server is the ZooKeeper server of one node. It has three goroutines for each connection, and a fourth while writes
 // are being committed. Serve waits for them.
-type Door struct {
+type Server struct {
 	cfg     Config
 	opened  time.Time
 	traffic traffic
@@ -66,13 +66,13 @@ type Door struct {
 	waiting  map[uint64]func(znode.Result) // callbacks for the commands sent from this server, by token; called under mu
 }
 
-// NewDoor returns a ZooKeeper server. Reset must be called before any other method.
-func NewDoor(cfg Config) *Door {
-	return &Door{cfg: cfg, opened: time.Now(), watches: watches{}, sessions: map[int64]*session{}, waiting: map[uint64]func(znode.Result){}}
+// NewServer returns a ZooKeeper server. Reset must be called before any other method.
+func NewServer(cfg Config) *Server {
+	return &Server{cfg: cfg, opened: time.Now(), watches: watches{}, sessions: map[int64]*session{}, waiting: map[uint64]func(znode.Result){}}
 }
 
 // Serve serves clients until ctx ends, and closes the listener.
-func (d *Door) Serve(ctx context.Context) {
+func (d *Server) Serve(ctx context.Context) {
 	var conns sync.WaitGroup
 	defer conns.Wait()
 	conns.Go(func() {
@@ -92,7 +92,7 @@ func (d *Door) Serve(ctx context.Context) {
 
 // Reset replaces the whole state, at the start or after a snapshot is restored. The server cannot tell which watches
 // that should fire, so it disconnects all clients. They reconnect and report the last zxid that they saw.
-func (d *Door) Reset(tree *znode.Tree, cluster view.Cluster) {
+func (d *Server) Reset(tree *znode.Tree, cluster view.Cluster) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.tree, d.kafka = tree, view.New(cluster, d.cfg.Started)
@@ -110,7 +110,7 @@ type Entry struct {
 }
 
 // Apply makes the next entry visible to clients and fires their watches. It never waits for a client.
-func (d *Door) Apply(e Entry) {
+func (d *Server) Apply(e Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.zxid, d.tree = e.Zxid, e.Tree
@@ -130,7 +130,7 @@ func (d *Door) Apply(e Entry) {
 }
 
 // commit commits a command, and returns its result when this node has applied it.
-func (d *Door) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
+func (d *Server) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
 	c = stamped(c)
 	applied := make(chan znode.Result, 1)
 	d.locked(func() { d.waiting[c.Token] = func(r znode.Result) { applied <- r } })
@@ -153,7 +153,7 @@ func stamped(c znode.Command) znode.Command {
 }
 
 // commitAll commits commands in order. It does not wait until this node has applied them.
-func (d *Door) commitAll(ctx context.Context, commands []znode.Command) error {
+func (d *Server) commitAll(ctx context.Context, commands []znode.Command) error {
 	if e, ok := d.cfg.Quorum.(Ensemble); ok {
 		return e.CommitAll(ctx, commands)
 	}
@@ -165,20 +165,20 @@ func (d *Door) commitAll(ctx context.Context, commands []znode.Command) error {
 	return nil
 }
 
-func (d *Door) locked(f func()) {
+func (d *Server) locked(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f()
 }
 
 // attachedLocked reports whether a session still exists and has not moved to a newer connection.
-func (d *Door) attachedLocked(s *session) bool {
+func (d *Server) attachedLocked(s *session) bool {
 	now, ok := d.tree.Session(s.ID)
 	return ok && now.Attached == s.Attached
 }
 
 // detachLocked closes a session's connection and drops its watches. The session itself continues until it expires.
-func (d *Door) detachLocked(s *session) {
+func (d *Server) detachLocked(s *session) {
 	s.out.abandon()
 	d.watches.drop(s)
 	if d.sessions[s.ID] == s {
@@ -188,7 +188,7 @@ func (d *Door) detachLocked(s *session) {
 
 // reportRejection emits an event that explains why a client was rejected, because ZooKeeper's errors carry no
 // message.
-func (d *Door) reportRejection(client net.Addr, what, why string) {
+func (d *Server) reportRejection(client net.Addr, what, why string) {
 	what, why = what[:min(len(what), 300)], why[:min(len(why), 1000)]
 	d.cfg.Events.Emit(event.Event{
 		Kind: event.ClientRefused, Node: d.cfg.Node, Part: -1, Once: event.RefusalKey("", "ZooKeeper", what+why),

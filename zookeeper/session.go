@@ -27,16 +27,16 @@ const (
 // A session is a ZooKeeper session for as long as it is attached to one connection.
 type session struct {
 	znode.Session
-	server  *Door
+	server  *Server
 	nc      net.Conn
 	out     *outbox
 	touched time.Time // when the last successful touch was started
-	tool    view.Tool
-	watched sessionWatches // guarded by Door.mu
+	tool    view.AdminSession
+	watched sessionWatches // guarded by Server.mu
 }
 
 // serve handles a connection until it is closed.
-func (d *Door) serve(ctx context.Context, nc net.Conn) {
+func (d *Server) serve(ctx context.Context, nc net.Conn) {
 	ctx, disconnect := context.WithCancel(ctx)
 	s := &session{server: d, nc: nc}
 	s.out = newOutbox(disconnect, func() {
@@ -201,7 +201,7 @@ func (s *session) touch(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout/5)
 	defer cancel()
-	if err := s.server.cfg.Quorum.Vouch(ctx, s.Session); err != nil && guard.VouchFirst.Holds() {
+	if err := s.server.cfg.Quorum.Vouch(ctx, s.Session); err != nil && guard.TouchSessionFirst.Holds() {
 		return err
 	}
 	s.touched = now

@@ -27,7 +27,7 @@ func (s *session) commandOf(q jute.Request) znode.Command {
 	case jute.Multi:
 		for _, part := range q.Parts {
 			op := znode.Op{Kind: znode.Forbidden}
-			if !view.Shows(part.Path) {
+			if !view.IsReserved(part.Path) {
 				op = s.opOf(part)
 			}
 			c.Ops = append(c.Ops, op)
@@ -99,7 +99,7 @@ func (s *session) checkResult(r znode.Result) error {
 }
 
 // appendOpResult appends the result of one operation to body, in the format for the request type.
-func appendOpResult(body jute.Fields, code jute.OpCode, done znode.Done) jute.Fields {
+func appendOpResult(body jute.Fields, code jute.OpCode, done znode.OpResult) jute.Fields {
 	switch code {
 	case jute.Create:
 		return body.Text(done.Path)
@@ -134,7 +134,7 @@ func responseToMulti(parts []jute.Request, r znode.Result) (body jute.Fields) {
 // administer executes a write to one of Kafka's znodes. It first commits an empty write, which ensures that this
 // node's view is up to date and that the request comes from the session's newest connection. A second empty write
 // afterwards ensures that this node has applied the effect.
-func (s *session) administer(ctx context.Context, op znode.Op) (done znode.Done, err error) {
+func (s *session) administer(ctx context.Context, op znode.Op) (done znode.OpResult, err error) {
 	if err := s.commit(ctx, znode.Write); err != nil {
 		return done, err
 	}
@@ -145,11 +145,11 @@ func (s *session) administer(ctx context.Context, op znode.Op) (done znode.Done,
 		var resp kmsg.Response
 		if resp, err = d.cfg.Quorum.Administer(ctx, req); err == nil {
 			if err = s.commit(ctx, znode.Write); err == nil {
-				err = view.Outcome(resp)
+				err = view.FirstError(resp)
 			}
 		}
 	}
-	if rejection, ok := errors.AsType[*view.Refusal](err); ok {
+	if rejection, ok := errors.AsType[*view.Rejection](err); ok {
 		d.reportRejection(s.nc.RemoteAddr(), "a write to "+op.Path, rejection.Why)
 	}
 	d.locked(func() {

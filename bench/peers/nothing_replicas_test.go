@@ -99,7 +99,7 @@ func viaFetch(tb testing.TB) replication {
 			join.Go(func() { serveFetches(leader, frames, copied) })
 			asked := []kmsg.FetchRequestTopicPartition{kmsg.NewFetchRequestTopicPartition()}
 			req := &kmsg.FetchRequest{Version: 18, Topics: []kmsg.FetchRequestTopic{{Partitions: asked}}}
-			for resp := req.ResponseKind().(*kmsg.FetchResponse); follower.Ask(req, resp) == nil; asked[0].FetchOffset++ {
+			for resp := req.ResponseKind().(*kmsg.FetchResponse); follower.RoundTrip(req, resp) == nil; asked[0].FetchOffset++ {
 				if crc32.Checksum(resp.Topics[0].Partitions[0].RecordBatches, castagnoli) != sum {
 					tb.Error("a follower has fetched other bytes")
 				}

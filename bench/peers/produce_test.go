@@ -31,7 +31,7 @@ func BenchmarkProduce(b *testing.B) {
 			if strings.HasPrefix(where, "disk") {
 				load /= 2
 			}
-			b.Run(fmt.Sprintf("record=%s/on=%s/heap=%s", workload.Sized(size), where, heap)+flagSuffix(), func(b *testing.B) {
+			b.Run(fmt.Sprintf("record=%s/on=%s/heap=%s", workload.FormatSize(size), where, heap)+flagSuffix(), func(b *testing.B) {
 				heap.runEach(b, systems, workloadFlags.Partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, load) })
 			})
 		}
@@ -50,7 +50,7 @@ func BenchmarkProduce(b *testing.B) {
 func BenchmarkProduceReplicated(b *testing.B) {
 	for _, size := range workloadFlags.Sizes(100, 1<<10, 16<<10) {
 		for _, where := range []string{"memory", "disk"} {
-			b.Run(fmt.Sprintf("record=%s/on=%s", workload.Sized(size), where)+flagSuffix(), func(b *testing.B) {
+			b.Run(fmt.Sprintf("record=%s/on=%s", workload.FormatSize(size), where)+flagSuffix(), func(b *testing.B) {
 				usedHeap.runEach(b, replicated(where), workloadFlags.Partitions, func(b *testing.B, c cluster) { produce(b, c, where, size, 64<<20) })
 			})
 		}
@@ -77,12 +77,12 @@ func produce(b *testing.B, c cluster, where string, size, load int) {
 	records := min(load/size, load>>8)
 	value := payload(size)
 	share := func(client, records int) error { return producers[client].send(value, records) }
-	require.NoError(b, workloadFlags.Share(records/8, share)) // for connections, producer ids and first segments
+	require.NoError(b, workloadFlags.Distribute(records/8, share)) // for connections, producer ids and first segments
 	sent := int64(records / 8)
 	b.SetBytes(int64(records) * int64(size))
 	before := cpuTime(b)
 	for b.Loop() {
-		require.NoError(b, workloadFlags.Share(records, share))
+		require.NoError(b, workloadFlags.Distribute(records, share))
 		sent += int64(records)
 	}
 	b.ReportMetric(float64(records)*float64(b.N)/b.Elapsed().Seconds(), "records/s")

@@ -48,7 +48,7 @@ func (g *Groups) deleteGroup(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	pending, err := s.write(ctx, id, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+	pending, err := s.write(ctx, id, func(f *consumergroup.Metadata, t *offsets.Table) ([]offsets.Record, error) {
 		return groupTombstones(id, t), consumergroup.CheckDelete(f)
 	})
 	if err == nil {
@@ -68,9 +68,9 @@ func (g *Groups) OffsetDelete(ctx context.Context, req *kmsg.OffsetDeleteRequest
 	if req.Group == "" { // Only DeleteGroups can delete the offsets of the group without a name.
 		err = metadata.ErrInvalidGroupID
 	}
-	var pending *shards.Pending
+	var pending *shards.PendingWrite
 	if err == nil {
-		pending, err = s.deleteOffsets(ctx, req.Group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+		pending, err = s.deleteOffsets(ctx, req.Group, func(f *consumergroup.Metadata, t *offsets.Table) ([]offsets.Record, error) {
 			return g.offsetsToDelete(req, resp, f, t)
 		})
 	}
@@ -88,7 +88,7 @@ func (g *Groups) OffsetDelete(ctx context.Context, req *kmsg.OffsetDeleteRequest
 
 // offsetsToDelete fills in the response for each partition, and returns the tombstones for the offsets
 // to delete.
-func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetDeleteResponse, f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetDeleteResponse, f *consumergroup.Metadata, t *offsets.Table) ([]offsets.Record, error) {
 	if err := consumergroup.CheckOffsetDelete(f); err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (g *Groups) offsetsToDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.Offse
 	return tombstones(req.Group, partitions), nil
 }
 
-func mayDelete(im *metadata.Image, f *consumergroup.Facts, p metadata.TopicPartition) error {
+func mayDelete(im *metadata.Image, f *consumergroup.Metadata, p metadata.TopicPartition) error {
 	topic := im.TopicByName(p.Topic)
 	if topic == nil || p.Partition < 0 || int(p.Partition) >= len(topic.Partitions) {
 		return fmt.Errorf("%w: %v", metadata.ErrUnknownTopicOrPartition, p)

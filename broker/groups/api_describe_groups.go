@@ -55,7 +55,7 @@ func (g *Groups) describeGroup(ctx context.Context, id string) (kmsg.DescribeGro
 	if err != nil {
 		return a, err
 	}
-	f, err := consumergroup.FactsAt(g.image(), id)
+	f, err := consumergroup.MetadataAt(g.image(), id)
 	if err != nil {
 		return a, err
 	}
@@ -71,7 +71,7 @@ func (g *Groups) describeGroup(ctx context.Context, id string) (kmsg.DescribeGro
 	return a, nil
 }
 
-func describe(g *kmsg.DescribeGroupsResponseGroup, f *consumergroup.Facts) {
+func describe(g *kmsg.DescribeGroupsResponseGroup, f *consumergroup.Metadata) {
 	g.State, g.ProtocolType = f.State.String(), f.ProtocolType
 	stable := f.State == consumergroup.Stable
 	if stable {

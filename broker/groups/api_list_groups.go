@@ -32,7 +32,7 @@ func (g *Groups) ListGroups(req *kmsg.ListGroupsRequest) kmsg.Response {
 		for _, id := range s.groupIDs(im) {
 			a := kmsg.NewListGroupsResponseGroup()
 			a.Group, a.GroupState, a.GroupType = id, consumergroup.Empty.String(), consumergroup.Kind
-			if f, err := consumergroup.FactsAt(im, id); err == nil && f != nil {
+			if f, err := consumergroup.MetadataAt(im, id); err == nil && f != nil {
 				a.GroupState, a.ProtocolType = f.State.String(), f.ProtocolType
 			}
 			if wantedState(a.GroupState) && wantedType(a.GroupType) {

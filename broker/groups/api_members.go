@@ -142,7 +142,7 @@ func groupErrorReply(r *wire.Request, err error) wire.Reply {
 // groupError returns the error response for a group request. It clears the fields that a client could
 // mistake for a result.
 func groupError(req kmsg.Request, err error) kmsg.Response {
-	resp := wire.ErrorAnswer(req, codeFor(kmsg.Key(req.Key()), err))
+	resp := wire.ErrorResponse(req, codeFor(kmsg.Key(req.Key()), err))
 	switch resp := resp.(type) {
 	case *kmsg.JoinGroupResponse:
 		resp.Generation = -1

@@ -92,7 +92,7 @@ func lengthInJava(s string) (units int) {
 }
 
 // commit appends records if the sender of req, which need not name a member, may commit offsets for the group.
-func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, records []offsets.Record) (*shards.Pending, error) {
+func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, records []offsets.Record) (*shards.PendingWrite, error) {
 	s, err := g.shards.Loaded(ctx, req.Group)
 	if err != nil {
 		return nil, err
@@ -100,13 +100,13 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 	who := committer(req)
 	m := member{req.Group, req.MemberID}
 	var session time.Duration
-	pending, err := s.write(ctx, req.Group, func(f *consumergroup.Facts, _ *offsets.Table) ([]offsets.Record, error) {
+	pending, err := s.write(ctx, req.Group, func(f *consumergroup.Metadata, _ *offsets.Table) ([]offsets.Record, error) {
 		session = consumergroup.SessionTimeout(f, req.MemberID)
 		err := consumergroup.CheckCommit(f, who)
 		beat := heartbeatOf(req.MemberID, req.InstanceID, req.Generation)
 		if err == nil && consumergroup.CheckHeartbeat(f, beat) == nil { // A member that must rejoin may commit, but gets no lease.
 			now := time.Now()
-			s.leases.grant(m, req.InstanceID, req.Generation, now.Add(consumergroup.Grace(f, req.MemberID)), now)
+			s.leases.grant(m, req.InstanceID, req.Generation, now.Add(consumergroup.LeaseDuration(f, req.MemberID)), now)
 		}
 		return records, err
 	})
@@ -119,8 +119,8 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 	return pending, err
 }
 
-func committer(req *kmsg.OffsetCommitRequest) consumergroup.Commit {
-	who := consumergroup.Commit{MemberID: req.MemberID, Generation: req.Generation}
+func committer(req *kmsg.OffsetCommitRequest) consumergroup.Committer {
+	who := consumergroup.Committer{MemberID: req.MemberID, Generation: req.Generation}
 	if req.InstanceID != nil {
 		who.Instance = *req.InstanceID
 	}

@@ -121,7 +121,7 @@ func (g *Groups) committedOffsets(ctx context.Context, group string, stable bool
 
 // topicsOf returns the topics of a request for everything that a group has committed.
 func topicsOf(commits map[metadata.TopicPartition]offsets.Commit, im *metadata.Image) (topics []kmsg.OffsetFetchRequestGroupTopic) {
-	for _, p := range offsets.Places(commits) {
+	for _, p := range offsets.SortedPartitions(commits) {
 		if n := len(topics); n == 0 || topics[n-1].Topic != p.Topic {
 			t := kmsg.NewOffsetFetchRequestGroupTopic()
 			t.Topic = p.Topic

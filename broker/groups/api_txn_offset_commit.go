@@ -63,7 +63,7 @@ func plainCommit(req *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	return plain
 }
 
-func (g *Groups) commitInTransaction(ctx context.Context, req *kmsg.TxnOffsetCommitRequest, who consumergroup.Commit, records []offsets.Record) error {
+func (g *Groups) commitInTransaction(ctx context.Context, req *kmsg.TxnOffsetCommitRequest, who consumergroup.Committer, records []offsets.Record) error {
 	if req.Group == "" {
 		return metadata.ErrInvalidGroupID
 	}
@@ -76,7 +76,7 @@ func (g *Groups) commitInTransaction(ctx context.Context, req *kmsg.TxnOffsetCom
 		return shards.ClientError(err)
 	}
 	who.Transactional = true
-	pending, err := s.writeFor(ctx, tx, req.Group, func(f *consumergroup.Facts, _ *offsets.Table) ([]offsets.Record, error) {
+	pending, err := s.writeFor(ctx, tx, req.Group, func(f *consumergroup.Metadata, _ *offsets.Table) ([]offsets.Record, error) {
 		return records, consumergroup.CheckCommit(f, who)
 	})
 	if err != nil {
@@ -103,10 +103,10 @@ func txnCommitError(err error, version int16) error {
 
 // AppendMarker is Replica.AppendMarker for a partition of __consumer_offsets: it also applies the marker to
 // the offsets table. It does not wait for a shard that is loading.
-func (g *Groups) AppendMarker(ctx context.Context, partition, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
+func (g *Groups) AppendMarker(ctx context.Context, partition, leaderEpoch int32, m metadata.Marker) (replication.AppendResult, error) {
 	s, ok := g.shards.At(partition)
 	if !ok || leaderEpoch != replication.AnyEpoch && leaderEpoch != s.Epoch {
-		return replication.Appended{}, fmt.Errorf("%w: %s-%d", metadata.ErrNotLeaderOrFollower, metadata.OffsetsTopic, partition)
+		return replication.AppendResult{}, fmt.Errorf("%w: %s-%d", metadata.ErrNotLeaderOrFollower, metadata.OffsetsTopic, partition)
 	}
 	return s.Mark(ctx, m)
 }

@@ -25,7 +25,7 @@ func (s *shard) delete(ctx context.Context, group string) error {
 		if !ok {
 			return nil
 		}
-		groupMeta, err := consumergroup.FactsOf(seen)
+		groupMeta, err := consumergroup.MetadataOf(seen)
 		if err == nil {
 			err = consumergroup.CheckDelete(groupMeta)
 		}
@@ -56,7 +56,7 @@ func (s *shard) delete(ctx context.Context, group string) error {
 func (s *shard) deleteAt(ctx context.Context, group string, offset int64) (deleted bool, err error) {
 	req := kmsg.NewPtrDeleteGroupsRequest()
 	req.Version, req.Groups = 2, []string{group}
-	wire.PutPresumed(req, offset)
+	wire.PutExpectedGroupOffset(req, offset)
 	resp, err := s.groups.cfg.Forward(ctx, req)
 	if err != nil {
 		return false, err

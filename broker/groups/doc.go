@@ -3,7 +3,7 @@
 //
 // Unlike in Kafka, the group coordinator does not decide membership. The active coordinator (Kafka's
 // controller) does, in coordinator/groups.go with the state machines of package consumergroup, and writes
-// the result to the metadata log as group metadata (consumergroup.Facts). The group coordinator relays
+// the result to the metadata log as group metadata (consumergroup.Metadata). The group coordinator relays
 // the members' requests to it, and stores committed offsets in __consumer_offsets.
 //
 //	members ──► api_members.go ──► relay.go ──► the active coordinator

@@ -40,8 +40,8 @@ func (g *Groups) Expire(ctx context.Context) error {
 const forever = time.Duration(1<<63 - 1)
 
 // expiryCriteria returns the criteria for expiring offsets. Topics that are not in im count as deleted.
-func expiryCriteria(im *metadata.Image, now time.Time, retention time.Duration) offsets.Age {
-	return offsets.Age{Now: now, Retention: retention, Topic: func(name string) (metadata.UUID, bool) {
+func expiryCriteria(im *metadata.Image, now time.Time, retention time.Duration) offsets.ExpiryCriteria {
+	return offsets.ExpiryCriteria{Now: now, Retention: retention, Topic: func(name string) (metadata.UUID, bool) {
 		if t := im.TopicByName(name); t != nil {
 			return t.ID, true
 		}
@@ -65,7 +65,7 @@ func (s *shard) expire(ctx context.Context, retention time.Duration) {
 		s.View(func(t *offsets.Table) { groups = t.Groups() })
 	}
 	for _, group := range groups {
-		pending, err := s.deleteOffsets(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+		pending, err := s.deleteOffsets(ctx, group, func(f *consumergroup.Metadata, t *offsets.Table) ([]offsets.Record, error) {
 			// A pass may take long, so use the newest image. In an image from the start of the pass, a topic that was
 			// created since would look deleted, and its offsets would be removed.
 			age := expiryCriteria(s.groups.image(), time.Now(), retention)
@@ -108,7 +108,7 @@ func groupTombstones(group string, t *offsets.Table) []offsets.Record {
 	if !t.Exists(group) {
 		return nil
 	}
-	return append(tombstones(group, offsets.Places(t.Taken(group))), offsets.Record{Group: group, Kind: offsets.GroupDeleted})
+	return append(tombstones(group, offsets.SortedPartitions(t.Taken(group))), offsets.Record{Group: group, Kind: offsets.GroupDeleted})
 }
 
 // tombstones returns the records that delete a group's offsets for the given partitions.

@@ -32,7 +32,7 @@ type Config struct {
 	Forward func(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
 	// Admit checks with the transaction coordinator that r's partition belongs to the open transaction of producer p,
 	// whose transactional id is id. It returns the verification guard (KIP-890) that the append to r must present.
-	Admit func(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error)
+	Admit func(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.VerificationGuard, error)
 	// Guarded calls the function later and returns its response. If that function panics, Guarded returns an error
 	// response to r.
 	Guarded func(r *wire.Request, later func() kmsg.Response) kmsg.Response
@@ -59,9 +59,9 @@ type Groups struct {
 	followed      atomic.Int64  // the metadata offset of the newest image that Follow was given
 	migrating     chan struct{} // a semaphore of size 1, held by the request that runs migrateTopicConfigs
 
-	mu           sync.Mutex           // a leaf lock; guards the fields below
-	rng          *rand.Rand           // for member ids, which must be unpredictable and unique
-	lastIDMoment consumergroup.Moment // when the newest member id was made
+	mu           sync.Mutex                // a leaf lock; guards the fields below
+	rng          *rand.Rand                // for member ids, which must be unpredictable and unique
+	lastIDMoment consumergroup.LogicalTime // when the newest member id was made
 }
 
 // New returns the Groups of a broker that ends with ctx.
@@ -99,7 +99,7 @@ func (g *Groups) Follow(im *metadata.Image, gone bool) {
 // broker's own session may have expired, its groups may have another group coordinator, and the error is
 // ErrCoordinatorNotAvailable.
 func (g *Groups) mayConfirmAlone(now time.Time) error {
-	if now.Before(g.cfg.LeaseEnd()) || !guard.OwnSession.Holds() {
+	if now.Before(g.cfg.LeaseEnd()) || !guard.BrokerLease.Holds() {
 		return nil
 	}
 	return fmt.Errorf("%w: the session of broker %d may have expired", metadata.ErrCoordinatorNotAvailable, g.cfg.ID)

@@ -19,7 +19,7 @@ import (
 // It grants a member lease when it accepts a commit, and when it responds to a heartbeat because the active
 // coordinator does not. The active coordinator may learn of that activity late or never, and remove the member.
 // So no assignment of a later generation is returned to another member before the lease has ended. A lease ends
-// when the member has been inactive for its grace period (consumergroup.Grace), or has shown that it knows of
+// when the member has been inactive for its grace period (consumergroup.LeaseDuration), or has shown that it knows of
 // the later generation. Responding to a member that it was removed does not end the lease, because the response
 // may never arrive.
 type memberLeases struct {
@@ -117,7 +117,7 @@ func (s *shard) heartbeatLocally(req *kmsg.HeartbeatRequest) error {
 			return err
 		}
 		im := s.groups.image()
-		f, err := consumergroup.FactsAt(im, req.Group)
+		f, err := consumergroup.MetadataAt(im, req.Group)
 		if err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func (s *shard) heartbeatLocally(req *kmsg.HeartbeatRequest) error {
 		if err != nil && !errors.Is(err, metadata.ErrRebalanceInProgress) {
 			return err
 		}
-		s.leases.grant(member{req.Group, req.MemberID}, req.InstanceID, req.Generation, now.Add(consumergroup.Grace(f, req.MemberID)), now)
+		s.leases.grant(member{req.Group, req.MemberID}, req.InstanceID, req.Generation, now.Add(consumergroup.LeaseDuration(f, req.MemberID)), now)
 		if s.groups.image() == im {
 			return err // The image is unchanged, so a relay that returns newer metadata will see the lease.
 		}
@@ -161,19 +161,19 @@ func (s *shard) releaseLeases(req kmsg.Request) {
 // another member by now.
 func (s *shard) awaitLeases(ctx context.Context, req *kmsg.SyncGroupRequest) error {
 	who := member{req.Group, req.MemberID}
-	for waited := false; guard.PromiseKept.Holds(); waited = true {
+	for waited := false; guard.MemberLease.Holds(); waited = true {
 		now := time.Now()
 		if until, _ := s.leases.blockedUntil(who, req.Generation, noneRejoined, now); until.IsZero() && !waited {
 			return nil // This common case avoids decoding the group metadata, which is slow for a large group.
 		}
-		f, err := consumergroup.FactsAt(s.groups.image(), req.Group)
+		f, err := consumergroup.MetadataAt(s.groups.image(), req.Group)
 		if err == nil && waited {
 			err = consumergroup.CheckHeartbeat(f, heartbeatOf(req.MemberID, req.InstanceID, req.Generation))
 		}
 		if err != nil {
 			return err
 		}
-		until, changed := s.leases.blockedUntil(who, req.Generation, func(id string) bool { return consumergroup.Rejoined(f, id) }, now)
+		until, changed := s.leases.blockedUntil(who, req.Generation, func(id string) bool { return consumergroup.KnowsGeneration(f, id) }, now)
 		if until.IsZero() {
 			return nil
 		}

@@ -17,21 +17,21 @@ import (
 // an original member that is no longer in the group is reported as having left successfully.
 type leave struct {
 	req      *kmsg.LeaveGroupRequest
-	original func() *consumergroup.Facts // nil if the group did not exist; large, and seldom needed
-	unnamed  map[int]bool                // members whose ids the client did not name
+	original func() *consumergroup.Metadata // nil if the group did not exist; large, and seldom needed
+	unnamed  map[int]bool                   // members whose ids the client did not name
 }
 
 // leaveOf returns the leave for a request. It fills in missing member ids in req, because an admin client
 // names only the instance id of a static member.
 func leaveOf(im *metadata.Image, req *kmsg.LeaveGroupRequest) leave {
-	l := leave{req: req, unnamed: map[int]bool{}, original: sync.OnceValue(func() *consumergroup.Facts {
-		f, _ := consumergroup.FactsAt(im, req.Group) // Undecodable metadata is treated like a missing group.
+	l := leave{req: req, unnamed: map[int]bool{}, original: sync.OnceValue(func() *consumergroup.Metadata {
+		f, _ := consumergroup.MetadataAt(im, req.Group) // Undecodable metadata is treated like a missing group.
 		return f
 	})}
 	for i := range req.Members {
 		m := &req.Members[i]
 		if m.MemberID == "" {
-			m.MemberID = consumergroup.MemberOf(l.original(), leaverOf(*m))
+			m.MemberID = consumergroup.LeavingMemberID(l.original(), leaverOf(*m))
 			l.unnamed[i] = true
 		}
 	}
@@ -41,7 +41,7 @@ func leaveOf(im *metadata.Image, req *kmsg.LeaveGroupRequest) leave {
 // fixResponse rewrites the active coordinator's response to a retry into what the first attempt would have returned.
 func (l leave) fixResponse(resp *kmsg.LeaveGroupResponse) {
 	if l.req.Version < 3 { // These versions name one member and report its error at the top level.
-		resp.ErrorCode = l.code(resp.ErrorCode, consumergroup.Leaver{MemberID: l.req.MemberID})
+		resp.ErrorCode = l.code(resp.ErrorCode, consumergroup.LeavingMember{MemberID: l.req.MemberID})
 		return
 	}
 	left := map[string]bool{}
@@ -58,17 +58,17 @@ func (l leave) fixResponse(resp *kmsg.LeaveGroupResponse) {
 }
 
 // code returns 0 if the error code says that an original member is no longer in the group, and otherwise the code.
-func (l leave) code(code int16, who consumergroup.Leaver) int16 {
+func (l leave) code(code int16, who consumergroup.LeavingMember) int16 {
 	err := wire.Err(code)
 	gone := errors.Is(err, metadata.ErrUnknownMemberID) || errors.Is(err, metadata.ErrFencedInstanceID)
-	if gone && consumergroup.MemberOf(l.original(), who) != "" {
+	if gone && consumergroup.LeavingMemberID(l.original(), who) != "" {
 		return 0
 	}
 	return code
 }
 
-func leaverOf(m kmsg.LeaveGroupRequestMember) consumergroup.Leaver {
-	who := consumergroup.Leaver{MemberID: m.MemberID}
+func leaverOf(m kmsg.LeaveGroupRequestMember) consumergroup.LeavingMember {
+	who := consumergroup.LeavingMember{MemberID: m.MemberID}
 	if m.InstanceID != nil {
 		who.Instance = *m.InstanceID
 	}

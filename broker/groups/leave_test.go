@@ -14,7 +14,7 @@ import (
 // the active coordinator responds to a retry, the client gets the response of the first attempt.
 func TestLeaveGroup_RetryGetsSameResponse(t *testing.T) {
 	unknown, fenced := kerr.UnknownMemberID.Code, kerr.FencedInstanceID.Code
-	groupMeta := &consumergroup.Facts{Members: []consumergroup.Member{{ID: "a"}, {ID: "b", Instance: "till"}}}
+	groupMeta := &consumergroup.Metadata{Members: []consumergroup.Member{{ID: "a"}, {ID: "b", Instance: "till"}}}
 	for copied, codes := range map[string][4]int16{
 		"the first copy":  {0, unknown, 0, unknown},
 		"the second copy": {unknown, unknown, unknown, unknown},
@@ -27,7 +27,7 @@ func TestLeaveGroup_RetryGetsSameResponse(t *testing.T) {
 		for i, m := range req.Members {
 			resp.Members = append(resp.Members, kmsg.LeaveGroupResponseMember{MemberID: m.MemberID, InstanceID: m.InstanceID, ErrorCode: codes[i]})
 		}
-		leave{req: req, original: func() *consumergroup.Facts { return groupMeta }, unnamed: map[int]bool{2: true}}.fixResponse(resp)
+		leave{req: req, original: func() *consumergroup.Metadata { return groupMeta }, unnamed: map[int]bool{2: true}}.fixResponse(resp)
 		require.Equal(t, []kmsg.LeaveGroupResponseMember{
 			{MemberID: "a"}, {MemberID: "a", ErrorCode: unknown}, {InstanceID: kmsg.StringPtr("till")}, {MemberID: "c", ErrorCode: unknown},
 		}, resp.Members, copied)

@@ -10,7 +10,7 @@ import (
 // EnsureTopic creates __consumer_offsets if the topic does not exist yet; see
 // [shards.Shards.EnsureTopic].
 func (g *Groups) EnsureTopic(ctx context.Context) error {
-	if topic := g.image().TopicByName(metadata.OffsetsTopic); topic != nil && metadata.StricterOffsetsTopic(topic.Configs) {
+	if topic := g.image().TopicByName(metadata.OffsetsTopic); topic != nil && metadata.IsLegacyOffsetsTopicConfig(topic.Configs) {
 		g.migrateTopicConfigs()
 	}
 	return g.shards.EnsureTopic(ctx)

@@ -49,7 +49,7 @@ func hostOf(addr net.Addr) string {
 func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if guard.LeadsBeforeAnswer.Holds() {
+	if guard.LeadsBeforeResponse.Holds() {
 		defer context.AfterFunc(r.shard.Context, cancel)()
 	}
 	r.shard.releaseLeases(req)
@@ -57,7 +57,7 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 	env.RequestData = wire.AppendRequest(nil, wire.Header{ClientID: r.client}, req)[4:]
 	wire.PutRelay(env, r.Relay)
 	resp, err := r.channel.Do(ctx, env)
-	if over := r.shard.Err(); over != nil && guard.LeadsBeforeAnswer.Holds() {
+	if over := r.shard.Err(); over != nil && guard.LeadsBeforeResponse.Holds() {
 		return nil, over
 	}
 	if err != nil {
@@ -69,7 +69,7 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 		return nil, err
 	}
 	replayed := func(im *metadata.Image) bool {
-		return im.Offset() >= metadataOffset || !guard.ReplayBeforeAnswer.Holds()
+		return im.Offset() >= metadataOffset || !guard.ReplayBeforeResponse.Holds()
 	}
 	if err := r.groups.cfg.Until(ctx, replayed); err != nil {
 		return nil, fmt.Errorf("%w: replaying up to metadata offset %d: %w", metadata.ErrCoordinatorNotAvailable, metadataOffset, err)
@@ -79,7 +79,7 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 	}
 	if sync, ok := response.(*kmsg.SyncGroupResponse); ok && sync.ErrorCode == 0 {
 		err := r.shard.awaitLeases(ctx, req.(*kmsg.SyncGroupRequest))
-		if over := r.shard.Err(); over != nil && guard.LeadsBeforeAnswer.Holds() {
+		if over := r.shard.Err(); over != nil && guard.LeadsBeforeResponse.Holds() {
 			return nil, over
 		}
 		if err != nil {
@@ -119,7 +119,7 @@ func unwrapResponse(req kmsg.Request, resp kmsg.Response) (response kmsg.Respons
 	if err := wire.Err(env.ErrorCode); err != nil {
 		return nil, 0, fmt.Errorf("relaying %s: %w", kmsg.NameForKey(req.Key()), err)
 	}
-	if metadataOffset, err = wire.ShownUpTo(env); err != nil {
+	if metadataOffset, err = wire.MetadataOffsetOf(env); err != nil {
 		return nil, 0, err
 	}
 	response = req.ResponseKind()

@@ -34,7 +34,7 @@ type shard struct {
 // A cachedGroup holds decoded group metadata as of an offset of the metadata log.
 type cachedGroup struct {
 	offset int64
-	cached *consumergroup.Facts
+	cached *consumergroup.Metadata
 }
 
 // offsetsFormat is the record format of __consumer_offsets.
@@ -77,8 +77,8 @@ func (s *shard) reportLoad() {
 // awaitEarlierCommits waits until every commit that was accepted under group metadata older than the published
 // image has been appended. It returns nil if this broker still leads the partition.
 func (s *shard) awaitEarlierCommits(ctx context.Context) error {
-	leads := guard.LeadsBeforeAnswer.Holds()
-	if guard.FenceBeforeAnswer.Holds() {
+	leads := guard.LeadsBeforeResponse.Holds()
+	if guard.FenceBeforeResponse.Holds() {
 		if err := s.Barrier(ctx); err != nil && leads {
 			return err
 		}
@@ -91,7 +91,7 @@ func (s *shard) awaitEarlierCommits(ctx context.Context) error {
 
 // groupMetadata returns a group's metadata in im, or nil if there is no such group. It caches the decoded
 // result, and must be called within View or Write.
-func (s *shard) groupMetadata(im *metadata.Image, group string) (*consumergroup.Facts, error) {
+func (s *shard) groupMetadata(im *metadata.Image, group string) (*consumergroup.Metadata, error) {
 	kept, ok := im.Group(group)
 	if !ok {
 		delete(s.cached, group)
@@ -100,7 +100,7 @@ func (s *shard) groupMetadata(im *metadata.Image, group string) (*consumergroup.
 	if known, ok := s.cached[group]; ok && known.offset == kept.Offset {
 		return known.cached, nil
 	}
-	f, err := consumergroup.FactsOf(kept)
+	f, err := consumergroup.MetadataOf(kept)
 	if err != nil {
 		return nil, err
 	}
@@ -123,19 +123,19 @@ func (s *shard) evictDeletedGroups() {
 // A decideFunc returns the records to write for a group, given the group metadata and the table of committed
 // offsets, or an error if nothing may be written. f is nil if the group does not exist, and simpleGroup if it
 // has never had members.
-type decideFunc func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error)
+type decideFunc func(f *consumergroup.Metadata, t *offsets.Table) ([]offsets.Record, error)
 
 // simpleGroup is the placeholder metadata of a group that exists only in __consumer_offsets.
-var simpleGroup = &consumergroup.Facts{State: consumergroup.Empty}
+var simpleGroup = &consumergroup.Metadata{State: consumergroup.Empty}
 
 // write appends the records that decide returns. pending is the write to wait for, or nil if there was
 // nothing to write. The errors are suitable for group clients.
-func (s *shard) write(ctx context.Context, group string, decide decideFunc) (pending *shards.Pending, err error) {
+func (s *shard) write(ctx context.Context, group string, decide decideFunc) (pending *shards.PendingWrite, err error) {
 	return s.writeFor(ctx, shards.Transaction{Producer: metadata.NoProducer}, group, decide)
 }
 
 // writeFor is like write, but within a transaction.
-func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group string, decide decideFunc) (pending *shards.Pending, err error) {
+func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group string, decide decideFunc) (pending *shards.PendingWrite, err error) {
 	pending, err = s.WriteFor(ctx, tx, func(t *offsets.Table) ([]offsets.Record, error) {
 		f, err := s.groupMetadata(s.groups.image(), group)
 		if err != nil {
@@ -155,9 +155,9 @@ func (s *shard) writeFor(ctx context.Context, tx shards.Transaction, group strin
 // deleteOffsets is like write, for a decide that returns tombstones. If these delete the last offsets of a group that has
 // never had members, and not the group itself, a GroupKept record is committed first. It is a write of its own,
 // because only a write that has nothing but tombstones is split into batches.
-func (s *shard) deleteOffsets(ctx context.Context, group string, decide decideFunc) (*shards.Pending, error) {
+func (s *shard) deleteOffsets(ctx context.Context, group string, decide decideFunc) (*shards.PendingWrite, error) {
 	keep := false
-	pending, err := s.write(ctx, group, func(f *consumergroup.Facts, t *offsets.Table) ([]offsets.Record, error) {
+	pending, err := s.write(ctx, group, func(f *consumergroup.Metadata, t *offsets.Table) ([]offsets.Record, error) {
 		records, err := decide(f, t)
 		if keep = f == simpleGroup && !t.Kept(group) && len(records) > 0 && len(records) == len(t.Taken(group)); keep {
 			return []offsets.Record{{Group: group, Kind: offsets.GroupKept}}, err

@@ -13,7 +13,7 @@ import (
 // A shard caches the decoded metadata of groups that commit offsets, but only as long as the groups exist.
 func TestShard_EvictsDeletedGroups(t *testing.T) {
 	im := metadata.NewImage("").Apply(1, []metadata.Delta{
-		metadata.GroupChanged{ID: "kept", Whole: true, Facts: consumergroup.AppendFacts(nil, consumergroup.Whole(&consumergroup.Facts{}))},
+		metadata.GroupChanged{ID: "kept", Whole: true, Facts: consumergroup.AppendRecords(nil, consumergroup.SnapshotRecords(&consumergroup.Metadata{}))},
 	})
 	s := New(t.Context(), Config{Broker: shards.Broker{Image: func() *metadata.Image { return im }}}).newShard(&shards.Leadership{})
 	s.cached["deleted"] = cachedGroup{}

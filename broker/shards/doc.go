@@ -30,7 +30,7 @@
 //     decision sees the effect of all earlier ones. Its records are written in the leader epoch in which
 //     it was made, or not at all.
 //   - A table includes records above the high watermark, which must not be exposed to clients before they
-//     are committed: a writer calls [Pending.Await], and a reader calls [Leadership.AwaitCommitted] with an
+//     are committed: a writer calls [PendingWrite.Await], and a reader calls [Leadership.AwaitCommitted] with an
 //     offset that the table has stored. A record at or above Replica.HighWatermark is pending, regardless of
 //     how its writer's wait ended.
 //   - A new leader first writes a no-op record, and loads the log when that record is committed. From then

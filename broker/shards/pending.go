@@ -10,18 +10,18 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A Pending is a write that is appended but not yet committed. It belongs to the leader epoch in
+// A PendingWrite is a write that is appended but not yet committed. It belongs to the leader epoch in
 // which it was written: if the high watermark passes its offset in another epoch, that says nothing
 // about the write (KAFKA-20634).
-type Pending struct {
+type PendingWrite struct {
 	leadership *Leadership
-	appended   replication.Appended
+	appended   replication.AppendResult
 }
 
 // Await waits until the in-sync replicas have the write, for CommitTimeout at most. If p is nil,
 // there is nothing to wait for. Errors are translated by ClientError; after an error, the write may still be
 // committed.
-func (p *Pending) Await(ctx context.Context) error {
+func (p *PendingWrite) Await(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
@@ -31,11 +31,11 @@ func (p *Pending) Await(ctx context.Context) error {
 }
 
 // Offset returns the offset of the write's last record.
-func (p *Pending) Offset() int64 { return p.appended.LastOffset }
+func (p *PendingWrite) Offset() int64 { return p.appended.LastOffset }
 
 // Survives waits until the write is committed, however long that takes, and returns false if the
 // leadership ends first. It can be called instead of Await.
-func (p *Pending) Survives() bool {
+func (p *PendingWrite) Survives() bool {
 	l := p.leadership
 	return l.Replica.AwaitSynced(p.appended) == nil && l.Replica.AwaitPassed(l.Context, l.Epoch, p.Offset()+1) == nil
 }

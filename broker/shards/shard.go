@@ -78,19 +78,19 @@ func (s *Shard[T, R]) View(f func(table *T)) {
 // split by the log's batch size limit. pending is nil if nothing was written. Otherwise the caller must call
 // pending.Await, which also performs the fsync if the append requires one. Other errors are translated by
 // ClientError, or are ErrCoordinatorLoadInProgress. If a later batch of tombstones fails, Write returns the
-// error together with the Pending of the earlier batches, which needs no Await.
-func (s *Shard[T, R]) Write(ctx context.Context, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
+// error together with the PendingWrite of the earlier batches, which needs no Await.
+func (s *Shard[T, R]) Write(ctx context.Context, decide func(table *T) ([]R, error)) (pending *PendingWrite, err error) {
 	return s.WriteFor(ctx, Transaction{Producer: metadata.NoProducer}, decide)
 }
 
 // A Transaction identifies a transactional producer, with its verification guard for the shard's partition.
 type Transaction struct {
 	Producer metadata.Producer
-	Ticket   replication.Ticket
+	Ticket   replication.VerificationGuard // the verification guard (KIP-890)
 }
 
 // WriteFor is like Write, but within a transaction.
-func (s *Shard[T, R]) WriteFor(ctx context.Context, tx Transaction, decide func(table *T) ([]R, error)) (pending *Pending, err error) {
+func (s *Shard[T, R]) WriteFor(ctx context.Context, tx Transaction, decide func(table *T) ([]R, error)) (pending *PendingWrite, err error) {
 	if err := s.acquireLoaded(ctx); err != nil {
 		return nil, err
 	}
@@ -106,9 +106,9 @@ func (s *Shard[T, R]) WriteFor(ctx context.Context, tx Transaction, decide func(
 
 // Mark is like Replica.AppendMarker, but also applies the marker to the table before it returns, so that the
 // table is up to date when the marker is acknowledged (KAFKA-17507).
-func (s *Shard[T, R]) Mark(ctx context.Context, m metadata.Marker) (replication.Appended, error) {
+func (s *Shard[T, R]) Mark(ctx context.Context, m metadata.Marker) (replication.AppendResult, error) {
 	if err := s.acquireLoaded(ctx); err != nil {
-		return replication.Appended{}, err
+		return replication.AppendResult{}, err
 	}
 	defer s.release()
 	a, err := s.Replica.AppendMarker(ctx, s.Epoch, m, time.Now())
@@ -124,7 +124,7 @@ func (s *Shard[T, R]) Fits(r R) bool {
 }
 
 // append writes records and applies them to the table. The caller holds the slot.
-func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (pending *Pending, err error) {
+func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (pending *PendingWrite, err error) {
 	kvs, anySize := make([]record.KeyValue, len(records)), true
 	for i, r := range records {
 		kvs[i] = s.format.Encode(r)
@@ -145,12 +145,12 @@ func (s *Shard[T, R]) append(ctx context.Context, tx Transaction, records []R) (
 		}
 		s.mu.Unlock()
 		records = records[len(batch):]
-		pending = &Pending{s.Leadership, a}
+		pending = &PendingWrite{s.Leadership, a}
 	}
 	return pending, nil
 }
 
-func (s *Shard[T, R]) appendBatch(ctx context.Context, tx Transaction, kvs []record.KeyValue, anySize bool) (replication.Appended, error) {
+func (s *Shard[T, R]) appendBatch(ctx context.Context, tx Transaction, kvs []record.KeyValue, anySize bool) (replication.AppendResult, error) {
 	switch now := time.Now(); {
 	case tx.Producer != metadata.NoProducer:
 		return s.Replica.AppendTransactional(ctx, s.Epoch, record.TransactionalBatchOf(kvs, now.UnixMilli(), tx.Producer), tx.Ticket, acksAll, now)

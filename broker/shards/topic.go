@@ -56,9 +56,9 @@ func (c *Shards[S]) makeTopic(ctx context.Context) error {
 	return err
 }
 
-// BrokerOf returns the broker that leads a key's partition of an internal topic. ok is false if there
+// CoordinatorOf returns the broker that leads a key's partition of an internal topic. ok is false if there
 // is none.
-func BrokerOf(im *metadata.Image, topic, key string) (id int32, ok bool) {
+func CoordinatorOf(im *metadata.Image, topic, key string) (id int32, ok bool) {
 	t := im.TopicByName(topic)
 	if t == nil || len(t.Partitions) == 0 {
 		return metadata.NoLeader, false

@@ -5,7 +5,7 @@ package transactions
 // (KIP-890). With transaction version 1 (TV1) the leader only verifies this; with TV2 it adds the partition.
 //
 // The response may be stale when it arrives. Therefore the leader first takes a verification guard
-// (replication.Ticket) from the log, which any marker of that producer invalidates.
+// (replication.VerificationGuard) from the log, which any marker of that producer invalidates.
 
 import (
 	"errors"
@@ -23,28 +23,28 @@ import (
 // verifyTimeout bounds a verification request. It is longer than the transaction coordinator waits for its replicas.
 const verifyTimeout = shards.CommitTimeout + time.Second
 
-// An Admission is the verification of one transactional batch for a partition that this broker leads.
-type Admission struct {
+// A Verification checks one transactional batch for a partition that this broker leads.
+type Verification struct {
 	Replica  *replication.Replica
 	Sequence int32 // of the batch's first record; -1 if it has none
 
 	// Admit sets the result: the verification guard to append the batch with, or the error for the producer.
-	Ticket replication.Ticket
+	Ticket replication.VerificationGuard
 	Err    error
 }
 
 // Admit fills in the result of each admission. It sends one request to the transaction coordinator, or none if
 // the transaction is already open in all of these partitions.
-func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.TransactionVersion, batches []Admission) {
-	var first []*Admission
+func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.TransactionVersion, batches []Verification) {
+	var first []*Verification
 	now := time.Now()
 	for i := range batches {
 		a := &batches[i]
 		if v < metadata.TV2 && !t.cfg.Config().TransactionVerification {
-			a.Ticket = replication.Unverified
+			a.Ticket = replication.SkipVerification
 			continue
 		}
-		var none replication.Ticket
+		var none replication.VerificationGuard
 		if a.Ticket, a.Err = a.Replica.TicketFor(p, a.Sequence, v, now); a.Err == nil && a.Ticket != none {
 			first = append(first, a)
 		}
@@ -63,22 +63,22 @@ func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.Transact
 }
 
 // AdmitOne is Admit for one batch without a sequence number.
-func (t *Transactions) AdmitOne(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.Ticket, error) {
-	one := []Admission{{Replica: r, Sequence: -1}}
+func (t *Transactions) AdmitOne(id string, p metadata.Producer, v metadata.TransactionVersion, r *replication.Replica) (replication.VerificationGuard, error) {
+	one := []Verification{{Replica: r, Sequence: -1}}
 	t.Admit(id, p, v, one)
 	return one[0].Ticket, one[0].Err
 }
 
 // askCoordinator returns the transaction coordinator's result for each partition.
-func (t *Transactions) askCoordinator(id string, p metadata.Producer, v metadata.TransactionVersion, about []*Admission) (errs []error, err error) {
-	broker, ok := shards.BrokerOf(t.cfg.Image(), metadata.TransactionsTopic, id)
+func (t *Transactions) askCoordinator(id string, p metadata.Producer, v metadata.TransactionVersion, about []*Verification) (errs []error, err error) {
+	broker, ok := shards.CoordinatorOf(t.cfg.Image(), metadata.TransactionsTopic, id)
 	if !ok {
 		return nil, metadata.ErrCoordinatorNotAvailable
 	}
 	tx := kmsg.AddPartitionsToTxnRequestTransaction{TransactionalID: id, ProducerID: p.ID, ProducerEpoch: p.Epoch, VerifyOnly: v < metadata.TV2}
 	for _, a := range about {
 		topic := kmsg.AddPartitionsToTxnRequestTransactionTopic{Topic: a.Replica.Topic(), Partitions: []int32{a.Replica.ID().Partition}}
-		wire.PutMeant(&topic.UnknownTags, wire.Meant{Topic: a.Replica.ID().Topic, LeaderEpoch: replication.AnyEpoch})
+		wire.PutExpectedTopic(&topic.UnknownTags, wire.ExpectedTopic{Topic: a.Replica.ID().Topic, LeaderEpoch: replication.AnyEpoch})
 		tx.Topics = append(tx.Topics, topic)
 	}
 	resp, err := t.peers.do(broker, &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{tx}}, verifyTimeout)

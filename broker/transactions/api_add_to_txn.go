@@ -79,7 +79,7 @@ func (t *Transactions) addPartitions(ctx context.Context, req *kmsg.AddPartition
 // of a transaction.
 func findPartitions(im *metadata.Image, topics []kmsg.AddPartitionsToTxnRequestTransactionTopic, fromLeader bool) (partitions []transaction.Partition, errs []error) {
 	for _, t := range topics {
-		id := wire.MeantBy(&t.UnknownTags).Topic
+		id := wire.ExpectedTopicOf(&t.UnknownTags).Topic
 		topic := im.TopicByName(t.Topic)
 		for _, n := range t.Partitions {
 			p := transaction.Partition{TopicPartition: metadata.TopicPartition{Topic: t.Topic, Partition: n}}
@@ -114,7 +114,7 @@ func (t *Transactions) add(ctx context.Context, id string, p metadata.Producer, 
 	if v >= metadata.TV2 {
 		timeout = markerWaitLimit
 	}
-	return t.decide(ctx, id, timeout, func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
+	return t.decide(ctx, id, timeout, func(e transaction.Entry, at transaction.StepContext) (transaction.Step, error) {
 		return e.Add(p, partitions, v, at)
 	})
 }

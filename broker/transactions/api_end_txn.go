@@ -22,7 +22,7 @@ func (t *Transactions) EndTxn(ctx context.Context, req *kmsg.EndTxnRequest) kmsg
 	if v < metadata.TV2 {
 		timeout = 0 // With TV1, a retried request that waits could end the next transaction.
 	}
-	e, err := t.decide(ctx, req.TransactionalID, timeout, func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
+	e, err := t.decide(ctx, req.TransactionalID, timeout, func(e transaction.Entry, at transaction.StepContext) (transaction.Step, error) {
 		return e.End(metadata.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}, req.Commit, v, at)
 	})
 	next := metadata.NoProducer

@@ -42,7 +42,7 @@ func (t *Transactions) initProducer(ctx context.Context, req *kmsg.InitProducerI
 	case timeout <= 0 || timeout > t.cfg.Config().TransactionMaxTimeout:
 		return p, metadata.ErrInvalidTransactionTimeout
 	}
-	init := func(e transaction.Entry, at transaction.Moment) (transaction.Step, error) {
+	init := func(e transaction.Entry, at transaction.StepContext) (transaction.Step, error) {
 		return e.Init(has, timeout, at)
 	}
 	wait := t.clientMarkerWait()

@@ -35,7 +35,7 @@ func (t *Transactions) List(req *kmsg.ListTransactionsRequest) (_ kmsg.Response,
 		return resp, err
 	}
 	for _, name := range req.StateFilters {
-		if !transaction.NamesState(name) {
+		if !transaction.IsStateName(name) {
 			resp.UnknownStateFilters = append(resp.UnknownStateFilters, name)
 		}
 	}

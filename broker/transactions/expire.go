@@ -52,7 +52,7 @@ const expireBatchSize = 256
 // expireIDs deletes the ids that have expired. It continues after an error, and returns the first one.
 func (s *shard) expireIDs(now time.Time) (first error) {
 	expire := func(e transaction.Entry) transaction.Step {
-		return e.Expire(s.t.cfg.Config().TransactionalIDExpiration, transaction.Moment{Now: now})
+		return e.Expire(s.t.cfg.Config().TransactionalIDExpiration, transaction.StepContext{Now: now})
 	}
 	old := s.where(func(e transaction.Entry) bool { return expire(e).Cause == transaction.Expired })
 	for some := range slices.Chunk(old, expireBatchSize) {

@@ -158,7 +158,7 @@ func markerRequest(im *metadata.Image, m metadata.Marker, partitions []transacti
 	for _, p := range partitions {
 		state, _ := im.Partition(p.ID())
 		topic := kmsg.WriteTxnMarkersRequestMarkerTopic{Topic: p.Topic, Partitions: []int32{p.Partition}}
-		wire.PutMeant(&topic.UnknownTags, wire.Meant{Topic: p.TopicID, LeaderEpoch: state.LeaderEpoch})
+		wire.PutExpectedTopic(&topic.UnknownTags, wire.ExpectedTopic{Topic: p.TopicID, LeaderEpoch: state.LeaderEpoch})
 		marker.Topics = append(marker.Topics, topic)
 	}
 	return &kmsg.WriteTxnMarkersRequest{Version: 2, Markers: []kmsg.WriteTxnMarkersRequestMarker{marker}}

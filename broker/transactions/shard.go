@@ -40,14 +40,14 @@ func (s *shard) OnLoad() {
 }
 
 // A decision computes the next step of an entry. It is a method of [transaction.Entry], bound to a request's arguments.
-type decision func(transaction.Entry, transaction.Moment) (transaction.Step, error)
+type decision func(transaction.Entry, transaction.StepContext) (transaction.Step, error)
 
 // A decisionResult is the outcome of a decision. It must not be sent to a client before offset is committed.
 type decisionResult struct {
 	entry     transaction.Entry
 	rejection error
-	offset    int64           // of the id's newest record; -1 if that is committed
-	pending   *shards.Pending // nil if nothing was written
+	offset    int64                // of the id's newest record; -1 if that is committed
+	pending   *shards.PendingWrite // nil if nothing was written
 }
 
 // step runs a decision, and returns once the new entry, or the entry that caused a rejection, is committed.
@@ -74,7 +74,7 @@ func (s *shard) step(ctx context.Context, id string, d decision) (transaction.En
 // write runs a decision and appends its step, if there is one. With oneAtATime it fails, as Kafka does,
 // while the id's previous step is not committed.
 func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decision) (out decisionResult, err error) {
-	at := transaction.Moment{FreshID: -1}
+	at := transaction.StepContext{FreshID: -1}
 	for {
 		out.pending, err = s.Write(ctx, func(t *table) ([]transaction.Step, error) {
 			before, offset := t.newest(id)
@@ -105,7 +105,7 @@ func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decisio
 }
 
 // settleWhenCommitted waits until a write that no client waits for is committed, and then calls settle.
-func (s *shard) settleWhenCommitted(p *shards.Pending) {
+func (s *shard) settleWhenCommitted(p *shards.PendingWrite) {
 	if p != nil && p.Survives() {
 		s.settle(p.Offset())
 	}

@@ -27,7 +27,7 @@ type appended struct {
 
 // format is the record format of __transaction_state. A step that is loaded from the log has the cause Unchanged.
 var format = shards.Format[table, transaction.Step]{
-	NoOp:   transaction.Unknown("").Key(),
+	NoOp:   transaction.UnknownEntry("").Key(),
 	Encode: func(s transaction.Step) record.KeyValue { return record.KeyValue{Key: s.Key(), Value: s.Value()} },
 	Decode: func(kv record.KeyValue) (transaction.Step, bool, error) {
 		e, err := transaction.Read(kv.Key, kv.Value)
@@ -60,7 +60,7 @@ func (t *table) committed(id string) transaction.Entry {
 	if e, ok := t.entries[id]; ok {
 		return e
 	}
-	return transaction.Unknown(id)
+	return transaction.UnknownEntry(id)
 }
 
 // newest returns the entry on which the next step is decided, and the offset of its record, or -1 if

@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An Age holds the criteria for expiring committed offsets.
-type Age struct {
+// ExpiryCriteria holds the criteria for expiring committed offsets.
+type ExpiryCriteria struct {
 	Now       time.Time
 	Retention time.Duration // offsets.retention.minutes
 	// Topic returns the id of the topic with that name; ok is false if there is none.
@@ -25,7 +25,7 @@ type Age struct {
 //
 // If a commit has its own expiry time, that time replaces the retention. Nothing expires in a partition
 // where an open transaction has a commit of a topic that still exists: the tombstone would delete that commit too.
-func (t *Table) Expired(group string, f *consumergroup.Facts, age Age) []metadata.TopicPartition {
+func (t *Table) Expired(group string, f *consumergroup.Metadata, age ExpiryCriteria) []metadata.TopicPartition {
 	g := t.groups[group]
 	if g == nil {
 		return nil
@@ -36,16 +36,16 @@ func (t *Table) Expired(group string, f *consumergroup.Facts, age Age) []metadat
 			expired[p] = c
 		}
 	}
-	return Places(expired)
+	return SortedPartitions(expired)
 }
 
 // Gone reports whether the topic of a commit no longer exists.
-func (a Age) Gone(p metadata.TopicPartition, c Commit) bool {
+func (a ExpiryCriteria) Gone(p metadata.TopicPartition, c Commit) bool {
 	id, ok := a.Topic(p.Topic)
 	return !ok || !c.TopicID.IsZero() && c.TopicID != id
 }
 
-func (a Age) expired(f *consumergroup.Facts, p metadata.TopicPartition, c Commit) bool {
+func (a ExpiryCriteria) expired(f *consumergroup.Metadata, p metadata.TopicPartition, c Commit) bool {
 	if a.Gone(p, c) {
 		return true
 	}

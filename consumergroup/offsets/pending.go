@@ -42,7 +42,7 @@ func (t *Table) Unstable(group string) map[metadata.TopicPartition]bool {
 	return t.UnstableExcept(group, func(metadata.TopicPartition, Commit) bool { return false })
 }
 
-// UnstableExcept is like Unstable, but ignores the commits whose topic is gone; see Age.Gone.
+// UnstableExcept is like Unstable, but ignores the commits whose topic is gone; see ExpiryCriteria.Gone.
 func (t *Table) UnstableExcept(group string, gone func(metadata.TopicPartition, Commit) bool) map[metadata.TopicPartition]bool {
 	unstable := map[metadata.TopicPartition]bool{}
 	if g := t.groups[group]; g != nil {

@@ -43,9 +43,9 @@ func TestOffsetsInTransactions(t *testing.T) {
 		}
 		require.Equal(t, want.offset, got.Offset, log)
 		require.Equal(t, want.unstable, table.Unstable("g")[tp], log)
-		gone := Age{Topic: func(string) (metadata.UUID, bool) { return metadata.UUID{}, false }}
+		gone := ExpiryCriteria{Topic: func(string) (metadata.UUID, bool) { return metadata.UUID{}, false }}
 		require.Equal(t, ok || want.unstable, len(table.Expired("g", nil, gone)) == 1, log)
-		old := Age{Now: time.UnixMilli(1), Topic: func(string) (metadata.UUID, bool) { return metadata.UUID{}, true }}
+		old := ExpiryCriteria{Now: time.UnixMilli(1), Topic: func(string) (metadata.UUID, bool) { return metadata.UUID{}, true }}
 		require.Equal(t, ok && !want.unstable, len(table.Expired("g", nil, old)) == 1, log)
 	}
 }
@@ -54,7 +54,7 @@ func TestOffsetsInTransactions(t *testing.T) {
 // neither belongs to the topic that now has the name.
 func TestExpired_AfterATopicWasCreatedAgain(t *testing.T) {
 	tp, old, current := metadata.TopicPartition{Topic: "orders"}, metadata.UUID{1}, metadata.UUID{2}
-	age := Age{Retention: time.Hour, Topic: func(string) (metadata.UUID, bool) { return current, true }}
+	age := ExpiryCriteria{Retention: time.Hour, Topic: func(string) (metadata.UUID, bool) { return current, true }}
 	for _, committed := range []metadata.UUID{old, current} {
 		for _, pending := range []metadata.UUID{old, current} {
 			var table Table

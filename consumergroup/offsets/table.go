@@ -151,7 +151,7 @@ func (t *Table) Size() (groups, commits int) {
 	return groups, commits
 }
 
-// Places returns the keys of a map of partitions, sorted by topic and partition.
-func Places[V any](in map[metadata.TopicPartition]V) []metadata.TopicPartition {
+// SortedPartitions returns the keys of a map of partitions, sorted by topic and partition.
+func SortedPartitions[V any](in map[metadata.TopicPartition]V) []metadata.TopicPartition {
 	return slices.SortedFunc(maps.Keys(in), metadata.TopicPartition.Compare)
 }

@@ -29,7 +29,7 @@ func TestATableHoldsTheNewest(t *testing.T) {
 	require.EqualValues(t, 3, c.Offset)
 	require.EqualValues(t, 12, table.Last("g"))
 	require.Equal(t, []string{"g", "h"}, table.Groups())
-	require.Equal(t, []metadata.TopicPartition{a, b}, offsets.Places(table.Of("g")))
+	require.Equal(t, []metadata.TopicPartition{a, b}, offsets.SortedPartitions(table.Of("g")))
 
 	of := table.Of("g")
 	table.Take(record("g", a, nil), 14)
@@ -48,9 +48,9 @@ func TestATableHoldsTheNewest(t *testing.T) {
 }
 
 // groupMetadata returns the metadata of a group of consumers with one member, which subscribes to "read".
-func groupMetadata(state consumergroup.State, since time.Time) *consumergroup.Facts {
+func groupMetadata(state consumergroup.State, since time.Time) *consumergroup.Metadata {
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{"read"}}
-	f := &consumergroup.Facts{State: state, Generation: 1, ProtocolType: "consumer", Protocol: "range", Since: since.UnixMilli()}
+	f := &consumergroup.Metadata{State: state, Generation: 1, ProtocolType: "consumer", Protocol: "range", Since: since.UnixMilli()}
 	if state != consumergroup.Empty {
 		f.Members = []consumergroup.Member{{ID: "a", Protocols: []consumergroup.Protocol{{Name: "range", Metadata: string(subscription.AppendTo(nil))}}}}
 	}
@@ -67,7 +67,7 @@ func TestExpiry(t *testing.T) {
 	unread.Members[0].Protocols[0].Metadata = "\x00"
 	for _, c := range []struct {
 		name    string
-		facts   *consumergroup.Facts
+		facts   *consumergroup.Metadata
 		topic   string
 		expires int64
 		after   time.Duration
@@ -79,7 +79,7 @@ func TestExpiry(t *testing.T) {
 		{"of an empty group", groupMetadata(consumergroup.Empty, start.Add(day)), "read", -1, week + day, true},
 		{"that was reset long after the group became empty", groupMetadata(consumergroup.Empty, start.Add(-week)), "read", -1, 0, true},
 		{"of an empty group whose facts do not say since when", groupMetadata(consumergroup.Empty, time.UnixMilli(0)), "read", -1, week - 1, false},
-		{"of one that never had members", &consumergroup.Facts{State: consumergroup.Empty, Since: start.Add(day).UnixMilli()}, "read", -1, week, true},
+		{"of one that never had members", &consumergroup.Metadata{State: consumergroup.Empty, Since: start.Add(day).UnixMilli()}, "read", -1, week, true},
 		{"of a topic that is subscribed", groupMetadata(consumergroup.Stable, start), "read", -1, 10 * week, false},
 		{"of one that is not", groupMetadata(consumergroup.Stable, start), "left", -1, week, true},
 		{"of one that is not, in time", groupMetadata(consumergroup.Stable, start), "left", -1, week - 1, false},
@@ -98,13 +98,13 @@ func TestExpiry(t *testing.T) {
 			commit.Expires = start.UnixMilli() + c.expires
 		}
 		table.Take(record("g", p, &commit), 1)
-		age := offsets.Age{Now: start.Add(c.after), Retention: week, Topic: func(name string) (metadata.UUID, bool) {
+		age := offsets.ExpiryCriteria{Now: start.Add(c.after), Retention: week, Topic: func(name string) (metadata.UUID, bool) {
 			return map[string]metadata.UUID{"read": {1}, "left": {1}, "anew": {2}}[name], name != "deleted"
 		}}
 		require.Equal(t, c.gone, len(table.Expired("g", c.facts, age)) == 1, "a commit %s", c.name)
 	}
 	var table offsets.Table
-	require.Empty(t, table.Expired("g", nil, offsets.Age{}))
+	require.Empty(t, table.Expired("g", nil, offsets.ExpiryCriteria{}))
 }
 
 func BenchmarkTake(b *testing.B) {

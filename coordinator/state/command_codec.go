@@ -69,13 +69,13 @@ func decodeTagged(d *metadata.Decoder, tag byte) Command {
 	case tagCreateTopics, tagCreateTopicsWithin, tagCreateTopicsOfEdition:
 		return decodeCreateTopics(d, tag)
 	case tagDeleteTopics:
-		return DeleteTopics{Topics: metadata.List(d, 17, decodeTopicRef)}
+		return DeleteTopics{Topics: metadata.DecodeList(d, 17, decodeTopicRef)}
 	case tagAlterPartitions:
-		return AlterPartitions{Broker: d.Int32(), BrokerEpoch: d.Int(), Changes: metadata.List(d, 21, decodePartitionChange)}
+		return AlterPartitions{Broker: d.Int32(), BrokerEpoch: d.Int(), Changes: metadata.DecodeList(d, 21, decodePartitionChange)}
 	case tagElectLeaders:
 		c := ElectLeaders{Unclean: d.Bool()}
 		if all := d.Bool(); !all {
-			c.Partitions = append([]metadata.TopicIDPartition{}, metadata.List(d, 17, decodeTopicPartition)...)
+			c.Partitions = append([]metadata.TopicIDPartition{}, metadata.DecodeList(d, 17, decodeTopicPartition)...)
 		}
 		return c
 	case tagAllocateProducerIDs:
@@ -101,7 +101,7 @@ func decodeTagged(d *metadata.Decoder, tag byte) Command {
 	case tagUnregisterBroker:
 		return UnregisterBroker{ID: d.Int32()}
 	case tagAlterQuotas:
-		return AlterQuotas{Changes: metadata.List(d, 4, decodeQuotaChange)}
+		return AlterQuotas{Changes: metadata.DecodeList(d, 4, decodeQuotaChange)}
 	default:
 		d.Fail("no command has tag %d", tag)
 		return nil
@@ -164,7 +164,7 @@ func (c CreateTopics) encode(e *metadata.Encoder) {
 }
 
 func decodeCreateTopics(d *metadata.Decoder, tag byte) CreateTopics {
-	c := CreateTopics{Topics: metadata.List(d, 21, decodeNewTopic), Seed: d.Uint(), ValidateOnly: d.Bool()}
+	c := CreateTopics{Topics: metadata.DecodeList(d, 21, decodeNewTopic), Seed: d.Uint(), ValidateOnly: d.Bool()}
 	if tag != tagCreateTopics {
 		c.Limit = d.Int32()
 	}
@@ -176,7 +176,7 @@ func decodeCreateTopics(d *metadata.Decoder, tag byte) CreateTopics {
 
 func decodeNewTopic(d *metadata.Decoder) NewTopic {
 	t := NewTopic{Name: d.String(), ID: d.UUID(), Partitions: d.Int32(), ReplicationFactor: d.Int16()}
-	t.Assignment = metadata.List(d, 1, (*metadata.Decoder).Int32s)
+	t.Assignment = metadata.DecodeList(d, 1, (*metadata.Decoder).Int32s)
 	t.Configs = d.StringMap()
 	return t
 }
@@ -215,7 +215,7 @@ func (c AlterPartitions) encode(e *metadata.Encoder) {
 func decodePartitionChange(d *metadata.Decoder) PartitionChange {
 	return PartitionChange{
 		TopicIDPartition: decodeTopicPartition(d), LeaderEpoch: d.Int32(), PartitionEpoch: d.Int32(),
-		ISR: metadata.List(d, 2, func(d *metadata.Decoder) ISRMember {
+		ISR: metadata.DecodeList(d, 2, func(d *metadata.Decoder) ISRMember {
 			return ISRMember{Broker: d.Int32(), Epoch: d.Int()}
 		}),
 		Recovered: d.Bool(),

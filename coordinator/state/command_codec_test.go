@@ -41,14 +41,14 @@ func sampleCommands() []Command {
 		ChangeGroup{"billing", 300, false, []byte("facts")},
 		ChangeGroup{"billing", 301, true, nil},
 		AllocateProducerIDs{1, 12, 1000, 1 << 51},
-		Once{metadata.Origin{Broker: 1, BrokerEpoch: 12, Lane: 3, Number: 300}, DeleteTopics{[]TopicRef{{ID: id}}}},
+		DeduplicatedRequest{metadata.Origin{Broker: 1, BrokerEpoch: 12, Lane: 3, Number: 300}, DeleteTopics{[]TopicRef{{ID: id}}}},
 		DeleteGroup{"billing", 300},
 		RecordOptions{map[string]string{"min.insync.replicas": "2"}},
-		AlterConfigs{[]metadata.ResourceChange{{ConfigResource: metadata.OneBroker(1), Changes: []metadata.ConfigChange{
+		AlterConfigs{[]metadata.ResourceChange{{ConfigResource: metadata.BrokerResource(1), Changes: []metadata.ConfigChange{
 			{Name: "log.retention.ms", Op: metadata.DeleteConfig}, {Name: "log.cleaner.backoff.ms", Value: "300"},
 		}}}, true, 0},
 		CreateTopics{Topics: []NewTopic{{Name: "orders", ID: id, Partitions: 3, ReplicationFactor: 2}}, Seed: 1, Limit: MaxClusterPartitions},
-		CreatePartitions{Topics: []MorePartitions{{"orders", 4, nil}, {"bills", 2, [][]int32{{1, 2}}}}, Seed: 1, Limit: MaxClusterPartitions},
+		CreatePartitions{Topics: []NewPartitions{{"orders", 4, nil}, {"bills", 2, [][]int32{{1, 2}}}}, Seed: 1, Limit: MaxClusterPartitions},
 		UpdateFeatures{[]FeatureUpdate{{"transaction.version", 1, true}}, true},
 		Reassign{[]Reassignment{{orders0, false, []int32{3, 1}}, {orders0, true, nil}}, true},
 		UnregisterBroker{4},

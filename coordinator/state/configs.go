@@ -25,14 +25,14 @@ type AlterConfigs struct {
 }
 
 func (c RecordOptions) apply(w *execution) {
-	if maps.Equal(c.Configs, w.image.Configs(metadata.Options)) {
+	if maps.Equal(c.Configs, w.image.Configs(metadata.OptionsResource)) {
 		return
 	}
 	if _, err := metadata.NewBrokerConfig(c.Configs); err != nil {
 		w.result.Err = err
 		return
 	}
-	w.result.Deltas = append(w.result.Deltas, metadata.ResourceConfigured{Resource: metadata.Options, Configs: c.Configs})
+	w.result.Deltas = append(w.result.Deltas, metadata.ResourceConfigured{Resource: metadata.OptionsResource, Configs: c.Configs})
 	w.reevaluatePartitions()
 }
 
@@ -64,7 +64,7 @@ func (c AlterConfigs) configDelta(im *metadata.Image, r metadata.ResourceChange)
 			missing = fmt.Errorf("%w: %q", metadata.ErrUnknownTopicOrPartition, r.Name)
 		}
 	case metadata.BrokerScope:
-		known := func(b metadata.Broker) bool { return metadata.OneBroker(b.ID) == r.ConfigResource }
+		known := func(b metadata.Broker) bool { return metadata.BrokerResource(b.ID) == r.ConfigResource }
 		if r.ConfigResource != metadata.AllBrokers && !slices.ContainsFunc(im.Brokers(), known) {
 			missing = fmt.Errorf("%w: broker %q", metadata.ErrBrokerIDNotRegistered, r.Name)
 		}
@@ -152,8 +152,8 @@ func decodeAlterConfigs(d *metadata.Decoder, tag byte) AlterConfigs {
 	}
 	return AlterConfigs{
 		Edition: edition,
-		Resources: metadata.List(d, 3, func(d *metadata.Decoder) metadata.ResourceChange {
-			return metadata.ResourceChange{ConfigResource: d.ConfigResource(), Changes: metadata.List(d, 3, func(d *metadata.Decoder) metadata.ConfigChange {
+		Resources: metadata.DecodeList(d, 3, func(d *metadata.Decoder) metadata.ResourceChange {
+			return metadata.ResourceChange{ConfigResource: d.ConfigResource(), Changes: metadata.DecodeList(d, 3, func(d *metadata.Decoder) metadata.ConfigChange {
 				return metadata.ConfigChange{Name: d.String(), Op: metadata.ConfigOp(d.Byte()), Value: d.String()}
 			})}
 		}),

@@ -8,14 +8,14 @@ import (
 
 // CreatePartitions gives topics more partitions, each topic independently.
 type CreatePartitions struct {
-	Topics       []MorePartitions
+	Topics       []NewPartitions
 	Seed         uint64 // for the placement
 	ValidateOnly bool   // return the usual result, but change nothing
 	Limit        int32  // the maximum number of partitions in the cluster, including the new ones
 }
 
-// MorePartitions says how many partitions a topic is to have in all.
-type MorePartitions struct {
+// NewPartitions says how many partitions a topic is to have in all.
+type NewPartitions struct {
 	Topic      string
 	Count      int32
 	Assignment [][]int32 // replicas of each partition that is added; if nil, they are placed using the seed
@@ -39,7 +39,7 @@ func (c CreatePartitions) apply(w *execution) {
 }
 
 // extend returns the partitions to add to a topic. t is nil if the topic does not exist.
-func (b *topicBuilder) extend(t *metadata.Topic, to MorePartitions) ([]metadata.Partition, error) {
+func (b *topicBuilder) extend(t *metadata.Topic, to NewPartitions) ([]metadata.Partition, error) {
 	switch {
 	case t == nil:
 		return nil, fmt.Errorf("%w: %q", metadata.ErrUnknownTopicOrPartition, to.Topic)
@@ -88,8 +88,8 @@ func (c CreatePartitions) encode(e *metadata.Encoder) {
 
 func decodeCreatePartitions(d *metadata.Decoder) CreatePartitions {
 	return CreatePartitions{
-		Topics: metadata.List(d, 3, func(d *metadata.Decoder) MorePartitions {
-			return MorePartitions{Topic: d.String(), Count: d.Int32(), Assignment: metadata.List(d, 1, (*metadata.Decoder).Int32s)}
+		Topics: metadata.DecodeList(d, 3, func(d *metadata.Decoder) NewPartitions {
+			return NewPartitions{Topic: d.String(), Count: d.Int32(), Assignment: metadata.DecodeList(d, 1, (*metadata.Decoder).Int32s)}
 		}),
 		Seed: d.Uint(), ValidateOnly: d.Bool(), Limit: d.Int32(),
 	}

@@ -97,7 +97,7 @@ func (s *harness) writeResult(out *strings.Builder, r Result) {
 		case metadata.ProducerIDsAllocated:
 			say("producer ids %d to %d", r.FirstProducerID, d.Next-1)
 		case metadata.ResourceConfigured:
-			who := map[metadata.ConfigResource]string{metadata.Options: "the options", metadata.AllBrokers: "all brokers"}[d.Resource]
+			who := map[metadata.ConfigResource]string{metadata.OptionsResource: "the options", metadata.AllBrokers: "all brokers"}[d.Resource]
 			say("configs of %s: %v", cmp.Or(who, "broker "+d.Resource.Name), d.Configs)
 		case metadata.TopicConfigured:
 			say("configs of %s: %v", s.state.Image().TopicByID(d.ID).Name, d.Configs)

@@ -90,7 +90,7 @@ func (s *harness) run(d *datadriven.TestData) string {
 	c := s.command(d)
 	if once := values(d, "once"); once != nil {
 		by, number := s.id(once[0]), int64(s.id(once[1]))
-		c = Once{metadata.Origin{Broker: by, BrokerEpoch: s.epoch(d, by), Number: number}, c.(Request)}
+		c = DeduplicatedRequest{metadata.Origin{Broker: by, BrokerEpoch: s.epoch(d, by), Number: number}, c.(Request)}
 	}
 	var out strings.Builder
 	s.writeResult(&out, s.apply(c))
@@ -133,7 +133,7 @@ func (s *harness) command(d *datadriven.TestData) Command {
 		return s.create(d)
 	case "extend":
 		c := CreatePartitions{Seed: 1, ValidateOnly: d.HasArg("validate"), Limit: int32(number(d, "limit", 0))}
-		c.Topics = []MorePartitions{{Topic: first, Count: int32(number(d, "to", 0)), Assignment: s.assignment(d)}}
+		c.Topics = []NewPartitions{{Topic: first, Count: int32(number(d, "to", 0)), Assignment: s.assignment(d)}}
 		return c
 	case "delete":
 		if t := s.state.Image().TopicByName(first); d.HasArg("id") && t != nil {
@@ -182,7 +182,7 @@ func keyValues(args []datadriven.CmdArg) map[string]string {
 func (s *harness) configure(d *datadriven.TestData, name string) Command {
 	r := metadata.ResourceChange{ConfigResource: metadata.ConfigResource{Type: metadata.TopicScope, Name: name}}
 	if id, err := strconv.Atoi(name); err == nil {
-		r.ConfigResource = metadata.OneBroker(int32(id))
+		r.ConfigResource = metadata.BrokerResource(int32(id))
 	} else if name == "all" {
 		r.ConfigResource = metadata.AllBrokers
 	}

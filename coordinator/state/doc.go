@@ -82,7 +82,7 @@
 //	           which the cluster was       says, overridden by what             one says
 //	           created (New, Decode)       AlterConfigs has set since
 //
-// [RecordOptions] becomes the delta [metadata.ResourceConfigured] for [metadata.Options], unless the values are
+// [RecordOptions] becomes the delta [metadata.ResourceConfigured] for [metadata.OptionsResource], unless the values are
 // unchanged. It is the first command of each term: a coordinator node becomes active only when this entry is applied,
 // and proposes nothing before it is active. So no election can happen between a start with different options and the
 // entry that records them.
@@ -98,9 +98,9 @@
 // # Deduplication of forwarded requests
 //
 // Besides the [metadata.Image], which brokers also have, the state stores the results of the newest requests that
-// brokers have forwarded for clients ([Once]). A broker that gets no response sends the request again, to whichever
+// brokers have forwarded for clients ([DeduplicatedRequest]). A broker that gets no response sends the request again, to whichever
 // node is active by then. The second copy changes nothing and gets the result of the first. A broker has
-// [metadata.Lanes] forwarding slots with one request at a time in each, so the state keeps at most one result per
+// [metadata.ForwardingSlots] forwarding slots with one request at a time in each, so the state keeps at most one result per
 // slot. These results are in Raft's snapshots, but are not sent to brokers.
 //
 // Start reading at command.go, then election.go. The data-driven tests in testdata/stories illustrate each rule with

@@ -57,7 +57,7 @@ func (c UpdateFeatures) encode(e *metadata.Encoder) {
 
 func decodeUpdateFeatures(d *metadata.Decoder) UpdateFeatures {
 	return UpdateFeatures{
-		Updates: metadata.List(d, 3, func(d *metadata.Decoder) FeatureUpdate {
+		Updates: metadata.DecodeList(d, 3, func(d *metadata.Decoder) FeatureUpdate {
 			return FeatureUpdate{Name: d.String(), Level: d.Int16(), Downgrade: d.Bool()}
 		}),
 		ValidateOnly: d.Bool(),

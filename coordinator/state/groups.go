@@ -35,15 +35,15 @@ func (c ChangeGroup) validate(w *execution) error {
 		return fmt.Errorf("%w: group %q is at %d, not %d", metadata.ErrInvalidUpdateVersion, c.ID, g.Offset, c.Presumes)
 	case len(c.ID) > metadata.MaxString || c.ID == "":
 		return fmt.Errorf("%w: of %d bytes", metadata.ErrInvalidGroupID, len(c.ID))
-	case len(c.Facts) > metadata.MaxGroupFacts:
-		return fmt.Errorf("%w: group %q changes by %d bytes, %d are allowed", metadata.ErrMessageTooLarge, c.ID, len(c.Facts), metadata.MaxGroupFacts)
+	case len(c.Facts) > metadata.MaxGroupRecordBytes:
+		return fmt.Errorf("%w: group %q changes by %d bytes, %d are allowed", metadata.ErrMessageTooLarge, c.ID, len(c.Facts), metadata.MaxGroupRecordBytes)
 	case !known && (!c.Whole || len(c.Facts) == 0):
 		return fmt.Errorf("%w: %q", metadata.ErrGroupIDNotFound, c.ID)
 	case c.Whole:
 		return nil
 	case len(c.Facts) == 0:
 		return fmt.Errorf("%w: group %q is to change by nothing", metadata.ErrInvalidRequest, c.ID)
-	case len(g.Since) >= metadata.MaxGroupChanges || g.Size()+len(c.Facts) > 2*metadata.MaxGroupFacts:
+	case len(g.Since) >= metadata.MaxGroupChanges || g.Size()+len(c.Facts) > 2*metadata.MaxGroupRecordBytes:
 		return fmt.Errorf("%w: group %q has %d changes of %d bytes and is to be made whole", metadata.ErrMessageTooLarge, c.ID, len(g.Since), g.Size())
 	}
 	return nil
@@ -75,5 +75,5 @@ func (c ChangeGroup) encode(e *metadata.Encoder) {
 }
 
 func decodeChangeGroup(d *metadata.Decoder) ChangeGroup {
-	return ChangeGroup{ID: d.String(), Presumes: d.Int(), Whole: d.Bool(), Facts: d.Bytes(metadata.MaxGroupFacts)}
+	return ChangeGroup{ID: d.String(), Presumes: d.Int(), Whole: d.Bool(), Facts: d.Bytes(metadata.MaxGroupRecordBytes)}
 }

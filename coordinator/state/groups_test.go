@@ -65,7 +65,7 @@ func TestChangesOfAGroupAreCompareAndSet(t *testing.T) {
 
 func TestChangeGroup_ValidationAndLimits(t *testing.T) {
 	l := newGroupLog(t)
-	big := bytes.Repeat([]byte("x"), metadata.MaxGroupFacts)
+	big := bytes.Repeat([]byte("x"), metadata.MaxGroupRecordBytes)
 	for name, c := range map[string]struct {
 		change ChangeGroup
 		want   error

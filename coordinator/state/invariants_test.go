@@ -108,7 +108,7 @@ func checkPartition(im *metadata.Image, p metadata.Partition, minISR int) error 
 // checkStep returns an error if the effect of one command breaks an invariant.
 func checkStep(s *State, before *metadata.Image, c Command, r Result) error {
 	after := s.Image()
-	if once, ok := c.(Once); ok {
+	if once, ok := c.(DeduplicatedRequest); ok {
 		c = once.Request
 	}
 	if r.Err != nil && len(r.Deltas) > 0 {

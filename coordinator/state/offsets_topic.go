@@ -13,7 +13,7 @@ import "github.com/brokersim/brokersim/metadata"
 // command.
 func (w *execution) migrateOffsetsTopic(t NewTopic) {
 	old := w.image.TopicByName(t.Name)
-	if t.Name != metadata.OffsetsTopic || metadata.StricterOffsetsTopic(t.Configs) || !metadata.StricterOffsetsTopic(old.Configs) {
+	if t.Name != metadata.OffsetsTopic || metadata.IsLegacyOffsetsTopicConfig(t.Configs) || !metadata.IsLegacyOffsetsTopicConfig(old.Configs) {
 		return
 	}
 	now := *old

@@ -15,7 +15,7 @@ type outcomes map[int32]forwardingSlots
 
 type forwardingSlots struct {
 	epoch int64 // the broker epoch
-	last  [metadata.Lanes]outcome
+	last  [metadata.ForwardingSlots]outcome
 }
 
 // An outcome is the stored result of one request.
@@ -114,7 +114,7 @@ func (l *forwardingSlots) decode(d *metadata.Decoder) {
 	last := int32(-1)
 	for range d.Len(3) {
 		slot, what := d.Int32(), outcome{d.Int(), d.Bytes(maxOutcome)}
-		if slot <= last || slot >= metadata.Lanes || what.number <= 0 {
+		if slot <= last || slot >= metadata.ForwardingSlots || what.number <= 0 {
 			d.Fail("request %d in forwarding slot %d after slot %d", what.number, slot, last)
 		}
 		if d.Err() != nil {

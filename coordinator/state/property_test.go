@@ -132,11 +132,11 @@ func (g *world) draw(t *rapid.T) Command {
 	case 14:
 		return AllocateProducerIDs{id, epoch, rapid.Int32Range(-1, 5).Draw(t, "count"), rapid.Int64Range(0, 2).Draw(t, "from")}
 	case 15:
-		more := MorePartitions{Topic: "nothing", Count: rapid.Int32Range(0, 5).Draw(t, "count")}
+		more := NewPartitions{Topic: "nothing", Count: rapid.Int32Range(0, 5).Draw(t, "count")}
 		if topics := slices.Collect(g.state.Image().Topics()); len(topics) > 0 {
 			more.Topic = rapid.SampledFrom(topics).Draw(t, "topic").Name
 		}
-		return CreatePartitions{Topics: []MorePartitions{more}, Seed: rapid.Uint64().Draw(t, "seed"), ValidateOnly: rapid.IntRange(0, 9).Draw(t, "validate") == 0}
+		return CreatePartitions{Topics: []NewPartitions{more}, Seed: rapid.Uint64().Draw(t, "seed"), ValidateOnly: rapid.IntRange(0, 9).Draw(t, "validate") == 0}
 	case 20, 21, 22:
 		return g.drawGroup(t)
 	case 23:
@@ -175,7 +175,7 @@ func (g *world) drawConfigs(t *rapid.T) map[string]string {
 // drawAlterConfigs generates random changes of the election configs for one topic or for all, some of them invalid.
 func (g *world) drawAlterConfigs(t *rapid.T) Command {
 	r := metadata.ResourceChange{ConfigResource: rapid.SampledFrom([]metadata.ConfigResource{
-		metadata.AllBrokers, metadata.AllBrokers, metadata.OneBroker(1), metadata.OneBroker(9), metadata.Options,
+		metadata.AllBrokers, metadata.AllBrokers, metadata.BrokerResource(1), metadata.BrokerResource(9), metadata.OptionsResource,
 	}).Draw(t, "resource")}
 	if topics := slices.Collect(g.state.Image().Topics()); len(topics) > 0 && rapid.Bool().Draw(t, "of a topic") {
 		r.ConfigResource = metadata.ConfigResource{Type: metadata.TopicScope, Name: rapid.SampledFrom(topics).Draw(t, "topic").Name}

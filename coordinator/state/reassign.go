@@ -96,7 +96,7 @@ func (c Reassign) encode(e *metadata.Encoder) {
 
 func decodeReassign(d *metadata.Decoder) Reassign {
 	return Reassign{
-		Partitions: metadata.List(d, 4, func(d *metadata.Decoder) Reassignment {
+		Partitions: metadata.DecodeList(d, 4, func(d *metadata.Decoder) Reassignment {
 			return Reassignment{metadata.TopicPartition{Topic: d.String(), Partition: d.Int32()}, d.Bool(), d.Int32s()}
 		}),
 		KeepFactor: d.Bool(),

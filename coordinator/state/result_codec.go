@@ -141,7 +141,7 @@ func (c ElectLeaders) encodeResult(e *metadata.Encoder, r Result) {
 
 func (c ElectLeaders) decodeResult(d *metadata.Decoder) (r Result) {
 	topic := ""
-	r.Partitions = metadata.List(d, 3, func(d *metadata.Decoder) PartitionResult {
+	r.Partitions = metadata.DecodeList(d, 3, func(d *metadata.Decoder) PartitionResult {
 		if d.Bool() {
 			topic = d.String()
 		}

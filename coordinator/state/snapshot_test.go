@@ -26,10 +26,10 @@ func FuzzDecodeSnapshot(f *testing.F) {
 	s := New("fuzz", defaults)
 	f.Add(s.Snapshot().AppendTo(nil))
 	s.Apply(1, RegisterBroker{Broker: metadata.Broker{ID: 1, Incarnation: metadata.UUID{1}}})
-	s.Apply(2, Once{metadata.Origin{Broker: 1, BrokerEpoch: 1, Number: 1}, DeleteTopics{[]TopicRef{{Name: "orders"}}}})
+	s.Apply(2, DeduplicatedRequest{metadata.Origin{Broker: 1, BrokerEpoch: 1, Number: 1}, DeleteTopics{[]TopicRef{{Name: "orders"}}}})
 	f.Add(s.Snapshot().AppendTo(nil))
 	f.Add([]byte{withOutcomes, 1})
-	f.Add([]byte{withOutcomes, 1, 2, 2, 1, 2 * metadata.Lanes, 2, 0})
+	f.Add([]byte{withOutcomes, 1, 2, 2, 1, 2 * metadata.ForwardingSlots, 2, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := Decode(b, defaults)
 		if err != nil {
@@ -42,7 +42,7 @@ func FuzzDecodeSnapshot(f *testing.F) {
 		for id, l := range s.outcomes {
 			for slot := range l.last {
 				o := metadata.Origin{Broker: id, BrokerEpoch: l.epoch, Lane: int32(slot), Number: max(l.last[slot].number, 1)}
-				s.Apply(s.Image().Offset()+1, Once{o, DeleteTopics{[]TopicRef{{Name: "orders"}}}})
+				s.Apply(s.Image().Offset()+1, DeduplicatedRequest{o, DeleteTopics{[]TopicRef{{Name: "orders"}}}})
 			}
 		}
 	})

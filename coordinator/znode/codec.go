@@ -17,8 +17,8 @@ const (
 	maxContentBytes = 2 << 20 // the limit for a path or data; larger than any request
 )
 
-// Begins reports whether b starts with an encoded znode command or tree.
-func Begins(b []byte) bool { return len(b) > 0 && b[0] == magic }
+// HasMagicByte reports whether b starts with an encoded znode command or tree.
+func HasMagicByte(b []byte) bool { return len(b) > 0 && b[0] == magic }
 
 func decoder(b []byte) *metadata.Decoder {
 	d := metadata.NewDecoder(b)
@@ -49,7 +49,7 @@ func DecodeCommand(b []byte) (Command, error) {
 	if c.Kind >= kinds {
 		d.Fail("a command of kind %d", c.Kind)
 	}
-	c.Ops = metadata.List(d, 7, func(d *metadata.Decoder) (op Op) {
+	c.Ops = metadata.DecodeList(d, 7, func(d *metadata.Decoder) (op Op) {
 		if op.Kind = OpKind(d.Byte()); op.Kind >= opKinds {
 			d.Fail("an operation of kind %d", op.Kind)
 		}
@@ -84,11 +84,11 @@ func (t *Tree) AppendTo(dst []byte) []byte {
 
 // DecodeTree reads what AppendTo wrote and returns what follows it, or metadata.ErrMalformed.
 func DecodeTree(b []byte) (t *Tree, rest []byte, err error) {
-	if t = NewTree(); !Begins(b) {
+	if t = NewTree(); !HasMagicByte(b) {
 		return t, b, nil
 	}
 	d := decoder(b)
-	for _, s := range metadata.List(d, 19, decodeSession) {
+	for _, s := range metadata.DecodeList(d, 19, decodeSession) {
 		t.sessions.Set(s.ID, s)
 	}
 	for range d.Len(16) {

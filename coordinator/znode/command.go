@@ -20,22 +20,22 @@ type Kind byte
 
 // The kinds of commands.
 const (
-	Sync   Kind = iota // changes nothing; a node that has applied it has applied all earlier commits
-	Open               // begins a session
-	Attach             // moves a session to another connection
-	Write              // does all of its operations, or none
-	Close              // ends a session at its client's request
-	Expire             // ends a session that has timed out
-	Reap               // removes the container and TTL znodes that Tree.Spent returns
+	Sync               Kind = iota // changes nothing; a node that has applied it has applied all earlier commits
+	Open                           // begins a session
+	Attach                         // moves a session to another connection
+	Write                          // does all of its operations, or none
+	Close                          // ends a session at its client's request
+	Expire                         // ends a session that has timed out
+	DeleteExpiredNodes             // removes the container and TTL znodes that Tree.Spent returns
 	kinds
 )
 
 // A Result is the effect of a command.
 type Result struct {
-	Err     error    // an Error; if it is set, nothing has changed
-	Session Session  // the session after Open or Attach, or as it was before any other command
-	Done    []Done   // one for each operation of a Write before the first that failed
-	Changes []Change // in the order in which they were made
+	Err     error      // an Error; if it is set, nothing has changed
+	Session Session    // the session after Open or Attach, or as it was before any other command
+	Done    []OpResult // one for each operation of a Write before the first that failed
+	Changes []Change   // in the order in which they were made
 }
 
 // Apply executes a command and returns the new tree. zxid is the index of the command's Raft entry.
@@ -60,7 +60,7 @@ func (e *edit) command(c Command) error {
 	e.result.Session = s
 	switch {
 	case c.Kind == Sync:
-	case c.Kind == Reap:
+	case c.Kind == DeleteExpiredNodes:
 		e.removeAll(e.Spent(e.now))
 	case c.Kind == Open:
 		c.Session.ID = e.zxid
@@ -69,7 +69,7 @@ func (e *edit) command(c Command) error {
 		return ErrSessionExpired
 	case c.Kind == Attach:
 		e.attach(c.Session)
-	case c.Session.Attached != s.Attached && guard.NewestAttachment.Holds():
+	case c.Session.Attached != s.Attached && guard.NewestConnection.Holds():
 		return ErrSessionMoved
 	case c.Kind == Write:
 		return e.write(s.ID, c.Ops)

@@ -25,9 +25,9 @@ const (
 	MayAdminister
 	MayAll = 1<<iota - 1
 
-	// Unkept stands for an unsupported ACL: one that is empty or names an identity other than world:anyone. It is
+	// UnsupportedACL stands for an unsupported ACL: one that is empty or names an identity other than world:anyone. It is
 	// rejected, so that no client relies on protection that is not enforced.
-	Unkept Perms = -1
+	UnsupportedACL Perms = -1
 )
 
 // A Node is a znode. Its Data must not be modified.

@@ -31,7 +31,7 @@ func TestAnyCommands(t *testing.T) {
 		for zxid := int64(1); zxid <= 30; zxid++ {
 			c := Command{Kind: Open, Time: zxid}
 			if zxid > 1 {
-				c.Kind = rapid.SampledFrom([]Kind{Write, Write, Write, Write, Open, Attach, Expire, Reap}).Draw(t, "command")
+				c.Kind = rapid.SampledFrom([]Kind{Write, Write, Write, Write, Open, Attach, Expire, DeleteExpiredNodes}).Draw(t, "command")
 				c.Session, c.Ops = rapid.SampledFrom(sessions).Draw(t, "session"), rapid.SliceOfN(anyOp, 1, 2).Draw(t, "ops")
 			}
 			snapshot := tree.AppendTo(nil)

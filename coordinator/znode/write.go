@@ -52,8 +52,8 @@ func (m Mode) Sequential() bool {
 // maxTTL is ZooKeeper's limit for a time to live, in milliseconds: about 34 years.
 const maxTTL = 1<<40 - 1
 
-// Done is the result of one operation: the path and the Stat of its znode afterwards.
-type Done struct {
+// OpResult is the result of one operation: the path and the Stat of its znode afterwards.
+type OpResult struct {
 	Path string
 	Stat Stat
 }
@@ -69,7 +69,7 @@ func (e *edit) write(session int64, ops []Op) (err error) {
 			return err
 		}
 		n, _ := e.Get(op.Path)
-		e.result.Done = append(e.result.Done, Done{op.Path, n.Stat})
+		e.result.Done = append(e.result.Done, OpResult{op.Path, n.Stat})
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (e *edit) create(session int64, op Op) (path string, err error) {
 	switch {
 	case op.Mode < Persistent, op.Mode > SequentialWithTTL, op.Mode >= WithTTL != (op.TTL > 0), op.TTL > maxTTL, !ValidPath(op.name(0)):
 		return "", ErrBadArguments
-	case op.Perms == Unkept:
+	case op.Perms == UnsupportedACL:
 		return "", ErrInvalidACL
 	case op.name(0) == Root:
 		return "", ErrNodeExists
@@ -126,7 +126,7 @@ func (e *edit) change(op Op) error {
 		return e.delete(op)
 	case !ValidPath(op.Path):
 		return ErrBadArguments
-	case op.Kind == SetACL && op.Perms == Unkept:
+	case op.Kind == SetACL && op.Perms == UnsupportedACL:
 		return ErrInvalidACL
 	case !ok:
 		return ErrNoNode

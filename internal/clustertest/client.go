@@ -90,8 +90,8 @@ func Consume(t testing.TB, c *brokertest.C, n int) (values []string) {
 	return values
 }
 
-// Remaining reads all records that orders-0 still has, for example after compaction or retention.
-func Remaining(t testing.TB, c *brokertest.C) (records []*kgo.Record) {
+// RemainingRecords reads all records that orders-0 still has, for example after compaction or retention.
+func RemainingRecords(t testing.TB, c *brokertest.C) (records []*kgo.Record) {
 	t.Helper()
 	end := committedEnd(c)
 	cl := Client(t, c, kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))

@@ -56,9 +56,9 @@ func GaveUp(t testing.TB, c *brokertest.C, b *brokersim.Broker, words ...string)
 	}
 }
 
-// EverybodyKnows is a condition that holds when every running broker has applied the whole metadata log. Until then,
+// MetadataPropagated is a condition that holds when every running broker has applied the whole metadata log. Until then,
 // one broker may return older metadata than another has already returned.
-func EverybodyKnows(s brokersim.Snapshot) (bool, string) {
+func MetadataPropagated(s brokersim.Snapshot) (bool, string) {
 	behind := slices.ContainsFunc(s.Brokers, func(b brokersim.BrokerState) bool { return b.Process.Up() && b.Offset != s.Offset })
 	return !behind, "every broker to apply the whole metadata log"
 }

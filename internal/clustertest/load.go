@@ -76,17 +76,17 @@ func (l *Load) Stop() {
 	<-l.done
 }
 
-// More writes 20 more orders. The load must be stopped.
-func (l *Load) More(t testing.TB) {
+// ProduceMore writes 20 more orders. The load must be stopped.
+func (l *Load) ProduceMore(t testing.TB) {
 	t.Helper()
 	more := Values("after", 20)
 	Produce(t, Producer(t, l.c), more...)
 	l.Acked = append(l.Acked, more...)
 }
 
-// Kept requires that every order that was acked is there, once, in order. The load
+// RequireAckedKept requires that every order that was acked is there, once, in order. The load
 // must be stopped.
-func (l *Load) Kept(t testing.TB) {
+func (l *Load) RequireAckedKept(t testing.TB) {
 	t.Helper()
 	require.NotEmpty(t, l.Acked)
 	l.c.Must(brokersim.Committed("orders", 0, int64(len(l.Acked))))
@@ -106,13 +106,13 @@ func (l *Load) Kept(t testing.TB) {
 	}
 }
 
-// EqualAgain stops the load and requires that all replicas are in sync and
+// RequireReplicasEqual stops the load and requires that all replicas are in sync and
 // equal, and that no acked order is missing.
-func (l *Load) EqualAgain(t testing.TB) {
+func (l *Load) RequireReplicasEqual(t testing.TB) {
 	t.Helper()
 	l.c.Must(brokersim.FullISR())
 	l.Stop()
-	l.Kept(t)
+	l.RequireAckedKept(t)
 	l.c.Must(func(s brokersim.Snapshot) (bool, string) {
 		p, _ := s.Partition("orders", 0)
 		for _, r := range p.Replicas {

@@ -69,14 +69,14 @@ func TestSnappyFramesOfTheJavaClient(t *testing.T) {
 // A decompression bomb is rejected for every codec, and allocates at most a small multiple of the limit.
 func TestDecompress_RejectsBombs(t *testing.T) {
 	for _, c := range []codec.Type{codec.Gzip, codec.LZ4, codec.ZSTD} {
-		p, err := codec.Compress(c, make([]byte, codec.MaxUnpacked+1))
+		p, err := codec.Compress(c, make([]byte, codec.MaxDecompressedBytes+1))
 		require.NoError(t, err)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		_, err = new(codec.Decoder).Decompress(c, p)
 		runtime.ReadMemStats(&after)
 		require.ErrorIs(t, err, codec.ErrTooLarge, c)
-		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(8*codec.MaxUnpacked), c)
+		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(8*codec.MaxDecompressedBytes), c)
 	}
 	claim := binary.AppendUvarint(nil, 1<<31) // snappy data begins with its decompressed length
 	_, err := new(codec.Decoder).Decompress(codec.Snappy, append(claim, 0))
@@ -122,6 +122,6 @@ func FuzzDecompress(f *testing.F) {
 	f.Fuzz(func(t *testing.T, c int8, src []byte) {
 		var d codec.Decoder
 		_, _ = d.Decompress(codec.Type(c), src) // an error is fine, a panic is not
-		_ = codec.Portable(codec.Type(c), src)
+		_ = codec.CheckPortable(codec.Type(c), src)
 	})
 }

@@ -14,12 +14,12 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// MaxUnpacked is how many bytes one batch may decompress to. Kafka has no such
+// MaxDecompressedBytes is how many bytes one batch may decompress to. Kafka has no such
 // limit; the largest batches of its clients stay far below.
-const MaxUnpacked = 128 << 20
+const MaxDecompressedBytes = 128 << 20
 
-// ErrTooLarge is returned for data that would decompress to more than MaxUnpacked bytes.
-var ErrTooLarge = fmt.Errorf("decompresses to more than %d bytes", MaxUnpacked)
+// ErrTooLarge is returned for data that would decompress to more than MaxDecompressedBytes bytes.
+var ErrTooLarge = fmt.Errorf("decompresses to more than %d bytes", MaxDecompressedBytes)
 
 // maxRetainedBytes is the size of the largest buffer that a Decoder keeps for reuse.
 const maxRetainedBytes = 4 << 20
@@ -86,7 +86,7 @@ func readAll(buf []byte, r io.Reader) ([]byte, error) {
 		n, err := r.Read(buf[len(buf):cap(buf)])
 		buf = buf[:len(buf)+n]
 		switch {
-		case len(buf) > MaxUnpacked:
+		case len(buf) > MaxDecompressedBytes:
 			return nil, ErrTooLarge
 		case errors.Is(err, io.EOF):
 			return buf, nil
@@ -100,7 +100,7 @@ func (d *Decoder) decodeZstd(src []byte) ([]byte, error) {
 	if d.zstd == nil {
 		var err error
 		d.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), // no goroutines
-			zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(MaxUnpacked))
+			zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(MaxDecompressedBytes))
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func decodeSnappyBlock(buf, src []byte) ([]byte, error) {
 		return nil, err
 	}
 	at := len(buf)
-	if at+n > MaxUnpacked {
+	if at+n > MaxDecompressedBytes {
 		return nil, ErrTooLarge
 	}
 	if cap(buf)-at < n {

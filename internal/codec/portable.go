@@ -6,11 +6,11 @@ import (
 	"io"
 )
 
-// Portable returns an error for data that a Decoder can read, but Kafka's brokers and Java clients
+// CheckPortable returns an error for data that a Decoder can read, but Kafka's brokers and Java clients
 // cannot: lz4 frames whose blocks depend on each other, several lz4 frames (KIP-57), and blocks that
 // use features of S2, the successor of snappy. It checks only the structure of the data. Decompress
 // detects all other errors.
-func Portable(t Type, src []byte) error {
+func CheckPortable(t Type, src []byte) error {
 	switch {
 	case t == LZ4:
 		return checkSingleLZ4Frame(src)

@@ -54,11 +54,11 @@ func TestPortable(t *testing.T) {
 	} {
 		_, err := new(codec.Decoder).Decompress(x.codec, x.packed)
 		require.NoError(t, err, x.name)
-		require.Equal(t, x.portable, codec.Portable(x.codec, x.packed) == nil, x.name)
+		require.Equal(t, x.portable, codec.CheckPortable(x.codec, x.packed) == nil, x.name)
 	}
 }
 
-// Damaged or incomplete lz4 frames, which Kafka rejects, are rejected by Decompress or by Portable.
+// Damaged or incomplete lz4 frames, which Kafka rejects, are rejected by Decompress or by CheckPortable.
 func TestDamagedLZ4(t *testing.T) {
 	whole, err := codec.Compress(codec.LZ4, content(300))
 	require.NoError(t, err)
@@ -69,6 +69,6 @@ func TestDamagedLZ4(t *testing.T) {
 		"a wrong header checksum": checksum, "no end": whole[:len(whole)-8], "half a header": whole[:5], "nothing": nil, "bytes behind": append(whole, 'x'), "legacy": legacy,
 	} {
 		_, err := new(codec.Decoder).Decompress(codec.LZ4, packed)
-		require.True(t, err != nil || codec.Portable(codec.LZ4, packed) != nil, name)
+		require.True(t, err != nil || codec.CheckPortable(codec.LZ4, packed) != nil, name)
 	}
 }

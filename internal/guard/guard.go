@@ -25,9 +25,9 @@ const (
 	// TruncateByEpoch: a follower truncates its log where the epochs diverge, never at its
 	// high watermark (KIP-101).
 	TruncateByEpoch Guard = 1
-	// StepBack: the response to a diverging fetch also names the epoch, and a follower that does not
+	// EpochFallback: the response to a diverging fetch also names the epoch, and a follower that does not
 	// have that epoch falls back to its newest earlier one (KIP-279).
-	StepBack Guard = 2
+	EpochFallback Guard = 2
 	// LeaderEpoch: a fetch is rejected unless both sides are in the same leader epoch (KIP-320).
 	LeaderEpoch Guard = 3
 	// FetchedEpoch: a fetch names the epoch of the record before its offset, and the leader
@@ -60,8 +60,8 @@ const (
 	Dedupe Guard = 18
 	// DurableStart: a follower reports a log start offset to the leader only once that offset is durable on its disk.
 	DurableStart Guard = 29
-	// JoinTrimmed: a replica joins the ISR only after it has deleted what the leader has deleted.
-	JoinTrimmed Guard = 30
+	// JoinAfterDeleteRecords: a replica joins the ISR only after it has deleted what the leader has deleted.
+	JoinAfterDeleteRecords Guard = 30
 )
 
 // The guards of the coordinator.
@@ -83,27 +83,27 @@ const (
 	// JoinBarrier: a new generation starts only when every member has rejoined or
 	// the rebalance timeout has passed.
 	JoinBarrier Guard = 23
-	// AnswerAfterFact: the group metadata records behind a response are committed
+	// RespondAfterCommit: the group metadata records behind a response are committed
 	// before the response is sent.
-	AnswerAfterFact Guard = 24
+	RespondAfterCommit Guard = 24
 	// SameGeneration: the next active coordinator continues with the generation that is committed.
 	SameGeneration Guard = 25
-	// StandStill: no member's session expires while the coordinator does not hear from the group coordinator.
-	StandStill Guard = 26
+	// PauseSessionExpiry: no member's session expires while the coordinator does not hear from the group coordinator.
+	PauseSessionExpiry Guard = 26
 	// OneMember: a repeated JoinGroup request is attributed to the same member.
 	OneMember Guard = 27
 	// OneInstance: a static member that comes back takes the place of its
 	// previous process (KIP-345).
 	OneInstance Guard = 28
-	// ReplayBeforeAnswer: the group coordinator relays a response only after it has
+	// ReplayBeforeResponse: the group coordinator relays a response only after it has
 	// replayed the group metadata that the response reflects.
-	ReplayBeforeAnswer Guard = 31
-	// FenceBeforeAnswer: the group coordinator relays a response only after it has appended every
+	ReplayBeforeResponse Guard = 31
+	// FenceBeforeResponse: the group coordinator relays a response only after it has appended every
 	// offset commit that it accepted under older group metadata.
-	FenceBeforeAnswer Guard = 32
-	// LeadsBeforeAnswer: the group coordinator relays a response only if it still leads the offsets partition
+	FenceBeforeResponse Guard = 32
+	// LeadsBeforeResponse: the group coordinator relays a response only if it still leads the offsets partition
 	// in the epoch in which it received the request.
-	LeadsBeforeAnswer Guard = 33
+	LeadsBeforeResponse Guard = 33
 	// NoOpFirst: a new leader of an offsets partition serves groups only after a record of its
 	// own epoch is committed.
 	NoOpFirst Guard = 34
@@ -121,13 +121,13 @@ const (
 	// RelayedByLeader: the coordinator accepts requests for a group only from the leader of the
 	// group's partition, in its current epoch.
 	RelayedByLeader Guard = 39
-	// PromiseKept: member leases are honoured. If the group coordinator has confirmed a member's membership on its own,
+	// MemberLease: member leases are honoured. If the group coordinator has confirmed a member's membership on its own,
 	// the member keeps its partitions for one session timeout: no assignment of a later generation is
 	// relayed before then.
-	PromiseKept Guard = 40
-	// OwnSession: a group coordinator answers heartbeats and offset fetches on its own only while
+	MemberLease Guard = 40
+	// BrokerLease: a group coordinator answers heartbeats and offset fetches on its own only while
 	// its own broker session may still be valid.
-	OwnSession Guard = 41
+	BrokerLease Guard = 41
 )
 
 // The guards of transactions.
@@ -140,11 +140,11 @@ const (
 	// AbortedInLaterSegments: the search for aborted transactions continues past the fetched segment,
 	// since an abort marker may be in a later segment than its records.
 	AbortedInLaterSegments Guard = 44
-	// Ticket is the verification guard: a transaction's first batch is appended only if no marker has been written
+	// VerificationGuard: a transaction's first batch is appended only if no marker has been written
 	// since the leader asked the transaction coordinator to verify the partition (KIP-890).
-	Ticket Guard = 45
-	// TicketUnique: the verification guard of one attempt is not valid for an earlier attempt.
-	TicketUnique Guard = 46
+	VerificationGuard Guard = 45
+	// VerificationGuardUnique: the verification guard of one attempt is not valid for an earlier attempt.
+	VerificationGuardUnique Guard = 46
 	// MarkerEpoch: with transaction version 2, a marker does not end an open transaction that has the marker's own
 	// producer epoch, because that is already the next transaction (KIP-1228).
 	MarkerEpoch Guard = 47
@@ -185,65 +185,65 @@ const (
 
 // The guards of the ZooKeeper servers.
 const (
-	// NewestAttachment: a write is applied only if it arrives on its session's newest connection.
-	NewestAttachment Guard = 61
-	// VouchFirst: a ZooKeeper server responds to a client only while it can report the client's session as alive to
+	// NewestConnection: a write is applied only if it arrives on its session's newest connection.
+	NewestConnection Guard = 61
+	// TouchSessionFirst: a ZooKeeper server responds to a client only while it can report the client's session as alive to
 	// the active coordinator.
-	VouchFirst Guard = 62
+	TouchSessionFirst Guard = 62
 )
 
 var names = [...]string{
-	TruncateByEpoch:       "truncate by epoch",
-	StepBack:              "step back by epoch",
-	LeaderEpoch:           "leader epoch on fetch",
-	FetchedEpoch:          "last fetched epoch on fetch",
-	MaximalISR:            "maximal ISR",
-	CompareAndSet:         "compare-and-set on the partition epoch",
-	BrokerEpoch:           "broker epoch of a joining replica",
-	PastEpochStart:        "join past the epoch's start",
-	FetchedInEpoch:        "fetched in this epoch",
-	DivergingIsNoProgress: "a diverging fetch is no progress",
-	UncleanLeavesISR:      "an unclean restart leaves the ISR",
-	AckAfterCommit:        "ack after commit",
-	MinISRAfterAppend:     "min ISR after append",
-	ReadCommitted:         "read committed records only",
-	StepDown:              "a leader steps down",
-	Generation:            "generation of a commit",
-	Dedupe:                "no duplicate appends",
-	EpochReached:          "end offset after the epoch's start",
-	DurableStart:          "a reported log start is durable",
-	JoinTrimmed:           "join with the leader's log start",
-	JoinBarrier:           "join barrier",
-	AnswerAfterFact:       "respond after group metadata is committed",
-	SameGeneration:        "the same generation after a failover",
-	StandStill:            "no session expiry without a group coordinator",
-	OneMember:             "a join sent again is the same member's",
-	OneInstance:           "one member per instance",
-	ReplayBeforeAnswer:    "respond after the replay",
-	FenceBeforeAnswer:     "respond after earlier offset commits",
-	LeadsBeforeAnswer:     "respond only while still leader",
-	NoOpFirst:             "a record of the own epoch first",
-	FetchCommitted:        "show committed offsets only",
-	WaitInEpoch:           "wait in one leader epoch",
-	AppendInEpoch:         "append in one leader epoch",
-	MembersOnly:           "member of a commit",
-	RelayedByLeader:       "relayed by the leader",
-	PromiseKept:           "a member lease is honoured",
-	OwnSession:            "no member leases after the broker session",
+	TruncateByEpoch:        "truncate by epoch",
+	EpochFallback:          "step back by epoch",
+	LeaderEpoch:            "leader epoch on fetch",
+	FetchedEpoch:           "last fetched epoch on fetch",
+	MaximalISR:             "maximal ISR",
+	CompareAndSet:          "compare-and-set on the partition epoch",
+	BrokerEpoch:            "broker epoch of a joining replica",
+	PastEpochStart:         "join past the epoch's start",
+	FetchedInEpoch:         "fetched in this epoch",
+	DivergingIsNoProgress:  "a diverging fetch is no progress",
+	UncleanLeavesISR:       "an unclean restart leaves the ISR",
+	AckAfterCommit:         "ack after commit",
+	MinISRAfterAppend:      "min ISR after append",
+	ReadCommitted:          "read committed records only",
+	StepDown:               "a leader steps down",
+	Generation:             "generation of a commit",
+	Dedupe:                 "no duplicate appends",
+	EpochReached:           "end offset after the epoch's start",
+	DurableStart:           "a reported log start is durable",
+	JoinAfterDeleteRecords: "join with the leader's log start",
+	JoinBarrier:            "join barrier",
+	RespondAfterCommit:     "respond after group metadata is committed",
+	SameGeneration:         "the same generation after a failover",
+	PauseSessionExpiry:     "no session expiry without a group coordinator",
+	OneMember:              "a join sent again is the same member's",
+	OneInstance:            "one member per instance",
+	ReplayBeforeResponse:   "respond after the replay",
+	FenceBeforeResponse:    "respond after earlier offset commits",
+	LeadsBeforeResponse:    "respond only while still leader",
+	NoOpFirst:              "a record of the own epoch first",
+	FetchCommitted:         "show committed offsets only",
+	WaitInEpoch:            "wait in one leader epoch",
+	AppendInEpoch:          "append in one leader epoch",
+	MembersOnly:            "member of a commit",
+	RelayedByLeader:        "relayed by the leader",
+	MemberLease:            "a member lease is honoured",
+	BrokerLease:            "no member leases after the broker session",
 
-	ReadStable:             "read below the last stable offset",
-	MarkerCommitted:        "stable after the marker is committed",
-	AbortedInLaterSegments: "aborted transactions of later segments",
-	Ticket:                 "verification guard for the first batch",
-	TicketUnique:           "one verification guard per attempt",
-	MarkerEpoch:            "a marker is newer than its transaction",
-	CoordinatorEpoch:       "coordinator epoch of a marker",
-	AnswerAfterPrepare:     "respond after the decision is committed",
-	FenceAborts:            "fencing aborts",
-	MarkLeaderless:         "a marker waits for a leader",
-	MarkAgain:              "markers again after a failover",
-	OffsetsPending:         "offsets wait for their marker",
-	StableOffsets:          "no offset that is about to be replaced",
+	ReadStable:              "read below the last stable offset",
+	MarkerCommitted:         "stable after the marker is committed",
+	AbortedInLaterSegments:  "aborted transactions of later segments",
+	VerificationGuard:       "verification guard for the first batch",
+	VerificationGuardUnique: "one verification guard per attempt",
+	MarkerEpoch:             "a marker is newer than its transaction",
+	CoordinatorEpoch:        "coordinator epoch of a marker",
+	AnswerAfterPrepare:      "respond after the decision is committed",
+	FenceAborts:             "fencing aborts",
+	MarkLeaderless:          "a marker waits for a leader",
+	MarkAgain:               "markers again after a failover",
+	OffsetsPending:          "offsets wait for their marker",
+	StableOffsets:           "no offset that is about to be replaced",
 
 	AddedInSync:             "complete with the added in sync",
 	EpochOnRemoval:          "a new epoch when a replica goes",
@@ -252,8 +252,8 @@ var names = [...]string{
 	FollowerServesCommitted: "a follower serves committed records only",
 	EffectBeforeThrottle:    "throttle after the effect",
 
-	NewestAttachment: "writes by the newest connection",
-	VouchFirst:       "respond only to sessions reported alive",
+	NewestConnection:  "writes by the newest connection",
+	TouchSessionFirst: "respond only to sessions reported alive",
 }
 
 // removed is a bit set of the guards that do not hold, which is why no guard can have a number above 63.

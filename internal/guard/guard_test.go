@@ -3,19 +3,19 @@ package guard
 import "testing"
 
 func TestAGuardHoldsUntilItIsRemoved(t *testing.T) {
-	restore := StepBack.Remove()
-	if StepBack.Holds() || !TruncateByEpoch.Holds() || !LeaderEpoch.Holds() {
+	restore := EpochFallback.Remove()
+	if EpochFallback.Holds() || !TruncateByEpoch.Holds() || !LeaderEpoch.Holds() {
 		t.Fatal("Remove must take away this guard and no other")
 	}
 	restore()
-	if !StepBack.Holds() {
+	if !EpochFallback.Holds() {
 		t.Fatal("restore must bring the guard back")
 	}
 }
 
 func TestEveryGuardHasAName(t *testing.T) {
 	seen := map[string]Guard{}
-	for g := TruncateByEpoch; g <= OwnSession; g++ {
+	for g := TruncateByEpoch; g <= BrokerLease; g++ {
 		if g == 16 || g == 19 || g == 20 || g == 22 {
 			continue // no guard has this number any more
 		}

@@ -36,7 +36,7 @@ type DataDir struct {
 type clusterIdentity struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"cluster.id"`
-	Roster
+	Membership
 	// Configs are the broker configs that affect elections and topic creation, as they were when the cluster was
 	// created. They never change, because the Raft log is replayed with them up to the first entry that
 	// records the options.
@@ -108,7 +108,7 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 		return err
 	}
 	if found == nil {
-		d.identity = clusterIdentity{dataVersion, newClusterID(), Roster{Founders: brokers, Coordinators: coordinators}, configs.Deciding(), false}
+		d.identity = clusterIdentity{dataVersion, newClusterID(), Membership{InitialBrokers: brokers, Coordinators: coordinators}, configs.Deciding(), false}
 	} else {
 		d.identity, d.hadCluster = *found, true
 		d.identity.Version = dataVersion
@@ -125,11 +125,11 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 // ClusterID returns the id of the cluster that lives in the directory.
 func (d *DataDir) ClusterID() string { return d.identity.ClusterID }
 
-// Continued reports whether the directory held the cluster already when it was opened.
-func (d *DataDir) Continued() bool { return d.hadCluster }
+// Existed reports whether the directory held the cluster already when it was opened.
+func (d *DataDir) Existed() bool { return d.hadCluster }
 
-// Founding returns the initial configs that affect elections and topic creation, as of the cluster's creation.
-func (d *DataDir) Founding() *metadata.BrokerConfig { return d.initialConfigs }
+// InitialConfigs returns the initial configs that affect elections and topic creation, as of the cluster's creation.
+func (d *DataDir) InitialConfigs() *metadata.BrokerConfig { return d.initialConfigs }
 
 // Disk returns the disk of a node.
 func (d *DataDir) Disk(node string) Disk {
@@ -209,7 +209,7 @@ func (d *DataDir) Mount() error {
 	if err := d.writeIdentity(); err != nil {
 		return fmt.Errorf("DataDir: %w", err)
 	}
-	if err := d.Sweep(); err != nil {
+	if err := d.DeleteDecommissioned(); err != nil {
 		return fmt.Errorf("DataDir: %w", err)
 	}
 	for _, node := range d.nodes() {

@@ -8,24 +8,24 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// RosterIn returns the nodes of the cluster that a directory holds, if it holds one. It takes no lock,
+// ReadMembership returns the nodes of the cluster that a directory holds, if it holds one. It takes no lock,
 // and leaves it to OpenDataDir to say what is wrong.
-func RosterIn(path string) (_ Roster, found bool) {
+func ReadMembership(path string) (_ Membership, found bool) {
 	id, err := (&DataDir{dir: path}).readIdentity()
 	if err != nil || id == nil {
-		return Roster{}, false
+		return Membership{}, false
 	}
-	return id.Roster, true
+	return id.Membership, true
 }
 
-// Roster returns the nodes of the cluster.
-func (d *DataDir) Roster() Roster { return d.identity.Roster }
+// Membership returns the nodes of the cluster.
+func (d *DataDir) Membership() Membership { return d.identity.Membership }
 
 // Add records one more broker and mounts its disk. The disk is marked as wiped until MarkStarted, so that after a crash
 // in between, its missing files are not reported as damage.
-func (d *DataDir) Add(j Joiner) error {
+func (d *DataDir) Add(j AddedBroker) error {
 	next := d.identity.With(j)
-	node := event.BrokerNode(next.Last())
+	node := event.BrokerNode(next.HighestID())
 	if err := os.WriteFile(d.wipedMarkerPath(node), nil, 0o644); err != nil {
 		return err
 	}
@@ -39,12 +39,12 @@ func (d *DataDir) Add(j Joiner) error {
 	return nil
 }
 
-// Remove records that a broker was decommissioned. Its files stay until Sweep.
+// Remove records that a broker was decommissioned. Its files stay until DeleteDecommissioned.
 func (d *DataDir) Remove(broker int32) error { return d.writeRoster(d.identity.Without(broker)) }
 
-// Sweep deletes the files of decommissioned brokers.
-func (d *DataDir) Sweep() (err error) {
-	for _, id := range d.identity.Gone {
+// DeleteDecommissioned deletes the files of decommissioned brokers.
+func (d *DataDir) DeleteDecommissioned() (err error) {
+	for _, id := range d.identity.Decommissioned {
 		node := event.BrokerNode(id)
 		delete(d.disks, node)
 		err = errors.Join(err, vfs.RemovePath(d.path(node)), vfs.RemovePath(d.path("."+node)), vfs.RemovePath(d.wipedMarkerPath(node)))
@@ -52,12 +52,12 @@ func (d *DataDir) Sweep() (err error) {
 	return err
 }
 
-func (d *DataDir) writeRoster(next Roster) error {
-	before := d.identity.Roster
-	d.identity.Roster = next
+func (d *DataDir) writeRoster(next Membership) error {
+	before := d.identity.Membership
+	d.identity.Membership = next
 	err := d.writeIdentity()
 	if err != nil {
-		d.identity.Roster = before
+		d.identity.Membership = before
 	}
 	return err
 }

@@ -26,7 +26,7 @@ func (m *Machine) newIncarnation(g *gate.Gate, failed func(error)) Incarnation {
 		Gate:   g,
 		FS:     vfs.Gated(vfs.WithFaults(m.Disk, &m.Faults), g),
 		Events: gatedSink{m.Events, g},
-		Logger: slog.New(gatedHandler{m.Log, func() bool { return g.IsShut() || m.Life.Err() != nil }}),
+		Logger: slog.New(gatedHandler{m.Log, func() bool { return g.IsShut() || m.Context.Err() != nil }}),
 		Dial:   m.Host.DialContext,
 		Failed: failed,
 	}

@@ -11,7 +11,7 @@ import (
 
 // A Machine is the network host and the disk of one node. It persists across the node's restarts.
 type Machine struct {
-	*World
+	*Environment
 	Name   string // of the node, as in "broker-2"
 	Host   *network.Host
 	Disk   Disk
@@ -19,8 +19,8 @@ type Machine struct {
 }
 
 // Machine returns a new machine with that disk.
-func (w *World) Machine(name string, disk Disk) *Machine {
-	return &Machine{World: w, Name: name, Host: w.Network.Host(name), Disk: disk}
+func (w *Environment) Machine(name string, disk Disk) *Machine {
+	return &Machine{Environment: w, Name: name, Host: w.Network.Host(name), Disk: disk}
 }
 
 // String returns the node's name in words: "broker 2" for "broker-2".

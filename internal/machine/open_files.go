@@ -19,5 +19,5 @@ func OpenFilesOf(ctx context.Context) *openfiles.Cache {
 	if files, ok := ctx.Value(openFilesKey{}).(*openfiles.Cache); ok {
 		return files
 	}
-	return openfiles.OfProcess()
+	return openfiles.ProcessCache()
 }

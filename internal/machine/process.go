@@ -55,11 +55,11 @@ type Program[R io.Closer] struct {
 	Start func(Incarnation, []net.Listener) (R, error)
 	// Finish shuts a node down cleanly before the whole cluster closes. It may be nil.
 	Finish func(R) error
-	Kinds  Kinds
+	Kinds  EventKinds
 }
 
-// Kinds holds the event kinds that report the lifecycle of one type of node.
-type Kinds struct{ Started, Stopped, Killed, PoweredOff, Paused, Resumed, Failed event.Kind }
+// EventKinds holds the event kinds that report the lifecycle of one type of node.
+type EventKinds struct{ Started, Stopped, Killed, PoweredOff, Paused, Resumed, Failed event.Kind }
 
 // State is the state of a process.
 type State string
@@ -84,7 +84,7 @@ func NewProcess[R io.Closer](m *Machine, p Program[R]) *Process[R] {
 // Start begins a new incarnation with the same name, address and disk.
 func (p *Process[R]) Start() error {
 	defer p.lock()()
-	if err := context.Cause(p.Life); err != nil { // a later Close waits for opLock, and then ends what is started here
+	if err := context.Cause(p.Context); err != nil { // a later Close waits for opLock, and then ends what is started here
 		return fmt.Errorf("start %v: %w", p, err)
 	}
 	if state := p.State(); state.up() {
@@ -175,7 +175,7 @@ func (p *Process[R]) Stop(timeout time.Duration, shutdown func(R, context.Contex
 		return fmt.Errorf("%v cannot stop gracefully: it is %s", p, state)
 	}
 	run, _ := p.Current()
-	ctx, cancel := context.WithTimeout(p.Life, timeout)
+	ctx, cancel := context.WithTimeout(p.Context, timeout)
 	defer cancel()
 	ctx, done := p.untilPreempted(ctx)
 	shutdownErr := shutdown(run, ctx)

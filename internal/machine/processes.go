@@ -20,7 +20,7 @@ func (ps Processes) Prepare() (*Prepared, error) {
 	for _, p := range ps {
 		r, err := p.prepare()
 		if err != nil {
-			all.Dismiss()
+			all.CloseUnlessStarted()
 			return nil, err
 		}
 		all.ready, all.listeners = append(all.ready, r), append(all.listeners, r.listeners...)
@@ -46,8 +46,8 @@ func (p *Prepared) Start() error {
 	return runConcurrently(len(p.ready), func(i int) error { return p.processes[i].launch(p.ready[i]) })
 }
 
-// Dismiss closes the listeners, unless the processes have been started.
-func (p *Prepared) Dismiss() { closeAll(p.listeners) }
+// CloseUnlessStarted closes the listeners, unless the processes have been started.
+func (p *Prepared) CloseUnlessStarted() { closeAll(p.listeners) }
 
 // runConcurrently calls f for 0 to n-1 concurrently and returns when every call has returned.
 func runConcurrently(n int, f func(int) error) error {

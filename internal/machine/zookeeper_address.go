@@ -5,9 +5,9 @@ import "cmp"
 // zooKeeperListener is the listener name in the address of a ZooKeeper server. It is not valid for a Kafka listener.
 const zooKeeperListener = "ZooKeeper's listener"
 
-// NewDoor returns the address of a coordinator node's ZooKeeper listener. Port 0 selects any free port that
+// NewZooKeeperAddress returns the address of a coordinator node's ZooKeeper listener. Port 0 selects any free port that
 // is not reserved.
-func NewDoor(node string, port int, inMemory bool, reserved func(port int) bool) *Address {
+func NewZooKeeperAddress(node string, port int, inMemory bool, reserved func(port int) bool) *Address {
 	if inMemory {
 		return &Address{listener: zooKeeperListener, advertised: node, port: cmp.Or(port, 2181)}
 	}

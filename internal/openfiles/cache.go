@@ -20,8 +20,8 @@ type Cache struct {
 // others are for connections.
 func NewCache(limit int) *Cache { return &Cache{limit: limit} }
 
-// OfProcess returns the process-wide cache. All clusters share it, because they share the limit of open files.
-var OfProcess = sync.OnceValue(func() *Cache { return NewCache(Limit()) })
+// ProcessCache returns the process-wide cache. All clusters share it, because they share the limit of open files.
+var ProcessCache = sync.OnceValue(func() *Cache { return NewCache(Limit()) })
 
 // Limit returns how many files the process may open.
 func (c *Cache) Limit() int { return c.limit }

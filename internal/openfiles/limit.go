@@ -20,7 +20,7 @@ func Scarce() bool {
 		return isTooManyOpenFiles(err)
 	}
 	defer f.Close()
-	limit := OfProcess().Limit()
+	limit := ProcessCache().Limit()
 	return int(f.Fd()) >= limit-limit/8 // the kernel assigns the lowest free descriptor
 }
 

@@ -8,8 +8,8 @@
 //	Slab  ├────────────── filled ──────────────┼──── not yet ────┤
 //	Spans ├── a batch ──┼──── two batches ─────┤
 //
-// There are two kinds of slabs. One made by New or Of is permanent: the holder of a span may keep it
-// indefinitely, as a memory disk does. One made by Reused belongs to a pool. Its spans are passed
+// There are two kinds of slabs. One made by New or CopyOf is permanent: the holder of a span may keep it
+// indefinitely, as a memory disk does. One made by NewReusable belongs to a pool. Its spans are passed
 // from owner to owner, and the last owner calls GiveBack; then the memory is reused. An owner that
 // cannot tell when it is done simply drops the span, and the garbage collector frees the slab.
 //
@@ -37,9 +37,9 @@ type Slab struct {
 // New returns a slab that has room for this many bytes.
 func New(room int) *Slab { return &Slab{mem: Uncleared(room)} }
 
-// Reused returns a slab whose memory is reused. free is called as soon as the creator has called Retire
+// NewReusable returns a slab whose memory is reused. free is called as soon as the creator has called Retire
 // and every byte of its spans has been given back. free may call Renew.
-func Reused(room int, free func()) *Slab {
+func NewReusable(room int, free func()) *Slab {
 	s := &Slab{mem: make([]byte, room), free: free}
 	s.Renew()
 	return s
@@ -60,9 +60,9 @@ func (s *Slab) drop(n int64) {
 	}
 }
 
-// Of returns a slab that is filled with a copy of b. Its memory is touched only once, since it is
+// CopyOf returns a slab that is filled with a copy of b. Its memory is touched only once, since it is
 // not cleared before.
-func Of(b []byte) *Slab { return &Slab{mem: bytes.Clone(b)[:len(b):len(b)]} }
+func CopyOf(b []byte) *Slab { return &Slab{mem: bytes.Clone(b)[:len(b):len(b)]} }
 
 // Memory returns all of the slab's memory, for its creator to fill. Bytes that are part of a Span
 // must not be changed any more.
@@ -97,8 +97,8 @@ func (s Span) Len() int { return len(s.bytes) }
 // Shared reports whether the bytes are in a slab, so that the span can be passed on without a copy.
 func (s Span) Shared() bool { return s.slab != nil }
 
-// Lasts reports whether the bytes are in a permanent slab, so that the caller may keep them indefinitely.
-func (s Span) Lasts() bool { return s.slab != nil && s.slab.free == nil }
+// Permanent reports whether the bytes are in a permanent slab, so that the caller may keep them indefinitely.
+func (s Span) Permanent() bool { return s.slab != nil && s.slab.free == nil }
 
 // GiveBack releases the span: the caller must no longer read it or any copy of it. If a span was split
 // with Cut, each part is released separately. Only spans of reused slabs need this call, and even

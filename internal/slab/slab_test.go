@@ -20,7 +20,7 @@ func TestSpansOfOneSlabJoinWhereTheyTouch(t *testing.T) {
 	require.False(t, ok, "there is something between")
 	_, ok = b.Join(a)
 	require.False(t, ok, "the wrong way round")
-	other := slab.Of([]byte("abcdef"))
+	other := slab.CopyOf([]byte("abcdef"))
 	_, ok = a.Join(other.Span(2, 5))
 	require.False(t, ok, "another slab")
 	cut := joined.Cut(1, 5)
@@ -43,7 +43,7 @@ func TestBorrowedBytesAreNeverTakenForShared(t *testing.T) {
 
 // An append to the bytes of a span must not write into what follows them.
 func TestSpan_HasNoSpareCapacity(t *testing.T) {
-	s := slab.Of([]byte("abcd"))
+	s := slab.CopyOf([]byte("abcd"))
 	_ = append(s.Span(0, 2).Bytes(), 'X')
 	b := []byte("abcd")
 	_ = append(slab.Borrow(b[:2]).Bytes(), 'X')
@@ -53,13 +53,13 @@ func TestSpan_HasNoSpareCapacity(t *testing.T) {
 
 func TestOf_HasNoSpareCapacity(t *testing.T) {
 	for n := range 100 {
-		m := slab.Of(make([]byte, n)).Memory()
+		m := slab.CopyOf(make([]byte, n)).Memory()
 		require.Equal(t, [2]int{n, n}, [2]int{len(m), cap(m)})
 	}
 }
 
 func TestSpansAddUp(t *testing.T) {
-	s := slab.Of([]byte("abcd"))
+	s := slab.CopyOf([]byte("abcd"))
 	spans := []slab.Span{s.Span(0, 1), slab.Borrow([]byte("xy")), s.Span(2, 4), {}}
 	require.Equal(t, 5, slab.Size(spans))
 	require.Equal(t, ">axycd", string(slab.AppendTo([]byte(">"), spans)))
@@ -69,11 +69,11 @@ func TestSpansAddUp(t *testing.T) {
 // order and however the spans were cut and joined on their way.
 func TestSlab_ReusedAfterLastRelease(t *testing.T) {
 	free := 0
-	s := slab.Reused(100, func() { free++ })
+	s := slab.NewReusable(100, func() { free++ })
 	for round := range 3 {
 		first, second := s.Span(0, 60), s.Span(60, 100)
 		require.True(t, first.Shared())
-		require.False(t, first.Lasts())
+		require.False(t, first.Permanent())
 		joined, ok := first.Cut(20, 60).Join(second)
 		require.True(t, ok)
 		first.Cut(0, 20).GiveBack()
@@ -96,11 +96,11 @@ func TestSlab_ReusedAfterLastRelease(t *testing.T) {
 	require.Panics(t, func() { a.GiveBack() }, "the memory may have been reused by now")
 
 	lasting := slab.New(10).Span(0, 10)
-	require.True(t, lasting.Lasts())
+	require.True(t, lasting.Permanent())
 	lasting.GiveBack()
 	lasting.GiveBack() // of no consequence
 	slab.Borrow([]byte("abc")).GiveBack()
-	require.False(t, slab.Borrow([]byte("abc")).Lasts())
+	require.False(t, slab.Borrow([]byte("abc")).Permanent())
 }
 
 func TestUnclearedMemoryIsWritableToItsEnd(t *testing.T) {

@@ -206,7 +206,7 @@ func TestGate(t *testing.T) {
 	g.Shut()
 	calls := map[string]func() error{
 		"write":    func() error { _, err := f.WriteAt([]byte("b"), 0); return err },
-		"keep":     func() error { _, err := vfs.WriteSpanAt(f, slab.Of([]byte("b")).Span(0, 1), 0); return err },
+		"keep":     func() error { _, err := vfs.WriteSpanAt(f, slab.CopyOf([]byte("b")).Span(0, 1), 0); return err },
 		"read":     func() error { _, err := f.ReadAt(make([]byte, 1), 0); return err },
 		"truncate": func() error { return f.Truncate(0) },
 		"sync":     f.Sync,

@@ -56,7 +56,7 @@ func (c *content) writeAt(pool *chunkPool, p []byte, off int64) {
 // shareAt is like writeAt, but shares s instead of copying it if s may be kept, goes at the end, and is large enough.
 func (c *content) shareAt(pool *chunkPool, s slab.Span, off int64) {
 	c.grow(pool, off)
-	if !s.Lasts() || off < c.size || !c.share(s) {
+	if !s.Permanent() || off < c.size || !c.share(s) {
 		c.writeAt(pool, s.Bytes(), off)
 	}
 }

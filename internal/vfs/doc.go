@@ -51,7 +51,7 @@
 //
 // # Shared memory
 //
-// A file of a Mem can reference a span of a slab instead of copying it, if the span may be kept (slab.Span.Lasts).
+// A file of a Mem can reference a span of a slab instead of copying it, if the span may be kept (slab.Span.Permanent).
 // WriteSpanAt does that, also through the wrappers; on other disks WriteSpanAt is WriteAt. Several
 // disks can then share the same memory, and none of them writes to it: the file copies
 // shared bytes before they are written over, zeroed or restored by a power loss.

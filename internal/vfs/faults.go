@@ -32,8 +32,8 @@ const (
 	AnyOp Op = 1<<iota - 1
 )
 
-// NeedsRoom are the operations that fail on a full disk.
-const NeedsRoom = OpCreate | OpWrite | OpMkdir
+// OpsNeedingSpace are the operations that fail on a full disk.
+const OpsNeedingSpace = OpCreate | OpWrite | OpMkdir
 
 // Faults is the set of faults that are currently injected into a disk. The zero value is a healthy
 // disk. Each fault lasts until its heal function is called, and several faults
@@ -89,7 +89,7 @@ func (f *Faults) Fail(ops Op, name string, err error) (heal func()) {
 
 // Full makes everything that needs room fail, like a full disk.
 func (f *Faults) Full() (heal func()) {
-	return f.Inject(Fault{Ops: NeedsRoom, Err: syscall.ENOSPC})
+	return f.Inject(Fault{Ops: OpsNeedingSpace, Err: syscall.ENOSPC})
 }
 
 // ShortWrite makes writes fail after at most keep bytes have arrived.

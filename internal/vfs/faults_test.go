@@ -87,7 +87,7 @@ func TestShareAt_IsSubjectToWriteFaults(t *testing.T) {
 		f, err := vfs.Gated(vfs.WithFaults(mem, &faults), g).Create("f")
 		require.NoError(t, err)
 		require.True(t, vfs.SharesMemory(f))
-		s := slab.Of(pattern(2000))
+		s := slab.CopyOf(pattern(2000))
 		keep := func() (int, error) { return vfs.WriteSpanAt(f, s.Span(0, 1000), 0) }
 
 		heal := faults.Full()
@@ -256,11 +256,11 @@ func TestFaultsOfAFileThatIsWrittenElsewhere(t *testing.T) {
 	var faults vfs.Faults
 	g := gate.New()
 	disk := vfs.Gated(vfs.WithFaults(vfs.NewMem(1), &faults), g)
-	require.NoError(t, vfs.Strike(disk, vfs.OpWrite, "write", "raft.db"))
-	require.NoError(t, vfs.Strike(vfs.NewMem(1), vfs.OpWrite, "write", "raft.db"))
+	require.NoError(t, vfs.ApplyFaults(disk, vfs.OpWrite, "write", "raft.db"))
+	require.NoError(t, vfs.ApplyFaults(vfs.NewMem(1), vfs.OpWrite, "write", "raft.db"))
 	heal := faults.Full()
-	require.ErrorIs(t, vfs.Strike(disk, vfs.OpWrite, "write", "raft.db"), syscall.ENOSPC)
+	require.ErrorIs(t, vfs.ApplyFaults(disk, vfs.OpWrite, "write", "raft.db"), syscall.ENOSPC)
 	heal()
 	g.Shut()
-	require.ErrorIs(t, vfs.Strike(disk, vfs.OpWrite, "write", "raft.db"), gate.ErrShut)
+	require.ErrorIs(t, vfs.ApplyFaults(disk, vfs.OpWrite, "write", "raft.db"), gate.ErrShut)
 }

@@ -15,10 +15,10 @@ type faultyFS struct {
 	gate   *gate.Gate // passed again after a delay; nil is always open
 }
 
-// Strike applies a disk's faults to an operation that the caller performs on real files, bypassing the disk.
+// ApplyFaults applies a disk's faults to an operation that the caller performs on real files, bypassing the disk.
 // It waits out the delays that apply to op on name, passes the gate of the incarnation,
 // and returns the error that op has to fail with. It returns nil for a disk without a gate or faults.
-func Strike(disk FS, op Op, opName, name string) error {
+func ApplyFaults(disk FS, op Op, opName, name string) error {
 	if g, ok := disk.(*gatedFS); ok {
 		if err := g.gate.Pass(); err != nil {
 			return pathError(opName, name, err)

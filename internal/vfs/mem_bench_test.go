@@ -37,7 +37,7 @@ func BenchmarkMemKeep(b *testing.B) {
 		b.Run(fmt.Sprintf("size=%d", size), func(b *testing.B) {
 			f, err := vfs.NewMem(1).Create("f")
 			require.NoError(b, err)
-			s := slab.Of(make([]byte, size)).Span(0, size)
+			s := slab.CopyOf(make([]byte, size)).Span(0, size)
 			b.SetBytes(int64(size))
 			off := int64(0)
 			for b.Loop() {
@@ -58,7 +58,7 @@ func BenchmarkMemReadPieces(b *testing.B) {
 		b.Run(fmt.Sprintf("pieces=%d", pieces), func(b *testing.B) {
 			f, err := vfs.NewMem(1).Create("f")
 			require.NoError(b, err)
-			s := slab.Of(make([]byte, 1024)).Span(0, 1024)
+			s := slab.CopyOf(make([]byte, 1024)).Span(0, 1024)
 			for i := range pieces {
 				_, err := vfs.WriteSpanAt(f, s, int64(i)*1024)
 				require.NoError(b, err)

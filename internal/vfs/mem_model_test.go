@@ -23,7 +23,7 @@ func TestMemAgainstModel(t *testing.T) {
 		m := &model{now: map[string]*file{}, synced: map[string]*file{}}
 		m.exact, m.torn = vfs.NewMem(0), vfs.NewMem(rapid.Uint64Range(1, 1<<40).Draw(t, "seed"))
 		for _, size := range []int{700, 64 << 10, 200_000} {
-			m.slabs = append(m.slabs, slab.Of(aPattern[:size]))
+			m.slabs = append(m.slabs, slab.CopyOf(aPattern[:size]))
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"create":    m.create,

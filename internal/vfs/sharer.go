@@ -8,7 +8,7 @@ type Sharer interface {
 	File
 	// SharesMemory reports whether ShareAt does more than WriteAt.
 	SharesMemory() bool
-	// ShareAt is like WriteAt, but may reference s instead of copying it, if s may be kept (slab.Span.Lasts).
+	// ShareAt is like WriteAt, but may reference s instead of copying it, if s may be kept (slab.Span.Permanent).
 	ShareAt(s slab.Span, off int64) (int, error)
 }
 
@@ -18,9 +18,9 @@ func SharesMemory(f File) bool {
 	return ok && k.SharesMemory()
 }
 
-// WriteSpanAt writes s at off. If f is a Sharer and s may be kept (slab.Span.Lasts), f may reference s without a copy.
+// WriteSpanAt writes s at off. If f is a Sharer and s may be kept (slab.Span.Permanent), f may reference s without a copy.
 func WriteSpanAt(f File, s slab.Span, off int64) (int, error) {
-	if k, ok := f.(Sharer); ok && s.Lasts() {
+	if k, ok := f.(Sharer); ok && s.Permanent() {
 		return k.ShareAt(s, off)
 	}
 	return f.WriteAt(s.Bytes(), off)

@@ -59,7 +59,7 @@ func TestSharedBytes_AreNeverModified(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			want := pattern(256 << 10)
 			for seed := range uint64(8) { // several, because the seed decides what a power loss tears
-				s := slab.Of(want)
+				s := slab.CopyOf(want)
 				harmed, whole := vfs.NewMem(seed), vfs.NewMem(seed)
 				f := fileSharing(t, harmed, s, 4)
 				fileSharing(t, whole, s, 1)
@@ -80,7 +80,7 @@ func lossAfterAChange(m *vfs.Mem, f vfs.File) error {
 	if err := f.Truncate(1000); err != nil {
 		return err
 	}
-	over := slab.Of(make([]byte, 300_000))
+	over := slab.CopyOf(make([]byte, 300_000))
 	if _, err := vfs.WriteSpanAt(f, over.Span(0, 300_000), 1000); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func lossAfterAChange(m *vfs.Mem, f vfs.File) error {
 
 // A write to a shared piece copies only the chunks that it touches.
 func TestSharedBytes_OverwritingCopiesOneChunk(t *testing.T) {
-	s := slab.Of(pattern(8 << 20))
+	s := slab.CopyOf(pattern(8 << 20))
 	m := vfs.NewMem(0)
 	f := fileSharing(t, m, s, 8)
 	require.Less(t, allocated(func() {
@@ -108,7 +108,7 @@ func TestSharedBytes_OverwritingCopiesOneChunk(t *testing.T) {
 // A file allocates no memory for the spans that it shares, and little for
 // the bytes that are written between them.
 func TestSharedBytes_TakeNoMemory(t *testing.T) {
-	s := slab.Of(pattern(8 << 20))
+	s := slab.CopyOf(pattern(8 << 20))
 	f, err := vfs.NewMem(0).Create("f")
 	require.NoError(t, err)
 	require.Less(t, allocated(func() {
@@ -149,7 +149,7 @@ func TestBorrowedBytesAreCopied(t *testing.T) {
 
 func TestSpansAreWrittenLikeBytes(t *testing.T) {
 	forEachDisk(t, func(t *testing.T, disk vfs.FS) {
-		s := slab.Of(pattern(200_000))
+		s := slab.CopyOf(pattern(200_000))
 		f, err := disk.Create("f")
 		require.NoError(t, err)
 		var want []byte
@@ -193,7 +193,7 @@ func TestSpansAreWrittenLikeBytes(t *testing.T) {
 }
 
 func TestShareAt_FailsOnADeadFile(t *testing.T) {
-	m, s := vfs.NewMem(0), slab.Of(pattern(1000))
+	m, s := vfs.NewMem(0), slab.CopyOf(pattern(1000))
 	f := fileSharing(t, m, s, 1)
 	require.NoError(t, f.Sync())
 	m.PowerLoss()

@@ -100,7 +100,7 @@ func (s Spec) Bytes() []byte {
 	} else if b.Records, err = codec.Compress(s.Codec, records); err != nil {
 		panic(err)
 	}
-	return Seal(b.AppendTo(nil))
+	return FixLengthAndCRC(b.AppendTo(nil))
 }
 
 // LinkedLZ4 returns an lz4 frame whose blocks may depend on each other. Kafka reads no such frame.
@@ -115,9 +115,9 @@ func LinkedLZ4(data []byte) []byte {
 // S2 compresses data with S2. If a sequence occurs three times in data, snappy cannot read the result.
 func S2(data []byte) []byte { return s2.EncodeBest(nil, data) }
 
-// Seal corrects the length and the checksum of a batch that a test has changed, and returns the
+// FixLengthAndCRC corrects the length and the checksum of a batch that a test has changed, and returns the
 // batch.
-func Seal(b []byte) []byte {
+func FixLengthAndCRC(b []byte) []byte {
 	binary.BigEndian.PutUint32(b[8:], uint32(len(b)-12))
 	binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[21:], crc32.MakeTable(crc32.Castagnoli)))
 	return b

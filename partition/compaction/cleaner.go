@@ -39,10 +39,10 @@ const (
 
 // A Job is what is to be compacted, and how.
 type Job struct {
-	Segments []*segment.Segment // sealed, oldest first
-	Dirty    int64              // the first offset that has not been compacted yet
-	End      int64              // where the segments end; every transaction that begins below is decided
-	Aborted  []segment.Aborted  // the aborted transactions that begin below End, in the order of their markers
+	Segments []*segment.Segment           // sealed, oldest first
+	Dirty    int64                        // the first offset that has not been compacted yet
+	End      int64                        // where the segments end; every transaction that begins below is decided
+	Aborted  []segment.AbortedTransaction // the aborted transactions that begin below End, in the order of their markers
 
 	Now             time.Time
 	DeleteRetention time.Duration  // how long tombstones stay once older values are gone

@@ -45,7 +45,7 @@ type filter struct {
 func (f *filter) decompress(b record.Batch) ([]byte, error) {
 	records, err := f.decoder.Decompress(b.Codec(), b.Records())
 	if err != nil {
-		return nil, record.Fault("its records cannot be decompressed: " + err.Error())
+		return nil, record.InvalidReason("its records cannot be decompressed: " + err.Error())
 	}
 	return records, nil
 }
@@ -175,7 +175,7 @@ func (f *filter) appendRetained(out []byte, b record.Batch, s retained) ([]byte,
 	if b.Codec() != codec.None {
 		var err error
 		if packed, err = codec.Compress(b.Codec(), s.records); err != nil {
-			return out, record.Fault("its remaining records cannot be compressed: " + err.Error())
+			return out, record.InvalidReason("its remaining records cannot be compressed: " + err.Error())
 		}
 	}
 	at := len(out)

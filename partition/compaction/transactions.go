@@ -10,12 +10,12 @@ import (
 
 // transactions is a filter's state of the log's transactions, by producer id.
 type transactions struct {
-	aborts map[int64][]segment.Aborted // oldest first
-	open   map[int64]bool              // true if a batch has been kept since the producer's last marker
+	aborts map[int64][]segment.AbortedTransaction // oldest first
+	open   map[int64]bool                         // true if a batch has been kept since the producer's last marker
 }
 
-func newTransactions(aborted []segment.Aborted) transactions {
-	t := transactions{aborts: map[int64][]segment.Aborted{}, open: map[int64]bool{}}
+func newTransactions(aborted []segment.AbortedTransaction) transactions {
+	t := transactions{aborts: map[int64][]segment.AbortedTransaction{}, open: map[int64]bool{}}
 	for _, a := range aborted {
 		t.aborts[a.ProducerID] = append(t.aborts[a.ProducerID], a)
 	}
@@ -28,7 +28,7 @@ func (t transactions) aborted(b record.Batch) bool {
 		return false
 	}
 	list := t.aborts[b.ProducerID()]
-	i, _ := slices.BinarySearchFunc(list, b.BaseOffset(), func(a segment.Aborted, offset int64) int { return cmp.Compare(a.Marker, offset) })
+	i, _ := slices.BinarySearchFunc(list, b.BaseOffset(), func(a segment.AbortedTransaction, offset int64) int { return cmp.Compare(a.Marker, offset) })
 	return i < len(list) && list[i].FirstOffset <= b.BaseOffset()
 }
 

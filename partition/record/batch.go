@@ -210,9 +210,11 @@ func Batches(b []byte) iter.Seq[Batch] {
 	}
 }
 
-// Candidate returns the first position in b at which the header of a batch may lie, judging by a
+// NextPossibleHeader returns the first position in b at which the header of a batch may lie, judging by a
 // single byte; -1 if there is none.
-func Candidate(b []byte) int { return bytes.IndexByte(b[atMagic:len(b)-HeaderSize+atMagic+1], 2) }
+func NextPossibleHeader(b []byte) int {
+	return bytes.IndexByte(b[atMagic:len(b)-HeaderSize+atMagic+1], 2)
+}
 
 // cut splits b after its first batch, which is nil if b does not begin with a whole one.
 func cut(b []byte) (Batch, []byte) {

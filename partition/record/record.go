@@ -63,9 +63,9 @@ type Iterator struct {
 	At, end int // where the record begins and ends in the decompressed bytes
 
 	rest []byte
-	Left int32 // records that are still to come
-	max  int64 // largest offset that a record may have
-	why  Fault // what is wrong, if Next has ended early
+	Left int32         // records that are still to come
+	max  int64         // largest offset that a record may have
+	why  InvalidReason // what is wrong, if Next has ended early
 }
 
 // Iterate returns an Iterator positioned before the first record. unpacked is b's decompressed records.
@@ -100,7 +100,7 @@ func (w *Iterator) Err() error {
 	return w.why
 }
 
-// A Fault says what is wrong with the records of a batch; "" means nothing.
-type Fault string
+// An InvalidReason says what is wrong with the records of a batch; "" means nothing.
+type InvalidReason string
 
-func (f Fault) Error() string { return string(f) }
+func (f InvalidReason) Error() string { return string(f) }

@@ -2,11 +2,11 @@ package record
 
 import "github.com/brokersim/brokersim/internal/codec"
 
-// Times yields the offset and the timestamp of each record. It fails with a Fault.
+// Times yields the offset and the timestamp of each record. It fails with an InvalidReason.
 func (b Batch) Times(decoder *codec.Decoder, yield func(offset, timestamp int64) bool) error {
 	records, err := decoder.Decompress(b.Codec(), b.Records())
 	if err != nil {
-		return Fault("its records cannot be decompressed: " + err.Error())
+		return InvalidReason("its records cannot be decompressed: " + err.Error())
 	}
 	w := b.Iterate(records)
 	for w.Next() {

@@ -78,7 +78,7 @@ func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error)
 // records returns the decompressed records of a batch. Kafka has no specific error code for records that
 // cannot be decompressed.
 func (v *Validator) records(b Batch) ([]byte, error) {
-	err := codec.Portable(b.Codec(), b.Records())
+	err := codec.CheckPortable(b.Codec(), b.Records())
 	if err == nil {
 		var records []byte
 		if records, err = v.decoder.Decompress(b.Codec(), b.Records()); err == nil {

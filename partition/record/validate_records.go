@@ -54,7 +54,7 @@ type parsed struct {
 }
 
 // parse checks one record, without its length.
-func parse(b []byte, offset int64) (r parsed, why Fault) {
+func parse(b []byte, offset int64) (r parsed, why InvalidReason) {
 	if len(b) == 0 {
 		return r, "it is empty"
 	}
@@ -80,7 +80,7 @@ func parse(b []byte, offset int64) (r parsed, why Fault) {
 	return r, headers(b)
 }
 
-func headers(b []byte) Fault {
+func headers(b []byte) InvalidReason {
 	count, n := varint(b, maxVarint32Bytes)
 	if n == 0 || count < 0 || count > int64(len(b)) {
 		return "its number of headers is wrong"

@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/internal/guard"
 )
 
-// Aborted is a transaction that was aborted. The segment with its marker lists it.
-type Aborted struct {
+// AbortedTransaction is a transaction that was aborted. The segment with its marker lists it.
+type AbortedTransaction struct {
 	ProducerID  int64
 	FirstOffset int64 // offset of its first batch, which may be in an earlier segment, or deleted
 	Marker      int64 // offset of its marker
@@ -17,31 +17,31 @@ type Aborted struct {
 
 const abortedEntrySize = 34
 
-var abortedFormat = format[Aborted]{
+var abortedFormat = format[AbortedTransaction]{
 	suffix: ".txnindex",
 	size:   abortedEntrySize,
-	encode: func(b []byte, a Aborted) []byte {
+	encode: func(b []byte, a AbortedTransaction) []byte {
 		b = append(b, 0, 0) // the version
 		for _, field := range [...]int64{a.ProducerID, a.FirstOffset, a.Marker, a.Decided} {
 			b = binary.BigEndian.AppendUint64(b, uint64(field))
 		}
 		return b
 	},
-	decode: func(b []byte) Aborted {
+	decode: func(b []byte) AbortedTransaction {
 		field := func(i int) int64 { return int64(binary.BigEndian.Uint64(b[2+8*i:])) }
-		return Aborted{field(0), field(1), field(2), field(3)}
+		return AbortedTransaction{field(0), field(1), field(2), field(3)}
 	},
-	canFollow: func(before, a Aborted) bool { return a.Marker > before.Marker && a.FirstOffset < a.Marker },
+	canFollow: func(before, a AbortedTransaction) bool { return a.Marker > before.Marker && a.FirstOffset < a.Marker },
 }
 
 // An abortedIndex lists the aborted transactions whose markers are in a segment, sorted by marker offset.
 // It has no file until it has an entry.
-type abortedIndex struct{ entries[Aborted] }
+type abortedIndex struct{ entries[AbortedTransaction] }
 
-func compareMarker(a Aborted, offset int64) int { return cmp.Compare(a.Marker, offset) }
+func compareMarker(a AbortedTransaction, offset int64) int { return cmp.Compare(a.Marker, offset) }
 
 // from returns the entries whose markers lie at or above offset.
-func (x *abortedIndex) from(offset int64) []Aborted {
+func (x *abortedIndex) from(offset int64) []AbortedTransaction {
 	list := x.load()
 	return list[countUpTo(list, offset-1, compareMarker):]
 }
@@ -58,10 +58,10 @@ func (x *abortedIndex) sync() error {
 }
 
 // NoteAborted lists a transaction whose marker is the newest in the segment.
-func (s *Segment) NoteAborted(a Aborted) { s.aborted.add(a) }
+func (s *Segment) NoteAborted(a AbortedTransaction) { s.aborted.add(a) }
 
 // AbortedBy returns the transaction that the marker at an offset has aborted, if the segment lists one.
-func (s *Segment) AbortedBy(marker int64) (a Aborted, ok bool) {
+func (s *Segment) AbortedBy(marker int64) (a AbortedTransaction, ok bool) {
 	if list := s.aborted.from(marker); len(list) > 0 && list[0].Marker == marker {
 		return list[0], true
 	}
@@ -70,7 +70,7 @@ func (s *Segment) AbortedBy(marker int64) (a Aborted, ok bool) {
 
 // AbortedWithin returns the aborted transactions that overlap with the offsets from `from` up to end, in
 // the order of their markers. segments must reach to the log's end.
-func AbortedWithin(segments []*Segment, from, end int64) (found []Aborted) {
+func AbortedWithin(segments []*Segment, from, end int64) (found []AbortedTransaction) {
 	for _, s := range From(segments, from) {
 		if s.Base >= end && !guard.AbortedInLaterSegments.Holds() {
 			break
@@ -90,7 +90,7 @@ func AbortedWithin(segments []*Segment, from, end int64) (found []Aborted) {
 // LoadAborted opens the .txnindex file and loads the entries that the checksum known covers: those of the markers
 // below the recovery point. Later entries are not trusted, and the next flush replaces them. ok is false if
 // the beginning of the file does not match known.
-func (s Found) LoadAborted(known Checksum, recoveryPoint int64) (ok bool, err error) {
+func (s Unchecked) LoadAborted(known IndexChecksum, recoveryPoint int64) (ok bool, err error) {
 	x := &s.aborted
 	if known.Entries > 0 {
 		return x.read(known)

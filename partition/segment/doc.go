@@ -50,7 +50,7 @@
 //
 // The CRC of a batch does not cover its base offset and its leader epoch, and a scan that
 // reads only headers, in search of an offset, a time or a producer, checks no CRC at all.
-// Header checksums (type Milestone) close this gap. Such a scan (scan.go) begins at one header checksum,
+// Header checksums (type HeaderChecksum) close this gap. Such a scan (scan.go) begins at one header checksum,
 // continues to the next, and compares it before any result is used. An open log has its header
 // checksums in memory. If one differs, nothing between the two positions is served,
 // unless the CRCs show that a single batch is damaged, and the offsets are consecutive.
@@ -68,6 +68,6 @@
 // # Reading order
 //
 // segment.go, files.go, header_checksums.go with header_checksums_file.go, scan.go, times.go, age.go,
-// aborted.go, cut.go; seal.go and recover.go with header_checksums_check.go and stream.go; list.go,
+// aborted.go, truncate.go; checkpoint.go and recover.go with header_checksums_check.go and stream.go; list.go,
 // replace.go and remove.go.
 package segment

@@ -123,7 +123,7 @@ func (x *entries[E]) open() (length int64, err error) {
 
 // read loads the first known.Entries entries of the file. ok is false if they are missing, do not match
 // known.CRC, or are out of order.
-func (x *entries[E]) read(known Checksum) (ok bool, err error) {
+func (x *entries[E]) read(known IndexChecksum) (ok bool, err error) {
 	if known.Entries == 0 {
 		return true, nil
 	}
@@ -169,9 +169,9 @@ func countUpTo[E any](list []E, place int64, compare func(E, int64) int) int {
 }
 
 // sum returns the number and the checksum of all entries.
-func (x *entries[E]) sum() Checksum {
+func (x *entries[E]) sum() IndexChecksum {
 	list := x.load()
-	return Checksum{int32(len(list)), crc32.Checksum(x.encodeAll(list), castagnoli)}
+	return IndexChecksum{int32(len(list)), crc32.Checksum(x.encodeAll(list), castagnoli)}
 }
 
 // A format says how entries are encoded in a file.

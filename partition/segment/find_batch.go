@@ -16,7 +16,7 @@ func (w *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error
 		}
 		last := len(chunk) - record.HeaderSize // the last position that has a whole header
 		for i := 0; i <= last; i++ {
-			skip := record.Candidate(chunk[i:])
+			skip := record.NextPossibleHeader(chunk[i:])
 			if skip < 0 {
 				break
 			}

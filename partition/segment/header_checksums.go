@@ -12,10 +12,10 @@ import (
 // checksumEntrySize is the size of a header checksum entry in its file, in bytes.
 const checksumEntrySize = 12
 
-// A Milestone is a header checksum: a position between two batches of a segment, with a running checksum of
+// A HeaderChecksum is a position between two batches of a segment, with a running checksum of
 // all batch headers before it. It covers the fields that the batches' own CRCs leave out,
 // the base offset and the leader epoch, and it can be verified without reading any records.
-type Milestone struct{ position, sum uint32 }
+type HeaderChecksum struct{ position, sum uint32 }
 
 // headerChecksums is the list of a segment's header checksums: one at its beginning, one for about every
 // index.interval.bytes, and one at the end of the covered range. Kafka has no such file. Each entry in the
@@ -27,7 +27,7 @@ type Milestone struct{ position, sum uint32 }
 // Without gaps only the epoch can jump, and the epoch checkpoint confirms that. After the newest
 // checksum every batch follows from its predecessor: no offset is skipped and no epoch begins.
 type headerChecksums struct {
-	entries[Milestone]
+	entries[HeaderChecksum]
 
 	// For the writer only.
 	sum   uint32 // checksum of all headers so far
@@ -48,8 +48,8 @@ func (m *headerChecksums) begin() {
 
 // firstChecksum returns the header checksum at the beginning of a segment. It is seeded with the base
 // offset, so that it differs between the segments of a log.
-func firstChecksum(base int64) Milestone {
-	return Milestone{0, crc32.Checksum(binary.BigEndian.AppendUint64(nil, uint64(base)), castagnoli)}
+func firstChecksum(base int64) HeaderChecksum {
+	return HeaderChecksum{0, crc32.Checksum(binary.BigEndian.AppendUint64(nil, uint64(base)), castagnoli)}
 }
 
 // follows reports whether a batch continues the offsets and the epoch of the previous one, so that it
@@ -61,7 +61,7 @@ func (m *headerChecksums) follows(h record.Batch) bool {
 // track adds the header of a batch appended at position to the sum, and adds an entry every interval bytes.
 func (m *headerChecksums) track(h record.Batch, position int64, interval int) {
 	if position-m.last.Position() > int64(interval) {
-		m.add(Milestone{uint32(position), m.sum})
+		m.add(HeaderChecksum{uint32(position), m.sum})
 	}
 	m.sum = addHeader(m.sum, h)
 	m.next, m.epoch = h.NextOffset(), h.LeaderEpoch()
@@ -70,14 +70,14 @@ func (m *headerChecksums) track(h record.Batch, position int64, interval int) {
 // addEntry adds an entry at position, which must be the end of the segment, unless there is one.
 func (m *headerChecksums) addEntry(position int64) {
 	if m.last.Position() < position {
-		m.add(Milestone{uint32(position), m.sum})
+		m.add(HeaderChecksum{uint32(position), m.sum})
 	}
 }
 
 // cut drops the entries after the new end of the segment, and reports whether there were any. If so,
 // it adds an entry at the new end, since a dropped one may have covered batches that remain.
 // A flush must follow.
-func (m *headerChecksums) cut(end Milestone) (shorter bool) {
+func (m *headerChecksums) cut(end HeaderChecksum) (shorter bool) {
 	m.sum, m.next = end.sum, NoOffset
 	list := m.load()
 	n := countUpTo(list, end.Position(), compareChecksumPosition)
@@ -90,15 +90,15 @@ func (m *headerChecksums) cut(end Milestone) (shorter bool) {
 }
 
 // floor returns the last entry at or before a position, and the entries after it.
-func (m *headerChecksums) floor(position int64) (Milestone, []Milestone) {
+func (m *headerChecksums) floor(position int64) (HeaderChecksum, []HeaderChecksum) {
 	list := m.load()
 	i := countUpTo(list, position, compareChecksumPosition)
 	return list[i-1], list[i:]
 }
 
-func (m Milestone) Position() int64 { return int64(m.position) }
+func (m HeaderChecksum) Position() int64 { return int64(m.position) }
 
-func compareChecksumPosition(m Milestone, position int64) int {
+func compareChecksumPosition(m HeaderChecksum, position int64) int {
 	return cmp.Compare(m.Position(), position)
 }
 
@@ -107,30 +107,30 @@ func addHeader(sum uint32, h record.Batch) uint32 {
 	return crc32.Update(sum, castagnoli, h[:record.HeaderSize])
 }
 
-var checksumFormat = format[Milestone]{
+var checksumFormat = format[HeaderChecksum]{
 	suffix: ".milestones", size: checksumEntrySize,
-	encode: func(b []byte, m Milestone) []byte {
+	encode: func(b []byte, m HeaderChecksum) []byte {
 		at := len(b)
 		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, m.position), m.sum)
 		return binary.BigEndian.AppendUint32(b, crc32.Checksum(b[at:], castagnoli))
 	},
-	decode: func(b []byte) Milestone {
-		return Milestone{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[4:])}
+	decode: func(b []byte) HeaderChecksum {
+		return HeaderChecksum{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[4:])}
 	},
-	canFollow: func(before, m Milestone) bool { return m.position > before.position },
+	canFollow: func(before, m HeaderChecksum) bool { return m.position > before.position },
 }
 
 // A readableEnd is the position up to which a segment may be read, and the checksum of the headers up to
 // there. Both are packed into one word, so that they change atomically.
 type readableEnd struct{ packed atomic.Uint64 }
 
-func (e *readableEnd) Store(m Milestone) { e.packed.Store(uint64(m.position)<<32 | uint64(m.sum)) }
+func (e *readableEnd) Store(m HeaderChecksum) { e.packed.Store(uint64(m.position)<<32 | uint64(m.sum)) }
 
 func (e *readableEnd) Load() int64 { return e.end().Position() }
 
-func (e *readableEnd) end() Milestone {
+func (e *readableEnd) end() HeaderChecksum {
 	p := e.packed.Load()
-	return Milestone{uint32(p >> 32), uint32(p)}
+	return HeaderChecksum{uint32(p >> 32), uint32(p)}
 }
 
 // NoOffset stands for an offset that is not known.

@@ -1,45 +1,45 @@
 package segment
 
-// A MilestoneCheck compares the batches of a segment with its header checksums while recovery reads them.
-type MilestoneCheck struct {
+// A HeaderVerifier compares the batches of a segment with its header checksums while recovery reads them.
+type HeaderVerifier struct {
 	s         *Segment
-	ahead     []Milestone // the checksums that are not reached yet
-	known     int         // how many checksums at the end of ahead are from the snapshot and not from the file
-	verified  int64       // position of the last checksum that matched
-	firstJump int64       // position of the first batch since then whose offset or epoch jumps, or noPosition
+	ahead     []HeaderChecksum // the checksums that are not reached yet
+	known     int              // how many checksums at the end of ahead are from the snapshot and not from the file
+	verified  int64            // position of the last checksum that matched
+	firstJump int64            // position of the first batch since then whose offset or epoch jumps, or noPosition
 }
 
 const noPosition = -1
 
-// An AlteredError ends a recovery attempt that has already accepted the batches from a position on, and then
+// A HeaderMismatchError ends a recovery attempt that has already accepted the batches from a position on, and then
 // finds that they differ from what was written. The log has to end at that position.
-type AlteredError struct {
+type HeaderMismatchError struct {
 	Base, At int64 // the segment and the position
 	Why      string
 }
 
-func (e *AlteredError) Error() string { return e.Why }
+func (e *HeaderMismatchError) Error() string { return e.Why }
 
-// The reasons for which a MilestoneCheck rejects a batch.
+// The reasons for which a HeaderVerifier rejects a batch.
 const (
-	Unvouched      = "nothing vouches for its offset and epoch" // it was never synced, or has changed
-	Unfinished     = "its append was not finished"
-	headersChanged = "a batch header at or after this position has changed since it was written"
+	ReasonUnverifiedHeader = "nothing vouches for its offset and epoch" // it was never synced, or has changed
+	ReasonIncompleteAppend = "its append was not finished"
+	headersChanged         = "a batch header at or after this position has changed since it was written"
 )
 
 // CheckMilestones begins a check of the header checksums at a position. known adds checksums after those in the file.
-func (s Found) CheckMilestones(from int64, known []Milestone) MilestoneCheck {
+func (s Unchecked) CheckMilestones(from int64, known []HeaderChecksum) HeaderVerifier {
 	verified, ahead := s.checksums.floor(from)
-	return MilestoneCheck{s.Segment, append(ahead[:len(ahead):len(ahead)], known...), len(known), verified.Position(), noPosition}
+	return HeaderVerifier{s.Segment, append(ahead[:len(ahead):len(ahead)], known...), len(known), verified.Position(), noPosition}
 }
 
 // Leaps is called for a batch whose offset or epoch follows neither from the previous batch nor from the
 // epoch checkpoint. It returns a reason to reject the batch if the checksum file covers the segment but has
 // no later checksum that could confirm the batch.
-func (t *MilestoneCheck) Leaps(at int64) (why string) {
+func (t *HeaderVerifier) Leaps(at int64) (why string) {
 	m := &t.s.checksums
 	if len(t.ahead) == 0 && m.covered {
-		return Unvouched
+		return ReasonUnverifiedHeader
 	}
 	m.incomplete = m.incomplete || len(t.ahead) <= t.known
 	if t.firstJump == noPosition {
@@ -49,7 +49,7 @@ func (t *MilestoneCheck) Leaps(at int64) (why string) {
 }
 
 // Compare compares the headers up to a position with the header checksum there, if there is one.
-func (t *MilestoneCheck) Compare(at int64) error {
+func (t *HeaderVerifier) Compare(at int64) error {
 	if len(t.ahead) == 0 || at < t.ahead[0].Position() {
 		return nil
 	}
@@ -65,14 +65,16 @@ func (t *MilestoneCheck) Compare(at int64) error {
 
 // End is called at the end of a segment of that size. It fails if a batch that was passed to Leaps
 // is still unconfirmed, because the check has not reached the next header checksum.
-func (t *MilestoneCheck) End(size int64) error {
+func (t *HeaderVerifier) End(size int64) error {
 	switch {
 	case t.firstJump == noPosition || len(t.ahead) == 0:
 		return nil
 	case size < t.ahead[0].Position():
-		return t.altered(Unfinished)
+		return t.altered(ReasonIncompleteAppend)
 	}
 	return t.altered(headersChanged)
 }
 
-func (t *MilestoneCheck) altered(why string) error { return &AlteredError{t.s.Base, t.firstJump, why} }
+func (t *HeaderVerifier) altered(why string) error {
+	return &HeaderMismatchError{t.s.Base, t.firstJump, why}
+}

@@ -22,7 +22,7 @@ func (m *headerChecksums) read(size int64) error {
 	if n, err := m.file.ReadAt(b, 0); n < len(b) {
 		return err
 	}
-	var list []Milestone
+	var list []HeaderChecksum
 	for ; len(b) >= checksumEntrySize; b = b[checksumEntrySize:] {
 		e := m.decode(b)
 		valid := string(m.encode(nil, e)) == string(b[:checksumEntrySize])

@@ -147,7 +147,7 @@ func swapEnd(disk vfs.FS, dir string, base int64) (end int64, err error) {
 		case !m.covered:
 			end = next
 		case len(ahead) > 0 && at >= ahead[0].Position():
-			if ahead[0] != (Milestone{uint32(at), m.sum}) {
+			if ahead[0] != (HeaderChecksum{uint32(at), m.sum}) {
 				return end, nil
 			}
 			end, ahead = next, ahead[1:]

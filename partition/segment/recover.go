@@ -7,21 +7,21 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// A Found is a segment that recovery has opened but not checked yet. It has the methods that only recovery uses.
-type Found struct{ *Segment }
+// Unchecked is a segment that recovery has opened but not checked yet. It has the methods that only recovery uses.
+type Unchecked struct{ *Segment }
 
 // Open opens the .log file and the header checksums of an existing segment. Recovery loads its indexes or
 // rebuilds them. gaps says that offsets may be missing.
-func Open(disk vfs.FS, dir string, base int64, gaps bool) (Found, error) {
+func Open(disk vfs.FS, dir string, base int64, gaps bool) (Unchecked, error) {
 	s := newSegment(location{disk, dir, base, ""})
 	size, err := s.open()
 	if err != nil {
 		s.Close()
-		return Found{}, err
+		return Unchecked{}, err
 	}
-	s.checksums.syncFirst.Store(gaps)                                    // it is not known how much of the checksum file was synced
-	s.size.Store(Milestone{position: uint32(min(size, math.MaxUint32))}) // recovery sets the sum once it has read the batches
-	return Found{s}, nil
+	s.checksums.syncFirst.Store(gaps)                                         // it is not known how much of the checksum file was synced
+	s.size.Store(HeaderChecksum{position: uint32(min(size, math.MaxUint32))}) // recovery sets the sum once it has read the batches
+	return Unchecked{s}, nil
 }
 
 // open opens the .log file and the header checksums, and returns the size of the .log file.
@@ -35,12 +35,12 @@ func (s *Segment) open() (size int64, err error) {
 	return size, s.checksums.read(size)
 }
 
-// Compare cheaply checks that the segment still begins with what a seal describes. It checks the header
+// Compare cheaply checks that the segment still begins with what a checkpoint describes. It checks the header
 // checksums, the indexes, the first batch, and the batches from the last index entry on. next is the offset after
 // those, or NoOffset if an index or the header checksums are lost, so that all batches have to be read.
 // same is false if the segment has changed. mayBeAt reports whether a header is plausible for a batch at an
 // offset, with room bytes left.
-func (s Found) Compare(known Seal, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, same bool, err error) {
+func (s Unchecked) Compare(known Checkpoint, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, same bool, err error) {
 	nearest, later := s.checksums.floor(known.Size)
 	checksumMatches := nearest == known.End()
 	if !checksumMatches && (nearest.Position() == known.Size || len(later) > 0) {
@@ -62,8 +62,8 @@ func (s Found) Compare(known Seal, in *Reader, mayBeAt func(h record.Batch, room
 	return next, same, err
 }
 
-// endsMatch checks the first batch, and the batches from the last index entry on, against the seal.
-func (s Found) endsMatch(known Seal, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, ok bool, err error) {
+// endsMatch checks the first batch, and the batches from the last index entry on, against the checkpoint.
+func (s Unchecked) endsMatch(known Checkpoint, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, ok bool, err error) {
 	in.Begin(s.Segment)
 	first, err := in.Window(0, record.HeaderSize, min(record.HeaderSize, known.Size))
 	if err != nil || !mayBeAt(record.Batch(first), known.Size, s.Base) {
@@ -96,18 +96,18 @@ func (s Found) endsMatch(known Seal, in *Reader, mayBeAt func(h record.Batch, ro
 }
 
 // Forget empties the indexes of a segment that is about to be read whole.
-func (s Found) Forget() {
+func (s Unchecked) Forget() {
 	s.index.truncate(0)
 	s.times.keepFirst(0)
 	s.index.stale, s.times.stale = true, true
 }
 
 // SetEnd sets the end of the segment to position. Note must have been called for all batches before it.
-func (s Found) SetEnd(position int64) { s.size.Store(s.MilestoneAt(position)) }
+func (s Unchecked) SetEnd(position int64) { s.size.Store(s.MilestoneAt(position)) }
 
 // CutRest durably truncates the file to the segment's end, so that the removed bytes cannot reappear between
 // records that are appended later.
-func (s Found) CutRest() error {
+func (s Unchecked) CutRest() error {
 	if err := s.File.Truncate(s.Size()); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (s Found) CutRest() error {
 }
 
 // CompleteMilestones writes header checksums for the whole segment, if the file lacks any that are needed.
-func (s Found) CompleteMilestones() error {
+func (s Unchecked) CompleteMilestones() error {
 	if s.checksums.covered && !s.checksums.incomplete {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (s Found) CompleteMilestones() error {
 
 // CutMilestones durably removes the header checksums of truncated batches. This has to happen
 // after the batches are durably gone, and before anything is written in their place.
-func (s Found) CutMilestones(end Milestone) error {
+func (s Unchecked) CutMilestones(end HeaderChecksum) error {
 	if !s.checksums.cut(end) || !s.checksums.covered {
 		return nil
 	}

@@ -20,14 +20,14 @@ type Scanner struct {
 	filledBytes int    // bytes of it that are filled
 	at          int64  // position of the window
 
-	Pos     int64       // position of the next header
-	sum     uint32      // checksum of the headers before Pos
-	ahead   []Milestone // header checksums that the scan has not reached
-	End     Milestone   // the end of the segment when the scan began
-	Checked int64       // position of the last verified checksum; all headers before it are correct
-	seen    int64       // no header beyond this position has been read
-	dense   bool        // the caller uses only the offsets, and the log has no gaps; see oneDamagedBatch
-	err     error       // why the scan has ended early
+	Pos     int64            // position of the next header
+	sum     uint32           // checksum of the headers before Pos
+	ahead   []HeaderChecksum // header checksums that the scan has not reached
+	End     HeaderChecksum   // the end of the segment when the scan began
+	Checked int64            // position of the last verified checksum; all headers before it are correct
+	seen    int64            // no header beyond this position has been read
+	dense   bool             // the caller uses only the offsets, and the log has no gaps; see oneDamagedBatch
+	err     error            // why the scan has ended early
 }
 
 // Scan begins to read headers at the last header checksum at or before a position.
@@ -84,7 +84,7 @@ func (sc *Scanner) Whole(h record.Batch) (b record.Batch, err error) {
 // next returns the next header. There must be one.
 func (sc *Scanner) next() (record.Batch, error) {
 	if sc.window == nil {
-		sc.window = make([]byte, Window)
+		sc.window = make([]byte, ScanWindowBytes)
 	}
 	if sc.Pos < sc.at || sc.Pos+record.HeaderSize > sc.at+int64(sc.filledBytes) {
 		n := int(min(int64(len(sc.window)), sc.End.Position()-sc.Pos))
@@ -184,10 +184,10 @@ func (s *Segment) Corrupt(position int64, why string) *CorruptError {
 	return &CorruptError{File: s.Name, Offset: position, Why: why}
 }
 
-// WithPosition adds the position to a record.Fault, which becomes a CorruptError. Other errors stay as
+// WithPosition adds the position to a record.InvalidReason, which becomes a CorruptError. Other errors stay as
 // they are.
 func (s *Segment) WithPosition(err error, at int64) error {
-	if why, ok := errors.AsType[record.Fault](err); ok {
+	if why, ok := errors.AsType[record.InvalidReason](err); ok {
 		return s.Corrupt(at, string(why))
 	}
 	return err
@@ -203,8 +203,8 @@ func (s *Segment) Read(buf []byte, at, n int64) ([]byte, error) {
 	return buf, nil
 }
 
-// Window is how many bytes of a file are read at once in search of an offset.
-const Window = 4 << 10
+// ScanWindowBytes is how many bytes of a file are read at once in search of an offset.
+const ScanWindowBytes = 4 << 10
 
 // LastEpoch returns the epoch of the last batch; -1 if there is no batch.
 func (s *Segment) LastEpoch() (epoch int32, err error) {

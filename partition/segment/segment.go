@@ -45,7 +45,7 @@ type Segment struct {
 
 	// For the writer only.
 	age    ageInfo
-	sealed *Seal // the seal from the last snapshot; nil if there is none or it is out of date
+	sealed *Checkpoint // the checkpoint from the last snapshot; nil if there is none or it is out of date
 }
 
 // FileName returns the name of a file that is named after an offset.
@@ -136,15 +136,15 @@ func (s *Segment) Note(b record.Batch, position int64, interval int) {
 func (s *Segment) Size() int64 { return s.size.Load() }
 
 // End returns the position up to which the segment may be read, with its header checksum.
-func (s *Segment) End() Milestone { return s.size.end() }
+func (s *Segment) End() HeaderChecksum { return s.size.end() }
 
 // Follows reports whether a batch has the offset and the epoch that must come next.
 func (s *Segment) Follows(h record.Batch) bool { return s.checksums.follows(h) }
 
 // MilestoneAt returns the current header checksum. position must be the end of the last batch that was
 // passed to Note.
-func (s *Segment) MilestoneAt(position int64) Milestone {
-	return Milestone{uint32(position), s.checksums.sum}
+func (s *Segment) MilestoneAt(position int64) HeaderChecksum {
+	return HeaderChecksum{uint32(position), s.checksums.sum}
 }
 
 // IndexSizes returns how many bytes the indexes take in their files.
@@ -159,7 +159,7 @@ func (s *Segment) Ceiling(offset int64) (position int64, ok bool) {
 }
 
 // Show makes the batches written up to end visible to readers.
-func (s *Segment) Show(end Milestone) { s.size.Store(end) }
+func (s *Segment) Show(end HeaderChecksum) { s.size.Store(end) }
 
 // CountBelow returns how many of the segments begin below offset.
 func CountBelow(segments []*Segment, offset int64) int {

@@ -20,7 +20,7 @@ func TestLogDirs(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 2), brokersim.Topic("bills", 1, 1))
 		cl := clustertest.Client(t, c)
 		admin := kadm.NewClient(cl)
-		c.Must(clustertest.EverybodyKnows)
+		c.Must(clustertest.MetadataPropagated)
 		clustertest.Produce(t, clustertest.Producer(t, c), "one", "two")
 		c.Must(brokersim.Replicated("orders", 0, 2))
 		all, err := admin.DescribeAllLogDirs(t.Context(), nil)
@@ -95,7 +95,7 @@ func TestTopicPartitionsInPages(t *testing.T) {
 		gone := c.Followers("a", 0)[0]
 		require.NoError(t, gone.Kill())
 		c.Must(brokersim.NotInISR("a", 0, gone.ID()))
-		c.Must(clustertest.EverybodyKnows)
+		c.Must(clustertest.MetadataPropagated)
 		resp := ask(func(req *kmsg.DescribeTopicPartitionsRequest) { req.ResponsePartitionLimit = 1 })
 		require.Equal(t, []int32{gone.ID()}, resp.Topics[0].Partitions[0].EligibleLeaderReplicas)
 		require.Empty(t, resp.Topics[0].Partitions[0].LastKnownELR)
@@ -103,7 +103,7 @@ func TestTopicPartitionsInPages(t *testing.T) {
 		last := c.Leader("a", 0)
 		require.NoError(t, last.Kill())
 		c.Must(brokersim.NoLeader("a", 0))
-		c.Must(clustertest.EverybodyKnows)
+		c.Must(clustertest.MetadataPropagated)
 		req := kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: 1}
 		resp, err := req.RequestWith(t.Context(), cl.Broker(int(1+2+3-gone.ID()-last.ID()))) // the remaining broker
 		require.NoError(t, err)

@@ -27,7 +27,7 @@ func produce() []Case {
 
 		{Name: "a batch with a wrong checksum", Ask: requests(write("menu", changed(func(b []byte) { b[17]++ })))},
 		{Name: "a batch whose first offset is not 0", Ask: requests(write("menu", batchtest.Spec{BaseOffset: 5, Records: batchtest.Values("a")}.Bytes()))},
-		{Name: "a batch with fewer records than it says", Ask: requests(write("menu", changed(func(b []byte) { b[60] = 3; b[26] = 2; batchtest.Seal(b) })))},
+		{Name: "a batch with fewer records than it says", Ask: requests(write("menu", changed(func(b []byte) { b[60] = 3; b[26] = 2; batchtest.FixLengthAndCRC(b) })))},
 		{Name: "a batch that is cut off", Ask: requests(write("menu", pizza[:len(pizza)-3]))},
 		{Name: "two batches for one partition", Ask: requests(write("menu", append(batchtest.NewBatch("a"), batchtest.NewBatch("b")...)))},
 		{Name: "no batch", Ask: requests(write("menu", []byte{}))},
@@ -84,7 +84,7 @@ func compressedBatch(codec byte, compress func([]byte) []byte) []byte {
 	b := batchtest.Sized(2, 2000)
 	b = append(b[:records:records], compress(b[records:])...)
 	b[attributes] |= codec
-	return batchtest.Seal(b)
+	return batchtest.FixLengthAndCRC(b)
 }
 
 // linkedLZ4 returns an lz4 frame with the flag for linked blocks. It has one uncompressed block.

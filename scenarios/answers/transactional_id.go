@@ -23,7 +23,7 @@ func setProducerID(v reflect.Value, id int64) {
 	case v.Type() == reflect.TypeFor[[]byte]():
 		if b := v.Bytes(); len(b) >= idInBatch+8 && binary.BigEndian.Uint64(b[idInBatch:]) == thisProducer {
 			binary.BigEndian.PutUint64(b[idInBatch:], uint64(id))
-			batchtest.Seal(b)
+			batchtest.FixLengthAndCRC(b)
 		}
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {

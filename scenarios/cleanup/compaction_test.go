@@ -59,7 +59,7 @@ func (u *keyUpdates) stop() {
 // records the consumer reads on the way.
 func newest(t testing.TB, c *brokertest.C) (values map[string]string, records int) {
 	values = map[string]string{}
-	for _, r := range clustertest.Remaining(t, c) {
+	for _, r := range clustertest.RemainingRecords(t, c) {
 		if values[string(r.Key)] = string(r.Value); r.Value == nil {
 			delete(values, string(r.Key))
 		}
@@ -135,7 +135,7 @@ func TestDeletedKeysAreRemoved(t *testing.T) {
 		put(&kgo.Record{Key: []byte("deleted")})
 		fill()
 		tombstones := func() (n int) {
-			for _, r := range clustertest.Remaining(t, c) {
+			for _, r := range clustertest.RemainingRecords(t, c) {
 				require.False(t, string(r.Key) == "deleted" && r.Value != nil)
 				if r.Value == nil {
 					n++

@@ -28,7 +28,7 @@ func TestConfigPrecedence(t *testing.T) {
 		}
 		requireRetention := func(want string, source kmsg.ConfigSource) {
 			t.Helper()
-			c.Must(clustertest.EverybodyKnows) // another broker than the one that handled the change may describe it
+			c.Must(clustertest.MetadataPropagated) // another broker than the one that handled the change may describe it
 			described, err := admin.DescribeTopicConfigs(t.Context(), "orders")
 			require.NoError(t, err)
 			for _, config := range described[0].Configs {
@@ -117,7 +117,7 @@ func TestAlterConfigsReplaces(t *testing.T) {
 		cl := clustertest.Client(t, c)
 		value := "3000000"
 		require.NoError(t, alterError(kadm.NewClient(cl).AlterTopicConfigsState(t.Context(), []kadm.AlterConfig{{Name: "segment.ms", Value: &value}}, "orders")))
-		c.Must(clustertest.EverybodyKnows)
+		c.Must(clustertest.MetadataPropagated)
 		described, err := kadm.NewClient(cl).DescribeTopicConfigs(t.Context(), "orders")
 		require.NoError(t, err)
 		set := map[string]string{}
@@ -143,7 +143,7 @@ func TestMinISRWhileOrdersFlow(t *testing.T) {
 			fits bool
 		}{{"2", true}, {"3", false}, {"1", true}}, testmain.Amount(1, 300)) {
 			require.NoError(t, alterError(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "min.insync.replicas", Value: &step.min}}, "orders")))
-			c.Must(clustertest.EverybodyKnows)
+			c.Must(clustertest.MetadataPropagated)
 			err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("x")}).FirstErr()
 			require.Equal(t, step.fits, err == nil, "%s: %v", step.min, err)
 			require.True(t, step.fits || errors.Is(err, kerr.NotEnoughReplicas), err)

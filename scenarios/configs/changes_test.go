@@ -74,7 +74,7 @@ func TestKIP71_PolicyThereAndBack(t *testing.T) {
 			c.Must(brokersim.FullISR())
 			time.Sleep(2 * time.Second)
 
-			remaining, found := clustertest.Remaining(t, c), map[string]string{}
+			remaining, found := clustertest.RemainingRecords(t, c), map[string]string{}
 			for _, r := range remaining {
 				found[string(r.Key)] = string(r.Value)
 			}

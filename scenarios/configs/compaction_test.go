@@ -26,7 +26,7 @@ var effectsOnCompaction = []effect{
 		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(20 * time.Second)
-			return len(clustertest.Remaining(t, c))
+			return len(clustertest.RemainingRecords(t, c))
 		},
 	},
 	{
@@ -34,7 +34,7 @@ var effectsOnCompaction = []effect{
 		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(5 * time.Second)
-			return len(clustertest.Remaining(t, c))
+			return len(clustertest.RemainingRecords(t, c))
 		},
 	},
 	{
@@ -42,7 +42,7 @@ var effectsOnCompaction = []effect{
 		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")
 			time.Sleep(20 * time.Second)
-			require.Len(t, clustertest.Remaining(t, c), 10)
+			require.Len(t, clustertest.RemainingRecords(t, c), 10)
 			if n := clustertest.Count(t, c, event.LogCompacted); n != 1 {
 				return fmt.Sprint(n, " turns")
 			}
@@ -54,7 +54,7 @@ var effectsOnCompaction = []effect{
 		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(20 * time.Second)
-			return len(clustertest.Remaining(t, c))
+			return len(clustertest.RemainingRecords(t, c))
 		},
 	},
 	{
@@ -62,7 +62,7 @@ var effectsOnCompaction = []effect{
 		observe: func(t *testing.T, c *brokertest.C) any {
 			updates(t, c, "k", "k", "k", "k", "k", "k", "k", "k", "k", "k")
 			time.Sleep(20 * time.Second)
-			return len(clustertest.Remaining(t, c))
+			return len(clustertest.RemainingRecords(t, c))
 		},
 	},
 	{
@@ -72,7 +72,7 @@ var effectsOnCompaction = []effect{
 			time.Sleep(2 * time.Minute)
 			updates(t, c, "k")
 			time.Sleep(20 * time.Second)
-			return len(clustertest.Remaining(t, c))
+			return len(clustertest.RemainingRecords(t, c))
 		},
 	},
 	{
@@ -84,7 +84,7 @@ var effectsOnCompaction = []effect{
 			time.Sleep(20 * time.Second)
 			updates(t, c, "d", "e", "f", "a", "b", "c", "d", "e", "f", "g")
 			time.Sleep(20 * time.Second)
-			for _, r := range clustertest.Remaining(t, c) {
+			for _, r := range clustertest.RemainingRecords(t, c) {
 				if r.Value == nil {
 					return "the tombstone stays"
 				}
@@ -119,7 +119,7 @@ func TestCompactAndDeletePolicy_DeletesOldSegments(t *testing.T) {
 			brokersim.Topic("orders", 1, 1, "cleanup.policy=compact,delete", "segment.bytes=2000", "retention.ms=60000"))
 		updates(t, c, "a", "b", "c", "a", "b", "c", "d", "e", "f", "g")
 		time.Sleep(20 * time.Second)
-		require.Len(t, clustertest.Remaining(t, c), 7)
+		require.Len(t, clustertest.RemainingRecords(t, c), 7)
 		require.EqualValues(t, 10, startAfter(t, c, 10*time.Minute))
 	})
 }

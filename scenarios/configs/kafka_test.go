@@ -55,7 +55,7 @@ func TestAConfigWithoutAnEffectIsStoredAndReportedOnce(t *testing.T) {
 
 		clustertest.RestartAll(t, c, (*brokersim.Node).Kill, (*brokersim.Broker).Kill)
 		c.Must(brokersim.FullISR())
-		c.Must(clustertest.EverybodyKnows)
+		c.Must(clustertest.MetadataPropagated)
 		topic := byName(t)(admin.DescribeTopicConfigs(t.Context(), "orders"))
 		for name, want := range map[string]string{"preallocate": "true", "compression.lz4.level": "3", "file.delete.delay.ms": "7"} {
 			require.Equal(t, want, *topic[name].Value, name)

@@ -37,7 +37,7 @@ var effectsOnTransactions = []effect{
 			p := newTxnProducer(t, c, time.Minute)
 			follower := c.Followers(metadata.TransactionsTopic, 0)[0]
 			require.NoError(t, follower.Kill())
-			c.Must(brokersim.All(brokersim.NotInISR(metadata.TransactionsTopic, 0, follower.ID()), clustertest.EverybodyKnows))
+			c.Must(brokersim.All(brokersim.NotInISR(metadata.TransactionsTopic, 0, follower.ID()), clustertest.MetadataPropagated))
 			return p.init(p.client.Broker(int(c.TransactionBroker("pricer").ID())), time.Minute)
 		},
 	},
@@ -85,7 +85,7 @@ var effectsOnTransactions = []effect{
 func transactionsTopic(t *testing.T, c *brokertest.C) kadm.TopicDetail {
 	t.Helper()
 	p := newTxnProducer(t, c, time.Minute)
-	c.Must(clustertest.EverybodyKnows)
+	c.Must(clustertest.MetadataPropagated)
 	topics, err := kadm.NewClient(p.client).ListTopicsWithInternal(t.Context())
 	require.NoError(t, err)
 	require.Contains(t, topics, metadata.TransactionsTopic)

@@ -172,8 +172,8 @@ func TestDamageOfABrokerThatIsDown(t *testing.T) {
 			t.Skipf("there is no %s here", d.file)
 		}
 		d.restart(t, c, hurt)
-		l.More(t)
-		l.EqualAgain(t)
+		l.ProduceMore(t)
+		l.RequireReplicasEqual(t)
 		require.Empty(t, clustertest.UncleanElections(t, c))
 	})
 }
@@ -205,8 +205,8 @@ func TestDamageOfLastInSyncReplica(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		restartIfStopped(t, c, hurt) // it kept running while no other broker could lead
 		c.Must(brokersim.HasLeader("orders", 0))
-		l.More(t)
-		l.EqualAgain(t)
+		l.ProduceMore(t)
+		l.RequireReplicasEqual(t)
 		require.Empty(t, clustertest.UncleanElections(t, c))
 	})
 }
@@ -222,20 +222,20 @@ func TestDamageWhileBrokerRuns(t *testing.T) {
 		}
 		n := len(l.Acked)
 		require.Equal(t, l.Acked, clustertest.Consume(t, c, n)[:n])
-		l.More(t)
+		l.ProduceMore(t)
 		if hurt.Process().Up() {
 			require.NoError(t, hurt.Kill())
 			c.Must(brokersim.NewLeader("orders", 0, hurt.ID()))
 		}
 		d.restart(t, c, hurt)
-		l.EqualAgain(t)
+		l.RequireReplicasEqual(t)
 		for _, b := range c.Brokers() {
 			require.NoError(t, b.Kill())
 		}
 		for _, b := range c.Brokers() {
 			require.NoError(t, b.Start())
 		}
-		l.EqualAgain(t)
+		l.RequireReplicasEqual(t)
 		require.Empty(t, clustertest.UncleanElections(t, c))
 	})
 }

@@ -54,7 +54,7 @@ func restartDamagedNode(t *testing.T, c *brokertest.C, node *brokersim.Node, l *
 		}
 		return true, ""
 	})
-	l.EqualAgain(t)
+	l.RequireReplicasEqual(t)
 	return failed
 }
 

@@ -32,7 +32,7 @@ func withVirtualCluster(t *testing.T, dir string, f func(*testing.T, *brokertest
 func leaveTransactions(t *testing.T, c *brokertest.C) {
 	c.CreateTopic("sales", 1, 3)
 	cl := clustertest.Client(t, c, kgo.DefaultProduceTopic("sales"), kgo.TransactionalID("till"), kgo.TransactionTimeout(10*time.Minute))
-	c.Must(clustertest.EverybodyKnows)
+	c.Must(clustertest.MetadataPropagated)
 	topics, err := kadm.NewClient(cl).ListTopics(t.Context(), "sales")
 	require.NoError(t, err)
 	for i, value := range []string{"committed", "aborted", "open"} {

@@ -16,7 +16,7 @@ import (
 
 // noRoomFor makes writes to the files that match name fail with ENOSPC on a broker's disk.
 func noRoomFor(b *brokersim.Broker, name string) (heal func()) {
-	return machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.NeedsRoom, Name: name, Err: syscall.ENOSPC, Keep: 5})
+	return machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.OpsNeedingSpace, Name: name, Err: syscall.ENOSPC, Keep: 5})
 }
 
 // bounce restarts a broker, so that it writes the files that are written at a start or an end.
@@ -55,7 +55,7 @@ func TestDiskFullForEachFile(t *testing.T) {
 				clustertest.GaveUp(t, cl, full, "no space left on device")
 				heal()
 				require.NoError(t, full.Start())
-				l.EqualAgain(t)
+				l.RequireReplicasEqual(t)
 				require.Empty(t, clustertest.UncleanElections(t, cl))
 			}, clustertest.SmallSegments())
 		})
@@ -93,7 +93,7 @@ func TestStopOnAFullDisk(t *testing.T) {
 		require.Equal(t, brokersim.Stopped, full.Process())
 		heal()
 		require.NoError(t, full.Start())
-		l.EqualAgain(t)
+		l.RequireReplicasEqual(t)
 		require.Empty(t, clustertest.UncleanElections(t, c))
 	}, clustertest.SmallSegments())
 }

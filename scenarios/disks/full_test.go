@@ -21,7 +21,7 @@ import (
 // fillUp makes a broker's disk full after n more operations that need room. A
 // write that finds no room still stores a few bytes, as on a real disk.
 func fillUp(b *brokersim.Broker, n, keep int) (heal func()) {
-	return machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.NeedsRoom, Err: syscall.ENOSPC, After: n, Keep: keep})
+	return machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.OpsNeedingSpace, Err: syscall.ENOSPC, After: n, Keep: keep})
 }
 
 // seeds returns how many random runs there are on each kind of disk.
@@ -50,7 +50,7 @@ func TestDiskFullAtTheNthWrite(t *testing.T) {
 					if !full.Process().Up() {
 						require.NoError(t, full.Start())
 					}
-					l.EqualAgain(t)
+					l.RequireReplicasEqual(t)
 					require.Empty(t, clustertest.UncleanElections(t, c))
 				}, clustertest.SmallSegments())
 			})
@@ -101,7 +101,7 @@ func TestAllDisksFull(t *testing.T) {
 		for _, b := range c.Brokers() {
 			require.NoError(t, b.Start())
 		}
-		l.EqualAgain(t)
+		l.RequireReplicasEqual(t)
 		require.Empty(t, clustertest.UncleanElections(t, c), "nothing was lost, so no election is unclean")
 	}, clustertest.SmallSegments())
 }
@@ -113,7 +113,7 @@ func TestDiskFullOfCoordinatorNodes(t *testing.T) {
 		l := clustertest.StartSlowLoad(t, c)
 		for round := range 3 { // each time the active node, whichever it is
 			full := c.Coordinator().Active()
-			heal := machine.Of(full).Faults.Inject(vfs.Fault{Ops: vfs.NeedsRoom, Err: syscall.ENOSPC, After: round, Keep: 7 * round})
+			heal := machine.Of(full).Faults.Inject(vfs.Fault{Ops: vfs.OpsNeedingSpace, Err: syscall.ENOSPC, After: round, Keep: 7 * round})
 			for i := 0; full.Process().Up(); i++ {
 				_ = c.Cluster.CreateTopic(fmt.Sprintf("topic-%d-%d", round, i), 1, 1)
 			}
@@ -139,7 +139,7 @@ func TestDiskFullOfCoordinatorNodes(t *testing.T) {
 		require.NoError(t, nodes[1].Start())
 		c.Must(brokersim.ActiveCoordinator())
 		c.CreateTopic("now", 1, 1)
-		l.EqualAgain(t)
+		l.RequireReplicasEqual(t)
 		require.NotZero(t, clustertest.Count(t, c, event.CoordinatorFailed))
 	}, clustertest.SmallSegments(), brokersim.SnapshotEvery(16))
 }
@@ -148,7 +148,7 @@ func TestDiskFullOfCoordinatorNodes(t *testing.T) {
 func TestNoRoomForASnapshot(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		node := c.Coordinator().Active()
-		heal := machine.Of(node).Faults.Inject(vfs.Fault{Ops: vfs.NeedsRoom, Name: "snapshot-*", Err: syscall.ENOSPC})
+		heal := machine.Of(node).Faults.Inject(vfs.Fault{Ops: vfs.OpsNeedingSpace, Name: "snapshot-*", Err: syscall.ENOSPC})
 		for i := 0; node.Process().Up() && i < 200; i++ {
 			_ = c.Cluster.CreateTopic(fmt.Sprint("topic-", i), 1, 1)
 			time.Sleep(time.Second)

@@ -82,7 +82,7 @@ func TestInFlightWhenABrokerIsKilled(t *testing.T) {
 					release()
 					require.NoError(t, b.Start())
 					time.Sleep(time.Second)
-					l.EqualAgain(t)
+					l.RequireReplicasEqual(t)
 					require.Zero(t, s.late.Load())
 					require.Empty(t, clustertest.UncleanElections(t, c))
 				}, clustertest.SmallSegments("flush.messages=3"))
@@ -121,7 +121,7 @@ func TestInsideOfTheKernelWhenABrokerEnds(t *testing.T) {
 						close(inside.release)
 						require.NoError(t, <-ended)
 						require.NoError(t, <-started)
-						l.EqualAgain(t)
+						l.RequireReplicasEqual(t)
 						require.Zero(t, s.late.Load())
 						require.Empty(t, clustertest.UncleanElections(t, c))
 					}, clustertest.SmallSegments("flush.messages=3"))
@@ -166,6 +166,6 @@ func TestInFlightWhenACoordinatorNodeIsKilled(t *testing.T) {
 				return true, ""
 			})
 		}
-		l.EqualAgain(t)
+		l.RequireReplicasEqual(t)
 	}, clustertest.SmallSegments())
 }

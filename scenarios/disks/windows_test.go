@@ -82,7 +82,7 @@ func TestWindows_BrokersCompactAndDeleteSegments(t *testing.T) {
 		for range 2 { // the second compaction replaces the files of the first one
 			fill(t, cl)
 			time.Sleep(2 * time.Second)
-			require.Less(t, len(clustertest.Remaining(t, c)), 20)
+			require.Less(t, len(clustertest.RemainingRecords(t, c)), 20)
 		}
 		time.Sleep(20 * time.Second)
 		for _, b := range c.Brokers() {
@@ -105,7 +105,7 @@ func TestWindows_AFollowerTruncatesItsLog(t *testing.T) {
 		require.NoError(t, leader.Start())
 		require.NoError(t, followers[1].Start())
 		c.Must(brokersim.FullISR())
-		require.Empty(t, clustertest.Remaining(t, c))
+		require.Empty(t, clustertest.RemainingRecords(t, c))
 	}, clustertest.SmallSegments("unclean.leader.election.enable=true"))
 }
 

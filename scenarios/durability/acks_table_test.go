@@ -65,7 +65,7 @@ var crashes = map[string]func(t *testing.T, leader *brokersim.Broker, all []*bro
 	},
 	"full": func(t *testing.T, _ *brokersim.Broker, all []*brokersim.Broker) {
 		for _, b := range all {
-			machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.NeedsRoom, Err: errNoRoom, Keep: 9})
+			machine.Of(b).Faults.Inject(vfs.Fault{Ops: vfs.OpsNeedingSpace, Err: errNoRoom, Keep: 9})
 		}
 	},
 }

@@ -64,7 +64,7 @@ func TestAnEmptyDiskNeitherLeadsNorJoins(t *testing.T) {
 		c.Must(brokersim.FullISR())
 		c.Must(brokersim.Replicated("orders", 0, acked))
 		require.Empty(t, clustertest.UncleanElections(t, c))
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }
 
@@ -101,7 +101,7 @@ func TestPowerFailureOfAllBrokers(t *testing.T) {
 				c.Must(brokersim.FullISR())
 				require.NotEmpty(t, clustertest.UncleanElections(t, c), "a possible loss is reported")
 				if safe {
-					l.Kept(t)
+					l.RequireAckedKept(t)
 				} else {
 					end := c.Partition("orders", 0).Replicas[0].LEO
 					require.LessOrEqual(t, end, int64(len(l.Acked)))
@@ -149,7 +149,7 @@ func TestELRElectionAfterTwoPowerLosses(t *testing.T) {
 		c.Must(brokersim.LedBy("orders", 0, second.ID()))
 		c.Must(brokersim.FullISR())
 		require.Empty(t, clustertest.UncleanElections(t, c))
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }
 

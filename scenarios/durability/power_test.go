@@ -50,7 +50,7 @@ func TestPowerLossOfMinISRMinusOne(t *testing.T) {
 						require.NoError(t, b.Start())
 					}
 				}
-				l.EqualAgain(t)
+				l.RequireReplicasEqual(t)
 				require.Empty(t, clustertest.UncleanElections(t, c))
 			}, clustertest.Orders())
 		})
@@ -128,9 +128,9 @@ func TestEpochCheckpoint_TornByPowerLoss(t *testing.T) {
 						}
 						require.NoError(t, old.Start())
 						require.NoError(t, torn.Start())
-						l.EqualAgain(t)
-						l.More(t) // in an epoch that all of them then have
-						l.EqualAgain(t)
+						l.RequireReplicasEqual(t)
+						l.ProduceMore(t) // in an epoch that all of them then have
+						l.RequireReplicasEqual(t)
 						require.Empty(t, clustertest.UncleanElections(t, c))
 						starts := c.Partition("orders", 0).Replicas[0].EpochStarts
 						for _, r := range c.Partition("orders", 0).Replicas {

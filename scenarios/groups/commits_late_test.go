@@ -30,7 +30,7 @@ func TestZombieMemberCommit(t *testing.T) {
 // A commit is in progress on a slow disk while the next generation forms. A member of that generation must not read the
 // previous offset and later find it overwritten by that commit.
 func TestACommitUnderWayWhenTheNextGenerationForms(t *testing.T) {
-	withAndWithoutGuard(t, guard.FenceBeforeAnswer, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.FenceBeforeResponse, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.joinAndCommit(s.home, 5)
 		s.removeGuard()
@@ -52,7 +52,7 @@ func TestACommitUnderWayWhenTheNextGenerationForms(t *testing.T) {
 // The group coordinator lags behind the metadata log. Once a member of the next generation has joined, the coordinator
 // must not accept a commit that only the previous generation's group metadata allows.
 func TestCommitCheckedAgainstStaleGroupMetadata(t *testing.T) {
-	withAndWithoutGuard(t, guard.ReplayBeforeAnswer, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.ReplayBeforeResponse, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.joinAndCommit(s.home, 5)
 		s.removeGuard()
@@ -64,7 +64,7 @@ func TestCommitCheckedAgainstStaleGroupMetadata(t *testing.T) {
 
 // A new process replaces a static member within the same generation. The old process must no longer be able to commit.
 func TestReplacedStaticMemberCannotCommit(t *testing.T) {
-	withAndWithoutGuard(t, guard.ReplayBeforeAnswer, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.ReplayBeforeResponse, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		name := "till"
 		a.instance, b.instance = &name, &name

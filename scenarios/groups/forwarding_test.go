@@ -47,7 +47,7 @@ func TestAJoinThatADeposedBrokerRelays(t *testing.T) {
 // the previous generation. The old coordinator, which has applied both, must therefore not deliver the JoinGroup
 // response.
 func TestDeposedCoordinator_WithholdsJoinResponse(t *testing.T) {
-	withAndWithoutGuard(t, guard.LeadsBeforeAnswer, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.LeadsBeforeResponse, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.rebalance = time.Minute
 		a.joinAndCommit(s.home, 5)

@@ -51,7 +51,7 @@ func (s *groupScenario) cutActive() *brokersim.Fault {
 // The active coordinator node is cut off from the others while it forms a generation. No member may learn of that
 // generation, because it is never committed and the group coordinator still accepts commits from the previous one.
 func TestAGenerationThatIsNeverCommitted(t *testing.T) {
-	withAndWithoutGuard(t, guard.AnswerAfterFact, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.RespondAfterCommit, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.rebalance, b.rebalance = time.Minute, time.Minute
 		a.joinAndCommit(s.home, 5)

@@ -39,7 +39,7 @@ func TestLease_ProtectsAssignment(t *testing.T) {
 		{"a commit", func(s *groupScenario, a *rawClient) error { return a.commit(s.home, a.generation, 6) }},
 	} {
 		t.Run(by.name, func(t *testing.T) {
-			withAndWithoutGuard(t, guard.PromiseKept, func(s *groupScenario) string {
+			withAndWithoutGuard(t, guard.MemberLease, func(s *groupScenario) string {
 				a, b := s.rawClient(), s.rawClient()
 				a.session = 500 * time.Millisecond
 				a.joinAndCommit(s.home, 5)
@@ -66,7 +66,7 @@ func TestLease_ProtectsAssignment(t *testing.T) {
 // The member lease also holds during a rebalance. A member that gets REBALANCE_IN_PROGRESS from the group coordinator
 // alone may keep its partitions until it rejoins or one session timeout has passed.
 func TestLease_ProtectsAssignmentDuringRebalance(t *testing.T) {
-	withAndWithoutGuard(t, guard.PromiseKept, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.MemberLease, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.session, a.rebalance, b.rebalance = 500*time.Millisecond, time.Minute, time.Minute
 		a.joinAndCommit(s.home, 5)
@@ -116,7 +116,7 @@ func TestLease_EndsOnLeaveOrRejoin(t *testing.T) {
 // The group coordinator is cut off from all nodes but not from the clients, and is fenced without knowing it. It must
 // stop acknowledging heartbeats, because the new group coordinator does not receive them and will expire the member.
 func TestIsolatedCoordinator_GrantsNoLease(t *testing.T) {
-	withAndWithoutGuard(t, guard.OwnSession, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.BrokerLease, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.session = 2 * time.Second
 		a.joinAndCommit(s.home, 5)
@@ -165,7 +165,7 @@ func TestIsolatedCoordinator_RejectsJoinAndLeave(t *testing.T) {
 
 // An isolated group coordinator must not return stale offsets after another broker has taken over the group.
 func TestABrokerThatIsCutOffShowsNoOffsets(t *testing.T) {
-	withAndWithoutGuard(t, guard.OwnSession, func(s *groupScenario) string {
+	withAndWithoutGuard(t, guard.BrokerLease, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.joinAndCommit(s.home, 5)
 		require.EqualValues(s.t, 5, b.awaitCommitted(s.home))
@@ -220,7 +220,7 @@ func TestABrokerThatIsGivenNoMetadataShowsOldOffsetsAndKeepsNoMember(t *testing.
 		time.Sleep(3 * time.Second)
 		require.EqualValues(t, 5, a.awaitCommitted(s.home))
 		release()
-		s.c.Must(clustertest.EverybodyKnows)
+		s.c.Must(clustertest.MetadataPropagated)
 		_, err := a.committed(s.home)
 		require.ErrorIs(t, err, kerr.NotCoordinator)
 	})

@@ -66,7 +66,7 @@ func TestTheOffsetsTopicOfAnOlderVersion(t *testing.T) {
 			}
 		}
 		require.NotEmpty(t, c.Partition(metadata.OffsetsTopic, 0).ELR)
-		c.Must(clustertest.EverybodyKnows) // otherwise the commit is appended, and takes effect later
+		c.Must(clustertest.MetadataPropagated) // otherwise the commit is appended, and takes effect later
 		require.Error(t, billing.commit(last, -1, 6))
 		require.NoError(t, retry(func() error { // the client has yet to find out which broker is left
 			return kadm.NewClient(billing.cl).FindGroupCoordinators(t.Context(), "billing").Error()

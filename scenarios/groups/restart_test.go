@@ -97,7 +97,7 @@ func TestListGroups_BeforeARestartedBrokerIsUnfenced(t *testing.T) {
 func TestForwardedRequests_TakeEffectAfterARestart(t *testing.T) {
 	withOneBroker(t, func(s *groupScenario, admin *kadm.Client) {
 		for range 3 {
-			for range metadata.Lanes {
+			for range metadata.ForwardingSlots {
 				_, err := admin.CreateTopic(s.t.Context(), 1, 1, nil, "other")
 				require.NoError(s.t, err)
 				require.NotEmpty(s.t, s.c.Partition("other", 0).Assigned)

@@ -36,8 +36,8 @@ func (h *rawClient) startHeartbeats() (stop func() error) {
 
 // The group coordinator is paused for longer than the members' session timeout, but not long enough to be fenced. No
 // member expires, because no heartbeat could have been received.
-func TestSessionsStandStillWhileTheBrokerIsSilent(t *testing.T) {
-	withAndWithoutGuard(t, guard.StandStill, func(s *groupScenario) string {
+func TestSessionsDoNotExpireWhileTheBrokerIsSilent(t *testing.T) {
+	withAndWithoutGuard(t, guard.PauseSessionExpiry, func(s *groupScenario) string {
 		return s.checkMembersSurvive(time.Second, func() {
 			s.home.Pause()
 			time.Sleep(3 * time.Second)

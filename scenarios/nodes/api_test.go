@@ -114,7 +114,7 @@ func TestEverythingIsNarrated(t *testing.T) {
 			c.Must(brokersim.FullISR())
 		}
 		l.Stop()
-		l.Kept(t)
+		l.RequireAckedKept(t)
 		effects := map[event.Kind]int{}
 		last := c.Snapshot().Seq
 		for e := range c.Events(t.Context(), 0) {

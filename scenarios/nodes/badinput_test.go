@@ -44,7 +44,7 @@ func sendAllBadInput(t *testing.T, opts ...brokersim.Option) {
 	}
 	l.Stop()
 	require.Empty(t, l.Failed)
-	l.Kept(t)
+	l.RequireAckedKept(t)
 	after := c.Snapshot()
 	for i, b := range after.Brokers {
 		require.Equal(t, before.Brokers[i].Epoch, b.Epoch, "broker %d was fenced", b.ID)
@@ -192,7 +192,7 @@ func TestBadInputBetweenNodes(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		l.Stop()
 		require.Empty(t, l.Failed)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 		after := c.Snapshot()
 		require.Equal(t, before.Quorum.Epoch, after.Quorum.Epoch, "no election was caused")
 		for i, b := range after.Brokers {

@@ -60,7 +60,7 @@ func TestFarBehindNodesAreFedBySnapshot(t *testing.T) {
 		})
 		l.Stop()
 		require.Empty(t, l.Failed)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 		require.Len(t, c.Snapshot().Partitions, 1+50*3)
 	})
 }
@@ -83,7 +83,7 @@ func TestRecreatedTopicIsAnotherTopic(t *testing.T) {
 		made, err := admin.CreateTopic(t.Context(), 1, 3, nil, "orders")
 		require.NoError(t, err)
 		require.NoError(t, made.Err)
-		c.Must(clustertest.EverybodyKnows) // kgo gives up on a topic if it first sees the old topic id
+		c.Must(clustertest.MetadataPropagated) // kgo gives up on a topic if it first sees the old topic id
 		fresh := clustertest.Producer(t, c)
 		clustertest.Produce(t, fresh, "new-1")
 		require.NoError(t, away.Start())

@@ -114,7 +114,7 @@ func TestPausedActiveCoordinatorUnderLoad(t *testing.T) {
 		}
 		l.Stop()
 		require.Less(t, l.Slowest, 50*time.Millisecond)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 		require.Zero(t, clustertest.Count(t, c, event.BrokerFenced, event.SessionExpired, event.BrokerGone))
 	})
 }
@@ -154,7 +154,7 @@ func TestFiveCoordinatorNodesLoseTwo(t *testing.T) {
 		c.Must(brokersim.FullISR())
 		l.Stop()
 		require.Empty(t, l.Failed)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }
 
@@ -179,6 +179,6 @@ func TestOneCoordinatorNodeAlone(t *testing.T) {
 		c.Must(brokersim.FullISR())
 		l.Stop()
 		require.Empty(t, l.Failed)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }

@@ -57,7 +57,7 @@ func TestOneWayCutsOfALeader(t *testing.T) {
 				l.Stop()
 				require.Empty(t, l.Failed)
 				require.Empty(t, clustertest.UncleanElections(t, c))
-				l.Kept(t)
+				l.RequireAckedKept(t)
 			})
 		})
 	}
@@ -88,7 +88,7 @@ func TestLeaderCutFromItsFollowers(t *testing.T) {
 		c.Must(brokersim.FullISR())
 		require.Empty(t, c.Partition("orders", 0).ELR)
 		l.Stop()
-		l.Kept(t)
+		l.RequireAckedKept(t)
 		require.Equal(t, int32(0), c.Partition("orders", 0).LeaderEpoch)
 	})
 }
@@ -107,7 +107,7 @@ func TestClientsCutFromTheLeader(t *testing.T) {
 		l.Stop()
 		require.Empty(t, l.Failed)
 		require.GreaterOrEqual(t, l.Slowest, 9*time.Second)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }
 
@@ -126,7 +126,7 @@ func TestIsolatedFollower(t *testing.T) {
 		c.Must(brokersim.FullISR())
 		l.Stop()
 		require.Less(t, l.Slowest, 1500*time.Millisecond)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 		c.Must(brokersim.Replicated("orders", 0, int64(len(l.Acked))))
 	})
 }
@@ -154,6 +154,6 @@ func TestPausedLeaderComesBack(t *testing.T) {
 		}
 		l.Stop()
 		require.Empty(t, l.Failed)
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }

@@ -44,7 +44,7 @@ func TestControlledShutdownUnderLoad(t *testing.T) {
 		l.Stop()
 		require.Empty(t, l.Failed)
 		require.Less(t, l.Slowest, 200*time.Millisecond, "a fraction of a session")
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }
 
@@ -66,7 +66,7 @@ func TestEverybodyStopsAndStarts(t *testing.T) {
 		}
 		c.Must(brokersim.FullISR())
 		require.Empty(t, clustertest.UncleanElections(t, c))
-		l.Kept(t)
+		l.RequireAckedKept(t)
 	})
 }
 
@@ -102,7 +102,7 @@ func TestEverythingRestarts(t *testing.T) {
 				}
 				c.Must(brokersim.FullISR())
 				require.Equal(t, end.clean, len(clustertest.UncleanElections(t, c)) == 0)
-				l.Kept(t) // every record was synced before its ack
+				l.RequireAckedKept(t) // every record was synced before its ack
 			})
 		})
 	}

@@ -65,7 +65,7 @@ func storm(t *testing.T, seed uint64) {
 	l.Stop()
 	require.Empty(t, l.Failed)
 	require.Empty(t, clustertest.UncleanElections(t, c))
-	l.Kept(t)
+	l.RequireAckedKept(t)
 }
 
 // injectRandomFault injects a random fault into a random node. A fault that is impossible, because the broker is being

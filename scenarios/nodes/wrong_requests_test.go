@@ -29,7 +29,7 @@ func wrongProduces() (all []wrongRequest) {
 	changed := func(f func(b []byte)) []byte {
 		b := good()
 		f(b)
-		return batchtest.Seal(b)
+		return batchtest.FixLengthAndCRC(b)
 	}
 	crc, short := good(), good()
 	crc[len(crc)-1] ^= 1

@@ -38,7 +38,7 @@ func alter(t *testing.T, c *brokertest.C, entity string, op kadm.AlterClientQuot
 		[]kadm.AlterClientQuotaEntry{{Entity: kadm.ClientQuotaEntity{{Type: entity}}, Ops: []kadm.AlterClientQuotaOp{op}}})
 	require.NoError(t, err)
 	require.NoError(t, done[0].Err)
-	c.Must(clustertest.EverybodyKnows)
+	c.Must(clustertest.MetadataPropagated)
 }
 
 // rawClient returns a client that ignores the throttle time in its responses.

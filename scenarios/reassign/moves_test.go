@@ -105,7 +105,7 @@ func TestKIP966_GrowUnderMinISR(t *testing.T) {
 		r.configure("min.insync.replicas", "2")
 		r.write()
 		r.move(1, 5)
-		r.Must(clustertest.EverybodyKnows)
+		r.Must(clustertest.MetadataPropagated)
 		all := clustertest.Producer(t, r.C, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
 		require.ErrorIs(t, all.ProduceSync(t.Context(), kgo.StringRecord("refused")).FirstErr(), kerr.NotEnoughReplicas)
 		clustertest.Produce(t, clustertest.Producer(t, r.C, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck())), "taken")

@@ -25,7 +25,7 @@ func TestKIP890_ProduceAfterAbort(t *testing.T) {
 		s.False(s.hasOpenTransaction("a") || s.hasOpenTransaction("b"))
 	})
 	// The transaction coordinator has verified the partition, but the abort marker overtakes its response.
-	withAndWithoutGuard(t, guard.Ticket, false, true, func(s *scenario) (hangs bool) {
+	withAndWithoutGuard(t, guard.VerificationGuard, false, true, func(s *scenario) (hangs bool) {
 		p := s.producer(tv1)
 		s.NoError(p.add("a"))
 		verification := s.intercept(2, 1, kmsg.AddPartitionsToTxn, brokersim.HoldResponse)
@@ -33,7 +33,7 @@ func TestKIP890_ProduceAfterAbort(t *testing.T) {
 		s.NoError(p.end(abort))
 		s.settle()
 		verification.Heal()
-		if err := produced(); guard.Ticket.Holds() {
+		if err := produced(); guard.VerificationGuard.Holds() {
 			s.ErrorIs(err, metadata.ErrInvalidTxnState)
 		}
 		time.Sleep(overdue)

@@ -97,7 +97,7 @@ func withAndWithoutGuard(t *testing.T, by guard.Guard, f func(s *scenario) (bad 
 // A write is in flight to the active node when its client reconnects to another node. The write must not take effect
 // afterwards, because the client may already have seen that it did not happen.
 func TestOldConnectionCannotWrite(t *testing.T) {
-	withAndWithoutGuard(t, guard.NewestAttachment, func(s *scenario) (happens bool) {
+	withAndWithoutGuard(t, guard.NewestConnection, func(s *scenario) (happens bool) {
 		old := s.rawClient(2, znode.Session{})
 		s.NoError(old.try(request(jute.Ping)))
 		held := s.c.Net().Intercept([]brokersim.End{brokersim.Q(2)}, []brokersim.End{brokersim.Q(1)}, kmsg.Envelope.Int16(), brokersim.HoldRequest)
@@ -115,7 +115,7 @@ func TestOldConnectionCannotWrite(t *testing.T) {
 // A node is cut off from the other nodes, but not from a lock holder. The holder must be disconnected before another
 // client gets the lock.
 func TestIsolatedNode_DisconnectsLockHolderFirst(t *testing.T) {
-	withAndWithoutGuard(t, guard.VouchFirst, func(s *scenario) (twoHolders bool) {
+	withAndWithoutGuard(t, guard.TouchSessionFirst, func(s *scenario) (twoHolders bool) {
 		holder, next := s.connect(2), s.connect(3)
 		s.NoError(zk.NewLock(holder, "/lock", open).Lock())
 		s.node(2).Isolate()

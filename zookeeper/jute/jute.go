@@ -87,17 +87,17 @@ func (r *Reader) Texts() (all []string) {
 	return all
 }
 
-// ACL reads an ACL and returns the permissions of world:anyone. It returns znode.Unkept if the ACL is empty or names
+// ACL reads an ACL and returns the permissions of world:anyone. It returns znode.UnsupportedACL if the ACL is empty or names
 // any other identity.
 func (r *Reader) ACL() (all znode.Perms) {
 	n := r.Int()
 	if n <= 0 {
-		return znode.Unkept
+		return znode.UnsupportedACL
 	}
 	for ; n > 0 && r.err == nil; n-- {
 		all |= znode.Perms(r.Int()) & znode.MayAll
 		if scheme, id := r.Text(), r.Text(); scheme != "world" || id != "anyone" {
-			all = znode.Unkept
+			all = znode.UnsupportedACL
 		}
 	}
 	return all

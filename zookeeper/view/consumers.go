@@ -36,14 +36,14 @@ func (w clusterState) group(escaped string) *node {
 	if !ok || escape(id) != escaped {
 		return nil
 	}
-	f, err := consumergroup.FactsOf(kept)
+	f, err := consumergroup.MetadataOf(kept)
 	if err != nil || f == nil {
-		f = new(consumergroup.Facts)
+		f = new(consumergroup.Metadata)
 	}
 	return withChildren(map[string]*node{"ids": w.members(f), "owners": owners(f)})
 }
 
-func (w clusterState) members(f *consumergroup.Facts) *node {
+func (w clusterState) members(f *consumergroup.Metadata) *node {
 	ids := map[string]*node{}
 	for _, m := range f.Members {
 		n := jsonNode(func() object {
@@ -60,7 +60,7 @@ func (w clusterState) members(f *consumergroup.Facts) *node {
 	return withChildren(ids)
 }
 
-func owners(f *consumergroup.Facts) *node {
+func owners(f *consumergroup.Metadata) *node {
 	topics, partitions := map[string]*node{}, map[string]map[string]*node{}
 	for _, m := range f.Members {
 		owner := textNode(m.ID)

@@ -71,9 +71,9 @@ func elect(data []byte) (kmsg.Request, error) {
 	return req, err
 }
 
-// Outcome returns the ZooKeeper error for the first failure in the response to a request from [Tool.Translate]. An
+// FirstError returns the ZooKeeper error for the first failure in the response to a request from [AdminSession.Translate]. An
 // election that is not needed or not possible does not count as a failure.
-func Outcome(resp kmsg.Response) error {
+func FirstError(resp kmsg.Response) error {
 	switch resp := resp.(type) {
 	case *kmsg.CreateTopicsResponse:
 		return znodeError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)

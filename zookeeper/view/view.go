@@ -3,7 +3,7 @@
 // pure.
 //
 // znodes.go, consumers.go and quotas.go define the znodes, changes.go finds the znodes that an entry of the metadata
-// log changes, and tool.go translates writes to admin requests.
+// log changes, and admin_session.go translates writes to admin requests.
 package view
 
 import (
@@ -52,8 +52,8 @@ func New(c Cluster, started time.Time) *View {
 	return &View{now: clusterState{c, started.UnixMilli()}, begun: c.Image.Offset(), stamps: map[string]stamp{}}
 }
 
-// Shows reports whether a path is reserved for Kafka's znodes, whether or not the znode exists.
-func Shows(path string) bool {
+// IsReserved reports whether a path is reserved for Kafka's znodes, whether or not the znode exists.
+func IsReserved(path string) bool {
 	rest, absolute := strings.CutPrefix(path, znode.Root)
 	top, _, _ := strings.Cut(rest, "/")
 	return absolute && topLevel[top] != nil

@@ -42,8 +42,8 @@ func Connect(tb testing.TB) (client, server *End) {
 	return end(n.Host("here").DialContext(tb.Context(), "tcp", "there:1")), end(l.Accept())
 }
 
-// Ask sends req and reads the response into resp, with a read deadline.
-func (e *End) Ask(req kmsg.Request, resp kmsg.Response) error {
+// RoundTrip sends req and reads the response into resp, with a read deadline.
+func (e *End) RoundTrip(req kmsg.Request, resp kmsg.Response) error {
 	const header = 5
 	e.SetReadDeadline(time.Now().Add(time.Minute))
 	e.sent = wire.AppendRequest(e.sent[:0], wire.Header{}, req)

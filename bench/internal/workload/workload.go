@@ -56,7 +56,7 @@ func (w *Workload) setSize(text string) error {
 		digits, unit = kib, 1<<10
 	}
 	if count(&w.Size, maxSize/unit)(digits) != nil {
-		return fmt.Errorf("name a size from 1B to %s", Sized(maxSize))
+		return fmt.Errorf("name a size from 1B to %s", FormatSize(maxSize))
 	}
 	w.Size *= unit
 	return nil
@@ -72,7 +72,7 @@ func (w *Workload) Sizes(usual ...int) []int {
 
 // Name returns a part of a benchmark's name, such as "/clients=4", for each of these flags that was given.
 func (w *Workload) Name(supported ...string) (name string) {
-	values := map[string]any{"size": Sized(w.Size), "partitions": w.Partitions, "clients": w.Clients, "linger": w.Linger}
+	values := map[string]any{"size": FormatSize(w.Size), "partitions": w.Partitions, "clients": w.Clients, "linger": w.Linger}
 	w.flags.Visit(func(f *flag.Flag) {
 		if slices.Contains(supported, f.Name) {
 			name += fmt.Sprintf("/%s=%v", f.Name, values[f.Name])
@@ -81,8 +81,8 @@ func (w *Workload) Name(supported ...string) (name string) {
 	return name
 }
 
-// Share splits the records among the clients, calls send for all clients concurrently, and waits for them.
-func (w *Workload) Share(records int, send func(client, records int) error) error {
+// Distribute splits the records among the clients, calls send for all clients concurrently, and waits for them.
+func (w *Workload) Distribute(records int, send func(client, records int) error) error {
 	var others sync.WaitGroup
 	errs := make([]error, w.Clients)
 	for i := 1; i < w.Clients; i++ {
@@ -93,8 +93,8 @@ func (w *Workload) Share(records int, send func(client, records int) error) erro
 	return errors.Join(errs...)
 }
 
-// Sized formats a size for a benchmark name, such as "1KiB" or "100B".
-func Sized(n int) string {
+// FormatSize formats a size for a benchmark name, such as "1KiB" or "100B".
+func FormatSize(n int) string {
 	if n%(1<<10) == 0 {
 		return fmt.Sprintf("%dKiB", n>>10)
 	}

@@ -21,7 +21,7 @@ func TestFlags_AppearInNameAndSplitLoad(t *testing.T) {
 	require.Equal(t, []int{16384}, w.Sizes(100, 1024))
 	require.Equal(t, "/clients=3/linger=5ms", w.Name("partitions", "clients", "linger"))
 	shares := make([]int, 3)
-	require.NoError(t, w.Share(11, func(client, records int) error { shares[client] = records; return nil }))
+	require.NoError(t, w.Distribute(11, func(client, records int) error { shares[client] = records; return nil }))
 	require.Equal(t, []int{3, 4, 4}, shares)
 }
 

@@ -10,22 +10,22 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Refusal is a rejection: a ZooKeeper error together with a reason, which ZooKeeper's protocol cannot carry.
-type Refusal struct {
+// A Rejection is a ZooKeeper error together with a reason, which ZooKeeper's protocol cannot carry.
+type Rejection struct {
 	Code znode.Error
 	Why  string
 }
 
-func (r *Refusal) Error() string { return r.Code.Error() + ": " + r.Why }
-func (r *Refusal) Unwrap() error { return r.Code }
+func (r *Rejection) Error() string { return r.Code.Error() + ": " + r.Why }
+func (r *Rejection) Unwrap() error { return r.Code }
 
 func badArguments(format string, args ...any) error {
-	return &Refusal{znode.ErrBadArguments, fmt.Sprintf(format, args...)}
+	return &Rejection{znode.ErrBadArguments, fmt.Sprintf(format, args...)}
 }
 
-// A Tool holds the state of a client that writes to Kafka's znodes, as the admin tools of Kafka 2 do. Those tools
-// write a topic's configs before the topic, so a Tool keeps the configs until the topic is created.
-type Tool struct {
+// An AdminSession holds the state of a client that writes to Kafka's znodes, as the admin tools of Kafka 2 do. Those tools
+// write a topic's configs before the topic, so an AdminSession keeps the configs until the topic is created.
+type AdminSession struct {
 	// Resumed is set if the session had an earlier connection, whose pending configs may have been lost.
 	Resumed bool
 
@@ -37,7 +37,7 @@ const maxPendingTopics = 64
 
 // Translate converts a write to an admin request, which is nil if there is nothing to do. It also returns the path
 // for the write's response. Errors are ZooKeeper errors.
-func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, err error) {
+func (t *AdminSession) Translate(v *View, op znode.Op) (path string, req kmsg.Request, err error) {
 	if !znode.ValidPath(op.Path) {
 		return "", nil, znode.ErrBadArguments
 	}
@@ -61,9 +61,9 @@ func (t *Tool) Translate(v *View, op znode.Op) (path string, req kmsg.Request, e
 	return op.Path, req, err
 }
 
-var errReservedPath = &Refusal{znode.ErrNoAuth, "this path is reserved for cluster metadata; put your own znodes elsewhere, such as under /app"}
+var errReservedPath = &Rejection{znode.ErrNoAuth, "this path is reserved for cluster metadata; put your own znodes elsewhere, such as under /app"}
 
-func (t *Tool) create(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
+func (t *AdminSession) create(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
 	switch {
 	case parent == "/config/topics":
 		return nil, t.keepPending(name, data)
@@ -86,7 +86,7 @@ func (t *Tool) create(im *metadata.Image, parent, name string, data []byte) (kms
 	return setQuotas(im, znode.Join(parent, name), data)
 }
 
-func (t *Tool) keepPending(topic string, data []byte) error {
+func (t *AdminSession) keepPending(topic string, data []byte) error {
 	configs, err := readConfigs(data)
 	switch {
 	case err != nil:

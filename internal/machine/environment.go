@@ -13,33 +13,33 @@ import (
 	"github.com/brokersim/brokersim/internal/network"
 )
 
-// A World is what the machines of one cluster share.
-type World struct {
+// An Environment is what the machines of one cluster share.
+type Environment struct {
 	Network *network.Network
 	Events  *event.Log
 	Log     slog.Handler
 	Label   string          // profiler label of every goroutine that the nodes start
-	Life    context.Context // ends when the cluster begins to close; from then on, starting a node fails with its cause
+	Context context.Context // ends when the cluster begins to close; from then on, starting a node fails with its cause
 }
 
-// clusterLabel is the key of [World.Label]. A second label, "node", names the node.
+// clusterLabel is the key of [Environment.Label]. A second label, "node", names the node.
 const clusterLabel = "brokersim"
 
 // exitGracePeriod is how long a goroutine may take to exit on a busy machine after it has signalled that it is done.
 const exitGracePeriod = 5 * time.Second
 
 // Goroutines returns the stacks of the goroutines that the nodes have started and that still run.
-// Goroutines with equal stacks share one entry. Once Life has ended, it waits up to exitGracePeriod for them to exit.
-func (w *World) Goroutines() []string {
+// Goroutines with equal stacks share one entry. Once Context has ended, it waits up to exitGracePeriod for them to exit.
+func (w *Environment) Goroutines() []string {
 	stacks, end := w.stacks(), time.Now().Add(exitGracePeriod)
-	for pause := time.Millisecond; len(stacks) > 0 && w.Life.Err() != nil && time.Now().Before(end); pause *= 2 {
+	for pause := time.Millisecond; len(stacks) > 0 && w.Context.Err() != nil && time.Now().Before(end); pause *= 2 {
 		time.Sleep(min(pause, time.Until(end)))
 		stacks = w.stacks()
 	}
 	return stacks
 }
 
-func (w *World) stacks() []string {
+func (w *Environment) stacks() []string {
 	var profile bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&profile, 1); err != nil {
 		return []string{err.Error()}

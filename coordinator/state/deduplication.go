@@ -6,10 +6,10 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Once executes a client's request at most once. A broker that gets no response sends the request again, and both
+// A DeduplicatedRequest executes a client's request at most once. A broker that gets no response sends the request again, and both
 // copies may arrive. The second copy changes nothing and gets the result of the first. A copy that arrives after a
 // newer request in the same forwarding slot has no effect.
-type Once struct {
+type DeduplicatedRequest struct {
 	metadata.Origin
 	Request Request
 }
@@ -24,7 +24,7 @@ type Request interface {
 
 // apply compares the request's number with that of the last request in its forwarding slot. It rejects requests from
 // a broker process that has been replaced, which may arrive late.
-func (c Once) apply(w *execution) {
+func (c DeduplicatedRequest) apply(w *execution) {
 	if _, ok := w.currentBroker(c.Broker, c.BrokerEpoch); !ok {
 		return
 	}
@@ -39,14 +39,14 @@ func (c Once) apply(w *execution) {
 	}
 }
 
-func (c Once) encode(e *metadata.Encoder) {
+func (c DeduplicatedRequest) encode(e *metadata.Encoder) {
 	e.Byte(tagOnce)
 	e.Origin(c.Origin)
 	c.Request.encode(e)
 }
 
 func decodeOnce(d *metadata.Decoder) Command {
-	c := Once{Origin: d.Origin()}
+	c := DeduplicatedRequest{Origin: d.Origin()}
 	tag := d.Byte()
 	if tag == tagOnce {
 		d.Fail("a request within a request")

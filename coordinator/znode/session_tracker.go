@@ -2,10 +2,10 @@ package znode
 
 import "time"
 
-// Silence is the session expiry tracker. It records when each session was last heard from, and exists only on the
-// active node. The next active node starts with a zero Silence, which gives every session its full timeout. It is not
+// A SessionTracker decides when sessions expire. It records when each session was last heard from, and exists only on the
+// active node. The next active node starts with a zero SessionTracker, which gives every session its full timeout. It is not
 // safe for concurrent use.
-type Silence struct {
+type SessionTracker struct {
 	touches map[int64]lastTouch // keyed by Session.Attached, so that reconnecting also restarts the timeout
 }
 
@@ -15,7 +15,7 @@ type lastTouch struct {
 }
 
 // Hear touches a session, which restarts its timeout. It returns false if the session has already expired.
-func (s *Silence) Hear(of Session, now time.Time) bool {
+func (s *SessionTracker) Hear(of Session, now time.Time) bool {
 	if s.touches[of.Attached].expired {
 		return false
 	}
@@ -28,7 +28,7 @@ func (s *Silence) Hear(of Session, now time.Time) bool {
 
 // Forgive restarts the timeout of every session. The active node calls it when it was paused and may have missed
 // touches.
-func (s *Silence) Forgive(now time.Time) {
+func (s *SessionTracker) Forgive(now time.Time) {
 	for attached, h := range s.touches {
 		s.touches[attached] = lastTouch{now, h.expired}
 	}
@@ -36,7 +36,7 @@ func (s *Silence) Forgive(now time.Time) {
 
 // GiveUp returns the sessions whose timeout has expired, each only once. It also forgets every session that is not in
 // the given list.
-func (s *Silence) GiveUp(sessions []Session, now time.Time) (expired []Session) {
+func (s *SessionTracker) GiveUp(sessions []Session, now time.Time) (expired []Session) {
 	next := make(map[int64]lastTouch, len(sessions))
 	for _, session := range sessions {
 		h, known := s.touches[session.Attached]

@@ -13,7 +13,7 @@ import (
 func TestGoroutines_ReportsOnlyLeakedOnesAfterClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		life, end := context.WithCancel(t.Context())
-		w := &World{Label: t.Name(), Life: life}
+		w := &Environment{Label: t.Name(), Context: life}
 		lasts := func(d time.Duration) {
 			pprof.Do(life, pprof.Labels(clusterLabel, w.Label), func(context.Context) { go time.Sleep(d) })
 		}

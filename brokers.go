@@ -16,21 +16,21 @@ import (
 	"github.com/brokersim/brokersim/internal/machine"
 )
 
-// members holds the cluster's current brokers. Readers take no lock. Writers use channels as semaphores instead of
+// brokerSet holds the cluster's current brokers. Readers take no lock. Writers use channels as semaphores instead of
 // mutexes, because they wait while holding them, and a goroutine blocked on a mutex stops virtual time.
-type members struct {
+type brokerSet struct {
 	list atomic.Pointer[[]*Broker] // sorted by id; copied on write
 
-	changing chan struct{} // semaphore for changes to list, roster or the data directory
-	roster   machine.Roster
+	changing   chan struct{} // semaphore for changes to list, membership or the data directory
+	membership machine.Membership
 
 	leaving chan struct{} // semaphore for Decommission, so that two brokers do not move replicas to each other
 }
 
 // brokers returns the brokers that the cluster has just now. The caller must not change the slice.
-func (c *Cluster) brokers() []*Broker { return *c.members.list.Load() }
+func (c *Cluster) brokers() []*Broker { return *c.brokerSet.list.Load() }
 
-func (c *Cluster) setBrokers(all []*Broker) { c.members.list.Store(&all) }
+func (c *Cluster) setBrokers(all []*Broker) { c.brokerSet.list.Store(&all) }
 
 func (c *Cluster) brokerProcesses() (all machine.Processes) {
 	for _, b := range c.brokers() {
@@ -75,14 +75,14 @@ const maxRackBytes = 255
 // If AddBroker returns both a broker and an error, the broker belongs to the cluster but is not unfenced yet, for
 // example because no coordinator node is active.
 func (c *Cluster) AddBroker(opts ...BrokerOption) (b *Broker, err error) {
-	var j machine.Joiner
+	var j machine.AddedBroker
 	for _, o := range opts {
 		j.Rack = o.rack
 	}
 	if len(j.Rack) > maxRackBytes || !utf8.ValidString(j.Rack) {
 		return nil, fmt.Errorf("add a broker: %.40q is not a valid rack name: use up to %d bytes of UTF-8", j.Rack, maxRackBytes)
 	}
-	err = c.withSemaphore(c.members.changing, func() (err error) {
+	err = c.withSemaphore(c.brokerSet.changing, func() (err error) {
 		b, err = c.join(j)
 		return err
 	})
@@ -99,24 +99,24 @@ func (c *Cluster) AddBroker(opts ...BrokerOption) (b *Broker, err error) {
 
 // join starts a broker and adds it to the cluster. It opens the ports first, so that nothing has changed if a port
 // is in use. It records the id in the data directory before the broker can register. The caller holds
-// members.changing.
-func (c *Cluster) join(j machine.Joiner) (*Broker, error) {
+// brokerSet.changing.
+func (c *Cluster) join(j machine.AddedBroker) (*Broker, error) {
 	if len(c.brokers()) >= machine.MaxBrokers {
 		return nil, fmt.Errorf("a cluster has at most %d brokers: decommission one first", machine.MaxBrokers)
 	}
-	roster := c.members.roster.With(j)
-	b := newBroker(c, roster, roster.Last())
+	membership := c.brokerSet.membership.With(j)
+	b := newBroker(c, membership, membership.HighestID())
 	prepared, err := machine.Processes{b.process}.Prepare()
 	if err != nil {
 		return nil, err
 	}
-	defer prepared.Dismiss()
+	defer prepared.CloseUnlessStarted()
 	if c.data != nil {
 		if err := c.data.Add(j); err != nil {
 			return nil, err
 		}
 	}
-	c.members.roster = roster
+	c.brokerSet.membership = membership
 	err = prepared.Start()
 	if err == nil && c.data != nil {
 		err = c.data.MarkStarted()
@@ -126,18 +126,18 @@ func (c *Cluster) join(j machine.Joiner) (*Broker, error) {
 	return b, err
 }
 
-// removeBroker removes a stopped broker from the cluster and discards its disk. The caller holds members.changing.
+// removeBroker removes a stopped broker from the cluster and discards its disk. The caller holds brokerSet.changing.
 func (c *Cluster) removeBroker(b *Broker) error {
 	if c.data != nil {
 		if err := c.data.Remove(b.id); err != nil {
 			return err
 		}
 	}
-	c.members.roster = c.members.roster.Without(b.id)
+	c.brokerSet.membership = c.brokerSet.membership.Without(b.id)
 	c.setBrokers(slices.DeleteFunc(c.Brokers(), func(other *Broker) bool { return other == b }))
 	c.events.Emit(event.Event{Kind: event.BrokerDecommissioned, Node: b.Name(), Part: -1})
 	if c.data != nil {
-		return c.data.Sweep()
+		return c.data.DeleteDecommissioned()
 	}
 	return b.process.Wipe()
 }
@@ -154,7 +154,7 @@ var errDecommissioned = errors.New("it is decommissioned")
 // run one at a time.
 func (b *Broker) Decommission() error {
 	c := b.mustExist().c
-	if err := c.withSemaphore(c.members.leaving, b.decommission); err != nil {
+	if err := c.withSemaphore(c.brokerSet.leaving, b.decommission); err != nil {
 		return fmt.Errorf("decommission %v: %w", b.process, err)
 	}
 	return nil
@@ -179,7 +179,7 @@ func (b *Broker) decommission() error {
 	if err := b.drain(); err != nil { // while it was registered, a topic could still be placed on it
 		return err
 	}
-	return c.withSemaphore(c.members.changing, func() error { return c.removeBroker(b) })
+	return c.withSemaphore(c.brokerSet.changing, func() error { return c.removeBroker(b) })
 }
 
 // maxMovesPerRequest limits the size of a reassignment request, and therefore of an entry in the metadata log.

@@ -7,16 +7,16 @@ import (
 	"github.com/brokersim/brokersim/partition/record"
 )
 
-// Commons holds the resources that all logs of one broker share. It is not a package variable, because a
+// SharedResources holds the resources that all logs of one broker share. It is not a package variable, because a
 // validator's decompressors have channels, which must stay in the synctest bubble that created them.
 // The zero value is ready for use.
-type Commons struct {
+type SharedResources struct {
 	validators   sync.Pool
 	lastSettings atomic.Pointer[settings]
 }
 
 // validator takes a validator from the pool. The caller puts it back after use.
-func (c *Commons) validator() *record.Validator {
+func (c *SharedResources) validator() *record.Validator {
 	if v, ok := c.validators.Get().(*record.Validator); ok {
 		return v
 	}
@@ -27,7 +27,7 @@ func (c *Commons) validator() *record.Validator {
 // are opened one after the other, so they share one settings value.
 func sharedSettings(cfg Config) *settings {
 	if cfg = cfg.withDefaults(); cfg.Commons == nil {
-		cfg.Commons = new(Commons)
+		cfg.Commons = new(SharedResources)
 	}
 	s := cfg.Commons.lastSettings.Load()
 	if s == nil || s.Config != cfg {

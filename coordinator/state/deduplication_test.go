@@ -17,7 +17,7 @@ import (
 func TestOnce_ExecutesAtMostOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := newWorld(t)
-		var sent []Once
+		var sent []DeduplicatedRequest
 		newest, arrived := map[metadata.Origin]int64{}, map[metadata.Origin]int64{} // by forwarding slot, which is an origin without a number
 		first := map[metadata.Origin]string{}
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
@@ -42,7 +42,7 @@ func TestOnce_ExecutesAtMostOnce(t *testing.T) {
 				b, _ := g.state.Image().Broker(rapid.Int32Range(0, 1).Draw(t, "by"))
 				slot := metadata.Origin{Broker: b.ID, BrokerEpoch: b.Epoch, Lane: rapid.Int32Range(0, 1).Draw(t, "lane")}
 				newest[slot] += int64(rapid.IntRange(1, 2).Draw(t, "step")) // a request may never arrive
-				c := Once{slot, g.drawRequest(t)}
+				c := DeduplicatedRequest{slot, g.drawRequest(t)}
 				c.Number = newest[slot]
 				sent = append(sent, c)
 			}
@@ -139,7 +139,7 @@ func TestOnce_LargeResultDropsErrorTexts(t *testing.T) {
 	for n, want := range map[int]error{100: nil, 20_000: nil, 150_000: metadata.ErrRequestTimedOut} {
 		s := newHarness(t)
 		s.apply(s.registration(1, "", -1, 0))
-		c := Once{metadata.Origin{Broker: 1, BrokerEpoch: 1, Number: 1}, DeleteTopics{make([]TopicRef, n)}}
+		c := DeduplicatedRequest{metadata.Origin{Broker: 1, BrokerEpoch: 1, Number: 1}, DeleteTopics{make([]TopicRef, n)}}
 		first, second := s.state.Apply(2, c), s.state.Apply(3, c)
 		require.ErrorIs(t, second.Err, want)
 		if want != nil {
@@ -160,7 +160,7 @@ func TestARememberedTopicIsSmall(t *testing.T) {
 		s.apply(UnfenceBroker{id, s.offset})
 	}
 	before := len(s.state.Snapshot().AppendTo(nil)) - len(s.state.Image().AppendTo(nil))
-	r := s.apply(Once{metadata.Origin{Broker: 1, BrokerEpoch: 3, Number: 1}, CreateTopics{Topics: []NewTopic{
+	r := s.apply(DeduplicatedRequest{metadata.Origin{Broker: 1, BrokerEpoch: 3, Number: 1}, CreateTopics{Topics: []NewTopic{
 		{Name: "orders", ID: metadata.UUID{1}, Partitions: metadata.MaxNewPartitions, ReplicationFactor: 3},
 	}}})
 	require.NoError(t, r.Created[0].Err)

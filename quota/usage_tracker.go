@@ -6,16 +6,16 @@ import (
 )
 
 const (
-	// maxAccounts bounds a Ledger, since clients choose their ids. Parties beyond it share one account
+	// maxAccounts bounds a UsageTracker, since clients choose their ids. Clients beyond it share one account
 	// for each key.
 	maxAccounts = 10_000
-	// quietPeriod is how long a party must go unthrottled before its next delay counts as a new throttling episode.
+	// quietPeriod is how long a bucket must go unthrottled before its next delay counts as a new throttling episode.
 	quietPeriod = 10 * time.Second
 )
 
-// A Ledger holds what each party has used on one broker. The zero value is empty.
-type Ledger struct {
-	accounts map[Party]*account
+// A UsageTracker holds what the clients of each BucketKey have used on one broker. The zero value is empty.
+type UsageTracker struct {
+	accounts map[BucketKey]*account
 	swept    time.Time
 }
 
@@ -25,12 +25,12 @@ type account struct {
 	quietAfter time.Time // a delay after this time starts a new throttling episode
 }
 
-// A Rule is one of the ways to take from a Bucket, such as (*Bucket).Take.
-type Rule func(b *Bucket, l Limit, n float64, now time.Time) time.Duration
+// A TakeFunc is one of the ways to take from a Bucket, such as (*Bucket).Take.
+type TakeFunc func(b *Bucket, l Limit, n float64, now time.Time) time.Duration
 
 // Charge counts n units against a quota, and returns the delay. first is true for the first delay of a
 // throttling episode.
-func (l *Ledger) Charge(q Quota, take Rule, n float64, now time.Time) (delay time.Duration, first bool) {
+func (l *UsageTracker) Charge(q Quota, take TakeFunc, n float64, now time.Time) (delay time.Duration, first bool) {
 	l.sweep(now)
 	a := l.account(q.Party)
 	a.limit = q.Limit
@@ -40,12 +40,12 @@ func (l *Ledger) Charge(q Quota, take Rule, n float64, now time.Time) (delay tim
 	return delay, first
 }
 
-func (l *Ledger) account(p Party) *account {
+func (l *UsageTracker) account(p BucketKey) *account {
 	if l.accounts == nil {
-		l.accounts = map[Party]*account{}
+		l.accounts = map[BucketKey]*account{}
 	}
 	if l.accounts[p] == nil && len(l.accounts) >= maxAccounts {
-		p = Party{Key: p.Key, Shared: true}
+		p = BucketKey{Key: p.Key, Shared: true}
 	}
 	if l.accounts[p] == nil {
 		l.accounts[p] = new(account)
@@ -54,12 +54,12 @@ func (l *Ledger) account(p Party) *account {
 }
 
 // sweep removes the accounts that are empty and not recently throttled. It runs at most once per quietPeriod.
-func (l *Ledger) sweep(now time.Time) {
+func (l *UsageTracker) sweep(now time.Time) {
 	if now.Sub(l.swept) < quietPeriod {
 		return
 	}
 	l.swept = now
-	maps.DeleteFunc(l.accounts, func(_ Party, a *account) bool {
+	maps.DeleteFunc(l.accounts, func(_ BucketKey, a *account) bool {
 		a.bucket.leak(a.limit, now)
 		return a.bucket.level == 0 && now.After(a.quietAfter)
 	})

@@ -1,0 +1,85 @@
+package machine
+
+import "slices"
+
+// A Membership lists the nodes that a cluster has, and the brokers that it has decommissioned. Broker ids count from 1,
+// first through the initial brokers and then through the added ones, so no id is reused. A Membership is
+// immutable: its methods return modified copies.
+type Membership struct {
+	InitialBrokers int           `json:"brokers"` // how many brokers the cluster was made with
+	Coordinators   int           `json:"coordinators"`
+	Added          []AddedBroker `json:"added,omitempty"`
+	Decommissioned []int32       `json:"decommissioned,omitempty"`
+}
+
+// An AddedBroker is a broker that was added to a running cluster. No option describes it.
+type AddedBroker struct {
+	Rack string `json:"rack"`
+}
+
+// HighestID returns the highest id that a broker has ever had.
+func (r Membership) HighestID() int32 { return int32(r.InitialBrokers + len(r.Added)) }
+
+// Brokers returns the ids of the brokers that the cluster has, in order.
+func (r Membership) Brokers() (ids []int32) {
+	for id := int32(1); id <= r.HighestID(); id++ {
+		if !slices.Contains(r.Decommissioned, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// With returns the membership with one more broker, whose id is its HighestID.
+func (r Membership) With(j AddedBroker) Membership {
+	r.Added = append(slices.Clip(r.Added), j)
+	return r
+}
+
+// Without returns the membership without a broker.
+func (r Membership) Without(id int32) Membership {
+	r.Decommissioned = append(slices.Clip(r.Decommissioned), id)
+	return r
+}
+
+// Rack returns the rack of a broker. founders holds the racks of the initial brokers.
+func (r Membership) Rack(id int32, founders []string) string {
+	switch i := int(id) - 1; {
+	case i >= r.InitialBrokers:
+		return r.Added[i-r.InitialBrokers].Rack
+	case i < len(founders):
+		return founders[i]
+	}
+	return ""
+}
+
+// Addresses returns a broker's address for each listener. The port range of one listener may directly follow the
+// initial brokers' ports of another, so an added broker skips the ports that brokers with lower ids have or had.
+// The result depends only on the broker's id, so the broker gets the same ports at every start.
+func (r Membership) Addresses(id int32, listeners []Listener) (all []*Address) {
+	given := map[int]bool{}
+	for broker := int32(1); broker <= r.HighestID(); broker++ {
+		for _, l := range listeners {
+			a := NewAddress(broker, l, func(port int) bool { return given[port] })
+			if l.FirstPort > 0 {
+				for given[a.port] {
+					a.port++
+				}
+				given[a.port] = true
+			}
+			if broker == id {
+				all = append(all, a)
+			}
+		}
+	}
+	return all
+}
+
+// valid reports whether this membership is one that a real cluster can have.
+func (r Membership) valid() bool {
+	if r.InitialBrokers < 1 || r.InitialBrokers > MaxBrokers || !slices.Contains(QuorumSizes, r.Coordinators) {
+		return false
+	}
+	n := len(r.Brokers())
+	return n >= 1 && n <= MaxBrokers && n+len(r.Decommissioned) == int(r.HighestID())
+}

@@ -1,0 +1,41 @@
+package partition
+
+// Commons is the former name of [SharedResources].
+//
+// Deprecated: use SharedResources.
+type Commons = SharedResources
+
+// ErrGivenUp is the former name of [ErrCompactionAborted].
+//
+// Deprecated: use ErrCompactionAborted.
+var ErrGivenUp = ErrCompactionAborted
+
+// Compacted is the former name of [CompactionResult].
+//
+// Deprecated: use CompactionResult.
+type Compacted = CompactionResult
+
+// Tails is the former name of [TailBudget].
+//
+// Deprecated: use TailBudget.
+type Tails = TailBudget
+
+// NewTails is the former name of [NewTailBudget].
+//
+// Deprecated: use NewTailBudget.
+func NewTails(limit int64) *TailBudget { return NewTailBudget(limit) }
+
+// Aborted is the former name of [AbortedTransaction].
+//
+// Deprecated: use AbortedTransaction.
+type Aborted = AbortedTransaction
+
+// Ticket is the former name of [VerificationGuard].
+//
+// Deprecated: use VerificationGuard.
+type Ticket = VerificationGuard
+
+// Unverified is the former name of [SkipVerification].
+//
+// Deprecated: use SkipVerification.
+var Unverified = SkipVerification

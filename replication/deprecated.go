@@ -1,0 +1,36 @@
+package replication
+
+// Moment is the former name of [EventContext].
+//
+// Deprecated: use EventContext.
+type Moment = EventContext
+
+// Consequence is the former name of [Actions].
+//
+// Deprecated: use Actions.
+type Consequence = Actions
+
+// Brokers is the former name of [BrokerLookup].
+//
+// Deprecated: use BrokerLookup.
+type Brokers = BrokerLookup
+
+// Deleted is the former name of [DeleteRecordsResult].
+//
+// Deprecated: use DeleteRecordsResult.
+type Deleted = DeleteRecordsResult
+
+// Appended is the former name of [AppendResult].
+//
+// Deprecated: use AppendResult.
+type Appended = AppendResult
+
+// Ticket is the former name of [VerificationGuard].
+//
+// Deprecated: use VerificationGuard.
+type Ticket = VerificationGuard
+
+// Unverified is the former name of [SkipVerification].
+//
+// Deprecated: use SkipVerification.
+var Unverified = SkipVerification
