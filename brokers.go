@@ -1,7 +1,6 @@
 package brokersim
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/decommission"
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // brokerSet holds the cluster's current brokers. Readers take no lock. Writers use channels as semaphores instead of
@@ -239,53 +240,28 @@ func (b *Broker) unregister() error {
 
 // ErrTooFewBrokers means that the remaining brokers cannot take over the replicas of a broker that is to be
 // decommissioned.
-var ErrTooFewBrokers = errors.New("too few brokers would be left")
+var ErrTooFewBrokers = decommission.ErrTooFewBrokers
 
-// movesFrom plans the reassignments that take every replica off the leaving broker. Each replica keeps its position
-// in the replica list. It goes to the rack with the fewest replicas of its partition, and within that rack to the
-// broker with the fewest replicas overall.
+// movesFrom returns the reassignments that take every replica off the leaving broker.
 func movesFrom(s Snapshot, leaving int32) (moves []move, _ error) {
-	var candidates []int32
-	racks, replicaCount := map[int32]string{}, map[int32]int{}
+	brokers := map[int32]decommission.Broker{}
 	for _, b := range s.Brokers {
-		racks[b.ID] = b.Rack
-		if b.ID != leaving && b.Process == Running && b.Registration == Unfenced {
-			candidates = append(candidates, b.ID)
+		state := decommission.Broker{Rack: b.Rack, Eligible: b.Process == Running && b.Registration == Unfenced}
+		if !b.Process.Up() {
+			state.Down = fmt.Sprint(b.Process)
 		}
+		brokers[b.ID] = state
 	}
-	if len(candidates) == 0 {
-		return nil, fmt.Errorf("%w: no other broker is running and unfenced; add or start one first", ErrTooFewBrokers)
+	partitions := make([]decommission.Partition, len(s.Partitions))
+	for i, p := range s.Partitions {
+		tp := metadata.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+		partitions[i] = decommission.Partition{TopicPartition: tp, Assigned: p.Assigned, Target: p.target()}
 	}
-	for _, p := range s.Partitions {
-		for _, id := range p.target() {
-			replicaCount[id]++
-		}
+	plan, err := decommission.Plan(brokers, partitions, leaving)
+	for _, m := range plan {
+		moves = append(moves, move{TopicPartition(m.TopicPartition), m.To})
 	}
-	for _, p := range s.Partitions {
-		at, to := TopicPartition{p.Topic, p.Partition}, p.target()
-		place := slices.Index(to, leaving)
-		if place < 0 {
-			continue
-		}
-		if b, _ := s.Broker(leaving); len(p.Assigned) == 1 && !b.Process.Up() {
-			return nil, fmt.Errorf("it is %s and has the only replica of %v: start it first, or delete the topic", b.Process, at)
-		}
-		free := slices.DeleteFunc(slices.Clone(candidates), func(id int32) bool { return slices.Contains(to, id) })
-		if len(free) == 0 {
-			return nil, fmt.Errorf("%w: %v has %s, on %v, and no other broker is running and unfenced; add or start one, or reassign it to fewer",
-				ErrTooFewBrokers, at, plural(len(to), "replica"), to)
-		}
-		inRack := map[string]int{racks[leaving]: -1}
-		for _, id := range to {
-			inRack[racks[id]]++
-		}
-		to[place] = slices.MinFunc(free, func(a, b int32) int {
-			return cmp.Or(inRack[racks[a]]-inRack[racks[b]], replicaCount[a]-replicaCount[b])
-		})
-		replicaCount[to[place]]++
-		moves = append(moves, move{at, to})
-	}
-	return moves, nil
+	return moves, err
 }
 
 // backlog measures the work left before a broker can leave: the number of its partitions, plus the records that
