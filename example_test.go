@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -209,4 +210,103 @@ func ExampleGroupStable() {
 		fmt.Println(m.ClientID, "owns", m.Owns)
 	}
 	// Output: ann owns map[orders:[0 1]]
+}
+
+// A producer aborts one transaction and commits the next. A read_committed consumer skips the aborted record.
+func Example_transactions() {
+	ctx := context.Background()
+	c, err := brokersim.New(ctx, brokersim.Topic("orders", 1, 3))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	producer := quick(c, kgo.TransactionalID("checkout"), kgo.DefaultProduceTopic("orders"))
+	defer producer.Close()
+	write := func(value string, end kgo.TransactionEndTry) {
+		if err := producer.BeginTransaction(); err != nil {
+			log.Fatal(err)
+		}
+		if err := producer.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr(); err != nil {
+			log.Fatal(err)
+		}
+		if err := producer.EndTransaction(ctx, end); err != nil {
+			log.Fatal(err)
+		}
+		if err := c.Wait(ctx, brokersim.TransactionEnded("checkout")); err != nil {
+			log.Fatal(err)
+		}
+		t, _ := c.Snapshot().Transaction("checkout")
+		fmt.Println(value+":", t.State)
+	}
+	write("one salad", kgo.TryAbort)
+	write("one pizza", kgo.TryCommit)
+
+	consumer := quick(c, kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	defer consumer.Close()
+	var records []*kgo.Record
+	for len(records) == 0 {
+		records = consumer.PollFetches(ctx).Records()
+	}
+	fmt.Printf("the first visible record is %q, at offset %d\n", records[0].Value, records[0].Offset) // a marker has offset 1
+	// Output:
+	// one salad: CompleteAbort
+	// one pizza: CompleteCommit
+	// the first visible record is "one pizza", at offset 2
+}
+
+// Each client dials through its own link, so a fault can affect one client and leave the others alone.
+func ExampleLink() {
+	ctx := context.Background()
+	c, err := brokersim.New(ctx, brokersim.Topic("orders", 1, 3))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	reachesBroker := func(link *brokersim.Link) bool {
+		client, err := kgo.NewClient(kgo.SeedBrokers(link.Addrs()...), kgo.Dialer(link.Dial))
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer client.Close()
+		return client.Ping(ctx) == nil
+	}
+	ann, bob := c.Client("ann"), c.Client("bob")
+	ann.Kill()
+	fmt.Println("ann:", reachesBroker(ann))
+	fmt.Println("bob:", reachesBroker(bob))
+	fmt.Println("ann, restarted:", reachesBroker(c.Client("ann")))
+	// Output:
+	// ann: false
+	// bob: true
+	// ann, restarted: true
+}
+
+// The first FindCoordinator request creates __consumer_offsets. By default the request waits for that. With Strict it
+// fails as in Kafka, and the client must retry.
+func ExampleStrict() {
+	findCoordinator := func(opts ...brokersim.Option) error {
+		ctx := context.Background()
+		c, err := brokersim.New(ctx, opts...)
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer c.Close()
+		client := quick(c)
+		defer client.Close()
+
+		req := kmsg.NewPtrFindCoordinatorRequest()
+		req.CoordinatorKeys = []string{"billing"}
+		resp, err := req.RequestWith(ctx, client.Broker(1)) // a request to one broker is not retried
+		if err != nil {
+			log.Fatal(err)
+		}
+		return kerr.ErrorForCode(resp.Coordinators[0].ErrorCode)
+	}
+	fmt.Println("default:", findCoordinator())
+	fmt.Println("strict:", findCoordinator(brokersim.Strict()))
+	// Output:
+	// default: <nil>
+	// strict: COORDINATOR_NOT_AVAILABLE: The coordinator is not available.
 }
