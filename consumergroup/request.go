@@ -90,7 +90,7 @@ type LeaveReply []LeaveResult
 // A LeaveResult is the result for one LeavingMember.
 type LeaveResult struct {
 	Leaver // the [LeavingMember]; the field keeps the former name of its type
-	Err error
+	Err    error
 }
 
 func (r Join) token() Token            { return r.Token }

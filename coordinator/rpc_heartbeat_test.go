@@ -30,7 +30,7 @@ func TestHeartbeat_NextAction(t *testing.T) {
 		{"it asks to be fenced", unfenced, 12, true, false, false, fence},
 		{"it asks to shut down", unfenced, 12, false, true, true, beginShutdown},
 		{"it still leads, or other brokers have not caught up", leaving, 12, false, true, false, noChange},
-		{"it is not needed any more", leaving, 12, false, true, true, allowShutdown},
+		{"it has finished its controlled shutdown", leaving, 12, false, true, true, allowShutdown},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			req := &kmsg.BrokerHeartbeatRequest{CurrentMetadataOffset: c.applied, WantFence: c.fence, WantShutdown: c.stop}

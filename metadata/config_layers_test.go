@@ -110,20 +110,20 @@ func TestConfigsAreAlteredTogetherOrNotAtAll(t *testing.T) {
 		says    string
 	}{
 		{"set and delete", topic, []ConfigChange{{"segment.ms", SetConfig, "7"}, {"retention.ms", DeleteConfig, ""}}, map[string]string{"segment.ms": "7"}, nil, ""},
-		{"delete what is not there", topic, []ConfigChange{{"unheard.of", DeleteConfig, ""}}, was, nil, ""},
+		{"delete an unknown config", topic, []ConfigChange{{"unheard.of", DeleteConfig, ""}}, was, nil, ""},
 		{"append to the default", topic, []ConfigChange{{"cleanup.policy", AppendConfig, "compact"}}, map[string]string{"retention.ms": "5", "cleanup.policy": "delete,compact"}, nil, ""},
-		{"append what is there", topic, []ConfigChange{{"cleanup.policy", AppendConfig, "delete"}}, map[string]string{"retention.ms": "5", "cleanup.policy": "delete"}, nil, ""},
+		{"append an existing element", topic, []ConfigChange{{"cleanup.policy", AppendConfig, "delete"}}, map[string]string{"retention.ms": "5", "cleanup.policy": "delete"}, nil, ""},
 		{"subtract", topic, []ConfigChange{{"cleanup.policy", SetConfig, "delete,compact"}, {"cleanup.policy", SubtractConfig, "delete,x"}}, map[string]string{"retention.ms": "5", "cleanup.policy": "compact"}, nil, ""},
 		{"append to a number", topic, []ConfigChange{{"segment.ms", AppendConfig, "7"}}, nil, ErrInvalidConfig, "is no list"},
 		{"one wrong value", topic, []ConfigChange{{"segment.ms", SetConfig, "7"}, {"flush.ms", SetConfig, "soon"}}, nil, ErrInvalidConfig, "flush.ms"},
 		{"a long value", topic, []ConfigChange{{"segment.ms", SetConfig, string(make([]byte, 1<<15))}}, nil, ErrInvalidConfig, "32768 bytes"},
-		{"a broker's name on a topic", topic, []ConfigChange{{"log.retention.ms", SetConfig, "7"}}, nil, ErrInvalidConfig, "belongs to brokers"},
-		{"no operation", topic, []ConfigChange{{"segment.ms", 5, "7"}}, nil, ErrInvalidRequest, "number 5"},
+		{"a broker config on a topic", topic, []ConfigChange{{"log.retention.ms", SetConfig, "7"}}, nil, ErrInvalidConfig, "belongs to brokers"},
+		{"an unknown operation", topic, []ConfigChange{{"segment.ms", 5, "7"}}, nil, ErrInvalidRequest, "number 5"},
 		{"all brokers", AllBrokers, []ConfigChange{{"retention.ms", DeleteConfig, ""}, {"min.insync.replicas", SetConfig, "2"}}, map[string]string{"min.insync.replicas": "2"}, nil, ""},
 		{"min ISR on one broker", BrokerResource(1), []ConfigChange{{"min.insync.replicas", SetConfig, "2"}}, nil, ErrInvalidConfig, "set for all brokers"},
-		{"all anew", topic, []ConfigChange{{Op: ClearConfigs}, {"segment.ms", SetConfig, "7"}}, map[string]string{"segment.ms": "7"}, nil, ""},
-		{"min ISR given back", AllBrokers, []ConfigChange{{"min.insync.replicas", DeleteConfig, ""}}, nil, ErrInvalidConfig, "not be deleted"},
-		{"not at run time", BrokerResource(1), []ConfigChange{{"retention.ms", DeleteConfig, ""}, {"num.partitions", SetConfig, "2"}}, nil, ErrInvalidRequest, "cannot change at run time"},
+		{"replace all configs", topic, []ConfigChange{{Op: ClearConfigs}, {"segment.ms", SetConfig, "7"}}, map[string]string{"segment.ms": "7"}, nil, ""},
+		{"delete the cluster-wide min ISR", AllBrokers, []ConfigChange{{"min.insync.replicas", DeleteConfig, ""}}, nil, ErrInvalidConfig, "not be deleted"},
+		{"a static config", BrokerResource(1), []ConfigChange{{"retention.ms", DeleteConfig, ""}, {"num.partitions", SetConfig, "2"}}, nil, ErrInvalidRequest, "cannot change at run time"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := ResourceChange{c.on, c.changes}.Alter(was)

@@ -30,21 +30,21 @@ func TestTheLastRecordOfEachKeyStays(t *testing.T) {
 			log:  [][]batchtest.Spec{list(batch("a=1", "b=1"), batch("a=2")), list(batch("a=3", "c=1")), active},
 			want: []string{"1:b=1", "3:a=3", "4:c=1", "5:z=1"},
 		},
-		"the active segment is not looked at": {
+		"the active segment is ignored": {
 			log:  [][]batchtest.Spec{list(batch("a=1"), batch("a=2")), list(batch("a=3", "a=4"))},
 			want: []string{"1:a=2", "2:a=3", "3:a=4"},
 		},
-		"what is clean is not mapped, yet made obsolete": {
+		"clean records are not in the key map but can become obsolete": {
 			log:  [][]batchtest.Spec{list(batch("a=1", "b=1")), list(batch("a=2", "c=1")), active},
 			how:  partition.Compaction{FirstDirty: 2},
 			want: []string{"1:b=1", "2:a=2", "3:c=1", "4:z=1"},
 		},
-		"an impossible first dirty offset is as good as none": {
+		"an invalid first dirty offset is ignored": {
 			log:  [][]batchtest.Spec{list(batch("a=1", "a=2")), active},
 			how:  partition.Compaction{FirstDirty: 100},
 			want: []string{"1:a=2", "2:z=1"},
 		},
-		"records without a key go": {
+		"records without a key are removed": {
 			log:  [][]batchtest.Spec{list(batch("=1", "a=1", "=2")), active},
 			want: []string{"1:a=1", "3:z=1"},
 		},

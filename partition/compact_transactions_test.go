@@ -24,7 +24,7 @@ func TestCompactionOfTransactions(t *testing.T) {
 			script: "a=1 a=2 | 1:a=3 a=4 a=5 | z=1",
 			first:  []int64{1, 2, 3, 4, 5}, then: []int64{1, 2, 3, 4, 5}, consumed: "a=2",
 		},
-		"aborted records go at once and replace nothing, their marker later": {
+		"aborted records replace nothing and are removed before their marker": {
 			script: "a=1 1:a=2 | 1:abort 1:b=1 1:commit | z=1",
 			first:  []int64{0, 2, 3, 4, 5}, then: []int64{0, 3, 4, 5}, consumed: "a=1 b=1 z=1",
 		},
@@ -36,7 +36,7 @@ func TestCompactionOfTransactions(t *testing.T) {
 			script: "a=1 1:a=2 1:commit 1:b=1 1:commit 1:b=2 1:commit | z=1",
 			first:  []int64{1, 2, 4, 5, 6, 7}, then: []int64{1, 2, 5, 6, 7}, consumed: "a=2 b=2 z=1",
 		},
-		"and with the header that begins an epoch": {
+		"a marker stays with the header that begins an epoch": {
 			script: "1:a=1 1:abort 1:b=1 1:commit | z=1",
 			first:  []int64{1, 2, 3, 4}, then: []int64{1, 2, 3, 4}, consumed: "b=1 z=1", files: 1,
 		},

@@ -14,13 +14,13 @@ func TestAssignEpoch(t *testing.T) {
 		offset int64
 		want   epochStarts
 	}{
-		"the next one":                    {5, 30, epochStarts{{1, 0}, {3, 10}, {4, 20}, {5, 30}}},
-		"the latest again":                {4, 25, e},
-		"the latest, earlier":             {4, 15, epochStarts{{1, 0}, {3, 10}, {4, 15}}},
-		"one that takes an empty's place": {6, 20, epochStarts{{1, 0}, {3, 10}, {6, 20}}},
-		"one that overtakes":              {6, 5, epochStarts{{1, 0}, {6, 5}}},
-		"an older one":                    {2, 30, epochStarts{{1, 0}, {2, 30}}},
-		"none":                            {-1, 30, e},
+		"the next epoch":                           {5, 30, epochStarts{{1, 0}, {3, 10}, {4, 20}, {5, 30}}},
+		"the latest epoch again":                   {4, 25, e},
+		"the latest epoch at an earlier offset":    {4, 15, epochStarts{{1, 0}, {3, 10}, {4, 15}}},
+		"an epoch that replaces an empty epoch":    {6, 20, epochStarts{{1, 0}, {3, 10}, {6, 20}}},
+		"an epoch that starts before older epochs": {6, 5, epochStarts{{1, 0}, {6, 5}}},
+		"an older epoch":                           {2, 30, epochStarts{{1, 0}, {2, 30}}},
+		"none":                                     {-1, 30, e},
 	} {
 		t.Run(name, func(t *testing.T) {
 			require.Equal(t, c.want, e.assign(c.epoch, c.offset))

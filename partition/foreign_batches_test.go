@@ -18,7 +18,7 @@ import (
 func TestNonPortableBatches_AreReadAndCompacted(t *testing.T) {
 	for name, foreign := range map[string]batchtest.Spec{
 		"lz4 with linked blocks": {Codec: codec.LZ4, Pack: batchtest.LinkedLZ4},
-		"S2 sold as snappy":      {Codec: codec.Snappy, Pack: batchtest.S2},
+		"S2 labelled as snappy":  {Codec: codec.Snappy, Pack: batchtest.S2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := vfs.NewMem(1)

@@ -61,9 +61,9 @@ type attempt struct {
 	*recovery
 	header [record.HeaderSize]byte // scratch
 
-	recoveryPoint int64    // 0 means that everything is read
-	snapshot      snapshot // the snapshot at recoveryPoint
-	sealsFound    int      // how many of the snapshot's segments were found so far
+	recoveryPoint    int64    // 0 means that everything is read
+	snapshot         snapshot // the snapshot at recoveryPoint
+	checkpointsFound int      // how many of the snapshot's segments were found so far
 
 	next      int64 // offset that the next batch must have
 	epochs    epochStarts

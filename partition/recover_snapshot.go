@@ -50,24 +50,24 @@ func (r *attempt) compareWithSnapshot(s segment.Unchecked) (from int64, known []
 	if !found {
 		return 0, nil, nil
 	}
-	if i > r.sealsFound {
-		return 0, nil, r.snapshotMismatch(r.snapshot.checkpoints[r.sealsFound]) // its segment is missing
+	if i > r.checkpointsFound {
+		return 0, nil, r.snapshotMismatch(r.snapshot.checkpoints[r.checkpointsFound]) // its segment is missing
 	}
-	from, err = r.compareWithSeal(s, r.snapshot.checkpoints[i], i+1 == len(r.snapshot.checkpoints))
+	from, err = r.compareWithCheckpoint(s, r.snapshot.checkpoints[i], i+1 == len(r.snapshot.checkpoints))
 	if err == nil && from == 0 {
 		known = []segment.HeaderChecksum{r.snapshot.checkpoints[i].End()}
 	}
 	return from, known, err
 }
 
-// compareWithSeal compares a segment with its checkpoint. It returns the position up to which the segment
+// compareWithCheckpoint compares a segment with its checkpoint. It returns the position up to which the segment
 // need not be read, 0 if all of it must be.
-func (r *attempt) compareWithSeal(s segment.Unchecked, known segment.Checkpoint, last bool) (from int64, err error) {
+func (r *attempt) compareWithCheckpoint(s segment.Unchecked, known segment.Checkpoint, last bool) (from int64, err error) {
 	size := s.Size()
 	if size < known.Size || size > known.Size && !last {
 		return 0, r.snapshotMismatch(known)
 	}
-	r.sealsFound++
+	r.checkpointsFound++
 	next, same, err := s.Compare(known, &r.stream, r.mayBeAt)
 	switch {
 	case err != nil, same && next == segment.NoOffset:

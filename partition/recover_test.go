@@ -129,14 +129,14 @@ func TestDamageOfWholeSegments(t *testing.T) {
 		end    int64
 		file   string
 	}{
-		"a missing one": {func(t *testing.T, disk vfs.FS) { require.NoError(t, disk.Remove(second)) }, 1, third},
-		"an empty one in the middle": {func(t *testing.T, disk vfs.FS) {
+		"a missing segment": {func(t *testing.T, disk vfs.FS) { require.NoError(t, disk.Remove(second)) }, 1, third},
+		"an empty segment in the middle": {func(t *testing.T, disk vfs.FS) {
 			edit(t, disk, second, func([]byte) []byte { return nil })
 		}, 1, third},
-		"a torn one in the middle": {func(t *testing.T, disk vfs.FS) {
+		"a torn segment in the middle": {func(t *testing.T, disk vfs.FS) {
 			edit(t, disk, second, func(b []byte) []byte { return b[:30] })
 		}, 1, second},
-		"one that begins too early": {func(t *testing.T, disk vfs.FS) {
+		"a segment that begins too early": {func(t *testing.T, disk vfs.FS) {
 			edit(t, disk, firstLog, func(b []byte) []byte { return append(b, batchtest.At(1, 1, "b")...) })
 		}, 2, second},
 	} {
@@ -154,7 +154,7 @@ func TestDamageOfWholeSegments(t *testing.T) {
 			require.Equal(t, c.end+1, l.LogEndOffset())
 		})
 	}
-	t.Run("a torn last one, and an empty one", func(t *testing.T) {
+	t.Run("a torn last segment and an empty segment", func(t *testing.T) {
 		disk := diskWithThreeBatches(t, cfg)
 		edit(t, disk, third, func(b []byte) []byte { return b[:30] })
 		_, err := disk.Create(dir + "/00000000000000000003.log")

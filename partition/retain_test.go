@@ -46,15 +46,15 @@ func TestRetentionRemovesTheOldestSegments(t *testing.T) {
 		keep          partition.Retention
 		want          int
 	}{
-		"no limit":                     {1 << 40, 5, keepForever, 0},
-		"time":                         {36, 5, byTime, 3},
-		"exactly as old as allowed":    {35, 5, byTime, 2},
-		"time, committed only":         {36, 2, byTime, 2},
-		"time, everything":             {1 << 40, 5, byTime, 5},
-		"bytes":                        {0, 5, byBytes, 2},
-		"bytes, committed only":        {0, 1, byBytes, 1},
-		"no bytes at all":              {0, 5, partition.Retention{Delete: true, Time: -1}, 5},
-		"a topic that deletes nothing": {1 << 40, 5, partition.Retention{Time: 1, Bytes: 1}, 0},
+		"no limit":                  {1 << 40, 5, keepForever, 0},
+		"time":                      {36, 5, byTime, 3},
+		"exactly as old as allowed": {35, 5, byTime, 2},
+		"time, committed only":      {36, 2, byTime, 2},
+		"time, everything":          {1 << 40, 5, byTime, 5},
+		"bytes":                     {0, 5, byBytes, 2},
+		"bytes, committed only":     {0, 1, byBytes, 1},
+		"no bytes at all":           {0, 5, partition.Retention{Delete: true, Time: -1}, 5},
+		"a topic without deletion":  {1 << 40, 5, partition.Retention{Time: 1, Bytes: 1}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := vfs.NewMem(0)

@@ -19,8 +19,8 @@ const (
 
 // A Quota is the limit that applies to a client.
 type Quota struct {
-	Client string // its id, or its address
-	Party  BucketKey
+	Client string    // its id, or its address
+	Party  BucketKey // the bucket that the client uses
 	Limit  Limit
 }
 

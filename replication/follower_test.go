@@ -95,7 +95,7 @@ func TestFollower_TruncationOffset(t *testing.T) {
 		"an epoch that the leader never had":     {of(0, 20, 3, 10), of(0, 11, 2, 5), []int64{11}},
 		"... as long as the leader's older one":  {of(0, 21, 3, 10), of(0, 11, 2, 10), []int64{11}},
 		"... and longer":                         {of(0, 21, 3, 10), of(0, 11, 2, 30), []int64{11}},
-		"two epochs to step back over":           {of(0, 5, 2, 5, 5, 1), of(0, 5, 1, 3, 3, 3), []int64{8, 5}},
+		"two epochs to fall back over":           {of(0, 5, 2, 5, 5, 1), of(0, 5, 1, 3, 3, 3), []int64{8, 5}},
 		"nothing shared":                         {of(3, 10), of(1, 5), []int64{0}},
 		"the leader is empty":                    {nil, of(1, 5), []int64{0}},
 		"the leader's log is older than it knew": {of(0, 5), of(0, 5, 1, 3), []int64{5}},

@@ -50,11 +50,11 @@ func TestHostileCounts(t *testing.T) {
 		req  kmsg.Request
 		body []byte
 	}{
-		"four billion tags":           {&kmsg.MetadataRequest{Version: 12}, append(metadataTags, huge...)},
-		"four billion tags in a tag":  {&kmsg.FetchRequest{Version: 17}, append(fetchBody[:len(fetchBody)-1], append([]byte{1, 1, 17, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1}, huge...)...)},
-		"as many topics as bytes":     {&kmsg.ProduceRequest{Version: 3}, append([]byte{0xff, 0xff, 0, 1, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff}, padding...)},
-		"a negative compact length":   {&kmsg.MetadataRequest{Version: 12}, append(huge, padding[:100]...)},
-		"partitions beyond the frame": {&kmsg.ProduceRequest{Version: 3}, append([]byte{0xff, 0xff, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 'a', 0x7f, 0xff, 0xff, 0xff}, padding[:9]...)},
+		"four billion tags":                 {&kmsg.MetadataRequest{Version: 12}, append(metadataTags, huge...)},
+		"four billion tags in a tag":        {&kmsg.FetchRequest{Version: 17}, append(fetchBody[:len(fetchBody)-1], append([]byte{1, 1, 17, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1}, huge...)...)},
+		"topic count equals the frame size": {&kmsg.ProduceRequest{Version: 3}, append([]byte{0xff, 0xff, 0, 1, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff}, padding...)},
+		"a negative compact length":         {&kmsg.MetadataRequest{Version: 12}, append(huge, padding[:100]...)},
+		"partitions beyond the frame":       {&kmsg.ProduceRequest{Version: 3}, append([]byte{0xff, 0xff, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 'a', 0x7f, 0xff, 0xff, 0xff}, padding[:9]...)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			layoutOf(c.req)

@@ -119,7 +119,7 @@ func TestLease_ReleasedBySyncOrLeave(t *testing.T) {
 		req  kmsg.Request
 		back bool
 	}{
-		{"a join, which may fail", join, false}, {"a sync", sync, true}, {"it leaves", left, true}, {"it leaves with others", all, true},
+		{"a join, which may fail", join, false}, {"a sync", sync, true}, {"the member leaves", left, true}, {"the member leaves with others", all, true},
 		{"others leave", others, false}, {"a heartbeat", beat, false}, {"a commit", commit, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

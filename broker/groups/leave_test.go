@@ -16,9 +16,9 @@ func TestLeaveGroup_RetryGetsSameResponse(t *testing.T) {
 	unknown, fenced := kerr.UnknownMemberID.Code, kerr.FencedInstanceID.Code
 	groupMeta := &consumergroup.Metadata{Members: []consumergroup.Member{{ID: "a"}, {ID: "b", Instance: "till"}}}
 	for copied, codes := range map[string][4]int16{
-		"the first copy":  {0, unknown, 0, unknown},
-		"the second copy": {unknown, unknown, unknown, unknown},
-		"the second copy, and till has come again": {unknown, unknown, fenced, unknown},
+		"the original request": {0, unknown, 0, unknown},
+		"a duplicate request":  {unknown, unknown, unknown, unknown},
+		"a duplicate request after the static member has rejoined": {unknown, unknown, fenced, unknown},
 	} {
 		req := kmsg.NewPtrLeaveGroupRequest()
 		req.Version = 5

@@ -33,7 +33,7 @@ type Verification struct {
 	Err    error
 }
 
-// Admit fills in the result of each admission. It sends one request to the transaction coordinator, or none if
+// Admit fills in the result of each Verification. It sends one request to the transaction coordinator, or none if
 // the transaction is already open in all of these partitions.
 func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.TransactionVersion, batches []Verification) {
 	var first []*Verification

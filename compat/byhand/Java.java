@@ -6,7 +6,7 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.common.utils.AppInfoParser;
 
-/** Java.java BOOTSTRAP TOPIC GROUP: Kafka's own client writes until standard input ends, and two members read. */
+/** Usage: Java.java BOOTSTRAP TOPIC GROUP. Produces until standard input ends, while two group members consume. */
 public class Java {
     static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
     static final Set<String> acked = ConcurrentHashMap.newKeySet();

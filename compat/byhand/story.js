@@ -2,7 +2,7 @@
 // counts those that are acknowledged and read.
 const [bootstrap, topic, group] = process.argv.slice(2)
 const acked = new Set()
-const places = new Map()
+const places = new Map() // for each value that was read, the partitions and offsets where it was found
 let ending = false
 process.stdin.resume().on('end', () => { ending = true })
 
@@ -21,6 +21,7 @@ async function write (codec, send) {
   }
 }
 
+// note records that a consumer has read a value at an offset.
 function note (partition, offset, value) {
   if (!places.has(value)) places.set(value, new Set())
   places.get(value).add(`${partition}@${offset}`)
@@ -34,6 +35,7 @@ async function untilRead () {
   }
 }
 
+// verdict prints the counts of acknowledged, read, lost and duplicated records.
 function verdict (client, codecs) {
   const doubled = [...places.values()].reduce((sum, at) => sum + at.size - 1, 0)
   console.log(`${client} codecs=${codecs} acked=${acked.size} read=${places.size} lost=${missing()} doubled=${doubled}`)

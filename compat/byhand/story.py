@@ -8,6 +8,8 @@ bootstrap, topic, group = sys.argv[1:4]
 
 
 class Story:
+    """Records the acknowledged values, and the partitions and offsets at which each value was read."""
+
     def __init__(self):
         self.lock = threading.Lock()
         self.acked, self.places = set(), {}
@@ -19,6 +21,7 @@ class Story:
             self.acked.add(value)
 
     def note(self, partition, offset, value):
+        """Records that a consumer has read a value at an offset."""
         with self.lock:
             self.places.setdefault(value.decode(), set()).add((partition, offset))
 
@@ -27,12 +30,13 @@ class Story:
             return len(self.acked - self.places.keys())
 
     def verdict(self, client, codecs):
+        """Returns the counts of acknowledged, read, lost and duplicated records."""
         read, doubled = len(self.places), sum(len(p) - 1 for p in self.places.values())
         return f"{client} codecs={','.join(codecs)} acked={len(self.acked)} read={read} lost={self.missing()} doubled={doubled}"
 
 
 def batches(codec):
-    """Ten records at a time, for all partitions."""
+    """Yields ten values at a time, enough to reach all partitions."""
     i = 0
     while True:
         yield [f"{codec} {n}" + " pizza" * 50 for n in range(i, i + 10)]

@@ -29,7 +29,7 @@ public class Configs {
                 accepted(key), dynamic ? "dynamic" : "static", key.internalConfig ? "internal" : "public", synonym));
     }
 
-    // A validator has no accessors, but its text shows a range or a list of values.
+    // A validator has no accessors, but its toString shows a range or a list of values.
     static String accepted(ConfigDef.ConfigKey key) {
         var text = String.valueOf(key.validator).replace(" ", "");
         if (text.equals("[1,...,9]or-1")) {

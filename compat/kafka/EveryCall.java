@@ -13,8 +13,8 @@ import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.utils.Time;
 
 /**
- * Calls every method of Admin on the cluster at an address, which has brokers 1 and 2. It prints a
- * line for each call that fails, and for each method that it has left out.
+ * Calls every method of Admin on the cluster at the given address, which must have brokers 1 and 2.
+ * Prints a line for each call that fails, and for each method that was not called.
  */
 public class EveryCall {
     static final String TOPIC = "called";
@@ -24,7 +24,7 @@ public class EveryCall {
 
     public static void main(String[] args) throws Exception {
         for (Method m : Admin.class.getMethods()) {
-            if (Modifier.isAbstract(m.getModifiers())) uncalled.put(m.getName(), m); // the others call these
+            if (Modifier.isAbstract(m.getModifiers())) uncalled.put(m.getName(), m); // the default methods delegate to these
         }
         admin = Admin.create(Map.of("bootstrap.servers", args[0], "enable.metrics.push", true));
         topics();
@@ -125,7 +125,7 @@ public class EveryCall {
         call("close", Duration.ofSeconds(10));
     }
 
-    /** Calls a method, with default options unless they are given, and waits for all of its result. */
+    /** Calls a method, with default options unless they are given, and waits for every future in its result. */
     static void call(String name, Object... given) throws Exception {
         Method method = uncalled.remove(name);
         Object[] args = Arrays.copyOf(given, method.getParameterCount());

@@ -17,8 +17,9 @@ import org.apache.kafka.storage.internals.log.*;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 /**
- * Opens logs with the code that Kafka's broker opens its own with, and prints what that finds, a line of JSON for each:
- * Open clean|unclean append|read DIRECTORY... After a clean stop Kafka trusts the indexes; otherwise it rebuilds them.
+ * Opens logs with the log loading code of Kafka's broker, and prints the result as one line of JSON for each log.
+ * Usage: Open clean|unclean append|read DIRECTORY...
+ * After a clean shutdown Kafka trusts the indexes; otherwise it rebuilds them.
  */
 public class Open {
     static final ObjectMapper json = new ObjectMapper();
@@ -80,7 +81,7 @@ public class Open {
 
     static String text(byte[] b) { return b == null ? null : new String(b, StandardCharsets.UTF_8); }
 
-    /** Appends as a leader does, enough for a new segment. */
+    /** Appends as a leader does, with enough data to roll a new segment. */
     static void append(UnifiedLog log) throws Exception {
         for (int i = 0; i < 40; i++) {
             SimpleRecord[] records = {new SimpleRecord(System.currentTimeMillis(), "k".getBytes(), ("by Kafka " + i).getBytes()), new SimpleRecord(System.currentTimeMillis(), "k".getBytes(), "x".repeat(i).getBytes())};

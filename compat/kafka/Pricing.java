@@ -9,7 +9,10 @@ import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThr
 import org.apache.kafka.streams.kstream.*;
 import org.apache.kafka.streams.state.Stores;
 
-/** The program of package pricing, with Kafka's own clients: Pricing producer BROKERS, or Pricing streams DIRECTORY BROKERS. */
+/**
+ * The program of the Go package pricing, written with Kafka's Java clients.
+ * Usage: Pricing producer BROKERS, or Pricing streams DIRECTORY BROKERS.
+ */
 public class Pricing {
     static final Scanner answers = new Scanner(System.in);
     static final Map<String, Object> MEMBER = Map.of("session.timeout.ms", 6000, "heartbeat.interval.ms", 200, "max.poll.records", 10);
@@ -45,14 +48,14 @@ public class Pricing {
                     continue;
                 }
             } catch (KafkaException e) {
-                e.printStackTrace(); // if it is fatal, the abort throws too
+                e.printStackTrace(); // if the error is fatal, the abort throws too
             }
             producer.abortTransaction();
             consumer.committed(consumer.assignment()).forEach((partition, at) -> consumer.seek(partition, at == null ? 0 : at.offset()));
         }
     }
 
-    /** Streams aborts when a thread fails. */
+    /** Kafka Streams aborts the transaction when a stream thread fails. */
     static class Abort extends RuntimeException {}
 
     static int sent;
@@ -74,7 +77,7 @@ public class Pricing {
         config.putAll(MEMBER);
         config.putAll(Map.of("bootstrap.servers", brokers, "application.id", "pricing", "state.dir", directory,
             "processing.guarantee", "exactly_once_v2", "replication.factor", 3, "commit.interval.ms", 1, "transaction.timeout.ms", 60000));
-        // After a broker's death the assignor waits for its admin client to give up, by default for a minute.
+        // After a broker is killed, the assignor waits for its admin client to time out, by default for a minute.
         config.putAll(Map.of("admin.default.api.timeout.ms", 3000, "admin.request.timeout.ms", 3000));
         var streams = new KafkaStreams(builder.build(), config);
         streams.setUncaughtExceptionHandler(e -> {

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import org.apache.kafka.common.utils.Exit;
 
 /**
- * Runs many of Kafka's command line tools in one JVM. A line of input is a class and its arguments.
- * What the tool prints is followed by a zero byte and a line with its exit status.
+ * Runs many of Kafka's command line tools in one JVM. Each input line has a class name and its arguments.
+ * The output of the tool is followed by a zero byte and a line with its exit status.
  */
 public class Tools {
     static Integer status;
@@ -18,12 +18,12 @@ public class Tools {
         System.setOut(new PrintStream(new OutputStream() {
             @Override
             public void write(int b) {
-                if (status == null) out.write(b); // a process says nothing after its exit
+                if (status == null) out.write(b); // a real process prints nothing after it exits
             }
         }));
         System.setErr(System.out);
         Exit.setExitProcedure((code, message) -> {
-            if (status == null) status = code; // a tool may catch what follows, and exit again
+            if (status == null) status = code; // keep the first status: a tool may catch the exception and exit again
             throw new Error("the tool has ended");
         });
         var input = new BufferedReader(new InputStreamReader(System.in));

@@ -12,8 +12,9 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 
 /**
- * Uses Curator's recipes before and after a line of input, by which every coordinator node and one broker
- * have died. Arguments: a connect string, and the state of a partition that the broker leads. Run with -ea.
+ * Uses Curator's recipes, waits for a line of input, and uses them again. Before it sends that line, the test kills
+ * every coordinator node and one broker. Arguments: a connect string, and the path of the state znode of a partition
+ * that this broker leads. Run with -ea.
  */
 public class Recipes {
     public static void main(String[] args) throws Exception {

@@ -3,7 +3,7 @@ import java.net.InetSocketAddress;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/** Runs a real ZooKeeper in a directory, on a free port of loopback, until its input ends. */
+/** Runs a real ZooKeeper in a directory, on a free loopback port, until standard input ends. */
 public class Server {
     public static void main(String[] args) throws Exception {
         System.setProperty("zookeeper.extendedTypesEnabled", "true");

@@ -53,25 +53,25 @@ func TestCheckFinds(t *testing.T) {
 		harm func(*View)
 		want string
 	}{
-		"foreign in ISR":         {func(v *View) { v.Decided.ISR = []int32{1, 2, 9} }, "not assigned"},
-		"twice in ISR":           {func(v *View) { v.Decided.ISR = []int32{1, 1, 2} }, "is twice in the ISR"},
-		"in ISR and ELR":         {func(v *View) { v.Decided.ISR = []int32{1}; v.Decided.ELR = []int32{1, 2} }, "and in the ELR"},
-		"ELR beside a big ISR":   {func(v *View) { v.Decided.ISR = []int32{1, 2}; v.Decided.ELR = []int32{3} }, "yet the ELR is"},
-		"fenced in ISR":          {func(v *View) { v.Inside[2] = false }, "fenced and in the ISR"},
-		"leader outside":         {func(v *View) { v.Decided.Leader = 2; v.Decided.ISR = []int32{1, 3} }, "not in the ISR"},
-		"recovering, larger ISR": {func(v *View) { v.Decided.Recovering = true }, "recovering"},
-		"offsets out of order":   {func(v *View) { v.Replicas[1].LEO = 9 }, "out of order"},
-		"stable but uncommitted": {func(v *View) { v.Replicas[1].LSO = 11 }, "last stable offset 11 is above"},
-		"gap":                    {func(v *View) { drop(&v.Replicas[1], 4) }, "does not follow"},
-		"epochs fall":            {func(v *View) { v.Replicas[1].Batches[3].Epoch = 3 }, "follows epoch"},
-		"epoch of the future":    {func(v *View) { v.Replicas[1].Batches[9].Epoch = 5 }, "and the newest is 4"},
-		"HW above a follower":    {func(v *View) { v.Replicas[0].FollowerEnds[3] = 9 }, "above the log end 9 of broker 3"},
+		"unassigned broker in ISR":                 {func(v *View) { v.Decided.ISR = []int32{1, 2, 9} }, "not assigned"},
+		"twice in ISR":                             {func(v *View) { v.Decided.ISR = []int32{1, 1, 2} }, "is twice in the ISR"},
+		"in ISR and ELR":                           {func(v *View) { v.Decided.ISR = []int32{1}; v.Decided.ELR = []int32{1, 2} }, "and in the ELR"},
+		"ELR although the ISR has min ISR members": {func(v *View) { v.Decided.ISR = []int32{1, 2}; v.Decided.ELR = []int32{3} }, "yet the ELR is"},
+		"fenced in ISR":                            {func(v *View) { v.Inside[2] = false }, "fenced and in the ISR"},
+		"leader outside the ISR":                   {func(v *View) { v.Decided.Leader = 2; v.Decided.ISR = []int32{1, 3} }, "not in the ISR"},
+		"recovering, larger ISR":                   {func(v *View) { v.Decided.Recovering = true }, "recovering"},
+		"offsets out of order":                     {func(v *View) { v.Replicas[1].LEO = 9 }, "out of order"},
+		"LSO above HW":                             {func(v *View) { v.Replicas[1].LSO = 11 }, "last stable offset 11 is above"},
+		"gap":                                      {func(v *View) { drop(&v.Replicas[1], 4) }, "does not follow"},
+		"decreasing epochs":                        {func(v *View) { v.Replicas[1].Batches[3].Epoch = 3 }, "follows epoch"},
+		"epoch of the future":                      {func(v *View) { v.Replicas[1].Batches[9].Epoch = 5 }, "and the newest is 4"},
+		"HW above a follower":                      {func(v *View) { v.Replicas[0].FollowerEnds[3] = 9 }, "above the log end 9 of broker 3"},
 		"two leaders": {func(v *View) {
 			v.Replicas[1].Leads = true
 		}, "whose leader is 1"},
-		"candidate without the end": {func(v *View) { cut(&v.Replicas[2], 8) }, "may lead next"},
-		"other bytes":               {func(v *View) { v.Replicas[2].Batches[5].Sum++ }, "logs differ"},
-		"other epoch":               {func(v *View) { v.Replicas[2].Batches[5].Epoch = 2 }, "logs differ"},
+		"leader candidate lacks committed records": {func(v *View) { cut(&v.Replicas[2], 8) }, "may lead next"},
+		"other bytes": {func(v *View) { v.Replicas[2].Batches[5].Sum++ }, "logs differ"},
+		"other epoch": {func(v *View) { v.Replicas[2].Batches[5].Epoch = 2 }, "logs differ"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := healthy()
@@ -90,7 +90,7 @@ func TestCheckFinds(t *testing.T) {
 func TestCheckAllows(t *testing.T) {
 	for name, change := range map[string]func(*View){
 		"a follower one fetch behind": func(v *View) { v.Replicas[2].HW = 8 },
-		"an old leader that has not heard": func(v *View) {
+		"an old leader with stale metadata": func(v *View) {
 			v.Replicas[2].Leads, v.Replicas[2].LeaderEpoch, v.Replicas[2].MaximalISR = true, 3, []int32{3}
 			v.Replicas[2].FollowerEnds = map[int32]int64{3: 10}
 		},
@@ -102,7 +102,7 @@ func TestCheckAllows(t *testing.T) {
 			v.Decided.ISR = []int32{1, 2}
 			cut(&v.Replicas[2], 5)
 		},
-		"what an unclean election gave up": func(v *View) {
+		"records lost by an unclean election": func(v *View) {
 			v.Unclean = true
 			v.Decided.ISR = []int32{1, 2}
 			v.Replicas[2].Batches[5].Sum++

@@ -31,16 +31,16 @@ func TestCheckGroupFinds(t *testing.T) {
 		harm func(*Group)
 		want string
 	}{
-		"a member twice":          {func(g *Group) { g.Members[1].ID = "a-1" }, "a-1 is a member twice"},
-		"an instance twice":       {func(g *Group) { g.Members[0].Instance = "b" }, "instance b is a member twice"},
-		"a leader from outside":   {func(g *Group) { g.Leader = "c-1" }, `its leader "c-1" is not a member`},
-		"empty with members":      {func(g *Group) { g.State = "Empty" }, "it has 2 members"},
-		"stable without members":  {func(g *Group) { g.Members = nil }, "it has no members"},
-		"two owners":              {func(g *Group) { g.Members[1].Owns["orders"] = []int32{1, 2} }, "orders-2 belongs to a-1 and to b-1"},
-		"no owner":                {func(g *Group) { g.Members[0].Owns["orders"] = []int32{0} }, "orders-2 has no owner"},
-		"beyond what there is":    {func(g *Group) { g.Committed[0].Offset = 11 }, "offset 11 of orders-0 is committed, but the committed records end at 10"},
-		"an offset that is none":  {func(g *Group) { g.Committed[1].Offset = -1 }, "offset -1 of orders-1"},
-		"two owners, rebalancing": {func(g *Group) { g.State = "PreparingRebalance"; g.Members[1].Owns["orders"] = []int32{2} }, "orders-2 belongs to a-1 and to b-1"},
+		"a member twice":                         {func(g *Group) { g.Members[1].ID = "a-1" }, "a-1 is a member twice"},
+		"an instance twice":                      {func(g *Group) { g.Members[0].Instance = "b" }, "instance b is a member twice"},
+		"a leader that is not a member":          {func(g *Group) { g.Leader = "c-1" }, `its leader "c-1" is not a member`},
+		"empty with members":                     {func(g *Group) { g.State = "Empty" }, "it has 2 members"},
+		"stable without members":                 {func(g *Group) { g.Members = nil }, "it has no members"},
+		"two owners":                             {func(g *Group) { g.Members[1].Owns["orders"] = []int32{1, 2} }, "orders-2 belongs to a-1 and to b-1"},
+		"no owner":                               {func(g *Group) { g.Members[0].Owns["orders"] = []int32{0} }, "orders-2 has no owner"},
+		"an offset beyond the committed records": {func(g *Group) { g.Committed[0].Offset = 11 }, "offset 11 of orders-0 is committed, but the committed records end at 10"},
+		"a negative offset":                      {func(g *Group) { g.Committed[1].Offset = -1 }, "offset -1 of orders-1"},
+		"two owners, rebalancing":                {func(g *Group) { g.State = "PreparingRebalance"; g.Members[1].Owns["orders"] = []int32{2} }, "orders-2 belongs to a-1 and to b-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := shared()
@@ -56,11 +56,11 @@ func TestCheckGroupFinds(t *testing.T) {
 // Groups that are legal must not be flagged.
 func TestCheckGroupAllows(t *testing.T) {
 	for name, change := range map[string]func(*Group){
-		"unowned in a cooperative rebalance": func(g *Group) { g.Covered = false; g.Members[0].Owns = nil },
-		"unowned before the assignment":      func(g *Group) { g.State = "CompletingRebalance"; g.Members[0].Owns, g.Members[1].Owns = nil, nil },
-		"a topic that came later":            func(g *Group) { delete(g.Partitions, "orders"); g.Members[0].Owns = nil },
-		"unknown subscription":               func(g *Group) { g.Members = []Member{{ID: "a-1"}} },
-		"the first to join":                  func(g *Group) { *g = Group{ID: "new", State: "PreparingRebalance"} },
+		"unowned in a cooperative rebalance":   func(g *Group) { g.Covered = false; g.Members[0].Owns = nil },
+		"unowned before the assignment":        func(g *Group) { g.State = "CompletingRebalance"; g.Members[0].Owns, g.Members[1].Owns = nil, nil },
+		"a topic created after the assignment": func(g *Group) { delete(g.Partitions, "orders"); g.Members[0].Owns = nil },
+		"unknown subscription":                 func(g *Group) { g.Members = []Member{{ID: "a-1"}} },
+		"the first to join":                    func(g *Group) { *g = Group{ID: "new", State: "PreparingRebalance"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := shared()

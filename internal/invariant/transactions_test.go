@@ -39,10 +39,10 @@ func TestOutcomes(t *testing.T) {
 		{"TV1, fenced", "E0 O0 C0 O0 A1", "R0 C0 R0 A1", false},
 		{"TV1, aborted by hand and not decided", "E0 O0 C0 O0", "R0 C0 R0 A0", false},
 		{"TV1, the first decisions compacted", "C0 O0 A0", "R0 C0 R0 A0", false},
-		{"TV1, the epoch after those", "C0 E1 O1 A1", "R0 C0 R1 C1", true},
+		{"TV1, wrong marker in the epoch after compacted decisions", "C0 E1 O1 A1", "R0 C0 R1 C1", true},
 		{"TV1, a late marker", "E0 O0 C0 O0 A0 O0 C0", "R0 C0 R0 C0 A0 R0 C0", true},
-		{"TV1, swapped", "E0 O0 C0 O0 A0", "R0 A0 R0 C0", true},
-		{"TV1, the outcome of a transaction elsewhere", "E0 B0 C0 O0 A0", "R0 C0", true},
+		{"TV1, commit and abort swapped", "E0 O0 C0 O0 A0", "R0 A0 R0 C0", true},
+		{"TV1, the outcome of a transaction in another partition", "E0 B0 C0 O0 A0", "R0 C0", true},
 	} {
 		producer := func(word string) metadata.Producer { return metadata.Producer{ID: 7, Epoch: int16(word[1] - '0')} }
 		names := map[byte]string{'E': "Empty", 'O': "Ongoing", 'B': "Ongoing", 'C': "PrepareCommit", 'A': "PrepareAbort"}

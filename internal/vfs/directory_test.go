@@ -59,7 +59,7 @@ func TestADirectoryLosesWhatWasNotSynced(t *testing.T) {
 		do   func(t *testing.T, disk vfs.FS)
 		left []string
 	}{
-		"bytes behind the synced ones": {func(t *testing.T, disk vfs.FS) {
+		"bytes appended after a sync": {func(t *testing.T, disk vfs.FS) {
 			f, err := disk.Open("d/old")
 			require.NoError(t, err)
 			defer f.Close()
@@ -69,7 +69,7 @@ func TestADirectoryLosesWhatWasNotSynced(t *testing.T) {
 			_, err = f.WriteAt([]byte("6789"), 8)
 			require.NoError(t, err)
 		}, []string{"d/", "d/old=old12345"}},
-		"bytes of a file that was closed for others": {func(t *testing.T, disk vfs.FS) {
+		"bytes of a file whose descriptor was evicted": {func(t *testing.T, disk vfs.FS) {
 			f, err := disk.Open("d/old")
 			require.NoError(t, err)
 			defer f.Close()
@@ -78,7 +78,7 @@ func TestADirectoryLosesWhatWasNotSynced(t *testing.T) {
 			write(t, disk, "d/another", "whose name is not synced")
 			require.Equal(t, "old12345", read(t, disk, "d/old"))
 		}, []string{"d/", "d/old=old"}},
-		"a shorter file with a new end": {func(t *testing.T, disk vfs.FS) {
+		"a truncation and an append": {func(t *testing.T, disk vfs.FS) {
 			f, err := disk.Open("d/old")
 			require.NoError(t, err)
 			defer f.Close()
@@ -104,7 +104,7 @@ func TestADirectoryLosesWhatWasNotSynced(t *testing.T) {
 			require.NoError(t, vfs.RemoveAll(disk, "d"))
 			require.NoError(t, disk.SyncDir("."))
 		}, nil},
-		"a removal, and the name given again": {func(t *testing.T, disk vfs.FS) {
+		"a removal, then the name is reused": {func(t *testing.T, disk vfs.FS) {
 			require.NoError(t, disk.Remove("d/old"))
 			synced(t, disk, "d/old", "another")
 			require.NoError(t, disk.Rename("d", "e"))
@@ -120,7 +120,7 @@ func TestADirectoryLosesWhatWasNotSynced(t *testing.T) {
 			require.NoError(t, disk.MkdirAll("e"))
 			require.NoError(t, disk.Rename("d/old", "e/old"))
 		}, []string{"d/", "d/old=old"}},
-		"a renamed directory in which things go on": {func(t *testing.T, disk vfs.FS) {
+		"changes inside a renamed directory": {func(t *testing.T, disk vfs.FS) {
 			require.NoError(t, disk.Rename("d", "e"))
 			synced(t, disk, "e/kept", "1")
 			require.NoError(t, disk.SyncDir("e"))

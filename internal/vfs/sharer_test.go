@@ -32,9 +32,9 @@ func fileSharing(t testing.TB, disk vfs.FS, s *slab.Slab, spans int) vfs.File {
 // No operation on a file modifies the bytes that it shares with others.
 func TestSharedBytes_AreNeverModified(t *testing.T) {
 	for name, harm := range map[string]func(*vfs.Mem, vfs.File) error{
-		"over the beginning": func(_ *vfs.Mem, f vfs.File) error { _, err := f.WriteAt([]byte{0}, 0); return err },
-		"over most of it":    func(_ *vfs.Mem, f vfs.File) error { _, err := f.WriteAt(make([]byte, 250_000), 1000); return err },
-		"behind a cut": func(_ *vfs.Mem, f vfs.File) error {
+		"overwrite the beginning":    func(_ *vfs.Mem, f vfs.File) error { _, err := f.WriteAt([]byte{0}, 0); return err },
+		"overwrite most of the file": func(_ *vfs.Mem, f vfs.File) error { _, err := f.WriteAt(make([]byte, 250_000), 1000); return err },
+		"write after a truncation": func(_ *vfs.Mem, f vfs.File) error {
 			if err := f.Truncate(100_000); err != nil {
 				return err
 			}

@@ -99,7 +99,7 @@ func TestInvalidConfigChangesAreRejected(t *testing.T) {
 			"no value":              {none, kerr.InvalidRequest},
 			"no such operation":     {odd, kerr.InvalidRequest},
 			"another broker":        {set(broker, "2", "log.retention.ms", "1"), kerr.InvalidRequest},
-			"not while it runs":     {set(broker, "1", "num.partitions", "3"), kerr.InvalidRequest},
+			"a static config":       {set(broker, "1", "num.partitions", "3"), kerr.InvalidRequest},
 			"the cluster's options": {set(0, "", "min.insync.replicas", "1"), kerr.InvalidRequest},
 		} {
 			require.Equal(t, []error{c.code, nil}, ask(true, c.resource, set(topic, "bills", "retention.ms", "1000")), what)

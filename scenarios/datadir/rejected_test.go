@@ -72,26 +72,26 @@ func TestInvalidDirectoriesAreRejected(t *testing.T) {
 		opts   []brokersim.Option
 		says   string
 	}{
-		"other things": {func(t *testing.T, dir string) {
+		"unrelated files": {func(t *testing.T, dir string) {
 			remove("cluster.json")(t, dir)
 		}, nil, "it has no cluster.json but holds other things"},
-		"a newer version":          {replace("cluster.json", `"version": 5`, `"version": 6`), nil, "a newer brokersim made it, in format 6"},
-		"a newer broker":           {replace("broker-3/meta.properties", "version=1", "version=2"), nil, `broker-3: its meta.properties has version "2"`},
-		"a damaged broker":         {replace("broker-3/meta.properties", "directory.id=", "directory.id=?"), nil, "broker-3: its meta.properties is damaged"},
-		"a damaged identity":       {replace("cluster.json", `{`, `[`), nil, "cluster.json is damaged"},
-		"an identity cut off":      {replace("cluster.json", `"cluster.id": "`, `"was": "`), nil, "cluster.json is damaged"},
-		"more brokers":             {nil, []brokersim.Option{brokersim.Brokers(4)}, "use Brokers(3)"},
-		"fewer brokers":            {nil, []brokersim.Option{brokersim.Brokers(2)}, "use Brokers(3)"},
-		"fewer coordinators":       {nil, []brokersim.Option{brokersim.Coordinators(1)}, "use Coordinators(3)"},
-		"a config that is none":    {replace("cluster.json", `"min.insync.replicas": "1"`, `"min.insync.replicas": "x"`), nil, "the configs in cluster.json are damaged"},
-		"a config that is missing": {replace("cluster.json", `"min.insync.replicas": "1",`, ``), nil, "the configs in cluster.json are damaged"},
-		"no broker 2":              {remove("broker-2"), nil, "broker-2: its meta.properties is missing"},
-		"no coordinator 3":         {remove("coordinator-3"), nil, "coordinator-3: its meta.properties is missing"},
-		"no database":              {remove("coordinator-1/raft.db"), nil, "coordinator-1: its raft.db is missing"},
-		"another cluster's":        {exchange("broker-1", "broker-1", another), nil, "broker-1: it belongs to cluster "},
-		"another coordinator's":    {exchange("coordinator-1", "coordinator-1", another), nil, "coordinator-1: it belongs to cluster "},
-		"another broker's":         {exchange("broker-1", "broker-2", nil), nil, "broker-1: it belongs to node 2"},
-		"another coordinator node": {exchange("coordinator-3", "coordinator-2", nil), nil, "coordinator-3: it belongs to node 2"},
+		"a newer version":                         {replace("cluster.json", `"version": 5`, `"version": 6`), nil, "a newer brokersim made it, in format 6"},
+		"a newer broker":                          {replace("broker-3/meta.properties", "version=1", "version=2"), nil, `broker-3: its meta.properties has version "2"`},
+		"a damaged broker":                        {replace("broker-3/meta.properties", "directory.id=", "directory.id=?"), nil, "broker-3: its meta.properties is damaged"},
+		"a damaged cluster.json":                  {replace("cluster.json", `{`, `[`), nil, "cluster.json is damaged"},
+		"no cluster id":                           {replace("cluster.json", `"cluster.id": "`, `"was": "`), nil, "cluster.json is damaged"},
+		"more brokers":                            {nil, []brokersim.Option{brokersim.Brokers(4)}, "use Brokers(3)"},
+		"fewer brokers":                           {nil, []brokersim.Option{brokersim.Brokers(2)}, "use Brokers(3)"},
+		"fewer coordinators":                      {nil, []brokersim.Option{brokersim.Coordinators(1)}, "use Coordinators(3)"},
+		"an invalid config value":                 {replace("cluster.json", `"min.insync.replicas": "1"`, `"min.insync.replicas": "x"`), nil, "the configs in cluster.json are damaged"},
+		"a config that is missing":                {replace("cluster.json", `"min.insync.replicas": "1",`, ``), nil, "the configs in cluster.json are damaged"},
+		"no broker 2":                             {remove("broker-2"), nil, "broker-2: its meta.properties is missing"},
+		"no coordinator 3":                        {remove("coordinator-3"), nil, "coordinator-3: its meta.properties is missing"},
+		"no database":                             {remove("coordinator-1/raft.db"), nil, "coordinator-1: its raft.db is missing"},
+		"another cluster's broker directory":      {exchange("broker-1", "broker-1", another), nil, "broker-1: it belongs to cluster "},
+		"another cluster's coordinator directory": {exchange("coordinator-1", "coordinator-1", another), nil, "coordinator-1: it belongs to cluster "},
+		"another broker's directory":              {exchange("broker-1", "broker-2", nil), nil, "broker-1: it belongs to node 2"},
+		"another coordinator node's directory":    {exchange("coordinator-3", "coordinator-2", nil), nil, "coordinator-3: it belongs to node 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -34,17 +34,17 @@ func TestDiskFullForEachFile(t *testing.T) {
 		pattern string
 		provoke func(*testing.T, *brokertest.C, *brokersim.Broker)
 	}{
-		"log":                    {"*.log", nothing},
-		"index":                  {"*.index", nothing},
-		"time index":             {"*.timeindex", nothing},
-		"index at a start":       {"*.index", bounce((*brokersim.Broker).Kill)},
-		"high watermarks":        {"replication-offset-checkpoint*", nothing},
-		"epoch of the broker":    {"broker-epoch*", bounce((*brokersim.Broker).Kill)},
-		"identity":               {"meta.properties*", wipeAndStart},
-		"a new topic's log":      {"payments-*", createPayments},
-		"a new topic's id":       {"partition.metadata*", createPayments},
-		"leader epochs":          {"leader-epoch-checkpoint*", moveLeaders},
-		"the rest, at power-off": {"*", bounce((*brokersim.Broker).PowerOff)},
+		"log":                          {"*.log", nothing},
+		"index":                        {"*.index", nothing},
+		"time index":                   {"*.timeindex", nothing},
+		"index during a restart":       {"*.index", bounce((*brokersim.Broker).Kill)},
+		"high watermarks":              {"replication-offset-checkpoint*", nothing},
+		"broker epoch":                 {"broker-epoch*", bounce((*brokersim.Broker).Kill)},
+		"identity":                     {"meta.properties*", wipeAndStart},
+		"a new topic's log":            {"payments-*", createPayments},
+		"a new topic's id":             {"partition.metadata*", createPayments},
+		"leader epochs":                {"leader-epoch-checkpoint*", moveLeaders},
+		"all files after a power loss": {"*", bounce((*brokersim.Broker).PowerOff)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			clustertest.OnDisks(t, func(t *testing.T, cl *brokertest.C) {

@@ -24,7 +24,7 @@ import (
 // duplicateFaults are the faults that duplicate the requests that a broker forwards while meanwhile runs: the response
 // is lost, or the node that executed the request dies before it responds.
 var duplicateFaults = map[string]func(s *groupScenario, meanwhile func()){
-	"the answer is lost": func(s *groupScenario, meanwhile func()) {
+	"the response is lost": func(s *groupScenario, meanwhile func()) {
 		found := s.dropResponses(s.home)
 		meanwhile()
 		found()

@@ -15,16 +15,16 @@ import (
 // out, a member that waits in SyncGroup gets REBALANCE_IN_PROGRESS, rejoins and becomes the group leader.
 func TestGroupLeaderDiesBeforeSync(t *testing.T) {
 	for name, meanwhile := range map[string]func(s *groupScenario) (home *brokersim.Broker){
-		"and nothing else happens": func(s *groupScenario) *brokersim.Broker { return s.home },
-		"and the active coordinator with it": func(s *groupScenario) *brokersim.Broker {
+		"no other fault": func(s *groupScenario) *brokersim.Broker { return s.home },
+		"the active coordinator fails too": func(s *groupScenario) *brokersim.Broker {
 			require.NoError(s.t, s.c.Coordinator().Active().Kill())
 			return s.home
 		},
-		"and the group moves": func(s *groupScenario) *brokersim.Broker {
+		"the group moves to another broker": func(s *groupScenario) *brokersim.Broker {
 			s.elect()
 			return s.next
 		},
-		"and the group coordinator with it": func(s *groupScenario) *brokersim.Broker {
+		"the group coordinator fails too": func(s *groupScenario) *brokersim.Broker {
 			require.NoError(s.t, s.home.Kill())
 			s.c.Must(brokersim.LedBy("__consumer_offsets", 0, s.next.ID()))
 			return s.next

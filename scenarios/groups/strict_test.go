@@ -21,8 +21,8 @@ func TestTheFirstFindCoordinator(t *testing.T) {
 		opts []brokersim.Option
 		want []error
 	}{
-		"waits":             {nil, []error{nil, nil}},
-		"Strict refuses it": {[]brokersim.Option{brokersim.Strict()}, []error{kerr.CoordinatorNotAvailable, nil}},
+		"waits":                            {nil, []error{nil, nil}},
+		"Strict rejects the first request": {[]brokersim.Option{brokersim.Strict()}, []error{kerr.CoordinatorNotAvailable, nil}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
@@ -46,8 +46,8 @@ func TestABrokerThatIsLoading(t *testing.T) {
 		opts []brokersim.Option
 		wait time.Duration
 	}{
-		"lets a member wait for a moment": {nil, 250 * time.Millisecond},
-		"Strict":                          {[]brokersim.Option{brokersim.Strict()}, 0},
+		"the default waits briefly": {nil, 250 * time.Millisecond},
+		"Strict":                    {[]brokersim.Option{brokersim.Strict()}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) {
@@ -73,9 +73,9 @@ func TestTooFewBrokersForGroups(t *testing.T) {
 		opts []brokersim.Option
 		want error
 	}{
-		"takes what there is": {nil, nil},
-		"Strict":              {[]brokersim.Option{brokersim.Strict()}, kerr.CoordinatorNotAvailable},
-		"Strict, told to take one": {
+		"the default caps the replication factor": {nil, nil},
+		"Strict": {[]brokersim.Option{brokersim.Strict()}, kerr.CoordinatorNotAvailable},
+		"Strict with replication factor 1": {
 			[]brokersim.Option{brokersim.Strict(), brokersim.BrokerConfig("offsets.topic.replication.factor=1")}, nil,
 		},
 	} {

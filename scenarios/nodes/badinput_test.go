@@ -68,20 +68,20 @@ func sendInvalidFrames(t *testing.T, c *brokertest.C, addr string) {
 		bytes []byte
 		leave bool
 	}{
-		"unknown key":          {bytes: frame(header(999, 0))},
-		"key of other nodes":   {bytes: frame(header(kmsg.AlterPartition.Int16(), 2))},
-		"unknown version":      {bytes: frame(header(kmsg.Metadata.Int16(), 99))},
-		"version not accepted": {bytes: frame(header(kmsg.Produce.Int16(), 2))},
-		"oversized":            {bytes: binary.BigEndian.AppendUint32(nil, 100<<20+1)},
-		"negative length":      {bytes: []byte{0xff, 0xff, 0xff, 0xff}},
-		"empty":                {bytes: frame(nil)},
-		"no body":              {bytes: frame(header(kmsg.Metadata.Int16(), 12))},
-		"hostile count":        {bytes: frame(header(kmsg.Metadata.Int16(), 1, 0x7f, 0xff, 0xff, 0xff))},
-		"HTTP":                 {bytes: []byte("GET / HTTP/1.1\r\nHost: kafka\r\n\r\n")},
-		"TLS":                  {bytes: []byte("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03 and so on")},
-		"cut off":              {bytes: frame(header(kmsg.Metadata.Int16(), 1, 0, 0, 0, 0))[:9], leave: true},
-		"length cut off":       {bytes: []byte{0, 0}, leave: true},
-		"nothing":              {leave: true},
+		"unknown key":                      {bytes: frame(header(999, 0))},
+		"API key of the internal listener": {bytes: frame(header(kmsg.AlterPartition.Int16(), 2))},
+		"unknown version":                  {bytes: frame(header(kmsg.Metadata.Int16(), 99))},
+		"version not accepted":             {bytes: frame(header(kmsg.Produce.Int16(), 2))},
+		"oversized":                        {bytes: binary.BigEndian.AppendUint32(nil, 100<<20+1)},
+		"negative length":                  {bytes: []byte{0xff, 0xff, 0xff, 0xff}},
+		"empty":                            {bytes: frame(nil)},
+		"no body":                          {bytes: frame(header(kmsg.Metadata.Int16(), 12))},
+		"hostile count":                    {bytes: frame(header(kmsg.Metadata.Int16(), 1, 0x7f, 0xff, 0xff, 0xff))},
+		"HTTP":                             {bytes: []byte("GET / HTTP/1.1\r\nHost: kafka\r\n\r\n")},
+		"TLS":                              {bytes: []byte("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03 and so on")},
+		"cut off":                          {bytes: frame(header(kmsg.Metadata.Int16(), 1, 0, 0, 0, 0))[:9], leave: true},
+		"length cut off":                   {bytes: []byte{0, 0}, leave: true},
+		"nothing":                          {leave: true},
 	} {
 		conn, err := c.Dial(t.Context(), "tcp", addr)
 		require.NoError(t, err)

@@ -43,8 +43,8 @@ func wrongProduces() (all []wrongRequest) {
 		{"garbage batch", "bin", bytes.Repeat([]byte("garbage"), 20), -1, kerr.CorruptMessage},
 		{"wrong CRC", "bin", crc, -1, kerr.CorruptMessage},
 		{"batch cut off", "bin", short[:len(short)-3], -1, kerr.InvalidRecord},
-		{"too few counted", "bin", changed(func(b []byte) { b[60] = 1 }), -1, kerr.InvalidRecord},
-		{"too many counted", "bin", changed(func(b []byte) { b[60], b[26] = 9, 8 }), -1, kerr.InvalidRecord},
+		{"record count too low", "bin", changed(func(b []byte) { b[60] = 1 }), -1, kerr.InvalidRecord},
+		{"record count too high", "bin", changed(func(b []byte) { b[60], b[26] = 9, 8 }), -1, kerr.InvalidRecord},
 		{"two batches", "bin", append(good(), good()...), -1, kerr.InvalidRecord},
 		{"too large", "bin", batchtest.NewBatch(strings.Repeat("x", 3000)), -1, kerr.MessageTooLarge},
 		{"acks of 7", "bin", good(), 7, kerr.InvalidRequiredAcks},
@@ -86,7 +86,7 @@ func wrongReads() []wrongRequest {
 		{"fetch before the start", fetch("bin", -5), kerr.OffsetOutOfRange, fetched, true},
 		{"unknown session", session, kerr.FetchSessionIDNotFound, func(r kmsg.Response) int16 { return r.(*kmsg.FetchResponse).ErrorCode }, false},
 		{"epoch of the future", future, kerr.UnknownLeaderEpoch, fetched, false},
-		{"end of an unknown topic", list, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 {
+		{"end offset of an unknown topic", list, kerr.UnknownTopicOrPartition, func(r kmsg.Response) int16 {
 			return r.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode
 		}, false},
 	}
