@@ -22,7 +22,7 @@ import (
 func (b *Broker) alterConfigs(ctx context.Context, req kmsg.Request) kmsg.Response {
 	resp, ok := forwardAdmin[kmsg.Response](ctx, b, req, req)
 	changes, malformed, validateOnly := wire.ConfigChanges(req)
-	results := wire.ConfigAnswers(resp)
+	results := wire.ConfigResults(resp)
 	for i, c := range changes {
 		if i < len(results) && malformed[i] == nil && whyNoConfigs[kmsg.ConfigResourceType(c.Type)] != "" {
 			results[i].Set(alterConfigless(b.cfg.ID, c))

@@ -36,7 +36,7 @@ type deletion struct {
 	metadata.TopicPartition
 	offset  int64
 	replica *replication.Replica
-	deleted replication.Deleted
+	deleted replication.DeleteRecordsResult
 	low     int64 // low watermark
 	err     error
 }

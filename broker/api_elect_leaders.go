@@ -26,7 +26,7 @@ const (
 
 func (b *Broker) electLeaders(ctx context.Context, req *kmsg.ElectLeadersRequest) kmsg.Response {
 	if req.ElectionType != preferredElection && req.ElectionType != uncleanElection {
-		return wire.ErrorAnswer(req, wire.Code(metadata.ErrInvalidRequest))
+		return wire.ErrorResponse(req, wire.Code(metadata.ErrInvalidRequest))
 	}
 	toForward := *req
 	toForward.Version = electLeadersVersion

@@ -34,7 +34,7 @@ func newOpenTxnPartition(t *testing.T) openTxnPartition {
 	h.log = c.replica(c.brokers[1].Broker, "orders", 0)
 	records := []record.KeyValue{{Value: make([]byte, 2000)}} // large enough to be shared instead of copied
 	for _, b := range []record.Batch{record.BatchOf(records, h.ms-1), record.TransactionalBatchOf(records, h.ms, txnProducer), record.BatchOf(records, h.ms-1)} {
-		a, err := h.log.AppendTransactional(t.Context(), replication.AnyEpoch, b, replication.Unverified, -1, time.Now())
+		a, err := h.log.AppendTransactional(t.Context(), replication.AnyEpoch, b, replication.SkipVerification, -1, time.Now())
 		require.NoError(t, err)
 		require.NoError(t, h.log.AwaitCommitted(t.Context(), a))
 	}

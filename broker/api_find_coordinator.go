@@ -65,7 +65,7 @@ func (b *Broker) coordinatorOf(r *wire.Request, topic, key string, err error) km
 	id := metadata.NoLeader
 	if err == nil {
 		var ok bool
-		if id, ok = shards.BrokerOf(d.image, topic, key); ok {
+		if id, ok = shards.CoordinatorOf(d.image, topic, key); ok {
 			_, endpoint, ok = d.liveEndpoint(id)
 		}
 		if !ok {

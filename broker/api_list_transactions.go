@@ -12,7 +12,7 @@ import (
 func (b *Broker) listTransactions(_ context.Context, r *wire.Request, req *kmsg.ListTransactionsRequest) wire.Reply {
 	resp, badPattern := b.transactions.List(req)
 	if badPattern != nil {
-		b.Refused(r.Conn, wire.Refusal{ClientID: r.ClientID, What: "ListTransactions with this pattern", Why: badPattern.Error()})
+		b.Refused(r.Conn, wire.Rejection{ClientID: r.ClientID, What: "ListTransactions with this pattern", Why: badPattern.Error()})
 	}
 	return wire.Reply{Response: resp}
 }

@@ -50,7 +50,7 @@ type produceResult struct {
 	partition int32
 	tp        metadata.TopicIDPartition
 	replica   *replication.Replica
-	appended  replication.Appended
+	appended  replication.AppendResult
 	err       error
 }
 

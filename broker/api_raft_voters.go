@@ -43,5 +43,5 @@ func rejectVoterChange(req kmsg.Request, wrong error) kmsg.Response {
 	if wrong == nil {
 		wrong = fmt.Errorf("%w: %s", metadata.ErrUnsupportedVersion, staticQuorum)
 	}
-	return wire.ExplainedAnswer(req, wire.Code(wrong), *wire.Message(wrong))
+	return wire.ErrorResponseWithMessage(req, wire.Code(wrong), *wire.Message(wrong))
 }

@@ -20,7 +20,7 @@ import (
 // rejectTokenRequest rejects any delegation token request.
 func rejectTokenRequest(req kmsg.Request) kmsg.Response {
 	const never = -1
-	resp := wire.ErrorAnswer(req, kerr.DelegationTokenRequestNotAllowed.Code)
+	resp := wire.ErrorResponse(req, kerr.DelegationTokenRequestNotAllowed.Code)
 	switch resp := resp.(type) {
 	case *kmsg.CreateDelegationTokenResponse:
 		resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = never, never, never

@@ -30,7 +30,7 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 			CoordinatorEpoch: m.CoordinatorEpoch, Version: metadata.TransactionVersion(m.TransactionVersion),
 		}
 		for _, t := range m.Topics {
-			meant := wire.MeantBy(&t.UnknownTags)
+			meant := wire.ExpectedTopicOf(&t.UnknownTags)
 			for _, partition := range t.Partitions {
 				var p produceResult
 				p.replica, _, p.err = b.lookup.Replica(b.Image(), hosted.TopicRef{ID: meant.Topic, Name: t.Topic, ByID: !meant.Topic.IsZero()}, partition)
@@ -50,10 +50,10 @@ func (b *Broker) writeTxnMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersR
 	return markersResponse(req, results)
 }
 
-func appendMarker(ctx context.Context, groupCoordinator *groups.Groups, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.Appended, error) {
+func appendMarker(ctx context.Context, groupCoordinator *groups.Groups, r *replication.Replica, leaderEpoch int32, m metadata.Marker) (replication.AppendResult, error) {
 	switch {
 	case m.ID < 0 || m.Epoch < 0:
-		return replication.Appended{}, fmt.Errorf("%w: a marker has the invalid producer %v", metadata.ErrInvalidRequest, m.Producer)
+		return replication.AppendResult{}, fmt.Errorf("%w: a marker has the invalid producer %v", metadata.ErrInvalidRequest, m.Producer)
 	case r.Topic() != metadata.OffsetsTopic:
 		return r.AppendMarker(ctx, leaderEpoch, m, time.Now())
 	}

@@ -160,7 +160,7 @@ func rejectWith(with *kerr.Error) handler[kmsg.Request] {
 func rejectWithMessage(with *kerr.Error) handler[kmsg.Request] {
 	return simpleHandler(func(req kmsg.Request) kmsg.Response {
 		_, why := unsupportedFeature(req)
-		return wire.ExplainedAnswer(req, with.Code, why)
+		return wire.ErrorResponseWithMessage(req, with.Code, why)
 	})
 }
 

@@ -84,7 +84,7 @@ func (b *Broker) runRecovering(r *wire.Request, later func() kmsg.Response) (res
 	defer func() {
 		if p := recover(); p != nil {
 			b.panicked(r, p)
-			resp = wire.ErrorAnswer(r.Body, kerr.UnknownServerError.Code)
+			resp = wire.ErrorResponse(r.Body, kerr.UnknownServerError.Code)
 		}
 	}()
 	return later()
@@ -110,6 +110,6 @@ func reject(r *wire.Request, code int16) wire.Reply {
 	if p, ok := r.Body.(*kmsg.ProduceRequest); ok && p.Acks == 0 {
 		return wire.Reply{None: true, Close: true}
 	}
-	resp := wire.ErrorAnswer(r.Body, code)
+	resp := wire.ErrorResponse(r.Body, code)
 	return wire.Reply{Response: resp, Close: resp == nil}
 }

@@ -26,7 +26,7 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 	case *kmsg.MetadataRequest:
 		resp = metadataErrorResponse(&b.cfg, b.Image(), req, listener, code)
 	default:
-		resp = wire.ErrorAnswer(req, code)
+		resp = wire.ErrorResponse(req, code)
 	}
 	if resp == nil {
 		return nil
@@ -38,7 +38,7 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 // concerns the partition's leader. It returns nil if the response has no topic.
 func metadataErrorResponse(cfg *Config, im *metadata.Image, req *kmsg.MetadataRequest, listener string, code int16) kmsg.Response {
 	if malformedMetadata(req) {
-		return wire.ErrorAnswer(req, kerr.InvalidRequest.Code)
+		return wire.ErrorResponse(req, kerr.InvalidRequest.Code)
 	}
 	resp := metadataResponse(cfg, im, req, listener)
 	if code == kerr.RebootstrapRequired.Code && req.Version >= 13 {

@@ -22,7 +22,7 @@ func TestErrorResponse_HasCodeInEveryVersion(t *testing.T) {
 			req.SetVersion(version)
 			frame := wire.AppendRequest(nil, wire.Header{CorrelationID: 5}, req)
 			resp := req.ResponseKind()
-			_, err := wire.DecodeResponse(wire.ErrorAnswerFrame(frame[4:], kerr.PolicyViolation.Code), resp)
+			_, err := wire.DecodeResponse(wire.ErrorResponseFrame(frame[4:], kerr.PolicyViolation.Code), resp)
 			require.NoError(t, err, "%s v%d", api.key.Name(), version)
 			require.True(t, hasErrorCode(reflect.ValueOf(resp).Elem(), kerr.PolicyViolation.Code), "%s v%d: %+v", api.key.Name(), version, resp)
 		}

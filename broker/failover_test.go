@@ -31,7 +31,7 @@ func oneRecord(value string) []byte {
 }
 
 // write appends a record with acks=all and waits until it is committed.
-func (c *cluster) write(b *Broker, topic string, partition int32, value string) replication.Appended {
+func (c *cluster) write(b *Broker, topic string, partition int32, value string) replication.AppendResult {
 	c.t.Helper()
 	r := c.replica(b, topic, partition)
 	ctx, cancel := context.WithTimeout(c.t.Context(), 30*time.Second)

@@ -61,7 +61,7 @@ func forwardAdmin[R kmsg.Response](ctx context.Context, b *Broker, req, toForwar
 		b.cfg.Logger.Warn("an admin request failed", "api", kmsg.NameForKey(req.Key()), "error", err)
 		code = wire.Code(err)
 	}
-	response, _ = wire.ErrorAnswer(req, code).(R)
+	response, _ = wire.ErrorResponse(req, code).(R)
 	return response, false
 }
 

@@ -24,8 +24,8 @@ type forwardingSlot struct {
 }
 
 func newForwardingSlots(broker int32, epoch *atomic.Int64, registered <-chan struct{}) *forwardingSlots {
-	l := &forwardingSlots{broker: broker, epoch: epoch, registered: registered, free: make(chan forwardingSlot, metadata.Lanes)}
-	for n := range int32(metadata.Lanes) {
+	l := &forwardingSlots{broker: broker, epoch: epoch, registered: registered, free: make(chan forwardingSlot, metadata.ForwardingSlots)}
+	for n := range int32(metadata.ForwardingSlots) {
 		l.free <- forwardingSlot{number: n}
 	}
 	return l

@@ -31,7 +31,7 @@ func TestForwardingSlots_OneRequestPerSlot(t *testing.T) {
 		seen := map[metadata.Origin]bool{}
 		var newest metadata.Origin
 		var release func()
-		for range metadata.Lanes {
+		for range metadata.ForwardingSlots {
 			o, done, err := l.take(soon())
 			require.NoError(t, err)
 			require.EqualValues(t, 7, o.BrokerEpoch)

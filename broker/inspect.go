@@ -109,5 +109,5 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // ErrorResponse returns a response that has code in every item of the request, and no other content. Request and
 // response are frames without their length prefix. It returns nil if the request cannot be decoded.
 func ErrorResponse(request []byte, code int16) []byte {
-	return wire.ErrorAnswerFrame(request, code)
+	return wire.ErrorResponseFrame(request, code)
 }

@@ -36,7 +36,7 @@ type peer struct {
 	request *kmsg.FetchRequest // the latest request; the next one reuses its memory
 
 	// The latest response, whose memory is borrowed until release, and its partitions.
-	newest     wire.Fetched
+	newest     wire.PooledFetchResponse
 	partitions []replication.FetchedPartition
 }
 
@@ -101,7 +101,7 @@ func (p *peer) release() {
 }
 
 // handleResponse converts a response for package replication, and updates the session state.
-func (p *peer) handleResponse(got wire.Fetched) (replication.FetchResponse, error) {
+func (p *peer) handleResponse(got wire.PooledFetchResponse) (replication.FetchResponse, error) {
 	r := got.Response
 	if err := wire.Err(r.ErrorCode); err != nil {
 		p.session.onError(err)
@@ -172,7 +172,7 @@ func (p *peer) buildRequest(id, epoch int32, req replication.FetchRequest) {
 	out.MaxWaitMillis = int32(req.MaxWait.Milliseconds())
 	out.MinBytes, out.MaxBytes = int32(req.MinBytes), int32(req.MaxBytes)
 	if req.Standing {
-		wire.MarkStanding(out)
+		wire.MarkRepeatableFetch(out)
 	}
 	for _, p := range req.Partitions {
 		if n := len(out.Topics); n == 0 || out.Topics[n-1].TopicID != p.ID.Topic {

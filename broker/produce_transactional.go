@@ -36,9 +36,9 @@ func (h *produceHandler) appendTransactional(ctx context.Context, req *kmsg.Prod
 		}
 		return
 	}
-	admissions := make([]transactions.Admission, len(batches))
+	admissions := make([]transactions.Verification, len(batches))
 	for i, batch := range batches {
-		admissions[i] = transactions.Admission{Replica: results[batch.result].replica, Sequence: batch.BaseSequence()}
+		admissions[i] = transactions.Verification{Replica: results[batch.result].replica, Sequence: batch.BaseSequence()}
 	}
 	h.transactions.Admit(*req.TransactionID, batches[0].Producer(), wire.TransactionVersion(req), admissions)
 	now, errorBudget := time.Now(), maxRecordErrors

@@ -31,7 +31,7 @@ type clientQuotas struct {
 	node   string
 
 	mu     sync.Mutex
-	ledger quota.Ledger
+	ledger quota.UsageTracker
 }
 
 // appliesTo reports whether any quota may apply to a connection. In a cluster without quotas, this is the only check.
@@ -52,7 +52,7 @@ func (c *clientQuotas) Of(r *wire.Request, key string) (quota.Quota, bool) {
 }
 
 // Charge charges n units against q and returns the throttle time.
-func (c *clientQuotas) Charge(q quota.Quota, take quota.Rule, n float64) time.Duration {
+func (c *clientQuotas) Charge(q quota.Quota, take quota.TakeFunc, n float64) time.Duration {
 	c.mu.Lock()
 	delay, report := c.ledger.Charge(q, take, n, time.Now())
 	c.mu.Unlock()

@@ -68,7 +68,7 @@ func batchWithBadRecord(t *testing.T) []byte {
 	second := header + 1 + int(b[header]>>1)
 	require.EqualValues(t, 2, b[second+offsetDelta], "the zigzag of 1")
 	b[second+offsetDelta] = 8
-	return batchtest.Seal(b)
+	return batchtest.FixLengthAndCRC(b)
 }
 
 // A client that fetches in a version without zstd (KIP-110) gets the batches that it can read, and an error when the

@@ -25,7 +25,7 @@ const maxIdle = 10 * time.Minute
 // maxReportedClientID is how many bytes of a client id an event includes.
 const maxReportedClientID = 100
 
-// MaxIdle implements [wire.Host]. Only Strict closes idle connections, and only those of clients.
+// MaxIdle implements [wire.ExtendedHandler]. Only Strict closes idle connections, and only those of clients.
 func (b *Broker) MaxIdle(listener string) time.Duration {
 	if listener != metadata.InternalListener && b.cfg.config().Strict {
 		return maxIdle
@@ -33,8 +33,8 @@ func (b *Broker) MaxIdle(listener string) time.Duration {
 	return 0
 }
 
-// Refused implements [wire.Host]: it emits an event that reports the rejected request.
-func (b *Broker) Refused(c *wire.Conn, r wire.Refusal) {
+// Refused implements [wire.ExtendedHandler]: it emits an event that reports the rejected request.
+func (b *Broker) Refused(c *wire.Conn, r wire.Rejection) {
 	address := c.RemoteAddr().String()
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -68,7 +68,7 @@ const maxMetadataWriteBytes = 8 << 20
 
 // rejectTooLarge rejects a request that is larger than maxMetadataWriteBytes.
 func (b *Broker) rejectTooLarge(r *wire.Request) wire.Reply {
-	b.Refused(r.Conn, wire.Refusal{
+	b.Refused(r.Conn, wire.Rejection{
 		ClientID: r.ClientID, What: "an oversized " + kmsg.NameForKey(r.Key) + " request",
 		Why: fmt.Sprintf("it has %d bytes, and %d are allowed; send several requests", r.Size, maxMetadataWriteBytes),
 	})
@@ -78,7 +78,7 @@ func (b *Broker) rejectTooLarge(r *wire.Request) wire.Reply {
 // reportUnsupported emits an event if the request belongs to an unsupported feature.
 func (b *Broker) reportUnsupported(r *wire.Request) {
 	if what, why := unsupportedFeature(r.Body); what != "" {
-		b.Refused(r.Conn, wire.Refusal{ClientID: r.ClientID, What: what, Why: why})
+		b.Refused(r.Conn, wire.Rejection{ClientID: r.ClientID, What: what, Why: why})
 	}
 }
 
@@ -128,4 +128,4 @@ func unsupportedFeature(req kmsg.Request) (what, why string) {
 	return "", ""
 }
 
-var _ wire.Host = (*Broker)(nil)
+var _ wire.ExtendedHandler = (*Broker)(nil)

@@ -14,8 +14,8 @@ import (
 // ErrorResponse returns a response with code on every partition of a fetch, for an injected error. An incremental
 // request lists only the changed partitions, so the partitions are taken from the session, which stays open.
 func (server *Server) ErrorResponse(req *kmsg.FetchRequest, code int16) kmsg.Response {
-	if wire.ConcernsWholeFetch(code) {
-		return wire.ErrorAnswer(req, code)
+	if wire.IsTopLevelFetchError(code) {
+		return wire.ErrorResponse(req, code)
 	}
 	follower, epoch := fetcherOf(req)
 	s, err := server.openSession(req, follower, epoch)

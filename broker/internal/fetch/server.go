@@ -43,7 +43,7 @@ type Quotas interface {
 	// Of returns the quota with this key that applies to a request, if there is one.
 	Of(r *wire.Request, key string) (quota.Quota, bool)
 	// Charge charges n units against q and returns the throttle time.
-	Charge(q quota.Quota, take quota.Rule, n float64) time.Duration
+	Charge(q quota.Quota, take quota.TakeFunc, n float64) time.Duration
 }
 
 // A Server handles the fetches of consumers and followers. Its methods are safe for concurrent use.
@@ -88,7 +88,7 @@ func (server *Server) Handle(ctx context.Context, r *wire.Request, req *kmsg.Fet
 	maxWait := min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
 	if follower >= 0 {
 		f.interrupt = r.Conn.Behind()
-		if wire.Standing(req) {
+		if wire.IsRepeatableFetch(req) {
 			f.standing = standingFetch{r.Conn, time.Now().Add(server.cfg.MaxStandingTime)}
 		}
 		if !session.lastResponseFull {
@@ -109,7 +109,7 @@ func (server *Server) Handle(ctx context.Context, r *wire.Request, req *kmsg.Fet
 // on each partition.
 func rejectFetch(req *kmsg.FetchRequest, err error) wire.Reply {
 	if req.Version < 7 {
-		return wire.Reply{Response: wire.ErrorAnswer(req, fetchCode(err))}
+		return wire.Reply{Response: wire.ErrorResponse(req, fetchCode(err))}
 	}
 	resp := req.ResponseKind().(*kmsg.FetchResponse)
 	resp.ErrorCode, resp.Topics = fetchCode(err), []kmsg.FetchResponseTopic{}

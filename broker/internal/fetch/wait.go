@@ -50,10 +50,10 @@ type readState struct {
 	positionRecorded bool // the replica has recorded the follower's position from this request
 	tp               metadata.TopicIDPartition
 	records          []slab.Span
-	aborted          []partition.Aborted // the aborted transactions among the records, for read_committed
-	highWatermark    int64               // -1 if unknown
-	lastStable       int64               // -1 if unknown
-	logStart         int64               // -1 if unknown
+	aborted          []partition.AbortedTransaction // the aborted transactions among the records, for read_committed
+	highWatermark    int64                          // -1 if unknown
+	lastStable       int64                          // -1 if unknown
+	logStart         int64                          // -1 if unknown
 	diverging        *partition.EpochEnd
 	err              error
 	starved          bool // records are available, but none fit into the response

@@ -44,8 +44,8 @@ type Manager struct {
 	flusher     *flusher
 	cleaner     *cleaner
 	scrubber    *scrubber
-	tails       *partition.Tails // bounds the memory of the logs' tails
-	commons     *partition.Commons
+	tails       *partition.TailBudget // bounds the memory of the logs' tails
+	commons     *partition.SharedResources
 
 	recovered  map[string]*recoveredLog // logs found at startup that no replica has claimed yet, by directory
 	watermarks offsetCheckpoint         // the checkpointed high watermarks found at startup
@@ -60,7 +60,7 @@ func NewManager(cfg Config) *Manager {
 	return &Manager{
 		cfg: cfg, checkpoints: c, remover: newLogRemover(cfg.FS, c.beforeRemoval, cfg.Failed),
 		flusher: newFlusher(cfg.Gate.Pass), cleaner: newCleaner(cfg, cfg.Replicas, &c.cleanerOffsets), scrubber: newScrubber(cfg.Gate.Pass),
-		tails: partition.NewTails(tailMemory), commons: new(partition.Commons), recovered: map[string]*recoveredLog{},
+		tails: partition.NewTailBudget(tailMemory), commons: new(partition.SharedResources), recovered: map[string]*recoveredLog{},
 	}
 }
 
