@@ -1,10 +1,14 @@
 package brokertest
 
 import (
+	"fmt"
 	"maps"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/internal/consumption"
 )
 
 // histories holds the histories that a test's clients report to.
@@ -13,11 +17,14 @@ type histories struct {
 	groups map[string]*history.Group
 
 	records history.Records
+	final   atomic.Bool // the test has ended without a failure, so its groups must have processed everything
 }
 
 // History returns the history of a group, initially empty, for the group's clients to report to; see package
-// history. It is checked by CheckInvariants and at the end of the test, taking into account which member sessions
-// the cluster has ended.
+// history. It is checked by CheckInvariants and at the end of the test, against what the cluster knows: its logs, the
+// group's commits, killed clients and ended sessions. One report is enough to find records that a program has lost:
+//
+//	c.History("billing").Processed(r.Topic, r.Partition, r.Offset)
 func (c *C) History(group string) *history.Group {
 	c.histories.mu.Lock()
 	defer c.histories.mu.Unlock()
@@ -27,6 +34,9 @@ func (c *C) History(group string) *history.Group {
 	h := c.histories.groups[group]
 	if h == nil {
 		h = &history.Group{}
+		consumption.Bind(h, func(topics []string, reported []consumption.Position) consumption.View {
+			return c.groupView(group, topics, reported)
+		})
 		c.histories.groups[group] = h
 	}
 	return h
@@ -36,16 +46,25 @@ func (c *C) History(group string) *history.Group {
 // see package history. It is checked by CheckInvariants and at the end of the test.
 func (c *C) Records() *history.Records { return &c.histories.records }
 
-// checkGroupHistory adds the ended sessions to a history and returns its violations.
-func checkGroupHistory(h *history.Group, ended []sessionEnd) []error {
-	for _, e := range ended {
-		h.Expired(e.member, e.at)
+// checkGroups adds the ended sessions to the history of each group, and returns the violations.
+func (h *histories) checkGroups(ended map[string][]sessionEnd) (violations []error) {
+	h.mu.Lock()
+	groups := maps.Clone(h.groups)
+	h.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		for _, e := range ended[id] {
+			groups[id].Expired(e.member, e.at)
+		}
+		for _, err := range groups[id].Broken() {
+			violations = append(violations, fmt.Errorf("group %s: %w", id, err))
+		}
 	}
-	return h.Broken()
+	return violations
 }
 
-func (h *histories) all() map[string]*history.Group {
+// existing returns the history of a group, or nil if the test has not asked for it.
+func (h *histories) existing(group string) *history.Group {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return maps.Clone(h.groups)
+	return h.groups[group]
 }

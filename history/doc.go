@@ -28,8 +28,29 @@
 //
 // [Records.Broken] returns errors for lost, duplicated or reordered records, dirty reads, partly committed
 // transactions, and inputs that were skipped or repeated; see [ErrLost] and the errors declared with it.
-// [Records.Count] returns the totals. In tests, brokertest's C.Records returns a history that is checked when the
-// test ends.
+// An error about a record at a known position is a [*RecordError]. [Records.Count] returns the totals. In tests,
+// brokertest's C.Records returns a history that is checked when the test ends.
+//
+// # Processed records
+//
+// A program reports each record when its work for the record is done. With any client library, this one call is enough:
+//
+//	c.History("billing").Processed(r.Topic, r.Partition, r.Offset)
+//
+// The history of brokertest's C.History takes the logs, the commits and the crashes from the cluster. After the first
+// report, or after [Group.MustProcess], [Group.Broken] returns an [ErrUnprocessed] for the records of the group's topics
+// that were never processed:
+//
+//   - At any time, for those below the group's committed offset. The error names the commit that passed them, and the
+//     crash of the client that made it.
+//   - When the test ends, also for those at and beyond that offset, unless the test has called [Group.AllowBacklog] or
+//     has already failed.
+//
+// The group need not process markers, records of aborted or open transactions, records that are no longer in the log,
+// the compacted part of a log, and records before its start or skipped by a reset. It may process a record more than
+// once; see [Group.CountProcessed] and [Group.ForbidReprocessing]. docs/testing.md has the details.
+//
+// A Group without a cluster knows only the commits that its members report, and takes every offset for a record.
 //
 // # Groups
 //
@@ -49,7 +70,8 @@
 // been acknowledged, the group's offset goes back when that copy arrives. Kafka allows this, but the checker
 // reports it as a lost commit. Only faults that hold or delay requests cause it.
 //
-// With franz-go it takes three callbacks and three calls:
+// With franz-go and brokertest, the option franz.ReportGroup makes all reports. Only a client's own callbacks show how
+// long it believes that it owns a partition, so the second guarantee needs reports like these:
 //
 //	var billing history.Group
 //	m := billing.Join("worker 1")
@@ -67,6 +89,6 @@
 // In tests, brokertest's C.History returns the history of a group. brokertest adds the sessions that have ended,
 // and checks the history when the test ends.
 //
-// Start reading at records.go or group.go, which record the reports. The checks are in records_checker.go,
-// transaction_checker.go and group_checker.go.
+// Start reading at records.go, group.go or processed.go, which record the reports. The checks are in the files
+// *_checker.go.
 package history

@@ -4,18 +4,26 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/brokersim/brokersim/internal/consumption"
 )
 
 // A Group is the history of one consumer group. The zero value is the history of a group without members that
 // starts at offset 0 of every partition. The methods of a Group and of its members are safe for concurrent use.
 type Group struct {
+	binding
+
 	mu            sync.Mutex
 	clock         int // logical clock that counts the reports
 	members       []*Member
 	expired       map[string]time.Time              // when sessions ended, by member id
 	offsetChanges map[topicPartition][]offsetChange // in the order in which they were reported
 	read          map[topicPartition]map[int64]bool
+	processing    processing
 }
+
+// binding lets a Group embed a consumption.Binding without an exported field.
+type binding = consumption.Binding
 
 type topicPartition struct {
 	topic     string

@@ -1,15 +1,18 @@
 package history
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/brokersim/brokersim/internal/consumption"
 )
 
 // Broken checks the history and returns an error for every violation, short enough for the message of a failed
 // test. It may be called at any time; it checks what has been reported so far.
 func (g *Group) Broken() []error {
+	view, hasView := g.clusterView()
+	clusterReports := hasView && len(consumption.Reporters(g)) > 0
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var broken []error
@@ -25,9 +28,14 @@ func (g *Group) Broken() []error {
 		g.checkOwners(ownerships[at], report)
 		g.checkCommits(at, ownerships[at], report)
 		g.checkStartOffsets(at, ownerships[at], report)
-		g.checkDeliveries(at, report)
+		if !clusterReports { // otherwise checkProcessing does this, and knows which offsets hold no record
+			g.checkDeliveries(at, report)
+		}
 	}
-	return broken
+	if !hasView {
+		view = g.reportedView()
+	}
+	return append(broken, g.checkProcessing(view)...)
 }
 
 func (g *Group) partitions(ownerships map[topicPartition][]*ownership) (partitions []topicPartition) {
@@ -39,9 +47,7 @@ func (g *Group) partitions(ownerships map[topicPartition][]*ownership) (partitio
 			partitions = append(partitions, at)
 		}
 	}
-	slices.SortFunc(partitions, func(a, b topicPartition) int {
-		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
-	})
+	slices.SortFunc(partitions, byTopicAndNumber)
 	return partitions
 }
 

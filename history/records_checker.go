@@ -9,8 +9,8 @@ import (
 // never is a logical time later than every report.
 const never = math.MaxInt
 
-// A violationFunc receives each violation that the checker finds, with its kind and topic.
-type violationFunc func(kind error, in *topic, format string, args ...any)
+// A violationFunc receives each violation that the checker finds, with its kind and place.
+type violationFunc func(kind error, at place, format string, args ...any)
 
 // A checker makes one pass over a history of records. Where the reports are ambiguous, it assumes the
 // interpretation that violates no guarantee.
@@ -47,7 +47,7 @@ func (h *Records) check(found violationFunc) *checker {
 func (j *checker) checkOrigins(r *record) {
 	if len(r.sends) == 0 {
 		if s := r.sightings[0]; r.topic.sent {
-			j.found(ErrPhantom, r.topic, "%s read %q at %s, which no producer sent", s.readers[0].name, r.id, s.where())
+			j.found(ErrPhantom, s.place(), "%s read %q at %s, which no producer sent", s.readers[0].name, r.id, s.where())
 		}
 		return
 	}
@@ -103,7 +103,7 @@ func (j *checker) checkDuplicates(r *record) {
 			continue
 		}
 		if first = cmp.Or(first, s); first != s {
-			j.found(ErrDoubled, r.topic, "%q is at %s and again at %s", r.id, first.where(), s.where())
+			j.found(ErrDoubled, s.place(), "%q is at %s and again at %s", r.id, first.where(), s.where())
 		}
 	}
 }
@@ -120,30 +120,30 @@ func (j *checker) checkLosses() {
 				continue
 			}
 			if j.gone[s] = true; !j.hasCopy(f.reader, r) {
-				j.reportLost(r, "%q of %s was acknowledged at %s, and %s has read to the end without it", r.id, s.sender(), t.where(s.at), f.reader.name)
+				j.reportLost(r, s.place(), "%q of %s was acknowledged at %s, and %s has read to the end without it", r.id, s.sender(), t.where(s.at), f.reader.name)
 			}
 		}
 		if other := t.log[s.at]; other != nil && len(r.sightings) == 0 && len(r.sends) == 1 && s.guaranteedAt() != never {
-			j.reportLost(r, "%q of %s was acknowledged at %s, where %s read %q", r.id, s.sender(), other.where(), other.readers[0].name, other.record.id)
+			j.reportLost(r, s.place(), "%q of %s was acknowledged at %s, where %s read %q", r.id, s.sender(), other.where(), other.readers[0].name, other.record.id)
 		}
 	}
 	for _, s := range j.sightings {
 		if was := s.before; was != nil && j.isValid(was) {
-			j.reportLost(was.record, "%s read %q at %s, where %s later read %q", was.readers[0].name, was.record.id, s.where(), s.readers[0].name, s.record.id)
+			j.reportLost(was.record, was.place(), "%s read %q at %s, where %s later read %q", was.readers[0].name, was.record.id, s.where(), s.readers[0].name, s.record.id)
 		}
 		r := s.record
 		for _, f := range r.topic.finishes {
 			if s.first < f.reported && j.isValid(s) && !r.expendable && !s.readBy(f.reader) && !j.hasCopy(f.reader, r) {
-				j.reportLost(r, "%s read %q at %s, and %s has read to the end without it", s.readers[0].name, r.id, s.where(), f.reader.name)
+				j.reportLost(r, s.place(), "%s read %q at %s, and %s has read to the end without it", s.readers[0].name, r.id, s.where(), f.reader.name)
 			}
 		}
 	}
 }
 
-func (j *checker) reportLost(r *record, format string, args ...any) {
+func (j *checker) reportLost(r *record, at place, format string, args ...any) {
 	if !j.lost[r] {
 		j.lost[r] = true
-		j.found(ErrLost, r.topic, format, args...)
+		j.found(ErrLost, at, format, args...)
 	}
 }
 
@@ -190,7 +190,7 @@ func (j *checker) checkOrder() {
 		own := orderKey{t, s.at.partition, s.by}
 		for _, earlier := range []*Send{ahead[own], ahead[orderKey{t, s.at.partition, nil}]} {
 			if earlier != nil && s.at.offset <= earlier.at.offset {
-				j.found(ErrReordered, t, "%q of %s is at %s, though it was sent after %q of %s, which is at %d",
+				j.found(ErrReordered, s.place(), "%q of %s is at %s, though it was sent after %q of %s, which is at %d",
 					s.record.id, s.by.name, t.where(s.at), earlier.record.id, earlier.by.name, earlier.at.offset)
 				break
 			}

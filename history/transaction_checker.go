@@ -12,9 +12,9 @@ func (j *checker) checkIsolation(s *logCopy, t *Transaction, certain bool) {
 	r := s.record
 	switch {
 	case t.aborted != 0:
-		j.found(ErrDirtyRead, r.topic, "%s read %q at %s, though %s was aborted", s.readers[0].name, r.id, s.where(), t.name())
+		j.found(ErrDirtyRead, s.place(), "%s read %q at %s, though %s was aborted", s.readers[0].name, r.id, s.where(), t.name())
 	case s.first < cmp.Or(t.commitRequested, never):
-		j.found(ErrDirtyRead, r.topic, "%s read %q at %s, though %s had not asked to commit", s.readers[0].name, r.id, s.where(), t.name())
+		j.found(ErrDirtyRead, s.place(), "%s read %q at %s, though %s had not asked to commit", s.readers[0].name, r.id, s.where(), t.name())
 	case certain && j.commitEvidence[t] == nil:
 		j.commitEvidence[t] = s
 	}
@@ -32,7 +32,7 @@ func (j *checker) checkAtomicity() {
 		}
 		j.absent[t] = true
 		if there := j.commitEvidence[t]; there != nil && there.record != s.record {
-			j.found(ErrHalfTransaction, s.record.topic, "of %s, %q is at %s, but %s found no %q at %s",
+			j.found(ErrHalfTransaction, s.place(), "of %s, %q is at %s, but %s found no %q at %s",
 				t.name(), there.record.id, there.where(), reader.name, s.record.id, s.record.topic.where(s.at))
 		}
 	}
@@ -94,7 +94,7 @@ func (j *checker) consume(p *progress, offset int64, t *Transaction) {
 	switch {
 	case j.hasCommitted(t):
 		if before != nil && before != t && j.hasCommitted(before) {
-			j.found(ErrRepeatedInput, p.topic, "group %s consumed %s in %s and again in %s",
+			j.found(ErrRepeatedInput, place{p.topic.name, position{p.partition, offset}, t.by.name}, "group %s consumed %s in %s and again in %s",
 				p.group, p.topic.where(position{p.partition, offset}), before.name(), t.name())
 		}
 		p.by[offset], p.to = t, max(p.to, offset)
@@ -129,7 +129,7 @@ func (j *checker) checkSkippedInputs(all []*progress) {
 		offsets = slices.DeleteFunc(offsets, func(o int64) bool { return o < p.from || o > p.to || p.by[o] != nil })
 		slices.Sort(offsets)
 		for _, o := range slices.Compact(offsets) {
-			j.found(ErrSkippedInput, p.topic, "group %s has moved past %s, which no committed transaction consumed", p.group, p.topic.where(position{p.partition, o}))
+			j.found(ErrSkippedInput, place{topic: p.topic.name, at: position{p.partition, o}}, "group %s has moved past %s, which no committed transaction consumed", p.group, p.topic.where(position{p.partition, o}))
 		}
 	}
 }

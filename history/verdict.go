@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// These are the kinds of violations. Each error of [Records.Broken] wraps one of them.
+// These are the kinds of violations. Each error of [Records.Broken] wraps one of them, and is a
+// [*RecordError] if the position of its record is known.
 var (
 	// ErrLost means that a record was acknowledged (and committed, if transactional) or read, but later another
 	// record took its offset, or a finished reader did not get it.
@@ -65,12 +66,12 @@ func (h *Records) Broken() []error {
 	defer h.mu.Unlock()
 	var broken, kinds []error
 	found := map[error]int{}
-	h.check(func(kind error, _ *topic, format string, args ...any) {
+	h.check(func(kind error, at place, format string, args ...any) {
 		if slices.Contains(h.allowed, kind) {
 			return
 		}
 		if found[kind]++; found[kind] <= maxErrorsPerKind {
-			broken = append(broken, fmt.Errorf("%w: %s", kind, fmt.Sprintf(format, args...)))
+			broken = append(broken, at.locate(fmt.Errorf("%w: %s", kind, fmt.Sprintf(format, args...))))
 		} else if found[kind] == maxErrorsPerKind+1 {
 			kinds = append(kinds, kind)
 		}
@@ -86,16 +87,16 @@ func (h *Records) Broken() []error {
 func (h *Records) Count(topics ...string) Counts {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	named := func(t *topic) bool { return len(topics) == 0 || slices.Contains(topics, t.name) }
+	named := func(topic string) bool { return len(topics) == 0 || slices.Contains(topics, topic) }
 	found := map[error]int{}
-	j := h.check(func(kind error, in *topic, _ string, _ ...any) { found[kind] += oneIf(named(in)) })
+	j := h.check(func(kind error, at place, _ string, _ ...any) { found[kind] += oneIf(named(at.topic)) })
 	c := Counts{
 		Lost: found[ErrLost], Doubled: found[ErrDoubled], Reordered: found[ErrReordered], Phantoms: found[ErrPhantom],
 		DirtyReads: found[ErrDirtyRead], HalfTransactions: found[ErrHalfTransaction],
 		SkippedInputs: found[ErrSkippedInput], RepeatedInputs: found[ErrRepeatedInput],
 	}
 	for _, t := range h.topics {
-		if !named(t) {
+		if !named(t.name) {
 			continue
 		}
 		for _, r := range t.records {
@@ -105,8 +106,8 @@ func (h *Records) Count(topics ...string) Counts {
 		}
 	}
 	for _, t := range h.transactions {
-		if len(topics) == 0 || slices.ContainsFunc(t.sends, func(s *Send) bool { return named(s.record.topic) }) ||
-			slices.ContainsFunc(t.inputs, func(in input) bool { return named(in.topic) }) {
+		if len(topics) == 0 || slices.ContainsFunc(t.sends, func(s *Send) bool { return named(s.record.topic.name) }) ||
+			slices.ContainsFunc(t.inputs, func(in input) bool { return named(in.topic.name) }) {
 			c.Committed += oneIf(t.committed != 0)
 			c.Aborted += oneIf(t.aborted != 0)
 			c.Unknown += oneIf(t.committed == 0 && t.aborted == 0)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/consumption"
 )
 
 // An Observer sees a cluster of type C from the moment that brokersim.New starts it. It is for package
@@ -13,6 +14,8 @@ type Observer[C any] struct {
 	NotReady func(C)           // called before New closes a cluster that was not ready in time
 	Panicked func(error)       // called when a broker recovers from a panic in a request handler, also during Close
 	NoEffect func(error)       // called for a fault that could not be injected, or that matched no request
+
+	Consumers consumption.Observer // notified of the assignments, fetches and commits of consumers
 }
 
 type observerKey[C any] struct{}

@@ -1,0 +1,155 @@
+package broker
+
+import (
+	"net"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
+)
+
+// observeConsumers notifies o of a request if it is a consumer's fetch, commit or SyncGroup. It returns the function
+// that must see the response, or nil. If o is nil, it does nothing.
+func (b *Broker) observeConsumers(o consumption.Observer, r *wire.Request) (responded func(kmsg.Response)) {
+	if o == nil {
+		return nil
+	}
+	switch req := r.Body.(type) {
+	case *kmsg.FetchRequest:
+		if req.ReplicaID < 0 && (req.Version < 15 || req.ReplicaState.ID < 0) {
+			observeFetch(o, senderOf(r, "", ""), b.Image(), req)
+		}
+	case *kmsg.SyncGroupRequest:
+		return observeSync(o, senderOf(r, req.Group, req.MemberID), req.Generation)
+	case *kmsg.OffsetCommitRequest:
+		return observeCommit(o, senderOf(r, req.Group, req.MemberID), b.Image(), req)
+	case *kmsg.TxnOffsetCommitRequest:
+		return observeTxnCommit(o, senderOf(r, req.Group, req.MemberID), b.Image(), req)
+	}
+	return nil
+}
+
+// observed returns a reply that shows its response to responded, which may be nil, before the response is sent.
+func observed(reply wire.Reply, responded func(kmsg.Response)) wire.Reply {
+	switch later := reply.Later; {
+	case responded == nil:
+	case later == nil:
+		responded(reply.Response)
+	default:
+		reply.Later = func() kmsg.Response {
+			resp := later()
+			responded(resp)
+			return resp
+		}
+	}
+	return reply
+}
+
+func senderOf(r *wire.Request, group, member string) consumption.Sender {
+	s := consumption.Sender{Group: group, Member: member}
+	if r.ClientID != nil {
+		s.ClientID = *r.ClientID
+	}
+	addr := r.Conn.RemoteAddr()
+	if link, ok := addr.(interface{ HostName() string }); ok {
+		s.Host = link.HostName()
+	} else {
+		s.Host, _, _ = net.SplitHostPort(addr.String())
+	}
+	return s
+}
+
+// topicName returns the name of a topic that a request gives by name or by id, or "" if the id is unknown.
+func topicName(im *metadata.Image, name string, id metadata.UUID) string {
+	if name == "" && im != nil {
+		if t := im.TopicByID(id); t != nil {
+			return t.Name
+		}
+	}
+	return name
+}
+
+func observeFetch(o consumption.Observer, by consumption.Sender, im *metadata.Image, req *kmsg.FetchRequest) {
+	for _, t := range req.Topics {
+		topic := topicName(im, t.Topic, t.TopicID)
+		for _, p := range t.Partitions {
+			o.Fetching(by, consumption.Position{Topic: topic, Partition: p.Partition, Offset: p.FetchOffset})
+		}
+	}
+}
+
+func observeSync(o consumption.Observer, by consumption.Sender, generation int32) func(kmsg.Response) {
+	return func(r kmsg.Response) {
+		resp, ok := r.(*kmsg.SyncGroupResponse)
+		if !ok || resp.ErrorCode != 0 {
+			return
+		}
+		partitions := map[string][]int32{}
+		var a kmsg.ConsumerMemberAssignment
+		if a.ReadFrom(resp.MemberAssignment) == nil { // the assignment may be empty, or of another protocol type
+			for _, t := range a.Topics {
+				partitions[t.Topic] = append(partitions[t.Topic], t.Partitions...)
+			}
+		}
+		o.Assigned(by, generation, partitions)
+	}
+}
+
+func observeCommit(o consumption.Observer, by consumption.Sender, im *metadata.Image, req *kmsg.OffsetCommitRequest) func(kmsg.Response) {
+	var offsets []consumption.Position
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			offsets = append(offsets, consumption.Position{Topic: topicName(im, t.Topic, t.TopicID), Partition: p.Partition, Offset: p.Offset})
+		}
+	}
+	done := o.Committing(by, consumption.Transaction{})
+	return func(r kmsg.Response) {
+		var codes []int16
+		if resp, ok := r.(*kmsg.OffsetCommitResponse); ok {
+			for _, t := range resp.Topics {
+				for _, p := range t.Partitions {
+					codes = append(codes, p.ErrorCode)
+				}
+			}
+		}
+		done(byOutcome(offsets, codes))
+	}
+}
+
+func observeTxnCommit(o consumption.Observer, by consumption.Sender, im *metadata.Image, req *kmsg.TxnOffsetCommitRequest) func(kmsg.Response) {
+	var offsets []consumption.Position
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			offsets = append(offsets, consumption.Position{Topic: topicName(im, t.Topic, t.TopicID), Partition: p.Partition, Offset: p.Offset})
+		}
+	}
+	done := o.Committing(by, consumption.Transaction{ID: req.TransactionalID, Epoch: req.ProducerEpoch})
+	return func(r kmsg.Response) {
+		var codes []int16
+		if resp, ok := r.(*kmsg.TxnOffsetCommitResponse); ok {
+			for _, t := range resp.Topics {
+				for _, p := range t.Partitions {
+					codes = append(codes, p.ErrorCode)
+				}
+			}
+		}
+		done(byOutcome(offsets, codes))
+	}
+}
+
+// byOutcome sorts the offsets of a commit by their error codes, which are in the same order. It drops those that were
+// certainly rejected.
+func byOutcome(offsets []consumption.Position, codes []int16) (acked, uncertain []consumption.Position) {
+	for i, code := range codes[:min(len(codes), len(offsets))] {
+		switch code {
+		case 0:
+			acked = append(acked, offsets[i])
+		case kerr.NotCoordinator.Code, kerr.CoordinatorNotAvailable.Code, kerr.RequestTimedOut.Code:
+			uncertain = append(uncertain, offsets[i])
+		}
+	}
+	return acked, uncertain
+}

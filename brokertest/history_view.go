@@ -1,0 +1,219 @@
+package brokertest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/nearest"
+)
+
+// CaughtUp returns a condition that holds when the group has committed past every record of these topics, and no
+// broker crash can undo that. Without topics, it takes those that the group consumes, and waits until there is one.
+// Markers and aborted records at the end of a log need no commit, but an open transaction must end first.
+//
+//	c.Must(c.CaughtUp("billing"))
+func (c *C) CaughtUp(group string, topics ...string) brokersim.Cond {
+	return func(s brokersim.Snapshot) (bool, string) {
+		if ok, why := brokersim.GroupServed(group)(s); !ok {
+			return false, why
+		}
+		for _, topic := range topics {
+			if _, ok := s.Partition(topic, 0); !ok {
+				return brokersim.HasLeader(topic, 0)(s)
+			}
+		}
+		partitions := c.consumers.consumed(s, group, topics, nil)
+		if len(topics) > 0 {
+			partitions = slices.DeleteFunc(partitions, func(p brokersim.PartitionState) bool { return !slices.Contains(topics, p.Topic) })
+		}
+		for _, p := range partitions {
+			if ok, why := c.caughtUpIn(s, group, p); !ok {
+				return false, why
+			}
+		}
+		return len(partitions) > 0, fmt.Sprintf("group %s to consume a topic", group)
+	}
+}
+
+func (c *C) caughtUpIn(s brokersim.Snapshot, group string, p brokersim.PartitionState) (bool, string) {
+	if ok, why := brokersim.HasLeader(p.Topic, p.Partition)(s); !ok {
+		return false, why
+	}
+	tp := brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+	leader, _ := p.Replica(p.Leader)
+	if leader.HW < leader.LEO { // a new leader's high watermark may be below records that were acknowledged
+		return brokersim.Committed(p.Topic, p.Partition, leader.LEO)(s)
+	}
+	if leader.LSO < leader.HW {
+		return false, fmt.Sprintf("the transaction that is open at offset %d of %v to end", leader.LSO, tp)
+	}
+	g, _ := s.Group(group)
+	from, committed := g.Offsets[tp]
+	if !committed {
+		from = c.consumers.start(group, tp)
+	} else if g.Pending {
+		return brokersim.CommittedOffset(group, p.Topic, p.Partition, from)(s)
+	}
+	records, err := c.readable(tp, leader, from)
+	if err != nil {
+		return false, fmt.Sprintf("the log of %v to be readable: %v", tp, err)
+	}
+	if len(records) == 0 {
+		return true, ""
+	}
+	return brokersim.CommittedOffset(group, p.Topic, p.Partition, records[len(records)-1].To)(s)
+}
+
+// readable returns the offsets from the given one on that a read_committed consumer gets from a replica.
+func (c *C) readable(tp brokersim.TopicPartition, r brokersim.ReplicaState, from int64) (records []consumption.Range, _ error) {
+	host := c.Cluster.Broker(r.Broker)
+	if host == nil {
+		return nil, fmt.Errorf("broker %d is decommissioned", r.Broker)
+	}
+	from = max(from, r.LogStart)
+	batches, err := host.Batches(tp.Topic, tp.Partition, from, r.HW)
+	if err != nil {
+		return nil, err
+	}
+	commits := map[int64]bool{} // by producer id: whether its next marker is a commit
+	for _, b := range slices.Backward(batches) {
+		switch n := len(records); {
+		case b.Marker:
+			commits[b.ProducerID] = b.Commit
+		case b.BaseOffset >= r.LSO || b.Transactional && !commits[b.ProducerID]:
+		case n > 0 && records[n-1].From == b.LastOffset+1:
+			records[n-1].From = max(b.BaseOffset, from)
+		default:
+			records = append(records, consumption.Range{From: max(b.BaseOffset, from), To: b.LastOffset + 1})
+		}
+	}
+	slices.Reverse(records)
+	return records, nil
+}
+
+// groupView returns what the checks of a group's history need from the cluster. It reads the committed offsets before
+// the history reads its reports, so a record that was processed before its commit is never missed.
+func (c *C) groupView(group string, required []string, reported []consumption.Position) consumption.View {
+	s := c.Snapshot()
+	v := consumption.View{Began: c.consumers.began, Final: c.histories.final.Load(), AllReport: c.consumers.allReport(group)}
+	existing := topics(s)
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(required))) {
+		if !existing[topic] {
+			hint := nearest.Hint(topic, slices.Sorted(maps.Keys(existing)))
+			v.Problems = append(v.Problems, fmt.Errorf("MustProcess names the topic %q, which does not exist%s", topic, hint))
+		}
+	}
+	g, _ := s.Group(group)
+	for _, p := range c.consumers.consumed(s, group, required, reported) {
+		tp := brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+		records, err := c.readableAnywhere(p)
+		if err != nil {
+			v.Problems = append(v.Problems, fmt.Errorf(
+				"cannot check that the records of %v were processed: %w (start one of its brokers before the test ends, or call AllowBacklog)", tp, err))
+			continue
+		}
+		view := c.consumers.partitionView(group, tp) // after the log, to include a compaction that has just ended
+		view.Records = records
+		if offset, ok := g.Offsets[tp]; ok {
+			view.Committed = offset
+		}
+		if p.Compacted { // a DataDir may have been compacted before the test
+			view.Cleaned = max(view.Cleaned, c.initialLogEnds[tp])
+		}
+		v.Partitions = append(v.Partitions, view)
+	}
+	return v
+}
+
+// readableAnywhere is readable for the leader, or else for the running replica with the highest high watermark.
+func (c *C) readableAnywhere(p brokersim.PartitionState) (records []consumption.Range, err error) {
+	rank := func(r brokersim.ReplicaState) int64 {
+		if r.Broker == p.Leader {
+			return math.MaxInt64
+		}
+		return r.HW
+	}
+	err = errors.New("no replica is running")
+	for _, r := range slices.SortedStableFunc(slices.Values(p.Replicas), func(a, b brokersim.ReplicaState) int { return cmp.Compare(rank(b), rank(a)) }) {
+		if records, err = c.readable(brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}, r, 0); err == nil {
+			break
+		}
+	}
+	return records, err
+}
+
+// consumed returns the partitions that a group consumes: those of the required topics and of every topic that a member
+// subscribes to or was assigned, and the reported ones. A group that never had members also consumes the partitions
+// for which it has committed.
+func (t *consumerTracker) consumed(s brokersim.Snapshot, group string, required []string, reported []consumption.Position) []brokersim.PartitionState {
+	whole, single := map[string]bool{}, map[brokersim.TopicPartition]bool{}
+	for _, topic := range required {
+		whole[topic] = true
+	}
+	for _, p := range reported {
+		single[brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
+	}
+	state, _ := s.Group(group)
+	for _, m := range state.Members {
+		for _, topic := range m.Subscribed {
+			whole[topic] = true
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.group(group)
+	for tp, p := range g.partitions {
+		whole[tp.Topic] = whole[tp.Topic] || p.owner != nil
+		single[tp] = single[tp] || !g.hadMembers
+	}
+	return slices.DeleteFunc(slices.Clone(s.Partitions), func(p brokersim.PartitionState) bool {
+		return !whole[p.Topic] && !single[brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}]
+	})
+}
+
+// partitionView returns the view of a partition without its records. Its committed offset is the newest that was
+// acknowledged.
+func (t *consumerTracker) partitionView(group string, tp brokersim.TopicPartition) consumption.Partition {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.group(group)
+	p := g.partition(tp)
+	v := consumption.Partition{Topic: tp.Topic, Partition: tp.Partition, Cleaned: t.logs[tp].cleaned, Committed: -1}
+	if p.owner != nil {
+		v.Owner = p.owner.Client
+	}
+	for _, m := range p.moves {
+		move := consumption.Move{Offset: m.offset, At: m.at, Reset: m.by == nil || m.outside && g.hadMembers}
+		if m.by != nil {
+			move.By = m.by.Client
+			if !m.uncertain {
+				v.Committed = m.offset
+			}
+		}
+		v.Moves = append(v.Moves, move)
+	}
+	return v
+}
+
+// start returns the offset at which a group without a commit began to read a partition, or 0.
+func (t *consumerTracker) start(group string, tp brokersim.TopicPartition) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if p := t.group(group).partitions[tp]; p != nil && len(p.moves) > 0 && p.moves[0].by == nil {
+		return p.moves[0].offset
+	}
+	return 0
+}
+
+func (t *consumerTracker) allReport(group string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.group(group)
+	return g.hadMembers && !g.someSilent
+}

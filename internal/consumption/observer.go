@@ -1,0 +1,32 @@
+package consumption
+
+// An Observer is notified of the requests of consumers. Brokers call it concurrently, and it must not block.
+type Observer interface {
+	// Assigned is called before a member gets its assignment in a SyncGroup response.
+	Assigned(by Sender, generation int32, partitions map[string][]int32)
+	// Fetching is called for each partition that a consumer's Fetch request names. The sender has no group or member.
+	Fetching(by Sender, at Position)
+	// Committing is called before a commit is handled. The broker calls done before it responds, with the offsets
+	// that it acknowledges and those that may have been committed despite an error.
+	Committing(by Sender, in Transaction) (done func(acked, uncertain []Position))
+}
+
+// A Sender is the origin of a request.
+type Sender struct {
+	Group, Member string // Member is "" for a commit from outside the group
+	ClientID      string
+	Host          string // the network endpoint of a link, as in "client-ann", or an IP address
+}
+
+// A Transaction identifies the transaction of a commit. It is zero for a commit outside of one.
+type Transaction struct {
+	ID    string
+	Epoch int16 // of the producer
+}
+
+// A Position is an offset in a partition.
+type Position struct {
+	Topic     string
+	Partition int32
+	Offset    int64
+}
