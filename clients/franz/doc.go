@@ -11,5 +11,6 @@
 // [TB] call Fatalf on failure, so call them only from the test's goroutine. In virtual time, build with -tags
 // synctests.
 //
-// Start reading at client.go (settings), records.go (writing and reading) or report.go (histories).
+// Start reading at client.go (settings), records.go (writing and reading) or report.go and report_group.go
+// (histories).
 package franz
