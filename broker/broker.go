@@ -16,6 +16,7 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/transactions"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/consumption"
 	"github.com/brokersim/brokersim/internal/gate"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -56,6 +57,9 @@ type Config struct {
 	// Panicked, if it is not nil, is called for each panic that the broker recovers from in a request
 	// handler. The error includes the stack.
 	Panicked func(error)
+	// Consumers, if it is not nil, is notified of the assignments, fetches and commits of consumers. It is for
+	// package brokertest.
+	Consumers consumption.Observer
 
 	// config returns the current configs, which may change at any time. newBroker sets it.
 	config func() *metadata.BrokerConfig

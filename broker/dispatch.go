@@ -30,6 +30,7 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 	if !a.has(beforeReady) {
 		b.awaitReady(ctx)
 	}
+	responded := b.observeConsumers(r)
 	if b.quotas.appliesTo(r.Conn) {
 		reply = b.quotas.meter(r, func() wire.Reply { return a.handle(ctx, r) })
 	} else {
@@ -38,7 +39,7 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 	if later := reply.Later; later != nil {
 		reply.Later = func() kmsg.Response { return b.runRecovering(r, later) }
 	}
-	return reply
+	return observed(reply, responded)
 }
 
 // These bound how long a request waits for a broker that has just started.

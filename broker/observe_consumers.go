@@ -11,9 +11,10 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// observeConsumers notifies o of a request if it is a consumer's fetch, commit or SyncGroup. It returns the function
-// that must see the response, or nil. If o is nil, it does nothing.
-func (b *Broker) observeConsumers(o consumption.Observer, r *wire.Request) (responded func(kmsg.Response)) {
+// observeConsumers notifies Config.Consumers of a request if it is a consumer's fetch, commit or SyncGroup. It returns
+// the function that must see the response, or nil.
+func (b *Broker) observeConsumers(r *wire.Request) (responded func(kmsg.Response)) {
+	o := b.cfg.Consumers
 	if o == nil {
 		return nil
 	}

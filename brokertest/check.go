@@ -34,11 +34,7 @@ func (c *C) findViolations() (violations []error) {
 	for _, g := range c.groups(eventSummary) {
 		violations = append(violations, invariant.CheckGroup(g)...)
 	}
-	for group, h := range c.histories.all() {
-		for _, err := range checkGroupHistory(h, eventSummary.ended[group]) {
-			violations = append(violations, fmt.Errorf("group %s: %w", group, err))
-		}
-	}
+	violations = append(violations, c.histories.checkGroups(eventSummary.ended)...)
 	return append(violations, c.Records().Broken()...)
 }
 

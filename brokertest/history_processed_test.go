@@ -171,7 +171,7 @@ func TestProcessed_NoFalseAlarms(t *testing.T) {
 			_, err := kadm.NewClient(b.shop).DeleteRecords(context.Background(), offsetOfOrders(5))
 			require.NoError(b.t, err)
 			bob := b.member("bob", kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
-			time.Sleep(10 * time.Second)
+			b.Must(b.CaughtUp("billing"))
 			b.write(1)
 			b.work(bob, 1, 1)
 		},

@@ -55,19 +55,22 @@ func (c *C) caughtUpIn(s brokersim.Snapshot, group string, p brokersim.Partition
 	}
 	g, _ := s.Group(group)
 	from, committed := g.Offsets[tp]
-	if !committed {
-		from = c.consumers.start(group, tp)
-	} else if g.Pending {
+	if committed && g.Pending {
 		return brokersim.CommittedOffset(group, p.Topic, p.Partition, from)(s)
 	}
-	records, err := c.readable(tp, leader, from)
-	if err != nil {
-		return false, fmt.Sprintf("the log of %v to be readable: %v", tp, err)
+	from = max(from, c.consumers.start(group, tp))
+	// Search the last record from the end, because the condition is checked often and the backlog may be long.
+	for tail, n := leader.HW, int64(1); tail > from; n *= 8 {
+		tail = max(from, leader.HW-n)
+		records, err := c.readable(tp, leader, tail)
+		if err != nil {
+			return false, fmt.Sprintf("the log of %v to be readable: %v", tp, err)
+		}
+		if len(records) > 0 {
+			return brokersim.CommittedOffset(group, p.Topic, p.Partition, records[len(records)-1].To)(s)
+		}
 	}
-	if len(records) == 0 {
-		return true, ""
-	}
-	return brokersim.CommittedOffset(group, p.Topic, p.Partition, records[len(records)-1].To)(s)
+	return true, ""
 }
 
 // readable returns the offsets from the given one on that a read_committed consumer gets from a replica.
@@ -201,12 +204,14 @@ func (t *consumerTracker) partitionView(group string, tp brokersim.TopicPartitio
 	return v
 }
 
-// start returns the offset at which a group without a commit began to read a partition, or 0.
+// start returns the offset at which auto.offset.reset has put a group in a partition, or 0 if it has committed since.
 func (t *consumerTracker) start(group string, tp brokersim.TopicPartition) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if p := t.group(group).partitions[tp]; p != nil && len(p.moves) > 0 && p.moves[0].by == nil {
-		return p.moves[0].offset
+	if p := t.group(group).partitions[tp]; p != nil && len(p.moves) > 0 {
+		if last := p.moves[len(p.moves)-1]; last.by == nil {
+			return last.offset
+		}
 	}
 	return 0
 }

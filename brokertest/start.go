@@ -46,6 +46,7 @@ type C struct {
 	initialLogEnds     map[brokersim.TopicPartition]int64 // where the logs of a DataDir ended when the test began
 
 	eventTracker *eventTracker
+	consumers    *consumerTracker
 	histories    histories
 	panics       panics
 }
@@ -55,6 +56,7 @@ type C struct {
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
 	c := &C{tb: tb, virtual: inBubble(), waitTimeout: waitTimeout, eventTracker: newEventTracker()}
+	c.consumers = newConsumerTracker(c.histories.existing)
 	c.report = newReport(tb, c.virtual)
 	if runOf(tb) != nil { // a run has a watchdog
 		c.waitTimeout = runWaitTimeout
@@ -70,7 +72,7 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	}
 	own = append(own, c.report.options()...)
 	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{
-		Event: c.record, NotReady: c.report.capture, Panicked: c.panics.add,
+		Event: c.record, NotReady: c.report.capture, Panicked: c.panics.add, Consumers: c.consumers,
 		NoEffect: func(err error) { tb.Logf("warning: %v (brokersim.RequireFaults makes this a failure)", err) },
 	})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)
@@ -90,6 +92,7 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 
 func (c *C) record(e brokersim.Event) {
 	c.eventTracker.record(e)
+	c.consumers.record(e)
 	c.report.journal.record(e)
 }
 
@@ -105,6 +108,7 @@ func (c *C) cleanUp() {
 		c.report.print()            // at once, because what follows may hang
 	}
 	c.Heal()
+	c.histories.final.Store(!failed)
 	violations := c.findViolations()
 	if !failed && (c.tb.Failed() || len(violations) > 0) {
 		c.report.capture(c.Cluster)
