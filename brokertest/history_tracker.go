@@ -19,7 +19,6 @@ import (
 // crashes. It does so from the start, because a test may ask for a group's history only after the first commit. It
 // implements consumption.Observer.
 type consumerTracker struct {
-	began   time.Time
 	history func(group string) *history.Group // returns nil if the group has no history
 
 	mu      sync.Mutex
@@ -78,7 +77,7 @@ type trackedMove struct {
 
 func newConsumerTracker(history func(group string) *history.Group) *consumerTracker {
 	return &consumerTracker{
-		began: time.Now(), history: history, groups: map[string]*trackedGroup{}, logs: map[brokersim.TopicPartition]trackedLog{},
+		history: history, groups: map[string]*trackedGroup{}, logs: map[brokersim.TopicPartition]trackedLog{},
 		owned: map[brokersim.TopicPartition][]*trackedPartition{}, pending: map[string][]pendingCommit{},
 	}
 }

@@ -104,7 +104,7 @@ func (c *C) readable(tp brokersim.TopicPartition, r brokersim.ReplicaState, from
 // the history reads its reports, so a record that was processed before its commit is never missed.
 func (c *C) groupView(group string, required []string, reported []consumption.Position) consumption.View {
 	s := c.Snapshot()
-	v := consumption.View{Began: c.consumers.began, Final: c.histories.final.Load(), AllReport: c.consumers.allReport(group)}
+	v := consumption.View{Began: c.readyAt, Final: c.histories.final.Load(), AllReport: c.consumers.allReport(group)}
 	existing := topics(s)
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(required))) {
 		if !existing[topic] {

@@ -38,6 +38,7 @@ type C struct {
 	tb            TB
 	report        *report
 	virtual       bool
+	readyAt       time.Time
 	waitTimeout   time.Duration
 	initialTopics map[string]bool // topics that were there when the test began
 	unruly        sync.Map        // set of the group ids passed to Unruly
@@ -82,7 +83,7 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 		tb.Fatalf("%v", err)
 		return nil
 	}
-	c.Cluster = cluster
+	c.Cluster, c.readyAt = cluster, time.Now()
 	c.report.journal.ready(cluster)
 	s := c.Snapshot()
 	c.initialTopics, c.initialLogEnds = topics(s), logEnds(s)

@@ -4,7 +4,7 @@ import "time"
 
 // A View is what a cluster knows about one group at one moment.
 type View struct {
-	Began      time.Time   // when the test began
+	Began      time.Time   // when the cluster was ready
 	Final      bool        // the test has ended, so no further record will be processed
 	Partitions []Partition // those that the group consumes, by topic and number
 	Problems   []error     // why a topic or partition is missing from Partitions
