@@ -11,7 +11,7 @@ import (
 // A Group is the history of one consumer group. The zero value is the history of a group without members that
 // starts at offset 0 of every partition. The methods of a Group and of its members are safe for concurrent use.
 type Group struct {
-	binding
+	binding //nolint:unused // package consumption reaches it through its promoted method
 
 	mu            sync.Mutex
 	clock         int // logical clock that counts the reports
@@ -23,7 +23,7 @@ type Group struct {
 }
 
 // binding lets a Group embed a consumption.Binding without an exported field.
-type binding = consumption.Binding
+type binding = consumption.Binding //nolint:unused // see Group
 
 type topicPartition struct {
 	topic     string
