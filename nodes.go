@@ -263,6 +263,7 @@ func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (*broker.Broke
 		ID: b.id, Rack: b.rack, ClusterID: b.c.id,
 		Listeners: listeners, Dial: in.Dial, Coordinators: coordinators, FS: in.FS, Gate: in.Gate, Events: in.Events,
 		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed, Panicked: b.c.observer.Panicked,
+		Consumers: b.c.observer.Consumers,
 	})
 }
 
