@@ -42,7 +42,7 @@ func withStaleLeader(t *testing.T, test func(*testing.T, staleLeader)) {
 			s.group = fmt.Sprint("billing-", i)
 			commit(shop, 3, 0)
 		}
-		c.Must(clustertest.EverybodyKnows)
+		c.Must(clustertest.MetadataPropagated)
 		s.old.Isolate()
 		c.Must(brokersim.NewLeader("orders", 0, s.old.ID()))
 		shop = clustertest.ClientWithout(t, c, s.old)
@@ -121,7 +121,7 @@ func TestStaleLeader_NoResetOffsetPreventsDuplicates(t *testing.T) {
 		require.Empty(t, fetches.Records())
 
 		s.c.Heal()
-		s.c.Must(brokersim.All(brokersim.FullISR(), clustertest.EverybodyKnows))
+		s.c.Must(brokersim.All(brokersim.FullISR(), clustertest.MetadataPropagated))
 		restarted := franz.Client(t, s.c, protected, kgo.ConsumerGroup(s.group), kgo.ConsumeTopics("orders"))
 		franz.Write(t, restarted, "orders", "g")
 		require.Equal(t, []string{"g"}, franz.Values(franz.Read(t, restarted, 1)))
