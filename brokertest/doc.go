@@ -34,5 +34,10 @@
 // franz-go needs care in virtual time for two reasons. Its Close does not wait for its goroutines, so Virtual lets
 // a minute pass at the end. Its group consumer holds locks while it waits, unless it is built with -tags synctests.
 //
-// Start reading at start.go. watcher.go and hang.go explain a test that hangs.
+// # Fault search
+//
+// [Explore] runs a test under random faults until it fails, and reduces the failure to the faults that matter. [Replay] runs
+// it under the schedule that Explore has printed.
+//
+// Start reading at start.go, or at explore.go for the search. watcher.go, watchdog.go and hang.go explain a test that hangs.
 package brokertest

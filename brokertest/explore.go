@@ -206,7 +206,7 @@ func Replay(t *testing.T, story func(*Run), schedule string) {
 		t.Fatalf("the schedule does not fit the story. In %d runs, even the best one lacked %s:\n\t%s",
 			replaySeeds, plural(len(missed), "fault"), strings.Join(missed, "\n\t"))
 	}
-	t.Logf("%d runs passed:\n%s", replaySeeds, strings.Join(closest.Log, "\n"))
+	t.Logf("%d runs passed%s", replaySeeds, logOf(closest))
 }
 
 func plural(n int, noun string) string {

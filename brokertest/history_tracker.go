@@ -20,6 +20,7 @@ import (
 // implements consumption.Observer.
 type consumerTracker struct {
 	history func(group string) *history.Group // returns nil if the group has no history
+	notef   func(format string, args ...any)  // adds a line to the timeline of a Run; nil in other tests
 
 	mu      sync.Mutex
 	clock   int // logical clock that counts the commits
@@ -60,7 +61,8 @@ type consumer struct {
 type trackedPartition struct {
 	owner      *consumer // the newest; nil: none
 	moves      []trackedMove
-	outOfRange bool // the owner's newest fetch was below the log start
+	fetched    int64 // the offset of the owner's newest fetch
+	outOfRange bool  // the owner's newest fetch was below the log start
 
 	floor     int64 // the committed offset is certainly not lower
 	committed int   // when floor was set, on the tracker's clock
@@ -169,19 +171,32 @@ func (g *trackedGroup) revokeAll() {
 // at the one after a fetch below the log start. A Fetch request names no group, so it is matched to the partition's
 // owner by host and client id.
 func (t *consumerTracker) Fetching(by consumption.Sender, at consumption.Position) {
+	tp := brokersim.TopicPartition{Topic: at.Topic, Partition: at.Partition}
+	if name, committed := t.trackFetch(by, tp, at.Offset); name != "" && t.notef != nil {
+		t.notef("%s goes back to the start of %v, although its group has committed offset %d. "+
+			"franz-go does so after a fetch from an old leader; see docs/clients.md", name, tp, committed)
+	}
+}
+
+// trackFetch records a fetch. If the owner of the partition goes back from the committed offset to the log start, it returns
+// the owner's name and that offset.
+func (t *consumerTracker) trackFetch(by consumption.Sender, tp brokersim.TopicPartition, offset int64) (name string, committed int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	tp := brokersim.TopicPartition{Topic: at.Topic, Partition: at.Partition}
 	for _, p := range t.owned[tp] {
 		if s := p.owner.sender; s.Host != by.Host || s.ClientID != by.ClientID {
 			continue
 		}
-		below := at.Offset < t.logs[tp].start
-		if len(p.moves) == 0 || p.outOfRange && !below {
-			p.moves = append(p.moves, trackedMove{offset: at.Offset, at: time.Now()})
+		if offset == t.logs[tp].start && offset < p.floor && p.fetched >= p.floor {
+			name, committed = p.owner.Name, p.floor
 		}
-		p.outOfRange = below
+		below := offset < t.logs[tp].start
+		if len(p.moves) == 0 || p.outOfRange && !below {
+			p.moves = append(p.moves, trackedMove{offset: offset, at: time.Now()})
+		}
+		p.fetched, p.outOfRange = offset, below
 	}
+	return name, committed
 }
 
 // Committing implements consumption.Observer.

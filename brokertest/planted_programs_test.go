@@ -92,11 +92,8 @@ func runShop(r *Run, transactional bool, more ...kgo.Opt) (acked []string) {
 // finishOrders ends the faults, waits until the cooks have committed every order, and returns the orders.
 func finishOrders(r *Run, c *C) []*kgo.Record {
 	r.Calm()
-	orders := franz.ReadAll(r, c, "orders")
-	for _, o := range orders {
-		c.Must(brokersim.CommittedOffset("kitchen", "orders", o.Partition, o.Offset+1))
-	}
-	return orders
+	c.Must(c.CaughtUp("kitchen", "orders"))
+	return franz.ReadAll(r, c, "orders")
 }
 
 // relay makes at least one meal of each order.
@@ -230,12 +227,14 @@ func ledger(r *Run, b bug) {
 func exactlyOnce(r *Run, b bug) {
 	c := startKitchen(r)
 	startCooks(r, func(ctx context.Context, p *Program, name string) error {
-		level := kgo.ReadCommitted()
+		level, reset := kgo.ReadCommitted(), kgo.NoResetOffset().AtStart() // see docs/clients.md for the reset
 		if b == "read_uncommitted" {
 			level = kgo.ReadUncommitted()
+		} else if b == "the offset is reset" {
+			reset = kgo.NewOffset().AtStart()
 		}
 		s, err := kgo.NewGroupTransactSession(clientOptions(ctx, p, kgo.ConsumerGroup("kitchen"), kgo.ConsumeTopics("orders"),
-			kgo.TransactionalID(name), kgo.TransactionTimeout(10*time.Second), kgo.FetchIsolationLevel(level))...)
+			kgo.TransactionalID(name), kgo.TransactionTimeout(10*time.Second), kgo.FetchIsolationLevel(level), kgo.ConsumeResetOffset(reset))...)
 		if err != nil {
 			return err
 		}

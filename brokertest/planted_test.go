@@ -3,6 +3,7 @@ package brokertest
 import (
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -88,7 +89,8 @@ func TestTheGuidesSchedulesExposeTheBugs(t *testing.T) {
 		t.Run(string(planted.bug), func(t *testing.T) {
 			row := regexp.MustCompile(`\n\| ` + string(planted.bug) + " \\| `(.*?)` \\|").FindSubmatch(guide)
 			require.NotNil(t, row, "the guide does not list this bug")
-			s, err := explore.Parse(string(row[1]), explore.Kinds)
+			schedule := strings.ReplaceAll(string(row[1]), "`<br>`", "\n")
+			s, err := explore.Parse(schedule, explore.Kinds)
 			require.NoError(t, err)
 			p, failed := newPlayer(t, func(r *Run) { planted.program(r, planted.bug) }), 0
 			for s.Seed = 1; s.Seed <= replaySeeds; s.Seed++ {
@@ -99,7 +101,25 @@ func TestTheGuidesSchedulesExposeTheBugs(t *testing.T) {
 			}
 			t.Logf("%d of %d runs have failed", failed, replaySeeds)
 			require.Positive(t, failed)
-			Replay(t, func(r *Run) { planted.program(r, "") }, string(row[1]))
+			Replay(t, func(r *Run) { planted.program(r, "") }, schedule)
 		})
 	}
+}
+
+// With its default settings, franz-go can make an exactly-once program repeat a partition. The timeline must explain that.
+func TestTheTimelineExplainsAResetByAnOldLeader(t *testing.T) {
+	testmain.OnlyWhole(t) // the restarted cook must happen to ask the isolated broker for its metadata
+	needVirtualGroups(t)
+	s, err := explore.Parse(`
+		when cook-1 gets InitProducerID #1: isolate peer for 1m
+		when cook-2 gets EndTxn #4: crash cook-2 for 10s`, explore.Kinds)
+	require.NoError(t, err)
+	p := newPlayer(t, func(r *Run) { exactlyOnce(r, "the offset is reset") })
+	for s.Seed = 119; s.Seed < 300; s.Seed++ {
+		if o := p.play(s, explore.MaxLength, ""); o.Failed() {
+			require.Contains(t, strings.Join(o.Timeline, "\n"), "goes back to the start of orders-")
+			return
+		}
+	}
+	t.Fatal("no run has failed; if franz-go is fixed, remove this test, the hint and the section in docs/clients.md")
 }

@@ -15,6 +15,7 @@ type Run struct {
 	testing.TB // an *explore.Run
 
 	watchdog *watchdog // nil in real time
+	cluster  *C
 }
 
 // runOf returns the run that tb stands for, or nil if tb is an ordinary test.
@@ -36,6 +37,7 @@ func (r *Run) Start(opts ...brokersim.Option) *C {
 	if err := run.Attach(c.Cluster); err != nil {
 		r.Fatalf("%v", err)
 	}
+	r.cluster = c
 	return c
 }
 
@@ -49,7 +51,7 @@ func (r *Run) Start(opts ...brokersim.Option) *C {
 func (r *Run) Go(name string, main func(context.Context, *Program) error) (done <-chan struct{}) {
 	r.Helper()
 	return runOf(r).Go(name, func(ctx context.Context, p *explore.Process) error {
-		return main(ctx, &Program{Link: p.Link, process: p})
+		return main(ctx, &Program{Link: p.Link, process: p, cluster: r.cluster})
 	})
 }
 
@@ -63,6 +65,7 @@ type Program struct {
 	*brokersim.Link
 
 	process *explore.Process
+	cluster *C
 }
 
 // Dial opens a connection of this process, to a broker or a ZooKeeper server.
@@ -77,3 +80,10 @@ func (p *Program) Dial(ctx context.Context, network, addr string) (net.Conn, err
 // behaviour: it waits while the program is paused, and after a crash it returns an error without calling effect. Take
 // locks inside effect, because virtual time stops if another goroutine waits for a mutex that the caller holds.
 func (p *Program) Do(what string, effect func()) error { return p.process.Do(what, effect) }
+
+// Processed is an effect named "process" (see [Program.Do]) that reports a record to the history of its group, as
+// history.Group.Processed does. The run then fails if a record of the group's topics was never processed.
+func (p *Program) Processed(group, topic string, partition int32, offset int64) error {
+	h := p.cluster.History(group)
+	return p.Do("process", func() { h.Processed(topic, partition, offset) })
+}

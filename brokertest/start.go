@@ -59,8 +59,8 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	c := &C{tb: tb, virtual: inBubble(), waitTimeout: waitTimeout, eventTracker: newEventTracker()}
 	c.consumers = newConsumerTracker(c.histories.existing)
 	c.report = newReport(tb, c.virtual)
-	if runOf(tb) != nil { // a run has a watchdog
-		c.waitTimeout = runWaitTimeout
+	if run := runOf(tb); run != nil { // a run has its own watchdog
+		c.waitTimeout, c.consumers.notef = runWaitTimeout, run.Notef
 	} else {
 		if !c.virtual {
 			tb.Cleanup(watch(tb)) // runs after the cleanups registered later, which may hang too
