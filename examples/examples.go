@@ -18,6 +18,7 @@ import (
 	"github.com/brokersim/brokersim/examples/consumer-group/consumergroup"
 	"github.com/brokersim/brokersim/examples/exactly-once/exactlyonce"
 	"github.com/brokersim/brokersim/examples/failover/failover"
+	"github.com/brokersim/brokersim/examples/find-the-bug/findthebug"
 	"github.com/brokersim/brokersim/examples/internal/story"
 	"github.com/brokersim/brokersim/examples/isolated-leader/isolatedleader"
 	"github.com/brokersim/brokersim/examples/logs-pipeline/logspipeline"
@@ -51,6 +52,7 @@ var All = []Example{
 	{"unclean", "what an unclean election loses, and why an operator would allow it", unclean.Run},
 	{"restart-from-disk", "every node is killed or loses power, and starts again from its disk", restartfromdisk.Run},
 	{"exactly-once", "a program dies between writing and committing, with transactions and without", exactlyonce.Run},
+	{"find-the-bug", "a fault search finds that a consumer commits too early, and the fixed one passes", findthebug.Run},
 	{"reassign", "a partition moves to an added broker under load, step by step", reassign.Run},
 	{"logs-pipeline", "several applications write logs, a group aggregates them in parallel, a broker dies on the way", logspipeline.Run},
 	{"zookeeper", "a ZooKeeper client watches the brokers and a partition while the leader dies", watcher.Run},
