@@ -24,13 +24,26 @@ type conn struct {
 
 	mu                  sync.Mutex
 	requests, responses frameScanner
-	pending             []request // oldest first
+	pending             []*Request // oldest first
 }
 
-type request struct {
-	key           int16
+// A Request is a request of a Process to a broker.
+type Request struct {
+	Broker       string // such as "broker-1"
+	Key, Version int16
+	// OnResponse, if an Observer has set it, is called just before the client gets the response. head has up to
+	// responseHeadSize bytes, from the correlation id on.
+	OnResponse func(head []byte)
+
 	correlationID uint32
+	responseHead  []byte
 }
+
+// An Observer is called just before a Process sends a request, in the client's goroutine.
+type Observer func(*Request)
+
+// responseHeadSize covers a response's header, throttle time and error code.
+const responseHeadSize = 16
 
 // maxPending limits the requests that a conn remembers. A produce request with acks=0 never gets a response.
 const maxPending = 4096
@@ -39,16 +52,19 @@ func newConn(inner net.Conn, p *Process) *conn {
 	peer, _, _ := net.SplitHostPort(inner.RemoteAddr().String())
 	return &conn{
 		Conn: inner, process: p, peer: peer, kafka: classOf(peer) == Brokers,
-		requests: frameScanner{headSize: 256}, responses: frameScanner{headSize: 4},
+		requests: frameScanner{headSize: 256}, responses: frameScanner{headSize: responseHeadSize},
 	}
 }
 
 func (c *conn) Write(b []byte) (int, error) {
-	for _, key := range c.scanRequests(b) {
+	for _, q := range c.scanRequests(b) {
 		if check := c.process.program.run.config.CheckRequest; check != nil {
-			check(c.process.program.run, key)
+			check(c.process.program.run, q.Key)
 		}
-		c.process.reach(sends, kmsg.NameForKey(key), c)
+		c.process.reach(sends, kmsg.NameForKey(q.Key), c)
+		if c.process.observe != nil {
+			c.process.observe(q)
+		}
 	}
 	if err := c.pass("write"); err != nil {
 		return 0, err
@@ -58,8 +74,11 @@ func (c *conn) Write(b []byte) (int, error) {
 
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	for _, key := range c.scanResponses(b[:n]) {
-		c.process.reach(gets, kmsg.NameForKey(key), c)
+	for _, q := range c.scanResponses(b[:n]) {
+		c.process.reach(gets, kmsg.NameForKey(q.Key), c)
+		if q.OnResponse != nil && c.pass("read") == nil {
+			q.OnResponse(q.responseHead)
+		}
 	}
 	if err := c.pass("read"); err != nil {
 		return 0, err
@@ -89,8 +108,8 @@ func (c *conn) pass(op string) error {
 	return nil
 }
 
-// scanRequests returns the API keys of the requests whose heads end in b.
-func (c *conn) scanRequests(b []byte) (keys []int16) {
+// scanRequests returns the requests whose heads end in b.
+func (c *conn) scanRequests(b []byte) (found []*Request) {
 	if !c.kafka {
 		return nil
 	}
@@ -100,30 +119,33 @@ func (c *conn) scanRequests(b []byte) (keys []int16) {
 		if len(head) < 8 {
 			return
 		}
-		key := int16(binary.BigEndian.Uint16(head))
-		keys = append(keys, key)
-		c.pending = append(c.pending[max(0, len(c.pending)+1-maxPending):], request{key, binary.BigEndian.Uint32(head[4:])})
-		if key == kmsg.JoinGroup.Int16() {
+		q := &Request{
+			Broker: c.peer, Key: int16(binary.BigEndian.Uint16(head)), Version: int16(binary.BigEndian.Uint16(head[2:])),
+			correlationID: binary.BigEndian.Uint32(head[4:]),
+		}
+		found, c.pending = append(found, q), append(c.pending[max(0, len(c.pending)+1-maxPending):], q)
+		if q.Key == kmsg.JoinGroup.Int16() {
 			c.process.program.run.noteSessionTimeout(sessionTimeout(head))
 		}
 	})
-	return keys
+	return found
 }
 
-// scanResponses returns the API keys of the responses whose heads end in b.
-func (c *conn) scanResponses(b []byte) (keys []int16) {
+// scanResponses returns the requests that are answered by the responses whose heads end in b.
+func (c *conn) scanResponses(b []byte) (found []*Request) {
 	if !c.kafka {
 		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.responses.scan(b, func(head []byte) {
-		matches := func(r request) bool { return len(head) == 4 && r.correlationID == binary.BigEndian.Uint32(head) }
+		matches := func(q *Request) bool { return len(head) >= 4 && q.correlationID == binary.BigEndian.Uint32(head) }
 		if i := slices.IndexFunc(c.pending, matches); i >= 0 {
-			keys, c.pending = append(keys, c.pending[i].key), c.pending[i+1:] // a broker responds in order
+			c.pending[i].responseHead = slices.Clone(head)
+			found, c.pending = append(found, c.pending[i]), c.pending[i+1:] // a broker responds in order
 		}
 	})
-	return keys
+	return found
 }
 
 // sessionTimeout returns the session timeout in the head of a JoinGroup request, or 0 if the head does not reach it.

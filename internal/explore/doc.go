@@ -17,6 +17,6 @@
 // These parts drive one run, in virtual or in real time:
 //
 //   - run.go executes the story, and tb.go records its failures in place of the real test.
-//   - inject.go counts the points and starts the faults, which kinds.go lists.
+//   - inject.go counts the points and starts the faults, which kinds.go lists and loss.go limits.
 //   - program.go starts and restarts the user's programs, and conn.go finds the points on their connections.
 package explore

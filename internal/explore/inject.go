@@ -38,29 +38,46 @@ type Injection struct {
 	node    Node     // the target, if it is a node
 
 	proceed func() // lets the goroutine that reached the trigger continue
-	begun   sync.Once
+	begun   *sync.Once
 }
 
-// Context returns a context that ends with the run.
-func (i *Injection) Context() context.Context { return i.Run.life }
+// Context returns a context that ends with the run, or with EndFaults.
+func (i *Injection) Context() context.Context { return i.Run.faultsCtx }
 
 // Begin records that the fault is in force, and lets the program that has reached the trigger continue.
 func (i *Injection) Begin() {
+	switch target := i.Run.schedule.Faults[i.index].Target; target {
+	case i.Target:
+		i.begin("")
+	case "":
+		i.begin(" (" + i.Target + ")")
+	default:
+		i.begin(fmt.Sprintf(" (%s is %s)", target, i.Target))
+	}
+}
+
+// Notef calls Begin, and adds to the timeline what a fault that makes its own choices is doing.
+func (i *Injection) Notef(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !i.begin(" (" + text + ")") {
+		i.Run.Notef("%s: %s", i.Kind, text)
+	}
+}
+
+// begin returns false, and does nothing, if the fault has already begun.
+func (i *Injection) begin(detail string) (first bool) {
 	i.begun.Do(func() {
 		r := i.Run
-		if target := r.schedule.Faults[i.index].Target; target != i.Target {
-			r.Notef("%v (%s is %s)", r.schedule.Faults[i.index], target, i.Target)
-		} else {
-			r.Notef("%v", i.Fault)
-		}
+		r.Notef("%v%s", r.schedule.Faults[i.index], detail)
 		r.mu.Lock()
 		r.outcome.Faults[i.index] = FaultResult{Injected: true, At: time.Since(r.began), Target: i.Target}
 		r.mu.Unlock()
 		i.proceed()
+		first = true
 	})
+	return first
 }
 
-// Hold calls Begin, and waits for the fault's duration or the end of the run.
+// Hold calls Begin, and waits for the fault's duration or the end of its context.
 func (i *Injection) Hold() {
 	i.Begin()
 	_ = clock.Sleep(i.Context(), i.For)
@@ -113,7 +130,10 @@ func (r *Run) startTriggers() {
 // inject starts a fault of the schedule, and returns when it is in force or has been skipped.
 func (r *Run) inject(index int, on *conn) {
 	proceed := make(chan struct{})
-	i := &Injection{Fault: r.schedule.Faults[index], Run: r, index: index, conn: on, proceed: sync.OnceFunc(func() { close(proceed) })}
+	i := &Injection{
+		Fault: r.schedule.Faults[index], Run: r, index: index, conn: on,
+		proceed: sync.OnceFunc(func() { close(proceed) }), begun: new(sync.Once),
+	}
 	r.mu.Lock()
 	if r.calm {
 		r.mu.Unlock()
@@ -138,19 +158,41 @@ func (i *Injection) carryOut() error {
 	if err != nil {
 		return err
 	}
-	if i.Target != "" {
-		if err := i.findTarget(); err != nil {
-			return err
-		}
-		if !i.Run.TryClaim(i.Target) {
-			return fmt.Errorf("%s had another fault at that time", i.Target)
-		}
-		defer i.Run.Release(i.Target)
-		if i.node != nil && i.node.Process() != brokersim.Running {
-			return fmt.Errorf("%s was %s", i.Target, i.node.Process())
-		}
+	if i.Target == "" {
+		return kind.Inject(i)
 	}
-	return kind.Inject(i)
+	if err := i.findTarget(); err != nil {
+		return err
+	}
+	return i.exclusively(kind.Inject)
+}
+
+// exclusively calls inject while the fault has claimed its target.
+func (i *Injection) exclusively(inject func(*Injection) error) error {
+	if !i.Run.TryClaim(i.Target) {
+		return fmt.Errorf("%s had another fault at that time", i.Target)
+	}
+	defer i.Run.Release(i.Target)
+	if i.node != nil && i.node.Process() != brokersim.Running {
+		return fmt.Errorf("%s was %s", i.Target, i.node.Process())
+	}
+	return inject(i)
+}
+
+// On is for a kind that chooses its targets itself. It calls inject with the same fault, whose target is then n.
+func (i *Injection) On(n Node, inject func(*Injection) error) error {
+	targeted := *i
+	targeted.node, targeted.Target = n, n.Name()
+	return targeted.exclusively(inject)
+}
+
+// Apply is On with the kind of that name in Kinds.
+func (i *Injection) Apply(name string, n Node) error {
+	kind, err := kindNamed(name, Kinds)
+	if err != nil {
+		return err
+	}
+	return i.On(n, kind.Inject)
 }
 
 func (i *Injection) findTarget() error {
@@ -235,6 +277,13 @@ func (r *Run) Calm() {
 	if recovering {
 		r.awaitRecovery()
 	}
+}
+
+// EndFaults lets no further fault begin, ends those in force at once, and returns when they are undone.
+func (r *Run) EndFaults() {
+	r.stopTriggers()
+	r.endFaults()
+	r.injections.Wait()
 }
 
 func (r *Run) stopTriggers() {

@@ -119,8 +119,7 @@ func restart(i *Injection) error {
 func pause(i *Injection) error {
 	defer i.program.preventStart()()
 	if p := i.program.running(); p != nil {
-		p.gate.Pause()
-		defer p.gate.Resume()
+		defer p.Pause()()
 	}
 	i.Hold()
 	return nil
@@ -170,10 +169,10 @@ func (i *Injection) links() (target, others []brokersim.End) {
 	return []brokersim.End{brokersim.End(i.Target)}, others
 }
 
-func kill(i *Injection) error { return i.holdDown(i.node.Kill) }
+func kill(i *Injection) error { return i.HoldDown(i.node.Kill) }
 
 func stop(i *Injection) error {
-	return i.holdDown(func() error {
+	return i.HoldDown(func() error {
 		i.Begin() // a controlled shutdown takes time, during which the program continues
 		if err := i.node.(*brokersim.Broker).Stop(); err != nil {
 			i.Run.Notef("%v", err) // the broker has exited all the same
@@ -184,13 +183,15 @@ func stop(i *Injection) error {
 
 func powerOff(i *Injection) error {
 	if classOf(i.Target) == Coordinators {
-		return i.holdDown(i.node.PowerOff) // Raft syncs every entry, so nothing is lost
+		return i.HoldDown(i.node.PowerOff) // Raft syncs every entry, so nothing is lost
 	}
-	return i.loseRecords(i.node.PowerOff)
+	return i.LoseRecords(func() error { return i.HoldDown(i.node.PowerOff) })
 }
 
 func wipe(i *Injection) error {
-	return i.loseRecords(func() error { return errors.Join(i.node.Kill(), i.node.(*brokersim.Broker).Wipe()) })
+	return i.LoseRecords(func() error {
+		return i.HoldDown(func() error { return errors.Join(i.node.Kill(), i.node.(*brokersim.Broker).Wipe()) })
+	})
 }
 
 func freeze(i *Injection) error {
@@ -210,13 +211,13 @@ func slowDisk(i *Injection) error {
 func fillDisk(i *Injection) error {
 	err := i.HoldFault(i.node.Disk().Full())
 	_ = clock.Sleep(i.Context(), 100*time.Millisecond) // the broker may still be shutting down
-	i.ensureUp()
+	i.EnsureUp(i.node)
 	return err
 }
 
-// holdDown ends the target's process, and starts it again after the fault's duration.
-func (i *Injection) holdDown(end func() error) error {
-	defer i.ensureUp()
+// HoldDown ends the target's process, and starts it again after the fault's duration.
+func (i *Injection) HoldDown(end func() error) error {
+	defer i.EnsureUp(i.node)
 	if err := end(); err != nil {
 		return err
 	}
@@ -224,46 +225,16 @@ func (i *Injection) holdDown(end func() error) error {
 	return nil
 }
 
-// ensureUp starts the target, unless it runs, the story has decommissioned it, or the run has ended.
-func (i *Injection) ensureUp() {
-	if i.node.Process().Up() || i.Context().Err() != nil || i.Run.node(i.Target) == nil {
+// EnsureUp starts a node, unless it runs, the story has decommissioned it, or the run has ended.
+func (i *Injection) EnsureUp(n Node) {
+	if n.Process().Up() || i.Run.life.Err() != nil || i.Run.node(n.Name()) == nil {
 		return
 	}
-	if err := i.node.Start(); err != nil && !errors.Is(err, brokersim.ErrClosed) && !i.node.Process().Up() {
-		i.Run.Errorf("%s does not start after %q: %v", i.Target, i.Fault, err)
+	start := Node.Start
+	if i.Run.config.StartNode != nil {
+		start = i.Run.config.StartNode
 	}
-}
-
-// loseRecords is holdDown for a fault that destroys records on a broker's disk. Whatever min.insync.replicas is, Kafka
-// survives that if the other replicas are in sync and stay so until the broker has caught up. So the fault takes place
-// only while every ISR is full, and no other node gets a fault until every ISR is full again.
-func (i *Injection) loseRecords(end func() error) error {
-	var others []string
-	for _, n := range i.Run.Nodes() {
-		if n != i.node {
-			others = append(others, n.Name())
-		}
+	if err := start(n); err != nil && !errors.Is(err, brokersim.ErrClosed) && !n.Process().Up() {
+		i.Run.Errorf("%s does not start after %q: %v", n.Name(), i.Fault, err)
 	}
-	if !i.Run.TryClaim(others...) {
-		return errors.New("another node had a fault, so acknowledged records could have been lost")
-	}
-	defer i.Run.Release(others...)
-	if err := survivesLossOf(i.node.(*brokersim.Broker).ID(), i.Run.cluster.Snapshot()); err != nil {
-		return fmt.Errorf("acknowledged records could have been lost: %w", err)
-	}
-	defer i.Run.awaitRecovery()
-	return i.holdDown(end)
-}
-
-// survivesLossOf returns an error unless other brokers hold every committed record of this broker.
-func survivesLossOf(broker int32, s brokersim.Snapshot) error {
-	if full, why := brokersim.FullISR()(s); !full {
-		return fmt.Errorf("the cluster was waiting for %s", why)
-	}
-	for _, p := range s.Partitions {
-		if slices.Contains(p.Assigned, broker) && (len(p.Assigned) == 1 || len(p.Removing) > 0) {
-			return fmt.Errorf("%s-%d had one replica, or was being reassigned", p.Topic, p.Partition)
-		}
-	}
-	return nil
 }

@@ -76,7 +76,7 @@ func (p *program) supervise() {
 		case <-process.gate.Done():
 		}
 		interrupted := process.ctx.Err() != nil || process.gate.IsShut()
-		process.exit()
+		process.Exit()
 		switch {
 		case interrupted:
 		case process.err == nil:
@@ -98,14 +98,19 @@ func (p *program) start() *Process {
 	if p.current != nil {
 		p.run.Notef("%s starts again", p.name)
 	}
-	process := &Process{Link: p.run.cluster.Client(p.linkName), program: p, gate: gate.New(), exited: make(chan struct{})}
-	process.ctx, process.cancel = context.WithCancel(context.Background())
+	process := p.newProcess()
 	p.current = process
 	go func() { // The run cannot wait for this goroutine, because a crashed program may never return.
 		defer close(process.exited)
 		defer p.run.recoverPanic()
 		process.err = p.main(process.ctx, process)
 	}()
+	return process
+}
+
+func (p *program) newProcess() *Process {
+	process := &Process{Link: p.run.cluster.Client(p.linkName), program: p, gate: gate.New(), exited: make(chan struct{})}
+	process.ctx, process.cancel = context.WithCancel(context.Background())
 	return process
 }
 
@@ -149,6 +154,7 @@ func (p *program) suspend() {
 type Process struct {
 	Link *brokersim.Link
 
+	observe Observer // may be nil
 	program *program
 	gate    *gate.Gate // paused during a pause, and shut when the process has ended
 	ctx     context.Context
@@ -162,6 +168,23 @@ type Process struct {
 	conns []*conn // the open ones, oldest first
 }
 
+// NewProcess returns a process that the caller pauses and ends itself. Its messages are points, but no fault has it as
+// a target. Several processes may have the same name at a time.
+func (r *Run) NewProcess(name string, observe Observer) *Process {
+	process := (&program{run: r, name: word(name), linkName: name}).newProcess()
+	process.observe = observe
+	return process
+}
+
+// Context returns a context that ends with the process.
+func (p *Process) Context() context.Context { return p.ctx }
+
+// Pause holds the process's messages and effects until resume is called.
+func (p *Process) Pause() (resume func()) {
+	p.gate.Pause()
+	return p.gate.Resume
+}
+
 // kill simulates a crash. The context ends last, so that the program cannot commit or leave its group.
 func (p *Process) kill() {
 	p.Link.Kill()
@@ -169,8 +192,8 @@ func (p *Process) kill() {
 	p.cancel()
 }
 
-// exit ends what remains of a process, as the operating system does.
-func (p *Process) exit() {
+// Exit ends what remains of a process, as the operating system does.
+func (p *Process) Exit() {
 	p.gate.Shut()
 	for _, c := range p.connections() {
 		_ = c.Close()

@@ -30,6 +30,14 @@ type Config struct {
 	CheckRequest func(r *Run, apiKey int16)
 	// Where, if not nil, returns the place where the story waits. It is called when the timeout has passed.
 	Where func() string
+
+	// MinCopies is the smallest number of replicas that hold an acknowledged record, or 0 if that is unknown; see
+	// [Injection.LoseRecords].
+	MinCopies int
+	// StartNode, if not nil, replaces Node.Start at the end of a fault.
+	StartNode func(Node) error
+	// OnFailure, if not nil, is called with each failure, in the goroutine that reports it.
+	OnFailure func(Failure)
 }
 
 // A Run executes a story once, under a schedule. It is the story's testing.TB, and records failures without failing the
@@ -43,6 +51,8 @@ type Run struct {
 
 	ctx, life        context.Context // ctx ends before the cleanups, as a test's context does, and life after them
 	cancelCtx, end   context.CancelFunc
+	faultsCtx        context.Context // ends with life, or with EndFaults
+	endFaults        context.CancelFunc
 	aborted          chan struct{} // closed by FailNow and SkipNow
 	abort            func()
 	goroutines       sync.WaitGroup // the run's own goroutines, except for those of the faults
@@ -56,6 +66,7 @@ type Run struct {
 	timers   []*time.Timer
 	programs map[string]*program
 	claimed  map[string]bool
+	losses   map[int32]brokerLoss
 	cleanups []func()
 	calm     bool // no further fault begins
 	ending   bool // the story has ended
@@ -68,12 +79,13 @@ type Run struct {
 func NewRun(tb testing.TB, s Schedule, config Config) *Run {
 	r := &Run{
 		TB: tb, config: config, schedule: s, began: time.Now(), aborted: make(chan struct{}),
-		programs: map[string]*program{}, claimed: map[string]bool{},
+		programs: map[string]*program{}, claimed: map[string]bool{}, losses: map[int32]brokerLoss{},
 		outcome: Outcome{Schedule: s, Faults: make([]FaultResult, len(s.Faults)), Survey: Survey{Counts: map[Point]int{}}},
 	}
 	r.abort = sync.OnceFunc(func() { close(r.aborted) })
 	r.life, r.end = context.WithCancel(context.Background())
 	r.ctx, r.cancelCtx = context.WithCancel(r.life)
+	r.faultsCtx, r.endFaults = context.WithCancel(r.life)
 	return r
 }
 
@@ -132,7 +144,7 @@ func (r *Run) Execute(story func()) Outcome {
 	r.end()
 	for _, p := range programs {
 		if process := p.running(); process != nil {
-			process.exit()
+			process.Exit()
 		}
 	}
 	r.injections.Wait()

@@ -165,6 +165,9 @@ func (r *Run) recoverPanic() {
 }
 
 func (r *Run) record(f Failure) {
+	if r.config.OnFailure != nil {
+		defer r.config.OnFailure(f)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.ended && r.outcome.Skipped == "" && len(r.outcome.Failures) < maxFailures {
