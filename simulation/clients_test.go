@@ -13,7 +13,7 @@ import (
 
 // A client that has read on to offset 84 is sent back to 47. Whether it lost something depends on
 // the records that it had received.
-func TestIsGone(t *testing.T) {
+func TestIsDataLoss(t *testing.T) {
 	back := &kgo.ErrDataLoss{ConsumedTo: 84, ResetTo: 47}
 	for _, c := range []struct {
 		what string
@@ -29,6 +29,6 @@ func TestIsGone(t *testing.T) {
 		{"the whole log", fmt.Errorf("fetch: %w", kerr.OffsetOutOfRange), 84, true},
 		{"a leader", kerr.NotLeaderForPartition, 84, false},
 	} {
-		t.Run(c.what, func(t *testing.T) { require.Equal(t, c.gone, simulation.IsGone(c.err, c.next)) })
+		t.Run(c.what, func(t *testing.T) { require.Equal(t, c.gone, simulation.IsDataLoss(c.err, c.next)) })
 	}
 }

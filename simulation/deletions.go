@@ -34,7 +34,7 @@ type temporaryGroup struct {
 // It returns all the groups, which deleteAfterRestart must be able to delete.
 func (r *run) createAndDeleteGroups(ctx context.Context) (groups []temporaryGroup) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, deletionStream))
-	try := func(f func(context.Context, *kgo.Client) error) { _ = r.withClient(timeoutDuringFaults, f) }
+	try := func(f func(context.Context, *kgo.Client) error) { _ = r.withClient(r.ctx, timeoutDuringFaults, f) }
 	for r.plan.OffsetsPartitions > 0 && clock.Sleep(ctx, millis(rng, 500, 4000)) == nil {
 		if len(groups) > 0 {
 			try(pick(rng, groups...).delete)
@@ -73,7 +73,7 @@ func (r *run) deleteAfterRestart(left []temporaryGroup) {
 
 // eventually repeats f until it succeeds, and reports an error if a healed cluster takes too long for that.
 func (r *run) eventually(what string, f func(context.Context, *kgo.Client) error) (ok bool) {
-	err := r.withClient(recoveryTimeout, func(ctx context.Context, cl *kgo.Client) error {
+	err := r.withClient(r.ctx, recoveryTimeout, func(ctx context.Context, cl *kgo.Client) error {
 		first := f(ctx, cl)
 		for err := first; err != nil; err = f(ctx, cl) {
 			if clock.Sleep(ctx, 200*time.Millisecond) != nil {

@@ -1,46 +1,52 @@
 package simulation
 
 import (
-	"context"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/explore"
 )
 
 // The tests of package simulation_test need these.
 var (
-	CheckRoll = checkAssignment
-	IsGone    = isDataLoss
+	CheckAssignment = checkAssignment
+	IsDataLoss      = isDataLoss
+	ScheduleOf      = Plan.schedule
+	RunSchedule     = runSchedule
 )
 
-// A Nemesis injects faults when a test calls its methods.
-type Nemesis struct{ *nemesis }
+// ParseSchedule reads the text of a schedule for the plan.
+func ParseSchedule(plan Plan, text string) (explore.Schedule, error) {
+	return explore.Parse(text, (&run{plan: plan}).kinds())
+}
 
-// NewNemesis returns a nemesis that restarts failed brokers until ctx ends.
-func NewNemesis(ctx context.Context, c *brokertest.C) Nemesis {
-	r := &run{cluster: c, begun: time.Now()}
-	n := newNemesis(r)
-	r.nemesis = n
-	go n.restartFailedBrokers(ctx)
-	return Nemesis{n}
+// DiskFaults injects disk faults when a test calls its methods.
+type DiskFaults struct{ *run }
+
+// NewDiskFaults also restarts failed brokers until the test ends.
+func NewDiskFaults(t *testing.T, c *brokertest.C) DiskFaults {
+	r := newRun(t, Plan{Brokers: len(c.Brokers())}, explore.Schedule{})
+	r.cluster = c
+	go r.restartFailedBrokers(t.Context())
+	return DiskFaults{r}
 }
 
 // Slow makes a broker's disk slow.
-func (n Nemesis) Slow(b *brokersim.Broker, write time.Duration) {
-	n.addSlowFaults(b.ID(), 1)
+func (f DiskFaults) Slow(b *brokersim.Broker, write time.Duration) {
+	f.disk(b, func(s *diskState) { s.slow++ })
 	b.Disk().Slow(write, 0)
 }
 
 // Fail makes a broker's disk fail for a while. It reports whether the broker shut down or still may.
-func (n Nemesis) Fail(ctx context.Context, b *brokersim.Broker, lasts time.Duration) bool {
-	d := &injection{n: n.nemesis, ctx: ctx, name: "failing disk", lasts: lasts}
-	return d.injectDiskError(b, syscall.EIO, func(disk *brokersim.Disk) *brokersim.Fault { return disk.Fail(syscall.EIO) })
+func (f DiskFaults) Fail(b *brokersim.Broker, lasts time.Duration) bool {
+	return f.injectDiskError(b, syscall.EIO, func() *brokersim.Fault { return b.Disk().Fail(syscall.EIO) }, func() { time.Sleep(lasts) })
 }
 
-// Heal ends every fault, and returns what is wrong then.
-func (n Nemesis) Heal() []error {
-	n.run.heal()
-	return n.run.errs
+// Heal ends every fault, and returns the run's errors.
+func (f DiskFaults) Heal() []error {
+	f.heal()
+	return f.errs
 }

@@ -11,175 +11,94 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A fault is one kind of fault. do injects it, waits and undoes it.
-type fault struct {
-	name string
-	do   func(d *injection)
-}
-
-// generalFaults lists the faults that any plan can enable.
+// generalFaults lists the faults that any plan can enable. The order of each list of faults determines what a seed does.
 var generalFaults = []fault{
-	{"kill", func(d *injection) { d.restart(d.broker(), process.Kill) }},
-	{"bounce", func(d *injection) { d.lasts /= 100; d.restart(d.broker(), process.Kill) }},
-	{"power off", exclusive(powerOff)},
-	{"stop", func(d *injection) { d.restart(d.broker(), stop) }},
-	{"wipe", exclusive(wipe)},
-	{"pause", exclusive(pause)},
-	{"isolate", func(d *injection) { d.hold(d.broker().Isolate()) }},
-	{"cut brokers", func(d *injection) { a, b := d.split(d.brokers()); d.hold(d.net().Cut(a, b)) }},
-	{"cut anybody", func(d *injection) {
-		a, b := d.split(slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients}))
-		d.hold(d.net().Cut(a, b))
-	}},
-	{"cut clients", func(d *injection) {
-		a, _ := d.split(d.brokers())
-		d.hold(d.net().Cut(a, []brokersim.End{brokersim.Clients}))
-	}},
-	{"one way", func(d *injection) {
-		a, b := d.split(slices.Concat(d.brokers(), d.nodes()))
-		d.hold(d.net().OneWay(a, b))
-	}},
-	{"latency", func(d *injection) {
-		a, b := d.split(slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients}))
-		d.hold(d.net().Latency(a, b, millis(d.rng, 1, 400), millis(d.rng, 1, 300)))
-	}},
-	{"loss", func(d *injection) {
-		all := slices.Concat(d.brokers(), d.nodes(), []brokersim.End{brokersim.Clients})
-		d.hold(d.net().Loss(all, all, 0.05+0.9*d.rng.Float64()))
-	}},
-	{"slow disk", slowDisk},
-	{"slow coordinator disk", func(d *injection) { d.hold(d.node().Disk().Slow(millis(d.rng, 1, 200), millis(d.rng, 1, 500))) }},
-	{"intercept", intercept},
-	{"kill coordinator", func(d *injection) { d.restart(d.node(), process.Kill) }},
-	{"power off coordinator", func(d *injection) { d.restart(d.node(), process.PowerOff) }},
-	{"pause coordinator", pauseNode},
-	{"isolate coordinator", func(d *injection) { d.hold(d.node().Isolate()) }},
-	{"preferred election", elect},
-	{"leaders in a row", leadersInARow},
-	{"restart of all", restartAll},
-	{"delete records", deleteRecords},
-	{"full disk", exclusive(fullDisk)},
-	{"failing disk", exclusive(failingDisk)},
-	{"rot", exclusive(flipBit)},
+	{"kill", "kill", on(randomBroker, kill), fullDuration},
+	{"bounce", "bounce", on(randomBroker, kill), briefDuration},
+	{"power-off", "power off", on(randomBroker, powerOff), fullDuration},
+	{"stop", "stop", func(d *injection) error { return d.Apply("stop", randomBroker(d)) }, fullDuration},
+	{"wipe", "wipe", on(randomBroker, exclusive(wipe)), fullDuration},
+	{"freeze", "pause", on(randomBroker, exclusive(freeze)), fullDuration},
+	{"isolate", "isolate", on(randomBroker, isolate), fullDuration},
+	{"cut-brokers", "cut brokers", func(d *injection) error { return d.hold(d.net().Cut(d.split(d.brokers()))) }, fullDuration},
+	{"cut-network", "cut anybody", func(d *injection) error { return d.hold(d.net().Cut(d.split(d.brokers(), d.nodes(), clients()))) }, fullDuration},
+	{"cut-clients", "cut clients", func(d *injection) error {
+		some, _ := d.split(d.brokers())
+		return d.hold(d.net().Cut(some, clients()))
+	}, fullDuration},
+	{"cut-one-way", "one way", func(d *injection) error { return d.hold(d.net().OneWay(d.split(d.brokers(), d.nodes()))) }, fullDuration},
+	{"slow-network", "latency", func(d *injection) error {
+		a, b := d.split(d.brokers(), d.nodes(), clients())
+		return d.hold(d.net().Latency(a, b, millis(d.rng, 1, 400), millis(d.rng, 1, 300)))
+	}, fullDuration},
+	{"lose-packets", "loss", func(d *injection) error {
+		all := slices.Concat(d.brokers(), d.nodes(), clients())
+		return d.hold(d.net().Loss(all, all, 0.05+0.9*d.rng.Float64()))
+	}, fullDuration},
+	{"slow-disk", "slow disk", on(randomBroker, slowDisk), fullDuration},
+	{"slow-coordinator-disk", "slow coordinator disk", func(d *injection) error {
+		return d.hold(d.node().Disk().Slow(millis(d.rng, 1, 200), millis(d.rng, 1, 500)))
+	}, fullDuration},
+	{"intercept", "intercept", intercept, fullDuration},
+	{"kill-coordinator", "kill coordinator", func(d *injection) error { return d.Apply("kill", d.node()) }, fullDuration},
+	{"power-off-coordinator", "power off coordinator", func(d *injection) error { return d.Apply("power-off", d.node()) }, fullDuration},
+	{"freeze-coordinator", "pause coordinator", func(d *injection) error { return d.Apply("freeze", d.node()) }, fullDuration},
+	{"isolate-coordinator", "isolate coordinator", func(d *injection) error { return d.hold(d.node().Isolate()) }, fullDuration},
+	{"elect-preferred-leaders", "preferred election", electPreferredLeaders, noDuration},
+	{"kill-leaders", "leaders in a row", func(d *injection) error { return d.killLeaders(pick(d.rng, d.run.plan.partitions()...)) }, noDuration},
+	{"restart-all", "restart of all", restartAll, fullDuration},
+	{"delete-records", "delete records", deleteRecords, noDuration},
+	{"fill-disk", "full disk", on(randomBroker, exclusive(fillDisk)), fullDuration},
+	{"fail-disk", "failing disk", on(randomBroker, exclusive(failDisk)), fullDuration},
+	{"flip-bit", "rot", on(randomBroker, exclusive(flipBit)), fullDuration},
 }
 
-func (d *injection) net() *brokersim.Network { return d.n.run.cluster.Net() }
+func kill(d *injection, b *brokersim.Broker) error { return d.Apply("kill", b) }
 
-// hold keeps a fault in force for the injection's duration, and then heals it.
-func (d *injection) hold(f *brokersim.Fault) {
-	d.logf("%v, for %v", f, d.lasts)
-	d.wait()
-	f.Heal()
-}
+// isolate does not claim the broker, so that other faults can restart it meanwhile.
+func isolate(d *injection, b *brokersim.Broker) error { return d.hold(b.Isolate()) }
 
-// A process is a broker or a coordinator node.
-type process interface {
-	Name() string
-	Process() brokersim.Process
-	Start() error
-	Kill() error
-	PowerOff() error
-	Pause()
-	Resume()
-}
+// stop is the controlled shutdown of a broker.
+func stop(n explore.Node) error { return n.(*brokersim.Broker).Stop() }
 
-// exclusive returns a fault function that claims a random broker for do, and does nothing if that broker is already claimed.
-func exclusive(do func(*injection, *brokersim.Broker)) func(*injection) {
-	return func(d *injection) {
-		if b := d.broker(); d.n.tryClaim(b.Name()) {
-			defer d.n.release(b.Name())
-			do(d, b)
-		}
+func powerOff(d *injection, b *brokersim.Broker) error {
+	if d.run.plan.powerIsHarmless() {
+		return d.On(b, func(i *explore.Injection) error { return i.HoldDown(b.PowerOff) })
 	}
+	return d.Apply("power-off", b)
 }
 
-// restart ends a process one way or another, and starts it after a while.
-func (d *injection) restart(p process, end func(process) error) {
-	if d.n.tryClaim(p.Name()) {
-		defer d.n.release(p.Name())
-		d.takeDown(p, end)
-	}
+// wipe ends a broker in one of three ways, and erases its disk.
+func wipe(d *injection, b *brokersim.Broker) error {
+	return d.LoseRecords(func() error {
+		d.Begin()
+		d.down(b, pick(d.rng, stop, explore.Node.Kill, explore.Node.PowerOff))
+		return d.HoldDown(b.Wipe)
+	})
 }
 
-func (d *injection) takeDown(p process, end func(process) error) {
-	d.logf("%s, for %v", p.Name(), d.lasts)
-	d.down(p, end)
-	d.wait()
-	d.ensureUp(p)
-}
-
-func (d *injection) down(p process, end func(process) error) {
-	if err := end(p); err != nil {
-		d.logf("%v", err)
-	}
-}
-
-// ensureUp starts a process if it is down. A broker may have failed by itself, but only because of its disk.
-func (d *injection) ensureUp(p process) {
-	state := p.Process()
-	if state.Up() {
-		return
-	}
-	b, isBroker := p.(*brokersim.Broker)
-	if isBroker && state == brokersim.Failed && !d.n.failedByDiskFault(b) {
-		d.n.run.errorf("%s has failed although no disk fault was injected: %s", b.Name(), d.n.failure(b))
-	}
-	if err := p.Start(); err != nil {
-		d.n.run.errorf("%s does not start: %v", p.Name(), err)
-	} else if isBroker {
-		d.n.noteRestart(b.ID())
-	}
-}
-
-// stop shuts a broker down cleanly. Coordinator nodes do not support that.
-func stop(p process) error { return p.(*brokersim.Broker).Stop() }
-
-func powerOff(d *injection, b *brokersim.Broker) {
-	if d.n.run.plan.powerIsHarmless() || d.n.allowRecordLoss(b.ID()) {
-		d.takeDown(b, process.PowerOff)
-	}
-}
-
-func wipe(d *injection, b *brokersim.Broker) {
-	if !d.n.allowRecordLoss(b.ID()) {
-		return
-	}
-	end := pick(d.rng, stop, process.Kill, process.PowerOff)
-	d.takeDown(b, func(p process) error { return errors.Join(end(p), b.Wipe()) })
-}
-
-func pause(d *injection, b *brokersim.Broker) {
-	d.logf("%s, for %v", b.Name(), d.lasts)
+// freeze pauses a broker. In one case of four the broker is then killed instead of resumed.
+func freeze(d *injection, b *brokersim.Broker) error {
 	b.Pause()
-	d.wait()
-	if d.rng.IntN(4) == 0 {
-		d.logf("%s is killed while paused", b.Name())
-		d.down(b, process.Kill)
-		d.ensureUp(b)
-		return
+	d.Hold()
+	if d.rng.IntN(4) > 0 {
+		b.Resume()
+		return nil
 	}
-	b.Resume()
-}
-
-func pauseNode(d *injection) {
-	n := d.node()
-	if !d.n.tryClaim(n.Name()) {
-		return
-	}
-	defer d.n.release(n.Name())
-	d.logf("%s, for %v", n.Name(), d.lasts)
-	n.Pause()
-	d.wait()
-	n.Resume()
+	d.Notef("%s is killed while paused", b.Name())
+	d.down(b, explore.Node.Kill)
+	d.EnsureUp(b)
+	return nil
 }
 
 // intercept delays or drops one kind of request. For requests that change something,
 // the interesting case is that the response is lost after the request took effect.
-func intercept(d *injection) {
-	between := []struct {
+func intercept(d *injection) error {
+	m := pick(d.rng, []struct {
 		key      kmsg.Key
 		from, to []brokersim.End
 	}{
@@ -189,85 +108,78 @@ func intercept(d *injection) {
 		{kmsg.AllocateProducerIDs, d.brokers(), d.nodes()},
 		{kmsg.Fetch, d.brokers(), d.brokers()},
 		{kmsg.Fetch, d.brokers(), d.nodes()},
-		{kmsg.Fetch, []brokersim.End{brokersim.Clients}, d.brokers()},
-		{kmsg.Produce, []brokersim.End{brokersim.Clients}, d.brokers()},
-		{kmsg.InitProducerID, []brokersim.End{brokersim.Clients}, d.brokers()},
-		{kmsg.Metadata, []brokersim.End{brokersim.Clients}, d.brokers()},
-	}
-	m := pick(d.rng, between...)
-	d.interceptAPI(m.from, m.to, m.key)
+		{kmsg.Fetch, clients(), d.brokers()},
+		{kmsg.Produce, clients(), d.brokers()},
+		{kmsg.InitProducerID, clients(), d.brokers()},
+		{kmsg.Metadata, clients(), d.brokers()},
+	}...)
+	return d.interceptAPI(m.from, m.to, m.key)
 }
 
 // interceptAPI delays the requests of one API, or drops them, or drops their responses.
-func (d *injection) interceptAPI(from, to []brokersim.End, key kmsg.Key) {
+func (d *injection) interceptAPI(from, to []brokersim.End, key kmsg.Key) error {
 	if d.rng.IntN(2) == 0 {
 		from = from[:1+d.rng.IntN(len(from))]
 	}
 	actions := []brokersim.Action{brokersim.Delay(millis(d.rng, 5, 3000)), brokersim.DropRequest, brokersim.DropResponse}
-	d.hold(d.net().Intercept(from, to, key.Int16(), pick(d.rng, actions...)))
+	return d.hold(d.net().Intercept(from, to, key.Int16(), pick(d.rng, actions...)))
 }
 
-// elect asks for the preferred leaders, as an operator would.
-func elect(d *injection) {
-	cl, err := kgo.NewClient(d.n.run.clientOptions()...)
-	if err != nil {
-		d.n.run.errorf("client: %v", err)
-		return
-	}
-	defer cl.Close()
-	d.logf("of every partition")
-	ctx, cancel := context.WithTimeout(d.ctx, 5*time.Second)
-	defer cancel()
-	req := kmsg.NewPtrElectLeadersRequest()
-	req.TimeoutMillis = 5000
-	_, _ = req.RequestWith(ctx, cl) // The request may fail during faults, which is fine.
+// electPreferredLeaders asks for the preferred leader of every partition, as an operator would.
+func electPreferredLeaders(d *injection) error {
+	d.Begin()
+	return d.run.withClient(d.Context(), 5*time.Second, func(ctx context.Context, cl *kgo.Client) error {
+		req := kmsg.NewPtrElectLeadersRequest()
+		req.TimeoutMillis = 5000
+		_, err := req.RequestWith(ctx, cl)
+		return err
+	})
 }
 
-// leadersInARow kills one leader of a partition after another, faster than followers can catch up.
-func leadersInARow(d *injection) { d.killLeadersInARow(pick(d.rng, d.n.run.plan.partitions()...)) }
-
-func (d *injection) killLeadersInARow(at metadata.TopicPartition) {
+// killLeaders kills one leader of a partition after another, faster than followers can catch up.
+func (d *injection) killLeaders(at metadata.TopicPartition) error {
 	for range 2 + d.rng.IntN(4) {
-		b := d.n.run.cluster.Cluster.Leader(at.Topic, at.Partition)
-		if b != nil && d.n.tryClaim(b.Name()) {
-			d.logf("%v: %s is killed", at, b.Name())
-			d.down(b, process.Kill)
-			clock.Sleep(d.ctx, millis(d.rng, 1, 200))
-			d.ensureUp(b)
-			d.n.release(b.Name())
+		if b := d.run.cluster.Cluster.Leader(at.Topic, at.Partition); b != nil && d.Run.TryClaim(b.Name()) {
+			d.Notef("%s, the leader of %v", b.Name(), at)
+			d.down(b, explore.Node.Kill)
+			clock.Sleep(d.Context(), millis(d.rng, 1, 200))
+			d.EnsureUp(b)
+			d.Run.Release(b.Name())
 		}
-		if clock.Sleep(d.ctx, millis(d.rng, 1, 500)) != nil {
-			return
+		if clock.Sleep(d.Context(), millis(d.rng, 1, 500)) != nil {
+			break
 		}
 	}
+	return nil
 }
 
 // restartAll ends all nodes at about the same time and starts them again in some other order.
-func restartAll(d *injection) {
-	var all []process
-	var names []string
-	for _, b := range d.n.run.cluster.Brokers() {
-		all, names = append(all, b), append(names, b.Name())
+func restartAll(d *injection) error {
+	all := d.Run.Nodes()
+	if !d.Run.TryClaim(namesOf(all)...) {
+		return errors.New("a node had another fault at that time")
 	}
-	for _, n := range d.n.run.cluster.Coordinator().Nodes() {
-		all, names = append(all, n), append(names, n.Name())
+	defer d.Run.Release(namesOf(all)...)
+	end, how := explore.Node.Kill, "killed"
+	if d.run.plan.powerIsHarmless() && d.rng.IntN(2) == 0 {
+		end, how = explore.Node.PowerOff, "powered off"
 	}
-	if !d.n.tryClaim(names...) {
-		return
+	d.Notef("all nodes are %s", how)
+	for _, n := range all {
+		d.down(n, end)
 	}
-	defer d.n.release(names...)
-	end, power := process.Kill, d.n.run.plan.powerIsHarmless() && d.rng.IntN(2) == 0
-	if power {
-		end = process.PowerOff
-	}
-	d.logf("power loss %v, for %v", power, d.lasts)
-	for _, p := range all {
-		d.down(p, end)
-	}
-	d.wait()
+	d.Hold()
 	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	for _, p := range all {
-		d.ensureUp(p)
-		clock.Sleep(d.ctx, millis(d.rng, 1, 800))
+	for _, n := range all {
+		d.EnsureUp(n)
+		clock.Sleep(d.Context(), millis(d.rng, 1, 800))
 	}
+	return nil
+}
+
+func namesOf[N explore.Node](nodes []N) (names []string) {
+	for _, n := range nodes {
+		names = append(names, n.Name())
+	}
+	return names
 }

@@ -19,35 +19,35 @@ import (
 func TestADiskFailsLate(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
-		n := simulation.NewNemesis(t.Context(), c)
+		faults := simulation.NewDiskFaults(t, c)
 		p := clustertest.Producer(t, c)
 		clustertest.Produce(t, p, "a")
 		leader := c.Leader("orders", 0)
-		n.Slow(leader, time.Second)
+		faults.Slow(leader, time.Second)
 		time.AfterFunc(50*time.Millisecond, func() { p.Produce(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("b")}, nil) })
-		require.True(t, n.Fail(t.Context(), leader, 100*time.Millisecond), "the broker may still give up")
+		require.True(t, faults.Fail(leader, 100*time.Millisecond), "the broker may still shut down")
 		require.Equal(t, brokersim.Running, leader.Process())
 		clustertest.GaveUp(t, c, leader, "input/output error")
-		require.Empty(t, n.Heal())
+		require.Empty(t, faults.Heal())
 		c.Must(brokersim.FullISR())
 	})
 }
 
-// A broker that shuts down because of a fault that the nemesis did not inject stays down and is reported.
-func TestAFailureOfItsOwnIsReported(t *testing.T) {
+// A broker that shuts down because of a fault that the simulation did not inject stays down and is reported.
+func TestAnUnexplainedBrokerFailureIsReported(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
-		n := simulation.NewNemesis(t.Context(), c)
+		faults := simulation.NewDiskFaults(t, c)
 		leader := c.Leader("orders", 0)
-		require.False(t, n.Fail(t.Context(), leader, time.Millisecond), "nobody writes")
+		require.False(t, faults.Fail(leader, time.Millisecond), "no client writes")
 		f := leader.Disk().Fail(syscall.EROFS)
 		clustertest.Produce(t, clustertest.Producer(t, c), "a")
 		clustertest.GaveUp(t, c, leader, "read-only file system")
 		f.Heal()
 		time.Sleep(time.Second)
-		wrong := n.Heal()
+		wrong := faults.Heal()
 		require.Len(t, wrong, 1)
-		require.ErrorContains(t, wrong[0], leader.Name()+" is failed although nobody stopped it")
+		require.ErrorContains(t, wrong[0], leader.Name()+" is failed although no fault has stopped it")
 		require.NoError(t, leader.Start())
 	})
 }

@@ -2,84 +2,81 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// transactionFaults lists the faults that concern transactions in particular. They hit the transaction coordinators
-// ("id's broker" in the names), the partitions that wait for markers, and the requests between these and the applications.
+// transactionFaults lists the faults that concern transactions in particular. They hit the transaction coordinators,
+// the partitions that wait for markers, and the requests between these and the applications.
 var transactionFaults = []fault{
-	{"kill id's broker", func(d *injection) {
-		d.withTransactionCoordinator(func(b *brokersim.Broker) { d.restart(b, process.Kill) })
-	}},
-	{"kill id's broker before the markers", killBeforeMarkers},
-	{"pause id's broker", func(d *injection) {
-		d.withTransactionCoordinator(func(b *brokersim.Broker) {
-			if d.n.tryClaim(b.Name()) {
-				defer d.n.release(b.Name())
-				pause(d, b)
-			}
-		})
-	}},
-	{"cut id's broker from brokers", func(d *injection) {
-		d.withTransactionCoordinator(func(b *brokersim.Broker) { d.hold(d.net().Cut([]brokersim.End{brokersim.B(b.ID())}, d.brokersBut(b))) })
-	}},
-	{"leave id's broker to its clients", func(d *injection) {
-		d.withTransactionCoordinator(func(b *brokersim.Broker) {
-			d.hold(d.net().Cut([]brokersim.End{brokersim.B(b.ID())}, append(d.brokersBut(b), d.nodes()...)))
-		})
-	}},
-	{"ids' brokers in a row", func(d *injection) {
-		d.killLeadersInARow(metadata.TopicPartition{Topic: metadata.TransactionsTopic, Partition: int32(d.rng.IntN(d.n.run.plan.Transactions.StatePartitions))})
-	}},
-	{"transactions' leaders in a row", func(d *injection) { d.killLeadersInARow(pick(d.rng, d.n.run.plan.transactionPartitions()...)) }},
-	{"kill all replicas", killReplicas},
-	{"intercept programs", func(d *injection) {
+	{"kill-transaction-coordinator", "kill id's broker", on(transactionCoordinator, kill), fullDuration},
+	{"kill-before-markers", "kill id's broker before the markers", killBeforeMarkers, fullDuration},
+	{"freeze-transaction-coordinator", "pause id's broker", on(transactionCoordinator, exclusive(freeze)), fullDuration},
+	{"cut-transaction-coordinator-from-brokers", "cut id's broker from brokers", on(transactionCoordinator, cutFromBrokers), fullDuration},
+	{"isolate-transaction-coordinator", "leave id's broker to its clients", on(transactionCoordinator, isolate), fullDuration},
+	{"kill-transaction-coordinators", "ids' brokers in a row", func(d *injection) error {
+		return d.killLeaders(metadata.TopicPartition{Topic: metadata.TransactionsTopic, Partition: int32(d.rng.IntN(d.run.plan.Transactions.StatePartitions))})
+	}, noDuration},
+	{"kill-transactional-leaders", "transactions' leaders in a row", func(d *injection) error {
+		return d.killLeaders(pick(d.rng, d.run.plan.transactionPartitions()...))
+	}, noDuration},
+	{"kill-all-replicas", "kill all replicas", killReplicas, fullDuration},
+	{"intercept-transaction-requests", "intercept programs", func(d *injection) error {
 		keys := []kmsg.Key{kmsg.EndTxn, kmsg.EndTxn, kmsg.Produce, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit}
-		d.interceptAPI([]brokersim.End{brokersim.Clients}, d.brokers(), pick(d.rng, keys...))
-	}},
-	{"intercept markers", func(d *injection) { d.interceptAPI(d.brokers(), d.brokers(), kmsg.WriteTxnMarkers) }},
-	{"intercept leaders' questions", func(d *injection) { d.interceptAPI(d.brokers(), d.brokers(), kmsg.AddPartitionsToTxn) }},
+		return d.interceptAPI(clients(), d.brokers(), pick(d.rng, keys...))
+	}, fullDuration},
+	{"intercept-markers", "intercept markers", func(d *injection) error { return d.interceptAPI(d.brokers(), d.brokers(), kmsg.WriteTxnMarkers) }, fullDuration},
+	{"intercept-verification", "intercept leaders' questions", func(d *injection) error {
+		return d.interceptAPI(d.brokers(), d.brokers(), kmsg.AddPartitionsToTxn)
+	}, fullDuration},
 }
 
-// withTransactionCoordinator calls do with the transaction coordinator of a random application, if it has one.
-func (d *injection) withTransactionCoordinator(do func(*brokersim.Broker)) {
-	if b := d.n.run.cluster.Cluster.TransactionBroker(pick(d.rng, d.n.run.plan.Transactions.Programs...).ID); b != nil {
-		do(b)
-	}
+// transactionCoordinator returns the transaction coordinator of a random application, or nil if it has none.
+func transactionCoordinator(d *injection) *brokersim.Broker {
+	return d.run.cluster.Cluster.TransactionCoordinator(pick(d.rng, d.run.plan.Transactions.Programs...).ID)
 }
 
 // killBeforeMarkers drops WriteTxnMarkers requests between brokers and kills the next transaction coordinator that
 // prepares a transaction. By then it can have written markers only to the partitions that it leads itself.
-func killBeforeMarkers(d *injection) {
-	c := d.n.run.cluster.Cluster
-	ctx, cancel := context.WithTimeout(d.ctx, d.lasts)
+func killBeforeMarkers(d *injection) error {
+	c := d.run.cluster.Cluster
+	ctx, cancel := context.WithTimeout(d.Context(), d.For)
 	defer cancel()
 	dropped := d.net().Intercept(d.brokers(), d.brokers(), kmsg.WriteTxnMarkers.Int16(), brokersim.DropRequest)
 	defer dropped.Heal()
-	d.logf("%v, until a transaction is decided", dropped)
+	d.Notef("%v, until a transaction is prepared", dropped)
 	for e := range c.Events(ctx, c.Snapshot().Seq) {
 		if id, _ := e.Data["id"].(string); e.Kind == event.TransactionPrepared {
-			if b := c.TransactionBroker(id); b != nil {
-				d.restart(b, func(p process) error { defer dropped.Heal(); return p.Kill() })
+			b := c.TransactionCoordinator(id)
+			if b == nil {
+				return errNoTarget
 			}
-			return
+			return d.On(b, func(i *explore.Injection) error {
+				d.Notef("%s is killed", b.Name())
+				return i.HoldDown(func() error { defer dropped.Heal(); return b.Kill() })
+			})
 		}
 	}
+	return nil
 }
 
 // killReplicas leaves a partition that transactions write to without a leader.
-func killReplicas(d *injection) {
-	c, at := d.n.run.cluster.Cluster, pick(d.rng, d.n.run.plan.transactionPartitions()...)
+func killReplicas(d *injection) error {
+	c, at := d.run.cluster.Cluster, pick(d.rng, d.run.plan.transactionPartitions()...)
 	p, _ := c.Snapshot().Partition(at.Topic, at.Partition)
+	d.Notef("%v, on the brokers %v", at, p.Assigned)
 	var all sync.WaitGroup
-	for _, id := range p.Assigned {
-		all.Go(func() { d.restart(c.Broker(id), process.Kill) })
+	errs := make([]error, len(p.Assigned))
+	for k, id := range p.Assigned {
+		all.Go(func() { errs[k] = kill(d, c.Broker(id)) })
 	}
 	all.Wait()
+	return errors.Join(errs...)
 }

@@ -141,7 +141,7 @@ func TestCheckAllowsInGroups(t *testing.T) {
 }
 
 // The assignment of a Stable group gives each partition one owner, or at most one in a cooperative group.
-func TestCheckRoll(t *testing.T) {
+func TestCheckAssignment(t *testing.T) {
 	bills := metadata.TopicPartition{Topic: "bills"}
 	both := []metadata.TopicPartition{orders, bills}
 	for _, c := range []struct {
@@ -157,7 +157,7 @@ func TestCheckRoll(t *testing.T) {
 		{"no cooperative owner yet", map[string][]metadata.TopicPartition{"ann": {bills}}, true, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := simulation.CheckRoll(simulation.Group{Name: "billing", Cooperative: c.cooperative}, both, c.given)
+			err := simulation.CheckAssignment(simulation.Group{Name: "billing", Cooperative: c.cooperative}, both, c.given)
 			if c.want == "" {
 				require.NoError(t, err)
 				return

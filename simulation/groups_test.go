@@ -11,5 +11,5 @@ import (
 // lost or comes too late, and when all is healed every group consumes every record.
 func TestGroups(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	playSeeds(t, (*seeds+1)/2, simulation.Plan.WithGroups)
+	runSeeds(t, (*seeds+1)/2, simulation.Plan.WithGroups)
 }

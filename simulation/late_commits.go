@@ -3,7 +3,9 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -11,7 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -32,19 +36,16 @@ func (c *groupWorkload) sendLateCommit(ctx context.Context, m *member) {
 	if m.owner.Instance != "" {
 		req.InstanceID = &m.owner.Instance
 	}
-	for topic, partitions := range offsets {
-		t := kmsg.NewOffsetCommitRequestTopic()
-		t.Topic = topic
-		for partition, at := range partitions {
-			if at.Offset < 0 {
-				continue
-			}
+	t := kmsg.NewOffsetCommitRequestTopic()
+	t.Topic = workTopic
+	for _, partition := range slices.Sorted(maps.Keys(offsets[workTopic])) {
+		if at := offsets[workTopic][partition]; at.Offset >= 0 {
 			p := kmsg.NewOffsetCommitRequestTopicPartition()
 			p.Partition, p.Offset, p.LeaderEpoch = partition, at.Offset, at.Epoch
 			t.Partitions = append(t.Partitions, p)
 		}
-		req.Topics = append(req.Topics, t)
 	}
+	req.Topics = append(req.Topics, t)
 	after := millis(m.rng, 1, 8000)
 	c.lateCommits.Go(func() {
 		if clock.Sleep(ctx, after) == nil {
@@ -62,10 +63,12 @@ func (c *groupWorkload) reset(ctx context.Context, rng *rand.Rand, n, try int) (
 		req.Group, req.Generation = c.Name, -1
 		t := kmsg.NewOffsetCommitRequestTopic()
 		t.Topic = workTopic
-		for partition, offset := range now {
-			p := kmsg.NewOffsetCommitRequestTopicPartition()
-			p.Partition, p.Offset = partition.Partition, int64(rng.Float64()*float64(offset))
-			t.Partitions = append(t.Partitions, p)
+		for _, at := range c.run.plan.workPartitions() {
+			if offset, committed := now[at]; committed {
+				p := kmsg.NewOffsetCommitRequestTopicPartition()
+				p.Partition, p.Offset = at.Partition, int64(rng.Float64()*float64(offset))
+				t.Partitions = append(t.Partitions, p)
+			}
 		}
 		if len(t.Partitions) == 0 {
 			done = now != nil
@@ -87,8 +90,9 @@ type oneShotClient struct {
 
 func (r *run) withOneShotClient(ctx context.Context, name string, what func(context.Context, *oneShotClient)) {
 	a := &oneShotClient{run: r, name: name}
-	w := clientConns{dial: r.cluster.Dial, tap: func(string) *tap { return &tap{onRequest: a.onRequest, onResponse: func(int16, int16, time.Time) {}} }}
-	cl, err := kgo.NewClient(append(r.clientOptions(), kgo.Dialer(w.Dial), kgo.MaxVersions(versionsWithTopicNames()))...)
+	process := r.driver.NewProcess("admin", a.observe)
+	defer process.Exit()
+	cl, err := kgo.NewClient(append(r.clientOptions(), kgo.Dialer(process.Dial), kgo.MaxVersions(versionsWithTopicNames()))...)
 	if err != nil {
 		r.errorf("client: %v", err)
 		return
@@ -100,8 +104,8 @@ func (r *run) withOneShotClient(ctx context.Context, name string, what func(cont
 	what(ctx, a)
 }
 
-func (a *oneShotClient) onRequest(key int16) {
-	if key == offsetCommitKey {
+func (a *oneShotClient) observe(q *explore.Request) {
+	if q.Key == kmsg.OffsetCommit.Int16() {
 		a.sent.Add(1)
 	}
 }
@@ -111,9 +115,9 @@ func (a *oneShotClient) commit(ctx context.Context, req *kmsg.OffsetCommitReques
 	begun := a.run.history.Commits(commitsOf(req, note)...)
 	a.sent.Store(0)
 	var resp *kmsg.OffsetCommitResponse
-	answer, err := a.cl.Request(ctx, req)
+	untyped, err := a.cl.Request(ctx, req)
 	if err == nil {
-		resp = answer.(*kmsg.OffsetCommitResponse)
+		resp = untyped.(*kmsg.OffsetCommitResponse)
 	}
 	a.run.history.endCommits(begun, resp, err, a.sent.Load() <= 1)
 	for _, c := range begun {
@@ -127,8 +131,8 @@ func (a *oneShotClient) commit(ctx context.Context, req *kmsg.OffsetCommitReques
 // versionsWithTopicNames returns protocol versions in which topics are given by name.
 func versionsWithTopicNames() *kversion.Versions {
 	v := kversion.Stable()
-	v.SetMaxKeyVersion(offsetCommitKey, 9)
-	v.SetMaxKeyVersion(offsetFetchKey, 9)
+	v.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
+	v.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	return v
 }
 
@@ -145,12 +149,12 @@ func (a *oneShotClient) fetchOffsets(ctx context.Context, group string) map[meta
 	g.Topics = append(g.Topics, t)
 	req.Groups = append(req.Groups, g)
 	began := a.run.history.Tick()
-	answer := a.cl.RequestSharded(ctx, req)[0] // A request for one group goes to one broker.
-	resp, ok := answer.Resp.(*kmsg.OffsetFetchResponse)
-	if answer.Err != nil || !ok || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
+	shard := a.cl.RequestSharded(ctx, req)[0] // A request for one group goes to one broker.
+	resp, ok := shard.Resp.(*kmsg.OffsetFetchResponse)
+	if shard.Err != nil || !ok || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
 		return nil
 	}
-	if a.run.isStaleCoordinator(fmt.Sprintf("%s:%d", answer.Meta.Host, answer.Meta.Port), group) {
+	if a.run.isStaleCoordinator(event.BrokerNode(shard.Meta.NodeID), group) {
 		began = 0 // A stale group coordinator must return committed offsets, but they may be old.
 	}
 	a.run.history.recordFetch(resp.Groups[0], a.name, began)

@@ -2,10 +2,12 @@ package simulation
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -23,6 +26,7 @@ func (r *run) member(ctx, stop context.Context, g *groupWorkload, i int) {
 	for incarnation := 0; g.awaitOpen(stop); incarnation++ {
 		m := &member{run: r, group: g, Member: g.Members[i], rng: rand.New(rand.NewPCG(rng.Uint64(), 7))}
 		m.owner = Owner{Group: g.Name, Name: fmt.Sprintf("%s/m%d.%d", g.Name, i, incarnation), Session: g.Session, Rebalance: g.Rebalance}
+		m.process = r.driver.NewProcess(fmt.Sprintf("%s-member%d", g.Name, i), m.observe)
 		if m.Static {
 			m.owner.Instance = fmt.Sprint("static", i)
 		}
@@ -48,14 +52,14 @@ func withTimeout(ctx context.Context, cancel context.CancelFunc, d time.Duration
 // A member is one process of a consumer.
 type member struct {
 	Member
-	run   *run
-	group *groupWorkload
-	owner Owner
-	rng   *rand.Rand
-	conns clientConns
-	cl    *kgo.Client
-	id    string // member id, as of the newest commit
-	epoch int32
+	run     *run
+	group   *groupWorkload
+	owner   Owner
+	rng     *rand.Rand
+	process *explore.Process
+	cl      *kgo.Client
+	id      string // member id, as of the newest commit
+	epoch   int32
 
 	mu        sync.Mutex
 	sent      int // how often a commit was sent
@@ -64,8 +68,6 @@ type member struct {
 }
 
 func (m *member) options() []kgo.Opt {
-	m.conns.dial = m.run.cluster.Dial
-	m.conns.tap = m.tap
 	g := m.group
 	opts := m.run.clientOptions(
 		kgo.ConsumerGroup(g.Name), kgo.ConsumeTopics(workTopic), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
@@ -77,7 +79,7 @@ func (m *member) options() []kgo.Opt {
 	if m.owner.Instance != "" {
 		opts = append(opts, kgo.InstanceID(m.owner.Instance))
 	}
-	return append(opts, kgo.Dialer(m.conns.Dial))
+	return append(opts, kgo.Dialer(m.process.Dial), kgo.WithContext(m.process.Context()))
 }
 
 // runProcess consumes until lifetime ends, and then crashes or leaves the group.
@@ -99,7 +101,7 @@ func (m *member) runProcess(ctx, lifetime context.Context) {
 		m.run.history.Ended(m.owner)
 		leaveTimeout = 0 // Simulate a crash: the member sends no LeaveGroup.
 	}
-	dies := time.AfterFunc(leaveTimeout, m.conns.kill)
+	dies := time.AfterFunc(leaveTimeout, m.process.Exit)
 	defer dies.Stop()
 	cl.CloseAllowingRebalance() // Call this only once, because two concurrent calls may never return.
 	m.run.history.Ended(m.owner)
@@ -125,9 +127,9 @@ func (m *member) round(ctx, lifetime context.Context) {
 		clock.Sleep(lifetime, between(m.rng, 0, 2*m.group.Work))
 	}
 	if m.Strolls > 0 && ctx.Err() == nil && m.rng.IntN(15) == 0 {
-		thaw := m.conns.freeze()
+		resume := m.process.Pause()
 		clock.Sleep(ctx, between(m.rng, m.Strolls/4, 2*m.Strolls))
-		thaw()
+		resume()
 	}
 	if lifetime.Err() == nil {
 		m.commit(m.cl.UncommittedOffsets())
@@ -182,42 +184,41 @@ func (m *member) fetched(_ context.Context, _ *kgo.Client, resp *kmsg.OffsetFetc
 	return nil
 }
 
-// onRequest is called with the API key of each request that the client sends.
-func (m *member) onRequest(key int16) {
-	now := m.run.history.Tick()
+// firstFlexibleVersion maps the APIs that renew a session to the first version with tagged fields in the response
+// header. Their responses begin with the throttle time and an error code.
+var firstFlexibleVersion = map[kmsg.Key]int16{kmsg.JoinGroup: 6, kmsg.Heartbeat: 4, kmsg.SyncGroup: 4}
+
+// observe is called before each request of the client, because kgo does not report retries or successful heartbeats. A
+// request counts as renewing the session only if the broker responded to the client as a member, and was not a stale
+// group coordinator when the request was sent or when it responded.
+func (m *member) observe(q *explore.Request) {
+	key, now := kmsg.Key(q.Key), m.run.history.Tick()
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	switch key {
-	case offsetCommitKey:
+	if key == kmsg.OffsetCommit {
 		m.sent++
-	case offsetFetchKey:
+	} else if key == kmsg.OffsetFetch {
 		m.fetchSent = now
 	}
-}
-
-// tap observes a connection to the broker at addr. A request counts as renewing the session only if the broker responded
-// to the client as a member, and was not a stale group coordinator when the request was sent or when it responded.
-func (m *member) tap(addr string) *tap {
-	var missed atomic.Bool
-	return &tap{
-		onRequest: func(key int16) {
-			m.onRequest(key)
-			if _, heard := firstFlexibleVersion[key]; heard {
-				missed.Store(m.run.isStaleCoordinator(addr, m.group.Name))
-			}
-		},
-		onResponse: func(_, code int16, sent time.Time) {
-			asMember := code == 0 || code == kerr.RebalanceInProgress.Code
-			if asMember && !missed.Load() && !m.run.isStaleCoordinator(addr, m.group.Name) {
-				m.run.history.Heard(m.owner, sent, code == 0)
-			}
-		},
+	m.mu.Unlock()
+	flexibleFrom, renews := firstFlexibleVersion[key]
+	if !renews || m.run.isStaleCoordinator(q.Broker, m.group.Name) {
+		return
+	}
+	sent, codeAt := time.Now(), 8 // after the correlation id and the throttle time
+	if q.Version >= flexibleFrom {
+		codeAt++
+	}
+	q.OnResponse = func(head []byte) {
+		code := int16(binary.BigEndian.Uint16(head[codeAt:]))
+		if (code == 0 || code == kerr.RebalanceInProgress.Code) && !m.run.isStaleCoordinator(q.Broker, m.group.Name) {
+			m.run.history.Heard(m.owner, sent, code == 0)
+		}
 	}
 }
 
 func partitionsOf(topics map[string][]int32) (places []metadata.TopicPartition) {
-	for topic, partitions := range topics {
-		for _, p := range partitions {
+	for _, topic := range slices.Sorted(maps.Keys(topics)) {
+		for _, p := range topics[topic] {
 			places = append(places, metadata.TopicPartition{Topic: topic, Partition: p})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -80,7 +81,7 @@ func (w *monitor) checkEpochs(at metadata.TopicPartition, p brokersim.PartitionS
 func (w *monitor) checkEligibleReplicas(at metadata.TopicPartition, decided, held brokersim.PartitionState, m *partitionHistory) {
 	for _, r := range held.Replicas {
 		member := slices.Contains(decided.ISR, r.Broker) || slices.Contains(decided.ELR, r.Broker)
-		if member && r.LEO < m.committed && !w.run.nemesis.mayHaveLostRecords(r.Broker) {
+		if member && r.LEO < m.committed && w.run.driver.LossOf(r.Broker) == explore.NoLoss {
 			w.run.errorf("%v: broker %d may lead (leader %d, ISR %v, ELR %v), its log ends at %d, and offset %d was committed",
 				at, r.Broker, decided.Leader, decided.ISR, decided.ELR, r.LEO, m.committed-1)
 		}

@@ -58,7 +58,7 @@ func findMutants(t *testing.T, with func(simulation.Plan) simulation.Plan, mutan
 			for seed := k.from; seed < k.from+k.runs; seed++ {
 				plan := with(simulation.FromSeed(seed))
 				plan.Hasty = true
-				if result := play(t, plan); len(result.Wrong) > 0 {
+				if result, _ := run(t, plan, simulation.ScheduleOf(plan)); len(result.Wrong) > 0 {
 					t.Logf("found by seed %d: %v", seed, result.Wrong[0])
 					return
 				}

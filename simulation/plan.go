@@ -134,6 +134,11 @@ func (p *Plan) randomizeCleanup(r *rand.Rand) {
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
+// between returns a random duration, uniformly distributed.
+func between(r *rand.Rand, from, to time.Duration) time.Duration {
+	return from + time.Duration(r.Int64N(int64(to-from)+1))
+}
+
 // millis returns a random duration between two numbers of milliseconds. The distribution is
 // log-uniform, so each order of magnitude is equally likely.
 func millis(r *rand.Rand, from, to int) time.Duration {
@@ -144,7 +149,7 @@ func millis(r *rand.Rand, from, to int) time.Duration {
 // options returns the plan as options of package brokersim.
 func (p Plan) options() []brokersim.Option {
 	opts := []brokersim.Option{
-		brokersim.Seed(p.Seed), brokersim.Brokers(p.Brokers), brokersim.Coordinators(p.Coordinators),
+		brokersim.Brokers(p.Brokers), brokersim.Coordinators(p.Coordinators),
 		brokersim.SnapshotEvery(p.SnapshotEvery), brokersim.EventCapacity(1 << 15),
 		brokersim.BrokerConfig(ms("broker.session.timeout.ms", p.Session), ms("broker.heartbeat.interval.ms", p.Heartbeat),
 			ms("replica.lag.time.max.ms", p.Lag), ms("replica.fetch.wait.max.ms", p.FetchWait), "auto.create.topics.enable=false",
@@ -180,19 +185,17 @@ func (p Plan) options() []brokersim.Option {
 
 func ms(name string, d time.Duration) string { return fmt.Sprintf("%s=%d", name, d.Milliseconds()) }
 
-// maxLossyBrokers returns how many brokers may have lost records at the same time without
-// the loss of a record that was acknowledged by all in-sync replicas: one less
-// than the smallest number of replicas that such an ack may stand for.
-func (p Plan) maxLossyBrokers() int {
+// minCopies returns the smallest number of replicas that hold a record which all in-sync replicas have acknowledged.
+func (p Plan) minCopies() int {
 	if p.Moves {
-		return 0 // the end of a move deletes copies, and may leave a single one for a while
+		return 1 // the end of a reassignment deletes copies, and may leave a single one for a while
 	}
 	least := p.Brokers
 	for _, t := range p.Topics {
-		least = min(least, t.MinISR-1)
+		least = min(least, t.MinISR)
 	}
 	if p.OffsetsPartitions > 0 {
-		least = min(least, offsetsMinISR-1)
+		least = min(least, offsetsMinISR)
 	}
 	return least
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokersim/brokersim/history"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/explore"
 )
 
 // A program is a running Program.
@@ -33,6 +34,7 @@ func (p *program) keepRunning(ctx, stop context.Context, rng *rand.Rand) {
 	for incarnation := 0; stop.Err() == nil; incarnation++ {
 		in := &instance{program: p, name: fmt.Sprint(p.ID, ".", incarnation), rng: rand.New(rand.NewPCG(rng.Uint64(), 9)), faultsCtx: ctx}
 		lifetime, kill := context.WithCancel(stop)
+		in.process = p.run.driver.NewProcess(p.ID, func(q *explore.Request) { in.stallBefore(lifetime, q) })
 		all.Go(func() {
 			defer kill()
 			in.runProcess(lifetime)
@@ -40,10 +42,10 @@ func (p *program) keepRunning(ctx, stop context.Context, rng *rand.Rand) {
 		if clock.Sleep(lifetime, between(rng, p.Lives/4, 2*p.Lives)); ctx.Err() != nil {
 			<-lifetime.Done()
 		}
-		if stands := millis(rng, 1, 3000); rng.IntN(2) == 0 {
+		if pause := millis(rng, 1, 3000); rng.IntN(2) == 0 {
 			all.Go(func() {
 				defer kill()
-				in.pauseFor(lifetime, stands)
+				in.pauseFor(lifetime, pause)
 				clock.Sleep(lifetime, 2*time.Second)
 			})
 		} else {
@@ -72,7 +74,7 @@ type instance struct {
 	name      string
 	rng       *rand.Rand
 	faultsCtx context.Context // until it ends, the instance randomly aborts and stalls
-	conns     clientConns
+	process   *explore.Process
 	producer  *history.Producer
 	cl        *kgo.Client
 	session   *kgo.GroupTransactSession // of a copier
@@ -93,8 +95,8 @@ func (in *instance) runProcess(ctx context.Context) {
 		return
 	}
 	defer in.cl.Close()
-	defer in.conns.kill()
-	defer context.AfterFunc(ctx, in.conns.kill)()
+	defer in.process.Exit()
+	defer context.AfterFunc(ctx, in.process.Exit)()
 	id, epoch, err := in.cl.ProducerID(ctx)
 	if err != nil {
 		return
@@ -111,12 +113,9 @@ func (in *instance) runProcess(ctx context.Context) {
 
 func (in *instance) connect(ctx context.Context) (err error) {
 	t := in.run.plan.Transactions
-	in.producer, in.conns.dial = in.run.records.Producer(in.name), in.dial
-	in.conns.tap = func(string) *tap {
-		return &tap{onRequest: func(key int16) { in.onRequest(ctx, key) }, onResponse: func(_, _ int16, _ time.Time) {}}
-	}
+	in.producer = in.run.records.Producer(in.name)
 	opts := append(in.run.producerOptions(), kgo.TransactionalID(in.ID), kgo.TransactionTimeout(t.Timeout),
-		kgo.Dialer(in.conns.Dial), kgo.WithHooks(in), kgo.WithContext(ctx))
+		kgo.Dialer(in.dial), kgo.WithHooks(in), kgo.WithContext(ctx))
 	if !in.Copies {
 		in.cl, err = kgo.NewClient(opts...)
 		return err
@@ -137,22 +136,22 @@ func (in *instance) connect(ctx context.Context) (err error) {
 // dial delays its failures. kgo retries AddPartitionsToTxn without a backoff while the transaction
 // coordinator refuses connections, so virtual time would otherwise never advance.
 func (in *instance) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	conn, err := in.run.cluster.Dial(ctx, network, addr)
+	conn, err := in.process.Dial(ctx, network, addr)
 	if err != nil {
 		clock.Sleep(ctx, 20*time.Millisecond)
 	}
 	return conn, err
 }
 
-// onRequest is called with the API key of each request, before it is sent.
-func (in *instance) onRequest(ctx context.Context, key int16) {
-	if kmsg.Key(key) == kmsg.EndTxn && in.stall.Load() > 0 {
+// stallBefore pauses the instance if it is to stall and the request that it is about to send is EndTxn.
+func (in *instance) stallBefore(ctx context.Context, q *explore.Request) {
+	if kmsg.Key(q.Key) == kmsg.EndTxn && in.stall.Load() > 0 {
 		in.pauseFor(ctx, time.Duration(in.stall.Swap(0)))
 	}
 }
 
 func (in *instance) pauseFor(ctx context.Context, d time.Duration) {
-	defer in.conns.freeze()()
+	defer in.process.Pause()()
 	clock.Sleep(ctx, d)
 }
 

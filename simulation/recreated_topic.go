@@ -76,7 +76,7 @@ func (r *run) createRecreatedTopic(timeout time.Duration) error {
 	if r.plan.Synced {
 		configs["flush.messages"] = kadm.StringPtr("1")
 	}
-	return r.asAdmin(timeout, func(ctx context.Context, adm *kadm.Client) error {
+	return r.asAdmin(r.ctx, timeout, func(ctx context.Context, adm *kadm.Client) error {
 		_, err := adm.CreateTopic(ctx, t.Partitions, int16(t.RF), configs, recreatedTopic)
 		return err
 	})
@@ -84,7 +84,7 @@ func (r *run) createRecreatedTopic(timeout time.Duration) error {
 
 // deleteRecreatedTopic deletes recreatedTopic, if it exists.
 func (r *run) deleteRecreatedTopic(timeout time.Duration) error {
-	return r.asAdmin(timeout, func(ctx context.Context, adm *kadm.Client) error {
+	return r.asAdmin(r.ctx, timeout, func(ctx context.Context, adm *kadm.Client) error {
 		_, err := adm.DeleteTopic(ctx, recreatedTopic)
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
 			return nil
@@ -94,8 +94,8 @@ func (r *run) deleteRecreatedTopic(timeout time.Duration) error {
 }
 
 // asAdmin calls f with an admin client.
-func (r *run) asAdmin(timeout time.Duration, f func(context.Context, *kadm.Client) error) error {
-	return r.withClient(timeout, func(ctx context.Context, cl *kgo.Client) error {
+func (r *run) asAdmin(ctx context.Context, timeout time.Duration, f func(context.Context, *kadm.Client) error) error {
+	return r.withClient(ctx, timeout, func(ctx context.Context, cl *kgo.Client) error {
 		adm := kadm.NewClient(cl)
 		adm.SetTimeoutMillis(int32(timeout.Milliseconds()))
 		return f(ctx, adm)
@@ -103,13 +103,13 @@ func (r *run) asAdmin(timeout time.Duration, f func(context.Context, *kadm.Clien
 }
 
 // withClient calls f with a new client and a context that ends after timeout.
-func (r *run) withClient(timeout time.Duration, f func(context.Context, *kgo.Client) error) error {
+func (r *run) withClient(ctx context.Context, timeout time.Duration, f func(context.Context, *kgo.Client) error) error {
 	cl, err := kgo.NewClient(r.clientOptions()...)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(r.ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return f(ctx, cl)
 }
@@ -124,7 +124,7 @@ func (r *run) writeRecreatedTopic(timeout time.Duration, incarnation, n int) (ac
 	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
 	for i := range n {
-		record := kgo.StringRecord(fmt.Sprintf("life %d, record %d", incarnation, i))
+		record := kgo.StringRecord(fmt.Sprintf("incarnation %d, record %d", incarnation, i))
 		if err := cl.ProduceSync(ctx, record).FirstErr(); err != nil {
 			return acked, err
 		}

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -29,15 +31,15 @@ type Result struct {
 	Extent   Extent
 	Tally    Tally
 	Counts   history.Counts // of the topics of transactions
-	Wrong    []error
-	Schedule string // what the nemesis did, and when
-	Report   string // the cluster and its last events; only if something is wrong
+	Wrong    []error        // the violations; empty if the run has passed
+	Schedule string         // the faults that took place, with their times and targets
+	Report   string         // the cluster and its last events; only if the run has failed
 }
 
-// An Extent says how much a run has covered: the simulated time and the injected faults.
+// An Extent is the coverage of a run: the simulated time and the injected faults.
 type Extent struct {
 	Simulated time.Duration
-	Faults    map[string]int // that took place, by kind
+	Faults    map[string]int // how many took place, by their names in Plan.Faults, and "move" for Plan.Moves
 }
 
 // String returns everything that helps to understand a failure.
@@ -48,56 +50,89 @@ func (r Result) String() string {
 		fmt.Fprintf(&b, "%d transactions committed, %d aborted, %d of unknown outcome, %d records read committed\n", c.Committed, c.Aborted, c.Unknown, c.Read)
 	}
 	for _, err := range r.Wrong {
-		fmt.Fprintf(&b, "WRONG: %v\n", err)
+		fmt.Fprintf(&b, "error: %v\n", err)
 	}
 	if len(r.Wrong) > 0 {
-		fmt.Fprintf(&b, "the schedule:\n%s\n%s", r.Schedule, r.Report)
+		fmt.Fprintf(&b, "the faults that took place:\n%s\n%s", r.Schedule, r.Report)
 	}
 	return b.String()
 }
 
 // A run is the state of one simulation in progress.
 type run struct {
-	plan    Plan
-	ctx     context.Context // ends when the run is cut short
-	cancel  context.CancelFunc
-	cluster *brokertest.C
-	begun   time.Time
-	history History
-	records history.Records // of the topics of transactions
-	nemesis *nemesis
+	plan     Plan
+	driver   *explore.Run    // injects the faults, and records failures in place of the real test
+	ctx      context.Context // ends when the run is cut short
+	cancel   context.CancelFunc
+	cluster  *brokertest.C
+	begun    time.Time
+	history  History
+	records  history.Records // of the topics of transactions
+	disks    []diskState     // by broker id, from 1
+	complete bool            // the run was not cut short
 
 	mu        sync.Mutex
 	errs      []error
-	firstDump string // what the cluster looked like when the first thing went wrong
+	firstDump string // the state of the cluster at the first error
 }
 
-// Run executes a plan and checks the outcome. It must be called in a bubble of virtual time
-// (brokertest.Virtual), whose end then checks that no goroutine is left. t provides the context
-// and the directory but is not failed; the caller must check the Result.
+// Run executes a plan with the faults that its seed determines, and checks the outcome. It must be called in a bubble
+// of virtual time (brokertest.Virtual), whose end then checks that no goroutine is left. t provides the directory for
+// artifacts but is not failed; the caller must check the Result.
 func Run(t *testing.T, plan Plan) Result {
-	r := &run{plan: plan, begun: time.Now()}
-	r.ctx, r.cancel = context.WithCancel(t.Context())
-	defer r.cancel()
-	s := &recordingTB{TB: t, errorf: r.errorf}
-	s.isolate(func() { r.play(s) })
-	s.runCleanups()
-	tally, wrong := r.history.Check()
-	result := Result{Plan: plan, Tally: tally, Counts: r.records.Count(), Wrong: slices.Concat(r.errs, wrong, r.records.Broken())}
-	if r.nemesis != nil {
-		result.Schedule = r.nemesis.schedule()
-		result.Extent = Extent{time.Since(r.begun), r.nemesis.kinds}
-	}
-	if len(result.Wrong) > 0 {
-		result.Report = r.firstDump + s.output.String()
-	}
+	result, _ := runSchedule(t, plan, plan.schedule())
 	return result
 }
 
-func (r *run) play(s *recordingTB) {
-	r.cluster = brokertest.Start(s, r.plan.options()...)
+func newRun(t *testing.T, plan Plan, s explore.Schedule) *run {
+	r := &run{plan: plan, begun: time.Now(), disks: make([]diskState, plan.Brokers)}
+	r.driver = explore.NewRun(t, s, explore.Config{
+		Kinds: r.kinds(), Timeout: plan.Length + explore.MaxLength, MinCopies: plan.minCopies(), StartNode: r.startNode, OnFailure: r.onFailure,
+	})
+	r.ctx, r.cancel = context.WithCancel(r.driver.Context())
+	return r
+}
+
+// runSchedule is Run with a given schedule. It also returns the outcome in the form that explore.Shrink needs.
+func runSchedule(t *testing.T, plan Plan, s explore.Schedule) (Result, explore.Outcome) {
+	r := newRun(t, plan, s)
+	outcome := r.driver.Execute(r.simulate)
+	tally, violations := r.history.Check()
+	if violations = append(violations, r.records.Broken()...); !r.complete {
+		violations = nil // Without the final reads, every record would count as lost.
+	}
+	for _, err := range violations {
+		kind, _, _ := strings.Cut(err.Error(), ":")
+		outcome.Failures = append(outcome.Failures, explore.Failure{Text: err.Error(), Check: kind})
+	}
+	result := Result{
+		Plan: plan, Extent: Extent{time.Since(r.begun), plan.countFaults(outcome)}, Tally: tally, Counts: r.records.Count(),
+		Wrong: slices.Concat(r.errs, violations), Schedule: strings.Join(outcome.Timeline, "\n"),
+	}
+	if len(result.Wrong) > 0 {
+		log := slices.DeleteFunc(slices.Clone(outcome.Log), func(line string) bool { return slices.Contains(outcome.Timeline, line) })
+		result.Report = r.firstDump + strings.Join(log, "\n")
+	}
+	return result, outcome
+}
+
+// A clusterTB reports a cluster's failures to the run. brokertest treats it as an ordinary test, and not as a run of a
+// fault search, so it diagnoses hangs and obeys go test -artifacts.
+type clusterTB struct{ *explore.Run }
+
+func (c clusterTB) ArtifactDir() string { return c.TB.ArtifactDir() }
+func (c clusterTB) Output() io.Writer   { return io.Discard } // warnings are normal during faults
+
+// simulate runs the workloads while the faults are injected, lets the cluster recover, and reads everything back.
+func (r *run) simulate() {
+	r.cluster = brokertest.Start(clusterTB{r.driver}, append(r.plan.options(), brokersim.Seed(r.driver.Seed()))...)
 	r.begun = time.Now()
-	r.nemesis = newNemesis(r)
+	ended := make(chan struct{})
+	defer close(ended)
+	r.driver.Cleanup(func() { <-ended }) // After a violated invariant, the workloads must end before the cluster closes.
+	if err := r.driver.Attach(r.cluster.Cluster); err != nil {
+		r.driver.Fatal(err)
+	}
 	for _, at := range r.plan.partitions() {
 		if t := r.plan.topic(at.Topic); t.Forgets {
 			r.history.Wished(at, 0)
@@ -108,7 +143,8 @@ func (r *run) play(s *recordingTB) {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, r.plan.Length)
 	defer cancel()
-	watching, stop := context.WithCancel(s.Context())
+	watching, stop := context.WithCancel(r.driver.Context())
+	defer stop()
 
 	var all, producers sync.WaitGroup
 	for i := range r.plan.Readers {
@@ -124,11 +160,10 @@ func (r *run) play(s *recordingTB) {
 	}
 	var temporary []temporaryGroup
 	producers.Go(func() { temporary = r.createAndDeleteGroups(ctx) })
-	all.Go(func() {
-		s.isolate(func() { (&monitor{run: r, seen: map[metadata.TopicPartition]*partitionHistory{}}).runUntil(watching) })
-	})
-	all.Go(func() { r.nemesis.restartFailedBrokers(watching) })
-	r.nemesis.injectFaults(ctx)
+	all.Go(func() { (&monitor{run: r, seen: map[metadata.TopicPartition]*partitionHistory{}}).runUntil(watching) })
+	all.Go(func() { r.restartFailedBrokers(watching) })
+	<-ctx.Done()
+	r.driver.EndFaults()
 	r.heal()
 	r.waitUntil(brokersim.FullISR())
 	finishTransactions()
@@ -144,6 +179,7 @@ func (r *run) play(s *recordingTB) {
 	}
 	stop()
 	all.Wait()
+	r.complete = r.ctx.Err() == nil
 	r.cluster.CheckInvariants()
 }
 
@@ -151,44 +187,46 @@ func (r *run) play(s *recordingTB) {
 // replicas have to get in sync without new records.
 func (r *run) restart() {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 6))
-	var names []string
-	for _, b := range r.cluster.Brokers() {
-		names = append(names, b.Name())
-	}
-	r.nemesis.claim(names...) // restartFailedBrokers may be starting one of them.
+	release := r.claim(r.cluster.Brokers()...)
 	for _, b := range r.cluster.Brokers() {
 		b.Disk().Slow(millis(rng, 0, 5), millis(rng, 0, 50))
-		if err := b.Kill(); err != nil && !r.nemesis.failedByDiskFault(b) {
+		if err := b.Kill(); err != nil && !r.failedByDiskFault(b) {
 			r.errorf("killing %s at the end: %v", b.Name(), err)
 		}
 	}
 	for _, b := range r.cluster.Brokers() {
-		if err := b.Start(); err != nil {
+		if err := r.startNode(b); err != nil {
 			r.errorf("starting %s again: %v", b.Name(), err)
-			continue
 		}
-		r.nemesis.noteRestart(b.ID())
 	}
-	r.nemesis.release(names...)
+	release()
 	r.waitUntil(replicasCaughtUp())
 	r.cluster.Heal()
 }
 
-// heal ends every fault. The nemesis has started whatever it had stopped, so a
+// claim waits until restartFailedBrokers is not starting any of the brokers, and keeps it from doing so until release is called.
+func (r *run) claim(brokers ...*brokersim.Broker) (release func()) {
+	for !r.driver.TryClaim(namesOf(brokers)...) {
+		time.Sleep(time.Millisecond)
+	}
+	return func() { r.driver.Release(namesOf(brokers)...) }
+}
+
+// heal ends every fault. Each fault has started the nodes that it had stopped, so a
 // node that is still down is an error, unless a fault of its disk showed only now.
 func (r *run) heal() {
 	r.cluster.Heal()
 	for _, n := range r.cluster.Coordinator().Nodes() {
 		if !n.Process().Up() {
-			r.errorf("%s is %s although nobody stopped it", n.Name(), n.Process())
+			r.errorf("%s is %s although no fault has stopped it", n.Name(), n.Process())
 		}
 	}
 	for _, b := range r.cluster.Brokers() {
-		r.nemesis.claim(b.Name()) // restartFailedBrokers may be starting it.
-		if state := b.Process(); !state.Up() && !r.nemesis.failedByDiskFault(b) {
-			r.errorf("%s is %s although nobody stopped it", b.Name(), state)
+		release := r.claim(b)
+		if state := b.Process(); !state.Up() && !r.failedByDiskFault(b) {
+			r.errorf("%s is %s although no fault has stopped it", b.Name(), state)
 		}
-		r.nemesis.release(b.Name())
+		release()
 	}
 }
 
@@ -247,17 +285,20 @@ func (r *run) writeLastRecords() map[metadata.TopicPartition]int64 {
 	return ends
 }
 
-// errorf records an error, and for the first one also a dump of the cluster.
-func (r *run) errorf(format string, args ...any) {
+// errorf reports a failure.
+func (r *run) errorf(format string, args ...any) { r.driver.Error(fmt.Errorf(format, args...)) }
+
+// onFailure records a failure with its time, and for the first one also a dump of the cluster.
+func (r *run) onFailure(f explore.Failure) {
 	var dump strings.Builder
 	r.mu.Lock()
 	first := len(r.errs) == 0
 	if len(r.errs) < 20 {
-		r.errs = append(r.errs, fmt.Errorf("%.3fs: "+format, append([]any{time.Since(r.begun).Seconds()}, args...)...))
+		r.errs = append(r.errs, fmt.Errorf("%.3fs: %s", time.Since(r.begun).Seconds(), f.Text))
 	}
 	r.mu.Unlock()
 	if first && r.cluster != nil {
-		fmt.Fprintf(&dump, "when the first thing went wrong, %v after the beginning (%v):\n", time.Since(r.begun), time.Now().Format(time.TimeOnly))
+		fmt.Fprintf(&dump, "at the first error, %v after the start (%v):\n", time.Since(r.begun), time.Now().Format(time.TimeOnly))
 		r.cluster.Dump(&dump)
 		writeRecentEvents(&dump, r.cluster.Cluster)
 		r.mu.Lock()
@@ -271,14 +312,14 @@ func (r *run) errorf(format string, args ...any) {
 
 // writeRecentEvents writes the cluster's most recent events to w.
 func writeRecentEvents(w *strings.Builder, c *brokersim.Cluster) {
-	const many = 150
+	const count = 150
 	last := c.Snapshot().Seq
 	if last == 0 {
 		return
 	}
-	var told event.Narrator
-	for e := range c.Events(context.Background(), max(last, many)-many) {
-		if line := told.Line(e); line != "" {
+	var narrator event.Narrator
+	for e := range c.Events(context.Background(), max(last, count)-count) {
+		if line := narrator.Line(e); line != "" {
 			fmt.Fprintf(w, "%5d  %s\n", e.Seq, line)
 		}
 		if e.Seq >= last {

@@ -11,14 +11,15 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/internal/machine"
 )
 
 func TestPanicInAHandlerFailsTheRun(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		r := &run{}
-		s := &recordingTB{TB: t, errorf: r.errorf}
-		s.isolate(func() {
+		r := newRun(t, Plan{}, explore.Schedule{})
+		r.driver.Execute(func() {
+			s := clusterTB{r.driver}
 			c := brokertest.Start(s, brokersim.Brokers(1), brokersim.Coordinators(1))
 			// The handler of an unsupported request emits this event, so the tap panics inside the handler.
 			machine.Of(c.Broker(1)).Events.Tap(func(e event.Event) {
@@ -28,7 +29,6 @@ func TestPanicInAHandlerFailsTheRun(t *testing.T) {
 			})
 			franz.Client(s, c).Broker(1).Request(t.Context(), kmsg.NewPtrDescribeACLsRequest())
 		})
-		s.runCleanups()
 		require.Regexp(t, `(?s)broker 1 panicked.*planted\ngoroutine `, fmt.Sprint(r.errs))
 	})
 }

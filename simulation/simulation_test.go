@@ -4,9 +4,15 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/simulation"
 )
@@ -15,34 +21,80 @@ import (
 const fullSeedCount = 12
 
 var (
-	seeds = flag.Uint64("seeds", testmain.Amount[uint64](6, fullSeedCount), "how many seeds to simulate")
-	from  = flag.Uint64("seed", 1, "the first of them")
+	seeds        = flag.Uint64("seeds", testmain.Amount[uint64](6, fullSeedCount), "how many seeds to simulate")
+	from         = flag.Uint64("seed", 1, "the first of them")
+	scheduleText = flag.String("schedule", "", "the text of a schedule, which replaces the random faults of -seed")
+	shrinkTime   = flag.Duration("shrink", 2*time.Minute, "how long to shrink the schedule of a test's first failed seed")
+	mutantNumber = flag.Uint("mutant", 0, "the number of a guard of internal/guard to remove")
 )
 
 // Whatever happens to a cluster at the same time, what was acknowledged is
 // there, once and in order, and when all is healed the cluster recovers.
-func TestSimulation(t *testing.T) { playSeeds(t, *seeds, plain) }
+func TestSimulation(t *testing.T) { runSeeds(t, *seeds, plain) }
 
 func plain(p simulation.Plan) simulation.Plan { return p }
 
-// playSeeds runs the plans of n seeds, each modified by the function with.
-func playSeeds(t *testing.T, n uint64, with func(simulation.Plan) simulation.Plan) {
-	test := t.Name()
+// runSeeds runs the plans of n seeds, each modified by the function with.
+func runSeeds(t *testing.T, n uint64, with func(simulation.Plan) simulation.Plan) {
+	if *mutantNumber > 0 {
+		defer guard.Guard(*mutantNumber).Remove()()
+	}
+	if *scheduleText != "" {
+		n = 1
+	}
 	for seed := *from; seed < *from+n; seed++ {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			result := play(t, with(simulation.FromSeed(seed)))
-			extent, _ := json.Marshal(result.Extent)
-			t.Logf("extent: %s", extent) // for ./night
-			if len(result.Wrong) > 0 {
-				t.Errorf("%v\nto play it again: go test -tags synctests ./simulation -run %s -seed %d -seeds 1", result, test, seed)
-				return
-			}
-			t.Logf("%v", result)
-		})
+		command := fmt.Sprintf("go test -tags synctests ./simulation -run '^%s$' -count 20 -seed %d -seeds 1", t.Name(), seed)
+		if *mutantNumber > 0 {
+			command += fmt.Sprint(" -mutant ", *mutantNumber)
+		}
+		mayShrink := !t.Failed() && *scheduleText == "" && *shrinkTime > 0
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { runSeed(t, with(simulation.FromSeed(seed)), command, mayShrink) })
 	}
 }
 
-func play(t *testing.T, plan simulation.Plan) (result simulation.Result) {
-	brokertest.Virtual(t, func(t *testing.T) { result = simulation.Run(t, plan) })
-	return result
+func runSeed(t *testing.T, plan simulation.Plan, command string, mayShrink bool) {
+	schedule := simulation.ScheduleOf(plan)
+	if *scheduleText != "" {
+		var err error
+		schedule, err = simulation.ParseSchedule(plan, *scheduleText)
+		require.NoError(t, err, "a schedule can have only the faults that the plan of its test and -seed enables")
+	}
+	result, outcome := run(t, plan, schedule)
+	extent, _ := json.Marshal(result.Extent)
+	t.Logf("extent: %s", extent) // for ./night
+	if *scheduleText != "" {
+		for _, missed := range outcome.Missed() {
+			t.Logf("a fault did not take place: %s", missed)
+		}
+	}
+	if len(result.Wrong) == 0 {
+		t.Logf("%v", result)
+		return
+	}
+	t.Errorf("%v", result)
+	if mayShrink {
+		outcome = shrink(t, plan, outcome)
+	}
+	t.Logf("to run it again:\n%s -schedule '\n%v'", command, outcome.Schedule)
+}
+
+// shrink removes the faults that a failure does not need. It stops after -shrink, or a minute before the test's deadline.
+func shrink(t *testing.T, plan simulation.Plan, failed explore.Outcome) explore.Outcome {
+	end := time.Now().Add(*shrinkTime)
+	if deadline, ok := t.Deadline(); ok && deadline.Add(-time.Minute).Before(end) {
+		end = deadline.Add(-time.Minute)
+	}
+	plan.Hasty = true
+	smallest, runs := explore.Shrink(failed, func(s explore.Schedule) explore.Outcome {
+		_, outcome := run(t, plan, s)
+		return outcome
+	}, func() bool { return time.Now().After(end) })
+	t.Logf("shrinking kept %d of %d faults (runs: %d):\n%s\n%s", len(smallest.Schedule.Faults), len(failed.Schedule.Faults), runs,
+		strings.Join(smallest.Timeline, "\n"), smallest.Failures[0].Text)
+	return smallest
+}
+
+func run(t *testing.T, plan simulation.Plan, s explore.Schedule) (result simulation.Result, outcome explore.Outcome) {
+	brokertest.Virtual(t, func(t *testing.T) { result, outcome = simulation.RunSchedule(t, plan, s) })
+	return result, outcome
 }

@@ -1,0 +1,109 @@
+package simulation
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/explore"
+)
+
+// An injection is one fault of the schedule while it is being carried out. Its seed determines its choices, except for
+// those that depend on the state of the cluster, such as which broker leads.
+type injection struct {
+	*explore.Injection
+	run *run
+	rng *rand.Rand
+}
+
+var errNoTarget = errors.New("there was no such leader or active coordinator node at that time")
+
+// A brokerFault is a fault of one broker.
+type brokerFault func(*injection, *brokersim.Broker) error
+
+// on returns the fault that applies inject to the broker that choose returns.
+func on(choose func(*injection) *brokersim.Broker, inject brokerFault) func(*injection) error {
+	return func(d *injection) error {
+		if b := choose(d); b != nil {
+			return inject(d, b)
+		}
+		return errNoTarget
+	}
+}
+
+// exclusive returns a fault that claims its broker while inject runs. It does not take place if the broker is claimed or down.
+func exclusive(inject brokerFault) brokerFault {
+	return func(d *injection, b *brokersim.Broker) error {
+		return d.On(b, func(i *explore.Injection) error { return inject(&injection{i, d.run, d.rng}, b) })
+	}
+}
+
+// hold keeps a fault in force for the injection's duration, and then heals it.
+func (d *injection) hold(f *brokersim.Fault) error {
+	if f.Err() == nil {
+		d.Notef("%v", f)
+	}
+	return d.HoldFault(f)
+}
+
+// down ends a node. That fails if the node has just shut itself down, which EnsureUp then checks.
+func (d *injection) down(n explore.Node, end func(explore.Node) error) {
+	if err := end(n); err != nil {
+		d.Notef("%v", err)
+	}
+}
+
+func (d *injection) net() *brokersim.Network { return d.run.cluster.Net() }
+
+// randomBroker returns the leader of a random partition half of the time, and otherwise any broker.
+func randomBroker(d *injection) *brokersim.Broker {
+	if d.rng.IntN(2) == 0 {
+		at := pick(d.rng, d.run.plan.partitions()...)
+		if b := d.run.cluster.Cluster.Leader(at.Topic, at.Partition); b != nil {
+			return b
+		}
+	}
+	return pick(d.rng, d.run.cluster.Brokers()...)
+}
+
+// node returns the active coordinator node half of the time, and otherwise any coordinator node.
+func (d *injection) node() *brokersim.Node {
+	q := d.run.cluster.Coordinator()
+	if active := q.Active(); d.rng.IntN(2) == 0 && active != nil {
+		return active
+	}
+	return pick(d.rng, q.Nodes()...)
+}
+
+// split divides network endpoints at random into two parts; neither part is empty.
+func (d *injection) split(ends ...[]brokersim.End) (some, rest []brokersim.End) {
+	all := slices.Concat(ends...)
+	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	k := 1 + d.rng.IntN(len(all)-1)
+	return all[:k], all[k:]
+}
+
+func clients() []brokersim.End { return []brokersim.End{brokersim.Clients} }
+
+// brokers returns the network endpoints of the brokers, without the given ones.
+func (d *injection) brokers(except ...*brokersim.Broker) (all []brokersim.End) {
+	for _, b := range d.run.cluster.Brokers() {
+		if !slices.Contains(except, b) {
+			all = append(all, brokersim.B(b.ID()))
+		}
+	}
+	return all
+}
+
+func (d *injection) nodes() (all []brokersim.End) {
+	for _, n := range d.run.cluster.Coordinator().Nodes() {
+		all = append(all, brokersim.Q(n.ID()))
+	}
+	return all
+}
+
+// cutOff cuts the links between a broker and other endpoints.
+func (d *injection) cutOff(b *brokersim.Broker, from ...[]brokersim.End) error {
+	return d.hold(d.net().Cut([]brokersim.End{brokersim.B(b.ID())}, slices.Concat(from...)))
+}
