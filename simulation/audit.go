@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/invariant"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -49,20 +50,24 @@ func (a *oneShotClient) describeGroup(ctx context.Context, g Group) (stable bool
 	if err != nil || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 || resp.Groups[0].State != "Stable" {
 		return false
 	}
-	given := map[string][]metadata.TopicPartition{}
+	described := invariant.Group{
+		ID: g.Name, State: "Stable", Generation: -1, Partitions: map[string]int{workTopic: len(a.run.plan.workPartitions())},
+		Covered: !g.Cooperative, // a cooperative member gives a partition up in one generation, and another gets it in the next
+	}
 	for _, m := range resp.Groups[0].Members {
-		var as kmsg.ConsumerMemberAssignment
-		if err := as.ReadFrom(m.MemberAssignment); len(m.MemberAssignment) > 0 && err != nil {
+		var assignment kmsg.ConsumerMemberAssignment
+		if err := assignment.ReadFrom(m.MemberAssignment); len(m.MemberAssignment) > 0 && err != nil {
 			a.run.errorf("the assignment of %s: %v", m.MemberID, err)
 		}
-		for _, t := range as.Topics {
-			for _, p := range t.Partitions {
-				given[m.MemberID] = append(given[m.MemberID], metadata.TopicPartition{Topic: t.Topic, Partition: p})
-			}
+		owns := map[string][]int32{}
+		for _, t := range assignment.Topics {
+			owns[t.Topic] = append(owns[t.Topic], t.Partitions...)
 		}
+		described.Leader = m.MemberID // The response names neither the leader nor the generation.
+		described.Members = append(described.Members, invariant.Member{ID: m.MemberID, Subscribed: []string{workTopic}, Owns: owns})
 	}
-	if err := checkAssignment(g, a.run.plan.workPartitions(), given); err != nil {
-		a.run.errorf("%w", err)
+	for _, err := range invariant.CheckGroup(described) {
+		a.run.errorf("in a DescribeGroups response: %w", err)
 	}
 	return true
 }
@@ -83,7 +88,7 @@ func (r *run) awaitGroupsDone(ends map[metadata.TopicPartition]int64) {
 			}
 		}
 		if !done {
-			r.errorf("%s: Stable %v, committed %v, the ends are %v, %v after the last fault was healed", g.Name, stable, at, ends, recoveryTimeout)
+			r.errorf("%s has not caught up %v after the last fault was healed: Stable is %v, the committed offsets are %v, and the end offsets %v", g.Name, recoveryTimeout, stable, at, ends)
 		}
 	}
 }

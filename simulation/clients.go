@@ -49,11 +49,11 @@ func (r *run) produce(ctx context.Context, id int, w Producer) {
 		return
 	}
 	defer cl.Close()
-	places := r.plan.partitions()
+	partitions := r.plan.partitions()
 	for n := 0; clock.Sleep(ctx, between(rng, 0, 2*w.Rest)) == nil; {
 		for range 1 + rng.IntN(w.Burst) {
 			n++
-			r.send(cl, w, pick(rng, places...), fmt.Sprintf("p%d", id), n, rng.IntN(2*w.Size))
+			r.send(cl, w, pick(rng, partitions...), fmt.Sprintf("p%d", id), n, rng.IntN(2*w.Size))
 		}
 	}
 	flush, cancel := context.WithTimeout(r.ctx, recoveryTimeout)

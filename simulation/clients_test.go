@@ -18,16 +18,16 @@ func TestIsDataLoss(t *testing.T) {
 	for _, c := range []struct {
 		what string
 		err  error
-		next int64 // after the last record that the reader was given
+		next int64 // after the last record that the reader received
 		gone bool
 	}{
 		{"everything up to 84", back, 84, true},
 		{"one record after 47", back, 48, true},
 		{"nothing from 47 on: all of it was compacted", back, 47, false},
-		{"nothing for long", back, 12, false},
+		{"nothing from 12 on", back, 12, false},
 		{"replaced records", &kgo.ErrDataLoss{ConsumedTo: 84, ResetTo: 84}, 84, true},
 		{"the whole log", fmt.Errorf("fetch: %w", kerr.OffsetOutOfRange), 84, true},
-		{"a leader", kerr.NotLeaderForPartition, 84, false},
+		{"a change of the leader", kerr.NotLeaderForPartition, 84, false},
 	} {
 		t.Run(c.what, func(t *testing.T) { require.Equal(t, c.gone, simulation.IsDataLoss(c.err, c.next)) })
 	}

@@ -4,13 +4,14 @@
 // time. A seed determines a Plan: how many brokers and coordinator (Kafka's controller) nodes, topics
 // and their replication, timings, segment sizes, producers and readers (consumers), and which faults
 // are enabled. Every seed enables different faults, because a fault that is always present hides
-// bugs that only show without it. Then a nemesis (Jepsen's term for the fault injector) injects several
-// faults at a time, while producers write, readers read and a monitor inspects all nodes:
+// bugs that only show without it. The seed also determines a schedule of these faults, several at a time.
+// Package internal/explore, which is also behind brokertest.Explore, injects them while producers write, readers read
+// and a monitor inspects all nodes:
 //
 //	            ┌── producers ──► History ◄── readers
 //	Plan ──► cluster                 │
 //	            ▲      └── monitor ──┤  (a snapshot every 100 ms)
-//	            └── nemesis          ▼
+//	            └── schedule         ▼
 //	                         heal, wait, read all back, Check
 //
 // # What must hold
@@ -49,7 +50,7 @@
 // # What may be lost
 //
 // A process crash loses nothing. Power losses and wiped disks lose what was not synced,
-// and a flipped bit loses the records around it. So the nemesis limits such faults: brokers that
+// and a flipped bit loses the records around it. So a run limits such faults: brokers that
 // have lost records and are not back in every ISR yet must be fewer than the smallest
 // min.insync.replicas. With flush.messages=1 (Plan.Synced) power losses are not limited,
 // unless disks may also be wiped or corrupted. Records with acks=1 may be lost
@@ -61,9 +62,9 @@
 // Transaction version 1 (TV1) attributes a late request to the next transaction, here as in Kafka. So
 // in a run that may use TV1, an application restarts when one of its requests gets no response.
 //
-// # How far a run can be repeated
+// # Repeating and shrinking a run
 //
-// A seed determines the plan and all random choices of the nemesis and the clients. When
+// A seed determines the plan and all random choices of the faults and the clients. When
 // several goroutines become ready at the same virtual moment, the scheduler decides the
 // order in which they run, and it is not seeded. So the same seed gives the same sort
 // of run, not the same run. Use -count to reproduce a failure that is rare for its seed.
@@ -71,8 +72,19 @@
 //	make sim SEEDS=10000        (./night: on every core; add a failed run to seeds.txt)
 //	go test -tags synctests ./simulation -run TestSimulation -seed 94 -seeds 1 -count 20
 //
+// A test removes the faults that its first failed seed does not need, for up to two minutes (-shrink), and prints a
+// command that runs the remaining schedule:
+//
+//	go test -tags synctests ./simulation -run '^TestGroups$' -count 20 -seed 94 -seeds 1 -schedule '
+//	seed 94
+//	at 3.2s: kill-group-coordinator for 2s, seed 8172'
+//
+// The test and -seed determine the plan. The schedule's first seed is that of the cluster, and the seed of a fault
+// determines its targets. Clients crash and pause as their plan says, so shrinking does not change that.
+//
 // The tests also show that all of these checks can fail: they detect invalid
-// histories, and clusters with one guard of the protocol removed (internal/guard).
+// histories, and clusters with one guard of the protocol removed (internal/guard). The flag -mutant
+// removes the guard with that number in any test of seeds.
 //
 // Start reading at run.go.
 package simulation

@@ -12,10 +12,9 @@ import (
 
 // The tests of package simulation_test need these.
 var (
-	CheckAssignment = checkAssignment
-	IsDataLoss      = isDataLoss
-	ScheduleOf      = Plan.schedule
-	RunSchedule     = runSchedule
+	IsDataLoss  = isDataLoss
+	ScheduleOf  = Plan.schedule
+	RunSchedule = runSchedule
 )
 
 // ParseSchedule reads the text of a schedule for the plan.

@@ -45,9 +45,9 @@ func TestAnUnexplainedBrokerFailureIsReported(t *testing.T) {
 		clustertest.GaveUp(t, c, leader, "read-only file system")
 		f.Heal()
 		time.Sleep(time.Second)
-		wrong := faults.Heal()
-		require.Len(t, wrong, 1)
-		require.ErrorContains(t, wrong[0], leader.Name()+" is failed although no fault has stopped it")
+		errs := faults.Heal()
+		require.Len(t, errs, 1)
+		require.ErrorContains(t, errs[0], leader.Name()+" is failed although no fault has stopped it")
 		require.NoError(t, leader.Start())
 	})
 }

@@ -71,11 +71,15 @@ func killBeforeMarkers(d *injection) error {
 func killReplicas(d *injection) error {
 	c, at := d.run.cluster.Cluster, pick(d.rng, d.run.plan.transactionPartitions()...)
 	p, _ := c.Snapshot().Partition(at.Topic, at.Partition)
-	d.Notef("%v, on the brokers %v", at, p.Assigned)
 	var all sync.WaitGroup
 	errs := make([]error, len(p.Assigned))
 	for k, id := range p.Assigned {
-		all.Go(func() { errs[k] = kill(d, c.Broker(id)) })
+		all.Go(func() {
+			errs[k] = d.On(c.Broker(id), func(i *explore.Injection) error {
+				d.Notef("%s, a replica of %v", i.Target, at)
+				return i.HoldDown(c.Broker(id).Kill)
+			})
+		})
 	}
 	all.Wait()
 	return errors.Join(errs...)

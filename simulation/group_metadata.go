@@ -83,7 +83,7 @@ func (f *groupMetadata) apply(group string, e event.Event) error {
 		before := f.generation
 		f.generation, f.members[generation] = generation, maps.Clone(f.current)
 		if generation != before+1 && !f.gaps {
-			return fmt.Errorf("generations: %d of %s after %d", generation, group, before)
+			return fmt.Errorf("wrong generation: generation %d of %s follows generation %d", generation, group, before)
 		}
 	}
 	return nil

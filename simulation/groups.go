@@ -28,8 +28,8 @@ type Group struct {
 // A Member is the plan for one consumer. When its process has died, left or been paused for too long,
 // a new process takes its place.
 type Member struct {
-	Static bool // it has an instance id
-	Lives  time.Duration
+	Static bool          // it has an instance id
+	Lives  time.Duration // about how long each of its processes runs
 	// Strolls is about how long the member's process may be paused at a time. It resumes with
 	// all of its state. 0 means that it is never paused.
 	Strolls time.Duration

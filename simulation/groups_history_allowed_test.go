@@ -28,7 +28,7 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.after(5 * time.Second)
 			h.owns(bob, 2)
 		},
-		"one that was told to rejoin, and did not in time": func(h *fakeGroupHistory) {
+		"an owner that did not rejoin in time": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
 			h.heartbeatOK(ann)
 			h.after(4 * time.Second)
@@ -38,13 +38,13 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.after(2 * time.Second)
 			h.owns(bob, 2)
 		},
-		"a member that takes in late what it was told": func(h *fakeGroupHistory) {
+		"a member that processes its assignment late": func(h *fakeGroupHistory) {
 			h.heartbeatOK(bob)
 			h.after(5 * time.Second)
 			h.owns(ann, 2)
 			h.believes(bob, 1)
 		},
-		"one that has ended": func(h *fakeGroupHistory) {
+		"an owner that has exited": func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
 			h.heartbeatOK(ann)
 			h.Ended(ann)
@@ -60,7 +60,7 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.heartbeatOK(ann)
 			h.owns(ann, 2)
 		},
-		"an unacknowledged commit that shows up within its generation": func(h *fakeGroupHistory) {
+		"an unacknowledged commit that is fetched within its generation": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			lost := h.sends("ann-1", 1, 7)
@@ -68,26 +68,26 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.Ends(lost, simulation.Unknown, false)
 			h.fetches(7, "ann-1")
 		},
-		"one that never does": func(h *fakeGroupHistory) {
+		"an unacknowledged commit that is never fetched": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Unknown, false)
 			h.handsOver()
 			h.fetches(5, "ann-1")
 		},
-		"one that the next generation finds": func(h *fakeGroupHistory) {
+		"an unacknowledged commit that the next generation fetches": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Unknown, false)
 			h.handsOver()
 			h.fetches(7, "ann-1")
 		},
-		"one that arrives after another": func(h *fakeGroupHistory) {
+		"an unacknowledged commit that arrives after a newer one": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Unknown, true)
 			h.commits("ann-1", 1, 8)
 			h.fetches(7, "ann-1")
 		},
-		"an older one that is sent again": func(h *fakeGroupHistory) {
+		"a retry that arrives after a newer commit": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			twice := h.sends("ann-1", 1, 7)
@@ -95,14 +95,14 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.commits("ann-1", 1, 8)
 			h.fetches(7, "ann-1")
 		},
-		"a fetch that was under way": func(h *fakeGroupHistory) {
+		"a fetch that was in flight": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			began := h.Tick()
 			h.commits("ann-1", 1, 8)
 			h.fetchesSince(began, 5, "ann-1")
 		},
-		"a commit that is refused": func(h *fakeGroupHistory) {
+		"a rejected commit": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.handsOver()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Refused, true)
@@ -125,7 +125,7 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h.replaces("till-1", "till-2")
 			h.commits("till-2", 1, 5)
 		},
-		"more generations than were told of": func(h *fakeGroupHistory) {
+		"generations whose events were lost": func(h *fakeGroupHistory) {
 			h.validStart()
 			h.decided(event.Lost, nil)
 			h.forms(7)
@@ -136,33 +136,6 @@ func TestCheckAllowsInGroups(t *testing.T) {
 			h := newFakeGroupHistory()
 			build(h)
 			require.Empty(t, h.found())
-		})
-	}
-}
-
-// The assignment of a Stable group gives each partition one owner, or at most one in a cooperative group.
-func TestCheckAssignment(t *testing.T) {
-	bills := metadata.TopicPartition{Topic: "bills"}
-	both := []metadata.TopicPartition{orders, bills}
-	for _, c := range []struct {
-		name        string
-		given       map[string][]metadata.TopicPartition
-		cooperative bool
-		want        string
-	}{
-		{"all is owned", map[string][]metadata.TopicPartition{"ann": {bills}, "bob": {orders}}, false, ""},
-		{"two owners", map[string][]metadata.TopicPartition{"ann": both, "bob": {orders}}, false, "two owners: orders-0 is assigned to ann and to bob in one generation of billing"},
-		{"two cooperative owners", map[string][]metadata.TopicPartition{"ann": both, "bob": {orders}}, true, "two owners"},
-		{"no owner", map[string][]metadata.TopicPartition{"ann": {bills}}, false, "no owner: of orders-0"},
-		{"no cooperative owner yet", map[string][]metadata.TopicPartition{"ann": {bills}}, true, ""},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			err := simulation.CheckAssignment(simulation.Group{Name: "billing", Cooperative: c.cooperative}, both, c.given)
-			if c.want == "" {
-				require.NoError(t, err)
-				return
-			}
-			require.ErrorContains(t, err, c.want)
 		})
 	}
 }

@@ -16,8 +16,8 @@ import (
 // partition has ten records, a to j.
 type fakeGroupHistory struct {
 	fakeHistory
-	now   time.Time
-	wrong []error // errors that were found at once
+	now  time.Time
+	errs []error // errors that were found at once
 }
 
 func newFakeGroupHistory() *fakeGroupHistory {
@@ -33,13 +33,13 @@ var records = []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
 
 // found returns every error.
 func (h *fakeGroupHistory) found() []error {
-	_, wrong := h.Check()
-	return append(h.wrong, wrong...)
+	_, errs := h.Check()
+	return append(h.errs, errs...)
 }
 
 func (h *fakeGroupHistory) note(err error) {
 	if err != nil {
-		h.wrong = append(h.wrong, err)
+		h.errs = append(h.errs, err)
 	}
 }
 
@@ -145,13 +145,13 @@ func TestCheckFindsInGroups(t *testing.T) {
 		name, want string
 		build      func(h *fakeGroupHistory)
 	}{
-		{"two own a partition", "two owners: bob of billing is given orders-0, which ann has since 3s", func(h *fakeGroupHistory) {
+		{"two members own a partition", "two owners: bob of billing is assigned orders-0, which ann has owned for 3s", func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
 			h.after(3 * time.Second)
 			h.heartbeatOK(ann)
 			h.owns(bob, 2)
 		}},
-		{"a moment before the session ends", "may count on 1ms more", func(h *fakeGroupHistory) {
+		{"a second owner just before the first session expires", "may keep it for another 1ms", func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
 			h.heartbeatOK(ann)
 			h.after(4 * time.Second)
@@ -159,7 +159,7 @@ func TestCheckFindsInGroups(t *testing.T) {
 			h.after(5*time.Second - time.Millisecond)
 			h.owns(bob, 2)
 		}},
-		{"while one still has time to rejoin", "may count on 1s more", func(h *fakeGroupHistory) {
+		{"a second owner while the first may still rejoin", "may keep it for another 1s", func(h *fakeGroupHistory) {
 			h.owns(ann, 1)
 			h.heartbeatOK(ann)
 			h.after(time.Second)
@@ -176,95 +176,95 @@ func TestCheckFindsInGroups(t *testing.T) {
 			h.heartbeatOK(staticOwner("till-1"))
 			h.owns(bob, 1)
 		}},
-		{"a commit of the generation before", "late commit: orders-0 of billing: \"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to be over", func(h *fakeGroupHistory) {
+		{"a commit of the previous generation", "late commit: orders-0 of billing: \"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to have ended", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.handsOver()
 			h.commits("ann-1", 1, 7)
 		}},
-		{"one that nobody acknowledged, when a newer generation is known", "\"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to be over", func(h *fakeGroupHistory) {
+		{"an unacknowledged old commit, when a newer generation is known", "\"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to have ended", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.handsOver()
 			h.sends("ann-1", 1, 7)
 			h.fetches(7, "ann-1")
 		}},
-		{"one that nobody acknowledged, when the next owner has begun", "\"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to be over", func(h *fakeGroupHistory) {
+		{"an unacknowledged old commit, when the next owner has begun", "\"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to have ended", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.handsOver()
 			h.fetches(5, "ann-1")
 			h.sends("ann-1", 1, 7)
 			h.fetches(7, "ann-1")
 		}},
-		{"one that nobody acknowledged, when the next owner has committed", "\"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to be over", func(h *fakeGroupHistory) {
+		{"an unacknowledged old commit, when the next owner has committed", "\"ann-1/7\" was sent by member ann-1 in generation 1 after that was known to have ended", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.handsOver()
 			h.commits("bob-1", 2, 8)
 			h.sends("ann-1", 1, 7)
 			h.fetches(7, "ann-1")
 		}},
-		{"after one of the next generation, whose members nobody has heard of", "came after \"bob-1/8\"", func(h *fakeGroupHistory) {
+		{"an old commit after one of a generation that no member has reported", "and \"bob-1/8\" (member bob-1, generation 2, offset 8) both took effect", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			h.forms(2, "bob-1")
 			h.commits("bob-1", 2, 8)
 			h.commits("ann-1", 1, 7)
 		}},
-		{"a commit of the process before", "late commit", func(h *fakeGroupHistory) {
+		{"a commit of a replaced static member", "late commit", func(h *fakeGroupHistory) {
 			h.forms(1, "till-1")
 			h.delivers(0, 5)
 			h.replaces("till-1", "till-2")
 			h.commits("till-1", 1, 5)
 		}},
-		{"what nobody committed", "phantom commit: orders-0 of billing is shown at 6 by \"ann-1/6\"", func(h *fakeGroupHistory) {
+		{"a fetched offset that no client committed", "phantom commit: orders-0 of billing was fetched as 6 with the metadata \"ann-1/6\"", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.fetches(6, "ann-1")
 		}},
-		{"what was committed, at another offset", "phantom commit", func(h *fakeGroupHistory) {
+		{"a fetched offset that differs from its commit", "phantom commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.Shows(simulation.Shown{Group: "billing", Reader: "auditor", Place: orders, Offset: 4, Note: "ann-1/5", Began: h.Tick()})
 		}},
-		{"what is committed only then", "phantom commit", func(h *fakeGroupHistory) {
+		{"an offset that is fetched before it is committed", "phantom commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			h.fetches(9, "ann-1")
 			h.commits("ann-1", 1, 9)
 		}},
-		{"what was refused", "resurrected commit: orders-0 of billing is shown at 7", func(h *fakeGroupHistory) {
+		{"a rejected commit is fetched", "rejected commit: orders-0 of billing was fetched as 7", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.Ends(h.sends("ann-1", 1, 7), simulation.Refused, true)
 			h.fetches(7, "ann-1")
 		}},
-		{"a commit of no member", "stranger: orders-0 of billing: \"bob-1/5\" was taken from bob-1", func(h *fakeGroupHistory) {
+		{"a commit of a client that never joined", "commit of a non-member: orders-0 of billing: \"bob-1/5\" was accepted from bob-1", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.commits("bob-1", 1, 5)
 		}},
-		{"a commit of a member of later", "stranger", func(h *fakeGroupHistory) {
+		{"a commit of a member that joined later", "commit of a non-member", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.forms(2, "bob-1")
 			h.commits("bob-1", 1, 5)
 		}},
-		{"a commit of who has left", "stranger", func(h *fakeGroupHistory) {
+		{"a commit of a member that has left", "commit of a non-member", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.decided(event.GroupMemberLeft, map[string]any{"member": "ann-1"})
 			h.forms(2, "bob-1")
 			h.commits("ann-1", 2, 5)
 		}},
-		{"nothing is committed any more", "lost commit: orders-0 of billing: auditor is shown \"nothing\" at -1, though \"ann-1/5\"", func(h *fakeGroupHistory) {
+		{"all commits are lost", "lost commit: orders-0 of billing: auditor fetched \"nothing\" at -1, although \"ann-1/5\"", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.fetches(-1, "")
 		}},
-		{"a newer commit is not", "lost commit", func(h *fakeGroupHistory) {
+		{"the newest commit is lost", "lost commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			h.commits("ann-1", 1, 8)
 			h.fetches(5, "ann-1")
 		}},
-		{"what was shown is gone, though nobody acknowledged it", "lost commit", func(h *fakeGroupHistory) {
+		{"an unacknowledged commit is lost after it was fetched", "lost commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.sends("ann-1", 1, 7)
 			h.fetches(7, "ann-1")
 			h.fetches(5, "ann-1")
 		}},
-		{"the last generation's is shown instead of this one's", "lost commit", func(h *fakeGroupHistory) {
+		{"a commit of the previous generation replaces a newer one", "lost commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			lost := h.sends("ann-1", 1, 7)
 			h.handsOver()
@@ -272,38 +272,42 @@ func TestCheckFindsInGroups(t *testing.T) {
 			h.Ends(lost, simulation.Unknown, false)
 			h.fetches(7, "ann-1")
 		}},
-		{"a reset is undone by a commit that was on its way", "lost commit", func(h *fakeGroupHistory) {
+		{"a reset is undone by a commit that was in flight", "lost commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.sends("ann-1", 1, 7)
 			h.resets(2)
 			h.fetches(7, "ann-1")
 		}},
-		{"a reset is forgotten", "lost commit", func(h *fakeGroupHistory) {
+		{"a reset is lost", "lost commit", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.resets(2)
 			h.fetches(5, "ann-1")
 		}},
-		{"a place that is not there", "beyond the end: orders-0 of billing is committed at 11, and it ends at 10", func(h *fakeGroupHistory) {
+		{"a commit beyond the end of the log", "beyond the end: orders-0 of billing is committed at 11, but its log ends at 10", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(5, 10)
 			h.commits("ann-1", 1, 11)
 		}},
-		{"a record that nobody was given", "not delivered: orders-0 of billing is committed at 7", func(h *fakeGroupHistory) {
+		{"a record that was never delivered", "not delivered: orders-0 of billing is committed at 7", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.delivers(6, 10)
 			h.commits("ann-1", 1, 7)
 		}},
-		{"a record that somebody is given too late", "not delivered", func(h *fakeGroupHistory) {
+		{"a partition of which no record was delivered", "not delivered", func(h *fakeGroupHistory) {
+			h.forms(1, "ann-1")
+			h.commits("ann-1", 1, 5)
+		}},
+		{"a record that is delivered after the commit", "not delivered", func(h *fakeGroupHistory) {
 			h.validStart()
 			late := h.sends("ann-1", 1, 6)
 			h.delivers(5, 10)
 			h.Ends(late, simulation.Acked, true)
 		}},
-		{"a generation is left out", "generations: 3 of billing after 1", func(h *fakeGroupHistory) {
+		{"a generation is skipped", "generation 3 of billing follows generation 1", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.forms(3)
 		}},
-		{"a generation comes again", "generations: 1 of billing after 1", func(h *fakeGroupHistory) {
+		{"a generation is repeated", "generation 1 of billing follows generation 1", func(h *fakeGroupHistory) {
 			h.validStart()
 			h.forms(1)
 		}},

@@ -132,16 +132,17 @@ func (h *History) Saw(r Read) {
 	h.reads = append(h.reads, r)
 }
 
-// Promised returns, for each partition, the end of what was acknowledged by all
-// in-sync replicas so far. Every future leader must have the records below it.
+// Promised returns the acknowledged end offsets: for each partition, the end of what all
+// in-sync replicas have acknowledged so far. Every future leader must have the records below it.
 func (h *History) Promised() map[metadata.TopicPartition]int64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return maps.Clone(h.acked)
 }
 
-// A Tally counts what happened in a run.
+// A Tally has the statistics of a run: counts of records, offset commits and generations.
 type Tally struct {
+	// Open counts the sent records for which the client has reported no result.
 	Sent, Acked, Open, Read int
 	// Forfeited counts the records that only their leader had acknowledged (acks=1) and
 	// that are gone, which is allowed.
@@ -155,7 +156,7 @@ type Tally struct {
 }
 
 func (t Tally) String() string {
-	return fmt.Sprintf("%d records sent, %d acknowledged, %d unanswered, %d reads, %d of acks=1 forfeited, %d aged, %d offset commits, %d refused, %d generations",
+	return fmt.Sprintf("%d records sent, %d acknowledged, %d without a result, %d reads, %d lost with acks=1, %d deleted or compacted, %d offset commits, %d rejected, %d generations",
 		t.Sent, t.Acked, t.Open, t.Read, t.Forfeited, t.Aged, t.Commits, t.Refused, t.Generations)
 }
 
@@ -179,7 +180,7 @@ func (h *History) Check() (Tally, []error) {
 		j.tally.Generations += len(f.members)
 	}
 	j.tally.Read = len(h.reads)
-	return j.tally, append(j.wrong, h.order.Broken()...)
+	return j.tally, append(j.errs, h.order.Broken()...)
 }
 
 // acksAll is what a producer asks for if its records must survive.
@@ -194,7 +195,7 @@ type checker struct {
 	// copies holds where a value was seen, for each producer id and epoch.
 	copies map[valueAndProducer][]recordCopy
 	tally  Tally
-	wrong  []error
+	errs   []error
 	kinds  map[string]int
 }
 
@@ -208,7 +209,7 @@ func (j *checker) require(ok bool, kind, format string, args ...any) {
 		return
 	}
 	if j.kinds[kind]++; j.kinds[kind] <= maxErrorsPerKind {
-		j.wrong = append(j.wrong, fmt.Errorf(kind+": "+format, args...))
+		j.errs = append(j.errs, fmt.Errorf(kind+": "+format, args...))
 	}
 }
 
@@ -219,12 +220,12 @@ func (j *checker) checkReadersAgree(reads []Read) {
 		log := innerMap(&j.logs, r.Place)
 		seen, known := log[r.Offset]
 		if known {
-			j.require(seen == r.Value, "torn", "%v at offset %d was %q and is %q for %s", r.Place, r.Offset, seen, r.Value, r.Reader)
+			j.require(seen == r.Value, "inconsistent read", "%v at offset %d was %q and is %q for %s", r.Place, r.Offset, seen, r.Value, r.Reader)
 			continue
 		}
 		log[r.Offset] = r.Value
 		s, sent := j.values[r.Value]
-		j.require(sent, "phantom", "%v at offset %d is %q, which nobody sent", r.Place, r.Offset, r.Value)
+		j.require(sent, "phantom", "%v at offset %d is %q, which no producer sent", r.Place, r.Offset, r.Value)
 		if sent {
 			j.require(s.Place == r.Place, "phantom", "%v at offset %d is %q, which was sent to %v", r.Place, r.Offset, r.Value, s.Place)
 			j.offsetsOf[r.Value] = append(j.offsetsOf[r.Value], r.Offset)
@@ -245,8 +246,8 @@ func (j *checker) checkReadersAdvance(reads []Read) {
 	for _, r := range reads {
 		at := position{r.Reader, r.Place}
 		before, begun := last[at]
-		j.require(!begun || r.Offset > before, "back", "%s was given offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
-		j.require(!begun || r.Offset <= before+1 || r.Key != "", "skip", "%s was given offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
+		j.require(!begun || r.Offset > before, "offset went back", "%s received offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
+		j.require(!begun || r.Offset <= before+1 || r.Key != "", "skipped offset", "%s received offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
 		last[at] = r.Offset
 	}
 }
@@ -254,11 +255,14 @@ func (j *checker) checkReadersAdvance(reads []Read) {
 // checkNoDuplicates checks that an idempotent producer's record was written once, or again only by a
 // leader that could not know of the first copy.
 func (j *checker) checkNoDuplicates() {
-	for n, copies := range j.copies {
-		s := j.values[n.value]
+	byValue := func(a, b valueAndProducer) int {
+		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.numbered, b.numbered))
+	}
+	for _, n := range slices.SortedFunc(maps.Keys(j.copies), byValue) {
+		s, copies := j.values[n.value], j.copies[n]
 		slices.SortFunc(copies, func(a, b recordCopy) int { return cmp.Compare(a.offset, b.offset) })
 		for i := 1; i < len(copies) && s.Idempotent; i++ {
-			j.require(j.starts.firstCopyDeleted(s.Place, copies[i-1], copies[i]), "duplicate", "%q of %s is in %v at offsets %d and %d, numbered by %q",
+			j.require(j.starts.firstCopyDeleted(s.Place, copies[i-1], copies[i]), "duplicate", "%q of %s is in %v at offsets %d and %d, with the producer id and epoch %q",
 				n.value, s.Producer, s.Place, copies[i-1].offset, copies[i].offset, n.numbered)
 		}
 	}

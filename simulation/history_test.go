@@ -100,18 +100,18 @@ func TestCheckFinds(t *testing.T) {
 		},
 		// The leader had the first copy when it began to lead. It must know the record, though the copy is deleted since.
 		`"a" of p is in orders-0 at offsets 0 and 1`: func(h *fakeHistory) { h.isSentAgain("a", 0) },
-		"torn": func(h *fakeHistory) {
+		"inconsistent read": func(h *fakeHistory) {
 			h.begin("a")
 			h.begin("b")
 			h.reads("early", 0, "a")
 			h.reads("end", 0, "b")
 		},
-		"which nobody sent": func(h *fakeHistory) { h.reads("end", 0, "x") },
+		"which no producer sent": func(h *fakeHistory) { h.reads("end", 0, "x") },
 		"which was sent to bills-0": func(h *fakeHistory) {
 			h.beginAs(simulation.Send{Place: metadata.TopicPartition{Topic: "bills"}, Value: "a"})
 			h.reads("end", 0, "a")
 		},
-		"skip": func(h *fakeHistory) {
+		"skipped offset": func(h *fakeHistory) {
 			h.put("a", 0)
 			h.put("b", 1)
 			h.put("c", 2)
@@ -119,7 +119,7 @@ func TestCheckFinds(t *testing.T) {
 			h.reads("early", 0, "a")
 			h.reads("early", 2, "c")
 		},
-		"back": func(h *fakeHistory) {
+		"offset went back": func(h *fakeHistory) {
 			h.put("a", 0)
 			h.reads("end", 0, "a")
 			h.reads("end", 0, "a")
@@ -128,7 +128,7 @@ func TestCheckFinds(t *testing.T) {
 			h.update("a", 0)
 			h.update("b", 1)
 		},
-		`resurrected: "a" at offset 0`: func(h *fakeHistory) {
+		`stale key: "a" at offset 0`: func(h *fakeHistory) {
 			h.update("a", 0)
 			h.update("b!", 1)
 			h.finds(0, "a")
@@ -138,13 +138,13 @@ func TestCheckFinds(t *testing.T) {
 			h.update("c", -1)
 			h.finds(1, "c")
 		},
-		`undeleted: orders-0 begins at 0`: func(h *fakeHistory) {
+		`not deleted: orders-0 begins at 0`: func(h *fakeHistory) {
 			h.Wished(orders, 1)
 			h.Granted(orders, 1)
 			h.put("a", 0)
 			h.reads("end", 0, "a")
 		},
-		`deleted: orders-0 begins at 2`: func(h *fakeHistory) {
+		`deleted too much: orders-0 begins at 2`: func(h *fakeHistory) {
 			h.Wished(orders, 1)
 			h.put("a", 0)
 			h.put("b", 1)
@@ -168,8 +168,8 @@ func TestCheckFinds(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			h := new(fakeHistory)
 			build(h)
-			_, wrong := h.Check()
-			require.Contains(t, fmt.Sprint(wrong), want)
+			_, errs := h.Check()
+			require.Contains(t, fmt.Sprint(errs), want)
 		})
 	}
 }
@@ -177,12 +177,12 @@ func TestCheckFinds(t *testing.T) {
 func TestCheckAllows(t *testing.T) {
 	for name, build := range map[string]func(h *fakeHistory){
 		"nothing": func(*fakeHistory) {},
-		"what was never answered is there": func(h *fakeHistory) {
+		"an unacknowledged record is in the log": func(h *fakeHistory) {
 			h.begin("a")
 			h.put("b", 1)
 			h.reads("end", 0, "a", "b")
 		},
-		"what was never answered is not there": func(h *fakeHistory) {
+		"an unacknowledged record is not in the log": func(h *fakeHistory) {
 			h.begin("a")
 			h.Unknown(h.sends["a"])
 			h.put("b", 0)
@@ -201,12 +201,12 @@ func TestCheckAllows(t *testing.T) {
 			h.reads("late", 1, "b")
 			h.reads("end", 0, "a", "b")
 		},
-		"without numbers, twice": func(h *fakeHistory) {
+		"a duplicate without idempotence": func(h *fakeHistory) {
 			h.beginAs(simulation.Send{Producer: "p", Place: orders, Value: "a", Acks: -1})
 			h.acked("a", 1)
 			h.reads("end", 0, "a", "a")
 		},
-		"the newest of a key": func(h *fakeHistory) {
+		"only the newest record of a key": func(h *fakeHistory) {
 			h.update("a", 0)
 			h.update("b", 3)
 			h.finds(3, "b")
@@ -219,20 +219,20 @@ func TestCheckAllows(t *testing.T) {
 			h.update("a", 0)
 			h.update("b!", -1)
 		},
-		"deleted on demand": func(h *fakeHistory) {
+		"a record that DeleteRecords has deleted": func(h *fakeHistory) {
 			h.Wished(orders, 1)
 			h.put("a", 0)
 			h.put("b", 1)
 			h.reads("end", 1, "b")
 		},
-		"old": func(h *fakeHistory) {
+		"a record that retention has deleted": func(h *fakeHistory) {
 			h.Ages(orders)
 			h.put("a", 0)
 			h.put("b", 1)
 			h.reads("end", 1, "b")
 		},
-		"twice, as the leader's log started after the first copy": func(h *fakeHistory) { h.isSentAgain("a", 1) },
-		"what only the leader had": func(h *fakeHistory) {
+		"a duplicate, because the leader's log started after the first copy": func(h *fakeHistory) { h.isSentAgain("a", 1) },
+		"a lost record with acks=1": func(h *fakeHistory) {
 			h.beginAs(simulation.Send{Producer: "p", Place: orders, Value: "a", Acks: 1})
 			h.acked("a", 0)
 			h.put("b", 0)
@@ -242,8 +242,8 @@ func TestCheckAllows(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := new(fakeHistory)
 			build(h)
-			_, wrong := h.Check()
-			require.Empty(t, wrong)
+			_, errs := h.Check()
+			require.Empty(t, errs)
 		})
 	}
 }

@@ -216,11 +216,11 @@ func (m *member) observe(q *explore.Request) {
 	}
 }
 
-func partitionsOf(topics map[string][]int32) (places []metadata.TopicPartition) {
+func partitionsOf(topics map[string][]int32) (partitions []metadata.TopicPartition) {
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
 		for _, p := range topics[topic] {
-			places = append(places, metadata.TopicPartition{Topic: topic, Partition: p})
+			partitions = append(partitions, metadata.TopicPartition{Topic: topic, Partition: p})
 		}
 	}
-	return places
+	return partitions
 }

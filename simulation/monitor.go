@@ -48,7 +48,7 @@ func (w *monitor) runUntil(ctx context.Context) {
 // check reads what was acknowledged before it takes a snapshot of the replicas that must have it.
 // It also reads the ISR and ELR before it reads what these replicas hold.
 func (w *monitor) check() {
-	promised := w.run.history.Promised()
+	acked := w.run.history.Promised()
 	first := w.run.cluster.Snapshot()
 	second := w.run.cluster.Snapshot()
 	for _, p := range first.Partitions {
@@ -61,7 +61,7 @@ func (w *monitor) check() {
 			m = &partitionHistory{leaderEpoch: -1, partitionEpoch: -1, hws: map[leaderTerm]int64{}, lsos: map[leaderTerm]int64{}}
 			w.seen[at] = m
 		}
-		m.committed = max(m.committed, promised[at])
+		m.committed = max(m.committed, acked[at])
 		w.checkEpochs(at, p, m)
 		if held, ok := second.Partition(p.Topic, p.Partition); ok {
 			w.checkEligibleReplicas(at, p, held, m)
@@ -72,7 +72,7 @@ func (w *monitor) check() {
 
 func (w *monitor) checkEpochs(at metadata.TopicPartition, p brokersim.PartitionState, m *partitionHistory) {
 	if p.LeaderEpoch < m.leaderEpoch || p.PartitionEpoch < m.partitionEpoch {
-		w.run.errorf("%v: epochs %d.%d after %d.%d", at, p.LeaderEpoch, p.PartitionEpoch, m.leaderEpoch, m.partitionEpoch)
+		w.run.errorf("%v: the leader and partition epochs went back to %d and %d from %d and %d", at, p.LeaderEpoch, p.PartitionEpoch, m.leaderEpoch, m.partitionEpoch)
 	}
 	m.leaderEpoch, m.partitionEpoch = max(m.leaderEpoch, p.LeaderEpoch), max(m.partitionEpoch, p.PartitionEpoch)
 }

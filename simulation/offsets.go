@@ -25,10 +25,10 @@ type Outcome int
 const (
 	Unknown Outcome = iota // it may have been carried out, or may still be
 	Acked
-	Refused // it was not carried out, and must never be
+	Refused // it was rejected: it was not carried out, and must never be
 )
 
-// A Shown is a group's committed offset for a partition, as an OffsetFetch returned it.
+// A Shown is a fetched offset: a group's committed offset for a partition, as an OffsetFetch returned it.
 type Shown struct {
 	Group, Reader string
 	Place         metadata.TopicPartition
@@ -53,7 +53,7 @@ func (h *History) Tick() int {
 	return h.clock
 }
 
-// Commits notes that commits are sent. Those of one request share their note.
+// Commits records that commits are sent. Those of one request share their Note.
 func (h *History) Commits(cs ...Commit) []*Commit {
 	defer h.tick()()
 	var begun []*Commit
@@ -71,7 +71,7 @@ func (h *History) Ends(c *Commit, o Outcome, sentOnce bool) {
 	c.Ended, c.Outcome, c.Lone = h.clock, o, sentOnce
 }
 
-// Shows records an offset that an OffsetFetch returned.
+// Shows records a fetched offset, from an OffsetFetch response.
 func (h *History) Shows(s Shown) {
 	defer h.tick()()
 	s.Ended = h.clock
@@ -89,9 +89,9 @@ func (h *History) Delivered(group string, at metadata.TopicPartition, offset int
 
 // noteGeneration records that a member now knows of a generation.
 func (h *History) noteGeneration(group string, generation int32) {
-	told := innerMap(&h.groups.generationKnownAt, group)
-	if _, known := told[generation]; !known {
-		told[generation] = h.clock
+	knownAt := innerMap(&h.groups.generationKnownAt, group)
+	if _, known := knownAt[generation]; !known {
+		knownAt[generation] = h.clock
 	}
 }
 

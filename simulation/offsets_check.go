@@ -88,7 +88,7 @@ func (r *register) check() {
 	for i, a := range effective {
 		r.checkAllowed(a)
 		for _, b := range effective[:i] {
-			r.j.require(!r.before(a, b) || !r.before(b, a), "late commit", "%s of %s: %q (member %s, generation %d, offset %d) came after %q (member %s, generation %d, offset %d), which it may not follow, or the other way round",
+			r.j.require(!r.before(a, b) || !r.before(b, a), "late commit", "%s of %s: %q (member %s, generation %d, offset %d) and %q (member %s, generation %d, offset %d) both took effect, but each had to precede the other",
 				r.partition, r.group, a.Note, a.Member, a.Generation, a.Offset, b.Note, b.Member, b.Generation, b.Offset)
 		}
 	}
@@ -103,9 +103,9 @@ func (r *register) fetchedWrite(s Shown) *write {
 		return nil
 	}
 	w := r.byNote[s.Note]
-	r.j.require(w != nil && w.Offset == s.Offset && w.Began < s.Ended, "phantom commit", "%v of %s is shown at %d by %q, which nobody committed: to %s", r.partition, r.group, s.Offset, s.Note, s.Reader)
+	r.j.require(w != nil && w.Offset == s.Offset && w.Began < s.Ended, "phantom commit", "%v of %s was fetched as %d with the metadata %q by %s, but no client had committed that", r.partition, r.group, s.Offset, s.Note, s.Reader)
 	if w != nil {
-		r.j.require(w.Outcome != Refused, "resurrected commit", "%v of %s is shown at %d to %s: that is %q of member %s in generation %d, which was refused",
+		r.j.require(w.Outcome != Refused, "rejected commit", "%v of %s was fetched as %d by %s: that is %q of member %s in generation %d, which was rejected",
 			r.partition, r.group, s.Offset, s.Reader, w.Note, w.Member, w.Generation)
 	}
 	return w
@@ -128,9 +128,9 @@ func (r *register) deadline(c *Commit) int {
 
 // checkAllowed checks that the sender of a commit was a member at that time, and not too late.
 func (r *register) checkAllowed(w *write) {
-	r.j.require(w.Began < r.deadline(w.Commit), "late commit", "%v of %s: %q was sent by member %s in generation %d after that was known to be over, and had its effect", r.partition, r.group, w.Note, w.Member, w.Generation)
+	r.j.require(w.Began < r.deadline(w.Commit), "late commit", "%v of %s: %q was sent by member %s in generation %d after that was known to have ended, and took effect", r.partition, r.group, w.Note, w.Member, w.Generation)
 	if w.Member != "" {
-		r.j.require(r.groups.metadata.wasMember(w.Group, w.Member, w.Generation), "stranger", "%v of %s: %q was taken from %s, who was no member in generation %d", r.partition, r.group, w.Note, w.Member, w.Generation)
+		r.j.require(r.groups.metadata.wasMember(w.Group, w.Member, w.Generation), "commit of a non-member", "%v of %s: %q was accepted from %s, which was not a member of generation %d", r.partition, r.group, w.Note, w.Member, w.Generation)
 	}
 }
 
@@ -142,8 +142,8 @@ func (r *register) before(a, b *write) bool {
 	case a.Generation >= 0 && b.Generation >= 0:
 		return a.Generation < b.Generation
 	case a.Generation >= 0 && b.Generation < 0: // the group had no member when b was sent
-		at, told := r.groups.generationKnownAt[r.group][a.Generation]
-		return told && at < b.Began
+		at, known := r.groups.generationKnownAt[r.group][a.Generation]
+		return known && at < b.Began
 	}
 	return false
 }
@@ -159,13 +159,14 @@ func (r *register) checkFresh(s Shown, effective []*write) {
 		if shown != nil {
 			what, lost = shown.Note, r.before(shown, w)
 		}
-		r.j.require(!lost, "lost commit", "%v of %s: %s is shown %q at %d, though %q (member %s, generation %d) had committed %d",
+		r.j.require(!lost, "lost commit", "%v of %s: %s fetched %q at %d, although %q (member %s, generation %d) had committed %d",
 			r.partition, r.group, s.Reader, what, s.Offset, w.Note, w.Member, w.Generation, w.Offset)
 	}
 }
 
 // checkDelivered checks that each record below a committed offset had
-// been given to a member before. ends are the ends of the partitions.
+// been delivered to a member before the commit was sent; history.Group also accepts a later delivery. ends are the end
+// offsets of the partitions.
 func (j *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartition]int64) {
 	latest := map[groupPartition][]int{} // by offset: when the last of all records up to it was delivered
 	for c, offsets := range g.deliveredAt {
@@ -185,9 +186,9 @@ func (j *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartitio
 		if c.Outcome != Acked || c.Offset == 0 {
 			continue
 		}
-		j.require(c.Offset <= ends[c.Place], "beyond the end", "%v of %s is committed at %d, and it ends at %d", c.Place, c.Group, c.Offset, ends[c.Place])
-		if c.Offset <= int64(len(at)) {
-			j.require(at[c.Offset-1] < c.Began, "not delivered", "%v of %s is committed at %d by %q, and not everything below was given to a member", c.Place, c.Group, c.Offset, c.Note)
+		j.require(c.Offset <= ends[c.Place], "beyond the end", "%v of %s is committed at %d, but its log ends at %d", c.Place, c.Group, c.Offset, ends[c.Place])
+		if c.Offset <= ends[c.Place] {
+			j.require(at != nil && at[c.Offset-1] < c.Began, "not delivered", "%v of %s is committed at %d by %q, before all records below were delivered to a member", c.Place, c.Group, c.Offset, c.Note)
 		}
 	}
 }

@@ -20,7 +20,8 @@ type Owner struct {
 
 // owners records which members believe that they own which partitions. The belief of a member
 // whose session or rebalance timeout has passed is ignored: such a member can do no harm,
-// because its commits are rejected.
+// because its commits are rejected. This is stricter than history.Group, which ends an ownership when the group
+// coordinator expires the session, and so cannot notice a session that expires too early.
 type owners struct {
 	now   map[groupPartition]map[string]ownership // by the name of the member that believes it
 	heard map[string]lastContact
@@ -59,8 +60,8 @@ func (h *History) Assigned(o Owner, generation int32, places []metadata.TopicPar
 	for _, p := range places {
 		c := groupPartition{o.Group, p}
 		claimants := innerMap(&h.owners.now, c)
-		for _, other := range claimants {
-			if h.owners.heard[o.Name].until(o).After(now) {
+		for _, name := range slices.Sorted(maps.Keys(claimants)) {
+			if other := claimants[name]; h.owners.heard[o.Name].until(o).After(now) {
 				err = cmp.Or(err, checkExclusive(c, o, other, h.owners.heard[other.owner.Name], now))
 			}
 		}
@@ -76,7 +77,7 @@ func checkExclusive(c groupPartition, o Owner, other ownership, heard lastContac
 	if o.Name == other.owner.Name || replaced || left <= 0 {
 		return nil
 	}
-	return fmt.Errorf("two owners: %s of %s is given %v, which %s has since %v; it was heard %v ago, was not told to rejoin %v ago, and may count on %v more",
+	return fmt.Errorf("two owners: %s of %s is assigned %v, which %s has owned for %v; that member renewed its session %v ago, last saw no rebalance %v ago, and may keep it for another %v",
 		o.Name, c.group, c.partition, other.owner.Name, now.Sub(other.since), now.Sub(heard.last), now.Sub(heard.stable), left)
 }
 
@@ -96,7 +97,7 @@ func (h *History) Ended(o Owner) {
 	}
 }
 
-// Heard records that a member has received the response to a request that it sent at the time
+// Heard records a heartbeat, join or sync: a member has received the response to a request that it sent at the time
 // sent. stable says that the response does not tell the member to rejoin.
 func (h *History) Heard(o Owner, sent time.Time, stable bool) {
 	h.mu.Lock()
@@ -112,24 +113,4 @@ func (h *History) Heard(o Owner, sent time.Time, stable bool) {
 		at.stable = sent
 	}
 	h.owners.heard[o.Name] = at
-}
-
-// checkAssignment checks the assignment in one description of a Stable group.
-func checkAssignment(g Group, subscribed []metadata.TopicPartition, given map[string][]metadata.TopicPartition) error {
-	has := map[metadata.TopicPartition]string{}
-	for _, member := range slices.Sorted(maps.Keys(given)) {
-		for _, p := range given[member] {
-			if first, twice := has[p]; twice {
-				return fmt.Errorf("two owners: %v is assigned to %s and to %s in one generation of %s", p, first, member, g.Name)
-			}
-			has[p] = member
-		}
-	}
-	// In a cooperative group a member gives a partition up in one generation,
-	// and another gets it in the next.
-	missing := func(p metadata.TopicPartition) bool { _, ok := has[p]; return !ok }
-	if i := slices.IndexFunc(subscribed, missing); i >= 0 && !g.Cooperative {
-		return fmt.Errorf("no owner: of %v in a stable generation of %s", subscribed[i], g.Name)
-	}
-	return nil
 }

@@ -18,8 +18,8 @@ type Plan struct {
 	Seed                  uint64
 	Brokers, Coordinators int
 	Topics                []Topic
-	Session, Heartbeat    time.Duration
-	Lag, FetchWait        time.Duration
+	Session, Heartbeat    time.Duration // broker.session.timeout.ms and broker.heartbeat.interval.ms
+	Lag, FetchWait        time.Duration // replica.lag.time.max.ms and replica.fetch.wait.max.ms
 	SnapshotEvery         int
 	// Synced says that every append is fsynced before it is acknowledged, so
 	// that a power loss loses nothing.
@@ -31,11 +31,11 @@ type Plan struct {
 	Groups                  []Group
 	Transactions            *Transactions // nil: there are none
 	OffsetsPartitions       int
-	Guest                   bool     // a topic is repeatedly deleted and recreated
-	Moves                   bool     // partitions are reassigned
-	Faults                  []string // names of the enabled faults, a random subset of all
-	Every                   time.Duration
-	Length                  time.Duration
+	Guest                   bool          // a topic is repeatedly deleted and recreated
+	Moves                   bool          // partitions are reassigned
+	Faults                  []string      // names of the enabled faults, a random subset of all
+	Every                   time.Duration // about the time between two faults
+	Length                  time.Duration // of the period with faults
 	// Hasty makes the run fail fast: it ends at the first error, and only that error is meaningful.
 	Hasty bool
 }
@@ -60,9 +60,9 @@ type Topic struct {
 type Producer struct {
 	Acks       int16
 	Idempotent bool
-	Burst      int // records at a time, at most
-	Size       int // bytes of a record, about
-	Rest       time.Duration
+	Burst      int           // records at a time, at most
+	Size       int           // bytes of a record, about
+	Rest       time.Duration // the average pause between two bursts
 	GiveUp     time.Duration // the delivery timeout; 0 means none
 }
 

@@ -16,7 +16,7 @@ import (
 type attempt struct {
 	*history.Transaction
 	commit  bool // what the instance means to ask for
-	answers kgo.FirstErrPromise
+	results kgo.FirstErrPromise
 	newest  *kgo.Record
 }
 
@@ -90,13 +90,13 @@ func (in *instance) begin() (*attempt, error) {
 }
 
 func (in *instance) send(ctx context.Context, a *attempt, rec *kgo.Record) *history.Send {
-	s, answered := a.Sending(rec.Topic, idOf(rec)), a.answers.Promise()
+	s, done := a.Sending(rec.Topic, idOf(rec)), a.results.Promise()
 	a.newest = rec
 	in.cl.Produce(ctx, rec, func(rec *kgo.Record, err error) {
 		if err == nil {
 			s.Acked(rec.Partition, rec.Offset)
 		}
-		answered(rec, err)
+		done(rec, err)
 	})
 	return s
 }
@@ -107,7 +107,7 @@ func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err er
 	if err := in.cl.Flush(ctx); err != nil {
 		return false, err
 	}
-	commit := a.answers.Err() == nil && a.commit
+	commit := a.results.Err() == nil && a.commit
 	in.sleepBetweenSteps(ctx)
 	if t := in.run.plan.Transactions; in.faultsCtx.Err() == nil && in.rng.IntN(20) == 0 {
 		in.stall.Store(int64(pick(in.rng, t.Session*3/2, t.Timeout+between(in.rng, 0, t.Scan))))

@@ -2,7 +2,7 @@ package simulation
 
 import "github.com/brokersim/brokersim/metadata"
 
-// Forgotten says which records of a partition may have been deleted, and which must have been.
+// Forgotten is the deletion state of a partition: which records may have been deleted, and which must have been.
 type Forgotten struct {
 	Aged    bool  // retention may delete any record
 	Wished  int64 // a DeleteRecords request was sent for everything below this offset
@@ -50,8 +50,8 @@ func (j *checker) checkLogStarts(reads []Read) map[metadata.TopicPartition]int64
 			continue
 		}
 		begun[at] = true
-		j.require(r.Offset >= f.Granted, "undeleted", "%v begins at %d, and everything below %d was deleted", r.Place, r.Offset, f.Granted)
-		j.require(f.Aged || r.Offset <= f.Wished, "deleted", "%v begins at %d, but deletion was only requested below %d", r.Place, r.Offset, f.Wished)
+		j.require(r.Offset >= f.Granted, "not deleted", "%v begins at %d, although the deletion of everything below %d was acknowledged", r.Place, r.Offset, f.Granted)
+		j.require(f.Aged || r.Offset <= f.Wished, "deleted too much", "%v begins at %d, but deletion was only requested below %d", r.Place, r.Offset, f.Wished)
 		starts[r.Place] = max(starts[r.Place], r.Offset)
 	}
 	return starts
@@ -90,10 +90,14 @@ func (j *checker) checkCompacted(sends []*Send, reads []Read) {
 			deleted[slot{s.Place, s.Key}] = true
 		}
 	}
-	for at, s := range newest {
+	for _, s := range sends {
+		at := slot{s.Place, s.Key}
+		if newest[at] != s {
+			continue
+		}
 		f, there := final[at]
-		j.require(there || deleted[at], "lost", "%q of %s is the newest of %q, acknowledged at offset %d of %v, and there is none", s.Value, s.Producer, at.key, s.Offset, at.partition)
-		j.require(!there || f.offset >= s.Offset, "resurrected", "%q at offset %d of %v is read as the newest of %q, and %q was acknowledged at offset %d",
+		j.require(there || deleted[at], "lost", "%q of %s is the newest of %q, acknowledged at offset %d of %v, but the key has no record", s.Value, s.Producer, at.key, s.Offset, at.partition)
+		j.require(!there || f.offset >= s.Offset, "stale key", "%q at offset %d of %v is read as the newest of %q, although %q was acknowledged at offset %d",
 			f.value, f.offset, at.partition, at.key, s.Value, s.Offset)
 		j.require(!there || f.offset != s.Offset || f.value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q",
 			s.Value, s.Producer, s.Offset, at.partition, f.value)

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -25,7 +26,7 @@ func TestSchedule_TextRoundTrips(t *testing.T) {
 	require.Len(t, words, 47, "every fault is drawn, and has its own word")
 }
 
-// With min.insync.replicas=2 one broker may lose its records, so the second wipe is skipped while the first is in force.
+// With min.insync.replicas=2 one broker may lose its records, so further wipes are skipped while the first is in force.
 func TestSchedule_RunsFromTextAndLimitsRecordLoss(t *testing.T) {
 	plan := simulation.FromSeed(1)
 	plan.Topics = []simulation.Topic{{Name: "t0", Partitions: 1, RF: 3, MinISR: 2, Segment: 1 << 16}}
@@ -33,11 +34,14 @@ func TestSchedule_RunsFromTextAndLimitsRecordLoss(t *testing.T) {
 	schedule, err := simulation.ParseSchedule(plan, `
 		at 100ms: wipe for 1h, seed 1
 		at 500ms: wipe for 1s, seed 2
-		at 600ms: cut-network for 10ms, seed 3`)
+		at 510ms: wipe for 1s, seed 3
+		at 520ms: wipe for 1s, seed 4
+		at 530ms: wipe for 1s, seed 5
+		at 600ms: cut-network for 10ms, seed 6`)
 	require.NoError(t, err)
 	result, outcome := run(t, plan, schedule)
 	require.Empty(t, result.Wrong)
 	require.Equal(t, map[string]int{"wipe": 1, "cut anybody": 1}, result.Extent.Faults)
-	require.Contains(t, outcome.Faults[1].Reason, "acknowledged records could have been lost")
+	require.Contains(t, strings.Join(outcome.Missed(), "\n"), "acknowledged records could have been lost")
 	require.Less(t, result.Extent.Simulated, time.Minute, "the faults end with Plan.Length")
 }

@@ -105,12 +105,12 @@ func (r *run) produceNonTransactional(ctx, stop context.Context, healed <-chan s
 			}
 		})
 	}
-	places := r.plan.partitionsOf(func(t Topic) bool { return t.Name == entriesTopic || t.Name == balancesTopic })
+	partitions := r.plan.partitionsOf(func(t Topic) bool { return t.Name == entriesTopic || t.Name == balancesTopic })
 	for n := 0; clock.Sleep(ctx, millis(rng, 50, 1000)) == nil; n++ {
-		send(pick(rng, places...), fmt.Sprint("plain/", n))
+		send(pick(rng, partitions...), fmt.Sprint("plain/", n))
 	}
 	<-healed
-	for _, at := range places {
+	for _, at := range partitions {
 		send(at, fmt.Sprint(lastID, at))
 	}
 	<-stop.Done()
@@ -138,14 +138,14 @@ func (r *run) readAllCommitted(name string) {
 	defer cancel()
 	reader := r.records.Reader(name)
 	if left := r.readCommitted(ctx, reader, 1<<20); len(left) > 0 {
-		r.errorf("%s has not been given the last records of %v after %v", name, left, recoveryTimeout)
+		r.errorf("%s has not received the last records of %v after %v", name, left, recoveryTimeout)
 		return
 	}
 	for _, topic := range []string{entriesTopic, copiesTopic, balancesTopic} {
 		reader.Finished(topic)
 	}
 	if in, out := r.records.Count(entriesTopic).Read, r.records.Count(copiesTopic).Read; in != out {
-		r.errorf("%d entries have %d copies", in, out)
+		r.errorf("%d records of %s have %d copies", in, entriesTopic, out)
 	}
 }
 

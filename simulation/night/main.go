@@ -6,7 +6,8 @@
 //
 // In virtual time nearly always one goroutine runs, so a process cannot use a second core. Each run therefore
 // is a process with GOMAXPROCS=1, and there are as many at a time as cores. A run that panics or hangs does not
-// affect the others. Ctrl-C stops early and prints the verdict so far.
+// affect the others. A run that fails shrinks its schedule for up to two minutes, and prints the command that runs the
+// result again. Ctrl-C stops early and prints the verdict so far.
 package main
 
 import (
@@ -19,7 +20,7 @@ import (
 )
 
 func main() {
-	seeds, first := flag.Uint64("seeds", 100, "how many seeds to play"), flag.Uint64("seed", 1, "the first of them")
+	seeds, first := flag.Uint64("seeds", 100, "how many seeds to run"), flag.Uint64("seed", 1, "the first of them")
 	list := flag.String("list", "", "a file that names the runs instead")
 	cores := flag.Int("cores", runtime.GOMAXPROCS(0), "how many runs at a time")
 	flag.Parse()
@@ -47,7 +48,7 @@ func night(first, seeds uint64, list string, cores int) (passed bool, err error)
 		return false, err
 	}
 	defer p.close()
-	sum := playAll(ctx, runs, cores, p.play, os.Stdout)
+	sum := executeAll(ctx, runs, cores, p.execute, os.Stdout)
 	fmt.Print(sum)
 	return sum.passed(), nil
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestANightIsSummedUp(t *testing.T) {
+func TestSummary_CountsRunsFaultsAndFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		sum := playAll(t.Context(), runsInRotation(1, 6), 2, func(_ context.Context, r run) (string, error) {
+		sum := executeAll(t.Context(), runsInRotation(1, 6), 2, func(_ context.Context, r run) (string, error) {
 			time.Sleep(time.Second)
 			const output = `extent: {"Simulated":1800000000000,"Faults":{"kill":2}}`
 			switch r.seed {
 			case 2:
-				return output + "\nWRONG: a record is lost", errors.New("exit status 1")
+				return output + "\nerror: a record is lost", errors.New("exit status 1")
 			case 5:
 				return "no tests to run", nil
 			}
@@ -36,7 +36,7 @@ func TestANightIsSummedUp(t *testing.T) {
 	})
 }
 
-func TestTheListOfSeeds(t *testing.T) {
+func TestReadRunList(t *testing.T) {
 	runs, err := readRunList("../seeds.txt")
 	require.NoError(t, err)
 	require.Contains(t, slices.Collect(runs), run{"TestSimulation", 708})

@@ -51,7 +51,7 @@ func (s *summary) String() string {
 		faults += s.faults[kind]
 	}
 	for _, r := range s.failed {
-		fmt.Fprintf(&b, "red: add %q to simulation/seeds.txt; to play it: %s\n", r, r.command())
+		fmt.Fprintf(&b, "failed: add %q to simulation/seeds.txt; to run it again: %s\n", r, r.command())
 	}
 	fmt.Fprintf(&b, "verdict: seeds=%d red=%d faults=%d simulated=%.2fh took=%v\n", s.runs, len(s.failed), faults, s.simulated.Hours(), time.Since(s.begun).Round(time.Second))
 	return b.String()

@@ -32,8 +32,8 @@ func build(ctx context.Context) (p testBinary, err error) {
 	return p, nil
 }
 
-// play executes a run and returns its output, and an error if it failed.
-func (p testBinary) play(ctx context.Context, r run) (string, error) {
+// execute starts the process of a run and returns its output, and an error if it failed.
+func (p testBinary) execute(ctx context.Context, r run) (string, error) {
 	cmd := exec.CommandContext(ctx, p.binary(), "-test.run", "^"+r.test+"$", "-test.v", "-test.timeout", "5m", "-seed", fmt.Sprint(r.seed), "-seeds", "1")
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1")
 	output, err := cmd.CombinedOutput()
@@ -43,29 +43,29 @@ func (p testBinary) play(ctx context.Context, r run) (string, error) {
 	return string(output), err
 }
 
-// playAll executes runs, at most cores at a time. It writes the whole output of a failed run, since the same seed
-// may not fail again, and reports progress once a minute.
-func playAll(ctx context.Context, runs iter.Seq[run], cores int, play func(context.Context, run) (string, error), out io.Writer) *summary {
+// executeAll executes runs, at most cores at a time. It writes the whole output of a failed run, which ends with the
+// shrunk schedule, and reports progress once a minute.
+func executeAll(ctx context.Context, runs iter.Seq[run], cores int, execute func(context.Context, run) (string, error), out io.Writer) *summary {
 	sum, lastProgress := &summary{begun: time.Now(), faults: map[string]int{}}, time.Now()
 	var mu sync.Mutex
-	var playing sync.WaitGroup
-	defer playing.Wait()
+	var running sync.WaitGroup
+	defer running.Wait()
 	free := make(chan struct{}, cores)
 	for r := range runs {
 		if free <- struct{}{}; ctx.Err() != nil {
 			break
 		}
-		playing.Go(func() {
+		running.Go(func() {
 			defer func() { <-free }()
-			output, err := play(ctx, r)
+			output, err := execute(ctx, r)
 			mu.Lock()
 			defer mu.Unlock()
 			if ctx.Err() == nil && !sum.add(r, output, err) {
-				fmt.Fprintf(out, "RED %v\n%s\n", r, output)
+				fmt.Fprintf(out, "FAILED %v\n%s\n", r, output)
 			}
 			if time.Since(lastProgress) > time.Minute {
 				lastProgress = time.Now()
-				fmt.Fprintf(out, "%d seeds so far, %d red\n", sum.runs, len(sum.failed))
+				fmt.Fprintf(out, "%d seeds so far, %d failed\n", sum.runs, len(sum.failed))
 			}
 		})
 	}
