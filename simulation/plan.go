@@ -139,7 +139,7 @@ func between(r *rand.Rand, from, to time.Duration) time.Duration {
 	return from + time.Duration(r.Int64N(int64(to-from)+1))
 }
 
-// millis returns a random duration between two numbers of milliseconds. The distribution is
+// millis returns a random duration between two positive numbers of milliseconds. The distribution is
 // log-uniform, so each order of magnitude is equally likely.
 func millis(r *rand.Rand, from, to int) time.Duration {
 	ms := float64(from) * math.Pow(float64(to)/float64(from), r.Float64())

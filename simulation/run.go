@@ -189,7 +189,7 @@ func (r *run) restart() {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 6))
 	release := r.claim(r.cluster.Brokers()...)
 	for _, b := range r.cluster.Brokers() {
-		b.Disk().Slow(millis(rng, 0, 5), millis(rng, 0, 50))
+		b.Disk().Slow(between(rng, 0, 5*time.Millisecond), between(rng, 0, 50*time.Millisecond))
 		if err := b.Kill(); err != nil && !r.failedByDiskFault(b) {
 			r.errorf("killing %s at the end: %v", b.Name(), err)
 		}

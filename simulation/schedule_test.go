@@ -43,5 +43,6 @@ func TestSchedule_RunsFromTextAndLimitsRecordLoss(t *testing.T) {
 	require.Empty(t, result.Wrong)
 	require.Equal(t, map[string]int{"wipe": 1, "cut anybody": 1}, result.Extent.Faults)
 	require.Contains(t, strings.Join(outcome.Missed(), "\n"), "acknowledged records could have been lost")
+	require.NotContains(t, strings.Join(outcome.Log, "\n"), "a fault had no effect", "the last restart slows down the disks")
 	require.Less(t, result.Extent.Simulated, time.Minute, "the faults end with Plan.Length")
 }
