@@ -185,8 +185,10 @@ func (p *Process) Pause() (resume func()) {
 	return p.gate.Resume
 }
 
-// kill simulates a crash. The context ends last, so that the program cannot commit or leave its group.
+// kill simulates a crash. The program must not react to the end of its connections, so it is paused first. Its context
+// ends last, so that it cannot commit or leave its group.
 func (p *Process) kill() {
+	p.gate.Pause()
 	p.Link.Kill()
 	p.gate.Shut()
 	p.cancel()

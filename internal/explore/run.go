@@ -17,7 +17,7 @@ import (
 )
 
 // MaxLength is the longest time that a story may take.
-const MaxLength = time.Hour
+const MaxLength = 60 * time.Minute
 
 // A Config has the settings of a run.
 type Config struct {
