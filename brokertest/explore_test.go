@@ -17,7 +17,6 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
 )
 
 // transfers is a story whose program moves money in two steps. onRestart, if not nil, is called when the program finds that
@@ -165,24 +164,4 @@ func TestExplore_Output(t *testing.T) {
 			}
 		})
 	}
-}
-
-// BenchmarkExplore measures one run of a search, whose story has three programs and takes 12 seconds of virtual time. Run it
-// with -tags synctests -cpu 1, so that the time is CPU time.
-func BenchmarkExplore(b *testing.B) {
-	needVirtualGroups(b)
-	search := explore.Search{Kinds: explore.Kinds, Runs: b.N, FirstSeed: 1}
-	// A bubble needs a *testing.T.
-	testing.RunTests(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{{Name: b.Name(), F: func(t *testing.T) {
-		p := newPlayer(t, func(r *Run) { ledger(r, "") })
-		search.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome {
-			if len(s.Faults) == 0 {
-				defer b.ResetTimer()
-			}
-			return p.play(s, timeout, "")
-		}
-		if result := search.Run(); result.Runs != b.N {
-			b.Errorf("run %d failed: %v%v", result.Number, result.Baseline.Failures, result.Found.Failures)
-		}
-	}}})
 }

@@ -30,7 +30,7 @@ var plantedBugs = []struct {
 	{exactlyOnce, "read_uncommitted", "committed orders have become"},
 }
 
-func needVirtualGroups(t testing.TB) {
+func needVirtualGroups(t *testing.T) {
 	t.Helper()
 	if !hasSynctestsTag && !exact.Enabled() {
 		t.Skip("franz-go's group consumer needs -tags synctests in virtual time")

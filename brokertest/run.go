@@ -59,8 +59,9 @@ func (r *Run) Go(name string, main func(context.Context, *Program) error) (done 
 // the programs have been given their work, and before you check the result. The programs may still be catching up.
 func (r *Run) Calm() { runOf(r).Calm() }
 
-// A Program is one process of a program that [Run.Go] has started. Use it in place of the cluster to set up a client, as in
-// franz.Reach(p), or give the client its Addrs and Dial. A fault can begin before each request and each response.
+// A Program represents one call of the function that was passed to [Run.Go]; each restart gets a new one. Use it in place of
+// the cluster to set up a client, as in franz.Reach(p), or give the client its Addrs and Dial. The search can then inject a
+// fault before any of the client's requests and responses.
 type Program struct {
 	*brokersim.Link
 

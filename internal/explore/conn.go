@@ -66,7 +66,7 @@ func (c *conn) Write(b []byte) (int, error) {
 			c.process.observe(q)
 		}
 	}
-	if err := c.pass("write"); err != nil {
+	if err := c.checkAlive("write"); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(b)
@@ -76,11 +76,11 @@ func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	for _, q := range c.scanResponses(b[:n]) {
 		c.process.reach(gets, kmsg.NameForKey(q.Key), c)
-		if q.OnResponse != nil && c.pass("read") == nil {
+		if q.OnResponse != nil && c.checkAlive("read") == nil {
 			q.OnResponse(q.responseHead)
 		}
 	}
-	if err := c.pass("read"); err != nil {
+	if err := c.checkAlive("read"); err != nil {
 		return 0, err
 	}
 	return n, err
@@ -100,8 +100,8 @@ func (c *conn) reset() {
 	_ = c.Close()
 }
 
-// pass waits while the process is paused. It returns an error if the process has ended or the connection was reset.
-func (c *conn) pass(op string) error {
+// checkAlive waits while the process is paused. It returns an error if the process has ended or the connection was reset.
+func (c *conn) checkAlive(op string) error {
 	if c.process.gate.Pass() != nil || c.broken.Load() {
 		return &net.OpError{Op: op, Net: "tcp", Addr: c.RemoteAddr(), Err: os.NewSyscallError(op, syscall.ECONNRESET)}
 	}

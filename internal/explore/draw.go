@@ -44,7 +44,7 @@ func (d drawer) draw(seed uint64, earlier []Outcome) Schedule {
 		if len(points) == 0 || rng.IntN(5) == 0 {
 			f.At = time.Duration(rng.Int64N(survey.Length.Milliseconds()+1)) * time.Millisecond
 		} else {
-			f.Point = points[pickIndex(rng, weights)] // the point first, or thousands of fetches would crowd out a few commits
+			f.Point = points[pickIndex(rng, weights)] // the kind of point first, so that frequent fetches do not dominate
 			f.N = skip[f.Point] + 1 + rng.IntN(survey.Counts[f.Point]-skip[f.Point])
 		}
 		if d.drawAction(rng, &f, survey) {

@@ -299,12 +299,15 @@ func (r *Run) stopTriggers() {
 }
 
 // awaitRecovery waits until a coordinator node is active and every ISR is full. The story's own faults can prevent
-// that, so it gives up after a minute, and at once if a broker is down.
+// that, so it gives up after a minute, and at once if a broker is down. It checks less often than Cluster.Wait, because
+// snapshots would take a tenth of a search's CPU time.
 func (r *Run) awaitRecovery() {
-	ctx, cancel := context.WithTimeout(r.life, time.Minute)
-	defer cancel()
-	brokerIsDown := func(s brokersim.Snapshot) (bool, string) {
-		return slices.ContainsFunc(s.Brokers, func(b brokersim.BrokerState) bool { return b.Process != brokersim.Running }), ""
+	isDown := func(b brokersim.BrokerState) bool { return b.Process != brokersim.Running }
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
+		s := r.cluster.Snapshot()
+		recovered, _ := brokersim.All(brokersim.ActiveCoordinator(), brokersim.FullISR())(s)
+		if recovered || slices.ContainsFunc(s.Brokers, isDown) || clock.Sleep(r.life, 200*time.Millisecond) != nil {
+			return
+		}
 	}
-	_ = r.cluster.Wait(ctx, brokersim.Any(brokerIsDown, brokersim.All(brokersim.ActiveCoordinator(), brokersim.FullISR())))
 }

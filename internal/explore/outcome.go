@@ -40,7 +40,8 @@ type FaultResult struct {
 type Failure struct {
 	Text  string
 	Place string // file and line in the user's code, or "" if there is none
-	// Check identifies the check that failed, whatever values it has found. Shrinking keeps to the same check.
+	// Check identifies the failed assertion, without the values in its message. Shrinking accepts a smaller schedule
+	// only if the same assertion fails.
 	Check string
 }
 
