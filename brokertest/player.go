@@ -81,8 +81,8 @@ func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir str
 			switch value := recover(); {
 			case value == nil:
 			case strings.Contains(fmt.Sprint(value), "blocked goroutines remain"): // as a crashed program may leave them
-				run.Discard()
 				w.forget()
+				run.Discard()
 			default:
 				panic(value)
 			}
