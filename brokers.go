@@ -199,14 +199,14 @@ func (b *Broker) drain() error {
 				return err
 			}
 		}
-		before := backlog(b.c.Snapshot(), b.id)
+		before := remainingMoveWork(b.c.Snapshot(), b.id)
 		if before == 0 {
 			return nil
 		}
 		ctx, cancel := context.WithTimeout(b.c.life, b.c.stepTimeout())
 		err = b.c.Wait(ctx, noMovesFrom(b.id))
 		cancel()
-		if err != nil && (b.c.isClosing() || backlog(b.c.Snapshot(), b.id) >= before) {
+		if err != nil && (b.c.isClosing() || remainingMoveWork(b.c.Snapshot(), b.id) >= before) {
 			return err
 		}
 	}
@@ -264,9 +264,9 @@ func movesFrom(s Snapshot, leaving int32) (moves []move, _ error) {
 	return moves, err
 }
 
-// backlog measures the work left before a broker can leave: the number of its partitions, plus the records that
+// remainingMoveWork measures the work left before a broker can leave: the number of its partitions, plus the records that
 // their new replicas still have to copy. drain uses it to detect progress.
-func backlog(s Snapshot, leaving int32) (n int64) {
+func remainingMoveWork(s Snapshot, leaving int32) (n int64) {
 	for _, p := range s.Partitions {
 		if slices.Contains(p.Assigned, leaving) {
 			n++

@@ -123,7 +123,7 @@ func TestMissingTopicsWithoutADirectory(t *testing.T) {
 }
 
 // No request creates more partitions than the coordinator accepts at a time.
-func TestTopicsOfSeveralRequests(t *testing.T) {
+func TestLargeTopicsAreCreatedInSeveralRequests(t *testing.T) {
 	for _, x := range []struct {
 		partitions []int
 		first      int

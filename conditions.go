@@ -179,14 +179,14 @@ func Replicated(topic string, partition int32, offset int64) Cond {
 				return false, fmt.Sprintf("%s-%d up to offset %d on broker %d: its log ends at %d", topic, partition, offset, id, r.LEO)
 			}
 		}
-		return committed(p, offset)
+		return highWatermarkReached(p, offset)
 	})
 }
 
 // Committed holds when the leader's high watermark has reached offset, so that
 // all records below it are committed.
 func Committed(topic string, partition int32, offset int64) Cond {
-	return onPartition(topic, partition, func(p PartitionState) (bool, string) { return committed(p, offset) })
+	return onPartition(topic, partition, func(p PartitionState) (bool, string) { return highWatermarkReached(p, offset) })
 }
 
 // Registered holds when the broker's registration at the coordinator is in the given state. A broker whose process
@@ -271,7 +271,7 @@ func hasLeader(p PartitionState) (bool, string) {
 	return true, ""
 }
 
-func committed(p PartitionState, offset int64) (bool, string) {
+func highWatermarkReached(p PartitionState, offset int64) (bool, string) {
 	return p.HighWatermark >= offset,
 		fmt.Sprintf("the high watermark of %s-%d to reach %d: it is %d", p.Topic, p.Partition, offset, p.HighWatermark)
 }
@@ -307,7 +307,7 @@ func GroupGone(group string) Cond {
 		if g, ok := s.Group(group); ok {
 			return false, fmt.Sprintf("group %s to be gone: it is %s with %s", group, g.State, plural(len(g.Offsets), "offset"))
 		}
-		return s.serves(group), fmt.Sprintf("the group coordinator of %s to load its offsets", group)
+		return s.groupIsLoaded(group), fmt.Sprintf("the group coordinator of %s to load its offsets", group)
 	}
 }
 

@@ -312,8 +312,8 @@ func listenerFor(host string) string {
 // RequireFaults makes a fault without effect an error: [Cluster.Close] returns it, and so a test with
 // package brokertest fails. Without this option, brokertest prints a warning.
 //
-// A fault has no effect if it cannot be injected, like a Cut of a broker that does not exist or a Wipe of a
-// running one, or if it is a FailNext or an Intercept that ends before any request has matched it.
+// A fault has no effect in two cases. Either it cannot be injected, like a Cut of a broker that does not exist or a
+// Wipe of a running one. Or it is a FailNext or an Intercept that ends before any request has matched it.
 func RequireFaults() Option { return option(func(c *config) { c.requireFaults = true }) }
 
 // maxNoEffect is how many faults without effect a cluster reports.

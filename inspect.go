@@ -105,13 +105,13 @@ func (c *Cluster) brokerStates() []BrokerState {
 func withRegistrations(states []BrokerState, image *metadata.Image) []BrokerState {
 	for i, s := range states {
 		if r, ok := image.Broker(s.ID); ok {
-			states[i].Registration, states[i].Epoch = registration(r), r.Epoch
+			states[i].Registration, states[i].Epoch = registrationOf(r), r.Epoch
 		}
 	}
 	return states
 }
 
-func registration(b metadata.Broker) Registration {
+func registrationOf(b metadata.Broker) Registration {
 	switch {
 	case b.Fenced: // a broker that has completed its shutdown is fenced too
 		return Fenced

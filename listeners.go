@@ -269,7 +269,7 @@ func (c *config) zooKeeperAddr(node int32) *machine.Address {
 	if port > 0 {
 		port += int(node) - 1
 	}
-	return machine.NewZooKeeperAddress(event.CoordinatorNode(node), port, c.inMemory, c.reserved)
+	return machine.NewZooKeeperAddress(event.CoordinatorNode(node), port, c.inMemory, c.portIsReserved)
 }
 
 func (c *config) checkZooKeeper() (errs []error) {
@@ -281,15 +281,15 @@ func (c *config) checkZooKeeper() (errs []error) {
 		switch {
 		case port < 0 || port > maxPort:
 			return []error{fmt.Errorf("ZooKeeper(%d): each coordinator node needs a port between 1 and 65535; 2181 is the usual first one", first)}
-		case c.reserved(port):
+		case c.portIsReserved(port):
 			return []error{fmt.Errorf("ZooKeeper(%d): port %d is a broker's; name another one, such as 2181", first, port)}
 		}
 	}
 	return nil
 }
 
-// reserved reports whether an option gives the port to some broker.
-func (c *config) reserved(port int) bool {
+// portIsReserved reports whether an option gives the port to some broker.
+func (c *config) portIsReserved(port int) bool {
 	return slices.ContainsFunc(c.membership.Brokers(), func(id int32) bool {
 		return slices.ContainsFunc(c.membership.Addresses(id, c.listeners()), func(a *machine.Address) bool { return a.Port() == port })
 	})

@@ -285,7 +285,7 @@ func (t topic) check(brokers int) error {
 		return fmt.Errorf("%w: %d replicas need as many brokers, and there are %d; start more brokers or lower the factor",
 			metadata.ErrInvalidReplicationFactor, t.rf, brokers)
 	}
-	kv, err := pairs(t.cfg)
+	kv, err := parseKeyValues(t.cfg)
 	if err != nil {
 		return err
 	}
@@ -297,7 +297,7 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 	if c.kafkaTimings {
 		maps.Copy(kv, metadata.KafkaTimings())
 	}
-	given, err := pairs(c.brokerSettings)
+	given, err := parseKeyValues(c.brokerSettings)
 	if err != nil {
 		return nil, []error{fmt.Errorf("BrokerConfig: %w", err)}
 	}
@@ -313,12 +313,12 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 
 // ignoredConfigs returns an event for each broker config of the options that has no effect.
 func (c *config) ignoredConfigs() []Event {
-	given, _ := pairs(c.brokerSettings) // resolve has checked them
+	given, _ := parseKeyValues(c.brokerSettings) // resolve has checked them
 	return event.IgnoredConfigs(metadata.AllBrokers, given)
 }
 
-// pairs splits texts of the form key=value.
-func pairs(texts []string) (map[string]string, error) {
+// parseKeyValues splits texts of the form key=value.
+func parseKeyValues(texts []string) (map[string]string, error) {
 	kv := make(map[string]string, len(texts))
 	for _, text := range texts {
 		key, value, ok := strings.Cut(text, "=")

@@ -251,9 +251,9 @@ func (s Snapshot) Group(id string) (GroupState, bool) {
 	return s.Groups[i], true
 }
 
-// serves reports whether the group coordinator has loaded the group's committed offsets. It is also true before
+// groupIsLoaded reports whether the group coordinator has loaded the group's committed offsets. It is also true before
 // __consumer_offsets exists, because no group has committed anything then.
-func (s Snapshot) serves(group string) bool {
+func (s Snapshot) groupIsLoaded(group string) bool {
 	partitions := 0
 	for _, p := range s.Partitions {
 		if p.Topic == metadata.OffsetsTopic {

@@ -66,7 +66,7 @@ func (c *Cluster) missingTopics() (missing []topic, err error) {
 // sameConfigs returns an error if an existing topic lacks one of t's configs or
 // has another value for it.
 func (c *Cluster) sameConfigs(t topic) error {
-	kv, err := pairs(t.cfg)
+	kv, err := parseKeyValues(t.cfg)
 	if err != nil {
 		return err
 	}

@@ -32,24 +32,23 @@ func (s Snapshot) partitionHint(topic string) string {
 }
 
 func (s Snapshot) topicHint(topic string) string {
-	names := column(s.Partitions, func(p PartitionState) string { return p.Topic })
+	names := mapSlice(s.Partitions, func(p PartitionState) string { return p.Topic })
 	return s.flagTypo(nearest.Hint(topic, slices.Compact(names)))
 }
 
 func (s Snapshot) groupHint(id string) string {
-	return s.flagTypo(nearest.Hint(id, column(s.Groups, func(g GroupState) string { return g.ID })))
+	return s.flagTypo(nearest.Hint(id, mapSlice(s.Groups, func(g GroupState) string { return g.ID })))
 }
 
 func (s Snapshot) transactionHint(id string) string {
-	return s.flagTypo(nearest.Hint(id, column(s.Transactions, func(t TransactionState) string { return t.ID })))
+	return s.flagTypo(nearest.Hint(id, mapSlice(s.Transactions, func(t TransactionState) string { return t.ID })))
 }
 
 func (s Snapshot) noBrokerHint(id int32) string {
-	return s.flagTypo(fmt.Sprintf("there is no broker %d, only %v", id, column(s.Brokers, func(b BrokerState) int32 { return b.ID })))
+	return s.flagTypo(fmt.Sprintf("there is no broker %d, only %v", id, mapSlice(s.Brokers, func(b BrokerState) int32 { return b.ID })))
 }
 
-// withBrokerHint wraps cond so that, while cond does not hold, its message also says if one of the brokers does not
-// exist.
+// withBrokerHint wraps cond. If cond does not hold and one of the brokers does not exist, the message says so too.
 func (cond Cond) withBrokerHint(brokers ...int32) Cond {
 	return func(s Snapshot) (bool, string) {
 		ok, why := cond(s)
@@ -62,7 +61,7 @@ func (cond Cond) withBrokerHint(brokers ...int32) Cond {
 	}
 }
 
-func column[Row, Cell any](rows []Row, of func(Row) Cell) []Cell {
+func mapSlice[Row, Cell any](rows []Row, of func(Row) Cell) []Cell {
 	cells := make([]Cell, len(rows))
 	for i, row := range rows {
 		cells[i] = of(row)

@@ -28,7 +28,7 @@ import (
 
 // BenchmarkFetch measures how fast old records are read from files.
 //
-//   - as=limit is read(2) of the same file in 1 MiB pieces, and as=log reads the log in such pieces.
+//   - as=limit is read(2) of the same file in 1 MiB chunks, and as=log reads the log in such chunks.
 //   - as=fetch sends Fetch requests over TCP, one at a time. The client reuses its buffer and reads only the offsets,
 //     so the result reflects the broker and the network.
 //   - as=plain is the baseline for as=fetch: a goroutine that reads 1 MiB, computes its checksum and sends it.
@@ -205,7 +205,7 @@ func consumeAll(b *testing.B, c *brokertest.C, records int64) {
 	}
 }
 
-// A plainServer sends a file repeatedly, one 1 MiB piece per request.
+// A plainServer sends a file repeatedly, one 1 MiB chunk per request.
 type plainServer struct {
 	nc   net.Conn // the client's end
 	size int64    // of the file

@@ -11,7 +11,7 @@ import (
 // BenchmarkLimitDisk measures the raw speed of the disk, as a baseline for other benchmarks of the same run.
 //
 // of=write is write(2) of 256 KiB chunks into new files, which measures the page cache, not the device. of=fsync
-// writes and syncs 4 KiB. of=read is read(2) of 1 MiB pieces of a file that was just written.
+// writes and syncs 4 KiB. of=read is read(2) of 1 MiB chunks of a file that was just written.
 func BenchmarkLimitDisk(b *testing.B) {
 	b.Run("of=write", rawWrites)
 	b.Run("of=fsync", rawFsyncs)
@@ -58,23 +58,23 @@ func rawFsyncs(b *testing.B) {
 func rawReads(b *testing.B) {
 	w := freshFiles{dir: b.TempDir(), limit: 1 << 40}
 	defer w.close()
-	piece := make([]byte, 1<<20)
-	fill(piece)
-	for range fileSize / len(piece) {
-		_, err := w.Write(piece)
+	chunk := make([]byte, 1<<20)
+	fill(chunk)
+	for range fileSize / len(chunk) {
+		_, err := w.Write(chunk)
 		require.NoError(b, err)
 	}
-	b.SetBytes(int64(len(piece)))
+	b.SetBytes(int64(len(chunk)))
 	at, sum := int64(0), int64(0)
 	for b.Loop() {
-		n, err := w.file.ReadAt(piece, at)
+		n, err := w.file.ReadAt(chunk, at)
 		if err != nil {
 			b.Fatal(err)
 		}
 		sum += int64(n)
 		at = (at + int64(n)) % fileSize
 	}
-	require.EqualValues(b, b.N*len(piece), sum)
+	require.EqualValues(b, b.N*len(chunk), sum)
 }
 
 // freshFiles writes a sequence of files of limit bytes each. It deletes each full file, so that writeback of the page

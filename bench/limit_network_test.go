@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkLimitNetwork measures the raw speed of loopback TCP, which clients use. of=round-trip echoes 100 bytes.
-// of=stream writes 256 KiB pieces to one connection. of=answer sends 100 bytes and receives 1 MiB from memory, one
+// of=stream writes 256 KiB chunks to one connection. of=answer sends 100 bytes and receives 1 MiB from memory, one
 // request at a time, which is an upper bound for a Fetch of that size.
 func BenchmarkLimitNetwork(b *testing.B) {
 	b.Run("of=round-trip", roundTrips)

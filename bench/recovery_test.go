@@ -18,7 +18,7 @@ import (
 )
 
 // BenchmarkRecovery measures how fast a log opens after a crash. The whole 1 GiB log is in the active segment, so
-// recovery must read and check all of it. Recovery alternates with a baseline that reads the same file in 1 MiB pieces
+// recovery must read and check all of it. Recovery alternates with a baseline that reads the same file in 1 MiB chunks
 // and computes each batch's checksum. clean-ms is the time to open the same log after a clean shutdown.
 func BenchmarkRecovery(b *testing.B) {
 	const size, rounds = 1 << 30, 5

@@ -179,8 +179,8 @@ func alterPartition(p replication.Proposal, im *metadata.Image) kmsg.AlterPartit
 }
 
 // alterPartitionErrors returns a function that looks up a partition's error in resp. For a partition that resp omits,
-// the function returns the top-level error, or, if there is none, ErrNotController, which means that the outcome is
-// unknown.
+// the function returns the top-level error. If resp has no top-level error either, it returns ErrNotController, which
+// means that the outcome is unknown.
 func alterPartitionErrors(resp kmsg.Response) func(metadata.TopicIDPartition) error {
 	all := metadata.ErrNotController
 	codes := map[metadata.TopicIDPartition]int16{}

@@ -1,7 +1,7 @@
 package broker
 
 // DeleteRecords (key 21), versions 0 to 2 (KIP-107): makes the log of each partition start at an
-// offset; -1 stands for the high watermark.
+// offset; -1 means the high watermark.
 //
 // The handler moves the leader's log start offset and writes it to disk. The response then waits, in Reply.Later,
 // until the other replicas have done the same: every live replica, and every replica in the ELR, which could

@@ -53,7 +53,7 @@ func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req
 			resp.NextCursor = next
 			break
 		}
-		t := d.page(names[0], from, room)
+		t := d.describePage(names[0], from, room)
 		resp.Topics = append(resp.Topics, t)
 		room -= int32(len(t.Partitions))
 		next.Partition += int32(len(t.Partitions))
@@ -65,8 +65,8 @@ func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req
 	return wire.Reply{Response: resp}
 }
 
-// page describes up to room partitions of a topic, which may not exist.
-func (d *describer) page(name string, from, room int32) kmsg.DescribeTopicPartitionsResponseTopic {
+// describePage describes up to room partitions of a topic, which may not exist.
+func (d *describer) describePage(name string, from, room int32) kmsg.DescribeTopicPartitionsResponseTopic {
 	t := kmsg.NewDescribeTopicPartitionsResponseTopic()
 	t.Topic, t.Partitions = &name, []kmsg.DescribeTopicPartitionsResponseTopicPartition{}
 	known := d.image.TopicByName(name)

@@ -31,7 +31,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Special timestamps, which stand for a place in the log.
+// Special timestamps, which represent a position in the log.
 const (
 	latestTimestamp        = -1
 	earliestTimestamp      = -2

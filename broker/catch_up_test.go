@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// A broker that is behind the start of the coordinator nodes' metadata log fetches a snapshot, and continues from
+// A broker whose offset is below the start of the coordinator nodes' metadata log fetches a snapshot, and continues from
 // there.
 func TestFarBehindBrokerTakesASnapshot(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
@@ -37,15 +37,15 @@ func TestFarBehindBrokerTakesASnapshot(t *testing.T) {
 			c.kill(n)
 			c.startCoordinator(id, id == 1)
 		}
-		var pieces atomic.Int32
+		var chunks atomic.Int32
 		coordinators := []string{"coordinator-1", "coordinator-2", "coordinator-3"}
 		c.net.Intercept([]string{event.BrokerNode(away)}, coordinators, 59, func(network.Message) network.Verdict {
-			pieces.Add(1)
+			chunks.Add(1)
 			return network.Verdict{}
 		})
 		c.start(away)
 		c.awaitUnfenced()
-		require.Positive(t, pieces.Load(), "FetchSnapshot")
+		require.Positive(t, chunks.Load(), "FetchSnapshot")
 		c.eventually("the ISR is full", func() bool { return c.settled("first", 3) })
 		require.Equal(t, 41, c.brokers[away].broker.Image().TopicCount())
 		c.createTopic("last", 1, 3)

@@ -84,7 +84,7 @@ func (c *cluster) newNode(name string, seed uint64) *node {
 	return &node{host: c.net.Host(name), disk: vfs.NewMem(seed), faults: &vfs.Faults{}}
 }
 
-// newIncarnation prepares a node for a new process: it creates a new gate, and returns the disk behind that gate.
+// newIncarnation prepares a node for a new process: it creates a new gate, and returns the disk wrapped in that gate.
 func (n *node) newIncarnation() vfs.FS {
 	n.gate = gate.New()
 	n.host.Revive()

@@ -64,7 +64,7 @@ func (c *coordinatorChannel) Do(ctx context.Context, req kmsg.Request) (kmsg.Res
 	if f, ok := req.(forwardedRequest); ok {
 		origin, release, err := c.nodes.slots.take(ctx)
 		if err != nil {
-			return nil, unreachable(err, nil)
+			return nil, noCoordinatorError(err, nil)
 		}
 		defer release()
 		wire.PutOrigin(f.EnvelopeRequest, origin)
@@ -113,13 +113,13 @@ func (c *coordinatorChannel) deliver(ctx context.Context, req kmsg.Request, node
 			c.lease.noActiveCoordinator(began, time.Now())
 		}
 		if err := c.backOff(ctx); err != nil {
-			return nil, unreachable(err, last)
+			return nil, noCoordinatorError(err, last)
 		}
 	}
 }
 
-// unreachable returns the error of a request that found no active coordinator.
-func unreachable(ended, last error) error {
+// noCoordinatorError returns the error of a request that found no active coordinator.
+func noCoordinatorError(ended, last error) error {
 	if last == nil {
 		return fmt.Errorf("%w: no coordinator node responded: %w", metadata.ErrBrokerNotAvailable, ended)
 	}
@@ -139,7 +139,8 @@ func (c *coordinatorChannel) tryNode(ctx context.Context, node int, req kmsg.Req
 	return resp, nil
 }
 
-// sendToNode sends req to one node and waits for the response, until limit has passed (if it is not 0) or term ends.
+// sendToNode sends req to one node and waits for the response, until limit has passed or term ends. A limit of 0
+// means no time limit.
 func (c *coordinatorChannel) sendToNode(ctx context.Context, node int, req kmsg.Request, limit time.Duration, term context.Context) (kmsg.Response, error) {
 	client := c.clients[node]
 	resp, err := c.exchange(ctx, client, req, limit, term)

@@ -18,7 +18,7 @@ import (
 func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply) {
 	defer func() {
 		if p := recover(); p != nil {
-			b.panicked(r, p)
+			b.reportPanic(r, p)
 			reply = reject(r, kerr.UnknownServerError.Code)
 		}
 	}()
@@ -39,7 +39,7 @@ func (b *Broker) Handle(ctx context.Context, r *wire.Request) (reply wire.Reply)
 	if later := reply.Later; later != nil {
 		reply.Later = func() kmsg.Response { return b.runRecovering(r, later) }
 	}
-	return observed(reply, responded)
+	return withResponseObserver(reply, responded)
 }
 
 // These bound how long a request waits for a broker that has just started.
@@ -84,14 +84,14 @@ func (b *Broker) unfencedIn(im *metadata.Image) bool {
 func (b *Broker) runRecovering(r *wire.Request, later func() kmsg.Response) (resp kmsg.Response) {
 	defer func() {
 		if p := recover(); p != nil {
-			b.panicked(r, p)
+			b.reportPanic(r, p)
 			resp = wire.ErrorResponse(r.Body, kerr.UnknownServerError.Code)
 		}
 	}()
 	return later()
 }
 
-func (b *Broker) panicked(r *wire.Request, p any) {
+func (b *Broker) reportPanic(r *wire.Request, p any) {
 	b.panics.Add(1)
 	api, stack := kmsg.NameForKey(r.Key), string(debug.Stack())
 	b.cfg.Logger.Error("a handler panicked", "api", api, "version", r.Version, "panic", fmt.Sprint(p), "stack", stack)

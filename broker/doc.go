@@ -42,8 +42,8 @@
 //   - The metadata follower waits for the disk only to create a new log. Role changes that need the disk run in
 //     another goroutine, and so does the deletion of logs (package logdir).
 //   - The broker writes its broker epoch to disk before it asks to be unfenced. At the next start, that epoch, the
-//     disk session (which changes with a power loss) and the clean-shutdown file show whether acknowledged data may
-//     have been lost (KIP-966).
+//     disk's boot id and the clean-shutdown file show whether acknowledged data may have been lost (KIP-966). The
+//     boot id (vfs.FS.Session) changes with every power loss.
 //   - A new log start offset is written to disk before it is reported, either to the client of a DeleteRecords or to
 //     the leader in a follower's fetch. If that checkpoint is lost, the restart is unclean.
 //   - A disk failure stops the broker, through Config.Failed. So does corruption in the log of a leader that another

@@ -24,7 +24,7 @@ func (q *groupClient) killCoordinators() (back func()) {
 
 // While no coordinator is reachable, a request that needs a decision waits as long as its client does, except for
 // DeleteGroups, which times out. Requests that need only the existing state still succeed.
-func TestGroupsWithoutACoordinator(t *testing.T) {
+func TestGroupRequestsWaitOnlyIfTheyNeedTheCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newGroupClient(t)
 		member, generation := q.stable("billing")

@@ -53,7 +53,7 @@ func (s *lifecycleManager) heartbeat() *kmsg.BrokerHeartbeatRequest {
 	req.Version = 1
 	req.BrokerID = s.cfg.ID
 	req.BrokerEpoch = s.epoch.Load()
-	req.CurrentMetadataOffset = s.applied()
+	req.CurrentMetadataOffset = s.appliedOffset()
 	req.WantFence = req.CurrentMetadataOffset < req.BrokerEpoch // the broker has not created its replicas yet
 	req.WantShutdown = s.wantShutdown.Load()
 	return req

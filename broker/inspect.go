@@ -45,7 +45,7 @@ type Batch struct {
 // Batches describes the stored batches that hold records in [from, to), whether they are committed
 // or not. The first may begin before from; to must not lie inside a batch.
 func (b *Broker) Batches(tp metadata.TopicIDPartition, from, to int64) (batches []Batch, err error) {
-	err = b.scan(tp, from, to, func(batch record.Batch) { batches = append(batches, describe(batch)) })
+	err = b.scan(tp, from, to, func(batch record.Batch) { batches = append(batches, describeBatch(batch)) })
 	return batches, err
 }
 
@@ -95,7 +95,7 @@ func (b *Broker) scan(tp metadata.TopicIDPartition, from, to int64, visit func(r
 	return nil
 }
 
-func describe(b record.Batch) Batch {
+func describeBatch(b record.Batch) Batch {
 	m, marker := b.Marker()
 	return Batch{
 		BaseOffset: b.BaseOffset(), LastOffset: b.LastOffset(), LeaderEpoch: b.LeaderEpoch(),

@@ -33,8 +33,9 @@ func (b *Broker) observeConsumers(r *wire.Request) (responded func(kmsg.Response
 	return nil
 }
 
-// observed returns a reply that shows its response to responded, which may be nil, before the response is sent.
-func observed(reply wire.Reply, responded func(kmsg.Response)) wire.Reply {
+// withResponseObserver returns a reply that shows its response to responded, which may be nil, before the response is
+// sent.
+func withResponseObserver(reply wire.Reply, responded func(kmsg.Response)) wire.Reply {
 	switch later := reply.Later; {
 	case responded == nil:
 	case later == nil:

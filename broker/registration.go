@@ -62,7 +62,7 @@ func (s *lifecycleManager) run(ctx context.Context) error {
 // register obtains a broker epoch, and writes it to disk before the broker uses it. A process that registers twice,
 // because a response was lost, gets the same epoch both times.
 func (s *lifecycleManager) register(ctx context.Context) error {
-	known := max(s.epoch.Load(), s.lastKnownEpoch, s.applied())
+	known := max(s.epoch.Load(), s.lastKnownEpoch, s.appliedOffset())
 	resp, err := s.requestRegistration(ctx)
 	if err != nil {
 		return err
@@ -90,8 +90,8 @@ func (s *lifecycleManager) lastCleanEpoch() int64 {
 	return s.cleanEpoch
 }
 
-// applied returns the newest metadata offset that the broker has applied.
-func (s *lifecycleManager) applied() int64 { return s.images.published.Load().Offset() }
+// appliedOffset returns the newest metadata offset that the broker has applied.
+func (s *lifecycleManager) appliedOffset() int64 { return s.images.published.Load().Offset() }
 
 // isRegistered reports whether the metadata that the broker has applied shows this process as registered under epoch.
 // That happens if the coordinator executed an earlier request of this process late, after a request of a previous

@@ -46,7 +46,7 @@ func (m *replicaManager) applyChange(c metadataChange) {
 // applyImage updates every replica to match im.
 func (m *replicaManager) applyImage(im *metadata.Image) error {
 	for h := range m.replicas.All() {
-		if !hosts(im, h.Replica.ID(), m.cfg.ID) {
+		if !hostsReplica(im, h.Replica.ID(), m.cfg.ID) {
 			m.drop(h)
 		}
 	}
@@ -114,7 +114,7 @@ func (m *replicaManager) applyDeltas(c metadataChange) error {
 // update brings one partition to its state in im.
 func (m *replicaManager) update(im *metadata.Image, tp metadata.TopicIDPartition) error {
 	h := m.replicas.Get(tp)
-	if !hosts(im, tp, m.cfg.ID) {
+	if !hostsReplica(im, tp, m.cfg.ID) {
 		if h != nil {
 			m.drop(h)
 		}
@@ -148,8 +148,8 @@ func (m *replicaManager) beginRoles(ctx context.Context) error {
 	}
 }
 
-// hosts reports whether broker is one of the replicas of tp.
-func hosts(im *metadata.Image, tp metadata.TopicIDPartition, broker int32) bool {
+// hostsReplica reports whether broker is one of the replicas of tp.
+func hostsReplica(im *metadata.Image, tp metadata.TopicIDPartition, broker int32) bool {
 	p, ok := im.Partition(tp)
 	return ok && slices.Contains(p.Replicas, broker)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A new leader whose disk is slow takes its role late, once it has written what it fetched as a
-// follower, but neither the metadata log nor the heartbeats wait for that.
+// A new leader first writes what it fetched as a follower, so a slow disk delays the start of its leadership.
+// Neither the metadata log nor the heartbeats wait for those writes.
 func TestSlowDiskDelaysOnlyItsRoles(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, c *cluster) {
 		c.awaitUnfenced()

@@ -41,14 +41,14 @@ func (t *ticker) run(ctx context.Context) error {
 	defer timer.Stop()
 	t.swept = time.Now()
 	for {
-		round := t.all
+		round := t.tickEveryReplica
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-t.now:
 		case <-timer.C:
 			timer.Reset(clock.InStep(every, time.Now()))
-			round = t.round
+			round = t.tickQueued
 		}
 		if err := t.cfg.Gate.Pass(); err != nil {
 			return err
@@ -57,16 +57,17 @@ func (t *ticker) run(ctx context.Context) error {
 	}
 }
 
-// all ticks every replica. The queued ones are ticked again in the next round, which also calls Rest on their logs.
-func (t *ticker) all() {
+// tickEveryReplica ticks every replica. The queued ones are ticked again in the next round, which also calls Rest on
+// their logs.
+func (t *ticker) tickEveryReplica() {
 	for h := range t.replicas.All() {
 		h.Replica.Tick(time.Now())
 	}
 }
 
-// round ticks the queued replicas. Log.Rest frees a log's in-memory tail only if nothing was appended since the
-// previous call, so round calls Rest once more on the logs of the previous round.
-func (t *ticker) round() {
+// tickQueued ticks the queued replicas. Log.Rest frees a log's in-memory tail only if nothing was appended since the
+// previous call, so tickQueued calls Rest once more on the logs of the previous round.
+func (t *ticker) tickQueued() {
 	t.rounds++
 	if now := time.Now(); now.Sub(t.swept) >= sweepEvery {
 		t.swept = now

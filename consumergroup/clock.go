@@ -37,17 +37,17 @@ func (c *clock) start(why pauseReason, now time.Time) {
 	}
 }
 
-// at converts a real time to the group's time.
-func (c *clock) at(now time.Time) time.Time {
+// toGroupTime converts a real time to the group's time.
+func (c *clock) toGroupTime(now time.Time) time.Time {
 	if c.reasons != 0 {
 		now = c.stopped
 	}
 	return now.Add(-c.behind)
 }
 
-// real returns the real time at which the group's time will be t, if the clock keeps running; zero if
+// toRealTime returns the real time at which the group's time will be t, if the clock keeps running; zero if
 // the clock is paused or t is zero.
-func (c *clock) real(t time.Time) time.Time {
+func (c *clock) toRealTime(t time.Time) time.Time {
 	if c.reasons != 0 || t.IsZero() {
 		return time.Time{}
 	}

@@ -70,11 +70,10 @@
 // An Empty group may be deleted. The Group takes no part in that: the caller checks the group metadata,
 // and deletes it with a compare-and-set.
 //
-// Every transition is committed. Timeouts and errors are Kafka's (KIP-62, 134, 345, 394, 814):
-// an empty group gathers members for group.initial.rebalance.delay.ms; members have the
-// longest of their rebalance timeouts to rejoin, and as long again to sync; a member that was
-// given an id has its session timeout to use it, and one that has not been in a generation
-// yet may wait five minutes.
+// Every transition is committed. Timeouts and errors are Kafka's (KIP-62, 134, 345, 394, 814).
+// An empty group gathers members for group.initial.rebalance.delay.ms. Members must rejoin within the longest of
+// their rebalance timeouts, and then sync within the same time. A member that was given an id must use it within its
+// session timeout. A member that has not been in a generation yet may wait five minutes.
 //
 // # Failover
 //

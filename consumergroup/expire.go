@@ -19,7 +19,7 @@ func (g *Group) expire() {
 // expireAt handles one timeout that is due at the given time. Each call removes a deadline, or moves it past now.
 func (g *Group) expireAt(due time.Time) {
 	for _, m := range g.members {
-		if m.expires() && m.deadline.Equal(due) {
+		if m.deadlineApplies() && m.deadline.Equal(due) {
 			g.sessionEnded(m)
 			return
 		}
@@ -46,7 +46,7 @@ func (g *Group) nextDeadline() (first time.Time) {
 		}
 	}
 	for _, m := range g.members {
-		if m.expires() {
+		if m.deadlineApplies() {
 			earlier(m.deadline)
 		}
 	}

@@ -62,7 +62,7 @@ func (g *Group) Handle(r Request, now time.Time) Decision {
 		g.queue = append(g.queue, r)
 		return Decision{}
 	}
-	g.now = g.time.at(now)
+	g.now = g.time.toGroupTime(now)
 	g.handle(r)
 	return g.decide(now)
 }
@@ -76,7 +76,7 @@ func (g *Group) handle(r Request) {
 	case Heartbeat:
 		g.respond(r.Token, g.heartbeat(r), nil)
 	case ImplicitHeartbeat:
-		g.alive(r)
+		g.renewAfterCommit(r)
 	case Leave:
 		g.leave(r)
 	}
@@ -113,7 +113,7 @@ func (g *Group) decide(now time.Time) (d Decision) {
 	if g.proposed != nil {
 		return Decision{}
 	}
-	g.now = g.time.at(now)
+	g.now = g.time.toGroupTime(now)
 	if g.time.reasons == 0 {
 		g.expire()
 	}
@@ -128,7 +128,7 @@ func (g *Group) decide(now time.Time) (d Decision) {
 	for i := range d.Answers {
 		d.Answers[i].Offset = g.offset
 	}
-	d.Next = g.time.real(g.nextDeadline())
+	d.Next = g.time.toRealTime(g.nextDeadline())
 	return d
 }
 

@@ -102,7 +102,7 @@ func TestAGroupKnowsTheRealTimeSinceWhenItIsEmpty(t *testing.T) {
 }
 
 // A member id contains its client's name, and has to fit into a protocol string.
-func TestAClientWithTooLongAName(t *testing.T) {
+func TestMemberIDFitsDespiteALongClientName(t *testing.T) {
 	d := newGroup(t).Handle(joinOf(1, strings.Repeat("x", 1<<15)), epoch)
 	require.Nil(t, d.Propose)
 	require.ErrorIs(t, d.Answers[0].Err, metadata.ErrInvalidRequest)
@@ -110,7 +110,7 @@ func TestAClientWithTooLongAName(t *testing.T) {
 
 // One goroutine decides for all groups, so no request may keep it busy. Each of these members knows
 // thirty thousand protocols, and only the last one is common.
-func TestMembersThatKnowManyProtocols(t *testing.T) {
+func TestJoinStaysFastWithManyProtocols(t *testing.T) {
 	g := newGroup(t)
 	offset := int64(0)
 	join := func(token Token, id string) {

@@ -25,8 +25,8 @@ func (g *Group) heartbeat(r Heartbeat) error {
 	return nil
 }
 
-// alive renews the session of a member that has committed offsets.
-func (g *Group) alive(r ImplicitHeartbeat) {
+// renewAfterCommit renews the session of a member that has committed offsets.
+func (g *Group) renewAfterCommit(r ImplicitHeartbeat) {
 	if checkMember(g, r.MemberID, r.Instance) == nil {
 		g.renew(g.byID[r.MemberID])
 	}

@@ -93,7 +93,7 @@ func (g *Group) evictForMaxSize(id string) {
 }
 
 // giveID gives a new dynamic member an id, with which it has to join again. So a client that never
-// receives the response leaves no member behind (KIP-394).
+// receives the response leaves no member in the group (KIP-394).
 func (g *Group) giveID(r Join) {
 	g.dropPending(r.NewMemberID) // The request may be a retry.
 	g.pending = append(g.pending, pendingMember{r.NewMemberID, g.now.Add(r.SessionTimeout)})

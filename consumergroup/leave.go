@@ -12,7 +12,7 @@ func (g *Group) leave(r Leave) {
 	results := make(LeaveReply, 0, len(r.Members))
 	var gone []*member
 	for _, who := range r.Members {
-		m, err := g.leaver(who)
+		m, err := g.findLeavingMember(who)
 		if err == nil && slices.Contains(gone, m) {
 			err = fmt.Errorf("%q left twice: %w", m.ID, metadata.ErrUnknownMemberID)
 		}
@@ -31,9 +31,9 @@ func (g *Group) leave(r Leave) {
 	g.respond(r.Token, nil, results)
 }
 
-// leaver returns the member that is to leave. For a pending member it drops the id and returns nil
+// findLeavingMember returns the member that is to leave. For a pending member it drops the id and returns nil
 // without an error. An admin client names the instance and no member id.
-func (g *Group) leaver(who LeavingMember) (*member, error) {
+func (g *Group) findLeavingMember(who LeavingMember) (*member, error) {
 	switch {
 	case who.MemberID == "":
 		who.MemberID = g.instance(who.Instance)

@@ -28,9 +28,9 @@ type pendingMember struct {
 
 func (m *member) rejoined() bool { return m.join != 0 }
 
-// expires reports whether the member's deadline applies. A member that waits for a response need not send
+// deadlineApplies reports whether the member's deadline applies. A member that waits for a response need not send
 // heartbeats. A new member is the exception, because nothing else shows whether it is still there.
-func (m *member) expires() bool { return m.isNew || m.join == 0 && m.sync == 0 }
+func (m *member) deadlineApplies() bool { return m.isNew || m.join == 0 && m.sync == 0 }
 
 // renew restarts a member's session timeout.
 func (g *Group) renew(m *member) { m.deadline = g.now.Add(m.SessionTimeout) }

@@ -193,7 +193,7 @@ func encodeList[T any](e *metadata.Encoder, list []T, element func(*metadata.Enc
 }
 
 // encodeOpaque appends data that clients exchange with each other. Because it may be longer than
-// the longest string of an Encoder, it is written in pieces.
+// the longest string of an Encoder, it is written in chunks.
 func encodeOpaque(e *metadata.Encoder, s string) {
 	e.Len((len(s) + metadata.MaxString - 1) / metadata.MaxString)
 	for len(s) > 0 {

@@ -53,7 +53,7 @@ func (g *Group) Failed(err error, now time.Time) Decision {
 func (g *Group) resume(now time.Time) Decision {
 	g.proposed = nil
 	g.time.start(proposing, now)
-	g.now = g.time.at(now)
+	g.now = g.time.toGroupTime(now)
 	queue := g.queue
 	g.queue = nil
 	done := g.out
@@ -84,7 +84,7 @@ func (g *Group) Moved(now time.Time) Decision {
 		g.moved = true
 		return Decision{}
 	}
-	g.now = g.time.at(now)
+	g.now = g.time.toGroupTime(now)
 	g.resetAfterMove(now)
 	return g.decide(now)
 }
@@ -133,7 +133,7 @@ func (g *Group) restart(now time.Time) {
 	if !guard.SameGeneration.Holds() {
 		g.generation = max(g.generation-1, 0)
 	}
-	g.now, g.lastReachable = g.time.at(now), now
+	g.now, g.lastReachable = g.time.toGroupTime(now), now
 	for _, m := range f.Members {
 		g.insert(&member{Member: m, committed: true, unsynced: f.State == CompletingRebalance})
 		g.renew(g.byID[m.ID])

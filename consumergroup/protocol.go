@@ -43,9 +43,9 @@ func (g *Group) protocolCounts() map[string]int {
 	return knownTo
 }
 
-// vote chooses the generation's protocol. Each member votes for the first protocol in its list that
+// chooseProtocol chooses the generation's protocol. Each member votes for the first protocol in its list that
 // all members support. In a tie, the choice of the older member wins.
-func (g *Group) vote() string {
+func (g *Group) chooseProtocol() string {
 	votes, chosen, common := map[string]int{}, "", g.supportedByAll()
 	for _, m := range g.members {
 		for _, p := range m.Protocols {

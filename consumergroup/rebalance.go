@@ -102,14 +102,14 @@ func (g *Group) complete() {
 		g.joinDeadline = g.now.Add(max(g.rebalanceTimeout(), time.Second))
 		return
 	}
-	g.generation = g.generation%math.MaxInt32 + 1 // never negative, because -1 stands for clients outside the group
+	g.generation = g.generation%math.MaxInt32 + 1 // never negative, because -1 identifies clients outside the group
 	g.initial, g.since = false, g.realNow()
 	if len(g.members) == 0 {
 		g.state, g.protocol, g.leader = Empty, "", ""
 		g.record(g.formedRecord())
 		return
 	}
-	g.state, g.protocol = CompletingRebalance, g.vote()
+	g.state, g.protocol = CompletingRebalance, g.chooseProtocol()
 	g.syncDeadline = g.now.Add(g.rebalanceTimeout())
 	for _, m := range g.members {
 		m.Assignment, m.committed, m.isNew, m.unsynced = "", true, false, true

@@ -18,7 +18,7 @@ func (m *Member) size() int {
 	for _, p := range m.Protocols {
 		n += 8 + len(p.Name) + len(p.Metadata)
 	}
-	return n + n>>14 // Long values are written in pieces, each with a length prefix.
+	return n + n>>14 // Long values are written in chunks, each with a length prefix.
 }
 
 // checkSize returns an error if the group would have more than MaxBytes after a Join.

@@ -19,12 +19,12 @@ func (g *Group) joinStatic(r Join) {
 	if madeBefore(r.NewMemberID, old.ID) && guard.OneMember.Holds() {
 		// The request is stale: the process that sent it has been replaced, and may already have
 		// received a response to an earlier attempt.
-		g.respond(r.Token, fenced(old, r.NewMemberID), JoinReply{})
+		g.respond(r.Token, fencedInstanceError(old, r.NewMemberID), JoinReply{})
 		return
 	}
 	leader := g.leader
 	m := g.replace(old, r)
-	if g.state != Stable || g.vote() != g.protocol {
+	if g.state != Stable || g.chooseProtocol() != g.protocol {
 		// A rebalance is also needed in CompletingRebalance, because the group leader may be assigning
 		// partitions to the old member id right now.
 		g.rebalance(ReasonStaticRestart, m.ID)
@@ -54,12 +54,12 @@ func (g *Group) replace(old *member, r Join) *member {
 	if m.committed {
 		g.record(StaticMemberReplaced{Old: old.ID, New: m.Member})
 	}
-	g.failMemberRequests(old, fenced(m, old.ID))
+	g.failMemberRequests(old, fencedInstanceError(m, old.ID))
 	return m
 }
 
-// fenced returns the error for a process of a static member that has been replaced by another.
-func fenced(by *member, id string) error {
+// fencedInstanceError returns the error for a process of a static member that has been replaced by another.
+func fencedInstanceError(by *member, id string) error {
 	return fmt.Errorf("instance %q is %q now, not %q: %w", by.Instance, by.ID, id, metadata.ErrFencedInstanceID)
 }
 

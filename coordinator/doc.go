@@ -44,7 +44,7 @@
 //     only with Raft's next message, which may take twice the CommitTimeout (a second). A long poll ends early when
 //     the active node changes.
 //
-// Responses on a connection are sent in the order of the requests, so a long poll delays the responses behind it. A
+// Responses on a connection are sent in the order of the requests, so a long poll delays the responses after it. A
 // broker therefore uses one connection for its session (registration and heartbeats), and separate ones for the
 // metadata log and for everything else.
 //

@@ -120,7 +120,7 @@ func (t *groupManager) run() {
 	t.rebuildAll(im, time.Now())
 	for {
 		t.submit()
-		if next := t.due.first(); !next.IsZero() {
+		if next := t.due.earliestDeadline(); !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
 		t.idle.Store(len(t.runners) == 0)
@@ -240,7 +240,7 @@ func (t *groupManager) handleOutcome(o outcome, now time.Time) {
 // groups tick probes the group coordinator, which delays their deadlines by one round trip.
 func (t *groupManager) tick(now time.Time) {
 	for {
-		next := t.due.first()
+		next := t.due.earliestDeadline()
 		if next.IsZero() || now.Before(next) {
 			return
 		}

@@ -15,7 +15,7 @@ func (t *groupManager) probe(broker int32) {
 	if t.probes[broker] == nil {
 		t.probes[broker] = make(chan struct{})
 	}
-	if !closed(t.probes[broker]) {
+	if !isClosed(t.probes[broker]) {
 		close(t.probes[broker])
 	}
 }
@@ -29,7 +29,7 @@ func (t *groupManager) recordFetch(broker int32) (probe <-chan struct{}) {
 	}
 	t.mu.Lock()
 	c := t.probes[broker]
-	probed := closed(c)
+	probed := isClosed(c)
 	if c == nil || probed {
 		c = make(chan struct{})
 		t.probes[broker] = c
@@ -41,7 +41,7 @@ func (t *groupManager) recordFetch(broker int32) (probe <-chan struct{}) {
 	return c
 }
 
-func closed(c <-chan struct{}) bool {
+func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		return true

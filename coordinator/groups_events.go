@@ -26,14 +26,14 @@ func (t *groupEventSource) events(before *metadata.Image, offset int64, deltas [
 	var events []event.Event
 	for _, d := range deltas {
 		if c, ok := d.(metadata.GroupChanged); ok {
-			events = append(events, t.changed(before, offset, c)...)
+			events = append(events, t.eventsOfChange(before, offset, c)...)
 		}
 	}
 	return events
 }
 
-func (t *groupEventSource) changed(before *metadata.Image, offset int64, c metadata.GroupChanged) []event.Event {
-	groupMetadata := t.before(before, c.ID)
+func (t *groupEventSource) eventsOfChange(before *metadata.Image, offset int64, c metadata.GroupChanged) []event.Event {
+	groupMetadata := t.metadataBeforeEntry(before, c.ID)
 	if c.Whole && len(c.Facts) == 0 {
 		delete(t.known, c.ID)
 		return []event.Event{groupEvent(event.GroupDeleted, c.ID, nil)}
@@ -57,8 +57,8 @@ func (t *groupEventSource) changed(before *metadata.Image, offset int64, c metad
 	return events
 }
 
-// before returns a group's metadata as it was before the current entry.
-func (t *groupEventSource) before(im *metadata.Image, id string) *consumergroup.Metadata {
+// metadataBeforeEntry returns a group's metadata as it was before the current entry.
+func (t *groupEventSource) metadataBeforeEntry(im *metadata.Image, id string) *consumergroup.Metadata {
 	g, ok := im.Group(id)
 	if k := t.known[id]; ok && k.offset == g.Offset {
 		return k.groupMetadata

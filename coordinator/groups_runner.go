@@ -31,8 +31,8 @@ type outcome struct {
 	err    error
 }
 
-// known reports whether the group exists according to the metadata that the runner has seen.
-func (m *groupRunner) known() bool {
+// groupExists reports whether the group exists according to the metadata that the runner has seen.
+func (m *groupRunner) groupExists() bool {
 	groupMetadata, _ := m.group.Facts()
 	return groupMetadata != nil
 }
@@ -80,7 +80,7 @@ func (t *groupManager) drop(m *groupRunner) {
 func (t *groupManager) runner(id string, now time.Time) (*groupRunner, error) {
 	im, _ := t.a.n.metadataLog.latest()
 	if m := t.runners[id]; m != nil {
-		if _, exists := im.Group(id); exists || m.proposing || !m.known() {
+		if _, exists := im.Group(id); exists || m.proposing || !m.groupExists() {
 			return m, nil
 		}
 		t.drop(m)
@@ -175,8 +175,8 @@ func (h *dueHeap) set(m *groupRunner, at time.Time) {
 	}
 }
 
-// first returns the earliest deadline, or the zero time if there is none.
-func (h dueHeap) first() time.Time {
+// earliestDeadline returns the earliest deadline, or the zero time if there is none.
+func (h dueHeap) earliestDeadline() time.Time {
 	if len(h) == 0 {
 		return time.Time{}
 	}

@@ -23,18 +23,18 @@ func identify(disk vfs.FS, cluster string, id int32) (known bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, err
-	case string(found) != identity(cluster, id):
+	case string(found) != identityText(cluster, id):
 		return false, fmt.Errorf("%w: the directory belongs to another node, by its %s (%s); use another directory",
 			metadata.ErrInconsistentClusterID, identityFile, strings.Join(strings.Fields(string(found)), " "))
 	}
 	return true, nil
 }
 
-func identity(cluster string, id int32) string {
+func identityText(cluster string, id int32) string {
 	return fmt.Sprintf("#\ncluster.id=%s\nnode.id=%d\nversion=1\n", cluster, id)
 }
 
 // claim marks the directory as this node's.
 func claim(disk vfs.FS, cluster string, id int32) error {
-	return vfs.WriteFileSynced(disk, identityFile, []byte(identity(cluster, id)))
+	return vfs.WriteFileSynced(disk, identityFile, []byte(identityText(cluster, id)))
 }

@@ -50,16 +50,16 @@ func (w *logWindow) add(size int) {
 	}
 }
 
-// padding returns how many empty entries must follow before a snapshot can free everything before the window.
-func (w *logWindow) padding() int {
+// paddingEntries returns how many empty entries must follow before a snapshot can free everything before the window.
+func (w *logWindow) paddingEntries() int {
 	if len(w.pinned) == 0 {
 		return 0
 	}
 	return minTrailing - len(w.sizes)
 }
 
-// trailing returns how many entries a snapshot leaves in the log.
-func (w *logWindow) trailing() int { return max(len(w.sizes), minTrailing) }
+// trailingEntries returns how many entries a snapshot leaves in the log.
+func (w *logWindow) trailingEntries() int { return max(len(w.sizes), minTrailing) }
 
 // A logTrimmer requests snapshots and padding entries based on a node's logWindow. The fsm's goroutine owns the
 // window.
@@ -85,7 +85,7 @@ func (n *Node) maxTrailing() uint64 { return max(n.cfg.SnapshotEvery, minTrailin
 // applied records an entry that the fsm has applied.
 func (t *logTrimmer) applied(size int) {
 	t.window.add(size)
-	padding := t.window.padding()
+	padding := t.window.paddingEntries()
 	t.padding.Store(int64(padding))
 	if padding > 0 {
 		notify(t.paddingDue)
@@ -96,10 +96,10 @@ func (t *logTrimmer) applied(size int) {
 	}
 }
 
-// snapshotBegins tells Raft how many entries to keep behind the snapshot that the fsm is taking.
+// snapshotBegins tells Raft how many entries to retain although the snapshot that the fsm is taking covers them.
 func (t *logTrimmer) snapshotBegins() {
 	t.window.freeable = 0
-	t.n.reconfigure(func(c *raft.ReloadableConfig) { c.TrailingLogs = uint64(t.window.trailing()) })
+	t.n.reconfigure(func(c *raft.ReloadableConfig) { c.TrailingLogs = uint64(t.window.trailingEntries()) })
 }
 
 // restored records that a snapshot has replaced the fsm's state, and with it all entries so far.

@@ -23,15 +23,15 @@ func TestLogWindow_PaddingBoundsWhatIsKept(t *testing.T) {
 		for _, size := range log {
 			w.add(size)
 		}
-		for range w.padding() {
+		for range w.paddingEntries() {
 			w.add(0)
 			log = append(log, 0)
 		}
-		require.Zero(t, w.padding())
-		require.LessOrEqual(t, w.trailing(), w.maxEntries)
+		require.Zero(t, w.paddingEntries())
+		require.LessOrEqual(t, w.trailingEntries(), w.maxEntries)
 		kept, freed := 0, 0
 		for i, size := range log {
-			if i < len(log)-w.trailing() {
+			if i < len(log)-w.trailingEntries() {
 				freed += size
 			} else {
 				kept += size
@@ -46,9 +46,9 @@ func TestLogWindow_SmallEntriesNeedNoPadding(t *testing.T) {
 	w := logWindow{maxEntries: defaultSnapshotEvery}
 	for range 2 * defaultSnapshotEvery {
 		w.add(200)
-		require.Zero(t, w.padding())
+		require.Zero(t, w.paddingEntries())
 	}
-	require.Equal(t, defaultSnapshotEvery, w.trailing())
+	require.Equal(t, defaultSnapshotEvery, w.trailingEntries())
 }
 
 func logBytes(t *testing.T, n *Node) (total int) {

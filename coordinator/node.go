@@ -44,7 +44,7 @@ type Config struct {
 	// to them.
 	ZooKeeper net.Listener
 	Started   time.Time
-	// Database is the path of a file on the real machine, in the directory behind FS, for Raft's
+	// Database is the path of a file on the real machine, in the directory that FS uses, for Raft's
 	// log, term and vote. If it is "", they are kept on FS.
 	Database string
 	Gate     *gate.Gate // the gate of this incarnation; nil never blocks. Close shuts it
@@ -154,7 +154,7 @@ func newNode(cfg Config) *Node {
 	n.fsm = &fsm{state: st, founding: cfg.Founding, metadataLog: n.metadataLog, events: cfg.Events, logger: n.logger,
 		applied: func(node int32, number, term uint64, r state.Result) {
 			if node == cfg.ID {
-				n.submissions.applied(number, term, r)
+				n.submissions.deliverResult(number, term, r)
 			}
 		}}
 	n.fsm.trimmer = newLogTrimmer(n)
@@ -219,12 +219,12 @@ func (n *Node) openStore() (raftStorage, error) {
 	return s, nil
 }
 
-// ending reports whether the node is being killed or closed.
-func (n *Node) ending() bool { return n.cfg.Gate.IsShut() || n.ctx.Err() != nil }
+// isStopping reports whether the node is being killed or closed.
+func (n *Node) isStopping() bool { return n.cfg.Gate.IsShut() || n.ctx.Err() != nil }
 
 // fail crashes the node because its disk failed. Raft calls it, so it must not block.
 func (n *Node) fail(err error) {
-	if n.ending() {
+	if n.isStopping() {
 		return // the node is being killed, so this is no failure of the disk
 	}
 	n.mu.Lock()

@@ -52,7 +52,7 @@ func (b *fakeBroker) create(req *kmsg.CreateTopicsRequest) {
 	}
 }
 
-func TestFirstActiveAtOnce(t *testing.T) {
+func TestFirstCoordinatorBecomesActiveAtOnce(t *testing.T) {
 	for _, size := range []int32{1, 3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			withQuorum(t, size, func(t *testing.T, r *testQuorum) {

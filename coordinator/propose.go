@@ -139,8 +139,8 @@ func (s *submissions) end(number uint64) {
 	delete(s.waiting, number)
 }
 
-// applied passes the result of an entry to the goroutine that waits for it.
-func (s *submissions) applied(number, term uint64, result state.Result) {
+// deliverResult passes the result of an entry to the goroutine that waits for it.
+func (s *submissions) deliverResult(number, term uint64, result state.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w, ok := s.waiting[number]; ok && term >= w.term {

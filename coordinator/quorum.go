@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// noNode stands for a coordinator node that is not known.
+// noNode represents a coordinator node that is not known.
 const noNode int32 = -1
 
 // quorum caches what Raft reports about the current leader, so that readers never block Raft. It is safe for
@@ -85,8 +85,8 @@ func (q *quorum) leaderContext() (id int32, leaderCtx context.Context) {
 	return q.leaderID, q.leaderCtx
 }
 
-// previous returns the node that led before the current one, or noNode.
-func (q *quorum) previous() int32 {
+// previousLeader returns the node that led before the current one, or noNode.
+func (q *quorum) previousLeader() int32 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.previousID

@@ -14,7 +14,7 @@ import (
 
 // startRaft starts Raft on the node's store, transport and fsm.
 func (n *Node) startRaft() error {
-	log := newRaftLogger(n.logger, n.ending)
+	log := newRaftLogger(n.logger, n.isStopping)
 	notices := make(chan bool)
 	// Raft is started on a separate goroutine, because a disk failure during the start ends the calling goroutine
 	// (see store.Set).
@@ -215,7 +215,7 @@ func (n *Node) takeOver(roleCtx context.Context) *activeCoordinator {
 		a.spawn(a.zkSessions.propagateCommits)
 	}
 	e := event.Event{Kind: event.CoordinatorActive, Node: n.name, Part: -1, Data: map[string]any{"term": term}}
-	if before := n.quorum.previous(); before != noNode && before != n.cfg.ID {
+	if before := n.quorum.previousLeader(); before != noNode && before != n.cfg.ID {
 		e.Because = []event.Key{event.ProcessKey(event.CoordinatorNode(before))}
 	}
 	n.events.Emit(e)

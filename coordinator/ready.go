@@ -18,7 +18,7 @@ func (a *activeCoordinator) awaitLeaders(created []state.CreatedTopic, until tim
 	_, at := a.n.metadataLog.latest()
 	for {
 		im, changed := a.n.metadataLog.watch()
-		ready, progress := a.applied(leadersOf(im, created), at)
+		ready, progress := a.appliedByBrokers(leadersOf(im, created), at)
 		if ready {
 			return
 		}
@@ -48,13 +48,13 @@ func leadersOf(im *metadata.Image, created []state.CreatedTopic) map[int32]metad
 	return leaders
 }
 
-// applied reports whether all the brokers have applied the metadata log up to an offset. If not, it also returns a
-// channel that is closed when a broker may have made progress.
-func (a *activeCoordinator) applied(brokers map[int32]metadata.Broker, offset int64) (all bool, progress <-chan struct{}) {
+// appliedByBrokers reports whether all the brokers have applied the metadata log up to an offset. If not, it also
+// returns a channel that is closed when a broker may have made progress.
+func (a *activeCoordinator) appliedByBrokers(brokers map[int32]metadata.Broker, offset int64) (all bool, progress <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, b := range brokers {
-		if a.sessions.applied(b.ID, b.Epoch) < offset {
+		if a.sessions.appliedOffset(b.ID, b.Epoch) < offset {
 			if a.progress == nil {
 				a.progress = make(chan struct{})
 			}

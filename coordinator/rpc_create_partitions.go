@@ -34,7 +34,7 @@ func (a *activeCoordinator) createPartitions(req *kmsg.CreatePartitionsRequest, 
 		case n == 1 && err != nil:
 			addResult(t.Topic, err)
 		case n == 1:
-			cmd.Topics = append(cmd.Topics, state.NewPartitions{Topic: t.Topic, Count: t.Count, Assignment: assignment(t)})
+			cmd.Topics = append(cmd.Topics, state.NewPartitions{Topic: t.Topic, Count: t.Count, Assignment: requestedReplicas(t)})
 		case n > 1:
 			addResult(t.Topic, fmt.Errorf("%w: topic %s is listed more than once", metadata.ErrInvalidRequest, t.Topic))
 			named[t.Topic] = 0
@@ -56,8 +56,8 @@ func (a *activeCoordinator) createPartitions(req *kmsg.CreatePartitionsRequest, 
 	return resp, nil
 }
 
-// assignment returns the replicas that the client chose, nil if it leaves that to the cluster.
-func assignment(t kmsg.CreatePartitionsRequestTopic) (replicas [][]int32) {
+// requestedReplicas returns the replicas that the client chose, nil if it leaves that to the cluster.
+func requestedReplicas(t kmsg.CreatePartitionsRequestTopic) (replicas [][]int32) {
 	if t.Assignment == nil {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // This file handles CreateTopics (19), forwarded in an Envelope, in any version that brokers accept. Each topic
-// succeeds or fails independently. -1 partitions or replicas stand for num.partitions and default.replication.factor.
+// succeeds or fails independently. A count of -1 selects the defaults, num.partitions and default.replication.factor.
 // The response describes the new topic, even for a validate-only request. It is sent when the new partitions accept
 // writes or the timeout expires, and in strict mode as soon as the topics are committed.
 

@@ -33,7 +33,7 @@ func (a *activeCoordinator) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 		}
 		return a.n.propose(a.ctx, state.DeduplicatedRequest{Origin: origin, Request: c})
 	}
-	inner, err := a.admin(body, origin.Broker, propose)
+	inner, err := a.executeForwarded(body, origin.Broker, propose)
 	if err != nil {
 		resp.ErrorCode = wire.Code(err)
 		return resp
@@ -47,8 +47,8 @@ func (a *activeCoordinator) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 // an earlier copy of the request.
 type proposer func(state.Request) (state.Result, error)
 
-// admin executes a client's request that a broker has forwarded. An error applies to the whole request.
-func (a *activeCoordinator) admin(body kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
+// executeForwarded executes a client's request that a broker has forwarded. An error applies to the whole request.
+func (a *activeCoordinator) executeForwarded(body kmsg.Request, from int32, propose proposer) (kmsg.Response, error) {
 	switch req := body.(type) {
 	case *kmsg.CreateTopicsRequest:
 		return a.createTopics(req, a.withStorableNames(propose))

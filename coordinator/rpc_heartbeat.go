@@ -129,7 +129,7 @@ func (a *activeCoordinator) mayShutDown(im *metadata.Image, newest int64, b meta
 		a.leaving[b.ID] = h
 	}
 	for _, other := range im.Brokers() {
-		if other.Active() && a.sessions.applied(other.ID, other.Epoch) < h.offset {
+		if other.Active() && a.sessions.appliedOffset(other.ID, other.Epoch) < h.offset {
 			return false
 		}
 	}

@@ -68,7 +68,7 @@ func (a *activeCoordinator) commitRegistration(conn *wire.Conn, req *kmsg.Broker
 // previous process may still be alive. Kafka assumes that it is alive until its session expires.
 func (a *activeCoordinator) fenceOldIncarnation(old, now metadata.Broker, at time.Time) error {
 	a.mu.Lock()
-	epoch, live := a.sessions.alive(old.ID, at)
+	epoch, live := a.sessions.liveEpoch(old.ID, at)
 	connected := a.conns[old.ID] != nil
 	a.mu.Unlock()
 	mayLive := connected || !sameAddress(old, now) || a.n.cfg.Broker.OnlySilenceKills && old.Epoch > a.n.endedUpTo

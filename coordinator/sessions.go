@@ -9,10 +9,10 @@ import (
 // session belongs to one broker epoch, and each heartbeat restarts its timeout. Whether a broker is fenced is
 // recorded in the image, not here.
 //
-// The heartbeat of an unfenced broker does not count if the broker has not applied the metadata that another broker
-// had applied one timeout ago, because all other brokers would have to wait for it. Metadata that no broker has
-// applied yet is not required of any. Creating the logs of a large topic may take all brokers many session timeouts,
-// and fencing them all would leave every partition without a leader.
+// The coordinator ignores the heartbeat of an unfenced broker that lags, because all other brokers would have to wait
+// for it. A broker lags if it has not applied the metadata that another broker had applied one timeout ago. Metadata
+// that no broker has applied yet does not count: creating the logs of a large topic may take all brokers many session
+// timeouts, and fencing them all would leave every partition without a leader.
 type sessions struct {
 	timeout time.Duration
 	live    map[int32]*session
@@ -82,8 +82,8 @@ func (s *sessions) end(id int32, epoch int64) {
 	}
 }
 
-// alive returns the epoch of a broker's session, if the session has not expired.
-func (s *sessions) alive(id int32, now time.Time) (epoch int64, ok bool) {
+// liveEpoch returns the epoch of a broker's session, if the session has not expired.
+func (s *sessions) liveEpoch(id int32, now time.Time) (epoch int64, ok bool) {
 	b := s.live[id]
 	if b == nil || !now.Before(b.until) {
 		return 0, false
@@ -91,9 +91,9 @@ func (s *sessions) alive(id int32, now time.Time) (epoch int64, ok bool) {
 	return b.epoch, true
 }
 
-// applied returns the newest metadata offset that a broker reported under epoch,
+// appliedOffset returns the newest metadata offset that a broker reported under epoch,
 // -1 if it reported none.
-func (s *sessions) applied(id int32, epoch int64) int64 {
+func (s *sessions) appliedOffset(id int32, epoch int64) int64 {
 	if b := s.live[id]; b != nil && b.epoch == epoch {
 		return b.applied
 	}

@@ -18,11 +18,11 @@ func TestSessionTracker_ExpiresASessionAfterExactlyOneTimeout(t *testing.T) {
 	s.heartbeat(1, 7, 7, false, at(200))
 	require.Equal(t, at(1200), s.next())
 	require.Empty(t, s.expired(at(1199)))
-	epoch, live := s.alive(1, at(1199))
+	epoch, live := s.liveEpoch(1, at(1199))
 	require.True(t, live)
 	require.EqualValues(t, 7, epoch)
 	require.Equal(t, []expiry{{1, 7, time.Second}}, s.expired(at(1200)))
-	_, live = s.alive(1, at(1200))
+	_, live = s.liveEpoch(1, at(1200))
 	require.False(t, live)
 	require.Empty(t, s.expired(at(5000)), "a session ends once")
 	require.True(t, s.next().IsZero())
@@ -41,9 +41,9 @@ func TestANewEpochIsANewSession(t *testing.T) {
 	s.begin(1, 7, at(0))
 	s.heartbeat(1, 7, 50, false, at(100))
 	s.begin(1, 60, at(500))
-	require.EqualValues(t, -1, s.applied(1, 60), "the previous process's offset does not carry over")
+	require.EqualValues(t, -1, s.appliedOffset(1, 60), "the previous process's offset does not carry over")
 	s.end(1, 7) // a late end of the older session
-	_, live := s.alive(1, at(1499))
+	_, live := s.liveEpoch(1, at(1499))
 	require.True(t, live)
 	require.Len(t, s.expired(at(1500)), 1)
 }
@@ -65,7 +65,7 @@ func TestSessions_LaggingBrokerExpires(t *testing.T) {
 	}
 	require.Equal(t, []expiry{{2, 6, time.Second}}, s.expired(at(2000)), "its last heartbeat that counted was at 1000 ms")
 	s.heartbeat(2, 6, 11, false, at(2100))
-	_, live := s.alive(2, at(2100))
+	_, live := s.liveEpoch(2, at(2100))
 	require.True(t, live, "the broker has a session again once it has caught up")
 }
 

@@ -52,7 +52,7 @@ func newTestQuorum(t *testing.T, nodes int32, kv ...string) *testQuorum {
 	return r
 }
 
-// close ends everything; the bubble then reports any goroutine that was left behind.
+// close ends everything; the bubble then reports any goroutine that is still running.
 func (r *testQuorum) close() {
 	for _, b := range r.brokers {
 		b.stop()

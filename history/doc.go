@@ -50,7 +50,7 @@
 // the compacted part of a log, and records before its start or skipped by a reset. It may process a record more than
 // once; see [Group.CountProcessed] and [Group.ForbidReprocessing]. docs/testing.md has the details.
 //
-// A Group without a cluster knows only the commits that its members report, and takes every offset for a record.
+// A Group without a cluster knows only the commits that its members report. It assumes that every offset holds a record.
 //
 // # Groups
 //

@@ -64,7 +64,7 @@ func (g *Group) checkOwners(ownerships []*ownership, report reportFunc) {
 			end, ends := g.end(first)
 			switch {
 			case first.member == second.member:
-			case first.generation == second.generation && !g.replaced(first, second.began):
+			case first.generation == second.generation && !g.ownerWasGone(first, second.began):
 				report("%v was given to %s and to %s in generation %d", a.partition, first.member.name, second.member.name, a.generation)
 			case !ends || second.began.Before(end):
 				report("%s (generation %d) still owned %v when %s (generation %d) did", first.member.name, first.generation, first.partition, second.member.name, second.generation)
@@ -83,9 +83,9 @@ func (g *Group) end(b *ownership) (at time.Time, ends bool) {
 	return b.ended, true
 }
 
-// replaced reports whether the member of an ownership had exited or expired by the given time. Another process may
+// ownerWasGone reports whether the member of an ownership had exited or expired by the given time. Another process may
 // then have taken its place in the same generation, as a restarted static member does.
-func (g *Group) replaced(b *ownership, at time.Time) bool {
+func (g *Group) ownerWasGone(b *ownership, at time.Time) bool {
 	expired, dead := g.expired[b.id]
 	return dead && !expired.After(at) || !b.member.left.IsZero() && !b.member.left.After(at)
 }
@@ -94,7 +94,7 @@ func (g *Group) replaced(b *ownership, at time.Time) bool {
 func (g *Group) checkCommits(at topicPartition, ownerships []*ownership, report reportFunc) {
 	offsetChanges := g.offsetChanges[at]
 	for i, c := range offsetChanges {
-		if c.by == nil || c.began == 0 || g.owned(c, ownerships) {
+		if c.by == nil || c.began == 0 || g.ownedAtCommit(c, ownerships) {
 			continue
 		}
 		for _, before := range slices.Backward(offsetChanges[:i]) {
@@ -108,8 +108,8 @@ func (g *Group) checkCommits(at topicPartition, ownerships []*ownership, report 
 	}
 }
 
-// owned reports whether the member of a commit owned the partition when it began the commit.
-func (g *Group) owned(c offsetChange, ownerships []*ownership) bool {
+// ownedAtCommit reports whether the member of a commit owned the partition when it began the commit.
+func (g *Group) ownedAtCommit(c offsetChange, ownerships []*ownership) bool {
 	return slices.ContainsFunc(ownerships, func(b *ownership) bool {
 		expired, dead := g.expired[b.id]
 		return b.member == c.by && b.from < c.began && (b.to == 0 || c.began < b.to) && !(dead && expired.Before(c.at))

@@ -121,7 +121,7 @@ func TestGroup_ValidHistoriesPass(t *testing.T) {
 }
 
 // A commit with an unknown start time is still subject to all checks that do not need it.
-func TestCommitsWithoutABeginning(t *testing.T) {
+func TestCommitsWithUnknownStartAreChecked(t *testing.T) {
 	g := &Group{}
 	m := g.Join("ann")
 	m.Committed(0, "orders", 0, 2)

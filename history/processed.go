@@ -85,5 +85,5 @@ func (g *Group) CountProcessed() (records, repeats int) {
 	return records, repeats
 }
 
-// checked reports whether the test has asked for the check of processed records.
-func (p *processing) checked() bool { return len(p.records) > 0 || len(p.topics) > 0 }
+// checkRequested reports whether the test has asked for the check of processed records.
+func (p *processing) checkRequested() bool { return len(p.records) > 0 || len(p.topics) > 0 }

@@ -18,7 +18,7 @@ var errUndelivered = errors.New("never delivered")
 // it. The caller must not hold g.mu, because the cluster reports to the group while it holds locks of its own.
 func (g *Group) clusterView() (v consumption.View, ok bool) {
 	g.mu.Lock()
-	needed, topics := g.processing.checked(), slices.Clone(g.processing.topics)
+	needed, topics := g.processing.checkRequested(), slices.Clone(g.processing.topics)
 	var reported []consumption.Position
 	for at := range g.processing.records {
 		reported = append(reported, consumption.Position{Topic: at.topic, Partition: at.partition})
@@ -30,8 +30,8 @@ func (g *Group) clusterView() (v consumption.View, ok bool) {
 	return consumption.ViewOf(g, topics, reported)
 }
 
-// reportedView returns the view of a history without a cluster. It has the commits that members reported, and takes
-// every offset below them for a record.
+// reportedView returns the view of a history without a cluster. The view has the commits that members reported.
+// Since there is no log to read, it assumes that every offset below the committed offset holds a record.
 func (g *Group) reportedView() (v consumption.View) {
 	for _, at := range g.partitions(nil) {
 		p := consumption.Partition{Topic: at.topic, Partition: at.partition}
@@ -50,7 +50,7 @@ func (g *Group) reportedView() (v consumption.View) {
 // checkProcessing finds the records that were not processed, or were processed too often. If the program does not
 // report processing, it finds those that were not delivered.
 func (g *Group) checkProcessing(v consumption.View) []error {
-	if !g.processing.checked() {
+	if !g.processing.checkRequested() {
 		if !v.AllReport {
 			return nil
 		}
@@ -121,12 +121,12 @@ func (g *Group) checkGaps(v consumption.View, kind error, done func(topicPartiti
 		if idle {
 			skipped = nil
 		}
-		for _, s := range gaps(p, skipped, func(offset int64) bool { return done(at, offset) }) {
+		for _, s := range unprocessedSpans(p, skipped, func(offset int64) bool { return done(at, offset) }) {
 			for s.first < p.Committed && s.records > 0 {
 				var passed span
 				commit, ok := consumption.Move{}, false
 				if !found.full() {
-					commit, ok = passing(moves, s.first)
+					commit, ok = commitThatPassed(moves, s.first)
 				}
 				if !ok {
 					commit = consumption.Move{Offset: p.Committed}
@@ -177,8 +177,9 @@ func skippedBy(moves []consumption.Move) (skipped []consumption.Range) {
 	return skipped
 }
 
-// gaps returns the longest spans of records that are neither done, skipped, nor possibly removed by compaction.
-func gaps(p consumption.Partition, skipped []consumption.Range, done func(offset int64) bool) (spans []span) {
+// unprocessedSpans returns the longest spans of records that are neither done, skipped, nor possibly removed by
+// compaction.
+func unprocessedSpans(p consumption.Partition, skipped []consumption.Range, done func(offset int64) bool) (spans []span) {
 	open := false
 	for _, r := range p.Records {
 		for offset := max(r.From, p.Cleaned); offset < r.To; offset++ {
@@ -216,8 +217,8 @@ func (s span) split(records []consumption.Range, at int64) (below, rest span) {
 	return below, rest
 }
 
-// passing returns the newest commit that moved the group from at most the offset to beyond it.
-func passing(moves []consumption.Move, offset int64) (commit consumption.Move, ok bool) {
+// commitThatPassed returns the newest commit that moved the group from at most the offset to beyond it.
+func commitThatPassed(moves []consumption.Move, offset int64) (commit consumption.Move, ok bool) {
 	for i, m := range slices.Backward(moves) {
 		if m.Offset > offset && (i == 0 || moves[i-1].Offset <= offset) {
 			return m, !m.Reset
@@ -232,10 +233,10 @@ func describeCommit(c consumption.Move, began time.Time) string {
 	}
 	text := fmt.Sprintf("%s committed offset %d", c.By.Name, c.Offset)
 	if !began.IsZero() {
-		text += " at " + seconds(c.At.Sub(began))
+		text += " at " + formatSeconds(c.At.Sub(began))
 	}
 	if c.By.Crash != "" {
-		text += fmt.Sprintf(", and %s at %s", c.By.Crash, seconds(c.By.Crashed.Sub(began)))
+		text += fmt.Sprintf(", and %s at %s", c.By.Crash, formatSeconds(c.By.Crashed.Sub(began)))
 	}
 	return text
 }
@@ -247,14 +248,14 @@ func describeBacklog(p consumption.Partition, began time.Time) string {
 	}
 	switch o := p.Owner; {
 	case o.Crash != "":
-		text += fmt.Sprintf("; the last owner, %s, %s at %s", o.Name, o.Crash, seconds(o.Crashed.Sub(began)))
+		text += fmt.Sprintf("; the last owner, %s, %s at %s", o.Name, o.Crash, formatSeconds(o.Crashed.Sub(began)))
 	case o.Name != "":
 		text += "; the last owner was " + o.Name
 	}
 	return text + " (wait for CaughtUp, or call AllowBacklog if the test stops early on purpose)"
 }
 
-func seconds(d time.Duration) string { return fmt.Sprintf("%.3fs", d.Seconds()) }
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.3fs", d.Seconds()) }
 
 // checkReprocessing returns an error for each span of records that were processed more than once.
 func (g *Group) checkReprocessing() []error {

@@ -26,7 +26,7 @@ func (j *checker) checkIsolation(s *logCopy, t *Transaction, certain bool) {
 // checkAtomicity finds transactions of which one record was read and another one is missing.
 func (j *checker) checkAtomicity() {
 	for _, t := range j.transactions {
-		s, reader := j.missing(t)
+		s, reader := j.findMissingSend(t)
 		if s == nil {
 			continue
 		}
@@ -38,9 +38,9 @@ func (j *checker) checkAtomicity() {
 	}
 }
 
-// missing returns an acknowledged send of the transaction that a finished reader did not get, and that reader, or
+// findMissingSend returns an acknowledged send of the transaction that a finished reader did not get, and that reader, or
 // nils.
-func (j *checker) missing(t *Transaction) (*Send, *Reader) {
+func (j *checker) findMissingSend(t *Transaction) (*Send, *Reader) {
 	for _, s := range t.sends {
 		for _, f := range s.record.topic.finishes {
 			if max(cmp.Or(s.acked, never), s.readableAt()) < f.reported && !s.expendable && !j.wasDelivered(f.reader, s) {
@@ -62,8 +62,8 @@ func (j *checker) mayHaveCommitted(t *Transaction) bool {
 // progress tracks which offsets of a partition a group has consumed in transactions.
 type progress struct {
 	source
-	// by maps each consumed offset to the transaction that committed it, or else to one that may have, or else to
-	// nil.
+	// by maps each consumed offset to the transaction that committed it. If there is none, the value is a
+	// transaction that may have committed it, or nil.
 	by map[int64]*Transaction
 	// from is the lowest offset that was consumed, and to the highest that was committed.
 	from, to int64

@@ -9,8 +9,8 @@ import (
 // These are the kinds of violations. Each error of [Records.Broken] wraps one of them, and is a
 // [*RecordError] if the position of its record is known.
 var (
-	// ErrLost means that a record was acknowledged (and committed, if transactional) or read, but later another
-	// record took its offset, or a finished reader did not get it.
+	// ErrLost means that a record was acknowledged or read, but later another record took its offset, or a finished
+	// reader did not get it. A transactional record counts as acknowledged only once it is committed.
 	ErrLost = errors.New("lost")
 	// ErrDoubled means that a record is duplicated: it is at two positions in its topic.
 	ErrDoubled = errors.New("doubled")

@@ -44,9 +44,9 @@ func (e ConfigEdition) lookup(scope ConfigScope, name string) *ConfigDef {
 	return nil
 }
 
-// widened marks a config that accepted fewer values before kafka4Edition. formerly reports whether a value was
+// withFormerValues marks a config that accepted fewer values before kafka4Edition. formerly reports whether a value was
 // accepted then.
-func widened(formerly func(value string) bool, defs []ConfigDef) []ConfigDef {
+func withFormerValues(formerly func(value string) bool, defs []ConfigDef) []ConfigDef {
 	for i := range defs {
 		defs[i].formerly = formerly
 	}
@@ -66,8 +66,8 @@ func namesPoliciesOnce(value string) bool {
 	return len(items) == 1 || len(items) == 2 && items[0] != items[1]
 }
 
-// adds marks configs as introduced in edition e.
-func (e ConfigEdition) adds(defs []ConfigDef) []ConfigDef {
+// markIntroduced marks configs as introduced in edition e.
+func (e ConfigEdition) markIntroduced(defs []ConfigDef) []ConfigDef {
 	for i := range defs {
 		defs[i].edition = e
 	}

@@ -35,7 +35,7 @@ var booleans = valueParser[bool]{typ: BoolConfig, accepts: "true or false", pars
 	return false, false
 }}
 
-// timestampTypes parses message.timestamp.type; true stands for LogAppendTime.
+// timestampTypes parses message.timestamp.type; true means LogAppendTime.
 var timestampTypes = valueParser[bool]{typ: StringConfig, accepts: "CreateTime or LogAppendTime", parse: func(s string) (bool, bool) {
 	return s == "LogAppendTime", s == "LogAppendTime" || s == "CreateTime"
 }}

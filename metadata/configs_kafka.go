@@ -66,7 +66,7 @@ func kafkaKind(typ ConfigType, accepted string) valueParser[struct{}] {
 	low, high, isRange := strings.Cut(accepted, "..")
 	switch {
 	case accepted != "" && !isRange:
-		return alternatives(typ, accepted)
+		return oneOfParser(typ, accepted)
 	case typ == BoolConfig:
 		return checkOnly(booleans)
 	case typ == DoubleConfig:
@@ -95,8 +95,8 @@ func checkOnly[T any](k valueParser[T]) valueParser[struct{}] {
 	}}
 }
 
-// alternatives accepts one of the values in "a|b", or for a list any number of them.
-func alternatives(typ ConfigType, accepted string) valueParser[struct{}] {
+// oneOfParser accepts one of the values in "a|b", or for a list any number of them.
+func oneOfParser(typ ConfigType, accepted string) valueParser[struct{}] {
 	accepted, anyCase := strings.CutPrefix(accepted, "~")
 	values := strings.Split(accepted, "|")
 	return valueParser[struct{}]{typ: typ, accepts: strings.Join(values, " or "), parse: func(s string) (struct{}, bool) {

@@ -108,7 +108,7 @@ func TestDefaultsSuitOneProcess(t *testing.T) {
 	require.Len(t, KafkaTimings(), 4)
 }
 
-func TestTopicOverBrokerOverDefault(t *testing.T) {
+func TestTopicConfigOverridesBrokerConfigAndDefault(t *testing.T) {
 	c, err := NewBrokerConfig(map[string]string{"message.max.bytes": "5000", "min.insync.replicas": "2"})
 	require.NoError(t, err)
 	topic := c.Topic(map[string]string{"max.message.bytes": "77", "segment.bytes": "not a number", "unheard.of": "1"})
@@ -155,7 +155,7 @@ func TestWrongConfigsAreNamed(t *testing.T) {
 }
 
 // Each config accepts its bounds, and rejects values beyond them with an error that names both bounds.
-func TestBoundsOfEveryConfig(t *testing.T) {
+func TestEveryConfigEnforcesItsBounds(t *testing.T) {
 	with := 0
 	for _, def := range ConfigDefs() {
 		var low, high string
@@ -195,7 +195,7 @@ func TestRecordedConfigs_StayReadable(t *testing.T) {
 	require.ErrorContains(t, ValidateBrokerConfig("num.partitions", "200000"), "from 1 to 10000")
 }
 
-func TestContradictionsOfATopic(t *testing.T) {
+func TestContradictoryTopicConfigsAreRejected(t *testing.T) {
 	c := defaultConfig.TopicDefaults
 	require.NoError(t, c.check())
 	c.MinCompactionLag, c.MaxCompactionLag = 10, 9

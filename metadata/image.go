@@ -11,7 +11,7 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// NoLeader stands for the leader of a partition that has none, and for a last known leader that is
+// NoLeader represents the leader of a partition that has none, and for a last known leader that is
 // not recorded. Kafka writes -1 too.
 const NoLeader int32 = -1
 

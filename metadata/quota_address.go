@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// parseIP returns the address that the name of an ip entity stands for. It accepts "localhost" and the literals of
+// parseIP returns the address that the name of an ip entity denotes. It accepts "localhost" and the literals of
 // Java's InetAddress, which Kafka uses. It never queries DNS. As in Java, it ignores an IPv6 zone and treats an
 // IPv4-mapped address as IPv4.
 func parseIP(name string) (addr netip.Addr, ok bool) {
@@ -44,7 +44,7 @@ func parseIPv4(name string) (addr netip.Addr, ok bool) {
 	return netip.AddrFromSlice(binary.BigEndian.AppendUint32(nil, uint32(value)))
 }
 
-// An ipSpelling is the name of an ip entity, with the address that it stands for.
+// An ipSpelling is the name of an ip entity, with the address that it denotes.
 type ipSpelling struct {
 	addr netip.Addr
 	name string
@@ -54,7 +54,7 @@ func (s ipSpelling) compare(other ipSpelling) int {
 	return cmp.Or(s.addr.Compare(other.addr), cmp.Compare(s.name, other.name))
 }
 
-// IPSpellings yields the names of the ip entities that have a quota and stand for the same address as ip. An entity
+// IPSpellings yields the names of the ip entities that have a quota and denote the same address as ip. An entity
 // keeps the name that its client gave it, as in Kafka, so one address can have several.
 func (im *Image) IPSpellings(ip string) iter.Seq[string] {
 	return func(yield func(string) bool) {

@@ -15,12 +15,12 @@ func (p Partition) Target() []int32 {
 }
 
 // Adding returns the replicas that a reassignment adds, in sync or not; nil if there are none.
-func (p Partition) Adding() []int32 { return except(p.To, p.From) }
+func (p Partition) Adding() []int32 { return idsExcept(p.To, p.From) }
 
 // Removing returns the replicas that are removed when a reassignment completes; nil if there are none.
-func (p Partition) Removing() []int32 { return except(p.Replicas, p.Target()) }
+func (p Partition) Removing() []int32 { return idsExcept(p.Replicas, p.Target()) }
 
-func except(ids, others []int32) (rest []int32) {
+func idsExcept(ids, others []int32) (rest []int32) {
 	for _, id := range ids {
 		if !slices.Contains(others, id) {
 			rest = append(rest, id)

@@ -9,7 +9,7 @@ import (
 // others in a map by resource.
 type ConfigResource struct {
 	Type ConfigScope
-	Name string // of a topic, or the id of a broker; "" stands for all brokers
+	Name string // of a topic, or the id of a broker; "" means all brokers
 }
 
 // AllBrokers is the resource of the cluster-wide defaults, which apply to every broker that does not override them.

@@ -71,7 +71,7 @@ func (l *Log) AppendSpanAsFollower(batches slab.Span, leaderEpoch int32) (Append
 
 func (l *Log) appendFetched(span slab.Span) (AppendInfo, error) {
 	defer l.logEnd.lockWriter()()
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return AppendInfo{}, err
 	}
 	cfg := l.cfg.Load()

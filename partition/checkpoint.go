@@ -22,7 +22,7 @@ func (l *Log) Distrust() error {
 // If nothing is appended afterwards, the next Open has very little to read.
 func (l *Log) Checkpoint(now time.Time) error {
 	defer l.logEnd.lockWriter()()
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return err
 	}
 	l.withProducers(func(s *producers) { s.expire(now, l.cfg.Load().ProducerIDExpiration) })
@@ -40,7 +40,7 @@ func (l *Log) Checkpoint(now time.Time) error {
 // next batch will begin. The caller holds the writer's lock.
 func (l *Log) checkpointAt(at int64) error {
 	defer l.logEnd.lockSync()()
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return err
 	}
 	l.view.active().FinishTimes()

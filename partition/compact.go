@@ -91,7 +91,7 @@ func (c *compactionRun) begin(now time.Time, how Compaction) (job compaction.Job
 	if l.compactionLock.closing.Load() {
 		return job, fmt.Errorf("%s: compact: %w", l.dir.path, ErrCompactionAborted)
 	}
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return job, err
 	}
 	d, segments := l.dirtiness(now, how)

@@ -17,7 +17,7 @@ import (
 
 func (m *compactionModel) read(t *rapid.T) []decodedRecord { return readAll(t, m.log) }
 
-// readAll reads a log in pieces, as a consumer does.
+// readAll reads a log with many small reads, as a consumer does.
 func readAll(t require.TestingT, l *partition.Log) (all []decodedRecord) {
 	from := l.LogStartOffset()
 	for from < l.LogEndOffset() {

@@ -11,7 +11,7 @@ import (
 func (c *compactionRun) replace(group []*segment.Segment, fresh segment.Replacement) error {
 	l := c.log
 	defer l.logEnd.lockWriter()()
-	err := l.dir.usable()
+	err := l.dir.checkWritable()
 	if err == nil && l.view.generation.Load() != c.generation {
 		err = ErrCompactionAborted
 	}
@@ -56,7 +56,7 @@ func (c *compactionRun) removeSnapshots() error {
 func (c *compactionRun) renewSnapshot() error {
 	l := c.log
 	defer l.logEnd.lockWriter()()
-	if c.at == 0 || l.dir.usable() != nil || l.snapshots.distrusted || l.view.generation.Load() != c.generation || len(l.snapshots.offsets) > 0 {
+	if c.at == 0 || l.dir.checkWritable() != nil || l.snapshots.distrusted || l.view.generation.Load() != c.generation || len(l.snapshots.offsets) > 0 {
 		return nil
 	}
 	var checkpoints []segment.Checkpoint

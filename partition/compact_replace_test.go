@@ -199,7 +199,7 @@ func TestClosingALogEndsItsCompaction(t *testing.T) {
 }
 
 // A full disk makes a compaction fail and does no other harm.
-func TestAFullDiskDuringACompaction(t *testing.T) {
+func TestAFullDiskFailsOnlyTheCompaction(t *testing.T) {
 	var faults vfs.Faults
 	disk := vfs.NewMem(0)
 	l := logWithObsoleteSegments(t, vfs.WithFaults(disk, &faults))

@@ -114,7 +114,7 @@ func TestOpenReadsOnlyWhatItMust(t *testing.T) {
 }
 
 // A log that an earlier version wrote has no snapshots. The first roll writes one that covers the whole log.
-func TestOpenOfALogWithoutSnapshots(t *testing.T) {
+func TestALogWithoutSnapshotsOpens(t *testing.T) {
 	cfg := partition.Config{SegmentBytes: 4 * oneBatchSize}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)

@@ -105,7 +105,7 @@ func (w *damageFixture) checkOpenAfter(t testing.TB, name, what string, change f
 	require.Equal(t, end, again.LogEndOffset())
 }
 
-func TestDamageToAnyFile(t *testing.T) {
+func TestOpen_HandlesDamageToAnyFile(t *testing.T) {
 	w := newDamageFixture(t)
 	require.EqualValues(t, 12, w.recoveryPoint)
 	kinds := map[string]int{}
@@ -130,7 +130,7 @@ func TestDamageToAnyFile(t *testing.T) {
 				edit(t, disk, dir+"/"+name, func(b []byte) []byte { b[at] ^= 1 << (at % 8); return b })
 			})
 		}
-		w.checkOpenAfter(t, name, "with garbage behind", func(disk vfs.FS) {
+		w.checkOpenAfter(t, name, "with trailing garbage", func(disk vfs.FS) {
 			edit(t, disk, dir+"/"+name, func(b []byte) []byte { return append(b, "garbage"...) })
 		})
 	}

@@ -21,8 +21,8 @@ type directory struct {
 	failed         atomic.Pointer[error] // why nothing more may be written: the disk failed once, or the log is closed
 }
 
-// usable returns why nothing may be written any more, or nil.
-func (d *directory) usable() error {
+// checkWritable returns why nothing may be written any more, or nil.
+func (d *directory) checkWritable() error {
 	if why := d.failed.Load(); why != nil {
 		return *why
 	}

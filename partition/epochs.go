@@ -36,8 +36,8 @@ func (e epochStarts) latest() int32 {
 	return e[len(e)-1].Epoch
 }
 
-// at returns the epoch that a record at offset has; -1 if that is not known.
-func (e epochStarts) at(offset int64) int32 {
+// epochAt returns the epoch that a record at offset has; -1 if that is not known.
+func (e epochStarts) epochAt(offset int64) int32 {
 	i, found := slices.BinarySearchFunc(e, offset, func(s EpochStart, offset int64) int { return cmp.Compare(s.Offset, offset) })
 	if !found {
 		i--
@@ -55,20 +55,20 @@ func (e epochStarts) checkEpoch(h record.Batch) string {
 	if len(e) > 0 && h.BaseOffset() < e[0].Offset && h.LeaderEpoch() <= e[0].Epoch {
 		return ""
 	}
-	if at := e.at(h.BaseOffset()); h.LeaderEpoch() != at && max(h.LeaderEpoch(), at) >= 0 {
+	if at := e.epochAt(h.BaseOffset()); h.LeaderEpoch() != at && max(h.LeaderEpoch(), at) >= 0 {
 		return fmt.Sprintf("its epoch is %d and not %d", h.LeaderEpoch(), at)
 	}
 	return ""
 }
 
-// expects reports whether a batch has the epoch that the checkpoint e gives for its offset. Each epoch
-// is in the checkpoint before its first batch is written. Below the log start, expects can only detect
+// matchesEpoch reports whether a batch has the epoch that the checkpoint e gives for its offset. Each epoch
+// is in the checkpoint before its first batch is written. Below the log start, matchesEpoch can only detect
 // an epoch that is too new.
-func (e epochStarts) expects(h record.Batch) bool {
+func (e epochStarts) matchesEpoch(h record.Batch) bool {
 	if len(e) > 0 && h.NextOffset() <= e[0].Offset {
 		return h.LeaderEpoch() <= e[0].Epoch
 	}
-	return h.LeaderEpoch() == e.at(h.LastOffset())
+	return h.LeaderEpoch() == e.epochAt(h.LastOffset())
 }
 
 // hasBegun reports whether epoch is the latest one and began at or below offset, so that assign would change
@@ -129,7 +129,7 @@ func (e epochStarts) followedBy(later epochStarts) epochStarts {
 // returns e.
 func (e epochStarts) mergeCheckpoint(kept epochStarts) epochStarts {
 	for _, s := range e {
-		if kept.at(s.Offset) != s.Epoch {
+		if kept.epochAt(s.Offset) != s.Epoch {
 			return e
 		}
 	}

@@ -117,7 +117,7 @@ func (l *Log) Close() error {
 		return nil
 	}
 	l.closed = true
-	if l.dir.usable() == nil {
+	if l.dir.checkWritable() == nil {
 		l.view.active().FinishTimes()
 		_ = l.view.active().FlushIndexes() // if that fails, recovery rebuilds them
 	}

@@ -129,7 +129,7 @@ func (t *logEnd) isVisible(number uint64) (visible bool, more <-chan struct{}, e
 	if number <= t.visible {
 		return true, nil, nil
 	}
-	if err := t.dir.usable(); err != nil {
+	if err := t.dir.checkWritable(); err != nil {
 		return false, nil, err
 	}
 	if t.visibleChanged == nil {
@@ -161,7 +161,7 @@ func (t *logEnd) writeHeaderChecksum(s *segment.Segment, end int64, gaps bool) e
 	if err := s.WriteMilestone(end, gaps); err != nil {
 		return t.dir.fail("write a header checksum", err)
 	}
-	return t.dir.usable()
+	return t.dir.checkWritable()
 }
 
 // awaitSynced waits until the append with this number is visible. If no sync is running, it does the
@@ -201,7 +201,7 @@ func (t *logEnd) flush() error {
 // checkAndFlush prepares an operation other than an append: it checks that the log is usable, and flushes it.
 // Afterwards everything written is visible, and that stays true while the writer's lock is held.
 func (t *logEnd) checkAndFlush() error {
-	if err := t.dir.usable(); err != nil {
+	if err := t.dir.checkWritable(); err != nil {
 		return err
 	}
 	return t.flush()
@@ -210,7 +210,7 @@ func (t *logEnd) checkAndFlush() error {
 // sync implements Log.Sync.
 func (t *logEnd) sync() error {
 	defer t.lockSync()()
-	if err := t.dir.usable(); err != nil {
+	if err := t.dir.checkWritable(); err != nil {
 		return err
 	}
 	return t.syncLocked()

@@ -134,12 +134,12 @@ func TestFollower_RejectsInvalidBatches(t *testing.T) {
 	damaged[len(damaged)-2] ^= 1
 	garbage := slices.Repeat([]byte{0xff}, 100)
 	for name, b := range map[string][]byte{
-		"a wrong checksum":            damaged,
-		"offsets that go back":        batchtest.At(1, 1, "c"),
-		"an epoch that goes back":     batchtest.At(2, 0, "c"),
-		"damage behind a good batch":  append(batchtest.At(2, 1, "c"), batchtest.At(2, 1, "d")...),
-		"garbage":                     garbage,
-		"garbage behind a good batch": append(batchtest.At(2, 1, "c"), garbage...),
+		"a wrong checksum":           damaged,
+		"offsets that go back":       batchtest.At(1, 1, "c"),
+		"an epoch that goes back":    batchtest.At(2, 0, "c"),
+		"damage after a good batch":  append(batchtest.At(2, 1, "c"), batchtest.At(2, 1, "d")...),
+		"garbage":                    garbage,
+		"garbage after a good batch": append(batchtest.At(2, 1, "c"), garbage...),
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := open(t, vfs.NewMem(1), partition.Config{})

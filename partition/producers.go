@@ -41,7 +41,7 @@ func (s *producers) get(id int64) *producer {
 	return s.byID[id]
 }
 
-// none stands for an offset, an epoch or a sequence number that a producer does not have.
+// none represents an offset, an epoch or a sequence number that a producer does not have.
 const none = -1
 
 type producer struct {
@@ -132,8 +132,8 @@ func (p *producer) add(x batchMetadata) {
 	p.n++
 }
 
-// reaches reports whether the producer may have written at or above offset.
-func (p *producer) reaches(offset int64) bool {
+// mayHaveWrittenFrom reports whether the producer may have written at or above offset.
+func (p *producer) mayHaveWrittenFrom(offset int64) bool {
 	return p.n == 0 || max(p.newest().endOffset, p.first, p.marker) >= offset
 }
 
@@ -141,7 +141,7 @@ func (p *producer) reaches(offset int64) bool {
 // has expired since its marker.
 func (s *producers) anyReaches(offset int64) bool {
 	for _, p := range s.byID {
-		if p.reaches(offset) {
+		if p.mayHaveWrittenFrom(offset) {
 			return true
 		}
 	}
@@ -153,7 +153,7 @@ func (s *producers) anyReaches(offset int64) bool {
 func (s *producers) truncate(end int64, rebuilt producers) {
 	s.recent = recentProducer{}
 	for id, p := range s.byID {
-		if !p.reaches(end) {
+		if !p.mayHaveWrittenFrom(end) {
 			continue
 		}
 		if before := rebuilt.byID[id]; before != nil {
@@ -171,9 +171,9 @@ func (s *producers) truncate(end int64, rebuilt producers) {
 	s.stable = stableOffsetTracker{open: firstOffsets(s.byID), unreplicated: was.unreplicated[:was.countMarkersBelow(end)], markersEnd: min(was.markersEnd, end)}
 }
 
-// adopt adds those of others that are not known yet. The log no longer has their records, so their
+// addUnknown adds those of others that are not known yet. The log no longer has their records, so their
 // transactions are not treated as open.
-func (s *producers) adopt(others map[int64]*producer) {
+func (s *producers) addUnknown(others map[int64]*producer) {
 	for id, p := range others {
 		if s.byID[id] == nil {
 			p.first = none

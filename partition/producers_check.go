@@ -39,7 +39,7 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 		return nil, fmt.Errorf("%w: the batch is not transactional, and its producer has an open transaction", metadata.ErrInvalidTxnState)
 	case b.Transactional() && !p.hasOpenTransactionIn(b.ProducerEpoch()) && !s.guards.admit(b.Producer(), b.guard):
 		return nil, fmt.Errorf("%w: the batch belongs to no open transaction", metadata.ErrInvalidTxnState)
-	case b.BaseSequence() >= 0 && !p.expects(b) && guard.Dedupe.Holds():
+	case b.BaseSequence() >= 0 && !p.isNextInSequence(b) && guard.Dedupe.Holds():
 		return nil, metadata.ErrOutOfOrderSequenceNumber
 	}
 	return nil, nil
@@ -81,10 +81,10 @@ func (p *producer) findBatch(epoch int16, sequence int32) *batchMetadata {
 	return nil
 }
 
-// expects reports whether a batch is the next in its producer's sequence. An unknown producer may have
+// isNextInSequence reports whether a batch is the next in its producer's sequence. An unknown producer may have
 // expired, so it may continue at any sequence number. But its batch must not overtake an earlier one that has
 // requested the same verification guard, because that earlier batch would then always be rejected.
-func (p *producer) expects(b incomingBatch) bool {
+func (p *producer) isNextInSequence(b incomingBatch) bool {
 	switch {
 	case p == nil:
 		return b.guard.issued == nil || b.BaseSequence() <= b.guard.issued.lowestSequence

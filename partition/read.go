@@ -124,7 +124,7 @@ func (r *readRequest) segment(buf []byte, s *segment.Segment) (out []byte, more 
 		}
 		n += rest
 	}
-	taken, err := r.take(buf[len(buf)-int(n):], &sc)
+	taken, err := r.wantedBytes(buf[len(buf)-int(n):], &sc)
 	if err == nil {
 		err = sc.CheckSeen()
 	}
@@ -138,9 +138,9 @@ func (r *readRequest) segment(buf []byte, s *segment.Segment) (out []byte, more 
 	return buf, err == nil && at+int64(taken) == size, nil
 }
 
-// take returns how many bytes at the front of chunk are whole batches that belong to the request.
+// wantedBytes returns how many bytes at the front of chunk are whole batches that belong to the request.
 // chunk was read at the scanner's position.
-func (r *readRequest) take(chunk []byte, sc *segment.Scanner) (taken int, err error) {
+func (r *readRequest) wantedBytes(chunk []byte, sc *segment.Scanner) (taken int, err error) {
 	for len(chunk)-taken >= record.HeaderSize {
 		b := record.Batch(chunk[taken:])
 		if err := sc.Check(b); err != nil {

@@ -172,7 +172,7 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 		r.next = base
 	}
 	if why := r.checkSegmentBase(base); why != "" {
-		r.corrupt(segment.FileName(r.dir.path, base, segment.BatchesSuffix), 0, why)
+		r.reportCorruption(segment.FileName(r.dir.path, base, segment.BatchesSuffix), 0, why)
 		return false, r.failIfBelowRecoveryPoint()
 	}
 	r.next = base

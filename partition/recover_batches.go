@@ -17,7 +17,7 @@ func (r *attempt) readBatches(s segment.Unchecked, from, size int64, known []seg
 	r.stream.Begin(s.Segment)
 	for good = from; good < size; {
 		h, why, err := r.checkBatch(s.Segment, good, size)
-		if err == nil && why == "" && !s.Follows(h) && !(h.BaseOffset() == r.next && r.checkpoint.expects(h)) {
+		if err == nil && why == "" && !s.Follows(h) && !(h.BaseOffset() == r.next && r.checkpoint.matchesEpoch(h)) {
 			why = t.Leaps(good)
 		}
 		if err != nil || why != "" {

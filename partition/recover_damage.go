@@ -41,17 +41,17 @@ func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following [
 		return err
 	}
 	if validFollows {
-		r.corrupt(s.Name, good, why)
+		r.reportCorruption(s.Name, good, why)
 		return nil
 	}
 	r.found.TornBytes += size - good
-	garbled, err := r.garbled(s, good, size)
+	garbled, err := r.tailIsGarbled(s, good, size)
 	r.found.Garbled = garbled && why != segment.ReasonIncompleteAppend
 	return err
 }
 
-// garbled reports whether the bytes after the valid batches are invalid and not merely incomplete.
-func (r *recovery) garbled(s *segment.Segment, good, size int64) (bool, error) {
+// tailIsGarbled reports whether the bytes after the valid batches are invalid and not merely incomplete.
+func (r *recovery) tailIsGarbled(s *segment.Segment, good, size int64) (bool, error) {
 	if size-good < record.HeaderSize {
 		return false, nil
 	}
@@ -71,10 +71,10 @@ func (r *attempt) reportLost(durableEnd int64) {
 		file, at = r.segments[n-1].Name, r.segments[n-1].Size()
 	}
 	r.found.TornBytes = 0
-	r.corrupt(file, at, fmt.Sprintf("the log ends at offset %d, and was durable up to %d", r.next, durableEnd))
+	r.reportCorruption(file, at, fmt.Sprintf("the log ends at offset %d, and was durable up to %d", r.next, durableEnd))
 }
 
-// corrupt reports damage. There is only ever one report, since the log ends there.
-func (r *attempt) corrupt(file string, position int64, why string) {
+// reportCorruption reports damage. There is only ever one report, since the log ends there.
+func (r *attempt) reportCorruption(file string, position int64, why string) {
 	r.found.Corrupt = []*segment.CorruptError{{File: file, Offset: position, Why: why}}
 }

@@ -28,7 +28,7 @@ func (r *recovery) begin() (*attempt, error) {
 // the producers of one that Kafka wrote.
 func (r *attempt) finishSnapshots(durableEnd int64) error {
 	if x := r.snapshots; r.recoveryPoint == 0 && x.kafkaProducers != nil && x.kafkaOffset <= r.next {
-		r.producers.adopt(x.kafkaProducers)
+		r.producers.addUnknown(x.kafkaProducers)
 	}
 	r.snapshots.recoveryPoint.Store(r.recoveryPoint)
 	from := r.next + 1

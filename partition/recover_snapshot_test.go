@@ -94,7 +94,7 @@ func TestALogThatStartsAtItsEnd(t *testing.T) {
 }
 
 // Where offsets are missing, a log may end, or a segment begin, well above the last batch.
-func TestARecoveryPointInAGap(t *testing.T) {
+func TestOpen_HandlesARecoveryPointInAnOffsetGap(t *testing.T) {
 	cfg := partition.Config{Compacted: true, SegmentBytes: 3 * oneBatchSize, IndexIntervalBytes: 1}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)

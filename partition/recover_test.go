@@ -121,7 +121,7 @@ func TestAnEpochThatGoesBackIsDamage(t *testing.T) {
 	require.Zero(t, found.Corrupt[0].Offset)
 }
 
-func TestDamageOfWholeSegments(t *testing.T) {
+func TestOpen_DetectsDamageToWholeSegments(t *testing.T) {
 	cfg := partition.Config{SegmentBytes: oneBatchSize}
 	second, third := dir+"/00000000000000000001.log", dir+"/00000000000000000002.log"
 	for name, c := range map[string]struct {

@@ -13,10 +13,10 @@ type Retention struct {
 	Bytes  int64         // retention.bytes; negative: without limit
 }
 
-// Retain removes the oldest segments that retention no longer keeps or that lie below the log
-// start, but none that holds a record at or above committed, the high watermark. If everything
-// has to go, it begins a new segment first. The log then starts where its first segment does,
-// unless it starts further on already. Retain returns how many segments it has removed.
+// Retain removes the oldest segments that have exceeded retention or lie below the log start offset, and returns how
+// many it removed. committed is the high watermark; a segment with a record at or above it is never removed. If all
+// segments have to be removed, Retain first rolls a new one. It then advances the log start offset to the beginning
+// of the first segment, if it is lower.
 func (l *Log) Retain(now time.Time, committed int64, keep Retention) (removed int, err error) {
 	defer l.logEnd.lockWriter()()
 	if err := l.logEnd.checkAndFlush(); err != nil {
@@ -31,7 +31,7 @@ func (l *Log) Retain(now time.Time, committed int64, keep Retention) (removed in
 	for _, s := range l.view.list() {
 		s.Observe(now, s.Size())
 	}
-	removed = l.removable(now, committed, keep)
+	removed = l.countRemovableSegments(now, committed, keep)
 	if removed == 0 {
 		return 0, nil
 	}
@@ -47,8 +47,8 @@ func (l *Log) Retain(now time.Time, committed int64, keep Retention) (removed in
 	return removed, l.removeOldest(removed)
 }
 
-// removable returns how many of the oldest segments may be removed and have to be.
-func (l *Log) removable(now time.Time, committed int64, keep Retention) (n int) {
+// countRemovableSegments returns how many of the oldest segments may be removed and have to be.
+func (l *Log) countRemovableSegments(now time.Time, committed int64, keep Retention) (n int) {
 	segments, start, excess := l.view.list(), l.view.start.Load(), l.Size()-keep.Bytes
 	for i, s := range segments {
 		size, end, last := s.Size(), l.view.end.Load(), i+1 == len(segments)

@@ -14,14 +14,14 @@ import (
 // extension, or an unknown version of it.
 func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 	r := fieldReader{b: b}
-	version, sum := take[int16](&r), take[uint32](&r)
+	version, sum := readFixedSize[int16](&r), readFixedSize[uint32](&r)
 	if r.truncated || version != snapshotVersion || sum != crc32.Checksum(r.b, castagnoli) {
 		return snapshot{}, false
 	}
 	producers := takeList[producerEntry](&r)
 	var ours int16
 	if len(r.b) > 0 {
-		ours = take[int16](&r)
+		ours = readFixedSize[int16](&r)
 	}
 	s.producers, s.extended = map[int64]*producer{}, ours == extensionVersion || ours == markersVersion
 	for _, e := range producers {
@@ -46,15 +46,15 @@ func decodeSnapshot(b []byte, at int64) (s snapshot, ok bool) {
 
 // readMarkers decodes the fields that version 3 adds. ok is false if their values are invalid.
 func (s *snapshot) readMarkers(r *fieldReader, producers []producerEntry, at int64) (ok bool) {
-	s.markersEnd = take[int64](r)
+	s.markersEnd = readFixedSize[int64](r)
 	ok = s.markersEnd > 0 && s.markersEnd <= at
 	for _, e := range producers {
 		p := s.producers[e.ID]
-		p.marker = take[int64](r)
+		p.marker = readFixedSize[int64](r)
 		ok = ok && p.marker >= none && p.marker < s.markersEnd
 	}
 	for i := range s.checkpoints {
-		s.checkpoints[i].Aborted = take[segment.IndexChecksum](r)
+		s.checkpoints[i].Aborted = readFixedSize[segment.IndexChecksum](r)
 		ok = ok && s.checkpoints[i].Aborted.Entries >= 0
 	}
 	s.unreplicated = takeList[unreplicatedTxn](r)
@@ -86,13 +86,13 @@ func (e batchEntry) batchMetadata() (x batchMetadata, ok bool) {
 // readRecentBatches decodes the producer's recent batches from the extension. They replace the single batch
 // from Kafka's entry. ok is false if they are invalid or disagree with that entry.
 func (p *producer) readRecentBatches(r *fieldReader) (ok bool) {
-	newest, n := *p, int(take[int8](r))
+	newest, n := *p, int(readFixedSize[int8](r))
 	if n < 0 || n > batchesPerProducer || (n == 0) != (newest.n == 0) {
 		return false
 	}
 	p.n = 0
 	for range n {
-		x, ok := take[batchEntry](r).batchMetadata()
+		x, ok := readFixedSize[batchEntry](r).batchMetadata()
 		if !ok || x.endOffset < 0 || p.n > 0 && x.baseOffset <= p.newest().endOffset {
 			return false
 		}
@@ -134,14 +134,14 @@ func (r *fieldReader) decode(v any) {
 	}
 }
 
-func take[E any](r *fieldReader) (e E) {
+func readFixedSize[E any](r *fieldReader) (e E) {
 	r.decode(&e)
 	return e
 }
 
 // takeList decodes what appendList has encoded.
 func takeList[E any](r *fieldReader) []E {
-	n, size := int(take[int32](r)), binary.Size(*new(E))
+	n, size := int(readFixedSize[int32](r)), binary.Size(*new(E))
 	if n < 0 || n > len(r.b)/size {
 		r.b, r.truncated = nil, true
 		return nil

@@ -144,7 +144,7 @@ func TestDistrust(t *testing.T) {
 }
 
 // On a full disk a log can be opened and read, even if its indexes are gone.
-func TestOpenOnAFullDisk(t *testing.T) {
+func TestOpen_SucceedsOnAFullDisk(t *testing.T) {
 	cfg := partition.Config{SegmentBytes: oneBatchSize * 3, IndexIntervalBytes: 1}
 	disk := vfs.NewMem(0)
 	l := open(t, disk, cfg)
@@ -241,7 +241,7 @@ func TestProducersOutliveATruncation(t *testing.T) {
 
 // Snapshots that Apache Kafka wrote are read, and written again as they were, but for the order
 // of their producers.
-func TestSnapshotsThatKafkaWrote(t *testing.T) {
+func TestKafkaSnapshotsAreReadAndRewritten(t *testing.T) {
 	files, err := filepath.Glob("testdata/kafka-4.1/clean/*/*.snapshot")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)

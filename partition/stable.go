@@ -48,8 +48,8 @@ func (s *stableOffsetTracker) lastStable(committed int64) int64 {
 	return committed
 }
 
-// settle drops the entries of s.unreplicated whose markers are below the high watermark.
-func (s *stableOffsetTracker) settle(committed int64) {
+// dropReplicated drops the entries of s.unreplicated whose markers are below the high watermark.
+func (s *stableOffsetTracker) dropReplicated(committed int64) {
 	s.unreplicated = s.unreplicated[s.countMarkersBelow(committed):]
 }
 

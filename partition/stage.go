@@ -18,8 +18,8 @@ func (l *Log) Stage(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo,
 	return l.StageWithTicket(batch, VerificationGuard{}, leaderEpoch, now)
 }
 
-// StageWithTicket is like Stage for a batch that may begin a transaction. If it does, and the verification
-// guard is not valid, the error is ErrInvalidTxnState.
+// StageWithTicket is like Stage, but also takes the verification guard (KIP-890) that TicketFor issued. If the batch
+// begins a transaction and the guard is not valid, the error is ErrInvalidTxnState.
 func (l *Log) StageWithTicket(batch []byte, guard VerificationGuard, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	cfg := l.cfg.Load()
 	v := cfg.Commons.validator()
@@ -89,7 +89,7 @@ func (l *Log) prepareDisk(b record.Batch, cfg *settings, now time.Time) error {
 // offsets. A batch that needs a header checksum is only staged if exclusive is true, which means that the
 // caller holds the writer's lock exclusively.
 func (l *Log) stageLocked(o incomingBatch, leaderEpoch int32, cfg *settings, now time.Time, exclusive bool) (info AppendInfo, result stageResult, err error) {
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return AppendInfo{}, notStaged, err
 	}
 	if latest := l.LatestEpoch(); leaderEpoch < latest {
@@ -183,7 +183,7 @@ func (l *Log) Unwritten() bool {
 	t := &l.logEnd
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.staged.number > t.written.number && t.dir.usable() == nil
+	return t.staged.number > t.written.number && t.dir.checkWritable() == nil
 }
 
 // AwaitStaged waits until everything that is staged is written.

@@ -174,7 +174,7 @@ func (t *tail) next(r *readRequest) (batches slab.Span, found bool) {
 	if i < 0 {
 		return slab.Span{}, false
 	}
-	return t.blocks[i].slab.Span(t.blocks[i].take(r)), true
+	return t.blocks[i].slab.Span(t.blocks[i].consumeBatches(r)), true
 }
 
 // findLocked returns the index of the last block that begins at or below offset; -1 if the whole
@@ -187,9 +187,9 @@ func (t *tail) findLocked(offset int64) int {
 	return i
 }
 
-// take advances r past the requested batches that are in the block, and returns their positions
+// consumeBatches advances r past the requested batches that are in the block, and returns their positions
 // [from, to) in the block.
-func (b *block) take(r *readRequest) (from, to int) {
+func (b *block) consumeBatches(r *readRequest) (from, to int) {
 	first, _ := slices.BinarySearchFunc(b.ends, r.from+1, endsBelow)
 	if first > 0 {
 		from = b.ends[first-1].at
@@ -229,7 +229,7 @@ func (t *tail) lend(spans []slab.Span, r *readRequest) (lent []slab.Span, ok boo
 		return spans, false
 	}
 	for _, b := range t.blocks[i:] {
-		from, to := b.take(r)
+		from, to := b.consumeBatches(r)
 		if from == to {
 			break
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A block is a part of a tail: whole batches, in one piece of memory.
+// A block is a part of a tail: whole batches, in contiguous memory.
 type block struct {
 	budget *TailBudget
 	class  int         // index into blockSizes; len(blockSizes) if it is larger than all

@@ -19,7 +19,7 @@ func sized(n int) []byte {
 
 // A leader's batch, the spans that it lends to its followers, and the content of all their memory
 // disks are the same bytes in memory, without any copy.
-func TestOneCopyForAllReplicas(t *testing.T) {
+func TestAllReplicasShareOneCopyOfABatch(t *testing.T) {
 	leader, follower := open(t, vfs.NewMem(1), partition.Config{}), open(t, vfs.NewMem(2), partition.Config{})
 	for range 3 {
 		_, err := leader.AppendAsLeader(sized(40_000), 1, now)

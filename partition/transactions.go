@@ -28,9 +28,10 @@ type ProducerState struct {
 	FirstOffset      int64 // first offset of the producer's open transaction
 }
 
-// TicketFor returns the verification guard for a transactional batch that begins with a sequence number, or has
-// none (-1). It returns the zero VerificationGuard if no verification is needed, because the transaction is open in this log or
-// the batch is a duplicate. It never waits, and fails with ErrInvalidProducerEpoch if the producer is fenced.
+// TicketFor issues the [VerificationGuard] (KIP-890) for a transactional batch; "ticket" is this API's name for a
+// verification guard. sequence is the batch's first sequence number, or -1 if it has none. If the transaction is open
+// in this log or the batch is a duplicate, no verification is needed, and TicketFor returns the zero guard. It never
+// waits, and fails with ErrInvalidProducerEpoch if the producer is fenced.
 func (l *Log) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
@@ -80,7 +81,7 @@ func (l *Log) Settle(committed int64) {
 	}
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
-	l.producers.stable.settle(committed)
+	l.producers.stable.dropReplicated(committed)
 }
 
 // WithAborted calls read and returns the aborted transactions that overlap with the range that was read. read

@@ -60,8 +60,8 @@ func markerSpec(m metadata.Marker) batchtest.Spec {
 }
 
 // appendWithGuard appends a batch as the leader, with a verification guard.
-func appendWithGuard(l *partition.Log, s batchtest.Spec, ticket partition.VerificationGuard, at time.Time) (partition.AppendInfo, error) {
-	info, err := l.StageWithTicket(s.Bytes(), ticket, 0, at)
+func appendWithGuard(l *partition.Log, s batchtest.Spec, issued partition.VerificationGuard, at time.Time) (partition.AppendInfo, error) {
+	info, err := l.StageWithTicket(s.Bytes(), issued, 0, at)
 	if err != nil {
 		return info, err
 	}

@@ -101,14 +101,14 @@ func (m *transactionModel) produce(t *rapid.T, id int) {
 		words[i] = fmt.Sprintf("%c=%d", 'a'+rapid.IntRange(0, 8).Draw(t, "key"), m.end())
 		m.records = append(m.records, modelRecord{producer: id, word: words[i], batchEnd: end})
 	}
-	s, ticket, err := batch(words...), partition.VerificationGuard{}, error(nil)
+	s, issued, err := batch(words...), partition.VerificationGuard{}, error(nil)
 	if id >= 0 {
 		p, sequence := m.next(id)
 		s = inTransaction(p, sequence, words...)
-		ticket, err = m.log.TicketFor(p, sequence, metadata.TV1, m.now)
+		issued, err = m.log.TicketFor(p, sequence, metadata.TV1, m.now)
 		require.NoError(t, err)
 	}
-	info, err := appendWithGuard(m.log, s, ticket, m.now)
+	info, err := appendWithGuard(m.log, s, issued, m.now)
 	require.NoError(t, err)
 	require.False(t, info.Duplicate)
 }

@@ -28,13 +28,13 @@ func producerAtEpoch(epoch int16) metadata.Producer { return metadata.Producer{I
 
 func (x txnProducer) requestGuard(epoch int16, sequence int32) partition.VerificationGuard {
 	x.t.Helper()
-	ticket, err := x.TicketFor(producerAtEpoch(epoch), sequence, x.version, now)
+	issued, err := x.TicketFor(producerAtEpoch(epoch), sequence, x.version, now)
 	require.NoError(x.t, err)
-	return ticket
+	return issued
 }
 
-func (x txnProducer) send(epoch int16, sequence int32, ticket partition.VerificationGuard) error {
-	_, err := appendWithGuard(x.Log, inTransaction(producerAtEpoch(epoch), sequence, "a=1"), ticket, now)
+func (x txnProducer) send(epoch int16, sequence int32, issued partition.VerificationGuard) error {
+	_, err := appendWithGuard(x.Log, inTransaction(producerAtEpoch(epoch), sequence, "a=1"), issued, now)
 	return err
 }
 
@@ -51,21 +51,21 @@ func TestLateBatchesAndMarkersAreRejected(t *testing.T) {
 		script  func(x txnProducer) error
 	}{
 		guard.VerificationGuard: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
-			ticket := x.requestGuard(0, 0)
+			issued := x.requestGuard(0, 0)
 			require.NoError(x.t, x.abort(0, 0))
-			return x.send(0, 0, ticket)
+			return x.send(0, 0, issued)
 		}},
 		guard.VerificationGuardUnique: {metadata.TV1, metadata.ErrInvalidTxnState, func(x txnProducer) error {
-			ticket := x.requestGuard(0, 0)
+			issued := x.requestGuard(0, 0)
 			require.NoError(x.t, x.abort(0, 0))
 			x.requestGuard(0, 0) // for an attempt that the transaction coordinator will reject
-			return x.send(0, 0, ticket)
+			return x.send(0, 0, issued)
 		}},
 		guard.MarkerEpoch: {metadata.TV2, metadata.ErrInvalidProducerEpoch, func(x txnProducer) error {
 			require.NoError(x.t, x.abort(1, 0))
-			ticket := x.requestGuard(1, 0)
+			issued := x.requestGuard(1, 0)
 			require.NoError(x.t, x.abort(1, 0), "a copy does no harm while nothing is open")
-			require.NoError(x.t, x.send(1, 0, ticket), "nor does it invalidate the next transaction's verification guard")
+			require.NoError(x.t, x.send(1, 0, issued), "nor does it invalidate the next transaction's verification guard")
 			return x.abort(1, 0)
 		}},
 		guard.CoordinatorEpoch: {metadata.TV1, metadata.ErrTransactionCoordinatorFenced, func(x txnProducer) error {
@@ -123,10 +123,10 @@ func TestATransactionOfTV2BeginsAtSequenceZero(t *testing.T) {
 
 func TestGuardsAndProducersExpireButOpenTransactionsDoNot(t *testing.T) {
 	x := newTxnProducer(t, metadata.TV1)
-	ticket := x.requestGuard(0, 0)
+	issued := x.requestGuard(0, 0)
 	appendScript(t, x.Log, "2:a=1 3:a=2 3:abort")
 	x.ExpireProducers(now.Add(25 * time.Hour))
-	require.ErrorIs(t, x.send(0, 0, ticket), metadata.ErrInvalidTxnState)
+	require.ErrorIs(t, x.send(0, 0, issued), metadata.ErrInvalidTxnState)
 	require.Len(t, x.Producers(), 1)
 
 	_, err := x.Truncate(2)

@@ -161,7 +161,7 @@ func (l *Log) replaceAllSegments(gone []*segment.Segment, base, next int64) erro
 // AcceptStart accepts the loss of the log's first records, so that Recovery.Missing no longer reports them.
 func (l *Log) AcceptStart() error {
 	defer l.logEnd.lockWriter()()
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return err
 	}
 	return l.epochs.set(l.epochs.load().truncateFromStart(l.view.start.Load()))
@@ -172,7 +172,7 @@ func (l *Log) AcceptStart() error {
 // the offset across restarts, in its checkpoint.
 func (l *Log) SetLogStart(offset int64) error {
 	defer l.logEnd.lockWriter()()
-	if err := l.dir.usable(); err != nil {
+	if err := l.dir.checkWritable(); err != nil {
 		return err
 	}
 	if end := l.view.end.Load(); offset > end {

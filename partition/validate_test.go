@@ -205,7 +205,7 @@ func TestNoTimestampIsAccepted(t *testing.T) {
 }
 
 // Records without a timestamp are accepted even if the batch's base timestamp is hugely negative.
-func TestNoTimestampFromAnAbsurdBase(t *testing.T) {
+func TestRecordWithoutTimestampIsAcceptedWithNegativeBaseTimestamp(t *testing.T) {
 	l := open(t, vfs.NewMem(1), partition.Config{TimestampBeforeMax: time.Hour})
 	b := rewritten(func(r []byte) []byte {
 		return append(binary.AppendVarint(r[:1:1], math.MaxInt64-5), r[2:]...)
@@ -216,7 +216,7 @@ func TestNoTimestampFromAnAbsurdBase(t *testing.T) {
 }
 
 // The timestamp checks can be turned off as in Kafka, for clients that send microseconds.
-func TestNoLimitOfTimestamps(t *testing.T) {
+func TestTimestampLimitsCanBeTurnedOff(t *testing.T) {
 	broker, err := metadata.NewBrokerConfig(nil)
 	require.NoError(t, err)
 	none := fmt.Sprint(math.MaxInt64)
@@ -254,7 +254,7 @@ func TestLogAppendTime(t *testing.T) {
 }
 
 // A batch from a topic with LogAppendTime can be copied to one with CreateTime.
-func TestLogAppendTimeOfAnotherTopic(t *testing.T) {
+func TestLogAppendTimeBatchIsAcceptedByCreateTimeTopic(t *testing.T) {
 	foreign := batchtest.Spec{Records: []batchtest.Record{{Timestamp: 5}, {Timestamp: now.UnixMilli()}}}
 	native := foreign.Bytes()
 	foreign.Attributes = 1 << 3
@@ -280,7 +280,7 @@ func TestAWrongMaxTimestampIsCorrected(t *testing.T) {
 	require.Equal(t, batchtest.NewBatch("a"), got)
 }
 
-func TestCompressionTypeOfTheTopic(t *testing.T) {
+func TestBatchesAreStoredWithTheTopicsCompressionType(t *testing.T) {
 	for from := codec.None; from <= codec.ZSTD; from++ {
 		for name, to := range map[string]codec.Type{"uncompressed": codec.None, "gzip": codec.Gzip, "snappy": codec.Snappy, "lz4": codec.LZ4, "zstd": codec.ZSTD} {
 			l := open(t, vfs.NewMem(1), partition.Config{CompressionType: name})

@@ -8,9 +8,9 @@ import (
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
-// A writerLock is held by the goroutine that writes to the files of a log, for as long as the disk takes. Batches
-// can still be staged while it is held, unless it is held exclusively, by an operation that changes more than the
-// log's end.
+// A writerLock is held by the goroutine that writes to the files of a log, for as long as the disk takes. Other
+// goroutines can still stage batches meanwhile. An operation that changes more than the log's end holds the lock
+// exclusively, which also blocks staging.
 type writerLock struct {
 	cond             sync.Cond // its mutex is logEnd.mu
 	unlock           func()    // the method value logEnd.unlockWriter, made once
@@ -32,7 +32,7 @@ func (t *logEnd) lockWriter() (unlockWriter func()) {
 	}
 	t.writer.exclusiveWaiters--
 	t.writer.held, t.writer.exclusive = true, true
-	for t.written.number < t.staged.number && t.dir.usable() == nil {
+	for t.written.number < t.staged.number && t.dir.checkWritable() == nil {
 		t.writeStagedLocked()
 		t.writer.cond.Broadcast() // wake the appenders now, so that they need not wait for the exclusive operation
 	}
@@ -50,7 +50,7 @@ func (t *logEnd) unlockWriter() {
 // the lock free, it does the write itself.
 func (t *logEnd) awaitWriteLocked(number uint64) error {
 	for number > t.written.number {
-		if err := t.dir.usable(); err != nil {
+		if err := t.dir.checkWritable(); err != nil {
 			return err
 		}
 		if t.writer.held {

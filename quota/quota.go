@@ -40,8 +40,8 @@ type Lookup interface {
 // the more specific user wins, and then the one with the more specific client id. As in Kafka, the default
 // client id does not cover an empty one.
 func OfClient(s Lookup, key, client string) (Quota, bool) {
-	for _, user := range candidates(anonymous) {
-		for _, id := range candidates(client) {
+	for _, user := range matchingNames(anonymous) {
+		for _, id := range matchingNames(client) {
 			rate, ok := s.Quota(metadata.QuotaEntity{User: user, ClientID: id}, key)
 			if !ok || client == "" && id.Kind != metadata.QuotaAbsent {
 				continue
@@ -86,7 +86,7 @@ func OfAddress(s Lookup, ip string) (Quota, bool) {
 	return Quota{ip, BucketKey{Key: key, Client: ip}, Limit{lowest, burst}}, true
 }
 
-// candidates returns the entity names that match a name, most specific first: the name, the default, and absent.
-func candidates(name string) [3]metadata.QuotaName {
+// matchingNames returns the entity names that match a name, most specific first: the name, the default, and absent.
+func matchingNames(name string) [3]metadata.QuotaName {
 	return [...]metadata.QuotaName{{Kind: metadata.QuotaNamed, Name: name}, {Kind: metadata.QuotaDefault}, {}}
 }

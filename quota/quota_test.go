@@ -16,7 +16,7 @@ type settings map[metadata.QuotaEntity]float64
 func (s settings) Quota(of metadata.QuotaEntity, _ string) (float64, bool) { return s[of], s[of] > 0 }
 
 func TestTheMostSpecificEntityCounts(t *testing.T) {
-	user, id, every := candidates("ANONYMOUS")[0], candidates("app")[0], metadata.QuotaName{Kind: metadata.QuotaDefault}
+	user, id, every := matchingNames("ANONYMOUS")[0], matchingNames("app")[0], metadata.QuotaName{Kind: metadata.QuotaDefault}
 	s := settings{}
 	for i, e := range []metadata.QuotaEntity{
 		{ClientID: every}, {ClientID: id}, {User: every}, {User: every, ClientID: every}, {User: every, ClientID: id},
@@ -31,7 +31,7 @@ func TestTheMostSpecificEntityCounts(t *testing.T) {
 
 func TestEmptyClientID_MatchesNoClientIDEntity(t *testing.T) {
 	every := metadata.QuotaName{Kind: metadata.QuotaDefault}
-	s := settings{{ClientID: every}: 1, {User: every, ClientID: every}: 2, {User: candidates("ANONYMOUS")[0], ClientID: every}: 3}
+	s := settings{{ClientID: every}: 1, {User: every, ClientID: every}: 2, {User: matchingNames("ANONYMOUS")[0], ClientID: every}: 3}
 	_, ok := OfClient(s, metadata.ProducerByteRate, "")
 	require.False(t, ok)
 	s[metadata.QuotaEntity{User: every}] = 4
@@ -41,7 +41,7 @@ func TestEmptyClientID_MatchesNoClientIDEntity(t *testing.T) {
 
 func TestOfAddress_TakesTheLowestRateOfAllSpellings(t *testing.T) {
 	var deltas []metadata.Delta
-	for name, rate := range map[metadata.QuotaName]float64{candidates("::1")[0]: 5, candidates("0::1")[0]: 3, candidates("0:0::1")[0]: 4, {Kind: metadata.QuotaDefault}: 1} {
+	for name, rate := range map[metadata.QuotaName]float64{matchingNames("::1")[0]: 5, matchingNames("0::1")[0]: 3, matchingNames("0:0::1")[0]: 4, {Kind: metadata.QuotaDefault}: 1} {
 		deltas = append(deltas, metadata.QuotasChanged{Entity: metadata.QuotaEntity{IP: name}, Quotas: map[string]float64{metadata.ConnectionCreationRate: rate}})
 	}
 	im := metadata.NewImage("c").Apply(1, deltas)

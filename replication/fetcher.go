@@ -116,14 +116,14 @@ func (f *Fetcher) Run(ctx context.Context) error {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
 	for {
-		if err := f.round(ctx); err != nil {
+		if err := f.fetchOnce(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// round sends one fetch request and applies the response.
-func (f *Fetcher) round(ctx context.Context) error {
+// fetchOnce sends one fetch request and applies the response.
+func (f *Fetcher) fetchOnce(ctx context.Context) error {
 	if err := errors.Join(ctx.Err(), f.cfg.Gate.Pass()); err != nil {
 		return err
 	}

@@ -204,9 +204,9 @@ func TestFetcher_ReleasesRemovedReplica(t *testing.T) {
 	add(0)
 	for number := range int32(8) {
 		r, id := add(number + 1)
-		require.NoError(t, f.round(t.Context()))
+		require.NoError(t, f.fetchOnce(t.Context()))
 		f.Remove(id)
-		require.NoError(t, f.round(t.Context()))
+		require.NoError(t, f.fetchOnce(t.Context()))
 		runtime.GC()
 		require.Nil(t, r.Value(), "replica %d", number+1)
 	}
@@ -364,13 +364,13 @@ func BenchmarkFetcherRound(b *testing.B) {
 				r.Apply(following(1, 4), time.Now())
 				f.Add(r)
 			}
-			require.NoError(b, f.round(b.Context())) // names every partition once
+			require.NoError(b, f.fetchOnce(b.Context())) // names every partition once
 			b.ReportAllocs()
 			before := busy.Log().LogEndOffset()
 			n := int64(0)
 			for b.Loop() {
 				n++
-				if err := f.round(b.Context()); err != nil {
+				if err := f.fetchOnce(b.Context()); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -71,7 +71,7 @@ func (f *Follower) Answer(req FetchPartition, resp FetchedPartition, log EpochLo
 	case resp.Err != nil:
 		return onError(resp, log)
 	case resp.Diverging != nil:
-		return diverge(*resp.Diverging, log)
+		return truncationStep(*resp.Diverging, log)
 	}
 	return Step{Kind: AppendRecords}
 }
@@ -86,11 +86,11 @@ func onError(resp FetchedPartition, log EpochLog) Step {
 	return Step{Kind: TryLater, Err: resp.Err}
 }
 
-// diverge finds the truncation offset. The leader has returned its latest epoch that is not above the follower's
+// truncationStep finds the truncation offset. The leader has returned its latest epoch that is not above the follower's
 // last one, and the end offset of that epoch. If the follower has this epoch too, the logs match up to the smaller
 // of the two end offsets. If not, the leader has no records of the follower's later epochs. The follower then
 // truncates to the end of its own latest epoch below the returned one, and fetches again with that epoch (KIP-279).
-func diverge(leader partition.EpochEnd, log EpochLog) Step {
+func truncationStep(leader partition.EpochEnd, log EpochLog) Step {
 	end := log.LogEndOffset()
 	own := log.EndOffsetForEpoch(leader.Epoch)
 	if own.Epoch != leader.Epoch && own.Epoch >= 0 && guard.EpochFallback.Holds() {
@@ -127,10 +127,10 @@ func (f *Follower) Truncated(logEnd int64) { f.hw = min(f.hw, logEnd) }
 // Reset notes that the log is empty now and continues at offset.
 func (f *Follower) Reset(offset int64) { f.hw = offset }
 
-// divergence is the leader's side of diverge. It compares the reader's last epoch with the leader's
+// findDivergingEpoch is the leader's side of truncationStep. It compares the reader's last epoch with the leader's
 // log and returns where the two logs diverge, or nil if the fetch continues from a point that both
 // share.
-func divergence(req ReadRequest, log EpochLog) *partition.EpochEnd {
+func findDivergingEpoch(req ReadRequest, log EpochLog) *partition.EpochEnd {
 	end := log.EndOffsetForEpoch(req.LastFetchedEpoch)
 	if req.LastFetchedEpoch >= 0 && end.Epoch < 0 {
 		// The epoch is newer than any in this log, so the two can share only what this log has.

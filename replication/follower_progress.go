@@ -32,9 +32,9 @@ func (all followers) of(broker int32) *follower {
 	return nil
 }
 
-// assigned returns the followers for a new replica assignment. A follower that was already assigned keeps its
+// forAssignment returns the followers for a new replica assignment. A follower that was already assigned keeps its
 // progress.
-func (all followers) assigned(replicas []int32, self int32) followers {
+func (all followers) forAssignment(replicas []int32, self int32) followers {
 	next := make(followers, 0, len(replicas))
 	for _, broker := range replicas {
 		if broker == self {

@@ -60,7 +60,7 @@ func converge(leader, follower history) (cuts []int64, end history, err error) {
 		var f Follower
 		f.Begin(9, 0)
 		req := f.Position(follower)
-		resp := FetchedPartition{Diverging: divergence(ReadRequest{
+		resp := FetchedPartition{Diverging: findDivergingEpoch(ReadRequest{
 			Offset: req.FetchOffset, LastFetchedEpoch: req.LastFetchedEpoch, Follower: 2,
 		}, leader)}
 		step := f.Answer(req, resp, follower)

@@ -17,7 +17,7 @@ func (l *Leader) StateCommitted(state metadata.Partition, at EventContext) Actio
 		return Actions{}
 	}
 	l.state, l.proposed = state, pendingISR{}
-	l.followers = l.followers.assigned(state.Replicas, l.self)
+	l.followers = l.followers.forAssignment(state.Replicas, l.self)
 	return l.advanceAndExpand(at)
 }
 
@@ -140,14 +140,14 @@ func (l *Leader) mayJoin(f *follower, at EventContext) bool {
 		(f.logEnd >= l.epochStart || !guard.PastEpochStart.Holds()) &&
 		(f.logStart >= l.logStart || !guard.JoinAfterDeleteRecords.Holds()) &&
 		(!l.UnderMinISR() || !l.lags(f, at)) &&
-		eligible(f, at.Brokers) && !slices.Contains(l.proposed.inDoubt, f.broker)
+		mayJoinISR(f, at.Brokers) && !slices.Contains(l.proposed.inDoubt, f.broker)
 }
 
 // aboutToJoin reports whether the high watermark should wait for a follower outside the ISR, because the follower
 // has caught up and is eligible. Otherwise a follower that is always one fetch behind would never reach the high
 // watermark. The leader does not wait for a broker that is shutting down (KAFKA-15021).
 func (l *Leader) aboutToJoin(f *follower, at EventContext) bool {
-	return !f.caughtUp.IsZero() && !l.lags(f, at) && eligible(f, at.Brokers)
+	return !f.caughtUp.IsZero() && !l.lags(f, at) && mayJoinISR(f, at.Brokers)
 }
 
 // lags reports whether a follower is behind and has not caught up for more than replica.lag.time.max.ms.
@@ -155,9 +155,9 @@ func (l *Leader) lags(f *follower, at EventContext) bool {
 	return f.logEnd != l.logEnd && at.Now.Sub(f.caughtUp) > l.settings.LagTimeMax
 }
 
-// eligible reports whether the broker that fetched may be in an ISR: it must be active, and
+// mayJoinISR reports whether the broker that fetched may be in an ISR: it must be active, and
 // registered under the broker epoch that it fetched with.
-func eligible(f *follower, brokers BrokerLookup) bool {
+func mayJoinISR(f *follower, brokers BrokerLookup) bool {
 	b, ok := brokers.Broker(f.broker)
 	return ok && b.Active() && b.Epoch == f.brokerEpoch
 }

@@ -68,7 +68,7 @@ func (l *Leader) Configure(s LeaderSettings) { l.settings = s }
 func (l *Leader) Begin(state metadata.Partition, logEnd, hw int64, at EventContext) Actions {
 	l.state, l.proposed = state, pendingISR{}
 	l.epochStart, l.logEnd, l.hw = logEnd, logEnd, min(hw, logEnd)
-	l.followers = l.followers.assigned(state.Replicas, l.self)
+	l.followers = l.followers.forAssignment(state.Replicas, l.self)
 	if guard.FetchedInEpoch.Holds() {
 		for i := range l.followers {
 			l.followers[i] = unknownFollower(l.followers[i].broker)

@@ -123,7 +123,7 @@ func TestANewLeaderGivesItsISRTimeToFindIt(t *testing.T) {
 	require.Zero(t, l.Followers()[0].LastCaughtUp, "the status does not report it as ever caught up")
 }
 
-func TestOneProposalAtATime(t *testing.T) {
+func TestLeaderMakesOneProposalAtATime(t *testing.T) {
 	l := leading(t, 1, 10, 10, 1)
 	first := l.fetch(2, 10).Propose
 	require.Equal(t, &Proposal{LeaderEpoch: 5, PartitionEpoch: 7, Recovered: true, ISR: []ISRMember{{1, 10}, {2, 20}}}, first)

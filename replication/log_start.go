@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// HighWatermarkOffset, given to DeleteRecords as an offset, stands for the high watermark.
+// HighWatermarkOffset, given to DeleteRecords as an offset, means the high watermark.
 const HighWatermarkOffset int64 = -1
 
 // DeleteRecordsResult describes a DeleteRecords that the leader has carried out on its own log.

@@ -128,7 +128,7 @@ func TestReset_CheckpointsLowerStartFirst(t *testing.T) {
 }
 
 // A disk that fails while records are deleted takes the replica down.
-func TestDeletingOnABrokenDisk(t *testing.T) {
+func TestDiskErrorDuringDeleteRecordsFailsTheReplica(t *testing.T) {
 	var faults vfs.Faults
 	r := alone(t, vfs.WithFaults(vfs.NewMem(1), &faults))
 	var failed error

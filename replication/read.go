@@ -159,7 +159,7 @@ func (r *Replica) divergence(req ReadRequest) *partition.EpochEnd {
 	if !guard.FetchedEpoch.Holds() || req.Follower == Consumer && req.LastFetchedEpoch < 0 {
 		return nil
 	}
-	return divergence(req, r.cfg.Log)
+	return findDivergingEpoch(req, r.cfg.Log)
 }
 
 // trackFollower records a follower's position, and returns the resulting high watermark.

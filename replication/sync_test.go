@@ -72,7 +72,7 @@ func TestAppend_InvisibleUntilSynced(t *testing.T) {
 
 // A leader that loses the leadership during an fsync acks nothing, and finishes its pending fsyncs before it
 // reports its log end offset to the new leader.
-func TestDeposedDuringASync(t *testing.T) {
+func TestLeaderReplacedDuringASyncAcksNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		r := syncing(t, &faults)
@@ -94,7 +94,7 @@ func TestDeposedDuringASync(t *testing.T) {
 	})
 }
 
-func TestElectedAgainDuringASync(t *testing.T) {
+func TestLeaderReelectedDuringASyncDoesNotAckTheOldWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults vfs.Faults
 		r := syncing(t, &faults)

@@ -19,7 +19,7 @@ func (l *Leader) NeedsTick(at EventContext) bool {
 	for i := range l.followers {
 		f := &l.followers[i]
 		upToDate := f.logEnd == l.logEnd && f.logStart == l.logStart
-		if member := l.inISR(f.broker); member && !upToDate || !member && eligible(f, at.Brokers) {
+		if member := l.inISR(f.broker); member && !upToDate || !member && mayJoinISR(f, at.Brokers) {
 			return true
 		}
 	}

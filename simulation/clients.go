@@ -50,10 +50,10 @@ func (r *run) produce(ctx context.Context, id int, w Producer) {
 	}
 	defer cl.Close()
 	partitions := r.plan.partitions()
-	for n := 0; clock.Sleep(ctx, between(rng, 0, 2*w.Rest)) == nil; {
+	for n := 0; clock.Sleep(ctx, randomDuration(rng, 0, 2*w.Rest)) == nil; {
 		for range 1 + rng.IntN(w.Burst) {
 			n++
-			r.send(cl, w, pick(rng, partitions...), fmt.Sprintf("p%d", id), n, rng.IntN(2*w.Size))
+			r.send(cl, w, pickRandom(rng, partitions...), fmt.Sprintf("p%d", id), n, rng.IntN(2*w.Size))
 		}
 	}
 	flush, cancel := context.WithTimeout(r.ctx, recoveryTimeout)
@@ -117,7 +117,7 @@ func (r *run) consume(ctx context.Context, name string, ends map[metadata.TopicP
 	}
 	defer cl.Close()
 	at := map[metadata.TopicPartition]int64{}
-	for ctx.Err() == nil && (ends == nil || !reached(at, ends)) {
+	for ctx.Err() == nil && (ends == nil || !reachedEnds(at, ends)) {
 		fetches, lost := cl.PollFetches(ctx), false
 		fetches.EachError(func(topic string, partition int32, err error) {
 			if !isDataLoss(err, at[metadata.TopicPartition{Topic: topic, Partition: partition}]) {
@@ -159,7 +159,7 @@ func keyOf(rec *kgo.Record) string {
 	return ""
 }
 
-func reached(at, ends map[metadata.TopicPartition]int64) bool {
+func reachedEnds(at, ends map[metadata.TopicPartition]int64) bool {
 	for partition, end := range ends {
 		if at[partition] < end {
 			return false
@@ -168,10 +168,9 @@ func reached(at, ends map[metadata.TopicPartition]int64) bool {
 	return true
 }
 
-// isDataLoss reports whether err tells a reader that records are gone that it has already read, which are
-// those below next. A deposed leader that does not know it yet reports this about everything that its
-// successor accepted, and kgo believes it after a while, as it would with Kafka. Once all faults are
-// healed, no broker may report this.
+// isDataLoss reports whether err tells a reader that records below next, which it has already read, are gone.
+// A leader that does not know yet that it was replaced reports this for all records that its successor accepted. kgo
+// believes it after a while, as it would with Kafka. Once all faults are healed, no broker may report this.
 //
 // kgo also reports losses that are none. It remembers the epoch of the last record that it received.
 // After that record, compaction may have left only empty batches of later epochs. When the leader

@@ -37,7 +37,7 @@ func (r *run) createAndDeleteGroups(ctx context.Context) (groups []temporaryGrou
 	try := func(f func(context.Context, *kgo.Client) error) { _ = r.withClient(r.ctx, timeoutDuringFaults, f) }
 	for r.plan.OffsetsPartitions > 0 && clock.Sleep(ctx, millis(rng, 500, 4000)) == nil {
 		if len(groups) > 0 {
-			try(pick(rng, groups...).delete)
+			try(pickRandom(rng, groups...).delete)
 		}
 		g := temporaryGroup{name: fmt.Sprint("temporary", len(groups)), topic: r.plan.Topics[0].Name, hadMember: rng.IntN(3) > 0}
 		groups = append(groups, g)
@@ -90,16 +90,16 @@ func (r *run) eventually(what string, f func(context.Context, *kgo.Client) error
 
 func (r *run) createTemporaryTopic(ctx context.Context, cl *kgo.Client) error {
 	_, err := kadm.NewClient(cl).CreateTopic(ctx, 1, int16(r.plan.Topics[0].RF), nil, temporaryTopic)
-	return ignoring(err, kerr.TopicAlreadyExists)
+	return ignoreError(err, kerr.TopicAlreadyExists)
 }
 
 func deleteTemporaryTopic(ctx context.Context, cl *kgo.Client) error {
 	_, err := kadm.NewClient(cl).DeleteTopic(ctx, temporaryTopic)
-	return ignoring(err, kerr.UnknownTopicOrPartition)
+	return ignoreError(err, kerr.UnknownTopicOrPartition)
 }
 
-// ignoring returns err, or nil if err matches done, which means that an earlier attempt has succeeded.
-func ignoring(err, done error) error {
+// ignoreError returns err, or nil if err matches done, which means that an earlier attempt has succeeded.
+func ignoreError(err, done error) error {
 	if errors.Is(err, done) {
 		return nil
 	}
@@ -127,7 +127,7 @@ func (g temporaryGroup) create(ctx context.Context, cl *kgo.Client) error {
 
 func (g temporaryGroup) delete(ctx context.Context, cl *kgo.Client) error {
 	_, err := kadm.NewClient(cl).DeleteGroup(ctx, g.name)
-	return ignoring(err, kerr.GroupIDNotFound)
+	return ignoreError(err, kerr.GroupIDNotFound)
 }
 
 // inState returns a check that the group is in a state and has no committed offset.

@@ -5,7 +5,7 @@
 // and their replication, timings, segment sizes, producers and readers (consumers), and which faults
 // are enabled. Every seed enables different faults, because a fault that is always present hides
 // bugs that only show without it. The seed also determines a schedule of these faults, several at a time.
-// Package internal/explore, which is also behind brokertest.Explore, injects them while producers write, readers read
+// Package internal/explore, which also implements brokertest.Explore, injects them while producers write, readers read
 // and a monitor inspects all nodes:
 //
 //	            ┌── producers ──► History ◄── readers

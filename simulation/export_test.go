@@ -19,7 +19,7 @@ var (
 
 // ParseSchedule reads the text of a schedule for the plan.
 func ParseSchedule(plan Plan, text string) (explore.Schedule, error) {
-	return explore.Parse(text, (&run{plan: plan}).kinds())
+	return explore.Parse(text, (&run{plan: plan}).faultKinds())
 }
 
 // DiskFaults injects disk faults when a test calls its methods.

@@ -17,44 +17,46 @@ import (
 
 // generalFaults lists the faults that any plan can enable. The order of each list of faults determines what a seed does.
 var generalFaults = []fault{
-	{"kill", "kill", on(randomBroker, kill), fullDuration},
-	{"bounce", "bounce", on(randomBroker, kill), briefDuration},
-	{"power-off", "power off", on(randomBroker, powerOff), fullDuration},
+	{"kill", "kill", onChosenBroker(randomBroker, kill), fullDuration},
+	{"bounce", "bounce", onChosenBroker(randomBroker, kill), briefDuration},
+	{"power-off", "power off", onChosenBroker(randomBroker, powerOff), fullDuration},
 	{"stop", "stop", func(d *injection) error { return d.Apply("stop", randomBroker(d)) }, fullDuration},
-	{"wipe", "wipe", on(randomBroker, exclusive(wipe)), fullDuration},
-	{"freeze", "pause", on(randomBroker, exclusive(freeze)), fullDuration},
-	{"isolate", "isolate", on(randomBroker, isolate), fullDuration},
-	{"cut-brokers", "cut brokers", func(d *injection) error { return d.hold(d.net().Cut(d.split(d.brokers()))) }, fullDuration},
-	{"cut-network", "cut anybody", func(d *injection) error { return d.hold(d.net().Cut(d.split(d.brokers(), d.nodes(), clients()))) }, fullDuration},
-	{"cut-clients", "cut clients", func(d *injection) error {
-		some, _ := d.split(d.brokers())
-		return d.hold(d.net().Cut(some, clients()))
+	{"wipe", "wipe", onChosenBroker(randomBroker, withClaimedBroker(wipe)), fullDuration},
+	{"freeze", "pause", onChosenBroker(randomBroker, withClaimedBroker(freeze)), fullDuration},
+	{"isolate", "isolate", onChosenBroker(randomBroker, isolate), fullDuration},
+	{"cut-brokers", "cut brokers", func(d *injection) error { return d.hold(d.net().Cut(d.splitEndpoints(d.brokers()))) }, fullDuration},
+	{"cut-network", "cut anybody", func(d *injection) error {
+		return d.hold(d.net().Cut(d.splitEndpoints(d.brokers(), d.nodes(), clientEnds())))
 	}, fullDuration},
-	{"cut-one-way", "one way", func(d *injection) error { return d.hold(d.net().OneWay(d.split(d.brokers(), d.nodes()))) }, fullDuration},
+	{"cut-clients", "cut clients", func(d *injection) error {
+		some, _ := d.splitEndpoints(d.brokers())
+		return d.hold(d.net().Cut(some, clientEnds()))
+	}, fullDuration},
+	{"cut-one-way", "one way", func(d *injection) error { return d.hold(d.net().OneWay(d.splitEndpoints(d.brokers(), d.nodes()))) }, fullDuration},
 	{"slow-network", "latency", func(d *injection) error {
-		a, b := d.split(d.brokers(), d.nodes(), clients())
+		a, b := d.splitEndpoints(d.brokers(), d.nodes(), clientEnds())
 		return d.hold(d.net().Latency(a, b, millis(d.rng, 1, 400), millis(d.rng, 1, 300)))
 	}, fullDuration},
 	{"lose-packets", "loss", func(d *injection) error {
-		all := slices.Concat(d.brokers(), d.nodes(), clients())
+		all := slices.Concat(d.brokers(), d.nodes(), clientEnds())
 		return d.hold(d.net().Loss(all, all, 0.05+0.9*d.rng.Float64()))
 	}, fullDuration},
-	{"slow-disk", "slow disk", on(randomBroker, slowDisk), fullDuration},
+	{"slow-disk", "slow disk", onChosenBroker(randomBroker, slowDisk), fullDuration},
 	{"slow-coordinator-disk", "slow coordinator disk", func(d *injection) error {
-		return d.hold(d.node().Disk().Slow(millis(d.rng, 1, 200), millis(d.rng, 1, 500)))
+		return d.hold(d.pickCoordinatorNode().Disk().Slow(millis(d.rng, 1, 200), millis(d.rng, 1, 500)))
 	}, fullDuration},
 	{"intercept", "intercept", intercept, fullDuration},
-	{"kill-coordinator", "kill coordinator", func(d *injection) error { return d.Apply("kill", d.node()) }, fullDuration},
-	{"power-off-coordinator", "power off coordinator", func(d *injection) error { return d.Apply("power-off", d.node()) }, fullDuration},
-	{"freeze-coordinator", "pause coordinator", func(d *injection) error { return d.Apply("freeze", d.node()) }, fullDuration},
-	{"isolate-coordinator", "isolate coordinator", func(d *injection) error { return d.hold(d.node().Isolate()) }, fullDuration},
+	{"kill-coordinator", "kill coordinator", func(d *injection) error { return d.Apply("kill", d.pickCoordinatorNode()) }, fullDuration},
+	{"power-off-coordinator", "power off coordinator", func(d *injection) error { return d.Apply("power-off", d.pickCoordinatorNode()) }, fullDuration},
+	{"freeze-coordinator", "pause coordinator", func(d *injection) error { return d.Apply("freeze", d.pickCoordinatorNode()) }, fullDuration},
+	{"isolate-coordinator", "isolate coordinator", func(d *injection) error { return d.hold(d.pickCoordinatorNode().Isolate()) }, fullDuration},
 	{"elect-preferred-leaders", "preferred election", electPreferredLeaders, noDuration},
-	{"kill-leaders", "leaders in a row", func(d *injection) error { return d.killLeaders(pick(d.rng, d.run.plan.partitions()...)) }, noDuration},
+	{"kill-leaders", "leaders in a row", func(d *injection) error { return d.killLeaders(pickRandom(d.rng, d.run.plan.partitions()...)) }, noDuration},
 	{"restart-all", "restart of all", restartAll, fullDuration},
 	{"delete-records", "delete records", deleteRecords, noDuration},
-	{"fill-disk", "full disk", on(randomBroker, exclusive(fillDisk)), fullDuration},
-	{"fail-disk", "failing disk", on(randomBroker, exclusive(failDisk)), fullDuration},
-	{"flip-bit", "rot", on(randomBroker, exclusive(flipBit)), fullDuration},
+	{"fill-disk", "full disk", onChosenBroker(randomBroker, withClaimedBroker(fillDisk)), fullDuration},
+	{"fail-disk", "failing disk", onChosenBroker(randomBroker, withClaimedBroker(failDisk)), fullDuration},
+	{"flip-bit", "rot", onChosenBroker(randomBroker, withClaimedBroker(flipBit)), fullDuration},
 }
 
 func kill(d *injection, b *brokersim.Broker) error { return d.Apply("kill", b) }
@@ -76,7 +78,7 @@ func powerOff(d *injection, b *brokersim.Broker) error {
 func wipe(d *injection, b *brokersim.Broker) error {
 	return d.LoseRecords(func() error {
 		d.Begin()
-		d.down(b, pick(d.rng, stop, explore.Node.Kill, explore.Node.PowerOff))
+		d.takeNodeDown(b, pickRandom(d.rng, stop, explore.Node.Kill, explore.Node.PowerOff))
 		return d.HoldDown(b.Wipe)
 	})
 }
@@ -90,7 +92,7 @@ func freeze(d *injection, b *brokersim.Broker) error {
 		return nil
 	}
 	d.Notef("%s is killed while paused", b.Name())
-	d.down(b, explore.Node.Kill)
+	d.takeNodeDown(b, explore.Node.Kill)
 	d.EnsureUp(b)
 	return nil
 }
@@ -98,7 +100,7 @@ func freeze(d *injection, b *brokersim.Broker) error {
 // intercept delays or drops one kind of request. For requests that change something,
 // the interesting case is that the response is lost after the request took effect.
 func intercept(d *injection) error {
-	m := pick(d.rng, []struct {
+	m := pickRandom(d.rng, []struct {
 		key      kmsg.Key
 		from, to []brokersim.End
 	}{
@@ -108,10 +110,10 @@ func intercept(d *injection) error {
 		{kmsg.AllocateProducerIDs, d.brokers(), d.nodes()},
 		{kmsg.Fetch, d.brokers(), d.brokers()},
 		{kmsg.Fetch, d.brokers(), d.nodes()},
-		{kmsg.Fetch, clients(), d.brokers()},
-		{kmsg.Produce, clients(), d.brokers()},
-		{kmsg.InitProducerID, clients(), d.brokers()},
-		{kmsg.Metadata, clients(), d.brokers()},
+		{kmsg.Fetch, clientEnds(), d.brokers()},
+		{kmsg.Produce, clientEnds(), d.brokers()},
+		{kmsg.InitProducerID, clientEnds(), d.brokers()},
+		{kmsg.Metadata, clientEnds(), d.brokers()},
 	}...)
 	return d.interceptAPI(m.from, m.to, m.key)
 }
@@ -122,7 +124,7 @@ func (d *injection) interceptAPI(from, to []brokersim.End, key kmsg.Key) error {
 		from = from[:1+d.rng.IntN(len(from))]
 	}
 	actions := []brokersim.Action{brokersim.Delay(millis(d.rng, 5, 3000)), brokersim.DropRequest, brokersim.DropResponse}
-	return d.hold(d.net().Intercept(from, to, key.Int16(), pick(d.rng, actions...)))
+	return d.hold(d.net().Intercept(from, to, key.Int16(), pickRandom(d.rng, actions...)))
 }
 
 // electPreferredLeaders asks for the preferred leader of every partition, as an operator would.
@@ -141,7 +143,7 @@ func (d *injection) killLeaders(at metadata.TopicPartition) error {
 	for range 2 + d.rng.IntN(4) {
 		if b := d.run.cluster.Cluster.Leader(at.Topic, at.Partition); b != nil && d.Run.TryClaim(b.Name()) {
 			d.Notef("%s, the leader of %v", b.Name(), at)
-			d.down(b, explore.Node.Kill)
+			d.takeNodeDown(b, explore.Node.Kill)
 			clock.Sleep(d.Context(), millis(d.rng, 1, 200))
 			d.EnsureUp(b)
 			d.Run.Release(b.Name())
@@ -166,7 +168,7 @@ func restartAll(d *injection) error {
 	}
 	d.Notef("all nodes are %s", how)
 	for _, n := range all {
-		d.down(n, end)
+		d.takeNodeDown(n, end)
 	}
 	d.Hold()
 	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })

@@ -75,10 +75,10 @@ func (r *run) injectDiskError(b *brokersim.Broker, err error, inject func() *bro
 func flipBit(d *injection, b *brokersim.Broker) error {
 	return d.LoseRecords(func() error {
 		d.Run.SetLoss(b.ID(), explore.PermanentLoss)
-		if end := pick(d.rng, nil, nil, stop, explore.Node.Kill); end != nil {
-			d.down(b, end)
+		if end := pickRandom(d.rng, nil, nil, stop, explore.Node.Kill); end != nil {
+			d.takeNodeDown(b, end)
 		}
-		at := pick(d.rng, d.run.plan.partitions()...)
+		at := pickRandom(d.rng, d.run.plan.partitions()...)
 		where, err := b.Rot(at.Topic, at.Partition, d.rng.Float64())
 		d.Notef("%s: %v", b.Name(), cmp.Or[any](err, where))
 		d.Hold()
@@ -141,7 +141,7 @@ func deleteRecords(d *injection) error {
 	if len(partitions) == 0 {
 		return errors.New("no topic allows deletion")
 	}
-	at := pick(d.rng, partitions...)
+	at := pickRandom(d.rng, partitions...)
 	below := int64(float64(d.run.cluster.Partition(at.Topic, at.Partition).HighWatermark) * d.rng.Float64())
 	d.Notef("%v below %d", at, below)
 	d.run.history.Wished(at, below)

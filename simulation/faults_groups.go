@@ -11,15 +11,15 @@ import (
 // groupFaults lists the faults that concern groups in particular. They hit the group coordinators, the requests of the
 // members, and the connections from group coordinators to coordinator nodes.
 var groupFaults = []fault{
-	{"kill-group-coordinator", "kill groups' broker", on(groupCoordinator, kill), fullDuration},
-	{"isolate-group-coordinator", "isolate groups' broker", on(groupCoordinator, isolate), fullDuration},
-	{"cut-group-coordinator-from-quorum", "cut groups' broker from coordinators", on(groupCoordinator, cutFromQuorum), fullDuration},
-	{"cut-group-coordinator-from-brokers", "cut groups' broker from brokers", on(groupCoordinator, cutFromBrokers), fullDuration},
+	{"kill-group-coordinator", "kill groups' broker", onChosenBroker(groupCoordinator, kill), fullDuration},
+	{"isolate-group-coordinator", "isolate groups' broker", onChosenBroker(groupCoordinator, isolate), fullDuration},
+	{"cut-group-coordinator-from-quorum", "cut groups' broker from coordinators", onChosenBroker(groupCoordinator, cutFromQuorum), fullDuration},
+	{"cut-group-coordinator-from-brokers", "cut groups' broker from brokers", onChosenBroker(groupCoordinator, cutFromBrokers), fullDuration},
 	{"kill-group-coordinators", "groups' brokers in a row", func(d *injection) error { return d.killLeaders(d.offsetsPartition()) }, noDuration},
-	{"kill-group-and-active-coordinator", "groups' broker and coordinator", on(groupCoordinator, exclusive(killWithActiveNode)), fullDuration},
+	{"kill-group-and-active-coordinator", "groups' broker and coordinator", onChosenBroker(groupCoordinator, withClaimedBroker(killWithActiveNode)), fullDuration},
 	{"intercept-group-requests", "intercept members", func(d *injection) error {
 		keys := []kmsg.Key{kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.FindCoordinator}
-		return d.interceptAPI(clients(), d.brokers(), pick(d.rng, keys...))
+		return d.interceptAPI(clientEnds(), d.brokers(), pickRandom(d.rng, keys...))
 	}, fullDuration},
 	{"intercept-forwarded-requests", "intercept relays", func(d *injection) error { return d.interceptAPI(d.brokers(), d.nodes(), kmsg.Envelope) }, fullDuration},
 }
@@ -46,8 +46,8 @@ func killWithActiveNode(d *injection, b *brokersim.Broker) error {
 	}
 	return d.On(n, func(*explore.Injection) error {
 		d.Notef("%s and %s", b.Name(), n.Name())
-		d.down(b, explore.Node.Kill)
-		d.down(n, explore.Node.Kill)
+		d.takeNodeDown(b, explore.Node.Kill)
+		d.takeNodeDown(n, explore.Node.Kill)
 		d.Hold()
 		d.EnsureUp(b)
 		d.EnsureUp(n)

@@ -16,21 +16,21 @@ import (
 // transactionFaults lists the faults that concern transactions in particular. They hit the transaction coordinators,
 // the partitions that wait for markers, and the requests between these and the applications.
 var transactionFaults = []fault{
-	{"kill-transaction-coordinator", "kill id's broker", on(transactionCoordinator, kill), fullDuration},
+	{"kill-transaction-coordinator", "kill id's broker", onChosenBroker(transactionCoordinator, kill), fullDuration},
 	{"kill-before-markers", "kill id's broker before the markers", killBeforeMarkers, fullDuration},
-	{"freeze-transaction-coordinator", "pause id's broker", on(transactionCoordinator, exclusive(freeze)), fullDuration},
-	{"cut-transaction-coordinator-from-brokers", "cut id's broker from brokers", on(transactionCoordinator, cutFromBrokers), fullDuration},
-	{"isolate-transaction-coordinator", "leave id's broker to its clients", on(transactionCoordinator, isolate), fullDuration},
+	{"freeze-transaction-coordinator", "pause id's broker", onChosenBroker(transactionCoordinator, withClaimedBroker(freeze)), fullDuration},
+	{"cut-transaction-coordinator-from-brokers", "cut id's broker from brokers", onChosenBroker(transactionCoordinator, cutFromBrokers), fullDuration},
+	{"isolate-transaction-coordinator", "leave id's broker to its clients", onChosenBroker(transactionCoordinator, isolate), fullDuration},
 	{"kill-transaction-coordinators", "ids' brokers in a row", func(d *injection) error {
 		return d.killLeaders(metadata.TopicPartition{Topic: metadata.TransactionsTopic, Partition: int32(d.rng.IntN(d.run.plan.Transactions.StatePartitions))})
 	}, noDuration},
 	{"kill-transactional-leaders", "transactions' leaders in a row", func(d *injection) error {
-		return d.killLeaders(pick(d.rng, d.run.plan.transactionPartitions()...))
+		return d.killLeaders(pickRandom(d.rng, d.run.plan.transactionPartitions()...))
 	}, noDuration},
 	{"kill-all-replicas", "kill all replicas", killReplicas, fullDuration},
 	{"intercept-transaction-requests", "intercept programs", func(d *injection) error {
 		keys := []kmsg.Key{kmsg.EndTxn, kmsg.EndTxn, kmsg.Produce, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit}
-		return d.interceptAPI(clients(), d.brokers(), pick(d.rng, keys...))
+		return d.interceptAPI(clientEnds(), d.brokers(), pickRandom(d.rng, keys...))
 	}, fullDuration},
 	{"intercept-markers", "intercept markers", func(d *injection) error { return d.interceptAPI(d.brokers(), d.brokers(), kmsg.WriteTxnMarkers) }, fullDuration},
 	{"intercept-verification", "intercept leaders' questions", func(d *injection) error {
@@ -40,7 +40,7 @@ var transactionFaults = []fault{
 
 // transactionCoordinator returns the transaction coordinator of a random application, or nil if it has none.
 func transactionCoordinator(d *injection) *brokersim.Broker {
-	return d.run.cluster.Cluster.TransactionCoordinator(pick(d.rng, d.run.plan.Transactions.Programs...).ID)
+	return d.run.cluster.Cluster.TransactionCoordinator(pickRandom(d.rng, d.run.plan.Transactions.Programs...).ID)
 }
 
 // killBeforeMarkers drops WriteTxnMarkers requests between brokers and kills the next transaction coordinator that
@@ -69,7 +69,7 @@ func killBeforeMarkers(d *injection) error {
 
 // killReplicas leaves a partition that transactions write to without a leader.
 func killReplicas(d *injection) error {
-	c, at := d.run.cluster.Cluster, pick(d.rng, d.run.plan.transactionPartitions()...)
+	c, at := d.run.cluster.Cluster, pickRandom(d.rng, d.run.plan.transactionPartitions()...)
 	p, _ := c.Snapshot().Partition(at.Topic, at.Partition)
 	var all sync.WaitGroup
 	errs := make([]error, len(p.Assigned))

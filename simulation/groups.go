@@ -62,7 +62,7 @@ func (p Plan) WithGroups() Plan {
 
 func randomGroup(r *rand.Rand, name string) Group {
 	g := Group{
-		Name: name, Cooperative: r.IntN(2) == 0, Balancer: pick(r, "range", "roundrobin", "sticky"),
+		Name: name, Cooperative: r.IntN(2) == 0, Balancer: pickRandom(r, "range", "roundrobin", "sticky"),
 		Session: millis(r, 600, 6000), Rebalance: millis(r, 1000, 6000), Work: millis(r, 1, 300), Poll: 1 + r.IntN(50),
 		Resets: r.IntN(3) == 0,
 	}
@@ -70,7 +70,7 @@ func randomGroup(r *rand.Rand, name string) Group {
 	for range 1 + r.IntN(4) {
 		g.Members = append(g.Members, Member{
 			Static: r.IntN(3) == 0, Lives: millis(r, 1500, 20_000),
-			Strolls: pick(r, 0, millis(r, 300, 3000), g.Session*2), Haunts: r.IntN(2) == 0,
+			Strolls: pickRandom(r, 0, millis(r, 300, 3000), g.Session*2), Haunts: r.IntN(2) == 0,
 		})
 	}
 	return g

@@ -175,7 +175,7 @@ func (h *History) Check() (Tally, []error) {
 	j.checkAckedSurvive(h.sends, h.reads)
 	j.checkCompacted(h.sends, h.reads)
 	j.checkOffsets(h.groups)
-	j.checkDelivered(h.groups, j.ends())
+	j.checkDelivered(h.groups, j.endOffsets())
 	for _, f := range h.groups.metadata {
 		j.tally.Generations += len(f.members)
 	}

@@ -22,8 +22,8 @@ var errNoTarget = errors.New("there was no such leader or active coordinator nod
 // A brokerFault is a fault of one broker.
 type brokerFault func(*injection, *brokersim.Broker) error
 
-// on returns the fault that applies inject to the broker that choose returns.
-func on(choose func(*injection) *brokersim.Broker, inject brokerFault) func(*injection) error {
+// onChosenBroker returns the fault that applies inject to the broker that choose returns.
+func onChosenBroker(choose func(*injection) *brokersim.Broker, inject brokerFault) func(*injection) error {
 	return func(d *injection) error {
 		if b := choose(d); b != nil {
 			return inject(d, b)
@@ -32,8 +32,9 @@ func on(choose func(*injection) *brokersim.Broker, inject brokerFault) func(*inj
 	}
 }
 
-// exclusive returns a fault that claims its broker while inject runs. It does not take place if the broker is claimed or down.
-func exclusive(inject brokerFault) brokerFault {
+// withClaimedBroker returns a fault that claims its broker while inject runs. It does not take place if the broker is
+// claimed or down.
+func withClaimedBroker(inject brokerFault) brokerFault {
 	return func(d *injection, b *brokersim.Broker) error {
 		return d.On(b, func(i *explore.Injection) error { return inject(&injection{i, d.run, d.rng}, b) })
 	}
@@ -47,8 +48,8 @@ func (d *injection) hold(f *brokersim.Fault) error {
 	return d.HoldFault(f)
 }
 
-// down ends a node. That fails if the node has just shut itself down, which EnsureUp then checks.
-func (d *injection) down(n explore.Node, end func(explore.Node) error) {
+// takeNodeDown ends a node. That fails if the node has just shut itself down, which EnsureUp then checks.
+func (d *injection) takeNodeDown(n explore.Node, end func(explore.Node) error) {
 	if err := end(n); err != nil {
 		d.Notef("%v", err)
 	}
@@ -59,32 +60,32 @@ func (d *injection) net() *brokersim.Network { return d.run.cluster.Net() }
 // randomBroker returns the leader of a random partition half of the time, and otherwise any broker.
 func randomBroker(d *injection) *brokersim.Broker {
 	if d.rng.IntN(2) == 0 {
-		at := pick(d.rng, d.run.plan.partitions()...)
+		at := pickRandom(d.rng, d.run.plan.partitions()...)
 		if b := d.run.cluster.Cluster.Leader(at.Topic, at.Partition); b != nil {
 			return b
 		}
 	}
-	return pick(d.rng, d.run.cluster.Brokers()...)
+	return pickRandom(d.rng, d.run.cluster.Brokers()...)
 }
 
-// node returns the active coordinator node half of the time, and otherwise any coordinator node.
-func (d *injection) node() *brokersim.Node {
+// pickCoordinatorNode returns the active coordinator node half of the time, and otherwise any coordinator node.
+func (d *injection) pickCoordinatorNode() *brokersim.Node {
 	q := d.run.cluster.Coordinator()
 	if active := q.Active(); d.rng.IntN(2) == 0 && active != nil {
 		return active
 	}
-	return pick(d.rng, q.Nodes()...)
+	return pickRandom(d.rng, q.Nodes()...)
 }
 
-// split divides network endpoints at random into two parts; neither part is empty.
-func (d *injection) split(ends ...[]brokersim.End) (some, rest []brokersim.End) {
+// splitEndpoints divides network endpoints at random into two parts; neither part is empty.
+func (d *injection) splitEndpoints(ends ...[]brokersim.End) (some, rest []brokersim.End) {
 	all := slices.Concat(ends...)
 	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	k := 1 + d.rng.IntN(len(all)-1)
 	return all[:k], all[k:]
 }
 
-func clients() []brokersim.End { return []brokersim.End{brokersim.Clients} }
+func clientEnds() []brokersim.End { return []brokersim.End{brokersim.Clients} }
 
 // brokers returns the network endpoints of the brokers, without the given ones.
 func (d *injection) brokers(except ...*brokersim.Broker) (all []brokersim.End) {

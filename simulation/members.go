@@ -34,7 +34,7 @@ func (r *run) member(ctx, stop context.Context, g *groupWorkload, i int) {
 		if ctx.Err() == nil {
 			end()
 			lifetime, end = g.memberContext(ctx)
-			lifetime, end = withTimeout(lifetime, end, between(rng, m.Lives/4, 2*m.Lives))
+			lifetime, end = withTimeout(lifetime, end, randomDuration(rng, m.Lives/4, 2*m.Lives))
 		}
 		m.runProcess(ctx, lifetime)
 		end()
@@ -124,11 +124,11 @@ func (m *member) round(ctx, lifetime context.Context) {
 		m.run.history.Delivered(m.group.Name, metadata.TopicPartition{Topic: rec.Topic, Partition: rec.Partition}, rec.Offset)
 	})
 	if n > 0 && ctx.Err() == nil {
-		clock.Sleep(lifetime, between(m.rng, 0, 2*m.group.Work))
+		clock.Sleep(lifetime, randomDuration(m.rng, 0, 2*m.group.Work))
 	}
 	if m.Strolls > 0 && ctx.Err() == nil && m.rng.IntN(15) == 0 {
 		resume := m.process.Pause()
-		clock.Sleep(ctx, between(m.rng, m.Strolls/4, 2*m.Strolls))
+		clock.Sleep(ctx, randomDuration(m.rng, m.Strolls/4, 2*m.Strolls))
 		resume()
 	}
 	if lifetime.Err() == nil {

@@ -20,14 +20,14 @@ func (p Plan) WithMoves() Plan {
 }
 
 // moveFault is the fault of Plan.Moves.
-var moveFault = fault{"reassign", "move", move, noDuration}
+var moveFault = fault{"reassign", "move", reassignRandomly, noDuration}
 
-// move reassigns a partition to random brokers, running or not, and keeps its replication factor. The partition may
-// belong to an internal topic. In two cases of three move slows down replication, and then cancels the reassignment or
-// overrides it with other brokers.
-func move(d *injection) error {
+// reassignRandomly reassigns a partition to random brokers, running or not, and keeps its replication factor. The
+// partition may belong to an internal topic. In two cases of three move slows down replication, and then cancels the
+// reassignment or overrides it with other brokers.
+func reassignRandomly(d *injection) error {
 	all := d.run.cluster.Snapshot().Partitions
-	p := pick(d.rng, slices.DeleteFunc(all, func(p brokersim.PartitionState) bool { return p.Topic == "idle" && p.Partition > 0 })...)
+	p := pickRandom(d.rng, slices.DeleteFunc(all, func(p brokersim.PartitionState) bool { return p.Topic == "idle" && p.Partition > 0 })...)
 	elsewhere := func() (to []int32) {
 		for _, i := range d.rng.Perm(d.run.plan.Brokers)[:len(p.Assigned)-len(p.Removing)] {
 			to = append(to, int32(i+1))
@@ -41,7 +41,7 @@ func move(d *injection) error {
 	defer d.net().Latency(d.brokers(), d.brokers(), millis(d.rng, 10, 100), 0).Heal()
 	d.reassign(p, elsewhere())
 	if clock.Sleep(d.Context(), millis(d.rng, 5, 400)) == nil {
-		d.reassign(p, pick(d.rng, nil, elsewhere()))
+		d.reassign(p, pickRandom(d.rng, nil, elsewhere()))
 	}
 	return nil
 }

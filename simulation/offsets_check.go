@@ -193,8 +193,8 @@ func (j *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartitio
 	}
 }
 
-// ends returns the end offsets of the partitions, as far as any reader read them.
-func (j *checker) ends() map[metadata.TopicPartition]int64 {
+// endOffsets returns the end offsets of the partitions, as far as any reader read them.
+func (j *checker) endOffsets() map[metadata.TopicPartition]int64 {
 	ends := map[metadata.TopicPartition]int64{}
 	for at, log := range j.logs {
 		for o := range log {

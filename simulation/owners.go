@@ -32,8 +32,8 @@ type owners struct {
 // tell it to rejoin; a rebalance may have begun after that.
 type lastContact struct{ last, stable time.Time }
 
-// until returns how long a member may count on what it owns.
-func (h lastContact) until(o Owner) time.Time {
+// ownedUntil returns how long a member may rely on what it owns.
+func (h lastContact) ownedUntil(o Owner) time.Time {
 	session, rejoin := h.last.Add(o.Session), h.stable.Add(o.Rebalance)
 	if rejoin.Before(session) {
 		return rejoin
@@ -61,7 +61,7 @@ func (h *History) Assigned(o Owner, generation int32, places []metadata.TopicPar
 		c := groupPartition{o.Group, p}
 		claimants := innerMap(&h.owners.now, c)
 		for _, name := range slices.Sorted(maps.Keys(claimants)) {
-			if other := claimants[name]; h.owners.heard[o.Name].until(o).After(now) {
+			if other := claimants[name]; h.owners.heard[o.Name].ownedUntil(o).After(now) {
 				err = cmp.Or(err, checkExclusive(c, o, other, h.owners.heard[other.owner.Name], now))
 			}
 		}
@@ -70,10 +70,10 @@ func (h *History) Assigned(o Owner, generation int32, places []metadata.TopicPar
 	return err
 }
 
-// checkExclusive returns an error if the other member may still count on the partition that o is assigned.
+// checkExclusive returns an error if the other member may still rely on the partition that o is assigned.
 func checkExclusive(c groupPartition, o Owner, other ownership, heard lastContact, now time.Time) error {
 	replaced := o.Instance != "" && o.Instance == other.owner.Instance // o is the next process of the same static member
-	left := heard.until(other.owner).Sub(now)
+	left := heard.ownedUntil(other.owner).Sub(now)
 	if o.Name == other.owner.Name || replaced || left <= 0 {
 		return nil
 	}

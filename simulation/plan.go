@@ -77,9 +77,9 @@ const offsetsMinISR = 2
 func FromSeed(seed uint64) Plan {
 	r := rand.New(rand.NewPCG(seed, 1))
 	p := Plan{
-		Seed: seed, Brokers: 3 + r.IntN(3), Coordinators: pick(r, 1, 3, 3, 3, 5),
+		Seed: seed, Brokers: 3 + r.IntN(3), Coordinators: pickRandom(r, 1, 3, 3, 3, 5),
 		Session: millis(r, 400, 3000), Lag: millis(r, 300, 5000),
-		SnapshotEvery: pick(r, 4, 8, 16, 64, 4096),
+		SnapshotEvery: pickRandom(r, 4, 8, 16, 64, 4096),
 		Synced:        r.IntN(4) == 0,
 		Readers:       1 + r.IntN(3),
 		Every:         millis(r, 100, 2500),
@@ -88,8 +88,8 @@ func FromSeed(seed uint64) Plan {
 	p.Heartbeat = p.Session / time.Duration(3+r.IntN(5))
 	p.FetchWait = min(millis(r, 20, 1000), p.Lag/3)
 	for i := range 1 + r.IntN(2) {
-		t := Topic{Name: fmt.Sprintf("t%d", i), Partitions: int32(1 + r.IntN(3)), RF: pick(r, 2, 3, 3, 3, min(p.Brokers, 4)), Segment: 1 << (12 + r.IntN(8))}
-		t.MinISR = pick(r, 1, 2, 2, t.RF-1, t.RF)
+		t := Topic{Name: fmt.Sprintf("t%d", i), Partitions: int32(1 + r.IntN(3)), RF: pickRandom(r, 2, 3, 3, 3, min(p.Brokers, 4)), Segment: 1 << (12 + r.IntN(8))}
+		t.MinISR = pickRandom(r, 1, 2, 2, t.RF-1, t.RF)
 		p.Topics = append(p.Topics, t)
 	}
 	for range 1 + r.IntN(3) {
@@ -121,21 +121,21 @@ func (p *Plan) randomizeCleanup(r *rand.Rand) {
 	p.CleanEvery, p.ForgetEvery = millis(r, 30, 2000), millis(r, 100, 2000)
 	for i := range p.Topics {
 		if t := &p.Topics[i]; r.IntN(3) == 0 {
-			t.Forgets, t.Retention = true, pick(r, 0, millis(r, 4000, 20_000))
+			t.Forgets, t.Retention = true, pickRandom(r, 0, millis(r, 4000, 20_000))
 		}
 	}
 	if r.IntN(2) == 0 {
 		p.Topics = append(p.Topics, Topic{
-			Name: "keys", Partitions: int32(1 + r.IntN(2)), RF: 3, MinISR: pick(r, 1, 2, 2, 2, 3), Segment: 1 << (12 + r.IntN(3)),
+			Name: "keys", Partitions: int32(1 + r.IntN(2)), RF: 3, MinISR: pickRandom(r, 1, 2, 2, 2, 3), Segment: 1 << (12 + r.IntN(3)),
 			Keys: 1 + r.IntN(30), Tombstone: millis(r, 100, 20_000),
 		})
 	}
 }
 
-func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
+func pickRandom[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
-// between returns a random duration, uniformly distributed.
-func between(r *rand.Rand, from, to time.Duration) time.Duration {
+// randomDuration returns a random duration, uniformly distributed.
+func randomDuration(r *rand.Rand, from, to time.Duration) time.Duration {
 	return from + time.Duration(r.Int64N(int64(to-from)+1))
 }
 
@@ -151,9 +151,9 @@ func (p Plan) options() []brokersim.Option {
 	opts := []brokersim.Option{
 		brokersim.Brokers(p.Brokers), brokersim.Coordinators(p.Coordinators),
 		brokersim.SnapshotEvery(p.SnapshotEvery), brokersim.EventCapacity(1 << 15),
-		brokersim.BrokerConfig(ms("broker.session.timeout.ms", p.Session), ms("broker.heartbeat.interval.ms", p.Heartbeat),
-			ms("replica.lag.time.max.ms", p.Lag), ms("replica.fetch.wait.max.ms", p.FetchWait), "auto.create.topics.enable=false",
-			ms("log.cleaner.backoff.ms", p.CleanEvery), ms("log.retention.check.interval.ms", p.ForgetEvery)),
+		brokersim.BrokerConfig(millisConfig("broker.session.timeout.ms", p.Session), millisConfig("broker.heartbeat.interval.ms", p.Heartbeat),
+			millisConfig("replica.lag.time.max.ms", p.Lag), millisConfig("replica.fetch.wait.max.ms", p.FetchWait), "auto.create.topics.enable=false",
+			millisConfig("log.cleaner.backoff.ms", p.CleanEvery), millisConfig("log.retention.check.interval.ms", p.ForgetEvery)),
 	}
 	if p.Transactions != nil {
 		opts = append(opts, p.Transactions.options()...)
@@ -171,10 +171,10 @@ func (p Plan) options() []brokersim.Option {
 			cfg = append(cfg, "flush.messages=1")
 		}
 		if t.Keys > 0 {
-			cfg = append(cfg, "cleanup.policy=compact", ms("delete.retention.ms", t.Tombstone))
+			cfg = append(cfg, "cleanup.policy=compact", millisConfig("delete.retention.ms", t.Tombstone))
 		}
 		if t.Retention > 0 {
-			cfg = append(cfg, ms("retention.ms", t.Retention))
+			cfg = append(cfg, millisConfig("retention.ms", t.Retention))
 		}
 		opts = append(opts, brokersim.Topic(t.Name, int(t.Partitions), t.RF, cfg...))
 	}
@@ -183,7 +183,9 @@ func (p Plan) options() []brokersim.Option {
 	return append(opts, brokersim.Topic("idle", 6, t.RF, fmt.Sprintf("min.insync.replicas=%d", t.MinISR)))
 }
 
-func ms(name string, d time.Duration) string { return fmt.Sprintf("%s=%d", name, d.Milliseconds()) }
+func millisConfig(name string, d time.Duration) string {
+	return fmt.Sprintf("%s=%d", name, d.Milliseconds())
+}
 
 // minCopies returns the smallest number of replicas that hold a record which all in-sync replicas have acknowledged.
 func (p Plan) minCopies() int {

@@ -39,7 +39,7 @@ func (p *program) keepRunning(ctx, stop context.Context, rng *rand.Rand) {
 			defer kill()
 			in.runProcess(lifetime)
 		})
-		if clock.Sleep(lifetime, between(rng, p.Lives/4, 2*p.Lives)); ctx.Err() != nil {
+		if clock.Sleep(lifetime, randomDuration(rng, p.Lives/4, 2*p.Lives)); ctx.Err() != nil {
 			<-lifetime.Done()
 		}
 		if pause := millis(rng, 1, 3000); rng.IntN(2) == 0 {

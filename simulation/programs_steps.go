@@ -30,7 +30,7 @@ func (in *instance) write(ctx context.Context) error {
 	stableKey := in.stableKey
 	for range 1 + in.rng.IntN(in.Burst) {
 		in.written++
-		t, id := in.run.plan.topic(pick(in.rng, entriesTopic, entriesTopic, balancesTopic, balancesTopic, recentTopic)), fmt.Sprint(in.name, "/", in.written)
+		t, id := in.run.plan.topic(pickRandom(in.rng, entriesTopic, entriesTopic, balancesTopic, balancesTopic, recentTopic)), fmt.Sprint(in.name, "/", in.written)
 		rec, expendable := recordOf(t.Name, in.rng.Int32N(t.Partitions), id, in.rng.IntN(600)), t.Name == recentTopic
 		switch {
 		case t.Name != balancesTopic:
@@ -110,7 +110,7 @@ func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err er
 	commit := a.results.Err() == nil && a.commit
 	in.sleepBetweenSteps(ctx)
 	if t := in.run.plan.Transactions; in.faultsCtx.Err() == nil && in.rng.IntN(20) == 0 {
-		in.stall.Store(int64(pick(in.rng, t.Session*3/2, t.Timeout+between(in.rng, 0, t.Scan))))
+		in.stall.Store(int64(pickRandom(in.rng, t.Session*3/2, t.Timeout+randomDuration(in.rng, 0, t.Scan))))
 	}
 	fenced := commit && in.fenced(a.newest)
 	if commit && !fenced {
@@ -136,7 +136,7 @@ func (in *instance) end(ctx context.Context, a *attempt) (committed bool, err er
 }
 
 func (in *instance) sleepBetweenSteps(ctx context.Context) {
-	clock.Sleep(ctx, between(in.rng, 0, 2*in.Rest))
+	clock.Sleep(ctx, randomDuration(in.rng, 0, 2*in.Rest))
 }
 
 // recordOf returns a record that has its id as key, and at the beginning of its value.

@@ -57,9 +57,9 @@ func (j *checker) checkLogStarts(reads []Read) map[metadata.TopicPartition]int64
 	return starts
 }
 
-// checkCompacted checks compacted topics: the final readers must have found no
-// record of a key that is older than the newest acknowledged one, and must have
-// found that one or a newer one, unless the key was deleted.
+// checkCompacted checks what the final readers found in compacted topics. They must not find a record that is older
+// than the newest acknowledged record of its key. For each key that was not deleted, they must find that record or a
+// newer one.
 func (j *checker) checkCompacted(sends []*Send, reads []Read) {
 	type slot struct {
 		partition metadata.TopicPartition

@@ -87,7 +87,7 @@ func Run(t *testing.T, plan Plan) Result {
 func newRun(t *testing.T, plan Plan, s explore.Schedule) *run {
 	r := &run{plan: plan, begun: time.Now(), disks: make([]diskState, plan.Brokers)}
 	r.driver = explore.NewRun(t, s, explore.Config{
-		Kinds: r.kinds(), Timeout: plan.Length + explore.MaxLength, MinCopies: plan.minCopies(), StartNode: r.startNode, OnFailure: r.onFailure,
+		Kinds: r.faultKinds(), Timeout: plan.Length + explore.MaxLength, MinCopies: plan.minCopies(), StartNode: r.startNode, OnFailure: r.onFailure,
 	})
 	r.ctx, r.cancel = context.WithCancel(r.driver.Context())
 	return r
@@ -189,7 +189,7 @@ func (r *run) restart() {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 6))
 	release := r.claim(r.cluster.Brokers()...)
 	for _, b := range r.cluster.Brokers() {
-		b.Disk().Slow(between(rng, 0, 5*time.Millisecond), between(rng, 0, 50*time.Millisecond))
+		b.Disk().Slow(randomDuration(rng, 0, 5*time.Millisecond), randomDuration(rng, 0, 50*time.Millisecond))
 		if err := b.Kill(); err != nil && !r.failedByDiskFault(b) {
 			r.errorf("killing %s at the end: %v", b.Name(), err)
 		}
@@ -212,8 +212,8 @@ func (r *run) claim(brokers ...*brokersim.Broker) (release func()) {
 	return func() { r.driver.Release(namesOf(brokers)...) }
 }
 
-// heal ends every fault. Each fault has started the nodes that it had stopped, so a
-// node that is still down is an error, unless a fault of its disk showed only now.
+// heal ends every fault. Each fault has restarted the nodes that it stopped, so a node that is still down is an
+// error. The exception is a node that has only now noticed a fault of its disk.
 func (r *run) heal() {
 	r.cluster.Heal()
 	for _, n := range r.cluster.Coordinator().Nodes() {

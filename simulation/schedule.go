@@ -45,10 +45,10 @@ func (p Plan) schedule() explore.Schedule {
 	s := explore.Schedule{Seed: p.Seed}
 	rng, enabled := rand.New(rand.NewPCG(p.Seed, 2)), p.enabledFaults()
 	for at := time.Duration(0); len(enabled) > 0; {
-		if at += max(time.Millisecond, between(rng, p.Every/4, 2*p.Every)); at >= p.Length {
+		if at += max(time.Millisecond, randomDuration(rng, p.Every/4, 2*p.Every)); at >= p.Length {
 			break
 		}
-		f, seed, lasts := pick(rng, enabled...), rng.Uint64(), millis(rng, 50, 6000)
+		f, seed, lasts := pickRandom(rng, enabled...), rng.Uint64(), millis(rng, 50, 6000)
 		s.Faults = append(s.Faults, explore.Fault{At: at.Round(time.Millisecond), Kind: f.word, For: lasts * f.scale / 100, Seed: seed})
 	}
 	rng = rand.New(rand.NewPCG(p.Seed, 455)) // so that Plan.Moves does not change the other faults
@@ -59,8 +59,8 @@ func (p Plan) schedule() explore.Schedule {
 	return s
 }
 
-// kinds returns the plan's faults in the form that package explore parses and executes.
-func (r *run) kinds() (kinds []explore.Kind) {
+// faultKinds returns the plan's faults in the form that package explore parses and executes.
+func (r *run) faultKinds() (kinds []explore.Kind) {
 	for _, f := range r.plan.allowedFaults() {
 		kinds = append(kinds, explore.Kind{Name: f.word, Instant: f.scale == noDuration, Inject: func(i *explore.Injection) error {
 			return f.inject(&injection{Injection: i, run: r, rng: rand.New(rand.NewPCG(i.Seed, 3))})

@@ -49,7 +49,7 @@ const copiersGroup = "copiers"
 func (p Plan) WithTransactions() Plan {
 	r := rand.New(rand.NewPCG(p.Seed, 8))
 	t := &Transactions{
-		Version: pick(r, metadata.TV1, metadata.TV2), Change: pick(r, 0, 0, between(r, time.Second, p.Length).Round(time.Millisecond)),
+		Version: pickRandom(r, metadata.TV1, metadata.TV2), Change: pickRandom(r, 0, 0, randomDuration(r, time.Second, p.Length).Round(time.Millisecond)),
 		StatePartitions: 1 + r.IntN(3), Timeout: millis(r, 700, 5000), Scan: millis(r, 100, 1000),
 		Session: millis(r, 600, 3000), Cooperative: r.IntN(2) == 0,
 	}
@@ -61,7 +61,7 @@ func (p Plan) WithTransactions() Plan {
 		}
 	}
 	topic := func(name string, partitions int32) Topic {
-		return Topic{Name: name, Partitions: partitions, RF: pick(r, 2, 3, 3), MinISR: 2, Segment: 1 << (12 + r.IntN(2)), Transactional: true}
+		return Topic{Name: name, Partitions: partitions, RF: pickRandom(r, 2, 3, 3), MinISR: 2, Segment: 1 << (12 + r.IntN(2)), Transactional: true}
 	}
 	shared, compacted, aging := 1+r.Int32N(3), topic(balancesTopic, 1), topic(recentTopic, 1)
 	compacted.Keys, compacted.Tombstone = 1+r.IntN(10), millis(r, 100, 20_000)
@@ -78,7 +78,7 @@ func (p Plan) WithTransactions() Plan {
 			p.Faults = append(p.Faults, f.name)
 		}
 	}
-	p.Faults = append(p.Faults, pick(r, groupFaults...).name)
+	p.Faults = append(p.Faults, pickRandom(r, groupFaults...).name)
 	return p
 }
 
@@ -88,7 +88,7 @@ func (t *Transactions) options() []brokersim.Option {
 	return []brokersim.Option{
 		brokersim.Feature(versionFeature, int(t.Version)),
 		brokersim.BrokerConfig(fmt.Sprint("transaction.state.log.num.partitions=", t.StatePartitions),
-			ms("transaction.abort.timed.out.transaction.cleanup.interval.ms", t.Scan)),
+			millisConfig("transaction.abort.timed.out.transaction.cleanup.interval.ms", t.Scan)),
 	}
 }
 

@@ -36,7 +36,7 @@ func (r *run) startTransactions(ctx context.Context) (finish func()) {
 	all.Go(func() {
 		for incarnation, rng := 0, newRand(1); ctx.Err() == nil; incarnation++ {
 			some, cancel := context.WithTimeout(ctx, millis(rng, 1000, 10_000))
-			r.readCommitted(some, r.records.Reader(fmt.Sprint("committed reader ", incarnation)), pick[int32](rng, 1500, 1<<20))
+			r.readCommitted(some, r.records.Reader(fmt.Sprint("committed reader ", incarnation)), pickRandom[int32](rng, 1500, 1<<20))
 			cancel()
 		}
 	})
@@ -107,7 +107,7 @@ func (r *run) produceNonTransactional(ctx, stop context.Context, healed <-chan s
 	}
 	partitions := r.plan.partitionsOf(func(t Topic) bool { return t.Name == entriesTopic || t.Name == balancesTopic })
 	for n := 0; clock.Sleep(ctx, millis(rng, 50, 1000)) == nil; n++ {
-		send(pick(rng, partitions...), fmt.Sprint("plain/", n))
+		send(pickRandom(rng, partitions...), fmt.Sprint("plain/", n))
 	}
 	<-healed
 	for _, at := range partitions {
@@ -149,8 +149,8 @@ func (r *run) readAllCommitted(name string) {
 	}
 }
 
-// readCommitted reads from the start, some bytes at a time, until ctx ends or it has the last
-// record of each partition that gets one. It returns the partitions whose last record it has not read.
+// readCommitted reads from the start, some bytes at a time. It stops when ctx ends, or when it has read the last
+// record of every partition that is expected to have one. It returns the partitions whose last record it has not read.
 func (r *run) readCommitted(ctx context.Context, reader *history.Reader, bytes int32) (left []metadata.TopicPartition) {
 	left = r.plan.partitionsOf(func(t Topic) bool { return t.Transactional && t.Name != recentTopic })
 	cl, err := kgo.NewClient(r.clientOptions(kgo.ConsumeTopics(entriesTopic, copiesTopic, balancesTopic, recentTopic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),

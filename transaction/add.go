@@ -21,10 +21,10 @@ func (e Entry) Add(p metadata.Producer, partitions []Partition, v metadata.Trans
 	case e.State != Ongoing:
 		e.Started, e.Last, e.takenOver = at.Now, metadata.NoProducer, false
 	case len(all) == len(e.Partitions):
-		return e.unchanged(), nil
+		return e.unchangedStep(), nil
 	}
 	e.Partitions, e.Version = slices.Clone(all), v // Clone drops the capacity that duplicates in the request used.
-	return e.to(Ongoing, ProducerRequested, at), nil
+	return e.transitionTo(Ongoing, ProducerRequested, at), nil
 }
 
 // Verify returns an error unless p may write to the transaction's partitions; see Has.

@@ -46,7 +46,7 @@ func (e Entry) endRetried(commit bool) (Step, error) {
 	if !e.State.Complete() || e.State.Commits() != commit {
 		return Step{}, e.stateError(metadata.ErrInvalidTxnState)
 	}
-	return e.unchanged(), nil
+	return e.unchangedStep(), nil
 }
 
 // Overdue reports whether a transaction has been open for longer than its timeout.
@@ -57,7 +57,7 @@ func (e Entry) Overdue(now time.Time) bool {
 // TimeOut aborts a transaction that is Overdue.
 func (e Entry) TimeOut(at StepContext) (Step, error) {
 	if !e.Overdue(at.Now) {
-		return e.unchanged(), nil
+		return e.unchangedStep(), nil
 	}
 	return e.fence(TimedOut, at)
 }
@@ -87,9 +87,9 @@ func (e Entry) prepareNextEpoch(commit bool, why Cause, at StepContext) (Step, e
 func (e Entry) prepare(commit bool, v metadata.TransactionVersion, why Cause, at StepContext) Step {
 	e.Version = v
 	if commit {
-		return e.to(PrepareCommit, why, at)
+		return e.transitionTo(PrepareCommit, why, at)
 	}
-	return e.to(PrepareAbort, why, at)
+	return e.transitionTo(PrepareAbort, why, at)
 }
 
 // LongestPrepare returns the Prepare step with the longest record that can follow an Ongoing entry.
@@ -119,7 +119,7 @@ func (e Entry) Complete(at StepContext) (Step, error) {
 	}
 	e.Producer, e.NextID, e.Partitions = e.Successor(), -1, nil
 	if e.State.Commits() {
-		return e.to(CompleteCommit, MarkersWritten, at), nil
+		return e.transitionTo(CompleteCommit, MarkersWritten, at), nil
 	}
-	return e.to(CompleteAbort, MarkersWritten, at), nil
+	return e.transitionTo(CompleteAbort, MarkersWritten, at), nil
 }

@@ -36,7 +36,7 @@ func (e Entry) Init(has metadata.Producer, timeout time.Duration, at StepContext
 	default:
 		next.Producer = metadata.Producer{ID: at.FreshID}
 	}
-	return next.to(Empty, why, at), nil
+	return next.transitionTo(Empty, why, at), nil
 }
 
 // Expire deletes an id that has no open transaction and has not been updated for the given duration.
@@ -44,5 +44,5 @@ func (e Entry) Expire(after time.Duration, at StepContext) Step {
 	if (e.State == Empty || e.State.Complete()) && at.Now.Sub(e.Updated) >= after {
 		return Step{UnknownEntry(e.ID), Expired}
 	}
-	return e.unchanged()
+	return e.unchangedStep()
 }

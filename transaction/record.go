@@ -90,12 +90,12 @@ func Read(key, value []byte) (Entry, error) {
 	if v.StartTimestamp >= 0 {
 		e.Started = time.UnixMilli(v.StartTimestamp)
 	}
-	if epoch := tagged(&v.UnknownTags, lastTag); len(epoch) == 2 {
+	if epoch := taggedField(&v.UnknownTags, lastTag); len(epoch) == 2 {
 		e.Last = metadata.Producer{ID: v.PreviousProducerID, Epoch: int16(binary.BigEndian.Uint16(epoch))}
 	}
 	for _, t := range v.Topics {
 		var id metadata.UUID
-		copy(id[:], tagged(&t.UnknownTags, topicIDTag))
+		copy(id[:], taggedField(&t.UnknownTags, topicIDTag))
 		for _, n := range t.Partitions {
 			e.Partitions = append(e.Partitions, Partition{metadata.TopicPartition{Topic: t.Topic, Partition: n}, id})
 		}
@@ -104,7 +104,7 @@ func Read(key, value []byte) (Entry, error) {
 	return e, nil
 }
 
-func tagged(tags *kmsg.Tags, tag uint32) (value []byte) {
+func taggedField(tags *kmsg.Tags, tag uint32) (value []byte) {
 	tags.Each(func(t uint32, v []byte) {
 		if t == tag {
 			value = v

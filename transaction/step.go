@@ -36,9 +36,9 @@ type StepContext struct {
 // ErrNeedsFreshID tells the caller to repeat the call with a StepContext that has a FreshID.
 var ErrNeedsFreshID = errors.New("a fresh producer id is needed")
 
-func (e Entry) unchanged() Step { return Step{Entry: e} }
+func (e Entry) unchangedStep() Step { return Step{Entry: e} }
 
-func (e Entry) to(s State, why Cause, at StepContext) Step {
+func (e Entry) transitionTo(s State, why Cause, at StepContext) Step {
 	e.State, e.Updated = s, at.Now
 	return Step{e, why}
 }

@@ -155,7 +155,7 @@ func TestAcksZero_HasNoResponse(t *testing.T) {
 }
 
 // A OneAtATime client has no goroutines, and closes its connection when it stops waiting for a response.
-func TestClientOneAtATime(t *testing.T) {
+func TestOneAtATimeClientClosesWhenItStopsWaiting(t *testing.T) {
 	handler := HandlerFunc(func(ctx context.Context, r *Request) Reply {
 		switch *r.Body.(*kmsg.MetadataRequest).Topics[0].Topic {
 		case "never":

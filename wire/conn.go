@@ -45,7 +45,7 @@ type Conn struct {
 
 	frames      chan incoming // requests that were read ahead
 	queued      atomic.Int64  // number of requests queued for or being handled by handleRequests
-	behind      chan struct{} // one slot: see Behind
+	nextRequest chan struct{} // signals that another request is waiting; see Behind
 	replies     chan pendingReply
 	outstanding atomic.Int64   // number of replies queued for or being written by the writer
 	writeSlot   chan struct{}  // one slot, held while a response is written
@@ -73,7 +73,7 @@ type stateBox struct{ v any }
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{
 		server: s, nc: nc, frames: make(chan incoming, 1), request: new(Request), replies: make(chan pendingReply, pendingReplies),
-		behind: make(chan struct{}, 1), writeSlot: make(chan struct{}, 1), outOfOrder: make(chan struct{}, maxOutOfOrder), idle: newIdleTracker(s),
+		nextRequest: make(chan struct{}, 1), writeSlot: make(chan struct{}, 1), outOfOrder: make(chan struct{}, maxOutOfOrder), idle: newIdleTracker(s),
 	}
 	if c.directConn, _ = nc.(directConn); c.directConn != nil && !s.encodeAll {
 		c.directConn.AcceptParcels(c.acceptDirect)
@@ -98,9 +98,10 @@ func (c *Conn) State() any {
 // SetState stores what a handler wants to remember about the connection.
 func (c *Conn) SetState(v any) { c.state.Store(stateBox{v}) }
 
-// Behind returns a channel with capacity one, which receives a token when another request arrives while an earlier
-// one is being handled. A handler that is only long-polling can then return early.
-func (c *Conn) Behind() <-chan struct{} { return c.behind }
+// Behind returns a channel that signals that the client's next request is waiting: it receives a value when a request
+// arrives while an earlier one is being handled. A handler that is only long-polling can then return early. The
+// channel has a capacity of one.
+func (c *Conn) Behind() <-chan struct{} { return c.nextRequest }
 
 // Close closes the connection and ends the contexts of its handlers. It does not wait for them.
 func (c *Conn) Close() {

@@ -19,11 +19,11 @@ func (c *Conn) handleRequests() {
 	for in := range c.frames {
 		c.awaitUnmuted()
 		select {
-		case <-c.behind: // drop a token that this request itself caused by arriving before the previous one had finished
+		case <-c.nextRequest: // drop a signal that this request itself caused by arriving before the previous one had finished
 		default:
 		}
 		if c.queued.Load() > 1 {
-			c.signalBehind()
+			c.signalNextRequest()
 		}
 		if last := c.begin(in); last {
 			return

@@ -31,7 +31,7 @@ func (c *Conn) readAhead() {
 			c.readEnded(err)
 			return
 		}
-		if c.queued.Load() == 0 && !c.muted() && c.server.prompt(*frame) {
+		if c.queued.Load() == 0 && !c.muted() && c.server.mayHandleInline(*frame) {
 			if last := c.begin(incoming{frame: frame}); last {
 				return
 			}
@@ -50,14 +50,14 @@ func (c *Conn) readAhead() {
 // countQueued is called before a request is queued for handleRequests.
 func (c *Conn) countQueued() {
 	if c.queued.Add(1) > 1 {
-		c.signalBehind()
+		c.signalNextRequest()
 	}
 }
 
-// signalBehind puts a token into behind, if there is none.
-func (c *Conn) signalBehind() {
+// signalNextRequest notifies the running handler that another request is waiting (see Conn.Behind). It never blocks.
+func (c *Conn) signalNextRequest() {
 	select {
-	case c.behind <- struct{}{}:
+	case c.nextRequest <- struct{}{}:
 	default:
 	}
 }

@@ -42,7 +42,7 @@
 //     response, in version 0. An [ExtendedHandler] receives a human-readable reason (rejection.go).
 //   - Input that Kafka rejects, such as a null in a non-nullable field, is rejected here too, so that a client
 //     cannot pass its tests here and fail against Kafka.
-//   - The records of a fetch are not copied into the response frame. The frame is sent in pieces, with one call
+//   - The records of a fetch are not copied into the response frame. The frame is sent as several buffers, with one call
 //     (response_frame.go).
 //   - Frequent requests between nodes are passed as Go values (direct messages) while no fault could affect them
 //     (direct_message.go). The same handler serves them, so it must not modify a request, and neither side may set

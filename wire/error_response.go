@@ -17,7 +17,7 @@ func ErrorResponse(req kmsg.Request, code int16) kmsg.Response {
 	}
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
-	mirror(reflect.ValueOf(resp).Elem(), reflect.ValueOf(req).Elem(), code)
+	copyMatchingFields(reflect.ValueOf(resp).Elem(), reflect.ValueOf(req).Elem(), code)
 	if alter, ok := req.(*kmsg.AlterUserSCRAMCredentialsRequest); ok {
 		results := &resp.(*kmsg.AlterUserSCRAMCredentialsResponse).Results
 		mirrorList(reflect.ValueOf(results).Elem(), reflect.ValueOf(usersOf(alter)), code)
@@ -56,10 +56,10 @@ func ErrorResponseFrame(request []byte, code int16) []byte {
 	return AppendResponse(nil, h.CorrelationID, ErrorResponse(req, code))[4:]
 }
 
-// mirror copies the fields of req to the fields of resp with the same names, recursing into lists, and sets every
-// error code. Lists that req does not have become empty instead of null, because some clients do not check for
-// null.
-func mirror(resp, req reflect.Value, code int16) {
+// copyMatchingFields copies the fields of req to the fields of resp with the same names, recursing into lists, and
+// sets every error code. Lists that req does not have become empty instead of null, because some clients do not check
+// for null.
+func copyMatchingFields(resp, req reflect.Value, code int16) {
 	if d, ok := resp.Addr().Interface().(interface{ Default() }); ok {
 		d.Default()
 	}
@@ -136,16 +136,16 @@ func mirrorList(list, named reflect.Value, code int16) {
 	for i := range named.Len() {
 		switch item := named.Index(i); item.Kind() {
 		case reflect.Struct:
-			mirror(items.Index(i), item, code)
+			copyMatchingFields(items.Index(i), item, code)
 		default: // a list of ids: each id identifies one item of the response
-			identify(items.Index(i), item, code)
+			setIDAndErrorCode(items.Index(i), item, code)
 		}
 	}
 	list.Set(items)
 }
 
-// identify sets the first field of item that can hold id, and its error code.
-func identify(item, id reflect.Value, code int16) {
+// setIDAndErrorCode sets the first field of item that can hold id, and its error code.
+func setIDAndErrorCode(item, id reflect.Value, code int16) {
 	if d, ok := item.Addr().Interface().(interface{ Default() }); ok {
 		d.Default()
 	}

@@ -45,7 +45,7 @@ func TestTheOutermostErrorHasTheCode(t *testing.T) {
 	require.Equal(t, kerr.UnknownMemberID.Code, Code(fmt.Errorf("%w: %w", kerr.UnknownMemberID, cause)))
 }
 
-func TestCodesBeyondTheTable(t *testing.T) {
+func TestUnlistedErrorsAndCodesAreConverted(t *testing.T) {
 	require.Zero(t, Code(nil))
 	require.NoError(t, Err(0))
 	require.Equal(t, kerr.UnknownServerError.Code, Code(errors.New("something else")))

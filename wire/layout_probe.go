@@ -61,7 +61,7 @@ func (pr prober) structure(t reflect.Type, at fieldOf) *layout {
 		case plain:
 			l.add(pr.field(f.Type, here))
 		case tagged:
-			field := pr.field(f.Type, pr.anchored(f.Type, here))
+			field := pr.field(f.Type, pr.withNonDefaultValue(f.Type, here))
 			l.tags[tag] = &field
 		case absent:
 		}
@@ -182,10 +182,10 @@ func (pr prober) nullable(here fieldOf) bool {
 	return !bytes.Equal(null, empty)
 }
 
-// anchored wraps here so that a tagged structure gets a non-default value. Otherwise kmsg would omit the structure
-// while its fields are probed one by one. Both anchored and setExample only increase numbers, so their changes
-// cannot cancel out.
-func (pr prober) anchored(t reflect.Type, here fieldOf) fieldOf {
+// withNonDefaultValue wraps here so that a tagged structure gets a non-default value. Otherwise kmsg would omit the
+// structure while its fields are probed one by one. Both withNonDefaultValue and setExample only increase numbers, so
+// their changes cannot cancel out.
+func (pr prober) withNonDefaultValue(t reflect.Type, here fieldOf) fieldOf {
 	if t.Kind() != reflect.Struct {
 		return here
 	}
@@ -200,8 +200,8 @@ func (pr prober) anchored(t reflect.Type, here fieldOf) fieldOf {
 	}
 }
 
-// setExample gives v a probe value: the zero or default value (n = 0), a different value (1), or a larger or longer
-// one (2).
+// setExample gives v a probe value. For n = 0 that is the zero or default value, for n = 1 a different value, and
+// for n = 2 a larger or longer one.
 func setExample(v reflect.Value, n int) {
 	switch v.Kind() {
 	case reflect.Slice:

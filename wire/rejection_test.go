@@ -12,29 +12,29 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A strictHost records the rejections that it is notified of.
-type strictHost struct {
+// A rejectionRecorder records the rejections that it is notified of.
+type rejectionRecorder struct {
 	HandlerFunc
-	idle time.Duration
-	mu   sync.Mutex
-	told []string
+	idle       time.Duration
+	mu         sync.Mutex
+	rejections []string
 }
 
-func (h *strictHost) MaxIdle(string) time.Duration { return h.idle }
+func (h *rejectionRecorder) MaxIdle(string) time.Duration { return h.idle }
 
-func (h *strictHost) Refused(_ *Conn, r Rejection) {
+func (h *rejectionRecorder) Refused(_ *Conn, r Rejection) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	client := "somebody"
 	if r.ClientID != nil {
 		client = *r.ClientID
 	}
-	h.told = append(h.told, client+" "+r.What+": "+r.Why)
+	h.rejections = append(h.rejections, client+" "+r.What+": "+r.Why)
 }
 
-// newStrictHost returns a host that answers Metadata.
-func newStrictHost(idle time.Duration) *strictHost {
-	return &strictHost{idle: idle, HandlerFunc: func(_ context.Context, r *Request) Reply { return Reply{Response: named(r)} }}
+// newRejectionRecorder returns a host that responds to Metadata.
+func newRejectionRecorder(idle time.Duration) *rejectionRecorder {
+	return &rejectionRecorder{idle: idle, HandlerFunc: func(_ context.Context, r *Request) Reply { return Reply{Response: named(r)} }}
 }
 
 // framed puts the length before a message.
@@ -61,7 +61,7 @@ func TestRejection_ReportsReason(t *testing.T) {
 		{framed("\x00\x03\x00\x04" + header), "web Metadata version 4: ApiVersions lists versions 5 to 9"},
 		{framed("\x00\x03\x00\x05" + header + "\x00"), "web Metadata version 5: Metadata v5: message ends early"},
 	} {
-		host := newStrictHost(0)
+		host := newRejectionRecorder(0)
 		inBubble(t, ServerConfig{Handler: host, MaxRequestBytes: 1 << 20, Versions: func(key int16) (low, high int16, ok bool) {
 			return 5, 9, key == kmsg.Metadata.Int16()
 		}}, func(r *rig) {
@@ -71,9 +71,9 @@ func TestRejection_ReportsReason(t *testing.T) {
 			require.NoError(t, err)
 			r.closed(nc)
 		})
-		require.Len(t, host.told, 1, "%q", x.sent)
-		require.True(t, strings.HasPrefix(host.told[0], x.told), "%q: %s", x.sent, host.told[0])
-		require.NotContains(t, host.told[0], "secret")
+		require.Len(t, host.rejections, 1, "%q", x.sent)
+		require.True(t, strings.HasPrefix(host.rejections[0], x.told), "%q: %s", x.sent, host.rejections[0])
+		require.NotContains(t, host.rejections[0], "secret")
 	}
 }
 
@@ -103,7 +103,7 @@ func TestNullInNonNullableField_ClosesConnection(t *testing.T) {
 
 // An idle connection is closed. Requests, responses and single bytes count as activity.
 func TestIdleConnectionsAreClosed(t *testing.T) {
-	inBubble(t, ServerConfig{Handler: newStrictHost(10 * time.Minute)}, func(r *rig) {
+	inBubble(t, ServerConfig{Handler: newRejectionRecorder(10 * time.Minute)}, func(r *rig) {
 		nc := r.raw()
 		defer nc.Close()
 		for id := range int32(3) {

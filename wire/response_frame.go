@@ -10,14 +10,14 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// A responseFrame is one encoded response, held in pieces so that the records of a fetch need not be copied into
+// A responseFrame is one encoded response, held as several spans so that the records of a fetch need not be copied into
 // the frame.
 type responseFrame struct {
 	head    []byte      // the encoded frame without the referenced records
 	gaps    []gap       // the positions in head where records belong
 	lent    []slab.Span // the referenced records
-	pieces  []slab.Span
-	buffers net.Buffers // the pieces, in the form that WriteBuffers takes
+	spans   []slab.Span
+	buffers net.Buffers // the spans, in the form that WriteBuffers takes
 }
 
 // A gap is a position in responseFrame.head where the spans lent[from:to] belong.
@@ -33,7 +33,7 @@ func putResponseFrame(f *responseFrame) {
 		return
 	}
 	clear(f.lent)
-	clear(f.pieces)
+	clear(f.spans)
 	clear(f.buffers)
 	responseFrames.Put(f)
 }
@@ -41,7 +41,7 @@ func putResponseFrame(f *responseFrame) {
 // write encodes a response into f. records is Reply.Records, which only a fetch has.
 func (f *responseFrame) write(h Header, resp kmsg.Response, records [][]slab.Span) error {
 	resp.SetVersion(h.Version)
-	f.pieces, f.buffers, f.gaps, f.lent = f.pieces[:0], f.buffers[:0], f.gaps[:0], f.lent[:0]
+	f.spans, f.buffers, f.gaps, f.lent = f.spans[:0], f.buffers[:0], f.gaps[:0], f.lent[:0]
 	if fetch, ok := resp.(*kmsg.FetchResponse); ok {
 		if err := f.fetch(h, fetch, records); err != nil {
 			return err
@@ -51,10 +51,10 @@ func (f *responseFrame) write(h Header, resp kmsg.Response, records [][]slab.Spa
 	}
 	at := 0
 	for _, g := range f.gaps {
-		f.pieces = append(append(f.pieces, slab.Borrow(f.head[at:g.at])), f.lent[g.from:g.to]...)
+		f.spans = append(append(f.spans, slab.Borrow(f.head[at:g.at])), f.lent[g.from:g.to]...)
 		at = g.at
 	}
-	f.pieces = append(f.pieces, slab.Borrow(f.head[at:]))
+	f.spans = append(f.spans, slab.Borrow(f.head[at:]))
 	return nil
 }
 
@@ -66,25 +66,25 @@ func appendLength(dst []byte, n int, flexible bool) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(n))
 }
 
-// A buffersWriter is a connection that takes a message in pieces and sends it as one, which saves copying the
-// pieces together (BenchmarkProduce in bench).
+// A buffersWriter is a connection that takes several buffers and sends them as one message, which saves copying the
+// buffers into one (BenchmarkProduce in bench).
 type buffersWriter interface {
-	WriteBuffers(pieces net.Buffers) error
+	WriteBuffers(buffers net.Buffers) error
 }
 
 // send writes the frame, with one call if the connection supports that.
 func (f *responseFrame) send(nc net.Conn) error {
 	defer f.release()
-	if len(f.pieces) > 1 {
+	if len(f.spans) > 1 {
 		if nc, ok := nc.(buffersWriter); ok {
-			for _, piece := range f.pieces {
-				f.buffers = append(f.buffers, piece.Bytes())
+			for _, span := range f.spans {
+				f.buffers = append(f.buffers, span.Bytes())
 			}
 			return nc.WriteBuffers(f.buffers)
 		}
 	}
-	for _, piece := range f.pieces {
-		if _, err := nc.Write(piece.Bytes()); err != nil {
+	for _, span := range f.spans {
+		if _, err := nc.Write(span.Bytes()); err != nil {
 			return err
 		}
 	}
@@ -93,7 +93,7 @@ func (f *responseFrame) send(nc net.Conn) error {
 
 // release releases the records after the connection has copied them.
 func (f *responseFrame) release() {
-	for _, piece := range f.pieces {
-		piece.GiveBack()
+	for _, span := range f.spans {
+		span.GiveBack()
 	}
 }

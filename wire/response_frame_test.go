@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// The pieces of a response frame add up to exactly the bytes that kmsg encodes.
+// The spans of a response frame add up to exactly the bytes that kmsg encodes.
 func TestResponseFrame_MatchesKmsg(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	l := new(responseFrame) // reused, as connections do
@@ -28,10 +28,10 @@ func TestResponseFrame_MatchesKmsg(t *testing.T) {
 			want := AppendResponse(nil, 77, resp)
 			whole := total(resp)
 			require.NoError(t, l.write(Header{Key: 1, Version: version, CorrelationID: 77}, resp, nil))
-			require.Equal(t, want, slab.AppendTo(nil, l.pieces), "version %d", version)
+			require.Equal(t, want, slab.AppendTo(nil, l.spans), "version %d", version)
 			require.Equal(t, whole, total(resp), "the response is as it was")
 			if whole >= minZeroCopyBytes {
-				require.Greater(t, len(l.pieces), 1)
+				require.Greater(t, len(l.spans), 1)
 				require.Less(t, len(l.head), len(want)-whole+minZeroCopyBytes, "the records are not in it")
 			}
 		}
@@ -46,7 +46,7 @@ func TestEveryFieldOfAFetchIsThere(t *testing.T) {
 		resp.Version = version
 		l := new(responseFrame)
 		require.NoError(t, l.write(Header{Key: 1, Version: version, CorrelationID: 77}, resp, nil))
-		require.Equal(t, AppendResponse(nil, 77, resp), slab.AppendTo(nil, l.pieces), "version %d", version)
+		require.Equal(t, AppendResponse(nil, 77, resp), slab.AppendTo(nil, l.spans), "version %d", version)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestResponseFrame_SpansMatchKmsg(t *testing.T) {
 				p.RecordBatches = []byte("not looked at")
 			}
 			require.NoError(t, l.write(Header{Key: 1, Version: version, CorrelationID: 77}, resp, records))
-			require.Equal(t, want, slab.AppendTo(nil, l.pieces), "version %d", version)
+			require.Equal(t, want, slab.AppendTo(nil, l.spans), "version %d", version)
 			for p := range partitionsOf(resp) {
 				require.Equal(t, "not looked at", string(p.RecordBatches), "the response is as it was")
 			}
@@ -80,13 +80,13 @@ func TestResponseFrame_SpansMatchKmsg(t *testing.T) {
 			for _, r := range records {
 				all = append(all, r...)
 			}
-			for _, s := range l.pieces {
+			for _, s := range l.spans {
 				if s.Shared() {
 					sent = append(sent, s)
 				}
 			}
 			if slab.Size(all) < minZeroCopyBytes {
-				require.Len(t, l.pieces, 1)
+				require.Len(t, l.spans, 1)
 				continue
 			}
 			require.Equal(t, slices.DeleteFunc(all, func(s slab.Span) bool { return !s.Shared() || s.Len() == 0 }), sent)
@@ -111,7 +111,7 @@ func spansOf(rng *rand.Rand, b []byte) (spans []slab.Span) {
 	return spans
 }
 
-// A sink is a connection that keeps what is written to it. A pieceSink also implements WriteBuffers.
+// A sink is a connection that keeps what is written to it. A buffersSink also implements WriteBuffers.
 type sink struct {
 	net.Conn
 	got   bytes.Buffer
@@ -123,11 +123,11 @@ func (s *sink) Write(b []byte) (int, error) {
 	return s.got.Write(b)
 }
 
-type pieceSink struct{ sink }
+type buffersSink struct{ sink }
 
-func (s *pieceSink) WriteBuffers(pieces net.Buffers) error {
+func (s *buffersSink) WriteBuffers(buffers net.Buffers) error {
 	s.calls++
-	_, err := pieces.WriteTo(&s.got) // this also empties pieces
+	_, err := buffers.WriteTo(&s.got) // this also empties buffers
 	return err
 }
 
@@ -138,15 +138,15 @@ func TestResponseFrame_UsesWriteBuffersIfAvailable(t *testing.T) {
 		resp := fetched(rng)
 		resp.Version = 12
 		want := AppendResponse(nil, 1, resp)
-		plain, pieces := new(sink), new(pieceSink)
-		for _, nc := range []net.Conn{plain, pieces} {
+		plain, vectored := new(sink), new(buffersSink)
+		for _, nc := range []net.Conn{plain, vectored} {
 			require.NoError(t, l.write(Header{Key: 1, Version: 12, CorrelationID: 1}, resp, nil))
 			require.NoError(t, l.send(nc))
 		}
 		require.Equal(t, want, plain.got.Bytes())
-		require.Equal(t, want, pieces.got.Bytes())
-		require.Equal(t, len(l.pieces), plain.calls)
-		require.Equal(t, 1, pieces.calls)
+		require.Equal(t, want, vectored.got.Bytes())
+		require.Equal(t, len(l.spans), plain.calls)
+		require.Equal(t, 1, vectored.calls)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestNoRecordsAreNotNull(t *testing.T) {
 		require.NoError(t, l.write(Header{Key: 1, Version: version}, resp, [][]slab.Span{nil}))
 		got := kmsg.NewPtrFetchResponse()
 		got.Version = version
-		_, err := DecodeResponse(slab.AppendTo(nil, l.pieces)[4:], got)
+		_, err := DecodeResponse(slab.AppendTo(nil, l.spans)[4:], got)
 		require.NoError(t, err)
 		require.NotNil(t, got.Topics[0].Partitions[0].RecordBatches, "version %d", version)
 	}
@@ -236,7 +236,7 @@ func TestNoRecordsAreNotNull(t *testing.T) {
 func TestResponseFrame_ReleasesSentRecords(t *testing.T) {
 	var free atomic.Int32
 	s := slab.NewReusable(5_000, func() { free.Add(1) })
-	for _, to := range []net.Conn{&sink{}, &pieceSink{}} {
+	for _, to := range []net.Conn{&sink{}, &buffersSink{}} {
 		l := getResponseFrame()
 		for _, size := range []int{5_000, minZeroCopyBytes - 1} { // the smaller records are copied into the frame
 			require.NoError(t, l.write(Header{Version: 12}, partitions(2), [][]slab.Span{{s.Span(0, size)}, nil}))
@@ -250,7 +250,7 @@ func TestResponseFrame_ReleasesSentRecords(t *testing.T) {
 
 // A handler may give the response later than the records. If it gives records for another number of
 // partitions than the response has, the connection is closed.
-func TestRecordsOfALaterReply(t *testing.T) {
+func TestReplyMayGiveRecordsBeforeItsResponse(t *testing.T) {
 	s := slab.Borrow(make([]byte, 10_000))
 	partitionsSaid := 1
 	handler := HandlerFunc(func(_ context.Context, r *Request) Reply {

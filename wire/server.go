@@ -72,15 +72,15 @@ func NewServer(cfg ServerConfig) *Server {
 	return s
 }
 
-// prompt reports whether the goroutine that reads the connection may handle the request in a frame.
-func (s *Server) prompt(frame []byte) bool {
+// mayHandleInline reports whether the goroutine that reads the connection may handle the request in a frame.
+func (s *Server) mayHandleInline(frame []byte) bool {
 	return s.cfg.Prompt != nil && len(frame) >= 2 && s.cfg.Prompt(int16(binary.BigEndian.Uint16(frame)))
 }
 
 // Serve accepts connections until Close, and then returns nil. If the listener fails otherwise,
 // Serve returns the error; open connections are served until Close.
 func (s *Server) Serve() error {
-	if !s.enter() {
+	if !s.addGoroutine() {
 		return nil
 	}
 	defer s.wg.Done()
@@ -103,9 +103,9 @@ func (s *Server) Serve() error {
 	}
 }
 
-// enter registers a goroutine that Close must wait for. It returns false if the server is closed
+// addGoroutine registers a goroutine that Close must wait for. It returns false if the server is closed
 // already.
-func (s *Server) enter() bool {
+func (s *Server) addGoroutine() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {

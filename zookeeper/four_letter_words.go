@@ -44,7 +44,7 @@ func (d *Server) runFourLetterWord(word string) string {
 	case word == "mntr":
 		return d.monitorLocked(mode) + members
 	case word == "dump":
-		return dump(d.tree)
+		return dumpSessions(d.tree)
 	}
 	return word + " is not executed because it is not in the whitelist.\n"
 }
@@ -101,7 +101,7 @@ func (d *Server) describeMembers(active bool) string {
 	return lines
 }
 
-func dump(t *znode.Tree) string {
+func dumpSessions(t *znode.Tree) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Sessions (%d):\n", len(t.Sessions()))
 	for _, s := range t.Sessions() {

@@ -26,8 +26,9 @@ type pipeline struct {
 	advanced chan struct{} // one slot: the outbox has new responses
 }
 
-// commits reports whether the request is exactly one Raft entry, after which the session continues.
-func (q *request) commits() bool {
+// isPipelinedWrite reports whether the request can be a write of a pipeline. Such a request is committed as exactly
+// one Raft entry and leaves the session open. CloseSession is excluded, because it ends the session.
+func (q *request) isPipelinedWrite() bool {
 	return q.err == nil && (q.Code == jute.Sync || q.Code == jute.Multi || q.Writes && !view.IsReserved(q.Path))
 }
 
@@ -36,7 +37,7 @@ func pipelineLength(requests []*request) (n int) {
 	reads := 0
 	for i, q := range requests {
 		switch {
-		case q.commits():
+		case q.isPipelinedWrite():
 			n = i + 1
 		case n == 0 || q.err != nil:
 			return n
@@ -59,13 +60,13 @@ func (s *session) runPipeline(ctx context.Context, requests []*request) error {
 	d, p := s.server, &pipeline{s: s, pending: requests, advanced: make(chan struct{}, 1)}
 	var commands []znode.Command
 	for _, q := range requests {
-		if q.commits() {
-			c := stamped(s.commandOf(q.Request))
+		if q.isPipelinedWrite() {
+			c := withTimeAndToken(s.commandOf(q.Request))
 			commands = append(commands, c)
-			d.locked(func() { d.waiting[c.Token] = func(r znode.Result) { p.appliedLocked(q, r) } })
+			d.withLock(func() { d.waiting[c.Token] = func(r znode.Result) { p.appliedLocked(q, r) } })
 		}
 	}
-	defer d.locked(func() {
+	defer d.withLock(func() {
 		for _, c := range commands {
 			delete(d.waiting, c.Token)
 		}
@@ -106,7 +107,7 @@ func (p *pipeline) release(ctx context.Context) (done bool, err error) {
 		return false, err
 	}
 	s.extendDeadline()
-	s.server.locked(func() {
+	s.server.withLock(func() {
 		done = len(p.pending) == 0
 		s.out.release()
 	})
@@ -127,7 +128,7 @@ func (p *pipeline) appliedLocked(q *request, r znode.Result) {
 			s.out.abandon()
 			return
 		}
-		if p.pending = p.pending[1:]; len(p.pending) == 0 || p.pending[0].commits() {
+		if p.pending = p.pending[1:]; len(p.pending) == 0 || p.pending[0].isPipelinedWrite() {
 			break
 		}
 		body, err = s.readLocked(p.pending[0].Request)

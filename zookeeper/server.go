@@ -131,10 +131,10 @@ func (d *Server) Apply(e Entry) {
 
 // commit commits a command, and returns its result when this node has applied it.
 func (d *Server) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
-	c = stamped(c)
+	c = withTimeAndToken(c)
 	applied := make(chan znode.Result, 1)
-	d.locked(func() { d.waiting[c.Token] = func(r znode.Result) { applied <- r } })
-	defer d.locked(func() { delete(d.waiting, c.Token) })
+	d.withLock(func() { d.waiting[c.Token] = func(r znode.Result) { applied <- r } })
+	defer d.withLock(func() { delete(d.waiting, c.Token) })
 	if err := d.cfg.Quorum.Commit(ctx, c); err != nil {
 		return znode.Result{}, err
 	}
@@ -146,8 +146,8 @@ func (d *Server) commit(ctx context.Context, c znode.Command) (znode.Result, err
 	}
 }
 
-// stamped returns the command with the current time, and a token by which Apply recognizes it.
-func stamped(c znode.Command) znode.Command {
+// withTimeAndToken returns the command with the current time, and a token by which Apply recognizes it.
+func withTimeAndToken(c znode.Command) znode.Command {
 	c.Token, c.Time = rand.Uint64()|1, time.Now().UnixMilli()
 	return c
 }
@@ -165,7 +165,7 @@ func (d *Server) commitAll(ctx context.Context, commands []znode.Command) error 
 	return nil
 }
 
-func (d *Server) locked(f func()) {
+func (d *Server) withLock(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f()

@@ -45,7 +45,7 @@ func (d *Server) serve(ctx context.Context, nc net.Conn) {
 	var transfers sync.WaitGroup
 	transfers.Go(func() { s.out.writeTo(ctx, nc) })
 	defer transfers.Wait()
-	defer d.locked(func() { d.detachLocked(s) })
+	defer d.withLock(func() { d.detachLocked(s) })
 
 	r := bufio.NewReader(nc)
 	nc.SetDeadline(time.Now().Add(handshakeTimeout))
@@ -122,7 +122,7 @@ func (s *session) connect(ctx context.Context, r io.Reader) error {
 // expired.
 func (s *session) checkLastZxid(ctx context.Context, connectReq jute.Connect) error {
 	ahead := func() (is bool) {
-		s.server.locked(func() { is = connectReq.Session.ID == 0 && connectReq.Seen > s.server.zxid })
+		s.server.withLock(func() { is = connectReq.Session.ID == 0 && connectReq.Seen > s.server.zxid })
 		return is
 	}
 	if !ahead() {
@@ -140,7 +140,7 @@ func (s *session) checkLastZxid(ctx context.Context, connectReq jute.Connect) er
 func (s *session) serveBatch(ctx context.Context, in *inbox) error {
 	requests, err := in.take(ctx)
 	s.server.traffic.begin(len(requests))
-	defer s.server.locked(func() { s.server.traffic.dropUnanswered(requests) })
+	defer s.server.withLock(func() { s.server.traffic.dropUnanswered(requests) })
 	for len(requests) > 0 && err == nil {
 		n := pipelineLength(requests)
 		if n > 0 {
@@ -174,7 +174,7 @@ func (s *session) runAlone(ctx context.Context, q *request) error {
 		s.server.reportRejection(s.nc.RemoteAddr(), "a request", q.err.Error())
 		return s.reply(q, nil, znode.ErrMarshalling)
 	case q.Writes: // a write to one of Kafka's znodes; other writes run in pipelines
-		done, err := s.administer(ctx, s.opOf(q.Request))
+		done, err := s.writeKafkaZnode(ctx, s.opOf(q.Request))
 		if err := s.touch(ctx); err != nil { // the write may have taken long, and the response restarts the client's timeout
 			return err
 		}

@@ -131,16 +131,16 @@ func responseToMulti(parts []jute.Request, r znode.Result) (body jute.Fields) {
 	return body.End()
 }
 
-// administer executes a write to one of Kafka's znodes. It first commits an empty write, which ensures that this
+// writeKafkaZnode executes a write to one of Kafka's znodes. It first commits an empty write, which ensures that this
 // node's view is up to date and that the request comes from the session's newest connection. A second empty write
 // afterwards ensures that this node has applied the effect.
-func (s *session) administer(ctx context.Context, op znode.Op) (done znode.OpResult, err error) {
+func (s *session) writeKafkaZnode(ctx context.Context, op znode.Op) (done znode.OpResult, err error) {
 	if err := s.commit(ctx, znode.Write); err != nil {
 		return done, err
 	}
 	d := s.server
 	var req kmsg.Request
-	d.locked(func() { done.Path, req, err = s.tool.Translate(d.kafka, op) })
+	d.withLock(func() { done.Path, req, err = s.tool.Translate(d.kafka, op) })
 	if err == nil && req != nil {
 		var resp kmsg.Response
 		if resp, err = d.cfg.Quorum.Administer(ctx, req); err == nil {
@@ -152,7 +152,7 @@ func (s *session) administer(ctx context.Context, op znode.Op) (done znode.OpRes
 	if rejection, ok := errors.AsType[*view.Rejection](err); ok {
 		d.reportRejection(s.nc.RemoteAddr(), "a write to "+op.Path, rejection.Why)
 	}
-	d.locked(func() {
+	d.withLock(func() {
 		n, _ := d.kafka.Get(done.Path)
 		done.Stat = n.Stat
 	})

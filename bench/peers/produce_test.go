@@ -19,10 +19,11 @@ var workloadFlags = workload.Flags(flag.CommandLine)
 // flagSuffix returns the part of a benchmark name that shows the flags that were set, other than -size.
 func flagSuffix() string { return workloadFlags.Name("partitions", "clients", "linger") }
 
-// BenchmarkProduce measures how many records per second each system accepts from one asynchronous client. An operation
-// sends 256 MiB (128 MiB on disk), or a million records if they are small, as fast as kgo's buffer allows, and waits
-// until all in-sync replicas have acknowledged the last one. cpu-ns/record includes the client, which runs in the
-// same process. It supports -size, -partitions, -clients and -linger.
+// BenchmarkProduce measures how many records per second each system accepts from one asynchronous client. One
+// operation sends 256 MiB to a system that stores its logs in memory, and 128 MiB to one that stores them on disk.
+// If the records are small, it stops after a million records. It sends as fast as kgo's buffer allows, and waits
+// until all in-sync replicas have acknowledged the last record. cpu-ns/record includes the client, which runs in the
+// same process. The benchmark supports -size, -partitions, -clients and -linger.
 func BenchmarkProduce(b *testing.B) {
 	tcp := []system{nothing(), brokersimSystem(1, "memory"), kfakeInMemory(), brokersimSystem(3, "memory")}
 	for _, size := range workloadFlags.Sizes(100, 1<<10, 16<<10, 128<<10) {

@@ -52,7 +52,7 @@ func (ch chart) svg() []byte {
 	y := newLogAxis(all, top+innerH, top)
 	for _, v := range y.ticks() {
 		c.line(left, y.at(v), left+innerW, y.at(v), "#e4e7eb")
-		c.text(left-8, y.at(v)+4, "end", short(v), "")
+		c.text(left-8, y.at(v)+4, "end", formatTick(v), "")
 	}
 	for i, name := range ch.categories {
 		c.text(ch.xOf(i), top+innerH+20, "middle", name, "")

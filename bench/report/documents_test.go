@@ -70,10 +70,10 @@ func TestQuotesAreFilled(t *testing.T) {
 }
 
 func TestSectionsAreChosenByName(t *testing.T) {
-	chosen, err := choose("start, produce")
+	chosen, err := stepsOfSections("start, produce")
 	require.NoError(t, err)
 	require.Len(t, chosen, 2)
-	_, err = choose("acks")
+	_, err = stepsOfSections("acks")
 	require.ErrorContains(t, err, `did you mean "ack"?`)
 }
 

@@ -59,8 +59,8 @@ func (q quote) format(r *results) string {
 	}
 }
 
-// rounded formats v with two significant digits, because further digits are not reproducible.
-func rounded(v float64) string {
+// formatTwoDigits formats v with two significant digits, because further digits are not reproducible.
+func formatTwoDigits(v float64) string {
 	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'e', 1, 64), 64)
 	if size := math.Abs(v); size >= 1 && size < 10 {
 		return strconv.FormatFloat(v, 'f', 1, 64)
@@ -73,14 +73,14 @@ func rounded(v float64) string {
 }
 
 func withUnit(unit string) func(float64) string {
-	return func(v float64) string { return rounded(v) + " " + unit }
+	return func(v float64) string { return formatTwoDigits(v) + " " + unit }
 }
 
 func millis(ms float64) string {
 	if ms >= 995 {
-		return rounded(ms/1000) + " s"
+		return formatTwoDigits(ms/1000) + " s"
 	}
-	return rounded(ms) + " ms"
+	return formatTwoDigits(ms) + " ms"
 }
 
 func micros(us float64) string { return millis(us / 1e3) }

@@ -46,7 +46,7 @@ func report(runs int, only, from, raw string) error {
 	if _, err := r.files(project); err != nil { // fail early, before minutes of measuring
 		return err
 	}
-	chosen, err := choose(only)
+	chosen, err := stepsOfSections(only)
 	if err != nil {
 		return err
 	}

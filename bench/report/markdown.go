@@ -35,7 +35,8 @@ including the report's own work. A value above the number of cores means that th
 	r.all(w)
 }
 
-// origin returns two table cells: the number of runs behind a figure, and the number of its measurement session.
+// origin returns two table cells: the number of runs that a figure is based on, and the number of its measurement
+// session.
 func (r *results) origin(f figure) string {
 	e := r.entries[f]
 	return fmt.Sprintf("%d | %d", e.runs, slices.Index(r.sessions, e.session)+1)
@@ -52,7 +53,7 @@ func (r *results) targets(w io.Writer) {
 		if t.upperBound {
 			sign = "≤"
 		}
-		bound := fmt.Sprintf("%s %s", sign, number(t.bound))
+		bound := fmt.Sprintf("%s %s", sign, formatThreeDigits(t.bound))
 		if len(s) == 0 {
 			fmt.Fprintf(w, "| %s | not measured | | %s | | | | |\n", t.what, bound)
 			continue
@@ -63,9 +64,9 @@ func (r *results) targets(w io.Writer) {
 		}
 		limit := ""
 		if best := r.ratio(t.best, t.bestOver); len(best) > 0 {
-			limit = number(best.median())
+			limit = formatThreeDigits(best.median())
 		}
-		fmt.Fprintf(w, "| %s | %s | %s .. %s | %s | %s | %s | %s |\n", t.what, number(s.median()), number(s.min()), number(s.max()), bound, verdict, limit, r.origin(t.of.over(t.over)))
+		fmt.Fprintf(w, "| %s | %s | %s .. %s | %s | %s | %s | %s |\n", t.what, formatThreeDigits(s.median()), formatThreeDigits(s.min()), formatThreeDigits(s.max()), bound, verdict, limit, r.origin(t.of.over(t.over)))
 	}
 }
 
@@ -92,20 +93,20 @@ func (r *results) all(w io.Writer) {
 		if cells[f.name] == nil {
 			rows = append(rows, f)
 		}
-		cells[f.name] = append(cells[f.name], fmt.Sprintf("%s (%s .. %s) %s", number(s.median()), number(s.min()), number(s.max()), f.unit))
+		cells[f.name] = append(cells[f.name], fmt.Sprintf("%s (%s .. %s) %s", formatThreeDigits(s.median()), formatThreeDigits(s.min()), formatThreeDigits(s.max()), f.unit))
 	}
 	for _, f := range rows {
 		fmt.Fprintf(w, "| %s | %s | %s |\n", f.name, strings.Join(cells[f.name], "<br>"), r.origin(f))
 	}
 }
 
-// number formats v with about three significant digits.
-func number(v float64) string {
+// formatThreeDigits formats v with about three significant digits.
+func formatThreeDigits(v float64) string {
 	switch {
 	case v == 0:
 		return "0"
 	case v < 0:
-		return "-" + number(-v)
+		return "-" + formatThreeDigits(-v)
 	case v >= 1e6:
 		return fmt.Sprintf("%.2f M", v/1e6)
 	case v >= 1e4:

@@ -42,11 +42,11 @@ func measure(runs int, chosen []step) ([]byte, error) {
 		fmt.Fprintf(os.Stderr, "%8v  %s: %s\n", time.Since(began).Round(time.Second), what, s.section)
 		from := out.Len()
 		if err := s.run(binaries[s.module], &out, args...); err != nil { // keep the partial output and continue
-			fmt.Fprintf(os.Stderr, "failed: %s in %s: %v\n%s", s.bench, s.module, err, failures(out.Bytes()[from:]))
+			fmt.Fprintf(os.Stderr, "failed: %s in %s: %v\n%s", s.bench, s.module, err, failureLines(out.Bytes()[from:]))
 			failed++
 		}
 	}
-	own, peers := split(chosen)
+	own, peers := splitPeerSteps(chosen)
 	for run := 0; run < runs && len(own) > 0; run++ {
 		fmt.Fprintf(&out, "run: %d\n", run+1)
 		if load, err := os.ReadFile("/proc/loadavg"); err == nil {
@@ -92,8 +92,8 @@ func (s step) run(binary string, out io.Writer, args ...string) error {
 	return test.Run()
 }
 
-// failures returns the lines that name what failed, and the two lines after each.
-func failures(text []byte) string {
+// failureLines returns the lines that name what failed, and the two lines after each.
+func failureLines(text []byte) string {
 	var lines []string
 	all := strings.SplitAfter(string(text), "\n")
 	for i, line := range all {

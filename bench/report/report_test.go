@@ -49,7 +49,7 @@ func TestRatio_UsesFiguresOfOneRun(t *testing.T) {
 	require.Equal(t, spread{0.7, 1}, s)
 	require.InDelta(t, 0.85, s.median(), 1e-9)
 	require.Equal(t, []string{"linux", "some"}, r.machine)
-	require.Equal(t, spread{3.5}, r.of(figure{many + "10", "create-ms"}), "with or without a number of cores behind it")
+	require.Equal(t, spread{3.5}, r.of(figure{many + "10", "create-ms"}), "with or without a number of cores after it")
 }
 
 func TestTheProcessorsFamilyIsPartOfTheMachine(t *testing.T) {

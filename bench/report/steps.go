@@ -66,8 +66,8 @@ func sections() (names []string) {
 	return names
 }
 
-// choose returns the steps of the sections in a comma-separated list, or all steps if the list is empty.
-func choose(only string) ([]step, error) {
+// stepsOfSections returns the steps of the sections in a comma-separated list, or all steps if the list is empty.
+func stepsOfSections(only string) ([]step, error) {
 	names := strings.Fields(strings.ReplaceAll(only, ",", " "))
 	for _, name := range names {
 		if all := sections(); !slices.Contains(all, name) {
@@ -77,9 +77,9 @@ func choose(only string) ([]step, error) {
 	return slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return len(names) > 0 && !slices.Contains(names, s.section) }), nil
 }
 
-// split separates the steps of bench from those of bench/peers, and merges the latter into one step. That step's
+// splitPeerSteps separates the steps of bench from those of bench/peers, and merges the latter into one step. That step's
 // process does all runs itself, because Apache Kafka takes long to start.
-func split(chosen []step) (own []step, peers step) {
+func splitPeerSteps(chosen []step) (own []step, peers step) {
 	var names, patterns []string
 	for _, s := range chosen {
 		if s.module == ownModule {

@@ -76,8 +76,8 @@ func (a logAxis) ticks() (at []float64) {
 	return at
 }
 
-// short formats the number of a tick.
-func short(v float64) string {
+// formatTick formats the number of a tick.
+func formatTick(v float64) string {
 	for _, unit := range []struct {
 		of   float64
 		name string

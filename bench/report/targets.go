@@ -60,7 +60,7 @@ var targets = []target{
 	ratio(logs, "the same, 32 appenders", "MB/s", "Append/on=disk/batch=16KiB/appenders=32/as=log", "Append/on=disk/batch=16KiB/appenders=32/as=limit", 0.85).withLimit("Append/on=disk/batch=16KiB/appenders=32/as=pair"),
 	ratio(logs, "append, disk, 1 KiB batches, 16 appenders, compared with the same", "MB/s", "Append/on=disk/batch=1KiB/appenders=16/as=log", "Append/on=disk/batch=1KiB/appenders=16/as=limit", 0.5).withLimit("Append/on=disk/batch=1KiB/appenders=16/as=call"),
 	ratio(logs, "append, memory, 16 KiB batches, compared with CRC-32C and one copy", "MB/s", "Append/on=memory/batch=16KiB/appenders=1/as=log", "Append/on=memory/batch=16KiB/appenders=1/as=limit", 0.5),
-	limit(logs, "allocations for an append on disk", "allocs/op", "Append/on=disk/batch=16KiB/appenders=1/as=log", 0),
+	upperBoundTarget(logs, "allocations for an append on disk", "allocs/op", "Append/on=disk/batch=16KiB/appenders=1/as=log", 0),
 
 	ratio(clients, "1 KiB records, memory, RF 1, used heap", "records/s", produce+"used/system=brokersim-rf1", produce+"used/system=kfake", 1.8).withLimit(produce + "used/system=nothing"),
 	ratio(clients, "the same, new heap", "records/s", produce+"new/system=brokersim-rf1", produce+"new/system=kfake", 1.8).withLimit(produce + "new/system=nothing"),
@@ -73,8 +73,8 @@ var targets = []target{
 	ratio(clients, "the same, new heap", "records/s", inMemory+"new/system=brokersim-rf3", inMemory+"new/system=kfake", 1.7),
 	atMost(clients, "one record at a time, RF 1: p50", "p50-us", acks+"brokersim-rf1", acks+"kfake", 0.9).withLimit(acks + "nothing"),
 	atMost(clients, "one record at a time, RF 3: p50", "p50-us", acks+"brokersim-rf3", acks+"kfake", 1.4).withLimit(acks + "nothing-fetched"),
-	limit(clients, "the same, in turns of a hundred records", "x-kfake", "AckInTurns/system=brokersim-rf3", 1.4),
-	limit(clients, "one record at a time, RF 3: p99, in µs", "p99-us", acks+"brokersim-rf3", 1000),
+	upperBoundTarget(clients, "the same, in turns of a hundred records", "x-kfake", "AckInTurns/system=brokersim-rf3", 1.4),
+	upperBoundTarget(clients, "one record at a time, RF 3: p99, in µs", "p99-us", acks+"brokersim-rf3", 1000),
 
 	ratio(others, "1 KiB records, memory, compared with NATS JetStream", "records/s", replicated+"memory/system=brokersim-rf3", replicated+"memory/system=nats-r3", 8),
 	ratio(others, "1 KiB records, disk, compared with NATS JetStream", "records/s", replicated+"disk/system=brokersim-rf3", replicated+"disk/system=nats-r3", 8).withLimit(replicated + "disk/system=nothing-rf3"),
@@ -92,23 +92,23 @@ var targets = []target{
 	ratio(crashes, "crash to ack, Apache Kafka compared with brokersim", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3", 10),
 	ratio(crashes, "NATS JetStream compared with brokersim, if only the session timeout detects the crash", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3-unseen", 3),
 	ratio(crashes, "Apache Kafka compared with brokersim, if only the session timeout detects the crash", "ms/failover", failover+"kafka-rf3", failover+"brokersim-rf3-unseen", 3),
-	limit(crashes, "start of three brokers and three coordinator nodes to the first ack, in ms", "ms/start", "Start", 40),
+	upperBoundTarget(crashes, "start of three brokers and three coordinator nodes to the first ack, in ms", "ms/start", "Start", 40),
 
-	limit(growth, "created, in ms", "create-ms", many+"10000", 5000),
-	limit(growth, "heap, in MiB", "heap-MiB", many+"10000", 1024),
-	limit(growth, "idle, in % of one core", "idle-%", many+"10000", 3),
+	upperBoundTarget(growth, "created, in ms", "create-ms", many+"10000", 5000),
+	upperBoundTarget(growth, "heap, in MiB", "heap-MiB", many+"10000", 1024),
+	upperBoundTarget(growth, "idle, in % of one core", "idle-%", many+"10000", 3),
 	ratio(growth, "producing evenly to all, compared with ten partitions", "records/s", many+"10000", many+"10", 0.15).withLimitRatio("Partitions/partitions=10000/system=nothing", "Partitions/partitions=10/system=nothing"),
-	limit(growth, "every partition has a leader again after a broker was fenced, in ms", "leaders-ms", many+"10000", 500),
+	upperBoundTarget(growth, "every partition has a leader again after a broker was fenced, in ms", "leaders-ms", many+"10000", 500),
 
 	ratio(reading, "old data on disk, cold, read from the log, compared with read(2) of 1 MiB", "MB/s", "Fetch/cache=cold/as=log", "Fetch/cache=cold/as=limit", 0.7),
 	ratio(reading, "the same through Fetch over TCP", "MB/s", "Fetch/cache=cold/as=fetch", "Fetch/cache=cold/as=limit", 0.7).withLimit("Fetch/cache=cold/as=plain"),
 	atMost(reading, "from produce to poll, RF 3, memory: p50 compared with kfake", "p50-us", "EndToEnd/on=memory/net=tcp/system=brokersim-rf3", "EndToEnd/on=memory/net=tcp/system=kfake", 1.5),
 
 	atMost(idle, "a virtual hour compared with one of plain timers, on one core", "ns/op", idleHour+"cluster", idleHour+"timers", 3),
-	limit(idle, "in real time, in % of one core", "%core", "IdleCluster", 0.72),
+	upperBoundTarget(idle, "in real time, in % of one core", "%core", "IdleCluster", 0.72),
 
-	limit(watches, "3 partitions, in ms", "p50-ms", watch+"3", 50),
-	limit(watches, "10,000 partitions, in ms", "p50-ms", watch+"10000", 50),
+	upperBoundTarget(watches, "3 partitions, in ms", "p50-ms", watch+"3", 50),
+	upperBoundTarget(watches, "10,000 partitions, in ms", "p50-ms", watch+"10000", 50),
 }
 
 func ratio(group, what, unit, of, over string, bound float64) target {
@@ -119,7 +119,7 @@ func atMost(group, what, unit, of, over string, bound float64) target {
 	return target{group: group, what: what, of: figure{of, unit}, over: figure{over, unit}, bound: bound, upperBound: true}
 }
 
-// limit returns a target for a single figure, with an upper bound.
-func limit(group, what, unit, of string, bound float64) target {
+// upperBoundTarget returns a target for a single figure, with an upper bound.
+func upperBoundTarget(group, what, unit, of string, bound float64) target {
 	return target{group: group, what: what, of: figure{of, unit}, bound: bound, upperBound: true}
 }

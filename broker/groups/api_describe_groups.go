@@ -61,7 +61,7 @@ func (g *Groups) describeGroup(ctx context.Context, id string) (kmsg.DescribeGro
 	}
 	switch {
 	case f != nil:
-		describe(&a, f)
+		fillGroupDescription(&a, f)
 	case s.exists(id):
 		a.State = consumergroup.Empty.String()
 	default:
@@ -71,7 +71,7 @@ func (g *Groups) describeGroup(ctx context.Context, id string) (kmsg.DescribeGro
 	return a, nil
 }
 
-func describe(g *kmsg.DescribeGroupsResponseGroup, f *consumergroup.Metadata) {
+func fillGroupDescription(g *kmsg.DescribeGroupsResponseGroup, f *consumergroup.Metadata) {
 	g.State, g.ProtocolType = f.State.String(), f.ProtocolType
 	stable := f.State == consumergroup.Stable
 	if stable {

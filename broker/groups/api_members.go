@@ -40,7 +40,7 @@ func (g *Groups) JoinGroup(ctx context.Context, r *wire.Request, req *kmsg.JoinG
 		}
 		id = g.newMemberID(cmp.Or(instance, client))
 	}
-	return g.relayed(ctx, r, req.Group, g.cfg.Relays, id)
+	return g.startRelay(ctx, r, req.Group, g.cfg.Relays, id)
 }
 
 // SyncGroup relays a member's request for its assignment, or the group leader's assignments for all
@@ -49,13 +49,13 @@ func (g *Groups) SyncGroup(ctx context.Context, r *wire.Request, req *kmsg.SyncG
 	if req.Version >= 5 && (req.ProtocolType == nil || req.Protocol == nil) {
 		return groupErrorReply(r, fmt.Errorf("%w: the request names no protocol type or no protocol", metadata.ErrInconsistentGroupProtocol))
 	}
-	return g.relayed(ctx, r, req.Group, g.cfg.Relays, "")
+	return g.startRelay(ctx, r, req.Group, g.cfg.Relays, "")
 }
 
 // LeaveGroup relays a request to remove members from a group.
 func (g *Groups) LeaveGroup(ctx context.Context, r *wire.Request, req *kmsg.LeaveGroupRequest) wire.Reply {
 	leave := leaveOf(g.image(), req)
-	reply := g.relayed(ctx, r, req.Group, g.cfg.Relays, "")
+	reply := g.startRelay(ctx, r, req.Group, g.cfg.Relays, "")
 	relayed := reply.Later
 	if relayed == nil {
 		return reply
@@ -92,9 +92,9 @@ func (g *Groups) Heartbeat(ctx context.Context, r *wire.Request, req *kmsg.Heart
 	})
 }
 
-// relayed starts relaying a request, and returns a Reply that waits for the response. newMemberID is the id
+// startRelay starts relaying a request, and returns a Reply that waits for the response. newMemberID is the id
 // for a member that has none yet.
-func (g *Groups) relayed(ctx context.Context, r *wire.Request, group string, channel Channel, newMemberID string) wire.Reply {
+func (g *Groups) startRelay(ctx context.Context, r *wire.Request, group string, channel Channel, newMemberID string) wire.Reply {
 	if group == "" {
 		return groupErrorReply(r, metadata.ErrInvalidGroupID)
 	}

@@ -97,7 +97,7 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 	if err != nil {
 		return nil, err
 	}
-	who := committer(req)
+	who := committerOf(req)
 	m := member{req.Group, req.MemberID}
 	var session time.Duration
 	pending, err := s.write(ctx, req.Group, func(f *consumergroup.Metadata, _ *offsets.Table) ([]offsets.Record, error) {
@@ -119,7 +119,7 @@ func (g *Groups) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, reco
 	return pending, err
 }
 
-func committer(req *kmsg.OffsetCommitRequest) consumergroup.Committer {
+func committerOf(req *kmsg.OffsetCommitRequest) consumergroup.Committer {
 	who := consumergroup.Committer{MemberID: req.MemberID, Generation: req.Generation}
 	if req.InstanceID != nil {
 		who.Instance = *req.InstanceID

@@ -78,15 +78,15 @@ func failedTopics(requested []kmsg.OffsetFetchRequestGroupTopic, code int16) (to
 		topic := kmsg.NewOffsetFetchResponseGroupTopic()
 		topic.Topic = t.Topic
 		for _, n := range t.Partitions {
-			topic.Partitions = append(topic.Partitions, uncommitted(n, code))
+			topic.Partitions = append(topic.Partitions, noOffsetResponse(n, code))
 		}
 		topics = append(topics, topic)
 	}
 	return topics
 }
 
-// uncommitted returns the response for a partition that has no committed offset, or that has an error.
-func uncommitted(partition int32, code int16) kmsg.OffsetFetchResponseGroupTopicPartition {
+// noOffsetResponse returns the response for a partition that has no committed offset, or that has an error.
+func noOffsetResponse(partition int32, code int16) kmsg.OffsetFetchResponseGroupTopicPartition {
 	p := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode = partition, -1, -1, kmsg.StringPtr(""), code
 	return p
@@ -115,7 +115,7 @@ func (g *Groups) committedOffsets(ctx context.Context, group string, stable bool
 	if err != nil {
 		return groupOffsets{}, err
 	}
-	at, err := s.committed(ctx, group, stable)
+	at, err := s.awaitCommittedOffsets(ctx, group, stable)
 	return at, cmp.Or(err, g.mayConfirmAlone(time.Now()))
 }
 
@@ -147,7 +147,7 @@ func (g *Groups) fetchedTopic(requested kmsg.OffsetFetchRequestGroupTopic, at gr
 		}
 	}
 	for _, n := range requested.Partitions {
-		p, tp := uncommitted(n, code), metadata.TopicPartition{Topic: name, Partition: n}
+		p, tp := noOffsetResponse(n, code), metadata.TopicPartition{Topic: name, Partition: n}
 		switch c, ok := at.commits[tp]; {
 		case code != 0:
 		case at.unstable[tp]:

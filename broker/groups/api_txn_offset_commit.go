@@ -31,7 +31,7 @@ func (g *Groups) TxnOffsetCommit(ctx context.Context, req *kmsg.TxnOffsetCommitR
 	errs, records := g.commitRecords(plain)
 	var err error
 	if len(records) > 0 {
-		err = txnCommitError(g.commitInTransaction(ctx, req, committer(plain), records), req.Version)
+		err = txnCommitError(g.commitInTransaction(ctx, req, committerOf(plain), records), req.Version)
 	}
 	resp := req.ResponseKind().(*kmsg.TxnOffsetCommitResponse)
 	for _, t := range req.Topics {

@@ -21,7 +21,7 @@
 //     appended (shard.go). So a commit that was accepted under older metadata is never appended after a
 //     member has learned of newer metadata.
 //   - While a shard is loading, its broker serves only heartbeats.
-//   - Offsets that are reported as committed are also committed in the log (shard.go: committed).
+//   - Offsets that are reported as committed are also committed in the log (shard.go: awaitCommittedOffsets).
 //   - Transactional offset commits are validated in the same way, and take effect with the commit marker
 //     (api_txn_offset_commit.go).
 //   - If only this broker has confirmed a membership, the member keeps its partitions for its session

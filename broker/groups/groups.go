@@ -24,7 +24,7 @@ type Config struct {
 	shards.Broker
 
 	// Relays carries requests to the active coordinator that may take minutes. Beats is a separate channel
-	// for heartbeats, so that they never wait behind such a request.
+	// for heartbeats, so that they never wait for such a request.
 	Relays, Beats Channel
 	// LeaseEnd returns the earliest time at which the broker can be fenced for missing its own heartbeats.
 	LeaseEnd func() time.Time
@@ -48,8 +48,8 @@ type Channel interface {
 // relays the requests of members to the active coordinator, validates their offset commits, and serves
 // the committed offsets. A shard does all of that for one partition in one leader epoch.
 //
-// Its goroutines are one for each shard that is being loaded, one for each request that is being
-// relayed, and those that call Expire and KeepAlive.
+// It uses one goroutine for each shard that is loading and one for each request that it is relaying. Expire and
+// KeepAlive run on their callers' goroutines.
 type Groups struct {
 	cfg           Config
 	image         func() *metadata.Image

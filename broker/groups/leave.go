@@ -41,14 +41,14 @@ func leaveOf(im *metadata.Image, req *kmsg.LeaveGroupRequest) leave {
 // fixResponse rewrites the active coordinator's response to a retry into what the first attempt would have returned.
 func (l leave) fixResponse(resp *kmsg.LeaveGroupResponse) {
 	if l.req.Version < 3 { // These versions name one member and report its error at the top level.
-		resp.ErrorCode = l.code(resp.ErrorCode, consumergroup.LeavingMember{MemberID: l.req.MemberID})
+		resp.ErrorCode = l.effectiveErrorCode(resp.ErrorCode, consumergroup.LeavingMember{MemberID: l.req.MemberID})
 		return
 	}
 	left := map[string]bool{}
 	for i := range min(len(resp.Members), len(l.req.Members)) {
 		m, who := &resp.Members[i], leaverOf(l.req.Members[i])
 		if !left[who.MemberID] { // a member that is named twice leaves once
-			m.ErrorCode = l.code(m.ErrorCode, who)
+			m.ErrorCode = l.effectiveErrorCode(m.ErrorCode, who)
 			left[who.MemberID] = m.ErrorCode == 0
 		}
 		if l.unnamed[i] {
@@ -57,8 +57,9 @@ func (l leave) fixResponse(resp *kmsg.LeaveGroupResponse) {
 	}
 }
 
-// code returns 0 if the error code says that an original member is no longer in the group, and otherwise the code.
-func (l leave) code(code int16, who consumergroup.LeavingMember) int16 {
+// effectiveErrorCode returns 0 if the error code says that an original member is no longer in the group, and otherwise
+// the code.
+func (l leave) effectiveErrorCode(code int16, who consumergroup.LeavingMember) int16 {
 	err := wire.Err(code)
 	gone := errors.Is(err, metadata.ErrUnknownMemberID) || errors.Is(err, metadata.ErrFencedInstanceID)
 	if gone && consumergroup.LeavingMemberID(l.original(), who) != "" {

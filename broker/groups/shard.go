@@ -182,8 +182,8 @@ type groupOffsets struct {
 	unstable map[metadata.TopicPartition]bool // partitions with a commit in an open transaction; set only on request
 }
 
-// committed returns a group's offsets once their records are committed in the log and can no longer be lost.
-func (s *shard) committed(ctx context.Context, group string, stable bool) (at groupOffsets, err error) {
+// awaitCommittedOffsets returns a group's offsets once their records are committed in the log and can no longer be lost.
+func (s *shard) awaitCommittedOffsets(ctx context.Context, group string, stable bool) (at groupOffsets, err error) {
 	last := int64(-1)
 	s.View(func(t *offsets.Table) {
 		at.commits = t.Of(group)

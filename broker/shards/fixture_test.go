@@ -22,25 +22,25 @@ import (
 	"github.com/brokersim/brokersim/replication"
 )
 
-// A stock is the table of these tests: how many pieces there are of each thing.
+// A stock is the table of these tests: the quantity of each thing.
 type stock struct {
-	pieces map[string]int
-	newest int64 // offset of the newest record
+	quantity map[string]int
+	newest   int64 // offset of the newest record
 }
 
-// A count is a record of the stock. Negative pieces delete the thing.
+// A count is a record of the stock. A negative quantity deletes the thing.
 type count struct {
-	thing  string
-	pieces int
+	thing    string
+	quantity int
 }
 
 var stocks = Format[stock, count]{
 	NoOp: []byte("!"),
 	Encode: func(c count) record.KeyValue {
-		if c.pieces < 0 {
+		if c.quantity < 0 {
 			return record.KeyValue{Key: []byte(c.thing)}
 		}
-		return record.KeyValue{Key: []byte(c.thing), Value: []byte(strconv.Itoa(c.pieces))}
+		return record.KeyValue{Key: []byte(c.thing), Value: []byte(strconv.Itoa(c.quantity))}
 	},
 	Decode: func(kv record.KeyValue) (count, bool, error) {
 		if kv.Value == nil {
@@ -50,12 +50,12 @@ var stocks = Format[stock, count]{
 		return count{string(kv.Key), n}, err == nil, err
 	},
 	Apply: func(s *stock, c count, offset int64) {
-		if s.pieces == nil {
-			s.pieces = map[string]int{}
+		if s.quantity == nil {
+			s.quantity = map[string]int{}
 		}
 		s.newest = offset
-		if s.pieces[c.thing] = c.pieces; c.pieces < 0 {
-			delete(s.pieces, c.thing)
+		if s.quantity[c.thing] = c.quantity; c.quantity < 0 {
+			delete(s.quantity, c.thing)
 		}
 	},
 }
@@ -195,8 +195,8 @@ func (w *fixture) write(s *shop, counts ...count) {
 // dump returns the table as text.
 func (s *shop) dump() (all string) {
 	s.View(func(t *stock) {
-		for _, thing := range slices.Sorted(maps.Keys(t.pieces)) {
-			all += fmt.Sprintf("%s=%d ", thing, t.pieces[thing])
+		for _, thing := range slices.Sorted(maps.Keys(t.quantity)) {
+			all += fmt.Sprintf("%s=%d ", thing, t.quantity[thing])
 		}
 	})
 	return all

@@ -76,7 +76,7 @@ func TestALeaderResignsAndComesBack(t *testing.T) {
 		require.EqualValues(t, 3, s.Epoch)
 		require.Equal(t, "apples=7 pears=2 ", s.dump())
 		require.Equal(t, "apples=1 pears=2 ", old.dump(), "the old shard is not updated")
-		_, err := old.Write(t.Context(), func(t *stock) ([]count, error) { return []count{{"apples", t.pieces["apples"] - 1}}, nil })
+		_, err := old.Write(t.Context(), func(t *stock) ([]count, error) { return []count{{"apples", t.quantity["apples"] - 1}}, nil })
 		require.ErrorIs(t, err, metadata.ErrNotCoordinator)
 		w.write(s, count{"pears", -1})
 		require.Equal(t, "apples=7 ", s.dump())

@@ -91,7 +91,7 @@ func TestALogCannotBeRead(t *testing.T) {
 		time.Sleep(loadRetry)
 		s, err = w.shards.Loaded(t.Context(), "apples")
 		require.NoError(t, err)
-		s.View(func(s *stock) { require.Len(t, s.pieces, 20) })
+		s.View(func(s *stock) { require.Len(t, s.quantity, 20) })
 	})
 }
 

@@ -31,7 +31,7 @@ func TestAWriteIsAnsweredAtTheHighWatermark(t *testing.T) {
 			},
 			func() error {
 				pending, err := s.Write(t.Context(), func(t *stock) ([]count, error) {
-					return []count{{"apples", t.pieces["apples"] + 1}}, nil
+					return []count{{"apples", t.quantity["apples"] + 1}}, nil
 				})
 				require.NoError(t, err)
 				return pending.Await(t.Context())
@@ -109,7 +109,7 @@ func TestOnLoad_FinishesPredecessorsWork(t *testing.T) {
 		w.write(w.open(), count{"apples", 3}, count{"apples ordered", 2})
 		w.onLoad = func(s *shop) {
 			pending, err := s.Write(t.Context(), func(t *stock) ([]count, error) {
-				return []count{{"apples", t.pieces["apples"] - t.pieces["apples ordered"]}, {"apples ordered", -1}}, nil
+				return []count{{"apples", t.quantity["apples"] - t.quantity["apples ordered"]}, {"apples ordered", -1}}, nil
 			})
 			require.NoError(t, err)
 			require.NoError(t, pending.Await(t.Context()))
@@ -141,7 +141,7 @@ func TestWrite_IsOneBatch(t *testing.T) {
 		many = many[:4000]
 		require.Equal(t, 1, batches(many))
 		for i := range many {
-			many[i].pieces = -1
+			many[i].quantity = -1
 		}
 		require.Equal(t, 2, batches(many))
 		require.Empty(t, s.dump())

@@ -28,7 +28,8 @@ type Verification struct {
 	Replica  *replication.Replica
 	Sequence int32 // of the batch's first record; -1 if it has none
 
-	// Admit sets the result: the verification guard to append the batch with, or the error for the producer.
+	// Admit sets one of these. Ticket is the verification guard (KIP-890) to append the batch with, and Err is the
+	// error for the producer.
 	Ticket replication.VerificationGuard
 	Err    error
 }

@@ -67,7 +67,7 @@ func (t *Transactions) addPartitions(ctx context.Context, req *kmsg.AddPartition
 			case !e.Has(partitions[i]):
 				errs[i] = metadata.ErrTransactionAbortable
 			}
-			one.Partitions = append(one.Partitions, kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: n, ErrorCode: code(errs[i], req.Version >= 2)})
+			one.Partitions = append(one.Partitions, kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: n, ErrorCode: errorCodeForClient(errs[i], req.Version >= 2)})
 			i++
 		}
 		a.Topics = append(a.Topics, one)
@@ -128,6 +128,6 @@ func (t *Transactions) AddOffsetsToTxn(ctx context.Context, req *kmsg.AddOffsets
 		_, err = t.add(ctx, req.TransactionalID, p, []transaction.Partition{{TopicPartition: place, TopicID: topic.ID}}, metadata.TV0)
 	}
 	resp := req.ResponseKind().(*kmsg.AddOffsetsToTxnResponse)
-	resp.ErrorCode = code(err, req.Version >= 2)
+	resp.ErrorCode = errorCodeForClient(err, req.Version >= 2)
 	return resp
 }

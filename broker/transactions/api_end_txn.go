@@ -30,6 +30,6 @@ func (t *Transactions) EndTxn(ctx context.Context, req *kmsg.EndTxnRequest) kmsg
 		next = e.Successor()
 	}
 	resp := req.ResponseKind().(*kmsg.EndTxnResponse)
-	resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = code(err, req.Version >= 2), next.ID, next.Epoch
+	resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = errorCodeForClient(err, req.Version >= 2), next.ID, next.Epoch
 	return resp
 }

@@ -26,7 +26,7 @@ func (t *Transactions) InitProducerID(ctx context.Context, req *kmsg.InitProduce
 		p = metadata.NoProducer
 	}
 	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
-	resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = code(err, req.Version >= 4), p.ID, p.Epoch
+	resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = errorCodeForClient(err, req.Version >= 4), p.ID, p.Epoch
 	return resp
 }
 

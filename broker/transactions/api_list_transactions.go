@@ -40,7 +40,7 @@ func (t *Transactions) List(req *kmsg.ListTransactionsRequest) (_ kmsg.Response,
 		}
 	}
 	for _, s := range ready {
-		for _, e := range s.all() {
+		for _, e := range s.allEntries() {
 			if passes(e) {
 				resp.TransactionStates = append(resp.TransactionStates, kmsg.ListTransactionsResponseTransactionState{
 					TransactionalID: e.ID, ProducerID: e.Producer.ID, TransactionState: e.State.String(),

@@ -27,15 +27,15 @@ func (s *shard) emitStep(before transaction.Entry, step transaction.Step) {
 	case step.State == transaction.Ongoing && before.State != transaction.Ongoing:
 		s.emit(event.TransactionBegun, before, data{})
 	case step.State.Prepared():
-		s.emit(event.TransactionPrepared, before, outcome(step.Entry), last)
+		s.emit(event.TransactionPrepared, before, outcomeEventData(step.Entry), last)
 	case step.State.Complete():
-		s.emit(event.TransactionEnded, before, outcome(before), last)
+		s.emit(event.TransactionEnded, before, outcomeEventData(before), last)
 	}
 }
 
 // emitResumed reports that this broker finishes a transaction that a previous transaction coordinator prepared.
 func (s *shard) emitResumed(e transaction.Entry) {
-	d := outcome(e)
+	d := outcomeEventData(e)
 	d["resumed"] = true
 	s.emit(event.TransactionPrepared, e, d, s.electionKey())
 }
@@ -52,7 +52,7 @@ func (s *shard) reportTooLarge(id string) {
 	})
 }
 
-func outcome(prepared transaction.Entry) data {
+func outcomeEventData(prepared transaction.Entry) data {
 	return data{"commit": prepared.State.Commits(), "partitions": len(prepared.Partitions)}
 }
 
@@ -73,7 +73,7 @@ func (s *shard) emitLoaded(t *table) {
 	if len(t.entries) == 0 {
 		return
 	}
-	open := t.where(func(e transaction.Entry) bool { return e.State == transaction.Ongoing || e.State.Prepared() })
+	open := t.entriesWhere(func(e transaction.Entry) bool { return e.State == transaction.Ongoing || e.State.Prepared() })
 	s.t.cfg.Events.Emit(event.Event{
 		Kind: event.TransactionsLoaded, Node: s.t.cfg.Node, Topic: metadata.TransactionsTopic, Part: s.Partition,
 		Because: []event.Key{s.electionKey()}, Data: data{"ids": len(t.entries), "open": len(open), "epoch": s.Epoch},

@@ -38,7 +38,7 @@ func (t *Transactions) Expire(ctx context.Context) error {
 
 // timeOut aborts the transactions that are overdue. It continues after an error, and returns the first one.
 func (s *shard) timeOut(now time.Time) (first error) {
-	for _, e := range s.where(func(e transaction.Entry) bool { return e.Overdue(now) }) {
+	for _, e := range s.entriesWhere(func(e transaction.Entry) bool { return e.Overdue(now) }) {
 		out, err := s.write(s.Context, e.ID, false, transaction.Entry.TimeOut)
 		first = cmp.Or(first, err)
 		s.t.cfg.Join.Go(func() { s.settleWhenCommitted(out.pending) })
@@ -54,7 +54,7 @@ func (s *shard) expireIDs(now time.Time) (first error) {
 	expire := func(e transaction.Entry) transaction.Step {
 		return e.Expire(s.t.cfg.Config().TransactionalIDExpiration, transaction.StepContext{Now: now})
 	}
-	old := s.where(func(e transaction.Entry) bool { return expire(e).Cause == transaction.Expired })
+	old := s.entriesWhere(func(e transaction.Entry) bool { return expire(e).Cause == transaction.Expired })
 	for some := range slices.Chunk(old, expireBatchSize) {
 		pending, err := s.Write(s.Context, func(t *table) (steps []transaction.Step, _ error) {
 			for _, e := range some {

@@ -25,7 +25,7 @@ func compilePattern(text *string) (*regexp.Regexp, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w; use the syntax of RE2", err)
 	}
-	if n := elements(parsed); n > maxPatternElements {
+	if n := countPatternElements(parsed); n > maxPatternElements {
 		return nil, fmt.Errorf("it has %d elements with its repetitions written out, and %d are allowed; use * or + instead of counts", n, maxPatternElements)
 	}
 	pattern, err := regexp.Compile(*text)
@@ -36,11 +36,11 @@ func compilePattern(text *string) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
-// elements counts the characters, classes, groups and operators of a pattern, with its repetitions written out.
-// Package syntax limits nested counts to a product of 1,000, so the result cannot overflow.
-func elements(re *syntax.Regexp) (n int) {
+// countPatternElements counts the characters, classes, groups and operators of a pattern, with its repetitions written
+// out. Package syntax limits nested counts to a product of 1,000, so the result cannot overflow.
+func countPatternElements(re *syntax.Regexp) (n int) {
 	for _, sub := range re.Sub {
-		n += elements(sub)
+		n += countPatternElements(sub)
 	}
 	switch re.Op {
 	case syntax.OpLiteral:

@@ -13,7 +13,7 @@ import (
 )
 
 // peers sends requests to brokers. Requests to this broker take the same path, so that an injected fault for a
-// request type affects all such requests. Each request in flight has its own connection, so none waits behind
+// request type affects all such requests. Each request in flight has its own connection, so none waits for
 // another and no extra goroutine is needed.
 type peers struct {
 	cfg Config

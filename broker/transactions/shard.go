@@ -30,7 +30,7 @@ func (t *Transactions) newShard(l *shards.Leadership) *shard {
 func (s *shard) OnLoad() {
 	s.View(func(t *table) {
 		s.emitLoaded(t)
-		for _, e := range t.where(func(e transaction.Entry) bool { return e.State.Prepared() }) {
+		for _, e := range t.entriesWhere(func(e transaction.Entry) bool { return e.State.Prepared() }) {
 			if _, ours := s.marked[e.ID]; !ours && guard.MarkAgain.Holds() {
 				s.emitResumed(e)
 				s.startMarkers(e)
@@ -67,7 +67,7 @@ func (s *shard) step(ctx context.Context, id string, d decision) (transaction.En
 	if err != nil {
 		return transaction.Entry{}, err
 	}
-	s.settle(out.offset)
+	s.handleCommittedSteps(out.offset)
 	return out.entry, out.rejection
 }
 
@@ -104,16 +104,16 @@ func (s *shard) write(ctx context.Context, id string, oneAtATime bool, d decisio
 	}
 }
 
-// settleWhenCommitted waits until a write that no client waits for is committed, and then calls settle.
+// settleWhenCommitted waits until a write that no client waits for is committed, and then calls handleCommittedSteps.
 func (s *shard) settleWhenCommitted(p *shards.PendingWrite) {
 	if p != nil && p.Survives() {
-		s.settle(p.Offset())
+		s.handleCommittedSteps(p.Offset())
 	}
 }
 
-// settle emits the events and starts the markers for the steps up to a committed offset. Each step is
+// handleCommittedSteps emits the events and starts the markers for the steps up to a committed offset. Each step is
 // handled once and in order, by the first call that covers it.
-func (s *shard) settle(offset int64) {
+func (s *shard) handleCommittedSteps(offset int64) {
 	s.View(func(t *table) {
 		t.commit(offset, func(before transaction.Entry, step transaction.Step) {
 			s.emitStep(before, step)

@@ -13,17 +13,17 @@ type Status struct {
 func (t *Transactions) Committed() (all []Status) {
 	ready, _ := t.shards.Ready()
 	for _, s := range ready {
-		all = append(all, Status{s.Partition, s.Epoch, s.all()})
+		all = append(all, Status{s.Partition, s.Epoch, s.allEntries()})
 	}
 	return all
 }
 
-func (s *shard) all() []transaction.Entry {
-	return s.where(func(transaction.Entry) bool { return true })
+func (s *shard) allEntries() []transaction.Entry {
+	return s.entriesWhere(func(transaction.Entry) bool { return true })
 }
 
-// where returns the committed entries that satisfy a condition, by id.
-func (s *shard) where(cond func(transaction.Entry) bool) (entries []transaction.Entry) {
-	s.View(func(t *table) { entries = t.where(cond) })
+// entriesWhere returns the committed entries that satisfy a condition, by id.
+func (s *shard) entriesWhere(cond func(transaction.Entry) bool) (entries []transaction.Entry) {
+	s.View(func(t *table) { entries = t.entriesWhere(cond) })
 	return entries
 }

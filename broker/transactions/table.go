@@ -63,8 +63,8 @@ func (t *table) committed(id string) transaction.Entry {
 	return transaction.UnknownEntry(id)
 }
 
-// newest returns the entry on which the next step is decided, and the offset of its record, or -1 if
-// that is committed.
+// newest returns the id's latest entry, from which the next step is decided, and the offset of the entry's record.
+// If the record is already committed, the offset is -1.
 func (t *table) newest(id string) (e transaction.Entry, offset int64) {
 	for i := len(t.uncommitted) - 1; i >= 0; i-- {
 		if a := &t.uncommitted[i]; a.ID == id {
@@ -87,8 +87,8 @@ func (t *table) commit(offset int64, each func(before transaction.Entry, s trans
 	t.uncommitted = slices.Delete(t.uncommitted, 0, n)
 }
 
-// where returns the committed entries that satisfy a condition, by id.
-func (t *table) where(cond func(transaction.Entry) bool) (entries []transaction.Entry) {
+// entriesWhere returns the committed entries that satisfy a condition, by id.
+func (t *table) entriesWhere(cond func(transaction.Entry) bool) (entries []transaction.Entry) {
 	for _, e := range t.entries {
 		if cond(e) {
 			entries = append(entries, e)

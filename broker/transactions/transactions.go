@@ -28,8 +28,8 @@ type Config struct {
 
 // Transactions is this broker's transaction coordinator. It also verifies the batches of partitions that the broker leads.
 //
-// Its goroutines are one for each shard that is being loaded, one for each leader that a decided
-// transaction waits for, one for each step that no client waits for, and the one that calls Expire.
+// It uses one goroutine for each shard that is loading, one for each partition leader that a decided transaction is
+// waiting for, and one for each step that runs without a waiting client. Expire runs on its caller's goroutine.
 type Transactions struct {
 	cfg    Config
 	shards *shards.Shards[*shard]
@@ -105,8 +105,8 @@ func (t *Transactions) freshID(ctx context.Context) (int64, error) {
 	return id, nil
 }
 
-// code returns the code of err for a client that may be too old to know PRODUCER_FENCED (KIP-588).
-func code(err error, knowsFenced bool) int16 {
+// errorCodeForClient returns the code of err for a client that may be too old to know PRODUCER_FENCED (KIP-588).
+func errorCodeForClient(err error, knowsFenced bool) int16 {
 	if !knowsFenced && errors.Is(err, metadata.ErrProducerFenced) {
 		err = metadata.ErrInvalidProducerEpoch
 	}

@@ -77,7 +77,7 @@ func readAll(ctx context.Context, cl *kgo.Client, topic string) (records []*kgo.
 // endOffsets returns the high watermarks of the partitions that are not empty.
 func endOffsets(ctx context.Context, cl *kgo.Client, topic string) (map[int32]int64, error) {
 	const latest, earliest = -1, -2
-	t, err := describe(ctx, cl, topic)
+	t, err := topicMetadata(ctx, cl, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func endOffsets(ctx context.Context, cl *kgo.Client, topic string) (map[int32]in
 	return ends, err
 }
 
-func describe(ctx context.Context, cl *kgo.Client, topic string) (*kmsg.MetadataResponseTopic, error) {
+func topicMetadata(ctx context.Context, cl *kgo.Client, topic string) (*kmsg.MetadataResponseTopic, error) {
 	all, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, cl)
 	if err != nil {
 		return nil, err

@@ -60,7 +60,7 @@ func Opts(c Cluster, more ...kgo.Opt) []kgo.Opt {
 // Client returns a client with [Opts] that is closed when the test ends.
 func Client(tb TB, c Cluster, more ...kgo.Opt) *kgo.Client {
 	tb.Helper()
-	life, end := lifetime()
+	life, end := cancelableContextOpt()
 	cl, err := kgo.NewClient(append(Opts(c, life), more...)...)
 	if err != nil {
 		tb.Fatalf("franz-go rejects the options: %v", err)
@@ -73,7 +73,7 @@ func Client(tb TB, c Cluster, more ...kgo.Opt) *kgo.Client {
 // committed. The options must name a transactional id, a group and its topics.
 func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
 	tb.Helper()
-	life, end := lifetime()
+	life, end := cancelableContextOpt()
 	s, err := kgo.NewGroupTransactSession(append(Opts(c, life, kgo.FetchIsolationLevel(kgo.ReadCommitted())), more...)...)
 	if err != nil {
 		tb.Fatalf("franz-go rejects the options: %v", err)
@@ -82,9 +82,10 @@ func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
 	return s
 }
 
-// lifetime returns a context option for a client, and a function that closes that client. A group member that is
-// killed or cut off would try for a minute to commit and leave its group, so end cancels the context after timeout.
-func lifetime() (life kgo.Opt, end func(*kgo.Client)) {
+// cancelableContextOpt returns a context option for a client, and a function that closes that client. A group member
+// that is killed or cut off would try for a minute to commit and leave its group, so end cancels the context after
+// timeout.
+func cancelableContextOpt() (life kgo.Opt, end func(*kgo.Client)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	return kgo.WithContext(ctx), func(cl *kgo.Client) {
 		defer cancel()

@@ -52,7 +52,7 @@ func fatalMessage(t *testing.T, f func(franz.TB)) string {
 	return d.message
 }
 
-func TestReadingAndGivingUp(t *testing.T) {
+func TestRead_ReturnsRecordsOrFailsAtTimeout(t *testing.T) {
 	withOneBroker(t, func(t *testing.T, c *brokertest.C, _ *history.Records) {
 		cl := franz.Client(t, c, kgo.ConsumeTopics("orders"))
 		franz.Write(t, cl, "orders", "a", "b", "c")
@@ -164,7 +164,7 @@ func TestAMemberThatIsCutOffDoesNotHoldUpTheEnd(t *testing.T) {
 	})
 }
 
-func TestReadingAllAfterAPowerLoss(t *testing.T) {
+func TestReadAll_FinishesSoonAfterAPowerLoss(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 3, 3))

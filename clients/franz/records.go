@@ -67,7 +67,7 @@ func Poll(ctx context.Context, cl *kgo.Client, n int) (records []*kgo.Record, er
 			stopErr = kgo.ErrClientClosed
 		}
 		if stopErr != nil && len(records) < n {
-			return records, fmt.Errorf("read %d of %d records of %s: %w%s", len(records), n, consumed(cl), stopErr, last)
+			return records, fmt.Errorf("read %d of %d records of %s: %w%s", len(records), n, consumedTopicsText(cl), stopErr, last)
 		}
 		if err := fetches.Err(); err != nil && !errors.Is(err, ctx.Err()) {
 			last = fmt.Sprintf("; the last error was: %v", err)
@@ -76,7 +76,7 @@ func Poll(ctx context.Context, cl *kgo.Client, n int) (records []*kgo.Record, er
 	return records, nil
 }
 
-func consumed(cl *kgo.Client) string {
+func consumedTopicsText(cl *kgo.Client) string {
 	if topics := cl.GetConsumeTopics(); len(topics) > 0 {
 		return fmt.Sprintf("%q", topics)
 	}

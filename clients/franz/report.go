@@ -22,8 +22,8 @@ func ByValue(r *kgo.Record) string { return string(r.Value) }
 // acknowledged, and what its polls return. Either all producers of a topic must report, or none.
 //
 // franz-go has no hook for the outcome of a transaction, so each transactional record counts as possibly committed.
-// The history can find that it is duplicated, but finds that it is lost only if it was read before. See
-// [ReportTransactions].
+// The history can still detect a duplicate of such a record. It detects the loss of one only if a consumer has read
+// the record before. See [ReportTransactions].
 func Report(h *history.Records, name string, id ID) kgo.Opt {
 	return kgo.WithHooks(newReporter(h, name, id))
 }

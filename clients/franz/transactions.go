@@ -43,7 +43,7 @@ func (t *Transactions) End(ctx context.Context, commit kgo.TransactionEndTry) er
 	if err := emptyBuffer(ctx); err != nil {
 		return err
 	}
-	tx, _ := t.reporter.ending(commit)
+	tx, _ := t.reporter.reportEnding(commit)
 	err := cl.EndTransaction(ctx, commit)
 	t.reporter.ended(tx, commit, err == nil)
 	return err
@@ -55,7 +55,7 @@ func (t *Transactions) EndSession(ctx context.Context, s *kgo.GroupTransactSessi
 	if t.reporter.client != s.Client() {
 		return false, errOptionMissing
 	}
-	tx, inputs := t.reporter.ending(commit)
+	tx, inputs := t.reporter.reportEnding(commit)
 	for _, in := range inputs {
 		tx.Consumed(t.reporter.group, in.topic, in.partition, in.offset)
 	}
@@ -64,8 +64,8 @@ func (t *Transactions) EndSession(ctx context.Context, s *kgo.GroupTransactSessi
 	return committed, err
 }
 
-// ending reports that the open transaction is about to be ended, and returns it with its inputs.
-func (p *reporter) ending(commit kgo.TransactionEndTry) (*history.Transaction, []input) {
+// reportEnding reports that the open transaction is about to be ended, and returns it with its inputs.
+func (p *reporter) reportEnding(commit kgo.TransactionEndTry) (*history.Transaction, []input) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	tx, inputs := p.openLocked(), p.polled

@@ -184,7 +184,7 @@ func (h *fixture) awaitAllRead() {
 	})
 }
 
-// awaitAssignment waits until the group is stable (or empty) and each member has the wanted number of partitions.
+// awaitAssignment waits until the group is Stable or Empty, and each member has the wanted number of partitions.
 func (h *fixture) awaitAssignment(want map[string]int) {
 	h.until(fmt.Sprint("given ", want), func() (bool, any) {
 		d := h.describe()

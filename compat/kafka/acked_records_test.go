@@ -64,12 +64,12 @@ func expectedDump(r *kgo.Record, found dumpedRecord) dumpedRecord {
 // childDir is the environment variable that passes the data directory to the child process.
 const childDir = "BROKERSIM_DUMP_CHILD_DIR"
 
-// TestChildProcess is the body of the child process that TestDumpAfterAKill kills. It writes every kind of data, then
-// keeps writing batches, and prints each acknowledged record.
+// TestChildProcess is the body of the child process that TestDumpFindsAckedRecordsAfterAKill kills. It writes every
+// kind of data, then keeps writing batches, and prints each acknowledged record.
 func TestChildProcess(t *testing.T) {
 	dir := os.Getenv(childDir)
 	if dir == "" {
-		t.Skip("it is started by TestDumpAfterAKill")
+		t.Skip("it is started by TestDumpFindsAckedRecordsAfterAKill")
 	}
 	c, err := brokersim.New(t.Context(), options(dir)...)
 	require.NoError(t, err)

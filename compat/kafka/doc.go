@@ -1,7 +1,7 @@
 // Package kafka checks brokersim with Apache Kafka's own programs. A cluster writes every kind of data to a DataDir and
 // is stopped or killed. Kafka's DumpLogSegments then reads each segment and index, and must report no problem.
 //
-// It needs Java 17, and Maven to fetch Kafka's jars once (or KAFKA_CLASSPATH, which names them).
+// It needs Java 17 and Kafka's jars. Maven fetches the jars once; if KAFKA_CLASSPATH names them, Maven is not needed.
 // Without them, the tests are skipped. Run them with
 //
 //	make dump-check

@@ -13,7 +13,7 @@ import (
 )
 
 // After a clean shutdown, DumpLogSegments finds all records, and no problem, in the files of every broker.
-func TestDumpAfterAStop(t *testing.T) {
+func TestDumpFindsAllRecordsAfterAStop(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
 	c, err := brokersim.New(t.Context(), options(dir)...)
@@ -35,7 +35,7 @@ func TestDumpAfterAStop(t *testing.T) {
 
 // DumpLogSegments finds all acknowledged records, and no problem, after the cluster's process was killed during
 // writes, and again after a new cluster has recovered the files.
-func TestDumpAfterAKill(t *testing.T) {
+func TestDumpFindsAckedRecordsAfterAKill(t *testing.T) {
 	kafka(t)
 	dir := t.TempDir()
 	acked := killedChild(t, dir)

@@ -14,7 +14,7 @@ import (
 const rejectedCallsFile = "testdata/refused_calls.txt"
 
 // Each method of Java's Admin has the same outcome as with Kafka: it succeeds, or throws the same exception.
-func TestEveryCallOfAdmin(t *testing.T) {
+func TestEveryAdminCallBehavesAsWithKafka(t *testing.T) {
 	kafka(t)
 	c, err := brokersim.New(t.Context())
 	require.NoError(t, err)

@@ -53,8 +53,8 @@ type terminal struct {
 	addrs []string
 }
 
-// try runs a command line, in which @ stands for --bootstrap-server and the cluster's addresses. It returns the output,
-// with each run of white space replaced by one space.
+// try runs a command line, in which @ is replaced by --bootstrap-server and the cluster's addresses. It returns the
+// output, with each run of white space replaced by one space.
 func (t terminal) try(line string) (printed string, ok bool) {
 	t.Helper()
 	script, args, _ := strings.Cut(line, " ")

@@ -12,7 +12,7 @@
 // Both formats are Kafka's, so tools that read the topic understand it, and a topic that Kafka wrote can
 // be read here: the members of its groups are ignored and only the offsets count. Values have version 4,
 // which also contains the topic's id, so that an offset of a topic that was deleted and created
-// again is not taken for an offset of the new topic. Version 1 is written if the client itself
+// again is not treated as an offset of the new topic. Version 1 is written if the client itself
 // says when the offset expires.
 //
 // A commit in a transaction is the same record, in a batch of its producer. It takes effect with the commit

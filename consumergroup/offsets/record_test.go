@@ -36,7 +36,7 @@ func TestRecord_RoundTrip(t *testing.T) {
 }
 
 // Values that other versions of Kafka wrote can be read.
-func TestEveryVersionOfAValue(t *testing.T) {
+func TestEveryValueVersionCanBeRead(t *testing.T) {
 	key := kmsg.OffsetCommitKey{Group: "g", Topic: "t", Partition: 3} // version 0
 	for version := range int16(5) {
 		v := kmsg.OffsetCommitValue{Version: version, Offset: 7, LeaderEpoch: 2, Metadata: "m", CommitTimestamp: 11, ExpireTimestamp: 12}

@@ -71,8 +71,8 @@ func (f *fields) of(message any) {
 		f.header(&m.RPCHeader).numbers(&m.Term).flag(&m.Granted)
 	case *raft.InstallSnapshotRequest:
 		f.header(&m.RPCHeader).numbers(&m.Term, &m.LastLogIndex, &m.LastLogTerm, &m.ConfigurationIndex).bytes(&m.Leader).bytes(&m.Peers).bytes(&m.Configuration)
-		number(f, &m.SnapshotVersion)
-		number(f, &m.Size)
+		encodeOrDecodeNumber(f, &m.SnapshotVersion)
+		encodeOrDecodeNumber(f, &m.Size)
 	case *raft.InstallSnapshotResponse:
 		f.header(&m.RPCHeader).numbers(&m.Term).flag(&m.Success)
 	case *raft.TimeoutNowRequest:
@@ -85,13 +85,13 @@ func (f *fields) of(message any) {
 }
 
 func (f *fields) header(h *raft.RPCHeader) *fields {
-	number(f, &h.ProtocolVersion)
+	encodeOrDecodeNumber(f, &h.ProtocolVersion)
 	return f.bytes(&h.ID).bytes(&h.Addr)
 }
 
 func (f *fields) entries(all *[]*raft.Log) {
 	n := len(*all)
-	number(f, &n)
+	encodeOrDecodeNumber(f, &n)
 	for i := 0; i < n && !f.bad; i++ {
 		if f.reading {
 			*all = append(*all, new(raft.Log))
@@ -100,14 +100,14 @@ func (f *fields) entries(all *[]*raft.Log) {
 		if !l.AppendedAt.IsZero() {
 			appended = l.AppendedAt.UnixNano()
 		}
-		number(f.numbers(&l.Index, &l.Term).bytes(&l.Data).bytes(&l.Extensions), &l.Type)
-		if number(f, &appended); f.reading && appended != 0 {
+		encodeOrDecodeNumber(f.numbers(&l.Index, &l.Term).bytes(&l.Data).bytes(&l.Extensions), &l.Type)
+		if encodeOrDecodeNumber(f, &appended); f.reading && appended != 0 {
 			l.AppendedAt = time.Unix(0, appended)
 		}
 	}
 }
 
-func number[T ~uint8 | ~int | ~int64 | ~uint64](f *fields, v *T) {
+func encodeOrDecodeNumber[T ~uint8 | ~int | ~int64 | ~uint64](f *fields, v *T) {
 	if !f.reading {
 		f.buf = binary.AppendUvarint(f.buf, uint64(*v))
 		return
@@ -118,7 +118,7 @@ func number[T ~uint8 | ~int | ~int64 | ~uint64](f *fields, v *T) {
 
 func (f *fields) numbers(all ...*uint64) *fields {
 	for _, v := range all {
-		number(f, v)
+		encodeOrDecodeNumber(f, v)
 	}
 	return f
 }
@@ -128,7 +128,7 @@ func (f *fields) flag(v *bool) *fields {
 	if *v {
 		n = 1
 	}
-	if number(f, &n); f.reading {
+	if encodeOrDecodeNumber(f, &n); f.reading {
 		*v = n != 0
 	}
 	return f
@@ -138,7 +138,7 @@ func (f *fields) flag(v *bool) *fields {
 // the same content.
 func (f *fields) bytes(b *[]byte) *fields {
 	n := uint64(len(*b))
-	switch number(f, &n); {
+	switch encodeOrDecodeNumber(f, &n); {
 	case !f.reading:
 		f.buf = append(f.buf, *b...)
 	case n > uint64(len(f.buf)):

@@ -110,7 +110,7 @@ func (c UnfenceBroker) apply(w *execution) {
 	}
 	b.Fenced, b.UnfencedEpoch = false, b.Epoch
 	w.changeBroker(b, Unfenced, "")
-	w.changePartitionsOn(b.ID, func(p metadata.Partition) (intent, bool) { return keep(p), p.Leader == metadata.NoLeader })
+	w.changePartitionsOn(b.ID, func(p metadata.Partition) (intent, bool) { return keepISRIntent(p), p.Leader == metadata.NoLeader })
 }
 
 // apply starts a controlled shutdown (KIP-841): the broker leaves every ISR and leads no partition from now on. A

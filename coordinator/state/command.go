@@ -49,7 +49,7 @@ type CreateTopics struct {
 }
 
 // A NewTopic is one topic to create. With an Assignment, Partitions and ReplicationFactor are -1;
-// without one, -1 stands for the cluster's default.
+// without one, -1 selects the cluster's default.
 type NewTopic struct {
 	Name              string
 	ID                metadata.UUID // chosen at random by the node that proposes the command
@@ -86,8 +86,8 @@ type PartitionChange struct {
 	Recovered bool
 }
 
-// An ISRMember is a broker with the epoch by which the leader knows it, or -1 if the leader does
-// not know its epoch (KIP-903).
+// An ISRMember is a broker id with the broker epoch that the leader knows for it (KIP-903). If the leader does not
+// know the epoch, it is -1.
 type ISRMember struct {
 	Broker int32
 	Epoch  int64

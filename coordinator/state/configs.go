@@ -92,7 +92,7 @@ func (c AlterConfigs) configDelta(im *metadata.Image, r metadata.ResourceChange)
 // still too small, commits nothing and keeps its ELR, because forgetting which replicas are complete could only lose
 // records.
 func (w *execution) reevaluatePartitions() {
-	after := w.after()
+	after := w.currentImage()
 	config := w.config.In(after, metadata.AnyBroker)
 	for _, t := range w.reconfiguredTopics(config != w.config) {
 		was, now := w.rules(t), w.rulesBy(config, after.TopicByID(t.ID))
@@ -100,7 +100,7 @@ func (w *execution) reevaluatePartitions() {
 			continue
 		}
 		for i := range t.Partitions {
-			w.change(t, int32(i), now, keep(w.partition(t, int32(i))))
+			w.change(t, int32(i), now, keepISRIntent(w.partition(t, int32(i))))
 		}
 	}
 }

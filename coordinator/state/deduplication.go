@@ -32,7 +32,7 @@ func (c DeduplicatedRequest) apply(w *execution) {
 	case c.Number < last.number:
 		w.result.Err = fmt.Errorf("%w: request %d of broker %d is over, %d has followed it", metadata.ErrRequestTimedOut, c.Number, c.Broker, last.number)
 	case c.Number == last.number:
-		w.result = last.recall(c.Request)
+		w.result = last.storedResult(c.Request)
 	default:
 		c.Request.apply(w)
 		w.outcomes.remember(c.Origin, outcomeOf(c.Number, c.Request, w.result))

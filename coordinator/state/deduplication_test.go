@@ -175,5 +175,5 @@ func TestOnce_StoresLargestCreateTopicsResult(t *testing.T) {
 		c.Topics = append(c.Topics, NewTopic{Name: "orders"})
 		r.Created = append(r.Created, CreatedTopic{Name: "orders", ID: metadata.UUID{1}, Partitions: 1, ReplicationFactor: 3})
 	}
-	require.Equal(t, r, outcomeOf(1, c, r).recall(c))
+	require.Equal(t, r, outcomeOf(1, c, r).storedResult(c))
 }

@@ -26,8 +26,8 @@ type intent struct {
 	cancels   bool    // go back to the replicas from before the reassignment
 }
 
-// keep returns an intent that changes nothing, except that it holds an election if there is no leader.
-func keep(p metadata.Partition) intent { return intent{isr: p.ISR, lost: metadata.NoLeader} }
+// keepISRIntent returns an intent that changes nothing, except that it holds an election if there is no leader.
+func keepISRIntent(p metadata.Partition) intent { return intent{isr: p.ISR, lost: metadata.NoLeader} }
 
 // applyIntent returns p with its new ISR, ELR and leader, and the reason for the choice of the leader. It does not
 // change the replicas. The rules are those of KIP-966:

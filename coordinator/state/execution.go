@@ -33,8 +33,8 @@ func newExecution(s *State, offset int64) *execution {
 	return w
 }
 
-// after returns the image with all of the command's changes so far.
-func (w *execution) after() *metadata.Image {
+// currentImage returns the image with all of the command's changes so far.
+func (w *execution) currentImage() *metadata.Image {
 	w.next, w.applied = w.next.Apply(w.offset, w.result.Deltas[w.applied:]), len(w.result.Deltas)
 	return w.next
 }
@@ -92,7 +92,7 @@ func (w *execution) change(t *metadata.Topic, i int32, r rules, a intent) bool {
 	id := metadata.TopicIDPartition{Topic: t.ID, Partition: i}
 	old := w.partition(t, i)
 	next, why := r.decide(old, a)
-	if same(old, next) && !a.bumpEpoch {
+	if samePartitionState(old, next) && !a.bumpEpoch {
 		return false
 	}
 	next.PartitionEpoch++
@@ -114,8 +114,8 @@ func (w *execution) change(t *metadata.Topic, i int32, r rules, a intent) bool {
 	return true
 }
 
-// same compares two states, ignoring their partition epochs.
-func same(a, b metadata.Partition) bool {
+// samePartitionState compares two states, ignoring their partition epochs.
+func samePartitionState(a, b metadata.Partition) bool {
 	return a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch && a.LastKnownLeader == b.LastKnownLeader &&
 		a.Recovering == b.Recovering && slices.Equal(a.ISR, b.ISR) && slices.Equal(a.ELR, b.ELR) && slices.Equal(a.Replicas, b.Replicas) &&
 		slices.Equal(a.To, b.To)

@@ -28,7 +28,7 @@ func (c UpdateFeatures) apply(w *execution) {
 		}
 	}
 	for _, u := range c.Updates {
-		if im := w.after(); !c.ValidateOnly && im.FeatureLevel(u.Name) != u.Level {
+		if im := w.currentImage(); !c.ValidateOnly && im.FeatureLevel(u.Name) != u.Level {
 			w.result.Deltas = append(w.result.Deltas, im.Finalize(u.Name, u.Level))
 		}
 	}

@@ -28,7 +28,7 @@ func checkImage(s *State) error {
 			if err := checkPartition(im, p, metadata.EffectiveMinISR(r.minInsyncReplicas, len(p.Replicas))); err != nil {
 				return fmt.Errorf("%s-%d %s: %w", t.Name, i, describe(p), err)
 			}
-			if next, _ := r.decide(p, keep(p)); next.Moving() != p.Moving() {
+			if next, _ := r.decide(p, keepISRIntent(p)); next.Moving() != p.Moving() {
 				return fmt.Errorf("%s-%d %s: the reassignment can complete but is still in progress", t.Name, i, describe(p))
 			} else if next.Leader != p.Leader {
 				return fmt.Errorf("%s-%d %s: broker %d may lead but was not elected", t.Name, i, describe(p), next.Leader)
@@ -72,7 +72,7 @@ func checkPartition(im *metadata.Image, p metadata.Partition, minISR int) error 
 	if len(without(p.ISR, p.Replicas)) > 0 || len(without(p.ELR, p.Replicas)) > 0 {
 		return fmt.Errorf("ISR or ELR is not among the replicas")
 	}
-	if !distinct(p.Replicas) || !distinct(p.ISR) || !distinct(p.ELR) {
+	if !allDistinct(p.Replicas) || !allDistinct(p.ISR) || !allDistinct(p.ELR) {
 		return fmt.Errorf("a broker is listed twice")
 	}
 	for _, id := range p.ISR {
@@ -143,7 +143,7 @@ func checkStep(s *State, before *metadata.Image, c Command, r Result) error {
 func checkTransition(s *State, t *metadata.Topic, old, next metadata.Partition, e Election, c Command) error {
 	_, asked := c.(AlterPartitions) // AlterPartitions raises the partition epoch even if nothing else changes
 	rises := next.PartitionEpoch > old.PartitionEpoch
-	if !same(old, next) && !rises || rises && same(old, next) && !asked || next.PartitionEpoch < old.PartitionEpoch {
+	if !samePartitionState(old, next) && !rises || rises && samePartitionState(old, next) && !asked || next.PartitionEpoch < old.PartitionEpoch {
 		return fmt.Errorf("the partition epoch rises with every change, and only then")
 	}
 	if err := checkMove(old, next, c); err != nil {
@@ -160,7 +160,7 @@ func checkTransition(s *State, t *metadata.Topic, old, next metadata.Partition, 
 	}
 	eligible := slices.Contains(old.ISR, next.Leader) || slices.Contains(old.ELR, next.Leader)
 	if alter, ok := c.(AlterPartitions); ok { // a replica that completes a reassignment by joining the ISR may lead immediately
-		eligible = slices.Contains(members(alter.Changes[0].ISR), next.Leader)
+		eligible = slices.Contains(memberIDs(alter.Changes[0].ISR), next.Leader)
 	}
 	if !eligible && !e.Unclean {
 		return fmt.Errorf("an unclean election is not marked as unclean")

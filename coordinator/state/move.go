@@ -23,7 +23,7 @@ func (r rules) decide(p metadata.Partition, a intent) (metadata.Partition, reaso
 	p, why := r.applyIntent(p, a)
 	if canComplete(p) {
 		leader := p.Leader
-		if p, _ = r.applyIntent(withFinalReplicas(p, p.To), keep(p)); p.Leader != leader {
+		if p, _ = r.applyIntent(withFinalReplicas(p, p.To), keepISRIntent(p)); p.Leader != leader {
 			why = reason{text: "first in-sync replica of the new assignment"}
 		}
 	}

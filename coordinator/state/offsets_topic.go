@@ -21,6 +21,6 @@ func (w *execution) migrateOffsetsTopic(t NewTopic) {
 	w.result.Deltas = append(w.result.Deltas, metadata.TopicConfigured{ID: old.ID, Configs: t.Configs})
 	r := w.rules(&now)
 	for i := range old.Partitions {
-		w.change(old, int32(i), r, keep(w.partition(old, int32(i))))
+		w.change(old, int32(i), r, keepISRIntent(w.partition(old, int32(i))))
 	}
 }

@@ -36,8 +36,8 @@ func outcomeOf(number int64, c Request, r Result) outcome {
 	return outcome{number, bytes.Clone(e.Buf)}
 }
 
-// recall decodes the stored result of an earlier copy of c.
-func (o outcome) recall(c Request) Result {
+// storedResult decodes the stored result of an earlier copy of c.
+func (o outcome) storedResult(c Request) Result {
 	if o.result == nil {
 		return Result{Err: fmt.Errorf("%w: it was carried out, but its result is not remembered", metadata.ErrRequestTimedOut)}
 	}
@@ -72,7 +72,7 @@ func (o outcomes) encode(e *metadata.Encoder) {
 		l := o[id]
 		e.Int(int64(id))
 		e.Int(l.epoch)
-		e.Len(l.used())
+		e.Len(l.usedCount())
 		for slot, what := range l.last {
 			if what.number > 0 {
 				e.Int(int64(slot))
@@ -83,8 +83,8 @@ func (o outcomes) encode(e *metadata.Encoder) {
 	}
 }
 
-// used returns how many forwarding slots have had a request.
-func (l forwardingSlots) used() (n int) {
+// usedCount returns how many forwarding slots have had a request.
+func (l forwardingSlots) usedCount() (n int) {
 	for _, what := range l.last {
 		if what.number > 0 {
 			n++

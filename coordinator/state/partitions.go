@@ -29,7 +29,7 @@ func (c AlterPartitions) alter(w *execution, change PartitionChange) PartitionRe
 		res.Err = fmt.Errorf("%s-%d: %w", t.Name, change.Partition, err)
 		return res
 	}
-	w.change(t, change.Partition, w.rules(t), intent{isr: members(change.ISR), lost: metadata.NoLeader, recovered: change.Recovered, bumpEpoch: true})
+	w.change(t, change.Partition, w.rules(t), intent{isr: memberIDs(change.ISR), lost: metadata.NoLeader, recovered: change.Recovered, bumpEpoch: true})
 	res.State = w.partition(t, change.Partition)
 	if res.State.Leader != c.Broker {
 		res.Err = fmt.Errorf("%w: the change has completed the reassignment of %s-%d", metadata.ErrNewLeaderElected, t.Name, change.Partition)
@@ -41,7 +41,7 @@ func (c AlterPartitions) alter(w *execution, change PartitionChange) PartitionRe
 // coordinator is not outdated, then that the broker is still the leader, then that its partition epoch is current,
 // and only then that the request is valid.
 func (c AlterPartitions) validate(w *execution, p metadata.Partition, change PartitionChange) error {
-	isr := members(change.ISR)
+	isr := memberIDs(change.ISR)
 	switch {
 	case change.LeaderEpoch > p.LeaderEpoch:
 		return fmt.Errorf("%w: leader epoch %d is ahead of ours, %d", metadata.ErrNotController, change.LeaderEpoch, p.LeaderEpoch)
@@ -55,7 +55,7 @@ func (c AlterPartitions) validate(w *execution, p metadata.Partition, change Par
 		return fmt.Errorf("%w: %d, the current one is %d", metadata.ErrInvalidUpdateVersion, change.PartitionEpoch, p.PartitionEpoch)
 	case len(isr) > len(p.Replicas):
 		return fmt.Errorf("%w: an ISR of %d, there are %d replicas", metadata.ErrInvalidRequest, len(isr), len(p.Replicas))
-	case !distinct(isr) || len(without(isr, p.Replicas)) > 0:
+	case !allDistinct(isr) || len(without(isr, p.Replicas)) > 0:
 		return fmt.Errorf("%w: ISR %v is no set of replicas of %v", metadata.ErrInvalidRequest, isr, p.Replicas)
 	case !slices.Contains(isr, p.Leader):
 		return fmt.Errorf("%w: ISR %v is without the leader, %d", metadata.ErrInvalidRequest, isr, p.Leader)
@@ -65,17 +65,17 @@ func (c AlterPartitions) validate(w *execution, p metadata.Partition, change Par
 		return fmt.Errorf("%w: a leader that has recovered cannot go back", metadata.ErrInvalidRequest)
 	}
 	for _, m := range change.ISR {
-		if why := w.ineligible(m); why != "" {
+		if why := w.whyIneligible(m); why != "" {
 			return fmt.Errorf("%w: broker %d %s", metadata.ErrIneligibleReplica, m.Broker, why)
 		}
 	}
 	return nil
 }
 
-// ineligible says why a broker may not be in an ISR, or returns "" if it may. The leader names the
+// whyIneligible says why a broker may not be in an ISR, or returns "" if it may. The leader names the
 // epoch under which the broker fetched up to the end of the log: a broker that has registered again
 // since may have lost that data (KIP-903).
-func (w *execution) ineligible(m ISRMember) string {
+func (w *execution) whyIneligible(m ISRMember) string {
 	b, known := w.image.Broker(m.Broker)
 	switch {
 	case !known:
@@ -101,16 +101,16 @@ func (c ElectLeaders) apply(w *execution) {
 	}
 	for t := range w.image.Topics() {
 		for i := range t.Partitions {
-			if c.needed(t.Partitions[i]) {
+			if c.electionNeeded(t.Partitions[i]) {
 				w.result.Partitions = append(w.result.Partitions, c.elect(w, metadata.TopicIDPartition{Topic: t.ID, Partition: int32(i)}))
 			}
 		}
 	}
 }
 
-// needed reports whether an election is needed. A preferred election is needed if another replica
+// electionNeeded reports whether an election is needed. A preferred election is needed if another replica
 // than the preferred one leads, an unclean election if there is no leader.
-func (c ElectLeaders) needed(p metadata.Partition) bool {
+func (c ElectLeaders) electionNeeded(p metadata.Partition) bool {
 	if c.Unclean {
 		return p.Leader == metadata.NoLeader
 	}
@@ -122,11 +122,11 @@ func (c ElectLeaders) elect(w *execution, tp metadata.TopicIDPartition) Partitio
 	if res.Err != nil {
 		return res
 	}
-	if !c.needed(res.State) {
+	if !c.electionNeeded(res.State) {
 		res.Err = fmt.Errorf("%w: %s-%d is led by broker %d", metadata.ErrElectionNotNeeded, t.Name, tp.Partition, res.State.Leader)
 		return res
 	}
-	a := keep(res.State)
+	a := keepISRIntent(res.State)
 	a.preferred, a.unclean = !c.Unclean, c.Unclean
 	switch elected := w.change(t, tp.Partition, w.rules(t), a); {
 	case elected:
@@ -158,7 +158,7 @@ func (w *execution) find(tp metadata.TopicIDPartition, noTopic error) (*metadata
 	return t, res
 }
 
-func members(isr []ISRMember) []int32 {
+func memberIDs(isr []ISRMember) []int32 {
 	ids := make([]int32, len(isr))
 	for i, m := range isr {
 		ids[i] = m.Broker
@@ -166,7 +166,7 @@ func members(isr []ISRMember) []int32 {
 	return ids
 }
 
-func distinct(ids []int32) bool {
+func allDistinct(ids []int32) bool {
 	for i, id := range ids {
 		if slices.Contains(ids[:i], id) {
 			return false

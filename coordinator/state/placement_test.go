@@ -28,7 +28,7 @@ func TestPlacementIsEvenAndRackAware(t *testing.T) {
 		leads, holds := map[int32]int{}, map[int32]int{}
 		for _, replicas := range assignment {
 			require.Len(t, replicas, rf)
-			require.True(t, distinct(replicas))
+			require.True(t, allDistinct(replicas))
 			leads[replicas[0]]++
 			used := map[string]int{}
 			for _, id := range replicas {

@@ -39,7 +39,7 @@ func (c Reassign) reassign(w *execution, r Reassignment) error {
 	if err := c.validate(w, r, p, rules); err != nil {
 		return err
 	}
-	a := keep(p)
+	a := keepISRIntent(p)
 	switch {
 	case r.Cancel, slices.Equal(r.To, p.From) && canGoBack(p):
 		a.cancels = true

@@ -64,7 +64,7 @@ const (
 type Election struct {
 	ID       metadata.TopicIDPartition
 	Topic    string
-	From, To int32 // NoLeader stands for none; To is NoLeader if the partition lost its leader
+	From, To int32 // From is NoLeader if the partition had no leader, and To if it lost its leader
 	Epoch    int32 // the leader epoch that begins with it
 	Why      string
 	Unclean  bool // acknowledged records may be lost

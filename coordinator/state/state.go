@@ -38,7 +38,7 @@ func (s *State) Apply(offset int64, c Command) Result {
 	w := newExecution(s, offset)
 	c.apply(w)
 	if len(w.result.Deltas) > 0 {
-		next := w.after()
+		next := w.currentImage()
 		s.index.update(w.image, w.result.Deltas)
 		s.config = s.config.In(next, metadata.AnyBroker)
 		s.image.Store(next)

@@ -95,7 +95,7 @@ func (b *topicBuilder) build(t NewTopic) (metadata.Topic, error) {
 	}
 	place := b.place
 	if len(t.Assignment) > 0 {
-		place = b.assigned
+		place = b.checkAssignment
 	}
 	replicas, err := place(t)
 	if err != nil {
@@ -176,8 +176,8 @@ func (b *topicBuilder) checkLimits(partitions int) error {
 	return nil
 }
 
-// assigned checks the replicas that the client chose.
-func (b *topicBuilder) assigned(t NewTopic) ([][]int32, error) {
+// checkAssignment checks the replicas that the client chose.
+func (b *topicBuilder) checkAssignment(t NewTopic) ([][]int32, error) {
 	if t.ReplicationFactor != -1 || t.Partitions != -1 {
 		return nil, fmt.Errorf("%w: with an assignment the numbers of partitions and replicas are -1, not %d and %d",
 			metadata.ErrInvalidRequest, t.Partitions, t.ReplicationFactor)
@@ -202,7 +202,7 @@ func (w *execution) wrongReplicas(replicas []int32, first int) string {
 		return fmt.Sprintf("has %d replicas, partition 0 has %d", len(replicas), first)
 	case len(replicas) > len(w.live):
 		return fmt.Sprintf("has %d replicas, there are %d brokers", len(replicas), len(w.live))
-	case !distinct(replicas):
+	case !allDistinct(replicas):
 		return fmt.Sprintf("names a broker twice: %v", replicas)
 	}
 	if i := slices.IndexFunc(replicas, func(id int32) bool { _, known := w.live[id]; return !known }); i >= 0 {

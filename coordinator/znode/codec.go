@@ -20,7 +20,7 @@ const (
 // HasMagicByte reports whether b starts with an encoded znode command or tree.
 func HasMagicByte(b []byte) bool { return len(b) > 0 && b[0] == magic }
 
-func decoder(b []byte) *metadata.Decoder {
+func newVersionedDecoder(b []byte) *metadata.Decoder {
 	d := metadata.NewDecoder(b)
 	d.Version(magic)
 	d.Version(version)
@@ -44,7 +44,7 @@ func (c Command) Encode() []byte {
 
 // DecodeCommand reads what Encode wrote, or returns metadata.ErrMalformed.
 func DecodeCommand(b []byte) (Command, error) {
-	d := decoder(b)
+	d := newVersionedDecoder(b)
 	c := Command{Kind: Kind(d.Byte()), Token: d.Uint(), Time: d.Int(), Session: decodeSession(d)}
 	if c.Kind >= kinds {
 		d.Fail("a command of kind %d", c.Kind)
@@ -87,7 +87,7 @@ func DecodeTree(b []byte) (t *Tree, rest []byte, err error) {
 	if t = NewTree(); !HasMagicByte(b) {
 		return t, b, nil
 	}
-	d := decoder(b)
+	d := newVersionedDecoder(b)
 	for _, s := range metadata.DecodeList(d, 19, decodeSession) {
 		t.sessions.Set(s.ID, s)
 	}

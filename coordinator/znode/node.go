@@ -25,14 +25,14 @@ const (
 	MayAdminister
 	MayAll = 1<<iota - 1
 
-	// UnsupportedACL stands for an unsupported ACL: one that is empty or names an identity other than world:anyone. It is
+	// UnsupportedACL represents an unsupported ACL: one that is empty or names an identity other than world:anyone. It is
 	// rejected, so that no client relies on protection that is not enforced.
 	UnsupportedACL Perms = -1
 )
 
 // A Node is a znode. Its Data must not be modified.
 type Node struct {
-	Data []byte // nil stands for ZooKeeper's null
+	Data []byte // nil represents ZooKeeper's null
 	Stat
 	Perms Perms
 

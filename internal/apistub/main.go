@@ -24,12 +24,12 @@ func main() {
 	if len(os.Args) != 2 {
 		log.Fatal("usage: apistub OUTPUT-DIRECTORY")
 	}
-	if err := write(os.Args[1]); err != nil {
+	if err := writeStubs(os.Args[1]); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func write(out string) error {
+func writeStubs(out string) error {
 	list := exec.Command("go", "list", "-export", "-deps", "-f", `{{if ne .Name "main"}}{{.ImportPath}}={{.Export}}{{end}}`, "./...")
 	list.Stderr = os.Stderr
 	listed, err := list.Output()

@@ -45,7 +45,7 @@ func TestPortable(t *testing.T) {
 		{"lz4", codec.LZ4, pack(codec.LZ4), true},
 		{"lz4 with linked blocks", codec.LZ4, batchtest.LinkedLZ4(src), false},
 		{"lz4 in two frames", codec.LZ4, twice(pack(codec.LZ4)), false},
-		{"lz4 behind a skippable frame", codec.LZ4, skippable, false},
+		{"lz4 after a skippable frame", codec.LZ4, skippable, false},
 		{"snappy", codec.Snappy, pack(codec.Snappy), true},
 		{"snappy in frames", codec.Snappy, framed(pack(codec.Snappy), pack(codec.Snappy)), true},
 		{"incompressible snappy", codec.Snappy, s2.EncodeSnappy(nil, content(70_000)), true},
@@ -66,7 +66,7 @@ func TestDamagedLZ4(t *testing.T) {
 	checksum[6] ^= 1
 	legacy := append([]byte{0x02, 0x21, 0x4c, 0x18}, whole[7:]...)
 	for name, packed := range map[string][]byte{
-		"a wrong header checksum": checksum, "no end": whole[:len(whole)-8], "half a header": whole[:5], "nothing": nil, "bytes behind": append(whole, 'x'), "legacy": legacy,
+		"a wrong header checksum": checksum, "no end": whole[:len(whole)-8], "half a header": whole[:5], "nothing": nil, "trailing bytes": append(whole, 'x'), "legacy": legacy,
 	} {
 		_, err := new(codec.Decoder).Decompress(codec.LZ4, packed)
 		require.True(t, err != nil || codec.CheckPortable(codec.LZ4, packed) != nil, name)

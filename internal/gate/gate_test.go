@@ -62,7 +62,7 @@ func TestShutReleasesWaiters(t *testing.T) {
 	})
 }
 
-// A goroutine that passes may find the gate paused again at once, but none is left behind.
+// A goroutine that passes may find the gate paused again at once, but none stays blocked forever.
 func TestManyPassWhilePausedAndResumed(t *testing.T) {
 	g := New()
 	var wg sync.WaitGroup

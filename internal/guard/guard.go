@@ -83,7 +83,7 @@ const (
 	// JoinBarrier: a new generation starts only when every member has rejoined or
 	// the rebalance timeout has passed.
 	JoinBarrier Guard = 23
-	// RespondAfterCommit: the group metadata records behind a response are committed
+	// RespondAfterCommit: the group metadata records that a response depends on are committed
 	// before the response is sent.
 	RespondAfterCommit Guard = 24
 	// SameGeneration: the next active coordinator continues with the generation that is committed.

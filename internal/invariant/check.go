@@ -21,8 +21,8 @@ func Check(v View) []error {
 	c.checkCandidatesComplete()
 	for i, a := range v.Replicas {
 		for _, b := range v.Replicas[i+1:] {
-			if c.comparable(a) && c.comparable(b) {
-				c.agree(a, b)
+			if c.mayCompare(a) && c.mayCompare(b) {
+				c.checkLogsEqual(a, b)
 			}
 		}
 	}
@@ -114,17 +114,17 @@ func (c *checker) checkCandidatesComplete() {
 	}
 }
 
-// comparable reports whether r's log may be compared with others. After an unclean election, only ISR members in
+// mayCompare reports whether r's log may be compared with others. After an unclean election, only ISR members in
 // the current epoch may.
-func (c *checker) comparable(r Replica) bool {
+func (c *checker) mayCompare(r Replica) bool {
 	return !c.view.Unclean || slices.Contains(c.view.Decided.ISR, r.Broker) && r.LeaderEpoch == c.view.Decided.LeaderEpoch
 }
 
-// agree checks that two logs are equal where both replicas consider the records committed.
-func (c *checker) agree(a, b Replica) {
+// checkLogsEqual checks that two logs are equal where both replicas consider the records committed.
+func (c *checker) checkLogsEqual(a, b Replica) {
 	below := min(a.HW, b.HW)
-	from := max(first(a), first(b))
-	as, bs := within(a.Batches, from, below), within(b.Batches, from, below)
+	from := max(firstKnownOffset(a), firstKnownOffset(b))
+	as, bs := batchesWithin(a.Batches, from, below), batchesWithin(b.Batches, from, below)
 	if c.view.Compacted {
 		c.agreeCompacted(a.Broker, as, b.Broker, bs)
 		return
@@ -151,16 +151,16 @@ func (c *checker) agreeCompacted(a int32, as []Batch, b int32, bs []Batch) {
 	}
 }
 
-// first returns the first offset from which r's batches are known.
-func first(r Replica) int64 {
+// firstKnownOffset returns the first offset from which r's batches are known.
+func firstKnownOffset(r Replica) int64 {
 	if len(r.Batches) == 0 {
 		return r.HW
 	}
 	return max(r.LogStart, r.Batches[0].Base)
 }
 
-// within returns the batches that lie entirely in [from, to).
-func within(batches []Batch, from, to int64) []Batch {
+// batchesWithin returns the batches that lie entirely in [from, to).
+func batchesWithin(batches []Batch, from, to int64) []Batch {
 	i, _ := slices.BinarySearchFunc(batches, from, func(b Batch, at int64) int { return cmp.Compare(b.Base, at) })
 	j, _ := slices.BinarySearchFunc(batches, to, func(b Batch, at int64) int { return cmp.Compare(b.Last, at) })
 	return batches[min(i, j):j]

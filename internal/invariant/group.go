@@ -40,7 +40,7 @@ type Committed struct {
 func CheckGroup(g Group) []error {
 	c := groupChecker{group: g}
 	c.membership()
-	c.owners()
+	c.checkOwners()
 	for _, o := range g.Committed {
 		c.must(0 <= o.Offset && o.Offset <= o.Limit, "offset %d of %s-%d is committed, but the committed records end at %d", o.Offset, o.Topic, o.Partition, o.Limit)
 	}
@@ -77,8 +77,8 @@ func (c *groupChecker) membership() {
 	}
 }
 
-// owners checks that no partition has two owners and, once the group is stable, that each has one.
-func (c *groupChecker) owners() {
+// checkOwners checks that no partition has two owners and, once the group is stable, that each has one.
+func (c *groupChecker) checkOwners() {
 	type place struct {
 		topic     string
 		partition int32

@@ -61,10 +61,10 @@ func (c *conn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// WriteBuffers writes a message that consists of several pieces, without interleaving other writes. This avoids
-// copying the pieces into one buffer first (see BenchmarkProduce in bench).
-func (c *conn) WriteBuffers(pieces net.Buffers) error {
-	if err := c.out.writePieces(pieces); err != nil {
+// WriteBuffers writes a message that consists of several buffers, without interleaving other writes. This avoids
+// copying them into one buffer first (see BenchmarkProduce in bench).
+func (c *conn) WriteBuffers(buffers net.Buffers) error {
+	if err := c.out.writeBuffers(buffers); err != nil {
 		return c.ioError("write", err)
 	}
 	return nil

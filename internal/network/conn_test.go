@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestConnections checks what every net.Conn must do: memory connections and real sockets alike,
-// and real sockets behind a fault, where pipes and goroutines stand between.
+// TestConnections checks the net.Conn contract for memory connections, for real sockets, and for real sockets with
+// an injected fault, whose bytes pass through pipes and goroutines.
 func TestConnections(t *testing.T) {
 	for name, check := range map[string]func(t *testing.T, client, server net.Conn){
 		"bytes arrive whole and in order":   checkTransfer,

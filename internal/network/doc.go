@@ -5,7 +5,7 @@
 //
 // A [Network] has hosts with names ("broker-1", "coordinator-2", "clients"). A [Host] listens and
 // dials, and returns ordinary net.Listeners and net.Conns. Nodes do not know this package; the root
-// package hands them its functions. Addresses such as "broker-1:9090" stand for connections in
+// package hands them its functions. Addresses such as "broker-1:9090" identify connections in
 // memory. [Host.ListenTCP] provides real sockets, whose peers belong to the host "clients" unless they
 // come from [Host.DialTCP]. A client may have a host of its own ([Client]); faults of "clients" include it.
 //

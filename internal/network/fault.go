@@ -18,7 +18,7 @@ type fault struct {
 // Cut holds every byte between a and b, in both directions. Nothing is lost: as with TCP, what was
 // sent arrives after the heal. Dials hang.
 func (n *Network) Cut(a, b []string) (heal func()) {
-	return n.add(&fault{matches: between(a, b), apply: func(s *faultState) { s.cut = true }})
+	return n.add(&fault{matches: matchBothDirections(a, b), apply: func(s *faultState) { s.cut = true }})
 }
 
 // Isolate is a Cut between a host and all others but one, including hosts that do not exist yet.
@@ -37,7 +37,7 @@ func (n *Network) OneWay(from, to []string) (heal func()) {
 // Latency delays every byte between a and b by d plus up to jitter, in each direction. The order is
 // kept. Several latencies add up.
 func (n *Network) Latency(a, b []string, d, jitter time.Duration) (heal func()) {
-	return n.add(&fault{matches: between(a, b), apply: func(s *faultState) {
+	return n.add(&fault{matches: matchBothDirections(a, b), apply: func(s *faultState) {
 		s.delay += max(d, 0)
 		s.jitter += max(jitter, 0)
 	}})
@@ -47,7 +47,7 @@ func (n *Network) Latency(a, b []string, d, jitter time.Duration) (heal func()) 
 // less. Of several limits the smallest applies.
 func (n *Network) Bandwidth(a, b []string, bytesPerSec int) (heal func()) {
 	limit := max(bytesPerSec, 1)
-	return n.add(&fault{matches: between(a, b), apply: func(s *faultState) {
+	return n.add(&fault{matches: matchBothDirections(a, b), apply: func(s *faultState) {
 		if s.bytesPerSec == 0 || limit < s.bytesPerSec {
 			s.bytesPerSec = limit
 		}
@@ -67,7 +67,7 @@ const lossTick = 100 * time.Millisecond
 
 // Loss resets each connection between a and b with probability perSecond in every second.
 func (n *Network) Loss(a, b []string, perSecond float64) (heal func()) {
-	matches := between(a, b)
+	matches := matchBothDirections(a, b)
 	rng := rand.New(rand.NewPCG(n.seed, 0x1055+n.losses.Add(1)<<32)) // each fault has its own random sequence
 	p := 1 - math.Pow(1-min(max(perSecond, 0), 1), lossTick.Seconds())
 
@@ -180,7 +180,7 @@ func inDirection(from, to []string) func(from, to string) bool {
 	return func(a, b string) bool { return among(from, a) && among(to, b) }
 }
 
-func between(a, b []string) func(from, to string) bool {
+func matchBothDirections(a, b []string) func(from, to string) bool {
 	there, back := inDirection(a, b), inDirection(b, a)
 	return func(from, to string) bool { return there(from, to) || back(from, to) }
 }

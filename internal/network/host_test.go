@@ -58,7 +58,7 @@ func TestKill(t *testing.T) {
 	}
 }
 
-func TestAResetBehindACutIsHeldToo(t *testing.T) {
+func TestAResetIsHeldWhileTheLinkIsCut(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, n *Network) {
 		client, _ := pairOn(t, n, "memory")
 		got := watch(client)

@@ -100,7 +100,7 @@ func (p *pipe) writeMessagesLocked(b []byte) (n int, err error) {
 	whole := len(b)
 	for len(b) > 0 {
 		p.mu.Unlock() // actions are not called under a lock
-		piece, verdict, rest := p.frames.next(b, p.link)
+		out, verdict, rest := p.frames.next(b, p.link)
 		p.mu.Lock()
 		n += len(b) - len(rest)
 		b = rest
@@ -111,10 +111,10 @@ func (p *pipe) writeMessagesLocked(b []byte) (n int, err error) {
 			p.mu.Lock()
 			return whole, nil // as with any reset, the writer finds out on a later call
 		}
-		if len(piece) > 0 {
+		if len(out) > 0 {
 			h := holdOf(verdict)
 			p.watchLocked(h.until)
-			if _, err := p.putLocked(piece, h); err != nil {
+			if _, err := p.putLocked(out, h); err != nil {
 				return n, err
 			}
 		}
@@ -162,7 +162,7 @@ func (p *pipe) flushInjectedLocked() {
 		p.injected = append(p.injected, p.frames.due...)
 		p.frames.due = nil
 	}
-	if len(p.injected) == 0 || p.writeErr != nil || p.frames != nil && !p.frames.between() {
+	if len(p.injected) == 0 || p.writeErr != nil || p.frames != nil && !p.frames.betweenMessages() {
 		return
 	}
 	for _, a := range p.injected {

@@ -155,7 +155,7 @@ func TestAnswerKeepsTheOrder(t *testing.T) {
 		for id := range int32(6) {
 			all = append(all, request([]int16{fetchKey, metadataKey}[id%2], id, fmt.Sprint(id))...)
 		}
-		for len(all) > 0 { // in pieces that do not match the messages
+		for len(all) > 0 { // in writes that do not match the messages
 			m := min(5, len(all))
 			writeString(k.t, k.client, string(all[:m]))
 			all = all[m:]
@@ -221,7 +221,7 @@ func TestHoldAndRelease(t *testing.T) {
 				m := <-seen
 				require.Equal(k.t, int32(1), m.CorrelationID)
 				require.Equal(k.t, what == "response", m.Response)
-				k.sendRequest(metadataKey, 2, "behind")
+				k.sendRequest(metadataKey, 2, "following")
 				require.NoError(k.t, k.client.SetReadDeadline(time.Now().Add(30*time.Millisecond)))
 				_, err := k.client.Read(make([]byte, 1))
 				requireTimeout(k.t, err)
@@ -231,7 +231,7 @@ func TestHoldAndRelease(t *testing.T) {
 				}
 				close(release)
 				k.requireResponse(1, "re: held")
-				k.requireResponse(2, "re: behind")
+				k.requireResponse(2, "re: following")
 			})
 		})
 	}
@@ -350,9 +350,9 @@ func FuzzScanner(f *testing.F) {
 				b := rest[:m]
 				rest = rest[m:]
 				for len(b) > 0 {
-					var piece []byte
-					piece, _, b = s.next(b, l)
-					passed = append(passed, piece...)
+					var out []byte
+					out, _, b = s.next(b, l)
+					passed = append(passed, out...)
 				}
 			}
 			passed = append(passed, s.buffered...)

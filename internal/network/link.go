@@ -32,8 +32,8 @@ type faultState struct {
 	interceptors []*interceptor
 }
 
-// slow reports whether the faults delay bytes, through latency or a bandwidth limit.
-func (s *faultState) slow() bool {
+// delaysBytes reports whether the faults delay bytes, through latency or a bandwidth limit.
+func (s *faultState) delaysBytes() bool {
 	return s != nil && (s.delay > 0 || s.jitter > 0 || s.bytesPerSec > 0)
 }
 
@@ -67,10 +67,11 @@ func (l *link) interceptors() []*interceptor {
 	return nil
 }
 
-// transit reserves bandwidth for n bytes that are sent now, and returns their delay, or nil if they arrive at once.
-func (l *link) transit(n int) *transit {
+// reserveBandwidth reserves bandwidth for n bytes that are sent now, and returns their delay, or nil if they arrive at
+// once.
+func (l *link) reserveBandwidth(n int) *transit {
 	s := l.faultState.Load()
-	if !s.slow() {
+	if !s.delaysBytes() {
 		return nil
 	}
 	l.mu.Lock()

@@ -158,7 +158,7 @@ func (p *pipe) applyFaults() {
 	defer p.mu.Unlock()
 	s, now := p.link.faultState.Load(), time.Now()
 	for i := p.head; i < len(p.queue); i++ {
-		if c := &p.queue[i]; !s.slow() {
+		if c := &p.queue[i]; !s.delaysBytes() {
 			c.transit = nil
 		} else if c.transit != nil {
 			c.transit.adapt(s, now)

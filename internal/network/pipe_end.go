@@ -110,7 +110,7 @@ func (p *pipe) endLocked(end error) {
 	if p.readErr != nil {
 		return
 	}
-	p.pushLocked(chunk{end: end, transit: p.link.transit(1)})
+	p.pushLocked(chunk{end: end, transit: p.link.reserveBandwidth(1)})
 	p.readable.Broadcast()
 }
 

@@ -15,14 +15,14 @@ func (p *pipe) write(b []byte) (n int, err error) {
 	return p.writeLocked(b)
 }
 
-// writePieces queues all pieces, with nothing of other writers between them.
-func (p *pipe) writePieces(pieces [][]byte) error {
+// writeBuffers queues all buffers, with nothing of other writers between them.
+func (p *pipe) writeBuffers(buffers [][]byte) error {
 	if err := p.beginWriteLocked(); err != nil {
 		return err
 	}
 	defer p.mu.Unlock()
 	defer p.endWriteLocked()
-	for _, b := range pieces {
+	for _, b := range buffers {
 		if _, err := p.writeLocked(b); err != nil {
 			return err
 		}
@@ -124,7 +124,7 @@ func (p *pipe) waitForRoomLocked() (room int, err error) {
 func (p *pipe) appendLocked(b []byte, h hold) {
 	for len(b) > 0 {
 		m := min(len(b), largeChunk)
-		transit := p.link.transit(m)
+		transit := p.link.reserveBandwidth(m)
 		c := p.tailLocked(transit, h)
 		if c == nil {
 			fresh := newChunk(m)
@@ -140,7 +140,7 @@ func (p *pipe) appendLocked(b []byte, h hold) {
 }
 
 // wakeReaderLocked wakes a reader if something was queued. A writer calls it when it has to wait or
-// is done, so a message in pieces wakes the reader only once.
+// is done, so a message of several buffers wakes the reader only once.
 func (p *pipe) wakeReaderLocked() {
 	if p.needsWakeup {
 		p.needsWakeup = false

@@ -29,8 +29,8 @@ type scanner struct {
 	due       []injectedResponse // injected responses that may be sent now that a real response has passed
 }
 
-// between reports whether the stream is between two messages.
-func (s *scanner) between() bool { return !s.opaque && s.have == 0 && len(s.buffered) == 0 }
+// betweenMessages reports whether the stream is between two messages.
+func (s *scanner) betweenMessages() bool { return !s.opaque && s.have == 0 && len(s.buffered) == 0 }
 
 // intercepting reports whether messages must be buffered for interceptors.
 func (s *scanner) intercepting(l *link) bool {
@@ -59,7 +59,7 @@ func (s *scanner) step(b []byte) int {
 		n := copy(s.head[s.have:4], b)
 		if s.have += n; s.have == 4 {
 			s.left = s.length(s.head[:4])
-			s.ended()
+			s.endMessage()
 		}
 		return n
 	}
@@ -70,11 +70,11 @@ func (s *scanner) step(b []byte) int {
 		s.tracked = true
 		s.trackMessage(s.head[4:s.have])
 	}
-	s.ended()
+	s.endMessage()
 	return n
 }
 
-func (s *scanner) ended() {
+func (s *scanner) endMessage() {
 	if s.left == 0 {
 		s.have, s.tracked = 0, false
 	}
@@ -122,10 +122,10 @@ func (s *scanner) parse(frame []byte) (Message, bool) {
 	return m, true
 }
 
-// next takes one piece off the front of b while interceptors are in force: a whole message with its
-// verdict, or bytes that pass as they are. The piece is empty while a message is incomplete, and is
+// next consumes the front of b while interceptors are active, and returns the bytes to forward. They are either a
+// whole message with its verdict, or bytes that pass unchanged. out is empty while a message is incomplete, and is
 // valid until the next call.
-func (s *scanner) next(b []byte, l *link) (piece []byte, v Verdict, rest []byte) {
+func (s *scanner) next(b []byte, l *link) (out []byte, v Verdict, rest []byte) {
 	if s.opaque {
 		return b, v, nil
 	}
@@ -153,21 +153,21 @@ func (s *scanner) next(b []byte, l *link) (piece []byte, v Verdict, rest []byte)
 				continue
 			}
 		}
-		piece, v = s.applyInterceptors(s.release(), l)
-		return piece, v, b
+		out, v = s.applyInterceptors(s.release(), l)
+		return out, v, b
 	}
 	return nil, v, nil
 }
 
 // release returns the buffered bytes and prepares for the next message.
 func (s *scanner) release() []byte {
-	piece := s.buffered
+	out := s.buffered
 	s.buffering, s.left = false, 0
 	s.buffered = s.buffered[:0]
 	if cap(s.buffered) > 1<<20 {
 		s.buffered = nil
 	}
-	return piece
+	return out
 }
 
 // applyInterceptors runs the interceptors on a complete message and updates the requestTracker. It returns
@@ -184,7 +184,7 @@ func (s *scanner) applyInterceptors(whole []byte, l *link) ([]byte, Verdict) {
 	v := Verdict{}
 	for _, h := range l.interceptors() {
 		if h.key == m.Key {
-			v = merge(v, h.do(m))
+			v = mergeVerdicts(v, h.do(m))
 			m.Settled = v.Drop || v.Answer != nil
 		}
 	}
@@ -218,9 +218,9 @@ func (s *scanner) interceptResponse(whole []byte, m Message) ([]byte, Verdict) {
 	return whole, v
 }
 
-// merge combines the verdicts of two interceptors. Delays add up; where only one of two values can
+// mergeVerdicts combines the verdicts of two interceptors. Delays add up; where only one of two values can
 // apply, it is the first one.
-func merge(a, b Verdict) Verdict {
+func mergeVerdicts(a, b Verdict) Verdict {
 	a.Delay += b.Delay
 	a.Drop = a.Drop || b.Drop
 	if a.Until == nil {

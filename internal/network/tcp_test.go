@@ -55,7 +55,7 @@ func TestSocketsObeyCuts(t *testing.T) {
 	expect(t, server, "again")
 }
 
-func TestSocketsEndBehindACut(t *testing.T) {
+func TestSocketsEndWhileTheLinkIsCut(t *testing.T) {
 	for name, end := range map[string]func(n *Network, server net.Conn){
 		"closed": func(n *Network, server net.Conn) { server.Close() },
 		"killed": func(n *Network, server net.Conn) { n.Host("broker-1").Kill() },
@@ -82,7 +82,7 @@ func TestSocketsEndBehindACut(t *testing.T) {
 	}
 }
 
-func TestAResetWhileAFaultBegins(t *testing.T) {
+func TestAResetArrivesWhileAFaultBegins(t *testing.T) {
 	n := New(1)
 	defer n.Close()
 	client, server := pairOn(t, n, "tcp")
@@ -117,7 +117,7 @@ func reset(t *testing.T, c net.Conn) {
 	require.NoError(t, c.Close())
 }
 
-func TestSocketsOfAHostWithoutPower(t *testing.T) {
+func TestSocketsStaySilentWhileTheirHostHasNoPower(t *testing.T) {
 	n := New(1)
 	defer n.Close()
 	client, server := pairOn(t, n, "tcp")

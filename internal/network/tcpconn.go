@@ -100,21 +100,21 @@ func (c *tcpConn) Write(b []byte) (int, error) {
 	return p.write(b)
 }
 
-// WriteBuffers writes a message that consists of several pieces, with nothing between them and with
+// WriteBuffers writes a message that consists of several buffers, with nothing between them and with
 // one system call.
-func (c *tcpConn) WriteBuffers(pieces net.Buffers) error {
+func (c *tcpConn) WriteBuffers(buffers net.Buffers) error {
 	if err := c.gate.Pass(); err != nil {
 		return err
 	}
 	if p := c.out.Load(); p != nil {
-		return p.writePieces(pieces)
+		return p.writeBuffers(buffers)
 	}
 	c.writeLock <- struct{}{}
 	if c.out.Load() == nil && !c.hasFaults() {
-		for _, b := range pieces {
+		for _, b := range buffers {
 			c.responses.observe(b)
 		}
-		_, err := pieces.WriteTo(c.raw)
+		_, err := buffers.WriteTo(c.raw)
 		<-c.writeLock
 		if f := c.fail.Load(); f != nil && err != nil {
 			err = f.err
@@ -123,7 +123,7 @@ func (c *tcpConn) WriteBuffers(pieces net.Buffers) error {
 	}
 	p := c.outPipe()
 	<-c.writeLock
-	return p.writePieces(pieces)
+	return p.writeBuffers(buffers)
 }
 
 // inject sends an interceptor's responses to the client.
@@ -210,7 +210,7 @@ func (c *tcpConn) Close() error {
 	return nil
 }
 
-// abort resets the connection. Behind a cut the socket stays open, so that the peer learns of the
+// abort resets the connection. While the link is cut, the socket stays open, so that the peer learns of the
 // reset when the link heals.
 func (c *tcpConn) abort() {
 	c.failWith(errReset)

@@ -19,7 +19,7 @@ const module = "github.com/brokersim/brokersim"
 type row struct {
 	name      string
 	ours      []string
-	libraries []string // parts of their paths: kmsg stands for github.com/twmb/franz-go/pkg/kmsg
+	libraries []string // parts of their paths: kmsg means github.com/twmb/franz-go/pkg/kmsg
 }
 
 // importableByAll is the phrase that marks a row whose package may be imported by all rows above it.
@@ -112,7 +112,7 @@ func (r row) allows(path string) bool {
 	return true
 }
 
-// covers reports whether a name, or a pattern such as broker/..., stands for a package of ours.
+// covers reports whether a name, or a pattern such as broker/..., matches a package of ours.
 func covers(pattern, name string) bool {
 	dir, all := strings.CutSuffix(pattern, "/...")
 	return pattern == name || all && (dir == "." || dir == name || strings.HasPrefix(name, dir+"/"))

@@ -26,7 +26,7 @@ import (
 	"sync/atomic"
 )
 
-// A Slab is a piece of memory that its creator fills from the front. Any number of goroutines may
+// A Slab is a buffer that its creator fills from the front. Any number of goroutines may
 // read spans of the filled part, for as long as they like.
 type Slab struct {
 	mem  []byte

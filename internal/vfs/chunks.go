@@ -10,8 +10,9 @@ import (
 // chunkSize is the unit in which a memory file allocates its own (unshared) memory. Small files use smallSizes.
 const chunkSize = 64 << 10
 
-// smallSizes are the capacities through which an unshared piece grows if no chunk
-// precedes it, so that a checkpoint of a few bytes does not cost a whole chunk.
+// smallSizes are the buffer capacities for a small file. Its buffer grows through these sizes before it becomes a whole
+// chunk, so that a checkpoint of a few bytes does not cost 64 KiB. An extent that follows an owned extent starts as a
+// chunk.
 var smallSizes = [...]int{64, 256, 4 << 10, 16 << 10}
 
 // A chunkPool keeps the chunks of removed files for the next ones, because
@@ -29,8 +30,8 @@ func (p *chunkPool) get() []byte {
 	return slab.Uncleared(chunkSize)
 }
 
-// filled returns a chunk that begins with b; the rest is undefined.
-func (p *chunkPool) filled(b []byte) []byte {
+// chunkWithPrefix returns a chunk that begins with b; the rest is undefined.
+func (p *chunkPool) chunkWithPrefix(b []byte) []byte {
 	c := p.get()
 	copy(c, b)
 	return c
@@ -49,13 +50,13 @@ func (p *chunkPool) copyWithCapacity(b []byte, room int) []byte {
 			return c
 		}
 	}
-	return p.filled(b)[:len(b)]
+	return p.chunkWithPrefix(b)[:len(b)]
 }
 
-// copied returns a copy of b, which is no longer than a chunk, with hardly any spare capacity.
-func (p *chunkPool) copied(b []byte) []byte {
+// tightCopy returns a copy of b, which is no longer than a chunk, with hardly any spare capacity.
+func (p *chunkPool) tightCopy(b []byte) []byte {
 	if len(b) == chunkSize {
-		return p.filled(b)
+		return p.chunkWithPrefix(b)
 	}
 	return bytes.Clone(b)
 }

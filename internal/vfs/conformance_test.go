@@ -186,7 +186,7 @@ func TestWriteFileSynced(t *testing.T) {
 	})
 }
 
-func TestARealDiskKnowsItsSession(t *testing.T) {
+func TestARealDiskKnowsItsBootID(t *testing.T) {
 	a, err := vfs.NewOS(t.TempDir())
 	require.NoError(t, err)
 	b, err := vfs.NewOS(t.TempDir() + "/made/now")

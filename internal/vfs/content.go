@@ -7,29 +7,29 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// minShared is how many bytes a span must have to be shared as a piece of its own.
-// Copying a smaller one costs less than one more piece that holds on to a slab.
+// minShared is the minimum size of a span that a file shares instead of copying it. For a smaller span, a copy costs
+// less than one more extent, which would also keep the slab in memory.
 const minShared = 512
 
-// content holds the bytes of a file as contiguous, non-empty pieces, each either the file's own or shared with a slab.
+// content holds the bytes of a file as contiguous, non-empty extents. Each is owned by the file or shared with a slab.
 //
 //	├ own ┤├─── shared ───┤├─────── shared ───────┤├ own, with room ┄┄┤
 //	0                                                            size
 //
-// As long as an own piece is the last one, it grows up to the size of a chunk.
+// While the last extent is owned by the file, it grows up to the size of a chunk.
 // The owner of the content does the locking.
 type content struct {
-	pieces []piece
-	size   int64
+	extents []extent
+	size    int64
 }
 
-// find returns the index of the piece that has the byte at off, which must be below size.
+// find returns the index of the extent that has the byte at off, which must be below size.
 func (c *content) find(off int64) int {
-	last := len(c.pieces) - 1
-	if c.pieces[last].at <= off {
+	last := len(c.extents) - 1
+	if c.extents[last].at <= off {
 		return last
 	}
-	return sort.Search(last, func(i int) bool { return c.pieces[i].at > off }) - 1
+	return sort.Search(last, func(i int) bool { return c.extents[i].at > off }) - 1
 }
 
 func (c *content) readAt(p []byte, off int64) int {
@@ -39,8 +39,8 @@ func (c *content) readAt(p []byte, off int64) int {
 	p = p[:min(int64(len(p)), c.size-off)]
 	n := 0
 	for i := c.find(off); n < len(p); i++ {
-		piece := &c.pieces[i]
-		n += copy(p[n:], piece.bytes()[off+int64(n)-piece.at:])
+		extent := &c.extents[i]
+		n += copy(p[n:], extent.bytes()[off+int64(n)-extent.at:])
 	}
 	return n
 }
@@ -73,7 +73,7 @@ func (c *content) share(s slab.Span) bool {
 	if s.Len() < minShared {
 		return false
 	}
-	c.pieces = append(c.pieces, piece{at: c.size, shared: s})
+	c.extents = append(c.extents, extent{at: c.size, shared: s})
 	c.size += int64(s.Len())
 	return true
 }
@@ -86,8 +86,8 @@ func (c *content) overwrite(pool *chunkPool, p []byte, off int64) {
 	c.makeOwned(pool, off, off+int64(len(p)))
 	n := 0
 	for i := c.find(off); n < len(p); i++ {
-		piece := &c.pieces[i]
-		n += copy(piece.bytes()[off+int64(n)-piece.at:], p[n:])
+		extent := &c.extents[i]
+		n += copy(extent.bytes()[off+int64(n)-extent.at:], p[n:])
 	}
 }
 
@@ -95,17 +95,17 @@ func (c *content) overwrite(pool *chunkPool, p []byte, off int64) {
 // The range must exist and not be empty.
 func (c *content) makeOwned(pool *chunkPool, from, to int64) {
 	i, end := c.find(from), c.find(to-1)+1
-	if !slices.ContainsFunc(c.pieces[i:end], func(p piece) bool { return p.isShared() }) {
+	if !slices.ContainsFunc(c.extents[i:end], func(p extent) bool { return p.isShared() }) {
 		return
 	}
-	var owned []piece
+	var owned []extent
 	for at := i; at < end; at++ {
-		owned = c.pieces[at].appendOwned(owned, pool, from, to)
+		owned = c.extents[at].appendOwned(owned, pool, from, to)
 	}
-	c.pieces = slices.Replace(c.pieces, i, end, owned...)
+	c.extents = slices.Replace(c.extents, i, end, owned...)
 }
 
-// append writes a copy of p at the end: first into the room that the last piece
+// append writes a copy of p at the end: first into the room that the last extent
 // has, then into chunks.
 func (c *content) append(pool *chunkPool, p []byte) {
 	if last := c.last(); last != nil && !last.isShared() {
@@ -115,24 +115,24 @@ func (c *content) append(pool *chunkPool, p []byte) {
 	}
 	for len(p) > 0 {
 		b := p[:min(len(p), chunkSize)]
-		next := piece{at: c.size}
+		next := extent{at: c.size}
 		if last := c.last(); last == nil || last.isShared() {
 			next.mem = pool.copyWithCapacity(b, len(b))
 		} else {
-			next.mem = pool.filled(b)[:len(b)]
+			next.mem = pool.chunkWithPrefix(b)[:len(b)]
 		}
-		c.pieces = append(c.pieces, next)
+		c.extents = append(c.extents, next)
 		c.size += int64(len(b))
 		p = p[len(b):]
 	}
 }
 
-// last returns the last piece, or nil if there is none.
-func (c *content) last() *piece {
-	if len(c.pieces) == 0 {
+// last returns the last extent, or nil if there is none.
+func (c *content) last() *extent {
+	if len(c.extents) == 0 {
 		return nil
 	}
-	return &c.pieces[len(c.pieces)-1]
+	return &c.extents[len(c.extents)-1]
 }
 
 // grow extends the file with zeros to at least size bytes.
@@ -155,12 +155,12 @@ func (c *content) truncate(pool *chunkPool, size int64) {
 		c.grow(pool, size)
 		return
 	}
-	keep := sort.Search(len(c.pieces), func(i int) bool { return c.pieces[i].at >= size })
-	for _, p := range c.pieces[keep:] {
+	keep := sort.Search(len(c.extents), func(i int) bool { return c.extents[i].at >= size })
+	for _, p := range c.extents[keep:] {
 		pool.put(p.mem)
 	}
-	clear(c.pieces[keep:])
-	c.pieces, c.size = c.pieces[:keep], size
+	clear(c.extents[keep:])
+	c.extents, c.size = c.extents[:keep], size
 	if last := c.last(); last != nil {
 		*last = last.cut(0, int(size-last.at))
 	}

@@ -24,8 +24,8 @@ import (
 // is mounted again after a crash of the process has lost nothing. If the machine
 // itself lost power meanwhile, Session shows that by the kernel's boot id.
 //
-// A Directory needs a backup directory on the same file system. That holds the session file, and hard links to
-// removed or replaced files until the change is durable. A Directory is safe for concurrent use. Its lock is
+// A Directory needs a backup directory on the same file system. That holds the suffix of the disk's boot id, and hard
+// links to removed or replaced files until the change is durable. A Directory is safe for concurrent use. Its lock is
 // a one-slot channel, and is never held while a file is written or synced.
 //
 // A file that is open may be closed for a while and opened again, by the name that it has then: see
@@ -35,8 +35,8 @@ type Directory struct {
 	backupDir string
 	files     *openfiles.Cache
 
-	generation    atomic.Int64 // number of power losses and wipes; files opened in an earlier generation are unusable
-	sessionSuffix atomic.Pointer[string]
+	generation   atomic.Int64 // number of power losses and wipes; files opened in an earlier generation are unusable
+	bootIDSuffix atomic.Pointer[string]
 
 	lock    chan struct{} // guards what follows
 	root    *treeNode
@@ -46,15 +46,15 @@ type Directory struct {
 
 // These are the names of the files in the backup directory.
 const (
-	sessionFile  = "session"
-	backupPrefix = "gone-" // begins the name of each link to a removed or replaced file
+	bootIDSuffixFile = "session"
+	backupPrefix     = "gone-" // begins the name of each link to a removed or replaced file
 )
 
 // NewDirectory returns the disk that is stored in dir, with backupDir as its backup
 // directory. It touches neither of them. Mount must be called before anything else.
 func NewDirectory(dir, backupDir string, files *openfiles.Cache) *Directory {
 	d := &Directory{osFS: osFS{dir, bootID()}, backupDir: backupDir, files: files, lock: make(chan struct{}, 1), root: new(treeNode)}
-	d.sessionSuffix.Store(new(string))
+	d.bootIDSuffix.Store(new(string))
 	return d
 }
 
@@ -66,22 +66,22 @@ func (d *Directory) Mount() error {
 			return err
 		}
 	}
-	text, err := os.ReadFile(filepath.Join(d.backupDir, sessionFile))
+	text, err := os.ReadFile(filepath.Join(d.backupDir, bootIDSuffixFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	sessionSuffix := strings.TrimSpace(string(text))
-	d.sessionSuffix.Store(&sessionSuffix)
+	bootIDSuffix := strings.TrimSpace(string(text))
+	d.bootIDSuffix.Store(&bootIDSuffix)
 	return d.removeBackups()
 }
 
-// Session changes with PowerLoss, Wipe and the machine's own restarts. On systems that do not
-// report their restarts it changes with every process. It is "" if the boot id cannot be read.
+// Session returns the disk's boot id, which changes with PowerLoss, Wipe and the machine's own restarts. On systems
+// that do not report their restarts it changes with every process. It is "" if the kernel's boot id cannot be read.
 func (d *Directory) Session() string {
-	if d.session == "" {
+	if d.bootID == "" {
 		return ""
 	}
-	return d.session + *d.sessionSuffix.Load()
+	return d.bootID + *d.bootIDSuffix.Load()
 }
 
 // NameRules returns the rules of the file system that the mounted directory is on.
@@ -159,7 +159,7 @@ func (d *Directory) track(name string, size int64) *trackedFile {
 // MkdirAll creates a directory and those above it, where they are missing.
 func (d *Directory) MkdirAll(name string) error {
 	defer d.acquire()()
-	names, err := split("mkdir", name)
+	names, err := splitPath("mkdir", name)
 	if err != nil {
 		return err
 	}
@@ -323,18 +323,18 @@ func (d *Directory) removeBackups() error {
 	return err
 }
 
-// newSession durably begins a new session, and makes all open files unusable.
-func (d *Directory) newSession() error {
-	sessionSuffix := "." + rand.Text()
-	d.sessionSuffix.Store(&sessionSuffix)
+// changeBootID gives the disk a new boot id (see Session), stores it durably, and makes all open files unusable.
+func (d *Directory) changeBootID() error {
+	bootIDSuffix := "." + rand.Text()
+	d.bootIDSuffix.Store(&bootIDSuffix)
 	d.generation.Add(1)
-	return WriteFileSynced(osFS{dir: d.backupDir}, sessionFile, []byte(sessionSuffix+"\n"))
+	return WriteFileSynced(osFS{dir: d.backupDir}, bootIDSuffixFile, []byte(bootIDSuffix+"\n"))
 }
 
 // Wipe deletes everything, like a new disk.
 func (d *Directory) Wipe() error {
 	defer d.acquire()()
-	err := d.newSession()
+	err := d.changeBootID()
 	d.root = new(treeNode)
 	names, e := d.List(".")
 	err = cmp.Or(err, e)

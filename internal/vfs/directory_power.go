@@ -120,7 +120,7 @@ func (p *treeNode) all(yield func(*treeNode)) {
 // All goroutines that could still write must have ended before the call.
 func (d *Directory) PowerLoss() error {
 	defer d.acquire()()
-	errs := []error{d.newSession()} // before anything is lost
+	errs := []error{d.changeBootID()} // before anything is lost
 	type change struct {
 		in *treeNode
 		undo

@@ -143,7 +143,7 @@ func TestADirectoryLosesWhatWasNotSynced(t *testing.T) {
 			require.Equal(t, disk.Session(), mount(t, dir).Session(), "also for the next process")
 			aside, err := os.ReadDir(filepath.Join(dir, "aside"))
 			require.NoError(t, err)
-			require.Len(t, aside, 1, "the session")
+			require.Len(t, aside, 1, "the file with the boot id's suffix")
 		})
 	}
 }

@@ -40,8 +40,9 @@
 // it are synced, with Sync, SyncDir, and SyncDir of the parent. WriteFileSynced syncs
 // the bytes and the name of a small file, and replaces the old content atomically.
 //
-// A disk's Session identifies a period in which no written data can have been lost. A starting
-// node compares it with the previous one to find out whether its unsynced writes have survived.
+// A disk's Session is an id like the kernel's boot id: it changes whenever written data may have been lost, as in a
+// power loss. A starting node compares it with the id of its last run to find out whether its unsynced writes have
+// survived. Comments call it the disk's boot id.
 //
 // # Windows and macOS
 //

@@ -6,8 +6,8 @@ import (
 	"github.com/brokersim/brokersim/internal/slab"
 )
 
-// An inode is one file of a Mem, whatever its names are. Besides its bytes it knows which of
-// them were synced, and it keeps the synced bytes that have been overwritten or cut off since.
+// An inode is one file of a Mem, independent of its names. It records which of the file's bytes were synced. It also
+// keeps the synced bytes that were later overwritten or truncated, so that a power loss can restore them.
 type inode struct {
 	mu           sync.RWMutex
 	content      content

@@ -18,7 +18,7 @@ type Mem struct {
 	seed   uint64
 	chunks chunkPool
 
-	session atomic.Int64 // number of power losses and wipes
+	generation atomic.Int64 // number of power losses and wipes
 
 	mu   sync.Mutex // guards the tree: names, not bytes
 	root *dir
@@ -38,9 +38,9 @@ func NewMem(seed uint64) *Mem {
 	return m
 }
 
-// Session changes with PowerLoss and Wipe.
+// Session returns the disk's boot id, which changes with PowerLoss and Wipe.
 func (m *Mem) Session() string {
-	return fmt.Sprintf("mem-%d-%d", m.seed, m.session.Load())
+	return fmt.Sprintf("mem-%d-%d", m.seed, m.generation.Load())
 }
 
 // Open opens an existing file.
@@ -78,7 +78,7 @@ func (m *Mem) Create(name string) (File, error) {
 		return nil, pathError("create", name, syscall.EISDIR)
 	}
 	n := &inode{}
-	m.change(d, change{name: base, entry: n})
+	m.applyUntilSyncDir(d, change{name: base, entry: n})
 	return m.handle(n, name), nil
 }
 
@@ -101,7 +101,7 @@ func (m *Mem) Remove(name string) error {
 	if err := m.checkClosed("remove", name, e); err != nil {
 		return err
 	}
-	m.change(d, change{removed: base})
+	m.applyUntilSyncDir(d, change{removed: base})
 	return nil
 }
 
@@ -122,7 +122,7 @@ func (m *Mem) Rename(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := replaceable(e, target.now[newBase]); err != nil {
+	if err := checkReplaceable(e, target.now[newBase]); err != nil {
 		return pathError("rename", to, err)
 	}
 	if err := cmp.Or(m.checkClosed("rename", from, e), m.checkClosed("replace", to, target.now[newBase])); err != nil {
@@ -133,17 +133,17 @@ func (m *Mem) Rename(from, to string) error {
 	case isDir && (strings.HasPrefix(to, from+"/") || sub == target):
 		return pathError("rename", to, syscall.EINVAL) // into itself
 	case d == target:
-		m.change(d, change{removed: base, name: newBase, entry: e})
+		m.applyUntilSyncDir(d, change{removed: base, name: newBase, entry: e})
 	default:
-		m.change(target, change{name: newBase, entry: e})
-		m.change(d, change{removed: base})
+		m.applyUntilSyncDir(target, change{name: newBase, entry: e})
+		m.applyUntilSyncDir(d, change{removed: base})
 	}
 	return nil
 }
 
-// replaceable returns the reason why e cannot replace what has the name at
+// checkReplaceable returns the reason why e cannot replace what has the name at
 // present, if there is one.
-func replaceable(e, present entry) error {
+func checkReplaceable(e, present entry) error {
 	if present == nil || present == e {
 		return nil
 	}
@@ -164,7 +164,7 @@ func replaceable(e, present entry) error {
 func (m *Mem) MkdirAll(name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	names, err := m.split("mkdir", name)
+	names, err := m.splitAllowedPath("mkdir", name)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (m *Mem) MkdirAll(name string) error {
 			return pathError("mkdir", name, syscall.ENOTDIR)
 		default:
 			sub := newDir()
-			m.change(d, change{name: base, entry: sub})
+			m.applyUntilSyncDir(d, change{name: base, entry: sub})
 			d = sub
 		}
 	}
@@ -217,7 +217,7 @@ func (m *Mem) SyncDir(name string) error {
 
 // parent finds the directory that name lies in. The caller holds m.mu.
 func (m *Mem) parent(op, name string) (*dir, string, error) {
-	names, err := m.split(op, name)
+	names, err := m.splitAllowedPath(op, name)
 	if err != nil {
 		return nil, "", err
 	}
@@ -232,7 +232,7 @@ func (m *Mem) parent(op, name string) (*dir, string, error) {
 }
 
 func (m *Mem) dir(op, name string) (*dir, error) {
-	names, err := m.split(op, name)
+	names, err := m.splitAllowedPath(op, name)
 	if err != nil {
 		return nil, err
 	}
@@ -254,17 +254,17 @@ func (m *Mem) walk(op, name string, names []string) (*dir, error) {
 	return d, nil
 }
 
-// split splits a name into its elements, and rejects one that the disk reserves. The caller holds m.mu.
-func (m *Mem) split(op, name string) ([]string, error) {
-	names, err := split(op, name)
+// splitAllowedPath splits a name into its elements, and rejects one that the disk reserves. The caller holds m.mu.
+func (m *Mem) splitAllowedPath(op, name string) ([]string, error) {
+	names, err := splitPath(op, name)
 	if m.reportWindowsError != nil && slices.ContainsFunc(names, deviceName.MatchString) {
 		return nil, pathError(op, name, fs.ErrInvalid)
 	}
 	return names, err
 }
 
-// split splits a name into its elements. "" and "." are the root.
-func split(op, name string) ([]string, error) {
+// splitPath splits a name into its elements. "" and "." are the root.
+func splitPath(op, name string) ([]string, error) {
 	if name == "" || name == "." {
 		return nil, nil
 	}

@@ -53,20 +53,20 @@ func BenchmarkMemKeep(b *testing.B) {
 	}
 }
 
-func BenchmarkMemReadPieces(b *testing.B) {
-	for _, pieces := range []int{10, 10_000} {
-		b.Run(fmt.Sprintf("pieces=%d", pieces), func(b *testing.B) {
+func BenchmarkMemReadExtents(b *testing.B) {
+	for _, extents := range []int{10, 10_000} {
+		b.Run(fmt.Sprintf("extents=%d", extents), func(b *testing.B) {
 			f, err := vfs.NewMem(1).Create("f")
 			require.NoError(b, err)
 			s := slab.CopyOf(make([]byte, 1024)).Span(0, 1024)
-			for i := range pieces {
+			for i := range extents {
 				_, err := vfs.WriteSpanAt(f, s, int64(i)*1024)
 				require.NoError(b, err)
 			}
 			p := make([]byte, 100)
 			i := 0
 			for b.Loop() {
-				i = (i + 7919) % (pieces - 1)
+				i = (i + 7919) % (extents - 1)
 				if _, err := f.ReadAt(p, int64(i)*1024+1000); err != nil {
 					b.Fatal(err)
 				}

@@ -19,8 +19,8 @@ type change struct {
 
 func newDir() *dir { return &dir{now: map[string]entry{}, synced: map[string]entry{}} }
 
-// change applies c and remembers it until the next SyncDir. The caller holds m.mu.
-func (m *Mem) change(d *dir, c change) {
+// applyUntilSyncDir applies c and remembers it until the next SyncDir. The caller holds m.mu.
+func (m *Mem) applyUntilSyncDir(d *dir, c change) {
 	m.retain(c.entry)
 	d.pending = append(d.pending, c)
 	m.apply(d.now, c)

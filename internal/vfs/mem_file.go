@@ -11,10 +11,10 @@ import (
 
 // A memFile is an open file of a Mem. It becomes unusable when the disk loses power or is wiped.
 type memFile struct {
-	mem     *Mem
-	node    *inode
-	name    string
-	session int64
+	mem        *Mem
+	node       *inode
+	name       string
+	generation int64
 
 	closed atomic.Bool
 }
@@ -24,7 +24,7 @@ func (m *Mem) handle(n *inode, name string) *memFile {
 	n.refs++
 	n.handles++
 	m.handles++
-	return &memFile{mem: m, node: n, name: name, session: m.session.Load()}
+	return &memFile{mem: m, node: n, name: name, generation: m.generation.Load()}
 }
 
 var errNegative = errors.New("negative offset or size")
@@ -32,7 +32,7 @@ var errNegative = errors.New("negative offset or size")
 func (f *memFile) ReadAt(p []byte, off int64) (int, error) {
 	f.node.mu.RLock()
 	defer f.node.mu.RUnlock()
-	if err := f.usable("read", off); err != nil {
+	if err := f.checkUsable("read", off); err != nil {
 		return 0, err
 	}
 	n := f.node.content.readAt(p, off)
@@ -53,7 +53,7 @@ func (f *memFile) SharesMemory() bool { return true }
 func (f *memFile) ShareAt(s slab.Span, off int64) (int, error) {
 	f.node.mu.Lock()
 	defer f.node.mu.Unlock()
-	if err := f.usable("write", off); err != nil {
+	if err := f.checkUsable("write", off); err != nil {
 		return 0, err
 	}
 	if s.Len() > 0 {
@@ -65,7 +65,7 @@ func (f *memFile) ShareAt(s slab.Span, off int64) (int, error) {
 func (f *memFile) Truncate(size int64) error {
 	f.node.mu.Lock()
 	defer f.node.mu.Unlock()
-	if err := f.usable("truncate", size); err != nil {
+	if err := f.checkUsable("truncate", size); err != nil {
 		return err
 	}
 	f.node.truncate(&f.mem.chunks, size)
@@ -75,7 +75,7 @@ func (f *memFile) Truncate(size int64) error {
 func (f *memFile) Sync() error {
 	f.node.mu.Lock()
 	defer f.node.mu.Unlock()
-	if err := f.usable("sync", 0); err != nil {
+	if err := f.checkUsable("sync", 0); err != nil {
 		return err
 	}
 	f.node.sync(&f.mem.chunks)
@@ -85,7 +85,7 @@ func (f *memFile) Sync() error {
 func (f *memFile) Size() (int64, error) {
 	f.node.mu.RLock()
 	defer f.node.mu.RUnlock()
-	if err := f.usable("stat", 0); err != nil {
+	if err := f.checkUsable("stat", 0); err != nil {
 		return 0, err
 	}
 	return f.node.content.size, nil
@@ -104,10 +104,10 @@ func (f *memFile) Close() error {
 	return nil
 }
 
-// usable returns an error if an operation may not go on. The caller holds the inode's lock.
-func (f *memFile) usable(op string, off int64) error {
+// checkUsable returns an error if an operation may not go on. The caller holds the inode's lock.
+func (f *memFile) checkUsable(op string, off int64) error {
 	switch {
-	case f.closed.Load() || f.session != f.mem.session.Load():
+	case f.closed.Load() || f.generation != f.mem.generation.Load():
 		return pathError(op, f.name, fs.ErrClosed)
 	case off < 0:
 		return pathError(op, f.name, errNegative)

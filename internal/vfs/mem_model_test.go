@@ -113,12 +113,12 @@ func (m *model) share(t *rapid.T) {
 	s := rapid.SampledFrom(m.slabs).Draw(t, "slab")
 	from := rapid.SampledFrom([]int{0, 1, 600, 64 << 10}).Draw(t, "from")
 	sizes := rapid.SliceOfN(rapid.SampledFrom([]int{1, 511, 512, 5000, 64 << 10, 70_000}), 1, 3).Draw(t, "sizes")
-	where := rapid.SampledFrom([]string{"end", "middle", "behind"}).Draw(t, "where")
+	where := rapid.SampledFrom([]string{"end", "middle", "beyond"}).Draw(t, "where")
 	f := m.now[name]
 	if f == nil {
 		return
 	}
-	off := map[string]int{"end": len(f.now), "middle": len(f.now) / 2, "behind": len(f.now) + 300}[where]
+	off := map[string]int{"end": len(f.now), "middle": len(f.now) / 2, "beyond": len(f.now) + 300}[where]
 	if off > 250_000 {
 		off = 0
 	}

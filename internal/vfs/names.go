@@ -12,7 +12,7 @@ type NameRules struct {
 	// IgnoresCase is true if names that differ only in case lead to the same file, as is usual on
 	// Windows and macOS.
 	IgnoresCase bool
-	// Reserved reports whether a name stands for a device, as "aux.events" does on Windows. It is nil
+	// Reserved reports whether a name refers to a device, as "aux.events" does on Windows. It is nil
 	// if the disk reserves no name.
 	Reserved func(name string) bool
 }

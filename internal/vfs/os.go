@@ -10,8 +10,8 @@ import (
 
 // osFS is a directory of the real machine.
 type osFS struct {
-	dir     string
-	session string
+	dir    string
+	bootID string
 }
 
 // NewOS returns the disk that is the directory dir, which is created if it is missing.
@@ -26,10 +26,10 @@ func NewOS(dir string) (FS, error) {
 	return osFS{dir, bootID()}, nil
 }
 
-func (o osFS) Session() string { return o.session }
+func (o osFS) Session() string { return o.bootID }
 
 func (o osFS) path(op, name string) (string, error) {
-	if _, err := split(op, name); err != nil {
+	if _, err := splitPath(op, name); err != nil {
 		return "", err
 	}
 	return filepath.Join(o.dir, filepath.FromSlash(name)), nil

@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// reservedName reports whether a name stands for a device. That depends on the version of Windows,
+// reservedName reports whether a name refers to a device. That depends on the version of Windows,
 // which IsLocal asks.
 func reservedName(name string) bool { return !filepath.IsLocal(name) }
 

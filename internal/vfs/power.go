@@ -11,7 +11,7 @@ import (
 func (m *Mem) PowerLoss() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.session.Add(1) // from here on, no open file changes anything
+	m.generation.Add(1) // from here on, no open file changes anything
 	old := m.root
 	a := powerLossRebuilder{m, map[*inode]*inode{}}
 	m.root = a.dir(old)
@@ -22,7 +22,7 @@ func (m *Mem) PowerLoss() {
 func (m *Mem) Wipe() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.session.Add(1)
+	m.generation.Add(1)
 	powerLossRebuilder{mem: m}.discard(m.root)
 	m.root = newDir()
 }
@@ -146,7 +146,7 @@ func (n *inode) tearUnsyncedTail(pool *chunkPool, rng *rand.Rand) {
 			n.content.truncate(pool, cut)
 		}
 	case 3: // the new length survives, but only some of the sectors do
-		n.content.makeOwned(pool, n.synced, n.content.size) // all at once, because some of each piece is zeroed
+		n.content.makeOwned(pool, n.synced, n.content.size) // all at once, because some of each extent is zeroed
 		for at := n.synced; at < n.content.size; at = (at/sector + 1) * sector {
 			if rng.IntN(2) == 0 {
 				n.content.zero(pool, at, min((at/sector+1)*sector, n.content.size))

@@ -17,11 +17,11 @@ import (
 const retryTimeout = 2 * time.Second
 
 func rename(from, to string) error {
-	return retry(openElsewhere, func() error { return os.Rename(from, to) })
+	return retryTransient(openElsewhere, func() error { return os.Rename(from, to) })
 }
 
 func remove(path string) error {
-	return retry(openElsewhere, func() error { return os.Remove(path) })
+	return retryTransient(openElsewhere, func() error { return os.Remove(path) })
 }
 
 // RemovePath is os.RemoveAll for a path of the real machine, but retries each file that is open elsewhere.
@@ -44,8 +44,8 @@ func RemovePath(path string) error {
 	return remove(path)
 }
 
-// retry calls change until its error is not a transient one, or retryTimeout has passed.
-func retry(transient func(error) bool, change func() error) error {
+// retryTransient calls change until its error is not a transient one, or retryTimeout has passed.
+func retryTransient(transient func(error) bool, change func() error) error {
 	err := change()
 	deadline := time.Now().Add(retryTimeout)
 	for pause := time.Millisecond; transient(err) && time.Now().Before(deadline); pause *= 2 {

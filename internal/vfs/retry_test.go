@@ -36,7 +36,7 @@ func TestRetry_WaitsOnlyForAFileThatIsOpenElsewhere(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			err := retry(func(err error) bool { return errors.Is(err, ErrOpen) }, func() error {
+			err := retryTransient(func(err error) bool { return errors.Is(err, ErrOpen) }, func() error {
 				if time.Since(began) < c.lasts {
 					return c.err
 				}

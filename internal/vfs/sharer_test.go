@@ -91,7 +91,7 @@ func lossAfterAChange(m *vfs.Mem, f vfs.File) error {
 	return nil
 }
 
-// A write to a shared piece copies only the chunks that it touches.
+// A write to a shared extent copies only the chunks that it touches.
 func TestSharedBytes_OverwritingCopiesOneChunk(t *testing.T) {
 	s := slab.CopyOf(pattern(8 << 20))
 	m := vfs.NewMem(0)
@@ -119,8 +119,8 @@ func TestSharedBytes_TakeNoMemory(t *testing.T) {
 			_, err = vfs.WriteSpanAt(f, s.Span(i*4090, (i+1)*4090), at+6)
 			require.NoError(t, err)
 		}
-	}), uint64(3<<20), "256 bytes for each header, two pieces, and what a list of pieces grows through")
-	require.Less(t, allocated(func() { fileSharing(t, vfs.NewMem(0), s, 2000) }), uint64(64<<10), "spans that join are one piece")
+	}), uint64(3<<20), "256 bytes for each header, two extents, and what a list of extents grows through")
+	require.Less(t, allocated(func() { fileSharing(t, vfs.NewMem(0), s, 2000) }), uint64(64<<10), "spans that join are one extent")
 }
 
 // allocated returns how many bytes f allocates on the heap.

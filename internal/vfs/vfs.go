@@ -15,8 +15,8 @@ type FS interface {
 	// SyncDir makes the directory's entries durable. Without it a power loss
 	// undoes the creation, renaming and removal of names.
 	SyncDir(dir string) error
-	// Session identifies the period in which nothing written can have been lost:
-	// it changes with a power loss. It is "" if that is not known.
+	// Session returns the disk's boot id, which changes whenever written data may have been lost, as in a power
+	// loss. It returns "" if the id is not known.
 	Session() string
 }
 

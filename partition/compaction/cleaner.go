@@ -113,7 +113,7 @@ func (c *run) rewriteAll() (err error) {
 		return err
 	}
 	for _, g := range groupSegments(c.job.Segments[:segment.CountBelow(c.job.Segments, c.filter.mapped)], c.job.End, c.job.Limits) {
-		if same, err := c.unchanged(g); err != nil {
+		if same, err := c.needsNoRewrite(g); err != nil {
 			return err
 		} else if same {
 			continue

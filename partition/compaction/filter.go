@@ -123,7 +123,7 @@ func (f *filter) retain(b record.Batch) (s retained, err error) {
 	w := b.Iterate(s.records)
 	whole := true // true while no record has been dropped
 	for w.Next() {
-		if !f.stays(b, &w.Record) {
+		if !f.keepsRecord(b, &w.Record) {
 			if whole {
 				whole, f.records = false, append(f.records[:0], s.records[:w.At]...)
 			}
@@ -142,8 +142,8 @@ func (f *filter) retain(b record.Batch) (s retained, err error) {
 	return s, w.Err()
 }
 
-// stays reports whether a record stays.
-func (f *filter) stays(b record.Batch, r *record.Record) bool {
+// keepsRecord reports whether a record stays.
+func (f *filter) keepsRecord(b record.Batch, r *record.Record) bool {
 	offset := b.BaseOffset() + r.Offset
 	switch {
 	case offset >= f.mapped:

@@ -11,7 +11,7 @@ import (
 const maxRelativeOffset = math.MaxInt32
 
 // rewrite makes the segment that is to replace a group. The segment is durable, except for the
-// names of its files. If rewrite fails, it leaves nothing behind.
+// names of its files. If rewrite fails, it leaves no new file.
 func (c *run) rewrite(group []*segment.Segment) (fresh segment.Replacement, err error) {
 	fresh, err = group[0].CreateReplacement()
 	if err != nil {

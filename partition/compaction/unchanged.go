@@ -12,11 +12,11 @@ import (
 // errDiffers ends the search for something that compaction changes.
 var errDiffers = errors.New("a batch would change")
 
-// unchanged reports whether a group is a single segment that a rewrite would leave as it is, byte
+// needsNoRewrite reports whether a group is a single segment that a rewrite would leave as it is, byte
 // for byte, delete horizons included. Such a segment is left alone: reading a segment costs
-// little, writing and syncing it costs much. unchanged reads as far as the first batch that
+// little, writing and syncing it costs much. needsNoRewrite reads as far as the first batch that
 // changes.
-func (c *run) unchanged(group []*segment.Segment) (bool, error) {
+func (c *run) needsNoRewrite(group []*segment.Segment) (bool, error) {
 	if len(group) > 1 {
 		return false, nil
 	}

@@ -124,8 +124,8 @@ func (b Batch) Records() []byte { return b[HeaderSize:] }
 
 // Checksum computes the batch's checksum, which equals CRC if the batch is intact.
 func (b Batch) Checksum() (sum uint32) {
-	for piece := range slices.Chunk(b[ChecksumStart:], checksumChunkBytes) {
-		sum = crc32.Update(sum, castagnoli, piece)
+	for chunk := range slices.Chunk(b[ChecksumStart:], checksumChunkBytes) {
+		sum = crc32.Update(sum, castagnoli, chunk)
 	}
 	return sum
 }
@@ -201,7 +201,7 @@ func (b Batch) FaultIn(room int64) string {
 func Batches(b []byte) iter.Seq[Batch] {
 	return func(yield func(Batch) bool) {
 		for {
-			next, rest := cut(b)
+			next, rest := cutFirstBatch(b)
 			if next == nil || !yield(next) {
 				return
 			}
@@ -216,8 +216,8 @@ func NextPossibleHeader(b []byte) int {
 	return bytes.IndexByte(b[atMagic:len(b)-HeaderSize+atMagic+1], 2)
 }
 
-// cut splits b after its first batch, which is nil if b does not begin with a whole one.
-func cut(b []byte) (Batch, []byte) {
+// cutFirstBatch splits b after its first batch, which is nil if b does not begin with a whole one.
+func cutFirstBatch(b []byte) (Batch, []byte) {
 	h := Batch(b)
 	if h.FaultIn(int64(len(b))) != "" {
 		return nil, b

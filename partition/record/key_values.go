@@ -51,7 +51,7 @@ func (r *Record) value() []byte {
 		return nil
 	}
 	_, n := varint(r.afterTimestamp, maxVarint64Bytes) // skip the offset delta
-	_, value, _ := field(r.afterTimestamp[n:], maxVarint64Bytes)
+	_, value, _ := skipField(r.afterTimestamp[n:], maxVarint64Bytes)
 	size, n := varint(value, maxVarint64Bytes)
 	return value[n : n+int(size)]
 }

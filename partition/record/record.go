@@ -31,14 +31,14 @@ func takeRecord(b []byte) (r Record, rest []byte, ok bool) {
 		return r, nil, false
 	}
 	key := r.afterTimestamp[n:]
-	size, value, ok := field(key, maxVarint64Bytes)
+	size, value, ok := skipField(key, maxVarint64Bytes)
 	if !ok {
 		return r, nil, false
 	}
 	if size >= 0 {
 		r.Key = key[len(key)-len(value)-int(size) : len(key)-len(value)]
 	}
-	size, _, ok = field(value, maxVarint64Bytes)
+	size, _, ok = skipField(value, maxVarint64Bytes)
 	r.Tombstone = size < 0
 	return r, rest, ok
 }

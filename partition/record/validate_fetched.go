@@ -7,7 +7,7 @@ import "github.com/brokersim/brokersim/metadata"
 func CheckFetched(b []byte, leaderEpoch int32) (size int, err error) {
 	rest := b
 	for {
-		batch, after := cut(rest)
+		batch, after := cutFirstBatch(rest)
 		if batch == nil {
 			if len(rest) >= HeaderSize {
 				if why := Batch(rest).HeaderFault(); why != "" {

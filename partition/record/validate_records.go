@@ -23,11 +23,11 @@ func checkRecords(b []byte, header Batch) (recordSummary, error) {
 	for i := range count {
 		size, n := varint(b, maxVarint32Bytes)
 		if n == 0 || size < 0 || size > int64(len(b)-n) {
-			return w, invalid(i, "its length does not fit the batch")
+			return w, invalidRecordError(i, "its length does not fit the batch")
 		}
 		r, why := parse(b[n:n+int(size)], int64(i))
 		if why != "" {
-			return w, invalid(i, string(why))
+			return w, invalidRecordError(i, string(why))
 		}
 		if r.timestampDelta != none {
 			minDelta = min(minDelta, r.timestampDelta)
@@ -37,13 +37,13 @@ func checkRecords(b []byte, header Batch) (recordSummary, error) {
 		b = b[n+int(size):]
 	}
 	if len(b) > 0 {
-		return w, invalid(count-1, "bytes follow the last record")
+		return w, invalidRecordError(count-1, "bytes follow the last record")
 	}
 	w.oldest, w.newest = AddMillis(header.BaseTimestamp(), minDelta), AddMillis(header.BaseTimestamp(), maxDelta)
 	return w, nil
 }
 
-func invalid(i int32, why string) error {
+func invalidRecordError(i int32, why string) error {
 	return &Error{Records: []BadRecord{{i, why}}, Err: metadata.ErrInvalidRecord}
 }
 
@@ -69,29 +69,29 @@ func parse(b []byte, offset int64) (r parsed, why InvalidReason) {
 		return r, "its offset is not the next one"
 	}
 	b = b[n:]
-	key, b, ok := field(b, maxVarint32Bytes)
+	key, b, ok := skipField(b, maxVarint32Bytes)
 	if !ok {
 		return r, "its key does not fit"
 	}
 	r.keyless = key < 0
-	if _, b, ok = field(b, maxVarint32Bytes); !ok {
+	if _, b, ok = skipField(b, maxVarint32Bytes); !ok {
 		return r, "its value does not fit"
 	}
-	return r, headers(b)
+	return r, validateHeaders(b)
 }
 
-func headers(b []byte) InvalidReason {
+func validateHeaders(b []byte) InvalidReason {
 	count, n := varint(b, maxVarint32Bytes)
 	if n == 0 || count < 0 || count > int64(len(b)) {
 		return "its number of headers is wrong"
 	}
 	b = b[n:]
 	for range count {
-		size, rest, ok := field(b, maxVarint32Bytes)
+		size, rest, ok := skipField(b, maxVarint32Bytes)
 		if !ok || size < 0 {
 			return "the key of a header does not fit"
 		}
-		if _, b, ok = field(rest, maxVarint32Bytes); !ok {
+		if _, b, ok = skipField(rest, maxVarint32Bytes); !ok {
 			return "the value of a header does not fit"
 		}
 	}
@@ -108,9 +108,9 @@ const (
 	maxVarint64Bytes = binary.MaxVarintLen64
 )
 
-// field skips a length-prefixed field, whose length may take up to longest bytes. The length -1
-// stands for null.
-func field(b []byte, longest int) (size int64, rest []byte, ok bool) {
+// skipField skips a length-prefixed field, whose length may take up to longest bytes. The length -1
+// means null.
+func skipField(b []byte, longest int) (size int64, rest []byte, ok bool) {
 	size, n := varint(b, longest)
 	if n == 0 || size < -1 || size > int64(len(b)-n) {
 		return 0, b, false

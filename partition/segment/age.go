@@ -27,10 +27,10 @@ func (s *Segment) Observe(now time.Time, size int64) {
 	s.age.lastGrown, s.age.size = now, size
 }
 
-// overdue reports whether a segment must be rolled because of its age. The age is the difference between
+// dueForRoll reports whether a segment must be rolled because of its age. The age is the difference between
 // timestamp, that of a new batch, and the first batch's timestamp. If the first batch has none, the age is
 // measured with the clock. now is zero if the time is not known.
-func (s *Segment) overdue(timestamp int64, now time.Time, limits *Limits) bool {
+func (s *Segment) dueForRoll(timestamp int64, now time.Time, limits *Limits) bool {
 	if s.age.first >= 0 {
 		return timestamp-s.age.first > limits.Age.Milliseconds()
 	}
@@ -66,7 +66,7 @@ func (s *Segment) Age(now time.Time) time.Duration {
 
 // OverdueByClock reports whether a segment whose first batch has no timestamp is older than segment.ms.
 func (s *Segment) OverdueByClock(now time.Time, limits *Limits) bool {
-	return s.Size() > 0 && s.age.first < 0 && s.overdue(record.NoTimestamp, now, limits)
+	return s.Size() > 0 && s.age.first < 0 && s.dueForRoll(record.NoTimestamp, now, limits)
 }
 
 // InheritAge takes over the age of the segments that s was made from.
@@ -93,7 +93,7 @@ func (s *Segment) Fits(b record.Batch, written, pending int64, limits *Limits, n
 	if size == 0 {
 		return true
 	}
-	if written > 0 && s.overdue(b.MaxTimestamp(), now, limits) {
+	if written > 0 && s.dueForRoll(b.MaxTimestamp(), now, limits) {
 		return false
 	}
 	return size+b.Size() <= int64(limits.Bytes) && s.index.n.Load()*indexEntrySize < int64(limits.IndexBytes)

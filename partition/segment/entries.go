@@ -20,9 +20,8 @@ type entries[E any] struct {
 	location *location
 	file     vfs.File // nil until it is needed
 
-	// A reader loads list first and n second. A writer that grows or shortens the list stores
-	// them so that a reader with the old list never gets an n that reaches into what the writer
-	// changes. See keepFirst.
+	// A reader loads list first and n second. A writer that grows or shortens the list orders its stores so that
+	// a reader never combines the old list with an n that covers entries which the writer is changing. See keepFirst.
 	list atomic.Pointer[[]E]
 	n    atomic.Int64
 

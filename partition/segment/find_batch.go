@@ -22,7 +22,7 @@ func (w *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error
 			}
 			i += skip
 			h, position := record.Batch(chunk[i:]), at+int64(i)
-			if !plausible(h, size-position, gaps) {
+			if !plausibleHeader(h, size-position, gaps) {
 				continue
 			}
 			if budget -= h.Size(); budget < 0 {
@@ -38,7 +38,7 @@ func (w *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error
 	return false, nil
 }
 
-// plausible reports whether a header is worth the work of computing a checksum.
-func plausible(h record.Batch, room int64, gaps bool) bool {
+// plausibleHeader reports whether a header is worth the work of computing a checksum.
+func plausibleHeader(h record.Batch, room int64, gaps bool) bool {
 	return h.HeaderFault() == "" && h.Size() <= room && (gaps || h.LastOffsetDelta()+1 == h.Count())
 }

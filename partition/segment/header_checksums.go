@@ -52,9 +52,9 @@ func firstChecksum(base int64) HeaderChecksum {
 	return HeaderChecksum{0, crc32.Checksum(binary.BigEndian.AppendUint64(nil, uint64(base)), castagnoli)}
 }
 
-// follows reports whether a batch continues the offsets and the epoch of the previous one, so that it
+// continuesPrevious reports whether a batch continues the offsets and the epoch of the previous one, so that it
 // needs no header checksum after it.
-func (m *headerChecksums) follows(h record.Batch) bool {
+func (m *headerChecksums) continuesPrevious(h record.Batch) bool {
 	return m.next != NoOffset && h.BaseOffset() == m.next && h.LeaderEpoch() == m.epoch
 }
 
@@ -133,5 +133,5 @@ func (e *readableEnd) end() HeaderChecksum {
 	return HeaderChecksum{uint32(p >> 32), uint32(p)}
 }
 
-// NoOffset stands for an offset that is not known.
+// NoOffset represents an offset that is not known.
 const NoOffset = -1

@@ -60,7 +60,7 @@ func (t *HeaderVerifier) Compare(at int64) error {
 	if t.firstJump == noPosition {
 		t.firstJump = t.verified
 	}
-	return t.altered(headersChanged)
+	return t.mismatchError(headersChanged)
 }
 
 // End is called at the end of a segment of that size. It fails if a batch that was passed to Leaps
@@ -70,11 +70,11 @@ func (t *HeaderVerifier) End(size int64) error {
 	case t.firstJump == noPosition || len(t.ahead) == 0:
 		return nil
 	case size < t.ahead[0].Position():
-		return t.altered(ReasonIncompleteAppend)
+		return t.mismatchError(ReasonIncompleteAppend)
 	}
-	return t.altered(headersChanged)
+	return t.mismatchError(headersChanged)
 }
 
-func (t *HeaderVerifier) altered(why string) error {
+func (t *HeaderVerifier) mismatchError(why string) error {
 	return &HeaderMismatchError{t.s.Base, t.firstJump, why}
 }

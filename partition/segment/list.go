@@ -19,7 +19,7 @@ type Files struct {
 }
 
 // List classifies the files of a log, given their sorted names. It also finishes interrupted segment swaps,
-// and removes the files that other interrupted changes have left behind.
+// and removes the files that other interrupted changes have left on disk.
 func List(disk vfs.FS, dir string, names []string) (found Files, err error) {
 	if slices.ContainsFunc(names, isReplacementFile) {
 		if err = resumeSwaps(disk, dir, names); err == nil {

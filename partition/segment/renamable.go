@@ -48,8 +48,8 @@ func (f *renamableFile) rename(disk vfs.FS, from, to string) error {
 	return cmp.Or(err, next.err)
 }
 
-// use calls op with the open file, and again if a rename has closed that file meanwhile.
-func (f *renamableFile) use(op func(vfs.File) error) error {
+// withFile calls op with the open file, and again if a rename has closed that file meanwhile.
+func (f *renamableFile) withFile(op func(vfs.File) error) error {
 	for {
 		h := f.current.Load()
 		if h.err != nil {
@@ -63,24 +63,24 @@ func (f *renamableFile) use(op func(vfs.File) error) error {
 }
 
 func (f *renamableFile) ReadAt(p []byte, off int64) (n int, err error) {
-	err = f.use(func(file vfs.File) error { n, err = file.ReadAt(p, off); return err })
+	err = f.withFile(func(file vfs.File) error { n, err = file.ReadAt(p, off); return err })
 	return n, err
 }
 
 func (f *renamableFile) WriteAt(p []byte, off int64) (n int, err error) {
-	err = f.use(func(file vfs.File) error { n, err = file.WriteAt(p, off); return err })
+	err = f.withFile(func(file vfs.File) error { n, err = file.WriteAt(p, off); return err })
 	return n, err
 }
 
 func (f *renamableFile) Size() (size int64, err error) {
-	err = f.use(func(file vfs.File) error { size, err = file.Size(); return err })
+	err = f.withFile(func(file vfs.File) error { size, err = file.Size(); return err })
 	return size, err
 }
 
 func (f *renamableFile) Truncate(size int64) error {
-	return f.use(func(file vfs.File) error { return file.Truncate(size) })
+	return f.withFile(func(file vfs.File) error { return file.Truncate(size) })
 }
 
-func (f *renamableFile) Sync() error { return f.use(vfs.File.Sync) }
+func (f *renamableFile) Sync() error { return f.withFile(vfs.File.Sync) }
 
-func (f *renamableFile) Close() error { return f.use(vfs.File.Close) }
+func (f *renamableFile) Close() error { return f.withFile(vfs.File.Close) }

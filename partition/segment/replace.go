@@ -22,8 +22,8 @@ import (
 // replacementSuffixes are the suffixes of a replacement's files, with the .log file last.
 var replacementSuffixes = []string{indexFormat.suffix, timeFormat.suffix, checksumFormat.suffix, abortedFormat.suffix, BatchesSuffix}
 
-// These are appended to the names of a segment's files while it is being made: .cleaned until it
-// is whole and synced, .swap while it takes the place of the segments that it was made from.
+// These suffixes mark the files of a segment that compaction is creating. The files end in .cleaned until they are
+// complete and synced, and then in .swap while they replace the original segments.
 const (
 	cleanedSuffix = ".cleaned"
 	swapSuffix    = ".swap"

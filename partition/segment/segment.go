@@ -139,7 +139,7 @@ func (s *Segment) Size() int64 { return s.size.Load() }
 func (s *Segment) End() HeaderChecksum { return s.size.end() }
 
 // Follows reports whether a batch has the offset and the epoch that must come next.
-func (s *Segment) Follows(h record.Batch) bool { return s.checksums.follows(h) }
+func (s *Segment) Follows(h record.Batch) bool { return s.checksums.continuesPrevious(h) }
 
 // MilestoneAt returns the current header checksum. position must be the end of the last batch that was
 // passed to Note.

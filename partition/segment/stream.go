@@ -76,7 +76,7 @@ func (w *Reader) Batch(position, end int64) (record.Batch, error) {
 // batch's header says, and reaches no further than end, up to which the window may be filled.
 func (w *Reader) ChecksumFits(position, size, end int64) (bool, error) {
 	if size > readChunkBytes {
-		return w.checksumInPieces(position, size)
+		return w.checksumInChunks(position, size)
 	}
 	b, err := w.Window(position, size, end)
 	if err != nil {
@@ -85,21 +85,21 @@ func (w *Reader) ChecksumFits(position, size, end int64) (bool, error) {
 	return record.Batch(b).Checksum() == record.Batch(b).CRC(), nil
 }
 
-// checksumInPieces verifies the CRC of a large batch in chunks. The length may be corrupt, so it must not
+// checksumInChunks verifies the CRC of a large batch in chunks. The length may be corrupt, so it must not
 // determine how much memory is allocated.
-func (w *Reader) checksumInPieces(position, size int64) (bool, error) {
+func (w *Reader) checksumInChunks(position, size int64) (bool, error) {
 	head, err := w.Window(position, record.HeaderSize, position+size)
 	if err != nil {
 		return false, err
 	}
 	want, sum := record.Batch(head).CRC(), uint32(0)
 	for at, end := position+record.ChecksumStart, position+size; at < end; {
-		piece, err := w.Window(at, readChunkBytes, end)
+		chunk, err := w.Window(at, readChunkBytes, end)
 		if err != nil {
 			return false, err
 		}
-		sum = crc32.Update(sum, castagnoli, piece)
-		at += int64(len(piece))
+		sum = crc32.Update(sum, castagnoli, chunk)
+		at += int64(len(chunk))
 	}
 	return sum == want, nil
 }

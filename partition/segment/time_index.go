@@ -20,9 +20,9 @@ type timeEntry struct {
 	offset    int32
 }
 
-// A timeIndex finds the first record of a segment that is as new as a timestamp. It gets an entry
-// with each one of the offset index, if something newer has come since the last, and one more
-// when the segment is rolled or the log is closed. Both columns only grow.
+// A timeIndex finds the first record of a segment at or after a timestamp. Whenever the offset index gets an entry,
+// the time index gets one too, provided that the largest timestamp has grown. It gets one more when the segment is
+// rolled or the log is closed. Both its timestamps and its offsets only grow.
 type timeIndex struct {
 	entries[timeEntry]
 
@@ -57,9 +57,9 @@ func (x *timeIndex) floor(timestamp int64) (offset int64) {
 	return 0
 }
 
-// before returns the last entry whose batch ends below offset, or one without a timestamp if
+// lastEntryBelow returns the last entry whose batch ends below offset, or one without a timestamp if
 // there is none.
-func (x *timeIndex) before(offset int64) timeEntry {
+func (x *timeIndex) lastEntryBelow(offset int64) timeEntry {
 	list := x.load()
 	i := x.countBefore(offset)
 	if i == 0 {

@@ -10,7 +10,7 @@ import (
 // newestBefore returns the largest timestamp of the batches that end below offset, and where the
 // first batch that has it ends.
 func (s *Segment) newestBefore(offset int64) (timeEntry, error) {
-	newest := s.times.before(offset - s.Base)
+	newest := s.times.lastEntryBelow(offset - s.Base)
 	sc := s.Scan(s.index.floor(int64(newest.offset)), nil)
 	for b := range sc.Headers() {
 		if b.LastOffset() >= offset {

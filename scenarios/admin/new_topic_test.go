@@ -16,7 +16,7 @@ import (
 
 // A program that relies on automatic topic creation but does not retry works by default. With Strict it fails as on
 // Kafka.
-func TestTheFirstWriteToANewTopic(t *testing.T) {
+func TestFirstWriteToANewTopicFailsOnlyWithStrict(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		brokertest.Virtual(t, func(t *testing.T) {
 			opts := []brokersim.Option{brokersim.Brokers(1), brokersim.Coordinators(1)}

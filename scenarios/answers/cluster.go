@@ -33,25 +33,25 @@ func placement() []Case {
 		t.ReplicaAssignment = append(t.ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: partition, Replicas: replicas})
 		return t
 	}
-	counted := placed("misplaced", on{1})
+	counted := topicOnReplicas("misplaced", on{1})
 	counted.NumPartitions = 1
-	checked, duplicated := extend("placed", 9), extend("placed", 9)
+	checked, duplicated := createPartitions("placed", 9), createPartitions("placed", 9)
 	checked.ValidateOnly, duplicated.Topics = true, append(duplicated.Topics, duplicated.Topics...)
 	return []Case{
-		{Name: "CreateTopics with replicas", Ask: requests(to(2, createTopics(second(placed("placed", on{3, 1}), 1, on{2, 3}))), to(3, askMetadata(false, "placed")))},
-		{Name: "CreateTopics on a broker that does not exist", Ask: requests(createTopics(placed("misplaced", on{1, 7})))},
-		{Name: "CreateTopics on the same broker twice", Ask: requests(createTopics(placed("misplaced", on{1, 1})))},
-		{Name: "CreateTopics on no broker", Ask: requests(createTopics(placed("misplaced", on{})))},
+		{Name: "CreateTopics with replicas", Ask: requests(to(2, createTopics(second(topicOnReplicas("placed", on{3, 1}), 1, on{2, 3}))), to(3, askMetadata(false, "placed")))},
+		{Name: "CreateTopics on a broker that does not exist", Ask: requests(createTopics(topicOnReplicas("misplaced", on{1, 7})))},
+		{Name: "CreateTopics on the same broker twice", Ask: requests(createTopics(topicOnReplicas("misplaced", on{1, 1})))},
+		{Name: "CreateTopics on no broker", Ask: requests(createTopics(topicOnReplicas("misplaced", on{})))},
 		{Name: "CreateTopics with replicas and a number of partitions", Ask: requests(createTopics(counted))},
-		{Name: "CreateTopics with partitions of different sizes", Ask: requests(createTopics(second(placed("uneven", on{1}), 1, on{2, 3})))},
-		{Name: "CreateTopics with a gap between partitions", Ask: requests(createTopics(second(placed("gap", on{1}), 2, on{2})))},
-		{Name: "CreatePartitions on two brokers", Ask: requests(to(3, extend("placed", 3, 2, 1)), state("placed"))},
-		{Name: "CreatePartitions with too few replicas, and too many", Ask: requests(extend("placed", 4, 1), extend("placed", 4, 1, 2, 3))},
-		{Name: "CreatePartitions on the same broker twice", Ask: requests(extend("placed", 4, 1, 1))},
+		{Name: "CreateTopics with partitions of different sizes", Ask: requests(createTopics(second(topicOnReplicas("uneven", on{1}), 1, on{2, 3})))},
+		{Name: "CreateTopics with a gap between partitions", Ask: requests(createTopics(second(topicOnReplicas("gap", on{1}), 2, on{2})))},
+		{Name: "CreatePartitions on two brokers", Ask: requests(to(3, createPartitions("placed", 3, 2, 1)), state("placed"))},
+		{Name: "CreatePartitions with too few replicas, and too many", Ask: requests(createPartitions("placed", 4, 1), createPartitions("placed", 4, 1, 2, 3))},
+		{Name: "CreatePartitions on the same broker twice", Ask: requests(createPartitions("placed", 4, 1, 1))},
 		{Name: "CreatePartitions of the same topic twice", Ask: requests(duplicated)},
 		{Name: "CreatePartitions, to be checked only", Ask: requests(checked, state("placed"))},
-		{Name: "DescribeTopicPartitions page by page", Ask: requests(from(describePartitions(1, "placed", "set"), "placed", 1), from(describePartitions(2, "placed", "set"), "placed", 2))},
-		{Name: "DescribeTopicPartitions from beyond the last partition", Ask: requests(from(describePartitions(5, "placed", "set"), "placed", 7))},
+		{Name: "DescribeTopicPartitions page by page", Ask: requests(withCursor(describePartitions(1, "placed", "set"), "placed", 1), withCursor(describePartitions(2, "placed", "set"), "placed", 2))},
+		{Name: "DescribeTopicPartitions from beyond the last partition", Ask: requests(withCursor(describePartitions(5, "placed", "set"), "placed", 7))},
 		{Name: "DeleteTopics through another broker", Ask: requests(to(2, deleteTopics("placed")), to(3, state("placed")), to(3, logDirs("placed")))},
 	}
 }
@@ -67,11 +67,11 @@ func groupAdmin() []Case {
 		{Name: "ListGroups of an unknown state, and of another type", Ask: requests(
 			&kmsg.ListGroupsRequest{Version: 5, StatesFilter: []string{"Sleepy"}}, &kmsg.ListGroupsRequest{Version: 5, TypesFilter: []string{"share"}})},
 		{Name: "OffsetDelete of an unknown topic", Given: requests(commit("forgetful", "log", "", nil)), Ask: requests(forget("forgetful", "nothing"))},
-		{Name: "OffsetDelete", Ask: requests(forget("forgetful", "log"), committed("forgetful", "log"))},
+		{Name: "OffsetDelete", Ask: requests(forget("forgetful", "log"), offsetFetchRequest("forgetful", "log"))},
 		{Name: "OffsetDelete of a group that does not exist", Ask: requests(forget("nothing", "log"))},
 		{Name: "FindCoordinator through another broker", Ask: requests(to(2, findCoordinator(0, "g")), to(3, findCoordinator(1, "x")))},
 		{Name: "a member at the wrong broker", Ask: requests(to(2, join("g", "", nil)), to(2, syncGroup("g", "m", 1)), to(2, heartbeat("g", "m", 1)), to(2, leave("g", "m", nil)))},
-		{Name: "offsets at the wrong broker", Ask: requests(to(2, commit("g", "log", "", nil)), to(2, committed("g", "log")), to(2, forget("g", "log")))},
+		{Name: "offsets at the wrong broker", Ask: requests(to(2, commit("g", "log", "", nil)), to(2, offsetFetchRequest("g", "log")), to(2, forget("g", "log")))},
 		{Name: "DescribeGroups and DeleteGroups at the wrong broker", Ask: requests(to(2, describeGroup("g")), to(2, deleteGroup("g")))},
 		{Name: "a transaction at the wrong broker", Ask: requests(to(2, elsewhere.init()), to(2, elsewhere.addOffsets(0, "g")), to(2, elsewhere.describe()), to(2, listTransactions(".*")))},
 	}

@@ -11,7 +11,7 @@ var differences = map[string]string{
 	"a batch with fewer records than it says":           "brokersim's error names the missing record",
 
 	"InitProducerID of a zombie, in its successor's transaction": "brokersim fences the zombie immediately; Kafka first lets it abort its successor's transaction",
-	"fetch behind the last stable offset":                        "the fetch waits, as it does at the last stable offset; Kafka returns the same empty response immediately, so the client polls in a busy loop",
+	"fetch beyond the last stable offset":                        "the fetch waits, as it does at the last stable offset; Kafka returns the same empty response immediately, so the client polls in a busy loop",
 	"fetch one batch of two aborted transactions":                "brokersim lists only the aborted transactions that overlap the returned records; Kafka lists them up to the next entry of its offset index",
 
 	"ApiVersions":               "brokersim lists the API versions of Kafka 4.4, and only the requests and features that it supports",

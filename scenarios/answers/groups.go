@@ -10,7 +10,7 @@ func groups() []Case {
 	instance := func(id string) *string { return &id }
 	return []Case{
 		{Name: "the first FindCoordinator, of which the offsets topic comes", Ask: requests(findCoordinator(0, "first"))},
-		{Name: "FindCoordinator for a group without a name", Given: requests(findCoordinator(0, "g"), move("__consumer_offsets", 1), moved("__consumer_offsets", 1), committed("g")), Ask: requests(findCoordinator(0, ""))},
+		{Name: "FindCoordinator for a group without a name", Given: requests(findCoordinator(0, "g"), move("__consumer_offsets", 1), awaitReplicas("__consumer_offsets", 1), offsetFetchRequest("g")), Ask: requests(findCoordinator(0, ""))},
 		{Name: "FindCoordinator of an unknown type", Ask: requests(findCoordinator(7, "g"))},
 
 		{Name: "JoinGroup of a new member, without an id", Ask: requests(join("new", "", nil))},

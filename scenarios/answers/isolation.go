@@ -19,7 +19,7 @@ func isolatedRecords() []Case {
 	const x transactionalID = name
 	const later = batchtest.Timestamp + 1000
 	plain := func(at int64) kmsg.Request {
-		return write(name, batchtest.Spec{Records: []batchtest.Record{{Value: []byte("a"), Timestamp: at}}}.Bytes())
+		return produceRequest(name, batchtest.Spec{Records: []batchtest.Record{{Value: []byte("a"), Timestamp: at}}}.Bytes())
 	}
 	list := func(at int64) kmsg.Request {
 		req := listOffsets(name, 0, at)
@@ -30,13 +30,13 @@ func isolatedRecords() []Case {
 	oneBatch.Topics[0].Partitions[0].PartitionMaxBytes = 1
 	return []Case{
 		{Name: "fetch before an open transaction, committed and not", Given: x.starts(plain(batchtest.Timestamp), x.write(tv2, 0, 0), plain(later)),
-			Ask: requests(readCommitted(x, 0), read(name, 0, -1))},
+			Ask: requests(readCommitted(x, 0), fetchRequest(name, 0, -1))},
 		{Name: "fetch at the last stable offset", Timed: true, Ask: requests(readCommitted(x, 1))},
-		{Name: "fetch behind the last stable offset", Timed: true, Ask: requests(readCommitted(x, 2))},
+		{Name: "fetch beyond the last stable offset", Timed: true, Ask: requests(readCommitted(x, 2))},
 		{Name: "ListOffsets of the end, committed and not", Ask: requests(list(-1), listOffsets(name, 0, -1))},
-		{Name: "ListOffsets of times before and behind the last stable offset, and of the largest", Ask: requests(list(batchtest.Timestamp), list(later), list(-3))},
-		{Name: "fetch an aborted transaction, committed and not", Given: requests(x.abort(tv2, 0)), Ask: requests(readCommitted(x, 0), read(name, 0, -1), list(-1))},
-		{Name: "fetch from within an aborted transaction, from its marker, and from behind it", Given: requests(x.write(tv2, 1, 0), x.commit(tv2, 1)),
+		{Name: "ListOffsets of times before and after the last stable offset, and of the largest", Ask: requests(list(batchtest.Timestamp), list(later), list(-3))},
+		{Name: "fetch an aborted transaction, committed and not", Given: requests(x.abort(tv2, 0)), Ask: requests(readCommitted(x, 0), fetchRequest(name, 0, -1), list(-1))},
+		{Name: "fetch from within an aborted transaction, from its marker, and from after it", Given: requests(x.write(tv2, 1, 0), x.commit(tv2, 1)),
 			Ask: requests(readCommitted(x, 2), readCommitted(x, 3), readCommitted(x, 4))},
 		{Name: "fetch two aborted transactions", Given: requests(x.write(tv2, 2, 0), x.abort(tv2, 2)), Ask: requests(readCommitted(x, 0))},
 		{Name: "fetch one batch of two aborted transactions", Ask: requests(oneBatch)},
@@ -49,7 +49,7 @@ func isolatedOffsets() []Case {
 	const x transactionalID = name
 	type request = kmsg.TxnOffsetCommitRequest
 	stable := func(topics ...string) kmsg.Request {
-		req := committed(offsetsGroup, topics...)
+		req := offsetFetchRequest(offsetsGroup, topics...)
 		req.RequireStable = true
 		return req
 	}
@@ -61,11 +61,11 @@ func isolatedOffsets() []Case {
 		{Name: "TV1: AddOffsetsToTxn with a wrong epoch, another producer id, an id that nobody knows",
 			Ask: requests(x.addOffsets(0, offsetsGroup), version(1, x.addOffsets(0, offsetsGroup)), withOtherProducerID(x.addOffsets(1, offsetsGroup)), unknown.addOffsets(0, offsetsGroup))},
 		{Name: "TV1: offsets in a transaction", Ask: requests(x.addOffsets(1, offsetsGroup), x.offset(tv1, 1, 5), x.describe())},
-		{Name: "OffsetFetch of a first offset that is pending", Ask: requests(stable(name), committed(offsetsGroup, name))},
+		{Name: "OffsetFetch of a first offset that is pending", Ask: requests(stable(name), offsetFetchRequest(offsetsGroup, name))},
 		{Name: "OffsetFetch of everything, while a first offset is pending", Ask: requests(stable())},
 		{Name: "OffsetFetch after the commit", Given: requests(x.commit(tv1, 1)), Ask: requests(stable(name))},
 		{Name: "TV2: TxnOffsetCommit adds the partition", Ask: requests(x.offset(tv2, 1, 6), x.describe())},
-		{Name: "OffsetFetch of an offset that is about to be replaced", Ask: requests(stable(name), stable(), committed(offsetsGroup, name))},
+		{Name: "OffsetFetch of an offset that is about to be replaced", Ask: requests(stable(name), stable(), offsetFetchRequest(offsetsGroup, name))},
 		{Name: "OffsetFetch after the abort", Given: requests(x.abort(tv2, 1)), Ask: requests(stable(name))},
 		{Name: "a plain commit overtakes a pending one", Given: requests(x.offset(tv2, 2, 7), commit(offsetsGroup, name, "", nil)), Ask: requests(stable(name), x.commit(tv2, 2), stable(name))},
 		{Name: "a group is deleted while an offset is pending", Given: requests(x.offset(tv2, 3, 8)), Ask: requests(deleteGroup(offsetsGroup), x.commit(tv2, 3), stable(name))},
@@ -83,7 +83,7 @@ func isolatedOffsets() []Case {
 
 // readCommitted returns a read_committed fetch of the partition that x writes to.
 func readCommitted(x transactionalID, at int64) *kmsg.FetchRequest {
-	req := read(string(x), at, -1)
+	req := fetchRequest(string(x), at, -1)
 	req.IsolationLevel = 1
 	return req
 }

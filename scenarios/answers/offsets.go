@@ -8,9 +8,9 @@ import (
 
 func offsets() []Case {
 	return []Case{
-		{Name: "OffsetFetch of a group that does not exist", Ask: requests(committed("nothing", "orders"), committed("nothing"), version(1, oneGroup("nothing")))},
-		{Name: "OffsetFetch of a topic that does not exist", Given: append(topic("notes"), commit("noted", "notes", "", nil)), Ask: requests(committed("noted", "nothing"))},
-		{Name: "OffsetFetch of everything", Ask: requests(committed("noted"))},
+		{Name: "OffsetFetch of a group that does not exist", Ask: requests(offsetFetchRequest("nothing", "orders"), offsetFetchRequest("nothing"), version(1, oneGroup("nothing")))},
+		{Name: "OffsetFetch of a topic that does not exist", Given: append(topic("notes"), commit("noted", "notes", "", nil)), Ask: requests(offsetFetchRequest("noted", "nothing"))},
+		{Name: "OffsetFetch of everything", Ask: requests(offsetFetchRequest("noted"))},
 		{Name: "OffsetCommit to a topic that does not exist", Ask: requests(commit("noted", "nothing", "", nil))},
 		{Name: "OffsetCommit without a group", Ask: requests(commit("", "notes", "", nil))},
 		{Name: "OffsetCommit of a member that nobody knows", Ask: requests(commit("noted", "notes", "", func(r *kmsg.OffsetCommitRequest) {

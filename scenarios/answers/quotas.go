@@ -58,13 +58,13 @@ func storedQuotas() []Case {
 // throttles returns cases that slightly exceed what a quota allows in ten seconds, so that the delays are short.
 func throttles() []Case {
 	const me = "client-id=" + clientID
-	greedy := extend("limited", 16)
+	greedy := createPartitions("limited", 16)
 	greedy.ValidateOnly = true
 	return []Case{
-		{Name: "produce beyond the quota", Timed: true, Given: requests(createTopics(placed("limited", on{3})), setQuota(me, produceRate, 10_000)),
-			Ask: requests(to(3, write("limited", batchtest.NewBatch(strings.Repeat("x", 110_000)))))},
-		{Name: "fetch beyond the quota", Given: requests(removeQuota(me, produceRate), setQuota(me, fetchRate, 10_000)), Ask: requests(to(3, read("limited", 0, -1)))},
-		{Name: "fetch once the quota is gone", Given: requests(removeQuota(me, fetchRate)), Ask: requests(to(3, read("limited", 0, -1)))},
+		{Name: "produce beyond the quota", Timed: true, Given: requests(createTopics(topicOnReplicas("limited", on{3})), setQuota(me, produceRate, 10_000)),
+			Ask: requests(to(3, produceRequest("limited", batchtest.NewBatch(strings.Repeat("x", 110_000)))))},
+		{Name: "fetch beyond the quota", Given: requests(removeQuota(me, produceRate), setQuota(me, fetchRate, 10_000)), Ask: requests(to(3, fetchRequest("limited", 0, -1)))},
+		{Name: "fetch once the quota is gone", Given: requests(removeQuota(me, fetchRate)), Ask: requests(to(3, fetchRequest("limited", 0, -1)))},
 		{Name: "partitions beyond the quota", Given: requests(setQuota(me, mutationRate, 1)), Ask: requests(greedy, greedy, removeQuota(me, mutationRate))},
 	}
 }
@@ -74,7 +74,7 @@ func throttles() []Case {
 func setQuota(entity, quota string, value float64) *kmsg.AlterClientQuotasRequest {
 	entry := kmsg.AlterClientQuotasRequestEntry{Ops: []kmsg.AlterClientQuotasRequestEntryOp{{Key: quota, Value: value}}}
 	for part := range strings.FieldsSeq(entity) {
-		kind, name := pair(part)
+		kind, name := splitConfig(part)
 		entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: kind, Name: name})
 	}
 	return &kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}
@@ -91,7 +91,7 @@ func describeQuotas(entity string, strict bool) kmsg.Request {
 	req := &kmsg.DescribeClientQuotasRequest{Version: 1, Strict: strict}
 	for part := range strings.FieldsSeq(entity) {
 		var c kmsg.DescribeClientQuotasRequestComponent
-		switch c.EntityType, c.Match = pair(part); {
+		switch c.EntityType, c.Match = splitConfig(part); {
 		case c.Match == nil:
 			c.MatchType = kmsg.QuotasMatchTypeDefault
 		case *c.Match == "*":

@@ -27,9 +27,9 @@ var alwaysRendered = []string{"Partition", "RelativeOffset", "BaseOffset", "Offs
 // meaningless then.
 var renderedWithError = []string{"ErrorCode", "Topic", "TopicID", "Partition", "Name", "Group", "Key", "MemberID", "InstanceID", "ResourceType", "ResourceName", "State", "User", "GroupID"}
 
-// rendered formats a response as text, with one line for each structure. It omits most fields that have their default
-// value or accompany an error. For the vague fields it shows only that they are set.
-func rendered(resp kmsg.Response, vague ...string) string {
+// renderResponse formats a response as text, with one line for each structure. It omits most fields that have their
+// default value or accompany an error. For the vague fields it shows only that they are set.
+func renderResponse(resp kmsg.Response, vague ...string) string {
 	var w strings.Builder
 	renderStruct(&w, reflect.ValueOf(resp).Elem(), "", "  ", vague)
 	return w.String()
@@ -78,7 +78,7 @@ func renderStruct(w *strings.Builder, v reflect.Value, name, indent string, vagu
 
 func renderList(v reflect.Value, name, indent string, vague []string) string {
 	var items []string
-	for _, item := range sorted(v) {
+	for _, item := range sortedItems(v) {
 		var w strings.Builder
 		renderStruct(&w, item, name, indent, vague)
 		items = append(items, w.String())
@@ -118,18 +118,18 @@ func errorName(code int16) string {
 	return "NONE"
 }
 
-// sorted returns the items of a slice by name or number, since brokers keep them in hash tables.
-func sorted(v reflect.Value) (items []reflect.Value) {
+// sortedItems returns the items of a slice by name or number, since brokers keep them in hash tables.
+func sortedItems(v reflect.Value) (items []reflect.Value) {
 	for i := range v.Len() {
 		items = append(items, v.Index(i))
 	}
 	slices.SortStableFunc(items, func(a, b reflect.Value) int {
-		return cmp.Compare(key(a), key(b))
+		return cmp.Compare(sortKey(a), sortKey(b))
 	})
 	return items
 }
 
-func key(v reflect.Value) string {
+func sortKey(v reflect.Value) string {
 	for _, name := range []string{"Name", "Topic", "Partition", "ResourceName", "TransactionalID"} {
 		if f := v.FieldByName(name); f.IsValid() {
 			if f.CanInt() {

@@ -61,26 +61,26 @@ func version[R kmsg.Request](v int16, req R) R {
 
 // topic creates a topic with one partition on broker 1, and waits until its leader knows that it leads.
 func topic(name string, configs ...string) []kmsg.Request {
-	return []kmsg.Request{createTopics(placed(name, on{1}, configs...)), listOffsets(name, 0, -1)}
+	return []kmsg.Request{createTopics(topicOnReplicas(name, on{1}, configs...)), listOffsets(name, 0, -1)}
 }
 
 // on lists the replicas of a partition. The cases assign replicas explicitly, because a cluster would choose them at
 // random.
 type on = []int32
 
-func placed(name string, replicas on, configs ...string) kmsg.CreateTopicsRequestTopic {
+func topicOnReplicas(name string, replicas on, configs ...string) kmsg.CreateTopicsRequestTopic {
 	t := newTopic(name, -1, -1, configs...)
 	t.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}
 	return t
 }
 
-// filled creates a topic with one partition that has two committed records.
-func filled(name string, replicas on, configs ...string) []kmsg.Request {
-	return requests(createTopics(placed(name, replicas, configs...)), to(replicas[0], write(name, batchtest.NewBatch("a", "b"))))
+// createFilledTopic creates a topic with one partition that has two committed records.
+func createFilledTopic(name string, replicas on, configs ...string) []kmsg.Request {
+	return requests(createTopics(topicOnReplicas(name, replicas, configs...)), to(replicas[0], produceRequest(name, batchtest.NewBatch("a", "b"))))
 }
 
-// pair splits name=value; without a value it is null.
-func pair(config string) (name string, value *string) {
+// splitConfig splits name=value; without a value it is null.
+func splitConfig(config string) (name string, value *string) {
 	name, text, ok := strings.Cut(config, "=")
 	if !ok {
 		return name, nil
@@ -93,7 +93,7 @@ func newTopic(name string, partitions int32, replicas int16, configs ...string) 
 	t.Topic, t.NumPartitions, t.ReplicationFactor = name, partitions, replicas
 	for _, config := range configs {
 		c := kmsg.NewCreateTopicsRequestTopicConfig()
-		c.Name, c.Value = pair(config)
+		c.Name, c.Value = splitConfig(config)
 		t.Configs = append(t.Configs, c)
 	}
 	return t
@@ -134,8 +134,8 @@ func listOffsets(topic string, partition int32, at int64) *kmsg.ListOffsetsReque
 	return req
 }
 
-// write produces to partition 0 with acks=all.
-func write(topic string, records []byte) *kmsg.ProduceRequest {
+// produceRequest produces to partition 0 with acks=all.
+func produceRequest(topic string, records []byte) *kmsg.ProduceRequest {
 	p := kmsg.NewProduceRequestTopicPartition()
 	p.Records = records
 	t := kmsg.NewProduceRequestTopic()
@@ -145,8 +145,8 @@ func write(topic string, records []byte) *kmsg.ProduceRequest {
 	return req
 }
 
-// read fetches from partition 0, without a session.
-func read(topic string, at int64, epoch int32) *kmsg.FetchRequest {
+// fetchRequest fetches from partition 0, without a session.
+func fetchRequest(topic string, at int64, epoch int32) *kmsg.FetchRequest {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.FetchOffset, p.CurrentLeaderEpoch, p.PartitionMaxBytes = at, epoch, 1<<20
 	t := kmsg.NewFetchRequestTopic()
@@ -221,8 +221,8 @@ func commit(group, topic, note string, with func(*kmsg.OffsetCommitRequest)) *km
 	return req
 }
 
-// committed asks for the offset of partition 0, or for all offsets if no topic is named.
-func committed(group string, topics ...string) *kmsg.OffsetFetchRequest {
+// offsetFetchRequest asks for the offset of partition 0, or for all offsets if no topic is named.
+func offsetFetchRequest(group string, topics ...string) *kmsg.OffsetFetchRequest {
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = group
 	for _, name := range topics {
@@ -235,7 +235,7 @@ func committed(group string, topics ...string) *kmsg.OffsetFetchRequest {
 	return req
 }
 
-func describe(kind kmsg.ConfigResourceType, name string, configs ...string) *kmsg.DescribeConfigsRequest {
+func describeConfigsRequest(kind kmsg.ConfigResourceType, name string, configs ...string) *kmsg.DescribeConfigsRequest {
 	r := kmsg.NewDescribeConfigsRequestResource()
 	r.ResourceType, r.ResourceName, r.ConfigNames = kind, name, configs
 	req := kmsg.NewPtrDescribeConfigsRequest()

@@ -40,7 +40,7 @@ func Run(ctx context.Context, cluster Cluster) (Answers, error) {
 	}
 	if _, err := a.runCase(ctx, Case{Given: requests(
 		awaited{askMetadata(false), "NodeID=2"}, awaited{askMetadata(false), "NodeID=3"},
-		createTopics(placed(barrierTopic, on{1}), placed("__transaction_state", on{1}, "cleanup.policy=compact")),
+		createTopics(topicOnReplicas(barrierTopic, on{1}), topicOnReplicas("__transaction_state", on{1}, "cleanup.policy=compact")),
 	)}); err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (a *runner) runCase(ctx context.Context, c Case) (string, error) {
 		case err != nil:
 			text.WriteString("  the connection is closed\n")
 		default:
-			text.WriteString(rendered(resp, c.Vague...))
+			text.WriteString(renderResponse(resp, c.Vague...))
 		}
 		if err := a.settle(ctx, req); err != nil {
 			return "", err
@@ -137,7 +137,7 @@ func (a *runner) prepare(ctx context.Context, req kmsg.Request) error {
 	if w, ok := req.(awaited); ok {
 		req, words = w.Request, w.words
 	}
-	return a.repeat(ctx, req, func(resp kmsg.Response) bool { return words == "" || strings.Contains(rendered(resp), words) })
+	return a.repeat(ctx, req, func(resp kmsg.Response) bool { return words == "" || strings.Contains(renderResponse(resp), words) })
 }
 
 // repeat sends a request until the response has no error and good accepts it. It gives up on an error that is not
@@ -153,7 +153,7 @@ func (a *runner) repeat(ctx context.Context, req kmsg.Request, good func(kmsg.Re
 			return nil
 		}
 		if failed != nil && !kerr.IsRetriable(failed) || time.Now().After(end) {
-			return fmt.Errorf("%s is answered:\n%s", kmsg.NameForKey(req.Key()), rendered(resp))
+			return fmt.Errorf("%s is answered:\n%s", kmsg.NameForKey(req.Key()), renderResponse(resp))
 		}
 		select {
 		case <-time.After(10 * time.Millisecond):

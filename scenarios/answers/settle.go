@@ -40,11 +40,11 @@ func (a *runner) settle(ctx context.Context, req kmsg.Request) error {
 func (a *runner) barrier(ctx context.Context) error {
 	a.barriers++
 	count := strconv.Itoa(a.barriers)
-	if err := a.prepare(ctx, alter(change(onTopic, barrierTopic, "retention.bytes="+count))); err != nil {
+	if err := a.prepare(ctx, incrementalAlter(configChange(onTopic, barrierTopic, "retention.bytes="+count))); err != nil {
 		return err
 	}
 	for id := range a.brokers {
-		if err := a.repeat(ctx, to(id, describe(onTopic, barrierTopic, "retention.bytes")), func(resp kmsg.Response) bool {
+		if err := a.repeat(ctx, to(id, describeConfigsRequest(onTopic, barrierTopic, "retention.bytes")), func(resp kmsg.Response) bool {
 			return *resp.(*kmsg.DescribeConfigsResponse).Resources[0].Configs[0].Value == count
 		}); err != nil {
 			return err

@@ -33,13 +33,13 @@ func topics() []Case {
 		{Name: "DeleteTopics of names that no topic can have", Ask: requests(deleteTopics("", ".."))},
 
 		{Name: "DescribeConfigs of a topic", Given: topic("described", "retention.ms=1000"),
-			Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "cleanup.policy", "max.message.bytes", "compression.type", "segment.bytes", "min.cleanable.dirty.ratio"))},
-		{Name: "DescribeConfigs of a config that the topic has", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "retention.ms"))},
-		{Name: "DescribeConfigs of min.insync.replicas", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "min.insync.replicas"))},
-		{Name: "DescribeConfigs of a config that does not exist", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "described", "no.such.config"))},
-		{Name: "DescribeConfigs of an unknown topic", Ask: requests(describe(kmsg.ConfigResourceTypeTopic, "nothing"))},
-		{Name: "DescribeConfigs of a broker that does not exist", Ask: requests(describe(kmsg.ConfigResourceTypeBroker, "7"))},
-		{Name: "DescribeConfigs of a broker without a number", Ask: requests(describe(kmsg.ConfigResourceTypeBroker, "one"))},
+			Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeTopic, "described", "cleanup.policy", "max.message.bytes", "compression.type", "segment.bytes", "min.cleanable.dirty.ratio"))},
+		{Name: "DescribeConfigs of a config that the topic has", Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeTopic, "described", "retention.ms"))},
+		{Name: "DescribeConfigs of min.insync.replicas", Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeTopic, "described", "min.insync.replicas"))},
+		{Name: "DescribeConfigs of a config that does not exist", Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeTopic, "described", "no.such.config"))},
+		{Name: "DescribeConfigs of an unknown topic", Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeTopic, "nothing"))},
+		{Name: "DescribeConfigs of a broker that does not exist", Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeBroker, "7"))},
+		{Name: "DescribeConfigs of a broker without a number", Ask: requests(describeConfigsRequest(kmsg.ConfigResourceTypeBroker, "one"))},
 	}
 }
 

@@ -27,7 +27,7 @@ func listingCases() []Case {
 		{Name: "DescribeProducers where there are none", Ask: requests(idle.producers())},
 		{Name: "DescribeProducers of what does not exist", Ask: requests(describeProducers("nothing", 0), describeProducers(string(idle), 7))},
 		{Name: "DescribeProducers of a name that no topic can have", Ask: requests(describeProducers("no/thing", 0))},
-		{Name: "DescribeProducers of an idempotent producer", Given: requests(write(string(idle), idempotentBatch(otherProducer, 3, 0))), Ask: requests(idle.producers())},
+		{Name: "DescribeProducers of an idempotent producer", Given: requests(produceRequest(string(idle), idempotentBatch(otherProducer, 3, 0))), Ask: requests(idle.producers())},
 	}
 }
 

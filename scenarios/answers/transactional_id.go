@@ -103,7 +103,7 @@ func (x transactionalID) write(p protocol, epoch int16, sequence int32) *kmsg.Pr
 
 // sends produces any batch under the transactional id.
 func (x transactionalID) sends(v int16, topic string, batch []byte) *kmsg.ProduceRequest {
-	req := version(v, write(topic, batch))
+	req := version(v, produceRequest(topic, batch))
 	req.TransactionID = new(string(x))
 	return req
 }

@@ -10,13 +10,13 @@ import (
 
 // transactions returns the cases for the requests of a transactional producer.
 func transactions() []Case {
-	return slices.Concat(initialising(), withTV1(), withTV2(), badBatches(), abortedByTheBroker())
+	return slices.Concat(initProducerIDCases(), withTV1(), withTV2(), badBatches(), abortedByTheBroker())
 }
 
 // unknown is a transactional id that is never initialised. Its topic exists.
 const unknown transactionalID = "unknown"
 
-func initialising() []Case {
+func initProducerIDCases() []Case {
 	const x, expired transactionalID = "init", "expired"
 	idempotent := version(5, kmsg.NewPtrInitProducerIDRequest()) // uses up producer id 0, which would not be rendered
 	return []Case{
@@ -30,7 +30,7 @@ func initialising() []Case {
 		{Name: "InitProducerID with timeouts of -1, 0, more than the maximum, and the maximum",
 			Ask: requests(x.initWithTimeout(-1), x.initWithTimeout(0), x.initWithTimeout(900_001), x.initWithTimeout(900_000), x.describe())},
 		{Name: "InitProducerID with an epoch, of an id that nobody knows", Ask: requests(expired.initAs(otherProducer, 7))},
-		{Name: "produce to the transactions topic", Ask: requests(write("__transaction_state", batchtest.NewBatch("a")))},
+		{Name: "produce to the transactions topic", Ask: requests(produceRequest("__transaction_state", batchtest.NewBatch("a")))},
 	}
 }
 
@@ -86,7 +86,7 @@ func badBatches() []Case {
 	marker.Control, marker.Records = true, []batchtest.Record{{Key: []byte{0, 0, 0, 1}, Value: make([]byte, 6)}}
 	return []Case{
 		{Name: "a commit marker from a client", Given: x.starts(x.write(tv2, 0, 0)), Ask: requests(send(marker.Bytes()))},
-		{Name: "a batch of an open transaction without its transactional id", Ask: requests(version(tv2.produce, write(string(x), inTransaction(0, 1).Bytes())))},
+		{Name: "a batch of an open transaction without its transactional id", Ask: requests(version(tv2.produce, produceRequest(string(x), inTransaction(0, 1).Bytes())))},
 		{Name: "a transactional batch without a sequence", Ask: requests(send(inTransaction(0, -1).Bytes()))},
 		{Name: "a batch that is not transactional, in a transaction", Ask: requests(send(idempotentBatch(thisProducer, 0, 1)))},
 		{Name: "a transaction goes on after bad batches", Ask: requests(x.write(tv2, 0, 1), x.commit(tv2, 0), readCommitted(x, 0))},

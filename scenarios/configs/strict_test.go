@@ -39,9 +39,9 @@ func TestTheLastBatchMayBeCutOff(t *testing.T) {
 				got := fetched(t, c, 0, limit)
 				require.Len(t, got, want, "%d bytes asked for, strict: %v", limit, strict)
 				require.Len(t, batches(got), want/one)
-				require.True(t, bytes.HasPrefix(fetched(t, c, 0, 1<<20), got), "a piece of the log")
+				require.True(t, bytes.HasPrefix(fetched(t, c, 0, 1<<20), got), "a prefix of the log")
 			}
-			require.Len(t, fetched(t, c, 2, 1<<20), one, "there is nothing behind the last batch")
+			require.Len(t, fetched(t, c, 2, 1<<20), one, "there is nothing after the last batch")
 		})
 	}
 }

@@ -181,7 +181,7 @@ func TestDamageOfABrokerThatIsDown(t *testing.T) {
 // The damaged broker was the last in-sync replica. The next leader must have every record, whether it is this broker or
 // another one. A flipped bit in a place that is not read at startup is found soon afterwards, and the broker then leads
 // only until another one can.
-func TestDamageOfLastInSyncReplica(t *testing.T) {
+func TestNextLeaderIsCompleteAfterDamageToLastInSyncReplica(t *testing.T) {
 	eachDamage(t, func(t *testing.T, c *brokertest.C, d damage) {
 		l := filled(t, c)
 		hurt, others := c.Leader("orders", 0), c.Followers("orders", 0)

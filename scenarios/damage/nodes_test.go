@@ -60,7 +60,7 @@ func restartDamagedNode(t *testing.T, c *brokertest.C, node *brokersim.Node, l *
 
 // The test damages a coordinator node's journal and snapshots on the in-memory disk, and its meta.properties on real
 // files.
-func TestDamageOfACoordinatorNode(t *testing.T) {
+func TestCoordinatorNodeHandlesDamagedFiles(t *testing.T) {
 	for file, kind := range map[string]string{"raft.log": "memory", "snapshot-": "memory", "meta.properties": "files"} {
 		for how, hurt := range damages {
 			t.Run(file+" "+how, func(t *testing.T) {
@@ -84,7 +84,7 @@ func TestDamageOfACoordinatorNode(t *testing.T) {
 }
 
 // A damaged entry in raft.db is detected, and no damage to that file crashes the process.
-func TestDamageOfADatabase(t *testing.T) {
+func TestDamageToRaftDatabaseIsDetected(t *testing.T) {
 	dir, topics := t.TempDir(), 12
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, clustertest.SmallSegments(), brokersim.DataDir(dir))

@@ -31,7 +31,7 @@ func unpack(t *testing.T, name string) (dir string) {
 }
 
 // An old metadata log is replayed with the config values that it was written with, regardless of the current options.
-func TestADirectoryOfFormat2(t *testing.T) {
+func TestFormat2DirectoryIsReplayedWithItsOwnConfigs(t *testing.T) {
 	want := append(clustertest.Values("before", 5), clustertest.Values("after", 5)...)
 	for _, minISR := range []string{"1", "2", "3"} {
 		t.Run("min.insync.replicas="+minISR, func(t *testing.T) {

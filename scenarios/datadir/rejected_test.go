@@ -123,7 +123,7 @@ func TestForeignDirectoryIsRejected(t *testing.T) {
 	require.ErrorContains(t, err, "name a directory")
 }
 
-func TestADirectoryInUse(t *testing.T) {
+func TestADirectoryInUseIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	c := brokertest.Start(t, brokersim.DataDir(dir), brokersim.Topic("orders", 1, 1))
 	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir))
@@ -136,7 +136,7 @@ func TestADirectoryInUse(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// A cluster that could not be started leaves no directory behind, and a later one can use the name.
+// A cluster that could not be started leaves no directory on disk, and a later one can use the name.
 func TestADirectoryThatWasNotUsed(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1))
 	dir := filepath.Join(t.TempDir(), "new")

@@ -19,7 +19,7 @@ import (
 // The data of an earlier release is readable, also after this version has written to the directory. The process that
 // wrote testdata/14a694d.zip ended without Close. It had written 300 orders, of which a group had read 250, and 50
 // prices of ten items. After half of the orders, the leader of orders-0 was killed and restarted.
-func TestADirectoryOfAnEarlierRelease(t *testing.T) {
+func TestADirectoryOfAnEarlierReleaseOpens(t *testing.T) {
 	dir := unpackFormat1(t)
 	for more := range 3 { // orders that were added to each partition since
 		brokertest.Virtual(t, func(t *testing.T) {

@@ -84,7 +84,7 @@ func moveLeaders(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 
 // A controlled shutdown on a full disk returns an error because it cannot write the clean shutdown file. The next start
 // does not need that file, since the disk has lost nothing.
-func TestStopOnAFullDisk(t *testing.T) {
+func TestStopOnAFullDiskFailsButLosesNothing(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)
 		full := c.Leader("orders", 0)

@@ -108,7 +108,7 @@ func TestAllDisksFull(t *testing.T) {
 
 // A coordinator node whose disk is full fails, and the other nodes continue. A node never acknowledges an entry that it
 // has not stored, so with two of three disks full no entry is committed.
-func TestDiskFullOfCoordinatorNodes(t *testing.T) {
+func TestCoordinatorNodeFailsWhenItsDiskIsFull(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		l := clustertest.StartSlowLoad(t, c)
 		for round := range 3 { // each time the active node, whichever it is
@@ -145,7 +145,7 @@ func TestDiskFullOfCoordinatorNodes(t *testing.T) {
 }
 
 // A node fails if it has no room for a snapshot. Otherwise Raft would retry forever while its log grows.
-func TestNoRoomForASnapshot(t *testing.T) {
+func TestNodeFailsWithoutRoomForASnapshot(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		node := c.Coordinator().Active()
 		heal := machine.Of(node).Faults.Inject(vfs.Fault{Ops: vfs.OpsNeedingSpace, Name: "snapshot-*", Err: syscall.ENOSPC})

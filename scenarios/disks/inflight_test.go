@@ -93,7 +93,7 @@ func TestInFlightWhenABrokerIsKilled(t *testing.T) {
 
 // A call that is already in the kernel cannot be canceled. Kill and PowerOff wait until it has returned, and so does the
 // next Start.
-func TestInsideOfTheKernelWhenABrokerEnds(t *testing.T) {
+func TestKillWaitsForASystemCallInProgress(t *testing.T) {
 	for end, lose := range map[string]func(*brokersim.Broker) error{"kill": (*brokersim.Broker).Kill, "power off": (*brokersim.Broker).PowerOff} {
 		for name, op := range changes {
 			for i, kind := range clustertest.DiskKinds {

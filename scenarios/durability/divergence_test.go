@@ -93,7 +93,7 @@ func TestDivergenceAfterBothReplicasCrash(t *testing.T) {
 // after a power loss, and the leader writes two batches of 77 records. The other
 // replica's log now ends in the middle of one of them. That replica truncates
 // its log to where the histories diverge, and its offsets never run backwards.
-func TestDivergenceInsideABatch(t *testing.T) {
+func TestFollowerTruncatesWhenLogsDivergeInsideABatch(t *testing.T) {
 	clustertest.OnDisks(t, func(t *testing.T, c *brokertest.C) {
 		p := clustertest.Producer(t, c)
 		clustertest.Produce(t, p, clustertest.Values("m", 100)...)

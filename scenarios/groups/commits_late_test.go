@@ -29,7 +29,7 @@ func TestZombieMemberCommit(t *testing.T) {
 
 // A commit is in progress on a slow disk while the next generation forms. A member of that generation must not read the
 // previous offset and later find it overwritten by that commit.
-func TestACommitUnderWayWhenTheNextGenerationForms(t *testing.T) {
+func TestNextGenerationWaitsForACommitInProgress(t *testing.T) {
 	withAndWithoutGuard(t, guard.FenceBeforeResponse, func(s *groupScenario) string {
 		a, b := s.rawClient(), s.rawClient()
 		a.joinAndCommit(s.home, 5)

@@ -117,7 +117,7 @@ func TestOffsetsTopicIsInternal(t *testing.T) {
 
 // When a member dies, its partitions move after its session times out. When the group coordinator or the active
 // coordinator node dies, the group does not rebalance.
-func TestDeathsInAndAroundAGroup(t *testing.T) {
+func TestGroupRebalancesOnlyWhenAMemberDies(t *testing.T) {
 	inGroups(t, func(t *testing.T, c *brokertest.C, admin *kadm.Client) {
 		ws := []*kgo.Client{worker(t, c, kgo.InstanceID("a")), worker(t, c, kgo.InstanceID("b"))}
 		for _, w := range ws {
@@ -259,7 +259,7 @@ func TestAGroupGoesOnWithoutACoordinator(t *testing.T) {
 			began := time.Now()
 			clustertest.Produce(t, p, fmt.Sprint("late ", i))
 			require.Len(t, work(t, w, 1), 1)
-			require.Less(t, time.Since(began), 500*time.Millisecond, "a commit does not wait behind a heartbeat")
+			require.Less(t, time.Since(began), 500*time.Millisecond, "a commit does not wait for an earlier heartbeat")
 		}
 		for _, n := range c.Coordinator().Nodes() {
 			require.NoError(t, n.Start())

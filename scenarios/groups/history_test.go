@@ -55,7 +55,7 @@ func recordedMember(t *testing.T, c *brokertest.C, name string, opts ...kgo.Opt)
 
 // Members join and leave while brokers and coordinator nodes die. The recorded history passes the checker, and every
 // record is delivered.
-func TestHistoryOfAGroupThroughDeaths(t *testing.T) {
+func TestGroupHistoryStaysValidWhileNodesDie(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	for _, balancer := range []kgo.GroupBalancer{kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()} {
 		t.Run(balancer.ProtocolName(), func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 // __consumer_offsets inherits the brokers' min.insync.replicas. With 1, Kafka's default, a group keeps working on the
 // last broker, whether or not that broker was its coordinator. With 2, it waits for a second replica.
-func TestAGroupWithOneReplicaLeft(t *testing.T) {
+func TestGroupWithOneReplicaLeftObeysMinISR(t *testing.T) {
 	home := func(s *groupScenario) *brokersim.Broker { return s.home }
 	third := func(s *groupScenario) *brokersim.Broker { return s.third }
 	for name, c := range map[string]struct {

@@ -91,7 +91,7 @@ func TestJoinSucceedsWhileBrokerHeartbeatsAreHeld(t *testing.T) {
 
 // On a slow network, a broker's heartbeats come later than they should all the time. That must not
 // keep a dead member in its group.
-func TestADeadMemberOnASlowNetwork(t *testing.T) {
+func TestADeadMemberExpiresOnASlowNetwork(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		s := newGroupScenario(t)
 		a := s.rawClient()

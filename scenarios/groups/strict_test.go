@@ -16,7 +16,7 @@ import (
 
 // The first FindCoordinator request for a group creates __consumer_offsets. Kafka and Strict reject the request
 // meanwhile; by default it waits.
-func TestTheFirstFindCoordinator(t *testing.T) {
+func TestFirstFindCoordinatorCreatesTheOffsetsTopic(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts []brokersim.Option
 		want []error

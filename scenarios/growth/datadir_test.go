@@ -46,7 +46,7 @@ func TestADirectoryKnowsItsNodes(t *testing.T) {
 
 // The process ends while one broker is recorded but has never run, the files of a decommissioned broker still exist, and
 // a reassignment is in progress.
-func TestACrashAmidChanges(t *testing.T) {
+func TestClusterResumesAfterACrashDuringBrokerChanges(t *testing.T) {
 	dir := t.TempDir()
 	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.NoError(t, add(t, c).Decommission())

@@ -212,7 +212,7 @@ func sendGarbage(t *testing.T, c *brokertest.C, addr string) {
 			garbage[i] = byte(rng.Uint32())
 		}
 		switch i % 3 {
-		case 0: // the byte that Raft's transport takes for the kind of a message
+		case 0: // the byte that Raft's transport reads as the kind of a message
 			garbage[0] = byte(i / 3 % 6)
 		case 1:
 			garbage = append(binary.BigEndian.AppendUint32(nil, uint32(len(garbage))), garbage...)

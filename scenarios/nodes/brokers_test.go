@@ -106,7 +106,7 @@ func TestEventsNameTheirCauses(t *testing.T) {
 	})
 }
 
-func TestOperationsInTheWrongState(t *testing.T) {
+func TestOperationsInTheWrongStateAreRejected(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		b := c.Broker(2)

@@ -16,7 +16,7 @@ import (
 
 // Whatever happens to one broker and one coordinator node at a time, in any
 // order, every acknowledged record is there, once, in every replica.
-func TestOneFaultAfterAnother(t *testing.T) {
+func TestAckedRecordsSurviveOneFaultAfterAnother(t *testing.T) {
 	for seed := range testmain.Amount[uint64](3, 8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) { runFaultSequence(t, seed) })

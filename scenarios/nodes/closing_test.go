@@ -59,7 +59,7 @@ func withoutCoordinator(c *brokersim.Cluster, do func(*brokersim.Broker)) {
 }
 
 // Kill does not wait for the disk calls that are under way.
-func TestKillWithAStuckDisk(t *testing.T) {
+func TestKillDoesNotWaitForAStuckDisk(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		b := c.Leader("orders", 0)

@@ -165,7 +165,7 @@ func TestTakenPortIsOneClearError(t *testing.T) {
 	require.ErrorContains(t, err, "is taken: stop the program that uses it, or choose other ports with Ports")
 }
 
-func TestCloseTwiceAndAfterwards(t *testing.T) {
+func TestCloseIsRepeatableAndLaterCallsFail(t *testing.T) {
 	c, err := brokersim.New(t.Context(), brokersim.Topic("orders", 1, 3))
 	require.NoError(t, err)
 	require.NoError(t, c.Close())

@@ -159,7 +159,7 @@ func TestFiveCoordinatorNodesLoseTwo(t *testing.T) {
 }
 
 // While the only coordinator node is down, the metadata cannot change. The node restarts with its full state.
-func TestOneCoordinatorNodeAlone(t *testing.T) {
+func TestSingleCoordinatorNodeRestartsWithItsState(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.SnapshotEvery(64), brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
 		l := clustertest.StartLoad(t, c)

@@ -31,7 +31,7 @@ func TestFailNext(t *testing.T) {
 }
 
 // Each request that fails uses up one FailNext only.
-func TestFailNextOneAfterTheOther(t *testing.T) {
+func TestEachFailedRequestUsesUpOneFailNext(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		p := clustertest.Producer(t, c, kgo.RecordRetries(0), kgo.DisableIdempotentWrite())

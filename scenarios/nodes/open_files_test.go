@@ -53,7 +53,7 @@ const childLimit = "BROKERSIM_TEST_CHILD_LIMIT"
 // address, and then each event that says that clients wait.
 func TestChildWithFewFiles(t *testing.T) {
 	if os.Getenv(childLimit) == "" {
-		t.Skip("it is started by TestClientsBeyondTheLimitOfOpenFiles")
+		t.Skip("it is started by TestClientsWaitAtTheLimitOfOpenFiles")
 	}
 	c, err := brokersim.New(t.Context(), brokersim.Brokers(1))
 	require.NoError(t, err)
@@ -70,7 +70,7 @@ func TestChildWithFewFiles(t *testing.T) {
 }
 
 // When the process has no file descriptors left, new clients wait until others disconnect. One event reports this.
-func TestClientsBeyondTheLimitOfOpenFiles(t *testing.T) {
+func TestClientsWaitAtTheLimitOfOpenFiles(t *testing.T) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("needs a shell that can lower the limit of a process")

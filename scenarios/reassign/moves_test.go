@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-func TestAMoveUnderLoad(t *testing.T) {
+func TestAMoveUnderLoadFailsNoWrite(t *testing.T) {
 	run(t, []int32{1, 2}, func(t *testing.T, r *fixture) {
 		r.start(5)
 		load := clustertest.StartSlowLoad(t, r.C)

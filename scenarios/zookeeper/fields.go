@@ -42,29 +42,29 @@ func (p *Player) encode(f jute.Fields, fields string, args []string) jute.Fields
 		list := strings.FieldsFunc(strings.TrimPrefix(arg, "none"), func(r rune) bool { return r == ',' })
 		switch fields[i] {
 		case 't':
-			f = f.Buffer(text(arg))
+			f = f.Buffer(parseBytes(arg))
 		case 'v':
 			f = f.Texts(list)
 		case 'b':
 			f = f.Bool(arg == "watch")
 		case 'i':
-			f = f.Int(int32(number(arg)))
+			f = f.Int(int32(parseNumber(arg)))
 		case 'l':
-			f = f.Long(number(arg))
+			f = f.Long(parseNumber(arg))
 		case 'z':
 			f = f.Long(p.marked)
 		case 'a':
 			f = f.Int(int32(len(list)))
 			for _, entry := range list {
 				e := strings.Split(entry+"/world/anyone", "/")
-				f = f.Int(int32(number(e[0]))).Text(e[1]).Text(e[2])
+				f = f.Int(int32(parseNumber(e[0]))).Text(e[1]).Text(e[2])
 			}
 		}
 	}
 	return f
 }
 
-func text(word string) []byte {
+func parseBytes(word string) []byte {
 	if word == "null" {
 		return nil
 	}
@@ -89,19 +89,19 @@ func (p *Player) decode(r *jute.Reader, fields string) string {
 		case 'i':
 			all = append(all, fmt.Sprint(r.Int()))
 		case 's':
-			all = append(all, p.stat(r))
+			all = append(all, p.formatStat(r))
 		case 'a':
 			for range r.Int() {
 				all = append(all, fmt.Sprintf("%d/%s/%s", r.Int(), r.Text(), r.Text()))
 			}
 		case 'm':
-			all = p.parts(r)
+			all = p.formatMultiResults(r)
 		}
 	}
 	return cmp.Or(strings.Join(all, " "), "ok")
 }
 
-func (p *Player) parts(r *jute.Reader) (all []string) {
+func (p *Player) formatMultiResults(r *jute.Reader) (all []string) {
 	for {
 		code, done, err := r.Int(), r.Bool(), r.Int()
 		if done || r.Err() != nil {
@@ -115,8 +115,9 @@ func (p *Player) parts(r *jute.Reader) (all []string) {
 	}
 }
 
-// stat formats a Stat without the values that differ between servers. For zxids and times it shows only their order.
-func (p *Player) stat(r *jute.Reader) string {
+// formatStat formats a Stat without the values that differ between servers. For zxids and times it shows only their
+// order.
+func (p *Player) formatStat(r *jute.Reader) string {
 	czxid, mzxid, ctime, mtime := r.Long(), r.Long(), r.Long(), r.Long()
 	version, cversion, aversion, owner, length, children, pzxid := r.Int(), r.Int(), r.Int(), r.Long(), r.Int(), r.Int(), r.Long()
 	order := func(a, b int64) byte { return "<=>"[1+cmp.Compare(a, b)] }

@@ -77,7 +77,7 @@ func (p *Player) connect(who, timeout string, as []string) string {
 	}
 	c := &client{Conn: p.dial()}
 	p.clients[who] = c
-	c.send(jute.Fields{}.Int(0).Long(0).Int(int32(number(timeout))).Long(had.ID).Buffer(had.Password[:]).Bool(true))
+	c.send(jute.Fields{}.Int(0).Long(0).Int(int32(parseNumber(timeout))).Long(had.ID).Buffer(had.Password[:]).Bool(true))
 	frame, err := jute.ReadFrame(c)
 	if err != nil {
 		return "closed"
@@ -131,7 +131,7 @@ func (p *Player) ask(c *client, op operation, args []string) (events []string, r
 	}
 }
 
-func number(word string) int64 {
+func parseNumber(word string) int64 {
 	n, _ := strconv.ParseInt(word, 0, 64)
 	return n
 }

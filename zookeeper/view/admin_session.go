@@ -53,7 +53,7 @@ func (t *AdminSession) Translate(v *View, op znode.Op) (path string, req kmsg.Re
 		err = znode.ErrNoNode
 	case op.Kind == znode.SetData:
 		if err = n.Check(znode.MayWrite, op.Version); err == nil {
-			req, err = change(v.now.Image, parent, name, op.Data)
+			req, err = requestForSetData(v.now.Image, parent, name, op.Data)
 		}
 	default:
 		err = errReservedPath
@@ -100,7 +100,7 @@ func (t *AdminSession) keepPending(topic string, data []byte) error {
 	return nil
 }
 
-func change(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
+func requestForSetData(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
 	switch parent {
 	case "/brokers/topics":
 		return addPartitions(im.TopicByName(name), data)

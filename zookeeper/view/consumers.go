@@ -40,7 +40,7 @@ func (w clusterState) group(escaped string) *node {
 	if err != nil || f == nil {
 		f = new(consumergroup.Metadata)
 	}
-	return withChildren(map[string]*node{"ids": w.members(f), "owners": owners(f)})
+	return withChildren(map[string]*node{"ids": w.members(f), "owners": ownersNode(f)})
 }
 
 func (w clusterState) members(f *consumergroup.Metadata) *node {
@@ -60,7 +60,7 @@ func (w clusterState) members(f *consumergroup.Metadata) *node {
 	return withChildren(ids)
 }
 
-func owners(f *consumergroup.Metadata) *node {
+func ownersNode(f *consumergroup.Metadata) *node {
 	topics, partitions := map[string]*node{}, map[string]map[string]*node{}
 	for _, m := range f.Members {
 		owner := textNode(m.ID)

@@ -35,7 +35,7 @@ func quotaPath(of metadata.QuotaEntity) (names []string) {
 	return names
 }
 
-// quotaEntity returns the quota entity that a path stands for, if there is one.
+// quotaEntity returns the quota entity that a path represents, if there is one.
 func quotaEntity(path string) (of metadata.QuotaEntity, is bool) {
 	names := strings.Split(strings.TrimPrefix(path, "/config/"), "/")
 	for pair := range slices.Chunk(names, 2) {

@@ -11,22 +11,22 @@ import (
 
 // topLevel lists the children of the root that belong to Kafka or to ZooKeeper itself.
 var topLevel = listing{
-	"admin":   folder(listing{"delete_topics": empty, "reassign_partitions": clusterState.reassignments}),
-	"brokers": folder(listing{"ids": clusterState.brokers, "topics": clusterState.topics, "seqid": empty}),
+	"admin":   folder(listing{"delete_topics": emptyNode, "reassign_partitions": clusterState.reassignments}),
+	"brokers": folder(listing{"ids": clusterState.brokers, "topics": clusterState.topics, "seqid": emptyNode}),
 	"cluster": folder(listing{"id": clusterState.clusterID}),
 	"config": folder(listing{
-		"topics": clusterState.topicConfigs, "brokers": clusterState.brokerConfigs, "changes": empty,
+		"topics": clusterState.topicConfigs, "brokers": clusterState.brokerConfigs, "changes": emptyNode,
 		"clients": quotas("clients"), "users": quotas("users"), "ips": quotas("ips"),
 	}),
 	"consumers":        clusterState.consumers,
 	"controller":       clusterState.controller,
 	"controller_epoch": func(w clusterState) *node { return textNode(fmt.Sprint(w.Term)) },
-	"zookeeper":        folder(listing{"config": func(clusterState) *node { return textNode("") }, "quota": empty}),
+	"zookeeper":        folder(listing{"config": func(clusterState) *node { return textNode("") }, "quota": emptyNode}),
 
-	"isr_change_notification": empty, "log_dir_event_notification": empty, "latest_producer_id_block": empty,
+	"isr_change_notification": emptyNode, "log_dir_event_notification": emptyNode, "latest_producer_id_block": emptyNode,
 }
 
-func empty(clusterState) *node { return &node{} }
+func emptyNode(clusterState) *node { return &node{} }
 
 func (w clusterState) clusterID() *node {
 	return jsonNode(func() object { return object{"version": "1", "id": w.Image.ClusterID()} })
@@ -129,16 +129,16 @@ func partitions(t *metadata.Topic) *node {
 		},
 		child: func(name string) *node {
 			if i := parseNumber(name); i >= 0 && int(i) < len(t.Partitions) {
-				return withChildren(map[string]*node{"state": state(&t.Partitions[i])})
+				return withChildren(map[string]*node{"state": partitionStateNode(&t.Partitions[i])})
 			}
 			return nil
 		},
 	}
 }
 
-// state returns a partition's state znode. Its controller_epoch is constant, because with the Raft term in it every
-// coordinator failover would fire every watch. As in Kafka, its version is the partition epoch.
-func state(p *metadata.Partition) *node {
+// partitionStateNode returns a partition's state znode. Its controller_epoch is constant, because with the Raft term
+// in it every coordinator failover would fire every watch. As in Kafka, its version is the partition epoch.
+func partitionStateNode(p *metadata.Partition) *node {
 	n := jsonNode(func() object {
 		return object{"version": 1, "leader": p.Leader, "leader_epoch": p.LeaderEpoch, "controller_epoch": 1, "isr": nonNilIDs(p.ISR)}
 	})

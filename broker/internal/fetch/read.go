@@ -16,14 +16,14 @@ func (f *fetch) readForFollower(p *fetchPartition, r *replication.Replica, req r
 	}
 	throttle, now := f.server.cfg.Throttle, time.Now()
 	if !throttle.On() || !r.ThrottledFor(req.Follower, now) {
-		f.include(p, r.Read(f.buffer.bytes, req, now), left)
+		f.addReadResult(p, r.Read(f.buffer.bytes, req, now), left)
 		return
 	}
 	if req.MaxBytes, f.throttleDelay = throttle.Allow(req.MaxBytes, now); f.throttleDelay > 0 {
 		f.readNoRecords(p, r, req)
 		return
 	}
-	f.include(p, r.Read(f.buffer.bytes, req, now), left)
+	f.addReadResult(p, r.Read(f.buffer.bytes, req, now), left)
 	throttle.Count(slab.Size(p.read.records), now)
 }
 
@@ -37,17 +37,17 @@ func (f *fetch) readForConsumer(p *fetchPartition, r *replication.Replica, req r
 		}
 	}
 	if f.server.cfg.Configs().Strict {
-		f.include(p, readWithPartialBatch(r, f.buffer.bytes, req, time.Now()), left)
+		f.addReadResult(p, readWithPartialBatch(r, f.buffer.bytes, req, time.Now()), left)
 		return
 	}
-	f.include(p, r.Read(f.buffer.bytes, req, time.Now()), left)
+	f.addReadResult(p, r.Read(f.buffer.bytes, req, time.Now()), left)
 }
 
 // readNoRecords validates the fetch and reads the partition's offsets, but no records. The unread records do not mark
 // the response as full.
 func (f *fetch) readNoRecords(p *fetchPartition, r *replication.Replica, req replication.ReadRequest) {
 	req.MaxBytes, req.AtLeastOne = 0, false
-	f.include(p, r.Read(f.buffer.bytes, req, time.Now()), math.MaxInt)
+	f.addReadResult(p, r.Read(f.buffer.bytes, req, time.Now()), math.MaxInt)
 }
 
 // readWithPartialBatch reads for a consumer as Kafka does. Kafka sends a byte range of its segment file, so the

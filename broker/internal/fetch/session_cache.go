@@ -22,10 +22,10 @@ const (
 	noSessionEpoch  int32 = -1 // uses no session, and closes the one that the request names
 )
 
-// sessionCache holds the fetch sessions of one broker. Clients share 1000 slots. A new session
-// takes a free slot, or that of a session that was idle for two minutes, or that of a smaller
-// session that is two minutes old. Otherwise it is declined, and the client names all partitions in
-// each fetch. A follower always gets a session, one for each broker, which takes no slot.
+// sessionCache holds the fetch sessions of one broker. Clients share 1000 slots. If no slot is free, a new session
+// evicts a session that was idle for two minutes, or a smaller session that is at least two minutes old. If it can
+// evict none, it is declined, and the client names all partitions in each fetch. Each follower broker always gets
+// one session, which uses no slot.
 type sessionCache struct {
 	mu        sync.Mutex
 	byID      map[int32]*fetchSession

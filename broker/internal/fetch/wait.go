@@ -228,8 +228,8 @@ func (f *fetch) readPartition(p *fetchPartition) {
 	f.readForFollower(p, r, req, left)
 }
 
-// include adds the result of a read to the response. left is how many bytes of records still fit before that read.
-func (f *fetch) include(p *fetchPartition, res replication.ReadResult, left int) {
+// addReadResult adds the result of a read to the response. left is how many bytes of records still fit before that read.
+func (f *fetch) addReadResult(p *fetchPartition, res replication.ReadResult, left int) {
 	l := &p.read
 	l.highWatermark, l.lastStable, l.logStart = res.HighWatermark, res.LastStableOffset, res.LogStartOffset
 	l.diverging, l.err = res.Diverging, res.Err
@@ -244,7 +244,7 @@ func (f *fetch) include(p *fetchPartition, res replication.ReadResult, left int)
 	}
 	f.bytes += slab.Size(l.records)
 	f.ready = f.ready || f.logStartAdvanced(p)
-	end := f.readable(l, res.LogEndOffset)
+	end := f.readableEnd(l, res.LogEndOffset)
 	l.starved = len(l.records) == 0 && p.offset < end
 	if left < p.maxBytes && !f.done() { // the response's size limit may have cut this read short
 		f.ready = f.ready || offsetAfter(l.records, p.offset) < end
@@ -291,8 +291,8 @@ func offsetAfter(records []slab.Span, offset int64) int64 {
 	return offset
 }
 
-// readable returns the end of what this fetcher may read.
-func (f *fetch) readable(l *readState, logEnd int64) int64 {
+// readableEnd returns the end of what this fetcher may read.
+func (f *fetch) readableEnd(l *readState, logEnd int64) int64 {
 	switch {
 	case f.session.follower >= 0:
 		return logEnd
@@ -314,7 +314,7 @@ func (f *fetch) nothingNew(p *fetchPartition, r *replication.Replica) bool {
 	p.read.lastStable = r.Log().LastStableOffset(p.read.highWatermark)
 	f.ready = f.ready || f.logStartAdvanced(p)
 	end := r.Log().LogEndOffset()
-	return p.offset >= f.readable(&p.read, end) && p.offset <= end // an offset beyond the end needs a read, which returns the error
+	return p.offset >= f.readableEnd(&p.read, end) && p.offset <= end // an offset beyond the end needs a read, which returns the error
 }
 
 // logStartAdvanced reports whether the leader's log start offset is above the follower's and has not been sent yet.

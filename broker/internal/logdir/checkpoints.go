@@ -126,7 +126,7 @@ func (c *checkpoints) SaveLogStarts() error {
 
 // LowerLogStart implements replication.LogStartStore.
 func (c *checkpoints) LowerLogStart(r *replication.Replica, offset int64, change func() error) error {
-	return c.logStarts.lower(metadata.TopicPartition{Topic: r.Topic(), Partition: r.ID().Partition}, offset, func() error {
+	return c.logStarts.lowerStartOffset(metadata.TopicPartition{Topic: r.Topic(), Partition: r.ID().Partition}, offset, func() error {
 		if err := change(); err != nil {
 			return err
 		}

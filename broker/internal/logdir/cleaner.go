@@ -80,7 +80,7 @@ func (c *cleaner) wait(ctx context.Context) error {
 // cleanDirtiest compacts the log that needs it most, if there is one. more reports whether there
 // may be another.
 func (c *cleaner) cleanDirtiest(now time.Time, passGate func() error) (more bool, err error) {
-	h := c.dirtiest(now)
+	h := c.dirtiestLog(now)
 	if h == nil {
 		return false, nil
 	}
@@ -99,9 +99,9 @@ func (c *cleaner) cleanDirtiest(now time.Time, passGate func() error) (more bool
 	return true, nil
 }
 
-// dirtiest returns the log with the largest dirty share among those that are due, nil if there are
+// dirtiestLog returns the log with the largest dirty share among those that are due, nil if there are
 // none.
-func (c *cleaner) dirtiest(now time.Time) (dirtiest *hosted.Replica) {
+func (c *cleaner) dirtiestLog(now time.Time) (dirtiest *hosted.Replica) {
 	most := -1.0
 	for h := range c.replicas.All() {
 		config := h.Config.Load()

@@ -45,8 +45,8 @@ func (c *cleanerOffsets) advance(to int64) error {
 	return c.replace(now)
 }
 
-// truncated records that a log was truncated, or reset, to the offset to.
-func (c *cleanerOffsets) truncated(tp metadata.TopicPartition, to int64) error {
+// recordTruncation records that a log was truncated, or reset, to the offset to.
+func (c *cleanerOffsets) recordTruncation(tp metadata.TopicPartition, to int64) error {
 	defer c.lock()()
 	c.invalidated = c.invalidated || tp == c.compacting
 	if c.written[tp] <= to {

@@ -28,18 +28,18 @@ func TestTheCleanersCheckpoint(t *testing.T) {
 	advance(cups, 7)
 	require.Equal(t, "0\n2\ncups 3 7\norders 0 100\n", onDisk())
 
-	require.NoError(t, c.truncated(orders, 100))
-	require.NoError(t, c.truncated(orders, 60))
-	require.NoError(t, c.truncated(cups, 60))
+	require.NoError(t, c.recordTruncation(orders, 100))
+	require.NoError(t, c.recordTruncation(orders, 60))
+	require.NoError(t, c.recordTruncation(cups, 60))
 	require.Equal(t, "0\n2\ncups 3 7\norders 0 60\n", onDisk())
 
 	// The result of a compaction counts only if the log was not cut or removed meanwhile.
 	require.EqualValues(t, 60, c.begin(orders))
-	require.NoError(t, c.truncated(orders, 200))
+	require.NoError(t, c.recordTruncation(orders, 200))
 	require.NoError(t, c.advance(120))
 	require.EqualValues(t, 60, c.of(orders))
 	require.EqualValues(t, 60, c.begin(orders))
-	require.NoError(t, c.truncated(cups, 200))
+	require.NoError(t, c.recordTruncation(cups, 200))
 	require.NoError(t, c.advance(80))
 	require.EqualValues(t, 80, c.of(orders), "another log was cut")
 	c.begin(orders)

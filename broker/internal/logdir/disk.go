@@ -24,7 +24,7 @@ type Restart struct {
 
 // Recover prepares the disk for this start of the broker: it checks that the disk belongs to this broker, recovers
 // every log, and decides whether the restart is clean. If the broker dies before it registers, the files that Recover
-// leaves behind lead to the same verdict at the next start. The caller must call Close even if Recover fails.
+// leaves on disk lead to the same verdict at the next start. The caller must call Close even if Recover fails.
 func (m *Manager) Recover() (Restart, error) {
 	identity, err := m.loadIdentity()
 	if err != nil {
@@ -36,18 +36,18 @@ func (m *Manager) Recover() (Restart, error) {
 	if err != nil {
 		return Restart{}, err
 	}
-	v := classifyRestart(last, stopped, m.trustedSession(), logs)
+	v := classifyRestart(last, stopped, m.trustedBootID(), logs)
 	// The first start writes the log start checkpoint, and a new log start is reported only once it is saved there.
 	// So without that file, the broker may have forgotten a deletion.
 	if !startsKnown && v.clean {
 		v.clean, v.why = false, "the log start offsets are unknown"
 	}
 	if v.epoch >= 0 {
-		session := "" // an empty disk session makes the next restart unclean too
+		bootID := "" // an empty boot id makes the next restart unclean too
 		if v.clean {
-			session = m.cfg.FS.Session()
+			bootID = m.cfg.FS.Session()
 		}
-		err = m.writeLastRun(lastRun{v.epoch, session})
+		err = m.writeLastRun(lastRun{v.epoch, bootID})
 	}
 	if err == nil {
 		err = m.removeFile(cleanShutdownFile)
@@ -79,9 +79,9 @@ func (m *Manager) recoverWithCheckpoints() (logs map[string]logEvidence, startsK
 	return logs, starts != nil, m.checkpoints.cleanerOffsets.restore(cleaned, m.recovered)
 }
 
-// trustedSession returns the disk session, or "" with Strict. In Kafka only a clean shutdown proves that a broker has
-// lost no data, so Strict must not use an unchanged disk session as proof.
-func (m *Manager) trustedSession() string {
+// trustedBootID returns the disk's boot id, or "" with Strict. In Kafka only a clean shutdown proves that a broker has
+// lost no data, so Strict must not use an unchanged boot id as proof.
+func (m *Manager) trustedBootID() string {
 	if m.cfg.Configs().Strict {
 		return ""
 	}
@@ -136,8 +136,8 @@ func (m *Manager) writeLastRun(r lastRun) error {
 }
 
 // MarkUnclean makes the next restart unclean if err, a failed sync or corruption, may have lost written data. After a
-// failed sync, unsynced bytes may be gone although the disk session is unchanged. MarkUnclean rewrites lastRunFile
-// without a disk session. If that fails, for example on a full disk, it removes the file, which has the same effect.
+// failed sync, unsynced bytes may be gone although the disk's boot id is unchanged. MarkUnclean rewrites lastRunFile
+// without a boot id. If that fails, for example on a full disk, it removes the file, which has the same effect.
 // epoch is the broker's newest epoch.
 func (m *Manager) MarkUnclean(err error, epoch int64) {
 	_, damaged := errors.AsType[*partition.CorruptError](err)

@@ -13,7 +13,7 @@
 // # The disk
 //
 //	meta.properties                   which broker of which cluster the disk belongs to
-//	broker-epoch                      the last registration and its disk session
+//	broker-epoch                      the last registration and the disk's boot id at that time
 //	.kafka_cleanshutdown              there after a clean stop: the epoch, and every log's end
 //	replication-offset-checkpoint     high watermarks
 //	log-start-offset-checkpoint       where logs start, if not at offset 0

@@ -33,7 +33,7 @@ func newFlusher(passGate func() error) *flusher {
 func (f *flusher) run(ctx context.Context) error {
 	for {
 		var due <-chan time.Time
-		if shortest := f.shortest(); shortest < maxFlushInterval {
+		if shortest := f.shortestInterval(); shortest < maxFlushInterval {
 			due = time.After(max(shortest/4, time.Millisecond))
 		}
 		select {
@@ -66,8 +66,8 @@ func (f *flusher) updateConfigs(replicas []*hosted.Replica) {
 	}
 }
 
-// shortest returns the smallest flush.ms of any replica.
-func (f *flusher) shortest() time.Duration {
+// shortestInterval returns the smallest flush.ms of any replica.
+func (f *flusher) shortestInterval() time.Duration {
 	shortest := maxFlushInterval
 	for h := range f.logs {
 		shortest = min(shortest, flushInterval(h))

@@ -15,7 +15,7 @@ import (
 const (
 	metaPropertiesFile = "meta.properties"      // which broker of which cluster the disk belongs to
 	cleanShutdownFile  = ".kafka_cleanshutdown" // there only while the broker is down after a clean stop
-	lastRunFile        = "broker-epoch"         // the last registration, and the disk session that it was in
+	lastRunFile        = "broker-epoch"         // the last registration, and the disk's boot id at that time
 )
 
 // metaProperties says which broker of which cluster a disk belongs to. It is written once, at the
@@ -62,12 +62,12 @@ func (m metaProperties) check(cluster string, id int32) error {
 // lastRun is the content of lastRunFile. It is written and synced after each registration, before the broker can be
 // unfenced. So whenever the cluster relies on this broker under an epoch, that epoch is on the disk.
 type lastRun struct {
-	epoch   int64  // broker epoch
-	session string // the disk session (vfs.FS.Session); "" if it is unknown
+	epoch  int64  // broker epoch
+	bootID string // the disk's boot id (vfs.FS.Session); "" if it is unknown
 }
 
 func (r lastRun) encode() []byte {
-	return fmt.Appendf(nil, "broker.epoch=%d\ndisk.session=%s\n", r.epoch, r.session)
+	return fmt.Appendf(nil, "broker.epoch=%d\ndisk.session=%s\n", r.epoch, r.bootID)
 }
 
 func parseLastRun(text []byte) (lastRun, error) {
@@ -143,10 +143,10 @@ func (v restartVerdict) previousEpoch() int64 {
 }
 
 // classifyRestart decides whether the disk still holds all data that the broker acknowledged under its last epoch. A
-// clean-shutdown file proves this if every log ends where the file says. An unchanged disk session also proves it: no
-// written data was lost, and a write that the dying process left unfinished was never acknowledged. A log that shows
-// signs of data loss overrides both proofs.
-func classifyRestart(last *lastRun, stopped *cleanShutdown, session string, logs map[string]logEvidence) restartVerdict {
+// clean-shutdown file proves this if every log ends where the file says. An unchanged boot id of the disk also proves
+// it: no written data was lost, and a write that the dying process left unfinished was never acknowledged. A log that
+// shows signs of data loss overrides both proofs.
+func classifyRestart(last *lastRun, stopped *cleanShutdown, bootID string, logs map[string]logEvidence) restartVerdict {
 	v := restartVerdict{epoch: -1}
 	if last != nil {
 		v.epoch = last.epoch
@@ -157,11 +157,11 @@ func classifyRestart(last *lastRun, stopped *cleanShutdown, session string, logs
 	if stopped != nil {
 		v.epoch = stopped.BrokerEpoch
 	}
-	v.clean, v.why = proveNoLoss(last, stopped, session, logs)
+	v.clean, v.why = proveNoLoss(last, stopped, bootID, logs)
 	return v
 }
 
-func proveNoLoss(last *lastRun, stopped *cleanShutdown, session string, logs map[string]logEvidence) (clean bool, why string) {
+func proveNoLoss(last *lastRun, stopped *cleanShutdown, bootID string, logs map[string]logEvidence) (clean bool, why string) {
 	for _, dir := range slices.Sorted(maps.Keys(logs)) {
 		if lossReason := logs[dir].lossReason(); lossReason != "" {
 			return false, "the log " + dir + " " + lossReason
@@ -176,9 +176,9 @@ func proveNoLoss(last *lastRun, stopped *cleanShutdown, session string, logs map
 	switch {
 	case last == nil:
 		return false, "it is the disk's first start"
-	case session == "":
+	case bootID == "":
 		return false, "it is unknown whether the disk lost data"
-	case last.session != session:
+	case last.bootID != bootID:
 		return false, "the disk may have lost what was not synced"
 	}
 	return true, "the disk has lost nothing since the last run"

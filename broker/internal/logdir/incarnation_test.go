@@ -11,7 +11,7 @@ import (
 // Each row is one way for a broker to stop and start again, with the previous epoch that it may then register with
 // (KIP-966).
 func TestClassifyRestart(t *testing.T) {
-	ran := &lastRun{epoch: 7, session: "s1"}
+	ran := &lastRun{epoch: 7, bootID: "s1"}
 	stopped := &cleanShutdown{BrokerEpoch: 7, Logs: map[string]int64{"orders-0": 42, "orders-1": 0}}
 	whole := map[string]logEvidence{"orders-0": {end: 42}, "orders-1": {end: 0}}
 	short := map[string]logEvidence{"orders-0": {end: 41}, "orders-1": {end: 0}}
@@ -21,7 +21,7 @@ func TestClassifyRestart(t *testing.T) {
 		name    string
 		last    *lastRun
 		stopped *cleanShutdown
-		session string
+		bootID  string
 		logs    map[string]logEvidence
 		want    int64
 	}{
@@ -29,7 +29,7 @@ func TestClassifyRestart(t *testing.T) {
 		{"killed, page cache kept", ran, nil, "s1", whole, 7},
 		{"killed in the middle of a write", ran, nil, "s1", short, 7},
 		{"power lost", ran, nil, "s2", whole, -1},
-		{"killed on a disk that knows no sessions", &lastRun{epoch: 7}, nil, "", whole, -1},
+		{"killed on a disk that has no boot id", &lastRun{epoch: 7}, nil, "", whole, -1},
 		{"killed, and a log is damaged", ran, nil, "s1", damaged, -1},
 		{"killed, and the end of a log is wrong", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, garbled: true}}, -1},
 		{"killed, and what was committed is gone", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 42}}, -1},
@@ -37,17 +37,17 @@ func TestClassifyRestart(t *testing.T) {
 		{"killed, and a short log still reaches its high watermark", ran, nil, "s1", map[string]logEvidence{"orders-0": {end: 41, committed: 41}}, 7},
 		{"stopped cleanly", ran, stopped, "s1", whole, 7},
 		{"stopped cleanly, then power lost", ran, stopped, "s2", whole, 7},
-		{"stopped cleanly on a disk that knows no sessions", &lastRun{epoch: 7}, stopped, "", whole, 7},
+		{"stopped cleanly on a disk that has no boot id", &lastRun{epoch: 7}, stopped, "", whole, 7},
 		{"stopped cleanly, yet a log is short", ran, stopped, "s2", short, -1},
-		{"stopped cleanly, yet a log is short in the same session", ran, stopped, "s1", short, -1},
+		{"stopped cleanly, yet a log is short with the same boot id", ran, stopped, "s1", short, -1},
 		{"stopped cleanly, yet a log is gone", ran, stopped, "s1", map[string]logEvidence{"orders-0": {end: 42}}, -1},
 		{"stopped cleanly, yet a log is damaged", ran, stopped, "s1", damaged, -1},
 		{"unclean once and never registered since", &lastRun{epoch: 7}, nil, "s1", whole, -1},
-		{"a clean-shutdown file of an earlier run", &lastRun{epoch: 9, session: "s1"}, stopped, "s2", whole, -1},
+		{"a clean-shutdown file of an earlier run", &lastRun{epoch: 9, bootID: "s1"}, stopped, "s2", whole, -1},
 		{"only the clean-shutdown file is left", nil, stopped, "s2", whole, 7},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := classifyRestart(c.last, c.stopped, c.session, c.logs)
+			v := classifyRestart(c.last, c.stopped, c.bootID, c.logs)
 			require.Equal(t, c.want, v.previousEpoch(), v.why)
 		})
 	}
@@ -59,9 +59,9 @@ func TestDiskFilesReadWhatTheyWrote(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, meta, m)
 
-	r, err := parseLastRun(lastRun{epoch: 12, session: "boot=1"}.encode())
+	r, err := parseLastRun(lastRun{epoch: 12, bootID: "boot=1"}.encode())
 	require.NoError(t, err)
-	require.Equal(t, lastRun{epoch: 12, session: "boot=1"}, r)
+	require.Equal(t, lastRun{epoch: 12, bootID: "boot=1"}, r)
 
 	stopped := cleanShutdown{BrokerEpoch: 12, Logs: map[string]int64{"a-b-0": 1, "a-b-1": 0}}
 	c, err := parseCleanShutdown(stopped.encode())
@@ -102,7 +102,7 @@ func TestDiskFiles_RejectMalformedContent(t *testing.T) {
 
 func FuzzDiskFiles(f *testing.F) {
 	f.Add(metaProperties{clusterID: "c", nodeID: 1, directory: newUUID()}.encode())
-	f.Add(lastRun{epoch: 3, session: "s"}.encode())
+	f.Add(lastRun{epoch: 3, bootID: "s"}.encode())
 	f.Add(cleanShutdown{BrokerEpoch: 1, Logs: map[string]int64{"t-0": 1}}.encode())
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if r, err := parseLastRun(text); err == nil {

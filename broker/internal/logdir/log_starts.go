@@ -32,9 +32,9 @@ func (s *logStarts) write(collect func() offsetCheckpoint, kept func(offsetCheck
 	return nil
 }
 
-// lower lowers the entry of tp to offset, if it is higher, and then calls change, which makes the log start there. It
-// holds the file's lock throughout.
-func (s *logStarts) lower(tp metadata.TopicPartition, offset int64, change func() error) error {
+// lowerStartOffset lowers the entry of tp to offset, if it is higher, and then calls change, which makes the log start
+// there. It holds the file's lock throughout.
+func (s *logStarts) lowerStartOffset(tp metadata.TopicPartition, offset int64, change func() error) error {
 	defer s.lock()()
 	if s.written[tp] > offset {
 		now := maps.Clone(s.written)

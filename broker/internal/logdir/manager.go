@@ -128,7 +128,7 @@ func (m *Manager) BrokerConfigChanged() { worker.Signal(m.cleaner.wake) }
 
 // Truncated records durably that a log was truncated, or reset, to an offset. Call it before the next append.
 func (m *Manager) Truncated(name metadata.TopicPartition, to int64) error {
-	return m.checkpoints.cleanerOffsets.truncated(name, to)
+	return m.checkpoints.cleanerOffsets.recordTruncation(name, to)
 }
 
 // create creates a new log. This is the only place where the metadata follower waits for the disk.
@@ -174,7 +174,7 @@ func (m *Manager) LogConfig(topic *metadata.TopicConfig, id metadata.UUID) parti
 
 // Close closes the files without syncing them.
 func (m *Manager) Close() {
-	for _, log := range m.all() {
+	for _, log := range m.logsByDir() {
 		log.Close()
 	}
 }
@@ -183,7 +183,7 @@ func (m *Manager) Close() {
 // directory.
 func (m *Manager) checkpointAll() (map[string]int64, error) {
 	ends, now := map[string]int64{}, time.Now()
-	for dir, log := range m.all() {
+	for dir, log := range m.logsByDir() {
 		if err := log.Checkpoint(now); err != nil {
 			return nil, fmt.Errorf("syncing the log %s: %w", dir, err)
 		}
@@ -192,8 +192,8 @@ func (m *Manager) checkpointAll() (map[string]int64, error) {
 	return ends, nil
 }
 
-// all returns every log that is not being removed, by directory.
-func (m *Manager) all() map[string]*partition.Log {
+// logsByDir returns every log that is not being removed, by directory.
+func (m *Manager) logsByDir() map[string]*partition.Log {
 	logs := map[string]*partition.Log{}
 	for h := range m.cfg.Replicas.All() {
 		logs[h.Dir] = h.Log

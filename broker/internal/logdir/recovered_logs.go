@@ -147,7 +147,7 @@ func (m *Manager) repairMissingStart(name metadata.TopicPartition, found *recove
 		return found.log.AcceptStart()
 	}
 	start := found.start()
-	return errors.Join(found.log.Reset(start), m.checkpoints.cleanerOffsets.truncated(name, start))
+	return errors.Join(found.log.Reset(start), m.checkpoints.cleanerOffsets.recordTruncation(name, start))
 }
 
 // claim returns the log that was found in dir, if it belongs to the topic with that id. A log of
