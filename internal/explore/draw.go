@@ -22,24 +22,59 @@ type drawer struct {
 	baseline  Survey // of the run without faults
 	kinds     []Kind
 	durations []time.Duration
+	openings  []Fault // the first fault of each of the first schedules, without its occurrence and duration
 }
 
-// draw returns the schedule for a seed. One schedule in three continues one of the earlier runs, if there are any: it
-// adds faults at points that only the faults of that run have caused, such as a rebalance or a retry.
-func (d drawer) draw(seed uint64, earlier []Outcome) Schedule {
+func newDrawer(baseline Survey, kinds []Kind, durations []time.Duration) drawer {
+	return drawer{baseline, kinds, durations, openings(baseline, kinds)}
+}
+
+// openings returns every combination of a point at which a program works with a frequent fault of that program or its
+// peer, the most frequent faults first. Most bugs need just one of these, and chance alone might not draw it for long.
+func openings(s Survey, kinds []Kind) (faults []Fault) {
+	const frequent = 7
+	weights := map[Fault]int{}
+	for _, p := range slices.SortedFunc(maps.Keys(s.Counts), comparePoints) {
+		for _, k := range kinds {
+			f, weight := Fault{Point: p, Kind: k.Name, Target: p.Actor}, k.Weights[Programs]
+			if weight == 0 && p.isMessage() {
+				f.Target, weight = peerTarget, k.Weights[Brokers]
+			}
+			if p.isWork() && weight >= frequent && slices.Contains(s.Targets[Programs], p.Actor) {
+				faults, weights[f] = append(faults, f), weight
+			}
+		}
+	}
+	slices.SortStableFunc(faults, func(a, b Fault) int { return weights[b] - weights[a] })
+	return faults[:min(len(faults), maxOpenings)]
+}
+
+// maxOpenings leaves room for other schedules in a search of a story with many kinds of effects.
+const maxOpenings = 2 * roundSize
+
+// draw returns the schedule with that index in its search. One schedule in three continues one of the earlier runs, if
+// there are any: it adds faults at points that only the faults of that run have caused, such as a rebalance or a retry.
+func (d drawer) draw(index int, seed uint64, earlier []Outcome) Schedule {
 	rng := rand.New(rand.NewPCG(seed, 7))
-	s, more, survey, skip := Schedule{Seed: seed}, 1+rng.IntN(maxDrawn), d.baseline, map[Point]int(nil)
-	if len(earlier) > 0 && rng.IntN(3) == 0 {
+	s, total, survey, skip := Schedule{Seed: seed}, 1+rng.IntN(maxDrawn), d.baseline, map[Point]int(nil)
+	if index < len(d.openings) {
+		f := d.openings[index]
+		f.N = 1 + rng.IntN(survey.Counts[f.Point])
+		if kind, _ := kindNamed(f.Kind, d.kinds); !kind.Instant {
+			f.For = d.drawDuration(rng, classOf(f.Target), survey.SessionTimeout)
+		}
+		s.Faults = []Fault{f}
+	} else if len(earlier) > 0 && rng.IntN(3) == 0 {
 		base := pick(rng, earlier)
 		if faults := base.Injected(); len(faults) > 0 && len(faults) <= maxDrawn-2 {
-			s, more, survey, skip = Schedule{base.Schedule.Seed, faults}, 1+rng.IntN(2), base.Survey, d.baseline.Counts
+			s, total, survey, skip = Schedule{base.Schedule.Seed, faults}, len(faults)+1+rng.IntN(2), base.Survey, d.baseline.Counts
 		}
 	}
 	points := slices.DeleteFunc(slices.SortedFunc(maps.Keys(survey.Counts), comparePoints), func(p Point) bool {
 		return survey.Counts[p] <= skip[p] || p.Actor == clusterActor && strings.HasPrefix(p.Object, "fault.")
 	})
 	weights := pointWeights(points)
-	for range more {
+	for attempts := total + 2; attempts > 0 && len(s.Faults) < total; attempts-- {
 		var f Fault
 		if len(points) == 0 || rng.IntN(5) == 0 {
 			f.At = time.Duration(rng.Int64N(survey.Length.Milliseconds()+1)) * time.Millisecond
@@ -47,11 +82,18 @@ func (d drawer) draw(seed uint64, earlier []Outcome) Schedule {
 			f.Point = points[pickIndex(rng, weights)] // the kind of point first, so that frequent fetches do not dominate
 			f.N = skip[f.Point] + 1 + rng.IntN(survey.Counts[f.Point]-skip[f.Point])
 		}
-		if d.drawAction(rng, &f, survey) {
+		if d.drawAction(rng, &f, survey) && !slices.ContainsFunc(s.Faults, func(other Fault) bool { return prevents(f, other, &survey) }) {
 			s.Faults = append(s.Faults, f)
 		}
 	}
 	return s
+}
+
+// prevents reports whether a fault would probably be in force when another fault of the same target should begin. Without
+// this check, the earliest fault of a program would usually be its only one in a short story.
+func prevents(f, other Fault, s *Survey) bool {
+	begins, otherBegins := s.timeOf(f), s.timeOf(other)
+	return f.Target == other.Target && f.Target != peerTarget && begins <= otherBegins && otherBegins < begins+f.For
 }
 
 // pointWeights favours the points at which a program changes something. The effects of a program share a limited

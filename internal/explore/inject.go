@@ -98,7 +98,7 @@ func (r *Run) reach(p Point, on *conn) {
 	r.progress.Add(1)
 	r.mu.Lock()
 	if !r.calm {
-		r.outcome.Survey.Counts[p]++
+		r.outcome.Survey.add(p, time.Since(r.began))
 	}
 	n := r.outcome.Survey.Counts[p]
 	r.mu.Unlock()

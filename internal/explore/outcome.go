@@ -56,8 +56,31 @@ func (f Failure) String() string {
 type Survey struct {
 	Length         time.Duration
 	Counts         map[Point]int
+	Periods        map[Point]Period
 	Targets        [3][]string   // by Class
 	SessionTimeout time.Duration // the longest with which a program has joined a group
+}
+
+// A Period is the time from the first to the last occurrence of a point, counted from the start of the cluster.
+type Period struct{ First, Last time.Duration }
+
+// add counts an occurrence of a point.
+func (s *Survey) add(p Point, at time.Duration) {
+	period, seen := s.Periods[p]
+	if period.Last = at; !seen {
+		period.First = at
+	}
+	s.Counts[p]++
+	s.Periods[p] = period
+}
+
+// timeOf estimates when a fault would begin, if the occurrences of its point are evenly spaced.
+func (s *Survey) timeOf(f Fault) time.Duration {
+	if f.N == 0 {
+		return f.At
+	}
+	p := s.Periods[f.Point]
+	return p.First + (p.Last-p.First)/time.Duration(max(1, s.Counts[f.Point]-1))*time.Duration(f.N-1)
 }
 
 // Failed reports whether the story has failed.
@@ -90,7 +113,7 @@ func (o Outcome) Missed() (lines []string) {
 	return lines
 }
 
-func (s Survey) explainMissingTrigger(f Fault) string {
+func (s *Survey) explainMissingTrigger(f Fault) string {
 	switch programs := s.Targets[Programs]; {
 	case f.N == 0:
 		return fmt.Sprintf("the story called Calm or ended after %v", s.Length)

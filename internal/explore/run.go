@@ -80,7 +80,7 @@ func NewRun(tb testing.TB, s Schedule, config Config) *Run {
 	r := &Run{
 		TB: tb, config: config, schedule: s, began: time.Now(), aborted: make(chan struct{}),
 		programs: map[string]*program{}, claimed: map[string]bool{}, losses: map[int32]brokerLoss{},
-		outcome: Outcome{Schedule: s, Faults: make([]FaultResult, len(s.Faults)), Survey: Survey{Counts: map[Point]int{}}},
+		outcome: Outcome{Schedule: s, Faults: make([]FaultResult, len(s.Faults)), Survey: Survey{Counts: map[Point]int{}, Periods: map[Point]Period{}}},
 	}
 	r.abort = sync.OnceFunc(func() { close(r.aborted) })
 	r.life, r.end = context.WithCancel(context.Background())
@@ -197,7 +197,8 @@ func (r *Run) Outcome() Outcome {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := r.outcome
-	o.Faults, o.Failures, o.Survey.Counts = slices.Clone(o.Faults), slices.Clone(o.Failures), maps.Clone(o.Survey.Counts)
+	o.Faults, o.Failures = slices.Clone(o.Faults), slices.Clone(o.Failures)
+	o.Survey.Counts, o.Survey.Periods = maps.Clone(o.Survey.Counts), maps.Clone(o.Survey.Periods)
 	o.Timeline, o.Log = r.timeline.lines(), r.output.lines()
 	return o
 }

@@ -53,14 +53,14 @@ func (s Search) Run() Result {
 		return result
 	}
 	result.noteWork(result.Baseline.Survey)
-	d := drawer{baseline: result.Baseline.Survey, kinds: s.Kinds, durations: s.Durations}
+	d := newDrawer(result.Baseline.Survey, s.Kinds, s.Durations)
 	play := func(schedule Schedule) Outcome { return s.Play(schedule, result.Timeout()) }
 
 	var earlier []Outcome
 	for first := 0; first < s.Runs; first += roundSize {
 		schedules := make([]Schedule, min(roundSize, s.Runs-first))
 		for i := range schedules {
-			schedules[i] = d.draw(s.FirstSeed+uint64(first+i), earlier)
+			schedules[i] = d.draw(first+i, s.FirstSeed+uint64(first+i), earlier)
 		}
 		earlier = s.playRound(schedules, play, &result.Totals)
 		if i := slices.IndexFunc(earlier, Outcome.Failed); i >= 0 {

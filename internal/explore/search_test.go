@@ -22,6 +22,7 @@ func model(check func([]Fault) string) func(Schedule, time.Duration) Outcome {
 	return func(s Schedule, _ time.Duration) Outcome {
 		o := Outcome{Schedule: s, Survey: Survey{
 			Length: 12 * time.Second, SessionTimeout: 45 * time.Second, Counts: map[Point]int{charge: 40, fetch: 4000, rejoin: 1},
+			Periods: map[Point]Period{charge: {time.Second, 12 * time.Second}, fetch: {time.Second, 12 * time.Second}},
 			Targets: [3][]string{{"cook"}, {"broker-1", "broker-2"}, {"coordinator-1"}},
 		}}
 		for i, f := range s.Faults {
@@ -99,6 +100,21 @@ func TestSearch_DrawsOnlyTheSelectedKinds(t *testing.T) {
 		for _, f := range s.Faults {
 			require.Equal(t, "crash", f.Kind)
 		}
+	}
+}
+
+// However short the story is, the first schedule crashes the cook at its work, and no other fault gets in the way.
+func TestSearch_BeginsWithTheMostLikelyFaults(t *testing.T) {
+	for seed := range uint64(50) {
+		baseline := model(func([]Fault) string { return "" })(Schedule{}, 0).Survey
+		baseline.Length, baseline.Periods = 0, nil
+		d := newDrawer(baseline, Kinds, nil)
+		faults := d.draw(0, seed, nil).Faults
+		require.Equal(t, Fault{Point: charge, N: faults[0].N, Kind: "crash", Target: "cook", For: faults[0].For}, faults[0])
+		for _, f := range faults[1:] {
+			require.False(t, f.Target == "cook" && f.For > 0, f)
+		}
+		require.Equal(t, "pause", d.draw(1, seed, nil).Faults[0].Kind)
 	}
 }
 
