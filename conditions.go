@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/waiting"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -62,6 +63,9 @@ func (c *Cluster) await(ctx context.Context, check func() (ok bool, why string))
 		}
 		if began.IsZero() {
 			began = time.Now()
+		}
+		if waiting.InSearch(ctx) { // A search waits for minutes in each of many runs, and would spend most of its time on snapshots.
+			again.Reset(min(time.Second, max(pollInterval, time.Since(began)/4)))
 		}
 		_ = clock.Sleep(ctx, time.Since(checkedAt)) // sleep as long as the check took, because large snapshots are expensive
 		select {

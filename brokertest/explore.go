@@ -15,7 +15,7 @@ import (
 )
 
 // Explore searches for faults that make a story fail. A story starts a cluster with [Run.Start] and the programs under
-// test with [Run.Go], gives them work, calls [Run.Calm], and checks the result:
+// test with [Run.Go], waits until they have done their work, calls [Run.Calm], and checks the result:
 //
 //	func kitchen(r *brokertest.Run) {
 //		c := r.Start(brokersim.Topic("orders", 2, 3, "min.insync.replicas=2"))
@@ -24,8 +24,9 @@ import (
 //			return cook.Run(ctx, franz.Reach(p), db.Through(p.Do))
 //		})
 //		<-r.Go("shop", sendOrders)
+//		c.Must(c.CaughtUp("kitchen"))
 //		r.Calm()
-//		... wait for the cook, and check db
+//		... check db
 //	}
 //
 //	func TestKitchen(t *testing.T) { brokertest.Explore(t, kitchen) }
@@ -62,6 +63,8 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 		t.Skip(result.Baseline.Skipped)
 	case result.Number > 0:
 		p.failSearch(result)
+	case result.Runs == 0:
+		t.Fatal("the test's deadline has left no time for a run with faults; raise -timeout")
 	default:
 		reportPass(t, result, search.Runs, time.Since(began))
 	}
@@ -88,10 +91,8 @@ func reportPass(t *testing.T, result explore.Result, wanted int, took time.Durat
 		notify(t, fmt.Sprintf("warning: the search stopped after %d of %s, because the test's deadline is near; raise -timeout for more",
 			result.Runs, plural(wanted, "run")))
 	}
-	if result.Runs > 0 {
-		for _, warning := range result.Warnings() {
-			notify(t, "warning: "+warning)
-		}
+	for _, warning := range result.Warnings() {
+		notify(t, "warning: "+warning)
 	}
 }
 

@@ -25,12 +25,19 @@ func (p *player) failSearch(result explore.Result) {
 		p.failWithoutFaults(o, result.Timeout())
 	}
 	summary := fmt.Sprintf("Run %d failed with %s; ", result.Number, plural(len(result.Found.Injected()), "fault"))
-	if o.Fatal {
-		summary += "it cannot be repeated in this process to remove those that do not matter"
-	} else {
+	switch {
+	case o.Fatal:
+		summary += "this process cannot repeat it to find those that matter"
+	case p.expired(true):
+		summary += fmt.Sprintf("the test's deadline has stopped their reduction at %d", len(o.Injected()))
+	default:
 		summary += fmt.Sprintf("%s reduced them to %d", plural(result.ShrinkRuns, "more run"), len(o.Injected()))
 	}
-	p.fail(o, "", summary+". To run it again:\n\n"+p.replayCall(o.Schedule)+"\n", p.repeat(o, result.Timeout()))
+	printed := o.Schedule
+	if !exact.Enabled() { // with the overlay, even a fault that is skipped changes the order of the goroutines
+		printed.Faults = o.Injected()
+	}
+	p.fail(o, "", summary+". To run it again:\n\n"+p.replayCall(printed)+"\n", p.repeat(o, result.Timeout()))
 }
 
 // failWithoutFaults ends the test of a story that needs no fault to fail.

@@ -62,10 +62,10 @@ var searches = map[string]struct {
 	"a bug, in parallel": {test: func(t *testing.T) { Explore(t, bank, Parallel(), Only("crash")) }, env: "GOMAXPROCS=4",
 		want: `^ *explore_test.go:\d+: lost transfers`},
 	"no bug": {test: func(t *testing.T) { Explore(t, bank, Runs(3), Without("crash")) }, args: []string{"-test.v"}, env: "BROKERSIM_RUNS=7", passes: true,
-		want: `^ *explore_test.go:\d+: 7 runs passed in \S+, with \d+ faults: [1-9]\d* in programs, \d+ in brokers, \d+ in the coordinator\n--- PASS`},
+		want: `^ *explore_test.go:\d+: 7 runs passed in \S+, with \d+ faults: [1-9]\d* in programs, \d+ in brokers, \d+ in the coordinator\n.*warning: in no run did bank connect.*\n--- PASS`},
 	"progress": {test: func(t *testing.T) { progressInterval = 0; Explore(t, bank, Runs(2), Only("pause")) }, passes: true,
 		want: `1 of 2 runs have passed, with \d faults?\n.*2 of 2 runs have passed`},
-	"the deadline": {test: func(t *testing.T) { Explore(t, bank, Runs(1e9), Only("pause")) }, args: []string{"-test.timeout=8s"}, passes: true,
+	"the deadline": {test: func(t *testing.T) { Explore(t, bank, Runs(1e9), Only("pause")) }, args: []string{"-test.timeout=10s"}, passes: true,
 		want: `warning: the search stopped after \d+ of 1000000000 runs, because the test's deadline is near`},
 	"no fault takes place": {test: func(t *testing.T) { Explore(t, func(r *Run) { r.Start(small()...) }, Runs(2), Only("crash")) }, passes: true,
 		want: `warning: no fault took place`},
@@ -109,6 +109,18 @@ var searches = map[string]struct {
 			})
 		})
 	}, want: `(?s)the run has made no progress.*goroutine \d+ never waits.*explore_test.go.*` + crashBetweenSteps},
+
+	"a loop that ignores the end of the story": {test: func(t *testing.T) {
+		watchdogInterval = 100 * time.Millisecond
+		Replay(t, func(r *Run) {
+			r.Start(small()...)
+			r.Go("cook", func(ctx context.Context, _ *Program) error {
+				for {
+					<-ctx.Done()
+				}
+			})
+		}, "")
+	}, want: `(?s)the run has made no progress.*goroutine \d+ never waits.*explore_test.go`},
 
 	"a replay that fails": {test: func(t *testing.T) { Replay(t, bank, "seed 5\nwhen bank does credit #2: crash bank for 1s") },
 		want: `(?s)^ *explore_test.go:\d+: lost transfers: 1\n.*The seed of this run was 5.*The log of the run:.*bank is killed`},

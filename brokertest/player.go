@@ -46,7 +46,7 @@ func newPlayer(t *testing.T, story func(*Run)) *player {
 // reserve returns the time before the test's deadline at which a search stops. Half of it is for shrinking.
 func (p *player) reserve() time.Duration {
 	total := p.deadline.Sub(p.began)
-	return max(total/10, min(total/2, 20*time.Second))
+	return max(total/10, min(total/3, 10*time.Second))
 }
 
 // expired reports whether the test's deadline is too near for another run.

@@ -28,7 +28,8 @@ func runOf(tb TB) *explore.Run {
 }
 
 // Start is the package's [Start] for the cluster of this run, whose seed is that of the schedule. Faults begin when
-// it returns. [C.Must] and [C.Eventually] wait for up to two minutes here, because a client may need that long to recover.
+// it returns. In a run, [C.Must], [C.Eventually] and the helpers of package franz wait until two minutes have passed
+// without a fault, because a client may need that long to recover.
 func (r *Run) Start(opts ...brokersim.Option) *C {
 	r.Helper()
 	run := runOf(r)
@@ -55,8 +56,9 @@ func (r *Run) Go(name string, main func(context.Context, *Program) error) (done 
 	})
 }
 
-// Calm lets no further fault begin, and waits until those in force are over and every ISR is full again. Call it after
-// the programs have been given their work, and before you check the result. The programs may still be catching up.
+// Calm lets no further fault begin, and waits until those in force are over and every ISR is full again. Faults can hit
+// only the work that precedes Calm. So first wait until the programs have done their work, for example with [C.CaughtUp], then
+// call Calm, and then check the result.
 func (r *Run) Calm() { runOf(r).Calm() }
 
 // A Program represents one call of the function that was passed to [Run.Go]; each restart gets a new one. Use it in place of

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/partition/batchtest"
@@ -272,4 +273,19 @@ func TestRun_FreesItsClusterAlthoughGoroutinesRemain(t *testing.T) {
 	perRun := (heapAfter(10) - before) / 10
 	t.Logf("%d bytes remain of each run", perRun)
 	require.Less(t, perRun, int64(64<<10), "the cluster takes ten times as much")
+}
+
+// An ordinary test waits for 30 seconds, which a fault of a search may outlast.
+func TestRun_HelpersWaitUntilTheFaultsAreOver(t *testing.T) {
+	s, err := explore.Parse("at 1s: slow-disk broker-1 for 3m", explore.Kinds)
+	require.NoError(t, err)
+	for name, wait := range map[string]func(*Run, *C){
+		"Must":       func(_ *Run, c *C) { c.Must(func(brokersim.Snapshot) (bool, string) { return false, "nothing" }) },
+		"Eventually": func(_ *Run, c *C) { c.Eventually("nothing", func() bool { return false }) },
+		"Read":       func(r *Run, c *C) { franz.Read(r, franz.Client(r, c), 1) },
+	} {
+		o := newPlayer(t, func(r *Run) { wait(r, r.Start(small(brokersim.KafkaTimings())...)) }).play(s, time.Hour, "")
+		require.True(t, o.Failed(), name)
+		require.Equal(t, 5*time.Minute+time.Second, o.Survey.Length.Round(time.Second), name)
+	}
 }

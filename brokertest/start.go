@@ -16,6 +16,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/waiting"
 )
 
 // TB is the part of testing.TB that this package needs, so that other test
@@ -39,7 +40,6 @@ type C struct {
 	report        *report
 	virtual       bool
 	readyAt       time.Time
-	waitTimeout   time.Duration
 	initialTopics map[string]bool // topics that were there when the test began
 	unruly        sync.Map        // set of the group ids passed to Unruly
 
@@ -56,11 +56,11 @@ type C struct {
 // includes. The given options win over Start's own.
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
-	c := &C{tb: tb, virtual: inBubble(), waitTimeout: waitTimeout, eventTracker: newEventTracker()}
+	c := &C{tb: tb, virtual: inBubble(), eventTracker: newEventTracker()}
 	c.consumers = newConsumerTracker(c.histories.existing)
 	c.report = newReport(tb, c.virtual)
 	if run := runOf(tb); run != nil { // a run has its own watchdog
-		c.waitTimeout, c.consumers.notef = runWaitTimeout, run.Notef
+		c.consumers.notef = run.Notef
 	} else {
 		if !c.virtual {
 			tb.Cleanup(watch(tb)) // runs after the cleanups registered later, which may hang too
@@ -128,17 +128,10 @@ func (c *C) cleanUp() {
 	}
 }
 
-const (
-	// waitTimeout is how long Must and Eventually wait.
-	waitTimeout = 30 * time.Second
-	// runWaitTimeout replaces it in a Run. It is longer than the usual session, rebalance and transaction timeouts.
-	runWaitTimeout = 2 * time.Minute
-)
-
-// Must waits until cond holds, 30 seconds at most, and ends the test if it does not.
+// Must waits until cond holds, 30 seconds at most, and ends the test if it does not. In a [Run] it waits longer.
 func (c *C) Must(cond brokersim.Cond) {
 	c.tb.Helper()
-	ctx, cancel := context.WithTimeout(c.tb.Context(), c.waitTimeout)
+	ctx, cancel := waiting.Context(c.tb.Context(), c.tb.Context())
 	defer cancel()
 	if err := c.Wait(ctx, cond); err != nil {
 		c.tb.Fatalf("%v", err)

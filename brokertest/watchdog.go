@@ -15,10 +15,11 @@ import (
 type watchdog struct {
 	deadline time.Time // zero if the test has none
 
-	mu        sync.Mutex
-	run       *explore.Run
-	goroutine int // id of the story's goroutine
-	journals  []*journal
+	mu       sync.Mutex
+	run      *explore.Run
+	root     int // id of the bubble's first goroutine, which outlives the story's
+	story    int // id of the story's goroutine
+	journals []*journal
 }
 
 // watchdogInterval is the real time between two checks of a run's progress.
@@ -31,13 +32,13 @@ const maxStandstill = 20
 func (w *watchdog) watch(run *explore.Run) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.run, w.goroutine = run, ownGoroutine()
+	w.run, w.root = run, ownGoroutine()
 }
 
 func (w *watchdog) noteStory() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.goroutine = ownGoroutine()
+	w.story = ownGoroutine()
 }
 
 // add adds the journal of a cluster. It does nothing if w is nil.
@@ -66,7 +67,7 @@ func (w *watchdog) requireCluster(run *explore.Run) {
 // hang returns the data for a diagnosis. It samples the stacks for about that long, unless the duration is 0.
 func (w *watchdog) hang(sample time.Duration) hang {
 	w.mu.Lock()
-	h := hang{test: w.goroutine, journals: slices.Clone(w.journals)}
+	h := hang{test: w.root, journals: slices.Clone(w.journals)}
 	w.mu.Unlock()
 	if sample > 0 {
 		h.dumps = sampleStacks(sample)
@@ -76,9 +77,10 @@ func (w *watchdog) hang(sample time.Duration) hang {
 
 // where says where the story waits, and in which state its cluster is. It is called inside the bubble.
 func (w *watchdog) where() string {
-	h := w.hang(0)
-	text := ". The story is at:" + allStacks()[h.test].where()
-	for _, j := range h.journals {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	text := ". The story is at:" + allStacks()[w.story].where()
+	for _, j := range w.journals {
 		text += "\nstate: " + j.state()
 	}
 	return text

@@ -33,7 +33,7 @@ func Audit(tb TB, c Cluster, h *history.Records, id ID, topic string) []*kgo.Rec
 // waits for leaders and for open transactions to end, 30 seconds at most.
 func ReadAll(tb TB, c Cluster, topic string) []*kgo.Record {
 	tb.Helper()
-	ctx, cancel := waitContext()
+	ctx, cancel := waitContext(tb)
 	defer cancel()
 	// Keep control records, because the last offset may be a transaction marker.
 	cl := Client(tb, c, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
@@ -54,12 +54,12 @@ func readAll(ctx context.Context, cl *kgo.Client, topic string) (records []*kgo.
 			return nil, err
 		}
 		if clock.Sleep(ctx, retryBackoff) != nil {
-			return nil, fmt.Errorf("%w: not every partition has a leader that responds: %w", errGaveUp, err)
+			return nil, fmt.Errorf("%w: not every partition has a leader that responds: %w", context.Cause(ctx), err)
 		}
 	}
 	for len(ends) > 0 {
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("%w before the end of partitions %v; is a transaction open there?", errGaveUp, slices.Sorted(maps.Keys(ends)))
+			return nil, fmt.Errorf("%w before the end of partitions %v; is a transaction open there?", context.Cause(ctx), slices.Sorted(maps.Keys(ends)))
 		}
 		for _, r := range cl.PollFetches(ctx).Records() {
 			if r.Offset < ends[r.Partition] && !r.Attrs.IsControl() {

@@ -4,26 +4,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/internal/waiting"
 )
 
-// waitTimeout is how long a function that takes a TB waits.
-const waitTimeout = 30 * time.Second
-
-var errGaveUp = fmt.Errorf("timed out after %v", waitTimeout)
-
-// waitContext returns a context that ends after waitTimeout. It is not derived from the test's context, which is
-// already canceled when cleanups run.
-func waitContext() (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(context.Background(), waitTimeout, errGaveUp)
+// waitContext returns a context that ends after 30 seconds, or later in a fault search. It is not derived from the test's
+// context, which is already canceled when cleanups run.
+func waitContext(tb TB) (context.Context, context.CancelFunc) {
+	test := context.Background()
+	if t, ok := tb.(interface{ Context() context.Context }); ok {
+		test = t.Context()
+	}
+	return waiting.Context(context.Background(), test)
 }
 
 // Write produces a record for each value, and waits up to 30 seconds until all are acknowledged.
 func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
 	tb.Helper()
-	ctx, cancel := waitContext()
+	ctx, cancel := waitContext(tb)
 	defer cancel()
 	// ProduceSync could block beyond ctx, because an idempotent client does not abandon records that it has sent.
 	results := make(chan error, len(values))
@@ -31,10 +31,11 @@ func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
 		cl.Produce(ctx, &kgo.Record{Topic: topic, Value: []byte(v)}, func(_ *kgo.Record, err error) { results <- err })
 	}
 	for acked := range values {
-		err := errGaveUp
+		var err error
 		select {
 		case err = <-results:
 		case <-ctx.Done():
+			err = context.Cause(ctx)
 		}
 		if err != nil {
 			tb.Fatalf("wrote %d of %d records to %q: %v", acked, len(values), topic, err)
@@ -45,7 +46,7 @@ func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
 // Read calls [Poll] with a timeout of 30 seconds, and fails the test on an error.
 func Read(tb TB, cl *kgo.Client, n int) []*kgo.Record {
 	tb.Helper()
-	ctx, cancel := waitContext()
+	ctx, cancel := waitContext(tb)
 	defer cancel()
 	records, err := Poll(ctx, cl, n)
 	if err != nil {

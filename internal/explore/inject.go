@@ -140,16 +140,29 @@ func (r *Run) inject(index int, on *conn) {
 		return
 	}
 	r.outcome.Faults[index].Reason = "it found nothing to do"
+	r.inForce++
 	r.injections.Go(func() {
 		defer i.proceed()
-		if err := i.carryOut(); err != nil {
-			r.mu.Lock()
-			defer r.mu.Unlock()
+		err := i.carryOut()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.inForce, r.faultEnded = r.inForce-1, time.Now()
+		if err != nil {
 			r.outcome.Faults[index].Reason = err.Error()
 		}
 	})
 	r.mu.Unlock()
 	<-proceed
+}
+
+// lastFault returns when the newest fault ended, or the current time while one is in force.
+func (r *Run) lastFault() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.inForce > 0 {
+		return time.Now()
+	}
+	return r.faultEnded
 }
 
 // carryOut injects the fault and undoes it. It returns the reason if the fault could not take place.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/waiting"
 )
 
 // MaxLength is the longest time that a story may take.
@@ -60,18 +61,20 @@ type Run struct {
 	helperFunctions  sync.Map // set of the names of the functions that have called Helper
 	timeline, output lineBuffer
 
-	mu       sync.Mutex
-	cluster  *brokersim.Cluster // set once, before any fault or program starts
-	began    time.Time          // when the cluster was ready
-	timers   []*time.Timer
-	programs map[string]*program
-	claimed  map[string]bool
-	losses   map[int32]brokerLoss
-	cleanups []func()
-	calm     bool // no further fault begins
-	ending   bool // the story has ended
-	ended    bool // the cleanups have ended too, so the outcome is final
-	outcome  Outcome
+	mu         sync.Mutex
+	cluster    *brokersim.Cluster // set once, before any fault or program starts
+	began      time.Time          // when the cluster was ready
+	timers     []*time.Timer
+	programs   map[string]*program
+	claimed    map[string]bool
+	losses     map[int32]brokerLoss
+	inForce    int       // faults that are being carried out
+	faultEnded time.Time // when the newest of them ended
+	cleanups   []func()
+	calm       bool // no further fault begins
+	ending     bool // the story has ended
+	ended      bool // the cleanups have ended too, so the outcome is final
+	outcome    Outcome
 }
 
 // NewRun returns a run. For virtual time, call it and Execute in the same bubble. tb may be nil if the story calls
@@ -84,7 +87,7 @@ func NewRun(tb testing.TB, s Schedule, config Config) *Run {
 	}
 	r.abort = sync.OnceFunc(func() { close(r.aborted) })
 	r.life, r.end = context.WithCancel(context.Background())
-	r.ctx, r.cancelCtx = context.WithCancel(r.life)
+	r.ctx, r.cancelCtx = context.WithCancel(waiting.WithFaults(r.life, r.lastFault))
 	r.faultsCtx, r.endFaults = context.WithCancel(r.life)
 	return r
 }

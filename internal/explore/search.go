@@ -42,17 +42,17 @@ type Result struct {
 // Totals count the runs with faults that have passed.
 type Totals struct {
 	Runs     int
-	Injected [3]int          // faults that took place, by the Class of their target
-	worked   map[string]bool // for each program, whether it has produced, committed or called Do before Calm
+	Injected [3]int         // faults that took place, by the Class of their target
+	reached  map[Point]bool // the messages that occurred before Calm in any run, and one point without an object for all effects
 }
 
 // Run executes the search, and shrinks the first failure.
 func (s Search) Run() Result {
-	result := Result{Baseline: s.Play(Schedule{Seed: s.FirstSeed}, MaxLength), Totals: Totals{worked: map[string]bool{}}}
+	result := Result{Baseline: s.Play(Schedule{Seed: s.FirstSeed}, MaxLength), Totals: Totals{reached: map[Point]bool{}}}
 	if result.Baseline.Failed() || result.Baseline.Skipped != "" {
 		return result
 	}
-	result.noteWork(result.Baseline.Survey)
+	result.notePoints(result.Baseline.Survey)
 	d := newDrawer(result.Baseline.Survey, s.Kinds, s.Durations)
 	play := func(schedule Schedule) Outcome { return s.Play(schedule, result.Timeout()) }
 
@@ -122,14 +122,15 @@ func (t *Totals) add(o Outcome) {
 			t.Injected[classOf(f.Target)]++
 		}
 	}
-	t.noteWork(o.Survey)
+	t.notePoints(o.Survey)
 }
 
-func (t *Totals) noteWork(s Survey) {
+func (t *Totals) notePoints(s Survey) {
 	for p := range s.Counts {
-		if p.isWork() {
-			t.worked[p.Actor] = true
+		if p.Verb == does {
+			p.Object = ""
 		}
+		t.reached[p] = true
 	}
 }
 
@@ -149,9 +150,30 @@ func (r Result) Warnings() (warnings []string) {
 	case len(programs) == 0:
 		warnings = append(warnings, "the story has no program, so only the cluster had faults. Start the code under test with Go")
 	}
-	if idle := slices.DeleteFunc(slices.Clone(programs), func(name string) bool { return r.worked[name] }); len(idle) > 0 {
-		warnings = append(warnings, fmt.Sprintf("in no run did %s produce, commit or call Do before Calm, so no fault could interrupt that. "+
-			"Dial through the Program, and call Calm after the work has been done", strings.Join(idle, " or ")))
+	for _, name := range programs {
+		if lack := r.lackOf(name); lack != "" {
+			warnings = append(warnings, fmt.Sprintf("in no run did %s %s", name, lack))
+		}
 	}
 	return warnings
+}
+
+// lackOf says what a program never did while faults were possible, and how to change that. It returns "" if nothing lacks.
+func (t Totals) lackOf(program string) string {
+	var connected, worked, joined, committed bool
+	for p := range t.reached {
+		if p.Actor == program {
+			connected, worked = connected || p.isMessage(), worked || p.isWork()
+			joined, committed = joined || p.Object == "JoinGroup", committed || strings.HasSuffix(p.Object, "OffsetCommit")
+		}
+	}
+	switch {
+	case !worked:
+		return "produce, commit or call Do before Calm, so no fault could interrupt its work. Wait for the work before you call Calm"
+	case !connected:
+		return "connect through its Program, so its clients have no faults. Use franz.Reach(p), or p.Addrs and p.Dial"
+	case joined && !committed:
+		return "commit before Calm, so no fault could hit a commit. If it commits its offsets to Kafka, wait for that with CaughtUp"
+	}
+	return ""
 }

@@ -186,3 +186,28 @@ func TestSearch_StopsWhenTheTimeIsUp(t *testing.T) {
 	require.Zero(t, result.ShrinkRuns)
 	require.Equal(t, result.Found, result.Shrunk)
 }
+
+func TestResult_WarnsOfWhatAProgramNeverDid(t *testing.T) {
+	commit := Point{"cook", sends, "TxnOffsetCommit"}
+	for want, points := range map[string][]Point{
+		"in no run did cook produce, commit or call Do": {fetch, rejoin},
+		"in no run did cook connect through":            {charge},
+		"in no run did cook commit before Calm":         {charge, rejoin},
+		"":                                              {commit, rejoin},
+	} {
+		result := Search{Kinds: Kinds, Runs: 3, Play: func(s Schedule, timeout time.Duration) Outcome {
+			o := model(func([]Fault) string { return "" })(s, timeout)
+			clear(o.Survey.Counts)
+			for _, p := range points {
+				o.Survey.Counts[p] = 1
+			}
+			return o
+		}}.Run()
+		if want == "" {
+			require.Empty(t, result.Warnings())
+		} else {
+			require.Len(t, result.Warnings(), 1)
+			require.Contains(t, result.Warnings()[0], want)
+		}
+	}
+}

@@ -28,6 +28,6 @@ func Story(r *brokertest.Run, service Service, opts ...brokersim.Option) {
 		franz.Write(r, shop, "orders", fmt.Sprint("order ", i))
 		time.Sleep(10 * time.Millisecond)
 	}
-	r.Calm()
 	c.Must(c.CaughtUp("billing"))
+	r.Calm()
 }
