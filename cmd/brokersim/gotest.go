@@ -1,0 +1,54 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokersim/brokersim/internal/overlay"
+)
+
+func testCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "test [-flags] [ARGUMENTS OF GO TEST]",
+		Short: "Run go test so that a seed repeats a failure exactly",
+		Long: `Run go test with a changed copy of Go's runtime, in which a seed decides the order of goroutines
+in virtual time. A failed test prints its seed, and BROKERSIM_SEED repeats it. The installed Go is
+not changed. The arguments, the output and the exit status are those of go test.
+
+With -flags as the first argument, print the flag for GOFLAGS or an editor, and run nothing.`,
+		Example: `  brokersim test ./...
+  BROKERSIM_SEED=4711 brokersim test -run '^TestOrders$' ./shop
+  brokersim test -flags`,
+		DisableFlagParsing:    true,
+		DisableFlagsInUseLine: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			startsWith := func(flags ...string) bool { return len(args) > 0 && slices.Contains(flags, args[0]) }
+			switch {
+			case startsWith("-h", "-help", "--help"):
+				return cmd.Help()
+			case startsWith("-flags", "--flags"):
+				flag, inexact, err := overlay.GoFlag(cmd.Context(), args[1:])
+				if err == nil {
+					warnInexact(cmd.ErrOrStderr(), inexact)
+					fmt.Fprintln(cmd.OutOrStdout(), flag)
+				}
+				return err
+			}
+			goTest, err := overlay.GoTest(cmd.Context(), args)
+			if err != nil {
+				return err
+			}
+			warnInexact(cmd.ErrOrStderr(), goTest.Inexact)
+			return replaceProcess(goTest)
+		},
+	}
+}
+
+func warnInexact(errs io.Writer, reason error) {
+	if reason != nil {
+		printError(errs, fmt.Errorf("exact replay is off, so go test runs with -tags synctests: %w", reason))
+	}
+}
