@@ -27,7 +27,7 @@ const (
 func (h hang) causes() (causes []string) {
 	test := h.dumps[0][h.test]
 	bubble := h.bubbleOf(test)
-	causes = append(h.blockers(bubble), h.spinners(bubble)...)
+	causes = slices.Concat(h.blockers(bubble), h.spinners(bubble), h.lockWaiters(bubble))
 	causes = causes[:min(len(causes), 3)]
 	if bubble != 0 && slices.ContainsFunc(h.journals, (*journal).neverDialed) {
 		causes = append(causes, noDialHint)
@@ -83,22 +83,37 @@ func (h hang) in(bubble int) (some []goroutine) {
 // testing/synctest).
 func (h hang) blockers(bubble int) (causes []string) {
 	for _, g := range h.in(bubble) {
-		moved := func(l stackDump) bool { return l[g.id].state != g.state || !slices.Equal(l[g.id].frames, g.frames) }
-		if bubble == 0 || g.durable || g.busy() || g.servesPoll() || slices.ContainsFunc(h.dumps, moved) {
+		if bubble == 0 || g.durable || g.busy() || g.queued || g.servesPoll() || h.moved(g) {
 			continue
 		}
 		what := "something from outside the bubble. Make channels, timers, contexts and WaitGroups inside Virtual"
 		switch mutex := strings.Contains(g.state, "Mutex"); {
 		case mutex && g.calls(franzGo):
-			what = "a mutex in franz-go. Run go test with -tags synctests"
+			what = "a mutex in franz-go. Run go test with -tags synctests, or \"brokersim test\""
 		case g.calls("github.com/IBM/sarama.") || g.calls("github.com/rcrowley/go-metrics."):
-			what = "a mutex of sarama or the ticker of its metrics. sarama does not work in virtual time: test it without Virtual"
+			what = "a mutex of sarama or the ticker of its metrics. Set metrics.UseNilMetrics and run \"brokersim test\", or test without Virtual"
 		case mutex:
 			what = "a mutex, and the goroutine that holds it is waiting too. Do not hold a mutex while waiting, or test in real time"
 		case g.state == "IO wait" || g.state == "syscall":
 			what = "a real socket or file. Clients must dial through Cluster.Dial, and other servers must be in memory"
 		}
 		causes = append(causes, fmt.Sprintf("virtual time stands still: goroutine %d waits for %s%s", g.id, what, g.where()))
+	}
+	return causes
+}
+
+// moved reports whether g is in another state or place in some dump.
+func (h hang) moved(g goroutine) bool {
+	return slices.ContainsFunc(h.dumps, func(l stackDump) bool { return l[g.id].state != g.state || !slices.Equal(l[g.id].frames, g.frames) })
+}
+
+// lockWaiters describes the goroutines that wait for a mutex in every dump while virtual time goes on, as it does under
+// "brokersim test".
+func (h hang) lockWaiters(bubble int) (causes []string) {
+	for _, g := range h.in(bubble) {
+		if g.durable && strings.Contains(g.state, "Mutex") && !h.moved(g) {
+			causes = append(causes, fmt.Sprintf("goroutine %d waits for a mutex that its holder does not release%s", g.id, g.where()))
+		}
 	}
 	return causes
 }
@@ -115,6 +130,9 @@ func (h hang) spinners(bubble int) (causes []string) {
 		cause := fmt.Sprintf("goroutine %d never waits", g.id)
 		if bubble != 0 {
 			cause = "virtual time stands still: " + cause
+		}
+		if slices.ContainsFunc(h.in(bubble), func(other goroutine) bool { return other.queued }) {
+			cause += `, and under "brokersim test" no other goroutine runs until it does`
 		}
 		if i := slices.IndexFunc(h.dumps, func(l stackDump) bool { return l[g.id].calls(franzPoll) }); i >= 0 {
 			causes = append(causes, cause+". Its polls return at once, as they do when the client is closed or the context has ended: "+

@@ -5,24 +5,29 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/page"
 )
 
 // A report collects the output and artifacts of a failed test.
+//
+// Recording takes goroutines and timers, which change what a seed does. Under exact replay a report therefore records
+// even if no artifacts are kept, so that go test -artifacts shows the run that has failed without it.
 type report struct {
 	tb       TB
 	virtual  bool
 	journal  *journal
 	text     string         // set by capture, printed by print
 	trace    *os.File       // nil unless artifacts are kept
-	recorder *page.Recorder // likewise
+	recorder *page.Recorder // nil unless the report records
 	page     string         // path of the saved viewer page; "" unless the test has failed
 }
 
@@ -33,11 +38,16 @@ func newReport(tb TB, virtual bool) *report {
 		if err != nil {
 			tb.Logf("cannot create the trace file: %v", err)
 		} else {
-			r.trace, r.recorder = f, page.New(tb.Name())
+			r.trace = f
 		}
+	}
+	if r.trace != nil || r.replaysExactly() {
+		r.recorder = page.New(tb.Name())
 	}
 	return r
 }
+
+func (r *report) replaysExactly() bool { return r.virtual && exact.Enabled() }
 
 // keepsArtifacts reports whether go test was told to keep the artifacts of tests. A search keeps those of one run.
 func keepsArtifacts(tb TB) bool {
@@ -49,10 +59,14 @@ func keepsArtifacts(tb TB) bool {
 }
 
 func (r *report) options() []brokersim.Option {
-	if r.trace == nil {
+	if r.recorder == nil {
 		return nil
 	}
-	return []brokersim.Option{brokersim.TraceTo(r.trace), r.recorder.Option()}
+	trace := io.Discard
+	if r.trace != nil {
+		trace = r.trace
+	}
+	return []brokersim.Option{brokersim.TraceTo(trace), r.recorder.Option()}
 }
 
 // capture notes the unhealthy parts of the cluster and its newest events, for print.
@@ -63,6 +77,10 @@ func (r *report) capture(c *brokersim.Cluster) {
 	if r.virtual && r.journal.neverDialed() {
 		fmt.Fprintln(&b, noDialHint)
 	}
+	var dump bytes.Buffer
+	if r.recorder != nil {
+		c.Dump(&dump)
+	}
 	if r.trace == nil && runOf(r.tb) != nil {
 		r.text = b.String()
 		return
@@ -71,8 +89,6 @@ func (r *report) capture(c *brokersim.Cluster) {
 		r.text = b.String() + "for the full state, the trace and a viewer page, add -artifacts to go test"
 		return
 	}
-	var dump bytes.Buffer
-	c.Dump(&dump)
 	if err := os.WriteFile(filepath.Join(r.tb.ArtifactDir(), "dump.txt"), dump.Bytes(), 0o644); err != nil {
 		r.tb.Logf("cannot save the dump: %v", err)
 	}
@@ -91,6 +107,9 @@ func (r *report) print() {
 // close finishes the report after the cluster is closed. If the test has failed, close saves the viewer page, which
 // opens at the violations, or else at the event with the sequence number at.
 func (r *report) close(at uint64, violations ...error) {
+	if r.replaysExactly() {
+		defer settle() // saving the page ranges over maps, which uses up random numbers of the current step
+	}
 	if r.trace == nil {
 		return
 	}

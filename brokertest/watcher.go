@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/brokersim/brokersim/internal/exact"
 )
 
 // A watcher prints a diagnosis if a test is still running shortly before go test times out. It does not fail the
@@ -76,6 +78,9 @@ func (w *watcher) explain(to io.Writer) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "--- HANGS: %s has run for %v, and go test times out in %v\n",
 		w.test, time.Since(w.began).Round(time.Millisecond), time.Until(w.deadline).Round(time.Millisecond))
+	if line := exact.HowToRepeat(w.test); line != "" {
+		fmt.Fprintln(&b, line)
+	}
 	for _, j := range h.journals {
 		fmt.Fprintf(&b, "state: %s\n%s", j.state(), j.recentEvents())
 	}

@@ -2,5 +2,8 @@
 
 package clustertest
 
-// VirtualClients says whether kgo was built to hold no mutex across a wait.
-const VirtualClients = false
+import "github.com/brokersim/brokersim/internal/exact"
+
+// VirtualClients says whether kgo's group members work in virtual time. Without the tag they hold a mutex across a wait,
+// which stops virtual time except under "brokersim test".
+var VirtualClients = exact.Enabled()

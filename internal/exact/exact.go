@@ -1,5 +1,7 @@
 // Package exact makes a testing/synctest bubble a function of a seed. It is the client of the runtime overlay that
 // `brokersim test` builds with (package overlay), and does nothing in a test binary that was built without it.
+//
+// Begin seeds one bubble. A Test derives the seeds of all bubbles of a test, and replays the test if it fails.
 package exact
 
 import (
@@ -67,6 +69,8 @@ func Compare(first, second Report) string {
 	case disturbed:
 		return "the replay was not exact: " + outside
 	}
-	return fmt.Sprintf("the replay was not exact (%d steps, then %d): the test depends on something other than its seed, "+
-		"such as a global variable, a file or the address of a value; see docs/exact-replay.md", first.Steps, second.Steps)
+	return fmt.Sprintf("the replay was not exact (%d steps, then %d): the test %s", first.Steps, second.Steps, dependsOnMore)
 }
+
+const dependsOnMore = "depends on something other than its seed, such as a global variable, a file or the address of a value; " +
+	"see docs/exact-replay.md"
