@@ -36,6 +36,10 @@ stress-sched: ## run the tests of PACKAGES COUNT times (default 10) with a sched
 sim: ## run whole clusters under random faults, with SEEDS seeds (default 100) starting at SEED
 	$(GO) run ./simulation/night -seeds $(or $(SEEDS),100) -seed $(or $(SEED),1)
 
+.PHONY: exact
+exact: ## check that a seed repeats a run exactly under `brokersim test`
+	.ci/exact
+
 .PHONY: kills
 kills: ## kill `brokersim up` repeatedly under client load for SECONDS (default 60); SEED repeats the timing
 	./.ci/kills $(or $(SECONDS),60) $(SEED)
