@@ -122,8 +122,9 @@ func TestSettings_SurviveLeaderKill(t *testing.T) {
 	t.Run("kafka-go", useKafkaGo(group).testWithFault(killLeader))
 }
 
-// sarama cannot run in virtual time, because it holds a per-broker mutex while it waits for a response. A kafka-go
-// group member does the same on the connection that its commits and heartbeats share, so the group case has no fault.
+// Under go test, sarama cannot run in virtual time, because it holds a per-broker mutex while it waits for a response. A
+// kafka-go group member does the same on the connection that its commits and heartbeats share, so the group case has no
+// fault. exact_test.go has the cases that need "brokersim test".
 func TestKafkaGoInVirtualTime(t *testing.T) {
 	t.Run("in a group", func(t *testing.T) {
 		brokertest.Virtual(t, useKafkaGo(group).testWithFault(func(*brokertest.C) { time.Sleep(10 * time.Second) }))
