@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -42,7 +43,7 @@ With -flags as the first argument, print the flag for GOFLAGS or an editor, and 
 				return err
 			}
 			warnInexact(cmd.ErrOrStderr(), goTest.Inexact)
-			return replaceProcess(goTest)
+			return fmt.Errorf("cannot run %s: %w", goTest.Go, replaceProcess(goTest.Cmd(context.Background())))
 		},
 	}
 }

@@ -25,6 +25,13 @@ type Command struct {
 	flag string // the flag that was added to the user's arguments
 }
 
+// Cmd returns the command, ready to run.
+func (c Command) Cmd(ctx context.Context) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, c.Go, c.Args...)
+	cmd.Env = append(os.Environ(), c.Env...)
+	return cmd
+}
+
 // GoTest returns the command that runs go test with these arguments and, if possible, with the overlay. It fails only
 // if the go command does not work.
 func GoTest(ctx context.Context, args []string) (Command, error) {
