@@ -64,18 +64,17 @@
 //
 // # Repeating and shrinking a run
 //
-// A seed determines the plan and all random choices of the faults and the clients. When
-// several goroutines become ready at the same virtual moment, the scheduler decides the
-// order in which they run, and it is not seeded. So the same seed gives the same sort
-// of run, not the same run. Use -count to reproduce a failure that is rare for its seed.
+// A seed determines the plan and all random choices of the faults and the clients. Under
+// "brokersim test", and in ./night, it also determines the order of goroutines, so a run repeats
+// exactly. Under go test -tags synctests the same seed gives only a similar run; use -count there.
 //
 //	make sim SEEDS=10000        (./night: on every core; add a failed run to seeds.txt)
-//	go test -tags synctests ./simulation -run TestSimulation -seed 94 -seeds 1 -count 20
+//	go run ./cmd/brokersim test ./simulation -run TestSimulation -seed 94 -seeds 1
 //
 // A test removes the faults that its first failed seed does not need, for up to two minutes (-shrink), and prints a
 // command that runs the remaining schedule:
 //
-//	go test -tags synctests ./simulation -run '^TestGroups$' -count 20 -seed 94 -seeds 1 -schedule '
+//	go run ./cmd/brokersim test ./simulation -run '^TestGroups$' -seed 94 -seeds 1 -schedule '
 //	seed 94
 //	at 3.2s: kill-group-coordinator for 2s, seed 8172'
 //

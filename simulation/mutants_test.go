@@ -20,7 +20,7 @@ type mutant struct {
 // TestMutantsAreFound shows that the simulation can fail: without a guard of the
 // protocol it does, within a bounded number of seeds.
 func TestMutantsAreFound(t *testing.T) {
-	testmain.OnlyWhole(t) // a seed does not fix the order of goroutines, so a search may miss its mutant by chance
+	testmain.OnlyWhole(t) // under go test, a seed does not fix the order of goroutines, so a search may miss its mutant by chance
 	findMutants(t, plain, []mutant{
 		{guard.TruncateByEpoch, 2, 20},
 		{guard.AckAfterCommit, 1, 10},
@@ -58,7 +58,7 @@ func findMutants(t *testing.T, with func(simulation.Plan) simulation.Plan, mutan
 			for seed := k.from; seed < k.from+k.runs; seed++ {
 				plan := with(simulation.FromSeed(seed))
 				plan.Hasty = true
-				if result, _ := run(t, plan, simulation.ScheduleOf(plan)); len(result.Wrong) > 0 {
+				if result, _, _ := run(t, plan, simulation.ScheduleOf(plan)); len(result.Wrong) > 0 {
 					t.Logf("found by seed %d: %v", seed, result.Wrong[0])
 					return
 				}

@@ -39,7 +39,7 @@ func TestSchedule_RunsFromTextAndLimitsRecordLoss(t *testing.T) {
 		at 530ms: wipe for 1s, seed 5
 		at 600ms: cut-network for 10ms, seed 6`)
 	require.NoError(t, err)
-	result, outcome := run(t, plan, schedule)
+	result, outcome, _ := run(t, plan, schedule)
 	require.Empty(t, result.Wrong)
 	require.Equal(t, map[string]int{"wipe": 1, "cut anybody": 1}, result.Extent.Faults)
 	require.Contains(t, strings.Join(outcome.Missed(), "\n"), "acknowledged records could have been lost")

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/explore"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/internal/testmain"
@@ -42,8 +43,13 @@ func runSeeds(t *testing.T, n uint64, with func(simulation.Plan) simulation.Plan
 	if *scheduleText != "" {
 		n = 1
 	}
+	goTest := "go test -tags synctests -count 20"
+	if exact.Enabled() {
+		goTest = "go run ./cmd/brokersim test"
+		t.Setenv("BROKERSIM_NO_REPLAY", "1") // runSeed replays a failed run itself, without shrinking it again
+	}
 	for seed := *from; seed < *from+n; seed++ {
-		command := fmt.Sprintf("go test -tags synctests ./simulation -run '^%s$' -count 20 -seed %d -seeds 1", t.Name(), seed)
+		command := fmt.Sprintf("%s ./simulation -run '^%s$' -seed %d -seeds 1", goTest, t.Name(), seed)
 		if *mutantNumber > 0 {
 			command += fmt.Sprint(" -mutant ", *mutantNumber)
 		}
@@ -59,7 +65,7 @@ func runSeed(t *testing.T, plan simulation.Plan, command string, mayShrink bool)
 		schedule, err = simulation.ParseSchedule(plan, *scheduleText)
 		require.NoError(t, err, "a schedule can have only the faults that the plan of its test and -seed enables")
 	}
-	result, outcome := run(t, plan, schedule)
+	result, outcome, steps := run(t, plan, schedule)
 	extent, _ := json.Marshal(result.Extent)
 	t.Logf("extent: %s", extent) // for ./night
 	if *scheduleText != "" {
@@ -72,6 +78,10 @@ func runSeed(t *testing.T, plan simulation.Plan, command string, mayShrink bool)
 		return
 	}
 	t.Errorf("%v", result)
+	if exact.Enabled() {
+		_, _, again := run(t, plan, schedule)
+		t.Log(exact.Compare(steps, again))
+	}
 	if mayShrink {
 		outcome = shrink(t, plan, outcome)
 	}
@@ -86,7 +96,7 @@ func shrink(t *testing.T, plan simulation.Plan, failed explore.Outcome) explore.
 	}
 	plan.Hasty = true
 	smallest, runs := explore.Shrink(failed, func(s explore.Schedule) explore.Outcome {
-		_, outcome := run(t, plan, s)
+		_, outcome, _ := run(t, plan, s)
 		return outcome
 	}, func() bool { return time.Now().After(end) })
 	t.Logf("shrinking kept %d of %d faults (runs: %d):\n%s\n%s", len(smallest.Schedule.Faults), len(failed.Schedule.Faults), runs,
@@ -94,7 +104,12 @@ func shrink(t *testing.T, plan simulation.Plan, failed explore.Outcome) explore.
 	return smallest
 }
 
-func run(t *testing.T, plan simulation.Plan, s explore.Schedule) (result simulation.Result, outcome explore.Outcome) {
-	brokertest.Virtual(t, func(t *testing.T) { result, outcome = simulation.RunSchedule(t, plan, s) })
-	return result, outcome
+// run executes a schedule. Under "brokersim test", the schedule's seed also decides the order of goroutines.
+func run(t *testing.T, plan simulation.Plan, s explore.Schedule) (result simulation.Result, outcome explore.Outcome, _ exact.Report) {
+	var steps func() exact.Report
+	brokertest.Virtual(t, func(t *testing.T) {
+		steps = exact.Begin(t, s.Seed)
+		result, outcome = simulation.RunSchedule(t, plan, s)
+	})
+	return result, outcome, steps()
 }

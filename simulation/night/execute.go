@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/overlay"
 )
 
 // A testBinary is the compiled test binary of package simulation, in a temporary directory.
@@ -24,12 +25,26 @@ func build(ctx context.Context) (p testBinary, err error) {
 	if p.dir, err = os.MkdirTemp("", "night"); err != nil {
 		return p, err
 	}
-	output, err := exec.CommandContext(ctx, "go", "test", "-c", "-tags", "synctests", "-o", p.binary(), "github.com/brokersim/brokersim/simulation").CombinedOutput()
-	if err != nil {
+	if err := p.compile(ctx); err != nil {
 		p.close()
-		return p, fmt.Errorf("building the simulation: %w\n%s", err, output)
+		return p, fmt.Errorf("building the simulation: %w", err)
 	}
 	return p, nil
+}
+
+// compile builds the binary as "brokersim test" does, so that a failed seed repeats exactly.
+func (p testBinary) compile(ctx context.Context) error {
+	goTest, err := overlay.GoTest(ctx, []string{"-c", "-o", p.binary(), "github.com/brokersim/brokersim/simulation"})
+	if err != nil {
+		return err
+	}
+	if goTest.Inexact != nil {
+		fmt.Fprintln(os.Stderr, "night: exact replay is off:", goTest.Inexact)
+	}
+	if output, err := goTest.Cmd(ctx).CombinedOutput(); err != nil {
+		return fmt.Errorf("%w\n%s", err, output)
+	}
+	return nil
 }
 
 // execute starts the process of a run and returns its output, and an error if it failed.

@@ -18,7 +18,7 @@ type run struct {
 func (r run) String() string { return fmt.Sprintf("%s %d", r.test, r.seed) }
 
 func (r run) command() string {
-	return fmt.Sprintf("go test -tags synctests ./simulation -run '^%s$' -seed %d -seeds 1 -count 20", r.test, r.seed)
+	return fmt.Sprintf("go run ./cmd/brokersim test ./simulation -run '^%s$' -seed %d -seeds 1", r.test, r.seed)
 }
 
 // tests are run in rotation. Their count is prime, so that no test gets only seeds with a common property, such as even ones.
