@@ -107,6 +107,7 @@ func (r *report) print() {
 // close finishes the report after the cluster is closed. If the test has failed, close saves the viewer page, which
 // opens at the violations, or else at the event with the sequence number at.
 func (r *report) close(at uint64, violations ...error) {
+	defer func() { r.recorder = nil }() // a goroutine that a run has leaked may still refer to the report
 	if r.replaysExactly() {
 		defer settle() // saving the page ranges over maps, which uses up random numbers of the current step
 	}

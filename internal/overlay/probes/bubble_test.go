@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/brokersim/brokersim/internal/exact"
 )
@@ -138,6 +139,23 @@ func TestPipe_ClosedDuringARead(t *testing.T) {
 		r.Close()
 		reader.Wait()
 	})
+}
+
+func TestPool_FreedAlthoughAGoroutineIsLeaked(t *testing.T) {
+	needOverlay(t)
+	var item weak.Pointer[[64]int]
+	func() {
+		defer func() { recover() }() // synctest.Test panics because of the goroutine
+		inBubble(t, 1, func(*testing.T) {
+			x := new([64]int)
+			item = weak.Make(x)
+			new(sync.Pool).Put(x)
+			go func() { select {} }()
+		})
+	}()
+	if runtime.GC(); item.Value() != nil {
+		t.Error("the bubble still holds the item")
+	}
 }
 
 func TestBegin_AgainStartsAnew(t *testing.T) {
