@@ -17,6 +17,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/testmain"
 )
 
@@ -110,6 +111,9 @@ func TestATestThatHangsExplainsItself(t *testing.T) {
 				if h.spins {
 					testmain.OnlyWhole(t)
 				}
+				if name == "a mutex" && exact.Enabled() {
+					t.Skip(`under "brokersim test", a mutex does not stop virtual time`)
+				}
 				out, _ := child.CombinedOutput()
 				output, _, timedOut := strings.Cut(string(out), "panic: test timed out")
 				t.Log(output)
@@ -156,6 +160,24 @@ func TestASpinnerIsFoundWhileItCollectsGarbage(t *testing.T) {
 			require.Contains(t, h.causes()[0], want)
 		})
 	}
+}
+
+// Under "brokersim test", the goroutines that a spinner keeps from running are runnable too.
+func TestHang_UnderExactReplay(t *testing.T) {
+	causes := func(states ...string) []string {
+		text := ""
+		for i, state := range states {
+			text += fmt.Sprintf("goroutine %d [%s]:\nshop.till()\n\t/shop/till.go:3\n\n", 7+i, state)
+		}
+		return hang{test: 7, dumps: []stackDump{parseStacks(text)}}.causes()
+	}
+	got := causes("runnable, synctest bubble 1, queued, BROKERSIM_SEED=5", "runnable, synctest bubble 1, BROKERSIM_SEED=5")
+	require.Len(t, got, 1)
+	require.Contains(t, got[0], `goroutine 8 never waits, and under "brokersim test" no other goroutine runs until it does`)
+
+	got = causes("sync.Mutex.Lock (durable), synctest bubble 1", "sleep (durable), synctest bubble 1")
+	require.Len(t, got, 1)
+	require.Contains(t, got[0], "goroutine 7 waits for a mutex that its holder does not release")
 }
 
 func TestAWatcherEndsWithItsTest(t *testing.T) {
