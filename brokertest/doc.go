@@ -33,6 +33,7 @@
 //
 // franz-go needs care in virtual time for two reasons. Its Close does not wait for its goroutines, so Virtual lets
 // a minute pass at the end. Its group consumer holds locks while it waits, unless it is built with -tags synctests.
+// Under "brokersim test" the tag is not needed, and a seed repeats a failed test exactly.
 //
 // # Fault search
 //

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/crashnote"
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/explore"
 )
 
@@ -161,13 +162,9 @@ func newSearch(opts []ExploreOption) (explore.Search, error) {
 		}
 		s.Runs = max(s.Runs, runs)
 	}
-	if text := strings.TrimSpace(os.Getenv("BROKERSIM_SEED")); text != "" {
-		var err error
-		if s.FirstSeed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return s, fmt.Errorf("BROKERSIM_SEED is %.40q; set it to a whole number, such as 23", text)
-		}
-	}
-	return s, nil
+	var err error
+	s.FirstSeed, err = exact.EnvSeed(s.FirstSeed)
+	return s, err
 }
 
 // replaySeeds is how many seeds are tried with one schedule before it counts as passed.
