@@ -15,6 +15,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -87,6 +88,11 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 		cfg.membership = data.Membership() // it may have changed before the directory was locked
 	}
 	c := build(cfg, configs, data)
+	for _, o := range opts {
+		if m, ok := o.(machine.Monitor); ok {
+			m.Attach(c.env)
+		}
+	}
 	observer, observed := machine.ObserverOf[*Cluster](ctx)
 	if observed {
 		c.observer, c.faults.noEffect.warn = observer, observer.NoEffect
@@ -348,6 +354,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil { // Wait ignores ctx if the condition holds at once
 		return err
 	}
+	c.env.Trace.Tap(nil).Add(trace.Entry{Kind: trace.Ready})
 	close(c.clientsAllowed)
 	return nil
 }

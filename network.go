@@ -19,6 +19,7 @@ import (
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/nearest"
 	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/trace"
 )
 
 // Network is the network between all nodes and the clients. Raft, replication
@@ -295,6 +296,7 @@ func (c *Cluster) Client(name string) *Link {
 		return l
 	}
 	host.Revive()
+	c.env.Trace.Tap(nil).Add(trace.Entry{Kind: trace.Linked, Client: name})
 	l := &Link{c: c, name: name, host: host}
 	l.life, l.end = context.WithCancel(context.Background())
 	c.links.all[l.End()] = l

@@ -39,6 +39,7 @@ const maxProduceWait = 5 * time.Minute
 
 // A produceHandler handles Produce requests.
 type produceHandler struct {
+	tracer       tracer
 	lookup       *hosted.Lookup
 	fetches      *fetch.Server
 	transactions *transactions.Transactions
@@ -61,7 +62,7 @@ func (h *produceHandler) produce(ctx context.Context, r *wire.Request, req *kmsg
 		return reject(r, kerr.InvalidRequiredAcks.Code)
 	}
 	deadline := time.Now().Add(min(max(0, time.Duration(req.TimeoutMillis)*time.Millisecond), maxProduceWait))
-	results, appended, failed := h.appendAll(ctx, req)
+	results, appended, failed := h.appendAll(h.tracer.producing(ctx, r), req)
 	synced := awaitSynced(results)
 	switch {
 	case req.Acks == 0 && synced == nil:
@@ -175,6 +176,7 @@ func checkBatch(batch []byte, version int16) error {
 }
 
 func (h *produceHandler) produceResponse(r *wire.Request, req *kmsg.ProduceRequest, results []produceResult) kmsg.Response {
+	h.tracer.answered(r, req.Acks, results)
 	resp := req.ResponseKind().(*kmsg.ProduceResponse)
 	hints := h.lookup.LeaderHints(r)
 	for _, t := range req.Topics {

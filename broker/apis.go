@@ -25,15 +25,15 @@ import (
 // are not advertised; other clients fail immediately or fall back to the classic protocol. The same applies to the
 // admin requests for such groups: a client whose ConsumerGroupDescribe is rejected falls back to DescribeGroups.
 func (b *Broker) apiTable() apis {
-	produces := &produceHandler{lookup: b.lookup, fetches: b.fetches, transactions: b.transactions}
+	produces := &produceHandler{tracer: b.tracer, lookup: b.lookup, fetches: b.fetches, transactions: b.transactions}
 	logDirs := &logDirsHandler{path: "/" + b.node, lookup: b.lookup, replicas: b.replicas}
 	return apis{
 		serve(kmsg.Produce, 3, 13, produces.produce, inline),
 		serve(kmsg.Fetch, 4, 18, b.fetches.Handle),
 		serve(kmsg.ListOffsets, 1, 11, simpleHandler(b.listOffsets)),
 		serve(kmsg.Metadata, 0, 13, b.describeMetadata),
-		serve(kmsg.OffsetCommit, 2, 10, b.groups.OffsetCommit),
-		serve(kmsg.OffsetFetch, 1, 10, replyHandler(b.groups.OffsetFetch)),
+		serve(kmsg.OffsetCommit, 2, 10, traced(b.tracer, b.groups.OffsetCommit, b.tracer.committed)),
+		serve(kmsg.OffsetFetch, 1, 10, traced(b.tracer, replyHandler(b.groups.OffsetFetch), b.tracer.resumed)),
 		serve(kmsg.FindCoordinator, 0, 6, b.findCoordinator),
 		serve(kmsg.JoinGroup, 0, 9, b.groups.JoinGroup),
 		serve(kmsg.Heartbeat, 0, 4, b.groups.Heartbeat),
@@ -52,7 +52,7 @@ func (b *Broker) apiTable() apis {
 		serve(kmsg.AddOffsetsToTxn, 0, 4, blockingHandler(b.transactions.AddOffsetsToTxn)),
 		serve(kmsg.EndTxn, 0, 5, blockingHandler(b.transactions.EndTxn), inline),
 		serve(kmsg.WriteTxnMarkers, 1, 2, blockingHandler(b.writeTxnMarkers), inline),
-		serve(kmsg.TxnOffsetCommit, 0, 6, blockingHandler(b.groups.TxnOffsetCommit)),
+		serve(kmsg.TxnOffsetCommit, 0, 6, traced(b.tracer, blockingHandler(b.groups.TxnOffsetCommit), b.tracer.committedInTransaction)),
 		serve(kmsg.DescribeACLs, 1, 3, rejectWithMessage(kerr.SecurityDisabled)),
 		serve(kmsg.CreateACLs, 1, 3, rejectWithMessage(kerr.SecurityDisabled)),
 		serve(kmsg.DeleteACLs, 1, 3, rejectWithMessage(kerr.SecurityDisabled)),

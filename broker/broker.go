@@ -104,6 +104,7 @@ type Broker struct {
 
 	// The request handlers use the following fields.
 	apis         apis // what the listeners serve
+	tracer       tracer
 	fetches      *fetch.Server
 	quotas       *clientQuotas
 	groups       *groups.Groups

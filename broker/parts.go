@@ -12,6 +12,7 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/broker/transactions"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 )
@@ -37,6 +38,7 @@ func (b *Broker) connectParts() {
 	b.fetches = fetch.NewServer(fetch.Config{
 		Lookup: b.lookup, Configs: cfg.config, Quotas: b.quotas, MaxStandingTime: maxStandingTime, Seed: cfg.Seed,
 		Throttle: &throttle{rate: func() int64 { return cfg.config().LeaderThrottledRate }},
+		Self:     cfg.ID, Trace: trace.Of(cfg.Events),
 	})
 	host := shards.Broker{
 		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
@@ -51,6 +53,7 @@ func (b *Broker) connectParts() {
 		Broker: host, Relays: relays, Beats: beats, LeaseEnd: heartbeats.lease.end,
 		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.runRecovering,
 	})
+	b.tracer = tracer{trace.Of(cfg.Events), cfg.ID, b.Image}
 	b.apis = b.apiTable()
 
 	b.lifecycle = newLifecycleManager(cfg, heartbeats, &b.epoch, b.images, b.logs.SaveEpoch)

@@ -11,6 +11,7 @@ import (
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 	"github.com/brokersim/brokersim/zookeeper"
@@ -69,6 +70,7 @@ func (f *fsm) command(l *raft.Log) state.Result {
 	}
 	// Emit the events before publishing, so that a broker's reaction to a change is recorded after the change.
 	events := append(eventsOf(before, result), f.groups.events(before, offset, result.Deltas)...)
+	trace.Of(f.events).Add(trace.Entry{Kind: trace.Decided, Image: f.state.Image()})
 	if len(events) > 0 {
 		f.events.EmitAt(offset, events...)
 	}

@@ -107,6 +107,7 @@ func (r *Replica) appendFetched(req FetchPartition, resp FetchedPartition) error
 	hw := r.follower.HighWatermark()
 	r.mu.Unlock()
 
+	r.traceCopy(req, end, hw)
 	log.Settle(hw)
 	if err := r.moveLogStart(min(resp.LogStartOffset, hw), req.CurrentLeaderEpoch, startsLater); err != nil {
 		return fmt.Errorf("%s: %w", r, err)
@@ -159,6 +160,7 @@ func (r *Replica) truncateOrReset(step Step, epoch int32) error {
 	}
 	r.damage = nil // the truncation may have removed the corrupt part
 	r.mu.Unlock()
+	r.tracePosition(!reset)
 	switch {
 	case reset:
 		r.emit(event.LogReset, epoch, map[string]any{"to": step.To, "why": step.Why})

@@ -71,6 +71,9 @@ func (r *Replica) publishLowLocked(at EventContext) {
 
 // applyConsequence emits the high watermark event and sends the proposal of c, if any. The caller must not hold mu.
 func (r *Replica) applyConsequence(c Actions) {
+	if c.Advanced {
+		r.traceHighWatermark()
+	}
 	if c.Advanced && r.cfg.Events.Wants(event.HWAdvanced) {
 		r.mu.Lock()
 		epoch, hw := r.state.LeaderEpoch, r.highWatermarkLocked()

@@ -37,7 +37,9 @@ func (r *Replica) Append(ctx context.Context, batch []byte, acks int16, now time
 // currently lead in that epoch.
 func (r *Replica) AppendIn(ctx context.Context, epoch int32, batch []byte, acks int16, now time.Time) (AppendResult, error) {
 	return r.append(ctx, acks, epoch, func(epoch int32) (partition.AppendInfo, error) {
-		return r.cfg.Log.Stage(batch, epoch, now)
+		info, err := r.cfg.Log.Stage(batch, epoch, now)
+		r.traceAppend(ctx, AppendResult{info, epoch}, err, acks, batch)
+		return info, err
 	})
 }
 

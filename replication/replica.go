@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )
@@ -50,6 +51,7 @@ type ReplicaConfig struct {
 // need it.
 type Replica struct {
 	cfg           ReplicaConfig
+	trace         trace.Tap
 	writeLock     writeLock    // held while the log or the role is being changed
 	durableStart  atomic.Int64 // the checkpointed log start offset
 	subscribers   subscribers
@@ -63,7 +65,7 @@ func NewReplica(cfg ReplicaConfig) *Replica {
 	if cfg.Events == nil {
 		cfg.Events = event.Discard
 	}
-	r := &Replica{cfg: cfg}
+	r := &Replica{cfg: cfg, trace: trace.Of(cfg.Events)}
 	r.leader = NewLeader(cfg.Self, cfg.ID)
 	r.follower.hw = min(max(cfg.HighWatermark, cfg.Log.LogStartOffset()), cfg.Log.LogEndOffset())
 	r.durableStart.Store(cfg.Log.LogStartOffset())
@@ -162,6 +164,7 @@ func (r *Replica) beginRole() {
 		r.publishLocked()
 		r.publishLowLocked(at)
 		r.mu.Unlock()
+		r.tracePosition(false)
 		if leading {
 			r.emit(event.EpochStarted, state.LeaderEpoch, map[string]any{"epoch": state.LeaderEpoch, "offset": end})
 		}

@@ -31,7 +31,9 @@ func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.Tran
 // numbers is never treated as a duplicate.
 func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, batch []byte, t VerificationGuard, acks int16, now time.Time) (AppendResult, error) {
 	return r.append(ctx, acks, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
-		return r.cfg.Log.StageWithTicket(batch, t, epoch, now)
+		info, err := r.cfg.Log.StageWithTicket(batch, t, epoch, now)
+		r.traceAppend(ctx, AppendResult{info, epoch}, err, acks, batch)
+		return info, err
 	})
 }
 
@@ -40,7 +42,9 @@ func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, ba
 func (r *Replica) AppendMarker(ctx context.Context, leaderEpoch int32, m metadata.Marker, now time.Time) (AppendResult, error) {
 	return r.append(ctx, acksAll, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
 		r.cfg.Log.Settle(r.HighWatermark())
-		return r.cfg.Log.StageMarker(m, epoch, now)
+		info, err := r.cfg.Log.StageMarker(m, epoch, now)
+		r.traceMarker(AppendResult{info, epoch}, err, m)
+		return info, err
 	})
 }
 

@@ -11,12 +11,14 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/trace"
 )
 
 // An Environment is what the machines of one cluster share.
 type Environment struct {
 	Network *network.Network
 	Events  *event.Log
+	Trace   trace.Hub
 	Log     slog.Handler
 	Label   string          // profiler label of every goroutine that the nodes start
 	Context context.Context // ends when the cluster begins to close; from then on, starting a node fails with its cause

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/gate"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/internal/vfs"
 )
 
@@ -25,7 +26,7 @@ func (m *Machine) newIncarnation(g *gate.Gate, failed func(error)) Incarnation {
 	return Incarnation{
 		Gate:   g,
 		FS:     vfs.Gated(vfs.WithFaults(m.Disk, &m.Faults), g),
-		Events: gatedSink{m.Events, g},
+		Events: gatedSink{m.Events, g, m.Trace.Tap(g)},
 		Logger: slog.New(gatedHandler{m.Log, func() bool { return g.IsShut() || m.Context.Err() != nil }}),
 		Dial:   m.Host.DialContext,
 		Failed: failed,
@@ -35,7 +36,8 @@ func (m *Machine) newIncarnation(g *gate.Gate, failed func(error)) Incarnation {
 // A gatedSink drops the events of an incarnation that has ended.
 type gatedSink struct {
 	event.Sink
-	gate *gate.Gate
+	gate  *gate.Gate
+	trace trace.Tap
 }
 
 func (s gatedSink) Emit(events ...event.Event) {

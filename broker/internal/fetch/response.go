@@ -18,6 +18,7 @@ func (f *fetch) reply(r *wire.Request, req *kmsg.FetchRequest) wire.Reply {
 	*resp = kmsg.FetchResponse{Version: req.Version, SessionID: f.session.id, Topics: resp.Topics[:0]}
 	hints := f.server.cfg.Lookup.LeaderHints(r)
 	responsePartitions := f.responsePartitions()
+	traceFetched(f.server.cfg.Trace, f.server.cfg.Self, r, responsePartitions)
 	room := f.buffer.roomFor(len(responsePartitions))
 	for i, p := range responsePartitions {
 		if n := len(resp.Topics); n == 0 || p.key.topic() != (fetchKey{name: resp.Topics[n-1].Topic, id: resp.Topics[n-1].TopicID}) {

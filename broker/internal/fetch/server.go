@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/quota"
 	"github.com/brokersim/brokersim/replication"
@@ -36,6 +37,8 @@ type Config struct {
 	Throttle        replication.Throttle // limits what leaders send to followers outside the ISR
 	MaxStandingTime time.Duration        // how long a leader may hold the fetch of an idle follower; see standingFetch
 	Seed            uint64               // for session ids
+	Self            int32                // this broker
+	Trace           trace.Tap
 }
 
 // Quotas is the broker's account of what its clients have used.

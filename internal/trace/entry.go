@@ -1,0 +1,90 @@
+package trace
+
+import "github.com/brokersim/brokersim/metadata"
+
+// A Kind says what an entry reports. The comments list the fields that are set.
+type Kind uint8
+
+// Entries of the cluster. From Position on they come from a broker, and have Broker, Topic and Partition.
+const (
+	Decided   Kind = iota + 1 // the coordinator has applied a metadata entry, whose events follow: Image
+	Ready                     // the cluster has started, and lets clients in
+	Linked                    // a client has a new link, as after a restart: Client
+	Position                  // a replica has begun a role or cut its log: Log, Image
+	Appended                  // a leader has appended a batch: Client, Epoch, First, Next, Acks, Duplicate, and Batch or Marker
+	Copied                    // a follower has appended fetched records: Peer (the leader), First, Next, HighWatermark, and Log.Epochs if they have changed
+	Advanced                  // a replica's high watermark has moved: HighWatermark
+	Answered                  // a broker responds to a produce request: Client, Epoch, First, Next, Acks, Batch, Err
+	Fetched                   // a broker sends records to a consumer: Client, First, Next, Count, HighWatermark
+	Committed                 // a group coordinator has accepted an offset: Client, Group, Next, and Text (the transactional id, if any)
+	Resumed                   // a group coordinator returns a committed offset: Client, Group, Next
+)
+
+// Entries of the clients that belong to an example or to the viewer. They identify a record by its key, in Text.
+const (
+	Sent      Kind = iota + 32 // the record is handed to the client: Client, Text
+	Acked                      // the client has its acknowledgement: Client, Text
+	GaveUp                     // the client has failed to produce it: Client, Text
+	Processed                  // a consumer has processed a record: Client, Topic, Partition, First
+	Lost                       // the record was acknowledged, and is missing at the end: Text
+)
+
+// Entries that describe the run.
+const (
+	Named    Kind = iota + 64 // the run belongs to an example, so its records hold no data of a user: Text (the run's name)
+	Chapter                   // a section of the narration begins: Text (a short title), Detail
+	Said                      // a sentence of the narration: Text, Detail
+	Verdict                   // the example's result: Text
+	Violated                  // the example has shown a test that fails: Err
+	Scored                    // the example counts for itself from now on: Score
+	Controls                  // the state of the viewer's own clients has changed: Controls
+)
+
+// An Entry is one thing that has happened. Its slices are valid only while the listener runs.
+type Entry struct {
+	Kind      Kind
+	Duplicate bool // the batch was in the log already
+	Acks      int16
+
+	Broker, Peer     int32
+	Partition, Epoch int32
+	Topic            string
+	Client, Group    string
+
+	First, Next   int64 // the offsets from First up to, but not including, Next
+	Count         int64 // how many of them are records, and not markers
+	HighWatermark int64
+
+	Batch  []byte
+	Marker *metadata.Marker
+	Err    error
+	Image  *metadata.Image
+	Log    *Log
+
+	Text, Detail string
+	Score        func() []Count // called with the listener's lock held, so it must not report entries
+	Controls     *ControlState
+}
+
+// A Log is the state of one replica.
+type Log struct {
+	Start, End, HighWatermark int64
+	Epochs                    [][2]int64 // each leader epoch and its first offset, oldest first
+	Leads                     bool
+	Truncated                 bool // the log was just truncated, and event.LogTruncated follows
+	MinISR                    int
+}
+
+// A Count is one figure of the scoreboard.
+type Count struct {
+	Label string `json:"label"`
+	N     int64  `json:"n"` // negative: not known yet
+}
+
+// A ControlState is what the toolbar of the live viewer shows.
+type ControlState struct {
+	Bootstrap string `json:"bootstrap"` // "" if no outside client can connect
+	Producing bool   `json:"producing"`
+	Acks      string `json:"acks"`
+	Consumers int    `json:"consumers"`
+}
