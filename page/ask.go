@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
@@ -11,6 +12,7 @@ import (
 // A question is a multiple-choice question that the viewer asks in predict mode before it shows the next step.
 type question struct {
 	Text    string   `json:"text"`
+	Hint    string   `json:"hint,omitempty"` // facts that decide the answer, and that the viewer may not draw
 	Answers []string `json:"answers"`
 	Right   int      `json:"right"` // the index of the correct answer
 }
@@ -47,6 +49,7 @@ func leaderQuestion(before state, name string, next int64) *question {
 	if last := toInt64(before.at("parts", name, "leader")); last > 0 && before.at("brokers", key(last), "process") != string(brokersim.Running) {
 		q.Text = fmt.Sprintf("Broker %d is gone. Who will lead %s?", last, name)
 	}
+	q.Hint = "Its replicas in order of preference: " + strings.Trim(strings.ReplaceAll(fmt.Sprint(on), " ", ", "), "[]") + "."
 	var brokers []int64
 	for _, id := range on {
 		brokers = append(brokers, id.(int64))
@@ -74,12 +77,21 @@ func takeoverQuestion(before state, group string) *question {
 	}
 }
 
-// acknowledgementQuestion asks when a partition's new leader acknowledges a write with acks=all.
+// acknowledgementQuestion asks how many replicas a write with acks=all waits for. The answers are numbers, because
+// "the leader", "the ISR" and "all replicas" can be the same brokers.
 func acknowledgementQuestion(before state, name string) *question {
 	inSync, _ := before.at("parts", name, "isr").([]any)
-	return &question{
-		Text: fmt.Sprintf("A producer sends to %s with acks=all. The ISR has size %d, and the minimum is %d. When is the write acknowledged?",
-			name, len(inSync), toInt64(before.at("parts", name, "need"))),
-		Answers: []string{"When the leader has the record", "When every in-sync replica has it", "When all replicas are back"}, Right: 1,
+	on, _ := before.at("parts", name, "on").([]any)
+	if len(inSync) == 0 || len(on) < max(2, len(inSync)) {
+		return nil
 	}
+	q := &question{
+		Text:  fmt.Sprintf("With acks=all, how many replicas of %s must have the record before the ack?", name),
+		Hint:  fmt.Sprintf("The ISR has size %d, and the minimum is %d.", len(inSync), toInt64(before.at("parts", name, "need"))),
+		Right: len(inSync) - 1,
+	}
+	for n := range int64(len(on)) {
+		q.Answers = append(q.Answers, plural(n+1, "replica"))
+	}
+	return q
 }

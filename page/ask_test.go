@@ -47,5 +47,8 @@ func TestQuestions(t *testing.T) {
 		require.Equal(t, c.text, text, c.kind)
 		require.Equal(t, c.right, right, c.kind)
 	}
-	require.Contains(t, acknowledgementQuestion(before, "orders-0").Text, "The ISR has size 1, and the minimum is 1")
+	q := acknowledgementQuestion(before, "orders-0")
+	require.Contains(t, q.Hint, "The ISR has size 1, and the minimum is 1")
+	require.Equal(t, []string{"1 replica", "2 replicas"}, q.Answers, "with an ISR of one, no other answer may be correct too")
+	require.Equal(t, "1 replica", q.Answers[q.Right])
 }

@@ -17,14 +17,16 @@
 //	{"n": 44, "say": "orders-0: broker 2 leads, epoch 1 (...)", "why": "The new leader is in sync, so ...", "cause": 43,
 //	 "set": {"parts": {"orders-0": {"leader": 2, "epoch": 1}}}}
 //
-// Events report decisions, such as elections, and fold turns them into patches. Log end offsets and committed
-// offsets change without events, so the Recorder samples them from snapshots. It takes no decisions from a
-// sample, so that the viewer never shows an effect before its cause. The viewer's scripts only apply patches
-// and draw; they contain no Kafka logic.
+// The Recorder has two sources, and is called by both on the goroutines of the cluster. Events report decisions, such
+// as elections, and fold turns them into patches. The trace (internal/trace) reports each batch that is appended,
+// copied, acknowledged or fetched. It updates counters and the histories of recent batches, and flush writes their
+// changes to a line before each line of narration. So the state is exact at every step, although most batches get no
+// line. The viewer's scripts only apply patches and draw.
 //
 // A producer may commit thousands of transactions a second, so consecutive successful transactions after the
 // first few share one line (transactions.go).
 //
-// Start reading at recorder.go, then fold.go, state.go and ask.go. file.go assembles the HTML page, and
-// assets/run.js documents the data that the browser receives.
+// Start reading at recorder.go, then fold.go, traffic.go and flush.go. steps.go and follow.go choose the lines at
+// which the viewer stops. file.go assembles the HTML page, and assets/run.js
+// documents the data that the browser receives.
 package page

@@ -19,7 +19,9 @@ import (
 var assets embed.FS
 
 // scripts lists the viewer's scripts in the order in which they run.
-var scripts = []string{"element.js", "run.js", "lanes.js", "story.js", "timeline.js", "live.js", "page.js"}
+var scripts = []string{
+	"element.js", "run.js", "layout.js", "lanes.js", "clients.js", "messages.js", "record.js", "story.js", "live.js", "page.js",
+}
 
 // A recording is the data that is embedded in the page as JSON. assets/run.js documents the format.
 type recording struct {
@@ -27,11 +29,15 @@ type recording struct {
 	At    int           `json:"at,omitempty"` // the line that the page opens at
 	Runs  []recordedRun `json:"runs"`
 	Live  *Live         `json:"live,omitempty"`
+	Run   int           `json:"run"`            // the index of the run that At refers to
+	Data  bool          `json:"data,omitempty"` // the page has keys and values of users' records
 }
 
 type recordedRun struct {
-	Start state  `json:"start"`
-	Lines []line `json:"lines"`
+	Name    string   `json:"name,omitempty"`
+	Failure *failure `json:"failure,omitempty"`
+	Start   state    `json:"start"`
+	Lines   []line   `json:"lines"`
 }
 
 // Live has the settings for a viewer that follows a running cluster and sends it commands. See package live.
@@ -61,16 +67,13 @@ func (r *Recorder) Save(file string) error {
 }
 
 // Page returns the HTML page with everything that was recorded so far. If live is not nil, the page also
-// follows the running cluster.
+// follows the running cluster, and has the keys and values of records. See also [Recorder.IncludeRecordData].
 func (r *Recorder) Page(live *Live) ([]byte, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	rec := recording{Title: r.title, Live: live}
-	for _, t := range r.runs {
-		rec.Runs, rec.At = append(rec.Runs, recordedRun{t.start, t.lines}), t.openingLine()
-	}
-	if len(rec.Runs) == 0 {
-		rec.Runs = []recordedRun{{Start: emptyState()}}
+	rec := r.recording()
+	if rec.Live = live; live == nil && !rec.Data {
+		for i := range rec.Runs {
+			rec.Runs[i].Lines = withoutUserData(rec.Runs[i].Lines)
+		}
 	}
 	data, err := json.Marshal(rec) // Marshal escapes <, so that user-supplied text cannot end the script element
 	if err != nil {
@@ -79,13 +82,36 @@ func (r *Recorder) Page(live *Live) ([]byte, error) {
 	return assemble(assets, data)
 }
 
-// openingLine returns the line that the viewer shows first: the line set by Fail, or else the first election
-// that has a cause, such as a crash. Otherwise it returns 0, which stands for the newest line.
+// recording returns everything that was recorded so far. No part of it is modified later.
+func (r *Recorder) recording() recording {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rec := recording{Title: r.title, Data: r.withData}
+	for i, t := range r.runs {
+		last, changedAt := t.last, t.traffic.changedAt
+		t.endSeries()
+		t.flush(false)
+		r.wakeIfNew(t, last, changedAt)
+		rec.Runs = append(rec.Runs, recordedRun{t.name, t.failure, t.start, t.lines})
+		if i == 0 || !t.example {
+			rec.Run, rec.At = i, t.openingLine()
+		}
+	}
+	if len(rec.Runs) == 0 {
+		rec.Runs = []recordedRun{{Start: emptyState()}}
+	}
+	return rec
+}
+
+// openingLine returns the line that the viewer shows first: the line set by Fail, the first step of an example, or
+// else the first election that has a cause, such as a crash. Otherwise it returns 0, which stands for the newest line.
 func (t *run) openingLine() int {
 	if t.open != 0 {
 		return t.open
 	}
-	i := slices.IndexFunc(t.lines, func(l line) bool { return l.Kind == string(event.LeaderElected) && l.Cause != 0 })
+	i := slices.IndexFunc(t.lines, func(l line) bool {
+		return l.Step != "" && (t.example || l.Kind == string(event.LeaderElected) && l.Cause != 0)
+	})
 	if i < 0 {
 		return 0
 	}
@@ -115,7 +141,7 @@ func assemble(files fs.FS, data []byte) ([]byte, error) {
 	}
 	head, body, _ := strings.Cut(string(skeleton), "<title>")
 	b := new(bytes.Buffer)
-	fmt.Fprintf(b, `%s<meta http-equiv="Content-Security-Policy" content="default-src 'none'; connect-src 'self'; style-src %s; script-src %s; require-trusted-types-for 'script'">`+
+	fmt.Fprintf(b, `%s<meta http-equiv="Content-Security-Policy" content="default-src 'none'; connect-src 'self'; worker-src 'self'; style-src %s; script-src %s; require-trusted-types-for 'script'">`+
 		"\n<style>%s</style>\n<title>%s<script type=\"application/json\" id=\"recording\">%s</script>\n%s",
 		head, cspHash(style), strings.Join(hashes, " "), style, body, data, code.String())
 	return b.Bytes(), nil

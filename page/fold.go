@@ -27,7 +27,7 @@ var registrations = map[event.Kind]brokersim.Registration{
 }
 
 // fold returns the patch that an event applies to a state, using only the event's own data. Log ends, high
-// watermarks and committed offsets also change without events; see Recorder.sample.
+// watermarks and committed offsets change without events; see traffic.go.
 func fold(s state, e brokersim.Event) tree {
 	if process, ok := processes[e.Kind]; ok {
 		return s.foldProcess(e, process)
@@ -45,7 +45,9 @@ func fold(s state, e brokersim.Event) tree {
 	case event.CoordinatorActive:
 		return tree{"active": numberOf(e.Node), "term": toInt64(e.Data["term"])}
 	case event.FaultInjected:
-		return nest(tree{"what": e.Data["what"], "node": e.Node}, "faults", fmt.Sprint(e.Data["fault"]))
+		return nest(tree{"what": e.Data["what"], "node": e.Node, "isolates": isolates(e)}, "faults", fmt.Sprint(e.Data["fault"]))
+	case event.ClientKilled:
+		return nest(true, "killed", clientOf(e.Node))
 	case event.FaultHealed:
 		return nest(nil, "faults", fmt.Sprint(e.Data["fault"]))
 	case event.TopicDeleted:
@@ -72,6 +74,15 @@ func fold(s state, e brokersim.Event) tree {
 	}
 	return nil
 }
+
+// isolates reports whether an event is about a fault that cuts its node off from all other nodes.
+func isolates(e brokersim.Event) bool {
+	what, _ := e.Data["what"].(string)
+	return strings.HasSuffix(what, " isolated from all other nodes")
+}
+
+// clientOf returns the name of a client's link, "ann" for "client-ann".
+func clientOf(node string) string { return strings.TrimPrefix(node, event.ClientNode("")) }
 
 func (s state) foldProcess(e brokersim.Event, process brokersim.Process) tree {
 	node := numberOf(e.Node)
@@ -147,41 +158,7 @@ func (s state) foldPartition(name string, e brokersim.Event) tree {
 		elr, _ := e.Data["elr"].([]int32)
 		return tree{"elr": ids(elr)}
 	}
-	if e.Node == "" {
-		return nil
-	}
-	broker := numberOf(e.Node)
-	log, _ := s.at("parts", name, "logs", broker).(tree)
-	if change := foldLog(log, e); change != nil {
-		return tree{"logs": tree{broker: change}}
-	}
 	return nil
-}
-
-// foldLog returns what an event changes in the log of one replica.
-func foldLog(log tree, e brokersim.Event) tree {
-	epochs, _ := log["epochs"].([]any)
-	to := toInt64(e.Data["to"])
-	switch e.Kind {
-	case event.EpochStarted:
-		offset := toInt64(e.Data["offset"])
-		return tree{"epochs": append(epochsBelow(epochs, offset), []any{toInt64(e.Data["epoch"]), offset}), "end": max(offset, toInt64(log["end"]))}
-	case event.LogTruncated:
-		return tree{"end": to, "hw": min(to, toInt64(log["hw"])), "epochs": epochsBelow(epochs, to)}
-	case event.LogReset:
-		return tree{"start": to, "end": to, "hw": to, "epochs": []any{}}
-	case event.LogStartMoved:
-		return tree{"start": to}
-	case event.LogRecovered:
-		end := toInt64(e.Data["leo"])
-		return tree{"end": end, "hw": min(end, toInt64(log["hw"]))}
-	}
-	return nil
-}
-
-// epochsBelow returns the epochs that begin below an offset.
-func epochsBelow(epochs []any, offset int64) []any {
-	return slices.DeleteFunc(slices.Clone(epochs), func(e any) bool { return e.([]any)[1].(int64) >= offset })
 }
 
 // toInt64 converts an integer to int64, the type of all numbers in a state. It returns 0 for any other value.

@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-// Folding the events, without any sample, leads to the same state as a snapshot.
+// Folding the events leads to the same state as a snapshot.
 func TestFold_TracksReassignmentsAndAddedAndRemovedBrokers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, err := brokersim.New(t.Context(), brokersim.InMemoryClients(), brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
@@ -53,4 +53,22 @@ func TestFold_TracksReassignmentsAndAddedAndRemovedBrokers(t *testing.T) {
 		after(c.Broker(2).Decommission())
 		require.Nil(t, folded.at("parts", "orders-0", "logs", "2"))
 	})
+}
+
+// stateOf returns the brokers and the replicas of a snapshot.
+func stateOf(s brokersim.Snapshot) state {
+	t := emptyState()
+	for _, b := range s.Brokers {
+		t["brokers"].(tree)[key(b.ID)] = tree{"process": string(b.Process), "as": string(b.Registration)}
+	}
+	for _, p := range s.Partitions {
+		logs := tree{}
+		for _, r := range p.Replicas {
+			logs[key(r.Broker)] = tree{"end": r.LEO}
+		}
+		t["parts"].(tree)[partition(p.Topic, p.Partition)] = tree{
+			"on": ids(p.Assigned), "isr": ids(p.ISR), "adding": ids(p.Adding), "removing": ids(p.Removing), "logs": logs,
+		}
+	}
+	return t
 }

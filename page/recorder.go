@@ -3,51 +3,88 @@ package page
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"iter"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/metadata"
 )
 
-// A Recorder records what happens to clusters. The zero value is not ready for use; call New.
+// A Recorder records what happens to clusters. It has no goroutine. The zero value is not ready for use; call New.
 type Recorder struct {
 	title string
 
-	mu      sync.Mutex
-	runs    []*run
-	changed chan struct{} // closed when a line is added; nil while no reader waits
+	mu       sync.Mutex // a leaf lock, which the nodes of the cluster take for each event and each trace entry
+	runs     []*run
+	withData bool
+	changed  chan struct{} // closed when there is something new to read; nil while no reader waits
 }
 
 // New returns a Recorder. The title is shown at the top of its page.
-func New(title string) *Recorder { return &Recorder{title: title} }
+func New(title string) *Recorder {
+	return &Recorder{title: title, withData: os.Getenv("BROKERSIM_PAGE_DATA") == "1"}
+}
+
+// IncludeRecordData makes saved pages contain the first 64 bytes of each recorded key and the first 256 bytes of each
+// value. By default they contain only the sizes. Setting BROKERSIM_PAGE_DATA=1 has the same effect on every Recorder.
+func (r *Recorder) IncludeRecordData() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.withData = true
+}
 
 // Option returns a cluster option that records the cluster from its first event until it closes. Each
 // cluster that is started with the option is recorded as a separate run.
-func (r *Recorder) Option() brokersim.Option { return brokersim.Beside(r.follow) }
+func (r *Recorder) Option() brokersim.Option { return monitor{brokersim.BrokerConfig(), r} }
 
-// A run is the recording of one cluster: its initial state, and the changes since.
-type run struct {
-	zero          time.Time // the time of the first event
-	lastSeen      uint64    // Seq of the newest event
-	lastNotable   uint64    // Seq of the newest event that is neither Everyday nor routine
-	routineSeries routineSeries
-	missed        bool // events were lost, so the next sample also supplies the decisions
-	start         state
-	now           state
-	lines         []line
-	open          int            // the line to open at; 0: see openingLine
-	last          int            // N of the newest line
-	lineOfEvent   map[uint64]int // line numbers by Seq; an Everyday event has no line, and maps to that of its cause
-	elected       map[string]int // by partition, the line of an election whose leader has not committed a record yet
+// A monitor is an option that configures nothing, and attaches a recorder to the cluster.
+type monitor struct {
+	brokersim.Option
+	r *Recorder
 }
 
-// A line is one entry of a run. It either narrates something that happened, or only has a patch of the state.
+// Attach implements machine.Monitor.
+func (m monitor) Attach(w *machine.Environment) {
+	t := m.r.begin(emptyState())
+	w.Events.Tap(func(e event.Event) { m.r.add(t, e) })
+	w.Trace.Listen(func(e trace.Entry) {
+		if e.Broker == 0 || w.Context.Err() == nil { // like the events, the trace leaves out the cluster's shutdown
+			m.r.note(t, &e)
+		}
+	})
+}
+
+// A run is the recording of one cluster: its initial state, and the changes since. The Recorder's mutex guards it.
+type run struct {
+	name    string
+	example bool      // the run belongs to an example, so its records hold no data of a user
+	failure *failure  // set by Fail
+	zero    time.Time // the time of the first event
+
+	start       state // replaced, and never modified, so that a page can be built without the mutex
+	now         state
+	lines       []line
+	weight      int            // the sum over lines
+	open        int            // the line to open at; 0: see openingLine
+	last        int            // N of the newest line
+	lineOfEvent map[uint64]int // line numbers by Seq; an Everyday event has no line, and maps to that of its cause
+
+	lastSeen      uint64          // Seq of the newest event
+	image         *metadata.Image // the newest metadata
+	decodedGroup  decodedGroup
+	routineSeries routineSeries
+	traffic       traffic
+	guide         guide
+}
+
+// A line is one entry of a run. It either narrates something that happened, or only has changes of the state.
 type line struct {
 	N     int       `json:"n"`             // counts from 1
 	Seq   uint64    `json:"seq,omitempty"` // the event's Seq
@@ -60,52 +97,25 @@ type line struct {
 	Why   string    `json:"why,omitempty"`
 	Ask   *question `json:"ask,omitempty"`
 	Set   tree      `json:"set,omitempty"` // a merge patch of the state
+
+	Step     string      `json:"step,omitempty"`    // the headline, if the viewer stops at this line
+	Chapter  string      `json:"chapter,omitempty"` // the title of the chapter that begins here
+	Record   *recordID   `json:"record,omitempty"`  // the record that the line is about
+	Messages []message   `json:"messages,omitempty"`
+	Of       int         `json:"of,omitempty"`      // how many messages there were, if Messages is a sample
+	Batches  []batchView `json:"batches,omitempty"` // those that are new or have changed
 }
 
-// maxLines is how many lines a run keeps. Older lines are merged into its initial state.
+// weight estimates how much memory a line takes, in units of a plain line.
+func (l *line) weight() int { return 1 + len(l.Batches) + len(child(l.Set, "parts"))/2 }
+
+// maxLines is how many lines a run keeps, or fewer if they are large. Older lines are merged into its initial state.
 const maxLines = 100_000
-
-// After each sample the Recorder sleeps for at least minSampleInterval, and for at least sampleIdleFactor
-// times as long as the sample took. That limits the CPU time that sampling takes from a large cluster.
-const (
-	minSampleInterval = 5 * time.Millisecond
-	sampleIdleFactor  = 20
-)
-
-// follow records a cluster until it closes. Decisions come from events; log ends and committed offsets
-// come from snapshots, which a second goroutine samples.
-func (r *Recorder) follow(ctx context.Context, c *brokersim.Cluster) {
-	t := r.begin(stateOf(c.Snapshot()))
-	var sampling sync.WaitGroup
-	sampling.Go(func() {
-		for range c.Progress(ctx) {
-			for ctx.Err() == nil {
-				began := time.Now()
-				s := c.Snapshot()
-				current := r.sample(t, s)
-				_ = clock.Sleep(ctx, max(minSampleInterval, sampleIdleFactor*time.Since(began)))
-				if current || r.sample(t, s) { // retry: the snapshot may have been ahead of the recorded events
-					break
-				}
-			}
-		}
-	})
-	for e := range c.Events(context.WithoutCancel(ctx), 0) { // until the cluster closes
-		r.add(t, e)
-	}
-	sampling.Wait()
-	r.sample(t, c.Snapshot())
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.endSeries(t)
-}
 
 func (r *Recorder) begin(s state) *run {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &run{start: state{}, now: state{}, lineOfEvent: map[uint64]int{}, elected: map[string]int{}}
-	merge(t.start, tree(s))
-	merge(t.now, tree(s))
+	t := &run{start: s.clone(), now: s.clone(), lineOfEvent: map[uint64]int{}, traffic: newTraffic(), guide: newGuide()}
 	r.runs = append(r.runs, t)
 	return t
 }
@@ -115,124 +125,92 @@ func (r *Recorder) begin(s state) *run {
 func (r *Recorder) add(t *run, e brokersim.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t.lastSeen, t.missed = e.Seq, t.missed || e.Kind == event.Lost
-	cause := t.lineOfEvent[e.Cause]
+	defer r.wakeIfNew(t, t.last, t.traffic.changedAt)
+	t.lastSeen = e.Seq
+	cause, ms := t.lineOfEvent[e.Cause], t.since(e.Time)
 	if e.Everyday() {
-		if cause != 0 {
+		if cause != 0 && len(t.lineOfEvent) < 2*maxLines {
 			t.lineOfEvent[e.Seq] = cause
 		}
+		t.traffic.groupsMoved = t.traffic.groupsMoved || e.Topic == metadata.OffsetsTopic
 		return
 	}
-	ms := t.since(e.Time)
-	if !routine(e) {
-		t.lastNotable = e.Seq
-	}
+	t.followTransaction(e)
 	if !routine(e) || ms-t.routineSeries.ms >= pauseMS {
-		r.endSeries(t)
+		t.endSeries()
 	}
 	if t.routineSeries.absorbs(e, ms) {
+		t.traffic.touch(ms)
 		return
 	}
-	l := line{
-		Seq: e.Seq, MS: ms, Kind: string(e.Kind), On: e.Node, Cause: cause,
-		Say: event.Narrate(e), Why: event.Why(e), Ask: questionFor(t.now, e), Set: fold(t.now, e),
-	}
+	l := line{Seq: e.Seq, MS: ms, Kind: string(e.Kind), On: e.Node, Cause: cause, Why: event.Why(e)}
 	if e.Topic != "" && e.Part >= 0 {
 		l.Part = partition(e.Topic, e.Part)
+		t.addTopic(e.Topic, l.Part, t.image)
 	}
-	t.lineOfEvent[e.Seq] = r.append(t, l)
-	if e.Kind == event.LeaderElected && cause != 0 {
-		t.elected[l.Part] = t.lineOfEvent[e.Seq]
-	}
+	t.flush(false)
+	named := t.withMemberNames(e)
+	l.Say, l.Ask, l.Set = event.Narrate(named), questionFor(t.now, e), t.patchFor(e)
+	t.markStep(&l, named)
+	t.lineOfEvent[e.Seq] = t.append(l)
+	t.afterEvent(e, l.Part, t.last)
 }
 
-// sample adds a line for the changes in a snapshot that no event reports, if there are any, and a line for each
-// partition in which a new leader has committed its first records. It adds nothing and returns false if the
-// snapshot does not match the events recorded so far, because it might then show an effect before its cause.
-func (r *Recorder) sample(t *run, s brokersim.Snapshot) bool {
+// note takes an entry of the trace.
+func (r *Recorder) note(t *run, e *trace.Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.Seq < t.lastNotable || s.Until > t.lastSeen {
-		return false
-	}
-	if t.routineSeries.set != nil {
-		r.append(t, line{MS: t.routineSeries.ms, Set: t.routineSeries.set})
-		t.routineSeries.set = nil
-	}
-	next := stateOf(s)
-	next.carryOver(t.now, !t.missed, s.Seq == t.lastSeen)
-	t.missed = false
-	change, ms := diff(tree(t.now), tree(next)), t.since(s.Time)
-	if change == nil {
-		return true
-	}
-	r.append(t, line{MS: ms, Set: change})
-	for name, election := range t.elected {
-		epoch, records := t.now.committed(name)
-		if records > 0 {
-			delete(t.elected, name)
-			r.append(t, line{
-				MS: ms, Kind: "epoch.committed", Part: name, Cause: election, Ask: acknowledgementQuestion(t.now, name),
-				Say: fmt.Sprintf("%s: producers continue, the first records of epoch %d are committed", name, epoch),
-				Why: "The in-sync replicas have copied them from the leader, so they are acknowledged, and consumers can read them.",
-			})
-		}
-	}
-	return true
+	last, changedAt := t.last, t.traffic.changedAt
+	t.note(e, t.since(time.Now()))
+	r.wakeIfNew(t, last, changedAt)
 }
 
-// Fail marks the newest run as failed. rules are the violated invariants, each of which gets a line; there may be
-// none. The viewer opens at the first of these lines, or else at the newest event whose Seq is at most last.
-func (r *Recorder) Fail(last uint64, rules ...error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.runs) == 0 {
-		return
-	}
-	t := r.runs[len(r.runs)-1]
-	for _, l := range t.lines {
-		if l.Seq != 0 && l.Seq <= last {
-			t.open = l.N
-		}
-	}
-	before := t.open
-	for i, rule := range rules {
-		n := r.append(t, line{
-			MS: t.lines[len(t.lines)-1].MS, Kind: "rule.broken", Part: t.now.partitionNamedIn(rule.Error()), Cause: before, Say: rule.Error(),
-			Why: "This must never happen, even under faults. Step back to see what led to it.",
-		})
-		if i == 0 {
-			t.open = n
-		}
-	}
-}
-
-func (r *Recorder) append(t *run, l line) (n int) {
-	t.last++
-	l.N = t.last
-	merge(tree(t.now), l.Set)
-	t.lines = append(t.lines, l)
-	if len(t.lines) > maxLines {
-		old := maxLines / 4
-		for _, l := range t.lines[:old] {
-			merge(tree(t.start), l.Set)
-		}
-		t.lines = slices.Clone(t.lines[old:])
-		maps.DeleteFunc(t.lineOfEvent, func(_ uint64, n int) bool { return n < t.lines[0].N })
-	}
-	if r.changed != nil {
+// wakeIfNew wakes the readers if the run has a line after last, or if its counters have just begun to differ from
+// its lines.
+func (r *Recorder) wakeIfNew(t *run, last int, changedAt float64) {
+	if r.changed != nil && (t.last != last || t.traffic.changedAt != changedAt) {
 		close(r.changed)
 		r.changed = nil
+	}
+}
+
+// narrate adds a line that does not come from an event. The state at that line includes everything up to now.
+func (t *run) narrate(l line) (n int) {
+	t.flush(false)
+	return t.append(l)
+}
+
+func (t *run) append(l line) (n int) {
+	t.last++
+	l.N = t.last
+	if len(t.lines) > 0 {
+		l.MS = max(l.MS, t.lines[len(t.lines)-1].MS) // an event gets its time before it waits for the mutex
+	}
+	merge(tree(t.now), l.Set)
+	t.lines, t.weight = append(t.lines, l), t.weight+l.weight()
+	if t.weight > maxLines {
+		t.forgetOldLines()
 	}
 	return l.N
 }
 
+func (t *run) forgetOldLines() {
+	start, old := t.start.clone(), 0
+	for ; t.weight > maxLines*3/4 && old < len(t.lines)-1; old++ {
+		merge(tree(start), t.lines[old].Set)
+		t.weight -= t.lines[old].weight()
+	}
+	t.start, t.lines = start, slices.Clone(t.lines[old:])
+	maps.DeleteFunc(t.lineOfEvent, func(_ uint64, n int) bool { return n < t.lines[0].N })
+}
+
 // After yields the number and the JSON of each line of the newest run after line n, and waits for more lines
-// until ctx ends. It ends early if the lines that should come next are no longer kept.
+// until ctx ends. It ends early if the lines that should come next are no longer kept. The lines include the
+// keys and values of records.
 func (r *Recorder) After(ctx context.Context, n int) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		for ctx.Err() == nil {
-			lines, changed, lost := r.next(n)
+			lines, changed, due, lost := r.next(n)
 			if lost {
 				return
 			}
@@ -245,6 +223,7 @@ func (r *Recorder) After(ctx context.Context, n int) iter.Seq2[int, []byte] {
 			}
 			select {
 			case <-changed:
+			case <-due:
 			case <-ctx.Done():
 			}
 		}
@@ -261,24 +240,33 @@ func (r *Recorder) Last() int {
 	return r.runs[len(r.runs)-1].last
 }
 
-// next returns the lines after the nth, and a channel that is closed when there are more.
-func (r *Recorder) next(n int) (lines []line, changed <-chan struct{}, lost bool) {
+// liveDelayMS is how long changes of the counters are collected before a live viewer gets them in one line.
+const liveDelayMS = 100
+
+// next returns the lines after the nth. One of the channels is ready when there may be more.
+func (r *Recorder) next(n int) (lines []line, changed <-chan struct{}, due <-chan time.Time, lost bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if len(r.runs) > 0 {
+		t := r.runs[len(r.runs)-1]
+		if since := t.traffic.changedAt; since >= 0 {
+			if wait := since + liveDelayMS - t.since(time.Now()); wait > 0 {
+				due = time.After(time.Duration(wait*float64(time.Millisecond)) + time.Millisecond)
+			} else {
+				t.flush(true)
+			}
+		}
+		if all := t.lines; len(all) > 0 && n < t.last {
+			if n < all[0].N-1 {
+				return nil, nil, nil, true
+			}
+			lines = all[n-all[0].N+1:]
+		}
+	}
 	if r.changed == nil {
 		r.changed = make(chan struct{})
 	}
-	if len(r.runs) == 0 {
-		return nil, r.changed, false
-	}
-	all := r.runs[len(r.runs)-1].lines
-	if len(all) == 0 || n >= all[len(all)-1].N {
-		return nil, r.changed, false
-	}
-	if first := all[0].N; n < first-1 {
-		return nil, nil, true
-	}
-	return slices.Clone(all[n-all[0].N+1:]), r.changed, false
+	return lines, r.changed, due, false
 }
 
 // since returns the milliseconds since the first event, to the microsecond.
@@ -286,5 +274,5 @@ func (t *run) since(at time.Time) float64 {
 	if t.zero.IsZero() {
 		t.zero = at
 	}
-	return float64(at.Sub(t.zero).Microseconds()) / 1000
+	return float64(max(0, at.Sub(t.zero)).Microseconds()) / 1000
 }

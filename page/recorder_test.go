@@ -22,6 +22,7 @@ import (
 type line struct {
 	N, Seq, Cause            int
 	Kind, On, Part, Say, Why string
+	Step                     string
 	Ask                      *struct {
 		Text    string
 		Answers []string
@@ -108,8 +109,8 @@ func TestARecordingTellsWhatHappenedAndWhy(t *testing.T) {
 	require.Positive(t, commits)
 }
 
-// A decision, such as a new leader, appears only in the line of its event and never in a sample. Otherwise the
-// viewer would show an effect before its cause.
+// A decision, such as a new leader, appears only in the line of its event and never in a line of counters.
+// Otherwise the viewer would show an effect before its cause.
 func TestNoDecisionIsSeenBeforeItsEvent(t *testing.T) {
 	decided := map[string]bool{"leader": true, "epoch": true, "isr": true, "elr": true, "process": true, "as": true, "active": true, "term": true}
 	var search func(path string, tree map[string]any)
@@ -126,7 +127,7 @@ func TestNoDecisionIsSeenBeforeItsEvent(t *testing.T) {
 		if l.Say == "" && created {
 			search("", l.Set)
 		}
-		created = created || l.Say == "" && l.Set["parts"] != nil // the first sample of a topic supplies all its fields
+		created = created || l.Kind == string(event.TopicCreated)
 	}
 	require.True(t, created)
 }

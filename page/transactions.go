@@ -56,7 +56,7 @@ func (s *routineSeries) absorbs(e brokersim.Event, ms float64) bool {
 }
 
 // endSeries ends the current series, and adds one line that summarizes the events that got no line of their own.
-func (r *Recorder) endSeries(t *run) {
+func (t *run) endSeries() {
 	s := t.routineSeries
 	t.routineSeries = routineSeries{}
 	l := line{MS: s.ms, Set: s.set}
@@ -68,7 +68,7 @@ func (r *Recorder) endSeries(t *run) {
 		l.Why = "Each of them began and was committed like the previous ones, and nothing else happened in between."
 	}
 	if l.Say != "" || l.Set != nil {
-		r.append(t, l)
+		t.append(l)
 	}
 }
 
@@ -86,4 +86,27 @@ func foldTransaction(e brokersim.Event) tree {
 		state = "Complete" + outcome
 	}
 	return nest(tree{"state": state, "broker": numberOf(e.Node)}, "transactions", fmt.Sprint(e.Data["id"]))
+}
+
+// A pendingOffset is an offset that a group has committed within a transaction that is still open.
+type pendingOffset struct {
+	group string
+	part  *part
+}
+
+// maxPendingOffsets limits how many such offsets a run remembers.
+const maxPendingOffsets = 10_000
+
+// followTransaction applies or drops the offsets of a transaction that has ended.
+func (t *run) followTransaction(e brokersim.Event) {
+	if e.Kind != event.TransactionEnded {
+		return
+	}
+	id, _ := e.Data["id"].(string)
+	for at, c := range t.traffic.pending[id] {
+		if t.traffic.pendingCount--; e.Data["commit"] == true {
+			t.commit(at.part, at.group, c.client, c.offset, t.since(e.Time))
+		}
+	}
+	delete(t.traffic.pending, id)
 }

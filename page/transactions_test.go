@@ -52,25 +52,13 @@ func TestATransactionAfterAPauseIsShown(t *testing.T) {
 	require.Equal(t, "1 more transaction is committed", b.lines[maxRoutineLines].Say)
 }
 
-// In a busy cluster, every snapshot is older than the newest event. Samples must still update the logs.
-func TestSample_MayBeOlderThanRoutineEvents(t *testing.T) {
+// Routine events have no lines, but the state must not fall behind them.
+func TestFlush_IncludesRoutineEvents(t *testing.T) {
 	b := newBusyRecording(10)
-	s := brokersim.Snapshot{
-		Seq: b.lastSeen - 2, Until: b.lastSeen - 1,
-		Transactions: []brokersim.TransactionState{{ID: "pricer", State: "Ongoing", Broker: 2}},
-		Partitions: []brokersim.PartitionState{{
-			Topic: "priced", Leader: 1, HighWatermark: 19, LastStable: 18, Replicas: []brokersim.ReplicaState{{Broker: 1, LEO: 19, HW: 19}},
-		}},
-	}
-	require.True(t, b.sample(b.run, s))
-	require.EqualValues(t, 18, b.now.at("parts", "priced-0", "logs", "1", "stable"))
-	require.Equal(t, "CompleteCommit", b.now.at("transactions", "pricer", "state"), "the events are newer than the snapshot")
-
-	s.Seq, s.Until, s.Partitions[0].LastStable, s.Transactions[0].Broker = b.lastSeen, b.lastSeen, 19, 3
-	require.True(t, b.sample(b.run, s))
-	require.Nil(t, b.now.at("parts", "priced-0", "logs", "1", "stable"))
-	require.Equal(t, "3", b.now.at("transactions", "pricer", "broker"))
-
-	b.emit(false, event.ProducerFenced)
-	require.False(t, b.sample(b.run, s))
+	b.emit(true, event.TransactionBegun)
+	b.flush(false)
+	require.Equal(t, "Ongoing", b.now.at("transactions", "pricer", "state"))
+	b.emit(true, event.TransactionPrepared, event.TransactionEnded)
+	b.flush(false)
+	require.Equal(t, "CompleteCommit", b.now.at("transactions", "pricer", "state"))
 }

@@ -1,161 +1,240 @@
 'use strict'
 
-const maxCells = 60 // records are drawn individually if at most this many are in view
-const maxLanes = 12
+// This file draws the middle of the stage: the coordinator, and the brokers with their replicas.
 
-const byName = new Intl.Collator('en', {numeric: true}).compare
-
-/** Caches the sorted names of all partitions, and sorts again only when the names change. */
-const partitions = {
-  keys: [], sorted: [],
-  of(state) {
-    const keys = Object.keys(state.parts)
-    if (keys.length !== this.keys.length || keys.some((key, i) => key !== this.keys[i])) {
-      this.keys = keys
-      this.sorted = keys.toSorted(byName)
-    }
-    return this.sorted
-  },
+/** Shortens a key for a cell: "o-127" for "order-0127". @param {string} key */
+function shortKey(key) {
+  if (widthOf(key, '') <= 43) return key
+  const numbered = /^(\p{L}).*?[-_:]0*(\d+)$/u.exec(key)
+  return numbered ? `${numbered[1]}-${numbered[2]}` : key
 }
 
-/** Returns the offset range in which a partition's logs are drawn. It includes every replica's log end and high watermark. */
-function scaleOf(part) {
-  const logs = Object.values(part.logs ?? {})
-  const ends = logs.flatMap(log => [log.end ?? 0, log.hw ?? 0])
-  const to = Math.max(1, ...ends), oldest = Math.min(to - 1, ...logs.map(log => log.start ?? 0))
-  const from = Math.max(oldest, Math.min(...ends, to - 24) - 4)
-  return {from, to, x: offset => Math.max(0, Math.min(100, (offset - from) / (to - from) * 100))}
+/** Returns the outline of a cell. @param {string} look  @param {number} height */
+const cellShape = (look, height) => [
+  look.includes('marker') ? stroke(`M8 0h30l8 8v${height - 16}l-8 8H8l-8-8V8z`, 'box') : box(0, 0, 46, height, 'box', 5),
+  look.includes('cut') && stroke(`M2 2L44 ${height - 2}M44 2L2 ${height - 2}`, 'x'),
+]
+
+/** Returns the mark of a lost record. @param {number} x  @param {number} y */
+const lostBadge = (x, y) => [shape('circle', {cx: x, cy: y, r: 7.5, class: 'r'}), stroke(`M${x} ${y - 5}v6m0 2v2`, 'bang')]
+
+/**
+ * Draws a record.
+ * @param {View} view  @param {RecordID} id  @param {number} x  @param {number} y  its middle
+ * @param {number} height  @param {string} look  @param {string} place  distinguishes it from the record's other cells
+ */
+function drawCell(view, id, x, y, height, look, place) {
+  const batch = view.run.batchOf(id), lost = !batch?.marker && !batch?.aborted && view.run.isLost(id), tall = height > 40
+  const key = batch?.marker ?? view.run.dataOf(id)?.key
+  look += batch?.marker ? ' marker' : batch?.aborted ? ' aborted' : lost ? ' lost' : ''
+  const text = height < 30 ? fitted(23, 16, 'c key', id.offset + (batch?.marker && id.offset < 1000 ? ' ' + batch.marker[0].toUpperCase() : ''), 43) : [
+    fitted(23, height / 2 + (!key ? 6 : tall ? -1 : -2), `b c ${tall ? 'xl' : 'l'}`, String(id.offset), 43),
+    key && fitted(23, height - (tall ? 6.5 : 5), `c key${batch?.marker || !tall ? ' s' : ''}`, shortKey(key), 44),
+  ]
+  return shape('g', {
+    id: `cell-${place}-${id.offset}`, class: `cell e${id.epoch % 4} ${look}`, role: 'button', tabindex: tall ? 0 : -1,
+    transform: `translate(${x + 2} ${y - height / 2})` + (look.includes('cut') ? `rotate(-6 23 ${height / 2})` : ''),
+    'aria-label': `${id.part}, offset ${id.offset}${key ? ', ' + key : ''}`, onclick: () => pick(id),
+  }, cellShape(look, height), tall && !lost && sameRecord(view.picked, id) && box(3, height + 2.5, 40, 3, '', 1.5), text,
+  lost && (tall ? lostBadge(23, height + 6) : lostBadge(42, height > 30 ? height : 1)))
+}
+
+/** Returns the look and the name of a replica's role. @param {State} state  @param {Part} part  @param {number} broker */
+function roleOf(state, part, broker) {
+  if (!isUp(state.brokers[broker])) return ['m', 'Offline']
+  if (part.leader === broker) return ['b', 'Leader']
+  if (part.logs?.[broker]?.leads) return ['b r', 'Stale leader']
+  if (part.isr.includes(broker)) return ['m', 'Follower']
+  return ['r', part.elr.includes(broker) ? 'In the ELR' : 'Not in ISR']
+}
+
+/** Draws one replica. @param {View} view  @param {Lane} lane  @param {number} broker */
+function drawLane(view, {part: name, y, tall}, broker) {
+  const {state} = view, part = state.parts[name], log = part.logs?.[broker], up = isUp(state.brokers[broker])
+  const [look, role] = roleOf(state, part, broker), leads = role === 'Leader'
+  const moving = part.adding?.includes(broker) ? 'being added' : part.removing?.includes(broker) ? 'being removed' : ''
+  const head = tall ? [
+    up && box(326, y - 42, brokerEnd - 330, 84, 'lit', 7),
+    widthOf(name, 'b') <= 92 ? fitted(332, y - 5, 'b xl', name, 92)
+      : [fitted(332, y - 20, 'b', part.topic, 92), label(332, y - 5, 'b', `partition ${name.slice(part.topic.length + 1)}`)],
+    leads ? [box(332, y + 3, 62, 20, '', 5), label(363, y + 18, 'b c n inv', role)] : label(332, y + 17, `n ${look}`, role),
+    (leads || moving) && fitted(332, y + 37, 'm', moving || `ISR {${part.isr}}`, 94),
+    log && [label(brokerEnd - 36, y - 4, 'c m', 'LEO'), fitted(brokerEnd - 36, y + 16, 'c b xl', String(log.end), 52)],
+  ] : [
+    shape('g', {class: 'link', onclick: () => focusOn(name)}, fitted(332, y - 2, name === view.focus ? 'b' : '', name, 82), label(332, y + 11, `s ${look}`, role)),
+    log && (log.end < 100 ? label(brokerEnd - 10, y + 4, 'e m s', `HW ${log.hw} · LEO ${log.end}`)
+      : [fitted(brokerEnd - 8, y - 2, 'e m s', `HW ${log.hw}`, 62), fitted(brokerEnd - 8, y + 11, 'e m s', `LEO ${log.end}`, 62)]),
+  ]
+  return shape('g', {class: 'lane' + (name === view.focus ? ' focus' : ''), 'data-part': name}, head,
+    log ? drawLog(view, name, log, y, tall, broker, leads) : label(cellX + 4, y + 4, 'm', 'no log yet'))
 }
 
 /**
- * A Lane is the log of one replica: a bar in the colours of the epochs in which its records were written.
- * All replicas of a partition have the same scale, so that their lengths can be compared.
+ * Draws the records of a replica, and the marks for offsets.
+ * @param {View} view  @param {string} part  @param {Log} log  @param {number} y  @param {boolean} tall  @param {number} broker
+ * @param {boolean} leads
  */
-class Lane {
-  constructor(name) {
-    this.role = element('span')
-    this.bar = element('div', {class: 'bar'})
-    this.numbers = element('small')
-    this.hw = element('i', {class: 'hw'})
-    this.open = element('i', {class: 'open'})
-    this.held = element('i', {class: 'held'})
-    this.reader = element('i', {class: 'reader'})
-    this.element = element('div', {class: 'lane'}, element('div', {}, element('b', {}, name), this.role), this.bar, this.numbers)
+function drawLog(view, part, log, y, tall, broker, leads) {
+  const first = firstInView(view, part), height = tall ? 44 : 22, end = log.cut?.to ?? log.end, place = `${broker}-${part}`
+  if (end <= first && first > 0) {
+    return label(cellX + 4, y + 4, 'm' + (tall ? ' n' : ''), end > 0 ? `← this log ends before offset ${end}` : 'this log is empty')
   }
-
-  /** @param {State} state */
-  update(state, name, broker, step) {
-    const part = state.parts[name], log = part.logs?.[broker]
-    const absent = !part.on?.includes(Number(broker))
-    this.element.classList.toggle('absent', absent || !log)
-    this.element.classList.toggle('lit', false)
-    this.role.className = ''
-    if (absent || !log) setText(this.role, absent ? 'no copy here' : 'no copy yet')
-    if (absent || !log) return
-    const leads = part.leader === Number(broker), up = isUp(state.brokers[broker])
-    const inSync = part.isr.includes(Number(broker)), eligible = part.elr.includes(Number(broker))
-    const role = leads ? (up ? 'leads' : 'was the leader') : inSync ? 'in sync' : eligible ? 'out of sync, in ELR' : 'out of sync'
-    const moves = part.adding?.includes(Number(broker)) ? ', arriving' : part.removing?.includes(Number(broker)) ? ', leaving' : ''
-    setText(this.role, role + moves)
-    this.role.className = leads && up ? 'leads' : inSync ? 'in' : 'out'
-    const concerned = step?.part === name && (step.on ? step.on === 'broker-' + broker : leads)
-    this.element.classList.toggle('lit', concerned)
-    this.draw(part, log, leads && up ? lowestCommitted(state, name) : undefined)
-  }
-
-  draw(part, log, read) {
-    const {from, to, x} = scaleOf(part), place = (e, a, b) => { e.style.left = x(a) + '%'; e.style.width = x(b) - x(a) + '%' }
-    this.bar.classList.toggle('cells', to - from <= maxCells)
-    const begun = (log.epochs ?? []).filter(([, first], i, all) => (all[i + 1]?.[1] ?? log.end) > Math.max(first, from))
-    const segments = syncChildren(this.bar, [...begun.map(([epoch]) => epoch), 'open', 'held', 'hw', 'reader'], key =>
-      ({open: this.open, held: this.held, hw: this.hw, reader: this.reader})[key] ?? element('div', {class: `log e${key % 4}`}))
-    begun.forEach(([epoch, first], i) => {
-      const begin = Math.max(first, log.start ?? 0, from), end = begun[i + 1]?.[1] ?? log.end
-      place(segments[i], begin, end)
-      segments[i].style.setProperty('--cell', 100 / (end - begin) + '%')
-      setText(segments[i], x(end) - x(begin) > 22 ? `epoch ${epoch}` : x(end) - x(begin) > 6 ? String(epoch) : '')
-    })
-    place(this.open, Math.min(log.hw, log.end), log.end)
-    this.open.hidden = log.end <= log.hw
-    this.hw.style.left = x(log.hw) + '%'
-    this.reader.hidden = read === undefined
-    if (read !== undefined) this.reader.style.left = x(read) + '%'
-    const held = log.stable < log.hw
-    this.held.hidden = !held
-    if (held) place(this.held, log.stable, log.hw)
-    setText(this.numbers, (held ? `last stable ${log.stable}, ` : '') + (log.end > log.hw ? `HW ${log.hw}, end ${log.end}` : `HW = end ${log.end}`))
-  }
-}
-
-/** Returns the lowest offset that any group has committed for a partition. */
-function lowestCommitted(state, name) {
-  const read = Object.values(state.groups).map(group => group.read?.[name]).filter(offset => offset !== undefined)
-  return read.length ? Math.min(...read) : undefined
-}
-
-const isUp = broker => broker?.process === 'running' || broker?.process === 'paused'
-
-const marks = {running: '', paused: '⏸ ', stopped: '■ ', killed: '✖ ', off: '⚡ ', failed: '✖ '}
-const words = {off: 'powered off', failed: 'failed'}
-
-const processWords = process => (marks[process] ?? '') + (words[process] ?? process)
-
-/** A Column is a broker with the lanes of its replicas. */
-class Column {
-  constructor(broker) {
-    this.state = element('span')
-    this.lanes = element('div', {class: 'lanes'})
-    this.map = element('canvas', {hidden: '', role: 'img'})
-    this.footer = element('footer', {class: 'live'})
-    this.element = element('section', {class: 'broker', 'aria-label': `Broker ${broker}`},
-      element('h3', {}, `Broker ${broker}`, this.state), this.map, this.lanes, this.footer)
-    this.map.addEventListener('click', event => {
-      const {left, width} = this.map.getBoundingClientRect(), size = width / this.map.width
-      const i = Math.floor((event.clientX - left) / size / 3) + Math.floor(event.offsetY / size / 3) * Math.floor(this.map.width / 3)
-      if (this.drawn?.[i]) this.element.dispatchEvent(new CustomEvent('pin', {bubbles: true, detail: this.drawn[i]}))
-    })
-  }
-
-  /** @param {State} state */
-  update(state, broker, names, all, step) {
-    const {process, as} = state.brokers[broker], up = isUp(state.brokers[broker])
-    this.element.classList.toggle('down', !up)
-    const apart = Object.values(state.faults).some(fault => fault.node === 'broker-' + broker)
-    this.element.classList.toggle('apart', apart)
-    setText(this.state, processWords(process) + (up && as !== 'unfenced' ? ', fenced' : '') + (apart ? ', has a fault' : ''))
-    const lanes = syncChildren(this.lanes, names, name => {
-      const lane = new Lane(name)
-      lane.element.lane = lane
-      return lane.element
-    })
-    this.lanes.classList.toggle('compact', names.length > 4)
-    lanes.forEach((lane, i) => lane.lane.update(state, names[i], broker, step))
-    this.map.hidden = all.length <= maxLanes
-    if (!this.map.hidden) this.paint(state, broker, all)
-  }
-
-  /** Draws a small square for each partition. Its colour means: leader, in sync, out of sync, or no leader. */
-  paint(state, broker, all) {
-    const id = Number(broker), size = 3, across = 100
-    const mine = this.drawn = all.filter(name => state.parts[name].on.includes(id))
-    const height = Math.ceil(mine.length / across) * size
-    if (this.map.width !== across * size || this.map.height !== height) {
-      this.map.width = across * size
-      this.map.height = height
-      this.colours = []
+  /** @type {Child[]} */
+  const drawn = [!tall && first > log.start && label(cellX - 2, y + 4, 'e m', '…')]
+  let labelEnd = 0
+  for (let offset = first; offset < first + slots; offset++) {
+    const x = offsetX(first, offset), gone = offset >= log.end && offset < end
+    const epoch = offset < log.start || offset >= end ? undefined : epochAt(gone ? log.cut?.epochs ?? [] : log.epochs, offset)
+    const arrives = view.messages.findIndex(m => m.part === part && m.broker === broker && ['produce', 'retry', 'replicate'].includes(m.kind) &&
+      m.first <= offset && offset < m.first + m.count)
+    if (tall && offset >= log.end && !gone) drawn.push(box(x + 3, y - 21, 44, 42, 'rule', 5), fitted(x + 25, y, 'c m', String(offset), 42))
+    if (epoch === undefined) continue
+    const cell = drawCell(view, {part, epoch, offset}, x, y, height, gone ? 'cut' : offset >= log.hw ? 'open' : tall ? '' : 'soft', place)
+    drawn.push(gone ? layer('drop', undefined, cell) : arrives < 0 ? cell : layer('late', after(arrives + 1), cell))
+    if (tall && !gone && x >= labelEnd && (offset === first || epoch !== epochAt(log.epochs, offset - 1))) {
+      const earlier = offset === first && first > log.start && epoch === epochAt(log.epochs, first + 3) && first + 3 < log.end
+      const text = `epoch ${epoch}` + (earlier ? ` · ${plural(first - log.start, 'earlier record')}` : '')
+      labelEnd = x + widthOf(text, '') + 2
+      if (!lostWithin(view, part, log, offset, offset + Math.ceil((labelEnd - x - 14) / cellWidth))) {
+        drawn.push(layer(`e${epoch % 4}`, undefined, label(x + 3, y + 38, 'tone', text)))
+      }
     }
-    const pen = this.map.getContext('2d'), count = {leads: 0, behind: 0, orphans: 0}
-    mine.forEach((name, i) => {
-      const part = state.parts[name]
-      let colour = '#9dbbdd'
-      if (part.leader === -1) { colour = '#a8201a'; count.orphans++ }
-      else if (part.leader === id) { colour = '#14467f'; count.leads++ }
-      else if (!part.isr.includes(id)) { colour = '#e69f00'; count.behind++ }
-      if (this.colours[i] === colour) return
-      pen.fillStyle = this.colours[i] = colour
-      pen.fillRect(i % across * size, Math.floor(i / across) * size, size - 1, size - 1)
-    })
-    this.map.setAttribute('aria-label', `${plural(mine.length, 'partition')}: leads ${count.leads}, out of sync in ${count.behind}, no leader for ${count.orphans}`)
-    this.map.title = this.map.getAttribute('aria-label')
   }
+  if (tall && end > first + slots) drawn.push(label(brokerEnd - 10, y + 38, 'e m s', `${end - first - slots} more →`))
+  return [drawn, drawMarks(view, part, log, y, tall, leads)]
+}
+
+/**
+ * Reports whether a log has the badge of a lost record between two offsets.
+ * @param {View} view  @param {string} part  @param {Log} log  @param {number} from  @param {number} to
+ */
+function lostWithin(view, part, log, from, to) {
+  for (let offset = from; offset < Math.min(to, log.cut?.to ?? log.end); offset++) {
+    const epoch = epochAt(offset < log.end ? log.epochs : log.cut?.epochs ?? [], offset)
+    if (epoch !== undefined && view.run.isLost({part, epoch, offset})) return true
+  }
+  return false
+}
+
+/**
+ * Draws a replica's high watermark. A leader also gets its last stable offset, and the committed offset of a group.
+ * @param {View} view  @param {string} part  @param {Log} log  @param {number} y  @param {boolean} tall  @param {boolean} leads
+ */
+function drawMarks(view, part, log, y, tall, leads) {
+  const first = firstInView(view, part), x = offsetX(first, log.hw), inView = (/** @type {number} */ o) => first <= o && o <= first + slots
+  const group = shownGroup(view), committed = leads && group !== undefined ? view.state.groups[group].read?.[part] : undefined
+  if (!tall) {
+    return [inView(log.hw) && stroke(`M${x} ${y - 14}v28`, 'hw thin'),
+      committed !== undefined && inView(committed) && layer('e3', undefined, stroke(`M${offsetX(first, committed) - 9} ${y - 17}h8v8z`, 'tone'))]
+  }
+  /** @param {number} offset  @param {string} text */
+  const pointing = (offset, text) => (offset < first ? '← ' : '') + text + (offset > first + slots ? ' →' : '')
+  /** @type {[number, number][]} the parts of the row above the cells that have a label */
+  const taken = [[x - 2, x + 2]]
+  /** Places a label beside a mark, or else where there is room. @param {number} at  @param {string} look  @param {string} text  @param {boolean} left */
+  const place = (at, look, text, left) => {
+    const width = widthOf(text, look), sides = [at + 6, at - (left ? 19 : 6) - width]
+    const choices = [...left ? sides.reverse() : sides, ...taken.flatMap(([from, to]) => [from - 10 - width, to + 10])]
+    const from = choices.find(c => c >= cellX - 2 && c + width <= brokerEnd - 6 && taken.every(([a, b]) => c + width <= a || c >= b))
+    if (from === undefined) return undefined
+    taken.push([from, from + width])
+    return label(from, y - 29, look, text)
+  }
+  const hw = [inView(log.hw) && stroke(`M${x} ${y - 40}v64`, 'hw'), place(x, 'b s', pointing(log.hw, `${leads ? 'high watermark' : 'HW'} ${log.hw}`), false)]
+  const stable = leads && log.stable !== undefined && [
+    inView(log.stable) && stroke(`M${offsetX(first, log.stable)} ${y - 26}v50`, 'stable'),
+    place(offsetX(first, log.stable), 'r s', pointing(log.stable, `last stable ${log.stable}`), true),
+  ]
+  if (committed === undefined) return [hw, stable]
+  const cx = offsetX(first, committed), marked = inView(committed) && taken.every(([a, b]) => cx - 2 <= a || cx - 15 >= b)
+  if (marked) taken.push([cx - 15, cx - 2])
+  return [hw, stable, layer('e3', undefined, marked && stroke(`M${cx - 15} ${y - 38}h13v13z`, 'tone'),
+    place(cx, 'tone', pointing(committed, `${group?.slice(0, 20)} ${committed}`), true))]
+}
+
+/** Draws the partitions that have no lane: as named chips if they fit, or else as small squares. @param {View} view  @param {Card} card */
+function drawOthers({state}, {broker, others, othersY, othersHeight}) {
+  const id = Number(broker), left = 330, width = brokerEnd - 8 - left, middle = othersY + othersHeight / 2
+  /** @param {string} name */
+  const lookOf = name => {
+    const part = state.parts[name]
+    return part.leader === -1 ? 'orphan' : part.leader === id ? 'leads' : part.isr.includes(id) ? 'follows' : 'behind'
+  }
+  /** @type {Record<string, string>} */
+  const words = {orphan: 'no leader', leads: 'leader', follows: 'follower', behind: 'not in ISR'}
+  if (others.length <= 6) {
+    const each = Math.min(170, width / others.length)
+    return others.map((name, i) => {
+      const look = lookOf(name), text = `${name}: ${words[look]}`
+      return shape('g', {class: `chip link ${look}`, role: 'button', tabindex: 0, id: `chip-${broker}-${name}`, onclick: () => focusOn(name)},
+        box(left + i * each, middle - 10, each - 5, 20, '', 5),
+        fitted(left + i * each + (each - 5) / 2, middle + 4, 'c s', widthOf(text, 's') <= each - 12 ? text : name, each - 12), shape('title', {}, text))
+    })
+  }
+  const x = left + 110, height = othersHeight - 6, room = brokerEnd - 8 - x
+  let size = Math.min(14, Math.sqrt(room * height / others.length))
+  while (Math.floor(room / size) * Math.floor(height / size) < others.length) size *= .97
+  const across = Math.floor(room / size), top = middle - Math.ceil(others.length / across) * size / 2, side = size > 3 ? size - 1 : size
+  /** @type {Record<string, string[]>} */
+  const squares = {orphan: [], leads: [], follows: [], behind: []}
+  others.forEach((name, i) => squares[lookOf(name)].push(`M${i % across} ${Math.floor(i / across)}h${side < size ? (side / size).toFixed(2) : 1}`))
+  /** @param {MouseEvent} event */
+  const choose = event => {
+    const area = /** @type {Element} */ (event.currentTarget).getBoundingClientRect(), scale = area.width / (across * size) * size
+    const name = others[Math.floor((event.clientY - area.top) / scale) * across + Math.floor((event.clientX - area.left) / scale)]
+    if (name) focusOn(name)
+  }
+  const summary = Object.entries(squares).map(([look, list]) => `${words[look]}: ${list.length}`).join(', ')
+  return [
+    fitted(left + 2, middle + 4, 'm s', `leads ${squares.leads.length} of ${others.length}`, 106),
+    shape('g', {class: 'squares link', transform: `translate(${x} ${top + size / 2})scale(${size})`, 'stroke-width': side / size, onclick: choose},
+      box(0, -.5, across, Math.ceil(others.length / across), 'clear', 0),
+      Object.entries(squares).map(([look, list]) => list.length > 0 && stroke(list.join(''), look)), shape('title', {}, summary)),
+  ]
+}
+
+/** Returns a word or two for a broker's condition. @param {State} state  @param {string} broker */
+function conditionOf(state, broker) {
+  const {process = 'not started', as} = state.brokers[broker], faults = Object.values(state.faults).filter(f => f.node === `broker-${broker}`)
+  if (process !== 'running') return process === 'off' ? 'power off' : process
+  return faults.some(f => f.isolates) ? 'isolated' : faults.length ? 'disk fault' : as === 'unfenced' ? 'running' : as === 'shutting-down' ? 'stopping' : 'fenced'
+}
+
+/** @param {View} view  @param {Card} card */
+function drawBroker(view, card) {
+  const {broker, y, height} = card, up = isUp(view.state.brokers[broker]), condition = conditionOf(view.state, broker), well = condition === 'running'
+  const wall = (/** @type {number} */ at) => stroke(`M${brokerX + 6} ${at + 3}` + 'l7-6 7 6'.repeat(50), 'wall')
+  // The name must not be where messages reach the tall lane.
+  const busy = card.lanes.find(lane => lane.tall)?.y
+  const nameY = busy === undefined ? y + height / 2 - 1 : busy - y + 1 >= y + height - busy ? y + (busy - y > 55 ? 26 : 18) : y + height - 20
+  return shape('g', {class: `broker${up ? '' : ' off'}`, id: `broker-${broker}`},
+    box(brokerX, y, brokerEnd - brokerX, height, up ? 'card' : 'blank'),
+    stroke(`M${brokerX + 82} ${y}h-72q-10 0-10 10v${height - 20}q0 10 10 10h72z`, well ? 'band' : 'band ill'),
+    box(brokerX, y, brokerEnd - brokerX, height, !up ? 'edge dead' : broker === view.chosen ? 'edge selected' : 'edge'),
+    shape('g', {onclick: () => chooseBroker(broker)},
+      fitted(brokerX + 41, nameY, 'b l c', `Broker ${broker}`, 78), fitted(brokerX + 41, nameY + 14, well ? 'm s c' : 'b r n c', condition, 78)),
+    card.lanes.map(lane => drawLane(view, lane, Number(broker))),
+    card.others.length > 0 ? drawOthers(view, card) : !card.lanes.length && label(332, y + height / 2 + 4, 'm',
+      view.state.parts[view.focus] ? `no replica of ${view.focus}` : 'no partitions yet'),
+    condition === 'isolated' && [wall(y - 4), card !== view.cards.at(-1) && wall(y + height + 4)])
+}
+
+/** Draws the coordinator's nodes, and what it has decided for the partition in focus. @param {View} view */
+function drawQuorum({state, focus, hiddenBrokers}) {
+  let x = cellX + 2
+  const nodes = Object.entries(state.nodes).map(([id, node], _, all) => {
+    const isolated = Object.values(state.faults).some(f => f.isolates && f.node === `coordinator-${id}`)
+    const ill = isolated ? 'isolated' : node.process === 'running' ? '' : node.process, active = state.active === id
+    const name = all.length > 3 && !active ? id : `node ${id}`, text = name + (ill ? `: ${ill}` : active ? `: active, term ${state.term}` : '')
+    const width = widthOf(text, '') + 16, left = x
+    x += width + 5
+    return shape('g', isLive() ? {class: 'link', role: 'button', tabindex: 0, id: `node-${id}`, onclick: () => command(`${isUp(node) ? 'kill' : 'start'} coordinator-${id}`)} : {},
+      box(left, 6, width, 22, ill ? 'dead' : active ? 'chosen' : 'card', 11), label(left + width / 2, 21.5, ill ? 'c r' : active ? 'c' : 'c m', text))
+  })
+  const part = state.parts[focus], room = brokerEnd - 14 - x
+  const facts = part ? [`${focus}: leader ${part.leader < 0 ? 'none' : part.leader}`, `epoch ${part.epoch}`, `ISR {${part.isr}}`] : []
+  while (facts.length && widthOf(facts.join(', '), 's') > room) facts.pop()
+  const note = !state.active ? 'no active node' : hiddenBrokers ? `${plural(hiddenBrokers, 'broker')} not shown` : facts.join(', ')
+  return shape('g', {id: 'quorum'}, box(brokerX, 0, brokerEnd - brokerX, 34, 'card'), fitted(brokerX + 11, 22, 'b n', 'Coordinator (controller)', 174), nodes,
+    note && room > 40 && fitted(brokerEnd - 12, 21.5, state.active ? 'e m' : 'e b r', note, room))
 }

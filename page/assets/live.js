@@ -2,77 +2,171 @@
 
 // The live viewer follows a running cluster, and controls it with the shell commands of "brokersim up".
 
-const acts = {
-  running: [['Kill', 'kill'], ['Power off', 'poweroff'], ['Pause', 'pause'], ['Isolate', 'isolate']],
-  paused: [['Resume', 'resume'], ['Kill', 'kill']],
+/**
+ * The way to a running cluster.
+ * @typedef {object} Connection
+ * @property {(add: (line: Line) => void) => void} follow  calls add for each new line
+ * @property {(path: string, command?: string) => Promise<string>} request  takes the paths of package live, and fails with the cluster's message
+ */
+
+/** @param {string} words */
+function showStatus(words) {
+  fill($('status'), words)
+  $('status').className = words === 'live' ? '' : 'lost'
 }
 
-/** Shows a button for each command that applies to a broker in its current state. */
-function updateControls(footer, node, process) {
-  const now = acts[process] ?? [['Start', 'start']]
-  syncChildren(footer, now.map(([, verb]) => verb), verb => {
-    const line = `${verb} ${node.replace('broker-', '')}`
-    return element('button', {title: line, onclick: () => command(line)}, [...Object.values(acts).flat(), ['Start', 'start']].find(([, v]) => v === verb)[0])
-  })
+/** Returns a connection to the server of this page. @param {NonNullable<Recording['live']>} live  @returns {Connection} */
+function serverConnection({token, server = ''}) {
+  /** @param {(line: Line) => void} add */
+  function follow(add) {
+    const lines = new EventSource(`lines?after=${liveRun.lines.at(-1)?.n ?? 0}&server=${server}`)
+    lines.onopen = () => showStatus('live')
+    lines.onerror = () => {
+      showStatus('no connection')
+      if (lines.readyState === EventSource.CLOSED) setTimeout(follow, 1000, add) // the browser has stopped trying
+    }
+    lines.addEventListener('anew', () => location.reload())
+    lines.onmessage = ({data}) => {
+      add(JSON.parse(data))
+      if (liveRun.lines.length > 200_000 && follows) location.reload() // the server keeps fewer
+    }
+  }
+  return {follow, async request(path, command) {
+    const options = command === undefined ? {} : {method: 'POST', body: command, headers: {'Brokersim-Token': token}}
+    const response = await fetch(path, options).catch(() => { throw new Error('the cluster does not respond') })
+    const text = await response.text()
+    if (!response.ok) throw new Error(text.trim())
+    return text
+  }}
 }
 
-/** Sends a shell command, and displays it so that the user learns what to type. */
-async function command(line) {
-  setText($('#typed'), `› ${line}`)
-  go(Infinity)
+/** Returns a connection to the playground's cluster, which runs as WebAssembly in a worker. @returns {Connection} */
+function workerConnection() {
+  const policies = /** @type {{trustedTypes?: {createPolicy(name: string, rules: object): {createScriptURL(url: string): string}}}} */ (window).trustedTypes
+  const worker = new Worker(policies?.createPolicy('playground', {createScriptURL: () => 'worker.js'}).createScriptURL('') ?? 'worker.js')
+  /** @type {Map<number, (response: {text: string, failed: boolean}) => void>} */
+  const waiting = new Map()
+  let requests = 0
+  showStatus('loading')
+  worker.onerror = () => showStatus('failed to load')
+  return {
+    follow(add) {
+      worker.onmessage = ({data}) => {
+        if (data.status) showStatus(data.status)
+        else if (data.line) add(JSON.parse(data.line))
+        else waiting.get(data.id)?.(data)
+        waiting.delete(data.id)
+      }
+    },
+    request: (path, command = '') => new Promise((resolve, reject) => {
+      waiting.set(++requests, ({text, failed}) => failed ? reject(new Error(text)) : resolve(text))
+      worker.postMessage({id: requests, path, command})
+    }),
+  }
+}
+
+/** @type {Connection | undefined} */
+let connection
+/** The broker that the toolbar acts on. @type {string | undefined} */
+let chosenBroker
+/** The commands that are on their way. They are sent one after another, so that they take effect in order. */
+let commands = Promise.resolve()
+
+/** Sends a command. A shell command is displayed, so that the user learns what to type. @param {string} line */
+function command(line) {
+  const typed = /^(producer|consumer) /.test(line) ? '' : `› ${line}`
+  fill($('typed'), typed)
+  goLive()
+  commands = commands.then(() => connection?.request('do', line)).then(() => {}, error => fill($('typed'), `› ${line}: ${error.message}`))
+}
+
+/** @param {string} broker */
+function chooseBroker(broker) {
+  if (!isLive() || !run.state.brokers[broker]) return
+  chosenBroker = broker
+  draw()
+}
+
+/** Downloads the live cluster's recording, or that of the example that is shown. */
+async function save() {
   try {
-    const answer = await fetch('do', {method: 'POST', body: line, headers: {'Brokersim-Token': recording.live.token}})
-    if (!answer.ok) setText($('#typed'), `› ${line}: ${(await answer.text()).trim()}`)
-  } catch {
-    setText($('#typed'), `› ${line}: the cluster does not respond`)
+    const url = URL.createObjectURL(new Blob([shownPage ?? await connection?.request('saved.html') ?? ''], {type: 'text/html'}))
+    element('a', {href: url, download: 'brokersim.html'}).click()
+    setTimeout(() => URL.revokeObjectURL(url), 60_000)
+  } catch (error) {
+    fill($('typed'), `Cannot save: ${/** @type {Error} */ (error).message}`)
   }
 }
 
-/** Receives lines from the server, and redraws at most twenty times a second. A hidden tab draws nothing. */
-function follow() {
-  const lines = new EventSource(`lines?after=${run.lines.at(-1)?.n ?? 0}&server=${recording.live.server ?? ''}`)
-  let drawn = true
-  const show = () => {
-    drawn = true
-    if (follows && !asking) go(predicting ? run.at : Infinity)
-    else draw()
+/** Returns the newest line that has messages, if the user can still be looking at them. @param {Run} from */
+function newestMessages(from) {
+  for (let i = from.at; i >= Math.max(0, from.at - 20) && from.lines[from.at].ms - from.lines[i].ms < 500; i--) {
+    if (from.lines[i].messages) return from.lines[i]
   }
-  const status = words => { setText($('#live'), words); $('#live').className = words === 'live' ? '' : 'lost' }
-  lines.onopen = () => status('live')
-  lines.onerror = () => {
-    status('no connection')
-    if (lines.readyState === EventSource.CLOSED) setTimeout(follow, 1000) // the browser has stopped trying
-  }
-  lines.addEventListener('anew', () => location.reload())
-  lines.onmessage = ({data}) => {
-    run.add([JSON.parse(data)])
-    if (drawn) setTimeout(requestAnimationFrame, 50, show)
-    drawn = false
-  }
+  return undefined
 }
 
-/** Sends a command for the selected broker. verb chooses the command from the state of the broker's process. */
-function act(verb) {
-  if (run.state.brokers[chosen]) command(`${verb(run.state.brokers[chosen].process)} ${chosen}`)
+/** Sets up the toolbar. Its buttons stay the same elements, so that a click or the keyboard's focus survives an update. */
+function setUpToolbar() {
+  const process = () => run.state.brokers[chosenBroker ?? '']
+  $('produce').onclick = () => command(`producer ${run.state.controls?.producing ? 'stop' : 'start'}`)
+  for (const acks of ['0', '1', 'all']) $(`acks-${acks}`).onclick = () => command(`producer acks ${acks}`)
+  $('consume').onclick = () => command('consumer add')
+  $('crash').onclick = () => command('consumer kill')
+  $('kill').onclick = () => command(`${isUp(process()) ? 'kill' : 'start'} ${chosenBroker}`)
+  $('isolate').onclick = () => command(`isolate ${chosenBroker}`)
+  $('pause').onclick = () => command(`${process()?.process === 'paused' ? 'resume' : 'pause'} ${chosenBroker}`)
+  $('poweroff').onclick = () => command(`poweroff ${chosenBroker}`)
+  $('heal').onclick = () => command('heal')
+  $('save').onclick = save
+  $('newest').onclick = goLive
+  $('bootstrap').onclick = () => navigator.clipboard?.writeText(run.state.controls?.bootstrap ?? '').catch(() => {})
+  Object.assign(keys, {w: 'produce', j: 'consume', d: 'crash', k: 'kill', x: 'isolate', u: 'pause', o: 'poweroff', h: 'heal', s: 'save', n: 'newest'})
+  keys.a = () => $(`acks-${{all: '1', 1: '0', 0: 'all'}[run.state.controls?.acks ?? 'all']}`).click()
+  for (let i = 1; i <= 9; i++) keys[i] = () => chooseBroker(String(i))
 }
 
-/** Enables the live controls and starts to follow the cluster. */
-function goLive() {
-  document.body.classList.add('is-live')
-  for (const id of ['live', 'save', 'newest', 'typed']) $('#' + id).hidden = false
-  $('#newest').onclick = () => go(Infinity)
-  $('#save').onclick = () => location.assign('saved.html')
-  Object.assign(keys, {
-    n: () => go(Infinity), h: () => command('heal'), s: () => $('#save').click(),
-    k: () => act(process => isUp({process}) ? 'kill' : 'start'), o: () => act(() => 'poweroff'),
-    u: () => act(process => process === 'paused' ? 'resume' : 'pause'), x: () => act(() => 'isolate'),
+/** @param {State} state */
+function updateToolbar(state) {
+  const {controls} = state, brokers = Object.keys(state.brokers), chosen = state.brokers[chosenBroker ?? '']
+  /** @param {string} id  @param {unknown} enabled  @param {string} [text] */
+  const update = (id, enabled, text) => {
+    $(id).toggleAttribute('disabled', !enabled)
+    if (text && $(id).textContent !== text) fill($(id), text)
+  }
+  $('clients').hidden = !controls
+  update('produce', controls, controls?.producing ? 'Stop producer' : 'Start producer')
+  for (const acks of ['0', '1', 'all']) $(`acks-${acks}`).setAttribute('aria-pressed', String(controls?.acks === acks))
+  update('crash', controls?.consumers)
+  update('kill', chosen, !chosen || isUp(chosen) ? 'Kill' : 'Start')
+  update('isolate', isUp(chosen) && conditionOf(state, chosenBroker ?? '') !== 'isolated')
+  update('pause', isUp(chosen), chosen?.process === 'paused' ? 'Resume' : 'Pause')
+  update('poweroff', isUp(chosen))
+  update('heal', Object.keys(state.faults).length || Object.values(state.brokers).some(b => b.process === 'paused'))
+  const first = Math.max(0, Math.min(brokers.indexOf(chosenBroker ?? '') - 1, brokers.length - 3)), offered = brokers.slice(first, first + 3)
+  if ($('choose').dataset.brokers !== offered.join()) {
+    $('choose').dataset.brokers = offered.join()
+    fill($('choose'), offered.map(id => element('button', {id: `choose-${id}`, onclick: () => chooseBroker(id)}, id)))
+  }
+  for (const id of offered) $(`choose-${id}`).setAttribute('aria-pressed', String(id === chosenBroker))
+  update('bootstrap', controls?.bootstrap, controls?.bootstrap ? `Bootstrap ${controls.bootstrap.split(',')[0]}` : 'runs in this tab')
+}
+
+/** Starts to follow the cluster. It redraws at most twenty times a second, and not at all in a hidden tab. @param {NonNullable<Recording['live']>} live */
+function connect(live) {
+  connection = live.server === 'worker' ? workerConnection() : serverConnection(live)
+  setUpToolbar()
+  let due = false
+  connection.follow(line => {
+    liveRun.add(line)
+    if (due) return
+    due = true
+    setTimeout(requestAnimationFrame, 50, () => {
+      due = false
+      if (!isLive()) return
+      const before = newestMessages(run)
+      run.go(Infinity)
+      draw(newestMessages(run) !== before)
+    })
   })
-  for (let i = 1; i <= 9; i++) keys[i] = () => { if (run.state.brokers[i]) { chosen = String(i); draw() } }
-  const stories = recording.live.stories ?? []
-  if (stories.length) {
-    $('#stories').hidden = false
-    $('#stories select').append(...stories.map(({name, shows}) => element('option', {value: name}, shows)))
-    $('#stories select').onchange = ({target}) => { if (target.value) location.assign(`story/${target.value}`) }
-  }
-  follow()
 }

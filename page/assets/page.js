@@ -1,175 +1,283 @@
 'use strict'
 
-/**
- * The viewer's main script: it shows one run at a time, and handles the controls.
- * @type {{title: string, at?: number, runs: {start: State, lines: Line[]}[], live?: {token: string, stories?: {name: string, shows: string}[]}}}
- */
-const recording = JSON.parse($('#recording').textContent)
+// The viewer's main script: it shows one run at a time, and handles the controls.
 
-const runs = recording.runs.map(({start, lines}) => new Run(start, lines ?? []))
-let run = runs.at(-1), predicting = false, asking = false, playing, follows = Boolean(recording.live), chosen, zoom = 1, zero = 0
-const pinned = new Set()
-const story = new Story($('#story'), i => go(i))
+/** The recording that came with the page. @type {Recording} */
+const recording = JSON.parse($('recording').textContent ?? '')
+const ownRuns = recording.runs.map(recorded => new Run(recorded))
+const liveRun = ownRuns[ownRuns.length - 1]
 
-function draw() {
-  const {state, step} = run
-  drawStep(step)
-  drawQuorum(state)
-  const all = partitions.of(state)
-  const names = all.length <= maxLanes ? all : all.filter(name => name === step?.part || pinned.has(name)).slice(0, maxLanes)
-  const brokers = Object.keys(state.brokers)
-  syncChildren($('#brokers'), brokers, broker => {
-    const column = new Column(broker)
-    column.element.column = column
-    return column.element
-  }).forEach((e, i) => {
-    e.column.update(state, brokers[i], names, all, step)
-    e.classList.toggle('chosen', brokers[i] === chosen)
-    if (recording.live) updateControls(e.column.footer, 'broker-' + brokers[i], state.brokers[brokers[i]].process)
-  })
-  updateGroups($('#groups'), state)
-  updateTransactions($('#transactions'), state, step)
-  $('#held').hidden = $('#transactions').hidden
-  story.update(run, predicting)
-  drawTimeline($('#timeline'), run, predicting, go)
-  const last = run.steps.length - 1
-  $('#scrub').max = predicting ? run.at : last
-  $('#scrub').value = run.at
-  $('#back').disabled = run.at <= 0
-  $('#forth').disabled = run.at >= last
-  $('#cause').disabled = run.causeOf(run.at) < 0
-  $('#newest').disabled = follows
+/** The recording that is shown: the page's own, or that of an example from the menu. */
+let shown = recording, runs = ownRuns, run = liveRun
+/** The name and the HTML of that example. @type {string | undefined} */
+let shownName
+/** @type {string | undefined} */
+let shownPage
+let follows = false, predicting = false, asking = false, playing = 0
+/** The reply to the user's answer, or to a search. @type {string | undefined} */
+let reply
+/** The record that the user has clicked. @type {RecordID | undefined} */
+let pinned
+/** The partition that the user has clicked. @type {string | undefined} */
+let pinnedPart
+/** The partition that was in focus in the last drawing. */
+let focused = ''
+/** Whether the user has pressed a mouse button on the stage. A redraw would replace its target, and so lose the click. */
+let pressing = false
+
+/** Reports whether the viewer shows the present state of a running cluster. */
+const isLive = () => follows && run === liveRun
+
+/** Returns the newest record of a partition. @param {string} name  @returns {RecordID | undefined} */
+function newestRecord(name) {
+  const log = run.state.parts[name] && mainLog(run.state.parts[name]), epoch = log && epochAt(log.epochs, log.end - 1)
+  return log && epoch !== undefined && log.end > log.start ? {part: name, epoch, offset: log.end - 1} : undefined
 }
 
-function drawStep(step) {
-  const box = $('#now')
-  box.className = step?.kind === 'rule.broken' ? 'broken' : ''
-  const root = run.steps[Math.min(...run.chain(run.at))]
-  const caused = root && root !== step
-  $('#now time').replaceChildren(step ? formatTime(step.ms - (caused ? root.ms : zero)) : '', caused ? element('small', {}, `after: ${root.say}`) : '')
-  setText($('#now h2'), step ? sentence(step.say) : 'Nothing has happened yet')
-  setText($('#now p'), step?.why ?? '')
-  $('#answers').replaceChildren()
+/** Returns the partition to draw large: the user's choice, or that of the newest step that is about one. @param {Line | undefined} line */
+function partInFocus(line) {
+  const {parts} = run.state, upcoming = run.lines[run.next]
+  const wanted = [pinnedPart, asking ? upcoming.part : undefined, line?.part, run.lastStep(step => step.part && step.part in parts)?.part,
+    isLive() ? undefined : run.steps.map(i => run.lines[i].part).find(name => name && name in parts)]
+  return wanted.find(name => name !== undefined && name in parts) ?? run.partitions[0] ?? ''
 }
 
-/** Capitalizes a line of narration, unless its first word is a name. */
-const sentence = words => /^(broker|coordinator|topic|group|transaction|transactional|client|fault|all|the) /.test(words) ? words[0].toUpperCase() + words.slice(1) : words
-
-function drawQuorum(state) {
-  const nodes = Object.entries(state.nodes).map(([id, {process}]) => {
-    const active = state.active === id
-    const words = active ? `node ${id}: active, term ${state.term}` : `node ${id}` + (process === 'running' ? '' : ': ' + processWords(process))
-    const look = 'node' + (active ? ' active' : process === 'running' ? '' : ' down')
-    if (!recording.live) return element('span', {class: look}, words)
-    const line = `${isUp({process}) ? 'kill' : 'start'} coordinator-${id}`
-    return element('button', {class: look, title: line, onclick: () => command(line)}, words)
-  })
-  $('#quorum').replaceChildren(element('h2', {}, 'Coordinator'), ...nodes, state.active ? '' : element('b', {}, 'no active node'))
-  const faults = Object.values(state.faults)
-  $('#faults').hidden = faults.length === 0
-  $('#faults').replaceChildren(element('h2', {}, 'Faults'), ...faults.map(fault => element('span', {class: 'node down'}, fault.what)),
-    recording.live ? element('button', {title: 'heal', onclick: () => command('heal')}, 'Heal all') : '')
+/** @returns {View} */
+function currentView() {
+  const here = run.lines[run.at], line = isLive() ? run.lastStep() : here?.say ? here : undefined
+  const focus = focused = partInFocus(line), recent = isLive() && here && line && here.ms - line.ms > 3000 ? undefined : line
+  const anchor = pinned ?? (asking ? undefined : recent?.record)
+  if (!run.state.brokers[chosenBroker ?? '']) chosenBroker = Object.keys(run.state.brokers)[0]
+  return {
+    run, state: run.state, line, focus, anchor, picked: anchor ?? newestRecord(focus), chosen: isLive() ? chosenBroker : undefined,
+    messages: (isLive() ? newestMessages(run) : line)?.messages ?? [], producerY: new Map(), consumerY: new Map(), ...placeBrokers(run, focus),
+  }
 }
 
-/** Shows a step. A live viewer follows new events only while it is at the newest step. */
-function go(step) {
+/** Draws everything. @param {boolean} moving  lets the messages travel */
+function draw(moving = false) {
+  if (pressing) return
+  const held = document.activeElement?.id, view = currentView(), clients = [drawProducers(view), drawConsumers(view)]
+  $('stage').setAttribute('class', moving ? 'go' : '')
+  fill($('stage'), drawQuorum(view), shape('g', {id: 'brokers'}, view.cards.map(card => drawBroker(view, card))), clients, drawWires(view), drawMessages(view))
+  drawScore(view)
+  drawRecord(view)
+  drawEvents(run)
+  drawAbout(view, shown)
+  $('toolbar').hidden = !isLive()
+  $('tour').hidden = isLive()
+  $('bootstrap').hidden = !isLive() || !run.state.controls
+  $('newest').hidden = run !== liveRun || !connection
+  $('save').hidden = $('status').hidden = !connection
+  document.body.classList.toggle('live', isLive())
+  if (isLive()) updateToolbar(run.state)
+  else drawChapters(run, predicting)
+  drawWords(view)
+  $('back').toggleAttribute('disabled', run.previous === run.at)
+  $('next').toggleAttribute('disabled', run.next === run.at && !runs[runs.indexOf(run) + 1] && $('newest').hidden)
+  $('predict').setAttribute('aria-pressed', String(predicting))
+  fill($('play'), playing ? 'Pause' : 'Play')
+  if (held && document.activeElement?.id !== held) document.getElementById(held)?.focus()
+}
+
+/** Shows the headline and its explanation, or the question about the next step. @param {View} view */
+function drawWords({line, state}) {
+  const question = asking ? run.lines[run.next].ask : undefined
+  if (question) {
+    setFitted($('say'), 4, question.text)
+    setFitted($('why'), 2, question.answers.map((answer, i) => element('button', {id: `answer-${i}`, onclick: () => {
+      go(run.next, true, i === question.right ? 'Correct. ' : `No, the answer is “${question.answers[question.right]}”. `)
+    }}, answer)), question.hint)
+    return
+  }
+  const ended = run.lines.length > 0 && !isLive(), invites = isLive() && line?.kind === 'cluster.ready' && state.controls
+  const invitation = 'Start the producer' + (state.controls?.bootstrap ? ', or connect your own client to the bootstrap address.' : ', add a consumer, and then kill a broker.')
+  setFitted($('say'), 4, line ? line.step ?? sentence(line.say ?? '') : ended ? connection && run === liveRun ? 'The cluster runs on: press N to follow it' : 'The recording ends here' : 'The cluster is starting')
+  setFitted($('why'), 2, reply && element('b', {}, reply), invites ? invitation : line?.why)
+}
+
+/** Shows the line with an index. @param {number} index  @param {boolean} moving  @param {string} [words]  a reply to the user */
+function go(index, moving = false, words) {
+  follows = asking = false
+  pinned = pinnedPart = undefined
+  reply = words
+  run.go(index)
+  if (!connection && run.lines.length) history.replaceState(null, '', `#run=${runs.indexOf(run) + 1}&line=${run.lines[run.at].n}`)
+  draw(moving)
+}
+
+/** Returns to the present of the running cluster. */
+function goLive() {
+  if (run !== liveRun) return
+  stopPlaying()
+  follows = true
   asking = false
-  run.go(step)
-  follows = Boolean(recording.live) && run.at === run.steps.length - 1
+  reply = pinned = undefined
+  run.go(Infinity)
   draw()
 }
 
 /** Moves one step forward. In predict mode it first asks the step's question, if there is one. */
-function forth() {
-  const next = run.steps[run.at + 1]
-  if (!next || asking) return
-  if (!predicting || !next.ask) return go(run.at + 1)
-  stop()
-  asking = true
-  $('#now').className = 'asks'
-  setText($('#now h2'), next.ask.text)
-  setText($('#now p'), 'You can answer from the state that is shown.')
-  $('#answers').replaceChildren(...next.ask.answers.map((answer, i) => element('button', {onclick: () => {
-    go(run.at + 1)
-    $('#now h2').prepend(i === next.ask.right ? 'Right: ' : `No, not “${answer}”: `)
-  }}, answer)))
-  $('#answers button').focus()
-}
-
-const toCause = () => { if (run.causeOf(run.at) >= 0) go(run.causeOf(run.at)) }
-
-function predict() {
-  predicting = !predicting
-  $('#predict').setAttribute('aria-pressed', String(predicting))
-  go(run.at)
-}
-
-const paces = {'-3': '0.001×', '-2': '0.01×', '-1': '0.1×', 0: '1×', 1: '10×'}
-
-/** Starts or stops playback. The delay between steps is the recorded one at the chosen speed, limited to 350 ms to 3 s. */
-function play() {
-  if (playing) return stop()
-  const next = () => {
-    const step = run.steps[run.at], after = run.steps[run.at + 1]
-    if (!after) return stop()
-    const wait = (after.ms - step.ms) / 10 ** Number($('#speed').value)
-    playing = setTimeout(() => { forth(); if (playing) next() }, Math.max(350, Math.min(3000, wait)))
+function forward() {
+  if (isLive() || asking) return
+  if (run.next === run.at) {
+    const following = runs[runs.indexOf(run) + 1]
+    if (following) return showRun(following)
+    stopPlaying()
+    return connection && run === liveRun ? goLive() : draw()
   }
-  if (run.at >= run.steps.length - 1) go(0)
-  next()
-  $('#play').setAttribute('aria-pressed', String(Boolean(playing)))
+  if (!predicting || !run.lines[run.next].ask) return go(run.next, true)
+  stopPlaying()
+  asking = true
+  reply = pinned = pinnedPart = undefined
+  draw()
+  $('answer-0').focus()
 }
 
-function stop() {
-  clearTimeout(playing)
-  playing = undefined
-  $('#play').setAttribute('aria-pressed', 'false')
+function play() {
+  if (playing) stopPlaying()
+  else {
+    playing = setInterval(forward, 4000)
+    if (run.next === run.at) go(run.steps[0] ?? 0)
+    else forward()
+  }
+  if (!asking) draw()
 }
 
-function resize(by) {
-  zoom = Math.min(2, Math.max(.6, zoom + by))
-  document.documentElement.style.setProperty('--zoom', zoom)
+function stopPlaying() {
+  clearInterval(playing)
+  playing = 0
+}
+
+/** Shows a record and its history. @param {RecordID} id */
+function pick(id) {
+  pinned = id
+  pinnedPart = id.part
   draw()
 }
 
-function showPace() { setText($('#pace'), paces[$('#speed').value]) }
+/** @param {string} name  of a partition */
+function focusOn(name) {
+  pinned = undefined
+  pinnedPart = name
+  draw()
+}
 
+/** Shows the next record that a text names. If it does not exist yet, it looks at the end of the recording. @param {string} text */
+function findRecord(text) {
+  const here = run.at
+  let found = searchRecords(run, text, focused)
+  if (!found.length && !predicting) {
+    run.go(Infinity)
+    found = searchRecords(run, text, focused)
+    if (found.length) go(run.concluded ? run.steps[run.steps.length - 1] : run.at)
+    else run.go(here)
+  }
+  if (found.length) return pick(found[(found.findIndex(id => sameRecord(pinned, id)) + 1) % found.length])
+  fill($('record-data'), `No recorded key or offset matches “${text}”.`)
+}
+
+/** Shows a run at a line, or at its first step. @param {Run} next  @param {number} [n] */
+function showRun(next, n) {
+  run = next
+  focused = ''
+  const own = runs.map((r, i) => element('option', {value: `run-${i}`}, r.name ?? (runs.length > 1 ? `Run ${i + 1} of ${runs.length}` : shown.title)))
+  const stories = recording.live?.stories ?? [], menu = /** @type {HTMLSelectElement} */ ($('scene'))
+  fill(menu, !connection ? own : [element('option', {value: 'live'}, 'Live cluster'), stories.map(({name, shows}) =>
+    name === shownName ? element('optgroup', {label: name}, own) : element('option', {value: `story/${name}`, title: shows}, name))])
+  menu.value = connection && run === liveRun ? 'live' : `run-${runs.indexOf(run)}`
+  menu.title = shown.title
+  document.title = `${shown.title}: brokersim`
+  go(run.indexOf(n) >= 0 ? run.indexOf(n) : run.name || predicting ? run.steps[0] ?? 0 : Infinity)
+  if (connection) goLive()
+}
+
+/** Shows what the user has chosen in the menu. @param {string} choice */
+async function choose(choice) {
+  stopPlaying()
+  if (choice.startsWith('run-')) return showRun(runs[Number(choice.slice(4))])
+  if (choice === 'live') {
+    [shown, runs, shownName, shownPage] = [recording, ownRuns, undefined, undefined]
+    return showRun(liveRun)
+  }
+  const name = choice.slice('story/'.length), menu = /** @type {HTMLSelectElement} */ ($('scene'))
+  fill($('typed'), `Running the example ${name}…`)
+  try {
+    const html = await connection?.request(choice) ?? '', start = 'id="recording">', from = html.indexOf(start) + start.length
+    if (menu.value !== choice) return
+    shown = JSON.parse(html.slice(from, html.indexOf('</', from)))
+    ;[runs, shownName, shownPage] = [shown.runs.map(recorded => new Run(recorded)), name, html]
+    fill($('typed'))
+    showRun(runs[shown.run], shown.at)
+  } catch (error) {
+    fill($('typed'), /** @type {Error} */ (error).message)
+  }
+}
+
+function switchTheme() {
+  const {style} = document.documentElement
+  style.colorScheme = (style.colorScheme ? style.colorScheme === 'dark' : matchMedia('(prefers-color-scheme:dark)').matches) ? 'light' : 'dark'
+}
+
+let zoom = 1
+
+/** The page scales with the window, which defeats the browser's zoom. @param {number} by */
+function resize(by) {
+  zoom = Math.min(2, Math.max(1, zoom + by))
+  document.documentElement.style.setProperty('--zoom', String(zoom))
+}
+
+/** What each key does: a function, or the id of a button. @type {Record<string, string | (() => void)>} */
 const keys = {
-  ArrowLeft: () => go(run.at - 1), ArrowRight: forth, PageUp: () => go(run.at - 1), PageDown: forth, // presentation remotes send PageUp and PageDown
-  ' ': play, '.': play, c: toCause, p: predict, Home: () => go(0), End: () => { if (!predicting) go(Infinity) },
-  '+': () => resize(.1), '-': () => resize(-.1), '?': () => $('#keys').showModal(),
+  ArrowLeft: 'back', ArrowRight: 'next', PageUp: 'back', PageDown: 'next', // presentation remotes send PageUp and PageDown
+  ' ': 'play', '.': 'play', p: 'predict', t: 'theme', l: 'raw', '?': 'help', f: () => $('lost')?.click(), '/': () => $('find').focus(),
+  c: () => { if (run.indexOf(currentView().line?.cause) >= 0) go(run.indexOf(currentView().line?.cause)) },
+  Home: () => go(run.steps[0] ?? 0), End: () => { if (!predicting) go(run.concluded ? run.steps[run.steps.length - 1] : Infinity) },
+  '+': () => resize(.1), '-': () => resize(-.1),
 }
 
 addEventListener('keydown', event => {
-  const own = event.target.matches?.('button, select, input, summary') && [' ', 'Enter', 'Home', 'End'].includes(event.key)
-  const slides = event.target.matches?.('input[type=range], select') && event.key.startsWith('Arrow')
-  if (event.ctrlKey || event.metaKey || event.altKey || own || slides || $('dialog[open]')) return
-  const act = keys[event.key.length === 1 ? event.key.toLowerCase() : event.key]
-  if (act) { act(); event.preventDefault() }
+  const target = /** @type {Element} */ (event.target), activates = event.key === ' ' || event.key === 'Enter'
+  if (event.key === 'Escape' && target === $('find')) $('find').blur()
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) return
+  if (target.matches?.('input, select') || activates && target.matches?.('button')) return
+  const act = activates && target.matches?.('[role=button]') ? () => target.dispatchEvent(new MouseEvent('click'))
+    : keys[event.key.length === 1 ? event.key.toLowerCase() : event.key]
+  if (!act) return
+  event.preventDefault()
+  if (typeof act !== 'string') act()
+  else if (isLive() || !$('toolbar').contains($(act))) $(act).click()
 })
-addEventListener('resize', draw)
-addEventListener('pin', ({detail}) => { if (!pinned.delete(detail)) pinned.add(detail); draw() })
-
-$('#back').onclick = () => go(run.at - 1)
-$('#forth').onclick = forth
-$('#cause').onclick = toCause
-$('#play').onclick = play
-$('#predict').onclick = predict
-$('#help').onclick = () => $('#keys').showModal()
-$('#scrub').oninput = () => go(Number($('#scrub').value))
-$('#speed').oninput = showPace
-
-setText($('#title'), recording.title)
-document.title = `${recording.title}: brokersim`
-if (runs.length > 1) {
-  const choice = $('#runs select')
-  $('#runs').hidden = false
-  choice.append(...runs.map((_, i) => element('option', {value: i}, `${i + 1} of ${runs.length}`)))
-  choice.value = runs.length - 1
-  choice.onchange = () => { run = runs[choice.value]; go(Math.max(0, run.at)) }
+addEventListener('pointerdown', ({target}) => { pressing = isLive() && !(/** @type {Element} */ (target)).closest('header') })
+for (const type of ['pointerup', 'pointercancel']) {
+  addEventListener(type, () => {
+    if (pressing) setTimeout(() => draw()) // after the click
+    pressing = false
+  })
 }
-showPace()
-const opening = run.byNumber.get(recording.at) ?? run.steps.length - 1
-zero = recording.live ? 0 : run.steps[Math.min(...run.chain(opening))]?.ms ?? 0 // the time of the opening step's root cause
-go(opening)
-if (recording.live) goLive()
+
+$('back').onclick = () => go(run.previous)
+$('next').onclick = forward
+$('play').onclick = play
+$('predict').onclick = () => { predicting = !predicting; asking = false; draw() }
+$('theme').onclick = switchTheme
+$('help').onclick = () => showDialog('keys')
+$('raw').onclick = () => showRawLog(run)
+$('scene').onchange = () => { $('scene').blur(); choose(/** @type {HTMLSelectElement} */ ($('scene')).value) }
+$('find').onkeydown = ({key}) => {
+  const text = /** @type {HTMLInputElement} */ ($('find')).value.trim()
+  if (key === 'Enter' && text) findRecord(text)
+}
+
+/** Opens the run and the line that the address names, or else those that the recording suggests. */
+function openAddress() {
+  const address = new URLSearchParams(location.hash.slice(1)), named = runs[Number(address.get('run')) - 1]
+  if (connection) showRun(liveRun)
+  else if (named) showRun(named, Number(address.get('line')))
+  else showRun(runs[recording.run], recording.at)
+}
+
+drawLegend()
+if (recording.live) connect(recording.live)
+else addEventListener('hashchange', openAddress)
+openAddress()

@@ -1,107 +1,262 @@
 'use strict'
 
 /**
+ * What the page contains.
+ * @typedef {object} Recording
+ * @property {string} title
+ * @property {{name?: string, failure?: Failure, start: object, lines: Line[] | null}[]} runs
+ * @property {number} run  the index of the run to open
+ * @property {number} [at]  the line to open it at
+ * @property {boolean} [data]  the user has asked to include keys and values
+ * @property {{token: string, server?: string, stories?: {name: string, shows: string}[]}} [live]
+ *
+ * @typedef {{schedule?: string, client?: string}} Failure
+ */
+
+/**
  * What is shown of a cluster at one moment.
  * @typedef {object} State
- * @property {Object<string, {process: string, as: string}>} brokers  by number
- * @property {Object<string, {process: string}>} nodes  of the coordinator, by number
+ * @property {Record<string, {process?: string, as?: string}>} brokers  by number
+ * @property {Record<string, {process: string}>} nodes  of the coordinator, by number
  * @property {string} [active]  the active coordinator node
  * @property {number} [term]
- * @property {Object<string, Part>} parts  by name, as in "orders-0"
- * @property {Object<string, Group>} groups
- * @property {Object<string, {state: string, broker: string}>} transactions  by transactional id
- * @property {Object<string, {what: string, node: string}>} faults
- *
+ * @property {Record<string, Part>} parts  by name, as in "orders-0"
+ * @property {Record<string, Group>} groups
+ * @property {Record<string, {state: string, broker: string}>} transactions  by transactional id
+ * @property {Record<string, {what: string, node: string, isolates: boolean}>} faults
+ * @property {Record<string, Producer>} producers  by name
+ * @property {Record<string, Consumer>} consumers  by name
+ * @property {Record<string, boolean>} killed  clients, by name
+ * @property {{label: string, n: number}[]} [score]
+ * @property {RecordID[]} [lost]  the first lost records
+ * @property {{bootstrap: string, producing: boolean, acks: string, consumers: number}} [controls]
+ * @property {Record<string, Record<string, Batch>>} [batches]  by partition, and by epoch and offset; built from Line.batches
+ */
+
+/**
  * @typedef {object} Part
+ * @property {string} topic
  * @property {number} leader  -1: no leader
  * @property {number} epoch
+ * @property {number} [need]  min.insync.replicas
  * @property {number[]} on  the brokers that have its replicas
  * @property {number[]} isr
  * @property {number[]} elr
  * @property {number[]} [adding] during a reassignment, the replicas that are added
  * @property {number[]} [removing] during a reassignment, the replicas that are removed
- * @property {Object<string, {start: number, end: number, hw: number, stable?: number, epochs: [number, number][]}>} logs
- *   by broker; stable is a leader's last stable offset, while it is below the high watermark
- *
- * @typedef {object} Group
- * @property {string} state
- * @property {number} generation
- * @property {number} members
- * @property {Object<string, string>} owners  by partition
- * @property {Object<string, number>} read  committed offsets, by partition
- *
- * A line of a run. A line without narration (say) only has the changes between two events.
- * @typedef {{n: number, seq?: number, ms: number, kind?: string, on?: string, part?: string, cause?: number,
- *   say?: string, why?: string, ask?: {text: string, answers: string[], right: number}, set?: object}} Line
+ * @property {Record<string, Log>} [logs]  by broker
  */
 
+/**
+ * @typedef {object} Log
+ * @property {number} start
+ * @property {number} end
+ * @property {number} hw
+ * @property {[number, number][]} epochs  each leader epoch and its first offset
+ * @property {boolean} [leads]  the replica believes that it leads
+ * @property {number} [stable]  a leader's last stable offset, while it is below the high watermark
+ * @property {{from: number, to: number, epochs: [number, number][]}} [cut]  what was just truncated
+ */
+
+/**
+ * @typedef {object} Group
+ * @property {string} [state]
+ * @property {number} [generation]
+ * @property {number} [broker]  the group coordinator; -1: none
+ * @property {string[]} [names]  of the members
+ * @property {Record<string, string>} [owners]  by partition
+ * @property {Record<string, number>} [read]  committed offsets, by partition
+ */
+
+/**
+ * The counters of clients count records. sent, waiting, failed and processed are known only for the clients of the
+ * examples and of the toolbar. brokers says which broker the client has last used for each partition.
+ * @typedef {{brokers: Record<string, number>, last: RecordID[], lost: RecordID[], acks?: string, idempotent?: boolean,
+ *   transactional?: boolean, appended: number, acked: number, retried?: number, sent?: number, waiting?: number,
+ *   failed?: number, held?: string[]}} Producer
+ * @typedef {{brokers: Record<string, number>, last: RecordID[], member: boolean, fetched: number, processed?: number}} Consumer
+ *
+ * @typedef {{part: string, epoch: number, offset: number}} RecordID
+ * @typedef {{key?: string, value?: string, sizes: [number, number], sent?: number}} RecordData
+ * @typedef {[ms: number, what: string, first: number, next: number, number: number, client: string]} Happening
+ * @typedef {RecordID & {next: number, client?: string, acks: number, marker?: string, aborted?: boolean,
+ *   records?: RecordData[], history: Happening[]}} Batch
+ * @typedef {{kind: string, part: string, broker: number, from?: number, client?: string, first: number, count: number,
+ *   error?: string}} Message
+ * @typedef {{text: string, hint?: string, answers: string[], right: number}} Question
+ */
+
+/**
+ * A line of a run. A line without narration (say) only has the changes between two others.
+ * @typedef {object} Line
+ * @property {number} n
+ * @property {number} ms
+ * @property {number} [seq]
+ * @property {string} [kind]
+ * @property {string} [on]
+ * @property {string} [part]
+ * @property {number} [cause]  the n of another line
+ * @property {string} [say]
+ * @property {string} [why]
+ * @property {string} [step]  the headline, if the arrow keys stop here
+ * @property {string} [chapter]  the title of the chapter that begins here
+ * @property {Question} [ask]
+ * @property {RecordID} [record]
+ * @property {Message[]} [messages]
+ * @property {number} [of]  how many messages there were, if messages is a sample
+ * @property {Batch[]} [batches]
+ * @property {Tree} [set]  a merge patch of the state
+ */
+
+/** @typedef {Record<string, any>} Tree */
+
+/** @param {unknown} value  @returns {value is Tree} */
 const isTree = value => value !== null && typeof value === 'object' && !Array.isArray(value)
 
-/** Applies a JSON merge patch (RFC 7396) and returns the patch that undoes it. */
+/** Returns an object without a prototype, because a group may be called __proto__. @returns {Tree} */
+const newTree = () => Object.create(null)
+
+/** Applies a JSON merge patch (RFC 7396) and returns the patch that undoes it. @param {Tree} to  @param {Tree} patch */
 function merge(to, patch) {
-  const undo = {}
-  for (const [key, change] of Object.entries(patch)) {
+  const undo = newTree()
+  for (const key of Object.keys(patch)) {
+    const change = patch[key]
     if (isTree(change) && isTree(to[key])) {
-      put(undo, key, merge(to[key], change))
+      undo[key] = merge(to[key], change)
       continue
     }
-    put(undo, key, to[key] ?? null)
+    undo[key] = to[key] ?? null
     if (change === null) delete to[key]
-    else if (isTree(change)) merge(to[key] = Object.create(null), change) // no prototype: a group may be called __proto__
+    else if (isTree(change)) merge(to[key] = newTree(), change)
     else to[key] = change
   }
   return undo
 }
 
-const put = (object, key, value) => Object.defineProperty(object, key, {value, enumerable: true, configurable: true, writable: true})
+/** Returns how many of some sorted numbers are at most n. @param {number[]} sorted  @param {number} n */
+function countUpTo(sorted, n) {
+  let low = 0, high = sorted.length
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (sorted[middle] <= n) low = middle + 1
+    else high = middle
+  }
+  return low
+}
 
 /** A Run is the recording of one cluster, and the current position in it. */
 class Run {
-  constructor(start, lines) {
-    /** @type {State} */
-    this.state = Object.create(null)
+  /** @param {Recording['runs'][number]} recorded */
+  constructor({name, failure, start, lines}) {
+    this.name = name
+    this.failure = failure
+    this.state = /** @type {State} */ (newTree())
     merge(this.state, start)
     /** @type {Line[]} */
     this.lines = []
+    /** @type {Tree[]} */
     this.undo = []
-    this.done = 0 // how many lines are applied to the state
-    /** @type {Line[]} the lines that have narration */
+    this.at = -1 // the index of the newest line that is applied to the state
+    /** @type {number[]} the indexes of the lines that are steps */
     this.steps = []
-    this.places = [] // the index of each step in lines
-    this.byNumber = new Map() // the index of a step by its line's number
-    this.at = -1 // the step that is shown
-    this.add(lines)
+    /** @type {number[]} the indexes of the lines that have narration */
+    this.narrated = []
+    /** @type {Map<string, number[]>} by epoch and partition, the first offsets of all batches, sorted */
+    this.firsts = new Map()
+    /** @type {string[] | undefined} the names of the partitions, while they are known to be current */
+    this.names = undefined
+    for (const line of lines ?? []) this.add(line)
   }
 
-  /** Adds lines at the end. */
-  add(lines) {
-    for (const line of lines) {
-      if (line.say) {
-        this.byNumber.set(line.n, this.steps.length)
-        this.steps.push(line)
-        this.places.push(this.lines.length)
-      }
-      this.lines.push(line)
+  /** Adds a line at the end. @param {Line} line */
+  add(line) {
+    const set = line.set ??= newTree()
+    if (line.kind === 'topic.deleted') set.batches = set.parts // its values are null
+    for (const batch of line.batches ?? []) {
+      const key = `${batch.epoch}/${batch.part}`, firsts = this.firsts.get(key) ?? [], i = countUpTo(firsts, batch.offset)
+      if (firsts[i - 1] !== batch.offset) firsts.splice(i, 0, batch.offset)
+      this.firsts.set(key, firsts)
+      set.batches ??= newTree()
+      set.batches[batch.part] ??= newTree()
+      set.batches[batch.part][`${batch.epoch}/${batch.offset}`] = batch
     }
+    if (line.step) this.steps.push(this.lines.length)
+    if (line.say) this.narrated.push(this.lines.length)
+    this.lines.push(line)
   }
 
-  /** Moves the state to a step. The last step also includes the lines that follow it. */
-  go(step) {
-    this.at = Math.max(0, Math.min(step, this.steps.length - 1))
-    const to = this.at + 1 < this.steps.length ? this.places[this.at] + 1 : this.lines.length
-    for (; this.done < to; this.done++) this.undo[this.done] = merge(this.state, this.lines[this.done].set ?? {})
-    while (this.done > to) merge(this.state, this.undo[--this.done])
+  /** Moves the state to the line with an index. @param {number} index */
+  go(index) {
+    const to = Math.min(Math.max(0, index), this.lines.length - 1)
+    /** @param {Tree} patch */
+    const apply = patch => {
+      if (patch.parts && Object.values(patch.parts).some(part => !part || part.topic)) this.names = undefined
+      return merge(this.state, patch)
+    }
+    while (this.at < to) this.undo[++this.at] = apply(this.lines[this.at].set ?? {})
+    while (this.at > to) apply(this.undo[this.at--])
   }
 
-  get step() { return this.steps[this.at] }
+  /** The names of all partitions, sorted. */
+  get partitions() { return this.names ??= Object.keys(this.state.parts).sort(byName) }
 
-  /** Returns the index of the step that caused the given one, or -1 if none is known. */
-  causeOf(step) { return this.byNumber.get(this.steps[step]?.cause) ?? -1 }
+  /** The index of the next step. The end of the recording counts as one. */
+  get next() { return this.steps[countUpTo(this.steps, this.at)] ?? (this.concluded ? this.at : this.lines.length - 1) }
 
-  /** Returns the indexes of a step and of its direct and indirect causes. */
-  chain(step) {
-    const all = new Set()
-    for (; step >= 0 && !all.has(step); step = this.causeOf(step)) all.add(step)
-    return all
+  /** The index of the previous step. */
+  get previous() { return this.steps[countUpTo(this.steps, this.at - 1) - 1] ?? this.at }
+
+  /** Whether the last step is the result of an example or a test. */
+  get concluded() { return ['story.verdict', 'rule.broken'].includes(this.lines[this.steps.at(-1) ?? -1]?.kind ?? '') }
+
+  /** Returns the index of the line with a number, or -1. @param {number | undefined} n */
+  indexOf(n) { return n && this.lines[n - this.lines[0]?.n] ? n - this.lines[0].n : -1 }
+
+  /** Returns the index of the first cause of a line, which may be the line itself. @param {number} index */
+  rootOf(index) {
+    for (let cause; (cause = this.indexOf(this.lines[index].cause)) >= 0;) index = cause
+    return index
   }
+
+  /** Returns the newest step up to now that passes a test. @param {(line: Line) => unknown} test */
+  lastStep(test = () => true) {
+    for (let i = countUpTo(this.steps, this.at) - 1; i >= 0; i--) {
+      if (test(this.lines[this.steps[i]])) return this.lines[this.steps[i]]
+    }
+    return undefined
+  }
+
+  /** Returns the batch that has a record, if it was recorded by now. @param {RecordID} id */
+  batchOf({part, epoch, offset}) {
+    const firsts = this.firsts.get(`${epoch}/${part}`) ?? []
+    const batch = this.state.batches?.[part]?.[`${epoch}/${firsts[countUpTo(firsts, offset) - 1]}`]
+    return batch && offset < batch.next ? batch : undefined
+  }
+
+  /** Returns the key, value and sizes of a record, if they were recorded. @param {RecordID} id */
+  dataOf(id) {
+    const batch = this.batchOf(id)
+    return batch?.records?.[id.offset - batch.offset]
+  }
+
+  /** Returns what has happened to a record by now. @param {RecordID} id */
+  historyOf(id) { return (this.batchOf(id)?.history ?? []).filter(h => h[2] <= id.offset && id.offset < h[3]) }
+
+  /** @param {RecordID} id */
+  isLost(id) { return Boolean(this.state.lost?.some(lost => sameRecord(lost, id))) || this.historyOf(id).some(h => lossKinds.includes(h[1])) }
 }
+
+/** The happenings that say that a record is lost. */
+const lossKinds = ['lost', 'missing', 'unprocessed']
+
+/** @param {RecordID | undefined} a  @param {RecordID} b */
+const sameRecord = (a, b) => a?.part === b.part && a.epoch === b.epoch && a.offset === b.offset
+
+/** Returns the leader epoch of an offset, or undefined. @param {[number, number][]} epochs  @param {number} offset */
+const epochAt = (epochs, offset) => epochs.findLast(([, first]) => first <= offset)?.[0]
+
+/** Returns the log of a partition's leader, or else its longest. @param {Part} part  @returns {Log | undefined} */
+const mainLog = part => part.logs?.[part.leader] ?? Object.values(part.logs ?? {}).sort((a, b) => b.end - a.end)[0]
+
+/** @param {{process?: string} | undefined} node */
+const isUp = node => node?.process === 'running' || node?.process === 'paused'

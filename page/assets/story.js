@@ -1,76 +1,108 @@
 'use strict'
 
-const listed = 150 // how many steps are listed before and after the current one
+// This file shows the words around the stage: the headline, the chapters, the events and the legend.
 
-/** The list of what happened, each step indented below what caused it. */
-class Story {
-  constructor(list, choose) {
-    this.list = list
-    this.choose = choose
-  }
+const eventRows = 5
 
-  /** @param {Run} run  @param {boolean} hideFuture  hides the steps after the current one */
-  update(run, hideFuture) {
-    const chain = run.chain(run.at), from = Math.max(0, run.at - listed)
-    const to = hideFuture ? run.at + 1 : Math.min(run.steps.length, run.at + listed)
-    const indexes = Array.from({length: Math.max(0, to - from)}, (_, i) => from + i)
-    const items = syncChildren(this.list, indexes.map(i => run.steps[i].n), n => this.item(run, run.byNumber.get(n)))
-    items.forEach((item, i) => {
-      const at = indexes[i]
-      item.className = [at === run.at ? 'here' : at > run.at ? 'later' : '', chain.has(at) ? 'chain' : ''].join(' ')
-      item.firstChild.toggleAttribute('aria-current', at === run.at)
-    })
-    items[run.at - from]?.scrollIntoView({block: 'nearest'})
+/**
+ * Sets a text, in the largest size at which it fits its element. It does nothing if the text is the same, so that a
+ * screen reader does not repeat it.
+ * @param {HTMLElement} e  @param {number} sizes  how many page.css has for it  @param {Child[]} children
+ */
+function setFitted(e, sizes, ...children) {
+  const next = element('span', {}, children)
+  if (e.textContent === next.textContent && !next.querySelector('button')) return
+  fill(e, next)
+  for (let size = 0; size < sizes; size++) {
+    e.dataset.size = String(size)
+    if (e.scrollWidth <= e.clientWidth && e.scrollHeight <= e.clientHeight + 2) break
   }
-
-  item(run, i) {
-    const {ms, say} = run.steps[i]
-    const button = element('button', {onclick: () => this.choose(run.byNumber.get(run.steps[i].n))}, element('small', {}, formatTime(ms - zero)), say)
-    button.style.setProperty('--deep', Math.min(6, run.chain(i).size - 1))
-    return element('li', {}, button)
-  }
+  e.title = e.scrollHeight > e.clientHeight + 2 || e.scrollWidth > e.clientWidth ? e.textContent ?? '' : ''
 }
 
-/** Shows each group's assignment, committed offsets and lag. */
-function updateGroups(box, state) {
-  const groups = Object.keys(state.groups).sort(byName)
-  box.hidden = groups.length === 0
-  const items = syncChildren(box, groups, () => element('li'))
-  items.forEach((item, i) => {
-    const group = state.groups[groups[i]], parts = Object.keys({...group.owners, ...group.read}).sort(byName)
-    const text = [element('b', {}, `Group ${groups[i]}`), element('span', {}, groupWords(group))]
-    for (const name of parts.slice(0, maxLanes)) {
-      const hw = state.parts[name]?.logs?.[state.parts[name].leader]?.hw, read = group.read?.[name]
-      const behind = read === undefined ? '' : ` read to ${read}` + (hw > read ? `, ${hw - read} behind` : '')
-      text.push(element('span', {}, `${name} → `, element('b', {}, group.owners?.[name] ?? 'nobody'), behind))
-    }
-    if (parts.length > maxLanes) text.push(element('span', {}, `and ${plural(parts.length - maxLanes, 'more partition')}`))
-    const now = text.map(e => e.textContent).join()
-    if (item.now !== now) item.replaceChildren(...text)
-    item.now = now
-  })
+/** Shows the line above the headline: a failure, the faults in force, or the topic in focus. @param {View} view  @param {Recording} shown */
+function drawAbout({run, state, focus, line, messages}, shown) {
+  const part = state.parts[focus], faults = Object.values(state.faults).filter(fault => !fault.isolates)
+  const partitions = part ? run.partitions.filter(name => state.parts[name].topic === part.topic).length : 0
+  const topic = part && `Topic ${part.topic}: ${plural(partitions, 'partition')}, replication factor ${part.on.length - (part.adding?.length ?? 0)}` +
+    (part.need && !faults.length ? `, min.insync.replicas=${part.need}` : '')
+  const sampled = isLive() ? newestMessages(run)?.of : line?.of
+  const items = [
+    run.failure ? element('span', {}, element('b', {}, 'FAIL '), shown.title) : topic, run.failure?.schedule, shown.data && element('b', {}, 'contains record data'),
+    sampled && sampled > messages.length && `${messages.length} of ${sampled} messages shown`,
+    ...faults.map(fault => element('b', {}, `Fault: ${fault.what}`)),
+  ].filter(Boolean)
+  fill($('about'), items.map((item, i) => [i > 0 && ' · ', item]))
+  $('about').title = $('about').textContent ?? ''
 }
 
-const groupStates = {PreparingRebalance: 'rebalancing', CompletingRebalance: 'assigning partitions', Stable: 'stable', Empty: 'empty'}
+/** Shows a bar with a piece for each step. @param {Run} run  @param {boolean} hideFuture */
+function drawChapters(run, hideFuture) {
+  /** @type {{title: string, steps: number[]}[]} */
+  const chapters = []
+  for (const index of run.steps) {
+    const title = run.lines[index].chapter
+    if (title || !chapters.length) chapters.push({title: title ?? 'Start', steps: []})
+    chapters[chapters.length - 1].steps.push(index)
+  }
+  const here = run.steps[countUpTo(run.steps, run.at) - 1], now = Math.max(0, chapters.findLastIndex(c => c.steps[0] <= run.at))
+  const most = 5, first = Math.max(0, Math.min(now - 2, chapters.length - most)), shown = chapters.slice(first, first + most)
+  /** @param {number} i  @param {string} text */
+  const more = (i, text) => chapters[i] && element('button', {class: 'more', 'aria-label': `Chapter ${i + 1}`, onclick: () => go(chapters[i].steps[0])}, text)
+  fill($('chapters'), more(first - 1, '‹'), shown.map(({title, steps}, i) => {
+    const from = Math.max(0, Math.min(steps.indexOf(here) - 6, steps.length - 14)), hidden = hideFuture && first + i > now
+    return element('div', {class: first + i === now && 'now'}, element('span', {title: !hidden && title}, hidden ? `Chapter ${first + i + 1}` : title),
+      element('p', {}, steps.slice(from, from + 14).map(index => element('button', {
+        class: index === here ? 'here' : index < here && 'past', tabindex: -1, onclick: () => go(index),
+        'aria-label': hideFuture && index > run.at ? 'A later step' : run.lines[index].step,
+      }))))
+  }), more(first + most, '›'))
+}
 
-const groupWords = group => `${groupStates[group.state] ?? group.state ?? ''}, generation ${group.generation ?? 0}, ${plural(group.members ?? 0, 'member')}`
+/** Lists the newest events up to now, each below its first cause. @param {Run} run */
+function drawEvents(run) {
+  const count = countUpTo(run.narrated, run.at)
+  /** @type {Map<number, number[]>} the effects by first cause; the cause with the newest effect is last */
+  const causes = new Map()
+  for (const index of run.narrated.slice(Math.max(0, count - 300), count)) {
+    const {kind = '', cause} = run.lines[index]
+    if (kind.startsWith('story.') || kind.startsWith('message.') && kind !== 'message.commit' && !cause) continue
+    const root = run.rootOf(index), effects = causes.get(root) ?? []
+    if (index !== root) effects.push(index)
+    causes.delete(root)
+    causes.set(root, effects)
+  }
+  /** @param {number} index  @param {string} look */
+  const row = (index, look, suffix = '') => element('p', {class: look, title: run.lines[index].say, onclick: () => go(index)},
+    element('time', {}, formatTime(run.lines[index].ms)), element('span', {}, sentence(run.lines[index].say ?? '') + suffix))
+  const all = [...causes], [root, effects = []] = all.pop() ?? []
+  // Steps are preferred to the other effects, and so is the newest one.
+  const rank = (/** @type {number} */ index) => index === effects.at(-1) ? 2 : run.lines[index].step ? 1 : 0
+  const listed = effects.toSorted((a, b) => rank(a) - rank(b) || a - b).slice(1 - eventRows).sort((a, b) => a - b)
+  const older = all.slice(Math.max(0, all.length - (eventRows - 1 - listed.length))).sort(([a], [b]) => a - b)
+  fill($('events'), older.map(([index, more]) => row(index, 'old', more.length ? ` (+${more.length})` : '')),
+    root !== undefined && row(root, 'b'), listed.map(index => row(index, 'effect')))
+}
 
-const maxTransactions = 4
+/** Capitalizes a line of narration, unless its first word is a name. @param {string} words */
+const sentence = words => /^(broker|coordinator|topic|group|transaction|transactional|client|fault|all|the) /.test(words) ? words[0].toUpperCase() + words.slice(1) : words
 
-const unfinished = {Ongoing: 'open', PrepareCommit: 'committing', PrepareAbort: 'aborting'}
-const transactionStates = {...unfinished, Empty: 'not begun', CompleteCommit: 'committed', CompleteAbort: 'aborted'}
+/** Opens the list of all events up to now. @param {Run} run */
+function showRawLog(run) {
+  const count = countUpTo(run.narrated, run.at), lines = run.narrated.slice(Math.max(0, count - 2000), count).map(index => run.lines[index])
+  fill($('lines'), lines.map(({n, ms, kind, cause, say}) => JSON.stringify({n, ms, kind, cause, say})).join('\n'))
+  showDialog('log')
+  $('lines').scrollTop = $('lines').scrollHeight
+}
 
-/** Shows the transactional ids. If there are many, it prefers the id of the current step and the unfinished ones. */
-function updateTransactions(box, state, step) {
-  const ids = Object.keys(state.transactions), isUnfinished = id => state.transactions[id].state in unfinished
-  box.hidden = ids.length === 0
-  const concerned = Object.keys(step?.set?.transactions ?? {}).filter(id => id in state.transactions)
-  const ranked = [...new Set([...concerned, ...ids.filter(isUnfinished), ...ids])], rest = ranked.slice(maxTransactions)
-  const named = ranked.slice(0, maxTransactions).sort(byName).map(id => {
-    const {state: is, broker} = state.transactions[id]
-    const where = isUp(state.brokers[broker]) ? `at broker ${broker}` : 'no transaction coordinator'
-    return element('span', {}, `${id}: `, element('b', {}, transactionStates[is] ?? is), `, ${where}`)
-  })
-  box.replaceChildren(element('b', {}, 'Transactions'), ...named,
-    rest.length ? element('span', {}, `and ${rest.length} more, ${rest.filter(isUnfinished).length} of them unfinished`) : '')
+/** @param {string} id */
+const showDialog = id => /** @type {HTMLDialogElement} */ ($(id)).showModal()
+
+function drawLegend() {
+  const cells = [['', 'committed, by epoch'], ['open', 'uncommitted'], ['cut', 'truncated'], ['aborted', 'aborted'], ['marker', 'commit or abort marker'], ['lost', 'lost']]
+  fill($('legend'), cells.map(([look, text]) => element('span', {}, shape('svg', {viewBox: '0 0 46 32'}, layer(`cell e0 ${look}`, undefined,
+    cellShape(look, 32), !look && layer('e1', undefined, box(24, 0, 22, 32, 'box', 5)), look === 'cut' && stroke('M2 2l42 28M44 2L2 30', 'wall'),
+    look === 'lost' && lostBadge(23, 16))), text)),
+  element('span', {}, shape('svg', {viewBox: '0 0 23 16', class: 'e3'}, stroke('M10 2h12v12z', 'tone')), 'committed offset'),
+  [['HW', 'high watermark'], ['LEO', 'log end offset'], ['ISR', 'in-sync replicas']].map(([short, text]) => element('span', {}, element('b', {}, short), text)))
 }

@@ -1,7 +1,8 @@
 // Package live serves the viewer for a running cluster to a browser on the same machine.
 //
 // The viewer is the same HTML page that package page saves. It receives each line as it is recorded, and sends
-// the shell commands that "brokersim up" accepts on its standard input, such as "kill 2".
+// the shell commands that "brokersim up" accepts on its standard input, such as "kill 2". The buttons for a
+// producer and consumers appear only with "brokersim up", which runs those clients.
 //
 // # Access control
 //

@@ -1,0 +1,194 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/consumergroup"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// Events leave out some details of a decision, such as the replicas of a new topic or the assignment of a group. The
+// code in this file takes them from run.image, which during an event is the metadata right after that decision.
+
+// patchFor returns the patch for an event.
+func (t *run) patchFor(e brokersim.Event) tree {
+	patch := fold(t.now, e)
+	if t.image == nil {
+		return patch
+	}
+	topic := t.image.TopicByName(e.Topic)
+	switch group, ofGroup := e.Data["group"].(string); {
+	case e.Kind == event.TopicCreated || e.Kind == event.TopicExtended:
+		return t.missingPartitions(topic)
+	case e.Kind == event.LeaderElected || e.Kind == event.LeaderLost:
+		if part := child(patch["parts"], partition(e.Topic, e.Part)); part != nil && topic != nil && int(e.Part) < len(topic.Partitions) {
+			p := topic.Partitions[e.Part]
+			part["isr"], part["elr"] = ids(p.ISR), ids(p.ELR)
+		}
+	case ofGroup && e.Kind != event.GroupDeleted:
+		if meta := t.groupMetadata(group); meta != nil {
+			return nest(t.groupPatch(group, meta), "groups", group)
+		}
+	}
+	return patch
+}
+
+// addTopic adds a topic to the state if the named partition is missing. That happens if the topic comes from a data
+// directory, so that no event has created it.
+func (t *run) addTopic(topic, part string, image *metadata.Image) {
+	if image == nil || t.now.at("parts", part) != nil {
+		return
+	}
+	if patch := t.missingPartitions(image.TopicByName(topic)); patch != nil {
+		t.append(line{Set: patch})
+	}
+}
+
+func (t *run) missingPartitions(topic *metadata.Topic) tree {
+	if topic == nil || metadata.InternalTopic(topic.Name) {
+		return nil
+	}
+	parts := tree{}
+	for i, p := range topic.Partitions {
+		name := partition(topic.Name, int32(i))
+		if t.now.at("parts", name) != nil {
+			continue
+		}
+		part := tree{
+			"topic": topic.Name, "leader": int64(p.Leader), "epoch": int64(p.LeaderEpoch),
+			"on": ids(p.Replicas), "isr": ids(p.ISR), "elr": ids(p.ELR),
+		}
+		if p.Moving() {
+			part["adding"], part["removing"] = ids(p.Adding()), ids(p.Removing())
+		}
+		parts[name] = part
+	}
+	if len(parts) == 0 {
+		return nil
+	}
+	return tree{"parts": parts}
+}
+
+// A decodedGroup caches the metadata of the group that was decoded last, because one decision can have an event for
+// each member.
+type decodedGroup struct {
+	id     string
+	offset int64
+	meta   *consumergroup.Metadata
+	names  map[string]string // by member id
+}
+
+func (t *run) groupMetadata(id string) *consumergroup.Metadata {
+	if t.image == nil {
+		return nil
+	}
+	stored, ok := t.image.Group(id)
+	if d := &t.decodedGroup; ok && (d.meta == nil || d.id != id || d.offset != stored.Offset) {
+		meta, err := consumergroup.MetadataOf(stored)
+		if err != nil || meta == nil {
+			return nil
+		}
+		*d = decodedGroup{id, stored.Offset, meta, memberNames(meta.Members)}
+	}
+	if !ok {
+		return nil
+	}
+	return t.decodedGroup.meta
+}
+
+// memberNames returns the name of each member, by id. It is the name that the trace uses for the client, with a
+// number if several members have the same.
+func memberNames(members []consumergroup.Member) map[string]string {
+	names, count, seen := map[string]string{}, map[string]int{}, map[string]int{}
+	for _, m := range members {
+		name, linked := strings.CutPrefix(m.ClientHost, "/"+event.ClientNode(""))
+		if !linked {
+			name = shorten(cmp.Or(m.ClientID, trace.Unnamed))
+		}
+		names[m.ID] = name
+		count[name]++
+	}
+	for _, m := range members {
+		if name := names[m.ID]; count[name] > 1 {
+			seen[name]++
+			names[m.ID] = fmt.Sprintf("%s #%d", name, seen[name])
+		}
+	}
+	return names
+}
+
+func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
+	owners, names := tree{}, []any{}
+	for _, m := range meta.Members {
+		name := t.decodedGroup.names[m.ID]
+		names = append(names, name)
+		owned, _ := meta.Owned(m)
+		for topic, partitions := range owned {
+			for _, p := range partitions {
+				owners[partition(topic, p)] = name
+			}
+		}
+	}
+	now := tree{
+		"state": meta.State.String(), "generation": int64(meta.Generation), "members": int64(len(names)),
+		"names": names, "owners": owners, "broker": t.groupCoordinator(id),
+	}
+	before := maps.Clone(child(t.now["groups"], id))
+	delete(before, "read") // committed offsets are no part of the group's metadata
+	if patch := diff(before, now); patch != nil {
+		return patch
+	}
+	return tree{}
+}
+
+// groupCoordinator returns the broker that leads the group's partition of __consumer_offsets, or -1.
+func (t *run) groupCoordinator(id string) int64 {
+	if t.image != nil {
+		if topic := t.image.TopicByName(metadata.OffsetsTopic); topic != nil {
+			return int64(topic.Partitions[metadata.GroupPartition(id, len(topic.Partitions))].Leader)
+		}
+	}
+	return -1
+}
+
+// memberIDSuffix is the length of what the group coordinator appends to a client id or instance id to make a member id.
+const memberIDSuffix = 23
+
+// withMemberNames returns an event whose narration names clients, and not member ids.
+func (t *run) withMemberNames(e brokersim.Event) brokersim.Event {
+	group, ok := e.Data["group"].(string)
+	if !ok {
+		return e
+	}
+	known := t.groupMetadata(group) != nil
+	e.Data = maps.Clone(e.Data)
+	for _, field := range []string{"member", "leader"} {
+		id, _ := e.Data[field].(string)
+		if name := t.decodedGroup.names[id]; known && name != "" {
+			e.Data[field] = name
+		} else if len(id) > memberIDSuffix {
+			e.Data[field] = id[:len(id)-memberIDSuffix]
+		}
+	}
+	if e.Kind == event.GroupMemberReplaced {
+		e.Data["old"] = "its previous process"
+	}
+	return e
+}
+
+// isMember reports whether a client, or one of several with its name, owns a partition as a member of some group.
+func (t *run) isMember(client, part string) bool {
+	for _, group := range child(tree(t.now), "groups") {
+		owner, _ := child(group, "owners")[part].(string)
+		if name, _, _ := strings.Cut(owner, " #"); owner == client || name == client {
+			return true
+		}
+	}
+	return false
+}

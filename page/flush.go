@@ -1,0 +1,209 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/brokersim/brokersim/internal/trace"
+)
+
+// maxDetailedParts is for how many partitions one line has the batches that the viewer draws.
+const maxDetailedParts = 64
+
+// flush adds a line with the changes that the trace has reported since the last flush, if there are any. If
+// withMessages is set, the line also has the newest message of each kind.
+func (t *run) flush(withMessages bool) {
+	tr := &t.traffic
+	if tr.changedAt < 0 && !tr.groupsMoved {
+		return
+	}
+	l := line{MS: tr.newestAt, Set: tree{}}
+	set := func(patch tree, path ...string) {
+		if patch == nil {
+			return
+		}
+		at := l.Set
+		for _, key := range path[:len(path)-1] {
+			if at[key] == nil {
+				at[key] = tree{}
+			}
+			at = at[key].(tree)
+		}
+		at[path[len(path)-1]] = patch
+	}
+	detailed := 0
+	for _, p := range tr.changedParts {
+		if p.changed = false; t.now.at("parts", p.name) == nil {
+			continue
+		}
+		set(t.partPatch(p), "parts", p.name)
+		if len(p.batches) > 0 {
+			detailed++
+			l.Batches = t.appendBatches(l.Batches, p, detailed <= maxDetailedParts)
+		}
+	}
+	for name, p := range tr.producers {
+		if p.changed {
+			set(diff(child(t.now["producers"], name), p.tree()), "producers", name)
+			p.changed = false
+		}
+	}
+	for name, c := range tr.consumers {
+		if c.changed {
+			set(diff(child(t.now["consumers"], name), c.tree()), "consumers", name)
+			c.changed = false
+		}
+	}
+	for id, patch := range t.groupPatches() {
+		set(patch.(tree), "groups", id)
+	}
+	if t.routineSeries.set != nil {
+		l.Set["transactions"], t.routineSeries.set = t.routineSeries.set["transactions"], nil
+	}
+	if t.guide.ready || t.now["score"] != nil { // a cluster that is still starting has no scoreboard
+		totals := tree{"score": t.score(), "lost": append([]recordID{}, tr.lost...)}
+		merge(l.Set, diff(tree{"score": t.now["score"], "lost": t.now["lost"]}, totals))
+	}
+	if withMessages {
+		l.Messages, l.Of = tr.newestMessages(), tr.messageCount
+	}
+	tr.changedAt, tr.changedParts, tr.messages, tr.messageCount = -1, tr.changedParts[:0], [messageKinds]numbered{}, 0
+	if len(l.Set) > 0 || l.Batches != nil || l.Messages != nil {
+		t.append(l)
+	}
+}
+
+// partPatch returns the changes of a partition's logs, or nil.
+func (t *run) partPatch(p *part) tree {
+	before, patch, logs := child(t.now["parts"], p.name), tree{}, tree{}
+	for _, l := range p.logs {
+		if id := key(l.broker); l.changed {
+			if change := diff(child(before["logs"], id), p.tree(l)); change != nil {
+				logs[id] = change
+			}
+			l.changed = false
+		}
+	}
+	if len(logs) > 0 {
+		patch["logs"] = logs
+	}
+	if p.minISR > 0 && toInt64(before["need"]) != int64(p.minISR) {
+		patch["need"] = int64(p.minISR)
+	}
+	if len(patch) == 0 {
+		return nil
+	}
+	return patch
+}
+
+// appendBatches appends the changed batches of a partition that are worth their space. A short run has them all.
+func (t *run) appendBatches(views []batchView, p *part, visible bool) []batchView {
+	tr, newer := &t.traffic, int64(0)
+	for _, b := range slices.Backward(p.batches) {
+		if b.changed && (b.written || b.notable || visible && newer < visibleCells || tr.writing.take(1, tr.newestAt)) {
+			views = append(views, p.view(b, t.example))
+		}
+		newer += b.next - b.first
+	}
+	return views
+}
+
+// groupPatches returns the changes of the groups' offsets and group coordinators, by group.
+func (t *run) groupPatches() tree {
+	tr, patches := &t.traffic, tree{}
+	for at := range tr.changedOffsets {
+		if t.now.at("parts", at.part.name) != nil {
+			merge(patches, nest(at.part.committed[at.group].offset, at.group, "read", at.part.name))
+			tr.groupsMoved = tr.groupsMoved || t.now.at("groups", at.group) == nil
+		}
+	}
+	clear(tr.changedOffsets)
+	if tr.groupsMoved {
+		tr.groupsMoved = false
+		for _, groups := range []tree{child(tree(t.now), "groups"), patches} {
+			for id := range groups {
+				if broker := t.groupCoordinator(id); t.now.at("groups", id, "broker") != broker {
+					merge(patches, nest(broker, id, "broker"))
+				}
+			}
+		}
+	}
+	return patches
+}
+
+// score returns the scoreboard: an example's own counts, or else what the brokers know.
+func (t *run) score() []trace.Count {
+	tr := &t.traffic
+	if tr.score != nil {
+		counts := tr.score()
+		for i, c := range counts {
+			if c.Label == "lost" && c.N < 0 {
+				counts[i].N = tr.lostCount
+			}
+		}
+		return counts
+	}
+	acked := trace.Count{Label: "acknowledged"}
+	for _, p := range tr.producers {
+		if acked.N += p.acked; !p.own {
+			acked.Label = "acks sent"
+		}
+	}
+	return []trace.Count{acked, {Label: "fetched", N: tr.fetched}, {Label: "lost", N: tr.lostCount}}
+}
+
+// A messageKind says what a message is. The viewer draws each kind between a certain pair of cards.
+type messageKind uint8
+
+const (
+	produceMessage messageKind = iota
+	retryMessage
+	replicateMessage
+	ackMessage
+	errorMessage
+	fetchMessage
+	commitMessage
+	offsetMessage   // the response to OffsetFetch
+	metadataMessage // from the coordinator to a new leader
+	messageKinds
+)
+
+// MarshalText returns the name that assets/messages.js uses.
+func (k messageKind) MarshalText() ([]byte, error) {
+	return []byte([...]string{"produce", "retry", "replicate", "ack", "error", "fetch", "commit", "offset", "metadata"}[k]), nil
+}
+
+// A message is a request or a response that a broker has handled.
+type message struct {
+	Kind   messageKind `json:"kind"`
+	Part   string      `json:"part"`
+	Broker int32       `json:"broker"`
+	From   int32       `json:"from,omitempty"` // the leader, for replicateMessage
+	Client string      `json:"client,omitempty"`
+	First  int64       `json:"first"` // the offset of the first record, or the offset that is committed
+	Count  int64       `json:"count"`
+	Error  string      `json:"error,omitempty"`
+}
+
+// A numbered is a message and its position among the messages since the last flush, from 1.
+type numbered struct {
+	message
+	n int
+}
+
+func (tr *traffic) count(m message) {
+	tr.messageCount++
+	tr.messages[m.Kind] = numbered{m, tr.messageCount}
+}
+
+// newestMessages returns the newest message of each kind in their order, for one partition only.
+func (tr *traffic) newestMessages() (messages []message) {
+	all := slices.DeleteFunc(slices.Clone(tr.messages[:]), func(m numbered) bool { return m.n == 0 })
+	slices.SortFunc(all, func(a, b numbered) int { return cmp.Compare(a.n, b.n) })
+	for _, m := range all {
+		if m.Part == all[0].Part {
+			messages = append(messages, m.message)
+		}
+	}
+	return messages
+}

@@ -1,0 +1,161 @@
+package page
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brokersim/brokersim/wire"
+)
+
+// Most batches only change counters. The first batch of a run, and the first one after a fault or an election, are
+// followed from the producer to the consumer, with a step for each message.
+
+// A wish says which batch to follow next.
+type wish struct {
+	part   string // "": any
+	broker string // "": any
+	epoch  int64  // the lowest leader epoch
+	cause  int    // the election that has sent the producer to this leader, if any
+}
+
+// offsetsText returns "offset 5" or "offsets 5 to 7".
+func offsetsText(first, count int64) string {
+	if count == 1 {
+		return fmt.Sprint("offset ", first)
+	}
+	return fmt.Sprintf("offsets %d to %d", first, first+count-1)
+}
+
+func errorName(err error) string {
+	if known := kerr.TypedErrorForCode(wire.Code(err)); known != nil {
+		return known.Message
+	}
+	return "an error"
+}
+
+// tellAppend begins to follow a batch that a leader has just received, if it is the one that is wanted.
+func (t *run) tellAppend(p *part, b *batch, m message, duplicate bool, ms float64) {
+	g := &t.guide
+	w := g.wanted
+	g.written = p.name
+	if w == nil || w.part != "" && w.part != p.name || w.broker != "" && w.broker != key(m.Broker) || p.log(m.Broker).newestEpoch() < w.epoch {
+		return
+	}
+	g.wanted, g.followed, g.shown = nil, b, [messageKinds]bool{}
+	records, offsets := plural(m.Count, "record"), offsetsText(m.First, m.Count)
+	step := fmt.Sprintf("%s sends %s to broker %d", m.Client, records, m.Broker)
+	why := fmt.Sprintf("Broker %d appends %s of %s. ", m.Broker, offsets, p.name) + map[int16]string{
+		0:  "With acks=0, the producer expects no response.",
+		1:  "With acks=1, the producer waits only for this append.",
+		-1: "With acks=all, the producer now waits for the in-sync replicas.",
+	}[b.acks]
+	if m.Kind == retryMessage {
+		step = fmt.Sprintf("%s retries %s at broker %d", m.Client, records, m.Broker)
+		why = fmt.Sprintf("The first attempt got no ack. Broker %d does not have the batch, and appends it at %s.", m.Broker, offsets)
+	}
+	if duplicate {
+		why = fmt.Sprintf("Broker %d recognizes the batch by its sequence number. It already has %s, and appends no second copy.", m.Broker, offsets)
+	}
+	t.tellStep(p, m, line{MS: ms, Step: step, Why: why, Cause: w.cause})
+}
+
+// tellMessage adds a step for a message about the followed batch, unless one of its kind was shown.
+func (t *run) tellMessage(p *part, m message, ms float64) {
+	g := &t.guide
+	if g.shown[m.Kind] {
+		return
+	}
+	g.shown[m.Kind] = true
+	var step, why string
+	var ask *question
+	offsets, hw := offsetsText(m.First, m.Count), p.log(m.Broker).HighWatermark
+	switch m.Kind {
+	case replicateMessage:
+		step = fmt.Sprintf("Broker %d fetches a copy from the leader", m.Broker)
+		why = fmt.Sprintf("The follower now has %s. Its next fetch confirms this to broker %d.", offsets, m.From)
+	case ackMessage:
+		step = fmt.Sprintf("With acks=1, broker %d acknowledges at once", m.Broker)
+		why = fmt.Sprintf("The leader does not wait for its followers. If it fails before they have %s, an acknowledged record is lost.", offsets)
+		if g.followed.acks == -1 {
+			step = fmt.Sprintf("The high watermark is %d, and the ack is sent", hw)
+			why = fmt.Sprintf("Every replica in the ISR has %s. Records below the high watermark are committed.", offsets)
+			t.flush(false)
+			ask = acknowledgementQuestion(t.now, p.name)
+		}
+	case errorMessage:
+		step = fmt.Sprintf("Broker %d cannot acknowledge %s", m.Broker, offsets)
+		why = fmt.Sprintf("It responds with %s. The producer does not know whether the batch will stay in the log.", m.Error)
+	case fetchMessage:
+		step = fmt.Sprintf("%s fetches %s of %s", m.Client, offsets, p.name)
+		why = fmt.Sprintf("A consumer gets only records below the high watermark, which is %d.", hw)
+	case commitMessage:
+		step = fmt.Sprintf("%s commits offset %d of %s", m.Client, m.First, p.name)
+		why = fmt.Sprintf("Broker %d is the group coordinator. After a rebalance, the partition's next owner continues at the committed offset.", m.Broker)
+	default:
+		return
+	}
+	t.tellStep(p, m, line{MS: ms, Step: step, Why: why, Ask: ask})
+}
+
+// tellStep completes and adds the line for a message about the followed batch.
+func (t *run) tellStep(p *part, m message, l line) {
+	b := t.guide.followed
+	b.notable = true
+	kind, _ := m.Kind.MarshalText()
+	l.Kind, l.Say, l.Part = "message."+string(kind), l.Step, p.name
+	l.Record, l.Messages = &recordID{p.name, b.epoch, b.first}, []message{m}
+	t.narrate(l)
+}
+
+// tellTakeover adds a step for a member that continues where another one has committed.
+func (t *run) tellTakeover(p *part, m message, previous string, ms float64) {
+	if !t.guide.ready || !t.guide.allows("takeover", 1) {
+		return
+	}
+	step := fmt.Sprintf("%s takes over %s at offset %d", m.Client, p.name, m.First)
+	t.narrate(line{
+		MS: ms, Kind: "message.offset", Part: p.name, Say: step, Step: step, Messages: []message{m}, Cause: t.guide.assigned,
+		Record: p.recordAt(p.leaderLog(), m.First),
+		Why:    fmt.Sprintf("The group coordinator returns the offset that %s has committed. Earlier records are not fetched again.", previous),
+	})
+}
+
+// tellFirstCommit adds a line when a new leader has committed its first records.
+func (t *run) tellFirstCommit(p *part, l *replicaLog, ms float64) {
+	election, waits := t.guide.elected[p.name]
+	if !waits || l.newestEpoch() != toInt64(t.now.at("parts", p.name, "epoch")) || l.HighWatermark <= l.Epochs[len(l.Epochs)-1][1] {
+		return
+	}
+	delete(t.guide.elected, p.name)
+	t.narrate(line{
+		MS: ms, Kind: "epoch.committed", Part: p.name, Cause: election,
+		Say: fmt.Sprintf("%s: producers continue, the first records of epoch %d are committed", p.name, l.newestEpoch()),
+		Why: "The in-sync replicas have copied them from the leader, so they are acknowledged, and consumers can read them.",
+	})
+}
+
+// A removal describes the records that have just disappeared from the end of a log.
+type removal struct {
+	first *recordID
+	lost  loss
+}
+
+// tellRemoval reports that a log has become shorter. A truncation has an event of its own, which follows.
+func (t *run) tellRemoval(p *part, before, now *replicaLog, lost loss, ms float64) {
+	if now.Truncated {
+		t.guide.removal = removal{p.recordAt(before, now.End), lost}
+		return
+	}
+	t.tellLoss(lost, fmt.Sprintf("Broker %d restarts without %s", now.broker, plural(lost.count, "acknowledged record")), 0, ms)
+}
+
+func (t *run) tellLoss(lost loss, step string, cause int, ms float64) {
+	if lost.count > 0 {
+		t.narrate(line{
+			MS: ms, Kind: "record.lost", Part: lost.first.Part, Cause: cause, Record: lost.first, Step: step,
+			Say: fmt.Sprintf("%s: %s acknowledged and lost, from offset %d", lost.first.Part, plural(lost.count, "record"), lost.first.Offset),
+			Why: "The producer got an ack, but no replica has these records any more.",
+		})
+	}
+}

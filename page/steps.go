@@ -1,0 +1,311 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/trace"
+)
+
+// A guide chooses the lines at which the viewer stops: the steps. They are the narration of an example, the
+// faults and their main effects (this file), and the way of single batches (follow.go).
+type guide struct {
+	ready bool           // the cluster has started, and no verdict has ended the run
+	told  map[string]int // by kind of line, the steps since the last action or chapter
+
+	written  string // the partition that was written last
+	wanted   *wish  // which batch to follow next; nil: none
+	followed *batch // nil: none
+	shown    [messageKinds]bool
+
+	elected  map[string]int // by partition, the line of an election whose leader has not committed a record yet
+	fenced   int            // the line of the newest fencing
+	assigned int            // the line of the newest assignment of a group
+	removal  removal        // for the event.LogTruncated that comes next
+}
+
+func newGuide() guide { return guide{told: map[string]int{}, elected: map[string]int{}} }
+
+// allows reports whether there may be another step of a kind, and counts it if so.
+func (g *guide) allows(kind string, most int) bool {
+	g.told[kind]++
+	return g.told[kind] <= most
+}
+
+// actions are the kinds of events that come from outside the cluster.
+var actions = map[event.Kind]bool{
+	event.BrokerStarted: true, event.BrokerStopped: true, event.BrokerKilled: true, event.BrokerPoweredOff: true,
+	event.BrokerPaused: true, event.BrokerResumed: true, event.BrokerFailed: true, event.BrokerAdded: true, event.BrokerDecommissioned: true,
+	event.CoordinatorStarted: true, event.CoordinatorKilled: true, event.CoordinatorPowerOff: true,
+	event.CoordinatorPaused: true, event.CoordinatorResumed: true, event.CoordinatorFailed: true,
+	event.ClientKilled: true, event.FaultInjected: true, event.FaultHealed: true,
+}
+
+// effects says how many events of a kind become steps after one action. The others are only listed.
+var effects = map[event.Kind]int{
+	event.BrokerFenced: 3, event.CoordinatorActive: 2, event.LeaderElected: 2, event.LeaderLost: 1, event.ISRShrunk: 1, event.ISRGrown: 2,
+	event.LogTruncated: 2, event.LogDamaged: 1, event.UnderMinISR: 1, event.TopicCreated: 2, event.TopicDeleted: 2,
+	event.ReassignmentBegun: 1, event.ReassignmentCompleted: 1, event.ReassignmentCancelled: 1,
+	event.GroupMemberLeft: math.MaxInt, event.GroupMemberExpired: math.MaxInt, event.GroupMemberReplaced: math.MaxInt, event.GroupStable: math.MaxInt,
+	event.TransactionEnded: 2, event.TransactionTimedOut: 2, event.ProducerFenced: 2, event.ClientRefused: 2, event.ZooKeeperSessionExpired: 2,
+}
+
+// markStep makes the line of an event a step, if the event is important enough.
+func (t *run) markStep(l *line, e brokersim.Event) {
+	g := &t.guide
+	switch {
+	case !g.ready:
+	case actions[e.Kind]:
+		clear(g.told)
+		if l.Step = headline(e, l.Say); !t.example {
+			l.Chapter = l.Step
+		}
+	case e.Kind == event.EpochStarted && g.wanted != nil && g.wanted.part == l.Part && g.wanted.epoch == toInt64(e.Data["epoch"]):
+		broker, _ := strconv.Atoi(numberOf(e.Node))
+		l.Step = fmt.Sprintf("Broker %d begins epoch %v at offset %v", broker, e.Data["epoch"], e.Data["offset"])
+		l.Messages = []message{{Kind: metadataMessage, Part: l.Part, Broker: int32(broker)}}
+	case e.Kind == event.ISRShrunk && l.Cause == g.fenced && l.Cause != 0: // the fencing has said so
+	case e.Kind == event.TopicCreated && strings.HasPrefix(e.Topic, "__"):
+	case e.Kind == event.LogTruncated && g.removal.lost.count > 0 && g.allows("loss", 3):
+		l.Step = fmt.Sprintf("Broker %s truncates %s", numberOf(e.Node), plural(g.removal.lost.count, "acknowledged record"))
+		l.Why = "A follower must match the leader's log, which does not have these records. No other copy exists, so they are lost."
+	case routine(e) && (e.Kind != event.TransactionEnded || !g.allows("commit", 1)):
+	case g.allows(l.Kind, effects[e.Kind]):
+		l.Step = headline(e, l.Say)
+	}
+	if e.Kind == event.LogTruncated {
+		l.Record = cmp.Or(g.removal.lost.first, g.removal.first)
+	}
+	if l.Step == "" {
+		l.Ask = nil
+	}
+}
+
+// afterEvent updates the run for an event that has become line n.
+func (t *run) afterEvent(e brokersim.Event, name string, n int) {
+	g, tr, l := &t.guide, &t.traffic, &t.lines[len(t.lines)-1]
+	p := tr.parts[brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}]
+	switch e.Kind {
+	case event.BrokerFenced:
+		g.fenced = n
+	case event.GroupStable:
+		g.assigned = n
+	case event.LeaderElected:
+		if l.Cause != 0 {
+			g.elected[name] = n
+		}
+		why, _ := e.Data["why"].(string)
+		if l.Step != "" && g.told[l.Kind] == 1 && !strings.HasPrefix(why, "preferred") {
+			g.wanted = &wish{part: name, epoch: toInt64(e.Data["epoch"]), cause: n}
+		}
+	case event.FaultInjected:
+		g.wanted = &wish{}
+		if isolates(e) {
+			g.wanted.broker = numberOf(e.Node)
+		}
+	case event.LogTruncated:
+		t.tellLoss(g.removal.lost, "", n, l.MS)
+		g.removal = removal{}
+	case event.ClientKilled:
+		tr.killed[clientOf(e.Node)] = true
+	case event.LogStartMoved:
+		if broker, err := strconv.Atoi(numberOf(e.Node)); p != nil && err == nil {
+			log := p.log(int32(broker))
+			log.Start, log.changed = toInt64(e.Data["to"]), true
+			tr.change(p, l.MS)
+		}
+	case event.ReplicaRemoved:
+		if p != nil {
+			p.removeLog(numberOf(e.Node))
+		}
+	case event.BrokerDecommissioned, event.TopicDeleted, event.GroupDeleted:
+		t.forgetRemoved(e)
+	}
+}
+
+// forgetRemoved drops what the trace has reported about a broker, topic or group that is gone.
+func (t *run) forgetRemoved(e brokersim.Event) {
+	for at, p := range t.traffic.parts {
+		switch {
+		case e.Kind == event.BrokerDecommissioned:
+			p.removeLog(numberOf(e.Node))
+		case e.Kind == event.GroupDeleted:
+			delete(p.committed, fmt.Sprint(e.Data["group"]))
+		case at.Topic == e.Topic:
+			p.logs = nil
+			delete(t.traffic.parts, at)
+			delete(t.guide.elected, p.name)
+		}
+	}
+}
+
+// headline returns a short sentence for an event. narration is its usual, more detailed description.
+func headline(e brokersim.Event, narration string) string {
+	part, data := partition(e.Topic, e.Part), e.Data
+	member := cmp.Or(data["link"], data["member"])
+	switch e.Kind {
+	case event.FaultInjected:
+		if isolates(e) {
+			return capitalize(strings.Replace(e.Node, "-", " ", 1)) + " is isolated from the other nodes"
+		}
+		return fmt.Sprint("Fault: ", data["what"])
+	case event.FaultHealed:
+		if what, _ := data["what"].(string); isolates(e) {
+			return capitalize(strings.TrimSuffix(what, " isolated from all other nodes")) + " is reachable again"
+		}
+		return fmt.Sprint("Healed: ", data["what"])
+	case event.ClientKilled:
+		return clientOf(e.Node) + " is killed"
+	case event.BrokerFenced:
+		return fmt.Sprintf("The coordinator fences broker %v", data["broker"])
+	case event.LeaderElected:
+		if data["unclean"] == true {
+			return fmt.Sprintf("Broker %v leads %s after an unclean election", data["leader"], part)
+		}
+		return fmt.Sprintf("Broker %v becomes the leader of %s", data["leader"], part)
+	case event.LeaderLost:
+		return part + " has no leader"
+	case event.ISRShrunk:
+		return brokersText(data["left"], "leave") + " the ISR of " + part
+	case event.ISRGrown:
+		return brokersText(data["joined"], "join") + " the ISR of " + part
+	case event.LogTruncated:
+		return fmt.Sprintf("Broker %s truncates %s of %s", numberOf(e.Node), plural(toInt64(data["from"])-toInt64(data["to"]), "record"), part)
+	case event.GroupMemberLeft:
+		return fmt.Sprintf("%v leaves group %v", member, data["group"])
+	case event.GroupMemberExpired:
+		return fmt.Sprintf("%v is removed from group %v", member, data["group"])
+	case event.GroupMemberReplaced:
+		return fmt.Sprintf("%v replaces its previous process", member)
+	case event.ProducerFenced:
+		return fmt.Sprintf("A new producer takes over the id %v", data["id"])
+	case event.GroupStable:
+		return fmt.Sprintf("Generation %v of group %v is assigned", data["generation"], data["group"])
+	}
+	return capitalize(narration)
+}
+
+// brokersText returns "Broker 1 joins" or "Brokers 1 and 2 join".
+func brokersText(list any, verb string) string {
+	brokers, _ := list.([]int32)
+	if len(brokers) == 1 {
+		return fmt.Sprintf("Broker %d %ss", brokers[0], verb)
+	}
+	return "Brokers " + strings.ReplaceAll(strings.Trim(fmt.Sprint(brokers), "[]"), " ", " and ") + " " + verb
+}
+
+// commonWord matches a text that begins with an ordinary word. Other texts may begin with a name, whose case matters.
+var commonWord = regexp.MustCompile(`^(a|after|all|at|broker|client|coordinator|during|each|every|everything|fault|generation|group|guaranteed|allowed|acknowledged|it|lines|meanwhile|nothing|of|one|only|orders|rejected|the|three|topic|transaction|transactional|who):? `)
+
+func capitalize(text string) string {
+	if commonWord.MatchString(text) {
+		return strings.ToUpper(text[:1]) + text[1:]
+	}
+	return text
+}
+
+// noteNarration takes an entry that describes the run.
+func (t *run) noteNarration(e *trace.Entry, ms float64) {
+	l := line{MS: ms, Say: e.Text, Step: capitalize(e.Text), Why: e.Detail}
+	switch e.Kind {
+	case trace.Ready:
+		t.guide.ready, t.guide.wanted = true, &wish{}
+		t.traffic.touch(ms)
+		l.Kind, l.Say, l.Step, l.Chapter = "cluster.ready", "the cluster is ready", "The cluster is running", "Start"
+		l.Why = "Every partition has a leader, which accepts writes, and its followers are in sync."
+	case trace.Named:
+		t.name, t.example = e.Text, true
+		return
+	case trace.Violated:
+		t.fail(t.lastSeen, []violation{violationOf(e.Err)})
+		return
+	case trace.Controls:
+		clear(t.guide.told)
+		l.Kind, l.Set = "controls.changed", tree{"controls": *e.Controls}
+		if e.Text == "" {
+			l = line{MS: ms, Set: l.Set}
+		}
+	case trace.Chapter:
+		clear(t.guide.told)
+		l.Kind, l.Chapter, l.Say = "story.chapter", capitalize(e.Text), e.Detail
+		l.Step, l.Why = splitSentence(e.Detail)
+	case trace.Said:
+		l.Kind, l.Part = "story.said", t.newTopicInUse()
+		l.Step, l.Why = splitSentence(e.Text)
+	case trace.Verdict:
+		t.guide.ready, t.guide.wanted, t.guide.followed = false, nil, nil
+		l.Kind, l.Chapter = "story.verdict", "Result"
+		l.Step, l.Why = t.verdictHeadline(e.Text, ms), e.Text
+	default:
+		return
+	}
+	t.narrate(l)
+}
+
+// newTopicInUse returns the partition that was written last, if its topic is not the one that the steps have shown.
+func (t *run) newTopicInUse() string {
+	written := t.guide.written
+	for _, l := range slices.Backward(t.lines) {
+		if l.Step != "" && l.Part != "" {
+			if t.now.at("parts", l.Part, "topic") == t.now.at("parts", written, "topic") {
+				return ""
+			}
+			break
+		}
+	}
+	return written
+}
+
+// maxHeadline is the length above which a sentence of narration is split.
+const maxHeadline = 60
+
+// splitSentence divides long narration at a punctuation mark into a headline and the rest.
+func splitSentence(text string) (head, rest string) {
+	if len(text) > maxHeadline {
+		for _, mark := range []string{"; ", ". ", ": "} {
+			if head, rest, ok := strings.Cut(text, mark); ok && len(head) <= maxHeadline*3/2 {
+				return capitalize(head), capitalize(rest)
+			}
+		}
+	}
+	return capitalize(text), ""
+}
+
+var verdictCount = regexp.MustCompile(`([\w-]+)=(\d+)(?:[ ,]|$)`)
+
+// maxCounts is how many figures the scoreboard has room for.
+const maxCounts = 4
+
+// verdictHeadline returns the headline for an example's result. If the example has not counted for itself, the
+// figures of the verdict become the scoreboard.
+func (t *run) verdictHeadline(verdict string, ms float64) string {
+	tr := &t.traffic
+	tr.touch(ms)
+	if found := verdictCount.FindAllStringSubmatch(verdict, -1); tr.score == nil && found != nil {
+		var counts []trace.Count
+		for _, m := range found[:min(maxCounts, len(found))] {
+			n, _ := strconv.ParseInt(m[2], 10, 64)
+			counts = append(counts, trace.Count{Label: m[1], N: n})
+		}
+		tr.score = func() []trace.Count { return counts }
+	}
+	for _, c := range t.score() {
+		switch {
+		case c.Label != "lost":
+		case c.N == 0:
+			return "No acknowledged record was lost"
+		case c.N == 1:
+			return "1 acknowledged record was lost"
+		default:
+			return fmt.Sprintf("%d acknowledged records were lost", c.N)
+		}
+	}
+	return "The example has ended"
+}

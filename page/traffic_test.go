@@ -1,0 +1,192 @@
+package page
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/trace"
+)
+
+// A recorded is a cluster in virtual time with the partition orders-0, and its recorder.
+type recorded struct {
+	*brokersim.Cluster
+	t *testing.T
+	r *Recorder
+}
+
+func withCluster(t *testing.T, test func(*testing.T, recorded)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := New("test")
+		c, err := brokersim.New(t.Context(), r.Option(), brokersim.InMemoryClients(), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
+		require.NoError(t, err)
+		defer c.Close()
+		test(t, recorded{c, t, r})
+	})
+}
+
+func (c recorded) client(name string, opts ...kgo.Opt) *kgo.Client {
+	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.ClientID(name), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))...)
+	require.NoError(c.t, err)
+	c.t.Cleanup(cl.Close)
+	return cl
+}
+
+func (c recorded) write(cl *kgo.Client, n int) {
+	for i := range n {
+		require.NoError(c.t, cl.ProduceSync(c.t.Context(), kgo.KeyStringRecord(fmt.Sprint("key-", i), "value")).FirstErr())
+	}
+}
+
+func (c recorded) must(cond brokersim.Cond) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	defer cancel()
+	require.NoError(c.t, c.Wait(ctx, cond))
+}
+
+// shown returns what a page would have once the cluster is idle: the final state, the steps, and the newest view of
+// each batch.
+func (c recorded) shown() (now state, steps []string, batches map[recordID]batchView) {
+	time.Sleep(2 * time.Second)
+	run := c.r.recording().Runs[0]
+	now, batches = run.Start.clone(), map[recordID]batchView{}
+	for _, l := range run.Lines {
+		if merge(now, l.Set); l.Step != "" {
+			steps = append(steps, l.Step)
+		}
+		for _, b := range l.Batches {
+			batches[b.recordID] = b
+		}
+	}
+	return now, steps, batches
+}
+
+func historyOf(b batchView) (kinds []string) {
+	for _, h := range b.History {
+		kinds = append(kinds, h.what)
+	}
+	return kinds
+}
+
+// requireLogsAsInSnapshot checks that the trace alone has led to the true state of every replica.
+func (c recorded) requireLogsAsInSnapshot(now state) {
+	for _, r := range c.Partition("orders", 0).Replicas {
+		epochs := [][2]int64{}
+		for _, e := range r.EpochStarts {
+			epochs = append(epochs, [2]int64{int64(e.Epoch), e.Offset})
+		}
+		log := now.at("parts", "orders-0", "logs", key(r.Broker)).(tree)
+		require.Equal(c.t, []any{r.LEO, r.HW, epochs, r.Leads}, []any{log["end"], log["hw"], log["epochs"], log["leads"] == true})
+	}
+}
+
+func TestTraffic_CountsWhatAnIsolatedLeaderLoses(t *testing.T) {
+	withCluster(t, func(t *testing.T, c recorded) {
+		shop, old := c.client("shop", kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()), c.Leader("orders", 0)
+		c.write(shop, 5)
+		c.must(brokersim.Replicated("orders", 0, 5))
+		cut := old.Isolate()
+		c.write(shop, 3)
+		c.must(brokersim.NewLeader("orders", 0, old.ID()))
+		now, _, _ := c.shown()
+		require.Contains(t, now["score"], trace.Count{Label: "lost", N: 0}, "the old leader still has the records")
+		require.Equal(t, true, now.at("parts", "orders-0", "logs", key(old.ID()), "leads"), "it is a stale leader")
+
+		cut.Heal()
+		c.must(brokersim.FullISR())
+		c.write(shop, 2)
+		now, steps, batches := c.shown()
+		require.Equal(t, []trace.Count{{Label: "acks sent", N: 10}, {Label: "fetched"}, {Label: "lost", N: 3}}, now["score"])
+		require.Equal(t, []recordID{{"orders-0", 0, 5}, {"orders-0", 0, 6}, {"orders-0", 0, 7}}, now["lost"])
+		require.Contains(t, steps, fmt.Sprintf("Broker %d truncates 3 acknowledged records", old.ID()))
+		require.Equal(t, []string{"appended", "acknowledged", "truncated", "lost"}, historyOf(batches[recordID{"orders-0", 0, 5}]))
+		require.ElementsMatch(t, []string{"appended", "acknowledged", "replicated"}, historyOf(batches[recordID{"orders-0", 1, 5}]))
+		require.Nil(t, now.at("producers", "shop", "retried"), "without idempotence, a broker cannot recognize a retry")
+		require.Nil(t, now.at("producers", "shop", "sent"))
+		c.requireLogsAsInSnapshot(now)
+	})
+}
+
+func TestTraffic_ARetryIsNeitherALossNorASecondRecord(t *testing.T) {
+	withCluster(t, func(t *testing.T, c recorded) {
+		shop, old := c.client("shop"), c.Leader("orders", 0)
+		c.write(shop, 1)
+		cut := old.Isolate()
+		c.write(shop, 1) // it times out at the old leader
+		cut.Heal()
+		c.must(brokersim.FullISR())
+		now, _, batches := c.shown()
+		require.Equal(t, []trace.Count{{Label: "acks sent", N: 2}, {Label: "fetched"}, {Label: "lost"}}, now["score"])
+		require.Positive(t, now.at("producers", "shop", "retried"))
+		require.Contains(t, historyOf(batches[recordID{"orders-0", 0, 1}]), "truncated")
+		require.Equal(t, "retried", historyOf(batches[recordID{"orders-0", 1, 1}])[0])
+		c.requireLogsAsInSnapshot(now)
+	})
+}
+
+// Under load, a page has only some batches, but its counters are exact.
+func TestTraffic_SamplesBatchesAndCountsAll(t *testing.T) {
+	withCluster(t, func(t *testing.T, c recorded) {
+		c.r.mu.Lock()
+		c.r.runs[0].traffic.writing = allowance{most: 10}
+		c.r.mu.Unlock()
+		c.write(c.client("shop"), 100)
+		reader := c.client("reader", kgo.ConsumeTopics("orders"))
+		for n := 0; n < 100; {
+			n += reader.PollFetches(t.Context()).NumRecords()
+		}
+		now, _, batches := c.shown()
+		require.Equal(t, []trace.Count{{Label: "acks sent", N: 100}, {Label: "fetched", N: 100}, {Label: "lost"}}, now["score"])
+		require.LessOrEqual(t, len(batches), 1+10+visibleCells)
+		require.Equal(t, []string{"appended", "replicated", "acknowledged", "fetched"}, historyOf(batches[recordID{"orders-0", 0, 99}]))
+	})
+}
+
+func TestKeep_ForgetsTheOldestBatches(t *testing.T) {
+	tr, p := newTraffic(), &part{}
+	for offset := range int64(maxBatches + 5) {
+		tr.keep(p, &batch{span: span{offset, offset + 1}})
+	}
+	require.Len(t, p.batches, maxBatches)
+	require.Empty(t, slices.Collect(p.batchesOf(0, span{0, 5})))
+	require.Len(t, slices.Collect(p.batchesOf(0, span{4, 7})), 2)
+}
+
+func TestSavedPage_HasNoSecrets(t *testing.T) {
+	withCluster(t, func(t *testing.T, c recorded) {
+		shop := c.client("shop")
+		require.NoError(t, shop.ProduceSync(t.Context(), &kgo.Record{
+			Key: []byte("planted-key"), Value: []byte("planted-value"), Headers: []kgo.RecordHeader{{Key: "planted-header", Value: []byte("planted-header")}},
+		}).FirstErr())
+		altered, err := kadm.NewClient(shop).AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: "listener.name.plaintext.ssl.key.password", Value: new("planted-password")}}, 1)
+		require.NoError(t, err)
+		t.Log("the password's change:", altered[0].Err)
+		page := func(live *Live) string {
+			text, err := c.r.Page(live)
+			require.NoError(t, err)
+			require.NotContains(t, string(text), "planted-header")
+			require.NotContains(t, string(text), "planted-password")
+			return string(text)
+		}
+		require.Contains(t, page(&Live{Token: "planted-token"}), "planted-value", "the live viewer shows records")
+		require.NotContains(t, page(nil), "planted")
+		require.Contains(t, page(nil), `"sizes":[11,13]`)
+
+		c.r.IncludeRecordData()
+		require.Contains(t, page(nil), `"key":"planted-key","value":"planted-value"`)
+		require.Contains(t, page(nil), `"data":true`)
+	})
+	t.Setenv("BROKERSIM_PAGE_DATA", "1")
+	require.True(t, New("").withData)
+	require.NoError(t, os.Unsetenv("BROKERSIM_PAGE_DATA"))
+	require.False(t, New("").withData)
+}
