@@ -3,7 +3,8 @@
 //
 // The follower lags a little behind the leader, because the network between
 // the brokers takes 20 ms each way. The leader's process is killed while orders
-// keep coming, and the follower takes over with the records that it has.
+// keep coming, and the follower takes over with the records that it has. When the
+// old leader returns, it truncates the records that only it has.
 package acks
 
 import (
@@ -69,6 +70,9 @@ func crash(ctx context.Context, s setting, opts ...brokersim.Option) (story.Verd
 		return story.Verdict{}, err
 	}
 	defer c.Close()
+	stage := story.NewStage(io.Discard) // the terminal shows only the table
+	stage.Record(c, "acks="+s.name)
+	stage.Chapter("Slow network", "the follower lags behind: the network between the brokers takes 20 ms each way")
 	brokers := []brokersim.End{brokersim.B(1), brokersim.B(2), brokersim.B(3)}
 	c.Net().Latency(brokers, brokers, 20*time.Millisecond, 0)
 
@@ -84,10 +88,12 @@ func crash(ctx context.Context, s setting, opts ...brokersim.Option) (story.Verd
 	defer shop.Close()
 
 	const pause = time.Millisecond
+	stage.Chapter("Writes", "150 orders with acks=%s: %s", s.name, s.meaning)
 	if err := shop.Place(ctx, 150, pause); err != nil {
 		return story.Verdict{}, err
 	}
 	old := c.Leader(story.Topic, 0)
+	stage.Chapter("Failover", "the leader is killed, and 150 more orders follow")
 	if err := old.Kill(); err != nil {
 		return story.Verdict{}, err
 	}
@@ -98,8 +104,16 @@ func crash(ctx context.Context, s setting, opts ...brokersim.Option) (story.Verd
 	if err := c.Wait(ctx, brokersim.NewLeader(story.Topic, 0, old.ID())); err != nil {
 		return story.Verdict{}, err
 	}
+	stage.Chapter("Recovery", "the old leader returns as a follower")
+	if err := old.Start(); err != nil {
+		return story.Verdict{}, err
+	}
+	if err := c.Wait(ctx, brokersim.FullISR()); err != nil {
+		return story.Verdict{}, err
+	}
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return story.Verdict{}, err
 	}
+	stage.Conclude(ledger.Verdict())
 	return ledger.Verdict(), nil
 }

@@ -39,6 +39,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	defer c.Close()
+	stage.Record(c, "Consumer group")
 	stage.Follow(c, event.GroupRebalancing, event.GroupMemberLeft, event.GroupMemberExpired, event.GroupMemberReplaced,
 		event.GroupGeneration, event.BrokerKilled, event.CoordinatorKilled, event.CoordinatorActive)
 
@@ -47,6 +48,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := t.runSteps(); err != nil {
 		return nil, err
 	}
+	stage.Conclude(t.verdict)
 	stage.Heading("who owned which partitions (* marks the group leader)")
 	stage.Print(strings.Join(t.table, "\n"))
 	stage.Close() // before the last members leave

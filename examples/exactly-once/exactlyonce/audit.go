@@ -46,18 +46,20 @@ func (t *demo) audit(order int64) (tally, error) {
 		}
 	}
 	reader.Finished(priced)
-	t.printLog(all, delivered, order)
-
 	prices, broken := t.history.Count(priced), t.history.Broken()
+	result := tally{t.history.Count(story.Topic).Acked, prices.Read, prices.Doubled, broken}
+	t.stage.ConcludeWith("verdict: " + result.String())
+
+	t.printLog(all, delivered, order)
 	for _, err := range broken {
 		t.stage.Print("broken: " + err.Error())
 	}
-	return tally{t.history.Count(story.Topic).Acked, prices.Read, prices.Doubled, broken}, nil
+	return result, nil
 }
 
 // read returns the log of prices with its markers.
 func (t *demo) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
-	client, err := story.NewClient(t.cluster, kgo.ConsumeTopics(priced), kgo.FetchIsolationLevel(level), kgo.KeepControlRecords())
+	client, err := story.NewClient(t.cluster, kgo.ClientID("audit"), kgo.ConsumeTopics(priced), kgo.FetchIsolationLevel(level), kgo.KeepControlRecords())
 	if err != nil {
 		return nil, err
 	}

@@ -73,6 +73,7 @@ func (t *demo) run(opts []brokersim.Option) (_ tally, err error) {
 		return tally{}, err
 	}
 	defer t.cluster.Close()
+	t.stage.Record(t.cluster, map[bool]string{false: "At least once", true: "Exactly once"}[t.transactional])
 	if err := t.placeOrders(); err != nil {
 		return tally{}, err
 	}
@@ -96,7 +97,7 @@ func (t *demo) run(opts []brokersim.Option) (_ tally, err error) {
 func orderKey(order int64) string { return fmt.Sprintf("order-%04d", order) }
 
 func (t *demo) placeOrders() error {
-	shop, err := story.NewClient(t.cluster, kgo.DefaultProduceTopic(story.Topic))
+	shop, err := story.NewClient(t.cluster, kgo.ClientID("shop"), kgo.DefaultProduceTopic(story.Topic))
 	if err != nil {
 		return err
 	}

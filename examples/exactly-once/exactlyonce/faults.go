@@ -2,11 +2,9 @@ package exactlyonce
 
 import (
 	"errors"
-	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
 )
 
 // A fault kills a process between the write of a price and its commit.
@@ -53,7 +51,7 @@ func (t *demo) inject(m fault, order int64) error {
 	if err := t.workUpTo(order); err != nil {
 		return err
 	}
-	t.stage.Heading("at %s %s", orderKey(order), m.what)
+	t.stage.Chapter(m.what, "at %s %s", orderKey(order), m.what)
 	t.stage.Zero()
 	t.lastEvent = t.cluster.Snapshot().Seq
 	defer func() { t.lastEvent = 0 }()
@@ -67,7 +65,7 @@ func (t *demo) inject(m fault, order int64) error {
 		err = t.killBroker(m.victim)
 	}
 	if err == nil {
-		t.stage.Print("  " + m.lesson)
+		t.stage.Explain("  " + m.lesson)
 	}
 	return err
 }
@@ -125,7 +123,7 @@ func (t *demo) write() error {
 		readers = "that is the last stable offset, and consumers wait there"
 	}
 	t.say("the price of %s is written at offset %d: %s", price.Key, price.Offset, readers)
-	return clock.Sleep(t.ctx, 50*time.Millisecond) // long enough for the viewer to record the current state of the logs
+	return nil
 }
 
 // commit commits the current order, restarting the program if necessary.

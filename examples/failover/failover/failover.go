@@ -36,6 +36,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	defer c.Close()
+	stage.Record(c, "Leader failover, acks=all")
 	stage.Say("%s is active; brokers at %v", c.Snapshot().Quorum.Active, c.Addrs())
 	if err := describeTopic(ctx, stage, c); err != nil {
 		return nil, err
@@ -47,6 +48,10 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	defer shop.Close()
+	stage.Chapter("Normal write", "orders flow, acks=all, one every %v", pause)
+	if err := shop.PlaceAll(ctx, 1); err != nil { // before the reader starts, so that this order's ack and fetch do not race
+		return nil, err
+	}
 	reader, err := story.NewReader(c, ledger)
 	if err != nil {
 		return nil, err
@@ -59,18 +64,18 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 
-	stage.Heading("everything is read back")
+	stage.Chapter("Read back", "everything is read back")
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
 	verdict := ledger.Verdict()
 	if verdict.Unacked > 0 {
-		stage.Print(fmt.Sprintf("orders in the log whose ack never arrived (neither lost nor duplicates): %d", verdict.Unacked))
+		stage.Explain(fmt.Sprintf("orders in the log whose ack never arrived (neither lost nor duplicates): %d", verdict.Unacked))
 	}
 	for _, id := range verdict.Lost {
 		stage.Print("lost: " + id)
 	}
-	return verdict, nil
+	return stage.Conclude(verdict), nil
 }
 
 // A demo holds the state for the main steps of the example, which runSteps runs in order.
@@ -83,8 +88,7 @@ type demo struct {
 }
 
 func (t *demo) runSteps() error {
-	t.stage.Heading("orders flow, acks=all, one every %v", pause)
-	if err := t.placeOrders(300); err != nil {
+	if err := t.placeOrders(299); err != nil {
 		return err
 	}
 	if err := t.cluster.Wait(t.ctx, brokersim.FullISR()); err != nil {
@@ -120,7 +124,7 @@ func (t *demo) crash(victim *brokersim.Broker) error {
 			led = append(led, p.Partition)
 		}
 	}
-	t.stage.Heading("broker %d, which leads partition %v, is killed under load", victim.ID(), led)
+	t.stage.Chapter("Failover", "broker %d, which leads partition %v, is killed under load", victim.ID(), led)
 	t.stage.Follow(t.cluster, event.BrokerKilled, event.BrokerGone, event.SessionExpired, event.BrokerFenced,
 		event.LeaderElected, event.LeaderLost, event.ISRShrunk, event.ISRGrown, event.BrokerStarted,
 		event.LogRecovered, event.LogTruncated, event.BrokerRegistered, event.BrokerUnfenced)
@@ -137,7 +141,7 @@ func (t *demo) crash(victim *brokersim.Broker) error {
 
 // restart starts the dead broker again, with the disk that it left behind.
 func (t *demo) restart(broker *brokersim.Broker) error {
-	t.stage.Heading("broker %d returns", broker.ID())
+	t.stage.Chapter("Recovery", "broker %d returns", broker.ID())
 	if err := broker.Start(); err != nil {
 		return err
 	}
@@ -149,7 +153,7 @@ func (t *demo) restart(broker *brokersim.Broker) error {
 
 // electPreferred requests a preferred leader election, so that the first replica of each partition leads it again.
 func (t *demo) electPreferred() error {
-	t.stage.Heading("a preferred leader election is requested, as with kafka-leader-election")
+	t.stage.Chapter("Preferred leader", "a preferred leader election is requested, as with kafka-leader-election")
 	client, err := story.NewClient(t.cluster)
 	if err != nil {
 		return err

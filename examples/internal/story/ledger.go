@@ -15,6 +15,9 @@ type Ledger struct {
 	read      map[position]string // the order that was seen at each position, by any reader
 	conflicts int                 // how often two readers saw different orders at the same position
 
+	countsWork bool // the result is the WorkVerdict
+	finished   bool
+
 	crash             time.Time
 	crashedPartitions map[int32]bool // the partitions that the dead broker led
 	recovered         time.Time      // first ack after the crash in one of them
@@ -40,6 +43,13 @@ type position struct {
 // NewLedger returns an empty ledger.
 func NewLedger() *Ledger {
 	return &Ledger{orders: map[string]*order{}, read: map[position]string{}}
+}
+
+// NewWorkLedger returns an empty ledger for an example whose result is the WorkVerdict.
+func NewWorkLedger() *Ledger {
+	l := NewLedger()
+	l.countsWork = true
+	return l
 }
 
 // Next returns the id of a new order and notes that the order is about to be produced.

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/trace"
 )
 
 // Topic is the topic to which the examples produce their orders.
@@ -36,6 +37,8 @@ func ClientOptions(c *brokersim.Cluster, opts ...kgo.Opt) []kgo.Opt {
 // hash chooses the partition.
 type Shop struct {
 	client *kgo.Client
+	name   string // the client id
+	viewer trace.Tap
 	ledger *Ledger
 	wg     sync.WaitGroup
 
@@ -47,6 +50,7 @@ type Shop struct {
 // The caller must Close it.
 func NewShop(c *brokersim.Cluster, ledger *Ledger, opts ...kgo.Opt) (*Shop, error) {
 	client, err := NewClient(c, append([]kgo.Opt{
+		kgo.ClientID("shop"),
 		kgo.DefaultProduceTopic(Topic),
 		kgo.ProducerLinger(0),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
@@ -54,7 +58,8 @@ func NewShop(c *brokersim.Cluster, ledger *Ledger, opts ...kgo.Opt) (*Shop, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Shop{client: client, ledger: ledger}, nil
+	ledger.showIn(c)
+	return &Shop{client: client, name: client.OptValue(kgo.ClientID).(string), viewer: tapOf(c), ledger: ledger}, nil
 }
 
 // Place places n orders, one every pause, without waiting for their acks.
@@ -83,16 +88,24 @@ func (s *Shop) placeOne(ctx context.Context) {
 	id := s.ledger.Next()
 	s.wg.Add(1)
 	record := &kgo.Record{Key: []byte(id), Value: []byte("one of everything, please")}
+	s.report(trace.Sent, id)
 	s.client.Produce(ctx, record, func(r *kgo.Record, err error) {
 		defer s.wg.Done()
 		if err != nil {
 			s.ledger.Refused(id, err)
+			s.report(trace.GaveUp, id)
 			return
 		}
-		if s.ledger.Acked(id, r.Partition) && s.OnRecovery != nil {
+		recovered := s.ledger.Acked(id, r.Partition)
+		s.report(trace.Acked, id)
+		if recovered && s.OnRecovery != nil {
 			s.OnRecovery(r.Partition)
 		}
 	})
+}
+
+func (s *Shop) report(kind trace.Kind, id string) {
+	s.viewer.Add(trace.Entry{Kind: kind, Client: s.name, Text: id})
 }
 
 // Settle waits until every order has been acknowledged or has failed.

@@ -26,7 +26,7 @@ type Reader struct {
 
 // NewReader returns a reader that reads in one goroutine until Close.
 func NewReader(c *brokersim.Cluster, ledger *Ledger) (*Reader, error) {
-	client, err := NewClient(c, kgo.ConsumeTopics(Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	client, err := NewClient(c, kgo.ClientID("reader"), kgo.ConsumeTopics(Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if err != nil {
 		return nil, err
 	}
@@ -50,9 +50,9 @@ func (r *Reader) Close() {
 }
 
 // ReadAll reads the topic from its beginning to where its partitions end now,
-// and enters everything into the ledger.
+// enters everything into the ledger, and finishes the ledger.
 func ReadAll(ctx context.Context, c *brokersim.Cluster, ledger *Ledger) error {
-	client, err := NewClient(c, kgo.ConsumeTopics(Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	client, err := NewClient(c, kgo.ClientID("read-back"), kgo.ConsumeTopics(Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if err != nil {
 		return err
 	}
@@ -79,6 +79,7 @@ func ReadAll(ctx context.Context, c *brokersim.Cluster, ledger *Ledger) error {
 			}
 		})
 	}
+	ledger.Finish(c)
 	return nil
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/trace"
 )
 
 // A Stage prints an example's output: headings, the example's own messages, and the
@@ -27,6 +28,7 @@ type Stage struct {
 	mu       sync.Mutex
 	out      io.Writer
 	narrator event.Narrator
+	viewer   trace.Tap // see Record
 
 	catchUp func() // prints the events that Follow has not printed yet
 	stop    context.CancelFunc
@@ -101,10 +103,16 @@ var memberID = regexp.MustCompile(`(\w[\w-]*?-[\w-]{3})[\w-]{19}([^\w-]|$)`)
 // Heading begins a section of the output. It first prints all pending events, so that they do not
 // appear under a heading that did not cause them.
 func (s *Stage) Heading(format string, args ...any) {
+	s.Chapter(fmt.Sprintf(format, args...), format, args...)
+}
+
+// Chapter is Heading with a short title, under which the viewer lists the section.
+func (s *Stage) Chapter(title, format string, args ...any) {
 	s.catchUp()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintf(s.out, "\n── %s\n", fmt.Sprintf(format, args...))
+	s.viewer.Add(trace.Entry{Kind: trace.Chapter, Text: title, Detail: fmt.Sprintf(format, args...)})
 	Ask(s.out, "what will we see?")
 }
 
@@ -114,9 +122,18 @@ func (s *Stage) Say(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintln(s.out, s.narrator.Say(time.Now(), fmt.Sprintf(format, args...)))
+	s.viewer.Add(trace.Entry{Kind: trace.Said, Text: fmt.Sprintf(format, args...)})
 }
 
-// Print writes lines as they are.
+// Explain is Print for a sentence, which the viewer shows too.
+func (s *Stage) Explain(text string) {
+	s.Print(text)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.viewer.Add(trace.Entry{Kind: trace.Said, Text: strings.TrimSpace(text)})
+}
+
+// Print writes lines as they are, such as a table. The viewer leaves them out.
 func (s *Stage) Print(text string) {
 	s.catchUp()
 	s.mu.Lock()

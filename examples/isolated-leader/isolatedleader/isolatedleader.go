@@ -31,6 +31,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer c.Close()
 	stage := story.NewStage(out)
 	defer stage.Close()
+	stage.Record(c, "Isolated leader, acks=all")
 	stage.Follow(c, event.SessionExpired, event.BrokerFenced, event.LeaderElected, event.LogTruncated,
 		event.BrokerUnfenced, event.ISRGrown, event.FaultInjected, event.FaultHealed)
 	ledger := story.NewLedger()
@@ -42,12 +43,12 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	defer pinned.Close()
 
-	stage.Heading("100 orders, acks=all, before anything goes wrong")
+	stage.Chapter("Normal write", "100 orders, acks=all, before anything goes wrong")
 	if err := pinned.PlaceAll(ctx, 100); err != nil {
 		return nil, err
 	}
 
-	stage.Heading("broker %d, the leader, is cut off from brokers and coordinator; one client stays with it", old.ID())
+	stage.Chapter("Isolation", "broker %d, the leader, is cut off from brokers and coordinator; one client stays with it", old.ID())
 	stage.Zero()
 	cut := old.Isolate()
 	if err := pinned.PlaceAll(ctx, 20); err != nil {
@@ -57,7 +58,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	stage.Say("the isolated leader accepted %d orders and could acknowledge none: its log ends at %d, its high watermark stays at %d",
 		refused, logEnd(c, old), c.Partition(story.Topic, 0).HighWatermark)
 
-	stage.Heading("meanwhile another replica leads; 100 orders reach it")
+	stage.Chapter("New leader", "meanwhile another replica leads; 100 orders reach it")
 	if err := c.Wait(ctx, brokersim.NewLeader(story.Topic, 0, old.ID())); err != nil {
 		return nil, err
 	}
@@ -70,25 +71,26 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 
-	stage.Heading("the network is restored")
+	stage.Chapter("Recovery", "the network is restored")
 	cut.Heal()
 	if err := c.Wait(ctx, brokersim.FullISR()); err != nil {
 		return nil, err
 	}
 
-	stage.Heading("everything is read back")
+	stage.Chapter("Read back", "everything is read back")
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
 	verdict := ledger.Verdict()
-	stage.Print(fmt.Sprintf("of the %d unacknowledged orders, %d are in the log", refused, verdict.Unacked))
-	return verdict, nil
+	stage.Explain(fmt.Sprintf("of the %d unacknowledged orders, %d are in the log", refused, verdict.Unacked))
+	return stage.Conclude(verdict), nil
 }
 
 // pinnedShop returns a shop whose client is seeded with only the given broker, and so uses
 // that broker's metadata. It tries each order once, with a timeout of 300 ms.
 func pinnedShop(c *brokersim.Cluster, only *brokersim.Broker, ledger *story.Ledger) (*story.Shop, error) {
 	return story.NewShop(c, ledger,
+		kgo.ClientID("pinned"),
 		kgo.SeedBrokers(only.Addr()),
 		kgo.DisableIdempotentWrite(), // an idempotent client may not abandon a batch that it has sent
 		kgo.MaxProduceRequestsInflightPerBroker(20),

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
@@ -54,10 +55,11 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	defer c.Close()
+	stage.Record(c, "Log aggregation")
 	stage.Follow(c, event.BrokerKilled, event.LeaderElected)
 	p := &pipeline{cluster: c, stage: stage, written: newTotals(), counted: newTotals()}
 
-	stage.Heading("%d aggregators share the logs of %d applications", len(aggregators), len(topics))
+	stage.Chapter("Group forms", "%d aggregators share the logs of %d applications", len(aggregators), len(topics))
 	for _, name := range aggregators {
 		stop, err := p.aggregate(ctx, name)
 		if err != nil {
@@ -73,14 +75,15 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		stage.Say("%s reads %v", m.ClientID, owned(m))
 	}
 
-	stage.Heading("the applications write, and the group coordinator is killed halfway")
+	stage.Chapter("Writes and a crash", "the applications write, and the group coordinator is killed halfway")
 	stage.Zero()
 	if err := p.flow(ctx, c.Broker(g.Broker)); err != nil {
 		return nil, err
 	}
 
-	stage.Heading("lines counted, compared with lines written")
 	table, v := compare(p.written, p.counted)
+	stage.Conclude(v)
+	stage.Heading("lines counted, compared with lines written")
 	stage.Print(table)
 	return v, nil
 }
@@ -117,7 +120,7 @@ func (p *pipeline) flow(ctx context.Context, victim *brokersim.Broker) error {
 
 // application writes its log without waiting for each acknowledgement. Every failsEvery-th line is an ERROR.
 func (p *pipeline) application(ctx context.Context, topic string, failsEvery int) error {
-	client, err := story.NewClient(p.cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	client, err := story.NewClient(p.cluster, kgo.ClientID(strings.TrimPrefix(topic, "logs.")), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer c.Close()
 	stage := story.NewStage(out)
 	defer stage.Close()
+	stage.Record(c, "No coordinator")
 	stage.Follow(c, event.CoordinatorKilled, event.CoordinatorStarted, event.CoordinatorActive, event.BrokerKilled, event.BrokerFenced, event.ISRShrunk)
 	ledger := story.NewLedger()
 	shop, err := story.NewShop(c, ledger)
@@ -39,7 +40,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return err
 	}
 
-	stage.Heading("the active node of the coordinator dies, and another one takes over")
+	stage.Chapter("One node dies", "the active node of the coordinator dies, and another one takes over")
 	first := c.Coordinator().Active()
 	if err := first.Kill(); err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 
-	stage.Heading("the new active node dies too: the metadata cannot change, but orders still flow")
+	stage.Chapter("No majority", "the new active node dies too: the metadata cannot change, but orders still flow")
 	if err := c.Coordinator().Active().Kill(); err != nil {
 		return nil, err
 	}
@@ -60,7 +61,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 
 	follower := c.Followers(story.Topic, 0)[0]
-	stage.Heading("a follower dies: acks=all waits for it, because no coordinator can remove it from the ISR")
+	stage.Chapter("Follower dies", "a follower dies: acks=all waits for it, because no coordinator can remove it from the ISR")
 	if err := follower.Kill(); err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	before, _ := ledger.Counts()
 	stage.Say("of 10 more orders, %d are acknowledged", before-100)
 
-	stage.Heading("one node of the coordinator returns, which restores the majority")
+	stage.Chapter("Recovery", "one node of the coordinator returns, which restores the majority")
 	if err := first.Start(); err != nil {
 		return nil, err
 	}
@@ -83,5 +84,5 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
-	return ledger.Verdict(), nil
+	return stage.Conclude(ledger.Verdict()), nil
 }

@@ -33,7 +33,8 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	defer c.Close()
-	ledger := story.NewLedger()
+	stage.Record(c, "Orders, at least once")
+	ledger := story.NewWorkLedger()
 	shop, err := story.NewShop(c, ledger)
 	if err != nil {
 		return nil, err
@@ -48,11 +49,12 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := k.runSteps(); err != nil {
 		return nil, err
 	}
+	ledger.Finish(c)
 	verdict := ledger.WorkVerdict()
 	for _, id := range verdict.Lost {
 		stage.Print("lost: " + id)
 	}
-	return verdict, nil
+	return stage.Conclude(verdict), nil
 }
 
 // A kitchen holds the state for the steps of the example, which runSteps runs in order.
@@ -76,7 +78,7 @@ func (k *kitchen) runSteps() error {
 }
 
 func (k *kitchen) open() error {
-	k.stage.Heading("ann, bob and cay join the group; orders flow, one every %v", pause)
+	k.stage.Chapter("Normal work", "ann, bob and cay join the group; orders flow, one every %v", pause)
 	for _, name := range []string{"ann", "bob", "cay"} {
 		w, err := newWorker(k.cluster, k.ledger, name)
 		if err != nil {
@@ -90,7 +92,7 @@ func (k *kitchen) open() error {
 func (k *kitchen) workerDies() error {
 	bob := k.workers[1]
 	k.workers, k.crashed = slices.Delete(k.workers, 1, 2), append(k.crashed, bob)
-	k.stage.Heading("bob crashes, after cooking and before committing")
+	k.stage.Chapter("Consumer dies", "bob crashes, after cooking and before committing")
 	if err := k.shop.Place(k.ctx, 100, pause); err != nil { // so that bob has something to cook
 		return err
 	}
@@ -104,7 +106,7 @@ func (k *kitchen) workerDies() error {
 // brokerDies kills the group coordinator, which also leads a partition of the orders.
 func (k *kitchen) brokerDies() error {
 	g, _ := k.cluster.Snapshot().Group(group)
-	k.stage.Heading("broker %d is killed, which is the group coordinator and leads a partition of orders", g.Broker)
+	k.stage.Chapter("Broker dies", "broker %d is killed, which is the group coordinator and leads a partition of orders", g.Broker)
 	k.stage.Zero()
 	if err := k.cluster.Broker(g.Broker).Kill(); err != nil {
 		return err
@@ -114,7 +116,7 @@ func (k *kitchen) brokerDies() error {
 
 func (k *kitchen) coordinatorDies() error {
 	active := k.cluster.Coordinator().Active()
-	k.stage.Heading("%s is killed, which manages the group's membership", active.Name())
+	k.stage.Chapter("Coordinator dies", "%s is killed, which manages the group's membership", active.Name())
 	k.stage.Zero()
 	if err := active.Kill(); err != nil {
 		return err
@@ -125,7 +127,7 @@ func (k *kitchen) coordinatorDies() error {
 // finish waits until the group has committed everything up to the end of each
 // partition. An order that was not cooked by then never will be.
 func (k *kitchen) finish() error {
-	k.stage.Heading("the last orders are cooked, and the consumers shut down")
+	k.stage.Chapter("Shutdown", "the last orders are cooked, and the consumers shut down")
 	var all []brokersim.Cond
 	for _, p := range k.cluster.Snapshot().Partitions {
 		if p.Topic == story.Topic {

@@ -21,10 +21,11 @@ const (
 // A worker is one process of the kitchen: it takes orders, cooks them, and commits
 // what is done. So an order is cooked at least once, whatever happens in between.
 type worker struct {
-	name   string
-	client *kgo.Client
-	link   *brokersim.Link
-	ledger *story.Ledger
+	name    string
+	cluster *brokersim.Cluster
+	client  *kgo.Client
+	link    *brokersim.Link
+	ledger  *story.Ledger
 
 	stop        context.CancelFunc
 	wg          sync.WaitGroup
@@ -33,7 +34,7 @@ type worker struct {
 }
 
 func newWorker(c *brokersim.Cluster, ledger *story.Ledger, name string) (*worker, error) {
-	w := &worker{name: name, link: c.Client(name), ledger: ledger}
+	w := &worker{name: name, cluster: c, link: c.Client(name), ledger: ledger}
 	client, err := story.NewClient(c,
 		kgo.ClientID(name),
 		kgo.Dialer(w.link.Dial),
@@ -81,7 +82,10 @@ func (w *worker) work(ctx context.Context) {
 	}
 }
 
-func (w *worker) cook(r *kgo.Record) { w.ledger.Processed(string(r.Key)) }
+func (w *worker) cook(r *kgo.Record) {
+	w.ledger.Processed(string(r.Key))
+	story.ReportProcessed(w.cluster, w.name, r.Topic, r.Partition, r.Offset)
+}
 
 // Crash kills the worker between cooking and committing, so that it cannot leave the group. It
 // returns how many orders were cooked but not committed.

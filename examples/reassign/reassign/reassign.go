@@ -29,16 +29,17 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer shop.Close()
 	m := &move{c: c, shop: shop, old: c.Leader(story.Topic, 0)}
 	stage, lastEvent := story.NewStage(out), c.Snapshot().Seq
+	stage.Record(c, "Reassignment")
 	for _, step := range []struct {
-		heading string
-		do      func(context.Context) error
+		title, heading string
+		do             func(context.Context) error
 	}{
-		{"50 orders, and a fourth broker is added: it gets no replicas automatically", m.addBroker},
-		{"the leader's replica is reassigned to it, but it cannot fetch yet; 50 more orders do not wait", m.begin},
-		{"during 100 more orders it copies the log and joins the ISR; only then is the old replica removed", m.complete},
-		{"the old broker has no replicas left, and is decommissioned", func(context.Context) error { return m.old.Decommission() }},
+		{"New broker", "50 orders, and a fourth broker is added: it gets no replicas automatically", m.addBroker},
+		{"Move begins", "the leader's replica is reassigned to it, but it cannot fetch yet; 50 more orders do not wait", m.begin},
+		{"Move ends", "during 100 more orders it copies the log and joins the ISR; only then is the old replica removed", m.complete},
+		{"Decommission", "the old broker has no replicas left, and is decommissioned", func(context.Context) error { return m.old.Decommission() }},
 	} {
-		stage.Heading("%s", step.heading)
+		stage.Chapter(step.title, "%s", step.heading)
 		if err := step.do(ctx); err != nil {
 			return nil, err
 		}
@@ -49,7 +50,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
-	return ledger.Verdict(), nil
+	return stage.Conclude(ledger.Verdict()), nil
 }
 
 // A move holds the state that the steps of the example share.

@@ -97,9 +97,14 @@ func (d outage) run(ctx context.Context, dir string, opts []brokersim.Option) (v
 		return v, "", fmt.Errorf("starting again: %w", err)
 	}
 	defer c.Close()
+	stage := story.NewStage(io.Discard) // the terminal shows only the table
+	stage.Record(c, d.name+": after")
+	stage.Chapter("Read back", "every node has started from its disk, and the orders are read back")
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return v, "", err
 	}
+	stage.Explain(d.why)
+	stage.Conclude(ledger.Verdict())
 	return ledger.Verdict(), describeElection(ctx, c), nil
 }
 
@@ -110,6 +115,9 @@ func (d outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts [
 		return err
 	}
 	defer c.Close()
+	stage := story.NewStage(io.Discard)
+	stage.Record(c, d.name+": before")
+	stage.Chapter("Writes", "200 orders with acks=all on three replicas")
 	shop, err := story.NewShop(c, ledger, kgo.AllowIdempotentProduceCancellation())
 	if err != nil {
 		return err
@@ -124,6 +132,7 @@ func (d outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts [
 	if err := shop.Place(placing, 50, time.Millisecond); err != nil {
 		return err
 	}
+	stage.Chapter("Outage", "%s, while some acks are on their way", d.name)
 	var errs []error
 	for _, b := range c.Brokers() {
 		errs = append(errs, d.broker(b))

@@ -23,6 +23,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer c.Close()
 	stage := story.NewStage(out)
 	defer stage.Close()
+	stage.Record(c, "Slow follower")
 	stage.Follow(c, event.ISRShrunk, event.ISRGrown, event.FaultInjected, event.FaultHealed)
 	ledger := story.NewLedger()
 	shop, err := story.NewShop(c, ledger)
@@ -31,14 +32,14 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	defer shop.Close()
 
-	stage.Heading("50 orders, acks=all: every replica keeps up")
+	stage.Chapter("Normal write", "50 orders, acks=all: every replica keeps up")
 	if err := shop.PlaceAll(ctx, 50); err != nil {
 		return nil, err
 	}
 	stage.Print(replicas(c))
 
 	slow := c.Followers(story.Topic, 0)[0]
-	stage.Heading("each write of broker %d now takes three seconds", slow.ID())
+	stage.Chapter("Slow disk", "each write of broker %d now takes three seconds", slow.ID())
 	stage.Zero()
 	disk := slow.Disk().Slow(3*time.Second, 0)
 	asked := time.Now()
@@ -58,7 +59,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	stage.Say("the 5 orders are acknowledged, %v after they were placed: the ISR had to shrink first", time.Since(asked).Round(100*time.Millisecond))
 	stage.Print(replicas(c))
 
-	stage.Heading("the disk is fast again")
+	stage.Chapter("Recovery", "the disk is fast again")
 	disk.Heal()
 	if err := c.Wait(ctx, brokersim.FullISR()); err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
-	return ledger.Verdict(), nil
+	return stage.Conclude(ledger.Verdict()), nil
 }
 
 // leaderEnd holds when the leader's log has reached offset.

@@ -52,6 +52,7 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 	defer c.Close()
 	stage := story.NewStage(out)
 	defer stage.Close()
+	stage.Record(c, map[bool]string{false: "Clean elections only", true: "Unclean election"}[allowed])
 	stage.Follow(c, event.BrokerKilled, event.BrokerStarted, event.ISRShrunk, event.ISRGrown, event.LeaderElected, event.LeaderLost, event.LogTruncated)
 	ledger := story.NewLedger()
 	shop, err := story.NewShop(c, ledger)
@@ -60,7 +61,7 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 	}
 	defer shop.Close()
 
-	stage.Heading("unclean.leader.election.enable=%v: the follower dies, and %d orders reach only the leader", allowed, unreplicated)
+	stage.Chapter("Follower dies", "unclean.leader.election.enable=%v: the follower dies, and %d orders reach only the leader", allowed, unreplicated)
 	leader, follower := c.Leader(story.Topic, 0), c.Followers(story.Topic, 0)[0]
 	if err := follower.Kill(); err != nil {
 		return 0, err
@@ -72,7 +73,7 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 		return 0, err
 	}
 
-	stage.Heading("the leader dies, and the follower returns without those orders")
+	stage.Chapter("Leader dies", "the leader dies, and the follower returns without those orders")
 	if err := leader.Kill(); err != nil {
 		return 0, err
 	}
@@ -94,7 +95,7 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 		}
 	}
 
-	stage.Heading("the old leader returns")
+	stage.Chapter("Recovery", "the old leader returns")
 	if err := leader.Start(); err != nil {
 		return 0, err
 	}
@@ -106,5 +107,6 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 	}
 	lost = len(ledger.Verdict().Lost)
 	stage.Say("%d acknowledged orders are lost", lost)
+	stage.Conclude(ledger.Verdict())
 	return lost, nil
 }

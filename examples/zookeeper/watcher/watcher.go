@@ -40,22 +40,23 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer conn.Close()
 	w := watcher{c: c, conn: conn, stage: story.NewStage(out), lastEvent: c.Snapshot().Seq}
 	defer w.stage.Close()
+	w.stage.Record(c, "ZooKeeper watches")
 
-	w.stage.Heading("a ZooKeeper client reads two znodes, and sets a watch on each")
+	w.stage.Chapter("Watches", "a ZooKeeper client reads two znodes, and sets a watch on each")
 	if err := errors.Join(w.readBrokers(), w.readState()); err != nil {
 		return nil, err
 	}
 	leader := c.Leader(story.Topic, 0)
-	w.stage.Heading("the leader dies: the coordinator elects a new one, and the client is notified")
+	w.stage.Chapter("Failover", "the leader dies: the coordinator elects a new one, and the client is notified")
 	if err := w.runStep(ctx, leader.Kill, brokersim.NewLeader(story.Topic, 0, leader.ID())); err != nil {
 		return nil, err
 	}
-	w.stage.Heading("the old leader returns as a follower")
+	w.stage.Chapter("Recovery", "the old leader returns as a follower")
 	if err := w.runStep(ctx, leader.Start, brokersim.FullISR()); err != nil {
 		return nil, err
 	}
 	w.verdict.Decided = c.Partition(story.Topic, 0).Leader
-	return w.verdict, nil
+	return w.stage.Conclude(w.verdict), nil
 }
 
 type watcher struct {
