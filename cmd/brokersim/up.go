@@ -15,6 +15,7 @@ import (
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/examples"
+	"github.com/brokersim/brokersim/internal/toolbar"
 	"github.com/brokersim/brokersim/page"
 	"github.com/brokersim/brokersim/page/live"
 )
@@ -120,7 +121,14 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	defer shell.close()
 	ctx, out = shell.ctx, shell.out
 	if u.page >= 0 {
-		server, err := live.Serve(u.page, recorder, func(line string) error { return executeLine(c, line, out) }, viewerExamples()...)
+		clients := toolbar.New(c, strings.Join(c.Addrs(), ","))
+		defer clients.Close()
+		server, err := live.Serve(u.page, recorder, func(line string) error {
+			if toolbar.Handles(line) {
+				return clients.Do(line)
+			}
+			return executeLine(c, line, out)
+		}, viewerExamples()...)
 		if err != nil {
 			return errors.Join(fmt.Errorf("--page %d: %w; choose another port, or omit it to get a free one", u.page, err), c.Close())
 		}

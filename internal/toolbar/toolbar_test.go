@@ -1,0 +1,43 @@
+//go:build synctests
+
+package toolbar
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/brokertest"
+)
+
+func TestClients_ProduceAndConsumeOnCommand(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.BrokerConfig("offsets.topic.num.partitions=1"))
+		clients := New(c.Cluster, "")
+		defer clients.Close()
+		require.ErrorContains(t, clients.Do("consumer kill"), "add one first")
+		require.ErrorContains(t, clients.Do("producer acks 2"), "there is no command")
+		for _, line := range []string{"producer start", "consumer add", "consumer add"} {
+			require.True(t, Handles(line))
+			require.NoError(t, clients.Do(line))
+		}
+		c.Must(brokersim.All(brokersim.GroupStable(group, 2), brokersim.CommittedOffset(group, topic, 2, 1)))
+		require.NoError(t, clients.Do("producer acks 1"))
+		require.NoError(t, clients.Do("consumer kill"))
+		c.Must(brokersim.GroupStable(group, 1))
+
+		require.NoError(t, clients.Do("producer stop"))
+		written := func() (n int64) {
+			time.Sleep(3 * pause)
+			for p := range int32(3) {
+				n += c.Partition(topic, p).HighWatermark
+			}
+			return n
+		}
+		require.Equal(t, written(), written())
+		clients.Close()
+		require.ErrorIs(t, clients.Do("producer start"), brokersim.ErrClosed)
+	})
+}
