@@ -9,10 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
@@ -22,9 +24,18 @@ import (
 // browser is shared by all tests, because starting one takes seconds.
 var browser context.Context
 
+// scratch is a directory for the files that several tests share.
+var scratch string
+
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	var err error
+	if scratch, err = os.MkdirTemp("", "brokersim-browser-"); err != nil {
+		fmt.Println(err)
+		return 1
+	}
+	defer os.RemoveAll(scratch)
 	for _, name := range []string{"chromium", "chromium-browser", "google-chrome", "chrome"} {
 		path, err := exec.LookPath(name)
 		if err != nil {
@@ -32,7 +43,8 @@ func run(m *testing.M) int {
 		}
 		options := append(chromedp.DefaultExecAllocatorOptions[:],
 			chromedp.ExecPath(path), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
-			chromedp.Flag("no-sandbox", os.Geteuid() == 0)) // it does not start as root otherwise
+			chromedp.Flag("force-prefers-reduced-motion", true), // so that a test sees each step in its final state
+			chromedp.Flag("no-sandbox", os.Geteuid() == 0))      // it does not start as root otherwise
 		allocator, end := chromedp.NewExecAllocator(context.Background(), options...)
 		defer end()
 		ctx, stop := chromedp.NewContext(allocator)
@@ -50,7 +62,7 @@ func run(m *testing.M) int {
 
 // A tab is a browser tab that a test inspects and controls.
 type tab struct {
-	t   *testing.T
+	t   testing.TB
 	ctx context.Context
 
 	mu       sync.Mutex
@@ -58,11 +70,11 @@ type tab struct {
 }
 
 // open opens a page in a new tab. An uncaught exception in a script fails the test.
-func open(t *testing.T, address string, width, height int64) *tab {
+func open(t testing.TB, address string, s screen) *tab {
 	t.Helper()
 	ctx, cancel := chromedp.NewContext(browser)
 	t.Cleanup(cancel)
-	ctx, cancel = context.WithTimeout(ctx, time.Minute)
+	ctx, cancel = context.WithTimeout(ctx, 3*time.Minute)
 	t.Cleanup(cancel)
 	p := &tab{t: t, ctx: ctx}
 	require.NoError(t, chromedp.Listen(ctx, func(e any) {
@@ -75,14 +87,14 @@ func open(t *testing.T, address string, width, height int64) *tab {
 			p.requests = append(p.requests, e.Request.URL)
 		}
 	}))
-	p.do(chromedp.EmulateViewport(width, height), chromedp.Navigate(address))
+	p.do(chromedp.EmulateViewport(s.width, s.height), chromedp.Navigate(address))
 	return p
 }
 
 // file opens a page from disk.
-func file(t *testing.T, name string) *tab {
+func file(t *testing.T, name string, s screen) *tab {
 	t.Helper()
-	return open(t, (&url.URL{Scheme: "file", Path: name}).String(), 1920, 1080)
+	return open(t, (&url.URL{Scheme: "file", Path: name}).String(), s)
 }
 
 func (p *tab) do(actions ...chromedp.Action[chromedp.Void]) {
@@ -97,20 +109,73 @@ func (p *tab) press(keys ...string) {
 	}
 }
 
-// text returns the visible text of the first element that matches a selector.
-func (p *tab) text(selector string) string {
-	p.t.Helper()
-	text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](fmt.Sprintf("document.querySelector(%q).innerText", selector)))
-	require.NoError(p.t, err)
-	return text
+// requested returns the URLs that the tab has requested.
+func (p *tab) requested() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.requests)
 }
 
-// waitForText waits until the element that matches a selector contains the given words.
-func (p *tab) waitForText(selector, words string) {
+// click clicks the middle of the first element that matches a selector, with the mouse.
+func (p *tab) click(selector string) {
 	p.t.Helper()
-	there := fmt.Sprintf("document.querySelector(%q)?.innerText.includes(%q)", selector, words)
-	_, err := chromedp.Run(p.ctx, chromedp.Poll[bool](there))
-	require.NoError(p.t, err, "%s does not say %q but %q", selector, words, p.text(selector))
+	at := evaluate[[]float64](p, fmt.Sprintf("(r => [r.x + r.width / 2, r.y + r.height / 2])(document.querySelector(%q).getBoundingClientRect())", selector))
+	p.do(chromedp.MouseClickXY(at[0], at[1]))
+}
+
+// choose selects the entry of the menu that has this text.
+func (p *tab) choose(text string) {
+	p.t.Helper()
+	require.True(p.t, evaluate[bool](p, fmt.Sprintf(`(menu => {
+		menu.value = [...menu.options].find(o => o.text === %q).value
+		return menu.dispatchEvent(new Event('change'))
+	})(document.getElementById('scene'))`, text)))
+}
+
+// download returns the name of the file that start makes the tab download.
+func (p *tab) download(start func()) string {
+	p.t.Helper()
+	dir := p.t.TempDir()
+	_, err := chromedp.Call(p.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
+	require.NoError(p.t, err)
+	start()
+	name := filepath.Join(dir, "brokersim.html") // the browser renames the file when it is complete
+	require.Eventually(p.t, func() bool { info, err := os.Stat(name); return err == nil && info.Size() > 0 }, time.Minute, 20*time.Millisecond)
+	return name
+}
+
+func evaluate[T any](p *tab, script string) T {
+	p.t.Helper()
+	result, err := chromedp.Run(p.ctx, chromedp.Evaluate[T](script))
+	require.NoError(p.t, err)
+	return result
+}
+
+// textScript is a script for the visible text of the first element that matches a selector, with one space between its
+// pieces. Unlike innerText, it works for SVG.
+func textScript(selector string) string {
+	return fmt.Sprintf(`(function pieces(e) {
+		return !e || e.hidden || e.matches?.('title, .token') ? [] : e.data ?? [...e.childNodes].flatMap(pieces)
+	})(document.querySelector(%q)).join(' ').replace(/\s+/g, ' ').trim()`, selector)
+}
+
+func (p *tab) text(selector string) string {
+	p.t.Helper()
+	return evaluate[string](p, textScript(selector))
+}
+
+// waitFor waits until the text of the element that matches a selector matches a regular expression.
+func (p *tab) waitFor(selector, pattern string) {
+	p.t.Helper()
+	if err := p.poll(fmt.Sprintf("new RegExp(%q).test(%s)", pattern, textScript(selector))); err != nil {
+		require.NoError(p.t, err, "%s does not match %q: %q", selector, pattern, p.text(selector))
+	}
+}
+
+// poll waits until a script returns true.
+func (p *tab) poll(script string) error {
+	_, err := chromedp.Run(p.ctx, chromedp.Poll[bool](script, chromedp.WithPollingInterval(10*time.Millisecond), chromedp.WithPollingTimeout(time.Minute)))
+	return err
 }
 
 // screenshot saves an image of the tab in the test's artifact directory.

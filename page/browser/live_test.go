@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +23,7 @@ import (
 )
 
 // serve starts a cluster and its viewer. acted receives every shell command that the viewer sends.
-func serve(t *testing.T, opts ...brokersim.Option) (c *brokersim.Cluster, s *live.Server, acted chan string) {
+func serve(t testing.TB, opts ...brokersim.Option) (c *brokersim.Cluster, s *live.Server, acted chan string) {
 	t.Helper()
 	recorder, acted := page.New("live"), make(chan string, 100)
 	c, err := brokersim.New(t.Context(), append(opts, recorder.Option(), brokersim.Topic("orders", 1, 3))...)
@@ -47,8 +49,8 @@ func serve(t *testing.T, opts ...brokersim.Option) (c *brokersim.Cluster, s *liv
 // Using only the keyboard, a user kills the leader, sees that producers continue, restarts it, and saves the page.
 func TestKeyboardControlsALiveCluster(t *testing.T) {
 	c, s, acted := serve(t)
-	p := open(t, s.URL(), 1280, 720)
-	p.waitForText("#live", "live")
+	p := open(t, s.URL(), screens[0])
+	p.waitFor("#status", "live")
 	ctx, stop := context.WithTimeout(t.Context(), 30*time.Second)
 	defer stop()
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(20*time.Millisecond))
@@ -56,21 +58,22 @@ func TestKeyboardControlsALiveCluster(t *testing.T) {
 	defer client.Close()
 	produce := func() { require.NoError(t, client.ProduceSync(ctx, kgo.StringRecord("an order")).FirstErr()) }
 	produce()
+	p.waitFor("#producers", "kgo .* 1 appended 1 acks sent") // an outside client appears
 
 	leader := c.Leader("orders", 0)
 	p.press(fmt.Sprint(leader.ID()))
-	require.Contains(t, p.text(".broker.chosen"), fmt.Sprint("Broker ", leader.ID()))
+	require.Equal(t, fmt.Sprint(leader.ID()), p.text("#choose [aria-pressed=true]"))
 	p.press("k")
-	p.waitForText("#typed", fmt.Sprint("kill ", leader.ID()))
+	p.waitFor("#typed", fmt.Sprint("kill ", leader.ID()))
 	require.Equal(t, fmt.Sprint("kill ", leader.ID()), <-acted)
-	p.waitForText("#story", "leads, epoch 1")
+	p.waitFor("#quorum", "epoch 1")
 	produce()
-	p.waitForText("#story", "producers continue")
+	p.waitFor("#say", "The high watermark is 2, and the ack is sent")
 	p.screenshot("killed")
 	p.press("k")
 	require.Equal(t, fmt.Sprint("start ", leader.ID()), <-acted)
-	p.waitForText("#story", "ISR grows to")
-	require.NoError(t, c.Wait(ctx, brokersim.FullISR()))
+	p.waitFor("#events", "ISR grows to")
+	require.NoError(t, c.Wait(ctx, brokersim.All(brokersim.FullISR(), highWatermarksAt(2))))
 
 	resp, err := http.Get(s.URL() + "saved.html")
 	require.NoError(t, err)
@@ -81,11 +84,19 @@ func TestKeyboardControlsALiveCluster(t *testing.T) {
 	_, err = f.ReadFrom(resp.Body)
 	require.NoError(t, err)
 	require.NoError(t, f.Close())
-	saved := file(t, name)
+	saved := file(t, name, screens[0])
 	saved.press(kb.End)
 	p.press("n")
-	for _, part := range []string{"#quorum", ".lanes"} {
-		require.Equal(t, p.text(part), saved.text(part))
+	for _, part := range []string{"#quorum", "#brokers"} {
+		p.waitFor(part, "^"+regexp.QuoteMeta(saved.text(part))+"$")
+	}
+}
+
+// highWatermarksAt holds when every replica of orders-0 knows that high watermark.
+func highWatermarksAt(offset int64) brokersim.Cond {
+	return func(s brokersim.Snapshot) (bool, string) {
+		p, _ := s.Partition("orders", 0)
+		return !slices.ContainsFunc(p.Replicas, func(r brokersim.ReplicaState) bool { return r.HW != offset }), "the followers' high watermarks"
 	}
 }
 
@@ -100,11 +111,12 @@ func TestUsersTextStaysText(t *testing.T) {
 	defer stop()
 	go client.PollFetches(ctx)
 	require.NoError(t, c.Wait(ctx, brokersim.GroupStable(evil, 1)))
-	p := open(t, s.URL(), 1920, 1080)
-	p.waitForText("#groups", "Group "+evil)
-	p.waitForText("#story", evil)
+	p := open(t, s.URL(), screens[1])
+	p.waitFor("#events", regexp.QuoteMeta(evil))
+	require.Equal(t, "Group "+evil, evaluate[string](p, "document.querySelector('#groups title').textContent"))
+	require.Zero(t, evaluate[int](p, "document.images.length"))
 	p.screenshot("text")
-	for _, address := range p.requests {
+	for _, address := range p.requested() {
 		require.True(t, strings.HasPrefix(address, s.URL()), address)
 	}
 }
@@ -122,8 +134,8 @@ fetch('%[1]sdo', {method: 'POST', mode: 'no-cors', body: 'kill 1'}).catch(() => 
 </script>`, s.URL())
 	}))
 	defer other.Close()
-	p := open(t, other.URL, 800, 600)
-	p.waitForText("#done", "tried")
+	p := open(t, other.URL, screens[0])
+	p.waitFor("#done", "tried")
 	require.Empty(t, acted)
 	require.Equal(t, brokersim.Running, c.Broker(1).Process())
 }
@@ -131,11 +143,11 @@ fetch('%[1]sdo', {method: 'POST', mode: 'no-cors', body: 'kill 1'}).catch(() => 
 // The browser shows an event soon after it has happened.
 func TestWhatHappensIsSeenAtOnce(t *testing.T) {
 	c, s, _ := serve(t)
-	p := open(t, s.URL(), 1920, 1080)
-	p.waitForText("#live", "live")
+	p := open(t, s.URL(), screens[1])
+	p.waitFor("#status", "live")
 	began := time.Now()
 	require.NoError(t, c.Broker(2).Kill())
-	p.waitForText("#story", "broker 2 is killed")
+	p.waitFor("#events", "Broker 2 is killed")
 	t.Logf("seen after %v", time.Since(began))
 	require.Less(t, time.Since(began), 5*time.Second) // 100 ms, on a machine that has nothing else to do
 }

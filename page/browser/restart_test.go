@@ -19,8 +19,8 @@ import (
 // the two apart.
 func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	_, first, _ := serve(t)
-	p := open(t, first.URL(), 1280, 720)
-	p.waitForText("#live", "live")
+	p := open(t, first.URL(), screens[0])
+	p.waitFor("#status", "live")
 	address, err := url.Parse(first.URL())
 	require.NoError(t, err)
 	port, err := strconv.Atoi(address.Port())
@@ -31,7 +31,7 @@ func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	require.NoError(t, err)
 	defer c.Close()
 	require.NoError(t, first.Close())
-	p.waitForText("#live", "no connection")
+	p.waitFor("#status", "no connection")
 	loaded, reloaded := context.WithCancel(p.ctx)
 	defer reloaded()
 	require.NoError(t, chromedp.Listen(p.ctx, func(e any) {
@@ -42,7 +42,7 @@ func TestAnOpenTabShowsTheNextClusterOnItsPort(t *testing.T) {
 	next, err := live.Serve(port, recorder, nil)
 	require.NoError(t, err)
 	defer next.Close()
-	<-loaded.Done() // waitForText fails if the tab reloads meanwhile
-	p.waitForText("#title", "the next cluster")
-	p.waitForText("#live", "live")
+	<-loaded.Done() // waitFor fails if the tab reloads meanwhile
+	p.waitFor("#about", "Topic bills")
+	p.waitFor("#status", "live")
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -26,7 +25,7 @@ func TestAnOpenTransactionStandsOut(t *testing.T) {
 		require.NoError(t, err)
 		return r.Offset
 	}
-	p := open(t, s.URL(), 1920, 1080)
+	p := open(t, s.URL(), screens[1])
 	for i := range 10 {
 		cl := producer(fmt.Sprint("pricer-", i))
 		for range 20 {
@@ -36,17 +35,15 @@ func TestAnOpenTransactionStandsOut(t *testing.T) {
 	}
 	const id = "slow <b>one"
 	slow := producer(id)
-	p.waitForText("#brokers", fmt.Sprintf("last stable %d,", write(slow)))
-	p.waitForText("#transactions", fmt.Sprintf("%s: open, at broker %d", id, c.TransactionBroker(id).ID()))
-	p.waitForText("#transactions", "and 7 more, 0 of them unfinished")
-	p.screenshot("open")
-	wrong, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](illegible+"(16)"))
-	require.NoError(t, err)
-	require.Empty(t, wrong)
+	p.waitFor("#brokers", fmt.Sprintf(`last stable %d\b`, write(slow)))
+	p.waitFor("#transactions", fmt.Sprintf("%s open, at broker %d", id, c.TransactionBroker(id).ID()))
+	p.waitFor("#transactions", "9 more, 0 unfinished")
+	p.requireLegible(screens[1], "open")
 
 	require.NoError(t, slow.EndTransaction(t.Context(), kgo.TryAbort))
-	p.waitForText("#transactions", id+": aborted")
-	p.waitForText("#story", "more transactions are committed")
-	_, err = chromedp.Run(p.ctx, chromedp.Poll[bool]("!document.querySelector('#brokers').innerText.includes('last stable')"))
-	require.NoError(t, err)
+	p.waitFor("#transactions", id+" aborted")
+	p.waitFor("#brokers", "^(?!.*last stable).* abort ")
+	p.waitFor("#brokers .aborted", `^\d+$`)
+	p.press("l")
+	require.Contains(t, p.text("#lines"), "more transactions are committed")
 }
