@@ -68,6 +68,10 @@ compat: ## test other Go clients in consumer groups over TCP (a separate module)
 browser: ## test the viewer in Chromium (a separate module)
 	.ci/run browser
 
+.PHONY: playground
+playground: ## build the viewer with a cluster in WebAssembly, as static files in DIR (default cmd/playground/site)
+	$(GO) run ./cmd/playground $(or $(DIR),cmd/playground/site)
+
 .PHONY: bench
 bench: ## run every benchmark once
 	$(GO) test -run '^$$' -bench . -benchtime 1x ./...
@@ -97,7 +101,7 @@ api: ## check that programs written against earlier releases still compile
 	.ci/api
 
 .PHONY: lint
-lint: ## run gofmt, go vet, golangci-lint and shellcheck
+lint: ## run gofmt, go vet, golangci-lint, shellcheck, tsc and ESLint
 	.ci/run format vet lint
 
 .PHONY: ci

@@ -43,10 +43,11 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	defer stage.Close()
 
 	stage.Heading("an ordinary test: the billing service commits %d orders, and then bills them", orderCount)
-	if o := play(CommitFirst, explore.Schedule{Seed: 1}, opts); o.Failed() {
+	if o := play(CommitFirst, explore.Schedule{Seed: 1}, append(opts, stage.RecordNext("Without faults"))); o.Failed() {
 		return nil, fmt.Errorf("the story fails without any fault: %v", o.Failures[0])
 	}
 	stage.Print("the test passes: every order is billed")
+	stage.ConcludeWith("The test passes: every order is billed.")
 
 	stage.Heading("the search runs the same test with crashes at random requests, responses and effects")
 	found := search(ctx, CommitFirst, 100)
@@ -59,16 +60,20 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 
 	stage.Heading("this schedule repeats the failure")
 	failed := found.Shrunk
-	if o := play(CommitFirst, schedule, opts); o.Failed() { // in real time the same faults may miss the bug
+	if o := play(CommitFirst, schedule, append(opts, stage.RecordNext("With the crash"))); o.Failed() { // in real time the same faults may miss the bug
 		failed = o
+		stage.Fail(fmt.Errorf("%s (%s)", o.Failures[0].Text, strings.ReplaceAll(schedule.String(), "\n", "; ")))
+	} else {
+		stage.ConcludeWith("This time the crash has missed the bug.")
 	}
 	stage.Print(strings.Join(failed.Timeline, "\n"))
 	stage.Print(strings.ReplaceAll(failed.Failures[0].Text, "\n\t", " "))
 
 	stage.Heading("the fix: the service bills the orders, and then commits them")
-	if o := play(BillFirst, schedule, opts); o.Failed() {
+	if o := play(BillFirst, schedule, append(opts, stage.RecordNext("Fixed, with the crash"))); o.Failed() {
 		return nil, fmt.Errorf("the fixed service fails: %v", o.Failures[0])
 	}
+	stage.ConcludeWith("The test passes: the service bills the orders, and then commits them.")
 	fixed := search(ctx, BillFirst, fixedRuns)
 	stage.Print(fmt.Sprintf("the schedule passes, and so do %d further runs with %d crashes", fixed.Runs, fixed.Faults()))
 	return verdict{found.Number, len(schedule.Faults), fixed.Runs}, ctx.Err()
