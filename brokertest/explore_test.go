@@ -172,6 +172,7 @@ func TestExplore_Output(t *testing.T) {
 				page, err := os.ReadFile(string(file))
 				require.NoError(t, err)
 				require.Regexp(t, `lost transfers: \d`, string(page))
+				require.Contains(t, string(page), "The schedule injects")
 				require.Regexp(t, `when bank does credit #\d: crash bank`, string(page))
 			}
 		})

@@ -19,7 +19,7 @@ import (
 
 // A report collects the output and artifacts of a failed test.
 //
-// Recording takes goroutines and timers, which change what a seed does. Under exact replay a report therefore records
+// Recording takes a goroutine, which changes what a seed does. Under exact replay a report therefore records
 // even if no artifacts are kept, so that go test -artifacts shows the run that has failed without it.
 type report struct {
 	tb       TB

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/trace"
 )
 
 // A Run is one execution of a story by [Explore] or [Replay], in virtual time. Pass it wherever a test's *testing.T would
@@ -52,7 +53,7 @@ func (r *Run) Start(opts ...brokersim.Option) *C {
 func (r *Run) Go(name string, main func(context.Context, *Program) error) (done <-chan struct{}) {
 	r.Helper()
 	return runOf(r).Go(name, func(ctx context.Context, p *explore.Process) error {
-		return main(ctx, &Program{Link: p.Link, process: p, cluster: r.cluster})
+		return main(ctx, &Program{Link: p.Link, name: name, process: p, cluster: r.cluster})
 	})
 }
 
@@ -67,6 +68,7 @@ func (r *Run) Calm() { runOf(r).Calm() }
 type Program struct {
 	*brokersim.Link
 
+	name    string
 	process *explore.Process
 	cluster *C
 }
@@ -88,5 +90,8 @@ func (p *Program) Do(what string, effect func()) error { return p.process.Do(wha
 // history.Group.Processed does. The run then fails if a record of the group's topics was never processed.
 func (p *Program) Processed(group, topic string, partition int32, offset int64) error {
 	h := p.cluster.History(group)
-	return p.Do("process", func() { h.Processed(topic, partition, offset) })
+	return p.Do("process", func() {
+		h.Processed(topic, partition, offset)
+		runOf(p.cluster.tb).Viewer().Add(trace.Entry{Kind: trace.Processed, Client: p.name, Topic: topic, Partition: partition, First: offset})
+	})
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/trace"
 )
 
 // A Node is a broker or a coordinator node.
@@ -68,6 +70,10 @@ func (i *Injection) begin(detail string) (first bool) {
 	i.begun.Do(func() {
 		r := i.Run
 		r.Notef("%v%s", r.schedule.Faults[i.index], detail)
+		if viewer := r.Viewer(); viewer.On() { // the cluster emits no event for a pause, a restart or a reset of a program
+			action := strings.TrimSpace(i.Kind + " " + i.Target)
+			viewer.Add(trace.Entry{Kind: trace.Said, Text: fmt.Sprintf("The schedule injects %q: its line is %q", action, r.schedule.Faults[i.index])})
+		}
 		r.mu.Lock()
 		r.outcome.Faults[i.index] = FaultResult{Injected: true, At: time.Since(r.began), Target: i.Target}
 		r.mu.Unlock()

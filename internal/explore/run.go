@@ -14,6 +14,8 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/internal/waiting"
 )
 
@@ -114,6 +116,9 @@ func (r *Run) Attach(c *brokersim.Cluster) error {
 	r.startTriggers()
 	return nil
 }
+
+// Viewer returns the tap through which the viewer's recorder learns what the cluster cannot see. Call it after Attach.
+func (r *Run) Viewer() trace.Tap { return machine.TraceOf(r.cluster.Coordinator().Node(1)) }
 
 // Execute runs the story and its cleanups, and ends its programs. The goroutines of the story and its programs may
 // remain, because Go cannot stop them.
