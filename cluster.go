@@ -66,7 +66,7 @@ type Cluster struct {
 // fails or ctx ends first, nothing is left running. The caller must Close the cluster; in tests, brokertest.Start
 // does that.
 func New(ctx context.Context, opts ...Option) (*Cluster, error) {
-	cfg := defaults()
+	cfg := defaultConfig()
 	for _, o := range opts {
 		if o != nil {
 			o.apply(&cfg)

@@ -22,7 +22,7 @@ import (
 // broker that served this request too early would auto-create the topic with one partition. started is called when
 // a broker has started.
 func startWithEarlyClient(t *testing.T, ctx context.Context, started func(), opts ...Option) (*Cluster, net.Conn, error) {
-	cfg := defaults()
+	cfg := defaultConfig()
 	for _, o := range append(opts, Topic("orders", 3, 3)) {
 		o.apply(&cfg)
 	}
@@ -99,7 +99,7 @@ func TestNoListenerIsLeftOfAFailedStart(t *testing.T) {
 	require.NoError(t, err)
 	defer taken.Close()
 	port := taken.Addr().(*net.TCPAddr).Port
-	cfg := defaults()
+	cfg := defaultConfig()
 	Ports(port - 1).apply(&cfg) // broker 2 gets the one that is taken
 	Listen("127.0.0.1", "127.0.0.2").apply(&cfg)
 	configs, err := cfg.resolve()

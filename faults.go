@@ -260,7 +260,7 @@ func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
 	return b.c.faults.inject("", what, func() {
 		heal()
 		if next.remaining() == n {
-			b.c.faults.noEffect.unmatched(what)
+			b.c.faults.noEffect.reportUnmatched(what)
 		}
 	}).until(func() bool { return next.remaining() == 0 })
 }
@@ -346,8 +346,10 @@ func (n *noEffect) report(err error) error {
 	return err
 }
 
-// unmatched reports a FailNext or Intercept fault that was healed before any request matched it.
-func (n *noEffect) unmatched(what string) { _ = n.report(fmt.Errorf("no request matched %q", what)) }
+// reportUnmatched reports a FailNext or Intercept fault that was healed before any request matched it.
+func (n *noEffect) reportUnmatched(what string) {
+	_ = n.report(fmt.Errorf("no request matched %q", what))
+}
 
 // unlessRunning reports an action that needs a running node, if the node is in another state.
 func (n *noEffect) unlessRunning(action string, node fmt.Stringer, state Process) {

@@ -104,7 +104,7 @@ func (n *Network) Intercept(from, to []End, apiKey int16, do Action) *Fault {
 			stop()
 			close(healed)
 			if !matched.Load() {
-				n.c.faults.noEffect.unmatched(what)
+				n.c.faults.noEffect.reportUnmatched(what)
 			}
 		}
 	})

@@ -54,7 +54,7 @@ type topic struct {
 	cfg            []string
 }
 
-func defaults() config {
+func defaultConfig() config {
 	return config{
 		brokers: 3, coordinators: 3, hosts: []string{"127.0.0.1"},
 		logger: slog.New(slog.DiscardHandler), seed: 1, timescale: 1, eventCapacity: 1 << 13, snapshotEvery: 8192,

@@ -90,7 +90,7 @@ func TestEveryMistakeIsNamed(t *testing.T) {
 
 func resolved(t *testing.T, opts ...Option) *metadata.BrokerConfig {
 	t.Helper()
-	cfg := defaults()
+	cfg := defaultConfig()
 	for _, o := range opts {
 		o.apply(&cfg)
 	}
@@ -108,7 +108,7 @@ func TestTimings(t *testing.T) {
 	slow := resolved(t, short, Timescale(10))
 	require.Equal(t, 5*time.Second, slow.ReplicaLagTimeMax, "whatever else is set")
 	require.Equal(t, 10*time.Second, slow.SessionTimeout)
-	cfg := defaults()
+	cfg := defaultConfig()
 	Timescale(10).apply(&cfg)
 	require.Equal(t, 5*time.Second, cfg.raftTimeout())
 }
@@ -118,7 +118,7 @@ func TestLaterBrokerConfigWins(t *testing.T) {
 }
 
 func TestNilOption_IsIgnored(t *testing.T) {
-	require.Equal(t, slog.DiscardHandler, defaults().logger.Handler())
+	require.Equal(t, slog.DiscardHandler, defaultConfig().logger.Handler())
 	_, err := New(t.Context(), nil, Brokers(0))
 	require.ErrorContains(t, err, "Brokers(0)")
 }

@@ -20,7 +20,7 @@ import (
 // TestASearchIsCheap measures the CPU time of one run of a fault search on one core, and the memory that remains of it.
 // It is a test because benchmarks cannot run in virtual time.
 func TestASearchIsCheap(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	clustertest.NeedVirtualClients(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const warmUp, measured = 20, 200

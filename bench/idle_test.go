@@ -18,7 +18,7 @@ import (
 // TestAnIdleHourIsCheap measures the CPU time of one virtual hour on one core, compared with an hour of plain timers.
 // It is a test because benchmarks cannot run in virtual time.
 func TestAnIdleHourIsCheap(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	hour := func(of string, f func(*testing.T)) time.Duration {
 		runtime.GC()

@@ -100,7 +100,7 @@ func (h *produceHandler) appendAll(ctx context.Context, req *kmsg.ProduceRequest
 		}
 		switch {
 		case p.err != nil:
-		case transactional(p.batch):
+		case isTransactionalData(p.batch):
 			waiting = append(waiting, transactionalBatch{p.batch, i})
 		default:
 			p.appended, p.err = p.replica.Append(ctx, p.batch, req.Acks, now)

@@ -43,7 +43,7 @@ func (s *lifecycleManager) sendHeartbeats(ctx context.Context) error {
 			return err
 		}
 		s.channel.lease.heartbeatAcked(sent, response.IsFenced)
-		timer.Reset(clock.InStep(s.cfg.config().HeartbeatInterval, time.Now()))
+		timer.Reset(clock.UntilNextTick(s.cfg.config().HeartbeatInterval, time.Now()))
 	}
 }
 

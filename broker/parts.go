@@ -95,7 +95,7 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	b.ticker = newTicker(cfg, b.replicas)
 	b.logs = logdir.NewManager(logdir.Config{
 		ID: cfg.ID, ClusterID: cfg.ClusterID, FS: cfg.FS, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger,
-		Configs: cfg.config, Replicas: b.replicas, ChangedSince: b.ticker.queue.since, Failed: b.fail,
+		Configs: cfg.config, Replicas: b.replicas, ChangedSince: b.ticker.queue.changedSince, Failed: b.fail,
 	})
 	isrChanges := newAlterPartitionManager(cfg, b.epoch.Load, altering.Do, b.images.pending.Load, b.replicas.Replica)
 	m := &replicaManager{

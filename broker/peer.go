@@ -76,7 +76,7 @@ func (p *peer) Fetch(ctx context.Context, req replication.FetchRequest) (replica
 		return replication.FetchResponse{}, err
 	}
 	if len(req.Partitions) == 0 { // the follower is idle, so align its wakeups with the other periodic timers
-		early := req.MaxWait - clock.InStep(req.MaxWait, time.Now())
+		early := req.MaxWait - clock.UntilNextTick(req.MaxWait, time.Now())
 		req.MaxWait -= early.Truncate(time.Millisecond)
 	}
 	p.buildRequest(id, epoch, req)

@@ -22,8 +22,8 @@ type transactionalBatch struct {
 	result int // its index in the request's results
 }
 
-// transactional reports whether an unvalidated batch is marked as transactional and is not a control batch.
-func transactional(batch record.Batch) bool {
+// isTransactionalData reports whether an unvalidated batch is marked as transactional and is not a control batch.
+func isTransactionalData(batch record.Batch) bool {
 	return len(batch) >= record.HeaderSize && batch[magicAt] == 2 && batch.Transactional() && !batch.Control()
 }
 

@@ -47,7 +47,7 @@ func (t *ticker) run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-t.now:
 		case <-timer.C:
-			timer.Reset(clock.InStep(every, time.Now()))
+			timer.Reset(clock.UntilNextTick(every, time.Now()))
 			round = t.tickQueued
 		}
 		if err := t.cfg.Gate.Pass(); err != nil {
@@ -128,9 +128,9 @@ func (s *tickQueue) take() []*hosted.Replica {
 	return list
 }
 
-// since reports whether any replica may have changed since the call that returned version, and returns the version to
+// changedSince reports whether any replica may have changed since the call that returned version, and returns the version to
 // pass next time. Call it before reading the replicas' state, so that no change is missed.
-func (s *tickQueue) since(version uint64) (now uint64, changed bool) {
+func (s *tickQueue) changedSince(version uint64) (now uint64, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.version, s.version != version || len(s.list) > 0

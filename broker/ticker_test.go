@@ -12,25 +12,25 @@ import (
 // since reports every change, and stops reporting it once the replica has been ticked.
 func TestTickQueue_SinceReportsEachChange(t *testing.T) {
 	var s tickQueue
-	version, changed := s.since(0)
+	version, changed := s.changedSince(0)
 	require.False(t, changed)
 	one, two := new(hosted.Replica), new(hosted.Replica)
 	s.add(one)
-	version, changed = s.since(version)
+	version, changed = s.changedSince(version)
 	require.True(t, changed)
-	version, changed = s.since(version)
+	version, changed = s.changedSince(version)
 	require.True(t, changed, "a queued replica may keep changing without being added again")
 	require.Equal(t, []*hosted.Replica{one}, s.take())
-	version, changed = s.since(version)
+	version, changed = s.changedSince(version)
 	require.True(t, changed, "changes from before the tick are still reported")
-	version, changed = s.since(version)
+	version, changed = s.changedSince(version)
 	require.False(t, changed)
 	s.add(two)
 	require.Equal(t, []*hosted.Replica{two}, s.take())
 	require.Empty(t, s.take())
-	version, changed = s.since(version)
+	version, changed = s.changedSince(version)
 	require.True(t, changed)
-	_, changed = s.since(version)
+	_, changed = s.changedSince(version)
 	require.False(t, changed)
 }
 

@@ -49,9 +49,9 @@ func (c *C) views(first, second brokersim.Snapshot, unclean map[brokersim.TopicP
 	var views []invariant.View
 	for _, p := range second.Partitions {
 		v := invariant.View{
-			Topic: p.Topic, Partition: p.Partition, MinISR: p.MinISR, Inside: unfenced,
+			Topic: p.Topic, Partition: p.Partition, MinISR: p.MinISR, Unfenced: unfenced,
 			Unclean: unclean[brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}], Compacted: p.Compacted,
-			Decided: invariant.Decided{
+			State: invariant.PartitionState{
 				Replicas: p.Assigned, ISR: p.ISR, ELR: p.ELR, LastKnownLeader: p.LastKnownLeader,
 				Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, Recovering: p.Recovering,
 			},

@@ -36,7 +36,7 @@ func (c *C) transactionViolations(first, second brokersim.Snapshot, views []inva
 		return !unclean[tp] && offset >= c.initialLogEnds[tp]
 	}
 
-	open := slices.DeleteFunc(openInBoth(first, second), func(o invariant.Open) bool {
+	open := slices.DeleteFunc(openInBoth(first, second), func(o invariant.OpenTransaction) bool {
 		return !checkable(brokersim.TopicPartition(o.In), o.FirstOffset)
 	})
 	all, _ := brokersim.TransactionsServed()(second)
@@ -58,7 +58,7 @@ func (c *C) transactionViolations(first, second brokersim.Snapshot, views []inva
 
 // openInBoth returns the transactions that the same leader has open in both snapshots. The second snapshot read its
 // transactional ids between those two observations.
-func openInBoth(first, second brokersim.Snapshot) (open []invariant.Open) {
+func openInBoth(first, second brokersim.Snapshot) (open []invariant.OpenTransaction) {
 	for _, p := range second.Partitions {
 		before, _ := first.Partition(p.Topic, p.Partition)
 		earlier, _ := before.Replica(p.Leader)
@@ -68,7 +68,7 @@ func openInBoth(first, second brokersim.Snapshot) (open []invariant.Open) {
 		leader, _ := p.Replica(p.Leader)
 		for _, o := range leader.Open {
 			if slices.Contains(earlier.Open, o) {
-				open = append(open, invariant.Open{
+				open = append(open, invariant.OpenTransaction{
 					In:       metadata.TopicPartition{Topic: p.Topic, Partition: p.Partition},
 					Producer: metadata.Producer{ID: o.ProducerID, Epoch: o.Epoch}, FirstOffset: o.FirstOffset,
 				})

@@ -109,7 +109,7 @@ func TestATestThatHangsExplainsItself(t *testing.T) {
 		children.Go(func() {
 			t.Run(name, func(t *testing.T) {
 				if h.spins {
-					testmain.OnlyWhole(t)
+					testmain.OnlyFullRun(t)
 				}
 				if name == "a mutex" && exact.Enabled() {
 					t.Skip(`under "brokersim test", a mutex does not stop virtual time`)

@@ -50,7 +50,7 @@ func search(t *testing.T, story func(*Run), firstSeed uint64, opts ...ExploreOpt
 
 // Each bug is searched for three times, from different seeds.
 func TestPlantedBugsAreFound(t *testing.T) {
-	testmain.OnlyWhole(t) // a search may miss a bug by chance
+	testmain.OnlyFullRun(t) // a search may miss a bug by chance
 	needVirtualGroups(t)
 	failures, small := 0, 0
 	for _, planted := range plantedBugs {
@@ -72,7 +72,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 }
 
 func TestCorrectProgramsPass(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	needVirtualGroups(t)
 	for name, program := range map[string]func(*Run, bug){"relay": relay, "ledger": ledger, "exactly once": exactlyOnce} {
 		t.Run(name, func(t *testing.T) { Explore(t, func(r *Run) { program(r, "") }, Runs(300)) })
@@ -81,7 +81,7 @@ func TestCorrectProgramsPass(t *testing.T) {
 
 // The guide has a schedule for each bug. With the bug, one of Replay's runs must fail; without it, Replay must pass.
 func TestTheGuidesSchedulesExposeTheBugs(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	needVirtualGroups(t)
 	guide, err := os.ReadFile("../docs/fault-search.md")
 	require.NoError(t, err)
@@ -108,7 +108,7 @@ func TestTheGuidesSchedulesExposeTheBugs(t *testing.T) {
 
 // With its default settings, franz-go can make an exactly-once program repeat a partition. The timeline must explain that.
 func TestTheTimelineExplainsAResetByAnOldLeader(t *testing.T) {
-	testmain.OnlyWhole(t) // the restarted cook must happen to ask the isolated broker for its metadata
+	testmain.OnlyFullRun(t) // the restarted cook must happen to ask the isolated broker for its metadata
 	needVirtualGroups(t)
 	s, err := explore.Parse(`
 		when cook-1 gets InitProducerID #1: isolate peer for 1m

@@ -122,7 +122,7 @@ func (a *activeCoordinator) expireSessions(now, due time.Time) {
 func (a *activeCoordinator) nextCheck(now time.Time) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	next := now.Add(clock.InStep(a.sessions.timeout/5, now))
+	next := now.Add(clock.UntilNextTick(a.sessions.timeout/5, now))
 	if end := a.sessions.next(); !end.IsZero() && end.Before(next) {
 		return end
 	}

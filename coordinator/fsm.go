@@ -50,7 +50,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	zkEntry.Active, zkEntry.Term, zkEntry.Image = node, l.Term, f.state.Image()
 	zkEntry.Zxid, zkEntry.Deltas, zkEntry.Tree = int64(l.Index), result.Deltas, f.znodes.Load()
 	f.zkServer.apply(zkEntry, len(l.Data) > 0)
-	f.trimmer.applied(len(l.Data))
+	f.trimmer.recordApplied(len(l.Data))
 	f.applied(node, number, l.Term, result)
 	return nil
 }
@@ -135,7 +135,7 @@ func (f *fsm) Restore(source io.ReadCloser) error {
 	}
 	f.state, f.groups = s, groupEventSource{}
 	f.metadataLog.reset(s.Image(), 0)
-	f.trimmer.restored(len(b))
+	f.trimmer.recordRestore(len(b))
 	f.znodes.Store(tree)
 	f.zkServer.reset(tree, s.Image())
 	return nil

@@ -14,9 +14,9 @@ import (
 // in a persistent directory; an in-memory disk needs none.
 const identityFile = "meta.properties"
 
-// identify returns an error if the directory belongs to another cluster or another node. known
+// checkDirectoryOwner returns an error if the directory belongs to another cluster or another node. known
 // reports whether the directory has already been used by this node.
-func identify(disk vfs.FS, cluster string, id int32) (known bool, err error) {
+func checkDirectoryOwner(disk vfs.FS, cluster string, id int32) (known bool, err error) {
 	found, err := vfs.ReadFile(disk, identityFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -34,7 +34,7 @@ func identityText(cluster string, id int32) string {
 	return fmt.Sprintf("#\ncluster.id=%s\nnode.id=%d\nversion=1\n", cluster, id)
 }
 
-// claim marks the directory as this node's.
-func claim(disk vfs.FS, cluster string, id int32) error {
+// claimDirectory marks the directory as this node's.
+func claimDirectory(disk vfs.FS, cluster string, id int32) error {
 	return vfs.WriteFileSynced(disk, identityFile, []byte(identityText(cluster, id)))
 }

@@ -82,8 +82,8 @@ func newLogTrimmer(n *Node) *logTrimmer {
 // maxTrailing returns how many entries the log retains after a snapshot if the entries are small.
 func (n *Node) maxTrailing() uint64 { return max(n.cfg.SnapshotEvery, minTrailing) }
 
-// applied records an entry that the fsm has applied.
-func (t *logTrimmer) applied(size int) {
+// recordApplied records an entry that the fsm has applied.
+func (t *logTrimmer) recordApplied(size int) {
 	t.window.add(size)
 	padding := t.window.paddingEntries()
 	t.padding.Store(int64(padding))
@@ -102,8 +102,8 @@ func (t *logTrimmer) snapshotBegins() {
 	t.n.reconfigure(func(c *raft.ReloadableConfig) { c.TrailingLogs = uint64(t.window.trailingEntries()) })
 }
 
-// restored records that a snapshot has replaced the fsm's state, and with it all entries so far.
-func (t *logTrimmer) restored(size int) {
+// recordRestore records that a snapshot has replaced the fsm's state, and with it all entries so far.
+func (t *logTrimmer) recordRestore(size int) {
 	t.window = logWindow{maxEntries: t.window.maxEntries}
 	t.padding.Store(0)
 	t.snapshotSize.Store(int64(size))

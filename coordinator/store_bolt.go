@@ -51,7 +51,7 @@ func openDatabase(n *Node) (raftStorage, error) {
 	if err := n.cfg.Gate.Pass(); err != nil {
 		return nil, err
 	}
-	known, err := identify(n.cfg.FS, n.cfg.ClusterID, n.cfg.ID)
+	known, err := checkDirectoryOwner(n.cfg.FS, n.cfg.ClusterID, n.cfg.ID)
 	if err == nil && known {
 		if info, e := os.Stat(n.cfg.Database); e != nil || info.Size() == 0 {
 			err = errors.New("the database is gone: restore it, or use another directory for a new cluster")
@@ -88,7 +88,7 @@ func (s *boltStore) prepare(n *Node, known bool) (err error) {
 	if err = s.reconcile(); err != nil || known {
 		return err
 	}
-	return claim(n.cfg.FS, n.cfg.ClusterID, n.cfg.ID) // also makes the name of the database file durable
+	return claimDirectory(n.cfg.FS, n.cfg.ClusterID, n.cfg.ID) // also makes the name of the database file durable
 }
 
 // openBolt returns an error for a damaged file, even where bbolt panics.

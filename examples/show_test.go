@@ -68,7 +68,7 @@ func TestEveryExample_SurvivesLongPausesAndFits100Columns(t *testing.T) {
 	for _, e := range All {
 		t.Run(e.Name, func(t *testing.T) {
 			if e.Name != "unclean" {
-				testmain.OnlyWhole(t)
+				testmain.OnlyFullRun(t)
 			}
 			brokertest.Virtual(t, func(t *testing.T) {
 				var out bytes.Buffer

@@ -28,7 +28,7 @@ func TestEveryExample_ShowsItsNarrationAndVerdictInTheViewer(t *testing.T) {
 		}
 		t.Run(e.Name, func(t *testing.T) {
 			if e.Name != "unclean" && e.Name != "orders" {
-				testmain.OnlyWhole(t)
+				testmain.OnlyFullRun(t)
 			}
 			recorder := page.New(e.Shows)
 			var out bytes.Buffer

@@ -70,7 +70,7 @@ var simulationKills = map[guard.Guard]uint64{
 // TestSimulationKillsMutants shows that the simulation finds bugs: it must fail when one of these guards is
 // disabled.
 func TestSimulationKillsMutants(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	for _, g := range slices.Sorted(maps.Keys(simulationKills)) {
 		t.Run(fmt.Sprintf("m%d %s", g, g), func(t *testing.T) {
 			defer g.Remove()()

@@ -163,7 +163,7 @@ func (h *History) recordFetch(g kmsg.OffsetFetchResponseGroup, reader string, be
 			if p.ErrorCode != 0 || t.Topic == "" {
 				continue
 			}
-			s := Shown{Group: g.Group, Reader: reader, Place: metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}, Offset: p.Offset, Began: began}
+			s := FetchedOffset{Group: g.Group, Reader: reader, Place: metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}, Offset: p.Offset, Began: began}
 			if p.Metadata != nil {
 				s.Note = *p.Metadata
 			}

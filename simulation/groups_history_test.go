@@ -63,34 +63,34 @@ func (h *fakeGroupHistory) replaces(old, next string) {
 	h.Meets(next)
 }
 
-// owner returns an Owner with a session timeout of five seconds and a rebalance timeout of ten.
+// owner returns a MemberProcess with a session timeout of five seconds and a rebalance timeout of ten.
 // staticOwner returns a process of the static member "till".
-func owner(name string) simulation.Owner {
-	return simulation.Owner{Group: "billing", Name: name, Session: 5 * time.Second, Rebalance: 10 * time.Second}
+func owner(name string) simulation.MemberProcess {
+	return simulation.MemberProcess{Group: "billing", Name: name, Session: 5 * time.Second, Rebalance: 10 * time.Second}
 }
 
 var ann, bob = owner("ann"), owner("bob")
 
-func staticOwner(process string) simulation.Owner {
+func staticOwner(process string) simulation.MemberProcess {
 	o := owner(process)
 	o.Instance = "till"
 	return o
 }
 
 // owns tells a member that it owns orders-0, and the member believes so at once.
-func (h *fakeGroupHistory) owns(o simulation.Owner, generation int32) {
+func (h *fakeGroupHistory) owns(o simulation.MemberProcess, generation int32) {
 	h.heartbeatOK(o)
 	h.believes(o, generation)
 }
 
 // believes makes a member believe what it was told some time ago.
-func (h *fakeGroupHistory) believes(o simulation.Owner, generation int32) {
+func (h *fakeGroupHistory) believes(o simulation.MemberProcess, generation int32) {
 	h.note(h.Assigned(o, generation, []metadata.TopicPartition{orders}, h.now))
 }
 
 // heartbeatOK records a successful heartbeat, and toldToRejoin one that got REBALANCE_IN_PROGRESS.
-func (h *fakeGroupHistory) heartbeatOK(o simulation.Owner)  { h.Heard(o, h.now, true) }
-func (h *fakeGroupHistory) toldToRejoin(o simulation.Owner) { h.Heard(o, h.now, false) }
+func (h *fakeGroupHistory) heartbeatOK(o simulation.MemberProcess)  { h.Heard(o, h.now, true) }
+func (h *fakeGroupHistory) toldToRejoin(o simulation.MemberProcess) { h.Heard(o, h.now, false) }
 
 func (h *fakeGroupHistory) after(d time.Duration) { h.now = h.now.Add(d) }
 
@@ -121,7 +121,7 @@ func (h *fakeGroupHistory) fetchesSince(began int, offset int64, by string) {
 	if offset >= 0 {
 		note = fmt.Sprintf("%s/%d", by, offset)
 	}
-	h.Shows(simulation.Shown{Group: "billing", Reader: "auditor", Place: orders, Offset: offset, Note: note, Began: began})
+	h.Shows(simulation.FetchedOffset{Group: "billing", Reader: "auditor", Place: orders, Offset: offset, Note: note, Began: began})
 }
 
 // validStart records a valid beginning: ann is alone in generation 1, and has processed five records.
@@ -220,7 +220,7 @@ func TestCheckFindsInGroups(t *testing.T) {
 		}},
 		{"a fetched offset that differs from its commit", "phantom commit", func(h *fakeGroupHistory) {
 			h.validStart()
-			h.Shows(simulation.Shown{Group: "billing", Reader: "auditor", Place: orders, Offset: 4, Note: "ann-1/5", Began: h.Tick()})
+			h.Shows(simulation.FetchedOffset{Group: "billing", Reader: "auditor", Place: orders, Offset: 4, Note: "ann-1/5", Began: h.Tick()})
 		}},
 		{"an offset that is fetched before it is committed", "phantom commit", func(h *fakeGroupHistory) {
 			h.validStart()

@@ -61,7 +61,7 @@ type History struct {
 	reads []Read
 	acked map[metadata.TopicPartition]int64 // the highest offset that was acknowledged by all, plus one
 	// forgotten says which records of a partition may have been deleted, and which must have been.
-	forgotten map[metadata.TopicPartition]Forgotten
+	forgotten map[metadata.TopicPartition]DeletionBounds
 	starts    logStarts
 	owners    owners
 	groups    groupHistory
@@ -140,8 +140,8 @@ func (h *History) Promised() map[metadata.TopicPartition]int64 {
 	return maps.Clone(h.acked)
 }
 
-// A Tally has the statistics of a run: counts of records, offset commits and generations.
-type Tally struct {
+// A Counts has the statistics of a run: counts of records, offset commits and generations.
+type Counts struct {
 	// Open counts the sent records for which the client has reported no result.
 	Sent, Acked, Open, Read int
 	// Forfeited counts the records that only their leader had acknowledged (acks=1) and
@@ -155,14 +155,14 @@ type Tally struct {
 	Commits, Refused, Generations int
 }
 
-func (t Tally) String() string {
+func (t Counts) String() string {
 	return fmt.Sprintf("%d records sent, %d acknowledged, %d without a result, %d reads, %d lost with acks=1, %d deleted or compacted, %d offset commits, %d rejected, %d generations",
 		t.Sent, t.Acked, t.Open, t.Read, t.Forfeited, t.Aged, t.Commits, t.Refused, t.Generations)
 }
 
 // Check returns a tally of the run, and the violations of the cluster's guarantees that the history
 // shows, at most a few of each kind.
-func (h *History) Check() (Tally, []error) {
+func (h *History) Check() (Counts, []error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	j := checker{values: map[string]*Send{}, forgotten: h.forgotten, starts: h.starts, offsetsOf: map[string][]int64{}, kinds: map[string]int{}, copies: map[valueAndProducer][]recordCopy{}}
@@ -190,11 +190,11 @@ type checker struct {
 	values    map[string]*Send
 	logs      map[metadata.TopicPartition]map[int64]string // what was seen where
 	offsetsOf map[string][]int64                           // where a value was seen, each offset once
-	forgotten map[metadata.TopicPartition]Forgotten
+	forgotten map[metadata.TopicPartition]DeletionBounds
 	starts    logStarts
 	// copies holds where a value was seen, for each producer id and epoch.
 	copies map[valueAndProducer][]recordCopy
-	tally  Tally
+	tally  Counts
 	errs   []error
 	kinds  map[string]int
 }

@@ -25,7 +25,7 @@ func (r *run) member(ctx, stop context.Context, g *groupWorkload, i int) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, uint64(len(g.Name))*1000+uint64(g.number)*100+uint64(i)))
 	for incarnation := 0; g.awaitOpen(stop); incarnation++ {
 		m := &member{run: r, group: g, Member: g.Members[i], rng: rand.New(rand.NewPCG(rng.Uint64(), 7))}
-		m.owner = Owner{Group: g.Name, Name: fmt.Sprintf("%s/m%d.%d", g.Name, i, incarnation), Session: g.Session, Rebalance: g.Rebalance}
+		m.owner = MemberProcess{Group: g.Name, Name: fmt.Sprintf("%s/m%d.%d", g.Name, i, incarnation), Session: g.Session, Rebalance: g.Rebalance}
 		m.process = r.driver.NewProcess(fmt.Sprintf("%s-member%d", g.Name, i), m.observe)
 		if m.Static {
 			m.owner.Instance = fmt.Sprint("static", i)
@@ -54,7 +54,7 @@ type member struct {
 	Member
 	run     *run
 	group   *groupWorkload
-	owner   Owner
+	owner   MemberProcess
 	rng     *rand.Rand
 	process *explore.Process
 	cl      *kgo.Client

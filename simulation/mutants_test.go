@@ -20,7 +20,7 @@ type mutant struct {
 // TestMutantsAreFound shows that the simulation can fail: without a guard of the
 // protocol it does, within a bounded number of seeds.
 func TestMutantsAreFound(t *testing.T) {
-	testmain.OnlyWhole(t) // under go test, a seed does not fix the order of goroutines, so a search may miss its mutant by chance
+	testmain.OnlyFullRun(t) // under go test, a seed does not fix the order of goroutines, so a search may miss its mutant by chance
 	findMutants(t, plain, []mutant{
 		{guard.TruncateByEpoch, 2, 20},
 		{guard.AckAfterCommit, 1, 10},
@@ -43,11 +43,11 @@ func TestMutantsAreFound(t *testing.T) {
 		{guard.ReadStable, 1, 10},
 		{guard.AbortedInLaterSegments, 1, 20},
 		{guard.FenceAborts, 1, 20},
-		{guard.MarkAgain, 1, 40},
+		{guard.ResendMarkers, 1, 40},
 		{guard.OffsetsPending, 1, 40},
 		{guard.StableOffsets, 6, 100},
-		{guard.AnswerAfterPrepare, 1, 100},
-		{guard.MarkLeaderless, 1, 100},
+		{guard.RespondAfterPrepare, 1, 100},
+		{guard.RetryLeaderlessMarkers, 1, 100},
 	})
 }
 

@@ -28,8 +28,8 @@ const (
 	Refused // it was rejected: it was not carried out, and must never be
 )
 
-// A Shown is a fetched offset: a group's committed offset for a partition, as an OffsetFetch returned it.
-type Shown struct {
+// A FetchedOffset is a fetched offset: a group's committed offset for a partition, as an OffsetFetch returned it.
+type FetchedOffset struct {
 	Group, Reader string
 	Place         metadata.TopicPartition
 	Offset        int64  // -1: nothing
@@ -40,7 +40,7 @@ type Shown struct {
 // groupHistory holds what the members of groups did and saw, and the groups' metadata.
 type groupHistory struct {
 	commits           []*Commit
-	shown             []Shown
+	shown             []FetchedOffset
 	generationKnownAt map[string]map[int32]int         // when a member first knew of a generation
 	memberSeenAt      map[string]int                   // when a member id was first used
 	deliveredAt       map[groupPartition]map[int64]int // when a record was first given to a member
@@ -72,7 +72,7 @@ func (h *History) Ends(c *Commit, o Outcome, sentOnce bool) {
 }
 
 // Shows records a fetched offset, from an OffsetFetch response.
-func (h *History) Shows(s Shown) {
+func (h *History) Shows(s FetchedOffset) {
 	defer h.tick()()
 	s.Ended = h.clock
 	h.groups.shown = append(h.groups.shown, s)

@@ -51,7 +51,7 @@ type register struct {
 	j      *checker
 	writes []*write
 	byNote map[string]*write
-	shown  []Shown
+	shown  []FetchedOffset
 }
 
 // A write is a commit and the time by which it had certainly taken effect. That time is
@@ -98,7 +98,7 @@ func (r *register) check() {
 }
 
 // fetchedWrite returns the commit that a fetch returned, and checks that it exists and was not rejected.
-func (r *register) fetchedWrite(s Shown) *write {
+func (r *register) fetchedWrite(s FetchedOffset) *write {
 	if s.Offset < 0 {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (r *register) before(a, b *write) bool {
 }
 
 // checkFresh checks that a fetch returned no commit that had been replaced before the fetch was sent.
-func (r *register) checkFresh(s Shown, effective []*write) {
+func (r *register) checkFresh(s FetchedOffset, effective []*write) {
 	shown := r.fetchedWrite(s)
 	for _, w := range effective {
 		if w == shown || w.by >= s.Began || s.Offset >= 0 && shown == nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// An Owner is one process of a group member, as the member sees itself.
-type Owner struct {
+// A MemberProcess is one process of a group member, as the member sees itself.
+type MemberProcess struct {
 	Group, Name string
 	Instance    string // "" for a dynamic member
 	// Session is the member's session timeout, and Rebalance its rebalance timeout.
@@ -33,7 +33,7 @@ type owners struct {
 type lastContact struct{ last, stable time.Time }
 
 // ownedUntil returns how long a member may rely on what it owns.
-func (h lastContact) ownedUntil(o Owner) time.Time {
+func (h lastContact) ownedUntil(o MemberProcess) time.Time {
 	session, rejoin := h.last.Add(o.Session), h.stable.Add(o.Rebalance)
 	if rejoin.Before(session) {
 		return rejoin
@@ -47,14 +47,14 @@ type groupPartition struct {
 }
 
 type ownership struct {
-	owner Owner
+	owner MemberProcess
 	since time.Time
 }
 
 // Assigned records that a member begins to believe that it owns partitions. It returns an
 // error if both this member and another one are entitled to that belief. This member
 // may not be, since it may process its assignment very late.
-func (h *History) Assigned(o Owner, generation int32, places []metadata.TopicPartition, now time.Time) (err error) {
+func (h *History) Assigned(o MemberProcess, generation int32, places []metadata.TopicPartition, now time.Time) (err error) {
 	defer h.tick()()
 	h.noteGeneration(o.Group, generation)
 	for _, p := range places {
@@ -71,7 +71,7 @@ func (h *History) Assigned(o Owner, generation int32, places []metadata.TopicPar
 }
 
 // checkExclusive returns an error if the other member may still rely on the partition that o is assigned.
-func checkExclusive(c groupPartition, o Owner, other ownership, heard lastContact, now time.Time) error {
+func checkExclusive(c groupPartition, o MemberProcess, other ownership, heard lastContact, now time.Time) error {
 	replaced := o.Instance != "" && o.Instance == other.owner.Instance // o is the next process of the same static member
 	left := heard.ownedUntil(other.owner).Sub(now)
 	if o.Name == other.owner.Name || replaced || left <= 0 {
@@ -82,7 +82,7 @@ func checkExclusive(c groupPartition, o Owner, other ownership, heard lastContac
 }
 
 // Released records that a member no longer believes that it owns some partitions.
-func (h *History) Released(o Owner, places []metadata.TopicPartition) {
+func (h *History) Released(o MemberProcess, places []metadata.TopicPartition) {
 	defer h.tick()()
 	for _, p := range places {
 		delete(h.owners.now[groupPartition{o.Group, p}], o.Name)
@@ -90,7 +90,7 @@ func (h *History) Released(o Owner, places []metadata.TopicPartition) {
 }
 
 // Ended notes that a member no longer believes that it owns anything.
-func (h *History) Ended(o Owner) {
+func (h *History) Ended(o MemberProcess) {
 	defer h.tick()()
 	for _, who := range h.owners.now {
 		delete(who, o.Name)
@@ -99,7 +99,7 @@ func (h *History) Ended(o Owner) {
 
 // Heard records a heartbeat, join or sync: a member has received the response to a request that it sent at the time
 // sent. stable says that the response does not tell the member to rejoin.
-func (h *History) Heard(o Owner, sent time.Time, stable bool) {
+func (h *History) Heard(o MemberProcess, sent time.Time, stable bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.owners.heard == nil {

@@ -2,8 +2,8 @@ package simulation
 
 import "github.com/brokersim/brokersim/metadata"
 
-// Forgotten is the deletion state of a partition: which records may have been deleted, and which must have been.
-type Forgotten struct {
+// DeletionBounds is the deletion state of a partition: which records may have been deleted, and which must have been.
+type DeletionBounds struct {
 	Aged    bool  // retention may delete any record
 	Wished  int64 // a DeleteRecords request was sent for everything below this offset
 	Granted int64 // the deletion of everything below this offset was acknowledged
@@ -11,24 +11,24 @@ type Forgotten struct {
 
 // Ages records that a partition has time-based retention.
 func (h *History) Ages(at metadata.TopicPartition) {
-	h.updateDeletions(at, func(f *Forgotten) { f.Aged = true })
+	h.updateDeletions(at, func(f *DeletionBounds) { f.Aged = true })
 }
 
 // Wished records a DeleteRecords request: the records below an offset may be deleted from now on.
 func (h *History) Wished(at metadata.TopicPartition, below int64) {
-	h.updateDeletions(at, func(f *Forgotten) { f.Wished = max(f.Wished, below) })
+	h.updateDeletions(at, func(f *DeletionBounds) { f.Wished = max(f.Wished, below) })
 }
 
 // Granted records a successful DeleteRecords response: the records below an offset are deleted.
 func (h *History) Granted(at metadata.TopicPartition, below int64) {
-	h.updateDeletions(at, func(f *Forgotten) { f.Granted = max(f.Granted, below) })
+	h.updateDeletions(at, func(f *DeletionBounds) { f.Granted = max(f.Granted, below) })
 }
 
-func (h *History) updateDeletions(at metadata.TopicPartition, note func(*Forgotten)) {
+func (h *History) updateDeletions(at metadata.TopicPartition, note func(*DeletionBounds)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.forgotten == nil {
-		h.forgotten = map[metadata.TopicPartition]Forgotten{}
+		h.forgotten = map[metadata.TopicPartition]DeletionBounds{}
 	}
 	f := h.forgotten[at]
 	note(&f)

@@ -28,16 +28,16 @@ const recoveryTimeout = time.Minute
 // A Result is the outcome of a run.
 type Result struct {
 	Plan     Plan
-	Extent   Extent
-	Tally    Tally
+	Extent   Coverage
+	Tally    Counts
 	Counts   history.Counts // of the topics of transactions
 	Wrong    []error        // the violations; empty if the run has passed
 	Schedule string         // the faults that took place, with their times and targets
 	Report   string         // the cluster and its last events; only if the run has failed
 }
 
-// An Extent is the coverage of a run: the simulated time and the injected faults.
-type Extent struct {
+// A Coverage is the coverage of a run: the simulated time and the injected faults.
+type Coverage struct {
 	Simulated time.Duration
 	Faults    map[string]int // how many took place, by their names in Plan.Faults, and "move" for Plan.Moves
 }
@@ -106,7 +106,7 @@ func runSchedule(t *testing.T, plan Plan, s explore.Schedule) (Result, explore.O
 		outcome.Failures = append(outcome.Failures, explore.Failure{Text: err.Error(), Check: kind})
 	}
 	result := Result{
-		Plan: plan, Extent: Extent{time.Since(r.begun), plan.countFaults(outcome)}, Tally: tally, Counts: r.records.Count(),
+		Plan: plan, Extent: Coverage{time.Since(r.begun), plan.countFaults(outcome)}, Tally: tally, Counts: r.records.Count(),
 		Wrong: slices.Concat(r.errs, violations), Schedule: strings.Join(outcome.Timeline, "\n"),
 	}
 	if len(result.Wrong) > 0 {

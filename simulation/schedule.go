@@ -12,7 +12,7 @@ import (
 // A fault is one kind of fault. It chooses its targets itself, when it begins.
 type fault struct {
 	word string // in a schedule
-	name string // in Plan.Faults and Extent.Faults
+	name string // in Plan.Faults and Coverage.Faults
 	// inject injects the fault and undoes it. It returns the reason if the fault cannot take place.
 	inject func(*injection) error
 	// scale is the factor for the random duration, in percent. It is 0 for a fault that has no duration.

@@ -105,7 +105,7 @@ func (s *shard) backoff(pause *time.Duration) error {
 func byLeader(im *metadata.Image, partitions []transaction.Partition) map[int32][]transaction.Partition {
 	led := map[int32][]transaction.Partition{}
 	for _, p := range partitions {
-		if state, ok := im.Partition(p.ID()); ok && (state.Leader != metadata.NoLeader || guard.MarkLeaderless.Holds()) {
+		if state, ok := im.Partition(p.ID()); ok && (state.Leader != metadata.NoLeader || guard.RetryLeaderlessMarkers.Holds()) {
 			led[state.Leader] = append(led[state.Leader], p)
 		}
 	}

@@ -31,7 +31,7 @@ func (s *shard) OnLoad() {
 	s.View(func(t *table) {
 		s.emitLoaded(t)
 		for _, e := range t.entriesWhere(func(e transaction.Entry) bool { return e.State.Prepared() }) {
-			if _, ours := s.marked[e.ID]; !ours && guard.MarkAgain.Holds() {
+			if _, ours := s.marked[e.ID]; !ours && guard.ResendMarkers.Holds() {
 				s.emitResumed(e)
 				s.startMarkers(e)
 			}
@@ -56,7 +56,7 @@ func (s *shard) step(ctx context.Context, id string, d decision) (transaction.En
 	switch {
 	case errors.Is(err, metadata.ErrMessageTooLarge):
 		s.reportTooLarge(id)
-	case err != nil || !guard.AnswerAfterPrepare.Holds():
+	case err != nil || !guard.RespondAfterPrepare.Holds():
 	case out.pending != nil:
 		if err = out.pending.Await(ctx); err != nil {
 			s.t.cfg.Join.Go(func() { s.settleWhenCommitted(out.pending) })

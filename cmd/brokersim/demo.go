@@ -38,7 +38,7 @@ keeps its speed, so the times and verdicts stay valid however long you pause.
 			if err != nil {
 				return err
 			}
-			if err := output.UnlessGone(show.Play(cmd.Context(), e)); err != nil && cmd.Context().Err() == nil {
+			if err := output.IgnoreClosedPipe(show.Play(cmd.Context(), e)); err != nil && cmd.Context().Err() == nil {
 				return &failure{fmt.Errorf("%s: %w", e.Name, err)}
 			}
 			return nil

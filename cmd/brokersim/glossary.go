@@ -37,5 +37,5 @@ func printGlossary(out io.Writer, words []string) error {
 		return fmt.Errorf("the glossary has no entry for %.40q; omit the word to list all%s", asked, nearest.Hint(asked, known))
 	}
 	_, err := io.WriteString(out, fold.Text(strings.Join(found, "\n"), fold.Columns))
-	return output.UnlessGone(err)
+	return output.IgnoreClosedPipe(err)
 }

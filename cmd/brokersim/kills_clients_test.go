@@ -79,7 +79,7 @@ func (w *workload) allCommitted() bool {
 }
 
 // check reads all records and committed offsets back, and returns the violations of the cluster's guarantees.
-func (w *workload) check(t *testing.T) (simulation.Tally, []error) {
+func (w *workload) check(t *testing.T) (simulation.Counts, []error) {
 	admin := kadm.NewClient(w.client(t))
 	listed, err := admin.ListEndOffsets(t.Context(), "orders")
 	require.NoError(t, err)

@@ -73,7 +73,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 
 // asSubcommand wraps a shell command of "brokersim up" as a subcommand that can be run from another terminal.
 func asSubcommand(v shellCommand) *cobra.Command {
-	cmd := admin.Line(v.usage(), strings.ToUpper(v.summary[:1])+v.summary[1:])
+	cmd := admin.ShellCommand(v.usage(), strings.ToUpper(v.summary[:1])+v.summary[1:])
 	cmd.Long = cmd.Short
 	for _, l := range legend {
 		if strings.Contains(v.params, l[0]) {
@@ -86,7 +86,7 @@ func asSubcommand(v shellCommand) *cobra.Command {
 // printError prints an error as one line.
 func printError(errs io.Writer, err error) {
 	message := strings.TrimPrefix(err.Error(), "brokersim: ") // the library's errors have this prefix, too
-	fmt.Fprintf(errs, "brokersim: %s\n", admin.Text(strings.ReplaceAll(message, "\n", "; ")))
+	fmt.Fprintf(errs, "brokersim: %s\n", admin.EscapeText(strings.ReplaceAll(message, "\n", "; ")))
 }
 
 // A failure is an error that occurred after the cluster had started. The other

@@ -133,7 +133,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 			return errors.Join(fmt.Errorf("--page %d: %w; choose another port, or omit it to get a free one", u.page, err), c.Close())
 		}
 		defer server.Close()
-		defer admin.OpenDoor(server, c, func(line string, out io.Writer) error { return executeLine(c, line, out) })()
+		defer admin.EnableControlAPI(server, c, func(line string, out io.Writer) error { return executeLine(c, line, out) })()
 		fmt.Fprintf(out, "page: %s\n", server.URL())
 	}
 	narrator := event.Narrator{Zero: started, Internal: u.allEvents}

@@ -22,9 +22,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// InStep returns how long a periodic task should wait for its next tick. The result is the period, shortened by up to
+// UntilNextTick returns how long a periodic task should wait for its next tick. The result is the period, shortened by up to
 // an eighth so that within eight ticks they align with multiples of the period. The nodes of an idle cluster then wake
 // up together, which saves CPU time (see BenchmarkIdleCluster in bench).
-func InStep(period time.Duration, now time.Time) time.Duration {
+func UntilNextTick(period time.Duration, now time.Time) time.Duration {
 	return period - min(time.Duration(now.UnixNano())%max(period, 1), period/8)
 }

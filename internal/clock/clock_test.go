@@ -23,18 +23,18 @@ func TestSleepEndsWithItsTimeOrItsContext(t *testing.T) {
 	})
 }
 
-func TestInStep_AlignsTicksAndNeverExceedsThePeriod(t *testing.T) {
+func TestUntilNextTick_AlignsTicksAndNeverExceedsThePeriod(t *testing.T) {
 	const period, work = 200 * time.Millisecond, 100 * time.Microsecond
 	for phase := time.Duration(0); phase < period; phase += 7 * time.Millisecond {
 		now := time.Unix(1000, 0).Add(phase)
 		for turn := 1; turn < 20; turn++ {
 			now = now.Add(work)
-			wait := InStep(period, now)
+			wait := UntilNextTick(period, now)
 			require.True(t, wait >= period*7/8 && wait <= period, wait)
 			if now = now.Add(wait); turn >= 8 {
 				require.Zero(t, now.UnixNano()%int64(period), "turn %d from %v", turn, phase)
 			}
 		}
 	}
-	require.Zero(t, InStep(0, time.Now()))
+	require.Zero(t, UntilNextTick(0, time.Now()))
 }

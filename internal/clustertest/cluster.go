@@ -40,9 +40,9 @@ func BrokerState(t testing.TB, c *brokertest.C, b *brokersim.Broker) brokersim.B
 	return state
 }
 
-// GaveUp waits until a broker has failed, and requires that the reason in both the snapshot and
+// RequireFailed waits until a broker has failed, and requires that the reason in both the snapshot and
 // the dump contains all of these words.
-func GaveUp(t testing.TB, c *brokertest.C, b *brokersim.Broker, words ...string) {
+func RequireFailed(t testing.TB, c *brokertest.C, b *brokersim.Broker, words ...string) {
 	t.Helper()
 	c.Must(func(s brokersim.Snapshot) (bool, string) {
 		state, _ := s.Broker(b.ID())

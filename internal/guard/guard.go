@@ -150,14 +150,14 @@ const (
 	MarkerEpoch Guard = 47
 	// CoordinatorEpoch: a marker is rejected if a later transaction coordinator has already written one.
 	CoordinatorEpoch Guard = 48
-	// AnswerAfterPrepare: a step of a transaction takes effect only when its record is committed.
-	AnswerAfterPrepare Guard = 49
+	// RespondAfterPrepare: a step of a transaction takes effect only when its record is committed.
+	RespondAfterPrepare Guard = 49
 	// FenceAborts: when a new producer takes over a transactional id, the id's open transaction is aborted first.
 	FenceAborts Guard = 50
-	// MarkLeaderless: a partition without a leader gets its marker when it has one again.
-	MarkLeaderless Guard = 51
-	// MarkAgain: a new transaction coordinator resends the markers of transactions that are prepared to commit or abort.
-	MarkAgain Guard = 52
+	// RetryLeaderlessMarkers: a partition without a leader gets its marker when it has one again.
+	RetryLeaderlessMarkers Guard = 51
+	// ResendMarkers: a new transaction coordinator resends the markers of transactions that are prepared to commit or abort.
+	ResendMarkers Guard = 52
 	// OffsetsPending: offsets that are committed in a transaction take effect only with its commit marker.
 	OffsetsPending Guard = 53
 	// StableOffsets: an OffsetFetch that requires stable offsets returns none that an open transaction may replace
@@ -238,10 +238,10 @@ var names = [...]string{
 	VerificationGuardUnique: "one verification guard per attempt",
 	MarkerEpoch:             "a marker is newer than its transaction",
 	CoordinatorEpoch:        "coordinator epoch of a marker",
-	AnswerAfterPrepare:      "respond after the decision is committed",
+	RespondAfterPrepare:     "respond after the decision is committed",
 	FenceAborts:             "fencing aborts",
-	MarkLeaderless:          "a marker waits for a leader",
-	MarkAgain:               "markers again after a failover",
+	RetryLeaderlessMarkers:  "a marker waits for a leader",
+	ResendMarkers:           "markers again after a failover",
 	OffsetsPending:          "offsets wait for their marker",
 	StableOffsets:           "no offset that is about to be replaced",
 

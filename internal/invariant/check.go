@@ -43,7 +43,7 @@ func (c *checker) must(ok bool, format string, args ...any) {
 
 // checkMetadata checks the partition's replica list, ISR, ELR and leader, as the coordinator decided them.
 func (c *checker) checkMetadata() {
-	p := c.view.Decided
+	p := c.view.State
 	for _, set := range []struct {
 		name string
 		ids  []int32
@@ -55,7 +55,7 @@ func (c *checker) checkMetadata() {
 	}
 	for _, id := range p.ISR {
 		c.must(!slices.Contains(p.ELR, id), "broker %d is in the ISR %v and in the ELR %v", id, p.ISR, p.ELR)
-		c.must(c.view.Inside == nil || c.view.Inside[id], "broker %d is fenced and in the ISR %v", id, p.ISR)
+		c.must(c.view.Unfenced == nil || c.view.Unfenced[id], "broker %d is fenced and in the ISR %v", id, p.ISR)
 	}
 	c.must(p.Leader == metadata.NoLeader || slices.Contains(p.ISR, p.Leader), "leader %d is not in the ISR %v", p.Leader, p.ISR)
 	c.must(len(p.ISR) < c.view.MinISR || len(p.ELR) == 0, "ISR %v is no smaller than %d, yet the ELR is %v", p.ISR, c.view.MinISR, p.ELR)
@@ -69,8 +69,8 @@ func (c *checker) replica(r Replica) {
 	c.must(r.LSO <= r.HW, "broker %d: last stable offset %d is above the high watermark %d", r.Broker, r.LSO, r.HW)
 	for i, b := range r.Batches {
 		c.must(b.Base <= b.Last, "broker %d: batch %d ends at %d", r.Broker, b.Base, b.Last)
-		c.must(b.Epoch <= c.view.Decided.LeaderEpoch, "broker %d: batch %d is of epoch %d, and the newest is %d",
-			r.Broker, b.Base, b.Epoch, c.view.Decided.LeaderEpoch)
+		c.must(b.Epoch <= c.view.State.LeaderEpoch, "broker %d: batch %d is of epoch %d, and the newest is %d",
+			r.Broker, b.Base, b.Epoch, c.view.State.LeaderEpoch)
 		if i > 0 {
 			before := r.Batches[i-1]
 			c.must(b.Base == before.Last+1 || c.view.Compacted && b.Base > before.Last, "broker %d: batch %d does not follow offset %d", r.Broker, b.Base, before.Last)
@@ -87,7 +87,7 @@ func (c *checker) leader(r Replica) {
 				r.Broker, r.HW, end, id, r.MaximalISR)
 		}
 	}
-	p := c.view.Decided
+	p := c.view.State
 	if r.LeaderEpoch != p.LeaderEpoch {
 		return // a former leader that has not learned of its successor yet
 	}
@@ -96,7 +96,7 @@ func (c *checker) leader(r Replica) {
 
 // checkCandidatesComplete checks that every replica that may be elected next holds all committed records.
 func (c *checker) checkCandidatesComplete() {
-	p := c.view.Decided
+	p := c.view.State
 	i := slices.IndexFunc(c.view.Replicas, func(r Replica) bool {
 		return r.Leads && r.LeaderEpoch == p.LeaderEpoch && r.Broker == p.Leader
 	})
@@ -117,7 +117,7 @@ func (c *checker) checkCandidatesComplete() {
 // mayCompare reports whether r's log may be compared with others. After an unclean election, only ISR members in
 // the current epoch may.
 func (c *checker) mayCompare(r Replica) bool {
-	return !c.view.Unclean || slices.Contains(c.view.Decided.ISR, r.Broker) && r.LeaderEpoch == c.view.Decided.LeaderEpoch
+	return !c.view.Unclean || slices.Contains(c.view.State.ISR, r.Broker) && r.LeaderEpoch == c.view.State.LeaderEpoch
 }
 
 // checkLogsEqual checks that two logs are equal where both replicas consider the records committed.

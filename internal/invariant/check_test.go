@@ -13,8 +13,8 @@ import (
 // healthy returns a view of three replicas that all hold ten batches of one record.
 func healthy() View {
 	v := View{
-		Topic: "orders", MinISR: 2, Inside: map[int32]bool{1: true, 2: true, 3: true},
-		Decided: metadata.Partition{
+		Topic: "orders", MinISR: 2, Unfenced: map[int32]bool{1: true, 2: true, 3: true},
+		State: metadata.Partition{
 			Replicas: []int32{1, 2, 3}, ISR: []int32{1, 2, 3}, Leader: 1, LastKnownLeader: metadata.NoLeader, LeaderEpoch: 4,
 		},
 	}
@@ -32,7 +32,7 @@ func healthy() View {
 
 func TestHealthyBreaksNothing(t *testing.T) {
 	require.Empty(t, Check(healthy()))
-	require.Empty(t, Check(View{Decided: metadata.Partition{Leader: metadata.NoLeader}}))
+	require.Empty(t, Check(View{State: metadata.Partition{Leader: metadata.NoLeader}}))
 }
 
 // Replicas of a compacted topic may leave out any records, but must not differ otherwise.
@@ -53,13 +53,13 @@ func TestCheckFinds(t *testing.T) {
 		harm func(*View)
 		want string
 	}{
-		"unassigned broker in ISR":                 {func(v *View) { v.Decided.ISR = []int32{1, 2, 9} }, "not assigned"},
-		"twice in ISR":                             {func(v *View) { v.Decided.ISR = []int32{1, 1, 2} }, "is twice in the ISR"},
-		"in ISR and ELR":                           {func(v *View) { v.Decided.ISR = []int32{1}; v.Decided.ELR = []int32{1, 2} }, "and in the ELR"},
-		"ELR although the ISR has min ISR members": {func(v *View) { v.Decided.ISR = []int32{1, 2}; v.Decided.ELR = []int32{3} }, "yet the ELR is"},
-		"fenced in ISR":                            {func(v *View) { v.Inside[2] = false }, "fenced and in the ISR"},
-		"leader outside the ISR":                   {func(v *View) { v.Decided.Leader = 2; v.Decided.ISR = []int32{1, 3} }, "not in the ISR"},
-		"recovering, larger ISR":                   {func(v *View) { v.Decided.Recovering = true }, "recovering"},
+		"unassigned broker in ISR":                 {func(v *View) { v.State.ISR = []int32{1, 2, 9} }, "not assigned"},
+		"twice in ISR":                             {func(v *View) { v.State.ISR = []int32{1, 1, 2} }, "is twice in the ISR"},
+		"in ISR and ELR":                           {func(v *View) { v.State.ISR = []int32{1}; v.State.ELR = []int32{1, 2} }, "and in the ELR"},
+		"ELR although the ISR has min ISR members": {func(v *View) { v.State.ISR = []int32{1, 2}; v.State.ELR = []int32{3} }, "yet the ELR is"},
+		"fenced in ISR":                            {func(v *View) { v.Unfenced[2] = false }, "fenced and in the ISR"},
+		"leader outside the ISR":                   {func(v *View) { v.State.Leader = 2; v.State.ISR = []int32{1, 3} }, "not in the ISR"},
+		"recovering, larger ISR":                   {func(v *View) { v.State.Recovering = true }, "recovering"},
 		"offsets out of order":                     {func(v *View) { v.Replicas[1].LEO = 9 }, "out of order"},
 		"LSO above HW":                             {func(v *View) { v.Replicas[1].LSO = 11 }, "last stable offset 11 is above"},
 		"gap":                                      {func(v *View) { drop(&v.Replicas[1], 4) }, "does not follow"},
@@ -99,18 +99,18 @@ func TestCheckAllows(t *testing.T) {
 			v.Replicas[2].Batches[7].Sum++
 		},
 		"a short log outside the ISR": func(v *View) {
-			v.Decided.ISR = []int32{1, 2}
+			v.State.ISR = []int32{1, 2}
 			cut(&v.Replicas[2], 5)
 		},
 		"records lost by an unclean election": func(v *View) {
 			v.Unclean = true
-			v.Decided.ISR = []int32{1, 2}
+			v.State.ISR = []int32{1, 2}
 			v.Replicas[2].Batches[5].Sum++
 		},
 		"only the newest batches are known": func(v *View) {
 			v.Replicas[1].Batches = v.Replicas[1].Batches[6:]
 		},
-		"the ELR of a small ISR": func(v *View) { v.Decided.ISR, v.Decided.ELR = []int32{1}, []int32{2} },
+		"the ELR of a small ISR": func(v *View) { v.State.ISR, v.State.ELR = []int32{1}, []int32{2} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := healthy()

@@ -15,8 +15,8 @@ type Transaction struct {
 	Partitions []metadata.TopicPartition // that will get a marker
 }
 
-// An Open transaction has records in a leader's log, and no marker.
-type Open struct {
+// An OpenTransaction transaction has records in a leader's log, and no marker.
+type OpenTransaction struct {
 	In          metadata.TopicPartition
 	Producer    metadata.Producer
 	FirstOffset int64
@@ -25,7 +25,7 @@ type Open struct {
 // CheckOpen returns an error for each hanging transaction: one that no marker will ever end. The transactions in
 // open must have been open both before and after ids was read. all is true if ids is complete, because every
 // transaction coordinator was available.
-func CheckOpen(open []Open, ids []Transaction, all bool) (broken []error) {
+func CheckOpen(open []OpenTransaction, ids []Transaction, all bool) (broken []error) {
 	byProducer := map[int64]Transaction{}
 	for _, t := range ids {
 		byProducer[t.Producer.ID] = t

@@ -15,7 +15,7 @@ var orders, bills = metadata.TopicPartition{Topic: "orders"}, metadata.TopicPart
 func TestHangingTransactions(t *testing.T) {
 	p := metadata.Producer{ID: 7}
 	check := func(all bool, ids ...Transaction) error {
-		return errors.Join(CheckOpen([]Open{{orders, p, 3}}, ids, all)...)
+		return errors.Join(CheckOpen([]OpenTransaction{{orders, p, 3}}, ids, all)...)
 	}
 	require.NoError(t, check(true, Transaction{"till", "PrepareAbort", metadata.Producer{ID: 7, Epoch: 1}, []metadata.TopicPartition{bills, orders}}))
 	require.NoError(t, check(false), "its broker may be the one that is down")

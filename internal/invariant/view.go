@@ -2,17 +2,17 @@ package invariant
 
 import "github.com/brokersim/brokersim/metadata"
 
-// Decided is what the coordinator has decided about a partition.
-type Decided = metadata.Partition
+// PartitionState is what the coordinator has decided about a partition.
+type PartitionState = metadata.Partition
 
 // A View is what was seen of one partition.
 type View struct {
 	Topic     string
 	Partition int32
 
-	Decided Decided
-	MinISR  int            // the effective min ISR
-	Inside  map[int32]bool // brokers that are registered and not fenced; nil if not known
+	State    PartitionState
+	MinISR   int            // the effective min ISR
+	Unfenced map[int32]bool // brokers that are registered and not fenced; nil if not known
 	// Unclean is true after an unclean election, whose leader may have lacked committed records. Replicas outside
 	// the ISR may still hold those records.
 	Unclean bool

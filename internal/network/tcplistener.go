@@ -54,7 +54,7 @@ func (h *Host) ListenTCP(address string, kafka bool) (net.Listener, error) {
 // Accept implements [net.Listener].
 func (l *tcpListener) Accept() (net.Conn, error) {
 	for {
-		if openfiles.Scarce() && !l.failed.Load() {
+		if openfiles.NearLimit() && !l.failed.Load() {
 			return nil, &net.OpError{Op: "accept", Net: "tcp", Addr: l.raw.Addr(), Err: syscall.EMFILE}
 		}
 		raw, err := l.raw.AcceptTCP()

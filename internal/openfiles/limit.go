@@ -12,9 +12,9 @@ func isTooManyOpenFiles(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// Scarce reports whether the process is almost out of file descriptors. A listener checks this before it accepts a
+// NearLimit reports whether the process is almost out of file descriptors. A listener checks this before it accepts a
 // connection, because connections would otherwise take each descriptor that a [Cache] frees to open another file.
-func Scarce() bool {
+func NearLimit() bool {
 	f, err := os.Open(os.DevNull)
 	if err != nil {
 		return isTooManyOpenFiles(err)

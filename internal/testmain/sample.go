@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// Whole reports whether this is a full run, in which BROKERSIM_WHOLE requests every case of every test (`make test-full`).
-func Whole() bool { return os.Getenv("BROKERSIM_WHOLE") != "" }
+// FullRun reports whether this is a full run, in which BROKERSIM_WHOLE requests every case of every test (`make test-full`).
+func FullRun() bool { return os.Getenv("BROKERSIM_WHOLE") != "" }
 
-// Amount returns whole in a full run (see Whole), and sample otherwise.
+// Amount returns whole in a full run (see FullRun), and sample otherwise.
 func Amount[T any](sample, whole T) T {
-	if Whole() {
+	if FullRun() {
 		return whole
 	}
 	return sample
@@ -31,20 +31,20 @@ func Rand(t *testing.T) *rand.Rand {
 }
 
 // OneIn skips all but about one in n of the cases that call it, chosen by a hash of their names. It skips
-// none in a full run (see Whole), or if tests are selected with -run.
+// none in a full run (see FullRun), or if tests are selected with -run.
 func OneIn(t *testing.T, n uint32) {
 	t.Helper()
 	name := fnv.New32a()
 	name.Write([]byte(t.Name()))
 	if name.Sum32()>>8%n != 0 { // the lowest bits of FNV are badly mixed
-		OnlyWhole(t)
+		OnlyFullRun(t)
 	}
 }
 
-// OnlyWhole skips a test, unless this is a full run (see Whole) or tests are selected with -run.
-func OnlyWhole(t *testing.T) {
+// OnlyFullRun skips a test, unless this is a full run (see FullRun) or tests are selected with -run.
+func OnlyFullRun(t *testing.T) {
 	t.Helper()
-	if !Whole() && !flagChanged("test.run") {
+	if !FullRun() && !flagChanged("test.run") {
 		t.Skip("not in the sample: `make test-full` runs it")
 	}
 }

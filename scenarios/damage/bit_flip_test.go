@@ -104,7 +104,7 @@ func TestBitFlip_OnRunningLeader(t *testing.T) {
 		flipLogBit(t, damaged)
 		n := int(c.Partition("orders", 0).HighWatermark)
 		read := clustertest.Consume(t, c, n)
-		clustertest.GaveUp(t, c, damaged, "orders-0/00000000000000000000.log is corrupt at byte ", "its checksum is wrong")
+		clustertest.RequireFailed(t, c, damaged, "orders-0/00000000000000000000.log is corrupt at byte ", "its checksum is wrong")
 		require.NoError(t, damaged.Start())
 		l.RequireReplicasEqual(t)
 		require.Equal(t, l.Acked[:n], read[:n])
@@ -161,7 +161,7 @@ func TestBitFlip_OnOnlyInSyncReplica(t *testing.T) {
 			}
 		}
 		c.Must(brokersim.NewLeader("orders", 0, damaged.ID()))
-		clustertest.GaveUp(t, c, damaged, "its checksum is wrong")
+		clustertest.RequireFailed(t, c, damaged, "its checksum is wrong")
 		require.Equal(t, l.Acked, clustertest.Consume(t, c, len(l.Acked)))
 		require.NoError(t, damaged.Start())
 		l.RequireReplicasEqual(t)

@@ -151,7 +151,7 @@ func (d damage) restart(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 func restartIfStopped(t *testing.T, c *brokertest.C, b *brokersim.Broker) {
 	t.Helper()
 	if !b.Process().Up() {
-		clustertest.GaveUp(t, c, b, "corrupt")
+		clustertest.RequireFailed(t, c, b, "corrupt")
 		require.NoError(t, b.Start())
 	}
 }

@@ -37,7 +37,7 @@ func TestDamagedTopicID_LastLeaderKeepsItsLog(t *testing.T) {
 				hurt(t, disk)
 
 				require.NoError(t, last.Start())
-				clustertest.GaveUp(t, c, last, "partition.metadata is corrupt", "the topic")
+				clustertest.RequireFailed(t, c, last, "partition.metadata is corrupt", "the topic")
 				require.NoError(t, vfs.WriteFileSynced(disk, name, before))
 				require.NoError(t, last.Start())
 				c.Must(brokersim.LedBy("orders", 0, last.ID()))

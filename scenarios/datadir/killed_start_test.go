@@ -27,7 +27,7 @@ import (
 // left.
 func TestEveryMomentOfAStartCanBeKilled(t *testing.T) {
 	pause, tried := 20*time.Millisecond, 1
-	if testmain.Whole() {
+	if testmain.FullRun() {
 		pause, tried = 0, 10
 	}
 	dir := t.TempDir()

@@ -31,7 +31,7 @@ func TestSeveralSyncsFailOnASlowDisk(t *testing.T) {
 			producers = append(producers, p)
 			time.Sleep(50 * time.Millisecond)
 		}
-		clustertest.GaveUp(t, c, b, "input/output error")
+		clustertest.RequireFailed(t, c, b, "input/output error")
 		heal()
 		c.Heal()
 		require.NoError(t, b.Start())

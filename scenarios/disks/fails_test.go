@@ -40,7 +40,7 @@ func TestDiskFailsAtTheNthOperation(t *testing.T) {
 						machine.Of(bad).Faults.Inject(vfs.Fault{
 							Ops: o.op, Err: syscall.EIO, After: rng.IntN(o.most), Times: rng.IntN(2), Keep: rng.IntN(100),
 						})
-						clustertest.GaveUp(t, c, bad, "input/output error", bad.Name())
+						clustertest.RequireFailed(t, c, bad, "input/output error", bad.Name())
 						c.Must(brokersim.NotInISR("orders", 0, bad.ID()))
 						machine.Of(bad).Faults.HealAll()
 						require.NoError(t, bad.Start())
@@ -61,7 +61,7 @@ func TestAFailedSyncIsNotRepeated(t *testing.T) {
 		bad := c.Leader("orders", 0)
 		epoch := clustertest.BrokerState(t, c, bad).Epoch
 		machine.Of(bad).Faults.Inject(vfs.Fault{Ops: vfs.OpSync, Name: "*.log", Err: syscall.EIO, Times: 1})
-		clustertest.GaveUp(t, c, bad, "sync", "input/output error")
+		clustertest.RequireFailed(t, c, bad, "sync", "input/output error")
 		require.NoError(t, bad.Start())
 		l.RequireReplicasEqual(t)
 		returns := clustertest.Registration(t, c, bad, epoch)
@@ -78,7 +78,7 @@ func TestAFailedSyncOnAFullDisk(t *testing.T) {
 		epoch := clustertest.BrokerState(t, c, bad).Epoch
 		machine.Of(bad).Faults.Inject(vfs.Fault{Ops: vfs.OpSync, Name: "*.log", Err: syscall.EIO, Times: 1})
 		full := noRoomFor(bad, "broker-epoch*")
-		clustertest.GaveUp(t, c, bad, "sync", "input/output error")
+		clustertest.RequireFailed(t, c, bad, "sync", "input/output error")
 		full()
 		require.NoError(t, bad.Start())
 		l.RequireReplicasEqual(t)
@@ -96,7 +96,7 @@ func TestReadsThatFail(t *testing.T) {
 		heal := machine.Of(bad).Faults.Fail(vfs.OpRead, "*.log", syscall.EIO)
 		n := int(c.Partition("orders", 0).HighWatermark)
 		read := clustertest.Consume(t, c, n)
-		clustertest.GaveUp(t, c, bad, "read", "input/output error")
+		clustertest.RequireFailed(t, c, bad, "read", "input/output error")
 		l.Stop()
 		require.Equal(t, l.Acked[:n], read[:n])
 		require.ErrorContains(t, bad.Start(), "input/output error")

@@ -52,7 +52,7 @@ func TestDiskFullForEachFile(t *testing.T) {
 				full := cl.Followers("orders", 0)[0]
 				heal := noRoomFor(full, c.pattern)
 				c.provoke(t, cl, full)
-				clustertest.GaveUp(t, cl, full, "no space left on device")
+				clustertest.RequireFailed(t, cl, full, "no space left on device")
 				heal()
 				require.NoError(t, full.Start())
 				l.RequireReplicasEqual(t)

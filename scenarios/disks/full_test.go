@@ -40,7 +40,7 @@ func TestDiskFullAtTheNthWrite(t *testing.T) {
 					full := c.Broker(int32(1 + rng.IntN(3)))
 					heal := fillUp(full, rng.IntN(60), rng.IntN(200))
 					c.CreateTopic("payments", 2, 3)
-					clustertest.GaveUp(t, c, full, "no space left on device", full.Name())
+					clustertest.RequireFailed(t, c, full, "no space left on device", full.Name())
 					c.Must(brokersim.NotInISR("orders", 0, full.ID()))
 					acked := c.Partition("orders", 0).HighWatermark
 					c.Must(brokersim.Committed("orders", 0, acked+20)) // the other brokers go on
@@ -65,10 +65,10 @@ func startWhileFull(t *testing.T, c *brokertest.C, full *brokersim.Broker) {
 		require.ErrorContains(t, err, "start broker "+fmt.Sprint(full.ID()))
 		require.ErrorContains(t, err, "no space left on device")
 		require.NotContains(t, err.Error(), "\n")
-		clustertest.GaveUp(t, c, full, "no space left on device")
+		clustertest.RequireFailed(t, c, full, "no space left on device")
 		return
 	}
-	clustertest.GaveUp(t, c, full, "no space left on device") // the broker has to write down that it is registered
+	clustertest.RequireFailed(t, c, full, "no space left on device") // the broker has to write down that it is registered
 }
 
 // Every disk is full at once, as would happen on one machine. No node can write
@@ -84,7 +84,7 @@ func TestAllDisksFull(t *testing.T) {
 			n.Disk().Full()
 		}
 		for _, b := range c.Brokers() {
-			clustertest.GaveUp(t, c, b, "no space left on device")
+			clustertest.RequireFailed(t, c, b, "no space left on device")
 		}
 		time.Sleep(20 * time.Second)
 		for _, n := range c.Coordinator().Nodes() {

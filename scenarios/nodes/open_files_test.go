@@ -42,7 +42,7 @@ func TestANodeThatRunsOutOfFilesNamesTheLimit(t *testing.T) {
 		reason := fmt.Sprintf("too many open files: this process may open %d: raise the limit, see ulimit -n", openfiles.Limit())
 		c.Broker(1).Disk().Fail(syscall.EMFILE)
 		c.CreateTopic("payments", 1, 3)
-		clustertest.GaveUp(t, c, c.Broker(1), reason)
+		clustertest.RequireFailed(t, c, c.Broker(1), reason)
 		require.ErrorContains(t, c.Broker(1).Start(), reason)
 	})
 }

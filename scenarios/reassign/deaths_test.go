@@ -106,7 +106,7 @@ func TestABrokerIsUnregisteredWhileItLeads(t *testing.T) {
 		require.NoError(t, unregister())
 		require.ErrorIs(t, unregister(), kerr.BrokerIDNotRegistered)
 		require.ErrorIs(t, r.reassign("orders", []int32{1}), kerr.InvalidReplicaAssignment)
-		clustertest.GaveUp(t, r.C, r.Broker(1), "unregistered")
+		clustertest.RequireFailed(t, r.C, r.Broker(1), "unregistered")
 		r.requireSettledOn(1, 2)
 		r.start(1)
 		r.Must(brokersim.InISR("orders", 0, 1))

@@ -49,7 +49,7 @@ func TestKIP98_TwoInstances(t *testing.T) {
 // A transaction uses the highest producer epoch, and the transaction coordinator dies before it is complete. Package
 // transaction tests the other ways in which that epoch can end.
 func TestKAFKA20310_EpochExhausted(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	runScenario(t, func(s *scenario) {
 		s.create(metadata.TransactionsTopic, 1)
 		s.create("a", 2)

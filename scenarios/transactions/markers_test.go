@@ -33,7 +33,7 @@ func TestKAFKA19999_MarkerRetriedAfterLostAnswer(t *testing.T) {
 // The transaction coordinator dies when one partition has its marker and the other does not. The next coordinator sends
 // the markers again.
 func TestNextCoordinatorSendsRemainingMarkers(t *testing.T) {
-	withAndWithoutGuard(t, guard.MarkAgain, "1 1", "1 ", func(s *scenario) string {
+	withAndWithoutGuard(t, guard.ResendMarkers, "1 1", "1 ", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a", "b")
 		s.intercept(1, 3, kmsg.WriteTxnMarkers, brokersim.DropRequest)
@@ -41,7 +41,7 @@ func TestNextCoordinatorSendsRemainingMarkers(t *testing.T) {
 		s.NoError(p.end(commit))
 		s.settle()
 		s.kill(1)
-		if guard.MarkAgain.Holds() {
+		if guard.ResendMarkers.Holds() {
 			s.NoError(again.end(commit))
 			s.Equal(p.Producer, again.Producer)
 			s.Equal([]event.Kind{event.TransactionEnded, event.TransactionPrepared, event.LeaderElected, event.BrokerFenced, event.BrokerGone, event.BrokerKilled},
@@ -54,7 +54,7 @@ func TestNextCoordinatorSendsRemainingMarkers(t *testing.T) {
 // The transaction coordinator dies with a PrepareCommit record that no follower has. The next coordinator lets the
 // transaction time out, so the producer must not have been told that it committed.
 func TestPrepareRecord_Lost(t *testing.T) {
-	withAndWithoutGuard(t, guard.AnswerAfterPrepare, "answered: false, a: , b: ", "answered: true, a: 1, b: ", func(s *scenario) string {
+	withAndWithoutGuard(t, guard.RespondAfterPrepare, "answered: false, a: , b: ", "answered: true, a: 1, b: ", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a", "b")
 		s.intercept(1, 3, kmsg.WriteTxnMarkers, brokersim.DropRequest)
@@ -150,7 +150,7 @@ func TestKAFKA5202_NoLeaderIsNotDeleted(t *testing.T) {
 			s.Zero(s.c.Partition("alone", 0).HighWatermark)
 		})
 	})
-	withAndWithoutGuard(t, guard.MarkLeaderless, "PrepareCommit, then 1", "CompleteCommit, then ", func(s *scenario) string {
+	withAndWithoutGuard(t, guard.RetryLeaderlessMarkers, "PrepareCommit, then 1", "CompleteCommit, then ", func(s *scenario) string {
 		p := s.producer(tv2)
 		p.writes("1", "a", "alone")
 		s.kill(3)

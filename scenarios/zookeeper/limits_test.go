@@ -52,7 +52,7 @@ func TestLimits_TooManyWatchesAreReported(t *testing.T) {
 
 // Responses wait for a client that reads slowly. Watch events cannot, so they fill the connection's buffer.
 func TestLimits_UnreadEventsAreReported(t *testing.T) {
-	testmain.OnlyWhole(t)
+	testmain.OnlyFullRun(t)
 	runScenario(t, func(s *scenario) {
 		idle, writer, path := s.rawClient(1, znode.Session{}), s.rawClient(1, znode.Session{}), "/"+strings.Repeat("a", 1_000_000)
 		s.NoError(writer.try(creation(path, znode.Persistent)))

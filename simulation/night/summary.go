@@ -19,7 +19,7 @@ type summary struct {
 	faults    map[string]int
 }
 
-// extentLine matches what a run prints of its simulation.Extent.
+// extentLine matches what a run prints of its simulation.Coverage.
 var extentLine = regexp.MustCompile(`extent: (\{.*\})`)
 
 // add counts a run, and reports whether it passed. A run that has simulated nothing counts as failed.

@@ -356,7 +356,7 @@ func (f *fetch) renewStanding(now time.Time) (wait time.Duration, ok bool) {
 	if f.standing.conn == nil || len(f.visited) > 0 || f.session.queueLen() > 0 {
 		return 0, false
 	}
-	wait = clock.InStep(f.server.cfg.Configs().ReplicaFetchWaitMax, now)
+	wait = clock.UntilNextTick(f.server.cfg.Configs().ReplicaFetchWaitMax, now)
 	follower, _ := f.server.cfg.Lookup.Image().Broker(f.session.follower)
 	return wait, follower.Epoch == f.followerEpoch && wait <= f.standing.until.Sub(now) && f.standing.conn.Undisturbed()
 }

@@ -30,7 +30,7 @@ func TestWithoutFaults(t *testing.T) {
 // With -bug, the search fails.
 func TestBilling(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	testmain.OnlyWhole(t) // its 200 runs take too long for this project's quick tests; -run TestBilling runs it
+	testmain.OnlyFullRun(t) // its 200 runs take too long for this project's quick tests; -run TestBilling runs it
 	brokertest.Explore(t, billing)
 }
 

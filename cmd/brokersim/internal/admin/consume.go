@@ -141,7 +141,7 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 		case c.cmd.Context().Err() != nil:
 			return nil
 		case errors.As(err, new(*kgo.ErrDataLoss)), errors.As(err, new(*kgo.ErrGroupSession)): // the client goes on
-			fmt.Fprintln(c.cmd.ErrOrStderr(), Text(err.Error()))
+			fmt.Fprintln(c.cmd.ErrOrStderr(), EscapeText(err.Error()))
 		case errors.Is(err, context.DeadlineExceeded) && !r.exit && !c.flagSet("timeout"):
 		case err != nil:
 			return requestError("waiting for records", err, "")
@@ -151,13 +151,13 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 			unread.advance(partition{Topic: record.Topic, Partition: record.Partition}, record.Offset+1)
 			if !record.Attrs.IsControl() {
 				if err := write(out, *record); err != nil {
-					return output.UnlessGone(err)
+					return output.IgnoreClosedPipe(err)
 				}
 				left--
 			}
 		}
 		if err := out.Flush(); err != nil {
-			return output.UnlessGone(err)
+			return output.IgnoreClosedPipe(err)
 		}
 		if r.group != "" && len(records) > 0 { // commit even after an interrupt, because the records were printed
 			ctx, cancel := context.WithTimeout(context.Background(), c.timeout)

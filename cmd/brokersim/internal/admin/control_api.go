@@ -16,10 +16,10 @@ import (
 	"github.com/brokersim/brokersim/page/live"
 )
 
-// OpenDoor enables the viewer's control API for subcommands that run in other processes. So that they find the API
+// EnableControlAPI enables the viewer's control API for subcommands that run in other processes. So that they find the API
 // even while all brokers are down, it writes the viewer's URL to one cache file per broker port. The returned
 // function removes these files. They contain no secret, and --page reaches the API without them.
-func OpenDoor(s *live.Server, c *brokersim.Cluster, do func(line string, out io.Writer) error) (remove func()) {
+func EnableControlAPI(s *live.Server, c *brokersim.Cluster, do func(line string, out io.Writer) error) (remove func()) {
 	s.Admit(c, do)
 	var portFiles []string
 	for _, addr := range c.Addrs() {
@@ -90,8 +90,8 @@ func (c *call) controlAPI() (*live.Door, error) {
 	return nil, fmt.Errorf(`found no control API for %s; start the cluster with "brokersim up --page", or give the viewer's address with --page`, strings.Join(seeds, ","))
 }
 
-// Line returns a subcommand that sends its name and arguments to the control API, as a shell command such as "kill 2".
-func Line(use, short string) *cobra.Command {
+// ShellCommand returns a subcommand that sends its name and arguments to the control API, as a shell command such as "kill 2".
+func ShellCommand(use, short string) *cobra.Command {
 	least := 0
 	if _, takes, ok := strings.Cut(use, " "); ok && !strings.HasPrefix(takes, "[") {
 		least = 1
@@ -109,7 +109,7 @@ func Line(use, short string) *cobra.Command {
 		}
 		var text strings.Builder
 		for l := range strings.Lines(cmp.Or(output, line+": done")) {
-			text.WriteString(Text(strings.TrimSuffix(l, "\n")) + "\n")
+			text.WriteString(EscapeText(strings.TrimSuffix(l, "\n")) + "\n")
 		}
 		return c.print(object{"line": line, "output": output}, text.String())
 	}))

@@ -102,7 +102,7 @@ func describeGroup(c *call) error {
 		}
 		t.add(p.Topic, p.Partition, committed.cell(p), ends.cell(p), lag, owners[p])
 	}
-	head := Text(fmt.Sprintf("group %s is %s; its group coordinator is broker %d", g.Group, g.State, g.Coordinator.NodeID))
+	head := EscapeText(fmt.Sprintf("group %s is %s; its group coordinator is broker %d", g.Group, g.State, g.Coordinator.NodeID))
 	return c.print(object{"group": g.Group, "state": g.State, "broker": g.Coordinator.NodeID, "partitions": t, "members": members},
 		head+"\n"+t.section()+members.section())
 }

@@ -39,8 +39,8 @@ func FuzzLinesAreShownAsText(f *testing.F) {
 			if !strings.Contains(input, "\x00") && !strings.Contains(input, "\xfe") { // otherwise it may be UTF-16, which is decoded
 				require.Contains(t, input, text)
 			}
-			require.True(t, utf8.ValidString(Text(text)))
-			require.False(t, strings.ContainsFunc(Text(text), unicode.IsControl))
+			require.True(t, utf8.ValidString(EscapeText(text)))
+			require.False(t, strings.ContainsFunc(EscapeText(text), unicode.IsControl))
 		}
 	})
 }

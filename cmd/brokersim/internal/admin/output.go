@@ -14,8 +14,8 @@ import (
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 )
 
-// Text escapes control characters and invalid UTF-8 in s, so that a terminal displays them instead of interpreting them.
-func Text(s string) string {
+// EscapeText escapes control characters and invalid UTF-8 in s, so that a terminal displays them instead of interpreting them.
+func EscapeText(s string) string {
 	var b strings.Builder
 	for s != "" {
 		r, n := utf8.DecodeRuneInString(s)
@@ -86,7 +86,7 @@ func cell(v any) string {
 	case []int32:
 		text = strings.ReplaceAll(strings.Trim(text, "[]"), " ", ",")
 	}
-	return cmp.Or(Text(text), "-")
+	return cmp.Or(EscapeText(text), "-")
 }
 
 // nilIfNegative turns the protocol's -1 into an empty table cell.
@@ -101,10 +101,10 @@ func nilIfNegative[N int32 | int64](n N) any {
 func (c *call) print(value any, text string) error {
 	c.progress.stop()
 	if c.json {
-		return output.UnlessGone(writeJSON(c.cmd.OutOrStdout(), value))
+		return output.IgnoreClosedPipe(writeJSON(c.cmd.OutOrStdout(), value))
 	}
 	_, err := io.WriteString(c.cmd.OutOrStdout(), text)
-	return output.UnlessGone(err)
+	return output.IgnoreClosedPipe(err)
 }
 
 func (c *call) show(t *table) error { return c.print(t, t.String()) }

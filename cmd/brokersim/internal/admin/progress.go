@@ -33,7 +33,7 @@ func startProgress(errs io.Writer) *progress {
 			select {
 			case <-time.After(progressInterval):
 				if message := (*p.message.Load())(); message != "" {
-					fmt.Fprintf(errs, "%s (%s)\n", Text(message), waited)
+					fmt.Fprintf(errs, "%s (%s)\n", EscapeText(message), waited)
 				}
 			case <-done:
 				return

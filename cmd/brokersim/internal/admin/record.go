@@ -26,13 +26,13 @@ func (r *consumer) printer(c *call) (printer, error) {
 		return nil, usageErrorf(`--format %.40q: %w; try '%%p %%o %%k %%v\n'`, layout, err)
 	}
 	escape := c.Cluster != nil || console.IsTerminal(c.cmd.OutOrStdout())
-	text := func(b []byte) []byte { return []byte(Text(string(b))) }
+	text := func(b []byte) []byte { return []byte(EscapeText(string(b))) }
 	var line []byte
 	return func(out io.Writer, record kgo.Record) error {
 		if escape {
 			record.Key, record.Value = text(record.Key), text(record.Value)
 			for i, h := range record.Headers {
-				record.Headers[i] = kgo.RecordHeader{Key: Text(h.Key), Value: text(h.Value)}
+				record.Headers[i] = kgo.RecordHeader{Key: EscapeText(h.Key), Value: text(h.Value)}
 			}
 		}
 		line = format.AppendRecord(line[:0], &record)

@@ -48,7 +48,7 @@ func showStatus(c *call) error {
 		brokers.add(id, state, addr, leads[id], holds[id])
 	}
 	head := fmt.Sprintf("cluster %s\npartitions, with internal ones: %d; under-replicated: %d; without a leader: %d\n",
-		Text(c.meta.Cluster), len(all), behind, offline)
+		EscapeText(c.meta.Cluster), len(all), behind, offline)
 	return c.print(object{
 		"cluster": c.meta.Cluster, "brokers": brokers, "partitions": len(all),
 		"under_replicated": behind, "offline": offline, "unwell": unhealthy,

@@ -30,7 +30,7 @@ type shell struct {
 func (s shell) run(line, input string) (string, error) {
 	var out strings.Builder
 	root := &cobra.Command{Use: "brokersim"}
-	root.AddCommand(append(Commands(s.env), Line("kill NODE", "Kill"))...)
+	root.AddCommand(append(Commands(s.env), ShellCommand("kill NODE", "Kill"))...)
 	root.SetIn(strings.NewReader(input))
 	root.SetOut(&out)
 	root.SetErr(io.Discard)
@@ -108,7 +108,7 @@ func TestControlAPI_IsFoundWhileAllBrokersAreDown(t *testing.T) {
 	server, err := live.Serve(0, page.New("test"), nil)
 	require.NoError(t, err)
 	defer server.Close()
-	remove := OpenDoor(server, c.Cluster, func(line string, _ io.Writer) error {
+	remove := EnableControlAPI(server, c.Cluster, func(line string, _ io.Writer) error {
 		if line != "kill 1" {
 			return errors.New("kill what?")
 		}

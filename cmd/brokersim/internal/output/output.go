@@ -65,8 +65,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 // Unwrap returns the underlying writer, so that a caller can check whether it is a terminal.
 func (w *Writer) Unwrap() io.Writer { return w.to }
 
-// UnlessGone returns the error of a write, or nil if it only means that the reader wants no more, as after "| head".
-func UnlessGone(err error) error {
+// IgnoreClosedPipe returns the error of a write, or nil if it only means that the reader wants no more, as after "| head".
+func IgnoreClosedPipe(err error) error {
 	const errorBrokenPipe, errorNoData = syscall.Errno(109), syscall.Errno(232) // Windows' numbers
 	onWindows := runtime.GOOS == "windows" && (errors.Is(err, errorBrokenPipe) || errors.Is(err, errorNoData))
 	if onWindows || errors.Is(err, syscall.EPIPE) || errors.Is(err, ErrAbandoned) {

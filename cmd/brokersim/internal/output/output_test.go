@@ -33,13 +33,13 @@ func TestWriter_BlocksOnlyForTheGraceAfterTheContextEnds(t *testing.T) {
 	})
 }
 
-func TestUnlessGone(t *testing.T) {
+func TestIgnoreClosedPipe(t *testing.T) {
 	reader, pipe, err := os.Pipe()
 	require.NoError(t, err)
 	defer pipe.Close()
 	require.NoError(t, reader.Close())
 	_, err = io.WriteString(Until(t.Context(), pipe), "x")
 	require.Error(t, err)
-	require.NoError(t, UnlessGone(err))
-	require.ErrorIs(t, UnlessGone(io.ErrShortWrite), io.ErrShortWrite)
+	require.NoError(t, IgnoreClosedPipe(err))
+	require.ErrorIs(t, IgnoreClosedPipe(io.ErrShortWrite), io.ErrShortWrite)
 }
