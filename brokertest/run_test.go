@@ -83,10 +83,10 @@ func TestProgram_StartsAgainAfterAnErrorOrTheGracePeriod(t *testing.T) {
 		d := &diary{began: time.Now()}
 		<-r.Go("stubborn", func(_ context.Context, p *Program) error {
 			d.add("start")
-			switch time.Since(d.began) {
+			switch time.Since(d.began).Seconds() {
 			case 0:
 				return errors.New("not yet")
-			case time.Second:
+			case 1:
 				time.Sleep(40 * time.Second)
 			}
 			return p.Do("work", func() { d.add("work") })
