@@ -171,7 +171,7 @@ function drawOthers({state}, {broker, others, othersY, othersHeight}) {
         fitted(left + i * each + (each - 5) / 2, middle + 4, 'c s', widthOf(text, 's') <= each - 12 ? text : name, each - 12), shape('title', {}, text))
     })
   }
-  const x = left + 110, height = othersHeight - 6, room = brokerEnd - 8 - x
+  const x = left + 134, height = othersHeight - 6, room = brokerEnd - 8 - x
   let size = Math.min(14, Math.sqrt(room * height / others.length))
   while (Math.floor(room / size) * Math.floor(height / size) < others.length) size *= .97
   const across = Math.floor(room / size), top = middle - Math.ceil(others.length / across) * size / 2, side = size > 3 ? size - 1 : size
@@ -186,7 +186,7 @@ function drawOthers({state}, {broker, others, othersY, othersHeight}) {
   }
   const summary = Object.entries(squares).map(([look, list]) => `${words[look]}: ${list.length}`).join(', ')
   return [
-    fitted(left + 2, middle + 4, 'm s', `leads ${squares.leads.length} of ${others.length}`, 106),
+    fitted(left + 2, middle + 4, 'm s', `leads ${squares.leads.length} of ${others.length}`, 130),
     shape('g', {class: 'squares link', transform: `translate(${x} ${top + size / 2})scale(${size})`, 'stroke-width': side / size, onclick: choose},
       box(0, -.5, across, Math.ceil(others.length / across), 'clear', 0),
       Object.entries(squares).map(([look, list]) => list.length > 0 && stroke(list.join(''), look)), shape('title', {}, summary)),
