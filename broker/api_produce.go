@@ -56,7 +56,7 @@ type produceResult struct {
 }
 
 // produce appends each batch, and responds when the batch is replicated as acks requires. The batches alias the
-// request's memory, and none is used after produce returns.
+// request's memory, which is valid until the response is built.
 func (h *produceHandler) produce(ctx context.Context, r *wire.Request, req *kmsg.ProduceRequest) wire.Reply {
 	if req.Acks < -1 || req.Acks > 1 {
 		return reject(r, kerr.InvalidRequiredAcks.Code)
