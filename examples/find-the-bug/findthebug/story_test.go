@@ -39,5 +39,5 @@ func TestCrashAfterCommit(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Replay(t, billing, `
 		seed 1
-		when billing gets OffsetCommit #1: crash billing for 100ms`)
+		when billing does process #2: crash billing for 100ms`)
 }
