@@ -176,7 +176,6 @@ func TestRun_SkipsFaultsAndSaysWhy(t *testing.T) {
 		{1, "at 1s: power-off broker-1 for 1s", "had one replica"},
 		{1, "at 1s: wipe broker-1 for 1s", "had one replica"},
 		{2, "at 1s: freeze broker-2 for 5s\nat 1001ms: power-off broker-1 for 1s", "another node had a fault"},
-		{2, "at 1s: kill broker-2 for 100ms\nwhen cluster reports broker.started #1: wipe broker-1 for 1s", "could have been lost"},
 		{2, "at 1s: power-off broker-1 for 1s\nat 1500ms: isolate broker-2 for 1s", "broker-2 had another fault"},
 		{2, "at 1s: pause cook for 2s\nat 2s: crash cook for 1s", "cook had another fault"},
 		{2, "at 4s: crash cook for 1s", "cook had finished"},
@@ -202,6 +201,16 @@ func TestRun_SkipsFaultsAndSaysWhy(t *testing.T) {
 		require.Len(t, o.Missed(), 1, c.schedule)
 		require.Contains(t, o.Missed()[0], c.want)
 	}
+}
+
+func TestRun_KeepsTheDiskOfTheLastReplicaInSync(t *testing.T) {
+	o := playOnce(t, "at 4s: wipe broker-1 for 1s", func(r *Run) {
+		r.Start(brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2)).Broker(2).Isolate()
+		time.Sleep(5 * time.Second)
+	})
+	require.Empty(t, o.Failures)
+	require.Len(t, o.Missed(), 1)
+	require.Contains(t, o.Missed()[0], "acknowledged records could have been lost: the cluster was waiting for broker 2")
 }
 
 func TestRun_RecordsFailures(t *testing.T) {
