@@ -54,7 +54,8 @@ func (s Search) Run() Result {
 	}
 	result.notePoints(result.Baseline.Survey)
 	d := newDrawer(result.Baseline.Survey, s.Kinds, s.Durations)
-	play := func(schedule Schedule) Outcome { return s.Play(schedule, result.Timeout()) }
+	timeout := result.Timeout()
+	play := func(schedule Schedule) Outcome { return s.Play(schedule, timeout) }
 
 	var earlier []Outcome
 	for first := 0; first < s.Runs; first += roundSize {
