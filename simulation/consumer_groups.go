@@ -100,10 +100,10 @@ func (r *register) hasEpochs() bool {
 	return f != nil && f.hasEpochs
 }
 
-// ownedEarlier reports whether member a had the partition before another member b did. Epochs start again when a group
-// changes its type while it is empty.
+// ownedEarlier reports whether member a certainly had the partition before another member b did. Epochs start again when
+// a group changes its type while it is empty.
 func (r *register) ownedEarlier(a, b memberEpoch) bool {
 	f := r.groups.metadata[r.group]
-	first, second := f.joinedAfter[a.member], f.joinedAfter[b.member]
+	first, second := f.joinedAfter[a.member].last, f.joinedAfter[b.member].first
 	return !f.gaps && a.member != b.member && a.epoch >= 0 && b.epoch >= 0 && (first < second || first == second && a.epoch < b.epoch)
 }

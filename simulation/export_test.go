@@ -8,6 +8,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // The tests of package simulation_test need these.
@@ -20,6 +21,11 @@ var (
 // ParseSchedule reads the text of a schedule for the plan.
 func ParseSchedule(plan Plan, text string) (explore.Schedule, error) {
 	return explore.Parse(text, (&run{plan: plan}).faultKinds())
+}
+
+// NoteOwner records that a member of a consumer group knows that it has the partition.
+func (h *History) NoteOwner(group, member string, epoch int32, partition metadata.TopicPartition) {
+	h.noteOwner(group, memberEpoch{member, epoch}, []metadata.TopicPartition{partition})
 }
 
 // DiskFaults injects disk faults when a test calls its methods.

@@ -21,9 +21,22 @@ type groupMetadata struct {
 	next       map[string]string         // by member: the one that took its place
 	gaps       bool                      // some events were lost
 
-	hasEpochs   bool           // it is or was a consumer group
-	restarts    int            // how often it has changed its type while it was empty
-	joinedAfter map[string]int // by member: the number of restarts when it joined
+	hasEpochs   bool                    // it is or was a consumer group
+	restarts    int                     // how often it has changed its type while it was empty
+	joinedAfter map[string]restartRange // by member
+}
+
+// A restartRange is the number of a group's restarts when a member joined first and last. A member that was removed may
+// join again with the same id.
+type restartRange struct{ first, last int }
+
+func (f *groupMetadata) join(member string) {
+	joined, known := f.joinedAfter[member]
+	if !known {
+		joined.first = f.restarts
+	}
+	joined.last = f.restarts
+	f.current[member], f.joinedAfter[member] = true, joined
 }
 
 type metadataByGroup map[string]*groupMetadata
@@ -62,7 +75,7 @@ func (h *History) Decided(e event.Event) error {
 	}
 	f := h.groups.metadata[group]
 	if f == nil {
-		f = &groupMetadata{current: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}, joinedAfter: map[string]int{}}
+		f = &groupMetadata{current: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}, joinedAfter: map[string]restartRange{}}
 		h.groups.metadata[group] = f
 	}
 	return f.apply(group, e)
@@ -77,13 +90,14 @@ func (f *groupMetadata) apply(group string, e event.Event) error {
 			f.restarts++
 		}
 	case event.GroupMemberJoined:
-		f.current[member], f.joinedAfter[member] = true, f.restarts
+		f.join(member)
 	case event.GroupMemberExpired, event.GroupMemberLeft:
 		delete(f.current, member)
 	case event.GroupMemberReplaced:
 		old, _ := e.Data["old"].(string)
 		delete(f.current, old)
-		f.current[member], f.next[old], f.joinedAfter[member] = true, member, f.restarts
+		f.next[old] = member
+		f.join(member)
 		if m := f.members[f.generation]; m != nil {
 			m[member] = true
 		}

@@ -1,7 +1,6 @@
 package simulation_test
 
 import (
-	"flag"
 	"testing"
 
 	"github.com/brokersim/brokersim/internal/clustertest"
@@ -15,14 +14,8 @@ func TestGroups(t *testing.T) {
 	runSeeds(t, (*seeds+1)/2, simulation.Plan.WithGroups)
 }
 
-// TestConsumerGroups is TestGroups with the protocol of KIP-848, alone and mixed with the classic one. It runs only
-// with -seed, as in the nightly checks, because seed 1 reports late commits in some runs, and the cause is unknown.
+// TestConsumerGroups is TestGroups with the protocol of KIP-848, alone and mixed with the classic one.
 func TestConsumerGroups(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	hasSeed := false
-	flag.Visit(func(f *flag.Flag) { hasSeed = hasSeed || f.Name == "seed" })
-	if !hasSeed {
-		t.Skip("its result depends on chance; run it with -seed")
-	}
 	runSeeds(t, (*seeds+2)/3, simulation.Plan.WithConsumerGroups)
 }
