@@ -3,8 +3,8 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.Arrays;
-import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Runs many of Kafka's command line tools in one JVM. Each input line has a class name and its arguments.
@@ -22,10 +22,7 @@ public class Tools {
             }
         }));
         System.setErr(System.out);
-        Exit.setExitProcedure((code, message) -> {
-            if (status == null) status = code; // keep the first status: a tool may catch the exception and exit again
-            throw new Error("the tool has ended");
-        });
+        catchExits();
         var input = new BufferedReader(new InputStreamReader(System.in));
         for (String line; (line = input.readLine()) != null; ) {
             String[] words = line.split(" +");
@@ -40,5 +37,20 @@ public class Tools {
             }
             out.println("\0" + (status == null ? 0 : status));
         }
+    }
+
+    /** Makes a tool's exit end only the tool. Kafka's class for that is in another package in 2.8 than in 4.4. */
+    static void catchExits() throws Exception {
+        Class<?> exit;
+        try {
+            exit = Class.forName("org.apache.kafka.common.utils.internals.Exit");
+        } catch (ClassNotFoundException e) {
+            exit = Class.forName("org.apache.kafka.common.utils.Exit");
+        }
+        Class<?> procedure = Class.forName(exit.getName() + "$Procedure");
+        exit.getMethod("setExitProcedure", procedure).invoke(null, Proxy.newProxyInstance(exit.getClassLoader(), new Class<?>[] {procedure}, (proxy, method, args) -> {
+            if (status == null) status = (Integer) args[0]; // keep the first status: a tool may catch the exception and exit again
+            throw new Error("the tool has ended");
+        }));
     }
 }
