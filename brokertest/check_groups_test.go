@@ -15,6 +15,8 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/internal/consumption"
 )
 
 // A commit beyond the last record is reported at the end of the test, unless the
@@ -132,6 +134,21 @@ func TestNoSessionEndIsForgotten(t *testing.T) {
 		c.History("billing").Join("bob").Assigned("b-1", 2, map[string][]int32{"orders": {0}})
 		c.CheckInvariants()
 	})
+}
+
+// A classic member can return to a consumer group with the id that has expired, and stay until the group is classic again.
+func TestAMemberThatReturnsWithItsIDOwnsPartitionsAgain(t *testing.T) {
+	tracker := newConsumerTracker(func(string) *history.Group { return nil })
+	ann, orders := consumption.Sender{Group: "billing", Member: "ann-1"}, map[string][]int32{"orders": {0}}
+	about := map[string]any{"group": ann.Group, "member": ann.Member}
+
+	tracker.record(brokersim.Event{Kind: event.GroupMemberExpired, Data: about})
+	tracker.Assigned(ann, 1, orders, false)
+	require.Empty(t, tracker.group(ann.Group).client(ann).owns, "the response was delayed")
+
+	tracker.record(brokersim.Event{Kind: event.GroupMemberJoined, Data: about})
+	tracker.Assigned(ann, 2, orders, false)
+	require.Equal(t, orders, tracker.group(ann.Group).client(ann).owns)
 }
 
 // join becomes the only member of a group, for one session, and returns the member's id.

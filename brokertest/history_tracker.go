@@ -60,7 +60,8 @@ type consumer struct {
 	consumption.Client
 	sender  consumption.Sender
 	ended   bool               // it was killed or removed
-	removed bool               // from the group
+	removed bool               // from the group, at some time
+	absent  bool               // it was removed, and has not joined again; a consumer group lets a member return with its id
 	owns    map[string][]int32 // in the group's newest generation
 	reports *history.Member    // nil unless the client has a consumption.Reporter
 	standIn *history.Member    // reports its commits otherwise
@@ -141,7 +142,7 @@ func (t *consumerTracker) Assigned(by consumption.Sender, generation int32, part
 		t.reassign(g, by, generation, partitions)
 		return
 	}
-	if generation < g.generation || g.client(by).removed {
+	if generation < g.generation || g.client(by).absent {
 		return // a delayed response
 	}
 	if generation > g.generation {
@@ -307,6 +308,10 @@ func (t *consumerTracker) record(e brokersim.Event) {
 	switch e.Kind {
 	case event.ClientKilled:
 		t.kill(e.Node, e.Time)
+	case event.GroupMemberJoined:
+		if c := t.group(text("group")).clients[consumption.Sender{Member: text("member")}]; c != nil {
+			c.absent = false
+		}
 	case event.GroupMemberExpired:
 		t.remove(text("group"), text("member"), expired, e.Time)
 	case event.GroupMemberLeft, event.GroupMemberReplaced:
@@ -362,7 +367,7 @@ func (t *consumerTracker) kill(host string, at time.Time) {
 func (t *consumerTracker) remove(group, member, crash string, at time.Time) {
 	c := t.group(group).client(consumption.Sender{Member: member})
 	c.end(crash, at)
-	c.removed = true
+	c.removed, c.absent = true, true
 }
 
 // forget drops what is known about a deleted topic, whose name may be used again.
