@@ -67,8 +67,9 @@ func leaderQuestion(before state, name string, next int64) *question {
 }
 
 // takeoverQuestion asks what happens to the partitions of a member that is gone, if the group has other members.
+// In a share group, no partition belongs to one member.
 func takeoverQuestion(before state, group string) *question {
-	if toInt64(before.at("groups", group, "members")) < 2 {
+	if toInt64(before.at("groups", group, "members")) < 2 || before.at("groups", group, "kind") == "share" {
 		return nil
 	}
 	return &question{

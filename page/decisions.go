@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/brokersim/brokersim"
@@ -125,14 +126,19 @@ func memberNames(members []consumergroup.Member) map[string]string {
 }
 
 func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
-	owners, names := tree{}, []any{}
+	owners, sharers, names := tree{}, tree{}, []any{}
 	for _, m := range meta.Members {
 		name := t.decodedGroup.names[m.ID]
 		names = append(names, name)
 		owned, _ := meta.Owned(m)
 		for topic, partitions := range owned {
 			for _, p := range partitions {
-				owners[partition(topic, p)] = name
+				if part := partition(topic, p); meta.Type == consumergroup.ShareGroup {
+					others, _ := sharers[part].([]any)
+					sharers[part] = append(others, name)
+				} else {
+					owners[part] = name
+				}
 			}
 		}
 	}
@@ -143,8 +149,12 @@ func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
 	if meta.Type != consumergroup.ClassicGroup {
 		now["kind"] = meta.Type.String()
 	}
+	if meta.Type == consumergroup.ShareGroup {
+		now["sharers"] = sharers
+	}
 	before := maps.Clone(child(t.now["groups"], id))
-	delete(before, "read") // committed offsets are no part of the group's metadata
+	delete(before, "read") // offsets and locks are no part of the group's metadata
+	delete(before, "locks")
 	if patch := diff(before, now); patch != nil {
 		return patch
 	}
@@ -193,9 +203,13 @@ func (t *run) withMemberNames(e brokersim.Event) brokersim.Event {
 
 // isMember reports whether a client, or one of several with its name, owns a partition as a member of some group.
 func (t *run) isMember(client, part string) bool {
+	isClient := func(member any) bool {
+		numbered, _ := member.(string)
+		name, _, _ := strings.Cut(numbered, " #")
+		return numbered == client || name == client
+	}
 	for _, group := range child(tree(t.now), "groups") {
-		owner, _ := child(group, "owners")[part].(string)
-		if name, _, _ := strings.Cut(owner, " #"); owner == client || name == client {
+		if sharers, _ := child(group, "sharers")[part].([]any); isClient(child(group, "owners")[part]) || slices.ContainsFunc(sharers, isClient) {
 			return true
 		}
 	}

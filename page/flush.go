@@ -18,25 +18,12 @@ func (t *run) flush(withMessages bool) {
 		return
 	}
 	l := line{MS: tr.newestAt, Set: tree{}}
-	set := func(patch tree, path ...string) {
-		if patch == nil {
-			return
-		}
-		at := l.Set
-		for _, key := range path[:len(path)-1] {
-			if at[key] == nil {
-				at[key] = tree{}
-			}
-			at = at[key].(tree)
-		}
-		at[path[len(path)-1]] = patch
-	}
 	detailed := 0
 	for _, p := range tr.changedParts {
 		if p.changed = false; t.now.at("parts", p.name) == nil {
 			continue
 		}
-		set(t.partPatch(p), "parts", p.name)
+		setAt(l.Set, t.partPatch(p), "parts", p.name)
 		if len(p.batches) > 0 {
 			detailed++
 			l.Batches = t.appendBatches(l.Batches, p, detailed <= maxDetailedParts)
@@ -44,18 +31,18 @@ func (t *run) flush(withMessages bool) {
 	}
 	for name, p := range tr.producers {
 		if p.changed {
-			set(diff(child(t.now["producers"], name), p.tree()), "producers", name)
+			setAt(l.Set, diff(child(t.now["producers"], name), p.tree()), "producers", name)
 			p.changed = false
 		}
 	}
 	for name, c := range tr.consumers {
 		if c.changed {
-			set(diff(child(t.now["consumers"], name), c.tree()), "consumers", name)
+			setAt(l.Set, diff(child(t.now["consumers"], name), c.tree()), "consumers", name)
 			c.changed = false
 		}
 	}
 	for id, patch := range t.groupPatches() {
-		set(patch.(tree), "groups", id)
+		setAt(l.Set, patch.(tree), "groups", id)
 	}
 	if t.routineSeries.set != nil {
 		l.Set["transactions"], t.routineSeries.set = t.routineSeries.set["transactions"], nil
@@ -108,7 +95,7 @@ func (t *run) appendBatches(views []batchView, p *part, visible bool) []batchVie
 	return views
 }
 
-// groupPatches returns the changes of the groups' offsets and group coordinators, by group.
+// groupPatches returns the changes of the groups' offsets, locks and group coordinators, by group.
 func (t *run) groupPatches() tree {
 	tr, patches := &t.traffic, tree{}
 	for at := range tr.changedOffsets {
@@ -118,6 +105,7 @@ func (t *run) groupPatches() tree {
 		}
 	}
 	clear(tr.changedOffsets)
+	t.addLockPatches(patches)
 	if tr.groupsMoved {
 		tr.groupsMoved = false
 		for _, groups := range []tree{child(tree(t.now), "groups"), patches} {
@@ -167,6 +155,7 @@ const (
 	errorMessage
 	fetchMessage
 	commitMessage
+	settleMessage   // the acknowledgements of a share group's member
 	offsetMessage   // the response to OffsetFetch
 	metadataMessage // from the coordinator to a new leader
 	messageKinds
@@ -174,7 +163,7 @@ const (
 
 // MarshalText returns the name that assets/messages.js uses.
 func (k messageKind) MarshalText() ([]byte, error) {
-	return []byte([...]string{"produce", "retry", "replicate", "ack", "error", "fetch", "commit", "offset", "metadata"}[k]), nil
+	return []byte([...]string{"produce", "retry", "replicate", "ack", "error", "fetch", "commit", "settle", "offset", "metadata"}[k]), nil
 }
 
 // A message is a request or a response that a broker has handled.

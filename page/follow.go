@@ -92,6 +92,9 @@ func (t *run) tellMessage(p *part, m message, ms float64) {
 	case commitMessage:
 		step = fmt.Sprintf("%s commits offset %d of %s", m.Client, m.First, p.name)
 		why = fmt.Sprintf("Broker %d is the group coordinator. After a rebalance, the partition's next owner continues at the committed offset.", m.Broker)
+	case settleMessage:
+		step = fmt.Sprintf("%s acknowledges records of %s", m.Client, p.name)
+		why = fmt.Sprintf("The leader has stored that with the share coordinator. Every record below the start offset, now %d, is final.", m.First)
 	default:
 		return
 	}

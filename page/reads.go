@@ -65,12 +65,17 @@ func (t *run) noteCommit(p *part, e *trace.Entry, ms float64) {
 
 // commit sets a group's offset, and reports whether it has passed the batch that the steps follow.
 func (t *run) commit(p *part, group, client string, offset int64, ms float64) (followed bool) {
-	h := happening{span: span{p.committed[group].offset, offset}, ms: ms, what: "committed", client: client, number: offset}
+	return t.moveOffset(p, group, happening{ms: ms, what: "committed", client: client, number: offset})
+}
+
+// moveOffset sets a group's offset to h.number, and adds h to the histories of the batches that the offset passes.
+func (t *run) moveOffset(p *part, group string, h happening) (followed bool) {
+	h.span = span{p.committed[group].offset, h.number}
 	for b := range p.batchesIn(p.leaderLog(), h.span) {
 		b.add(h)
 		followed = followed || b == t.guide.followed
 	}
-	t.setOffset(p, group, commit{client, offset, ms})
+	t.setOffset(p, group, commit{h.client, h.number, h.ms})
 	return followed
 }
 

@@ -34,6 +34,7 @@ type traffic struct {
 	changedAt, newestAt float64 // the times of the first and the newest change since the last flush; -1: none
 	changedParts        []*part
 	changedOffsets      map[pendingOffset]bool
+	changedLocks        map[pendingOffset]locks
 	groupsMoved         bool                   // a partition of __consumer_offsets may have a new leader
 	messages            [messageKinds]numbered // the newest of each kind since the last flush
 	messageCount        int
@@ -43,7 +44,7 @@ func newTraffic() traffic {
 	return traffic{
 		parts: map[brokersim.TopicPartition]*part{}, producers: map[string]*producer{}, consumers: map[string]*consumer{},
 		sends: map[string]*send{}, killed: map[string]bool{}, pending: map[string]map[pendingOffset]commit{},
-		changedOffsets: map[pendingOffset]bool{}, changedAt: -1,
+		changedOffsets: map[pendingOffset]bool{}, changedLocks: map[pendingOffset]locks{}, changedAt: -1,
 		decoding: allowance{most: 20_000, perSecond: 500}, // records
 		writing:  allowance{most: 2_000, perSecond: 20},   // batches
 	}
@@ -63,7 +64,7 @@ func (tr *traffic) change(p *part, ms float64) {
 	}
 }
 
-// note passes an entry of the trace on to writes.go, reads.go, losses.go or clients.go.
+// note passes an entry of the trace on to writes.go, reads.go, shares.go, losses.go or clients.go.
 func (t *run) note(e *trace.Entry, ms float64) {
 	tr := &t.traffic
 	e.Client = shorten(e.Client)
@@ -104,6 +105,10 @@ func (t *run) note(e *trace.Entry, ms float64) {
 		t.noteProcessed(p, e, ms)
 	case trace.Committed:
 		t.noteCommit(p, e, ms)
+	case trace.Settled:
+		t.noteSettled(p, e, ms)
+	case trace.Locked:
+		t.noteLocks(p, e, ms)
 	case trace.Resumed:
 		t.noteResume(p, e, ms)
 	default:

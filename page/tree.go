@@ -75,3 +75,17 @@ func nest(value any, path ...string) tree {
 	}
 	return value.(tree)
 }
+
+// setAt puts a patch at a path of a larger one, unless it is nil. Unlike merge, it keeps the patch's removals.
+func setAt(in, patch tree, path ...string) {
+	if patch == nil {
+		return
+	}
+	for _, key := range path[:len(path)-1] {
+		if in[key] == nil {
+			in[key] = tree{}
+		}
+		in = in[key].(tree)
+	}
+	in[path[len(path)-1]] = patch
+}

@@ -19,6 +19,8 @@ const (
 	Committed                 // a group coordinator has accepted an offset: Client, Group, Next, and Text (the transactional id, if any)
 	Resumed                   // a group coordinator returns a committed offset: Client, Group, Next
 	Compacted                 // a replica has compacted its log: Log.Gaps
+	Settled                   // a leader has stored a share group member's acknowledgements: Client, Group, Next (the start offset)
+	Locked                    // the locks of a share partition have changed: Group, Epoch, and Locks and Next (the start offset) unless the leader has dropped its state
 )
 
 // Entries of the clients that belong to an example or to the viewer. They identify a record by its key, in Text.
@@ -63,6 +65,7 @@ type Entry struct {
 	Err    error
 	Image  *metadata.Image
 	Log    *Log
+	Locks  map[string]int64 // how many records each member id holds
 
 	Text, Detail string
 	Score        func() []Count // called with the listener's lock held, so it must not report entries

@@ -86,11 +86,23 @@ function drawTransactions({state, line}) {
 /** The group that the user has chosen, if any. @type {string | undefined} */
 let chosenGroup
 
+/** Returns the members that read a partition. @param {Group | undefined} group  @param {string} part  @returns {string[]} */
+const readersOf = (group, part) => group?.sharers?.[part] ?? (group?.owners?.[part] ? [group.owners[part]] : [])
+
+/**
+ * Returns how many records of a partition a member of a share group has locked. Locks end with the leader that gave them.
+ * @param {State} state  @param {Group} group  @param {string} part  @param {string} name
+ */
+function lockedBy(state, group, part, name) {
+  const locks = group.locks?.[part], p = state.parts[part]
+  return locks && p && locks.epoch === p.epoch && isUp(state.brokers[p.leader]) ? locks.by?.[name] ?? 0 : 0
+}
+
 /** Returns the group that is drawn: the chosen one, that of the newest step, or one that reads the partition in focus. @param {View} view */
 function shownGroup({run, state, focus}) {
   const ids = Object.keys(state.groups)
   if (ids.length < 2) return ids.at(0)
-  const wanted = [chosenGroup, ...Object.keys(run.lastStep()?.set?.groups ?? {}), ids.find(id => state.groups[id].owners?.[focus])]
+  const wanted = [chosenGroup, ...Object.keys(run.lastStep()?.set?.groups ?? {}), ids.find(id => readersOf(state.groups[id], focus).length > 0)]
   return wanted.find(id => id !== undefined && id in state.groups) ?? ids[0]
 }
 
@@ -114,7 +126,7 @@ const consumerLayouts = [
 function membersOf({run, state, focus}, group) {
   /** @type {Map<string, string[]>} */
   const owned = new Map((group?.names ?? []).toSorted(byName).map(name => [name, []]))
-  for (const [part, name] of Object.entries(group?.owners ?? {})) owned.get(name)?.push(part)
+  for (const part of Object.keys(group?.sharers ?? group?.owners ?? {})) for (const name of readersOf(group, part)) owned.get(name)?.push(part)
   const blamed = run.failure?.client, unprocessed = (state.lost ?? []).filter(id => run.historyOf(id).some(h => h[1] === 'unprocessed'))
   const alone = Object.keys(state.consumers).filter(name => !owned.has(name) && !state.consumers[name].member).sort(byName)
   const gone = blamed && !owned.has(blamed) && state.consumers[blamed]?.member && state.killed[blamed] ? [blamed] : []
@@ -139,17 +151,18 @@ function drawConsumer(view, {name, parts, group, records, unprocessed}, layout, 
     fitted(x + 12, y + 22, 'b l', name, 174 - widthOf(note, ill ? 'b n' : 's')), label(right, y + 22, ill ? 'e b r n' : 'e m s', note),
     rows.map((part, i) => {
       const middle = y + 31 + (i + .5) * layout.row, hot = part === focus, committed = group?.read?.[part]
-      const lag = figure(lagOf(state.parts[part], committed))
+      const shares = group?.kind === 'share', offsetName = shares ? 'start offset' : 'committed offset', countName = shares ? 'locks' : 'lag'
+      const count = figure(shares ? lockedBy(state, group, part, name) : lagOf(state.parts[part], committed))
       view.consumerY.set(`${part}/${name}`, middle)
       return shape('g', {class: 'row link', 'data-part': part, onclick: () => focusOn(part)},
         box(x + 4, middle - layout.row / 2 + 1, consumerWidth - 8, layout.row - 2, hot && !dead ? 'lit' : 'clear', 7),
         layout.row >= 40 ? [
           fitted(x + 12, middle - 3, hot ? 'b n' : 'n', part, 136),
-          fitted(x + 12, middle + 13, 'm', !group ? `from broker ${c.brokers[part]}` : committed === undefined ? 'no committed offset' : `committed offset ${committed}`, 138),
-          group && [label(right - 14, middle - 5, 'c s m', 'lag'), fitted(right - 14, middle + 14, hot ? 'c b xl' : 'c xl m', lag, 40)],
+          fitted(x + 12, middle + 13, 'm', !group ? `from broker ${c.brokers[part]}` : committed === undefined ? `no ${offsetName}` : `${offsetName} ${committed}`, 138),
+          group && [label(right - 14, middle - 5, 'c s m', countName), fitted(right - 14, middle + 14, hot ? 'c b xl' : 'c xl m', count, 40)],
         ] : [
           fitted(x + 12, middle + 4.5, hot ? 'b' : '', part, group ? 92 : 180),
-          group && fitted(right, middle + 4.5, 'e m s', (committed === undefined ? '' : `at ${figure(committed)}, `) + `lag ${lag}`, 88),
+          group && fitted(right, middle + 4.5, 'e m s', (committed === undefined || shares ? '' : `at ${figure(committed)}, `) + `${countName} ${count}`, 88),
         ])
     }),
     cut && layout.rows > 1 && label(x + 12, y + 35 + (rows.length + .5) * layout.row, 'm s', `and ${plural(parts.length - rows.length, 'more partition')}`),

@@ -35,16 +35,16 @@ function consumerRoute(view, client, part, y, shift = 0) {
 
 /** Draws which broker each client has last used for each partition, unless one of the two is down. @param {View} view */
 function drawWires(view) {
-  const {state} = view, group = shownGroup(view), owners = group === undefined ? undefined : state.groups[group].owners
+  const {state} = view, id = shownGroup(view), group = id === undefined ? undefined : state.groups[id]
   /** @param {Record<string, {brokers: Record<string, number>}>} clients  @param {(name: string, part: string, broker: number) => Route | undefined} route */
   const wires = (clients, route) => Object.entries(clients).flatMap(([name, {brokers}]) => Object.entries(brokers).map(([part, broker]) => {
-    const busy = view.messages.some(m => m.client === name && m.part === part && m.kind !== 'commit')
+    const busy = view.messages.some(m => m.client === name && m.part === part && m.kind !== 'commit' && m.kind !== 'settle')
     const points = !busy && !state.killed[name] && isUp(state.brokers[broker]) && laneOf(view, part, broker) && route(name, part, broker)
     return points && stroke(pathOf(points), part === view.focus ? 'wire' : 'wire faint')
   }))
   return [
     wires(state.producers, (name, part, broker) => producerRoute(view, name, part, broker)),
-    wires(state.consumers, (name, part, broker) => state.consumers[name].member && owners?.[part] !== name ? undefined
+    wires(state.consumers, (name, part, broker) => state.consumers[name].member && !readersOf(group, part).includes(name) ? undefined
       : consumerRoute(view, name, part, replicaY(view, part, broker))),
   ]
 }
@@ -62,9 +62,9 @@ function routeOf(view, {kind, part, broker, from, client = ''}) {
     const route = consumerRoute(view, client, part, y)
     return route && [route, [middleOf(route)[0], middleOf(route)[1] - (Math.abs(route[0][1] - route[3][1]) < 50 ? 26 : 0)]]
   }
-  if (kind === 'commit' || kind === 'offset') {
+  if (kind === 'commit' || kind === 'settle' || kind === 'offset') {
     const route = consumerRoute(view, client, part, card.y + card.height - 12, 10)
-    return route && [kind === 'commit' ? route.toReversed() : route, middleOf(route)]
+    return route && [kind === 'offset' ? route : route.toReversed(), middleOf(route)]
   }
   const response = kind === 'ack' || kind === 'error'
   const both = view.messages.some(m => (response ? ['produce', 'retry'] : ['ack', 'error']).includes(m.kind))
@@ -75,7 +75,7 @@ function routeOf(view, {kind, part, broker, from, client = ''}) {
 /** The label and the colour of each kind of message. @type {Record<string, [string, string]>} */
 const messageLooks = {
   produce: ['Produce', 'blue'], retry: ['Retry', 'blue'], replicate: ['Replicate', 'blue'], ack: ['Ack', 'green'], error: ['Error', 'red'],
-  fetch: ['Fetch', 'violet'], commit: ['Commit', 'violet'], offset: ['Offset', 'violet'], metadata: ['Metadata', 'ink'],
+  fetch: ['Fetch', 'violet'], commit: ['Commit', 'violet'], settle: ['Ack', 'violet'], offset: ['Offset', 'violet'], metadata: ['Metadata', 'ink'],
 }
 
 /** @param {number} x  @param {number} y  @param {string} text  @param {string} colour */

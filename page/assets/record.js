@@ -18,6 +18,7 @@ const historyWords = {
   fetched: (_n, client) => ['Fetched', `by ${client}`],
   processed: (_n, client) => ['Processed', `by ${client}`],
   committed: (n, client) => [`Commit ${n}`, `by ${client}`],
+  final: n => ['Final', `start offset ${n}`],
   aborted: () => ['Aborted', 'by a marker'],
   truncated: n => ['Truncated', `on broker ${n}`],
   dropped: n => ['Not on disk', `of broker ${n}`],

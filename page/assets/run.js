@@ -68,7 +68,9 @@
  * @property {number} [broker]  the group coordinator; -1: none
  * @property {string[]} [names]  of the members
  * @property {Record<string, string>} [owners]  by partition
- * @property {Record<string, number>} [read]  committed offsets, by partition
+ * @property {Record<string, string[]>} [sharers]  in a share group, the members that read each partition
+ * @property {Record<string, number>} [read]  committed offsets, or a share group's start offsets, by partition
+ * @property {Record<string, {epoch: number, by: Record<string, number>}>} [locks]  by partition: how many records each member holds
  */
 
 /**

@@ -283,5 +283,6 @@ func (p *partition) end(err error) {
 		p.observeLocked(sharecheck.Step{Kind: sharecheck.Unloaded})
 	}
 	p.records = nil
+	p.traceLocksLocked()
 	p.wakeLocked()
 }

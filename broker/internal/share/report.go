@@ -51,6 +51,7 @@ func (p *partition) reportLocked(transitions []sharepartition.Transition, step s
 		}
 		ranges[i] = append(ranges[i], t.Range)
 	}
+	p.traceLocksLocked()
 	for i, n := range notices {
 		d := recordsData(ranges[i])
 		d["why"], d["member"] = n.why, n.member
@@ -116,8 +117,21 @@ func (p *partition) observeConfirmed(acks []sharepartition.Ack) {
 	}
 }
 
+// traceLocksLocked reports to the viewer's recorder, if there is one, how many records each member holds.
+func (p *partition) traceLocksLocked() {
+	s := p.server
+	if !s.trace.On() {
+		return
+	}
+	e := trace.Entry{Kind: trace.Locked, Broker: s.cfg.ID, Topic: p.replica.Topic(), Partition: p.key.Partition, Group: p.key.Group, Epoch: p.leaderEpoch}
+	if p.records != nil {
+		e.Locks, e.Next = p.records.Held(), p.storedStart.Load()
+	}
+	s.trace.Add(e)
+}
+
 // traceResponse reports to the viewer's recorder, if there is one, which records a member gets, and where its
-// acknowledgements have left the start offset. The viewer shows that like a committed offset.
+// acknowledgements have left the start offset.
 func (s *Server) traceResponse(r *wire.Request, results []result, acks []acknowledgement) {
 	if !s.trace.On() {
 		return
@@ -130,7 +144,7 @@ func (s *Server) traceResponse(r *wire.Request, results []result, acks []acknowl
 		if a.err != nil || a.partition == nil {
 			continue
 		}
-		e := entry(trace.Committed, a.partition)
+		e := entry(trace.Settled, a.partition)
 		e.Group, e.Next = a.partition.key.Group, a.partition.storedStart.Load()
 		s.trace.Add(e)
 	}

@@ -1,0 +1,49 @@
+package page
+
+import (
+	"github.com/brokersim/brokersim/internal/trace"
+)
+
+// This file takes the trace entries of share groups. Their start offsets are kept like committed offsets.
+
+// locks says how many records of a share partition each member id holds. They are valid for one leader epoch.
+type locks struct {
+	epoch int32
+	held  map[string]int64
+}
+
+func (t *run) noteSettled(p *part, e *trace.Entry, ms float64) {
+	m := message{Kind: settleMessage, Part: p.name, Broker: e.Broker, Client: e.Client, First: e.Next}
+	t.traffic.count(m)
+	if t.moveOffset(p, e.Group, happening{ms: ms, what: "final", client: e.Client, number: e.Next}) {
+		t.tellMessage(p, m, ms)
+	}
+}
+
+func (t *run) noteLocks(p *part, e *trace.Entry, ms float64) {
+	if int64(e.Epoch) < toInt64(t.now.at("parts", p.name, "epoch")) {
+		return // from a leader that has been replaced
+	}
+	if _, known := p.committed[e.Group]; !known && e.Locks != nil {
+		t.setOffset(p, e.Group, commit{offset: e.Next, ms: ms})
+	}
+	t.traffic.changedLocks[pendingOffset{e.Group, p}] = locks{e.Epoch, e.Locks}
+}
+
+// addLockPatches adds the changes of the share partitions' locks to the patches of the groups.
+func (t *run) addLockPatches(patches tree) {
+	for at, l := range t.traffic.changedLocks {
+		if t.now.at("parts", at.part.name) == nil || t.groupMetadata(at.group) == nil {
+			continue
+		}
+		byName := tree{}
+		for id, n := range l.held {
+			if name := t.decodedGroup.names[id]; name != "" {
+				byName[name] = n
+			}
+		}
+		before, _ := t.now.at("groups", at.group, "locks", at.part.name).(tree)
+		setAt(patches, diff(before, tree{"epoch": int64(l.epoch), "by": byName}), at.group, "locks", at.part.name)
+	}
+	clear(t.traffic.changedLocks)
+}
