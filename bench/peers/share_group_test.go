@@ -19,8 +19,13 @@ const workers, backlog = 10, 1_000_000
 
 // BenchmarkShareGroup compares a share group with a classic group. In one operation, ten members of a new group read
 // 1,000,000 records of 100 bytes from ten partitions, in memory, over TCP, and accept or commit them. Joining is not timed.
+// A classic member fetches 1 MiB at a time, a share group's member 500 records by default, and 2,000 in "share-2000".
 func BenchmarkShareGroup(b *testing.B) {
-	for _, kind := range []string{"classic", "share"} {
+	for _, kind := range []string{"classic", "share", "share-2000"} {
+		var opts []kgo.Opt
+		if kind == "share-2000" {
+			opts = append(opts, kgo.ShareMaxRecords(2000))
+		}
 		b.Run("group="+kind, func(b *testing.B) {
 			smallHeap.runEach(b, []system{brokersimSystem(3, "memory"), kfakeInMemory()}, workers, func(b *testing.B, c cluster) {
 				s := c.(*kafkaAPICluster)
@@ -28,7 +33,7 @@ func BenchmarkShareGroup(b *testing.B) {
 				groups, cpu := 0, time.Duration(0)
 				for b.Loop() {
 					groups++
-					cpu += drain(b, s, fmt.Sprint(kind, groups), kind == "share")
+					cpu += drain(b, s, fmt.Sprint(kind, groups), kind != "classic", opts)
 				}
 				b.ReportMetric(backlog*float64(b.N)/b.Elapsed().Seconds(), "records/s")
 				b.ReportMetric(float64(cpu)/backlog/float64(b.N), "cpu-ns/record")
@@ -46,10 +51,10 @@ func fillEvenly(b *testing.B, s *kafkaAPICluster) {
 }
 
 // drain lets a new group read the backlog, and returns the CPU time that this took.
-func drain(b *testing.B, s *kafkaAPICluster, group string, share bool) time.Duration {
+func drain(b *testing.B, s *kafkaAPICluster, group string, share bool, opts []kgo.Opt) time.Duration {
 	b.StopTimer()
 	defer b.StartTimer()
-	members := joinPaused(b, s, group, share)
+	members := joinPaused(b, s, group, share, opts)
 	ctx, stop := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer stop()
 	var read atomic.Int64
@@ -86,7 +91,7 @@ func drain(b *testing.B, s *kafkaAPICluster, group string, share bool) time.Dura
 }
 
 // joinPaused returns the members of a group once each has one partition. They fetch nothing until they are resumed.
-func joinPaused(b *testing.B, s *kafkaAPICluster, group string, share bool) (members []*kgo.Client) {
+func joinPaused(b *testing.B, s *kafkaAPICluster, group string, share bool, opts []kgo.Opt) (members []*kgo.Client) {
 	client := s.client(b)
 	defer client.Close()
 	admin, opt := kadm.NewClient(client), kgo.ConsumerGroup(group)
@@ -99,8 +104,9 @@ func joinPaused(b *testing.B, s *kafkaAPICluster, group string, share bool) (mem
 		require.NoError(b, err)
 		require.Zero(b, resp.Resources[0].ErrorCode)
 	}
+	opts = append(opts, opt, kgo.ConsumeTopics(topic), kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(heartbeatInterval), kgo.FetchMaxWait(10*time.Millisecond))
 	for range workers {
-		member := s.client(b, opt, kgo.ConsumeTopics(topic), kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(heartbeatInterval), kgo.FetchMaxWait(10*time.Millisecond))
+		member := s.client(b, opts...)
 		member.PauseFetchTopics(topic)
 		members = append(members, member)
 	}
