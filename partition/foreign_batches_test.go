@@ -26,7 +26,8 @@ func TestNonPortableBatches_AreReadAndCompacted(t *testing.T) {
 			older.Records = keyed("a="+repetitive, "b="+repetitive)
 			newer.Records = keyed("b=" + repetitive)
 			newer.Records[0].Timestamp = batchtest.Timestamp + 5
-			require.Error(t, codec.CheckPortable(foreign.Codec, record.Batch(older.Bytes()).Records()))
+			_, rejection := new(codec.Decoder).DecompressPortable(foreign.Codec, record.Batch(older.Bytes()).Records())
+			require.Error(t, rejection)
 			l := logWithSegments(t, disk, list(older, newer), list(batch("z=1")))
 			require.NoError(t, l.Close())
 

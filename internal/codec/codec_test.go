@@ -120,8 +120,10 @@ func FuzzDecompress(f *testing.F) {
 		f.Add(int8(c), p)
 	}
 	f.Fuzz(func(t *testing.T, c int8, src []byte) {
-		var d codec.Decoder
-		_, _ = d.Decompress(codec.Type(c), src) // an error is fine, a panic is not
-		_ = codec.CheckPortable(codec.Type(c), src)
+		read, err := new(codec.Decoder).Decompress(codec.Type(c), src) // an error is fine, a panic is not
+		if accepted, rejection := new(codec.Decoder).DecompressPortable(codec.Type(c), src); rejection == nil {
+			require.NoError(t, err, "what a leader accepts must be readable later")
+			require.True(t, bytes.Equal(accepted, read))
+		}
 	})
 }

@@ -36,7 +36,14 @@ type Decoder struct {
 // Decompress returns the decompressed content of src, which stays valid until
 // the next call. For None it returns src itself.
 func (d *Decoder) Decompress(t Type, src []byte) ([]byte, error) {
-	out, err := d.decompress(t, src)
+	return d.decompressWith(t, src, s2.Decode)
+}
+
+// A snappyFunc decodes one snappy block into dst, which has the block's decoded length.
+type snappyFunc func(dst, src []byte) ([]byte, error)
+
+func (d *Decoder) decompressWith(t Type, src []byte, decodeSnappy snappyFunc) ([]byte, error) {
+	out, err := d.decompress(t, src, decodeSnappy)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +53,7 @@ func (d *Decoder) Decompress(t Type, src []byte) ([]byte, error) {
 	return out, nil
 }
 
-func (d *Decoder) decompress(t Type, src []byte) ([]byte, error) {
+func (d *Decoder) decompress(t Type, src []byte, decodeSnappy snappyFunc) ([]byte, error) {
 	d.src.Reset(src)
 	switch t {
 	case None:
@@ -67,9 +74,9 @@ func (d *Decoder) decompress(t Type, src []byte) ([]byte, error) {
 		return readAll(d.out, d.lz4)
 	case Snappy:
 		if isFramed(src) {
-			return decodeFramedSnappy(d.out, src[frameHeader:])
+			return decodeFramedSnappy(d.out, src[frameHeader:], decodeSnappy)
 		}
-		return decodeSnappyBlock(d.out[:0], src)
+		return decodeSnappyBlock(d.out[:0], src, decodeSnappy)
 	case ZSTD:
 		return d.decodeZstd(src)
 	}
@@ -120,39 +127,26 @@ var frameMagic = []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
 
 func isFramed(src []byte) bool { return len(src) >= frameHeader && bytes.HasPrefix(src, frameMagic) }
 
-func decodeFramedSnappy(buf, src []byte) ([]byte, error) {
+func decodeFramedSnappy(buf, src []byte, decode snappyFunc) (_ []byte, err error) {
 	buf = buf[:0]
-	err := eachBlock(src, func(block []byte) (err error) {
-		buf, err = decodeSnappyBlock(buf, block)
-		return err
-	})
-	if err != nil {
-		return nil, err
+	for len(src) > 0 {
+		if len(src) < 4 {
+			return nil, io.ErrUnexpectedEOF
+		}
+		n := int64(binary.BigEndian.Uint32(src))
+		if src = src[4:]; n > int64(len(src)) {
+			return nil, io.ErrUnexpectedEOF
+		}
+		if buf, err = decodeSnappyBlock(buf, src[:n], decode); err != nil {
+			return nil, err
+		}
+		src = src[n:]
 	}
 	return buf, nil
 }
 
-// eachBlock calls f with each block of a framed snappy stream, until it fails.
-func eachBlock(src []byte, f func(block []byte) error) error {
-	for len(src) > 0 {
-		if len(src) < 4 {
-			return io.ErrUnexpectedEOF
-		}
-		n := int64(binary.BigEndian.Uint32(src))
-		src = src[4:]
-		if n > int64(len(src)) {
-			return io.ErrUnexpectedEOF
-		}
-		if err := f(src[:n]); err != nil {
-			return err
-		}
-		src = src[n:]
-	}
-	return nil
-}
-
 // decodeSnappyBlock appends the content of one snappy block to buf.
-func decodeSnappyBlock(buf, src []byte) ([]byte, error) {
+func decodeSnappyBlock(buf, src []byte, decode snappyFunc) ([]byte, error) {
 	n, err := s2.DecodedLen(src)
 	if err != nil {
 		return nil, err
@@ -165,6 +159,6 @@ func decodeSnappyBlock(buf, src []byte) ([]byte, error) {
 		buf = append(buf, make([]byte, n)...)
 	}
 	buf = buf[:at+n]
-	_, err = s2.Decode(buf[at:at+n:at+n], src)
+	_, err = decode(buf[at:at+n:at+n], src)
 	return buf, err
 }

@@ -4,22 +4,20 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+
+	"github.com/golang/snappy"
+	"github.com/klauspost/compress/s2"
 )
 
-// CheckPortable returns an error for data that a Decoder can read, but Kafka's brokers and Java clients
-// cannot: lz4 frames whose blocks depend on each other, several lz4 frames (KIP-57), and blocks that
-// use features of S2, the successor of snappy. It checks only the structure of the data. Decompress
-// detects all other errors.
-func CheckPortable(t Type, src []byte) error {
-	switch {
-	case t == LZ4:
-		return checkSingleLZ4Frame(src)
-	case t == Snappy && isFramed(src):
-		return eachBlock(src[frameHeader:], rejectS2)
-	case t == Snappy:
-		return rejectS2(src)
+// DecompressPortable is Decompress, but also rejects data that Kafka's brokers and Java clients cannot read: lz4 frames
+// whose blocks depend on each other, several lz4 frames (KIP-57), and blocks that use features of S2, the successor of snappy.
+func (d *Decoder) DecompressPortable(t Type, src []byte) ([]byte, error) {
+	if t == LZ4 {
+		if err := checkSingleLZ4Frame(src); err != nil {
+			return nil, err
+		}
 	}
-	return nil
+	return d.decompressWith(t, src, decodeStrictSnappy)
 }
 
 // Parts of an lz4 frame.
@@ -77,36 +75,15 @@ func checkSingleLZ4Frame(src []byte) error {
 
 var errS2 = errors.New("snappy: only S2 can read this")
 
-// rejectS2 fails if a block uses S2's "repeat the previous offset" code, which snappy does not have. Each
-// iteration skips one element of the block: a literal, or a copy of earlier output.
-func rejectS2(src []byte) error {
-	_, i := binary.Uvarint(src) // skip the decompressed length
-	for i >= 0 && i+1 < len(src) {
-		tag := src[i]
-		switch tag & 3 {
-		case 0:
-			length := int(tag >> 2)
-			if more := length - 59; more > 0 { // the length follows in this many extra bytes
-				if i+more >= len(src) {
-					return nil
-				}
-				length = 0
-				for ; more > 0; more-- {
-					length = length<<8 | int(src[i+more])
-				}
-				i += int(tag>>2) - 59
-			}
-			i += length + 2
-		case 1:
-			if tag>>5 == 0 && src[i+1] == 0 { // an offset of 0
-				return errS2
-			}
-			i += 2
-		case 2:
-			i += 3
-		case 3:
-			i += 5
-		}
+// decodeStrictSnappy is s2.Decode without the features of S2. It is as fast, whereas a second pass over the block to
+// look for them would double the time.
+func decodeStrictSnappy(dst, src []byte) ([]byte, error) {
+	out, err := snappy.Decode(dst, src)
+	if err == nil {
+		return out, nil
 	}
-	return nil
+	if _, err := s2.Decode(dst, src); err != nil {
+		return nil, err
+	}
+	return nil, errS2
 }

@@ -54,11 +54,12 @@ func TestPortable(t *testing.T) {
 	} {
 		_, err := new(codec.Decoder).Decompress(x.codec, x.packed)
 		require.NoError(t, err, x.name)
-		require.Equal(t, x.portable, codec.CheckPortable(x.codec, x.packed) == nil, x.name)
+		_, err = new(codec.Decoder).DecompressPortable(x.codec, x.packed)
+		require.Equal(t, x.portable, err == nil, x.name)
 	}
 }
 
-// Damaged or incomplete lz4 frames, which Kafka rejects, are rejected by Decompress or by CheckPortable.
+// Damaged or incomplete lz4 frames, which Kafka rejects, are rejected here too.
 func TestDamagedLZ4(t *testing.T) {
 	whole, err := codec.Compress(codec.LZ4, content(300))
 	require.NoError(t, err)
@@ -68,7 +69,7 @@ func TestDamagedLZ4(t *testing.T) {
 	for name, packed := range map[string][]byte{
 		"a wrong header checksum": checksum, "no end": whole[:len(whole)-8], "half a header": whole[:5], "nothing": nil, "trailing bytes": append(whole, 'x'), "legacy": legacy,
 	} {
-		_, err := new(codec.Decoder).Decompress(codec.LZ4, packed)
-		require.True(t, err != nil || codec.CheckPortable(codec.LZ4, packed) != nil, name)
+		_, err := new(codec.Decoder).DecompressPortable(codec.LZ4, packed)
+		require.Error(t, err, name)
 	}
 }

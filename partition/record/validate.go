@@ -78,12 +78,9 @@ func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error)
 // records returns the decompressed records of a batch. Kafka has no specific error code for records that
 // cannot be decompressed.
 func (v *Validator) records(b Batch) ([]byte, error) {
-	err := codec.CheckPortable(b.Codec(), b.Records())
+	records, err := v.decoder.DecompressPortable(b.Codec(), b.Records())
 	if err == nil {
-		var records []byte
-		if records, err = v.decoder.Decompress(b.Codec(), b.Records()); err == nil {
-			return records, nil
-		}
+		return records, nil
 	}
 	if errors.Is(err, codec.ErrTooLarge) {
 		return nil, batchError{metadata.ErrMessageTooLarge, err.Error()}
