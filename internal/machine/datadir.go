@@ -189,16 +189,19 @@ func (d *DataDir) readIdentity() (*clusterIdentity, error) {
 	return &id, nil
 }
 
-// mustBeEmpty returns an error unless the directory is empty. It ignores the leftovers of a first start that was
-// interrupted before cluster.json was written, and the files that macOS Finder and Windows Explorer create.
+// systemEntries are what file browsers put into any directory, and file systems into the root of a new volume.
+var systemEntries = []string{".DS_Store", "desktop.ini", "lost+found", ".snapshot", ".zfs", "System Volume Information", "$RECYCLE.BIN"}
+
+// mustBeEmpty returns an error unless the directory is empty. It ignores systemEntries, and the leftovers of a first
+// start that was interrupted before cluster.json was written.
 func (d *DataDir) mustBeEmpty() error {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if !slices.Contains([]string{lockFile, identityFile + ".tmp", ".DS_Store", "desktop.ini"}, e.Name()) {
-			return fmt.Errorf("it has no %s but holds other things, such as %s: name a directory that does not exist yet", identityFile, e.Name())
+		if name := e.Name(); name != lockFile && name != identityFile+".tmp" && !slices.Contains(systemEntries, name) {
+			return fmt.Errorf("it has no %s but holds other things, such as %s: name a directory that does not exist yet", identityFile, name)
 		}
 	}
 	return nil

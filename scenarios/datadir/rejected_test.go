@@ -123,6 +123,18 @@ func TestForeignDirectoryIsRejected(t *testing.T) {
 	require.ErrorContains(t, err, "name a directory")
 }
 
+// The root of a new ext4 volume holds lost+found.
+func TestNewVolumeIsAccepted(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "lost+found"), 0o700))
+	for _, topics := range [][]brokersim.Option{{brokersim.Topic("orders", 1, 1)}, nil} {
+		c := brokertest.Start(t, append(topics, brokersim.DataDir(dir), brokersim.Brokers(1), brokersim.Coordinators(1))...)
+		c.Must(brokersim.Committed("orders", 0, 0))
+		require.NoError(t, c.Close())
+	}
+	require.DirExists(t, filepath.Join(dir, "lost+found"))
+}
+
 func TestADirectoryInUseIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	c := brokertest.Start(t, brokersim.DataDir(dir), brokersim.Topic("orders", 1, 1))
