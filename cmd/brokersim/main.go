@@ -56,7 +56,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 	}
 	add("Start here:", upCommand(), demoCommand(), testCommand(), glossaryCommand(), versionCommand())
 	add("Use a running cluster:", admin.Commands(admin.Env{})...)
-	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(faults, admin.Ready())...)
+	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(faults, admin.Ready(), admin.SelfTest())...)
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errs)
