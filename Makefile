@@ -76,6 +76,18 @@ playground: ## build the viewer with a cluster in WebAssembly, as static files i
 release: ## build static binaries, Python wheels and checksums in dist, for all systems or TARGETS="linux/amd64"
 	.ci/release $(TARGETS)
 
+.PHONY: image
+image: ## build the container image as dist/brokersim-image.tar, without Docker; takes IMAGE=name:tag and ARCH=arm64
+	$(GO) run -C deploy ./image $(if $(IMAGE),-tag $(IMAGE)) $(if $(ARCH),-arch $(ARCH)) $(if $(VERSION),-version $(VERSION))
+
+.PHONY: test-image
+test-image: ## build the ZooKeeper client's image for deploy/test-cluster, as dist/zkcreate-image.tar
+	$(GO) run -C deploy ./image -zkcreate -o ../dist/zkcreate-image.tar -tag $(or $(CLIENT_IMAGE),localhost/brokersim-zkcreate:dev) $(if $(ARCH),-arch $(ARCH))
+
+.PHONY: kubernetes-yaml
+kubernetes-yaml: ## regenerate deploy/kubernetes.yaml from the chart; needs helm
+	.ci/must-run -C deploy . -run PlainYAML -rewrite
+
 .PHONY: bench
 bench: ## run every benchmark once
 	$(GO) test -run '^$$' -bench . -benchtime 1x ./...

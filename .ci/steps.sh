@@ -22,6 +22,20 @@ need() {
   }
 }
 
+# need_conda PROGRAM PACKAGE installs a package from conda-forge if the program is missing, and fails if it cannot. It is
+# for programs that Debian lacks.
+need_conda() {
+  local dir=$tools/$2
+  if ! command -v "$1" >/dev/null && [ ! -x "$dir/bin/$1" ] && command -v micromamba >/dev/null; then
+    micromamba create --quiet --yes --prefix "$dir" --override-channels --channel conda-forge "$2" >/dev/null
+  fi
+  PATH=$PATH:$dir/bin
+  command -v "$1" >/dev/null || {
+    echo "$1 is missing. Install it or micromamba, and run this step again." >&2
+    return 1
+  }
+}
+
 # modules prints the directory of every Go module in the repository.
 modules() { find . -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | sort; }
 
