@@ -92,7 +92,7 @@ func (c *config) checkListeners() (errs []error) {
 	if more := c.checkExtraListeners(); len(more) > 0 || len(errs) > 0 {
 		return append(errs, more...)
 	}
-	return append(c.checkPorts(), c.checkZooKeeper()...)
+	return slices.Concat(c.checkPorts(), c.checkZooKeeper(), c.checkZooKeeperListen())
 }
 
 var listenerName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)
@@ -257,9 +257,13 @@ func (c *Cluster) boundAddr(addr string) string {
 // used to keep in ZooKeeper, and can create their own, with sessions, watches and locks.
 //
 // Node 1 listens on port, and each further node on the next port; with 0 they take free ports. The servers listen
-// on loopback regardless of [Listen], or in memory with [InMemoryClients]. [Cluster.ZooKeeperAddrs] returns their
-// addresses, and [Cluster.Dial] reaches them.
+// on loopback regardless of [Listen], on the address of [ZooKeeperListen], or in memory with [InMemoryClients].
+// [Cluster.ZooKeeperAddrs] returns their addresses, and [Cluster.Dial] reaches them.
 func ZooKeeper(port int) Option { return option(func(c *config) { c.zooKeeper = &port }) }
+
+// ZooKeeperListen sets the IP address of the [ZooKeeper] servers, as in "0.0.0.0". Writes to Kafka's znodes need no
+// login and bypass Kafka's ACLs, so everyone who reaches the address can create and delete topics and change configs.
+func ZooKeeperListen(host string) Option { return option(func(c *config) { c.zooKeeperHost = &host }) }
 
 // ZooKeeperAddrs returns the addresses of the [ZooKeeper] servers, ordered by node id. Joined with commas, they
 // form a connect string.
@@ -277,11 +281,29 @@ func (c *config) zooKeeperAddr(node int32) *machine.Address {
 	if c.zooKeeper == nil {
 		return nil
 	}
-	port := *c.zooKeeper
+	host, port := "", *c.zooKeeper
+	if c.zooKeeperHost != nil {
+		host = *c.zooKeeperHost
+	}
 	if port > 0 {
 		port += int(node) - 1
 	}
-	return machine.NewZooKeeperAddress(event.CoordinatorNode(node), port, c.inMemory, c.portIsReserved)
+	return machine.NewZooKeeperAddress(event.CoordinatorNode(node), host, port, c.inMemory, c.portIsReserved)
+}
+
+func (c *config) checkZooKeeperListen() []error {
+	if c.zooKeeperHost == nil {
+		return nil
+	}
+	switch _, err := netip.ParseAddr(*c.zooKeeperHost); {
+	case err != nil && *c.zooKeeperHost != "localhost":
+		return []error{fmt.Errorf(`ZooKeeperListen(%q): name an IP address without a port, as in "0.0.0.0"`, *c.zooKeeperHost)}
+	case c.zooKeeper == nil:
+		return []error{errors.New("ZooKeeperListen: the cluster has no such servers; add ZooKeeper(2181)")}
+	case c.inMemory:
+		return []error{errors.New("ZooKeeperListen and InMemoryClients contradict each other: without sockets there are no addresses; leave one out")}
+	}
+	return nil
 }
 
 func (c *config) checkZooKeeper() (errs []error) {

@@ -47,6 +47,7 @@ type config struct {
 	snapshotEvery               int
 	dataDir                     *string // nil: memory
 	security                    securityOptions
+	zooKeeperHost               *string // nil: loopback
 }
 
 type topic struct {

@@ -12,7 +12,7 @@ import (
 
 // flagOf maps the name of each library option that "up" uses to the flag that sets it.
 var flagOf = map[string]string{
-	"Advertise": "--advertise", "BrokerConfig": "--config", "Brokers": "--brokers", "Coordinators": "--coordinators",
+	"Advertise": "--advertise", "ZooKeeperListen": "--zookeeper-listen", "BrokerConfig": "--config", "Brokers": "--brokers", "Coordinators": "--coordinators",
 	"DataDir": "--data-dir", "Feature": "--feature", "KafkaTimings": "--kafka-timings", "Listen": "--listen",
 	"Listener": "--listener", "Ports": "--port", "Racks": "--racks", "Strict": "--strict", "Timescale": "--timescale", "Topic": "--topic",
 	"ZooKeeper": "--zookeeper", "OnListener": "--secure", "UnsecuredTokens": "--unsecured-tokens",

@@ -64,5 +64,7 @@ func TestUp_WarnsOfAnOpenListenerBeyondLoopback(t *testing.T) {
 		require.NotEmpty(t, warning(up{listen: everywhere, security: securityFlags{unsecuredTokens: true}}, brokersim.SASL()))
 		require.Empty(t, warning(up{listen: everywhere}, brokersim.SASL()))
 		require.Empty(t, warning(up{listen: []string{"127.0.0.1", "::1", "localhost"}}))
+		require.Contains(t, warning(up{zooKeeperListen: "0.0.0.0"}, brokersim.SASL()), "ZooKeeper ports on 0.0.0.0 bypass Kafka's ACLs")
+		require.Empty(t, warning(up{zooKeeperListen: "::1"}))
 	})
 }

@@ -40,6 +40,7 @@ type up struct {
 	json                  bool
 	exitOnEOF             bool
 	exitOnError           bool
+	zooKeeperListen       string
 
 	brokersSet, coordinatorsSet bool // whether the flag was given; if not, a data directory overrides the default
 }
@@ -104,6 +105,7 @@ Each flag has an environment variable, such as BROKERSIM_UP_DATA_DIR for --data-
 	optionalPort{&u.control.port, cmd, ports, 0}.add("control", "serve the HTTP control API (default port: a free one)")
 	f.StringVar(&u.control.listen, "control-listen", "", "address of the control API; any but loopback needs a token (default: 127.0.0.1)")
 	f.StringVar(&u.control.tokenFile, "control-token-file", "", "file with the token that the control API requires (default: $"+control.TokenVariable+")")
+	f.StringVar(&u.zooKeeperListen, "zookeeper-listen", "", "address of the ZooKeeper ports, whose writes bypass Kafka's ACLs (default: loopback)")
 	optionalPort{&u.zooKeeper, cmd, ports, 2181}.add("zookeeper", "serve ZooKeeper clients on this machine (default first port: 2181)")
 	u.security.add(cmd, ports)
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
@@ -205,6 +207,9 @@ func (u up) options() ([]brokersim.Option, error) {
 	}
 	if u.zooKeeper >= 0 {
 		opts = append(opts, brokersim.ZooKeeper(u.zooKeeper))
+	}
+	if u.zooKeeperListen != "" {
+		opts = append(opts, brokersim.ZooKeeperListen(u.zooKeeperListen))
 	}
 	if u.kafkaTimings {
 		opts = append(opts, brokersim.KafkaTimings())

@@ -146,8 +146,12 @@ func (s *securityFlags) serve(ctx context.Context, c *brokersim.Cluster) (tokenU
 	return "http://" + l.Addr().String() + "/token", func() { server.Close(); <-done }, nil
 }
 
-// warnIfExposed prints one line if other machines can reach a listener that does not authenticate its clients.
+// warnIfExposed prints one line if other machines can reach the ZooKeeper ports, and one if they can reach a listener
+// that does not authenticate its clients.
 func (u up) warnIfExposed(c *brokersim.Cluster, errs io.Writer) {
+	if ip, err := netip.ParseAddr(u.zooKeeperListen); err == nil && !ip.IsLoopback() {
+		printWarning(errs, "writes through the ZooKeeper ports on %s bypass Kafka's ACLs: anyone who can reach them can create and delete topics and change configs", ip)
+	}
 	for i, name := range c.Listeners() {
 		hosts := u.listen
 		if i > 0 {

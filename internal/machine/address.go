@@ -167,7 +167,11 @@ func (a *Address) listen(on *network.Host) (ls []net.Listener, hosts []string, e
 		}
 	}
 	if len(ls) == 0 {
-		return nil, nil, fmt.Errorf("no address to listen on, see Listen: %w", missing)
+		option := "Listen"
+		if !a.speaksKafka() {
+			option = "ZooKeeperListen"
+		}
+		return nil, nil, fmt.Errorf("no address to listen on, see %s: %w", option, missing)
 	}
 	return ls, hosts, nil
 }
