@@ -45,6 +45,7 @@ type Cluster struct {
 	nodes         []*Node
 	nodeProcesses machine.Processes
 	brokerSet     brokerSet
+	rocketMQ      atomic.Pointer[RocketMQGateway] // nil without the option RocketMQ
 
 	background        sync.WaitGroup  // counts the goroutines of TraceTo and Beside
 	stopBackground    func()          // cancels the context of the Beside functions
@@ -162,6 +163,7 @@ func (c *Cluster) Close() error {
 		c.stopBackground()
 		c.background.Wait() // Beside functions may use the cluster until they return
 		c.end(ErrClosed)
+		c.RocketMQ().stop()
 		c.faults.close()
 		c.brokerSet.changing <- struct{}{} // wait for AddBroker, so that its broker is stopped with the others
 		defer func() { <-c.brokerSet.changing }()
@@ -354,6 +356,9 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 		}
 	}
 	if err := c.addUsersAndACLs(ctx); err != nil {
+		return err
+	}
+	if err := c.startRocketMQ(ctx); err != nil {
 		return err
 	}
 	if err := c.Wait(ctx, All(inSync(fullISRExceptMoves), metadataPropagated())); err != nil {

@@ -51,6 +51,9 @@ func dumpNodes(w io.Writer, s Snapshot) {
 	for _, b := range s.Brokers {
 		fmt.Fprintf(t, "broker-%d\t%s\tmetadata %d\t%s, broker epoch %d\t%s\t%s\n", b.ID, b.Process, b.Offset, b.Registration, b.Epoch, b.Rack, b.Failure)
 	}
+	if s.RocketMQ != "" {
+		fmt.Fprintf(t, "rocketmq\t%s\t\n", s.RocketMQ)
+	}
 	_ = t.Flush()
 }
 

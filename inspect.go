@@ -64,6 +64,7 @@ func (c *Cluster) Snapshot() Snapshot {
 	}
 	s.Brokers = withRegistrations(brokers, image)
 	s.Quorum = c.quorumState()
+	s.RocketMQ = c.RocketMQ().process()
 	c.addGroups(&s, image, committed)
 	s.addTransactions(image, transactions)
 	s.addShares(image, shares)

@@ -45,6 +45,7 @@ type config struct {
 	timescale                   float64
 	eventCapacity               int
 	snapshotEvery               int
+	rocketMQ                    rocketMQConfig
 	dataDir                     *string // nil: memory
 	security                    securityOptions
 	zooKeeperHost               *string // nil: loopback
@@ -181,7 +182,7 @@ func SnapshotEvery(entries int) Option {
 // to fix it.
 func (c *config) resolve() (*metadata.BrokerConfig, error) {
 	c.loadMembership()
-	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics(), c.checkFeatures(), c.checkSecurity())
+	errs := slices.Concat(c.checkNodes(), c.checkListeners(), c.checkTopics(), c.checkFeatures(), c.checkSecurity(), c.checkRocketMQ())
 	kv, kvErrs := c.brokerConfigs()
 	errs = append(errs, kvErrs...)
 	if len(errs) > 0 {

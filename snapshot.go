@@ -34,6 +34,7 @@ type Snapshot struct {
 	Shares       []SharePartitionState // by group, topic and number; only those whose share coordinator is available
 	Quorum       QuorumState
 	Faults       []FaultState // in force, oldest first
+	RocketMQ     Process      // the gateway of the option RocketMQ: Running or Killed; "" without that option
 
 	offsetsServed      []bool // for each partition of __consumer_offsets, whether its leader has loaded the offsets
 	transactionsServed []bool // likewise for __transaction_state

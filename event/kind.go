@@ -106,6 +106,16 @@ const (
 // (int64), "timeout" (time.Duration), "ephemerals" (how many ephemeral znodes were deleted). It is emitted once.
 const ZooKeeperSessionExpired Kind = "zookeeper.session-expired"
 
+// Events of the RocketMQ gateway. Those about a message have its "group" and its id as "message".
+const (
+	RocketMQRetry      Kind = "rocketmq.retry"       // a consumer has failed to process it: "attempts", "delay" (time.Duration)
+	RocketMQDeadLetter Kind = "rocketmq.dead-letter" // its group has given it up: "attempts"
+	RocketMQCheckBack  Kind = "rocketmq.check-back"  // the gateway asks a producer about a half message: "check" (from 1)
+	RocketMQAbandoned  Kind = "rocketmq.abandoned"   // no check-back has decided a half message: "checks"
+	RocketMQKilled     Kind = "rocketmq.killed"      //
+	RocketMQStarted    Kind = "rocketmq.started"     // after a kill
+)
+
 // Events about replicas. The broker that hosts the replica emits these.
 const (
 	LogRecovered  Kind = "log.recovered"     // "leo", "torn" (bytes cut from the tail)

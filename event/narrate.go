@@ -146,6 +146,13 @@ var narrations = map[Kind]func(Event) string{
 			e.get("session"), e.get("timeout"), e.count("ephemerals", "ephemeral znode is", "ephemeral znodes are"))
 	},
 
+	RocketMQRetry:      rocketMQRetry,
+	RocketMQDeadLetter: rocketMQDeadLetter,
+	RocketMQCheckBack:  rocketMQCheckBack,
+	RocketMQAbandoned:  rocketMQAbandoned,
+	RocketMQKilled:     func(Event) string { return "the RocketMQ gateway is killed" },
+	RocketMQStarted:    func(Event) string { return "the RocketMQ gateway starts again" },
+
 	UnderMinISR: func(e Event) string {
 		return fmt.Sprintf("%s rejects writes with acks=all: its ISR is %s, and min.insync.replicas is %v", e.partition(), set(e.get("isr")), e.get("min"))
 	},

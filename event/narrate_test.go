@@ -126,6 +126,12 @@ func sampleEvents() []Event {
 		{Kind: ACLChanged, Data: data{"acl": "allow User:ann write topic:orders", "deleted": true}},
 		{Kind: CredentialChanged, Data: data{"user": "ann", "mechanism": "SCRAM-SHA-256", "deleted": false}},
 		{Kind: SessionsEnded, Data: data{"user": "ann", "connections": 2}},
+		{Kind: RocketMQRetry, Node: "rocketmq", Topic: ".RETRY.billing", Data: data{"group": "billing", "message": "7F01", "attempts": 1, "delay": 10 * time.Second}},
+		{Kind: RocketMQDeadLetter, Node: "rocketmq", Topic: ".DLQ.billing", Data: data{"group": "billing", "message": "7F01", "attempts": 17}},
+		{Kind: RocketMQCheckBack, Node: "rocketmq", Topic: "orders", Data: data{"group": "shop", "message": "7F02", "check": 1}},
+		{Kind: RocketMQAbandoned, Node: "rocketmq", Topic: "orders", Data: data{"group": "shop", "message": "7F02", "checks": 15}},
+		{Kind: RocketMQKilled, Node: "rocketmq"},
+		{Kind: RocketMQStarted, Node: "rocketmq"},
 	}
 	for i := range events {
 		events[i].Seq = uint64(i + 1)
@@ -196,6 +202,9 @@ func TestNarratorIsQuietAboutInternalPartitions(t *testing.T) {
 	all.Internal = true
 	narrated := map[Kind]bool{TopicCreated: true, TopicExtended: true, TopicDeleted: true, LogDamaged: true, OffsetsLoaded: true, GroupsWait: true, TransactionsWait: true, TransactionsLoaded: true}
 	for _, kind := range []Kind{ShareLoaded, ShareReleased, ShareArchived, ShareDeadLetters, ShareReset, SharesWait} {
+		narrated[kind] = true
+	}
+	for _, kind := range []Kind{RocketMQRetry, RocketMQDeadLetter, RocketMQCheckBack, RocketMQAbandoned} {
 		narrated[kind] = true
 	}
 	for _, e := range sampleEvents() {

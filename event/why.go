@@ -127,6 +127,13 @@ var rules = map[Kind]func(Event) string{
 
 	ZooKeeperSessionExpired: always("Other clients can now take the session's locks. A client that is only disconnected has noticed that by now, and no longer relies on them."),
 
+	RocketMQRetry:      always("A failed message returns through the group's retry topic after a delay, so that it does not block the messages behind it."),
+	RocketMQDeadLetter: always("A message that keeps failing is moved to the group's dead-letter topic, where a person or another program can examine it."),
+	RocketMQCheckBack:  always("Consumers do not see a half message until it is committed. If its producer does not decide, any producer of the group is asked."),
+	RocketMQAbandoned:  always("A half message cannot wait forever. After the last check-back it is set aside, and its consumers never get it."),
+	RocketMQKilled:     always("Messages and offsets are in replicated topics. Only the lists of members and their locks end with the gateway."),
+	RocketMQStarted:    always("The gateway reads the delayed and half messages from their topic. Clients register again with their next heartbeat."),
+
 	LogRecovered:  recoveryRule,
 	LogDamaged:    always("Every batch has a checksum, so damage is detected before the record is returned to a reader."),
 	LogTruncated:  always("The leader's log has different records at these offsets, or none. The removed records were never committed, unless the election was unclean."),

@@ -1,0 +1,22 @@
+package event
+
+import "fmt"
+
+func rocketMQRetry(e Event) string {
+	return fmt.Sprintf("RocketMQ group %v failed to process message %v: retry %v follows in %v", e.get("group"), e.get("message"), e.get("attempts"), e.get("delay"))
+}
+
+func rocketMQDeadLetter(e Event) string {
+	return fmt.Sprintf("RocketMQ group %v gave up on message %v after %s: it is now in %s",
+		e.get("group"), e.get("message"), e.count("attempts", "attempt", "attempts"), e.partition())
+}
+
+func rocketMQCheckBack(e Event) string {
+	return fmt.Sprintf("the RocketMQ gateway asks a producer of group %v whether to commit message %v for %s (check-back %v)",
+		e.get("group"), e.get("message"), e.partition(), e.get("check"))
+}
+
+func rocketMQAbandoned(e Event) string {
+	return fmt.Sprintf("RocketMQ group %v has not decided message %v for %s after %s: it is now in TRANS_CHECK_MAX_TIME_TOPIC",
+		e.get("group"), e.get("message"), e.partition(), e.count("checks", "check-back", "check-backs"))
+}

@@ -1,0 +1,176 @@
+package rocketmq
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// A registration is what a client has announced in the heartbeats of one connection.
+type registration struct {
+	clientID  string
+	producers map[string]bool                    // by group
+	consumers map[string]map[string]subscription // by group and topic
+}
+
+type subscription struct {
+	kind, expression string
+	version          int64
+}
+
+// members holds the registrations, by the number of their connection.
+type members map[int64]*registration
+
+// register adds a heartbeat to the registration of a connection, and returns the consumer groups that the client has
+// joined with it. As in RocketMQ, a client does not leave a group by omitting it. ok is false if the connection would
+// have registered more than maxRegistrationBytes.
+func (ms members) register(conn int64, beat registration) (joined []string, ok bool) {
+	r := registration{clientID: beat.clientID, producers: map[string]bool{}, consumers: map[string]map[string]subscription{}}
+	old := cmp.Or(ms[conn], &registration{})
+	for _, from := range []*registration{old, &beat} {
+		maps.Copy(r.producers, from.producers)
+		maps.Copy(r.consumers, from.consumers)
+	}
+	if r.size() > maxRegistrationBytes {
+		return nil, false
+	}
+	ms[conn] = &r
+	for _, group := range slices.Sorted(maps.Keys(beat.consumers)) {
+		if _, known := old.consumers[group]; !known {
+			joined = append(joined, group)
+		}
+	}
+	return joined, true
+}
+
+// maxRegistrationBytes limits the groups and subscriptions of one connection.
+const maxRegistrationBytes = 1 << 20
+
+// size estimates the memory of the groups and subscriptions.
+func (r *registration) size() (bytes int) {
+	const perEntry = 64
+	for group := range r.producers {
+		bytes += perEntry + len(group)
+	}
+	for group, topics := range r.consumers {
+		bytes += perEntry + len(group)
+		for topic, s := range topics {
+			bytes += perEntry + len(topic) + len(s.kind) + len(s.expression)
+		}
+	}
+	return bytes
+}
+
+// leave removes a connection from a producer group and a consumer group, and reports whether it was in the latter.
+func (ms members) leave(conn int64, producerGroup, consumerGroup string) (left bool) {
+	if r := ms[conn]; r != nil {
+		_, left = r.consumers[consumerGroup]
+		delete(r.producers, producerGroup)
+		delete(r.consumers, consumerGroup)
+	}
+	return left
+}
+
+// remove forgets a connection, and returns its consumer groups.
+func (ms members) remove(conn int64) (left []string) {
+	if r := ms[conn]; r != nil {
+		left = slices.Sorted(maps.Keys(r.consumers))
+	}
+	delete(ms, conn)
+	return left
+}
+
+// consumersOf returns the connections of a consumer group, oldest first.
+func (ms members) consumersOf(group string) []int64 {
+	return ms.where(func(r *registration) bool { _, ok := r.consumers[group]; return ok })
+}
+
+// producersOf returns the connections of a producer group, oldest first.
+func (ms members) producersOf(group string) []int64 {
+	return ms.where(func(r *registration) bool { return r.producers[group] })
+}
+
+func (ms members) where(wanted func(*registration) bool) (conns []int64) {
+	for conn, r := range ms {
+		if wanted(r) {
+			conns = append(conns, conn)
+		}
+	}
+	slices.Sort(conns)
+	return conns
+}
+
+// clientIDs returns the sorted ids of the members of a consumer group.
+func (ms members) clientIDs(group string) (ids []string) {
+	for _, conn := range ms.consumersOf(group) {
+		ids = append(ids, ms[conn].clientID)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// subscription returns what a connection has subscribed to, unless that is older than version. The zero subscription
+// lets every message pass, which is safe because clients filter by tag again.
+func (ms members) subscription(conn int64, group, topic string, version int64) subscription {
+	if r := ms[conn]; r != nil && r.consumers[group][topic].version >= version {
+		return r.consumers[group][topic]
+	}
+	return subscription{}
+}
+
+const (
+	// lockLifetime is how long a lock lasts unless its client renews it. It also outlasts the client's connection,
+	// because a client that has lost its connection may still be processing messages.
+	lockLifetime = 60 * time.Second
+	maxLocks     = 100_000
+)
+
+// locks holds the locks with which the ordered consumers of a group keep each other out of a queue.
+type locks struct {
+	held  map[lockKey]lock
+	swept time.Time // when the expired locks were last removed
+}
+
+type lockKey struct {
+	group string
+	queue
+}
+
+type lock struct {
+	clientID string
+	expires  time.Time
+}
+
+// acquire takes or renews a lock, and reports whether the client has it now.
+func (ls *locks) acquire(key lockKey, clientID string, now time.Time) bool {
+	if now.Sub(ls.swept) >= time.Second {
+		maps.DeleteFunc(ls.held, func(_ lockKey, l lock) bool { return !now.Before(l.expires) })
+		ls.swept = now
+	}
+	l, exists := ls.held[key]
+	if exists && l.clientID != clientID && now.Before(l.expires) || !exists && len(ls.held) >= maxLocks {
+		return false
+	}
+	if ls.held == nil {
+		ls.held = map[lockKey]lock{}
+	}
+	ls.held[key] = lock{clientID, now.Add(lockLifetime)}
+	return true
+}
+
+func (ls *locks) release(key lockKey, clientID string) {
+	if ls.held[key].clientID == clientID {
+		delete(ls.held, key)
+	}
+}
+
+// anyHeld reports whether the group has a lock, which means that it consumes in order.
+func (ls *locks) anyHeld(group string, now time.Time) bool {
+	for key, l := range ls.held {
+		if key.group == group && now.Before(l.expires) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,136 @@
+package rocketmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/internal/clock"
+)
+
+// A producer is an idempotent Kafka client that is created on demand. It is replaced when a topic has been deleted,
+// because kgo never writes to a topic's successor. Purging the topic from the client would not be safe: its sequence
+// numbers would start again, and a broker could acknowledge a new record as a duplicate without storing it.
+type producer struct {
+	options []kgo.Opt
+
+	mu     sync.Mutex
+	client *kgo.Client
+}
+
+func (p *producer) get(s *store) (_ *kgo.Client, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.client == nil {
+		p.client, err = s.newClient(s.life, p.options...)
+	}
+	return p.client, err
+}
+
+// discard closes the client, unless it has already been discarded.
+func (p *producer) discard(client *kgo.Client) {
+	p.mu.Lock()
+	current := client != nil && client == p.client
+	if current {
+		p.client = nil
+	}
+	p.mu.Unlock()
+	if current {
+		client.Close()
+	}
+}
+
+// append writes records of one queue with acks=all, and sets their offsets. After an error they may still be written,
+// and the caller must not touch them. stored, unless it is nil, is called for each record that is written, even then.
+func (s *store) append(ctx context.Context, topic string, records []*kgo.Record, stored func(offset int64)) error {
+	p := &s.small
+	for _, r := range records {
+		if recordSize(r) >= largeRecordBytes {
+			p = &s.large
+		}
+	}
+	if p == &s.large {
+		select {
+		case s.largeSlot <- struct{}{}:
+			defer func() { <-s.largeSlot }()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	client, err := p.get(s)
+	if err != nil {
+		return err
+	}
+	err = s.produce(ctx, client, topic, records, stored)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.UnknownTopicID) {
+		s.mu.Lock()
+		delete(s.topics, topic) // the next attempt finds or creates its successor
+		s.mu.Unlock()
+		p.discard(client)
+	}
+	return err
+}
+
+// produce is append with a given client. Unlike kgo's ProduceSync, it returns when ctx ends.
+func (s *store) produce(ctx context.Context, client *kgo.Client, topic string, records []*kgo.Record, stored func(offset int64)) error {
+	results := make(chan error, len(records))
+	done := func(r *kgo.Record, err error) {
+		if err == nil && stored != nil {
+			stored(r.Offset)
+		}
+		results <- err
+	}
+	for {
+		s.appending.Lock()
+		for _, r := range records {
+			client.TryProduce(ctx, r, done)
+		}
+		s.appending.Unlock()
+		var err error
+		unsent := 0
+		for range records {
+			select {
+			case result := <-results:
+				if isNewPartition(result) {
+					err, unsent = result, unsent+1
+				} else if result != nil {
+					return produceError(topic, result)
+				}
+			case <-ctx.Done():
+				return fmt.Errorf("the in-sync replicas of %s have not confirmed the message: %w", kafkaName(topic), ctx.Err())
+			}
+		}
+		if unsent < len(records) {
+			return err
+		}
+		client.ForceMetadataRefresh()
+		if clock.Sleep(ctx, retryBackoff) != nil {
+			s.mu.Lock()
+			delete(s.topics, topic) // it may have been replaced by a smaller one
+			s.mu.Unlock()
+			return err
+		}
+	}
+}
+
+// isNewPartition reports whether kgo has not sent a record because it does not know its partition yet. That error has
+// no type.
+func isNewPartition(err error) bool {
+	return err != nil && strings.HasPrefix(err.Error(), "invalid record partitioning choice")
+}
+
+// produceError returns a rejection if the topic will never accept the records.
+func produceError(topic string, err error) error {
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge):
+		return illegalMessage("it is too large for the topic %s; raise the topic's max.message.bytes", kafkaName(topic))
+	case errors.Is(err, kerr.InvalidRecord):
+		return illegalMessage("the topic %s does not accept it; if the topic is compacted, give the message a key", kafkaName(topic))
+	}
+	return err
+}
