@@ -35,6 +35,7 @@ func clusterCommands() []shellCommand {
 		{"restart", "NODE", "stop a node if it is up, and start it", onNode(restart)},
 		{"add", "[RACK]", "add a broker, and print its address", add},
 		{"decommission", "NODE", "move all replicas off a broker, and remove it permanently", onNode(decommission)},
+		{"rocketmq", "kill|start", "kill the RocketMQ gateway, or start it again", rocketMQ},
 
 		{"slow", "disk NODE [TIME [TIME]]", "each write and each sync takes 3s, or the given times", slowDisk},
 		{"full", "disk NODE", "the disk has no space left", fullDisk},

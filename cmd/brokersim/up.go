@@ -35,6 +35,7 @@ type up struct {
 	page, zooKeeper       int // ports; negative if disabled
 	control               controlFlags
 	security              securityFlags
+	rocketMQ              rocketMQFlags
 	properties            []string
 	kafkaEnv              bool
 	json                  bool
@@ -108,6 +109,7 @@ Each flag has an environment variable, such as BROKERSIM_UP_DATA_DIR for --data-
 	f.StringVar(&u.zooKeeperListen, "zookeeper-listen", "", "address of the ZooKeeper ports, whose writes bypass Kafka's ACLs (default: loopback)")
 	optionalPort{&u.zooKeeper, cmd, ports, 2181}.add("zookeeper", "serve ZooKeeper clients on this machine (default first port: 2181)")
 	u.security.add(cmd, ports)
+	u.rocketMQ.add(cmd, ports)
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
 	f.BoolVar(&u.json, "json", false, "print JSON lines; the first has all addresses, and comes when the cluster is ready")
 	f.BoolVar(&u.exitOnEOF, "exit-on-eof", false, "stop the cluster when standard input ends")
@@ -142,6 +144,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	}
 	servers.tokenURL = tokenURL
 	u.warnIfExposed(c, errs)
+	u.rocketMQ.warn(errs, c.Secured())
 	output := &printer{out: out, json: u.json, narrator: event.Narrator{Zero: started, Internal: u.allEvents}}
 	shell := newShell(ctx, c, in, output.shellOutput(), errs)
 	shell.exitOnEOF, shell.exitOnError = u.exitOnEOF, u.exitOnError
@@ -238,6 +241,11 @@ func (u up) options() ([]brokersim.Option, error) {
 		}
 		opts = append(opts, feature)
 	}
+	gateway, err := u.rocketMQ.options()
+	if err != nil {
+		return nil, err
+	}
+	opts = append(opts, gateway...)
 	secured, err := u.security.options()
 	return append(opts, secured...), err
 }

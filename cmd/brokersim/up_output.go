@@ -53,6 +53,7 @@ func (p *printer) addresses(info control.Info, listeners []string) {
 		line("bootstrap servers of "+name, info.Listeners[name])
 	}
 	line("zookeeper", info.ZooKeeper)
+	line("rocketmq", info.RocketMQ)
 	line("page", info.Page)
 	line("control", info.Control)
 	line("token endpoint", info.TokenEndpoint)

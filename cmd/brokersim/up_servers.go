@@ -166,7 +166,7 @@ func (s *servers) info() control.Info {
 	info := control.Info{
 		BootstrapServers: strings.Join(s.c.Addrs(), ","), Brokers: map[string]string{}, Listeners: map[string]string{},
 		ZooKeeper: strings.Join(s.c.ZooKeeperAddrs(), ","), Control: s.controlURL, Page: s.pageURL, TokenEndpoint: s.tokenURL,
-		Version: currentVersion(), PID: os.Getpid(),
+		RocketMQ: rocketMQAddr(s.c), Version: currentVersion(), PID: os.Getpid(),
 	}
 	for _, b := range s.c.Brokers() {
 		info.Brokers[b.Name()] = b.Addr()

@@ -20,6 +20,7 @@ type Info struct {
 	Brokers          map[string]string `json:"brokers"`   // by name
 	Listeners        map[string]string `json:"listeners"` // the bootstrap servers of each listener
 	ZooKeeper        string            `json:"zookeeper,omitempty"`
+	RocketMQ         string            `json:"rocketmq,omitempty"`
 	Control          string            `json:"control,omitempty"`
 	Page             string            `json:"page,omitempty"`
 	TokenEndpoint    string            `json:"token_endpoint,omitempty"`

@@ -19,6 +19,7 @@ type State struct {
 	Groups       []Group       `json:"groups"`
 	Transactions []Transaction `json:"transactions"`
 	Faults       []Fault       `json:"faults"`
+	RocketMQ     string        `json:"rocketmq,omitempty"`
 }
 
 // Coordinator is the state of the quorum.
@@ -124,7 +125,8 @@ func stateOf(s brokersim.Snapshot) State {
 		Transactions: convert(s.Transactions, func(t brokersim.TransactionState) Transaction {
 			return Transaction{t.ID, t.State, t.Broker, convert(t.Partitions, brokersim.TopicPartition.String)}
 		}),
-		Faults: convert(s.Faults, func(f brokersim.FaultState) Fault { return Fault{f.ID, f.What} }),
+		Faults:   convert(s.Faults, func(f brokersim.FaultState) Fault { return Fault{f.ID, f.What} }),
+		RocketMQ: string(s.RocketMQ),
 	}
 }
 
