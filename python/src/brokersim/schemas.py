@@ -5,6 +5,7 @@ from typing import Any, TypedDict
 
 class _OptionalInfo(TypedDict, total=False):
     zookeeper: str
+    rocketmq: str
     control: str
     page: str
     token_endpoint: str
@@ -126,7 +127,11 @@ class Fault(TypedDict):
     what: str
 
 
-class State(TypedDict):
+class _OptionalState(TypedDict, total=False):
+    rocketmq: str
+
+
+class State(_OptionalState):
     seq: int
     coordinator: Coordinator
     brokers: list[Broker]
