@@ -27,3 +27,17 @@ func TestZooKeeperListen_IsTheOnlyWayOffLoopback(t *testing.T) {
 	_, err = bound(ZooKeeperListen("::1"), InMemoryClients())
 	require.ErrorContains(t, err, "contradict each other")
 }
+
+func TestRocketMQListen_IsTheOnlyWayOffLoopback(t *testing.T) {
+	address := func(opts ...Option) []string {
+		c := defaultConfig()
+		for _, o := range append(opts, RocketMQ(9876), Listen("192.0.2.1")) {
+			o.apply(&c)
+		}
+		bind, advertised := c.rocketMQAddress()
+		return []string{bind, advertised}
+	}
+	require.Equal(t, []string{"127.0.0.1:9876", ""}, address(Advertise("kafka")))
+	require.Equal(t, []string{"192.0.2.3:9876", "kafka"}, address(Advertise("kafka"), RocketMQListen("192.0.2.3")))
+	require.Equal(t, []string{"192.0.2.3:9876", "kafka"}, address(Advertise("kafka:19092"), RocketMQListen("192.0.2.3")))
+}

@@ -81,6 +81,25 @@ func (c *config) checkRocketMQ() (errs []error) {
 	return errs
 }
 
+func (r rocketMQConfig) beyondLoopback() bool {
+	return r.host != nil && !netip.MustParseAddr(*r.host).IsLoopback()
+}
+
+// rocketMQAddress returns the address that the gateway listens on, and the host for its routes or "".
+func (c *config) rocketMQAddress() (bind, advertised string) {
+	r := c.rocketMQ
+	host, port := "127.0.0.1", *r.port
+	if c.inMemory {
+		host, port = rocketmq.Node, cmp.Or(port, 9876)
+	} else if r.host != nil {
+		host = *r.host
+	}
+	if r.beyondLoopback() {
+		advertised, _, _ = hostAndPort(c.advertise) // its port is that of the first broker
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port)), advertised
+}
+
 // A RocketMQGateway is the process that serves RocketMQ's clients. Its methods are safe for concurrent use.
 type RocketMQGateway struct {
 	c    *Cluster
@@ -123,16 +142,9 @@ func (c *Cluster) startRocketMQ(ctx context.Context) error {
 		Timings: timings.Scaled(c.cfg.timescale), AutoCreate: c.configs.AutoCreateTopics, Strict: c.cfg.strict,
 		Events: c.events, Logger: c.cfg.logger,
 	}}
-	host, port := "127.0.0.1", *r.port
-	if c.cfg.inMemory {
-		host, port = rocketmq.Node, cmp.Or(port, 9876)
-	} else if r.host != nil {
-		if host = *r.host; !netip.MustParseAddr(host).IsLoopback() {
-			g.cfg.Advertise = c.cfg.advertise
-			c.cfg.logger.Warn("the RocketMQ port has no authentication: everyone who reaches it can read and write every topic", "address", host)
-		}
+	if g.bind, g.cfg.Advertise = c.cfg.rocketMQAddress(); r.beyondLoopback() {
+		c.cfg.logger.Warn("the RocketMQ port has no authentication: everyone who reaches it can read and write every topic", "address", *r.host)
 	}
-	g.bind = net.JoinHostPort(host, strconv.Itoa(port))
 	running, err := g.start()
 	if err != nil {
 		return err
