@@ -33,7 +33,7 @@ func TestUp_SecuredCluster(t *testing.T) {
 	require.NotContains(t, run(config, "topic", "list"), "orders")
 	s.send(t, "grant ann describe topic:ord*")
 	s.send(t, "topic list") // the shell needs no rights
-	s.out.waitFor(t, "orders")
+	s.out.waitFor(t, "PARTITIONS")
 	require.Contains(t, run(config, "topic", "list"), "orders")
 
 	s.send(t, "setpassword ann other")
@@ -41,7 +41,7 @@ func TestUp_SecuredCluster(t *testing.T) {
 	s.out.waitFor(t, "bad certificate")
 	require.Contains(t, run(config, "topic", "list"), "expired")
 	s.send(t, "heal")
-	s.out.waitFor(t, "bad certificate")
+	s.out.waitFor(t, "healed")
 	require.Contains(t, run(config, "topic", "list"), "SASL_AUTHENTICATION_FAILED")
 
 	written, err := os.ReadFile(config)
