@@ -1,7 +1,6 @@
 package brokersim
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -370,47 +369,6 @@ func CommittedOffset(group, topic string, partition int32, atLeast int64) Cond {
 		}
 		return offset >= atLeast, fmt.Sprintf("group %s to commit offset %d of %v: it is at %d", group, atLeast, at, offset)
 	})
-}
-
-// ShareStartOffset holds when the start offset of a share group in a partition is at least atLeast, so that all
-// records below it are final, and no broker crash can undo that. With atLeast 0 it holds once the group has begun to
-// read the partition, after which share.auto.offset.reset=latest skips no further record.
-func ShareStartOffset(group, topic string, partition int32, atLeast int64) Cond {
-	return onSharePartition(group, topic, partition, func(p SharePartitionState) (bool, string) {
-		return p.Start >= atLeast, fmt.Sprintf("share group %s to reach offset %d of %s-%d: its start offset is %d", group, atLeast, topic, partition, p.Start)
-	})
-}
-
-// ShareDrained holds when every committed record of the topic is final for a share group, and no broker crash can
-// undo that. A record is final if it was accepted, rejected, or delivered as often as allowed, and its dead letter, if
-// any, is written.
-func ShareDrained(group, topic string) Cond {
-	return func(s Snapshot) (bool, string) {
-		for n := int32(0); ; n++ {
-			if _, ok := s.Partition(topic, n); !ok {
-				return n > 0, fmt.Sprintf("topic %s to exist%s", topic, s.topicHint(topic))
-			}
-			ok, why := onSharePartition(group, topic, n, func(p SharePartitionState) (bool, string) {
-				return p.Lag == 0, fmt.Sprintf("share group %s to finish %s-%d: its start offset is %d, and its lag %d", group, topic, n, p.Start, p.Lag)
-			})(s)
-			if !ok {
-				return false, why
-			}
-		}
-	}
-}
-
-func onSharePartition(group, topic string, partition int32, check func(SharePartitionState) (bool, string)) Cond {
-	return func(s Snapshot) (bool, string) {
-		p, ok := s.SharePartition(group, topic, partition)
-		if !ok || p.Start < 0 {
-			return false, fmt.Sprintf("share group %s to fetch from %s-%d, and a share coordinator to serve it%s", group, topic, partition, cmp.Or(s.topicHint(topic), s.groupHint(group)))
-		}
-		if ok, why := check(p); !ok {
-			return false, why
-		}
-		return !p.Pending, fmt.Sprintf("the in-sync replicas of %s to replicate the newest change of share group %s", metadata.ShareStateTopic, group)
-	}
 }
 
 func onGroup(group string, check func(Snapshot, GroupState) (bool, string)) Cond {

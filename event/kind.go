@@ -109,10 +109,10 @@ const ZooKeeperSessionExpired Kind = "zookeeper.session-expired"
 // Events of the RocketMQ gateway. Those about a message have its "group" and its id as "message".
 const (
 	RocketMQRetry      Kind = "rocketmq.retry"       // a consumer has failed to process it: "attempts", "delay" (time.Duration)
-	RocketMQDeadLetter Kind = "rocketmq.dead-letter" // its group has given it up: "attempts"
+	RocketMQDeadLetter Kind = "rocketmq.dead-letter" // its group has given up on it: "attempts"
 	RocketMQCheckBack  Kind = "rocketmq.check-back"  // the gateway asks a producer about a half message: "check" (from 1)
 	RocketMQAbandoned  Kind = "rocketmq.abandoned"   // no check-back has decided a half message: "checks"
-	RocketMQKilled     Kind = "rocketmq.killed"      //
+	RocketMQKilled     Kind = "rocketmq.killed"      // its connections, members and locks end
 	RocketMQStarted    Kind = "rocketmq.started"     // after a kill
 )
 

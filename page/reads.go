@@ -50,7 +50,7 @@ func (t *run) noteCommit(p *part, e *trace.Entry, ms float64) {
 		}
 		return
 	}
-	at := pendingOffset{e.Group, p}
+	at := groupPartition{e.Group, p}
 	if _, known := tr.pending[e.Text][at]; !known {
 		if tr.pendingCount >= maxPendingOffsets {
 			return
@@ -58,7 +58,7 @@ func (t *run) noteCommit(p *part, e *trace.Entry, ms float64) {
 		tr.pendingCount++
 	}
 	if tr.pending[e.Text] == nil {
-		tr.pending[e.Text] = map[pendingOffset]commit{}
+		tr.pending[e.Text] = map[groupPartition]commit{}
 	}
 	tr.pending[e.Text][at] = commit{e.Client, e.Next, ms}
 }
@@ -84,7 +84,7 @@ func (t *run) setOffset(p *part, group string, c commit) {
 		p.committed = map[string]commit{}
 	}
 	p.committed[group] = c
-	t.traffic.changedOffsets[pendingOffset{group, p}] = true
+	t.traffic.changedOffsets[groupPartition{group, p}] = true
 	t.traffic.change(p, c.ms)
 }
 

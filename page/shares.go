@@ -27,7 +27,7 @@ func (t *run) noteLocks(p *part, e *trace.Entry, ms float64) {
 	if _, known := p.committed[e.Group]; !known && e.Locks != nil {
 		t.setOffset(p, e.Group, commit{offset: e.Next, ms: ms})
 	}
-	t.traffic.changedLocks[pendingOffset{e.Group, p}] = locks{e.Epoch, e.Locks}
+	t.traffic.changedLocks[groupPartition{e.Group, p}] = locks{e.Epoch, e.Locks}
 }
 
 // addLockPatches adds the changes of the share partitions' locks to the patches of the groups.

@@ -18,7 +18,7 @@ type traffic struct {
 	sends     map[string]*send // by key
 	killed    map[string]bool  // clients
 
-	pending      map[string]map[pendingOffset]commit // by transactional id
+	pending      map[string]map[groupPartition]commit // the offsets of open transactions, by transactional id
 	pendingCount int
 
 	fetched   int64 // distinct records
@@ -33,18 +33,24 @@ type traffic struct {
 
 	changedAt, newestAt float64 // the times of the first and the newest change since the last flush; -1: none
 	changedParts        []*part
-	changedOffsets      map[pendingOffset]bool
-	changedLocks        map[pendingOffset]locks
+	changedOffsets      map[groupPartition]bool
+	changedLocks        map[groupPartition]locks
 	groupsMoved         bool                   // a partition of __consumer_offsets may have a new leader
 	messages            [messageKinds]numbered // the newest of each kind since the last flush
 	messageCount        int
 }
 
+// A groupPartition is a partition as one group reads it.
+type groupPartition struct {
+	group string
+	part  *part
+}
+
 func newTraffic() traffic {
 	return traffic{
 		parts: map[brokersim.TopicPartition]*part{}, producers: map[string]*producer{}, consumers: map[string]*consumer{},
-		sends: map[string]*send{}, killed: map[string]bool{}, pending: map[string]map[pendingOffset]commit{},
-		changedOffsets: map[pendingOffset]bool{}, changedLocks: map[pendingOffset]locks{}, changedAt: -1,
+		sends: map[string]*send{}, killed: map[string]bool{}, pending: map[string]map[groupPartition]commit{},
+		changedOffsets: map[groupPartition]bool{}, changedLocks: map[groupPartition]locks{}, changedAt: -1,
 		decoding: allowance{most: 20_000, perSecond: 500}, // records
 		writing:  allowance{most: 2_000, perSecond: 20},   // batches
 	}

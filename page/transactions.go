@@ -88,13 +88,7 @@ func foldTransaction(e brokersim.Event) tree {
 	return nest(tree{"state": state, "broker": numberOf(e.Node)}, "transactions", fmt.Sprint(e.Data["id"]))
 }
 
-// A pendingOffset is an offset that a group has committed within a transaction that is still open.
-type pendingOffset struct {
-	group string
-	part  *part
-}
-
-// maxPendingOffsets limits how many such offsets a run remembers.
+// maxPendingOffsets limits how many offsets of open transactions a run remembers.
 const maxPendingOffsets = 10_000
 
 // followTransaction applies or drops the offsets of a transaction that has ended.

@@ -12,10 +12,10 @@ import (
 
 // flagOf maps the name of each library option that "up" uses to the flag that sets it.
 var flagOf = map[string]string{
-	"Advertise": "--advertise", "ZooKeeperListen": "--zookeeper-listen", "BrokerConfig": "--config", "Brokers": "--brokers", "Coordinators": "--coordinators",
+	"Advertise": "--advertise", "BrokerConfig": "--config", "Brokers": "--brokers", "Coordinators": "--coordinators",
 	"DataDir": "--data-dir", "Feature": "--feature", "KafkaTimings": "--kafka-timings", "Listen": "--listen",
 	"Listener": "--listener", "Ports": "--port", "Racks": "--racks", "Strict": "--strict", "Timescale": "--timescale", "Topic": "--topic",
-	"ZooKeeper": "--zookeeper", "OnListener": "--secure", "UnsecuredTokens": "--unsecured-tokens",
+	"ZooKeeper": "--zookeeper", "ZooKeeperListen": "--zookeeper-listen", "OnListener": "--secure", "UnsecuredTokens": "--unsecured-tokens",
 	"RocketMQ": "--rocketmq", "RocketMQListen": "--rocketmq-listen", "RocketMQDelayLevels": "--rocketmq-delay-levels", "RocketMQCheckBack": "--rocketmq-check-back",
 }
 

@@ -11,7 +11,8 @@
 //
 //   - names.go maps topic names, and record.go maps messages to Kafka's records.
 //   - rules.go decides where a message goes and when: delays, retries, dead letters, tag filters.
-//   - members.go has the members of groups, and their locks on queues.
+//   - request.go reads the fields of a request, and rejections.go has the errors that no retry can fix.
+//   - members.go has the members of groups, and locks.go their locks on queues.
 //   - pending.go is the index of the waiting messages.
 //
 // These files drive them:

@@ -222,7 +222,7 @@ func (s *scheduler) catchUp(ctx context.Context) error {
 		return cmp.Or(err, errReplaced)
 	}
 	for s.position < written {
-		f, err := s.fetch(ctx, s.position, 1<<20, maxFetchWait)
+		f, err := s.fetch(ctx, s.position, 1<<20)
 		if err != nil {
 			return err
 		}
@@ -242,10 +242,10 @@ func (s *scheduler) catchUp(ctx context.Context) error {
 
 var errReplaced = errors.New(pendingTopic + " has been replaced, or has lost records")
 
-func (s *scheduler) fetch(ctx context.Context, offset int64, maxBytes int32, wait time.Duration) (fetched, error) {
+func (s *scheduler) fetch(ctx context.Context, offset int64, maxBytes int32) (fetched, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	f, err := s.g.store.fetch(ctx, pendingQueue, offset, maxBytes, wait)
+	f, err := s.g.store.fetch(ctx, pendingQueue, offset, maxBytes, maxFetchWait)
 	if err == nil && f.topicID != s.topicID {
 		err = errReplaced
 	}
@@ -259,7 +259,7 @@ func (s *scheduler) read(ctx context.Context, e *entry) (remoting.Message, error
 	}
 	i, ok := find()
 	if !ok {
-		f, err := s.fetch(ctx, e.offset, 64<<10, maxFetchWait)
+		f, err := s.fetch(ctx, e.offset, 64<<10)
 		if err != nil {
 			return remoting.Message{}, err
 		}

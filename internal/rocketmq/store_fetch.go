@@ -161,7 +161,7 @@ type position struct {
 	offset int64
 }
 
-// awaitRecords waits until a queue has records at offset, but no longer than wait. It may return early. The callers
+// awaitRecords waits until a queue has records at offset, or until wait has passed. It may return early. The callers
 // that wait at the same position share one fetch.
 func (s *store) awaitRecords(ctx context.Context, q queue, offset int64, wait time.Duration) {
 	at := position{q, offset}

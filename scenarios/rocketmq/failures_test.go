@@ -42,7 +42,7 @@ func TestSend_IsNotAcknowledgedWithoutEnoughReplicas(t *testing.T) {
 		}
 		began := time.Now()
 		require.EqualValues(t, remoting.NotAvailable, cl.call(remoting.Send, sendFields("orders", nil), "x").Code)
-		require.Less(t, time.Since(began), 3*time.Second, "clients wait no longer")
+		require.Less(t, time.Since(began), 3*time.Second, "a client times out after three seconds")
 	})
 }
 
