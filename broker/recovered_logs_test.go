@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/partition"
 )
@@ -56,4 +57,29 @@ func TestTopicIDFile_GetsChecksumOnRestart(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, string(whole), string(again))
 	})
+}
+
+// A power loss may remove any part of the logs that have never had a record. The broker creates them again.
+func TestUnusedLogs_SurviveAPowerLoss(t *testing.T) {
+	for name, stop := range map[string]bool{"running": false, "stopped": true} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
+				c.awaitUnfenced()
+				c.createTopic("orders", 20, 1, "flush.messages", "1")
+				n := c.brokers[1]
+				c.write(n.broker, "orders", 3, "kept")
+				if stop {
+					require.NoError(t, n.broker.Stop())
+				}
+				c.powerOff(n)
+				c.start(1)
+				for p := range int32(20) {
+					c.eventually("it leads", func() bool { return c.leader("orders", p) != nil })
+					require.Equal(t, p == 3, c.write(n.broker, "orders", p, "new").BaseOffset == 1, "partition %d", p)
+				}
+				require.NotContains(t, c.kinds(), event.LogDamaged)
+				c.requireNoFailures()
+			})
+		})
+	}
 }

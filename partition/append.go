@@ -117,6 +117,9 @@ func (l *Log) append(batches slab.Span, cfg *settings, now time.Time) error {
 	if err := l.epochs.set(epochs); err != nil {
 		return err
 	}
+	if err := l.dir.syncIfNew(); err != nil {
+		return err
+	}
 	for batches.Len() > 0 {
 		n := l.bytesThatFit(batches.Bytes(), cfg, now)
 		if n == 0 {

@@ -160,7 +160,10 @@ func (d *failingDisk) Create(name string) (vfs.File, error) {
 		return nil, err
 	}
 	f, err := d.FS.Create(name)
-	return failingFile{f, d}, err
+	if err != nil {
+		return nil, err
+	}
+	return failingFile{f, d}, nil
 }
 
 func (d *failingDisk) Open(name string) (vfs.File, error) {

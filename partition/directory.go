@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"sync/atomic"
 
 	"github.com/brokersim/brokersim/internal/vfs"
@@ -16,9 +15,11 @@ import (
 type directory struct {
 	fs             vfs.FS
 	path           string
-	entriesChanged atomic.Bool           // files were created or removed since the directory was last synced
-	synced         atomic.Bool           // synced since Open; until then, entries left by an earlier process may not be durable
-	failed         atomic.Pointer[error] // why nothing more may be written: the disk failed once, or the log is closed
+	created        bool                         // Open found no files
+	unsynced       atomic.Pointer[newDirectory] // nil once the directory and its topic id are durable
+	entriesChanged atomic.Bool                  // files were created or removed since the directory was last synced
+	synced         atomic.Bool                  // synced since Open; until then, entries left by an earlier process may not be durable
+	failed         atomic.Pointer[error]        // why nothing more may be written: the disk failed once, or the log is closed
 }
 
 // checkWritable returns why nothing may be written any more, or nil.
@@ -50,16 +51,13 @@ func (d *directory) reject(err error, format string, args ...any) error {
 	return fmt.Errorf("%s: %s: %w", d.path, fmt.Sprintf(format, args...), err)
 }
 
-// list returns the names of the log's files. If the directory is not there, list creates it, and makes
-// it durable before it gets its first file.
+// list returns the names of the log's files. If the directory is not there, list creates it.
 func (d *directory) list() ([]string, error) {
 	names, err := d.fs.List(d.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = d.fs.MkdirAll(d.path)
 	}
-	if err == nil && len(names) == 0 {
-		err = d.fs.SyncDir(path.Dir(d.path))
-	}
+	d.created = len(names) == 0
 	return names, err
 }
 

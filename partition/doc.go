@@ -31,8 +31,8 @@
 //  4. After a crash a log is a prefix of what was appended: it has at least all that was synced,
 //     and no damaged record. This determines the order of writes: a segment is synced before the next
 //     one begins, everything below a snapshot is durable before the snapshot is written, a truncation
-//     is durable before anything is appended after it, and an epoch is in the epoch checkpoint before
-//     its first batch is written.
+//     is durable before anything is appended after it, an epoch is in the epoch checkpoint before
+//     its first batch is written, and the directory and its topic id are durable before the log's first batch.
 //  5. A disk that failed once is not written to again (ErrStorage). In particular, a failed sync
 //     is never repeated, since the second one may report success for data that is lost.
 //

@@ -70,6 +70,7 @@ func (p *leaderEpochs) save(e epochStarts) error {
 	err := vfs.WriteFileSynced(p.dir.fs, path.Join(p.dir.path, epochFile), encodeEpochs(e))
 	if err == nil {
 		p.saved = e
+		p.dir.synced.Store(true) // WriteFileSynced has synced the directory
 	}
 	return err
 }

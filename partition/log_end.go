@@ -149,6 +149,9 @@ func (t *logEnd) syncLocked() error {
 	if err := t.dir.syncEntries(); err != nil {
 		return err
 	}
+	if err := t.dir.syncIfNew(); err != nil {
+		return err
+	}
 	t.markSynced(w)
 	return nil
 }

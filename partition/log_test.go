@@ -338,7 +338,7 @@ func TestTopicID(t *testing.T) {
 	id, err := metadata.ParseUUID("AAAAAAAAQACAAAAAAAAAAQ")
 	require.NoError(t, err)
 	disk := vfs.NewMem(0)
-	require.NoError(t, open(t, disk, partition.Config{TopicID: id}).Close())
+	require.NoError(t, open(t, disk, partition.Config{TopicID: id}).Sync())
 	disk.PowerLoss()
 	b, err := vfs.ReadFile(disk, dir+"/partition.metadata")
 	require.NoError(t, err)

@@ -78,13 +78,15 @@ func (l *Log) recover() (Recovery, error) {
 	if err != nil {
 		return Recovery{}, l.dir.storageError("make the directory", err)
 	}
-	if err := l.dir.checkTopicID(l.cfg.Load().TopicID); err != nil {
-		return Recovery{}, err
+	if l.dir.created {
+		err = l.dir.createTopicID(l.cfg.Load().TopicID)
+	} else {
+		err = l.dir.checkTopicID(l.cfg.Load().TopicID)
 	}
-	if slices.Contains(names, gapFile) {
+	if err == nil && slices.Contains(names, gapFile) {
 		err = l.gaps.read()
 	}
-	if err == nil {
+	if err == nil && slices.Contains(names, epochFile) {
 		err = l.epochs.read()
 	}
 	if err != nil {
@@ -112,6 +114,9 @@ func (l *Log) recover() (Recovery, error) {
 	l.view.start.Store(a.found.LogStartOffset)
 	l.view.end.Store(a.found.LogEndOffset)
 	l.dir.entriesChanged.Store(a.recoveryPoint == 0 || a.recoveryPoint < a.next)
+	if a.found.LogEndOffset == 0 { // also if an earlier process has created the log, and crashed
+		l.dir.markNew(&l.cfg.Load().Commons.newDirectories)
+	}
 	l.producers = a.producers
 	l.transactional.Store(a.producers.stable.hasSeenTransaction())
 	return a.found, l.epochs.restore(a.reconciledEpochs(l.gaps.ownContent))

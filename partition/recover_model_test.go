@@ -142,6 +142,7 @@ func (h *recoveryModel) powerLoss(t *rapid.T) {
 	point := h.log.RecoveryPoint()
 	h.disk.PowerLoss()
 	_ = h.log.Close()
+	require.NoError(t, h.disk.MkdirAll(dir)) // the directory of an unused log may be gone
 	h.compare(t)
 	require.GreaterOrEqual(t, h.log.LogEndOffset(), point)
 }

@@ -9,10 +9,11 @@ import (
 
 // SharedResources holds the resources that all logs of one broker share. It is not a package variable, because a
 // validator's decompressors have channels, which must stay in the synctest bubble that created them.
-// The zero value is ready for use.
+// The logs must be in the same parent directory. The zero value is ready for use.
 type SharedResources struct {
-	validators   sync.Pool
-	lastSettings atomic.Pointer[settings]
+	validators     sync.Pool
+	newDirectories newDirectories
+	lastSettings   atomic.Pointer[settings]
 }
 
 // validator takes a validator from the pool. The caller puts it back after use.

@@ -77,10 +77,13 @@ func (l *Log) stageExclusive(b incomingBatch, leaderEpoch int32, cfg *settings, 
 }
 
 // prepareDisk does the disk work that must precede a batch that has its offset and epoch: it makes
-// the epoch durable, as Kafka does, or rolls a new segment.
+// the epoch durable, as Kafka does, or the directory of a new log, or it rolls a new segment.
 func (l *Log) prepareDisk(b record.Batch, cfg *settings, now time.Time) error {
 	if !l.epochs.saved.hasBegun(b.LeaderEpoch(), b.BaseOffset()) {
 		return l.epochs.set(l.epochs.load().assign(b.LeaderEpoch(), b.BaseOffset()))
+	}
+	if l.dir.isNew() {
+		return l.dir.syncIfNew()
 	}
 	return l.roll(b.BaseOffset())
 }
@@ -114,7 +117,8 @@ func (l *Log) stageLocked(o incomingBatch, leaderEpoch int32, cfg *settings, now
 	b.SetLeaderEpoch(leaderEpoch)
 	active := t.staged.active
 	follows, position := active.Follows(b), t.staged.fileEnd.Position()
-	if !l.epochs.saved.hasBegun(leaderEpoch, b.BaseOffset()) || !active.Fits(b, position, 0, &cfg.limits, now) || !follows && !exclusive {
+	prepared := l.epochs.saved.hasBegun(leaderEpoch, b.BaseOffset()) && !l.dir.isNew() && active.Fits(b, position, 0, &cfg.limits, now)
+	if !prepared || !follows && !exclusive {
 		return AppendInfo{}, notStaged, nil
 	}
 	info = AppendInfo{BaseOffset: b.BaseOffset(), LastOffset: b.LastOffset(), Timestamp: -1,

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"path"
@@ -56,6 +57,22 @@ func (d *directory) checkTopicID(want metadata.UUID) error {
 		return d.reject(metadata.ErrInconsistentTopicID, "belongs to topic %v, not to %v", id, want)
 	}
 	if err := vfs.WriteFileSynced(d.fs, path.Join(d.path, TopicFile), []byte(encodeTopicID(want))); err != nil {
+		return d.storageError("write "+TopicFile, err)
+	}
+	return nil
+}
+
+// createTopicID writes the topic id to a directory that has no files yet. syncIfNew makes it durable.
+func (d *directory) createTopicID(id metadata.UUID) error {
+	if id.IsZero() {
+		return nil
+	}
+	f, err := d.fs.Create(path.Join(d.path, TopicFile))
+	if err == nil {
+		_, err = f.WriteAt([]byte(encodeTopicID(id)), 0)
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
 		return d.storageError("write "+TopicFile, err)
 	}
 	return nil

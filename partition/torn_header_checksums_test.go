@@ -15,6 +15,7 @@ func TestTornHeaderChecksum_IsRemovedDurably(t *testing.T) {
 	disk := vfs.NewMem(0) // which loses exactly what was not synced
 	l, _, err := partition.Open(disk, "orders-0", partition.Config{})
 	require.NoError(t, err)
+	require.NoError(t, l.Sync())
 	require.NoError(t, l.Close())
 	const name = "orders-0/00000000000000000000.milestones"
 	whole, err := vfs.ReadFile(disk, name)

@@ -204,6 +204,7 @@ func (m *transactionModel) crash(t *rapid.T) {
 		survives = m.hw
 	}
 	_ = m.log.Close()
+	require.NoError(t, m.disk.MkdirAll(dir)) // the directory of an unused log may be gone
 	if files := abortedFiles(t, m.disk); len(files) > 0 && rapid.Bool().Draw(t, "damage") {
 		name := rapid.SampledFrom(slices.Sorted(maps.Keys(files))).Draw(t, "file")
 		require.NoError(t, m.disk.Remove(name))

@@ -127,6 +127,9 @@ func (l *Log) Reset(offset int64) error {
 
 // reset implements Reset. The caller holds the writer's lock and the sync lock.
 func (l *Log) reset(offset int64) error {
+	if err := l.dir.syncIfNew(); err != nil {
+		return err
+	}
 	segments := l.view.list()
 	l.view.publish(func() {
 		l.view.start.Store(offset)

@@ -80,7 +80,7 @@ func parseLastRun(text []byte) (lastRun, error) {
 }
 
 // cleanShutdown is Kafka's clean-shutdown file with one more field, Logs: the log end offset of
-// each log, by directory. The file is written after every log was synced.
+// each log that is in use, by directory. The file is written after these logs were synced.
 type cleanShutdown struct {
 	Version     int              `json:"version"`
 	BrokerEpoch int64            `json:"brokerEpoch"`

@@ -180,10 +180,13 @@ func (m *Manager) Close() {
 }
 
 // checkpointAll makes every log durable, so that the next start need not read it, and returns the log end offsets by
-// directory.
+// directory. It leaves out the unused logs, which have nothing to lose.
 func (m *Manager) checkpointAll() (map[string]int64, error) {
 	ends, now := map[string]int64{}, time.Now()
 	for dir, log := range m.logsByDir() {
+		if log.Unused() {
+			continue
+		}
 		if err := log.Checkpoint(now); err != nil {
 			return nil, fmt.Errorf("syncing the log %s: %w", dir, err)
 		}
