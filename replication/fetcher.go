@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/gate"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
@@ -21,7 +20,7 @@ type FetcherConfig struct {
 	MaxWait           time.Duration // replica.fetch.wait.max.ms
 	MaxBytes          int           // limit for a whole response
 	PartitionMaxBytes int           // replica.fetch.max.bytes: limit for one partition in a response
-	Backoff           time.Duration // after an error of one partition or of the connection
+	Backoff           time.Duration // after an error of one partition or of the connection; see outageBackoff
 	Starts            LogStartStore // nil: log start offsets are not checkpointed
 	Throttle          Throttle      // nil: none
 	Gate              *gate.Gate
@@ -52,9 +51,9 @@ type Fetcher struct {
 	backoffs         []backoff         // after errors or throttling, sorted by end time; may hold stale entries
 	backingOff       int               // number of partitions in backoff
 	forgotten        []metadata.TopicIDPartition
-	full             bool // the next request begins a session
-	startsNotDurable bool // some log's start offset is ahead of its checkpoint
-	outage           bool // the last fetch could not reach the leader
+	full             bool      // the next request begins a session
+	startsNotDurable bool      // some log's start offset is ahead of its checkpoint
+	outageBegan      time.Time // since when fetches cannot reach the leader; zero if the last one did
 	rand             *rand.Rand
 }
 
@@ -141,7 +140,7 @@ func (f *Fetcher) fetchOnce(ctx context.Context) error {
 	if err != nil {
 		return f.handleFetchError(ctx, err)
 	}
-	f.full, f.outage = false, false
+	f.full, f.outageBegan = false, time.Time{}
 	for i := range resp.Partitions {
 		f.handleResponse(ctx, &resp.Partitions[i])
 	}
@@ -199,15 +198,25 @@ func (f *Fetcher) handleFetchError(ctx context.Context, err error) error {
 	case sessionLost(err) && !again:
 		return nil
 	}
-	if !f.outage {
-		f.outage = true
+	if f.outageBegan.IsZero() {
+		f.outageBegan = time.Now()
 		f.cfg.Events.Emit(event.Event{Kind: event.FetcherFailed, Node: f.cfg.Node, Part: -1,
 			Data: map[string]any{"leader": f.cfg.Leader, "error": err.Error()}})
 	}
 	// Wait for a random 50 to 100 % of the backoff, so that the followers of a dead leader do not all retry at the
 	// same time.
-	return clock.Sleep(ctx, f.cfg.Backoff/2+time.Duration(f.rand.Int64N(int64(f.cfg.Backoff/2)+1)))
+	backoff := f.outageBackoff(time.Since(f.outageBegan))
+	return f.awaitWakeWithin(ctx, backoff/2+time.Duration(f.rand.Int64N(int64(backoff/2)+1)))
 }
+
+// outageBackoff returns the backoff for a leader that has been unreachable for this long. It grows with the outage, so
+// that retries cost little until the leader's session expires, and make the outage at most an eighth longer.
+func (f *Fetcher) outageBackoff(outage time.Duration) time.Duration {
+	return min(max(outage/8, f.cfg.Backoff), maxBackoffGrowth*f.cfg.Backoff)
+}
+
+// maxBackoffGrowth is the factor by which the backoff grows at most during an outage.
+const maxBackoffGrowth = 20
 
 func sessionLost(err error) bool {
 	return errors.Is(err, metadata.ErrFetchSessionIDNotFound) || errors.Is(err, metadata.ErrInvalidFetchSessionEpoch)
@@ -222,6 +231,11 @@ func (f *Fetcher) awaitWake(ctx context.Context, d time.Duration) error {
 		}
 		return nil
 	}
+	return f.awaitWakeWithin(ctx, d)
+}
+
+// awaitWakeWithin waits for a call of Wake, but no longer than d.
+func (f *Fetcher) awaitWakeWithin(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

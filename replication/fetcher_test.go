@@ -303,6 +303,25 @@ func TestFetcher_ReportsOutageOnce(t *testing.T) {
 	})
 }
 
+func TestFetcher_BackoffGrowsDuringAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader := &scriptedLeader{answer: func(context.Context, int, FetchRequest) (FetchResponse, error) {
+			return FetchResponse{}, errors.New("connection refused")
+		}}
+		a := standalone(t, vfs.NewMem(1), 0)
+		f := fetching(t, leader, nil, nil, a)
+		time.Sleep(10 * time.Minute)
+		before := len(leader.sent())
+		time.Sleep(200 * time.Second)
+		require.InDelta(t, 15, len(leader.sent())-before, 5, "between half and all of twenty backoffs")
+
+		before = len(leader.sent())
+		f.Add(a)
+		synctest.Wait()
+		require.Len(t, leader.sent(), before+1, "a new leader epoch ends the backoff")
+	})
+}
+
 func TestFetcher_ReopensLostSessionWithoutBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leader := &scriptedLeader{answer: func(ctx context.Context, n int, req FetchRequest) (FetchResponse, error) {
