@@ -57,6 +57,7 @@ func (c *Cluster) Snapshot() Snapshot {
 	configs := c.configs.In(image, metadata.AnyBroker)
 	for t := range image.Topics() {
 		config := configs.Topic(t.Configs)
+		s.Partitions = slices.Grow(s.Partitions, len(t.Partitions))
 		for i := range t.Partitions {
 			tp := metadata.TopicIDPartition{Topic: t.ID, Partition: int32(i)}
 			s.Partitions = append(s.Partitions, c.partitionState(t, tp, config, replicas[tp]))
@@ -159,7 +160,7 @@ func (c *Cluster) Partition(topic string, partition int32) PartitionState {
 // A replicaReport is the status of one replica, as reported by the broker that hosts it.
 type replicaReport struct {
 	broker    int32
-	status    broker.ReplicaStatus
+	status    *broker.ReplicaStatus
 	published *metadata.Image // the image that the broker serves to clients; its replicas get each image earlier
 }
 
@@ -167,8 +168,9 @@ func (c *Cluster) replicas() map[metadata.TopicIDPartition][]replicaReport {
 	all := map[metadata.TopicIDPartition][]replicaReport{}
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
-			for _, r := range run.Replicas() {
-				all[r.ID] = append(all[r.ID], replicaReport{b.id, r, run.Image()})
+			statuses := run.Replicas()
+			for i, r := range statuses {
+				all[r.ID] = append(all[r.ID], replicaReport{b.id, &statuses[i], run.Image()})
 			}
 		}
 	}
@@ -179,7 +181,7 @@ func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []replicaReport)
 	for _, b := range c.brokers() {
 		if run, ok := b.process.Current(); ok {
 			if r, hosted := run.Replica(tp); hosted {
-				all = append(all, replicaReport{b.id, r, run.Image()})
+				all = append(all, replicaReport{b.id, &r, run.Image()})
 			}
 		}
 	}
@@ -207,6 +209,7 @@ func (c *Cluster) partitionState(t *metadata.Topic, tp metadata.TopicIDPartition
 		published, ok := replicas[i].published.Partition(tp)
 		state.Unannounced = !ok || published.LeaderEpoch < p.LeaderEpoch
 	}
+	state.Replicas = slices.Grow(state.Replicas, len(replicas))
 	for _, id := range p.Replicas {
 		if i := slices.IndexFunc(replicas, func(h replicaReport) bool { return h.broker == id }); i >= 0 {
 			state.Replicas = append(state.Replicas, replicaState(replicas[i], p, followers))

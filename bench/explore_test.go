@@ -26,19 +26,17 @@ func TestASearchIsCheap(t *testing.T) {
 	const warmUp, measured = 20, 200
 	var runs int
 	var cpu [2]time.Duration
-	var heap [2]runtime.MemStats
+	var heap [2]int64
 	brokertest.Explore(t, func(r *brokertest.Run) {
 		if runs == warmUp || runs == warmUp+measured {
 			i := runs / measured
-			runtime.GC()
-			runtime.ReadMemStats(&heap[i])
-			cpu[i] = cpuTime()
+			heap[i], cpu[i] = liveHeap(), cpuTime()
 		}
 		runs++
 		kitchen(r)
 	}, brokertest.Runs(warmUp+measured))
 	require.NotZero(t, cpu[1], "the search has stopped early")
-	took, remains := (cpu[1]-cpu[0])/measured, (int64(heap[1].HeapAlloc)-int64(heap[0].HeapAlloc))/measured
+	took, remains := (cpu[1]-cpu[0])/measured, (heap[1]-heap[0])/measured
 	fmt.Printf("BenchmarkExplore %d %d ns/op %d remaining-B/op\n", measured, took, remains)
 	require.Less(t, remains, int64(32<<10), "a cluster takes twenty times as much")
 	if !raceEnabled {

@@ -48,6 +48,8 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 	p.crashNote = crashnote.Start()
 	defer p.crashNote.Close()
 
+	defer runtime.KeepAlive(make([]byte, heapBallast))
+
 	began, reported := time.Now(), time.Now()
 	search.Play = func(s explore.Schedule, timeout time.Duration) explore.Outcome { return p.play(s, timeout, "") }
 	search.Expired = p.expired
@@ -70,6 +72,11 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 		reportPass(t, result, search.Runs, time.Since(began))
 	}
 }
+
+// heapBallast is the size of a slice that a search keeps alive and never uses. A run allocates several times as much
+// memory as is live, so the garbage collector would run several times in each. With the slice it runs about once in
+// three. Unlike debug.SetGCPercent, this leaves the settings of the user's process alone.
+const heapBallast = 32 << 20
 
 // progressInterval is the real time between two lines about the progress of a search.
 var progressInterval = 10 * time.Second

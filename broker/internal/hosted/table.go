@@ -158,7 +158,7 @@ func (t *Table) Replica(tp metadata.TopicIDPartition) *replication.Replica {
 
 // Status returns the status of every replica, sorted by topic and partition.
 func (t *Table) Status() []replication.Status {
-	var all []replication.Status
+	all := make([]replication.Status, 0, len(t.slots()))
 	for h := range t.All() {
 		all = append(all, h.Replica.Status())
 	}
