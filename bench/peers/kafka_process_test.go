@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -29,14 +31,14 @@ var classpath = sync.OnceValues(func() (string, error) {
 // jvm has the options with which Kafka's own start script runs a broker.
 var jvm = strings.Fields("-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -Djava.awt.headless=true")
 
-// kafkaNodes are three nodes in KRaft mode, with broker and controller in one process each and
-// Kafka's default settings.
+// kafkaTxnBackoff is the only setting that differs from Kafka's defaults. See BenchmarkTransactions.
+var kafkaTxnBackoff = flag.Duration("kafka-txn-backoff", time.Millisecond, "Apache Kafka's add.partitions.to.txn.retry.backoff.ms, whose default is 20ms")
+
+// kafkaNodes are three nodes in KRaft mode, with broker and controller in one process each.
 type kafkaNodes struct {
 	addrs     []string
 	configs   []string
 	processes []*process
-
-	warmTransactionsOnce sync.Once // see kafkaForTransactions
 }
 
 func startKafka(tb testing.TB) *kafkaNodes {
@@ -61,7 +63,8 @@ controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 inter.broker.listener.name=PLAINTEXT
 log.dirs=%[5]s
-`, i+1, strings.Join(voters, ","), k.addrs[i], ports[3+i], logs), 0o644))
+add.partitions.to.txn.retry.backoff.ms=%[6]d
+`, i+1, strings.Join(voters, ","), k.addrs[i], ports[3+i], logs, kafkaTxnBackoff.Milliseconds()), 0o644))
 		k.configs = append(k.configs, config)
 		if i == 0 {
 			format(tb, config)

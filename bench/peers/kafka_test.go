@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"sync"
 	"testing"
@@ -31,26 +32,43 @@ func kafka() system {
 // warmPartitions gives each broker two partitions to lead while it warms up.
 const warmPartitions = 6
 
-// warmKafka returns the shared cluster. The first call starts it and warms up the JIT compiler with five seconds of
-// large and small requests.
+// kafkaWarmUp is how long Kafka is under load before anything is measured. On two cores, its JIT compilers take about
+// that long, and until then Kafka is up to ten times slower.
+var kafkaWarmUp = flag.Duration("kafka-warm-up", 3*time.Minute, "how long Apache Kafka's JIT compiler is warmed up")
+
+// warmKafka returns the shared cluster. The first call starts it and warms it up.
 func warmKafka(tb testing.TB) *kafkaNodes {
 	sharedKafka.mu.Lock()
 	defer sharedKafka.mu.Unlock()
 	if sharedKafka.nodes == nil {
 		k := startKafka(tb)
-		s := newTopic(tb, k, warmPartitions)
-		defer s.close()
-		p := s.producer(tb)
-		defer p.close()
-		for value, end := payload(1<<10), time.Now().Add(5*time.Second); time.Now().Before(end); {
-			require.NoError(tb, p.send(value, 4_000))
-			for range 200 {
-				require.NoError(tb, p.sendOne(value))
-			}
+		for end := time.Now().Add(*kafkaWarmUp); time.Now().Before(end); {
+			warmUpOnce(tb, newTopic(tb, k, warmPartitions))
 		}
 		sharedKafka.nodes = k
 	}
 	return sharedKafka.nodes
+}
+
+// warmUpOnce gives Kafka about twenty seconds of every kind of request that the benchmarks send, and deletes the topic.
+func warmUpOnce(tb testing.TB, s *kafkaAPICluster) {
+	defer s.close()
+	stop := s.consume(tb, []int{0, 1, 2, 3, 4, 5}, func(int) {})
+	defer stop()
+	values := jsonOrders()
+	for _, codec := range []kgo.CompressionCodec{kgo.NoCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
+		p := kgoProducer{s.client(tb, kgo.ProducerBatchCompression(codec))}
+		require.NoError(tb, p.sendInTurns(values, 40_000))
+		for end := time.Now().Add(time.Second); time.Now().Before(end); {
+			require.NoError(tb, p.sendOne(values[0]))
+		}
+		p.close()
+	}
+	producers := s.transactionalProducers(tb)
+	transactFor(tb, producers, 12*time.Second)
+	for _, p := range producers {
+		p.close()
+	}
 }
 
 var sharedKafka struct {

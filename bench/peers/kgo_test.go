@@ -3,8 +3,10 @@ package peers
 import (
 	"context"
 	"net"
+	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -61,9 +63,14 @@ type kgoProducer struct{ client *kgo.Client }
 func (p kgoProducer) close() { p.client.Close() }
 
 func (p kgoProducer) send(value []byte, records int) error {
+	return p.sendInTurns([][]byte{value}, records)
+}
+
+// sendInTurns is send with several values, which it repeats in order.
+func (p kgoProducer) sendInTurns(values [][]byte, records int) error {
 	acked, failed := 0, error(nil) // promises are called one at a time
-	for range records {
-		p.client.Produce(context.Background(), &kgo.Record{Value: value}, func(_ *kgo.Record, err error) {
+	for i := range records {
+		p.client.Produce(context.Background(), &kgo.Record{Value: values[i%len(values)]}, func(_ *kgo.Record, err error) {
 			if acked++; err != nil {
 				failed = err
 			}
@@ -77,4 +84,26 @@ func (p kgoProducer) send(value []byte, records int) error {
 
 func (p kgoProducer) sendOne(value []byte) error {
 	return p.client.ProduceSync(context.Background(), &kgo.Record{Value: value}).FirstErr()
+}
+
+func (s *kafkaAPICluster) consume(tb testing.TB, partitions []int, received func(records int)) (stop func()) {
+	from := map[int32]kgo.Offset{}
+	for _, p := range partitions {
+		from[int32(p)] = kgo.NewOffset().AtStart()
+	}
+	client := s.client(tb, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{s.topic: from}))
+	var polling sync.WaitGroup
+	polling.Go(func() {
+		for {
+			fetches := client.PollFetches(context.Background())
+			if fetches.IsClientClosed() || !assert.NoError(tb, fetches.Err()) {
+				return
+			}
+			received(fetches.NumRecords())
+		}
+	})
+	return func() {
+		client.Close()
+		polling.Wait()
+	}
 }

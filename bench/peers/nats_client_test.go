@@ -117,3 +117,22 @@ func (p *natsProducer) sendOne(value []byte) error {
 	_, err := p.js.Publish(context.Background(), p.subject(), value, retryLonger)
 	return err
 }
+
+// consume uses an ordered consumer for each stream. Like kgo for a partition, it asks for up to 1 MiB at a time.
+func (n *natsCluster) consume(tb testing.TB, streams []int, received func(records int)) (stop func()) {
+	p := n.connect(tb)
+	var running []jetstream.ConsumeContext
+	for _, i := range streams {
+		consumer, err := p.js.OrderedConsumer(tb.Context(), streamName(i), jetstream.OrderedConsumerConfig{})
+		require.NoError(tb, err)
+		c, err := consumer.Consume(func(jetstream.Msg) { received(1) }, jetstream.PullMaxBytes(1<<20))
+		require.NoError(tb, err)
+		running = append(running, c)
+	}
+	return func() {
+		for _, c := range running {
+			c.Stop()
+		}
+		p.close()
+	}
+}

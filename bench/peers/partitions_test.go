@@ -43,7 +43,6 @@ func spread(b *testing.B, s *kafkaAPICluster, partitions int) {
 	for b.Loop() {
 		send(records)
 	}
-	b.ReportMetric(float64(records)*float64(b.N)/b.Elapsed().Seconds(), "records/s")
-	b.ReportMetric(float64(cpuTime(b)-before)/records/float64(b.N), "cpu-ns/record")
+	reportRate(b, records, cpuTime(b)-before)
 	s.requireRecords(b, sent)
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -86,9 +87,15 @@ func produce(b *testing.B, c cluster, where string, size, load int) {
 		require.NoError(b, workloadFlags.Distribute(records, share))
 		sent += int64(records)
 	}
-	b.ReportMetric(float64(records)*float64(b.N)/b.Elapsed().Seconds(), "records/s")
-	b.ReportMetric(float64(cpuTime(b)-before)/float64(records)/float64(b.N), "cpu-ns/record")
+	reportRate(b, records, cpuTime(b)-before)
 	c.requireRecords(b, sent)
+}
+
+// reportRate reports the rate of a benchmark whose operation is this many records. cpu is the CPU time of all operations.
+func reportRate(b *testing.B, records int, cpu time.Duration) {
+	all := float64(records) * float64(b.N)
+	b.ReportMetric(all/b.Elapsed().Seconds(), "records/s")
+	b.ReportMetric(float64(cpu)/all, "cpu-ns/record")
 }
 
 // loadError returns why a load failed, or nil if all of its records were acknowledged.

@@ -35,8 +35,7 @@ func BenchmarkShareGroup(b *testing.B) {
 					groups++
 					cpu += drain(b, s, fmt.Sprint(kind, groups), kind != "classic", opts)
 				}
-				b.ReportMetric(backlog*float64(b.N)/b.Elapsed().Seconds(), "records/s")
-				b.ReportMetric(float64(cpu)/backlog/float64(b.N), "cpu-ns/record")
+				reportRate(b, backlog, cpu)
 			})
 		})
 	}

@@ -15,6 +15,9 @@ type system struct {
 // A cluster is a running system with an empty topic.
 type cluster interface {
 	producer(tb testing.TB) producer
+	// consume starts a consumer with its own connections, which reads these partitions from their start, without a
+	// group and without acknowledgements. It reports how many records each poll has returned.
+	consume(tb testing.TB, partitions []int, received func(records int)) (stop func())
 	// requireRecords checks that the topic holds this many records. It also checks each replica, if the system
 	// exposes them.
 	requireRecords(tb testing.TB, records int64)

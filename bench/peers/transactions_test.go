@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +19,11 @@ const perTransaction = 100
 // each until the commit response. Each has 100 records for one partition. It starts right after the previous commit
 // response, so it also waits for the previous marker. An operation is 1,000 transactions, or as many as fit into
 // maxOperationTime.
+//
+// Kafka responds to a commit before it has written the marker. The partition leader's request to add the partition to
+// the next transaction then fails with CONCURRENT_TRANSACTIONS, and it retries after
+// add.partitions.to.txn.retry.backoff.ms. With the default of 20 ms that wait is most of a transaction's time. So the
+// benchmarks set it to 1 ms, and -kafka-txn-backoff 20ms restores it.
 func BenchmarkTransactions(b *testing.B) {
 	for _, record := range []struct {
 		name string
@@ -28,7 +34,7 @@ func BenchmarkTransactions(b *testing.B) {
 			smallHeap.runEach(b, []system{kfakeInMemory(), brokersimSystem(3, "memory")}, 1, measure)
 		})
 		b.Run(record.name+"/on=disk", func(b *testing.B) {
-			smallHeap.runEach(b, []system{kfakeOnDisk(), brokersimSystem(3, "disk"), kafkaForTransactions()}, 1, measure)
+			smallHeap.runEach(b, []system{kfakeOnDisk(), brokersimSystem(3, "disk"), kafka()}, 1, measure)
 		})
 	}
 }
@@ -52,6 +58,60 @@ func transactions(b *testing.B, s *kafkaAPICluster, value []byte) {
 	s.requireRecords(b, committed*(records+1)) // a marker takes an offset
 }
 
+// BenchmarkConcurrentTransactions is BenchmarkTransactions with 16 producers, six partitions and records of 100 bytes.
+// While one producer waits, the others work. An operation lasts maxOperationTime.
+func BenchmarkConcurrentTransactions(b *testing.B) {
+	measure := func(b *testing.B, c cluster) {
+		s := c.(*kafkaAPICluster)
+		producers := s.transactionalProducers(b)
+		warm := transactFor(b, producers, 0) + transactFor(b, producers, maxOperationTime/4)
+		committed := int64(0)
+		for b.Loop() {
+			committed += transactFor(b, producers, maxOperationTime)
+		}
+		b.ReportMetric(float64(committed)/b.Elapsed().Seconds(), "txns/s")
+		for _, p := range producers {
+			p.close()
+		}
+		s.requireCommitted(b, (warm+committed)*perTransaction)
+	}
+	b.Run("on=memory", func(b *testing.B) {
+		usedHeap.runEach(b, []system{kfakeInMemory(), brokersimSystem(3, "memory")}, 6, measure)
+	})
+	b.Run("on=disk", func(b *testing.B) {
+		usedHeap.runEach(b, []system{brokersimSystem(3, "disk"), kafka()}, 6, measure)
+	})
+}
+
+// transactionalProducers returns 16 producers. Each has a transactional id of its own, and writes to one of six partitions.
+func (s *kafkaAPICluster) transactionalProducers(tb testing.TB) (producers []kgoProducer) {
+	for i := range 16 {
+		partitioner := kgo.BasicConsistentPartitioner(func(string) func(*kgo.Record, int) int {
+			return func(_ *kgo.Record, partitions int) int { return i % partitions }
+		})
+		producers = append(producers, kgoProducer{s.client(tb, kgo.TransactionalID(fmt.Sprint(s.topic, "-", i)), kgo.RecordPartitioner(partitioner))})
+	}
+	return producers
+}
+
+// transactFor lets each producer commit transactions until d has passed, but at least one. It returns their number.
+func transactFor(tb testing.TB, producers []kgoProducer, d time.Duration) int64 {
+	errs, value, end := make([]error, len(producers)), payload(100), time.Now().Add(d)
+	var committed atomic.Int64
+	var wg sync.WaitGroup
+	for i, p := range producers {
+		wg.Go(func() {
+			for more := true; more; more = errs[i] == nil && time.Now().Before(end) {
+				errs[i] = p.transact(value)
+				committed.Add(1)
+			}
+		})
+	}
+	wg.Wait()
+	require.NoError(tb, errors.Join(errs...))
+	return committed.Load()
+}
+
 func (p kgoProducer) transact(value []byte) error {
 	if err := p.client.BeginTransaction(); err != nil {
 		return err
@@ -60,36 +120,6 @@ func (p kgoProducer) transact(value []byte) error {
 		return err
 	}
 	return p.client.EndTransaction(context.Background(), kgo.TryCommit)
-}
-
-// kafkaForTransactions returns Apache Kafka with the JIT compiler also warmed up for transactions.
-func kafkaForTransactions() system {
-	c := kafka()
-	c.start = func(tb testing.TB, partitions int) cluster {
-		k := warmKafka(tb)
-		k.warmTransactionsOnce.Do(func() { warmTransactions(tb, k) })
-		return newTopic(tb, k, partitions)
-	}
-	return c
-}
-
-// warmTransactions runs transactions for thirty seconds. It uses many producers, because a single one mostly waits.
-func warmTransactions(tb testing.TB, k *kafkaNodes) {
-	s := newTopic(tb, k, warmPartitions)
-	defer s.close()
-	errs, value, end := make([]error, 16), payload(100), time.Now().Add(30*time.Second)
-	var wg sync.WaitGroup
-	for i := range errs {
-		p := kgoProducer{s.client(tb, kgo.TransactionalID(fmt.Sprint("warm-", i)))}
-		wg.Go(func() {
-			defer p.close()
-			for errs[i] == nil && time.Now().Before(end) {
-				errs[i] = p.transact(value)
-			}
-		})
-	}
-	wg.Wait()
-	require.NoError(tb, errors.Join(errs...))
 }
 
 // requireCommitted checks that a read_committed consumer is given this many records.

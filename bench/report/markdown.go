@@ -16,7 +16,7 @@ func (r *results) writeMarkdown(w io.Writer) {
 
 Each ratio compares two figures of the same run. The tables show the median, the minimum and the maximum. The column *limit*
 is the same ratio with a baseline in brokersim's place: a no-op server, or plain write(2) calls of the size that the log writes.
-If the baseline also misses the target, no implementation can reach it on this machine.
+A row without a target is only a comparison, for example because the baseline itself would miss the target.
 [Optimizations and limits](../docs/optimizations.md#limits) explains the missed targets.
 
 Each figure comes from the last of these measurement sessions that included it. The load is the load average before each run,
@@ -54,13 +54,15 @@ func (r *results) targets(w io.Writer) {
 			sign = "≤"
 		}
 		bound := fmt.Sprintf("%s %s", sign, formatThreeDigits(t.bound))
+		verdict := "missed"
+		if t.bound == noBound {
+			bound, verdict = "", ""
+		} else if t.met(s) {
+			verdict = "met"
+		}
 		if len(s) == 0 {
 			fmt.Fprintf(w, "| %s | not measured | | %s | | | | |\n", t.what, bound)
 			continue
-		}
-		verdict := "missed"
-		if t.met(s) {
-			verdict = "met"
 		}
 		limit := ""
 		if best := r.ratio(t.best, t.bestOver); len(best) > 0 {

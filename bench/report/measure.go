@@ -27,9 +27,10 @@ func measure(runs int, chosen []step) ([]byte, error) {
 		if binaries[module] != "" {
 			continue
 		}
-		binary := filepath.Join(tmp, filepath.Base(module)+".test")
-		build := exec.Command("go", "test", "-c", "-o", binary, ".")
-		build.Dir, build.Stderr = module, os.Stderr
+		folder, tags := s.folderAndTags()
+		binary := filepath.Join(tmp, filepath.Base(folder)+tags+".test")
+		build := exec.Command("go", "test", "-c", "-tags", tags, "-o", binary, ".")
+		build.Dir, build.Stderr = folder, os.Stderr
 		if err := build.Run(); err != nil {
 			return nil, fmt.Errorf("building %s: %w", module, err)
 		}
@@ -81,14 +82,15 @@ func familyLine(cpuinfo []byte) string {
 }
 
 func (s step) run(binary string, out io.Writer, args ...string) error {
-	test := exec.Command(binary, append(args, "-test.timeout", "60m")...)
+	test := exec.Command(binary, append(args, "-test.timeout", "3h")...)
 	if s.benchtime == asTest {
 		test.Args = append(test.Args, "-test.run", "^Test"+s.bench)
 		test.Env = append(os.Environ(), "BROKERSIM_WHOLE=1", "GOMAXPROCS=1")
 	} else {
 		test.Args = append(test.Args, "-test.run", "^$", "-test.bench", "^Benchmark"+s.bench, "-test.benchtime", s.benchtime)
 	}
-	test.Dir, test.Stdout, test.Stderr = s.module, out, os.Stderr
+	test.Dir, _ = s.folderAndTags()
+	test.Stdout, test.Stderr = out, os.Stderr
 	return test.Run()
 }
 

@@ -7,7 +7,7 @@ const (
 )
 
 // quotes are the figures that documents can name. A ratio must be that of a target or of its limit.
-var quotes = map[string]quote{
+var quotes = withTableQuotes(map[string]quote{
 	"start":            {figure{"Start", "ms/start"}, millis},
 	"death":            {figure{death + "tuned", "p50-ms"}, millis},
 	"death-noticed":    {figure{death + "tuned", "notice-ms"}, millis},
@@ -61,6 +61,45 @@ var quotes = map[string]quote{
 	"crash-unseen":       {figure{failover + rf3 + "-unseen", "ms/failover"}, millis},
 	"crash-kafka":        {figure{failover + "kafka-rf3", "ms/failover"}, millis},
 	"crash-nats":         {figure{failover + "nats-r3", "ms/failover"}, millis},
+
+	"txns-many-kfake":     ratioQuote("txns/s", txnMany+"memory/system=", rf3, "kfake"),
+	"txns-many-kafka":     ratioQuote("txns/s", txnMany+"disk/system=", rf3, "kafka-rf3"),
+	"txn-kafka":           {figure{txnSmall + "disk/system=kafka-rf3", "p50-us"}, micros},
+	"tool-produced":       {figure{toolsOn + rf3, "produced/s"}, formatTwoDigits},
+	"tool-produced-kafka": {figure{toolsOn + "kafka-rf3", "produced/s"}, formatTwoDigits},
+	"tool-produced-ratio": ratioQuote("produced/s", toolsOn, rf3, "kafka-rf3"),
+	"tool-consumed":       {figure{toolsOn + rf3, "consumed/s"}, formatTwoDigits},
+	"tool-consumed-kafka": {figure{toolsOn + "kafka-rf3", "consumed/s"}, formatTwoDigits},
+	"tool-consumed-ratio": ratioQuote("consumed/s", toolsOn, rf3, "kafka-rf3"),
+	"join":                {figure{"ConsumerGroupJoin/system=brokersim-rf1", "intervals/join"}, formatTwoDigits},
+	"join-kfake":          {figure{"ConsumerGroupJoin/system=kfake", "intervals/join"}, formatTwoDigits},
+	"share":               {figure{shareGroup + "share/system=" + rf3, "records/s"}, formatTwoDigits},
+	"share-kfake":         {figure{shareGroup + "share/system=kfake", "records/s"}, formatTwoDigits},
+	"share-classic":       ratioQuote("records/s", shareGroup, "share/system="+rf3, "classic/system="+rf3),
+	"share-classic-kfake": ratioQuote("records/s", shareGroup, "share/system=kfake", "classic/system=kfake"),
+	"share-2000":          ratioQuote("records/s", shareGroup, "share-2000/system="+rf3, "classic/system="+rf3),
+	"share-2000-kfake":    ratioQuote("records/s", shareGroup, "share-2000/system=kfake", "classic/system=kfake"),
+	"search":              {figure{"Explore", "ns/op"}, nanos},
+	"create-disk":         {figure{"CreateOnDisk", "create-ms"}, millis},
+	"create-disk-records": {figure{"CreateOnDisk", "first-records-ms"}, millis},
+})
+
+// withTableQuotes adds the cells of the tables about compression and consuming. Their names are like "snappy-kfake",
+// "snappy-validation" and "old-10-disk-kfake".
+func withTableQuotes(quotes map[string]quote) map[string]quote {
+	for _, codec := range codecs {
+		quotes[codec+"-kfake"] = ratioQuote("records/s", compressedOn(codec, "memory"), rf3, "kfake")
+		quotes[codec+"-kafka"] = ratioQuote("records/s", compressedOn(codec, "disk"), rf3, "kafka-rf3")
+	}
+	for _, codec := range append([]string{"gzip"}, codecs...) {
+		quotes[codec+"-validation"] = quote{figure{"ValidateCompressed/codec=" + codec, "x-decompression"}, withUnit("times")}
+	}
+	for _, c := range consumeRatios() {
+		name := c.from + "-" + c.consumers + "-" + c.storage
+		quotes[name] = quote{figure{c.benchmark() + rf3, "records/s"}, formatTwoDigits}
+		quotes[name+"-"+c.system] = ratioQuote("records/s", c.benchmark(), rf3, c.system)
+	}
+	return quotes
 }
 
 // ratioQuote quotes the ratio of the benchmark both+of to the benchmark both+over.

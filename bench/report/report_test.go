@@ -63,6 +63,7 @@ func TestResults_MarkMissingFigures(t *testing.T) {
 	parsed(t).writeMarkdown(&page)
 	require.Contains(t, page.String(), "| one record at a time, RF 1: p50 | 0.85 | 0.70 .. 1.00 | ≤ 0.90 | met | 0.40 |")
 	require.Contains(t, page.String(), "| 1 KiB records, disk, compared with Apache Kafka | not measured | | ≥ 3.00 | | |")
+	require.Contains(t, page.String(), "| kafka-producer-perf-test | not measured | |  | | |", "a comparison has no target")
 	require.Contains(t, page.String(), "| kfake, memory | in memory, once |")
 }
 

@@ -11,7 +11,7 @@ import (
 // A step is one call of a test binary in each run.
 type step struct {
 	section   string // the name for -only; both sides of a ratio must be in the same section
-	module    string // the folder of the package that is measured
+	module    string // the folder of the package that is measured, perhaps with build tags
 	bench     string // a pattern, without "Benchmark"
 	benchtime string
 }
@@ -19,6 +19,11 @@ type step struct {
 const (
 	ownModule   = "bench"
 	peersModule = "bench/peers"
+
+	// taggedModule is ownModule, built with the tag that franz-go's group consumer needs in virtual time. The tag makes
+	// franz-go slower, so only the steps that need it have it.
+	taggedModule = ownModule + tagSeparator + "synctests"
+	tagSeparator = " -tags "
 
 	// asTest, used as a benchtime, marks a test that prints benchmark lines, because only tests can run in virtual
 	// time. It runs on one core.
@@ -34,6 +39,8 @@ var steps = []step{
 	{"log", ownModule, "Replication$", "1x"},
 	{"disk", ownModule, "(Recovery|Compaction)$", "1x"},
 	{"disk", ownModule, "Fsync$", "0.3s"},
+	{"disk", ownModule, "CreateOnDisk$", "1x"},
+	{"search", taggedModule, "ASearchIsCheap$", asTest},
 	{"start", ownModule, "Start$", "20x"},
 	{"idle", ownModule, "AnIdleHourIsCheap$", asTest},
 	{"idle", ownModule, "IdleCluster$", "1x"},
@@ -47,16 +54,29 @@ var steps = []step{
 	{"groups", ownModule, "Rebalance$/members=1000$", "1x"},
 	{"groups", ownModule, "OffsetCommit$/members=64", "20000x"},
 	{"groups", ownModule, "MemberCrash$", "1x"},
+	{"new-groups", peersModule, "(ConsumerGroupJoin|ShareGroup)$", "1x"},
 	{"zookeeper", ownModule, "ZooKeeperWatch$", "1x"},
 	{"produce", peersModule, "Produce$/record=1KiB$", "1x"},
 	{"produce-sizes", peersModule, "Produce$/record=(100B|128KiB)$", "1x"},
 	{"replicated", peersModule, "ProduceReplicated$/record=1KiB", "1x"},
+	{"compressed", ownModule, "ValidateCompressed$", "0.3s"},
+	{"compressed", peersModule, "ProduceCompressed$", "1x"},
+	{"consume", peersModule, "Consume$", "1x"},
+	{"kafka-tools", peersModule, "KafkaTools$", "1x"},
 	{"ack", peersModule, "Ack$/on=.*/net=tcp", "1x"},
 	{"ack", peersModule, "AckInTurns$/system=brokersim-rf3", "1x"},
 	{"ack", peersModule, "EndToEnd$/on=memory", "1x"},
 	{"transactions", ownModule, "Transactions$/version=2", "500x"},
 	{"transactions", peersModule, "Transactions$/record=.*/on=memory", "1x"},
+	{"transactions", peersModule, "ConcurrentTransactions$/on=memory", "1x"},
 	{"transactions-disk", peersModule, "Transactions$/record=.*/on=disk", "1x"},
+	{"transactions-disk", peersModule, "ConcurrentTransactions$/on=disk", "1x"},
+}
+
+// folderAndTags returns the two parts of the step's module.
+func (s step) folderAndTags() (folder, tags string) {
+	folder, tags, _ = strings.Cut(s.module, tagSeparator)
+	return folder, tags
 }
 
 func sections() (names []string) {
@@ -82,7 +102,7 @@ func stepsOfSections(only string) ([]step, error) {
 func splitPeerSteps(chosen []step) (own []step, peers step) {
 	var names, patterns []string
 	for _, s := range chosen {
-		if s.module == ownModule {
+		if s.module != peersModule {
 			own = append(own, s)
 		} else {
 			names, patterns = addOnce(names, s.section), append(patterns, s.bench)
