@@ -41,7 +41,7 @@ func TestFirstWriteToANewTopicFailsOnlyWithStrict(t *testing.T) {
 func TestCreateTopics_RespondsWhenTopicIsWritable(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.KafkaTimings()) // a broker may lag behind for nine seconds
-		c.Broker(2).Disk().Slow(10*time.Millisecond, 100*time.Millisecond)
+		c.Broker(2).Disk().Slow(100*time.Millisecond, 100*time.Millisecond)
 		client := clustertest.Client(t, c, kgo.UnknownTopicRetries(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		create := func(name string, within time.Duration) time.Duration {
 			req, topic := kmsg.NewPtrCreateTopicsRequest(), kmsg.NewCreateTopicsRequestTopic()
