@@ -108,7 +108,8 @@ func (o *brokersimCrash) repair(tb testing.TB) {
 
 func (o *brokersimCrash) close(testing.TB) { o.client.Close() }
 
-// kafkaCrash kills the process of an Apache Kafka node.
+// kafkaCrash kills the process of an Apache Kafka node. It starts its own cluster, because a restarted node of the
+// shared one would run the other benchmarks with a cold JIT compiler.
 type kafkaCrash struct {
 	opts   []kgo.Opt
 	nodes  *kafkaNodes
@@ -121,7 +122,7 @@ func (k *kafkaCrash) start(tb testing.TB) {
 	if why := kafka().skipReason(); why != "" {
 		tb.Skipf("kafka-rf3 is left out: %s", why)
 	}
-	k.nodes = warmKafka(tb)
+	k.nodes = startKafka(tb, tb.Cleanup)
 	k.topic = newTopic(tb, k.nodes, 1)
 	k.client = k.topic.client(tb, k.opts...)
 }
@@ -143,9 +144,7 @@ func (k *kafkaCrash) repair(tb testing.TB) {
 	require.Eventually(tb, func() bool { return k.topic.insync(admin) }, 3*time.Minute, 100*time.Millisecond)
 }
 
-// close restarts the killed node, because other benchmarks share the cluster.
-func (k *kafkaCrash) close(tb testing.TB) {
-	k.repair(tb)
+func (k *kafkaCrash) close(testing.TB) {
 	k.client.Close()
 	k.topic.close()
 }

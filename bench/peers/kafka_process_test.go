@@ -41,10 +41,11 @@ type kafkaNodes struct {
 	processes []*process
 }
 
-func startKafka(tb testing.TB) *kafkaNodes {
-	dir, err := os.MkdirTemp("", "kafka") // it outlives the benchmark that starts it
+// startKafka starts a cluster, and passes the functions that end it to cleanup, which must run them in reverse order.
+func startKafka(tb testing.TB, cleanup func(func())) *kafkaNodes {
+	dir, err := os.MkdirTemp("", "kafka") // it may outlive the benchmark that starts it
 	require.NoError(tb, err)
-	atEnd(func() { os.RemoveAll(dir) })
+	cleanup(func() { os.RemoveAll(dir) })
 	k, ports := &kafkaNodes{}, freePorts(tb, 6)
 	var voters []string
 	for i := range 3 {
@@ -75,7 +76,7 @@ add.partitions.to.txn.retry.backoff.ms=%[6]d
 	for i := range 3 {
 		k.processes = append(k.processes, k.run(tb, i))
 	}
-	atEnd(k.end)
+	cleanup(k.end)
 	return k
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// kafka returns Apache Kafka, which needs Java, and Maven or KAFKA_CLASSPATH for its jars. All benchmarks of a run
-// share one cluster, and each uses its own topic.
+// kafka returns Apache Kafka, which needs Java, and Maven or KAFKA_CLASSPATH for its jars. The benchmarks of a run
+// share one cluster, and each uses its own topic. Only BenchmarkFailover has another.
 func kafka() system {
 	return system{
 		name:      "kafka-rf3",
@@ -41,7 +41,7 @@ func warmKafka(tb testing.TB) *kafkaNodes {
 	sharedKafka.mu.Lock()
 	defer sharedKafka.mu.Unlock()
 	if sharedKafka.nodes == nil {
-		k := startKafka(tb)
+		k := startKafka(tb, atEnd)
 		for end := time.Now().Add(*kafkaWarmUp); time.Now().Before(end); {
 			warmUpOnce(tb, newTopic(tb, k, warmPartitions))
 		}
