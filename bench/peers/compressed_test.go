@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkProduceCompressed is BenchmarkProduce with JSON records of about 600 bytes, which the client compresses. An
-// operation is 200,000 records. brokersim and Kafka decompress each batch to validate its records; kfake does not.
+// operation is 600,000 records. brokersim and Kafka decompress each batch to validate its records; kfake does not.
 func BenchmarkProduceCompressed(b *testing.B) {
 	orders := jsonOrders()
 	for _, codec := range []struct {
@@ -26,7 +26,7 @@ func BenchmarkProduceCompressed(b *testing.B) {
 		})
 		b.Run("codec="+codec.name+"/on=disk", func(b *testing.B) {
 			usedHeap.runEach(b, []system{brokersimSystem(3, "disk"), kafka()}, workloadFlags.Partitions, func(b *testing.B, c cluster) {
-				touchPageCache(b, 64<<20)
+				touchPageCache(b, 192<<20)
 				measure(b, c)
 			})
 		})
@@ -43,7 +43,7 @@ func jsonOrders() [][]byte {
 }
 
 func produceCompressed(b *testing.B, s *kafkaAPICluster, codec kgo.CompressionCodec, values [][]byte) {
-	const records = 200_000
+	const records = 600_000
 	p := kgoProducer{s.client(b, kgo.ProducerBatchCompression(codec))}
 	defer p.close()
 	require.NoError(b, p.sendInTurns(values, records/8)) // for connections, the producer id and first segments

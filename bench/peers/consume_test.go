@@ -10,15 +10,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// The topic that BenchmarkConsume reads, and the records of one operation.
+// The topic that BenchmarkConsume reads.
 const (
 	consumedPartitions = 10
 	consumedSize       = 1 << 10
 	consumedRecords    = 128 << 10
 )
 
+// backlogReadings is how often an operation reads the backlog. One reading takes a tenth of a second, so one garbage
+// collection more or less would decide the result.
+const backlogReadings = 6
+
 // BenchmarkConsume measures how many records of 1 KiB per second consumers receive from ten partitions, which they
-// divide among themselves. An operation is 128 MiB.
+// divide among themselves. The topic gets 128 MiB.
 //
 // With from=old, new consumers read a backlog in segments of 2 MiB, and the time includes their connecting. Files are in
 // the page cache; BenchmarkFetch in bench has a cold cache. With from=tail, the consumers keep up with a producer
@@ -66,9 +70,11 @@ func consumeOld(b *testing.B, c cluster, consumers int) {
 	readBacklog() // for the page cache and the buffers
 	var cpu time.Duration
 	for b.Loop() {
-		cpu += readBacklog()
+		for range backlogReadings {
+			cpu += readBacklog()
+		}
 	}
-	reportRate(b, consumedRecords, cpu)
+	reportRate(b, backlogReadings*consumedRecords, cpu)
 }
 
 func consumeTail(b *testing.B, c cluster, consumers int) {
