@@ -22,7 +22,7 @@ const (
 const backlogReadings = 6
 
 // BenchmarkConsume measures how many records of 1 KiB per second consumers receive from ten partitions, which they
-// divide among themselves. The topic gets 128 MiB.
+// divide among themselves. An operation reads a backlog of 128 MiB several times, or 128 MiB from the tail.
 //
 // With from=old, new consumers read a backlog in segments of 2 MiB, and the time includes their connecting. Files are in
 // the page cache; BenchmarkFetch in bench has a cold cache. With from=tail, the consumers keep up with a producer

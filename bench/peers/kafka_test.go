@@ -14,7 +14,7 @@ import (
 )
 
 // kafka returns Apache Kafka, which needs Java, and Maven or KAFKA_CLASSPATH for its jars. The benchmarks of a run
-// share one cluster, and each uses its own topic. Only BenchmarkFailover has another.
+// share one cluster, and each uses its own topic. BenchmarkFailover starts a separate cluster.
 func kafka() system {
 	return system{
 		name:      "kafka-rf3",
