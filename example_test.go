@@ -13,14 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
 )
 
 // quick returns a franz-go client that finds a new leader at once instead of
 // after some seconds, its default. Any other Kafka client works, too.
 func quick(c *brokersim.Cluster, opts ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(opts,
-		kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial),
+	client, err := kgo.NewClient(append(franz.Reach(c, opts...),
 		kgo.MetadataMinAge(20*time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...)
 	if err != nil {

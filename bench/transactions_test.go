@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/kgohook"
 )
 
 // BenchmarkTransactions measures a transaction of 100 records of 100 bytes, from its start until the commit response,
@@ -25,7 +26,7 @@ func BenchmarkTransactions(b *testing.B) {
 
 func transactions(b *testing.B, version, partitions int) {
 	c := brokertest.Start(b, discardLogs, brokersim.Topic(topic, partitions, 3), brokersim.Feature("transaction.version", version))
-	client := newClient(b, c, kgo.TransactionalID("till"), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	client := newClient(b, c, kgo.TransactionalID("till"), kgohook.AwaitPartitions(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer client.Close()
 	value, records := make([]byte, 100), make([]*kgo.Record, 100)
 	one := func() {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -25,7 +26,7 @@ func transactionOptions(level, rf int) []brokersim.Option {
 }
 
 func transactionalProducer(t *testing.T, c *C, opts ...kgo.Opt) *kgo.Client {
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.TransactionalID("till"), kgo.ProducerLinger(0))...)
+	cl, err := kgo.NewClient(append(franz.Reach(c, kgo.TransactionalID("till"), kgo.ProducerLinger(0)), opts...)...)
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
 	return cl

@@ -15,6 +15,7 @@ import (
 	"github.com/brokersim/brokersim/history"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/kgohook"
 )
 
 // A program is a running Program.
@@ -114,7 +115,7 @@ func (in *instance) runProcess(ctx context.Context) {
 func (in *instance) connect(ctx context.Context) (err error) {
 	t := in.run.plan.Transactions
 	in.producer = in.run.records.Producer(in.name)
-	opts := append(in.run.producerOptions(), kgo.TransactionalID(in.ID), kgo.TransactionTimeout(t.Timeout),
+	opts := append(in.run.producerOptions(), kgo.TransactionalID(in.ID), kgo.TransactionTimeout(t.Timeout), kgohook.AwaitPartitions(),
 		kgo.Dialer(in.dial), kgo.WithHooks(in), kgo.WithContext(ctx))
 	if !in.Copies {
 		in.cl, err = kgo.NewClient(opts...)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/internal/kgohook"
 )
 
 const perTransaction = 100
@@ -41,7 +43,7 @@ func BenchmarkTransactions(b *testing.B) {
 
 func transactions(b *testing.B, s *kafkaAPICluster, value []byte) {
 	const times, records = 1_000, perTransaction
-	p := kgoProducer{s.client(b, kgo.TransactionalID(s.topic))}
+	p := kgoProducer{s.client(b, kgo.TransactionalID(s.topic), kgohook.AwaitPartitions())}
 	defer p.close()
 	took, committed := newHistogram(), int64(0)
 	one := func() {
@@ -89,7 +91,7 @@ func (s *kafkaAPICluster) transactionalProducers(tb testing.TB) (producers []kgo
 		partitioner := kgo.BasicConsistentPartitioner(func(string) func(*kgo.Record, int) int {
 			return func(_ *kgo.Record, partitions int) int { return i % partitions }
 		})
-		producers = append(producers, kgoProducer{s.client(tb, kgo.TransactionalID(fmt.Sprint(s.topic, "-", i)), kgo.RecordPartitioner(partitioner))})
+		producers = append(producers, kgoProducer{s.client(tb, kgo.TransactionalID(fmt.Sprint(s.topic, "-", i)), kgohook.AwaitPartitions(), kgo.RecordPartitioner(partitioner))})
 	}
 	return producers
 }

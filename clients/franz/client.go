@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/internal/kgohook"
 )
 
 // A Cluster is a cluster, or one client's link to it.
@@ -23,9 +25,10 @@ type TB interface {
 }
 
 // Reach returns the options that a client needs to connect to the cluster, also in virtual time, followed by more.
-// They include [Decompressor].
+// They include [Decompressor], and a hook against a race in franz-go that a broker in the same process can trigger:
+// EndTransaction may overlook a topic to which the client has just produced for the first time.
 func Reach(c Cluster, more ...kgo.Opt) []kgo.Opt {
-	opts := []kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.WithDecompressor(Decompressor())}
+	opts := []kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.WithDecompressor(Decompressor()), kgohook.AwaitPartitions()}
 	if s, ok := c.(*secured); ok {
 		opts = append(opts, kgo.SASL(s.mechanisms...))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/compat/pricing"
+	"github.com/brokersim/brokersim/internal/kgohook"
 )
 
 // Each order is priced exactly once, although transactions are aborted and brokers are killed.
@@ -49,7 +50,7 @@ func needConfluentKafka(t *testing.T) {
 }
 
 func priceWithFranz(ctx context.Context, addrs []string, commit func() bool) error {
-	s, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(addrs...), kgo.TransactionalID(pricing.Name),
+	s, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(addrs...), kgo.TransactionalID(pricing.Name), kgohook.AwaitPartitions(),
 		kgo.ConsumerGroup(pricing.Name), kgo.ConsumeTopics(pricing.In), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.SessionTimeout(session), kgo.HeartbeatInterval(interval), kgo.FetchMaxWait(interval),
 		kgo.MetadataMinAge(interval), kgo.RetryBackoffFn(func(int) time.Duration { return interval }), kgo.AlwaysRetryEOF())

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/kgohook"
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 
@@ -83,7 +84,7 @@ func writeHangingTransaction(t *testing.T, c *brokersim.Cluster, id string) (pro
 
 // transactional returns a producer for orders, in epoch 0, and its producer id.
 func transactional(t *testing.T, c *brokersim.Cluster, id string, opts ...kgo.Opt) (*kgo.Client, int64) {
-	cl := client(t, c, append(opts, kgo.TransactionalID(id), kgo.TransactionTimeout(10*time.Minute), kgo.DefaultProduceTopic("orders"))...)
+	cl := client(t, c, append(opts, kgo.TransactionalID(id), kgohook.AwaitPartitions(), kgo.TransactionTimeout(10*time.Minute), kgo.DefaultProduceTopic("orders"))...)
 	producer, _, err := cl.ProducerID(t.Context())
 	require.NoError(t, err)
 	return cl, producer

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/kgohook"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
@@ -192,7 +193,7 @@ func (s *scheduler) fence(life context.Context) error {
 		s.mu.Unlock()
 	}
 	producerLife, stop := context.WithCancel(life)
-	s.producer, err = s.g.store.newClient(producerLife,
+	s.producer, err = s.g.store.newClient(producerLife, kgohook.AwaitPartitions(),
 		kgo.TransactionalID(transactionalID), kgo.TransactionTimeout(2*stepTimeout), kgo.ProducerBatchMaxBytes(largeBatchBytes))
 	if s.stopProducer = stop; err != nil {
 		stop()

@@ -8,13 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/clients/franz"
 )
 
 // Among many ids and after many commits, the viewer shows the one open transaction that blocks consumers.
 func TestAnOpenTransactionStandsOut(t *testing.T) {
 	c, s, _ := serve(t, brokersim.Topic("priced", 1, 3))
 	producer := func(id string) *kgo.Client {
-		cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.TransactionalID(id), kgo.DefaultProduceTopic("priced"), kgo.ProducerLinger(0))
+		cl, err := kgo.NewClient(franz.Reach(c, kgo.TransactionalID(id), kgo.DefaultProduceTopic("priced"), kgo.ProducerLinger(0))...)
 		require.NoError(t, err)
 		t.Cleanup(cl.Close)
 		return cl

@@ -10,6 +10,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/examples/internal/story"
 	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/internal/kgohook"
 )
 
 // A pricer is the program: after start, it alternates between write and commit. The example makes these
@@ -44,7 +45,8 @@ func (p *pricer) start(ctx context.Context) (err error) {
 		p.client, err = kgo.NewClient(opts...)
 		return err
 	}
-	p.session, err = kgo.NewGroupTransactSession(append(opts, kgo.TransactionalID(id), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
+	p.session, err = kgo.NewGroupTransactSession(append(opts,
+		kgo.TransactionalID(id), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgohook.AwaitPartitions())...)
 	if err != nil {
 		return err
 	}
