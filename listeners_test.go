@@ -40,4 +40,5 @@ func TestRocketMQListen_IsTheOnlyWayOffLoopback(t *testing.T) {
 	require.Equal(t, []string{"127.0.0.1:9876", ""}, address(Advertise("kafka")))
 	require.Equal(t, []string{"192.0.2.3:9876", "kafka"}, address(Advertise("kafka"), RocketMQListen("192.0.2.3")))
 	require.Equal(t, []string{"192.0.2.3:9876", "kafka"}, address(Advertise("kafka:19092"), RocketMQListen("192.0.2.3")))
+	require.Equal(t, []string{"127.0.0.1:9876", ""}, address(Advertise("kafka"), RocketMQListen("localhost")))
 }

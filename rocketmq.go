@@ -39,7 +39,12 @@ func RocketMQ(port int) Option { return option(func(c *config) { c.rocketMQ.port
 // RocketMQListen sets the IP address of the [RocketMQ] gateway, as in "0.0.0.0". The gateway has no authentication
 // and is subject to no ACL, so everyone who reaches the address can read and write every topic. Unless the address is
 // a loopback address, routes name the host of [Advertise] if that is given.
-func RocketMQListen(host string) Option { return option(func(c *config) { c.rocketMQ.host = &host }) }
+func RocketMQListen(host string) Option {
+	if host == "localhost" {
+		host = "127.0.0.1"
+	}
+	return option(func(c *config) { c.rocketMQ.host = &host })
+}
 
 // RocketMQDelayLevels replaces RocketMQ's 18 delay levels, which reach from a second to two hours. A higher level than
 // there are means the last one, and retries begin at level 3. So with a single level, every retry has that delay.
