@@ -4,7 +4,7 @@
 // The response is sent when MinBytes are available, when a partition has an error or diverges, or after MaxWait. If
 // neither the request nor its session has a partition, the response is immediate: a Java consumer that closes ends
 // its session with such a fetch. One fetch of an idle follower may replace several consecutive ones
-// (wait.go: standingFetch).
+// (standing.go: standingFetch).
 //
 // MaxBytes and each partition's limit are enforced (KIP-74), but the first batch of a response is always complete,
 // however large it is. So are all other batches, except that a strict cluster cuts off the last one at the limit, as

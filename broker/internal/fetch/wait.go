@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
-	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/internal/clock"
 	"github.com/brokersim/brokersim/internal/codec"
 	"github.com/brokersim/brokersim/internal/guard"
@@ -16,7 +15,6 @@ import (
 	"github.com/brokersim/brokersim/partition"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/replication"
-	"github.com/brokersim/brokersim/wire"
 )
 
 // A fetch is the state of one Fetch request. It reads the session's queued partitions, and if that yields too little,
@@ -340,62 +338,4 @@ func (f *fetch) find(p *fetchPartition) (*replication.Replica, error) {
 		err = fmt.Errorf("%w: %s is not the id of %s any more", metadata.ErrInconsistentTopicID, p.key.id, p.name)
 	}
 	return r, err
-}
-
-// A standing fetch lets the leader skip the empty round trips of an idle follower. An empty response followed by the
-// same request gives neither broker any information, because a follower's lag starts with an append, not with its
-// last fetch. So the leader keeps the fetch waiting instead. It decides this each time the response is due, so a
-// fault, an interceptor or a pause affects the next fetch at the same time as without this optimization.
-// TestAnIdleHourIsCheap in bench measures the cost of an idle cluster.
-
-// A standingFetch is a follower's permission for the leader to renew its fetch without responding. The zero value
-// gives no permission.
-type standingFetch struct {
-	conn  *wire.Conn
-	until time.Time
-}
-
-// renewStanding is called when the fetch's wait has expired. If the empty response can be skipped, ok is true, and
-// wait is how long the follower's next fetch would have waited.
-func (f *fetch) renewStanding(now time.Time) (wait time.Duration, ok bool) {
-	if f.standing.conn == nil || len(f.visited) > 0 || f.session.queueLen() > 0 {
-		return 0, false
-	}
-	wait = clock.UntilNextTick(f.server.cfg.Configs().ReplicaFetchWaitMax, now)
-	follower, _ := f.server.cfg.Lookup.Image().Broker(f.session.follower)
-	return wait, follower.Epoch == f.followerEpoch && wait <= f.standing.until.Sub(now) && f.standing.conn.Undisturbed()
-}
-
-// A wakeTimer wakes the requests of a session at their deadline, or earlier. The requests of a busy fetcher finish
-// long before their deadline, so they do not reset the timer. Only a request for which it fires too early resets it.
-type wakeTimer struct {
-	timer *time.Timer
-	fired chan struct{} // capacity 1; used because waiting on a timer's own channel costs as much as resetting the timer
-	due   time.Time     // when the timer fires; zero if it is not set
-}
-
-// fireBy returns a channel that is ready no later than end. After receiving from it, the caller must call markFired.
-func (a *wakeTimer) fireBy(end time.Time) <-chan struct{} {
-	switch {
-	case a.timer == nil:
-		fired := make(chan struct{}, 1)
-		*a = wakeTimer{time.AfterFunc(time.Until(end), func() { worker.Signal(fired) }), fired, end}
-	case a.due.IsZero() || end.Before(a.due):
-		a.timer.Reset(time.Until(end))
-		a.due = end
-	}
-	return a.fired
-}
-
-// markFired records that the timer has fired, and returns the current time.
-func (a *wakeTimer) markFired() time.Time {
-	a.due = time.Time{}
-	return time.Now()
-}
-
-func (a *wakeTimer) stop() {
-	if a.timer != nil {
-		a.timer.Stop()
-		a.due = time.Time{}
-	}
 }
