@@ -50,8 +50,9 @@ func TestEveryExample_ShowsItsNarrationAndVerdictInTheViewer(t *testing.T) {
 			}
 			require.NoError(t, json.NewDecoder(strings.NewReader(data)).Decode(&recording))
 			verdicts, chapters := 0, 0
-			for _, run := range recording.Runs {
+			for n, run := range recording.Runs {
 				require.NotEmpty(t, run.Name)
+				printed := e.Name != "consumer-group" || n == 0 // it prints its comparison of protocols only as a table
 				var score []struct{ N int }
 				for _, l := range run.Lines {
 					if l.Set.Score != nil {
@@ -60,7 +61,7 @@ func TestEveryExample_ShowsItsNarrationAndVerdictInTheViewer(t *testing.T) {
 					if strings.HasPrefix(l.Kind, "group.") {
 						require.NotRegexp(t, `-[\w-]{22}`, l.Say)
 					}
-					if l.Kind == "story.chapter" && said.MatchString(out.String()) {
+					if l.Kind == "story.chapter" && printed && said.MatchString(out.String()) {
 						require.Contains(t, out.String(), "── "+l.Say+"\n")
 					}
 					if chapters += strings.Count(l.Kind, "story.chapter"); l.Kind == "story.verdict" {
