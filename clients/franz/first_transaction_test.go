@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -51,4 +52,24 @@ func TestTheFirstTransactionInATopicIsCommitted(t *testing.T) {
 			require.Equal(t, []string{"pizza"}, franz.Values(franz.ReadAll(t, c, "orders")))
 		})
 	}
+}
+
+// The client never stores the partitions of a purged topic again, so the wait for them must not repeat for each record.
+func TestAPurgedTopicDelaysItsCallbacksOnlyOnce(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1),
+			brokersim.Topic(metadata.TransactionsTopic, 1, 1))
+		shop := franz.Client(t, c, kgo.TransactionalID("shop"), kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing(),
+			kgo.WithHooks(slowWrites{}))
+
+		require.NoError(t, shop.BeginTransaction())
+		shop.Produce(t.Context(), kgo.StringRecord("pizza"), func(*kgo.Record, error) { shop.PurgeTopicsFromProducing("orders") })
+		for range 20 {
+			shop.Produce(t.Context(), kgo.StringRecord("soup"), func(_ *kgo.Record, err error) { assert.NoError(t, err) })
+		}
+		time.Sleep(time.Second) // the metadata arrives, and the records form one batch
+		start := time.Now()
+		require.NoError(t, shop.Flush(t.Context()))
+		require.Less(t, time.Since(start), 2*time.Second)
+	})
 }

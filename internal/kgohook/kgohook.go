@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// longestPause ends the wait after about a second in all. A topic that the program has purged is never stored.
+// longestPause ends the wait after about a second in all.
 const longestPause = 600 * time.Millisecond
 
 // AwaitPartitions returns an option that delays the callback of an acknowledged transactional record until the client
@@ -25,6 +25,7 @@ func AwaitPartitions() kgo.Opt { return kgo.WithHooks(new(awaiter)) }
 type awaiter struct {
 	mu      sync.Mutex
 	clients []*kgo.Client // the open transactional ones
+	purged  sync.Map      // the names of the topics whose wait has timed out, as it does if the program purges one
 }
 
 // OnNewClient implements [kgo.HookNewClient].
@@ -49,7 +50,11 @@ func (a *awaiter) OnProduceRecordUnbuffered(r *kgo.Record, err error) {
 	if err != nil || !r.Attrs.IsTransactional() {
 		return
 	}
-	for pause := time.Microsecond; pause <= longestPause && a.missing(r); pause *= 2 {
+	for pause := time.Microsecond; a.missing(r); pause *= 2 {
+		if _, purged := a.purged.Load(r.Topic); purged || pause > longestPause {
+			a.purged.Store(r.Topic, true)
+			return
+		}
 		time.Sleep(pause)
 	}
 }
