@@ -1,5 +1,7 @@
 package metadata
 
+import "github.com/brokersim/brokersim/internal/ordered"
+
 // Version is the first byte of every encoding: of deltas, images and commands. It must be raised
 // when the meaning of the bytes changes; the tests that compare with testdata/golden.txt fail then.
 const Version = 1
@@ -193,8 +195,8 @@ func (im *Image) fill(brokers []Broker, topics []Topic) {
 	}
 	for i := range topics {
 		t := &topics[i]
-		im.topics.Load(t.Name, t)
-		im.names.Set(string(t.ID[:]), t.Name)
+		ordered.Set(&im.topics, t.Name, t)
+		ordered.Set(&im.names, string(t.ID[:]), t.Name)
 		im.partitions += len(t.Partitions)
 	}
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 var (
@@ -118,14 +120,14 @@ func TestImage_RoundTrip(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, im.Brokers(), got.Brokers())
 		require.Equal(t, im.TopicCount(), got.TopicCount())
-		require.Equal(t, im.TopicCount(), im.names.Len(), "an id without a name or a name without an id")
+		require.Equal(t, im.TopicCount(), ordered.Len(im.names), "an id without a name or a name without an id")
 		require.Equal(t, im.PartitionCount(), got.PartitionCount())
 		require.Equal(t, b, got.AppendTo(nil))
 		require.Equal(t, im.Offset(), got.Offset())
 		require.Equal(t, im.ClusterID(), got.ClusterID())
 		require.Equal(t, im.NextProducerID(), got.NextProducerID())
 		require.Equal(t, im.GroupIDs(), got.GroupIDs())
-		require.Equal(t, maps.Collect(im.configs.all()), maps.Collect(got.configs.all()))
+		require.Equal(t, maps.Collect(treeAll(im.configs)), maps.Collect(treeAll(got.configs)))
 	})
 }
 

@@ -3,6 +3,8 @@ package metadata
 import (
 	"maps"
 	"slices"
+
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 // A Delta is one change to an Image. All deltas of a command are numbered with the command's
@@ -53,9 +55,7 @@ type ProducerIDsAllocated struct{ Next int64 }
 func (im *Image) Apply(offset int64, deltas []Delta) *Image {
 	next := *im
 	next.offset = offset
-	// Copy marks the tree's nodes as shared. It writes to its receiver, so it must be called on next's trees, not
-	// on im's, which other goroutines may be reading.
-	next.topics, next.names, next.groups = *next.topics.Copy(), *next.names.Copy(), *next.groups.Copy()
+	next.topics, next.names, next.groups = ordered.Fork(im.topics), ordered.Fork(im.names), ordered.Fork(im.groups)
 	e := edit{Image: &next}
 	for _, d := range deltas {
 		d.apply(&e)
@@ -98,7 +98,7 @@ func (e *edit) put(t Topic) *Topic {
 		e.own = map[*Topic]bool{}
 	}
 	e.own[&t] = true
-	e.topics.Set(t.Name, &t)
+	ordered.Set(&e.topics, t.Name, &t)
 	return &t
 }
 
@@ -112,14 +112,14 @@ func (d TopicCreated) apply(e *edit) {
 		TopicDeleted{ID: old.ID}.apply(e)
 	}
 	e.put(d.Topic)
-	e.names.Set(string(d.Topic.ID[:]), d.Topic.Name)
+	ordered.Set(&e.names, string(d.Topic.ID[:]), d.Topic.Name)
 	e.partitions += len(d.Topic.Partitions)
 }
 
 func (d TopicDeleted) apply(e *edit) {
 	if t := e.TopicByID(d.ID); t != nil {
-		e.topics.Delete(t.Name)
-		e.names.Delete(string(d.ID[:]))
+		ordered.Delete(&e.topics, t.Name)
+		ordered.Delete(&e.names, string(d.ID[:]))
 		e.partitions -= len(t.Partitions)
 	}
 }

@@ -62,7 +62,7 @@ func GroupResource(id string) ConfigResource { return ConfigResource{Type: Group
 
 // ConfiguredGroups returns the sorted ids of the groups that have configs, whether or not the groups exist.
 func (im *Image) ConfiguredGroups() (ids []string) {
-	for r := range im.configs.from(GroupResource("")) {
+	for r := range treeFrom(im.configs, GroupResource("")) {
 		if r.Type == GroupScope {
 			ids = append(ids, r.Name)
 		}

@@ -1,6 +1,10 @@
 package metadata
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/brokersim/brokersim/internal/ordered"
+)
 
 // Limits on the stored metadata of one group.
 const (
@@ -36,7 +40,7 @@ type GroupChanged struct {
 
 // Group returns the committed metadata of a group, and whether the group exists.
 func (im *Image) Group(id string) (Group, bool) {
-	g, ok := im.groups.Get(id)
+	g, ok := ordered.Get(im.groups, id)
 	if !ok {
 		return Group{}, false
 	}
@@ -44,19 +48,19 @@ func (im *Image) Group(id string) (Group, bool) {
 }
 
 // GroupIDs returns the ids of all groups, sorted.
-func (im *Image) GroupIDs() []string { return im.groups.Keys() }
+func (im *Image) GroupIDs() []string { return ordered.Keys(im.groups) }
 
 func (d GroupChanged) apply(e *edit) {
 	old, known := e.Group(d.ID)
 	switch {
 	case d.Whole && len(d.Facts) == 0:
-		e.groups.Delete(d.ID)
+		ordered.Delete(&e.groups, d.ID)
 	case d.Whole:
-		e.groups.Set(d.ID, &Group{Offset: e.offset, Whole: d.Facts})
+		ordered.Set(&e.groups, d.ID, &Group{Offset: e.offset, Whole: d.Facts})
 	case known && len(d.Facts) > 0:
 		old.Offset = e.offset
 		old.Since = append(slices.Clip(old.Since), d.Facts)
-		e.groups.Set(d.ID, &old)
+		ordered.Set(&e.groups, d.ID, &old)
 	}
 }
 
@@ -112,7 +116,7 @@ func (im *Image) decodeGroups(d *Decoder) {
 		if d.Err() != nil {
 			return
 		}
-		im.groups.Load(id, &g)
+		ordered.Set(&im.groups, id, &g)
 		last = id
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/tidwall/btree"
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 // NoLeader represents the leader of a partition that has none, and for a last known leader that is
@@ -114,11 +114,11 @@ type Image struct {
 	offset         int64
 	clusterID      string
 	brokers        map[int32]Broker
-	topics         btree.Map[string, *Topic] // by name
-	names          btree.Map[string, string] // topic names, keyed by the bytes of the topic id
-	partitions     int                       // total number of partitions
+	topics         ordered.Map[*Topic] // by name
+	names          ordered.Map[string] // topic names, keyed by the bytes of the topic id
+	partitions     int                 // total number of partitions
 	nextProducerID int64
-	groups         btree.Map[string, *Group]
+	groups         ordered.Map[*Group]
 	configs        *resourceConfigs // nil if there are none
 	quotas         *tree[QuotaEntity, quotaValues]
 	ipSpellings    *tree[ipSpelling, struct{}] // an index of the named ip entities in quotas
@@ -158,13 +158,13 @@ func (im *Image) Brokers() []Broker {
 
 // TopicByName returns a topic, or nil. The topic must not be changed.
 func (im *Image) TopicByName(name string) *Topic {
-	t, _ := im.topics.Get(name)
+	t, _ := ordered.Get(im.topics, name)
 	return t
 }
 
 // TopicByID returns a topic, or nil. The topic must not be changed.
 func (im *Image) TopicByID(id UUID) *Topic {
-	name, ok := im.names.Get(string(id[:]))
+	name, ok := ordered.Get(im.names, string(id[:]))
 	if !ok {
 		return nil
 	}
@@ -189,12 +189,16 @@ func (im *Image) FindTopic(id UUID, name string, byID bool) (*Topic, error) {
 // Topics yields every topic, sorted by name. The topics must not be changed.
 func (im *Image) Topics() iter.Seq[*Topic] {
 	return func(yield func(*Topic) bool) {
-		im.topics.Scan(func(_ string, t *Topic) bool { return yield(t) })
+		for _, t := range ordered.From(im.topics, "") {
+			if !yield(t) {
+				return
+			}
+		}
 	}
 }
 
 // TopicCount returns how many topics there are.
-func (im *Image) TopicCount() int { return im.topics.Len() }
+func (im *Image) TopicCount() int { return ordered.Len(im.topics) }
 
 // PartitionCount returns how many partitions all topics have together.
 func (im *Image) PartitionCount() int { return im.partitions }

@@ -59,7 +59,7 @@ func (s ipSpelling) compare(other ipSpelling) int {
 func (im *Image) IPSpellings(ip string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		addr, _ := parseIP(ip)
-		for s := range im.ipSpellings.from(ipSpelling{addr: addr}) {
+		for s := range treeFrom(im.ipSpellings, ipSpelling{addr: addr}) {
 			if s.addr != addr || !yield(s.name) {
 				return
 			}

@@ -77,11 +77,11 @@ func (values quotaValues) asMap() (quotas map[string]float64) {
 }
 
 // HasQuotas reports whether any entity has a quota.
-func (im *Image) HasQuotas() bool { return im.quotas.len() > 0 }
+func (im *Image) HasQuotas() bool { return treeLen(im.quotas) > 0 }
 
 // Quota returns one quota of exactly this entity, and whether it is set.
 func (im *Image) Quota(of QuotaEntity, key string) (float64, bool) {
-	for _, v := range im.quotas.get(of) {
+	for _, v := range treeGet(im.quotas, of) {
 		if v.key == key {
 			return v.value, true
 		}
@@ -90,7 +90,7 @@ func (im *Image) Quota(of QuotaEntity, key string) (float64, bool) {
 }
 
 // QuotasOf returns the quotas of exactly this entity, by key.
-func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return im.quotas.get(of).asMap() }
+func (im *Image) QuotasOf(of QuotaEntity) map[string]float64 { return treeGet(im.quotas, of).asMap() }
 
 // Quotas yields every entity that has quotas, sorted by user, client id and ip. An absent part comes first, then the
 // default, then the names.
@@ -101,7 +101,7 @@ func (im *Image) Quotas() iter.Seq2[QuotaEntity, map[string]float64] {
 // QuotasFrom is Quotas without the entities that come before first.
 func (im *Image) QuotasFrom(first QuotaEntity) iter.Seq2[QuotaEntity, map[string]float64] {
 	return func(yield func(QuotaEntity, map[string]float64) bool) {
-		for of, values := range im.quotas.from(first) {
+		for of, values := range treeFrom(im.quotas, first) {
 			if !yield(of, values.asMap()) {
 				return
 			}
@@ -111,18 +111,18 @@ func (im *Image) QuotasFrom(first QuotaEntity) iter.Seq2[QuotaEntity, map[string
 
 func (d QuotasChanged) apply(e *edit) {
 	if !e.ownQuotas {
-		e.quotas, e.ipSpellings, e.ownQuotas = e.quotas.fork(), e.ipSpellings.fork(), true
+		e.quotas, e.ipSpellings, e.ownQuotas = treeFork(e.quotas), treeFork(e.ipSpellings), true
 	}
 	addr, isIP := parseIP(d.Entity.IP.Name)
 	spelling := ipSpelling{addr, d.Entity.IP.Name}
 	if len(d.Quotas) == 0 {
-		e.quotas.delete(d.Entity)
-		e.ipSpellings.delete(spelling)
+		treeDelete(e.quotas, d.Entity)
+		treeDelete(e.ipSpellings, spelling)
 		return
 	}
-	e.quotas.set(d.Entity, quotaValuesOf(d.Quotas))
+	treeSet(e.quotas, d.Entity, quotaValuesOf(d.Quotas))
 	if isIP {
-		e.ipSpellings.set(spelling, struct{}{})
+		treeSet(e.ipSpellings, spelling, struct{}{})
 	}
 }
 
@@ -168,7 +168,7 @@ func (im *Image) encodeQuotas(e *Encoder) {
 	if !im.HasQuotas() {
 		return
 	}
-	e.Len(im.quotas.len())
+	e.Len(treeLen(im.quotas))
 	for of, quotas := range im.Quotas() {
 		e.QuotaEntity(of)
 		e.FloatMap(quotas)

@@ -53,14 +53,14 @@ func (im *Image) Configs(r ConfigResource) map[string]string {
 		}
 		return nil
 	}
-	return im.configs.get(r)
+	return treeGet(im.configs, r)
 }
 
 func (d ResourceConfigured) apply(e *edit) {
-	e.configs = e.configs.fork()
+	e.configs = treeFork(e.configs)
 	if len(d.Configs) > 0 {
-		e.configs.set(d.Resource, maps.Clone(d.Configs))
-	} else if e.configs.delete(d.Resource); e.configs.len() == 0 {
+		treeSet(e.configs, d.Resource, maps.Clone(d.Configs))
+	} else if treeDelete(e.configs, d.Resource); treeLen(e.configs) == 0 {
 		e.configs = nil
 	}
 }
@@ -103,8 +103,8 @@ func (im *Image) encodeConfigs(e *Encoder) {
 		}
 		return
 	}
-	e.Len(im.configs.len())
-	for r, configs := range im.configs.all() {
+	e.Len(treeLen(im.configs))
+	for r, configs := range treeAll(im.configs) {
 		e.ConfigResource(r)
 		e.StringMap(configs)
 	}
@@ -118,12 +118,12 @@ func (im *Image) decodeConfigs(d *Decoder) {
 	if len(list) == 0 && d.More() {
 		return
 	}
-	im.configs = im.configs.fork()
+	im.configs = treeFork(im.configs)
 	for i, c := range list {
 		if len(c.Configs) == 0 || i > 0 && c.Resource.compare(list[i-1].Resource) <= 0 {
 			d.Fail("%v is out of order or has no configs", c.Resource)
 		}
-		im.configs.set(c.Resource, c.Configs)
+		treeSet(im.configs, c.Resource, c.Configs)
 	}
 	if len(list) == 0 {
 		d.Fail("the list has no configs")

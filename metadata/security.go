@@ -46,7 +46,7 @@ func (k aclKey) compare(o aclKey) int { return acl.ACL(k).Compare(acl.ACL(o)) }
 // ACLsFrom yields the ACLs in order, without those that come before first. The zero ACL comes before all others.
 func (im *Image) ACLsFrom(first acl.ACL) iter.Seq[acl.ACL] {
 	return func(yield func(acl.ACL) bool) {
-		for k := range im.acls.from(aclKey(first)) {
+		for k := range treeFrom(im.acls, aclKey(first)) {
 			if !yield(acl.ACL(k)) {
 				return
 			}
@@ -55,39 +55,39 @@ func (im *Image) ACLsFrom(first acl.ACL) iter.Seq[acl.ACL] {
 }
 
 // HasACL reports whether the image has exactly this ACL.
-func (im *Image) HasACL(a acl.ACL) bool { return im.acls.get(aclKey(a)) }
+func (im *Image) HasACL(a acl.ACL) bool { return treeGet(im.acls, aclKey(a)) }
 
 // ACLOffset returns a metadata offset after which no ACL has changed.
 func (im *Image) ACLOffset() int64 { return im.aclOffset }
 
 // Credential returns a credential, and whether there is one.
 func (im *Image) Credential(key CredentialKey) (Credential, bool) {
-	c := im.credentials.get(key)
+	c := treeGet(im.credentials, key)
 	return c, c != Credential{}
 }
 
 // Credentials yields every credential, sorted by user and mechanism.
-func (im *Image) Credentials() iter.Seq2[CredentialKey, Credential] { return im.credentials.all() }
+func (im *Image) Credentials() iter.Seq2[CredentialKey, Credential] { return treeAll(im.credentials) }
 
 func (d ACLChanged) apply(e *edit) {
 	if !e.ownACLs {
-		e.acls, e.aclOffset, e.ownACLs = e.acls.fork(), e.offset, true
+		e.acls, e.aclOffset, e.ownACLs = treeFork(e.acls), e.offset, true
 	}
 	if d.Deleted {
-		e.acls.delete(aclKey(d.ACL))
+		treeDelete(e.acls, aclKey(d.ACL))
 	} else {
-		e.acls.set(aclKey(d.ACL), true)
+		treeSet(e.acls, aclKey(d.ACL), true)
 	}
 }
 
 func (d CredentialChanged) apply(e *edit) {
 	if !e.ownCredentials {
-		e.credentials, e.ownCredentials = e.credentials.fork(), true
+		e.credentials, e.ownCredentials = treeFork(e.credentials), true
 	}
 	if d.Credential == (Credential{}) {
-		e.credentials.delete(d.Key)
+		treeDelete(e.credentials, d.Key)
 	} else {
-		e.credentials.set(d.Key, d.Credential)
+		treeSet(e.credentials, d.Key, d.Credential)
 	}
 }
 
@@ -141,16 +141,16 @@ func (d *Decoder) CredentialChange() CredentialChanged {
 const withSecurity byte = 0xfe
 
 func (im *Image) encodeSecurity(e *Encoder) {
-	if im.acls.len()+im.credentials.len() == 0 {
+	if treeLen(im.acls)+treeLen(im.credentials) == 0 {
 		return
 	}
 	e.Byte(withSecurity)
-	e.Len(im.acls.len())
-	for k := range im.acls.all() {
+	e.Len(treeLen(im.acls))
+	for k := range treeAll(im.acls) {
 		e.ACL(acl.ACL(k))
 	}
-	e.Len(im.credentials.len())
-	for key, c := range im.credentials.all() {
+	e.Len(treeLen(im.credentials))
+	for key, c := range treeAll(im.credentials) {
 		e.CredentialChange(CredentialChanged{key, c})
 	}
 }

@@ -3,67 +3,57 @@ package metadata
 import (
 	"iter"
 
-	"github.com/tidwall/btree"
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 // A tree is a sorted map whose copies share the nodes that neither has changed. A nil tree is empty and can be read.
-// Unlike btree.Map it takes keys that are structs.
-type tree[K treeKey[K], V any] struct {
-	items *btree.BTreeG[treeItem[K, V]]
-}
+// Unlike ordered.Map it takes keys that are structs. Like ordered.Map, and for the same reason, it has no methods.
+type tree[K treeKey[K], V any] struct{ items ordered.Tree }
 
 type treeKey[K any] interface{ compare(K) int }
 
-type treeItem[K, V any] struct {
-	key   K
-	value V
-}
-
-// fork returns a tree with the same items that may be written to. Others may read t meanwhile, but t must never be
+// treeFork returns a tree with the same items that may be written to. Others may read t meanwhile, but t must never be
 // written to again.
-func (t *tree[K, V]) fork() *tree[K, V] {
+func treeFork[K treeKey[K], V any](t *tree[K, V]) *tree[K, V] {
 	if t == nil {
-		less := func(a, b treeItem[K, V]) bool { return a.key.compare(b.key) < 0 }
-		return &tree[K, V]{btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
+		return &tree[K, V]{ordered.NewTree(func(a, b any) int { return a.(K).compare(b.(K)) })}
 	}
-	shared := *t.items // Copy writes to its receiver
-	return &tree[K, V]{shared.Copy()}
+	return &tree[K, V]{t.items.Fork()}
 }
 
-func (t *tree[K, V]) set(key K, value V) { t.items.Set(treeItem[K, V]{key, value}) }
+func treeSet[K treeKey[K], V any](t *tree[K, V], key K, value V) { t.items.Set(key, value) }
 
-func (t *tree[K, V]) delete(key K) { t.items.Delete(treeItem[K, V]{key: key}) }
+func treeDelete[K treeKey[K], V any](t *tree[K, V], key K) { t.items.Delete(key) }
 
-// get returns the value of a key, or the zero value.
-func (t *tree[K, V]) get(key K) V {
-	var item treeItem[K, V]
+// treeGet returns the value of a key, or the zero value.
+func treeGet[K treeKey[K], V any](t *tree[K, V], key K) (value V) {
 	if t != nil {
-		item, _ = t.items.Get(treeItem[K, V]{key: key})
+		value, _ = t.items.Get(key).(V)
 	}
-	return item.value
+	return value
 }
 
-func (t *tree[K, V]) len() int {
+func treeLen[K treeKey[K], V any](t *tree[K, V]) int {
 	if t == nil {
 		return 0
 	}
 	return t.items.Len()
 }
 
-// all yields the items in order.
-func (t *tree[K, V]) all() iter.Seq2[K, V] {
+// treeAll yields the items in order.
+func treeAll[K treeKey[K], V any](t *tree[K, V]) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if t != nil {
-			t.items.Scan(func(item treeItem[K, V]) bool { return yield(item.key, item.value) })
+			t.items.Ascend(nil, func(key, value any) bool { return yield(key.(K), value.(V)) })
 		}
 	}
 }
 
-// from yields the items from a key on, in order.
-func (t *tree[K, V]) from(key K) iter.Seq2[K, V] {
+// treeFrom yields the items from a key on, in order.
+func treeFrom[K treeKey[K], V any](t *tree[K, V], first K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if t != nil {
-			t.items.Ascend(treeItem[K, V]{key: key}, func(item treeItem[K, V]) bool { return yield(item.key, item.value) })
+			t.items.Ascend(first, func(key, value any) bool { return yield(key.(K), value.(V)) })
 		}
 	}
 }

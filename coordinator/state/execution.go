@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/brokersim/brokersim/internal/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -75,7 +76,7 @@ func (w *execution) changePartitionsOn(on int32, want func(metadata.Partition) (
 	if names == nil {
 		return
 	}
-	names.Scan(func(name string) bool {
+	for name := range ordered.From(*names, "") {
 		t := w.image.TopicByName(name)
 		r := w.rules(t)
 		for i := range t.Partitions {
@@ -83,8 +84,7 @@ func (w *execution) changePartitionsOn(on int32, want func(metadata.Partition) (
 				w.change(t, int32(i), r, a)
 			}
 		}
-		return true
-	})
+	}
 }
 
 // change applies an intent to one partition and reports whether the partition changed.

@@ -3,8 +3,7 @@ package state
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
+	"github.com/brokersim/brokersim/internal/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -12,12 +11,12 @@ import (
 // topics that it affects. It may still list a topic for a broker from which the topic has moved away; that is
 // harmless.
 type index struct {
-	byCollisionKey map[string]string            // names by metadata.CollisionKey
-	byBroker       map[int32]*btree.Set[string] // by broker: the names of the topics of which it has a replica
+	byCollisionKey map[string]string                // names by metadata.CollisionKey
+	byBroker       map[int32]*ordered.Map[struct{}] // by broker: the names of the topics of which it has a replica
 }
 
 func newIndex(im *metadata.Image) index {
-	x := index{byCollisionKey: map[string]string{}, byBroker: map[int32]*btree.Set[string]{}}
+	x := index{byCollisionKey: map[string]string{}, byBroker: map[int32]*ordered.Map[struct{}]{}}
 	for t := range im.Topics() {
 		x.add(t)
 	}
@@ -51,9 +50,9 @@ func (x index) place(topic string, partitions []metadata.Partition) {
 	for _, p := range partitions {
 		for _, id := range p.Replicas {
 			if x.byBroker[id] == nil {
-				x.byBroker[id] = new(btree.Set[string])
+				x.byBroker[id] = new(ordered.Map[struct{}])
 			}
-			x.byBroker[id].Insert(topic)
+			ordered.Set(x.byBroker[id], topic, struct{}{})
 		}
 	}
 }
@@ -61,6 +60,6 @@ func (x index) place(topic string, partitions []metadata.Partition) {
 func (x index) remove(t *metadata.Topic) {
 	delete(x.byCollisionKey, metadata.CollisionKey(t.Name))
 	for _, names := range x.byBroker {
-		names.Delete(t.Name)
+		ordered.Delete(names, t.Name)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/brokersim/brokersim/internal/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -61,8 +62,8 @@ func (x index) covers(fresh index, im *metadata.Image) bool {
 func (x index) names() map[int32][]string {
 	names := map[int32][]string{}
 	for id, on := range x.byBroker {
-		if on.Len() > 0 {
-			names[id] = on.Keys()
+		if ordered.Len(*on) > 0 {
+			names[id] = ordered.Keys(*on)
 		}
 	}
 	return names

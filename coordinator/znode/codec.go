@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -83,17 +84,17 @@ func DecodeCommand(b []byte) (Command, error) {
 
 // AppendTo appends the encoding of the tree to dst. It appends nothing for an unchanged NewTree.
 func (t *Tree) AppendTo(dst []byte) []byte {
-	if root, _ := t.Get(Root); root.Stat == (Stat{}) && t.sessions.Len() == 0 {
+	if root, _ := t.Get(Root); root.Stat == (Stat{}) && ordered.Len(t.sessions) == 0 {
 		return dst
 	}
 	e := &metadata.Encoder{Buf: append(dst, magic, firstVersion)}
-	e.Len(t.sessions.Len())
+	e.Len(ordered.Len(t.sessions))
 	for _, s := range t.Sessions() {
 		s.encode(e)
 	}
-	e.Len(t.nodes.Len())
+	e.Len(ordered.Len(t.nodes))
 	var withACL []string
-	t.nodes.Scan(func(key string, n *Node) bool {
+	for key, n := range ordered.From(t.nodes, "") {
 		parent, name, _ := strings.Cut(key, sep)
 		encodeContent(e, Join(parent, name), n.Data)
 		encodeInts(e, n.Czxid, n.Mzxid, n.Pzxid, n.Ctime, n.Mtime, n.EphemeralOwner, n.ttl)
@@ -102,8 +103,7 @@ func (t *Tree) AppendTo(dst []byte) []byte {
 		if n.ACL != nil {
 			withACL = append(withACL, Join(parent, name))
 		}
-		return true
-	})
+	}
 	if len(withACL) > 0 {
 		e.Buf[len(dst)+1] = aclVersion
 		e.Len(len(withACL))
@@ -123,7 +123,7 @@ func DecodeTree(b []byte) (t *Tree, rest []byte, err error) {
 	}
 	d, version := newVersionedDecoder(b)
 	for _, s := range metadata.DecodeList(d, 19, decodeSession) {
-		t.sessions.Set(s.ID, s)
+		ordered.Set(&t.sessions, sessionKey(s.ID), s)
 	}
 	for range d.Len(16) {
 		path, data := decodeContent(d)

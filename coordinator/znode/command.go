@@ -1,6 +1,10 @@
 package znode
 
-import "github.com/brokersim/brokersim/internal/guard"
+import (
+	"github.com/brokersim/brokersim/internal/guard"
+
+	"github.com/brokersim/brokersim/internal/ordered"
+)
 
 // A Command is one entry of Raft's log.
 type Command struct {
@@ -78,13 +82,13 @@ func (e *edit) command(c Command) error {
 		return e.write(s.ID, c.Ops)
 	default:
 		e.removeAll(e.Ephemerals(s.ID))
-		e.sessions.Delete(s.ID)
+		ordered.Delete(&e.sessions, sessionKey(s.ID))
 	}
 	return nil
 }
 
 func (e *edit) attach(s Session) {
 	s.Attached = e.zxid
-	e.sessions.Set(s.ID, s)
+	ordered.Set(&e.sessions, sessionKey(s.ID), s)
 	e.result.Session = s
 }

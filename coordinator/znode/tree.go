@@ -1,20 +1,21 @@
 package znode
 
 import (
+	"encoding/binary"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 // A Tree is one immutable state of the znodes and sessions. It shares unchanged parts with the next tree, and is safe
 // for concurrent use.
 type Tree struct {
-	nodes    btree.Map[string, *Node]    // by parent and name, so that siblings are neighbours
-	owned    btree.Map[string, struct{}] // by owner and path
-	sessions btree.Map[int64, Session]
+	nodes    ordered.Map[*Node]    // by parent and name, so that siblings are neighbours
+	owned    ordered.Map[struct{}] // by owner and path
+	sessions ordered.Map[Session]  // by sessionKey
 }
 
 // A Session is a ZooKeeper client's session. It is valid on every node.
@@ -42,10 +43,13 @@ func keyOf(path string) string {
 
 func ownerKey(owner int64) string { return strconv.FormatInt(owner, 36) + sep }
 
+// sessionKey returns a key that sorts as the id does.
+func sessionKey(id int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(id)^1<<63)) }
+
 // Get returns a znode, if it exists. The path need not be valid.
 func (t *Tree) Get(path string) (Node, bool) {
 	if ValidPath(path) {
-		if n, ok := t.nodes.Get(keyOf(path)); ok {
+		if n, ok := ordered.Get(t.nodes, keyOf(path)); ok {
 			return *n, true
 		}
 	}
@@ -53,37 +57,42 @@ func (t *Tree) Get(path string) (Node, bool) {
 }
 
 // Children returns the names of a znode's children, sorted.
-func (t *Tree) Children(path string) []string { return keySuffixes(&t.nodes, path+sep) }
+func (t *Tree) Children(path string) []string { return keySuffixes(t.nodes, path+sep) }
 
 // Descendants returns the number of znodes below one.
 func (t *Tree) Descendants(path string) int {
 	if path == Root {
 		return t.Len() - 1
 	}
-	return len(t.Children(path)) + len(keySuffixes(&t.nodes, path+"/"))
+	return len(t.Children(path)) + len(keySuffixes(t.nodes, path+"/"))
 }
 
 // Len returns the number of znodes.
-func (t *Tree) Len() int { return t.nodes.Len() }
+func (t *Tree) Len() int { return ordered.Len(t.nodes) }
 
 // Size returns the bytes in the paths and the data of all znodes. It visits each of them.
 func (t *Tree) Size() (bytes int) {
-	t.nodes.Scan(func(key string, n *Node) bool {
+	for key, n := range ordered.From(t.nodes, "") {
 		parent, name, _ := strings.Cut(key, sep)
 		bytes += len(Join(parent, name)) + len(n.Data)
-		return true
-	})
+	}
 	return bytes
 }
 
 // Session returns a session that has not ended.
-func (t *Tree) Session(id int64) (Session, bool) { return t.sessions.Get(id) }
+func (t *Tree) Session(id int64) (Session, bool) { return ordered.Get(t.sessions, sessionKey(id)) }
 
 // Sessions returns all sessions that have not ended, oldest first.
-func (t *Tree) Sessions() []Session { return t.sessions.Values() }
+func (t *Tree) Sessions() []Session {
+	sessions := make([]Session, 0, ordered.Len(t.sessions))
+	for _, s := range ordered.From(t.sessions, "") {
+		sessions = append(sessions, s)
+	}
+	return sessions
+}
 
 // Ephemerals returns the paths of the znodes that end with a session, sorted.
-func (t *Tree) Ephemerals(session int64) []string { return keySuffixes(&t.owned, ownerKey(session)) }
+func (t *Tree) Ephemerals(session int64) []string { return keySuffixes(t.owned, ownerKey(session)) }
 
 // Spent returns the paths of the expired znodes: containers that have lost their last child, and childless znodes
 // that have outlived their time to live.
@@ -95,26 +104,24 @@ func (t *Tree) Spent(now int64) []string {
 }
 
 // keySuffixes returns the keys that start with prefix, with the prefix removed.
-func keySuffixes[V any](m *btree.Map[string, V], prefix string) (rests []string) {
-	m.Ascend(prefix, func(key string, _ V) bool {
+func keySuffixes[V any](m ordered.Map[V], prefix string) (rests []string) {
+	for key := range ordered.From(m, prefix) {
 		rest, ok := strings.CutPrefix(key, prefix)
-		if ok {
-			rests = append(rests, rest)
+		if !ok {
+			break
 		}
-		return ok
-	})
+		rests = append(rests, rest)
+	}
 	return rests
 }
 
 // copy returns a copy of the tree that the caller may change until it is shared.
 func (t *Tree) copy() *Tree {
-	next := *t // btree's Copy writes to its receiver, so it must not be called on t's own maps
-	next.nodes, next.owned, next.sessions = *next.nodes.Copy(), *next.owned.Copy(), *next.sessions.Copy()
-	return &next
+	return &Tree{nodes: ordered.Fork(t.nodes), owned: ordered.Fork(t.owned), sessions: ordered.Fork(t.sessions)}
 }
 
 func (t *Tree) put(path string, n Node) {
-	if _, was := t.nodes.Set(keyOf(path), &n); !was && n.owner() != 0 {
-		t.owned.Set(ownerKey(n.owner())+path, struct{}{})
+	if replaced := ordered.Set(&t.nodes, keyOf(path), &n); !replaced && n.owner() != 0 {
+		ordered.Set(&t.owned, ownerKey(n.owner())+path, struct{}{})
 	}
 }

@@ -3,6 +3,8 @@ package znode
 import (
 	"fmt"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 // An Op is one operation of a Write.
@@ -193,8 +195,9 @@ func (e *edit) setACL(op Op) error {
 // removeAll removes znodes that have no children.
 func (e *edit) removeAll(paths []string) {
 	for _, path := range paths {
-		n, _ := e.nodes.Delete(keyOf(path))
-		e.owned.Delete(ownerKey(n.owner()) + path)
+		n, _ := ordered.Get(e.nodes, keyOf(path))
+		ordered.Delete(&e.nodes, keyOf(path))
+		ordered.Delete(&e.owned, ownerKey(n.owner())+path)
 		e.updateParent(n.changed(Deleted, path))
 	}
 }

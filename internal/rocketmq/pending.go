@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/tidwall/btree"
+	"github.com/brokersim/brokersim/internal/ordered"
 )
 
 // maxPending limits the delayed and half messages, and with them the memory of the index.
@@ -51,15 +51,15 @@ func (e *entry) destination() queue {
 type index struct {
 	byKey  map[string]*entry
 	halves map[int64]*entry // by offset
-	byDue  *btree.BTreeG[*entry]
+	byDue  ordered.Tree     // its keys are the entries
 }
 
 func newIndex() *index {
-	earlier := func(a, b *entry) bool { return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.offset, b.offset)) < 0 }
-	return &index{
-		byKey: map[string]*entry{}, halves: map[int64]*entry{},
-		byDue: btree.NewBTreeGOptions(earlier, btree.Options{NoLocks: true}),
-	}
+	byDue := ordered.NewTree(func(x, y any) int {
+		a, b := x.(*entry), y.(*entry)
+		return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.offset, b.offset))
+	})
+	return &index{byKey: map[string]*entry{}, halves: map[int64]*entry{}, byDue: byDue}
 }
 
 // apply applies a record of pendingTopic. e is nil for a tombstone.
@@ -71,7 +71,7 @@ func (x *index) apply(key string, e *entry) {
 	}
 	if e != nil {
 		x.byKey[key] = e
-		x.byDue.Set(e)
+		x.byDue.Set(e, nil)
 		if e.producerGroup != "" {
 			x.halves[e.offset] = e
 		}
@@ -83,7 +83,7 @@ func (x *index) contains(e *entry) bool { return x.byKey[e.key] == e }
 func (x *index) reschedule(e *entry, due time.Time) {
 	x.byDue.Delete(e)
 	e.due = due.Round(0) // a mix of wall and monotonic times has no consistent order
-	x.byDue.Set(e)
+	x.byDue.Set(e, nil)
 }
 
 // A decision is a producer's outcome for the half message at an offset of pendingTopic.
@@ -102,11 +102,12 @@ func (x *index) decide(d decision, now time.Time) {
 }
 
 // next returns the earliest due time, if there is an entry.
-func (x *index) next() (time.Time, bool) {
-	if e, ok := x.byDue.Min(); ok {
-		return e.due, true
-	}
-	return time.Time{}, false
+func (x *index) next() (due time.Time, ok bool) {
+	x.byDue.Ascend(nil, func(key, _ any) bool {
+		due, ok = key.(*entry).due, true
+		return false
+	})
+	return due, ok
 }
 
 // due returns the work for now: the half messages to ask about, and the messages to release. The latter are grouped by
@@ -114,7 +115,8 @@ func (x *index) next() (time.Time, bool) {
 // due times. A half message that is still undecided after its last check-back is abandoned.
 func (x *index) due(now time.Time) (checks []*entry, releases [][]*entry) {
 	groupOf := map[queue]int{}
-	x.byDue.Scan(func(e *entry) bool {
+	x.byDue.Ascend(nil, func(key, _ any) bool {
+		e := key.(*entry)
 		if e.due.After(now) {
 			return false
 		}
