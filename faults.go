@@ -303,7 +303,7 @@ func (c *countdown) remaining() int {
 // frame without the length prefix. It returns nil if the response has no field for an error.
 func (c *Cluster) errorResponse(m network.Message, code int16) []byte {
 	for _, b := range c.brokers() {
-		if run, up := b.process.Current(); up && b.process.Name == m.To {
+		if run, up := runningBroker(b); up && b.process.Name == m.To {
 			return run.ErrorAnswer(m.Frame, listenerFor(m.From), code)
 		}
 	}

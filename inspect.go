@@ -33,12 +33,12 @@ func (n *imageCache) offer(im *metadata.Image) *metadata.Image {
 func (c *Cluster) latestImage() *metadata.Image {
 	image := c.imageCache.offer(metadata.NewImage(c.id))
 	for _, n := range c.nodes {
-		if run, ok := n.process.Current(); ok {
+		if run, ok := runningNode(n); ok {
 			image = c.imageCache.offer(run.Image())
 		}
 	}
 	for _, b := range c.brokers() {
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			image = c.imageCache.offer(run.Image())
 		}
 	}
@@ -93,7 +93,7 @@ func (c *Cluster) brokerStates() []BrokerState {
 	states := make([]BrokerState, len(brokers))
 	for i, b := range brokers {
 		s := BrokerState{ID: b.id, Rack: b.rack, Process: b.Process(), Failure: b.process.Failure(), Registration: Unknown, Epoch: -1, Offset: -1}
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			if im := run.Image(); im != nil {
 				s.Offset = im.Offset()
 			}
@@ -132,7 +132,7 @@ func (c *Cluster) quorumState() QuorumState {
 	}
 	for _, n := range c.nodes {
 		s := NodeState{Name: n.process.Name, Process: n.Process(), Failure: n.process.Failure(), Offset: -1}
-		if run, ok := n.process.Current(); ok {
+		if run, ok := runningNode(n); ok {
 			s.Offset = run.Image().Offset()
 		}
 		q.Nodes = append(q.Nodes, s)
@@ -167,7 +167,7 @@ type replicaReport struct {
 func (c *Cluster) replicas() map[metadata.TopicIDPartition][]replicaReport {
 	all := map[metadata.TopicIDPartition][]replicaReport{}
 	for _, b := range c.brokers() {
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			statuses := run.Replicas()
 			for i, r := range statuses {
 				all[r.ID] = append(all[r.ID], replicaReport{b.id, &statuses[i], run.Image()})
@@ -179,7 +179,7 @@ func (c *Cluster) replicas() map[metadata.TopicIDPartition][]replicaReport {
 
 func (c *Cluster) replicasOf(tp metadata.TopicIDPartition) (all []replicaReport) {
 	for _, b := range c.brokers() {
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			if r, hosted := run.Replica(tp); hosted {
 				all = append(all, replicaReport{b.id, &r, run.Image()})
 			}
@@ -284,7 +284,7 @@ func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumerg
 func (c *Cluster) committedOffsets() map[int32][]groups.OffsetsStatus {
 	all := map[int32][]groups.OffsetsStatus{}
 	for _, b := range c.brokers() {
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			all[b.id] = run.CommittedOffsets()
 		}
 	}

@@ -1,7 +1,9 @@
 package brokersim
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -38,7 +40,7 @@ func (q *Quorum) Node(id int32) *Node {
 // A Node is one coordinator node: a process with a disk.
 type Node struct {
 	holder
-	process       *machine.Process[*coordinator.Node]
+	process       *machine.Process
 	c             *Cluster
 	id            int32
 	zooKeeperAddr *machine.Address // address of the node's ZooKeeper server; nil if it has none
@@ -53,7 +55,7 @@ func newNode(c *Cluster, id int32) *Node {
 	n := &Node{c: c, id: id, zooKeeperAddr: c.cfg.zooKeeperAddr(id)}
 	on := c.machine(event.CoordinatorNode(id))
 	n.holder = on.Holder()
-	n.process = machine.NewProcess(on, machine.Program[*coordinator.Node]{ // no Finish: Close stops the node as a crash would
+	n.process = machine.NewProcess(on, machine.Program{ // no Finish: Close stops the node as a crash would
 		Listen: n.listen, Start: n.serve,
 		Kinds: machine.EventKinds{
 			Started: event.CoordinatorStarted, Killed: event.CoordinatorKilled, PoweredOff: event.CoordinatorPowerOff,
@@ -97,7 +99,7 @@ func (n *Node) listen(host *network.Host) ([]net.Listener, error) {
 }
 
 // serve starts a new process (incarnation) of the node on the given listeners.
-func (n *Node) serve(in machine.Incarnation, on []net.Listener) (*coordinator.Node, error) {
+func (n *Node) serve(in machine.Incarnation, on []net.Listener) (io.Closer, error) {
 	name, database, founding := event.CoordinatorNode(n.id), "", n.c.configs
 	if n.c.data != nil {
 		database, founding = n.c.data.Database(name), n.c.data.InitialConfigs()
@@ -113,6 +115,14 @@ func (n *Node) serve(in machine.Incarnation, on []net.Listener) (*coordinator.No
 		RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),
 		Elect: n.id == 1, Logger: in.Logger, Seed: n.c.seed(name), RandomIDs: !n.c.cfg.seeded, Recovered: n.c.skipRecoveredEvents, Failed: in.Failed,
 	})
+}
+
+// runningNode returns the node's newest incarnation, and whether it is up. It is not a method for the reason that
+// runningBroker gives.
+func runningNode(n *Node) (run *coordinator.Node, up bool) {
+	current, up := n.process.Current()
+	run, _ = current.(*coordinator.Node)
+	return run, up
 }
 
 // skipRecoveredEvents is called with the index of the newest entry that a starting coordinator node finds in its log.
@@ -178,7 +188,7 @@ func (n *Node) Disk() *Disk {
 // off may believe for a while that it is still active, so the newest term wins.
 func (c *Cluster) active() (node *Node, term uint64) {
 	for _, n := range c.nodes {
-		if run, ok := n.process.Current(); ok {
+		if run, ok := runningNode(n); ok {
 			if t, active := run.Active(); active && (node == nil || t > term) {
 				node, term = n, t
 			}
@@ -199,7 +209,7 @@ func (n *Node) mustExist() *Node {
 // A Broker is one broker: a process with a disk and an address.
 type Broker struct {
 	holder
-	process        *machine.Process[*broker.Broker]
+	process        *machine.Process
 	c              *Cluster
 	id             int32
 	rack           string
@@ -216,8 +226,8 @@ func newBroker(c *Cluster, membership machine.Membership, id int32) *Broker {
 	c.security.useTLS(b)
 	on := c.machine(event.BrokerNode(id))
 	b.holder = on.Holder()
-	b.process = machine.NewProcess(on, machine.Program[*broker.Broker]{
-		Listen: b.listen, Start: b.serve, Finish: (*broker.Broker).Stop,
+	b.process = machine.NewProcess(on, machine.Program{
+		Listen: b.listen, Start: b.serve, Finish: func(run io.Closer) error { return run.(*broker.Broker).Stop() },
 		Kinds: machine.EventKinds{
 			Started: event.BrokerStarted, Stopped: event.BrokerStopped, Killed: event.BrokerKilled, PoweredOff: event.BrokerPoweredOff,
 			Paused: event.BrokerPaused, Resumed: event.BrokerResumed, Failed: event.BrokerFailed,
@@ -250,7 +260,7 @@ func (b *Broker) listen(host *network.Host) (all []net.Listener, err error) {
 func (b *Broker) internalAddr() string { return fmt.Sprintf("%s:%d", event.BrokerNode(b.id), rpcPort) }
 
 // serve starts a new process (incarnation) of the broker on the given listeners.
-func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (*broker.Broker, error) {
+func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (io.Closer, error) {
 	var coordinators []string
 	for _, p := range b.c.peers() {
 		coordinators = append(coordinators, p.RPC)
@@ -266,6 +276,14 @@ func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (*broker.Broke
 		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed, Panicked: b.c.observer.Panicked,
 		Consumers: b.c.observer.Consumers, Security: b.c.security.brokerConfig(),
 	})
+}
+
+// runningBroker returns the broker's newest incarnation, and whether it is up. It is not a method, because every
+// package that uses a Broker would then compile the engine's generic types again (CONTRIBUTING.md).
+func runningBroker(b *Broker) (run *broker.Broker, up bool) {
+	current, up := b.process.Current()
+	run, _ = current.(*broker.Broker)
+	return run, up
 }
 
 // address returns the broker's address at a listener, or nil if there is no such listener.
@@ -303,7 +321,11 @@ func (b *Broker) Stop() error {
 	return b.stop()
 }
 
-func (b *Broker) stop() error { return b.process.Stop(b.c.stepTimeout(), (*broker.Broker).Shutdown) }
+func (b *Broker) stop() error {
+	return b.process.Stop(b.c.stepTimeout(), func(ctx context.Context, run io.Closer) error {
+		return run.(*broker.Broker).Shutdown(ctx)
+	})
+}
 
 // Kill ends the broker's process at once, like SIGKILL. Its port refuses connections. Data that it has written is
 // kept even if it was not synced, as in a page cache.

@@ -112,9 +112,9 @@ type RocketMQGateway struct {
 	bind string // the address to listen on
 	addr string // the address to dial
 
-	slot    chan struct{}     // one slot, held while running is used
-	running *rocketmq.Gateway // nil while the gateway is down
-	down    atomic.Bool       // for snapshots, which must not wait for slot
+	slot    chan struct{}        // one slot, held while running is used
+	running interface{ Close() } // nil while the gateway is down
+	down    atomic.Bool          // for snapshots, which must not wait for slot
 }
 
 // RocketMQ returns the gateway of the option [RocketMQ], or nil without that option.
@@ -150,7 +150,7 @@ func (c *Cluster) startRocketMQ(ctx context.Context) error {
 	if g.bind, g.cfg.Advertise = c.cfg.rocketMQAddress(); r.beyondLoopback() {
 		c.cfg.logger.Warn("the RocketMQ port has no authentication: everyone who reaches it can read and write every topic", "address", *r.host)
 	}
-	running, err := g.start()
+	running, err := startGateway(g)
 	if err != nil {
 		return err
 	}
@@ -162,8 +162,8 @@ func (c *Cluster) startRocketMQ(ctx context.Context) error {
 	return nil
 }
 
-// start listens and starts a process. The first call fixes the address.
-func (g *RocketMQGateway) start() (*rocketmq.Gateway, error) {
+// startGateway listens and starts a process. The first call fixes the address.
+func startGateway(g *RocketMQGateway) (*rocketmq.Gateway, error) {
 	on := g.c.network.Host(rocketmq.Node)
 	listen := on.ListenTCP
 	if g.c.cfg.inMemory {
@@ -246,8 +246,9 @@ func (g *RocketMQGateway) Start() error {
 	if g.running != nil {
 		return errors.New("the RocketMQ gateway is already running")
 	}
-	var err error
-	if g.running, err = g.start(); err == nil {
+	running, err := startGateway(g)
+	if err == nil {
+		g.running = running
 		g.down.Store(false)
 		g.c.events.Emit(event.Event{Kind: event.RocketMQStarted, Node: rocketmq.Node, Part: -1})
 	}

@@ -155,7 +155,7 @@ func (c *Cluster) DeleteUser(ctx context.Context, name string) error {
 // clients then have to log in again. It returns how many connections it has closed.
 func (c *Cluster) EndSessions(user string) (closed int) {
 	for _, b := range c.brokers() {
-		if run, up := b.process.Current(); up {
+		if run, up := runningBroker(b); up {
 			closed += run.EndSessions(user)
 		}
 	}

@@ -48,7 +48,7 @@ func byGroupAndName(a, b SharePartitionState) int {
 func (c *Cluster) shareStatuses() map[int32]broker.ShareStatus {
 	all := map[int32]broker.ShareStatus{}
 	for _, b := range c.brokers() {
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			all[b.id] = run.Shares()
 		}
 	}

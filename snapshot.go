@@ -300,7 +300,7 @@ type Batch struct {
 // batch may begin before from. Batches that end above to are left out, and to must not lie within a batch. Replicas
 // that agree return the same batches. The broker must be running, because disk calls of a paused broker block.
 func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch, error) {
-	run, tp, err := b.checkReadable(topic, partition)
+	run, tp, err := checkReadable(b, topic, partition)
 	if err != nil {
 		return nil, err
 	}
@@ -317,8 +317,8 @@ func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch
 
 // checkReadable returns the running broker and the partition's id. It fails if the broker is not running or does
 // not know the topic.
-func (b *Broker) checkReadable(topic string, partition int32) (_ *broker.Broker, tp metadata.TopicIDPartition, _ error) {
-	run, up := b.mustExist().process.Current()
+func checkReadable(b *Broker, topic string, partition int32) (_ *broker.Broker, tp metadata.TopicIDPartition, _ error) {
+	run, up := runningBroker(b.mustExist())
 	if state := b.Process(); !up || state != Running {
 		return nil, tp, fmt.Errorf("%v cannot be read: it is %s", b.process, state)
 	}

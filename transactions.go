@@ -105,7 +105,7 @@ func (s Snapshot) describeOpen(open OpenTransaction) string {
 func (c *Cluster) transactions() map[int32][]broker.TransactionsStatus {
 	all := map[int32][]broker.TransactionsStatus{}
 	for _, b := range c.brokers() {
-		if run, ok := b.process.Current(); ok {
+		if run, ok := runningBroker(b); ok {
 			all[b.id] = run.Transactions()
 		}
 	}
@@ -150,7 +150,7 @@ func transactionState(e broker.TransactionEntry, on int32) TransactionState {
 // offset range [from, to) of this broker's replica of a __transaction_state partition. If compaction has left gaps,
 // it starts after the last gap, so that no transition is missing. It reads the log directly, like [Broker.Batches].
 func (b *Broker) TransactionLog(partition int32, from, to int64) ([]TransactionState, error) {
-	run, tp, err := b.checkReadable(metadata.TransactionsTopic, partition)
+	run, tp, err := checkReadable(b, metadata.TransactionsTopic, partition)
 	if err != nil {
 		return nil, err
 	}

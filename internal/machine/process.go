@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/internal/openfiles"
 )
 
-// A Process manages the successive incarnations (runs) of one node on its machine. R is the type of the running
-// node. An incarnation ends in one of four ways:
+// A Process manages the successive incarnations (runs) of one node on its machine.
+// An incarnation ends in one of four ways:
 //
 //	          peers see             the disk keeps     the next start is
 //	Stop      a graceful shutdown   everything         clean
@@ -27,9 +27,9 @@ import (
 // Each incarnation reaches the disk, the network and the events through its own gate.
 // To end an incarnation, the Process first shuts that gate, so that the incarnation has no
 // further effect, and then waits for its goroutines.
-type Process[R io.Closer] struct {
+type Process struct {
 	*Machine
-	program Program[R]
+	program Program
 
 	// opLock is a one-slot semaphore, held by the operation (start, kill, pause and so on) that is changing
 	// the process. It is not a mutex, because it is held while waiting for an incarnation to end.
@@ -39,7 +39,7 @@ type Process[R io.Closer] struct {
 	state        State
 	failure      error // the newest failure
 	gate         *gate.Gate
-	run          R
+	run          io.Closer
 	pendingKills int    // how many operations are waiting in preempt
 	interrupt    func() // aborts the operation that holds opLock; nil if that operation ends soon anyway
 
@@ -47,14 +47,14 @@ type Process[R io.Closer] struct {
 }
 
 // A Program says how a node runs.
-type Program[R io.Closer] struct {
+type Program struct {
 	// Listen opens the node's listeners. If it fails, it still returns those that it has opened.
 	Listen func(*network.Host) ([]net.Listener, error)
 	// Start starts an incarnation that serves the listeners and owns them from then on, even if
 	// Start fails.
-	Start func(Incarnation, []net.Listener) (R, error)
+	Start func(Incarnation, []net.Listener) (io.Closer, error)
 	// Finish shuts a node down cleanly before the whole cluster closes. It may be nil.
-	Finish func(R) error
+	Finish func(io.Closer) error
 	Kinds  EventKinds
 }
 
@@ -77,12 +77,12 @@ const (
 func (s State) up() bool { return s == Running || s == Paused }
 
 // NewProcess returns a process that does not run yet.
-func NewProcess[R io.Closer](m *Machine, p Program[R]) *Process[R] {
-	return &Process[R]{Machine: m, program: p, opLock: make(chan struct{}, 1), state: Stopped}
+func NewProcess(m *Machine, p Program) *Process {
+	return &Process{Machine: m, program: p, opLock: make(chan struct{}, 1), state: Stopped}
 }
 
 // Start begins a new incarnation with the same name, address and disk.
-func (p *Process[R]) Start() error {
+func (p *Process) Start() error {
 	defer p.lock()()
 	if err := context.Cause(p.Context); err != nil { // a later Close waits for opLock, and then ends what is started here
 		return fmt.Errorf("start %v: %w", p, err)
@@ -98,7 +98,7 @@ func (p *Process[R]) Start() error {
 }
 
 // launch begins a prepared incarnation.
-func (p *Process[R]) launch(r preparedIncarnation) error {
+func (p *Process) launch(r preparedIncarnation) error {
 	defer p.lock()()
 	return p.begin(r)
 }
@@ -111,7 +111,7 @@ type preparedIncarnation struct {
 
 // prepare opens the listeners of a new incarnation. When many nodes start together, all
 // of them are prepared before any begins, so that none finds another one's port closed.
-func (p *Process[R]) prepare() (r preparedIncarnation, err error) {
+func (p *Process) prepare() (r preparedIncarnation, err error) {
 	r.gate = gate.New()
 	p.Host.Revive()
 	p.Host.Attach(r.gate)
@@ -126,10 +126,10 @@ func (p *Process[R]) prepare() (r preparedIncarnation, err error) {
 }
 
 // begin starts a prepared incarnation. The caller holds opLock.
-func (p *Process[R]) begin(r preparedIncarnation) error {
+func (p *Process) begin(r preparedIncarnation) error {
 	p.emit(p.program.Kinds.Started, nil)
 	in := p.newIncarnation(r.gate, func(err error) { p.onFailure(r.gate, err) })
-	var run R
+	var run io.Closer
 	var err error
 	p.withProfilerLabels(func() { run, err = p.program.Start(in, r.listeners) })
 	if err != nil {
@@ -150,7 +150,7 @@ func (p *Process[R]) begin(r preparedIncarnation) error {
 
 // onFailure ends the incarnation with gate g, which has reported a fatal error. It is called on one of the
 // incarnation's own goroutines, so it has to wait for the incarnation's end in a new goroutine.
-func (p *Process[R]) onFailure(g *gate.Gate, err error) {
+func (p *Process) onFailure(g *gate.Gate, err error) {
 	err = openfiles.Explain(err)
 	p.failing.Go(func() {
 		defer p.lock()()
@@ -169,7 +169,7 @@ func (p *Process[R]) onFailure(g *gate.Gate, err error) {
 
 // Stop shuts the process down gracefully, and gives shutdown up to timeout for that. Kill and PowerOff do
 // not wait for a Stop in progress; they abort it.
-func (p *Process[R]) Stop(timeout time.Duration, shutdown func(R, context.Context) error) error {
+func (p *Process) Stop(timeout time.Duration, shutdown func(context.Context, io.Closer) error) error {
 	defer p.lock()()
 	if state := p.State(); state != Running {
 		return fmt.Errorf("%v cannot stop gracefully: it is %s", p, state)
@@ -178,7 +178,7 @@ func (p *Process[R]) Stop(timeout time.Duration, shutdown func(R, context.Contex
 	ctx, cancel := context.WithTimeout(p.Context, timeout)
 	defer cancel()
 	ctx, done := p.untilPreempted(ctx)
-	shutdownErr := shutdown(run, ctx)
+	shutdownErr := shutdown(ctx, run)
 	done()
 	if errors.Is(context.Cause(ctx), errPreempted) {
 		return fmt.Errorf("stop %v: %w", p, errPreempted)
@@ -192,7 +192,7 @@ func (p *Process[R]) Stop(timeout time.Duration, shutdown func(R, context.Contex
 }
 
 // Kill ends the process as SIGKILL would.
-func (p *Process[R]) Kill() error {
+func (p *Process) Kill() error {
 	defer p.preempt()()
 	if err := p.mustBeUp(); err != nil {
 		return err
@@ -202,7 +202,7 @@ func (p *Process[R]) Kill() error {
 }
 
 // PowerOff simulates a power loss: peers get no further response, and all unsynced data is lost.
-func (p *Process[R]) PowerOff() error {
+func (p *Process) PowerOff() error {
 	defer p.preempt()()
 	if err := p.mustBeUp(); err != nil {
 		return err
@@ -217,7 +217,7 @@ func (p *Process[R]) PowerOff() error {
 }
 
 // end shuts the incarnation's gate, disconnects it and waits until it has ended. The caller holds opLock.
-func (p *Process[R]) end(as State, disconnect func()) error {
+func (p *Process) end(as State, disconnect func()) error {
 	p.mu.Lock()
 	g, run := p.gate, p.run
 	p.state = as
@@ -231,18 +231,18 @@ func (p *Process[R]) end(as State, disconnect func()) error {
 }
 
 // Pause suspends the network traffic, disk calls and timers of the process until Resume.
-func (p *Process[R]) Pause() {
+func (p *Process) Pause() {
 	p.transition(Running, Paused, p.program.Kinds.Paused, (*gate.Gate).Pause)
 }
 
 // Resume lets a paused process continue.
-func (p *Process[R]) Resume() {
+func (p *Process) Resume() {
 	p.transition(Paused, Running, p.program.Kinds.Resumed, (*gate.Gate).Resume)
 }
 
 // transition takes the process from state from to state to and applies act to its
 // gate. In any other state it does nothing.
-func (p *Process[R]) transition(from, to State, kind event.Kind, act func(*gate.Gate)) {
+func (p *Process) transition(from, to State, kind event.Kind, act func(*gate.Gate)) {
 	if p.State() != from {
 		return // does not wait for an operation that holds opLock
 	}
@@ -260,7 +260,7 @@ func (p *Process[R]) transition(from, to State, kind event.Kind, act func(*gate.
 }
 
 // Wipe gives the machine an empty disk. The process must be down.
-func (p *Process[R]) Wipe() error {
+func (p *Process) Wipe() error {
 	defer p.lock()()
 	if state := p.State(); state.up() {
 		return fmt.Errorf("%v is %s: stop or kill it before wiping its disk", p, state)
@@ -272,7 +272,7 @@ func (p *Process[R]) Wipe() error {
 }
 
 // Close ends the process permanently, and returns when all of its goroutines have ended.
-func (p *Process[R]) Close() error {
+func (p *Process) Close() error {
 	release := p.lock()
 	p.mu.Lock()
 	g, run, state := p.gate, p.run, p.state
@@ -297,21 +297,21 @@ func (p *Process[R]) Close() error {
 }
 
 // Current returns the newest incarnation and whether its process is up. A paused process is up.
-func (p *Process[R]) Current() (run R, ok bool) {
+func (p *Process) Current() (run io.Closer, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.run, p.state.up()
 }
 
 // State returns the state of the process.
-func (p *Process[R]) State() State {
+func (p *Process) State() State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.state
 }
 
 // Failure returns why the node has failed, or "" if it has not.
-func (p *Process[R]) Failure() string {
+func (p *Process) Failure() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state != Failed {
@@ -321,7 +321,7 @@ func (p *Process[R]) Failure() string {
 }
 
 // emit emits an event about the process. err says what went wrong, if anything did.
-func (p *Process[R]) emit(kind event.Kind, err error) {
+func (p *Process) emit(kind event.Kind, err error) {
 	e := event.Event{Kind: kind, Node: p.Name, Part: -1, Key: event.ProcessKey(p.Name)}
 	if kind == p.program.Kinds.Started {
 		e.Key = event.StartKey(p.Name)
@@ -332,7 +332,7 @@ func (p *Process[R]) emit(kind event.Kind, err error) {
 	p.Events.Emit(e)
 }
 
-func (p *Process[R]) mustBeUp() error {
+func (p *Process) mustBeUp() error {
 	if state := p.State(); !state.up() {
 		return fmt.Errorf("%v is not running: it is %s", p, state)
 	}

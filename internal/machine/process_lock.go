@@ -8,14 +8,14 @@ import (
 )
 
 // lock waits for opLock, and holds it until release is called.
-func (p *Process[R]) lock() (release func()) {
+func (p *Process) lock() (release func()) {
 	p.opLock <- struct{}{}
 	return func() { <-p.opLock }
 }
 
 // preempt is like lock, for an operation that ends the process at once. It first aborts a graceful shutdown that
 // is in progress.
-func (p *Process[R]) preempt() (release func()) {
+func (p *Process) preempt() (release func()) {
 	p.mu.Lock()
 	p.pendingKills++
 	if p.interrupt != nil {
@@ -34,7 +34,7 @@ var errPreempted = errors.New("it was killed or powered off meanwhile")
 
 // untilPreempted returns a context for the operation that holds opLock. If preempt is called before done, the
 // context is cancelled with errPreempted as its cause.
-func (p *Process[R]) untilPreempted(ctx context.Context) (_ context.Context, done func()) {
+func (p *Process) untilPreempted(ctx context.Context) (_ context.Context, done func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -7,11 +7,7 @@ import (
 )
 
 // Processes are processes that start together, and end together.
-type Processes []interface {
-	prepare() (preparedIncarnation, error)
-	launch(preparedIncarnation) error
-	Close() error
-}
+type Processes []*Process
 
 // Prepare opens the listeners of all processes, so that a port that is taken is found before
 // anything runs.
