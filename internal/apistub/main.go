@@ -4,9 +4,13 @@
 //	apistub OUTPUT-DIRECTORY
 //
 // The output has every exported name of the packages that can be imported, and the types that these refer to.
+// `.ci/api` uses its second form, which fails if a package that is not meant for users exports a new name:
+//
+//	apistub -check PROMISED-DIRECTORY
 package main
 
 import (
+	"errors"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -21,12 +25,31 @@ import (
 const module = "github.com/brokersim/brokersim"
 
 func main() {
-	if len(os.Args) != 2 {
-		log.Fatal("usage: apistub OUTPUT-DIRECTORY")
+	log.SetFlags(0)
+	var err error
+	switch {
+	case len(os.Args) == 2:
+		err = writeStubs(os.Args[1])
+	case len(os.Args) == 3 && os.Args[1] == "-check":
+		err = checkModule(os.Args[2])
+	default:
+		err = errors.New("usage: apistub OUTPUT-DIRECTORY, or apistub -check PROMISED-DIRECTORY")
 	}
-	if err := writeStubs(os.Args[1]); err != nil {
+	if err != nil {
 		log.Fatal(err)
 	}
+}
+
+func checkModule(promised string) error {
+	now, err := os.MkdirTemp("", "apistub")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(now) }()
+	if err := writeStubs(now); err != nil {
+		return err
+	}
+	return checkNewNames(os.DirFS(now), os.DirFS(promised))
 }
 
 func writeStubs(out string) error {
