@@ -1,9 +1,7 @@
 package datadir
 
 import (
-	"archive/zip"
 	"fmt"
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,18 +17,7 @@ import (
 // min.insync.replicas=2. The first five records of orders were acknowledged by broker 1. Then brokers
 // 3, 2 and 1 ended, in this order. Broker 2 was elected from the ELR, which would have been empty with
 // min.insync.replicas=1. It acknowledged five more records, which only broker 3 has as well.
-func format2(t *testing.T) (dir string) { return unpack(t, "format-2-elr.zip") }
-
-// unpack returns a copy of a data directory in testdata.
-func unpack(t *testing.T, name string) (dir string) {
-	t.Helper()
-	dir = t.TempDir()
-	sample, err := zip.OpenReader("testdata/" + name)
-	require.NoError(t, err)
-	defer sample.Close()
-	require.NoError(t, os.CopyFS(dir, sample))
-	return dir
-}
+func format2(t *testing.T) (dir string) { return clustertest.Unpack(t, "format-2-elr.zip") }
 
 // An old metadata log is replayed with the config values that it was written with, regardless of the current options.
 func TestFormat2DirectoryIsReplayedWithItsOwnConfigs(t *testing.T) {
@@ -82,7 +69,7 @@ func TestOptionsThatChange(t *testing.T) {
 // testdata/format-5.zip has the classic group billing, whose member was killed after it had committed offset 3. The
 // directory predates the feature group.version, which stays off until it is raised.
 func TestFormat5DirectoryOpensWithItsGroup(t *testing.T) {
-	dir := unpack(t, "format-5.zip")
+	dir := clustertest.Unpack(t, "format-5.zip")
 	join := func(t *testing.T, c *brokertest.C) error {
 		resp, err := (&kmsg.ConsumerGroupHeartbeatRequest{
 			Group: "billing", MemberID: "new", SubscribedTopicNames: []string{"orders"}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},

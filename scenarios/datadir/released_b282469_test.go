@@ -27,7 +27,7 @@ func TestDirectoriesOfRelease_b282469(t *testing.T) {
 	}
 	for _, ending := range []string{"clean", "killed"} {
 		t.Run(ending, func(t *testing.T) {
-			dir := unpack(t, "b282469-"+ending+".zip")
+			dir := clustertest.Unpack(t, "b282469-"+ending+".zip")
 			for range 2 { // the second start reads what this version has written
 				brokertest.Virtual(t, func(t *testing.T) {
 					c := brokertest.Start(t, brokersim.DataDir(dir), brokersim.ZooKeeper(0))

@@ -12,7 +12,6 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -79,12 +78,8 @@ func TestABrokerOfAReleasedDirectoryIsReplaced(t *testing.T) {
 // unpackFormat1 unpacks the data directory of format 1, which release 14a694d wrote.
 func unpackFormat1(t *testing.T) (dir string) {
 	t.Helper()
-	dir = unpack(t, "14a694d.zip")
-	disk, err := vfs.NewOS(dir)
-	require.NoError(t, err)
-	for _, node := range []string{"broker-1", "broker-2", "broker-3"} { // pretend that the machine has not rebooted since
-		replace(node+"/broker-epoch", "b40974ca-1db3-46e8-94e2-868589ecddb0", disk.Session())(t, dir)
-	}
+	dir = clustertest.Unpack(t, "14a694d.zip")
+	clustertest.SetRebooted(t, dir, false)
 	return dir
 }
 

@@ -89,7 +89,7 @@ func findTransactions(t *testing.T, c *brokertest.C) {
 // testdata/format-4.zip is what leaveTransactions left with transaction.version=1. Broker 3 was killed,
 // the others were closed.
 func TestFormat4DirectoryOpens(t *testing.T) {
-	withVirtualCluster(t, unpack(t, "format-4.zip"), func(t *testing.T, c *brokertest.C) {
+	withVirtualCluster(t, clustertest.Unpack(t, "format-4.zip"), func(t *testing.T, c *brokertest.C) {
 		findTransactions(t, c)
 		req := &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 		resp, err := req.RequestWith(t.Context(), clustertest.Client(t, c))
@@ -101,7 +101,7 @@ func TestFormat4DirectoryOpens(t *testing.T) {
 // In testdata/format-3.zip a client has created __transaction_state with three partitions, deleted it,
 // created it with one and added another. Of these steps the second and the last are refused today.
 func TestFormat3DirectoryOpens(t *testing.T) {
-	withVirtualCluster(t, unpack(t, "format-3.zip"), func(t *testing.T, c *brokertest.C) {
+	withVirtualCluster(t, clustertest.Unpack(t, "format-3.zip"), func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, clustertest.Values("before", 5), clustertest.Consume(t, c, 5))
 		require.Len(t, c.Snapshot().Partitions, 1+2)
 		require.Equal(t, "compact", config(t, kadm.NewClient(clustertest.Client(t, c)), metadata.TransactionsTopic, "cleanup.policy"))
