@@ -58,7 +58,7 @@ func (g *Group) asConsumerGroup() (*Metadata, error) {
 		f.Members, claims = append(f.Members, m), append(claims, claimed)
 	}
 	g.settleOwners(f, claims)
-	f.topics = resolveTopics(f.Members, g.cluster.Image, subscribedTopics{})
+	f.topics = g.cluster.resolveTopics(f.Members, subscribedTopics{})
 	return f, nil
 }
 

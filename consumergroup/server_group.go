@@ -1,9 +1,11 @@
 package consumergroup
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/patterns"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -13,20 +15,36 @@ type Cluster struct {
 	// TopicsVersion changes whenever a topic is created, deleted or given more partitions.
 	TopicsVersion int64
 	Config        metadata.GroupConfig
+	// Topics is shared by all groups, so that they do not repeat each other's work when a topic changes. It must be the
+	// same in every call of Observe. If it is nil, the group has its own.
+	Topics *patterns.Topics
+}
+
+// topics returns c.Topics, as of c.Image.
+func (c *Cluster) topics() *patterns.Topics {
+	if c.Topics == nil {
+		c.Topics = &patterns.Topics{}
+	}
+	c.Topics.Follow(c.Image, c.TopicsVersion)
+	return c.Topics
 }
 
 // Observe gives the group the current state of the cluster. Call it before the first event, and whenever the state has
 // changed. The group reacts with its next event.
-func (g *Group) Observe(c Cluster) { g.cluster = c }
+func (g *Group) Observe(c Cluster) {
+	c.Topics = cmp.Or(c.Topics, g.cluster.Topics)
+	g.cluster = c
+}
 
 // A serverGroup is the current state of a server-side group. Apart from the timers it changes only by records, so it
 // cannot differ from what brokers replay.
 type serverGroup struct {
-	*Metadata                   // a mutable copy, whose State is not kept current
-	timers        []memberTimer // in the order of the members
-	assignedAt    time.Time     // when the target was computed; zero if the next one may be computed at once
-	topicsVersion int64         // the TopicsVersion at which the subscriptions were resolved; -1 if they were not
-	tooLarge      error         // if not nil, the topics have outgrown the group, and no target can be stored
+	*Metadata                       // a mutable copy, whose State is not kept current
+	timers        []memberTimer     // in the order of the members
+	assignedAt    time.Time         // when the target was computed; zero if the next one may be computed at once
+	topicsVersion int64             // the TopicsVersion at which the subscriptions were resolved; -1 if they were not
+	topicsAt      patterns.Position // the position of Cluster.Topics at that version
+	tooLarge      error             // if not nil, the topics have outgrown the group, and no target can be stored
 }
 
 // A memberTimer holds the deadlines of a member. One that is zero does not apply.
@@ -62,8 +80,12 @@ func (g *Group) followTopics() {
 	if s == nil || g.cluster.Image == nil || s.topicsVersion == g.cluster.TopicsVersion {
 		return
 	}
-	s.topicsVersion = g.cluster.TopicsVersion
-	topics := resolveTopics(s.Members, g.cluster.Image, subscribedTopics{})
+	affected := s.topicsVersion < 0 || s.tooLarge != nil || g.cluster.affects(s.Metadata, s.topicsAt)
+	s.topicsVersion, s.topicsAt = g.cluster.TopicsVersion, g.cluster.topics().Position()
+	if !affected {
+		return
+	}
+	topics := g.cluster.resolveTopics(s.Members, subscribedTopics{})
 	if s.tooLarge = checkServerSize(s.Type, s.Members, topics); s.tooLarge == nil && !topics.equal(s.topics) {
 		g.raiseEpoch(ReasonTopicsChanged, "", topics)
 	}
@@ -112,7 +134,7 @@ func (g *Group) removeServerSide(why Reason, ids ...string) {
 		g.prepareRebalance(why, ids[0])
 		return
 	}
-	topics := resolveTopics(s.Members, g.cluster.Image, s.topics)
+	topics := g.cluster.resolveTopics(s.Members, s.topics)
 	if s.tooLarge != nil { // The remaining members may fit, or they are still rejected.
 		topics, s.topicsVersion = s.topics, -1
 	}

@@ -170,7 +170,7 @@ func (g *Group) topicsWith(f *Metadata, at int, m Member) (subscribedTopics, err
 		}
 		return f.topics, g.server.tooLarge
 	}
-	members := append(slices.Clone(f.Members), m)
+	members := slices.Concat(f.Members, []Member{m})
 	if at >= 0 {
 		members = slices.Delete(members, at, at+1)
 	}
@@ -178,7 +178,7 @@ func (g *Group) topicsWith(f *Metadata, at int, m Member) (subscribedTopics, err
 	if g.server != nil && g.server.tooLarge != nil {
 		known = subscribedTopics{}
 	}
-	topics := resolveTopics(members, g.cluster.Image, known)
+	topics := g.cluster.resolveTopics(members, known)
 	return topics, checkServerSize(f.Type, members, topics)
 }
 

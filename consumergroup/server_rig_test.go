@@ -34,7 +34,9 @@ func newRig(t require.TestingT) *rig {
 	return r
 }
 
-func (r *rig) cluster() Cluster { return Cluster{r.image, r.image.Offset(), r.config} }
+func (r *rig) cluster() Cluster {
+	return Cluster{Image: r.image, TopicsVersion: r.image.Offset(), Config: r.config}
+}
 
 // failOver continues the group from its stored metadata.
 func (r *rig) failOver() {

@@ -293,7 +293,7 @@ func TestServerSideGroup_HasALimitedSize(t *testing.T) {
 }
 
 func TestCompileSubscription(t *testing.T) {
-	for _, bad := range []string{"(", "a)|(b", `(?=x)`, strings.Repeat("a{1000}", 21)} {
+	for _, bad := range []string{"(", "a)|(b", `(?=x)`, strings.Repeat("a{1000}", 21), "(?i)" + strings.Repeat(`[B-\x{1E942}]`, 5)} {
 		_, err := CompileSubscription(bad)
 		require.ErrorIs(t, err, metadata.ErrInvalidRegularExpression, bad)
 	}

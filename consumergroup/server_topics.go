@@ -2,12 +2,11 @@ package consumergroup
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"regexp"
-	"regexp/syntax"
 	"slices"
 
+	"github.com/brokersim/brokersim/internal/patterns"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -72,9 +71,9 @@ func (s subscribedTopics) includes(m *ServerSideMember, p Partition) bool {
 	return matches
 }
 
-// resolveTopics looks up the subscriptions of members in an image. It reuses the matches in known, which must come
+// resolveTopics looks up the subscriptions of members in the cluster. It reuses the matches in known, which must come
 // from an image with the same topics.
-func resolveTopics(members []Member, im *metadata.Image, known subscribedTopics) (s subscribedTopics) {
+func (c *Cluster) resolveTopics(members []Member, known subscribedTopics) (s subscribedTopics) {
 	names, regexes := map[string]bool{}, map[string]bool{}
 	var previous []string
 	for i := range members {
@@ -92,7 +91,7 @@ func resolveTopics(members []Member, im *metadata.Image, known subscribedTopics)
 	for _, regex := range slices.Sorted(maps.Keys(regexes)) {
 		topics, ok := known.matching(regex)
 		if !ok {
-			topics = matchTopics(regex, im)
+			topics = c.topics().Matching(regex)
 		}
 		s.matches = append(s.matches, regexMatches{regex, topics})
 		for _, name := range topics {
@@ -100,51 +99,36 @@ func resolveTopics(members []Member, im *metadata.Image, known subscribedTopics)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if t := im.TopicByName(name); t != nil {
+		if t := c.Image.TopicByName(name); t != nil {
 			s.existing = append(s.existing, topic{name, t.ID, int32(len(t.Partitions))})
 		}
 	}
 	return s
 }
 
-func matchTopics(regex string, im *metadata.Image) (names []string) {
-	re, err := CompileSubscription(regex)
-	if err != nil {
-		return nil // The group coordinator has rejected it.
+// affects reports whether a topic that was created, deleted or extended after a position concerns a group, whose
+// subscriptions were resolved at that position.
+func (c *Cluster) affects(f *Metadata, since patterns.Position) bool {
+	changed, known := c.topics().ChangedSince(since)
+	if !known {
+		return true
 	}
-	for t := range im.Topics() {
-		if re.MatchString(t.Name) {
-			names = append(names, t.Name)
+	anyChanged := func(sorted []string) bool {
+		return slices.ContainsFunc(changed, func(name string) bool {
+			_, found := slices.BinarySearch(sorted, name)
+			return found
+		})
+	}
+	for _, m := range f.topics.matches {
+		if anyChanged(m.topics) || anyChanged(c.topics().Matching(m.regex)) {
+			return true
 		}
 	}
-	return names
+	return slices.ContainsFunc(f.Members, func(m Member) bool { return anyChanged(m.ServerSide.Topics) })
 }
-
-// maxRegexSize limits the terms of a subscription's regular expression, with each repetition written out. Time and
-// memory for matching grow with that number.
-const maxRegexSize = 20_000
 
 // CompileSubscription compiles the regular expression of a subscription, which must match the whole name of a topic.
 // The error is ErrInvalidRegularExpression.
 func CompileSubscription(regex string) (*regexp.Regexp, error) {
-	parsed, err := syntax.Parse(regex, syntax.Perl)
-	if err == nil && regexSize(parsed) > maxRegexSize {
-		err = fmt.Errorf("it has more than %d terms; subscribe by name instead", maxRegexSize)
-	}
-	var re *regexp.Regexp
-	if err == nil {
-		re, err = regexp.Compile("^(?:" + parsed.String() + ")$")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", metadata.ErrInvalidRegularExpression, err)
-	}
-	return re, nil
-}
-
-func regexSize(re *syntax.Regexp) int {
-	size := max(1, len(re.Rune))
-	for _, sub := range re.Sub {
-		size += regexSize(sub)
-	}
-	return size * max(1, re.Min, re.Max) // The parser limits the product of nested repetitions to 1,000.
+	return patterns.CompileSubscription(regex)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/patterns"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -42,6 +43,7 @@ type groupManager struct {
 	image         *metadata.Image        // the newest image that applyImage was given
 	brokerConfig  *metadata.BrokerConfig // as of that image
 	topicsVersion int64                  // of that image
+	topics        patterns.Topics        // shared by the groups
 	waiters       map[consumergroup.Token]chan<- consumergroup.Response
 	queue         []proposal
 	inFlight      int

@@ -78,7 +78,7 @@ func (m *groupRunner) serverSide() bool {
 
 // observe gives a runner's group the current topics and configs.
 func (t *groupManager) observe(m *groupRunner) {
-	m.group.Observe(consumergroup.Cluster{Image: t.image, TopicsVersion: t.topicsVersion, Config: t.brokerConfig.Group(t.image, m.id)})
+	m.group.Observe(consumergroup.Cluster{Image: t.image, TopicsVersion: t.topicsVersion, Config: t.brokerConfig.Group(t.image, m.id), Topics: &t.topics})
 }
 
 // followTopics makes im the current image. If its topics have changed, the server-side groups check their
