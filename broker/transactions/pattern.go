@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+
+	"github.com/brokersim/brokersim/internal/patterns"
 )
 
 // These constants limit a pattern in ListTransactions. The memory for parsing depends on a pattern's length, and that for
@@ -20,6 +22,9 @@ func compilePattern(text *string) (*regexp.Regexp, error) {
 	}
 	if len(*text) > maxPatternBytes {
 		return nil, fmt.Errorf("it has %d bytes, and %d are allowed; use a shorter pattern", len(*text), maxPatternBytes)
+	}
+	if err := patterns.CheckCost(*text); err != nil {
+		return nil, err
 	}
 	parsed, err := syntax.Parse(*text, syntax.Perl)
 	if err != nil {
