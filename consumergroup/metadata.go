@@ -111,8 +111,19 @@ type MembersRemoved struct {
 
 // Replay returns the group metadata after some changes; f itself does not change. A change that contradicts
 // f, which only happens if a disk returns wrong data, has no effect.
-func Replay(f *Metadata, changes ...Record) *Metadata {
-	var edited *Metadata // the copy that this call has made of a server-side group
+func Replay(f *Metadata, changes ...Record) *Metadata { return replay(f, nil, changes) }
+
+// ReplayInPlace is [Replay] for a caller that shares neither f nor the changes. It may modify them, which saves a copy
+// of all members.
+func ReplayInPlace(f *Metadata, changes ...Record) *Metadata {
+	if !f.serverSide() {
+		return Replay(f, changes...)
+	}
+	return replay(f, f, changes)
+}
+
+// replay applies changes to f. edited is the metadata of a server-side group that it may modify, or nil.
+func replay(f, edited *Metadata, changes []Record) *Metadata {
 	for _, c := range changes {
 		_, whole := c.(GenerationFormed)
 		if whole || !f.serverSide() {

@@ -10,7 +10,7 @@ import (
 )
 
 // groupEventSource turns committed group metadata records into events. It caches the decoded metadata of each group.
-// Only the fsm uses it.
+// Only the fsm uses it, so it may modify that metadata.
 type groupEventSource struct {
 	known map[string]cachedGroup
 }
@@ -44,11 +44,11 @@ func (t *groupEventSource) eventsOfChange(before *metadata.Image, offset int64, 
 		return nil
 	}
 	var events []event.Event
-	first := groupMetadata
+	first := excerpt(groupMetadata, changes...)
 	for _, change := range changes {
-		next := consumergroup.Replay(groupMetadata, change)
-		events = append(events, recordEvents(c.ID, groupMetadata, next, change)...)
-		groupMetadata = next
+		old := excerpt(groupMetadata, change)
+		groupMetadata = consumergroup.ReplayInPlace(groupMetadata, change)
+		events = append(events, recordEvents(c.ID, old, groupMetadata, change)...)
 	}
 	if len(events) > 0 {
 		addLinks(events, first, groupMetadata)
@@ -58,6 +58,31 @@ func (t *groupEventSource) eventsOfChange(before *metadata.Image, offset int64, 
 	}
 	t.known[c.ID] = cachedGroup{groupMetadata, offset}
 	return events
+}
+
+// excerpt returns what the events for some changes need to know about the group before them. For a server-side group,
+// which the changes modify, that is a copy with only the members that they store or remove.
+func excerpt(f *consumergroup.Metadata, changes ...consumergroup.Record) *consumergroup.Metadata {
+	if f == nil || f.Type == consumergroup.ClassicGroup {
+		return f
+	}
+	part := *f
+	part.Members = nil
+	for _, change := range changes {
+		var ids []string
+		switch c := change.(type) {
+		case consumergroup.MemberStored:
+			ids = []string{cmp.Or(c.Replaces, c.Member.ID)}
+		case consumergroup.MembersRemoved:
+			ids = c.Members
+		}
+		for _, id := range ids {
+			if m, ok := f.Member(id); ok {
+				part.Members = append(part.Members, m)
+			}
+		}
+	}
+	return &part
 }
 
 // metadataBeforeEntry returns a group's metadata as it was before the current entry.

@@ -10,13 +10,21 @@ import (
 // addLinks adds to the events of one Raft entry the names of the client links through which the members connect.
 // If such a member expires, the event names the most recent kill of its link as a cause.
 func addLinks(events []event.Event, before, after *consumergroup.Metadata) {
-	links := map[any]string{} // by member id
+	named := map[string]bool{}
+	for i := range events {
+		for _, key := range []string{"member", "leader"} {
+			if id, ok := events[i].Data[key].(string); ok {
+				named[id] = true
+			}
+		}
+	}
+	links, prefix := map[any]string{}, "/"+event.ClientNode("") // links is by member id
 	for _, group := range []*consumergroup.Metadata{before, after} {
 		if group == nil {
 			continue
 		}
 		for i := range group.Members {
-			if link, ok := strings.CutPrefix(group.Members[i].ClientHost, "/"+event.ClientNode("")); ok {
+			if link, ok := strings.CutPrefix(group.Members[i].ClientHost, prefix); ok && named[group.Members[i].ID] {
 				links[group.Members[i].ID] = link
 			}
 		}

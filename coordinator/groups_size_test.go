@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/testmain"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -64,4 +66,40 @@ func TestConsumerGroup_RaftBytesOfAJoinGrowLinearly(t *testing.T) {
 	few, many := perMember(100), perMember(large)
 	t.Logf("bytes per join and member: %d with 100 members, %d with %d", few, many, large)
 	require.Less(t, many, few*3/2)
+}
+
+// bytesForEventsOfAJoin returns how much a node allocates for the events of one more member of a consumer group.
+func bytesForEventsOfAJoin(t *testing.T, members int) int {
+	member := func(n int) consumergroup.Member {
+		return consumergroup.Member{ID: fmt.Sprint("member-", n), ClientHost: "/client-ann", ServerSide: &consumergroup.ServerSideMember{}}
+	}
+	group := &consumergroup.Metadata{Type: consumergroup.ConsumerGroup}
+	for n := range members {
+		group.Members = append(group.Members, member(n))
+	}
+	var source groupEventSource
+	im := metadata.NewImage("")
+	commit := func(whole bool, records ...consumergroup.Record) []event.Event {
+		deltas := []metadata.Delta{metadata.GroupChanged{ID: "billing", Whole: whole, Facts: consumergroup.AppendRecords(nil, records)}}
+		before := im
+		im = im.Apply(im.Offset()+1, deltas)
+		return source.events(before, im.Offset(), deltas)
+	}
+	commit(true, consumergroup.SnapshotRecords(group)...)
+	const joins = 100
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range joins {
+		guest := member(members)
+		joined := commit(false, consumergroup.MemberStored{Member: guest}, consumergroup.EpochRaised{Epoch: 1, Member: guest.ID})
+		left := commit(false, consumergroup.MembersRemoved{Members: []string{guest.ID}}, consumergroup.EpochRaised{Epoch: 2, Member: guest.ID})
+		require.Equal(t, event.GroupMemberJoined, joined[0].Kind)
+		require.Equal(t, []any{"ann", "ann", "ann"}, []any{joined[0].Data["link"], left[0].Data["link"], left[1].Data["link"]})
+	}
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc-before.TotalAlloc) / joins
+}
+
+func TestConsumerGroup_EventsOfAJoinDoNotCopyTheGroup(t *testing.T) {
+	require.Less(t, bytesForEventsOfAJoin(t, 1000), 2*bytesForEventsOfAJoin(t, 100))
 }
