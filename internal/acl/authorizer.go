@@ -33,7 +33,7 @@ func (z *Authorizer) Allows(s Store, c Client, op kmsg.ACLOperation, r Resource)
 		return true, nil
 	}
 	covered := false
-	for a := range covering(s, r) {
+	for a := range covering(s, r, c.Principal) {
 		if covered = true; !a.appliesTo(c, op) {
 			continue
 		}
@@ -71,20 +71,40 @@ func (z *Authorizer) AllowsSome(s Store, c Client, op kmsg.ACLOperation, of kmsg
 // unusedName stands for a resource name that no ACL mentions.
 const unusedName = "\x00"
 
-// covering yields the ACLs whose patterns cover r, whichever principal they name.
-func covering(s Store, r Resource) iter.Seq[ACL] {
+// maxStepsOverOthers is how many ACLs of other principals covering reads before it seeks past them. A seek costs about
+// as much as that many steps.
+const maxStepsOverOthers = 8
+
+// covering yields the ACLs whose patterns cover r: all that name the principal or Everyone, and at least one of each
+// pattern. It skips most ACLs of other principals, because a request may have to check thousands of topics.
+func covering(s Store, r Resource, principal string) iter.Seq[ACL] {
+	wanted := [...]string{min(principal, Everyone), max(principal, Everyone)}
 	return func(yield func(ACL) bool) {
 		stopped := false
-		// visit yields the ACLs of one pattern, and reports whether there is a longer pattern that begins with name.
+		// visit yields the ACLs of one pattern, and reports whether there may be a longer pattern that begins with name.
 		visit := func(pattern kmsg.ACLResourcePatternType, name string) (longer bool) {
-			for a := range s.ACLsFrom(ACL{Resource: Resource{r.Type, name}, Pattern: pattern}) {
-				if stopped || a.Type != r.Type || a.Pattern != pattern {
+			from := ACL{Resource: Resource{r.Type, name}, Pattern: pattern}
+			for seek := true; seek; {
+				seek = false
+				steps := 0
+				for a := range s.ACLsFrom(from) {
+					if stopped || a.Type != r.Type || a.Pattern != pattern {
+						break
+					}
+					if a.Name != name {
+						return strings.HasPrefix(a.Name, name)
+					}
+					stopped = !yield(a)
+					next, isWanted := slices.BinarySearch(wanted[:], a.Principal)
+					if steps++; isWanted || steps < maxStepsOverOthers {
+						continue
+					}
+					if next == len(wanted) {
+						return !stopped
+					}
+					from.Principal, seek = wanted[next], true
 					break
 				}
-				if a.Name != name {
-					return strings.HasPrefix(a.Name, name)
-				}
-				stopped = !yield(a)
 			}
 			return false
 		}

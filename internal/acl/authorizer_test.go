@@ -1,6 +1,8 @@
 package acl_test
 
 import (
+	"fmt"
+	"iter"
 	"net/netip"
 	"slices"
 	"strings"
@@ -8,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"pgregory.net/rapid"
 
 	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/metadata"
@@ -64,6 +67,63 @@ func TestAuthorizer_MayAnnWriteSomeTopic(t *testing.T) {
 	} {
 		require.Equal(t, want, new(acl.Authorizer).AllowsSome(imageWith(t, list), ann, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTopic), list)
 	}
+}
+
+// A countingStore counts the ACLs that an authorizer reads.
+type countingStore struct {
+	acl.Store
+	read int
+}
+
+func (s *countingStore) ACLsFrom(first acl.ACL) iter.Seq[acl.ACL] {
+	return func(yield func(acl.ACL) bool) {
+		for a := range s.Store.ACLsFrom(first) {
+			if s.read++; !yield(a) {
+				return
+			}
+		}
+	}
+}
+
+func TestAuthorizer_SkipsTheACLsOfOtherPrincipals(t *testing.T) {
+	read := func(others int) int {
+		list := "allow ann read topic:* *"
+		for i := range others {
+			for _, resource := range []string{"topic:*", "topic:ord*", "topic:orders"} {
+				list += fmt.Sprintf("; allow a%d read %s *; deny z%[1]d all %[2]s *; deny #%[1]d all %[2]s *", i, resource)
+			}
+		}
+		s := &countingStore{Store: imageWith(t, list)}
+		allowed, _ := new(acl.Authorizer).Allows(s, ann, kmsg.ACLOperationDescribe, acl.Topic("orders"))
+		require.True(t, allowed)
+		return s.read
+	}
+	require.Equal(t, read(20), read(200))
+}
+
+func TestAuthorizer_AgreesWithAScanOfAllACLs(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		pick := func(from ...string) string { return rapid.SampledFrom(from).Draw(rt, "word") }
+		var list string
+		var covered, allowed, denied bool
+		for range rapid.IntRange(0, 12).Draw(rt, "ACLs") {
+			permission, who := pick("allow", "allow", "deny"), pick("#1", "*", "a", "an", "ann", "anna", "bob")
+			resource := pick("topic:*", "topic:o*", "topic:or*", "topic:orders*", "topic:orders", "topic:oa*", "topic:order", "topic:p*", "group:*")
+			list += fmt.Sprintf("%s %s read %s *; ", permission, who, resource)
+			if who != "ann" && who != "*" { // enough ACLs of this principal to be skipped
+				for host := range rapid.IntRange(0, 10).Draw(rt, "hosts") {
+					list += fmt.Sprintf("%s %s read %s 10.0.0.%d; ", permission, who, resource, host)
+				}
+			}
+			if prefix, prefixed := strings.CutSuffix(resource, "*"); resource == "topic:orders" || prefixed && strings.HasPrefix("topic:orders", prefix) {
+				applies := who == "ann" || who == "*"
+				covered, allowed, denied = true, allowed || applies && permission == "allow", denied || applies && permission == "deny"
+			}
+		}
+		got, by := (&acl.Authorizer{AllowIfNoACL: true}).Allows(imageWith(t, list), ann, kmsg.ACLOperationRead, acl.Topic("orders"))
+		require.Equal(rt, !covered || allowed && !denied, got, list)
+		require.Equal(rt, denied, by != nil, list)
+	})
 }
 
 func TestFilter_PatternTypes(t *testing.T) {
