@@ -34,7 +34,13 @@ func (t *run) patchFor(e brokersim.Event) tree {
 		}
 	case ofGroup && e.Kind != event.GroupDeleted:
 		if meta := t.groupMetadata(group); meta != nil {
-			return nest(t.groupPatch(group, meta), "groups", group)
+			if changes := t.groupPatch(group, meta); changes != nil {
+				return nest(changes, "groups", group)
+			}
+			if child(t.unchangedGroup["groups"], group) == nil {
+				t.unchangedGroup = nest(tree{}, "groups", group)
+			}
+			return t.unchangedGroup
 		}
 	}
 	return patch
@@ -84,6 +90,7 @@ type decodedGroup struct {
 	cache  consumergroup.Cache
 	meta   *consumergroup.Metadata
 	names  map[string]string // by member id
+	shown  bool              // the state has this metadata
 }
 
 func (t *run) groupMetadata(id string) *consumergroup.Metadata {
@@ -96,7 +103,7 @@ func (t *run) groupMetadata(id string) *consumergroup.Metadata {
 		if err != nil || meta == nil {
 			return nil
 		}
-		*d = decodedGroup{id, stored.Offset, d.cache, meta, memberNames(meta.Members)}
+		*d = decodedGroup{id, stored.Offset, d.cache, meta, memberNames(meta.Members), false}
 	}
 	if !ok {
 		return nil
@@ -125,8 +132,14 @@ func memberNames(members []consumergroup.Member) map[string]string {
 	return names
 }
 
+// groupPatch returns the changes of the group that was decoded last, or nil.
 func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
-	owners, sharers, names := tree{}, tree{}, []any{}
+	if t.decodedGroup.shown && t.now.at("groups", id, "broker") == t.groupCoordinator(id) {
+		return nil
+	}
+	t.decodedGroup.shown = true
+	oldNames, _ := t.now.at("groups", id, "names").(nameList)
+	owners, sharers, names := tree{}, tree{}, make([]string, 0, len(meta.Members))
 	for _, m := range meta.Members {
 		name := t.decodedGroup.names[m.ID]
 		names = append(names, name)
@@ -144,7 +157,7 @@ func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
 	}
 	now := tree{
 		"state": meta.State.String(), "generation": int64(meta.Generation), "members": int64(len(names)),
-		"names": names, "owners": owners, "broker": t.groupCoordinator(id),
+		"names": oldNames.replacedBy(names), "owners": owners, "broker": t.groupCoordinator(id),
 	}
 	if meta.Type != consumergroup.ClassicGroup {
 		now["kind"] = meta.Type.String()
@@ -155,10 +168,7 @@ func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
 	before := maps.Clone(child(t.now["groups"], id))
 	delete(before, "read") // offsets and locks are no part of the group's metadata
 	delete(before, "locks")
-	if patch := diff(before, now); patch != nil {
-		return patch
-	}
-	return tree{}
+	return diff(before, now)
 }
 
 // groupCoordinator returns the broker that leads the group's partition of __consumer_offsets, or -1.

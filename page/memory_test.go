@@ -1,12 +1,18 @@
 package page
 
 import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // A Recorder runs for as long as its cluster does, so it must drop old lines and their index entries.
@@ -25,4 +31,60 @@ func TestOldLinesAreForgotten(t *testing.T) {
 	require.Equal(t, run.last, run.lines[len(run.lines)-1].N)
 	require.Equal(t, "paused", run.now.at("brokers", "1", "process"))
 	require.Equal(t, "paused", run.start.at("brokers", "1", "process"))
+}
+
+func TestLargeLinesAreForgottenSooner(t *testing.T) {
+	wide := tree{}
+	for i := range 2000 {
+		wide[key(i)] = int64(i)
+	}
+	long := strings.Repeat("x", 200_000)
+	for name, l := range map[string]line{
+		"members":   {Set: nest(nameList{}.replacedBy(make([]string, 2000)), "groups", "billing", "names")},
+		"sharers":   {Set: nest(make([]any, 2000), "groups", "billing", "sharers", "orders-0")},
+		"owners":    {Set: nest(wide, "groups", "billing", "owners")},
+		"clients":   {Set: tree{"consumers": wide}},
+		"long id":   {Set: nest("Ongoing", "transactions", long, "state")},
+		"long text": {Say: long},
+	} {
+		run := New("a long run").begin(emptyState())
+		for range 300 {
+			run.append(l)
+		}
+		require.Less(t, len(run.lines), 300, name)
+	}
+}
+
+func liveBytes() int {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return int(stats.HeapAlloc)
+}
+
+func TestLinesOfAGroupShareTheNames(t *testing.T) {
+	const members, changes = 500, 60
+	r := New("a large group")
+	run := r.begin(emptyState())
+	group := consumergroup.Metadata{State: consumergroup.Stable}
+	for i := range members {
+		group.Members = append(group.Members, consumergroup.Member{ID: fmt.Sprint("member-", i), ClientID: "worker"})
+	}
+	run.image = metadata.NewImage("")
+	change := func(n int) {
+		now := group
+		now.Generation, now.Members = int32(n), group.Members[n%2:]
+		run.image = run.image.Apply(int64(n), []metadata.Delta{
+			metadata.GroupChanged{ID: "billing", Whole: true, Facts: consumergroup.AppendRecords(nil, consumergroup.SnapshotRecords(&now))},
+		})
+		r.add(run, brokersim.Event{Seq: uint64(n), Kind: event.GroupStable, Part: -1, Data: map[string]any{"group": "billing"}})
+		require.Len(t, slices.Concat(run.now.at("groups", "billing", "names").(nameList)...), len(now.Members))
+	}
+	change(1)
+	before := liveBytes()
+	for n := range changes {
+		change(n + 2)
+	}
+	require.Less(t, (liveBytes()-before)/changes/members, 12, "bytes for each name in a line")
+	runtime.KeepAlive(r)
 }

@@ -77,12 +77,13 @@ type run struct {
 	last        int            // N of the newest line
 	lineOfEvent map[uint64]int // line numbers by Seq; an Everyday event has no line, and maps to that of its cause
 
-	lastSeen      uint64          // Seq of the newest event
-	image         *metadata.Image // the newest metadata
-	decodedGroup  decodedGroup
-	routineSeries routineSeries
-	traffic       traffic
-	guide         guide
+	lastSeen       uint64          // Seq of the newest event
+	image          *metadata.Image // the newest metadata
+	decodedGroup   decodedGroup
+	unchangedGroup tree // a patch that only tells the viewer which group a line is about; such lines share it
+	routineSeries  routineSeries
+	traffic        traffic
+	guide          guide
 }
 
 // A line is one entry of a run. It either narrates something that happened, or only has changes of the state.
@@ -105,10 +106,9 @@ type line struct {
 	Messages []message  `json:"messages,omitempty"`
 	Of       int        `json:"of,omitempty"`      // how many messages there were, if Messages is a sample
 	Batches  batchViews `json:"batches,omitempty"` // those that are new or have changed
-}
 
-// weight estimates how much memory a line takes, in units of a plain line.
-func (l *line) weight() int { return 1 + len(l.Batches) + len(child(l.Set, "parts"))/2 }
+	weight int // the result of weigh when the line was added
+}
 
 // maxLines is how many lines a run keeps, or fewer if they are large. Older lines are merged into its initial state.
 const maxLines = 100_000
@@ -188,7 +188,8 @@ func (t *run) append(l line) (n int) {
 		l.MS = max(l.MS, t.lines[len(t.lines)-1].MS) // an event gets its time before it waits for the mutex
 	}
 	merge(tree(t.now), l.Set)
-	t.lines, t.weight = append(t.lines, l), t.weight+l.weight()
+	l.weight = l.weigh()
+	t.lines, t.weight = append(t.lines, l), t.weight+l.weight
 	if t.weight > maxLines {
 		t.forgetOldLines()
 	}
@@ -199,7 +200,7 @@ func (t *run) forgetOldLines() {
 	start, old := t.start.clone(), 0
 	for ; t.weight > maxLines*3/4 && old < len(t.lines)-1; old++ {
 		merge(tree(start), t.lines[old].Set)
-		t.weight -= t.lines[old].weight()
+		t.weight -= t.lines[old].weight
 	}
 	t.start, t.lines = start, slices.Clone(t.lines[old:])
 	maps.DeleteFunc(t.lineOfEvent, func(_ uint64, n int) bool { return n < t.lines[0].N })
