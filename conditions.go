@@ -1,83 +1,16 @@
 package brokersim
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/waiting"
 	"github.com/brokersim/brokersim/metadata"
 )
 
 // A Cond reports whether a condition holds in a snapshot. If it does not, why
 // says what is missing, in words that fit after "waiting for".
 type Cond func(Snapshot) (ok bool, why string)
-
-// pollInterval is how often Wait rechecks its condition without an event. Some changes emit no event, such as an
-// append by a follower.
-const pollInterval = 10 * time.Millisecond
-
-// ErrClosed says that the cluster was closed while the caller was waiting.
-var ErrClosed = errors.New("the cluster is closed")
-
-// Wait blocks until cond holds, ctx ends or the cluster closes; in the last two cases the error says what was
-// missing. Wait checks cond against a new snapshot after every event, but spends at most half of its time checking.
-//
-// Wait also waits for a topic, group or broker that does not exist, because it may be created later. If the name
-// looks like a typo, Wait logs a warning to the [Logger] at once and includes the hint in its error.
-func (c *Cluster) Wait(ctx context.Context, cond Cond) error {
-	warned := false
-	return c.await(ctx, func() (bool, string) {
-		s := c.Snapshot()
-		s.typoFlag = new(typoFlag)
-		ok, why := cond(s)
-		if !ok && !warned && s.typoFlag.raised.Load() {
-			warned = true
-			c.cfg.logger.Warn("waiting for " + why)
-		}
-		return ok, why
-	})
-}
-
-// awaitTopic is a cheaper Wait whose snapshots contain only the brokers and one topic, or no topic if topic is "".
-func (c *Cluster) awaitTopic(ctx context.Context, topic string, cond Cond) error {
-	return c.await(ctx, func() (bool, string) { return cond(c.snapshotOf(topic)) })
-}
-
-// await blocks until check returns true, ctx ends or the cluster closes.
-func (c *Cluster) await(ctx context.Context, check func() (ok bool, why string)) error {
-	defer c.events.WakeOn(event.HWAdvanced)()
-	var began time.Time // when the first check failed
-	again := time.NewTicker(pollInterval)
-	defer again.Stop()
-	for {
-		changed, checkedAt := c.events.Changed(), time.Now() // subscribe before the check, so that no change is missed
-		ok, why := check()
-		if ok {
-			return nil
-		}
-		if began.IsZero() {
-			began = time.Now()
-		}
-		if waiting.InSearch(ctx) { // A search waits for minutes in each of many runs, and would spend most of its time on snapshots.
-			again.Reset(min(time.Second, max(pollInterval, time.Since(began)/4)))
-		}
-		_ = clock.Sleep(ctx, time.Since(checkedAt)) // sleep as long as the check took, because large snapshots are expensive
-		select {
-		case <-c.life.Done():
-			return fmt.Errorf("waiting for %s: %w", why, ErrClosed)
-		case <-ctx.Done():
-			return fmt.Errorf("waited %v for %s: %w", time.Since(began).Round(time.Millisecond), why, context.Cause(ctx))
-		case <-changed:
-		case <-again.C:
-		}
-	}
-}
 
 // FullISR holds when every broker is up and unfenced, every partition has a leader that serves clients, and every
 // assigned replica is in sync.
