@@ -56,6 +56,7 @@ type Cluster struct {
 	life              context.Context // ends when Close begins
 	end               context.CancelCauseFunc
 	result            error
+	warnings          atomic.Pointer[[]string] // copied on write
 
 	imageCache imageCache
 	groups     groupMetadataCache
@@ -88,7 +89,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 	}
 	var data *machine.DataDir
 	if cfg.dataDir != nil {
-		if data, err = machine.OpenDataDir(*cfg.dataDir, cfg.brokers, cfg.coordinators, configs, files); err != nil {
+		if data, err = machine.OpenDataDir(*cfg.dataDir, cfg.expectedBrokers(), cfg.coordinators, configs, files); err != nil {
 			return nil, fmt.Errorf("brokersim: %w", err)
 		}
 		cfg.membership = data.Membership() // it may have changed before the directory was locked
@@ -343,7 +344,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	if err := c.Wait(ctx, inSync(fullISRExceptMoves)); err != nil {
 		return err
 	}
-	missing, err := c.missingTopics()
+	missing, err := c.resumeTopics(ctx)
 	if err != nil {
 		return err
 	}
@@ -354,6 +355,9 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 		if err := c.SetFeature(ctx, f.name, f.level); err != nil {
 			return err
 		}
+	}
+	if err := c.resumeSecurity(ctx); err != nil {
+		return err
 	}
 	if err := c.addUsersAndACLs(ctx); err != nil {
 		return err
@@ -404,5 +408,8 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 	if c.data == nil {
 		return nil
 	}
-	return c.data.MarkStarted()
+	if err := c.data.MarkStarted(); err != nil {
+		return err
+	}
+	return c.growNodes()
 }

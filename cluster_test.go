@@ -110,14 +110,14 @@ func TestNoListenerIsLeftOfAFailedStart(t *testing.T) {
 	require.Empty(t, c.Goroutines())
 }
 
-// missingTopics compares with existing topics only if there is a data directory. Without one it returns every
+// resumeTopics compares with existing topics only if there is a data directory. Without one it returns every
 // topic, and the broker rejects a topic that already exists.
 func TestMissingTopicsWithoutADirectory(t *testing.T) {
 	c, err := New(t.Context(), Brokers(1), Coordinators(1), Topic("orders", 1, 1))
 	require.NoError(t, err)
 	defer c.Close()
 	c.cfg.topics = []topic{{name: "orders", partitions: 3, rf: 1}}
-	missing, err := c.missingTopics()
+	missing, err := c.resumeTopics(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, c.cfg.topics, missing)
 }

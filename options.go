@@ -47,6 +47,8 @@ type config struct {
 	snapshotEvery               int
 	rocketMQ                    rocketMQConfig
 	dataDir                     *string // nil: memory
+	grow                        bool
+	askedCoordinators           int // under Grow, the number of the option, which that of the data directory replaces
 	security                    securityOptions
 	zooKeeperHost               *string // nil: loopback
 }
@@ -69,7 +71,7 @@ type option func(*config)
 func (o option) apply(c *config) { o(c) }
 
 // Brokers sets the number of brokers; the default is 3. Their ids count from 1. A cluster that is resumed from a
-// [DataDir] keeps the brokers that it had.
+// [DataDir] keeps the brokers that it had; see [Grow].
 func Brokers(n int) Option { return option(func(c *config) { c.brokers, c.brokersSet = n, true }) }
 
 // Coordinators sets the number of coordinator nodes: 1, 3 or 5; the default is 3.
@@ -147,7 +149,7 @@ func Timescale(f float64) Option { return option(func(c *config) { c.timescale =
 // id, topics, records and offsets, whether that cluster was closed or its process was killed. The directory records
 // its nodes, also after [Cluster.AddBroker] and [Broker.Decommission]. [Brokers] and [Coordinators] may therefore
 // be omitted; if given, they must match. A [Topic] that already exists must match the option, and keeps any configs
-// that the option omits.
+// that the option omits. [Grow] allows these options to differ. Users and ACLs stay too; see [Prune].
 //
 //	dir/cluster.json     which cluster this is
 //	dir/.lock            held while it runs
@@ -210,6 +212,8 @@ func (c *config) loadMembership() {
 		}
 		if !c.coordinatorsSet {
 			c.coordinators = found.Coordinators
+		} else if c.grow && slices.Contains(machine.QuorumSizes, c.coordinators) {
+			c.askedCoordinators, c.coordinators = c.coordinators, found.Coordinators
 		}
 	}
 }

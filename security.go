@@ -28,6 +28,7 @@ type securityOptions struct {
 	acls            []ACL
 	unsecuredTokens bool
 	tlsDir          *string
+	prune           bool
 }
 
 type listenerOptions struct {
@@ -78,7 +79,7 @@ func OnListener(name string, opts ...Option) Option {
 func AuthorityDir(dir string) Option { return option(func(c *config) { c.security.tlsDir = &dir }) }
 
 // User adds a user of [SASL], whose password is valid for every mechanism and at the [Cluster.TokenHandler]. In a
-// cluster that is resumed from a [DataDir], it replaces the user's password.
+// cluster that is resumed from a [DataDir], it replaces the user's password; see also [Prune].
 func User(name, password string) Option {
 	return option(func(c *config) { c.security.users = append(c.security.users, user{name, password}) })
 }

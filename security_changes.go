@@ -67,16 +67,23 @@ func (c *Cluster) Revoke(ctx context.Context, acls ...ACL) error {
 	if err != nil {
 		return fmt.Errorf("revoke: %w", err)
 	}
-	req, im := &kmsg.DeleteACLsRequest{Version: 3}, c.latestImage()
+	im := c.latestImage()
 	for _, a := range entries {
 		if !im.HasACL(a) {
 			return c.faults.noEffect.report(fmt.Errorf("revoke: there is no ACL %q; name it as it was granted", a))
 		}
+	}
+	return c.deleteACLs(ctx, "revoke", entries)
+}
+
+func (c *Cluster) deleteACLs(ctx context.Context, what string, entries []acl.ACL) error {
+	req := &kmsg.DeleteACLsRequest{Version: 3}
+	for _, a := range entries {
 		req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter(acl.FilterFor(a)))
 	}
-	return c.change(ctx, "revoke", req, func(resp kmsg.Response, _ bool) (err error) {
+	return c.change(ctx, what, req, func(resp kmsg.Response, _ bool) (err error) {
 		for _, r := range resp.(*kmsg.DeleteACLsResponse).Results {
-			err = cmp.Or(err, responseError("revoke", r.ErrorCode, r.ErrorMessage))
+			err = cmp.Or(err, responseError(what, r.ErrorCode, r.ErrorMessage))
 		}
 		return err
 	})

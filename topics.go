@@ -3,7 +3,6 @@ package brokersim
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -34,59 +33,6 @@ func (c *Cluster) CreateTopic(name string, partitions, rf int, cfg ...string) er
 // fsync.
 func (t topic) creationTime() time.Duration {
 	return time.Duration(t.partitions*t.rf) * 10 * time.Millisecond
-}
-
-// missingTopics returns the topics of the Topic options that do not exist yet. A cluster resumed from a data
-// directory may already have some of them; it is an error if those differ from the option.
-func (c *Cluster) missingTopics() (missing []topic, err error) {
-	if c.data == nil {
-		return c.cfg.topics, nil
-	}
-	have := map[string][]PartitionState{}
-	for _, p := range c.Snapshot().Partitions {
-		have[p.Topic] = append(have[p.Topic], p)
-	}
-	for _, t := range c.cfg.topics {
-		ps, ok := have[t.name]
-		if !ok {
-			missing = append(missing, t)
-			continue
-		}
-		if rf := len(ps[0].target()); len(ps) != t.partitions || rf != t.rf {
-			return nil, fmt.Errorf("Topic(%q, %d, %d): the cluster in %s has it with %s and %s: pass those numbers, or name another directory",
-				t.name, t.partitions, t.rf, *c.cfg.dataDir, plural(len(ps), "partition"), plural(rf, "replica"))
-		}
-		if err := c.sameConfigs(t); err != nil {
-			return nil, err
-		}
-	}
-	return missing, nil
-}
-
-// sameConfigs returns an error if an existing topic lacks one of t's configs or
-// has another value for it.
-func (c *Cluster) sameConfigs(t topic) error {
-	kv, err := parseKeyValues(t.cfg)
-	if err != nil {
-		return err
-	}
-	have := map[string]string{}
-	if known := c.latestImage().TopicByName(t.name); known != nil {
-		have = known.Configs
-	}
-	for _, key := range slices.Sorted(maps.Keys(kv)) {
-		value, ok := have[key]
-		if ok && value == kv[key] {
-			continue
-		}
-		has := "without " + key
-		if ok {
-			has = "with " + key + "=" + value
-		}
-		return fmt.Errorf("Topic(%q, %d, %d, %q): the cluster in %s has it %s: leave that out, or name another directory",
-			t.name, t.partitions, t.rf, key+"="+kv[key], *c.cfg.dataDir, has)
-	}
-	return nil
 }
 
 // createTopics creates topics, with as many requests as their partitions need.

@@ -36,6 +36,7 @@ type up struct {
 	control               controlFlags
 	security              securityFlags
 	rocketMQ              rocketMQFlags
+	resume                resumeFlags
 	properties            []string
 	kafkaEnv              bool
 	json                  bool
@@ -110,6 +111,7 @@ Each flag has an environment variable, such as BROKERSIM_UP_DATA_DIR for --data-
 	optionalPort{&u.zooKeeper, cmd, ports, 2181}.add("zookeeper", "serve ZooKeeper clients on this machine (default first port: 2181)")
 	u.security.add(cmd, ports)
 	u.rocketMQ.add(cmd, ports)
+	u.resume.add(cmd)
 	f.Float64Var(&u.timescale, "timescale", 1, "multiply every timeout, to watch in slow motion")
 	f.BoolVar(&u.json, "json", false, "print JSON lines; the first has all addresses, and comes when the cluster is ready")
 	f.BoolVar(&u.exitOnEOF, "exit-on-eof", false, "stop the cluster when standard input ends")
@@ -143,6 +145,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 		return errors.Join(err, c.Close())
 	}
 	servers.tokenURL = tokenURL
+	warnOfDifferences(c, errs)
 	u.warnIfExposed(c, errs)
 	u.rocketMQ.warn(errs, c.Secured())
 	output := &printer{out: out, json: u.json, narrator: event.Narrator{Zero: started, Internal: u.allEvents}}
@@ -204,6 +207,7 @@ func (u up) options() ([]brokersim.Option, error) {
 	}
 	if u.dataDir != "" {
 		opts = append(opts, brokersim.DataDir(u.dataDir))
+		opts = append(opts, u.resume.options()...)
 	}
 	if u.advertise != "" {
 		opts = append(opts, brokersim.Advertise(u.advertise))

@@ -43,6 +43,8 @@ type clusterIdentity struct {
 	Configs map[string]string `json:"configs"`
 	// Started is true once every node has run. From then on the directory of each node must exist.
 	Started bool `json:"started"`
+	// Given is optional, so it needs no format of its own.
+	Given Given `json:"given,omitzero"`
 }
 
 // dataVersion is the format that New writes. New also opens older formats, and upgrades the directory to this one.
@@ -110,7 +112,7 @@ func (d *DataDir) open(brokers, coordinators int, configs *metadata.BrokerConfig
 		return err
 	}
 	if found == nil {
-		d.identity = clusterIdentity{dataVersion, newClusterID(), Membership{InitialBrokers: brokers, Coordinators: coordinators}, configs.Deciding(), false}
+		d.identity = clusterIdentity{dataVersion, newClusterID(), Membership{InitialBrokers: brokers, Coordinators: coordinators}, configs.Deciding(), false, Given{}}
 	} else {
 		d.identity, d.hadCluster = *found, true
 		d.identity.Version = dataVersion

@@ -16,7 +16,11 @@ import (
 func (d *DataDir) check(brokers, coordinators int) error {
 	id := d.identity
 	if n := len(id.Brokers()); n != brokers {
-		return fmt.Errorf("it holds a cluster of %d brokers, not %d: use Brokers(%d), or name another directory", n, brokers, n)
+		grow := ""
+		if brokers > int(id.HighestID()) {
+			grow = ", use Grow to add brokers"
+		}
+		return fmt.Errorf("it holds a cluster of %d brokers, not %d: use Brokers(%d)%s, or name another directory", n, brokers, n, grow)
 	}
 	if id.Coordinators != coordinators {
 		return fmt.Errorf("it holds a cluster of %d coordinator nodes, not %d: use Coordinators(%d), or name another directory",
