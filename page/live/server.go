@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -69,12 +70,11 @@ func (s *Server) Close() error {
 }
 
 // guard rejects requests for another host name, even if that name resolves to this machine (DNS rebinding). It
-// also rejects requests that other sites initiate, except for a link to the viewer itself.
+// also rejects requests that other sites initiate, except for a link to the viewer itself. It accepts any port in the
+// Host header, because a forwarded port may have another number.
 func (s *Server) guard(next http.Handler) http.Handler {
-	_, port, _ := net.SplitHostPort(s.addr)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host, at, err := net.SplitHostPort(r.Host)
-		if err != nil || at != port || host != "127.0.0.1" && host != "localhost" {
+		if host := (&url.URL{Host: r.Host}).Hostname(); host != "127.0.0.1" && host != "localhost" && host != "::1" {
 			http.Error(w, "this page is at "+s.URL(), http.StatusForbidden)
 			return
 		}

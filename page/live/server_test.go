@@ -69,7 +69,7 @@ func TestDo_AcceptsOnlyTheViewersRequests(t *testing.T) {
 		"another site":           {"POST", with("Sec-Fetch-Site", "cross-site"), http.StatusForbidden},
 		"another port of ours":   {"POST", with("Sec-Fetch-Site", "same-site"), http.StatusForbidden},
 		"a name that leads here": {"POST", func(r *http.Request) { own(r); r.Host = "evil.example" + s.addr[strings.LastIndex(s.addr, ":"):] }, http.StatusForbidden},
-		"another port's name":    {"POST", func(r *http.Request) { own(r); r.Host = "127.0.0.1:1" }, http.StatusForbidden},
+		"a name without a port":  {"POST", func(r *http.Request) { own(r); r.Host = "localhost.example" }, http.StatusForbidden},
 		"a link":                 {"GET", own, http.StatusMethodNotAllowed},
 	} {
 		status, _ := request(t, s, c.method, "do", "kill 2", c.change)
@@ -86,6 +86,26 @@ func TestDo_AcceptsOnlyTheViewersRequests(t *testing.T) {
 		require.Equal(t, http.StatusConflict, status)
 	}
 	require.Equal(t, []string{"kill 2", "explode"}, acted)
+}
+
+// With "kubectl port-forward POD 9000:8081" or "ssh -L", the browser names a port that is not the server's.
+func TestViewer_WorksBehindAForwardedPort(t *testing.T) {
+	s := serve(t, func(string) error { return nil })
+	for _, host := range []string{"localhost:9000", "127.0.0.1:9000", "[::1]:9000", "localhost"} {
+		from := func(origin string) func(*http.Request) {
+			return func(r *http.Request) {
+				r.Host = host
+				r.Header.Set("Origin", origin)
+				r.Header.Set("Brokersim-Token", s.token)
+			}
+		}
+		status, _ := request(t, s, "GET", "", "", from(""))
+		require.Equal(t, http.StatusOK, status, host)
+		status, _ = request(t, s, "POST", "do", "kill 2", from("http://"+host))
+		require.Equal(t, http.StatusNoContent, status, host)
+		status, _ = request(t, s, "POST", "do", "kill 2", from("http://localhost:9001"))
+		require.Equal(t, http.StatusForbidden, status, "a page on another local port is another site")
+	}
 }
 
 func TestTheServerListensOnLoopbackAlone(t *testing.T) {
