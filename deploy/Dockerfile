@@ -16,6 +16,7 @@ COPY --from=build --chown=65532:65532 /out/empty /data
 COPY --from=build --chown=65532:65532 /out/empty /tls
 COPY deploy/defaults.properties /etc/brokersim/defaults.properties
 COPY LICENSE /LICENSE
+COPY cmd/internal/notices/NOTICES.txt /NOTICES.txt
 ENV PATH=/usr/local/bin
 ENV BROKERSIM_UP_LISTEN=0.0.0.0
 ENV BROKERSIM_UP_PROPERTIES=/etc/brokersim/defaults.properties

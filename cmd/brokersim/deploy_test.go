@@ -37,3 +37,11 @@ func TestDeployFiles_DefaultsBoundALog(t *testing.T) {
 	f.out.waitFor(t, "log.start-moved")
 	f.end(t)
 }
+
+func TestLicenses_AreInTheBinary(t *testing.T) {
+	status, out, errs := runCommand(t.Context(), "licenses", "")
+	require.Zero(t, status, errs)
+	for _, want := range []string{"Apache License", "The Go Authors", "github.com/hashicorp/raft v", "Mozilla Public License"} {
+		require.True(t, strings.Contains(out, want), want)
+	}
+}

@@ -54,7 +54,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 	for _, v := range clusterCommands() {
 		faults = append(faults, asSubcommand(v))
 	}
-	add("Start here:", upCommand(), demoCommand(), testCommand(), glossaryCommand(), versionCommand())
+	add("Start here:", upCommand(), demoCommand(), testCommand(), glossaryCommand(), versionCommand(), licensesCommand())
 	add("Use a running cluster:", admin.Commands(admin.Env{})...)
 	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(faults, admin.Ready(), admin.SelfTest())...)
 	root.SetIn(in)

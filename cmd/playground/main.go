@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/brokersim/brokersim/cmd/internal/notices"
 	"github.com/brokersim/brokersim/page"
 )
 
@@ -54,7 +55,7 @@ func build(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for name, content := range map[string][]byte{"index.html": index, "worker.js": worker, "wasm_exec.js": runtime} {
+	for name, content := range map[string][]byte{"index.html": index, "worker.js": worker, "wasm_exec.js": runtime, "NOTICES.txt": []byte(notices.Text)} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o644); err != nil {
 			return err
 		}

@@ -32,8 +32,12 @@ type recipe struct {
 
 func brokersimRecipe() recipe {
 	return recipe{
-		source:   "../cmd/brokersim",
-		files:    map[string]string{"/etc/brokersim/defaults.properties": "defaults.properties", "/LICENSE": "../LICENSE"},
+		source: "../cmd/brokersim",
+		files: map[string]string{
+			"/etc/brokersim/defaults.properties": "defaults.properties",
+			"/LICENSE":                           "../LICENSE",
+			"/NOTICES.txt":                       "../cmd/internal/notices/NOTICES.txt",
+		},
 		writable: []string{"/data", "/tls"},
 		config: v1.Config{
 			Env: []string{
