@@ -1,4 +1,4 @@
-"""Adds the brokersim binary to the wheel, and tags the wheel with the binary's platform.
+"""Adds the brokersim binary and the licenses to the wheel, and tags the wheel with the binary's platform.
 
 BROKERSIM_TARGET selects a platform such as linux/arm64; the default is this machine's. BROKERSIM_BINARY names a
 binary for that platform; without it, Go builds one from the repository.
@@ -42,6 +42,19 @@ def build_binary(repository: Path, target: str, binary: Path) -> None:
     )
 
 
+def license_files(repository: Path, binary: Path) -> list[Path]:
+    """Returns the repository's license files. Without the repository, the binary prints one that has all the texts."""
+    notices = repository / "cmd/internal/notices/NOTICES.txt"
+    if notices.exists():
+        return [repository / "LICENSE", notices]
+    notices = binary.with_name(notices.name)
+    try:
+        notices.write_bytes(subprocess.run([binary, "licenses"], capture_output=True, check=True).stdout)
+    except (OSError, subprocess.CalledProcessError) as e:
+        raise SystemExit(f"BROKERSIM_BINARY does not print its licenses ({e}); build in the repository.") from e
+    return [notices]
+
+
 class BinaryHook(BuildHookInterface):  # type: ignore[type-arg]
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         target = os.environ.get("BROKERSIM_TARGET") or own_target()
@@ -54,6 +67,9 @@ class BinaryHook(BuildHookInterface):  # type: ignore[type-arg]
         else:
             build_binary(Path(self.root).parent, target, binary)
         build_data["shared_scripts"][str(binary)] = binary.name
+        licenses = f"brokersim-{self.metadata.version}.dist-info/licenses"
+        for file in license_files(Path(self.root).parent, binary):
+            build_data["force_include"][str(file)] = f"{licenses}/{file.name}"
         build_data["pure_python"] = False
         build_data["tag"] = "py3-none-" + PLATFORM_TAGS[target]
 

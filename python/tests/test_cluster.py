@@ -1,7 +1,10 @@
 import json
+import os
+import shutil
 import subprocess
 import sys
 import typing
+from importlib import metadata
 from pathlib import Path
 
 import pytest
@@ -13,6 +16,61 @@ SMALL = ("--brokers=1", "--coordinators=1")
 
 def test_the_binary_comes_from_the_wheel() -> None:
     assert Path(find_binary()).is_relative_to(sys.prefix)
+
+
+def test_the_binary_is_found_after_pip_install_target(tmp_path: Path) -> None:
+    """pip records the script as ../../bin/brokersim, but puts it below the target."""
+    target, wheel = tmp_path / "a/b/libs", metadata.distribution("brokersim")
+    shutil.copytree(str(wheel.locate_file("brokersim")), target / "brokersim")
+    for name, text in ("METADATA", "Name: brokersim\n"), ("RECORD", "../../bin/brokersim,,\n"):
+        (target / "brokersim-1.dist-info").mkdir(exist_ok=True)
+        (target / "brokersim-1.dist-info" / name).write_text(text)
+    (target / "bin").mkdir()
+    (target / "bin/brokersim").touch()
+    program = [sys.executable, "-c", "import brokersim; print(brokersim.find_binary())"]
+    found = subprocess.check_output(program, env={**os.environ, "PYTHONPATH": str(target)}, text=True)
+    assert Path(found.strip()) == target / "bin/brokersim"
+
+
+def test_the_wheel_has_the_licenses() -> None:
+    wheel = metadata.distribution("brokersim")
+    assert "Apache License" in (wheel.read_text("licenses/LICENSE") or "")
+    assert wheel.read_text("licenses/NOTICES.txt") == subprocess.check_output([find_binary(), "licenses"]).decode()
+
+
+def test_a_slow_command_raises_wait_timeout() -> None:
+    with Cluster(*SMALL, "-t", "orders:1:1") as cluster:
+        with pytest.raises(WaitTimeout, match=r"did not finish in 0\.05 s"):
+            cluster.do("wait committed orders-0 5", timeout=0.05)
+        with pytest.raises(ValueError, match="positive"):
+            cluster.do("kill 1", timeout=0)
+
+
+@pytest.mark.parametrize("encoding", ["ascii", "utf-16"])
+def test_the_client_uses_the_token_file(tmp_path: Path, encoding: str) -> None:
+    file = tmp_path / "token"
+    file.write_text("0123456789abcdef\n", encoding)
+    for flags in ("--control-token-file", file), (f"--control-token-file={file}",):
+        with Cluster(*SMALL, *flags) as cluster:
+            assert cluster.info()["bootstrap_servers"] == cluster.bootstrap_servers
+
+
+@pytest.mark.parametrize("flag", ["--zookeeper", "--rocketmq"])
+def test_a_flag_without_its_port_takes_a_free_one(flag: str) -> None:
+    with Cluster(flag, *SMALL) as first, Cluster(*SMALL, flag) as second, Cluster(flag, 0, *SMALL) as third:
+        assert len({dict(cluster.info())[flag[2:]] for cluster in (first, second, third)}) == 3
+
+
+@pytest.mark.brokersim(*SMALL, token="0123456789abcdef")
+def test_the_marker_passes_on_the_keywords_of_cluster(kafka_cluster: Cluster) -> None:
+    with pytest.raises(Error, match="token is missing"):
+        Client(kafka_cluster.url).state()
+
+
+@pytest.mark.brokersim(brokers=1, topic="orders:1:1")
+def test_the_marker_rejects_other_keywords(request: pytest.FixtureRequest) -> None:
+    with pytest.raises(TypeError, match="no keyword brokers, topic; pass the flags"):
+        request.getfixturevalue("kafka_cluster")
 
 
 def test_a_wrong_flag_is_reported() -> None:

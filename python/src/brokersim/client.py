@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import threading
 from typing import Any, cast
 from urllib.parse import urlsplit
 
@@ -14,7 +15,7 @@ class Error(Exception):
 
 
 class WaitTimeout(Error, TimeoutError):
-    """A condition did not hold in time. The message says what was missing."""
+    """A condition did not hold in time, or a request did not finish in time. The message says what was missing."""
 
 
 class Client:
@@ -34,9 +35,11 @@ class Client:
     def do(self, command: str, *, timeout: float = 120) -> Result:
         """Executes a shell command such as "kill leader orders-0", and returns when it has taken effect.
 
-        The result's "nodes" are the nodes that the command hit. The timeout is in seconds.
+        The result's "nodes" are the nodes that the command hit. After timeout seconds, do raises WaitTimeout.
         """
         __tracebackhide__ = True
+        if not 0 < timeout <= threading.TIMEOUT_MAX:
+            raise ValueError(f"timeout={timeout!r}: want a positive number of seconds")
         return cast(Result, self._call("/v1/commands", {"command": command}, timeout))
 
     def wait(self, condition: str, *, timeout: float = 30) -> None:
@@ -75,7 +78,10 @@ class Client:
         if self._token:
             headers["Authorization"] = "Bearer " + self._token
         connection = http.client.HTTPConnection(self._address, timeout=timeout)  # unlike urllib, it uses no proxy
+        connected = False
         try:
+            connection.connect()
+            connected = True
             if body is None:
                 connection.request("GET", path, headers=headers)
             else:
@@ -83,6 +89,8 @@ class Client:
             response = connection.getresponse()
             result = json.load(response)
         except (OSError, ValueError, http.client.HTTPException) as e:
+            if connected and isinstance(e, TimeoutError):
+                raise WaitTimeout(f"{path} did not finish in {timeout} s; a command may still take effect") from None
             raise Error(f"no control API responds at {self.url}: {e}") from e
         finally:
             connection.close()

@@ -9,11 +9,14 @@ import subprocess
 import threading
 from collections import deque
 from importlib import metadata
+from itertools import pairwise
+from pathlib import Path
 from typing import cast
 
 from .client import Client, Error
 from .schemas import Event, Info
 
+_BINARY_NAMES = ("brokersim", "brokersim.exe")
 _STOP_TIMEOUT = 30  # seconds
 
 
@@ -25,12 +28,35 @@ def find_binary() -> str:
         files = metadata.files("brokersim") or []
     except metadata.PackageNotFoundError:
         files = []
-    for file in files:
-        if file.name in ("brokersim", "brokersim.exe"):
-            return os.path.normpath(str(file.locate()))
+    # "pip install --target" puts the binary next to the package, but records another place.
+    places = [Path(__file__).parents[1] / scripts / name for scripts in ("bin", "Scripts") for name in _BINARY_NAMES]
+    for place in places + [Path(str(file.locate())) for file in files if file.name in _BINARY_NAMES]:
+        if place.is_file():
+            return os.path.normpath(place)
     if found := shutil.which("brokersim"):
         return found
     raise Error("the brokersim binary is missing; install the wheel again, or set BROKERSIM_BINARY")
+
+
+def _with_free_ports(flags: list[str]) -> list[str]:
+    """Gives port 0 to each flag that is without its port, and would take the same one in every cluster."""
+    return [
+        flag + "=0" if flag in ("--zookeeper", "--rocketmq") and not following[:1].isdigit() else flag
+        for flag, following in pairwise([*flags, ""])
+    ]
+
+
+def _token_in_file(flags: list[str]) -> str | None:
+    """Returns the token of --control-token-file, whose file the cluster has accepted, or None without that flag."""
+    name = os.environ.get("BROKERSIM_UP_CONTROL_TOKEN_FILE", "").strip()
+    for flag, following in pairwise([*flags, ""]):
+        key, equals, value = flag.partition("=")
+        if key == "--control-token-file":
+            name = value if equals else following
+    if not name:
+        return None
+    # A token is printable ASCII, so this removes byte order marks, line ends and the zero bytes of UTF-16.
+    return re.sub(rb"[^!-~]", b"", Path(name).read_bytes()).decode()
 
 
 class Cluster(Client):
@@ -43,8 +69,11 @@ class Cluster(Client):
     bootstrap_servers: str
     """The value for a client's bootstrap.servers."""
 
-    def __init__(self, *flags: str, token: str | None = None, start_timeout: float = 60) -> None:
-        command = [find_binary(), "up", "--port=0", "--control=0", "--json", "--exit-on-eof", *flags]
+    def __init__(
+        self, *flags: str | int | os.PathLike[str], token: str | None = None, start_timeout: float = 60
+    ) -> None:
+        words = _with_free_ports([os.fspath(f) if isinstance(f, os.PathLike) else str(f) for f in flags])
+        command = [find_binary(), "up", "--port=0", "--control=0", "--json", "--exit-on-eof", *words]
         env = {**os.environ, "BROKERSIM_CONTROL_TOKEN": token} if token else None
         pipe = subprocess.PIPE
         try:
@@ -58,7 +87,7 @@ class Cluster(Client):
             reader.start()
         try:
             info = self._await_ready(start_timeout)
-            super().__init__(info["control"], token)
+            super().__init__(info["control"], _token_in_file(words) or token)
         except BaseException:
             self._process.kill()
             self._finish()

@@ -8,14 +8,21 @@ from .cluster import Cluster
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", 'brokersim(*flags): flags of "brokersim up" for the fixture kafka_cluster')
+    marker = 'brokersim(*flags, token=None, start_timeout=60): flags of "brokersim up" for the fixture kafka_cluster'
+    config.addinivalue_line("markers", marker)
 
 
 @pytest.fixture
 def kafka_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A new cluster for one test. Its invariants are checked when the test ends."""
-    markers = reversed(list(request.node.iter_markers("brokersim")))  # the test's flags follow its module's, and win
-    with Cluster(*(str(flag) for marker in markers for flag in marker.args)) as cluster:
+    markers = list(request.node.iter_markers("brokersim"))[::-1]  # the test's flags follow its module's, and win
+    keywords = {name: value for marker in markers for name, value in marker.kwargs.items()}
+    if unknown := sorted(keywords.keys() - {"token", "start_timeout"}):
+        raise TypeError(
+            f"the marker brokersim has no keyword {', '.join(unknown)}; "
+            'pass the flags of "brokersim up", as in brokersim("--brokers=1", "-t", "orders:1:1")'
+        )
+    with Cluster(*(flag for marker in markers for flag in marker.args), **keywords) as cluster:
         yield cluster
         try:
             cluster.check()
