@@ -3,12 +3,14 @@ package deploy
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -175,7 +177,7 @@ func TestChart_ValuesReachTheObjects(t *testing.T) {
 	require.Subset(t, at(o.container(), "args"), []any{
 		"--brokers=2", "--topic=orders:3:1:cleanup.policy=compact,delete:retention.ms=604800000", "--topic=plain:1:2",
 		"--config=auto.create.topics.enable=false", "--config=log.cleaner.min.cleanable.ratio=0.25", "--config=log.retention.bytes=-1",
-		"--data-dir=/data", "--listener=outside=[$(NODE_IP)]:31000", "--zookeeper-listen=0.0.0.0", "--rocketmq-listen=0.0.0.0",
+		"--data-dir=/data", "--grow", "--prune", "--listener=outside=[$(NODE_IP)]:31000", "--zookeeper-listen=0.0.0.0", "--rocketmq-listen=0.0.0.0",
 		"--tls=/tls", "--secure=CLIENTS,outside", "--strict",
 	})
 	require.Subset(t, each(at(o.container(), "env"), "name"), []any{"NODE_IP", "BROKERSIM_UP_USER", "GOMEMLIMIT"})
@@ -199,8 +201,76 @@ func TestChart_UsesExistingSecrets(t *testing.T) {
 	require.Contains(t, o.secret(t, "brokersim-client", "client.properties"), "security.protocol=SSL\n")
 }
 
+func TestChart_AnnotationDoesNotFollowFromThePasswords(t *testing.T) {
+	annotation := func(o objects) any {
+		return at(o["StatefulSet/brokersim"], "spec", "template", "metadata", "annotations", "brokersim/secrets")
+	}
+	for _, values := range []string{"sasl: {enabled: true, users: [{name: ann, password: secret}]}", "control: {token: 0123456789abcdef}"} {
+		o := render(t, values)
+		require.NotEqual(t, annotation(o), annotation(render(t, values)))
+		require.Len(t, o.secret(t, "brokersim-salt", "salt"), 32)
+	}
+}
+
+func TestChart_TakesNamesLabelsAClaimAndZooKeeperPorts(t *testing.T) {
+	o := render(t, `{fullnameOverride: kafka, podLabels: {team: "7"}, tls: {enabled: true},
+		persistence: {enabled: true, existingClaim: nfs}, zookeeper: {enabled: true, firstNodePort: 30181}}`)
+	for name := range o {
+		require.Regexp(t, "/kafka(-|$)", name)
+	}
+	set := at(o["StatefulSet/kafka"], "spec")
+	require.Equal(t, "7", at(set, "template", "metadata", "labels", "team"))
+	require.Nil(t, at(set, "selector", "matchLabels", "team"), "an upgrade cannot change the selector")
+	require.Nil(t, at(set, "volumeClaimTemplates"))
+	require.Equal(t, []any{"data", "tls", "ca"}, each(at(set, "template", "spec", "volumes"), "name"))
+	require.Equal(t, "nfs", at(set, "template", "spec", "volumes", 0, "persistentVolumeClaim", "claimName"))
+	require.Equal(t, []any{30181, 30182, 30183}, each(at(o["Service/kafka-zookeeper"], "spec", "ports"), "nodePort"))
+	require.NotContains(t, render(t, everything), "Service/brokersim-zookeeper", "external.enabled must not expose ZooKeeper")
+}
+
+// "helm template" cannot look up the installed StatefulSet, so a copy of the chart passes it to the check.
+func TestChart_RejectsAnUpgradeThatShrinksAVolume(t *testing.T) {
+	const volume = "persistence: {enabled: true}\n"
+	const topics = "topics: [{name: orders, partitions: 3, replicas: 2, configs: {retention.ms: 1}}]\n"
+	set := render(t, volume+topics+"extraArgs: [--strict]")["StatefulSet/brokersim"].(map[string]any)
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("chart")))
+	install := func(readyPods int) {
+		set["status"] = map[string]any{"readyReplicas": readyPods}
+		installed, err := json.Marshal(set)
+		require.NoError(t, err)
+		check := fmt.Sprintf(`{{ include "brokersim.checkUpgrade" (list . (fromJson %q)) }}`, installed)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "templates", "check.yaml"), []byte(check), 0o644))
+	}
+	install(0)
+	_, err := helm(t, volume+"brokers: 2", "template", dir)
+	require.NoError(t, err, "an upgrade must be able to undo one that did not start")
+
+	install(1)
+	for values, want := range map[string]string{
+		volume + topics: "",
+		volume + "brokers: 4\ntopics: [{name: orders, partitions: 6}, {name: new, replicas: 1}]": "",
+		"brokers: 1": "",
+		"{brokers: 1, persistence: {enabled: true, existingClaim: another}}": "",
+		volume + "brokers: 2":                                           "keep brokers at 3",
+		volume + "coordinators: 5":                                      "keep coordinators at 3",
+		volume + "topics: [{name: orders, partitions: 2}]":              "orders with partitions=3 and replicas=2",
+		volume + "topics: [{name: orders, partitions: 3, replicas: 1}]": "orders with partitions=3 and replicas=2",
+	} {
+		if _, err := helm(t, values, "template", dir); want == "" {
+			require.NoError(t, err, values)
+		} else {
+			require.ErrorContains(t, err, want, values)
+		}
+	}
+}
+
 func TestChart_RejectsMistakes(t *testing.T) {
 	for values, want := range map[string]string{
+		"fullnameOverride: Kafka":                           "fullnameOverride",
+		"persistence: {existingClaim: nfs}":                 "needs persistence.enabled",
+		"zookeeper: {firstNodePort: 30181}":                 "needs zookeeper.enabled",
+		"podLabels: {app.kubernetes.io/name: x}":            "the Services select the pod by it",
 		"replicas: 2":                                       "replicas",
 		"coordinators: 2":                                   "coordinators",
 		"persistence: {storageclass: x}":                    "storageclass",

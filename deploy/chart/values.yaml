@@ -1,5 +1,7 @@
 # One pod is the whole cluster, so there is no value for replicas. docs/kubernetes.md is the manual.
 
+fullnameOverride: "" # the name of the StatefulSet and the Service; default: the release's, with -brokersim
+
 image:
   repository: localhost/brokersim # no image is published; `make image` builds this one
   tag: dev
@@ -23,11 +25,13 @@ configs:
   log.segment.bytes: 4194304
   log.retention.check.interval.ms: 500
 
-# Without a volume, all data is in memory and ends with the pod.
+# Without a volume, all data is in memory and ends with the pod. With one, an upgrade can add brokers, partitions and
+# replicas, but not remove them.
 persistence:
   enabled: false
   storageClass: "" # default: the Kubernetes cluster's default class
   size: 2Gi
+  existingClaim: "" # a PersistentVolumeClaim of yours, to use instead of a new one
 
 # A node port for each broker, for clients outside Kubernetes.
 external:
@@ -44,6 +48,7 @@ control:
 # Ports 2181 and up. Every pod that reaches them can create and delete topics and change configs, despite SASL and ACLs.
 zookeeper:
   enabled: false
+  firstNodePort: 0 # such as 30181, for a node port for each server; everyone who reaches a node then has those rights
 
 # Port 9876. Every pod that reaches it can read and write every topic, despite SASL and ACLs.
 rocketmq:
@@ -90,5 +95,6 @@ securityContext:
     drop: [ALL]
 
 podAnnotations: {}
+podLabels: {}
 nodeSelector: {}
 tolerations: []

@@ -15,6 +15,8 @@
 - --control-listen=0.0.0.0
 {{- if $v.persistence.enabled }}
 - --data-dir=/data
+- --grow
+- --prune
 {{- end }}
 {{- if $v.zookeeper.enabled }}
 - --zookeeper=2181

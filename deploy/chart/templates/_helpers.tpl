@@ -1,6 +1,7 @@
 {{/* The name of the StatefulSet and the headless Service. Kubernetes adds 11 characters to it in a label. */}}
 {{- define "brokersim.name" -}}
-{{- contains "brokersim" .Release.Name | ternary .Release.Name (printf "%s-brokersim" .Release.Name) | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- $name := contains "brokersim" .Release.Name | ternary .Release.Name (printf "%s-brokersim" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
 {{- end -}}
 
 {{- define "brokersim.labels" -}}

@@ -1,4 +1,27 @@
 {{- $name := include "brokersim.name" . -}}
+{{- $claim := .Values.persistence.existingClaim -}}
+{{- if and $claim (not .Values.persistence.enabled) }}
+{{- fail "persistence.existingClaim needs persistence.enabled" }}
+{{- end }}
+{{- include "brokersim.checkUpgrade" (list . (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+{{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+{{- if or .Values.sasl.enabled .Values.control.token }}
+{{- /*
+The process reads its Secrets only when it starts, so a hash of them replaces the pod after a change. The hash has a
+secret salt, because everyone who may read pods could otherwise test guesses of the passwords.
+*/}}
+{{- $salt := dig "data" "salt" "" (lookup "v1" "Secret" .Release.Namespace (printf "%s-salt" $name)) | default (randBytes 32) }}
+{{- $_ := set $annotations "brokersim/secrets" (list $salt .Values.sasl.users .Values.control.token | toJson | sha256sum) -}}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-salt
+  labels:
+    {{- include "brokersim.labels" . | nindent 4 }}
+data:
+  salt: {{ quote $salt }}
+---
+{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -16,11 +39,12 @@ spec:
     metadata:
       labels:
         {{- include "brokersim.selector" . | nindent 8 }}
-      {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
-      {{- if or .Values.sasl.enabled .Values.control.token }}
-      {{- /* The process reads its Secrets only when it starts, so a change must replace the pod. */}}
-      {{- $_ := set $annotations "brokersim/secrets" (list .Values.sasl.users .Values.control.token | toJson | sha256sum) }}
-      {{- end }}
+        {{- range $key, $value := .Values.podLabels }}
+        {{- if hasKey (include "brokersim.selector" $ | fromYaml) $key }}
+        {{- fail (printf "podLabels cannot set %s, because the Services select the pod by it" $key) }}
+        {{- end }}
+        {{ quote $key }}: {{ quote $value }}
+        {{- end }}
       {{- with $annotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
@@ -94,8 +118,14 @@ spec:
               readOnly: true
             {{- end }}
           {{- end }}
-      {{- if .Values.tls.enabled }}
+      {{- if or $claim .Values.tls.enabled }}
       volumes:
+        {{- with $claim }}
+        - name: data
+          persistentVolumeClaim:
+            claimName: {{ quote . }}
+        {{- end }}
+        {{- if .Values.tls.enabled }}
         - name: tls
           emptyDir:
             medium: Memory
@@ -105,8 +135,9 @@ spec:
             items:
               - {key: tls.crt, path: tls.crt}
               - {key: tls.key, path: tls.key}
+        {{- end }}
       {{- end }}
-  {{- if .Values.persistence.enabled }}
+  {{- if and .Values.persistence.enabled (not $claim) }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -9,7 +9,8 @@ metadata:
     brokersim/admin: "true"
   annotations:
     helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
+    {{- /* "helm uninstall" leaves hooks behind. An older Helm would delete the pod before --logs has read it. */}}
+    helm.sh/hook-delete-policy: before-hook-creation{{ if semverCompare ">=4.1.1-0" .Capabilities.HelmVersion.Version }},hook-succeeded{{ end }}
 spec:
   {{- include "brokersim.pod" . | nindent 2 }}
   restartPolicy: Never
