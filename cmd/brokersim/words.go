@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -15,17 +14,20 @@ import (
 // of brackets or quotes does not end the word.
 //
 // A comment begins at a "#" that is a word of its own, or that begins the line.
+//
+// An error does not quote the line, which may hold a password.
 func splitWords(line string) (words []string, _ error) {
-	for {
-		line = strings.TrimLeftFunc(line, unicode.IsSpace)
-		if rest, hash := strings.CutPrefix(line, "#"); line == "" || hash && (words == nil || atWordEnd(rest)) {
+	index := newLineIndex(line)
+	for at := 0; ; {
+		from := strings.TrimLeftFunc(line[at:], unicode.IsSpace)
+		if rest, hash := strings.CutPrefix(from, "#"); from == "" || hash && (words == nil || atWordEnd(rest)) {
 			return words, nil
 		}
-		word, rest, err := cutWord(line)
-		if err != nil {
-			return nil, err
+		word, end, problem := index.cutWord(len(line) - len(from))
+		if problem != "" {
+			return nil, fmt.Errorf("word %d: %s", len(words)+1, problem)
 		}
-		words, line = append(words, word), rest
+		words, at = append(words, word), end
 	}
 }
 
@@ -34,37 +36,34 @@ func atWordEnd(rest string) bool {
 	return rest == "" || unicode.IsSpace(r)
 }
 
-// jsonStart matches the beginning of a JSON object, or of an array of objects or strings.
-var jsonStart = regexp.MustCompile(`^[{\[][\s{\[]*"`)
-
-// cutWord returns the word at the beginning of the line, and what follows it.
-func cutWord(line string) (word, rest string, _ error) {
-	i := 0
-	for !atWordEnd(line[i:]) {
-		before, from := line[:i], line[i:]
-		_, size := utf8.DecodeRuneInString(from)
-		char := from[:size]
-		switch {
-		case closingQuotes[char] != nil && startsValue(before):
-			text, rest, ok := cutQuoted(from[size:], closingQuotes[char])
+// cutWord returns the word that begins at start and the position after it, or what is wrong with the word.
+func (x *lineIndex) cutWord(start int) (word string, end int, problem string) {
+	i, inValue := start, false // inValue: the word is past the only place where a quoted value can begin
+	for !atWordEnd(x.line[i:]) {
+		_, size := utf8.DecodeRuneInString(x.line[i:])
+		before, char, next := x.line[start:i], x.line[i:i+size], i+size
+		switch closers := closingQuotes[char]; {
+		case closers != nil && !inValue && startsValue(before):
+			text, end, ok := x.cutQuoted(next, closers)
 			if !ok {
-				return "", "", fmt.Errorf(`%.40q: close the quote, at the end of a word; write \" for a quote within quotes`, line)
+				return "", 0, `close the quote, at the end of a word; write \" for a quote within quotes`
 			}
-			return before + text, rest, nil
-		case closingQuotes[char] != nil && endsWithPunctuation(before): // as in key:"a value"
-			if _, rest, ok := cutQuoted(from[size:], closingQuotes[char]); ok {
-				size = len(from) - len(rest)
+			return before + text, end, ""
+		case closers != nil && endsWithPunctuation(before): // as in key:"a value"
+			inValue = inValue || strings.HasSuffix(before, "=")
+			if _, end, ok := x.cutQuoted(next, closers); ok {
+				next = end
 			}
 		case char == "{" || char == "[":
-			if n := bracketedLength(from); n > 0 {
-				size = n
-			} else if jsonStart.MatchString(from) && len(strings.Fields(from)) > 1 {
-				return "", "", fmt.Errorf("%.40q: close the bracket, or put the value in single quotes", line)
+			if end := x.afterClosingBracket(next); end > 0 {
+				next = end
+			} else if i < x.lastSpace && x.startsJSON(i) {
+				return "", 0, "close the bracket, or put the value in single quotes"
 			}
 		}
-		i += size
+		i = next
 	}
-	return line[:i], line[i:], nil
+	return x.line[start:i], i, ""
 }
 
 // startsValue reports whether a quote that follows before opens a quoted value, whose quotes are removed.
@@ -83,47 +82,17 @@ var closingQuotes = map[string][]string{
 	"\x93": {"\x94"}, "\x91": {"\x92"}, // Windows-1252
 }
 
-// cutQuoted returns the text before the closing quote, which must end a word, and what follows that quote.
+// cutQuoted returns the text from start to the closing quote, which must end a word, and the position after that quote.
 // A backslash escapes a quote, unless that would leave the word unterminated, as in "C:\dir\".
-func cutQuoted(s string, closers []string) (text, rest string, ok bool) {
+func (x *lineIndex) cutQuoted(start int, closers []string) (text string, end int, ok bool) {
 	for _, quote := range closers {
-		if end := indexUnescaped(s, quote); end >= 0 && atWordEnd(s[end+len(quote):]) {
-			return strings.ReplaceAll(s[:end], `\`+quote, quote), s[end+len(quote):], true
+		found := x.find(quote)
+		if at := firstFrom(found.unescaped, start); at >= 0 && atWordEnd(x.line[at+len(quote):]) {
+			return strings.ReplaceAll(x.line[start:at], `\`+quote, quote), at + len(quote), true
 		}
-		if text, rest, found := strings.Cut(s, quote); found && atWordEnd(rest) {
-			return text, rest, true
-		}
-	}
-	return "", "", false
-}
-
-// indexUnescaped returns the index of the first quote that no backslash escapes, or -1.
-func indexUnescaped(s, quote string) int {
-	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' {
-			i++
-		} else if strings.HasPrefix(s[i:], quote) {
-			return i
+		if at := firstFrom(found.all, start); at >= 0 && atWordEnd(x.line[at+len(quote):]) {
+			return x.line[start:at], at + len(quote), true
 		}
 	}
-	return -1
-}
-
-// bracketedLength returns the length of the text from an opening bracket to the one that closes it, or 0 if none
-// does. Brackets within strings do not count.
-func bracketedLength(s string) int {
-	depth := 0
-	for i := 0; i < len(s); i++ {
-		switch c := s[i]; {
-		case c == '{' || c == '[':
-			depth++
-		case c == '}' || c == ']':
-			if depth--; depth == 0 {
-				return i + 1
-			}
-		case (c == '"' || c == '\'') && strings.IndexByte("{[:,= \t", s[i-1]) >= 0:
-			i += indexUnescaped(s[i+1:], s[i:i+1]) + 1
-		}
-	}
-	return 0
+	return "", 0, false
 }

@@ -66,3 +66,25 @@ func TestUp_ReportsDamagedUTF16(t *testing.T) {
 	s.errs.waitFor(t, "the input is UTF-16")
 	s.end(t)
 }
+
+// A search from each unclosed bracket or quote would take many minutes for each of these lines.
+func TestSplitWords_TakesLinearTime(t *testing.T) {
+	const n = 200_000
+	for _, line := range []string{
+		strings.Repeat("[", 2*n), strings.Repeat("{ ", n), strings.Repeat("[", n) + `"`, "a" + strings.Repeat(":“", n),
+		strings.Repeat("a", n) + strings.Repeat("=="+`"a`, n), strings.Repeat(`"\" `, n),
+	} {
+		_, err := splitWords(line)
+		require.NoError(t, err)
+	}
+}
+
+func FuzzSplitWords(f *testing.F) {
+	for _, line := range []string{`a="b c" {"d": ['}', "\""]} # e`, "k:“a\\” \x93b\x94 [[ \"", `'\`} {
+		f.Add(line)
+	}
+	f.Fuzz(func(t *testing.T, line string) {
+		words, _ := splitWords(line)
+		require.LessOrEqual(t, len(strings.Join(words, " ")), len(line))
+	})
+}
