@@ -41,6 +41,7 @@ func (f *EndpointFaults) Delay(d time.Duration) (heal func()) {
 // ServeHTTP implements [http.Handler].
 func (e TokenEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxTokenRequest)
+	formErr := r.ParseForm() // comes before the delay, which may outlast the server's time limit for reading
 	if clock.Sleep(r.Context(), time.Duration(e.Faults.delay.Load())) != nil {
 		return
 	}
@@ -50,7 +51,7 @@ func (e TokenEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method != http.MethodPost:
 		w.Header().Set("Allow", http.MethodPost)
 		writeError(w, http.StatusMethodNotAllowed, "invalid_request", "send a POST request")
-	case r.ParseForm() != nil:
+	case formErr != nil:
 		writeError(w, http.StatusBadRequest, "invalid_request", "the form is malformed or too large")
 	case r.PostForm.Get("grant_type") != "client_credentials":
 		writeError(w, http.StatusBadRequest, "unsupported_grant_type", "send grant_type=client_credentials")
