@@ -14,14 +14,14 @@ var glossary string
 type Entry struct {
 	Words   []string // the terms that the entry explains
 	Meaning string
-	Demo    string // the name of the example that demonstrates them
+	Demo    string // the name of the example that demonstrates them, or "" if none does
 }
 
-// Glossary returns the rows of glossary.md that name a demo, in the order of the file.
+// Glossary returns the rows of glossary.md that have a column for a demo, in the order of the file.
 func Glossary() (entries []Entry) {
 	for line := range strings.Lines(glossary) {
 		if cells := strings.Split(strings.Trim(line, "| \r\n"), " | "); len(cells) == 3 && cells[0] != "word" {
-			entries = append(entries, Entry{strings.Split(cells[0], ", "), cells[1], cells[2]})
+			entries = append(entries, Entry{strings.Split(cells[0], ", "), cells[1], strings.TrimPrefix(cells[2], "-")})
 		}
 	}
 	return entries

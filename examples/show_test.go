@@ -88,6 +88,6 @@ func TestEveryExample_SurvivesLongPausesAndFits100Columns(t *testing.T) {
 func TestTheGlossaryNamesExamples(t *testing.T) {
 	require.NotEmpty(t, docs.Glossary())
 	for _, entry := range docs.Glossary() {
-		require.True(t, slices.ContainsFunc(All, func(e Example) bool { return e.Name == entry.Demo }), entry)
+		require.True(t, entry.Demo == "" || slices.ContainsFunc(All, func(e Example) bool { return e.Name == entry.Demo }), entry)
 	}
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,20 +24,56 @@ func glossaryCommand() *cobra.Command {
 	}
 }
 
-// printGlossary prints the glossary entries for words, or all entries if words is empty.
+// printGlossary prints the glossary entry of the term that words spell, or all entries if words is empty.
 func printGlossary(out io.Writer, words []string) error {
 	asked := strings.Join(strings.Fields(strings.Join(words, " ")), " ")
-	var known, found []string
+	entries := findEntries(asked)
+	if len(entries) == 0 {
+		var known, used []string
+		for _, e := range docs.Glossary() {
+			known = append(known, e.Words...)
+			if word, ok := e.In(asked); ok {
+				used = append(used, strconv.Quote(word))
+			}
+		}
+		hint := nearest.Hint(asked, known)
+		if hint == "" && used != nil {
+			hint = ", or ask for one of " + strings.Join(used, ", ")
+		}
+		return fmt.Errorf("the glossary has no entry for %.40q; omit the word to list all%s", asked, hint)
+	}
+	var texts []string
+	for _, e := range entries {
+		title := strings.Join(e.Words, ", ")
+		if e.Demo != "" {
+			title += " (brokersim demo " + e.Demo + ")"
+		}
+		texts = append(texts, title+"\n    "+e.Meaning+"\n")
+	}
+	_, err := io.WriteString(out, fold.Text(strings.Join(texts, "\n"), fold.Columns))
+	return output.IgnoreClosedPipe(err)
+}
+
+// findEntries returns the entries of a term, or else those of the terms that contain it, as "high watermark" contains
+// "watermark". An entry for only some of the asked words does not count: a share group is not a kind of "group".
+func findEntries(asked string) []docs.Entry {
+	if asked == "" {
+		return docs.Glossary()
+	}
+	normalize := strings.NewReplacer("-", " ", "_", " ").Replace
+	asked = normalize(strings.ToLower(asked))
+	forms := []string{asked, strings.TrimSuffix(asked, "s"), strings.TrimSuffix(asked, "d")}
+	var whole, partial []docs.Entry
 	for _, e := range docs.Glossary() {
-		known = append(known, e.Words...)
-		part := strings.Contains(" "+strings.Join(e.Words, " ")+" ", " "+strings.ToLower(asked)+" ") // matches part of a term, such as "watermark"
-		if _, used := e.In(asked); used || part || asked == "" {
-			found = append(found, fmt.Sprintf("%s (brokersim demo %s)\n    %s\n", strings.Join(e.Words, ", "), e.Demo, e.Meaning))
+		terms := "| " + normalize(strings.ToLower(strings.Join(e.Words, " | "))) + " |"
+		if slices.ContainsFunc(forms, func(form string) bool { return strings.Contains(terms, "| "+form+" |") }) {
+			whole = append(whole, e)
+		} else if slices.ContainsFunc(forms, func(form string) bool { return strings.Contains(terms, " "+form+" ") }) {
+			partial = append(partial, e)
 		}
 	}
-	if len(found) == 0 {
-		return fmt.Errorf("the glossary has no entry for %.40q; omit the word to list all%s", asked, nearest.Hint(asked, known))
+	if whole != nil {
+		return whole
 	}
-	_, err := io.WriteString(out, fold.Text(strings.Join(found, "\n"), fold.Columns))
-	return output.IgnoreClosedPipe(err)
+	return partial
 }
