@@ -53,6 +53,9 @@ func (c *config) listeners() []machine.Listener {
 	}
 	all := []machine.Listener{{Name: metadata.ClientListener, Hosts: c.hosts, FirstPort: c.firstPort}}
 	all[0].Advertise, all[0].FirstAdvertised, _ = hostAndPort(c.advertise)
+	if list, _ := c.advertisedList(); list != nil {
+		all[0].Advertise, all[0].Mapped = list[0].Host, list
+	}
 	for _, f := range c.extraListeners {
 		l := machine.Listener{Name: f.name, Hosts: f.hosts}
 		l.Advertise, l.FirstPort, _ = hostAndPort(f.advertise)
@@ -86,13 +89,41 @@ func (c *config) checkListeners() (errs []error) {
 	if host, wrong := invalidListenHost(c.hosts); wrong {
 		errs = append(errs, fmt.Errorf("Listen(%q): name an IP address without a port, as in \"127.0.0.1\"; use Advertise to set the advertised host name", host))
 	}
-	if host, port, err := hostAndPort(c.advertise); err != nil || !isHost(host) || port > 0 && (host == "" || port+c.membership.InitialBrokers-1 > maxPort) {
+	if list, err := c.advertisedList(); err != nil {
+		errs = append(errs, fmt.Errorf("Advertise(%q): %w", c.advertise, err))
+	} else if host, port, err := hostAndPort(c.advertise); list == nil && (err != nil || !isHost(host) || port > 0 && (host == "" || port+c.membership.InitialBrokers-1 > maxPort)) {
 		errs = append(errs, fmt.Errorf("Advertise(%q): name a host alone or with the port of broker 1, as in \"localhost:19092\"; the last port must be at most 65535", c.advertise))
 	}
 	if more := c.checkExtraListeners(); len(more) > 0 || len(errs) > 0 {
 		return append(errs, more...)
 	}
 	return slices.Concat(c.checkPorts(), c.checkZooKeeper(), c.checkZooKeeperListen())
+}
+
+// advertisedList returns the addresses of an [Advertise] option that has one for each broker, and nil for any other. A
+// port without a host belongs to the host before it.
+func (c *config) advertisedList() (list []machine.HostPort, _ error) {
+	if !strings.Contains(c.advertise, ",") {
+		return nil, nil
+	}
+	for item := range strings.SplitSeq(c.advertise, ",") {
+		item = strings.TrimSpace(item)
+		if _, err := strconv.Atoi(item); err == nil && list != nil {
+			item = net.JoinHostPort(list[len(list)-1].Host, item)
+		}
+		host, port, err := hostAndPort(item)
+		if err != nil || host == "" || !isHost(host) || port == 0 {
+			return nil, fmt.Errorf(`%q is not host:port; give one address for each broker, as in "localhost:32771,localhost:32768"`, item)
+		}
+		if slices.Contains(list, machine.HostPort{Host: host, Port: port}) {
+			return nil, fmt.Errorf("%q is given twice; give each broker an address of its own", item)
+		}
+		list = append(list, machine.HostPort{Host: host, Port: port})
+	}
+	if len(list) < c.brokers {
+		return nil, fmt.Errorf("%d addresses for %d brokers; give one for each broker", len(list), c.brokers)
+	}
+	return list, nil
 }
 
 var listenerName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)

@@ -100,7 +100,7 @@ func (c *config) rocketMQAddress() (bind, advertised string) {
 		host = *r.host
 	}
 	if r.beyondLoopback() {
-		advertised, _, _ = hostAndPort(c.advertise) // its port is that of the first broker
+		advertised = c.listeners()[0].Advertise
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port)), advertised
 }

@@ -28,3 +28,18 @@ func TestUp_AdvertisesOtherPortsThanItListensOn(t *testing.T) {
 		f.end(t)
 	}
 }
+
+func TestUp_AdvertisesAnAddressForEachBroker(t *testing.T) {
+	f := startFixture(t, "-n 3 --control --advertise a.invalid:32771,32768,[::1]:40000")
+	require.Equal(t, "a.invalid:32771,a.invalid:32768,[::1]:40000", f.BootstrapServers)
+	require.Contains(t, f.do("status").Output, "a.invalid:32768")
+	require.Contains(t, f.do("add").Output, "a.invalid:40001")
+	f.end(t)
+	for list, want := range map[string]string{
+		"a:1,a:2": "2 addresses for 3 brokers", "a:1,2,a:1": "given twice", "a:1,b,c:3": `"b" is not host:port`, "1,2,3": "not host:port", "a:1,2,70000": "not host:port",
+	} {
+		status, _, errs := runCommand(t.Context(), "up --port 0 --exit-on-eof --advertise "+list, "")
+		require.Equal(t, 2, status, list)
+		require.Contains(t, errs, want)
+	}
+}

@@ -21,6 +21,16 @@ type Listener struct {
 	FirstPort int      // port of broker 1, each further broker has the next one; 0: free ports
 
 	FirstAdvertised int // port that broker 1 advertises; 0: every broker advertises the port that it listens on
+
+	// Mapped has what brokers 1, 2 and so on advertise, if they do not follow FirstAdvertised. Further brokers advertise
+	// the host of Advertise, with the ports after the highest one here.
+	Mapped []HostPort
+}
+
+// A HostPort is an address that a broker advertises.
+type HostPort struct {
+	Host string
+	Port int
 }
 
 // An Address is where one broker accepts the clients of one listener. The broker's first incarnation
@@ -36,7 +46,7 @@ type Address struct {
 	advertised string   // host advertised to clients; "": the first of hosts
 
 	portOffset int // added to port for clients, if the listener has fixed ports
-	mappedPort int // the port for clients, if the listener has free ports; 0: port
+	mappedPort int // the port for clients, if it does not follow from port; 0: port
 }
 
 const memoryClientPort = 9092
@@ -48,7 +58,13 @@ func NewAddress(broker int32, l Listener, reserved func(port int) bool) *Address
 	if l.FirstPort > 0 {
 		a.port = l.FirstPort + int(broker) - 1
 	}
-	if l.FirstAdvertised > 0 && l.FirstPort > 0 {
+	if int(broker) <= len(l.Mapped) {
+		a.advertised, a.mappedPort = l.Mapped[broker-1].Host, l.Mapped[broker-1].Port
+	} else if l.Mapped != nil {
+		for _, m := range l.Mapped {
+			a.mappedPort = max(a.mappedPort, m.Port+int(broker)-len(l.Mapped))
+		}
+	} else if l.FirstAdvertised > 0 && l.FirstPort > 0 {
 		a.portOffset = l.FirstAdvertised - l.FirstPort // so that a range of ports is mapped as a whole, also for added brokers
 	} else if l.FirstAdvertised > 0 {
 		a.mappedPort = l.FirstAdvertised + int(broker) - 1
