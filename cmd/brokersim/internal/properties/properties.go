@@ -26,7 +26,14 @@ type Property struct {
 //
 // It follows java.util.Properties, but also accepts every encoding of package textinput, and ignores white space at
 // the end of a line.
-func Read(name string, source io.Reader) (all []Property, _ error) {
+func Read(name string, source io.Reader) ([]Property, error) { return read(name, source, true) }
+
+// ReadVerbatim is like Read, for librdkafka's files: a backslash neither escapes a character nor continues a line.
+func ReadVerbatim(name string, source io.Reader) ([]Property, error) {
+	return read(name, source, false)
+}
+
+func read(name string, source io.Reader, hasEscapes bool) (all []Property, _ error) {
 	limited := &io.LimitedReader{R: source, N: maxFileBytes + 1}
 	lines := textinput.NewReader(limited, maxFileBytes, textinput.MayBeData)
 	var pending strings.Builder // the lines of a property so far
@@ -65,6 +72,9 @@ func Read(name string, source io.Reader) (all []Property, _ error) {
 				continue
 			}
 			first = last
+		}
+		if !hasEscapes {
+			line = strings.ReplaceAll(line, `\`, `\\`)
 		}
 		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
 			pending.WriteString(line[:len(line)-1])
