@@ -54,6 +54,7 @@ type call struct {
 
 	seeds         []string
 	commandConfig string
+	settings      clientSettings // of commandConfig
 	json, remote  bool
 	timeout       time.Duration
 
@@ -66,14 +67,16 @@ type call struct {
 
 const unlimited = math.MaxInt
 
+const brokersVariable = "BROKERSIM_BROKERS"
+
 // subcommand returns a command that takes between least and most arguments, and has the flags common to all subcommands.
 func (e Env) subcommand(use, short string, least, most int, do func(*call) error) *cobra.Command {
 	c := &call{Env: e, cmd: &cobra.Command{Use: use, Short: short}}
 	f := c.cmd.Flags()
 	if e.Cluster == nil {
-		seeds := strings.Split(cmp.Or(os.Getenv("BROKERSIM_BROKERS"), "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"), ",")
+		seeds := strings.Split(cmp.Or(os.Getenv(brokersVariable), "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"), ",")
 		f.StringSliceVarP(&c.seeds, "brokers", "b", seeds, "the cluster; also --bootstrap-server or $BROKERSIM_BROKERS")
-		f.StringVar(&c.commandConfig, "command-config", "", "Java client properties file with the SASL and TLS settings")
+		f.StringVar(&c.commandConfig, "command-config", "", "client properties file, for Java or librdkafka, such as with SASL and TLS settings")
 		f.BoolVar(&c.remote, "remote", false, "allow changes to a cluster that is not on loopback")
 	}
 	f.BoolVar(&c.json, "json", false, "print JSON")
@@ -94,6 +97,9 @@ func (e Env) subcommand(use, short string, least, most int, do func(*call) error
 			return usageErrorf("too many arguments, starting at %.40q; usage: %s", c.args[most], strings.TrimSpace(cmd.UseLine()))
 		case c.timeout <= 0:
 			return usageErrorf("--timeout %s is not positive; try 30s", c.timeout)
+		}
+		if err := c.applyCommandConfig(); err != nil {
+			return err
 		}
 		return c.run(do)
 	}

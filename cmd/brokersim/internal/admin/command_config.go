@@ -1,183 +1,167 @@
 package admin
 
-// This file reads --command-config, the client properties file of Kafka's tools. Only the security settings are used.
+// This file applies --command-config, a client's properties file. Each line is obeyed, or named in a warning.
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
+	"maps"
 	"os"
-	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/oauth"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/brokersim/brokersim/cmd/brokersim/internal/properties"
+	"github.com/brokersim/brokersim/internal/nearest"
 )
 
-// clientSecurity is how a subcommand connects. The zero value is PLAINTEXT.
-type clientSecurity struct {
+// clientSettings holds the settings of --command-config that no flag has. The zero value is PLAINTEXT.
+type clientSettings struct {
+	clientID   string
+	noCommit   bool // "consume -g" commits no offsets
 	tls        *tls.Config
 	mechanisms []sasl.Mechanism
+	tokens     *tokenSource // nil without a token endpoint
 }
 
-// clientProperties holds the last value of each key.
-type clientProperties map[string]string
+// A flagProperty is a property that sets a flag, unless the command line has that flag or one that excludes it.
+type flagProperty struct {
+	command string
+	keys    []string          // Java's, then librdkafka's
+	flags   []string          // the flag to set, then those that exclude it
+	values  map[string]string // the flag's value for each of the property's; nil: the same
+}
 
-// maxCredentialBytes limits a PEM file, and a response of a token endpoint.
-const maxCredentialBytes = 4 << 20
+var flagProperties = []flagProperty{
+	{"consume", []string{"group.id"}, []string{"group", "partition"}, nil},
+	{"consume", []string{"isolation.level"}, []string{"read-committed"}, map[string]string{"read_committed": "true", "read_uncommitted": "false"}},
+	{"consume", []string{"auto.offset.reset"}, []string{"offset", "from-beginning"}, map[string]string{
+		"earliest": "start", "smallest": "start", "beginning": "start", "latest": "end", "largest": "end", "end": "end",
+		"none": "", "error": "", "by_duration": "", // "" is a valid value that consume cannot obey
+	}},
+	{"produce", []string{"acks", "request.required.acks"}, []string{"acks"}, map[string]string{"all": "all", "-1": "all", "1": "1", "0": "0"}},
+	{"produce", []string{"compression.type", "compression.codec"}, []string{"compression"}, map[string]string{
+		"none": "none", "gzip": "gzip", "snappy": "snappy", "lz4": "lz4", "zstd": "zstd",
+	}},
+}
 
-func readCommandConfig(file string) (s clientSecurity, err error) {
-	f, err := os.Open(file)
+// applyCommandConfig reads the file of --command-config, if there is one.
+func (c *call) applyCommandConfig() error {
+	if c.commandConfig == "" {
+		return nil
+	}
+	f, err := openClientFile(c.commandConfig)
 	if err != nil {
-		return s, err
+		return usageErrorf("--command-config: %w", err)
 	}
-	defer f.Close()
-	list, err := properties.Read(file, f)
-	if err != nil {
-		return s, err
+	c.takeSeeds(f)
+	for _, p := range flagProperties {
+		c.takeFlag(f, p)
 	}
-	p := clientProperties{}
-	for _, property := range list {
-		p[property.Key] = property.Value
+	c.settings.clientID = f.get("client.id")
+	if c.cmd.Name() == "consume" && c.flagSet("group") {
+		c.settings.noCommit = f.isFalse("enable.auto.commit")
 	}
-	protocol := strings.ToUpper(cmp.Or(p["security.protocol"], "PLAINTEXT"))
+	protocol := strings.ToUpper(cmp.Or(f.get("security.protocol"), "PLAINTEXT"))
 	transport, hasSASL := strings.CutPrefix(protocol, "SASL_")
 	if transport != "SSL" && transport != "PLAINTEXT" {
-		return s, fmt.Errorf("security.protocol=%.40q is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", protocol)
+		f.fail("security.protocol", "%.40q is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", protocol)
 	}
 	if transport == "SSL" {
-		if s.tls, err = p.tlsConfig(); err != nil {
-			return s, err
-		}
+		c.settings.tls = f.tlsConfig()
 	}
 	if hasSASL {
-		m, err := p.mechanism()
-		if err != nil {
-			return s, err
-		}
-		s.mechanisms = []sasl.Mechanism{m}
+		c.settings.logInAs(f)
 	}
-	return s, nil
+	if err := f.report(c.cmd.ErrOrStderr(), func(key string) string { return whyUnread(key, protocol) }); err != nil {
+		return usageErrorf("--command-config: %w", err)
+	}
+	return nil
 }
 
-// pem returns the PEM text of the "keystore" or the "truststore", from its file or from the inline keys.
-func (p clientProperties) pem(store string, inline ...string) ([]byte, error) {
-	file := p["ssl."+store+".location"]
-	if file == "" {
-		var text string
-		for _, key := range inline {
-			text += p[key]
+func (c *call) takeSeeds(f *clientFile) {
+	key := f.find("bootstrap.servers", "metadata.broker.list")
+	if key == "" {
+		return
+	}
+	if c.flagSet("brokers") || os.Getenv(brokersVariable) != "" {
+		f.read[key] = true
+		listed := splitSeeds(f.lines[key].Value)
+		if !slices.ContainsFunc(c.seeds, func(seed string) bool { return slices.Contains(listed, seed) }) {
+			f.ignore(key, "--brokers or "+brokersVariable+" names the cluster")
 		}
-		return []byte(pemBoundary.ReplaceAllString(text, "\n$0\n")), nil // a properties file has joined the lines
+		return
 	}
-	if !strings.EqualFold(p["ssl."+store+".type"], "PEM") {
-		return nil, fmt.Errorf("JKS and PKCS12 are not supported; convert the %s to PEM, and set ssl.%s.type=PEM", store, store)
+	c.seeds = splitSeeds(f.get(key))
+	if _, err := c.addresses(); err != nil {
+		f.fail(key, "%.80q is not a list of host:port, such as localhost:9092", f.lines[key].Value)
 	}
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, maxCredentialBytes))
 }
 
-var pemBoundary = regexp.MustCompile(`-----(BEGIN|END) [A-Z ]+-----`)
-
-func (p clientProperties) tlsConfig() (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	trusted, err := p.pem("truststore", "ssl.truststore.certificates")
-	if err != nil {
-		return nil, err
-	}
-	if len(trusted) > 0 {
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(trusted) {
-			return nil, errors.New("the truststore has no certificate in the PEM format")
+// splitSeeds splits bootstrap.servers, and drops each address's protocol, as Kafka's clients do.
+func splitSeeds(list string) (seeds []string) {
+	for seed := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
+		if _, rest, ok := strings.Cut(seed, "://"); ok {
+			seed = rest
 		}
+		seeds = append(seeds, seed)
 	}
-	own, err := p.pem("keystore", "ssl.keystore.key", "ssl.keystore.certificate.chain")
-	if err != nil || len(own) == 0 {
-		return config, err
-	}
-	cert, err := tls.X509KeyPair(own, own)
-	if err != nil {
-		return nil, fmt.Errorf("the keystore needs a certificate and an unencrypted key in the PEM format: %w", err)
-	}
-	config.Certificates = []tls.Certificate{cert}
-	return config, nil
+	return seeds
 }
 
-var (
-	jaasOption = regexp.MustCompile(`(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;]+))`)
-	jaasEscape = regexp.MustCompile(`\\(.)`)
-)
-
-func (p clientProperties) mechanism() (sasl.Mechanism, error) {
-	jaas := map[string]string{}
-	for _, m := range jaasOption.FindAllStringSubmatch(p["sasl.jaas.config"], -1) {
-		jaas[m[1]] = jaasEscape.ReplaceAllString(m[2]+m[3]+m[4], "$1")
+func (c *call) takeFlag(f *clientFile, p flagProperty) {
+	key := f.find(p.keys...)
+	if key == "" {
+		return
 	}
-	user, password := jaas["username"], jaas["password"]
-	var m sasl.Mechanism
-	switch name := strings.ToUpper(p["sasl.mechanism"]); name {
-	case "PLAIN":
-		m = plain.Auth{User: user, Pass: password}.AsMechanism()
-	case "SCRAM-SHA-256":
-		m = scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
-	case "SCRAM-SHA-512":
-		m = scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
-	case "OAUTHBEARER":
-		const prefix = "sasl.oauthbearer."
-		endpoint := p[prefix+"token.endpoint.url"]
-		id, secret := cmp.Or(p[prefix+"client.credentials.client.id"], jaas["clientId"]), cmp.Or(p[prefix+"client.credentials.client.secret"], jaas["clientSecret"])
-		if endpoint == "" || id == "" {
-			return nil, errors.New("OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, and clientId and clientSecret in sasl.jaas.config")
-		}
-		return oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
-			return fetchToken(ctx, endpoint, id, secret, cmp.Or(p[prefix+"scope"], jaas["scope"]))
-		}), nil
+	if c.cmd.Name() != p.command {
+		f.ignore(key, "only "+p.command+" uses it")
+		return
+	}
+	if i := slices.IndexFunc(p.flags, c.flagSet); i >= 0 {
+		f.ignore(key, "--"+p.flags[i]+" overrides it")
+		return
+	}
+	value, valid := f.get(key), true
+	if p.values != nil {
+		name, _, _ := strings.Cut(normalizeKeyword(value), ":") // as in by_duration:PT1H
+		value, valid = p.values[name]
+	}
+	switch {
+	case !valid:
+		f.fail(key, "%.40q is none of %s", f.lines[key].Value, strings.Join(slices.Sorted(maps.Keys(p.values)), ", "))
+	case value == "":
+		f.ignore(key, "use --"+p.flags[0])
 	default:
-		return nil, fmt.Errorf("sasl.mechanism=%.40q is none of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER", name)
+		if err := c.cmd.Flags().Set(p.flags[0], value); err != nil {
+			f.fail(key, "%w", err)
+		}
 	}
-	if user == "" || password == "" {
-		return nil, errors.New(`sasl.jaas.config needs username="..." and password="..."`)
-	}
-	return m, nil
 }
 
-// fetchToken gets a token with OAuth's client credentials grant.
-func fetchToken(ctx context.Context, endpoint, id, secret, scope string) (oauth.Auth, error) {
-	form := url.Values{"grant_type": {"client_credentials"}}
-	if scope != "" {
-		form.Set("scope", scope)
+// isFalse reports whether the file turns off a setting that is on by default.
+func (f *clientFile) isFalse(key string) bool {
+	value := normalizeKeyword(f.get(key))
+	if !slices.Contains([]string{"", "true", "1", "false", "0"}, value) {
+		f.fail(key, "%.40q is neither true nor false", value)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, strings.NewReader(form.Encode()))
-	if err != nil {
-		return oauth.Auth{}, err
+	return value == "false" || value == "0"
+}
+
+// commonKeys are the keys that a warning suggests for a mistyped one.
+var commonKeys = strings.Fields(`bootstrap.servers security.protocol sasl.mechanism sasl.jaas.config sasl.username sasl.password
+	group.id client.id isolation.level auto.offset.reset ssl.truststore.location ssl.keystore.location ssl.ca.location`)
+
+// whyUnread returns the reason why no code has read a key.
+func whyUnread(key, protocol string) string {
+	switch {
+	case strings.HasPrefix(key, "sasl.") && !strings.HasPrefix(protocol, "SASL_"), strings.HasPrefix(key, "ssl.") && !strings.HasSuffix(protocol, "SSL"):
+		return "security.protocol is " + protocol
+	case strings.HasPrefix(key, "config.providers"):
+		return "no value that is used needs it"
+	case strings.HasSuffix(key, "timeout.ms") && key != "session.timeout.ms":
+		return "use --timeout"
 	}
-	req.Close = true
-	req.SetBasicAuth(id, secret)
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return oauth.Auth{}, err
-	}
-	defer resp.Body.Close()
-	var body struct {
-		Token string `json:"access_token"`
-	}
-	if json.NewDecoder(io.LimitReader(resp.Body, maxCredentialBytes)).Decode(&body) != nil || body.Token == "" {
-		return oauth.Auth{}, fmt.Errorf("the token endpoint responded with %.60q and no token", resp.Status)
-	}
-	return oauth.Auth{Token: body.Token}, nil
+	return fmt.Sprintf("this subcommand does not use it%s", nearest.Hint(key, commonKeys))
 }

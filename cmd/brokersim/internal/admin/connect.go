@@ -3,16 +3,13 @@ package admin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -20,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/clients/franz"
-	"github.com/brokersim/brokersim/internal/errno"
 )
 
 // An accessMode says whether a subcommand changes the cluster.
@@ -107,16 +103,10 @@ func (c *call) connect(i accessMode) error {
 	} else if c.Dial != nil {
 		dial = c.Dial
 	}
-	var security clientSecurity
-	if c.commandConfig != "" {
-		if security, err = readCommandConfig(c.commandConfig); err != nil {
-			return usageErrorf("--command-config: %w", err)
-		}
-	}
-	dial = franz.Secure(dialer{seeds, dial}, security.tls).Dial
+	dial = franz.Secure(dialer{seeds, dial}, c.settings.tls).Dial
 	c.options = []kgo.Opt{
-		kgo.SASL(security.mechanisms...),
-		kgo.ClientID("brokersim"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond), kgo.WithHooks(&c.throttle),
+		kgo.SASL(c.settings.mechanisms...),
+		kgo.ClientID(cmp.Or(c.settings.clientID, "brokersim")), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond), kgo.WithHooks(&c.throttle),
 		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if err := c.checkLoopback(i, addr); err != nil { // a broker may join later
 				return nil, err
@@ -182,19 +172,10 @@ func (c *call) probe(seeds []string) (seed string, brokers []kmsg.MetadataRespon
 	if seed != "" {
 		return seed, brokers, nil
 	}
-	cause, remedy := errs[0].Error(), `start one with "brokersim up", or name a running broker with -b HOST:PORT`
-	if ctx.Err() != nil {
-		cause = fmt.Sprintf("no response for %s; --timeout waits longer", timeout)
-	} else if sys, ok := errors.AsType[*os.SyscallError](errs[0]); ok {
-		cause = sys.Err.Error()
+	if ctx.Err() == nil {
+		timeout = 0
 	}
-	if ctx.Err() == nil && !errno.Is(errs[0], syscall.ECONNREFUSED) && !errors.As(errs[0], new(*net.DNSError)) {
-		remedy += "; a secured cluster needs the right --command-config FILE"
-	}
-	if c.Cluster != nil {
-		remedy = `"dump" shows which brokers are down`
-	}
-	return "", nil, fmt.Errorf("no cluster responds at %s (%s); %s", strings.Join(seeds, ","), cause, remedy)
+	return "", nil, c.probeError(seeds, errs, timeout)
 }
 
 func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }

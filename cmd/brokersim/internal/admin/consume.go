@@ -159,7 +159,7 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 		if err := out.Flush(); err != nil {
 			return output.IgnoreClosedPipe(err)
 		}
-		if r.group != "" && len(records) > 0 { // commit even after an interrupt, because the records were printed
+		if r.group != "" && !c.settings.noCommit && len(records) > 0 { // commit even after an interrupt, because the records were printed
 			ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
 			err := client.CommitRecords(ctx, records...)
 			cancel()

@@ -46,7 +46,7 @@ func (c *call) openGroup(i accessMode) (g describedGroup, committed offsets, _ e
 		return g, nil, err
 	}
 	if err := checkExist("group", c.args, groups.Groups()); err != nil {
-		return g, nil, unknownGroup{err}
+		return g, nil, cmp.Or(c.checkGroupAllowed(c.args[0]), error(unknownGroup{err}))
 	}
 	if groups[c.args[0]].ProtocolType == shareKind {
 		return c.openShareGroupAsGroup(i)

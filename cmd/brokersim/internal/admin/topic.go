@@ -166,6 +166,9 @@ func (e Env) topicDelete() *cobra.Command {
 		if err := c.connect(readWrite); err != nil {
 			return err
 		}
+		if err := c.checkTopicsAllowed(c.args); err != nil {
+			return err
+		}
 		if err := checkExist("topic", c.args, c.meta.Topics.Names()); err != nil && !ifExists {
 			return err
 		}
