@@ -21,6 +21,7 @@ type commandParser struct {
 	shell   *shell // nil if the command has come from the viewer or through the control API
 	command shellCommand
 	words   []string
+	timeout string // the timeout that the control API has given for "wait", or ""
 	err     error
 	named   []string // the nodes that the command has named or added, for the response of the control API
 }

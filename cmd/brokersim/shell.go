@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/console"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
 )
@@ -147,7 +148,7 @@ func (d *shell) executeInput() {
 			running.Go(func() {
 				defer close(done)
 				if err := d.execute(line); err != nil && d.ctx.Err() == nil {
-					d.report(fmt.Sprintf("%.60q", strings.TrimSpace(line)), err)
+					d.report(fmt.Sprintf("%.60q", control.Command{Line: line}), err)
 				}
 			})
 			if d.console == nil && d.holdsUpScript(line) {

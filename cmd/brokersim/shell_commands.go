@@ -3,8 +3,10 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
 	"github.com/brokersim/brokersim/internal/fold"
 	"github.com/brokersim/brokersim/internal/nearest"
 )
@@ -22,6 +24,11 @@ type shellCommand struct {
 }
 
 func (v shellCommand) usage() string { return strings.TrimSpace(v.name + " " + v.params) }
+
+// takesNames reports whether an argument may be a name or a password that contains white space.
+func (v shellCommand) takesNames() bool {
+	return slices.ContainsFunc([]string{"USER", "ACL", "CONDITION", "RACK"}, func(param string) bool { return strings.Contains(v.params, param) })
+}
 
 // clusterCommands returns the commands that inject faults into the cluster, repair it or print its state.
 func clusterCommands() []shellCommand {
@@ -81,11 +88,13 @@ func withoutArgs(do func(*commandParser)) func(*commandParser) error {
 	}
 }
 
-// executeLine executes a line from the shell, the viewer or the control API.
-func (p *commandParser) executeLine(line string) (err error) {
-	if p.words, err = splitWords(line); err != nil {
-		return err
+// executeLine executes a line from the shell, the viewer or the control API. The args follow the line's words.
+func (p *commandParser) executeLine(line string, args ...string) error {
+	words, err := splitWords(line)
+	if err != nil {
+		return fmt.Errorf("%.60q: %w", control.Command{Line: line}, err)
 	}
+	p.words = append(words, args...)
 	return p.execute()
 }
 
@@ -99,7 +108,17 @@ func (p *commandParser) execute() (err error) {
 	if p.command, err = p.readCommand(); err != nil {
 		return err
 	}
+	if !p.command.takesNames() { // a user may quote several words together, as in: brokersim kill "leader orders-0"
+		p.words = strings.Fields(strings.Join(p.words, " "))
+	}
 	return p.command.do(p)
+}
+
+// splitNextWord replaces the next word by its own words. It serves commands whose arguments a user may quote as a whole.
+func (p *commandParser) splitNextWord() {
+	if words, err := splitWords(p.peek()); err == nil && len(words) > 1 {
+		p.words = append(words, p.words[1:]...)
+	}
 }
 
 var synonyms = map[string]string{"exit": "quit", "?": "help"}

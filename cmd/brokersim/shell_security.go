@@ -24,6 +24,10 @@ func securityCommands() []shellCommand {
 func changeACL(change func(*brokersim.Cluster, context.Context, ...brokersim.ACL) error) func(*commandParser) error {
 	return func(p *commandParser) error {
 		deny := p.skip("deny")
+		if len(p.words) == 1 { // the ACL is quoted as a whole, as for --allow
+			p.splitNextWord()
+			deny = deny || p.skip("deny")
+		}
 		a, ok := parseACL(p.words, deny)
 		if !ok {
 			return errors.New("an ACL is " + aclParams + ", as in: " + p.command.name + " ann read,write topic:orders")

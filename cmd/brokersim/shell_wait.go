@@ -72,6 +72,7 @@ func conditionsLegend() string {
 }
 
 func wait(p *commandParser) error {
+	p.splitNextWord()
 	p.skip("for")
 	byName := map[string]condition{}
 	for _, c := range conditions() {
@@ -82,7 +83,11 @@ func wait(p *commandParser) error {
 		return p.err
 	}
 	p.command.params = c.usage() + " [TIME]" // for the usage in errors
-	cond, timeout := c.read(p), optional(p, p.duration, defaultWait)
+	cond := c.read(p)
+	if p.timeout != "" {
+		p.words = append(p.words, p.timeout)
+	}
+	timeout := optional(p, p.duration, defaultWait)
 	if err := p.end(); err != nil {
 		return err
 	}

@@ -119,7 +119,7 @@ func (s *servers) serve(ctx context.Context, out io.Writer) error {
 
 func (s *servers) serveViewer(ctx context.Context, out io.Writer) error {
 	execute := func(line string, out io.Writer) error {
-		_, err := s.execute(ctx, line, out)
+		_, err := s.execute(ctx, control.Command{Line: line}, out)
 		return err
 	}
 	clients := toolbar.New(s.c, strings.Join(s.c.Addrs(), ","))
@@ -155,9 +155,9 @@ func viewerExamples() (all []live.Story) {
 }
 
 // execute executes a command that has arrived from the viewer or through the control API.
-func (s *servers) execute(ctx context.Context, line string, out io.Writer) (nodes []string, _ error) {
-	p := &commandParser{ctx: ctx, c: s.c, out: out}
-	err := p.executeLine(line)
+func (s *servers) execute(ctx context.Context, command control.Command, out io.Writer) (nodes []string, _ error) {
+	p := &commandParser{ctx: ctx, c: s.c, out: out, timeout: command.Timeout}
+	err := p.executeLine(command.Line, command.Args...)
 	return p.named, err
 }
 

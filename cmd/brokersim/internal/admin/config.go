@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
 )
 
 // A resource is what configs apply to: a topic, a group, one broker, or, if all fields are empty, the whole cluster.
@@ -82,6 +84,9 @@ func configChanges(set, unset []string) (changes []kadm.AlterConfig, _ error) {
 	for _, pair := range set {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || normalizeKeyword(key) == "" {
+			if slices.ContainsFunc(set, control.IsSecretConfig) { // the word may be a part of the password
+				pair = control.Hidden
+			}
 			return nil, usageErrorf("config %.60q: want key=value as one word, such as retention.ms=60000", pair)
 		}
 		changes = append(changes, kadm.AlterConfig{Op: kadm.SetConfig, Name: normalizeKeyword(key), Value: new(strings.TrimSpace(value))})
@@ -165,7 +170,9 @@ func (c *call) alter(r resource, changes []kadm.AlterConfig, done *table) error 
 	for _, change := range changes {
 		var value any
 		if change.Value != nil {
-			value = *change.Value
+			if value = *change.Value; all[change.Name].Sensitive || control.IsSecretConfig(change.Name) {
+				value = control.Hidden
+			}
 		}
 		done.add(r.String(), change.Name, value)
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -127,17 +128,20 @@ func ShellCommand(use, short string) *cobra.Command {
 		least = 1
 	}
 	return withControlFlags(Env{}.subcommand(use, short, least, unlimited, func(c *call) error {
+		if i := slices.IndexFunc(c.args, func(arg string) bool { return !utf8.ValidString(arg) }); i >= 0 {
+			return usageErrorf("argument %d is not UTF-8, which the control API needs; set the terminal's encoding to UTF-8", i+1)
+		}
 		controlAPI, err := c.controlAPI(readWrite)
 		if err != nil {
 			return err
 		}
-		line := strings.Join(strings.Fields(c.cmd.Name()+" "+strings.Join(c.args, " ")), " ")
+		line := control.Command{Line: c.cmd.Name(), Args: c.args}.String()
 		c.progress.setMessage("waiting for the end of " + strconv.Quote(line))
 		ctx := c.ctx
 		if c.cmd.Name() == "wait" && !c.flagSet("timeout") {
 			ctx = c.cmd.Context() // the command has its own timeout, whose error says what was missing
 		}
-		result, err := controlAPI.Do(ctx, line)
+		result, err := controlAPI.Do(ctx, c.cmd.Name(), c.args...)
 		if err != nil {
 			return err
 		}

@@ -99,6 +99,9 @@ func rejectUnknownSubcommands(cmd *cobra.Command) {
 
 func flagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if strings.Contains(cmd.Use, "PASSWORD") && (ok || errors.As(err, new(*pflag.InvalidSyntaxError))) { // err quotes the argument
+		return fmt.Errorf(`an argument begins with "-" and is not a flag; for such a password write: %s [flags] -- USER PASSWORD`, cmd.CommandPath())
+	}
 	if !ok {
 		if bad, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 			f := bad.GetFlag()

@@ -112,8 +112,8 @@ func TestControlAPI_IsFoundWhileAllBrokersAreDown(t *testing.T) {
 	server.SetBackend(&control.Backend{
 		Cluster: c.Cluster,
 		Info:    func() control.Info { return control.Info{BootstrapServers: strings.Join(c.Addrs(), ",")} },
-		Execute: func(_ context.Context, line string, _ io.Writer) ([]string, error) {
-			if line != "kill 1" {
+		Execute: func(_ context.Context, command control.Command, _ io.Writer) ([]string, error) {
+			if command.Line != "kill 1" {
 				return nil, errors.New("kill what?")
 			}
 			return []string{"broker-1"}, c.Broker(1).Kill()

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
+	"strings"
 )
 
 // A Client calls the control API.
@@ -38,9 +40,12 @@ func (c Client) State(ctx context.Context) (s State, err error) {
 	return s, err
 }
 
-// Do executes a shell command such as "kill 2".
-func (c Client) Do(ctx context.Context, line string) (r Result, err error) {
-	err = c.call(ctx, "/v1/commands", CommandRequest{line}, &r)
+// Do executes a shell command such as "kill 2". The args become further words of the command, unchanged.
+func (c Client) Do(ctx context.Context, line string, args ...string) (r Result, err error) {
+	if !slices.ContainsFunc(args, func(arg string) bool { return !plainWord.MatchString(arg) }) {
+		line, args = strings.Join(append([]string{line}, args...), " "), nil // the API of an earlier release has no key "args"
+	}
+	err = c.call(ctx, "/v1/commands", CommandRequest{line, args}, &r)
 	return r, err
 }
 

@@ -42,7 +42,8 @@ type Usage struct {
 
 // A CommandRequest asks the server to execute a shell command.
 type CommandRequest struct {
-	Command string `json:"command"`
+	Command string   `json:"command"`
+	Args    []string `json:"args,omitempty"`
 }
 
 // A WaitRequest asks the server to respond when a condition holds.

@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/brokersim/brokersim"
 )
@@ -12,9 +13,22 @@ type prometheusText string
 
 var escapeLabel = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// label formats a label. Clients choose the ids of groups, so a value may hold any bytes.
+// label formats a label. Clients choose the ids of groups, so a value may hold any bytes, while Prometheus wants UTF-8.
+// Each invalid byte becomes U+FFFD and two hexadecimal digits. So do the bytes of U+FFFD itself, so that different
+// values never give the same series.
 func label(name string, value any) string {
-	return name + `="` + escapeLabel.Replace(strings.ToValidUTF8(fmt.Sprint(value), "\ufffd")) + `"`
+	var valid strings.Builder
+	for text := fmt.Sprint(value); text != ""; {
+		r, size := utf8.DecodeRuneInString(text)
+		if r == utf8.RuneError {
+			fmt.Fprintf(&valid, "\ufffd%02x", text[0])
+			size = 1
+		} else {
+			valid.WriteRune(r)
+		}
+		text = text[size:]
+	}
+	return name + `="` + escapeLabel.Replace(valid.String()) + `"`
 }
 
 // A metricWriter writes metrics, one family after another.

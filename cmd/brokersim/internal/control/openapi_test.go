@@ -114,8 +114,8 @@ func newBackend(t *testing.T) *Backend {
 		Info:    func() Info { return Info{Brokers: map[string]string{}, Listeners: map[string]string{}} },
 		Help:    Help{[]Usage{}, []Usage{}},
 		Check:   func() []error { return []error{errors.New("two leaders")} },
-		Execute: func(ctx context.Context, line string, out io.Writer) ([]string, error) {
-			switch strings.TrimPrefix(line, "wait ") {
+		Execute: func(ctx context.Context, command Command, out io.Writer) ([]string, error) {
+			switch strings.TrimPrefix(command.Line, "wait ") {
 			case "rejected":
 				return nil, errors.New("no")
 			case "late":

@@ -114,7 +114,7 @@ func (c call) command() (any, error) {
 	if line == "" || strings.ContainsAny(line, "\r\n") {
 		return nil, statusErrorf(http.StatusBadRequest, `"command" must be one line, such as "kill 2"`)
 	}
-	return c.execute(line)
+	return c.execute(Command{Line: line, Args: r.Args})
 }
 
 func (c call) wait() (any, error) {
@@ -122,22 +122,22 @@ func (c call) wait() (any, error) {
 	if err := c.decode(&r, `{"condition": "full-isr", "timeout_ms": 5000}`); err != nil {
 		return nil, err
 	}
-	line := "wait " + strings.TrimSpace(r.Condition)
+	command := Command{Line: "wait " + strings.TrimSpace(r.Condition)}
 	if r.TimeoutMS != nil {
-		line += fmt.Sprintf(" %dms", *r.TimeoutMS)
+		command.Timeout = fmt.Sprintf("%dms", *r.TimeoutMS)
 	}
-	return c.execute(line)
+	return c.execute(command)
 }
 
-func (c call) execute(line string) (any, error) {
+func (c call) execute(command Command) (any, error) {
 	ctx, cancel := context.WithCancel(c.req.Context())
 	defer cancel()
 	out, before := &limitedOutput{full: cancel}, lastSeq(c.Cluster)
-	nodes, err := c.Execute(ctx, line, out)
+	nodes, err := c.Execute(ctx, command, out)
 	if out.exceeded {
 		err = errTooMuchOutput
 	}
-	return Result{Command: line, Nodes: list(nodes), Output: out.text.String(), After: before}, err
+	return Result{Command: command.String(), Nodes: list(nodes), Output: out.text.String(), After: before}, err
 }
 
 var errTooMuchOutput = fmt.Errorf("the command prints more than %d MiB; ask for less, or use a Kafka client", maxOutputBytes>>20)

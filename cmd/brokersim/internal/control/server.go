@@ -22,7 +22,7 @@ type Backend struct {
 	// Info returns the current addresses.
 	Info func() Info
 	// Execute runs a shell command such as "kill 2", and returns the nodes that the command named or added.
-	Execute func(ctx context.Context, line string, out io.Writer) (nodes []string, err error)
+	Execute func(ctx context.Context, command Command, out io.Writer) (nodes []string, err error)
 	// Check returns an error for each invariant that the cluster violates.
 	Check func() []error
 	Help  Help

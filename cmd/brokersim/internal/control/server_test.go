@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 
@@ -130,7 +131,7 @@ func TestServer_BoundsItsWorkAndEndsItOnClose(t *testing.T) {
 func TestMetrics_EscapeTheNamesThatClientsChoose(t *testing.T) {
 	text := string(metricsOf(State{Groups: []Group{{ID: "a\"\\\n\xff", Offsets: []Offset{{"orders", 0, 3, 4}, {"orders", 1, 3, -1}}}}}))
 	require.Contains(t, text, "# TYPE brokersim_events_total counter\nbrokersim_events_total 0\n")
-	require.True(t, strings.HasSuffix(text, "gauge\n"+`brokersim_group_lag{group="a\"\\\n`+"\ufffd"+`",topic="orders",partition="0"} 4`+"\n"), text)
+	require.True(t, strings.HasSuffix(text, "gauge\n"+`brokersim_group_lag{group="a\"\\\n`+"\ufffdff"+`",topic="orders",partition="0"} 4`+"\n"), text)
 }
 
 // A body is decoded, or rejected with a short message.
@@ -144,4 +145,15 @@ func FuzzCommandBody(f *testing.F) {
 			require.Less(t, len(err.Error()), 1000)
 		}
 	})
+}
+
+func TestMetrics_DifferentGroupsHaveDifferentSeries(t *testing.T) {
+	seen := map[string]bool{}
+	for _, id := range []string{"a\xff", "a\xfe", "a\xff\xfe", "a\ufffd", "a\ufffdff", `a\xff`, "aä"} {
+		text := label("group", id)
+		require.True(t, utf8.ValidString(text), text)
+		require.False(t, seen[text], text)
+		seen[text] = true
+	}
+	require.True(t, seen[`group="aä"`])
 }
