@@ -97,7 +97,11 @@ func (s *securityFlags) options() (opts []brokersim.Option, err error) {
 	}
 	var acls []brokersim.ACL
 	for i, text := range slices.Concat(s.allow, s.deny) {
-		a, ok := parseACL(strings.Fields(text), i >= len(s.allow))
+		words, err := splitWords(text)
+		if err != nil {
+			return nil, fmt.Errorf("the ACL %.80q: %w", text, err)
+		}
+		a, ok := parseACL(words, i >= len(s.allow))
 		if !ok {
 			return nil, fmt.Errorf("the ACL %.80q: want %s, such as 'ann read,write topic:orders'", text, aclParams)
 		}
@@ -125,12 +129,19 @@ func parseACL(words []string, deny bool) (a brokersim.ACL, ok bool) {
 	return a, true
 }
 
-// serve writes the clients' files and starts the token endpoint, whose URL it returns. stop is never nil.
+// serve starts the token endpoint, whose URL it returns, and writes the clients' files. stop is never nil.
 func (s *securityFlags) serve(ctx context.Context, c *brokersim.Cluster) (tokenURL string, stop func(), err error) {
-	stop = func() {}
-	if err := s.writeClientFiles(c); err != nil {
+	if tokenURL, stop, err = s.serveTokens(ctx, c); err != nil {
+		return "", stop, err
+	}
+	if err := s.writeClientFiles(c, tokenURL); err != nil {
 		return "", stop, fmt.Errorf("--tls: %w", err)
 	}
+	return tokenURL, stop, nil
+}
+
+func (s *securityFlags) serveTokens(ctx context.Context, c *brokersim.Cluster) (tokenURL string, stop func(), err error) {
+	stop = func() {}
 	if s.tokenPort < 0 {
 		return "", stop, nil
 	}
