@@ -20,7 +20,7 @@ func writeProperties(t *testing.T, text string) string {
 func TestImportConfigs_NeverSetListenersOrDirectories(t *testing.T) {
 	u := up{properties: []string{writeProperties(t, "num.partitions = 4\nlisteners=PLAINTEXT://0.0.0.0:9092\nlog.dirs=/var/kafka\nnode.id=1\ninter.broker.protocol.version=3.6")}}
 	environ := []string{
-		"KAFKA_NUM_PARTITIONS=5", "KAFKA_CFG_MIN_INSYNC_REPLICAS= 2", "KAFKA_LOG_DIR=/var/kafka", "KAFKA_LISTENERS=PLAINTEXT://:9092",
+		"KAFKA_NUM_PARTITIONS=5", "KAFKA_CFG_MIN_INSYNC_REPLICAS= 2", "KAFKA_LOG_DIR=/var/kafka", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://:9092",
 		"KAFKA_HEAP_OPTS=-Xmx1g", "KAFKA_PORT=tcp://192.0.2.1:9092", "KAFKA_SERVICE_HOST=192.0.2.1", "HOME=/",
 	}
 	configs, err := u.importConfigs(environ, io.Discard)
@@ -31,13 +31,13 @@ func TestImportConfigs_NeverSetListenersOrDirectories(t *testing.T) {
 	var warnings strings.Builder
 	configs, err = u.importConfigs(environ, &warnings)
 	require.NoError(t, err)
-	require.Equal(t, []string{"num.partitions=4", "min.insync.replicas=2", "num.partitions=5"}, configs)
+	require.Equal(t, []string{"num.partitions=5", "min.insync.replicas=2"}, configs)
 	require.Equal(t, `server.properties:2: "listeners" is ignored; use --port, --listen and --listener
 server.properties:3: "log.dirs" is ignored; use --data-dir
 server.properties:4: "node.id" is ignored; use --brokers, which numbers the brokers from 1
 server.properties:5: "inter.broker.protocol.version" is ignored; Kafka 4 has removed it
+KAFKA_ADVERTISED_LISTENERS: "advertised.listeners" is ignored; use --advertise and --listener
 KAFKA_HEAP_OPTS: "heap.opts" is ignored; Apache Kafka has no such broker config
-KAFKA_LISTENERS: "listeners" is ignored; use --port, --listen and --listener
 KAFKA_LOG_DIR: "log.dir" is ignored; use --data-dir
 `, strings.NewReplacer("brokersim: warning: ", "", u.properties[0], "server.properties").Replace(warnings.String()))
 }
@@ -48,10 +48,10 @@ func TestImportConfigs_NameThePlaceOfAMistake(t *testing.T) {
 		"num.partitons=3":                         `server.properties:1: .*did you mean "num.partitions"`,
 		"=3":                                      `server.properties:1: `,
 	} {
-		_, err := up{properties: []string{writeProperties(t, text)}}.importConfigs(nil, io.Discard)
+		_, err := (&up{properties: []string{writeProperties(t, text)}}).importConfigs(nil, io.Discard)
 		require.Regexp(t, want, err)
 	}
-	_, err := up{kafkaEnv: true}.importConfigs([]string{"KAFKA_NUM_PARTITIONS=few"}, io.Discard)
+	_, err := (&up{kafkaEnv: true}).importConfigs([]string{"KAFKA_NUM_PARTITIONS=few"}, io.Discard)
 	require.ErrorContains(t, err, "KAFKA_NUM_PARTITIONS: ")
 }
 
