@@ -78,6 +78,7 @@ func TestCommandConfig_LogsInOrNamesTheCause(t *testing.T) {
 		)
 		for _, step := range []struct{ properties, line, complaints string }{
 			{ann, "topic list", "^$"},
+			{ann, "topics --command-config overridden --list", "^$"},
 			{java + `password="se\\\\cret" /* password="old" */;`, "topic list", "^$"},
 			{java + `password=${env:ANN};` + env, "topic list", "^$"},
 			{java + `password=${env:NOT_SET};` + env, "topic list", `F:4: .*"NOT_SET" is not set`},

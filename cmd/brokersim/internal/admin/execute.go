@@ -51,7 +51,7 @@ func subcommandsFirst(at *cobra.Command, args []string) []string {
 			at, subcommands = below[n], append(subcommands, name)
 		case typed == "--json", typed == "--remote", name != typed && strings.Contains(name, "="):
 			flags = append(flags, args[0])
-		case len(args) > 1 && slices.Contains(strings.Fields("-b --brokers --bootstrap-server --timeout -t --topic -g --group"), typed):
+		case len(args) > 1 && slices.Contains(strings.Fields("-b --brokers --bootstrap-server --command-config --timeout -t --topic -g --group"), typed):
 			flags, args = append(flags, args[:2]...), args[1:]
 		default:
 			return append(subcommands, args...) // left to rejectUnknownSubcommands, or to cobra's built-in commands
