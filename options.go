@@ -115,7 +115,8 @@ func Listen(hosts ...string) Option { return option(func(c *config) { c.hosts = 
 
 // Advertise sets the host name that brokers tell clients to use; the default is
 // the first address of [Listen]. With a port, as in "localhost:19092", broker 1 advertises that port and each further
-// broker the next one, while they still listen on those of [Ports]. Use this behind a port mapping.
+// broker the next one, while they still listen on those of [Ports]. Use this behind a port mapping. If the mapped ports
+// are not consecutive, list one for each broker, as in "localhost:32771,32768,32790"; each may have its own host.
 func Advertise(host string) Option { return option(func(c *config) { c.advertise = host }) }
 
 // InMemoryClients makes the cluster open no socket: clients must use

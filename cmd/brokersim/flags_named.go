@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -98,8 +99,11 @@ func setPort(port *int, text string) error {
 
 // takePorts assigns each positional argument to the optionalPort flag that precedes it, and rejects any other.
 func takePorts(at map[int]*int) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error {
+	return func(cmd *cobra.Command, args []string) error {
 		for i, arg := range args {
+			if at[i] == nil && cmd.Flags().Changed("user") { // the argument may be a password
+				return errors.New(`up takes only flags; write a user as one argument, such as --user 'ann:two words'`)
+			}
 			if at[i] == nil {
 				return fmt.Errorf(`up takes only flags, not %.40q; "brokersim up -h" lists them`, arg)
 			}

@@ -55,6 +55,7 @@ func TestWrongCommandLinesGetOneClearLineAndStatusTwo(t *testing.T) {
 		{"up --listener docker=localhost@there", `"there" is not an address to listen on`},
 		{"up --nonsense", "--nonsense"},
 		{"up now", "now"},
+		{"up --sasl --user ann secret", "write a user as one argument"},
 		{"down", "down"},
 	} {
 		t.Run(c.args, func(t *testing.T) {

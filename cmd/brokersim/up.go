@@ -92,7 +92,7 @@ Each flag has an environment variable, such as BROKERSIM_UP_DATA_DIR for --data-
 	f.StringSliceVar(&u.racks, "racks", nil, "racks of brokers 1, 2 and so on, such as east,west,north")
 	f.IntVar(&u.port, "port", 9092, "port of broker 1; each further broker takes the next one; 0 selects free ports")
 	f.StringSliceVar(&u.listen, "listen", []string{"127.0.0.1", "::1"}, "addresses to listen on")
-	f.StringVar(&u.advertise, "advertise", "", "host advertised to clients, or host:port of broker 1 behind a port mapping (default: the first --listen)")
+	f.StringVar(&u.advertise, "advertise", "", "host advertised to clients, or behind a port mapping host:port of broker 1, or a list with one for each broker (default: the first --listen)")
 	f.StringArrayVar(&u.listeners, "listener", nil, "additional listener of each broker, as name=host[:port][@address,...]; repeatable")
 	f.StringArrayVarP(&u.topics, "topic", "t", nil, "topic to create, as name:partitions:replicas[:key=value,...]; repeatable")
 	f.StringArrayVarP(&u.configs, "config", "c", nil, "broker config, as key=value; repeatable")

@@ -49,7 +49,7 @@ func Serve(port int, recorder *page.Recorder, act func(line string) error, all .
 	s.mux.HandleFunc("GET /lines", s.lines)
 	s.mux.HandleFunc("GET /story/{name}", s.examples.serve)
 	s.mux.HandleFunc("POST /do", s.do)
-	s.http = http.Server{Handler: s.guard(http.NewCrossOriginProtection().Handler(s.mux)), ReadHeaderTimeout: 5 * time.Second}
+	s.http = http.Server{Handler: s.guard(http.NewCrossOriginProtection().Handler(s.mux)), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second}
 	s.serving.Go(func() { _ = s.http.Serve(listener) }) // it ends with ErrServerClosed
 	return s, nil
 }
