@@ -28,10 +28,11 @@ func startPiped(t *testing.T, child *exec.Cmd, words string) io.Closer {
 	out, err := child.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, child.Start())
-	for r, seen := bufio.NewReader(out), ""; !strings.Contains(seen, words); {
+	var seen strings.Builder
+	for r := bufio.NewReader(out); !strings.HasSuffix(seen.String(), words); {
 		b, err := r.ReadByte()
-		require.NoError(t, err, seen)
-		seen += string(b)
+		require.NoError(t, err, &seen)
+		seen.WriteByte(b)
 	}
 	return out
 }

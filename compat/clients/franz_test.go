@@ -13,6 +13,7 @@ func joinFranz(opts ...kgo.Opt) join {
 	return func(t *testing.T, s memberConfig) (leave func()) {
 		cl, err := kgo.NewClient(append([]kgo.Opt{
 			kgo.SeedBrokers(s.addrs...), kgo.Dialer(s.link.Dial), kgo.ClientID(s.name),
+			kgo.WithContext(t.Context()), // otherwise the cleanup of a killed member tries for 30 seconds to leave the group
 			kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 			kgo.SessionTimeout(session), kgo.HeartbeatInterval(interval), kgo.MetadataMinAge(interval), kgo.AutoCommitMarks(),
 		}, append(opts, instance(s)...)...)...)
