@@ -13,12 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/rocketmq"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // Grow lets [Brokers], [Coordinators] and [Topic] differ from the cluster in a [DataDir]. New then adds the brokers,
-// partitions and replicas that are missing, and sets the topics' configs. It removes nothing and keeps the coordinator
-// nodes; [Cluster.Warnings] names the differences that remain. A decommissioned broker is not replaced, so the number of
-// [Brokers] includes it. New may return while added replicas still copy their logs.
+// partitions and replicas that are missing, also of internal topics, and sets the topics' configs. It removes nothing
+// and keeps the coordinator nodes; [Cluster.Warnings] names the differences that remain. A decommissioned broker is not
+// replaced, so the number of [Brokers] includes it. New may return while added replicas still copy their logs.
 func Grow() Option { return option(func(c *config) { c.grow = true }) }
 
 // Warnings returns a sentence for each difference between the options and the cluster that New has resumed from a
@@ -93,7 +95,40 @@ func (c *Cluster) resumeTopics(ctx context.Context) (missing []topic, err error)
 			return nil, err
 		}
 	}
-	return missing, nil
+	if c.cfg.grow {
+		err = c.growInternalTopics()
+	}
+	return missing, err
+}
+
+// growInternalTopics gives the internal topics the replicas that they would have if they were created now. Otherwise
+// groups and transactions would still depend on the first brokers.
+func (c *Cluster) growInternalTopics() error {
+	for _, t := range []struct {
+		name string
+		rf   int
+	}{
+		{metadata.OffsetsTopic, c.configs.OffsetsReplicationFactor}, {metadata.TransactionsTopic, c.configs.TransactionsReplicationFactor},
+		{metadata.ShareStateTopic, c.configs.ShareStateReplicationFactor}, {rocketmq.PendingTopic, rocketmq.Replicas},
+	} {
+		if c.latestImage().TopicByName(t.name) == nil {
+			continue
+		}
+		if err := c.addReplicas(t.name, min(t.rf, len(c.brokers()))); err != nil {
+			return fmt.Errorf("add replicas to %s: %w", t.name, err)
+		}
+	}
+	return nil
+}
+
+// addReplicas begins the reassignments that give each partition of a topic at least rf replicas.
+func (c *Cluster) addReplicas(topic string, rf int) error {
+	for some := range slices.Chunk(addedReplicas(c.Snapshot(), topic, rf), maxMovesPerRequest) {
+		if err := c.reassign(some); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // requireSameTopic returns an error if a stored topic differs from its option.
@@ -151,10 +186,8 @@ func (c *Cluster) growTopic(ctx context.Context, t topic, stored []PartitionStat
 	rf := min(t.rf, len(c.brokers()))
 	short := func(p PartitionState) bool { return len(p.target()) < rf }
 	if t.partitions > len(stored) || slices.ContainsFunc(stored, short) {
-		for some := range slices.Chunk(addedReplicas(c.Snapshot(), t.name, rf), maxMovesPerRequest) {
-			if err := c.reassign(some); err != nil {
-				return fmt.Errorf("%s: %w", option, err)
-			}
+		if err := c.addReplicas(t.name, rf); err != nil {
+			return fmt.Errorf("%s: %w", option, err)
 		}
 	}
 	if rf = max(rf, len(stored[0].target())); len(stored) > t.partitions || rf != t.rf {

@@ -123,6 +123,9 @@ func (c *config) advertisedList() (list []machine.HostPort, _ error) {
 	if len(list) < c.brokers {
 		return nil, fmt.Errorf("%d addresses for %d brokers; give one for each broker", len(list), c.brokers)
 	}
+	if highest := int(c.membership.HighestID()); len(list) < highest {
+		return nil, fmt.Errorf("%d addresses for the broker ids up to %d; give one for each id, also of a decommissioned broker", len(list), highest)
+	}
 	return list, nil
 }
 

@@ -3,6 +3,7 @@ package machine
 import (
 	"crypto/tls"
 	"fmt"
+	"math"
 	"net"
 	"strconv"
 	"syscall"
@@ -63,6 +64,9 @@ func NewAddress(broker int32, l Listener, reserved func(port int) bool) *Address
 	} else if l.Mapped != nil {
 		for _, m := range l.Mapped {
 			a.mappedPort = max(a.mappedPort, m.Port+int(broker)-len(l.Mapped))
+		}
+		if a.mappedPort > math.MaxUint16 {
+			a.mappedPort = 0
 		}
 	} else if l.FirstAdvertised > 0 && l.FirstPort > 0 {
 		a.portOffset = l.FirstAdvertised - l.FirstPort // so that a range of ports is mapped as a whole, also for added brokers

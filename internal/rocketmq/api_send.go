@@ -195,7 +195,7 @@ func sendResponse(q queue, offset int64, id string) *remoting.Frame {
 	return &remoting.Frame{Fields: remoting.Fields{"msgId": id, "queueId": decimal(int64(q.id)), "queueOffset": decimal(offset)}}
 }
 
-// put stores a message, and returns its offset: in its queue or, if it has to wait, in pendingTopic.
+// put stores a message, and returns its offset: in its queue or, if it has to wait, in PendingTopic.
 func (g *Gateway) put(ctx context.Context, p placement) (int64, error) {
 	if p.waits {
 		return g.scheduler.hold(ctx, p)
@@ -268,7 +268,7 @@ func (c *conn) endTransaction(ctx context.Context, r *request) error {
 	}
 }
 
-// checkRequest returns the request that asks a producer about a half message, whose offset is that in pendingTopic.
+// checkRequest returns the request that asks a producer about a half message, whose offset is that in PendingTopic.
 func checkRequest(m remoting.Message, host netip.AddrPort) *remoting.Frame {
 	m.Physical = m.Offset
 	id := m.Properties[idProperty]

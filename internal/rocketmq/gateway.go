@@ -75,7 +75,7 @@ func (g *Gateway) AwaitReady(ctx context.Context) error {
 	case <-g.scheduler.ready:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("write to %s: %w; %s __transaction_state", pendingTopic, context.Cause(ctx), remedy)
+		return fmt.Errorf("write to %s: %w; %s __transaction_state", PendingTopic, context.Cause(ctx), remedy)
 	}
 }
 

@@ -16,8 +16,8 @@ const (
 	templateQueues = 8
 	// abandonedTopic receives the half messages that no producer has decided.
 	abandonedTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
-	// pendingTopic holds the delayed and half messages. It is compacted and has one partition.
-	pendingTopic = "__rocketmq_pending"
+	// PendingTopic holds the delayed and half messages. It is compacted and has one partition.
+	PendingTopic = "__rocketmq_pending"
 
 	brokerName = "broker-a"
 )

@@ -10,10 +10,10 @@ import (
 // maxPending limits the delayed and half messages, and with them the memory of the index.
 const maxPending = 1_000_000
 
-// An entry describes one message that waits in pendingTopic. The message itself stays in the log.
+// An entry describes one message that waits in PendingTopic. The message itself stays in the log.
 type entry struct {
 	key           string
-	offset        int64 // in pendingTopic
+	offset        int64 // in PendingTopic
 	size          int
 	to            queue
 	due           time.Time
@@ -47,7 +47,7 @@ func (e *entry) destination() queue {
 	}
 }
 
-// An index holds an entry for each message in pendingTopic that has no tombstone.
+// An index holds an entry for each message in PendingTopic that has no tombstone.
 type index struct {
 	byKey  map[string]*entry
 	halves map[int64]*entry // by offset
@@ -62,7 +62,7 @@ func newIndex() *index {
 	return &index{byKey: map[string]*entry{}, halves: map[int64]*entry{}, byDue: byDue}
 }
 
-// apply applies a record of pendingTopic. e is nil for a tombstone.
+// apply applies a record of PendingTopic. e is nil for a tombstone.
 func (x *index) apply(key string, e *entry) {
 	if old := x.byKey[key]; old != nil {
 		delete(x.byKey, key)
@@ -86,7 +86,7 @@ func (x *index) reschedule(e *entry, due time.Time) {
 	x.byDue.Set(e, nil)
 }
 
-// A decision is a producer's outcome for the half message at an offset of pendingTopic.
+// A decision is a producer's outcome for the half message at an offset of PendingTopic.
 type decision struct {
 	offset        int64
 	producerGroup string

@@ -19,7 +19,7 @@ const (
 	flagHeader     = headerPrefix + "flag"
 	attemptsHeader = headerPrefix + "attempts"
 
-	// Only records of pendingTopic have these.
+	// Only records of PendingTopic have these.
 	topicHeader = headerPrefix + "topic"
 	queueHeader = headerPrefix + "queue"
 	dueHeader   = headerPrefix + "due"  // Unix milliseconds: when to deliver the message, or to ask about a half message
@@ -88,7 +88,7 @@ func toMessage(r *kgo.Record, q queue) remoting.Message {
 	if m.Born == 0 {
 		m.Born = m.Stored
 	}
-	if len(r.Key) > 0 && r.Topic != pendingTopic {
+	if len(r.Key) > 0 && r.Topic != PendingTopic {
 		m.Properties[keysProperty] = string(r.Key)
 	}
 	for _, h := range r.Headers {
@@ -99,10 +99,10 @@ func toMessage(r *kgo.Record, q queue) remoting.Message {
 	return m
 }
 
-// toPendingRecord returns the record of pendingTopic in which a message waits. key must be unique.
+// toPendingRecord returns the record of PendingTopic in which a message waits. key must be unique.
 func toPendingRecord(p placement, key string, now time.Time) *kgo.Record {
 	r := bareRecord(p.Message)
-	r.Topic, r.Key = pendingTopic, []byte(key)
+	r.Topic, r.Key = PendingTopic, []byte(key)
 	addHeader(r, topicHeader, p.Topic)
 	addNumber(r, queueHeader, int64(p.Queue))
 	addNumber(r, dueHeader, now.Add(p.delay+time.Millisecond-1).UnixMilli()) // rounded up, so that it is never early
@@ -112,7 +112,7 @@ func toPendingRecord(p placement, key string, now time.Time) *kgo.Record {
 	return r
 }
 
-// toEntry returns the index entry for a record of pendingTopic, or nil if the record holds no message.
+// toEntry returns the index entry for a record of PendingTopic, or nil if the record holds no message.
 func toEntry(r *kgo.Record) *entry {
 	to := queue{header(r, topicHeader), int32(number(r, queueHeader))}
 	if r.Value == nil || to.id < 0 || checkTopic(to.topic) != nil {
@@ -124,7 +124,7 @@ func toEntry(r *kgo.Record) *entry {
 	}
 }
 
-func tombstone(key string) *kgo.Record { return &kgo.Record{Topic: pendingTopic, Key: []byte(key)} }
+func tombstone(key string) *kgo.Record { return &kgo.Record{Topic: PendingTopic, Key: []byte(key)} }
 
 // recordSize returns an upper bound for the bytes of a record in a batch.
 func recordSize(r *kgo.Record) int {

@@ -28,9 +28,9 @@ const (
 	producerPoll = time.Second
 )
 
-var pendingQueue = queue{topic: pendingTopic}
+var pendingQueue = queue{topic: PendingTopic}
 
-// A scheduler moves messages from pendingTopic to their queues. Its index comes from that log alone. After any failure
+// A scheduler moves messages from PendingTopic to their queues. Its index comes from that log alone. After any failure
 // it fences its earlier transactions and reads the log to the end, which tells it whether the last one took effect.
 type scheduler struct {
 	g         *Gateway
@@ -42,8 +42,8 @@ type scheduler struct {
 	size      atomic.Int64 // of the index, and of the messages that it has yet to get
 
 	mu        sync.Mutex
-	written   int64 // the offset after the newest record that is known to be in pendingTopic
-	truncated bool  // pendingTopic has lost records since the index was begun, so its offsets may have new ones
+	written   int64 // the offset after the newest record that is known to be in PendingTopic
+	truncated bool  // PendingTopic has lost records since the index was begun, so its offsets may have new ones
 
 	// Only the goroutine of run uses the rest.
 	index        *index
@@ -58,18 +58,18 @@ func newScheduler(g *Gateway) *scheduler {
 	return &scheduler{g: g, decisions: make(chan decision, 1024), wake: make(chan struct{}, 1), ready: make(chan struct{}), index: newIndex()}
 }
 
-// hold stores a message until it is due or decided, and returns its offset in pendingTopic.
+// hold stores a message until it is due or decided, and returns its offset in PendingTopic.
 func (s *scheduler) hold(ctx context.Context, p placement) (int64, error) {
 	select {
 	case <-s.ready:
 	case <-ctx.Done():
-		return 0, fmt.Errorf("the gateway has not yet been able to read %s: %w", pendingTopic, ctx.Err())
+		return 0, fmt.Errorf("the gateway has not yet been able to read %s: %w", PendingTopic, ctx.Err())
 	}
 	if s.size.Load() >= maxPending {
 		why := fmt.Sprintf("%d such messages are waiting, which is the limit; send it later", maxPending)
 		return 0, &rejection{remoting.NotAvailable, "a delayed or transactional RocketMQ message", why}
 	}
-	if _, err := s.g.store.ensure(ctx, pendingTopic, 1); err != nil {
+	if _, err := s.g.store.ensure(ctx, PendingTopic, 1); err != nil {
 		return 0, err
 	}
 	r := toPendingRecord(p, fmt.Sprintf("%s-%d", s.keyPrefix, s.keys.Add(1)), time.Now())
@@ -80,11 +80,11 @@ func (s *scheduler) hold(ctx context.Context, p placement) (int64, error) {
 	return r.Offset, nil
 }
 
-// write appends a record to pendingTopic, and tells the scheduler. If the record gets an offset that was in use before,
+// write appends a record to PendingTopic, and tells the scheduler. If the record gets an offset that was in use before,
 // the log has lost its end, as it does when all replicas lose power.
 func (s *scheduler) write(ctx context.Context, r *kgo.Record) error {
 	before, _ := s.logState()
-	return s.g.store.append(ctx, pendingTopic, []*kgo.Record{r}, func(offset int64) {
+	return s.g.store.append(ctx, PendingTopic, []*kgo.Record{r}, func(offset int64) {
 		s.mu.Lock()
 		s.written, s.truncated = max(s.written, offset+1), s.truncated || offset < before
 		s.mu.Unlock()
@@ -181,7 +181,7 @@ func (s *scheduler) dropProducer() {
 func (s *scheduler) fence(life context.Context) error {
 	ctx, cancel := context.WithTimeout(life, stepTimeout)
 	defer cancel()
-	info, err := s.g.store.ensure(ctx, pendingTopic, 1)
+	info, err := s.g.store.ensure(ctx, PendingTopic, 1)
 	if err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (s *scheduler) fence(life context.Context) error {
 // catchUp applies the log to the index, up to the newest record that is known to be written.
 func (s *scheduler) catchUp(ctx context.Context) error {
 	written, truncated := s.logState()
-	if info, err := s.g.store.topic(ctx, pendingTopic); err != nil || info.id != s.topicID || truncated {
+	if info, err := s.g.store.topic(ctx, PendingTopic); err != nil || info.id != s.topicID || truncated {
 		return cmp.Or(err, errReplaced)
 	}
 	for s.position < written {
@@ -228,7 +228,7 @@ func (s *scheduler) catchUp(ctx context.Context) error {
 			return err
 		}
 		if f.next == s.position {
-			return fmt.Errorf("%s has nothing to read at offset %d", pendingTopic, s.position)
+			return fmt.Errorf("%s has nothing to read at offset %d", PendingTopic, s.position)
 		}
 		for _, r := range f.records {
 			s.index.apply(string(r.Key), toEntry(r))
@@ -241,7 +241,7 @@ func (s *scheduler) catchUp(ctx context.Context) error {
 	return nil
 }
 
-var errReplaced = errors.New(pendingTopic + " has been replaced, or has lost records")
+var errReplaced = errors.New(PendingTopic + " has been replaced, or has lost records")
 
 func (s *scheduler) fetch(ctx context.Context, offset int64, maxBytes int32) (fetched, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
@@ -269,7 +269,7 @@ func (s *scheduler) read(ctx context.Context, e *entry) (remoting.Message, error
 			if f.next > e.offset { // an operator has removed the record
 				s.index.apply(e.key, nil)
 			}
-			return remoting.Message{}, fmt.Errorf("%s has no record at offset %d", pendingTopic, e.offset)
+			return remoting.Message{}, fmt.Errorf("%s has no record at offset %d", PendingTopic, e.offset)
 		}
 	}
 	if string(s.recent[i].Key) != e.key {
@@ -321,7 +321,7 @@ func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
 	}
 }
 
-// setAside keeps a message that its topic rejects from blocking others. It stays in pendingTopic, and is delivered once
+// setAside keeps a message that its topic rejects from blocking others. It stays in PendingTopic, and is delivered once
 // an operator has changed the topic's configs.
 func (s *scheduler) setAside(entries []*entry, r *rejection) {
 	for _, e := range entries {

@@ -206,14 +206,14 @@ func (s *store) ensure(ctx context.Context, topic string, queues int32) (*topicI
 
 // create creates a topic that survives the loss of a broker, if the cluster is large enough for that.
 func (s *store) create(ctx context.Context, topic string, queues int32) error {
-	replicas := min(len(s.cfg.Brokers()), 3)
+	replicas := min(len(s.cfg.Brokers()), Replicas)
 	t := kmsg.CreateTopicsRequestTopic{Topic: kafkaName(topic), NumPartitions: queues, ReplicationFactor: int16(replicas)}
 	set := func(name, value string) {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
 	set("min.insync.replicas", strconv.Itoa(max(replicas-1, 1)))
 	set("max.message.bytes", strconv.Itoa(largeBatchBytes))
-	if topic == pendingTopic {
+	if topic == PendingTopic {
 		set("cleanup.policy", "compact")
 		set("segment.bytes", strconv.Itoa(16<<20))
 		set("unclean.leader.election.enable", "false")
@@ -254,3 +254,6 @@ func topicError(topic string, code int16, message *string) error {
 	}
 	return &rejection{remoting.SystemError, "RocketMQ topic " + topic, *message}
 }
+
+// Replicas is the replication factor of the topics that the gateway creates, if the cluster has that many brokers.
+const Replicas = 3

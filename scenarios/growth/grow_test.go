@@ -28,7 +28,9 @@ func TestGrow_AddsBrokersPartitionsReplicasAndConfigs(t *testing.T) {
 	dir := t.TempDir()
 	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		clustertest.Produce(t, clustertest.Producer(t, c), "kept")
-	}, brokersim.Grow(), brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1, "retention.ms=7200000", "segment.ms=60000"))
+		require.NoError(t, kadm.NewClient(clustertest.Client(t, c)).CommitAllOffsets(t.Context(), "billing", kadm.Offsets{"orders": {0: {Topic: "orders", At: 1}}}))
+	}, brokersim.Grow(), brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig("offsets.topic.num.partitions=1"),
+		brokersim.Topic("orders", 1, 1, "retention.ms=7200000", "segment.ms=60000"))
 
 	larger := []brokersim.Option{
 		brokersim.Brokers(3), brokersim.Racks("east", "east", "west"),
@@ -38,6 +40,7 @@ func TestGrow_AddsBrokersPartitionsReplicasAndConfigs(t *testing.T) {
 		require.Empty(t, c.Warnings())
 		require.Equal(t, []int32{1, 2, 3}, ids(c))
 		require.Equal(t, []int{2, 2}, replicaCounts(c))
+		c.Must(brokersim.Reassigned("__consumer_offsets", 0))
 		require.Equal(t, []int32{1, 3}, c.Partition("orders", 0).Assigned, "the new replica is in the other rack")
 		described, err := kadm.NewClient(clustertest.Client(t, c)).DescribeTopicConfigs(t.Context(), "orders")
 		require.NoError(t, err)
@@ -51,6 +54,7 @@ func TestGrow_AddsBrokersPartitionsReplicasAndConfigs(t *testing.T) {
 	withCluster(t, dir, func(t *testing.T, c *brokertest.C) { // the directory now matches without Grow
 		require.NoError(t, c.Broker(1).Kill())
 		require.Equal(t, []string{"kept"}, clustertest.Consume(t, c, 1))
+		c.Must(brokersim.CommittedOffset("billing", "orders", 0, 1))
 	}, larger...)
 }
 
@@ -61,6 +65,9 @@ func TestGrow_KeepsWhatItCannotChangeAndNamesIt(t *testing.T) {
 		add(t, c)
 		require.NoError(t, c.Broker(1).Decommission())
 	}, brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 2, 2))
+
+	_, err := brokersim.New(t.Context(), brokersim.DataDir(dir), brokersim.Advertise("localhost:1,2"))
+	require.ErrorContains(t, err, "2 addresses for the broker ids up to 3")
 
 	withCluster(t, dir, func(t *testing.T, c *brokertest.C) {
 		require.Equal(t, []int32{2, 3}, ids(c))
