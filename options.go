@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -327,12 +328,16 @@ func (c *config) ignoredConfigs() []Event {
 	return event.IgnoredConfigs(metadata.AllBrokers, given)
 }
 
+// secretValue matches the end of a config's name and its value, if that may be a secret.
+var secretValue = regexp.MustCompile(`(?s)(password|secret|jaas\.config|\.key)[^\w.].*`)
+
 // parseKeyValues splits texts of the form key=value.
 func parseKeyValues(texts []string) (map[string]string, error) {
 	kv := make(map[string]string, len(texts))
 	for _, text := range texts {
 		key, value, ok := strings.Cut(text, "=")
 		if !ok || strings.TrimSpace(key) == "" {
+			text = secretValue.ReplaceAllString(text, "$1...")
 			return nil, fmt.Errorf("%w: %q is not a key=value pair, as in \"min.insync.replicas=2\"", metadata.ErrInvalidConfig, text)
 		}
 		kv[strings.TrimSpace(key)] = strings.TrimSpace(value)

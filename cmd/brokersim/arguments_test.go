@@ -26,6 +26,7 @@ func plainLogin(t *testing.T, user, password string) string {
 
 func TestSubcommands_PassTheirArgumentsUnchanged(t *testing.T) {
 	t.Setenv("BROKERSIM_UP_ALLOW", `'"Ann Lee" describe topic:orders'`)
+	t.Setenv("BROKERSIM_UP_DENY", `'#ops read topic:orders' 'CN="x",O=y read topic:orders'`)
 	f := startFixture(t, "-n 1 --control --mechanisms PLAIN -t orders:1:1 -t audit:1:1")
 	run := func(args ...string) string {
 		t.Helper()
@@ -44,7 +45,13 @@ func TestSubcommands_PassTheirArgumentsUnchanged(t *testing.T) {
 	run("grant", "Ann Lee", "describe", "topic:audit")
 	run("revoke", `"Ann Lee" describe topic:orders`)
 	require.Regexp(t, `^TOPIC.*\naudit.*\n$`, topics("-tulip\n"))
-	run("wait", "leader orders-0", "20s") // several words in one argument have always worked
+	run("grant", "deny ann", "write", "topic:audit") // several words in one argument have always worked
+	f.out.waitFor(t, "deny User:ann write topic:audit")
+	run("revoke", "deny", "ann", "write topic:audit")
+	run("setpassword", "bob tulip")
+	run("wait", "leader orders-0", "20s")
+	run("wait", "leader", "orders-0 20s")
+	run("wait", "for", "leader orders-0")
 	require.Equal(t, "pause \"leader orders-0\": done\n", run("pause", "leader orders-0"))
 	run("heal")
 	f.end(t)
@@ -60,6 +67,7 @@ func TestOutput_HasNoPassword(t *testing.T) {
 		require.NotContains(t, printedBy(t, "setpassword", "bob", password, "--control", f.Control), "ulip")
 	}
 	f.end(t)
+	require.NotContains(t, printedBy(t, "up", "--port", "0", "-c", "ssl.key.password:tulip"), "tulip")
 	for _, line := range []string{
 		"setpassword bob tulip", `setpassword bob "tulip`, "setpasword bob tulip", "setpassword tulip", "config set ssl.key.password=a tulip",
 	} {

@@ -6,6 +6,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -81,6 +82,8 @@ func (im *importer) controllerListeners() []string {
 // listenerKeys are the configs that list listeners. Confluent's image needs only the second.
 var listenerKeys = []string{"listeners", "advertised.listeners"}
 
+var looksSecured = regexp.MustCompile(`SASL|SSL|TLS`)
+
 // clientListeners returns the listeners of the configuration, except the controllers'.
 func (im *importer) clientListeners() (all []kafkaListener) {
 	const mapKey = "listener.security.protocol.map"
@@ -91,6 +94,10 @@ func (im *importer) clientListeners() (all []kafkaListener) {
 		name, protocol = strings.TrimSpace(name), strings.TrimSpace(protocol)
 		if protocols[name] = protocol; name != protocol {
 			mapped = append(mapped, name)
+		}
+		if looksSecured.MatchString(cmp.Or(protocol, name)) && !isSecured(protocol) { // the listener would silently be open
+			im.byKey[mapKey].fail("%.60q is not NAME:PROTOCOL with PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; "+
+				"separate the entries with commas, and put a comment on a line of its own", strings.TrimSpace(entry))
 		}
 	}
 	for _, name := range im.controllerListeners() {
@@ -209,7 +216,7 @@ func (im *importer) importMechanisms(served []kafkaListener) {
 		}
 	}
 	if i := slices.IndexFunc(lines, func(c *foreignConfig) bool { return im.get(c.key) != "" }); i >= 0 && im.security.mechanisms == nil {
-		lines[i].fail("%s has none of %s; choose some with --mechanisms", key, strings.Join(auth.Mechanisms(), ", "))
+		lines[i].ignore("brokersim has none of its mechanisms, so it offers " + strings.Join(auth.Mechanisms(), ", ") + " unless --mechanisms names some")
 	}
 	if im.security.mechanisms != nil && (im.security.tokenPort >= 0 || im.security.unsecuredTokens) {
 		im.security.mechanisms = append(im.security.mechanisms, auth.OAuthBearer) // those flags ask for it

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -51,7 +54,8 @@ func (im *importer) importTopics() {
 func (im *importer) addTopic(entry string, configs []string) error {
 	parts := append(strings.SplitN(entry, ":", 4), "", "", "")
 	name, policy := parts[0], parts[3]
-	if slices.ContainsFunc(im.topics, func(text string) bool { return strings.HasPrefix(text, name+":") }) {
+	if slices.ContainsFunc(im.topics, func(text string) bool { return strings.HasPrefix(text, name+":") }) ||
+		slices.ContainsFunc(im.topicsIfMissing, func(t importedTopic) bool { return t.name == name }) {
 		return nil
 	}
 	partitions, _ := strconv.Atoi(cmp.Or(parts[1], im.get("num.partitions"), "1"))
@@ -73,6 +77,30 @@ func (im *importer) addTopic(entry string, configs []string) error {
 	if err := cmp.Or(metadata.ValidateTopicName(name), metadata.ValidateTopicConfigs(byKey)); err != nil {
 		return err
 	}
-	im.topics = append(im.topics, strings.Join(append([]string{name, strconv.Itoa(partitions), strconv.Itoa(replicas)}, configs...), ":"))
+	if stored, _ := os.ReadDir(im.dataDir); len(stored) > 0 && !im.resume.grow {
+		im.topicsIfMissing = append(im.topicsIfMissing, importedTopic{name, partitions, replicas, configs})
+	} else {
+		im.topics = append(im.topics, strings.Join(append([]string{name, strconv.Itoa(partitions), strconv.Itoa(replicas)}, configs...), ":"))
+	}
 	return nil
+}
+
+// An importedTopic is an entry of KAFKA_CREATE_TOPICS.
+type importedTopic struct {
+	name                 string
+	partitions, replicas int
+	configs              []string
+}
+
+// createMissingTopics creates the topics of KAFKA_CREATE_TOPICS that a stored cluster lacks. Like that image, and unlike
+// --topic, it accepts a topic that has been changed since an earlier start.
+func (u up) createMissingTopics(c *brokersim.Cluster, errs io.Writer) {
+	for _, t := range u.topicsIfMissing {
+		if c.Partition(t.name, 0).Assigned != nil {
+			continue
+		}
+		if err := c.CreateTopic(t.name, t.partitions, t.replicas, t.configs...); err != nil {
+			printWarning(errs, "KAFKA_CREATE_TOPICS: %v", err)
+		}
+	}
 }

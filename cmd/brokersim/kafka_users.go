@@ -12,6 +12,7 @@ import (
 
 // importUsers adds the users of Bitnami's variables and of the JAAS configuration to those of --user.
 func (im *importer) importUsers(served []kafkaListener) {
+	usersInFlags := im.security.users != nil // the cluster is then usable without the users of the configuration
 	im.importUserVariables("client.users", "client.passwords")
 	im.importUserVariables("inter.broker.user", "inter.broker.password")
 	im.importUserVariables("broker.user", "broker.password")
@@ -25,7 +26,9 @@ func (im *importer) importUsers(served []kafkaListener) {
 		case strings.HasSuffix(c.key, "sasl.jaas.config") && (c.key == "sasl.jaas.config" || strings.HasPrefix(c.key, "listener.name.")) &&
 			!slices.ContainsFunc(controllers, ofController):
 			entries, err := jaas.Parse(im.get(c.key))
-			if err != nil {
+			if err != nil && usersInFlags {
+				c.ignore(err.Error())
+			} else if err != nil {
 				c.fail("%s: %w", c.key, err)
 			}
 			im.addJAASUsers(c, entries)

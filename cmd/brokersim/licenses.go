@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/cmd/internal/notices"
 )
 
@@ -13,7 +14,7 @@ func licensesCommand() *cobra.Command {
 		Use: "licenses", Short: "Print the licenses of brokersim and of its libraries", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, err := io.WriteString(cmd.OutOrStdout(), notices.Text)
-			return err
+			return output.IgnoreClosedPipe(err)
 		},
 	}
 }

@@ -109,10 +109,12 @@ func (p *commandParser) execute() (err error) {
 		return err
 	}
 	if !p.command.takesNames() { // a user may quote several words together, as in: brokersim kill "leader orders-0"
-		p.words = strings.Fields(strings.Join(p.words, " "))
+		p.words = splitAtSpaces(p.words)
 	}
 	return p.command.do(p)
 }
+
+func splitAtSpaces(words []string) []string { return strings.Fields(strings.Join(words, " ")) }
 
 // splitNextWord replaces the next word by its own words. It serves commands whose arguments a user may quote as a whole.
 func (p *commandParser) splitNextWord() {

@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
+	"strings"
 
 	"github.com/brokersim/brokersim"
 )
@@ -23,17 +25,30 @@ func securityCommands() []shellCommand {
 
 func changeACL(change func(*brokersim.Cluster, context.Context, ...brokersim.ACL) error) func(*commandParser) error {
 	return func(p *commandParser) error {
-		deny := p.skip("deny")
 		if len(p.words) == 1 { // the ACL is quoted as a whole, as for --allow
 			p.splitNextWord()
-			deny = deny || p.skip("deny")
+		} else if split := splitAtSpaces(p.words); isACL(split) { // some of its words are quoted together
+			p.words = split
 		}
+		deny := p.skip("deny")
 		a, ok := parseACL(p.words, deny)
 		if !ok {
 			return errors.New("an ACL is " + aclParams + ", as in: " + p.command.name + " ann read,write topic:orders")
 		}
 		return change(p.c, p.ctx, a)
 	}
+}
+
+// isACL reports whether words have the form of "[deny] ACL". A name with a space does not pass once it is split, because
+// the third word is then no resource, or the fourth no address.
+func isACL(words []string) bool {
+	if len(words) > 0 && strings.EqualFold(words[0], "deny") {
+		words = words[1:]
+	}
+	if len(words) == 4 && (words[3] == "*" || net.ParseIP(strings.Split(words[3], "/")[0]) != nil) {
+		words = words[:3]
+	}
+	return len(words) == 3 && (strings.Contains(words[2], ":") || strings.EqualFold(words[2], "cluster"))
 }
 
 func (p *commandParser) user() string {
@@ -45,6 +60,9 @@ func (p *commandParser) user() string {
 }
 
 func setPassword(p *commandParser) error {
+	if len(p.words) == 1 { // the user and the password are quoted together
+		p.words = splitAtSpaces(p.words)
+	}
 	if len(p.words) != 2 || slices.Contains(p.words, "") { // p.end would quote a part of the password
 		return errors.New("usage: " + p.command.usage() + "; put a password with spaces in quotes")
 	}

@@ -72,6 +72,23 @@ func conditionsLegend() string {
 }
 
 func wait(p *commandParser) error {
+	split := *p
+	split.words = splitAtSpaces(p.words)
+	cond, timeout, err := readWait(p)
+	if err != nil { // a user may quote several words together, as in: brokersim wait leader "orders-0 5s"
+		var splitErr error
+		if cond, timeout, splitErr = readWait(&split); splitErr != nil {
+			return err
+		}
+		*p = split
+	}
+	ctx, cancel := context.WithTimeout(p.ctx, timeout)
+	defer cancel()
+	return p.c.Wait(ctx, cond)
+}
+
+// readWait reads the arguments of "wait".
+func readWait(p *commandParser) (_ brokersim.Cond, timeout time.Duration, _ error) {
 	p.splitNextWord()
 	p.skip("for")
 	byName := map[string]condition{}
@@ -80,20 +97,15 @@ func wait(p *commandParser) error {
 	}
 	c := oneOf(p, `a condition that "help wait" lists`, byName)
 	if p.err != nil {
-		return p.err
+		return nil, 0, p.err
 	}
 	p.command.params = c.usage() + " [TIME]" // for the usage in errors
 	cond := c.read(p)
 	if p.timeout != "" {
 		p.words = append(p.words, p.timeout)
 	}
-	timeout := optional(p, p.duration, defaultWait)
-	if err := p.end(); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(p.ctx, timeout)
-	defer cancel()
-	return p.c.Wait(ctx, cond)
+	timeout = optional(p, p.duration, defaultWait)
+	return cond, timeout, p.end()
 }
 
 func sleep(p *commandParser) error {

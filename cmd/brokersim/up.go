@@ -25,6 +25,7 @@ type up struct {
 	listeners             []string
 	racks                 []string
 	topics                []string
+	topicsIfMissing       []importedTopic // of KAFKA_CREATE_TOPICS, if the data directory holds a cluster
 	configs               []string
 	features              []string
 	kafkaTimings          bool
@@ -145,6 +146,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 		return errors.Join(err, c.Close())
 	}
 	servers.tokenURL = tokenURL
+	u.createMissingTopics(c, errs)
 	warnOfDifferences(c, errs)
 	u.warnIfExposed(c, errs)
 	u.rocketMQ.warn(errs, c.Secured())

@@ -25,3 +25,15 @@ func TestUp_ChangesADataDirectoryOnlyWithGrowAndPrune(t *testing.T) {
 	f.out.waitFor(t, "user bob no longer has a password")
 	f.end(t)
 }
+
+func TestUp_CreatesOnlyTheMissingTopicsOfKafkasVariable(t *testing.T) {
+	common := "--control -n 1 --coordinators 1 --kafka-env --data-dir " + t.TempDir()
+	startFixture(t, common+" -t orders:2:1").end(t)
+
+	t.Setenv("KAFKA_CREATE_TOPICS", "orders:1:1,audit:3:1")
+	f := startFixture(t, common)
+	f.do("wait leader orders-1")
+	f.do("wait leader audit-2")
+	require.NotContains(t, f.errs.String(), "KAFKA_CREATE_TOPICS")
+	f.end(t)
+}

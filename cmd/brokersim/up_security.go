@@ -97,9 +97,11 @@ func (s *securityFlags) options() (opts []brokersim.Option, err error) {
 	}
 	var acls []brokersim.ACL
 	for i, text := range slices.Concat(s.allow, s.deny) {
-		words, err := splitWords(text)
-		if err != nil {
-			return nil, fmt.Errorf("the ACL %.80q: %w", text, err)
+		words := strings.Fields(text)
+		if !isACL(words) || slices.ContainsFunc(words, func(word string) bool { return word[0] == '"' || word[0] == '\'' }) {
+			if words, err = splitWords(text); err != nil {
+				return nil, fmt.Errorf("the ACL %.80q: %w", text, err)
+			}
 		}
 		a, ok := parseACL(words, i >= len(s.allow))
 		if !ok {

@@ -15,7 +15,8 @@ pod proves that the volume holds what its flags say.
 {{- range $args -}}
   {{- $flag := has . ($v.extraArgs | default list) | ternary "" . -}}
   {{- $parts := regexSplit "[=:]" $flag 5 -}}
-  {{- if and (regexMatch "^--brokers=" $flag) (gt (int (last $parts)) (int $v.brokers)) -}}
+  {{- /* Without --grow, the value has to be lowered after a decommission. */ -}}
+  {{- if and (has "--grow" $args) (regexMatch "^--brokers=" $flag) (gt (int (last $parts)) (int $v.brokers)) -}}
     {{- fail (printf "the volume holds %s brokers, and an upgrade removes none; keep brokers at %[1]s, and use the command \"brokersim decommission\" in the pod" (index $parts 1)) -}}
   {{- end -}}
   {{- if and (regexMatch "^--coordinators=" $flag) (ne (int (last $parts)) (int $v.coordinators)) -}}

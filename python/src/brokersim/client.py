@@ -32,13 +32,14 @@ class Client:
         self._address = parts.netloc
         self._token = (token or os.environ.get("BROKERSIM_CONTROL_TOKEN", "")).strip()
 
-    def do(self, command: str, *, timeout: float = 120) -> Result:
+    def do(self, command: str, *, timeout: float | None = 120) -> Result:
         """Executes a shell command such as "kill leader orders-0", and returns when it has taken effect.
 
-        The result's "nodes" are the nodes that the command hit. After timeout seconds, do raises WaitTimeout.
+        The result's "nodes" are the nodes that the command hit. After timeout seconds, do raises WaitTimeout;
+        None means no limit.
         """
         __tracebackhide__ = True
-        if not 0 < timeout <= threading.TIMEOUT_MAX:
+        if timeout is not None and not 0 < timeout <= threading.TIMEOUT_MAX:
             raise ValueError(f"timeout={timeout!r}: want a positive number of seconds")
         return cast(Result, self._call("/v1/commands", {"command": command}, timeout))
 
@@ -72,7 +73,7 @@ class Client:
         if violations := self._call("/v1/invariants")["violations"]:
             raise AssertionError("\n".join(["the cluster violates its invariants:", *violations]))
 
-    def _call(self, path: str, body: object = None, timeout: float = 30) -> Any:
+    def _call(self, path: str, body: object = None, timeout: float | None = 30) -> Any:
         __tracebackhide__ = True  # pytest then shows the line of the test
         headers = {"Content-Type": "application/json"}
         if self._token:

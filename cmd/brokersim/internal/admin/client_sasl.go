@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -38,13 +39,32 @@ func (f *clientFile) jaasOptions() jaasOptions {
 	entries, err := jaas.Parse(f.get(jaasKey))
 	switch {
 	case err != nil:
-		f.fail(jaasKey, "%w", err)
+		options := lenientJAASOptions(f.get(jaasKey))
+		if options["password"] == "" && options["clientSecret"] == "" || strings.Count(f.get(jaasKey), `"`)%2 == 1 {
+			f.fail(jaasKey, "%w", err)
+		}
+		f.remarks[jaasKey] = fmt.Sprintf("is used, but Java would reject it: %v", err)
+		return options
 	case len(entries) > 1:
 		f.fail(jaasKey, "it has %d login modules; a client has one", len(entries))
 	case len(entries) == 1:
 		return entries[0].Options
 	}
 	return nil
+}
+
+var (
+	jaasOption = regexp.MustCompile(`(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;]+))`)
+	jaasEscape = regexp.MustCompile(`\\(.)`)
+)
+
+// lenientJAASOptions finds the options in a text that is not valid JAAS, for example because a comment follows it.
+func lenientJAASOptions(text string) jaasOptions {
+	options := jaasOptions{}
+	for _, m := range jaasOption.FindAllStringSubmatch(text, -1) {
+		options[m[1]] = jaasEscape.ReplaceAllString(m[2]+m[3]+m[4], "$1")
+	}
+	return options
 }
 
 // logInAs sets the SASL mechanism with the file's credentials.

@@ -30,11 +30,10 @@ type flagProperty struct {
 	command string
 	keys    []string          // Java's, then librdkafka's
 	flags   []string          // the flag to set, then those that exclude it
-	values  map[string]string // the flag's value for each of the property's; nil: the same
+	values  map[string]string // the flag's value for each of the property's
 }
 
 var flagProperties = []flagProperty{
-	{"consume", []string{"group.id"}, []string{"group", "partition"}, nil},
 	{"consume", []string{"isolation.level"}, []string{"read-committed"}, map[string]string{"read_committed": "true", "read_uncommitted": "false"}},
 	{"consume", []string{"auto.offset.reset"}, []string{"offset", "from-beginning"}, map[string]string{
 		"earliest": "start", "smallest": "start", "beginning": "start", "latest": "end", "largest": "end", "end": "end",
@@ -123,14 +122,10 @@ func (c *call) takeFlag(f *clientFile, p flagProperty) {
 		f.ignore(key, "--"+p.flags[i]+" overrides it")
 		return
 	}
-	value, valid := f.get(key), true
-	if p.values != nil {
-		name, _, _ := strings.Cut(normalizeKeyword(value), ":") // as in by_duration:PT1H
-		value, valid = p.values[name]
-	}
-	switch {
+	name, _, _ := strings.Cut(normalizeKeyword(f.get(key)), ":") // as in by_duration:PT1H
+	switch value, valid := p.values[name]; {
 	case !valid:
-		f.fail(key, "%.40q is none of %s", f.lines[key].Value, strings.Join(slices.Sorted(maps.Keys(p.values)), ", "))
+		f.ignore(key, fmt.Sprintf("%.40q is none of %s", f.lines[key].Value, strings.Join(slices.Sorted(maps.Keys(p.values)), ", ")))
 	case value == "":
 		f.ignore(key, "use --"+p.flags[0])
 	default:
@@ -158,6 +153,8 @@ func whyUnread(key, protocol string) string {
 	switch {
 	case strings.HasPrefix(key, "sasl.") && !strings.HasPrefix(protocol, "SASL_"), strings.HasPrefix(key, "ssl.") && !strings.HasSuffix(protocol, "SSL"):
 		return "security.protocol is " + protocol
+	case key == "group.id": // A program's own file must not make "consume" move that program's offsets.
+		return "only --group makes consume join a group"
 	case strings.HasPrefix(key, "config.providers"):
 		return "no value that is used needs it"
 	case strings.HasSuffix(key, "timeout.ms") && key != "session.timeout.ms":

@@ -50,13 +50,14 @@ func TestCommandConfig_ObeysALineOrNamesIt(t *testing.T) {
 			{"isolation.level = READ_COMMITTED\nclient.id=me", "consume orders -e", "committed\n", "^$"},
 			{"auto.offset.reset=latest", "consume orders -e", "", "^$"},
 			{"auto.offset.reset=latest", "consume orders -e --from-beginning", both, `F:2: "auto.offset.reset" is ignored; --from-beginning overrides it`},
-			{"group.id=billing\nenable.auto.commit=false", "consume orders -e", both, "^$"},
-			{"group.id=billing", "consume orders -e", both, "^$"},
-			{"group.id=billing", "consume orders -e", "", "^$"},
-			{"group.id=billing", "consume orders -e -p 0", both, "--partition overrides it"},
+			{"group.id=billing", "consume orders -e", both, `F:2: "group.id" is ignored; only --group`},
+			{"enable.auto.commit=false", "consume orders -e -g billing", both, "^$"},
+			{"", "consume orders -e -g billing", both, "^$"},
+			{"", "consume orders -e -g billing", "", "^$"},
 			{"acks=1\nisolation.levl=x\nsasl.mechanism=PLAIN\ntulip", "consume orders -e", both,
 				`F:2: "acks" .*only produce.*\n.*F:3: .*did you mean "isolation.level".*\n.*F:4: .*security.protocol is PLAINTEXT\n.*F:5: this line is ignored`},
-			{"acks=2\ncompression.type=zip\nsecurity.protocol=TLS", "produce orders x", "", `F:2: acks: "2" is none.*\nF:3: .*\nF:4: `},
+			{"auto.offset.reset=\nisolation.level=committed", "consume orders -e", both, `F:2: .*"" is none.*\n.*F:3: .*"committed" is none`},
+			{"enable.auto.commit=no\nsecurity.protocol=TLS", "consume orders -g billing", "", `F:2: .*"no" is neither.*\nF:3: `},
 		} {
 			out, complaints := runWith(t, c, step.properties, step.line)
 			require.Regexp(t, step.complaints, complaints, step.properties)
@@ -80,6 +81,7 @@ func TestCommandConfig_LogsInOrNamesTheCause(t *testing.T) {
 			{ann, "topic list", "^$"},
 			{ann, "topics --command-config overridden --list", "^$"},
 			{java + `password="se\\\\cret" /* password="old" */;`, "topic list", "^$"},
+			{java + `password="se\\\\cret"; # dev`, "topic list", "^[^\n]*is used, but Java would reject it[^\n]*\n$"},
 			{java + `password=${env:ANN};` + env, "topic list", "^$"},
 			{java + `password=${env:NOT_SET};` + env, "topic list", `F:4: .*"NOT_SET" is not set`},
 			{java + `password="${env:ANN}";`, "topic list", "F:4: .*config.providers does not list"},
