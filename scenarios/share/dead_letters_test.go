@@ -79,3 +79,86 @@ func TestDeadLetterIsGivenUp(t *testing.T) {
 		s.Contains(s.told(event.ShareDeadLetters)[0], "offset 0 is not written to the dead-letter topic dlq.jobs: invalid config: set "+allowDLQ)
 	})
 }
+
+const copyRecords = "errors.deadletterqueue.copy.record.enable=true"
+
+// letter returns a line of deadLetters for a record that a member has rejected.
+func letter(value string, offset, deliveries int) string {
+	return fmt.Sprintf("%s|topic=jobs|partition=0|offset=%d|group=workers|delivery.count=%d|message=Offset rejected by client.", value, offset, deliveries)
+}
+
+func TestDeadLetter_RejectOnTheLastDelivery(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		s.create(dlq, []int32{1, 3}, allowDLQ)
+		s.configure(useDLQ, "share.delivery.count.limit=2")
+		s.produce("ab")
+		ann := s.worker("ann")
+		s.Equal("0-1#1", ann.fetch())
+		s.Equal("ok", ann.ack(0, 1, release))
+		s.Equal("0-1#2", ann.fetch())
+		s.Equal("ok", ann.ack(0, 1, reject, release))
+		s.Equal([]string{
+			letter("", 0, 2),
+			"|topic=jobs|partition=0|offset=1|group=workers|delivery.count=2|message=Offset delivery count exceeded the threshold.",
+		}, s.deadLetters())
+	})
+}
+
+func TestDeadLetter_HasNoCopyIfThatIsTooLarge(t *testing.T) {
+	for _, limit := range []string{"max.message.bytes=500", "segment.bytes=500"} {
+		t.Run(limit, func(t *testing.T) {
+			runScenario(t, func(s *scenario) {
+				s.create(dlq, []int32{1, 3}, allowDLQ, limit)
+				s.configure(useDLQ, copyRecords)
+				s.produce("a")
+				cl := clustertest.Client(s.t, s.c)
+				s.NoError(cl.ProduceSync(s.t.Context(), &kgo.Record{Topic: "jobs", Value: make([]byte, 400)}).FirstErr())
+				s.produce("c")
+				ann := s.worker("ann")
+				s.Equal("0-2#1", ann.fetch())
+				s.Equal("ok", ann.ack(0, 2, reject))
+				s.Equal([]string{letter("a", 0, 1), letter("", 1, 1), letter("c", 2, 1)}, s.deadLetters())
+			})
+		})
+	}
+}
+
+func (s *scenario) deleteRecordsBefore(offset int64) {
+	resp := ask[*kmsg.DeleteRecordsResponse](s, s.leader("jobs"), &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+		Topic: "jobs", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}},
+	}}})
+	s.Zero(resp.Topics[0].Partitions[0].ErrorCode)
+}
+
+func TestDeadLetter_LogStartPassesALockedRecord(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		s.create(dlq, []int32{1, 3}, allowDLQ)
+		s.configure(useDLQ, copyRecords, "share.record.lock.duration.ms=30000")
+		s.produce("abcde")
+		ann, bob := s.worker("ann"), s.worker("bob")
+		s.Equal("0-2#1", ann.fetch(atMost(3)))
+		s.deleteRecordsBefore(4)
+		s.Equal("4-4#1", bob.fetch())
+		s.Equal("ok", ann.ack(0, 2, accept, reject, release))
+		s.Equal("ok", bob.ack(4, 4, reject))
+		s.Empty(bob.fetch(), "the released record is no longer in the log")
+		s.Equal([]string{letter("", 1, 1), letter("e", 4, 1)}, s.deadLetters())
+	})
+}
+
+func TestDeadLetter_LogStartPassesARecordThatWaitsForItsLetter(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		s.create(dlq, []int32{1, 3}, allowDLQ)
+		s.configure(useDLQ, copyRecords)
+		s.produce("a")
+		ann := s.worker("ann")
+		s.Equal("0-0#1", ann.fetch())
+		s.intercept(2, 1, kmsg.Produce, brokersim.DropRequest)
+		s.Equal("ok", ann.ack(0, 0, reject))
+		s.deleteRecordsBefore(1)
+		s.Empty(ann.fetch())
+		s.kill(2)
+		s.Empty(s.worker("bob").fetch())
+		s.Equal([]string{letter("", 0, 1)}, s.deadLetters())
+	})
+}

@@ -2,10 +2,12 @@ package share
 
 // This file writes archived records to their group's dead-letter topic (KIP-1191). A record is stored as Archiving
 // first, so a new leader writes it again (KAFKA-20672). After deadLetterAttempts it is archived without a dead letter.
+// A letter has no key and value if the record has left the log, cannot be read, or is too large for the topic.
 
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"strconv"
@@ -29,7 +31,12 @@ const (
 	deadLetterTimeout    = 5 * time.Second
 	// deadLettersAtOnce limits how many letters are built at a time.
 	deadLettersAtOnce = 500
+	// deadLetterBatchBytes limits a batch that has more than one letter.
+	deadLetterBatchBytes = 1 << 20
 )
+
+// errNoCopy marks an error in reading the records that letters are to include.
+var errNoCopy = errors.New("the record cannot be copied")
 
 // startDeadLettersLocked starts the goroutine that writes dead letters, if there are any and it is not running.
 func (p *partition) startDeadLettersLocked() {
@@ -53,17 +60,20 @@ func (p *partition) startDeadLettersLocked() {
 }
 
 // deadLetter writes the letters of a range, or gives up on them, and archives the records.
-func (p *partition) deadLetter(all sharepartition.Range, s settings) {
+func (p *partition) deadLetter(all sharepartition.Letters, s settings) {
 	for r := all; r.First <= all.Last && p.ctx.Err() == nil; r.First = r.Last + 1 {
 		r.Last = min(all.Last, r.First+deadLettersAtOnce-1)
 		var err error
 		for attempt, pause := 1, firstDeadLetterPause; s.DeadLetters; attempt, pause = attempt+1, 4*pause {
-			r.Last, err = p.sendDeadLetters(r, s)
+			r.Last, err = p.sendDeadLetters(r, s.deadLetterTopic, s.deadLetterCopy)
+			if attempt == deadLetterAttempts && errors.Is(err, errNoCopy) || errors.Is(err, metadata.ErrMessageTooLarge) && s.deadLetterCopy {
+				r.Last, err = p.sendDeadLetters(r, s.deadLetterTopic, false)
+			}
 			if err == nil || attempt == deadLetterAttempts || clock.Sleep(p.ctx, pause) != nil || p.server.cfg.Gate.Pass() != nil {
 				break
 			}
 		}
-		p.finishDeadLetters(r, s, err)
+		p.finishDeadLetters(r.Range, s, err)
 	}
 }
 
@@ -87,12 +97,12 @@ func (p *partition) finishDeadLetters(r sharepartition.Range, s settings, err er
 }
 
 // sendDeadLetters produces one batch with the letters from r.First on, and returns the offset of the last one in it.
-func (p *partition) sendDeadLetters(r sharepartition.Range, s settings) (last int64, err error) {
-	topic, maxBytes, err := p.server.deadLetterTopic(s.deadLetterTopic)
+func (p *partition) sendDeadLetters(r sharepartition.Letters, name string, withCopies bool) (last int64, err error) {
+	topic, maxBytes, err := p.server.deadLetterTopic(name)
 	if err != nil {
 		return r.Last, err
 	}
-	batch, last, err := p.lettersOf(r, s, maxBytes)
+	batch, last, err := p.lettersOf(r, withCopies, maxBytes)
 	if err != nil {
 		return r.Last, err
 	}
@@ -118,15 +128,15 @@ func (p *partition) sendDeadLetters(r sharepartition.Range, s settings) (last in
 
 // lettersOf returns a batch with the letters from r.First on that fit into maxBytes, but with at least one, and the
 // offset of the last one.
-func (p *partition) lettersOf(r sharepartition.Range, s settings, maxBytes int) (batch []byte, last int64, err error) {
-	copies := map[int64]record.KeyValue{}
-	if s.deadLetterCopy {
-		if r.Last, err = p.copyRecords(copies, r, maxBytes); err != nil {
-			return nil, 0, err
+func (p *partition) lettersOf(r sharepartition.Letters, withCopies bool, maxBytes int) (batch []byte, last int64, err error) {
+	copies, batchBytes := map[int64]record.KeyValue{}, min(maxBytes, deadLetterBatchBytes)
+	if withCopies {
+		if r.Last, err = p.copyRecords(copies, r.Range, batchBytes); err != nil {
+			return nil, 0, fmt.Errorf("%w: %w", errNoCopy, err)
 		}
 	}
 	why := "Offset rejected by client."
-	if r.Deliveries >= s.DeliveryLimit {
+	if !r.Rejected {
 		why = "Offset delivery count exceeded the threshold."
 	}
 	var letters []byte
@@ -140,14 +150,23 @@ func (p *partition) lettersOf(r sharepartition.Range, s settings, maxBytes int) 
 			{Key: "__dlq.errors.delivery.count", Value: strconv.AppendInt(nil, int64(r.Deliveries), 10)},
 			{Key: "__dlq.errors.message", Value: []byte(why)},
 		}}
-		letter.Length = int32(len(letter.AppendTo(nil)) - 1) // without the length itself, which takes one byte while it is 0
-		more := letter.AppendTo(letters)
-		if len(letters) > 0 && record.HeaderSize+len(more) > maxBytes {
+		encoded := encodeRecord(letter)
+		if record.HeaderSize+len(encoded) > maxBytes {
+			letter.Key, letter.Value = nil, nil
+			encoded = encodeRecord(letter)
+		}
+		if len(letters) > 0 && record.HeaderSize+len(letters)+len(encoded) > batchBytes {
 			break
 		}
-		letters = more
+		letters = append(letters, encoded...)
 	}
 	return batchOf(letters, int32(last-r.First+1)), last, nil
+}
+
+// encodeRecord returns a record with its length.
+func encodeRecord(r kmsg.Record) []byte {
+	body := r.AppendTo(nil)[1:] // The length takes one byte while it is 0.
+	return append(binary.AppendVarint(nil, int64(len(body))), body...)
 }
 
 // copyRecords reads about maxBytes of the records from r.First on, and returns the offset up to which it has read.

@@ -70,5 +70,6 @@ func (s *Server) deadLetterTopic(name string) (topic *metadata.Topic, maxBytes i
 	if !config.DeadLetters {
 		return nil, 0, fmt.Errorf("%w: set %s=true on the topic %s", metadata.ErrInvalidConfig, deadLetterSwitch, name)
 	}
-	return topic, min(config.MaxMessageBytes, 1<<20), nil
+	const aroundTheBatch = 200 // more than the other bytes of the Produce request
+	return topic, min(config.MaxMessageBytes, config.SegmentBytes, s.cfg.Config().SocketRequestMaxBytes-aroundTheBatch), nil
 }

@@ -47,6 +47,7 @@ type span struct {
 	member   string    // set while the state is Acquired
 	deadline time.Time // likewise; the lock has expired at this instant
 	change   uint64    // the change that must be stored before the state takes effect; 0 if there is none
+	cause    Cause     // while the state is Archiving, what led to it; Delivered if an earlier leader stored the state
 }
 
 // A Partition is a share partition on its leader. Config must be set before the first call.
@@ -136,27 +137,45 @@ func (p *Partition) CloseSession(member string) {
 	}
 }
 
-// TrimTo moves the start offset up to the log start offset, whatever the state of the records before it.
+// TrimTo gives up the records before the log start offset, and moves the start offset past them. It stops at a record
+// that waits for its dead letter, or that is locked and may still need one.
 func (p *Partition) TrimTo(logStart int64) {
-	if logStart <= p.start {
-		return
-	}
-	p.transitions = append(p.transitions, Transition{Range: Range{First: p.start, Last: logStart - 1, State: Archived}, Cause: Skipped})
-	p.extendTo(logStart)
-	i := p.split(logStart)
-	p.spans, p.start = slices.Delete(p.spans, 0, i), logStart
-	p.changes++
-	p.trimmed = p.changes
-}
-
-// DeadLetters returns the records that are stored as Archiving.
-func (p *Partition) DeadLetters() (ranges []Range) {
+	to := logStart
 	for _, s := range p.spans {
-		if s.State == Archiving && s.change <= p.stored {
-			ranges = append(ranges, s.Range)
+		if s.First >= logStart {
+			break
+		}
+		if s.State == Archiving || s.State == Acquired && p.Config.DeadLetters {
+			to = s.First
+			break
 		}
 	}
-	return ranges
+	if to > p.start {
+		p.transitions = append(p.transitions, Transition{Range: Range{First: p.start, Last: to - 1, State: Archived}, Cause: Skipped})
+		p.extendTo(to)
+		i := p.split(to)
+		p.spans, p.start = slices.Delete(p.spans, 0, i), to
+		p.changes++
+		p.trimmed = p.changes
+	}
+	p.skip(p.start, logStart-1)
+}
+
+// Letters are records that wait for their dead letters.
+type Letters struct {
+	Range
+	Rejected bool // by a member; otherwise their last delivery has failed
+}
+
+// DeadLetters returns the records that are stored as Archiving. The reason is not stored, so a new leader infers it from
+// the delivery count.
+func (p *Partition) DeadLetters() (all []Letters) {
+	for _, s := range p.spans {
+		if s.State == Archiving && s.change <= p.stored {
+			all = append(all, Letters{s.Range, s.cause == Rejected || s.cause == Delivered && s.Deliveries < p.Config.DeliveryLimit})
+		}
+	}
+	return all
 }
 
 // DeadLettered archives the records of a range that DeadLetters has returned.
@@ -217,7 +236,7 @@ func passable(s RecordState) bool { return s.Final() || !guard.StartPassesOnlyFi
 
 func (s span) continuedBy(next span) bool {
 	return s.State == next.State && s.Deliveries == next.Deliveries && s.member == next.member &&
-		s.deadline.Equal(next.deadline) && s.change == next.change
+		s.deadline.Equal(next.deadline) && s.change == next.change && s.cause == next.cause
 }
 
 // release ends a lock without an outcome. The records become available, unless they have reached the delivery limit.
@@ -233,6 +252,7 @@ func (p *Partition) release(s *span, why Cause) {
 func (p *Partition) archive(s *span, why Cause) {
 	if p.Config.DeadLetters {
 		p.change(s, Archiving, why)
+		s.cause = why
 	} else {
 		p.change(s, Archived, why)
 	}
@@ -243,7 +263,7 @@ func (p *Partition) change(s *span, to RecordState, why Cause) {
 	p.changes++
 	s.State, s.change = to, p.changes
 	p.report(s, why)
-	s.member, s.deadline = "", time.Time{}
+	s.member, s.deadline, s.cause = "", time.Time{}, Delivered
 }
 
 func (p *Partition) report(s *span, why Cause) {

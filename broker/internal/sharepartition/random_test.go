@@ -74,7 +74,7 @@ func (r *randomRun) store() {
 
 func (r *randomRun) writeDeadLetters() {
 	for _, letters := range r.DeadLetters() {
-		r.DeadLettered(letters)
+		r.DeadLettered(letters.Range)
 	}
 }
 

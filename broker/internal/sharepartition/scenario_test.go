@@ -72,9 +72,10 @@ func (h *harness) run(t *testing.T, d *datadriven.TestData) string {
 		require.NoError(t, err)
 		h.TrimTo(offset)
 	case "dead-letters":
-		letters := h.DeadLetters()
-		for _, r := range letters {
-			h.DeadLettered(r)
+		var letters []Range
+		for _, l := range h.DeadLetters() {
+			letters = append(letters, l.Range)
+			h.DeadLettered(l.Range)
 		}
 		return "written " + format(letters)
 	case "store":
