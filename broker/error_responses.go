@@ -4,6 +4,8 @@ package broker
 // client cannot tell the difference.
 
 import (
+	"reflect"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -25,13 +27,37 @@ func (b *Broker) ErrorAnswer(request []byte, listener string, code int16) []byte
 		resp = b.fetches.ErrorResponse(req, code)
 	case *kmsg.MetadataRequest:
 		resp = metadataErrorResponse(&b.cfg, b.Image(), req, listener, code)
+	case *kmsg.ShareFetchRequest:
+		resp = b.shares.FetchError(req, code)
+	case *kmsg.ShareAcknowledgeRequest:
+		resp = b.shares.AcknowledgeError(req, code)
 	default:
-		resp = wire.ErrorResponse(req, code)
+		if resp = wire.ErrorResponse(req, code); !hasError(reflect.ValueOf(resp).Elem()) {
+			return nil
+		}
 	}
 	if resp == nil {
 		return nil
 	}
 	return wire.AppendResponse(nil, h.CorrelationID, resp)[4:]
+}
+
+// hasError reports whether a response, or an item of one, has an error code at any level. It has none if the error belongs
+// on items and the request names none.
+func hasError(item reflect.Value) bool {
+	if code := item.FieldByName("ErrorCode"); code.IsValid() && code.Int() != 0 {
+		return true
+	}
+	for i := range item.NumField() {
+		if list := item.Field(i); list.Kind() == reflect.Slice && list.Type().Elem().Kind() == reflect.Struct {
+			for j := range list.Len() {
+				if hasError(list.Index(j)) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // metadataErrorResponse lists the brokers as usual, and sets code on each topic, or on each partition if the error

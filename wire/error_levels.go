@@ -10,7 +10,7 @@ import (
 // placeError takes a response that has the error code at every level, and removes the code from the levels where
 // Kafka never sets it. The level matters to clients, which check the top-level error first. For example, a
 // top-level Fetch error ends the fetch session and never reaches the application.
-func placeError(resp kmsg.Response, code int16) {
+func placeError(req kmsg.Request, resp kmsg.Response, code int16) {
 	switch r := resp.(type) {
 	case *kmsg.ProduceResponse:
 		for _, t := range r.Topics {
@@ -58,22 +58,42 @@ func placeError(resp kmsg.Response, code int16) {
 		if isOneOf(code, kerr.InvalidReplicaAssignment, kerr.InvalidReplicationFactor, kerr.NoReassignmentInProgress, kerr.UnknownTopicOrPartition) {
 			r.ErrorCode = 0
 		}
+	case *kmsg.DescribeQuorumResponse:
+		if isOneOf(code, kerr.NotLeaderForPartition, kerr.UnknownTopicOrPartition) && len(r.Topics) > 0 {
+			r.ErrorCode = 0
+		} else {
+			r.Topics = []kmsg.DescribeQuorumResponseTopic{}
+		}
+	case *kmsg.DescribeUserSCRAMCredentialsResponse:
+		if isOneOf(code, kerr.ResourceNotFound, kerr.DuplicateResource) {
+			for _, user := range req.(*kmsg.DescribeUserSCRAMCredentialsRequest).Users {
+				r.ErrorCode, r.Results = 0, append(r.Results, kmsg.DescribeUserSCRAMCredentialsResponseResult{User: user.Name, ErrorCode: code})
+			}
+		}
+	case *kmsg.ConsumerGroupHeartbeatResponse:
+		r.MemberEpoch = 0
+	case *kmsg.ShareGroupHeartbeatResponse:
+		r.MemberEpoch = 0
+	case *kmsg.ShareFetchResponse:
+		placeErrorInShareFetch(req.(*kmsg.ShareFetchRequest), r, code)
+	case *kmsg.ShareAcknowledgeResponse:
+		placeErrorInShareAcknowledge(r, code)
 	case *kmsg.DescribeShareGroupOffsetsResponse:
 		for i := range r.Groups {
-			r.Groups[i].Topics = []kmsg.DescribeShareGroupOffsetsResponseGroupTopic{}
-		}
-	case *kmsg.ShareFetchResponse:
-		if isOneOf(code, kerr.GroupAuthorizationFailed) {
-			r.Topics = []kmsg.ShareFetchResponseTopic{}
-		}
-	case *kmsg.ShareAcknowledgeResponse:
-		if isOneOf(code, kerr.GroupAuthorizationFailed) {
-			r.Topics = []kmsg.ShareAcknowledgeResponseTopic{}
+			placeErrorInShareOffsets(&r.Groups[i], code)
 		}
 	case *kmsg.AlterShareGroupOffsetsResponse:
-		r.Topics = []kmsg.AlterShareGroupOffsetsResponseTopic{}
+		if isTopicError(code) {
+			r.ErrorCode = 0
+		} else {
+			r.Topics = []kmsg.AlterShareGroupOffsetsResponseTopic{}
+		}
 	case *kmsg.DeleteShareGroupOffsetsResponse:
-		r.Topics = []kmsg.DeleteShareGroupOffsetsResponseTopic{}
+		if isTopicError(code) {
+			r.ErrorCode = 0
+		} else {
+			r.Topics = []kmsg.DeleteShareGroupOffsetsResponseTopic{}
+		}
 	case *kmsg.AlterPartitionResponse:
 		if isOneOf(code, kerr.InvalidUpdateVersion, kerr.FencedLeaderEpoch, kerr.NewLeaderElected, kerr.IneligibleReplica,
 			kerr.OperationNotAttempted, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID) {
@@ -107,7 +127,7 @@ func placeErrorInFetch(r *kmsg.FetchResponse, code int16) {
 // version 2, at the top level up to version 7, and in each group from version 8 on. A few errors always go in the
 // partitions.
 func placeErrorInOffsetFetch(r *kmsg.OffsetFetchResponse, code int16) {
-	ofPartition := r.Version < 2 || isOneOf(code, kerr.UnstableOffsetCommit, kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID)
+	ofPartition := r.Version < 2 || isOneOf(code, kerr.UnstableOffsetCommit) || isTopicError(code)
 	if ofPartition {
 		r.ErrorCode = 0
 	} else {
@@ -131,6 +151,66 @@ func placeErrorInOffsetFetch(r *kmsg.OffsetFetchResponse, code int16) {
 			}
 		}
 	}
+}
+
+// isTopLevelShareError reports whether an error code applies to the share session or the whole request, rather than to a
+// partition.
+func isTopLevelShareError(code int16) bool {
+	return isOneOf(code, kerr.ShareSessionNotFound, kerr.InvalidShareSessionEpoch, kerr.ShareSessionLimitReached,
+		kerr.GroupAuthorizationFailed, kerr.UnknownMemberID, kerr.InvalidRequest, kerr.UnsupportedVersion)
+}
+
+// placeErrorInShareFetch is placeError for a ShareFetch response, whose partitions have one code for the fetch and one for
+// the acknowledgements. INVALID_RECORD_STATE applies only to acknowledgements.
+func placeErrorInShareFetch(req *kmsg.ShareFetchRequest, r *kmsg.ShareFetchResponse, code int16) {
+	if isTopLevelShareError(code) {
+		r.Topics = []kmsg.ShareFetchResponseTopic{}
+		return
+	}
+	r.ErrorCode = 0
+	for i, t := range r.Topics {
+		for j := range t.Partitions {
+			p := &t.Partitions[j]
+			p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = -1, -1
+			if len(req.Topics[i].Partitions[j].AcknowledgementBatches) > 0 {
+				p.AcknowledgeErrorCode = code
+			}
+			if isOneOf(code, kerr.InvalidRecordState) {
+				p.ErrorCode = 0
+			}
+		}
+	}
+}
+
+func placeErrorInShareAcknowledge(r *kmsg.ShareAcknowledgeResponse, code int16) {
+	if isTopLevelShareError(code) {
+		r.Topics = []kmsg.ShareAcknowledgeResponseTopic{}
+		return
+	}
+	r.ErrorCode = 0
+	for _, t := range r.Topics {
+		for i := range t.Partitions {
+			t.Partitions[i].CurrentLeader.LeaderID, t.Partitions[i].CurrentLeader.LeaderEpoch = -1, -1
+		}
+	}
+}
+
+func placeErrorInShareOffsets(g *kmsg.DescribeShareGroupOffsetsResponseGroup, code int16) {
+	if !isTopicError(code) {
+		g.Topics = []kmsg.DescribeShareGroupOffsetsResponseGroupTopic{}
+		return
+	}
+	g.ErrorCode = 0
+	for _, t := range g.Topics {
+		for i := range t.Partitions {
+			t.Partitions[i].StartOffset = -1
+		}
+	}
+}
+
+// isTopicError reports whether an error code, in a response about a group's offsets, concerns a topic and not the group.
+func isTopicError(code int16) bool {
+	return isOneOf(code, kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID)
 }
 
 func isOneOf(code int16, errs ...*kerr.Error) bool {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -56,6 +57,39 @@ func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 		{kmsg.NewPtrDescribeTransactionsRequest(), 0, kerr.NotCoordinator, "TransactionStates"},
 		{kmsg.NewPtrListTransactionsRequest(), 2, kerr.CoordinatorLoadInProgress, ""},
 		{kmsg.NewPtrUpdateFeaturesRequest(), 1, kerr.InvalidUpdateVersion, ""},
+		{kmsg.NewPtrConsumerGroupHeartbeatRequest(), 1, kerr.FencedMemberEpoch, ""},
+		{kmsg.NewPtrConsumerGroupDescribeRequest(), 1, kerr.GroupIDNotFound, "Groups"},
+		{kmsg.NewPtrShareGroupHeartbeatRequest(), 1, kerr.UnknownMemberID, ""},
+		{kmsg.NewPtrShareGroupDescribeRequest(), 1, kerr.NotCoordinator, "Groups"},
+		{kmsg.NewPtrShareFetchRequest(), 2, kerr.TopicAuthorizationFailed, partition},
+		{kmsg.NewPtrShareFetchRequest(), 2, kerr.ShareSessionNotFound, ""},
+		{kmsg.NewPtrShareFetchRequest(), 1, kerr.ShareSessionLimitReached, ""},
+		{kmsg.NewPtrShareFetchRequest(), 1, kerr.GroupAuthorizationFailed, ""},
+		{kmsg.NewPtrShareAcknowledgeRequest(), 2, kerr.InvalidRecordState, partition},
+		{kmsg.NewPtrShareAcknowledgeRequest(), 1, kerr.InvalidShareSessionEpoch, ""},
+		{kmsg.NewPtrDescribeShareGroupOffsetsRequest(), 1, kerr.NotCoordinator, "Groups"},
+		{kmsg.NewPtrDescribeShareGroupOffsetsRequest(), 1, kerr.TopicAuthorizationFailed, "Groups." + partition},
+		{kmsg.NewPtrAlterShareGroupOffsetsRequest(), 0, kerr.NonEmptyGroup, ""},
+		{kmsg.NewPtrAlterShareGroupOffsetsRequest(), 0, kerr.UnknownTopicOrPartition, partition},
+		{kmsg.NewPtrDeleteShareGroupOffsetsRequest(), 0, kerr.GroupIDNotFound, ""},
+		{kmsg.NewPtrDeleteShareGroupOffsetsRequest(), 0, kerr.TopicAuthorizationFailed, "Topics"},
+		{kmsg.NewPtrInitializeShareGroupStateRequest(), 0, kerr.FencedStateEpoch, partition},
+		{kmsg.NewPtrReadShareGroupStateRequest(), 0, kerr.NotCoordinator, partition},
+		{kmsg.NewPtrWriteShareGroupStateRequest(), 1, kerr.FencedLeaderEpoch, partition},
+		{kmsg.NewPtrDeleteShareGroupStateRequest(), 0, kerr.NotCoordinator, partition},
+		{kmsg.NewPtrReadShareGroupStateSummaryRequest(), 1, kerr.NotCoordinator, partition},
+		{kmsg.NewPtrDescribeTopicPartitionsRequest(), 0, kerr.TopicAuthorizationFailed, "Topics"},
+		{kmsg.NewPtrDescribeQuorumRequest(), 2, kerr.NotLeaderForPartition, partition},
+		{kmsg.NewPtrDescribeQuorumRequest(), 2, kerr.ClusterAuthorizationFailed, ""},
+		{kmsg.NewPtrDescribeACLsRequest(), 3, kerr.SecurityDisabled, ""},
+		{kmsg.NewPtrCreateACLsRequest(), 3, kerr.InvalidRequest, "Results"},
+		{kmsg.NewPtrDeleteACLsRequest(), 3, kerr.ClusterAuthorizationFailed, "Results"},
+		{kmsg.NewPtrDescribeUserSCRAMCredentialsRequest(), 0, kerr.ResourceNotFound, "Results"},
+		{kmsg.NewPtrDescribeUserSCRAMCredentialsRequest(), 0, kerr.ClusterAuthorizationFailed, ""},
+		{kmsg.NewPtrAlterUserSCRAMCredentialsRequest(), 0, kerr.UnacceptableCredential, "Results"},
+		{kmsg.NewPtrSASLHandshakeRequest(), 1, kerr.UnsupportedSaslMechanism, ""},
+		{kmsg.NewPtrSASLAuthenticateRequest(), 2, kerr.SaslAuthenticationFailed, ""},
+		{kmsg.NewPtrListConfigResourcesRequest(), 1, kerr.UnsupportedVersion, ""},
 	} {
 		fillListsWithOneItem(reflect.ValueOf(x.req).Elem())
 		x.req.SetVersion(x.version)
@@ -68,7 +102,7 @@ func TestErrorsAreWhereKafkaHasThem(t *testing.T) {
 			require.Equal(t, "", where[0])
 			continue // the partitions may repeat it
 		}
-		require.Equal(t, []string{x.where}, where, "%s v%d, %s", kmsg.NameForKey(x.req.Key()), x.version, x.err.Message)
+		assert.Equal(t, []string{x.where}, where, "%s v%d, %s", kmsg.NameForKey(x.req.Key()), x.version, x.err.Message)
 	}
 }
 

@@ -22,7 +22,7 @@ func ErrorResponse(req kmsg.Request, code int16) kmsg.Response {
 		results := &resp.(*kmsg.AlterUserSCRAMCredentialsResponse).Results
 		mirrorList(reflect.ValueOf(results).Elem(), reflect.ValueOf(usersOf(alter)), code)
 	}
-	placeError(resp, code)
+	placeError(req, resp, code)
 	return resp
 }
 

@@ -98,32 +98,25 @@ func acknowledgementsOf(req *kmsg.ShareFetchRequest) (all []acknowledgement) {
 	return all
 }
 
-func checkFetch(req *kmsg.ShareFetchRequest, acks []acknowledgement) error {
+// checkFetch validates a request, and returns the key of its session.
+func (s *Server) checkFetch(req *kmsg.ShareFetchRequest, acks []acknowledgement) (sessionKey, error) {
+	key, err := s.sessionKeyOf(req.GroupID, req.MemberID)
 	switch {
+	case err != nil:
 	case req.ShareSessionEpoch == openEpoch && len(acks) > 0:
-		return fmt.Errorf("%w: the request that opens a session cannot acknowledge records", metadata.ErrInvalidRequest)
+		err = fmt.Errorf("%w: the request that opens a session cannot acknowledge records", metadata.ErrInvalidRequest)
 	case req.IsRenewAck && (req.MaxBytes != 0 || req.MinBytes != 0 || req.MaxRecords != 0 || req.MaxWaitMillis != 0):
-		return fmt.Errorf("%w: with IsRenewAck, MaxBytes, MinBytes, MaxRecords and MaxWaitMs must be 0", metadata.ErrInvalidRequest)
+		err = fmt.Errorf("%w: with IsRenewAck, MaxBytes, MinBytes, MaxRecords and MaxWaitMs must be 0", metadata.ErrInvalidRequest)
 	case req.ShareAcquireMode != batchOptimized && req.ShareAcquireMode != recordLimit:
-		return fmt.Errorf("%w: ShareAcquireMode %d is unknown", metadata.ErrInvalidRequest, req.ShareAcquireMode)
+		err = fmt.Errorf("%w: ShareAcquireMode %d is unknown", metadata.ErrInvalidRequest, req.ShareAcquireMode)
 	}
-	return nil
+	return key, err
 }
 
-// beginFetch opens, updates or closes the request's session, and applies its acknowledgements.
-func (s *Server) beginFetch(conn context.Context, r *wire.Request, req *kmsg.ShareFetchRequest, acks []acknowledgement) (*shareFetch, error) {
-	key, err := s.sessionKeyOf(req.GroupID, req.MemberID)
-	if err == nil {
-		err = checkFetch(req, acks)
-	}
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	var ses *session
+// advanceLocked opens, updates or closes the request's session, and applies the given acknowledgements.
+func (s *Server) advanceLocked(key sessionKey, req *kmsg.ShareFetchRequest, acks []acknowledgement) (ses *session, err error) {
 	if req.ShareSessionEpoch == openEpoch {
-		ses, err = s.openLocked(conn, key, linkOf(r))
+		ses, err = s.openLocked(key)
 	} else {
 		ses, err = s.continueLocked(key, req.ShareSessionEpoch)
 	}
@@ -137,6 +130,24 @@ func (s *Server) beginFetch(conn context.Context, r *wire.Request, req *kmsg.Sha
 		s.closeLocked(ses)
 	}
 	s.pruneLocked(ses)
+	return ses, nil
+}
+
+// beginFetch executes the part of a request that does not wait.
+func (s *Server) beginFetch(conn context.Context, r *wire.Request, req *kmsg.ShareFetchRequest, acks []acknowledgement) (*shareFetch, error) {
+	key, err := s.checkFetch(req, acks)
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ses, err := s.advanceLocked(key, req, acks)
+	if err != nil {
+		return nil, err
+	}
+	if ses.unbind == nil && req.ShareSessionEpoch != closeEpoch {
+		s.bindLocked(conn, ses, r)
+	}
 	ses.turn = (ses.turn + 1) % max(1, len(ses.parts))
 	return &shareFetch{
 		server: s, session: ses, generation: ses.generation, full: req.ShareSessionEpoch == openEpoch,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim/broker/internal/sharestate"
 	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
 )
 
 // The session epochs that open and close a session.
@@ -26,12 +27,13 @@ type sessionKey struct{ group, member string }
 // A session is a member's share session on this broker. Server.mu guards it.
 type session struct {
 	sessionKey
-	link string        // the name of the link of the client that first opened the session, if it has one; never changes
+	link string        // the name of the link of the client whose fetch was first executed, if it has one; never changes afterwards
 	wake chan struct{} // capacity 1; signals a waiting fetch that there may be records
 
+	named      bool        // link is set
 	next       int32       // the epoch of the next request
 	generation int         // changes when the session is opened again or closed
-	unbind     func() bool // keeps the end of the connection from closing the session
+	unbind     func() bool // keeps the end of the connection from closing the session; nil if it has no connection
 	parts      []*sessionPart
 	byID       map[metadata.TopicIDPartition]*sessionPart
 	turn       int // the index of the partition that the next fetch reads first
@@ -58,18 +60,18 @@ func (s *Server) sessionKeyOf(group, member *string) (key sessionKey, err error)
 	return key, err
 }
 
-// openLocked opens a session that ends with conn, the context of its connection. If the member has a session already,
-// the new one keeps its locks, and the end of the old connection no longer matters (KAFKA-19950).
-func (s *Server) openLocked(conn context.Context, key sessionKey, link string) (*session, error) {
+// openLocked opens a session, which has no connection until bindLocked. If the member has a session already, the new one
+// keeps its locks, and the end of the old connection no longer matters (KAFKA-19950).
+func (s *Server) openLocked(key sessionKey) (*session, error) {
 	ses := s.sessions[key]
 	switch limit := s.cfg.Config().MaxShareSessions; {
 	case ses != nil:
-		ses.unbind()
+		ses.leaveConnection()
 		signal(ses.wake)
-	case len(s.sessions) >= limit:
+	case len(s.sessions) >= limit && !s.evictLocked():
 		return nil, fmt.Errorf("%w: broker %d has %d; raise group.share.max.share.sessions", metadata.ErrShareSessionLimitReached, s.cfg.ID, limit)
 	default:
-		ses = &session{sessionKey: key, link: link, wake: make(chan struct{}, 1), byID: map[metadata.TopicIDPartition]*sessionPart{}}
+		ses = &session{sessionKey: key, wake: make(chan struct{}, 1), byID: map[metadata.TopicIDPartition]*sessionPart{}}
 		s.sessions[key] = ses
 	}
 	for _, part := range ses.parts {
@@ -79,9 +81,36 @@ func (s *Server) openLocked(conn context.Context, key sessionKey, link string) (
 	}
 	ses.next = 1
 	ses.generation++
+	return ses, nil
+}
+
+// bindLocked makes a session end with conn, the context of the connection of r.
+func (s *Server) bindLocked(conn context.Context, ses *session, r *wire.Request) {
+	if !ses.named { // The session has no watcher yet, through which a partition could read the link.
+		ses.link, ses.named = linkOf(r), true
+	}
 	generation := ses.generation
 	ses.unbind = context.AfterFunc(conn, func() { s.close(ses, generation) })
-	return ses, nil
+}
+
+// leaveConnection keeps the end of the connection from closing the session.
+func (ses *session) leaveConnection() {
+	if ses.unbind != nil {
+		ses.unbind()
+		ses.unbind = nil
+	}
+}
+
+// evictLocked closes the sessions without a connection, and reports whether there were any. Such a session was opened by a
+// request with an injected error, and its client may be gone.
+func (s *Server) evictLocked() (evicted bool) {
+	for _, ses := range s.sessions {
+		if ses.unbind == nil {
+			s.closeLocked(ses)
+			evicted = true
+		}
+	}
+	return evicted
 }
 
 // continueLocked returns the session for a request that does not open one, and expects the following epoch next.
@@ -113,7 +142,7 @@ func (s *Server) close(ses *session, generation int) {
 
 func (s *Server) closeLocked(ses *session) {
 	delete(s.sessions, ses.sessionKey)
-	ses.unbind()
+	ses.leaveConnection()
 	ses.generation++
 	for _, part := range ses.parts {
 		s.unwatchLocked(part)
