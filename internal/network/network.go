@@ -15,6 +15,8 @@ type Network struct {
 	losses atomic.Uint64 // how many Loss faults there have been; gives each its own random sequence
 	wg     sync.WaitGroup
 
+	reserved reservations // the TCP ports
+
 	mu        sync.Mutex
 	hosts     map[string]*Host
 	links     map[[2]string]*link
@@ -67,6 +69,7 @@ func (n *Network) Close() error {
 		f.end()
 	}
 	n.applyFaults()
+	n.reserved.close()
 	for _, h := range hosts {
 		h.Kill()
 	}

@@ -17,6 +17,7 @@ var pastDeadline = time.Unix(1, 0)
 // the one that has dialed, which is Clients for all that did not use DialTCP.
 type tcpListener struct {
 	raw    *net.TCPListener
+	port   *reservation
 	host   *Host
 	gate   *gate.Gate
 	kafka  bool
@@ -24,29 +25,25 @@ type tcpListener struct {
 }
 
 // ListenTCP listens on a TCP address, with real sockets. Port 0 selects a free port outside the
-// kernel's ephemeral range. Interceptors see its connections only if these speak Kafka's protocol.
+// kernel's ephemeral range. The port stays reserved until the network closes. Interceptors see its connections only if
+// these speak Kafka's protocol.
 func (h *Host) ListenTCP(address string, kafka bool) (net.Listener, error) {
 	ip, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
 	}
-	var raw net.Listener
-	if port == "0" {
-		raw, err = listenFree("tcp", ip)
-	} else {
-		raw, err = net.Listen("tcp", address)
-	}
+	n := h.net
+	raw, reserved, err := n.reserved.listen(ip, port)
 	if err != nil {
 		return nil, err
 	}
-	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.closed || h.state != running || h.gate.IsShut() {
-		raw.Close()
+		n.reserved.stopListening(raw, reserved)
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: raw.Addr(), Err: net.ErrClosed}
 	}
-	l := &tcpListener{raw: raw.(*net.TCPListener), host: h, gate: h.gate, kafka: kafka}
+	l := &tcpListener{raw: raw, port: reserved, host: h, gate: h.gate, kafka: kafka}
 	h.tcp[l] = struct{}{}
 	return l, nil
 }
@@ -120,7 +117,7 @@ func (l *tcpListener) Close() error {
 
 func (l *tcpListener) shut() {
 	l.failed.Store(true)
-	l.raw.Close()
+	l.host.net.reserved.stopListening(l.raw, l.port)
 	l.host.net.forgetDials(l.Addr())
 }
 
