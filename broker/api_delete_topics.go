@@ -4,14 +4,13 @@ package broker
 // until the topics are gone from its own image. Each broker drops its replicas when it reads the deletion in the
 // metadata log.
 //
-// Not implemented: delete.topic.enable, which is always on.
-//
-// Version 4 adds the flexible encoding, 5 error messages, and 6 deletion by topic id.
+// Version 3 adds the error TOPIC_DELETION_DISABLED, 4 the flexible encoding, 5 error messages, and 6 deletion by topic id.
 
 import (
 	"context"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/metadata"
@@ -32,6 +31,11 @@ func (b *Broker) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsRequest
 	resp, ok := forwardAdmin[*kmsg.DeleteTopicsResponse](ctx, b, req, &toForward)
 	if !ok {
 		return resp
+	}
+	for i := range resp.Topics {
+		if t := &resp.Topics[i]; req.Version < 3 && t.ErrorCode == kerr.TopicDeletionDisabled.Code {
+			t.ErrorCode = kerr.InvalidRequest.Code
+		}
 	}
 	gone := deletedIDs(before, resp)
 	b.awaitImage(ctx, func(im *metadata.Image) bool {

@@ -11,7 +11,6 @@ package broker
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -76,7 +75,7 @@ func configsOf(cfg *Config, im *metadata.Image, kind kmsg.ConfigResourceType, na
 		if err := checkOwnBrokerID(cfg.ID, name); err != nil {
 			return nil, err
 		}
-		return withIdentity(cfg, cfg.config().DescribeBroker()), nil
+		return withOptions(cfg.config().DescribeBroker(), configsOfOptions(cfg)), nil
 	case kmsg.ConfigResourceTypeGroupConfig:
 		if name == "" {
 			return nil, fmt.Errorf("%w: a resource of type %s needs a name", metadata.ErrInvalidRequest, kind)
@@ -88,20 +87,6 @@ func configsOf(cfg *Config, im *metadata.Image, kind kmsg.ConfigResourceType, na
 		}
 		return nil, fmt.Errorf("%w: no resource has type %d", metadata.ErrInvalidRequest, kind)
 	}
-}
-
-// withIdentity puts this broker's id and rack into its configs. Options set them, but tools look for them
-// among the configs.
-func withIdentity(cfg *Config, entries []metadata.ConfigEntry) []metadata.ConfigEntry {
-	id := strconv.Itoa(int(cfg.ID))
-	identity := map[string]string{"broker.id": id, "node.id": id, "broker.rack": cfg.Rack}
-	for i := range entries {
-		if e := &entries[i]; identity[e.Name] != "" {
-			e.Value, e.Null, e.Source = identity[e.Name], false, metadata.StaticSource
-			e.Synonyms = []metadata.ConfigSynonym{{Name: e.Name, Value: e.Value, Source: e.Source}}
-		}
-	}
-	return entries
 }
 
 func describeConfig(e metadata.ConfigEntry, req *kmsg.DescribeConfigsRequest) kmsg.DescribeConfigsResponseResourceConfig {

@@ -15,9 +15,6 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// maxDescribedPartitions limits the partitions in one response. It is Kafka's max.request.partition.size.limit.
-const maxDescribedPartitions = 2000
-
 func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req *kmsg.DescribeTopicPartitionsRequest) wire.Reply {
 	im, cursor := b.Image(), kmsg.DescribeTopicPartitionsRequestCursor{}
 	if req.Cursor != nil {
@@ -41,7 +38,7 @@ func (b *Broker) describeTopicPartitions(_ context.Context, r *wire.Request, req
 	resp := req.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
 	resp.Topics = []kmsg.DescribeTopicPartitionsResponseTopic{}
 	d := describer{image: im, listener: r.Conn.Listener()}
-	for room := min(max(req.ResponsePartitionLimit, 1), maxDescribedPartitions); len(names) > 0; names = names[1:] {
+	for room := min(max(req.ResponsePartitionLimit, 1), int32(b.cfg.config().MaxDescribedPartitions)); len(names) > 0; names = names[1:] {
 		from := int32(0)
 		if names[0] == cursor.Topic {
 			from = cursor.Partition
@@ -74,7 +71,7 @@ func (d *describer) describePage(name string, from, room int32) kmsg.DescribeTop
 		return t
 	}
 	t.TopicID, t.IsInternal, t.AuthorizedOperations = known.ID, metadata.InternalTopic(name), topicOperations
-	for i := from; int(i) < len(known.Partitions) && i < from+room; i++ {
+	for i := from; int(i) < len(known.Partitions) && i-from < room; i++ {
 		p := kmsg.NewDescribeTopicPartitionsResponseTopicPartition()
 		m := d.partition(i, &known.Partitions[i])
 		p.Partition, p.LeaderID, p.LeaderEpoch = m.Partition, m.Leader, m.LeaderEpoch

@@ -113,6 +113,7 @@ type Broker struct {
 	tracer       tracer
 	fetches      *fetch.Server
 	quotas       *clientQuotas
+	connections  connections
 	groups       *groups.Groups
 	transactions *transactions.Transactions
 	shares       *share.Server
@@ -175,7 +176,7 @@ func (b *Broker) serve() {
 		server := wire.NewServer(wire.ServerConfig{
 			Listener: l.Listener, Name: l.Name, Handler: b, Versions: served.versions, Prompt: served.isInline,
 			MaxRequestBytes: b.cfg.config().SocketRequestMaxBytes,
-			Logger:          b.cfg.Logger, OnFull: b.reportAcceptBlocked, TurnAway: b.quotas.throttleConnection,
+			Logger:          b.cfg.Logger, OnFull: b.reportAcceptBlocked, TurnAway: b.admitConnection, OnClose: b.connections.forget,
 			NewAuthenticator: b.authenticatorFor(l.Name),
 		})
 		b.servers = append(b.servers, server)
@@ -188,8 +189,12 @@ func (b *Broker) serve() {
 }
 
 // Shutdown performs a controlled shutdown: it has the broker's leaderships moved to other brokers and then stops it.
-// If ctx ends first, the broker still stops cleanly, and the error reports the unfinished handover.
+// If ctx ends first, the broker still stops cleanly, and the error reports the unfinished handover. With
+// controlled.shutdown.enable=false, Shutdown is Stop.
 func (b *Broker) Shutdown(ctx context.Context) error {
+	if !b.cfg.config().ControlledShutdown {
+		return b.Stop()
+	}
 	b.lifecycle.wantShutdown.Store(true)
 	b.lifecycle.heartbeatNow()
 	var handover error

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/openfiles"
@@ -28,12 +27,16 @@ const maxIdle = 10 * time.Minute
 // maxReportedClientID is how many bytes of a client id an event includes.
 const maxReportedClientID = 100
 
-// MaxIdle implements [wire.ExtendedHandler]. Only Strict closes idle connections, and only those of clients.
+// MaxIdle implements [wire.ExtendedHandler]. Only the connections of clients are closed, and by default only with Strict.
 func (b *Broker) MaxIdle(listener string) time.Duration {
-	if listener != metadata.InternalListener && b.cfg.config().Strict {
+	switch c := b.cfg.config(); {
+	case listener == metadata.InternalListener:
+		return 0
+	case c.MaxIdle == 0 && c.Strict:
 		return maxIdle
+	default:
+		return max(0, c.MaxIdle)
 	}
-	return 0
 }
 
 // Refused implements [wire.ExtendedHandler]: it emits an event that reports the rejected request.
@@ -85,11 +88,11 @@ func (b *Broker) reportUnsupported(r *wire.Request) {
 	}
 }
 
-// memberHeartbeat returns the handler for the heartbeats of one type of server-side group. It emits an event if the
-// feature of such groups is off. ConsumerGroupDescribe is not reported, because clients try it first for every group.
+// memberHeartbeat returns the handler for the heartbeats of one type of server-side group. It emits an event if
+// such groups are off. ConsumerGroupDescribe is not reported, because clients try it first for every group.
 func (b *Broker) memberHeartbeat(t consumergroup.Type) handler[kmsg.Request] {
 	return func(ctx context.Context, r *wire.Request, req kmsg.Request) wire.Reply {
-		if err := groups.CheckEnabled(b.Image(), t); err != nil {
+		if err := b.groups.CheckProtocol(t); err != nil {
 			b.Refused(r.Conn, wire.Rejection{ClientID: r.ClientID, What: "a " + t.String() + " group's heartbeat", Why: err.Error()})
 		}
 		return b.groups.MemberHeartbeat(ctx, r, req)

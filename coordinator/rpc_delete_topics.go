@@ -18,8 +18,12 @@ import (
 func (a *activeCoordinator) deleteTopics(req *kmsg.DeleteTopicsRequest, propose proposer) (kmsg.Response, error) {
 	refs, rejected := topicRefs(req)
 	cmd := state.DeleteTopics{}
+	var disabled error
+	if !a.n.cfg.Broker.DeleteTopics {
+		disabled = fmt.Errorf("%w: the cluster was started with delete.topic.enable=false", metadata.ErrTopicDeletionDisabled)
+	}
 	for i, ref := range refs {
-		if rejected[i] = cmp.Or(rejected[i], rejectStateTopic(a.n.Image(), ref)); rejected[i] == nil {
+		if rejected[i] = cmp.Or(disabled, rejected[i], rejectStateTopic(a.n.Image(), ref)); rejected[i] == nil {
 			cmd.Topics = append(cmd.Topics, ref)
 		}
 	}

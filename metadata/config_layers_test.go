@@ -78,6 +78,7 @@ func TestDynamicConfigsAreKafkas(t *testing.T) {
 		"transaction.partition.verification.enable": true, "group.consumer.assignment.interval.ms": true,
 		"group.share.assignment.interval.ms": true, "errors.deadletterqueue.auto.create.topics.enable": true, "errors.deadletterqueue.topic.name.prefix": true,
 		"leader.replication.throttled.rate": true, "follower.replication.throttled.rate": true,
+		"max.connections": true, "max.connections.per.ip": true, "max.connections.per.ip.overrides": true, "max.connection.creation.rate": true,
 	}
 	for _, d := range configDefs {
 		if d.Scope == TopicScope {

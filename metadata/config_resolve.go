@@ -129,7 +129,7 @@ func NewBrokerConfig(kv map[string]string) (*BrokerConfig, error) {
 	for i := range configDefs {
 		if def := &configDefs[i]; def.Scope == BrokerScope {
 			c.values[def.Name] = def.Default
-			if !def.setBroker(c, def.Default) {
+			if !def.onlyIfSet && !def.setBroker(c, def.Default) {
 				panic(def.invalidValueError(def.Default)) // a default in configDefs is invalid
 			}
 		}

@@ -1,6 +1,9 @@
 package metadata
 
-import "time"
+import (
+	"net/netip"
+	"time"
+)
 
 // A ConfigType is the type of a config's values, with Kafka's number.
 type ConfigType int8
@@ -57,6 +60,7 @@ type TopicConfig struct {
 	IndexIntervalBytes     int
 	MaxCompactionLag       time.Duration
 	MaxMessageBytes        int
+	MaxDecompressedBytes   int           // of one record in a compressed batch
 	LogAppendTime          bool          // message.timestamp.type=LogAppendTime
 	TimestampBeforeMax     time.Duration // how old a record's timestamp may be
 	TimestampAfterMax      time.Duration // how far ahead a record's timestamp may be
@@ -126,6 +130,22 @@ type BrokerConfig struct {
 	ShareStateMinISR            int
 	AutoCreateDeadLetterTopics  bool
 	DeadLetterPrefix            string
+
+	DeleteTopics           bool
+	Cleaner                bool // logs are compacted
+	ControlledShutdown     bool
+	ConsumerProtocol       bool // groups may use the protocol of KIP-848
+	FetchMaxBytes          int
+	FetchSessionSlots      int
+	MaxDescribedPartitions int
+	ProducerIDCheck        time.Duration // 0 unless it is set
+
+	// These limit the connections of clients.
+	MaxIdle             time.Duration // 0 unless it is set; negative means no limit
+	MaxConnections      int
+	MaxConnectionsPerIP int
+	MaxConnectionsByIP  map[netip.Addr]int // replaces MaxConnectionsPerIP
+	MaxConnectionRate   int                // new connections in a second
 
 	// The configs of a group that sets none, and the bounds of those that it may set.
 	groupDefaults, groupMin, groupMax GroupConfig

@@ -28,6 +28,7 @@ type ConfigDef struct {
 	null             bool              // whether it has no default, not even an empty one
 	repeats          bool              // whether it is a list whose duplicates DescribeConfigs keeps
 	long             bool              // whether its value may be as long as Kafka allows
+	onlyIfSet        bool              // whether its default is only described, and not stored in its field
 	timing           bool              // whether this is a timeout of the protocol between nodes, which Scaled multiplies
 	affectsDecisions bool              // whether the coordinator's decisions depend on this broker config
 	setTopic         func(*TopicConfig, string) bool
@@ -227,6 +228,7 @@ var configDefs = slices.Concat(
 	dynamic(brokerConfig("transaction.partition.verification.enable", booleans, "true",
 		func(c *BrokerConfig) *bool { return &c.TransactionVerification },
 		"A leader verifies with the transaction coordinator that its partition is part of a transaction before it appends the first batch. Otherwise a late batch can cause a hanging transaction.")),
+	switchConfigDefs,
 	inScope(BrokerScope, groupConfigDefs),
 	inScope(TopicScope, groupConfigDefs),
 )

@@ -37,6 +37,12 @@ func otherValue(d ConfigDef) string {
 		return "compact, delete"
 	case strings.HasSuffix(d.Name, "timestamp.type"):
 		return "LogAppendTime"
+	case d.Name == "group.coordinator.rebalance.protocols":
+		return "classic"
+	case d.Name == "max.connections.per.ip.overrides":
+		return "[::1]:5"
+	case d.Name == "fetch.max.bytes":
+		return "2000"
 	case d.Type == DoubleConfig:
 		return "0.25"
 	case d.Type == BoolConfig && d.Default == "true":

@@ -110,6 +110,8 @@ var (
 	ErrInvalidReplicaAssignment = errors.New("invalid replica assignment")
 	// ErrInvalidConfig: the config is not accepted, or its value is not valid.
 	ErrInvalidConfig = errors.New("invalid config")
+	// ErrTopicDeletionDisabled: delete.topic.enable is false.
+	ErrTopicDeletionDisabled = errors.New("topic deletion disabled")
 	// ErrInvalidRequest: the request contradicts itself, or this node cannot accept it.
 	ErrInvalidRequest = errors.New("invalid request")
 	// ErrUnsupportedVersion: this node does not support the request or its version.

@@ -14,12 +14,13 @@ import (
 // means Kafka's default. ConfigOf therefore turns a configured zero into 1, which has the same
 // effect: one byte, or less than a millisecond.
 type Config struct {
-	SegmentBytes       int           // segment.bytes: a segment is rolled before it grows above this
-	SegmentTime        time.Duration // segment.ms: a segment is rolled when it is older than this
-	IndexIntervalBytes int           // index.interval.bytes: between two entries of the offset index
-	SegmentIndexBytes  int           // segment.index.bytes: a segment is rolled when its index is this large
-	MaxMessageBytes    int           // max.message.bytes: the largest batch from a client, as stored
-	CompressionType    string        // compression.type: "producer" leaves batches as they came
+	SegmentBytes         int           // segment.bytes: a segment is rolled before it grows above this
+	SegmentTime          time.Duration // segment.ms: a segment is rolled when it is older than this
+	IndexIntervalBytes   int           // index.interval.bytes: between two entries of the offset index
+	SegmentIndexBytes    int           // segment.index.bytes: a segment is rolled when its index is this large
+	MaxMessageBytes      int           // max.message.bytes: the largest batch from a client, as stored
+	MaxDecompressedBytes int           // max.decompressed.message.bytes: the largest record in a compressed batch; 0 means no limit
+	CompressionType      string        // compression.type: "producer" leaves batches as they came
 
 	Compacted     bool // cleanup.policy has compact: records need keys
 	LogAppendTime bool // message.timestamp.type: records get the leader's time instead of the client's
@@ -33,6 +34,8 @@ type Config struct {
 	FlushInterval time.Duration // flush.ms; the log's owner enforces it by calling Sync
 
 	ProducerIDExpiration time.Duration // producer.id.expiration.ms
+	// OwnerExpiresProducers makes every call of ExpireProducers check the producers, and no append.
+	OwnerExpiresProducers bool
 
 	// Tails bounds the memory of the tails of several logs; nil means no bound.
 	Tails *TailBudget
@@ -55,18 +58,19 @@ func ConfigOf(t metadata.TopicConfig) Config {
 		roll = min(roll, t.MaxCompactionLag)
 	}
 	return Config{
-		SegmentBytes:       t.SegmentBytes,
-		SegmentTime:        max(1, roll),
-		IndexIntervalBytes: max(1, t.IndexIntervalBytes),
-		SegmentIndexBytes:  t.SegmentIndexBytes,
-		MaxMessageBytes:    max(1, t.MaxMessageBytes),
-		CompressionType:    t.CompressionType,
-		Compacted:          t.CleanupPolicy.Compact(),
-		LogAppendTime:      t.LogAppendTime,
-		TimestampBeforeMax: max(1, t.TimestampBeforeMax),
-		TimestampAfterMax:  max(1, t.TimestampAfterMax),
-		FlushMessages:      t.FlushMessages,
-		FlushInterval:      t.FlushInterval,
+		SegmentBytes:         t.SegmentBytes,
+		SegmentTime:          max(1, roll),
+		IndexIntervalBytes:   max(1, t.IndexIntervalBytes),
+		SegmentIndexBytes:    t.SegmentIndexBytes,
+		MaxMessageBytes:      max(1, t.MaxMessageBytes),
+		MaxDecompressedBytes: t.MaxDecompressedBytes,
+		CompressionType:      t.CompressionType,
+		Compacted:            t.CleanupPolicy.Compact(),
+		LogAppendTime:        t.LogAppendTime,
+		TimestampBeforeMax:   max(1, t.TimestampBeforeMax),
+		TimestampAfterMax:    max(1, t.TimestampAfterMax),
+		FlushMessages:        t.FlushMessages,
+		FlushInterval:        t.FlushInterval,
 	}
 }
 
@@ -80,7 +84,7 @@ type settings struct {
 func settingsOf(c Config) *settings {
 	return &settings{Config: c, limits: segment.Limits{Bytes: c.SegmentBytes, IndexBytes: c.SegmentIndexBytes, Age: c.SegmentTime}, rules: record.Rules{
 		MaxMessageBytes: c.MaxMessageBytes, SegmentBytes: c.SegmentBytes, CompressionType: c.CompressionType,
-		Compacted: c.Compacted, LogAppendTime: c.LogAppendTime,
+		MaxDecompressedBytes: c.MaxDecompressedBytes, Compacted: c.Compacted, LogAppendTime: c.LogAppendTime,
 		TimestampBeforeMax: c.TimestampBeforeMax, TimestampAfterMax: c.TimestampAfterMax,
 	}}
 }

@@ -96,7 +96,11 @@ func (l *Log) StartEpoch(epoch int32) error {
 // log calls ExpireProducers periodically.
 func (l *Log) ExpireProducers(now time.Time) {
 	defer l.logEnd.lockWriter()()
-	l.withProducers(func(s *producers) { s.sweep(now, l.cfg.Load().ProducerIDExpiration) })
+	cfg, check := l.cfg.Load(), (*producers).sweep
+	if cfg.OwnerExpiresProducers {
+		check = (*producers).expire
+	}
+	l.withProducers(func(s *producers) { check(s, now, cfg.ProducerIDExpiration) })
 }
 
 // withProducers calls use with the mutex that guards the producer state held. use must not block.

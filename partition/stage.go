@@ -98,7 +98,9 @@ func (l *Log) stageLocked(o incomingBatch, leaderEpoch int32, cfg *settings, now
 	if latest := l.LatestEpoch(); leaderEpoch < latest {
 		return AppendInfo{}, notStaged, l.dir.reject(metadata.ErrFencedLeaderEpoch, "append in epoch %d after %d", leaderEpoch, latest)
 	}
-	l.producers.sweep(now, cfg.ProducerIDExpiration)
+	if !cfg.OwnerExpiresProducers {
+		l.producers.sweep(now, cfg.ProducerIDExpiration)
+	}
 	b := o.Batch
 	original, err := l.producers.check(o)
 	if err != nil {

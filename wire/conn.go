@@ -124,9 +124,6 @@ func (c *Conn) serve() {
 	if p := c.draining.Load(); p != nil {
 		p.cancel()
 	}
-	if c.server.cfg.OnClose != nil {
-		c.server.cfg.OnClose(c)
-	}
 }
 
 func (c *Conn) log(level slog.Level, msg string, args ...any) {

@@ -47,6 +47,7 @@ var errorTable = []struct {
 	{metadata.ErrInvalidReplicationFactor, kerr.InvalidReplicationFactor},
 	{metadata.ErrInvalidReplicaAssignment, kerr.InvalidReplicaAssignment},
 	{metadata.ErrInvalidConfig, kerr.InvalidConfig},
+	{metadata.ErrTopicDeletionDisabled, kerr.TopicDeletionDisabled},
 	{metadata.ErrNotController, kerr.NotController},
 	{metadata.ErrInvalidRequest, kerr.InvalidRequest},
 	{metadata.ErrUnsupportedForMessageFormat, kerr.UnsupportedForMessageFormat},

@@ -32,7 +32,8 @@ type ServerConfig struct {
 	Prompt func(key int16) bool
 
 	// TurnAway, if set, is called for each new connection and can reject it, for example for a connection quota. If
-	// it returns a positive duration, the server holds the connection for that long and closes it.
+	// it returns a positive duration, the server holds the connection for that long and closes it. It may block, which delays
+	// only this connection.
 	TurnAway func(*Conn) time.Duration
 
 	// NewAuthenticator, if set, returns the Authenticator of a new connection. It must not block.
@@ -150,6 +151,9 @@ func (s *Server) start(nc net.Conn) {
 	s.wg.Go(func() {
 		if !c.rejectIfThrottled() && c.login() {
 			c.serve()
+		}
+		if s.cfg.OnClose != nil {
+			s.cfg.OnClose(c)
 		}
 		s.mu.Lock()
 		delete(s.conns, c)

@@ -63,7 +63,7 @@ func (g *Groups) ShareGroupDescribe(ctx context.Context, req *kmsg.ShareGroupDes
 
 // serverSideGroup returns the metadata of a group of the given type, which a request asks to describe.
 func (g *Groups) serverSideGroup(ctx context.Context, id string, t consumergroup.Type, repeats *repeatLimit) (*consumergroup.Metadata, error) {
-	if err := CheckEnabled(g.image(), t); err != nil {
+	if err := g.CheckProtocol(t); err != nil {
 		return nil, err
 	}
 	if id == "" {

@@ -66,11 +66,19 @@ func CheckEnabled(im *metadata.Image, t consumergroup.Type) error {
 	return nil
 }
 
+// CheckProtocol is like [CheckEnabled], and also obeys group.coordinator.rebalance.protocols.
+func (g *Groups) CheckProtocol(t consumergroup.Type) error {
+	if t == consumergroup.ConsumerGroup && !g.cfg.Config().ConsumerProtocol {
+		return fmt.Errorf("%w: group.coordinator.rebalance.protocols lacks consumer; add it there, or set group.protocol=classic", metadata.ErrUnsupportedVersion)
+	}
+	return CheckEnabled(g.image(), t)
+}
+
 // receiveHeartbeat validates a heartbeat and decides how to relay it.
 func (g *Groups) receiveHeartbeat(ctx context.Context, r *wire.Request, req kmsg.Request) (*memberHeartbeat, error) {
 	im := g.image()
 	h := &memberHeartbeat{Request: heartbeat.Read(req), message: req}
-	if err := CheckEnabled(im, h.Type); err != nil {
+	if err := g.CheckProtocol(h.Type); err != nil {
 		return nil, err
 	}
 	h.config = g.cfg.Config().Group(im, h.Group)

@@ -92,6 +92,7 @@ const (
 	failureDelay  = "connection.failed.authentication.delay.ms"
 	maxLoginBytes = "sasl.server.max.receive.size"
 	clientAuth    = "ssl.client.auth"
+	mechanisms    = "sasl.enabled.mechanisms"
 	subjectRules  = "ssl.principal.mapping.rules"
 	superUsers    = "super.users"
 	allowIfNoACL  = "allow.everyone.if.no.acl.found"
@@ -99,7 +100,7 @@ const (
 
 // IsSetting reports whether Set reads the broker config with this name.
 func IsSetting(name string) bool {
-	return slices.Contains([]string{maxReauth, failureDelay, maxLoginBytes, clientAuth, subjectRules, superUsers, allowIfNoACL}, name)
+	return slices.Contains([]string{maxReauth, failureDelay, maxLoginBytes, clientAuth, mechanisms, subjectRules, superUsers, allowIfNoACL}, name)
 }
 
 // Set applies the given broker configs, whose types have been checked, and Kafka's defaults for the others. Listeners
@@ -120,12 +121,9 @@ func (c *Config) Set(given map[string]string) (err error) {
 	if c.Subjects, err = ParseSubjectRules(cmp.Or(given[subjectRules], "DEFAULT")); err != nil {
 		return fmt.Errorf("%s: %w", subjectRules, err)
 	}
-	for name, l := range c.Listeners {
-		if l.TLS && l.Mechanisms == nil && l.ClientAuth == tls.NoClientCert { // as in Kafka, SASL_SSL ignores this config
-			l.ClientAuth = map[string]tls.ClientAuthType{
-				"requested": tls.VerifyClientCertIfGiven, "required": tls.RequireAndVerifyClientCert,
-			}[strings.ToLower(given[clientAuth])]
-			c.Listeners[name] = l
+	for _, name := range slices.Sorted(maps.Keys(c.Listeners)) {
+		if c.Listeners[name], err = c.Listeners[name].with(name, given); err != nil {
+			return err
 		}
 	}
 	if c.Authorizer == nil {
@@ -140,6 +138,76 @@ func (c *Config) Set(given map[string]string) (err error) {
 		}
 	}
 	return nil
+}
+
+// listenerPrefix returns how the names of the configs of one listener begin.
+func listenerPrefix(listener string) string {
+	return "listener.name." + strings.ToLower(listener) + "."
+}
+
+// Reads reports whether a broker config has the prefix of this listener, whose name is given, and an effect on it.
+func (l Listener) Reads(config, name string) bool {
+	config, ok := strings.CutPrefix(config, listenerPrefix(name))
+	return ok && (config == clientAuth && l.TLS || config == mechanisms && l.Mechanisms != nil)
+}
+
+// clientAuthValues has the values of ssl.client.auth.
+var clientAuthValues = map[tls.ClientAuthType]string{
+	tls.NoClientCert: "none", tls.VerifyClientCertIfGiven: "requested", tls.RequireAndVerifyClientCert: "required",
+}
+
+// with applies the given broker configs to the listener with this name. They can only require more than its options do.
+func (l Listener) with(name string, given map[string]string) (Listener, error) {
+	certificates, ok := given[listenerPrefix(name)+clientAuth]
+	if !ok && l.Mechanisms == nil { // As in Kafka, SASL_SSL ignores this config without its prefix.
+		certificates = given[clientAuth]
+	}
+	for kind, value := range clientAuthValues {
+		if l.TLS && l.ClientAuth == tls.NoClientCert && strings.EqualFold(certificates, value) {
+			l.ClientAuth = kind
+		}
+	}
+	for _, config := range []string{listenerPrefix(name) + mechanisms, mechanisms} {
+		list, ok := given[config]
+		if !ok || l.Mechanisms == nil {
+			continue
+		}
+		enabled, offered := strings.Fields(strings.ReplaceAll(strings.ToUpper(list), ",", " ")), l.Mechanisms
+		if l.Mechanisms = slices.DeleteFunc(slices.Clone(offered), func(m string) bool { return !slices.Contains(enabled, m) }); len(l.Mechanisms) == 0 {
+			return l, fmt.Errorf("%s=%q leaves the listener %s without a mechanism; name one of %s", config, list, name, strings.Join(offered, ", "))
+		}
+		break
+	}
+	return l, nil
+}
+
+// Describe returns the broker configs with which Kafka would require the same of its clients. c may be nil.
+func (c *Config) Describe() map[string]string {
+	configs := map[string]string{}
+	if c == nil {
+		return configs
+	}
+	if c.HasAuthorizer() {
+		configs["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	}
+	if c.HasSASL() {
+		configs[mechanisms] = strings.Join(c.Mechanisms(), ",")
+	}
+	strictest := tls.NoClientCert // of the listeners to which ssl.client.auth applies without a prefix
+	for name, l := range c.Listeners {
+		if l.Mechanisms != nil {
+			configs[listenerPrefix(name)+mechanisms] = strings.Join(l.Mechanisms, ",")
+		} else {
+			strictest = max(strictest, l.ClientAuth)
+		}
+		if l.TLS {
+			configs[listenerPrefix(name)+clientAuth] = clientAuthValues[l.ClientAuth]
+		}
+	}
+	if strictest != tls.NoClientCert {
+		configs[clientAuth] = clientAuthValues[strictest]
+	}
+	return configs
 }
 
 // HasAuthorizer reports whether ACLs are enforced. c may be nil.

@@ -21,6 +21,8 @@ type Rules struct {
 	Compacted       bool   // records need keys
 	LogAppendTime   bool   // records get the leader's time instead of the client's
 
+	MaxDecompressedBytes int // of one record in a compressed batch; 0 means no limit
+
 	TimestampBeforeMax, TimestampAfterMax time.Duration // may be NoLimit
 }
 
@@ -45,6 +47,11 @@ func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error)
 	w, err := checkRecords(records, batch)
 	if err != nil {
 		return nil, err
+	}
+	if limit := cfg.MaxDecompressedBytes; limit > 0 && len(records) > limit && batch.Codec() != codec.None {
+		if err := checkRecordSizes(records, limit); err != nil {
+			return nil, err
+		}
 	}
 	if t := requirementsOf(batch, cfg, now); !t.metByAll(w, batch) {
 		if err := t.check(records, batch); err != nil {
@@ -73,6 +80,18 @@ func (v *Validator) Validate(b []byte, cfg *Rules, now time.Time) (Batch, error)
 		batch.setMaxTimestamp(newest, cfg.LogAppendTime)
 	}
 	return batch, nil
+}
+
+// checkRecordSizes rejects a batch if one of its records, which have passed checkRecords, is larger than limit.
+func checkRecordSizes(records []byte, limit int) error {
+	for len(records) > 0 {
+		size, n := varint(records, maxVarint32Bytes)
+		if size > int64(limit) {
+			return batchError{metadata.ErrInvalidRecord, "a record is larger than max.decompressed.message.bytes"}
+		}
+		records = records[n+int(size):]
+	}
+	return nil
 }
 
 // records returns the decompressed records of a batch. Kafka has no specific error code for records that

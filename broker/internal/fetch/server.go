@@ -16,11 +16,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Bounds on what a fetch may ask for.
-const (
-	maxFetchBytes = 55 << 20 // Kafka's fetch.max.bytes
-	maxFetchWait  = 5 * time.Minute
-)
+// maxFetchWait bounds how long a fetch may ask to wait.
+const maxFetchWait = 5 * time.Minute
 
 // ReadCommitted is the isolation level, in Fetch and ListOffsets, that hides undecided transactions.
 const ReadCommitted = 1
@@ -61,7 +58,7 @@ type Server struct {
 // NewServer returns a Server without sessions.
 func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg}
-	s.sessions.init(cfg.Seed, time.Now())
+	s.sessions.init(cfg.Configs().FetchSessionSlots, cfg.Seed, time.Now())
 	return s
 }
 
@@ -81,7 +78,7 @@ func (server *Server) Handle(ctx context.Context, r *wire.Request, req *kmsg.Fet
 		anyReplica: follower < 0 && req.Version >= 11 && server.cfg.Configs().NearestReplica, rack: req.Rack,
 		noZstd:   req.Version < 10,
 		full:     req.SessionEpoch == newSessionEpoch || req.SessionEpoch == noSessionEpoch,
-		maxBytes: int(min(max(0, req.MaxBytes), maxFetchBytes)),
+		maxBytes: min(max(0, int(req.MaxBytes)), server.cfg.Configs().FetchMaxBytes),
 		visited:  session.visited[:0],
 	}
 	q, limited := server.cfg.Quotas.Of(r, metadata.ConsumerByteRate)

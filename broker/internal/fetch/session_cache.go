@@ -10,11 +10,8 @@ import (
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// Kafka's limits for the sessions of clients.
-const (
-	maxClientSessions = 1000
-	sessionIdleMax    = 2 * time.Minute // a session that has been idle for this long, or is this old, may be evicted
-)
+// sessionIdleMax is the idle time, or the age, from which a client's session may be evicted, as in Kafka.
+const sessionIdleMax = 2 * time.Minute
 
 // Session epochs with a special meaning.
 const (
@@ -22,7 +19,7 @@ const (
 	noSessionEpoch  int32 = -1 // uses no session, and closes the one that the request names
 )
 
-// sessionCache holds the fetch sessions of one broker. Clients share 1000 slots. If no slot is free, a new session
+// sessionCache holds the fetch sessions of one broker. Clients share its slots. If no slot is free, a new session
 // evicts a session that was idle for two minutes, or a smaller session that is at least two minutes old. If it can
 // evict none, it is declined, and the client names all partitions in each fetch. Each follower broker always gets
 // one session, which uses no slot.
@@ -31,13 +28,15 @@ type sessionCache struct {
 	byID      map[int32]*fetchSession
 	followers map[int32]*fetchSession // by broker
 	clients   int
+	slots     int // max.incremental.fetch.session.cache.slots
 	rng       *rand.Rand
 	begun     atomic.Int64 // number of sessions so far, including those for one request
 }
 
 // init seeds the session ids so that they differ from those of the broker's previous incarnation.
 // Otherwise a session of that incarnation could be mistaken for a new one.
-func (c *sessionCache) init(seed uint64, now time.Time) {
+func (c *sessionCache) init(slots int, seed uint64, now time.Time) {
+	c.slots = slots
 	c.byID, c.followers = map[int32]*fetchSession{}, map[int32]*fetchSession{}
 	c.rng = rand.New(rand.NewPCG(seed, uint64(now.UnixNano())))
 }
@@ -59,7 +58,7 @@ func (c *sessionCache) openLocked(s *fetchSession, now time.Time) (evicted *fetc
 	case s.follower >= 0:
 		evicted = c.removeLocked(c.followers[s.follower])
 		c.followers[s.follower] = s
-	case c.clients >= maxClientSessions:
+	case c.clients >= c.slots:
 		victim := c.victimLocked(s, now)
 		if victim == nil {
 			return nil, false

@@ -104,9 +104,11 @@ func TestSessionQueueIsAQueue(t *testing.T) {
 	})
 }
 
+const maxClientSessions = 1000
+
 func newSessions() *sessionCache {
 	c := &sessionCache{}
-	c.init(1, time.Unix(0, 0))
+	c.init(maxClientSessions, 1, time.Unix(0, 0))
 	return c
 }
 
@@ -209,7 +211,7 @@ func TestSessionIDsDifferBetweenIncarnations(t *testing.T) {
 	seen := map[int32]string{}
 	for run := range 5 {
 		c := &sessionCache{}
-		c.init(1, time.Unix(int64(run), 0))
+		c.init(maxClientSessions, 1, time.Unix(int64(run), 0))
 		for i := range 10 {
 			id := c.mustOpen(t, sessionOf(-1, 0), time.Unix(0, 0))
 			require.Empty(t, seen[id])

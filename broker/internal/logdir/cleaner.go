@@ -48,7 +48,7 @@ func (c *cleaner) run(ctx context.Context) error {
 			c.memory, c.size = partition.NewCleaner(size), size
 		}
 		clear(c.tried)
-		for more := true; more; {
+		for more := c.cfg.Configs().Cleaner; more; {
 			if err := passGate(); err != nil {
 				return err
 			}

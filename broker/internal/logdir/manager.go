@@ -168,6 +168,7 @@ func (m *Manager) Discard(im *metadata.Image, topic metadata.UUID, dir string, l
 func (m *Manager) LogConfig(topic *metadata.TopicConfig, id metadata.UUID) partition.Config {
 	c := partition.ConfigOf(*topic)
 	c.ProducerIDExpiration = m.cfg.Configs().ProducerIDExpiration
+	c.OwnerExpiresProducers = m.cfg.Configs().ProducerIDCheck > 0
 	c.TopicID, c.Tails, c.Commons = id, m.tails, m.commons
 	return c
 }

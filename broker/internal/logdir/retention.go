@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -36,15 +37,15 @@ func (r *retention) run(ctx context.Context) error {
 	}
 }
 
-// expireProducersEvery is how often idle producers are forgotten: Kafka's
-// producer.id.expiration.check.interval.ms.
+// expireProducersEvery is how often idle producers are forgotten, unless
+// producer.id.expiration.check.interval.ms is set.
 const expireProducersEvery = 10 * time.Minute
 
 // expireProducers forgets idempotent producers that have been idle for longer
 // than producer.id.expiration.ms, until ctx ends.
 func (r *retention) expireProducers(ctx context.Context) error {
 	for {
-		if err := clock.Sleep(ctx, expireProducersEvery); err != nil {
+		if err := clock.Sleep(ctx, cmp.Or(r.cfg.Configs().ProducerIDCheck, expireProducersEvery)); err != nil {
 			return err
 		}
 		if err := r.cfg.Gate.Pass(); err != nil {

@@ -20,11 +20,8 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// Bounds on what a fetch may ask for, as for Fetch.
-const (
-	maxFetchBytes = 55 << 20
-	maxFetchWait  = 5 * time.Minute
-)
+// maxFetchWait bounds how long a fetch may ask to wait, as for Fetch.
+const maxFetchWait = 5 * time.Minute
 
 // The values of ShareAcquireMode.
 const (
@@ -151,7 +148,7 @@ func (s *Server) beginFetch(conn context.Context, r *wire.Request, req *kmsg.Sha
 	ses.turn = (ses.turn + 1) % max(1, len(ses.parts))
 	return &shareFetch{
 		server: s, session: ses, generation: ses.generation, full: req.ShareSessionEpoch == openEpoch,
-		maxBytes: int(min(max(0, req.MaxBytes), maxFetchBytes)),
+		maxBytes: min(max(0, int(req.MaxBytes)), s.cfg.Config().FetchMaxBytes),
 		demand:   sharepartition.Demand{Member: key.member, Left: int64(req.MaxRecords), Strict: req.ShareAcquireMode == recordLimit},
 	}, nil
 }
