@@ -36,7 +36,7 @@ func (b *Broker) connectParts() {
 
 	manager := b.connectReplicas(altering)
 	b.lookup = hosted.NewLookup(cfg.ID, b.replicas, &b.images.published, &b.images.pending)
-	b.quotas = &clientQuotas{images: b.images, events: cfg.Events, node: b.node}
+	b.quotas = &clientQuotas{images: b.images, config: cfg.config, events: cfg.Events, node: b.node}
 	b.fetches = fetch.NewServer(fetch.Config{
 		Lookup: b.lookup, Configs: cfg.config, Quotas: b.quotas, MaxStandingTime: maxStandingTime, Seed: cfg.Seed,
 		Throttle: &throttle{rate: func() int64 { return cfg.config().LeaderThrottledRate }},

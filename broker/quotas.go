@@ -26,6 +26,7 @@ const requestCost = 0.01
 // clientQuotas tracks the clients' usage of this broker against their quotas.
 type clientQuotas struct {
 	images *images
+	config func() *metadata.BrokerConfig
 	events event.Sink
 	node   string
 
@@ -47,7 +48,19 @@ func (c *clientQuotas) Of(r *wire.Request, key string) (quota.Quota, bool) {
 	if r.ClientID != nil {
 		client = *r.ClientID
 	}
-	return quota.OfUser(c.images.published.Load(), key, userOf(r.Conn), client)
+	q, ok := quota.OfUser(c.images.published.Load(), key, userOf(r.Conn), client)
+	q.Limit.Burst = burstOf(c.config(), key)
+	return q, ok
+}
+
+// burstOf returns how much of a quota an idle client may use at once, as time at its rate. Kafka measures a rate over its
+// complete windows, and mutations over all of them.
+func burstOf(c *metadata.BrokerConfig, key string) time.Duration {
+	windows, length := max(1, c.QuotaWindows-1), c.QuotaWindow
+	if key == metadata.ControllerMutationRate {
+		windows, length = c.MutationWindows, c.MutationWindow
+	}
+	return min(time.Duration(windows), math.MaxInt64/length) * length
 }
 
 // Charge charges n units against q and returns the throttle time.
@@ -106,6 +119,7 @@ func (c *clientQuotas) throttleConnection(conn *wire.Conn) time.Duration {
 	if !ok {
 		return 0
 	}
+	q.Limit.Burst = burstOf(c.config(), metadata.ConnectionCreationRate)
 	return min(c.Charge(q, (*quota.Bucket).TakeIfFits, 1), time.Second)
 }
 

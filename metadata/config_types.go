@@ -139,6 +139,11 @@ type BrokerConfig struct {
 	FetchSessionSlots      int
 	MaxDescribedPartitions int
 	ProducerIDCheck        time.Duration // 0 unless it is set
+	OffsetsCommitTimeout   time.Duration
+
+	// These decide how much of its quota an idle client may use at once.
+	QuotaWindows, MutationWindows int
+	QuotaWindow, MutationWindow   time.Duration
 
 	// These limit the connections of clients.
 	MaxIdle             time.Duration // 0 unless it is set; negative means no limit

@@ -4,7 +4,7 @@ package groups
 // for all. A partition without a commit has offset -1 and no error. Commits for a topic that has since been
 // deleted are ignored.
 //
-// Every returned offset is on the in-sync replicas: the response waits up to shards.CommitTimeout for the
+// Every returned offset is on the in-sync replicas: the response waits up to offsets.commit.timeout.ms for the
 // group's newest commit. Kafka instead returns the previous commit immediately. A member can then start from
 // that offset and see it overwritten by a commit of the previous generation.
 //

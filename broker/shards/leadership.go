@@ -73,14 +73,22 @@ func (l *Leadership) notCoordinatorError() error {
 	return fmt.Errorf("%w: of %s-%d in leader epoch %d", metadata.ErrNotCoordinator, l.cfg.Topic, l.Partition, l.Epoch)
 }
 
-// CommitTimeout bounds how long a write waits for its replicas. Kafka's offsets.commit.timeout.ms
-// and share.coordinator.write.timeout.ms are the same.
+// CommitTimeout bounds how long a write waits for its replicas. It is Kafka's default of offsets.commit.timeout.ms
+// and share.coordinator.write.timeout.ms.
 const CommitTimeout = 5 * time.Second
 
+// commitTimeout returns CommitTimeout, or the config that replaces it for committed offsets.
+func (l *Leadership) commitTimeout() time.Duration {
+	if l.cfg.Topic == metadata.OffsetsTopic {
+		return l.cfg.Config().OffsetsCommitTimeout
+	}
+	return CommitTimeout
+}
+
 // AwaitCommitted waits until everything before an offset is committed and can no longer be lost, for
-// CommitTimeout at most. Errors are translated by ClientError.
+// the commit timeout at most. Errors are translated by ClientError.
 func (l *Leadership) AwaitCommitted(ctx context.Context, offset int64) error {
-	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.commitTimeout())
 	defer cancel()
 	return l.waitError(l.Replica.AwaitPassed(ctx, l.Epoch, offset))
 }

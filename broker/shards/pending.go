@@ -18,14 +18,14 @@ type PendingWrite struct {
 	appended   replication.AppendResult
 }
 
-// Await waits until the in-sync replicas have the write, for CommitTimeout at most. If p is nil,
+// Await waits until the in-sync replicas have the write, for the commit timeout at most. If p is nil,
 // there is nothing to wait for. Errors are translated by ClientError; after an error, the write may still be
 // committed.
 func (p *PendingWrite) Await(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, p.leadership.commitTimeout())
 	defer cancel()
 	return p.leadership.waitError(p.leadership.Replica.AwaitCommitted(ctx, p.appended))
 }

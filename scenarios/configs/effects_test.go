@@ -33,7 +33,7 @@ type effect struct {
 // effects covers every config that has an effect. Configs of topics are checked
 // twice: set on the topic, and set as the broker's default for it.
 var effects = slices.Concat(effectsOnAppends, effectsOnFiles, effectsOnCompaction, effectsOnReplicas, effectsOnBrokers, effectsOnGroups,
-	effectsOnServerSideGroups, effectsOnShareGroups, effectsOnTransactions, effectsOnRates, effectsOfSwitches, effectsOnConnections)
+	effectsOnServerSideGroups, effectsOnShareGroups, effectsOnTransactions, effectsOnRates, effectsOfSwitches, effectsOnConnections, effectsOnWaiting)
 
 func TestEveryConfigHasItsEffect(t *testing.T) {
 	for _, e := range effects {
