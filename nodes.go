@@ -11,6 +11,7 @@ import (
 	"github.com/brokersim/brokersim/broker"
 	"github.com/brokersim/brokersim/coordinator"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/internal/network"
 	"github.com/brokersim/brokersim/metadata"
@@ -108,10 +109,14 @@ func (n *Node) serve(in machine.Incarnation, on []net.Listener) (io.Closer, erro
 	if n.zooKeeperAddr != nil {
 		zooKeeper = on[2]
 	}
+	var authorizer *acl.Authorizer
+	if secured := n.c.security.brokerConfig(); secured != nil {
+		authorizer = secured.Authorizer
+	}
 	return coordinator.Start(coordinator.Config{
 		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1], ZooKeeper: zooKeeper, Started: n.c.started, Protocols: n.c.protocolMap(),
 		Dial: in.Dial, FS: in.FS, Database: database, Gate: in.Gate, Events: in.Events,
-		Broker: n.c.configs, Founding: founding, Brokers: func() int { return len(n.c.brokers()) },
+		Authorizer: authorizer, Broker: n.c.configs, Founding: founding, Brokers: func() int { return len(n.c.brokers()) },
 		RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),
 		Elect: n.id == 1, Logger: in.Logger, Seed: n.c.seed(name), RandomIDs: !n.c.cfg.seeded, Recovered: n.c.skipRecoveredEvents, Failed: in.Failed,
 	})

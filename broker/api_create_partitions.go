@@ -3,7 +3,7 @@ package broker
 // CreatePartitions (key 37), versions 0 to 3: adds partitions to topics. The request is forwarded to the active
 // coordinator. This broker then waits until its own image has the partitions.
 //
-// Not implemented: authorization. Versions 2 and later use the flexible encoding.
+// Versions 2 and later use the flexible encoding.
 
 import (
 	"context"

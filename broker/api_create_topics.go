@@ -64,7 +64,7 @@ func fillNullConfigs(resp *kmsg.CreateTopicsResponse) {
 // createTopic creates a topic with the default settings. Success does not mean that this broker's image has the topic
 // yet.
 func (b *Broker) createTopic(name string) error {
-	resp, ok := b.createWithDefaults([]string{name}).(*kmsg.CreateTopicsResponse)
+	resp, ok := b.createWithDefaults(b.ctx, []string{name}).(*kmsg.CreateTopicsResponse)
 	if !ok || len(resp.Topics) != 1 {
 		return fmt.Errorf("%w: no valid CreateTopics response", metadata.ErrUnknownServer)
 	}

@@ -80,13 +80,17 @@ func (b *Broker) alterCredentials(ctx context.Context, r *wire.Request, req *kms
 		resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
 		if len(req.Deletions)+len(req.Upsertions) > 0 {
 			var ok bool
-			if resp, ok = forwardAdmin[*kmsg.AlterUserSCRAMCredentialsResponse](ctx, b, req, req); ok {
+			if resp, ok = forwardAdmin[*kmsg.AlterUserSCRAMCredentialsResponse](ctx, b, req, req); ok && !slices.ContainsFunc(resp.Results, deniedCredential) {
 				b.awaitImage(ctx, func(im *metadata.Image) bool { return hasCredentials(im, req) })
 			}
 		}
 		resp.Results = append(rejected, resp.Results...)
 		return resp
 	})(ctx, r, req)
+}
+
+func deniedCredential(r kmsg.AlterUserSCRAMCredentialsResponseResult) bool {
+	return r.ErrorCode == kerr.ClusterAuthorizationFailed.Code
 }
 
 // hasCredentials reports whether im shows the changes of req.

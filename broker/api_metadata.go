@@ -38,7 +38,7 @@ func (b *Broker) describeMetadata(_ context.Context, r *wire.Request, req *kmsg.
 	}
 	im, rejected := b.Image(), map[string]int16(nil)
 	if req.Version < 4 || req.AllowAutoTopicCreation {
-		im, rejected = b.createMissingTopics(req, im)
+		im, rejected = b.createMissingTopics(r.Conn, req, im)
 	}
 	resp := metadataResponse(&b.cfg, im, req, r.Conn.Listener())
 	for i := range resp.Topics {

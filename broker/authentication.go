@@ -16,12 +16,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/auth"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -77,8 +76,12 @@ func userOf(conn *wire.Conn) string {
 
 func (c *client) setUser(name string) { c.user.Store(&identity{name, "User:" + name}) }
 
-// Start implements [wire.Authenticator].
+// Start implements [wire.Authenticator]. It first waits until the broker knows the users and the ACLs, so the client's
+// time for the login begins only then.
 func (c *client) Start(ctx context.Context, nc net.Conn) bool {
+	if !c.b.awaitReady(ctx) {
+		return false
+	}
 	deadline := time.Now().Add(loginTimeout)
 	user, err := c.handshake(nc, deadline)
 	switch {
@@ -130,7 +133,6 @@ func (c *client) Expects() (maxBytes int, rawToken bool) {
 
 // RawToken implements [wire.Authenticator].
 func (c *client) RawToken(ctx context.Context, token []byte) ([]byte, bool) {
-	c.b.awaitReady(ctx)
 	response, step := c.sasl.RawToken(token, c.b.Image(), time.Now())
 	c.conclude(ctx, step)
 	return response, !step.Close
@@ -154,9 +156,6 @@ func (c *client) ReadFailed(err error) {
 func (c *client) authenticate(ctx context.Context, r *wire.Request) (reply wire.Reply, handled bool) {
 	if c.sasl == nil {
 		return reply, false
-	}
-	if r.Key == kmsg.SASLAuthenticate.Int16() {
-		c.b.awaitReady(ctx) // a broker that has just started does not know the users yet
 	}
 	step := c.sasl.Request(r.Body, c.b.Image(), time.Now())
 	c.conclude(ctx, step)
@@ -194,7 +193,7 @@ func (c *client) report(cause error) {
 	if c.sasl != nil {
 		user, mechanism := c.sasl.Attempt()
 		if user != "" {
-			data["user"] = shortened(user)
+			data["user"] = permit.Shortened(user)
 		}
 		if mechanism != "" {
 			data["mechanism"] = mechanism

@@ -1,20 +1,18 @@
 package broker
 
-// This file enforces the ACLs. Each broker decides from its own image, also for requests that it forwards, so a broker
-// that is cut off from the coordinator keeps the ACLs that it last saw. Package permit has the rules.
+// This file enforces the ACLs. Each broker decides from its own image, so a broker that is cut off from the coordinator
+// keeps the ACLs that it last saw. The coordinator decides the requests that the broker forwards. Package permit has
+// the rules.
 
 import (
 	"context"
-	"fmt"
-	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/broker/internal/fetch"
-	"github.com/brokersim/brokersim/broker/internal/permit"
-	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/acl"
+	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -27,42 +25,33 @@ func (c *client) handle(ctx context.Context, a *api, r *wire.Request) wire.Reply
 	if a.has(beforeReady) || !c.b.cfg.Security.HasAuthorizer() {
 		return c.b.execute(ctx, a, r)
 	}
-	c.b.awaitReady(ctx) // a broker that has just started does not know the ACLs yet
-	return c.check(c.b.Image(), a.key).Run(a.rule, r, func() wire.Reply { return c.b.execute(ctx, a, r) })
+	rule := a.rule
+	if !guard.CoordinatorAuthorizes.Holds() && permit.Forwarded(a.key) != nil {
+		rule = permit.Forwarded(a.key)
+	}
+	return c.check(c.b.Image(), a.key).Run(rule, r, func() wire.Reply { return c.b.execute(ctx, a, r) })
 }
-
-// maxReportedDenials limits the events for one request, which may name thousands of topics.
-const maxReportedDenials = 10
 
 // check returns the authorization of one request.
 func (c *client) check(im *metadata.Image, request kmsg.Key) *permit.Check {
-	principal, reported := c.user.Load().principal, 0
-	return &permit.Check{
-		Authorizer: c.b.cfg.Security.Authorizer, Client: acl.Client{Principal: principal, Host: c.host},
-		Image: im, AutoCreate: c.b.cfg.config().AutoCreateTopics,
-		Denied: func(op kmsg.ACLOperation, r acl.Resource, by *acl.ACL) {
-			if reported++; reported > maxReportedDenials {
-				return
-			}
-			who, what, why := shortened(principal), shortened(r.String()), "no ACL allows it"
-			if by != nil {
-				why = fmt.Sprintf("the ACL %q applies", shortened(by.String()))
-			}
-			c.b.cfg.Events.Emit(event.Event{
-				Kind: event.AccessDenied, Node: c.b.node, Part: -1, Once: event.Key(fmt.Sprintf("denied/%q/%d/%q/%d", who, op, what, im.ACLOffset())),
-				Data: map[string]any{"principal": who, "operation": acl.OperationName(op), "resource": what, "request": request.Name(), "why": why},
-			})
-		},
-	}
+	check := &permit.Check{Authorizer: c.b.cfg.Security.Authorizer, Client: c.aclClient(), Image: im, AutoCreate: c.b.cfg.config().AutoCreateTopics}
+	return check.ReportTo(c.b.cfg.Events, c.b.node, request)
 }
 
-// maxReportedName is how many bytes of a name that a client has chosen an event includes.
-const maxReportedName = 300
+func (c *client) aclClient() acl.Client {
+	return acl.Client{Principal: c.user.Load().principal, Host: c.host}
+}
 
-// shortened returns a client's text for use in an event, with control characters escaped.
-func shortened(text string) string {
-	quoted := strconv.Quote(text[:min(len(text), maxReportedName)])
-	return strings.NewReplacer(`\"`, `"`, `\\`, `\`).Replace(quoted[1 : len(quoted)-1])
+// forwardedForKey is the key of a context's acl.Client.
+type forwardedForKey struct{}
+
+// onBehalfOf returns the broker's context for requests that the coordinator must authorize as those of the
+// connection's client.
+func (b *Broker) onBehalfOf(conn *wire.Conn) context.Context {
+	if c, ok := conn.Authenticator().(*client); ok && b.cfg.Security.HasAuthorizer() && guard.CoordinatorAuthorizes.Holds() {
+		return context.WithValue(b.ctx, forwardedForKey{}, c.aclClient())
+	}
+	return b.ctx
 }
 
 // Rights implements [fetch.Reader].

@@ -9,29 +9,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/metadata"
+	"github.com/brokersim/brokersim/wire"
 )
 
 // createMissingTopics creates the topics that req names and im does not have, if auto.create.topics.enable is on. It
 // returns the image to respond from, which includes the new topics so that a client's first attempt succeeds, and the
 // error codes of the topics that cannot be created. With Strict it returns im without waiting, as Kafka does: the
 // client sees an unknown topic and has to retry.
-func (b *Broker) createMissingTopics(req *kmsg.MetadataRequest, im *metadata.Image) (_ *metadata.Image, rejected map[string]int16) {
+func (b *Broker) createMissingTopics(conn *wire.Conn, req *kmsg.MetadataRequest, im *metadata.Image) (_ *metadata.Image, rejected map[string]int16) {
 	if !b.cfg.config().AutoCreateTopics {
 		return im, nil
 	}
-	names := missingTopics(req, im)
+	ctx, names := b.onBehalfOf(conn), missingTopics(req, im)
 	if b.cfg.config().Strict {
 		if names = b.creation.begin(names); len(names) > 0 {
 			b.wg.Go(func() {
 				defer b.creation.end(names)
-				b.createWithDefaults(names)
+				b.createWithDefaults(ctx, names)
 			})
 		}
 		return im, nil
 	}
 	if len(names) > 0 {
 		rejected = map[string]int16{}
-		for _, t := range b.createWithDefaults(names).(*kmsg.CreateTopicsResponse).Topics {
+		for _, t := range b.createWithDefaults(ctx, names).(*kmsg.CreateTopicsResponse).Topics {
 			if err := kerr.TypedErrorForCode(t.ErrorCode); err != nil && !err.Retriable && err != kerr.TopicAlreadyExists {
 				rejected[t.Topic] = t.ErrorCode
 			}
@@ -61,8 +62,8 @@ func missingTopics(req *kmsg.MetadataRequest, im *metadata.Image) (names []strin
 const autoCreateWait = 2 * time.Second
 
 // createWithDefaults creates topics with the default numbers of partitions and replicas.
-func (b *Broker) createWithDefaults(names []string) kmsg.Response {
-	ctx, cancel := context.WithTimeout(b.ctx, autoCreateWait+responseWait)
+func (b *Broker) createWithDefaults(ctx context.Context, names []string) kmsg.Response {
+	ctx, cancel := context.WithTimeout(ctx, autoCreateWait+responseWait)
 	defer cancel()
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.Version, create.TimeoutMillis = createTopicsVersion, int32(autoCreateWait.Milliseconds())

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -34,8 +35,8 @@ func (b *Broker) execute(ctx context.Context, a *api, r *wire.Request) (reply wi
 	if a.has(writesMetadata) && r.Size > maxMetadataWriteBytes {
 		return b.rejectTooLarge(r)
 	}
-	if !a.has(beforeReady) {
-		b.awaitReady(ctx)
+	if !a.has(beforeReady) && !b.awaitReady(ctx) {
+		return wire.Reply{None: true, Close: true}
 	}
 	responded := b.observeConsumers(r)
 	if b.quotas.appliesTo(r.Conn) {
@@ -51,28 +52,36 @@ func (b *Broker) execute(ctx context.Context, a *api, r *wire.Request) (reply wi
 
 // These bound how long a request waits for a broker that has just started.
 const (
-	readyWait   = 10 * time.Second // the wait until the broker has applied its own registration
-	unfenceWait = time.Second      // the further wait until the broker is unfenced
+	// readyWait is the wait until the broker has applied its own registration. It is longer than the timeouts of
+	// clients, because some take a connection that closes before its first response for a mistake in their settings.
+	readyWait   = time.Minute
+	unfenceWait = time.Second // the further wait until the broker is unfenced
 )
 
 // awaitReady waits until this broker has applied its own registration, and so all earlier metadata. Before that, the
-// broker would report existing topics as unknown. If the coordinator cannot be reached for readyWait, the broker
-// responds from the metadata that it has.
+// broker knows no topic, user or ACL. If it returns false, the caller must close the connection without a response.
 //
 // Like Kafka, awaitReady then waits until the broker is unfenced, but for unfenceWait at most. A fenced broker leads
 // nothing and is missing from Metadata, so a client would conclude that its groups do not exist.
-func (b *Broker) awaitReady(ctx context.Context) {
+func (b *Broker) awaitReady(ctx context.Context) bool {
 	if b.ready.Load() {
-		return
+		return true
 	}
 	within := func(timeout time.Duration, cond func(*metadata.Image) bool) bool {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		return b.waitForImage(ctx, cond) == nil
 	}
-	if within(readyWait, b.registeredIn) && (within(unfenceWait, b.unfencedIn) || ctx.Err() == nil) {
+	if !guard.CatchUpFirst.Holds() && !within(10*time.Second, b.registeredIn) {
+		return true
+	}
+	if !within(readyWait, b.registeredIn) {
+		return false
+	}
+	if within(unfenceWait, b.unfencedIn) || ctx.Err() == nil {
 		b.ready.Store(true)
 	}
+	return true
 }
 
 // registeredIn reports whether im has the registration of this process.

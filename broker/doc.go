@@ -59,7 +59,7 @@
 // Start opens the disk, recovers every log, decides whether the restart is clean, begins to serve, and registers the
 // broker in the background. The registration returns the broker epoch. From then on the broker follows the metadata
 // log. When it reaches its own registration there, it creates its replicas, and its heartbeats ask the coordinator to
-// unfence it. Requests wait briefly for that (dispatch.go: awaitReady). Shutdown first has the leaderships moved to
+// unfence it. Requests wait until then (dispatch.go: awaitReady). Shutdown first has the leaderships moved to
 // other brokers, Stop ends the broker immediately but cleanly, and Close ends it like a crash. All three wait for
 // every goroutine to exit.
 //

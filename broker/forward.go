@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/internal/acl"
+	"github.com/brokersim/brokersim/internal/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -27,8 +29,8 @@ const (
 // has the timeout that the client asks for, and outlives the connection, so the request is executed even if the
 // client disconnects.
 func forwarded[Q kmsg.Request](b *Broker, f func(context.Context, Q) kmsg.Response) handler[Q] {
-	return func(_ context.Context, _ *wire.Request, req Q) wire.Reply {
-		ctx, cancel := context.WithTimeout(b.ctx, adminWait(req)+responseWait)
+	return func(_ context.Context, r *wire.Request, req Q) wire.Reply {
+		ctx, cancel := context.WithTimeout(b.onBehalfOf(r.Conn), adminWait(req)+responseWait)
 		defer cancel()
 		return wire.Reply{Response: f(ctx, req)}
 	}
@@ -82,11 +84,14 @@ type forwardedRequest struct{ *kmsg.EnvelopeRequest }
 // forward sends a client's request, whose version must be set, to the active coordinator, and returns
 // its response (KIP-590). The whole request, including its header, travels inside an Envelope, and so
 // does its response. forward tries until ctx ends, and then returns metadata.ErrBrokerNotAvailable; req
-// may still have been executed.
+// may still have been executed. If ctx comes from onBehalfOf, the coordinator authorizes req.
 func (b *Broker) forward(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	frame := wire.AppendRequest(nil, wire.Header{}, req) // an envelope holds one request, so no correlation id is needed
 	envelope := kmsg.NewPtrEnvelopeRequest()
 	envelope.RequestData = frame[4:]
+	if client, ok := ctx.Value(forwardedForKey{}).(acl.Client); ok {
+		permit.PutClient(envelope, client)
+	}
 	resp, err := b.requests.Do(ctx, forwardedRequest{envelope})
 	if err != nil {
 		return nil, err

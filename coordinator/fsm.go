@@ -31,6 +31,7 @@ type fsm struct {
 	events      event.Sink
 	logger      *slog.Logger
 	groups      groupEventSource
+	executions  *executions // nil if the cluster has no authorizer
 	// applied is called for each entry, with the node and the number from the entry's submission id.
 	applied func(node int32, number, term uint64, r state.Result)
 }
@@ -65,6 +66,9 @@ func (f *fsm) command(l *raft.Log) state.Result {
 	}
 	offset, term := int64(l.Index), int32(l.Term)
 	before := f.state.Image()
+	if forwarded, ok := cmd.(state.DeduplicatedRequest); ok {
+		f.executions.remember(forwarded.Origin, before)
+	}
 	result := f.state.Apply(offset, cmd)
 	if len(result.Deltas) == 0 {
 		return result

@@ -18,6 +18,7 @@ import (
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/gate"
 	"github.com/brokersim/brokersim/internal/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -51,6 +52,8 @@ type Config struct {
 	Gate     *gate.Gate // the gate of this incarnation; nil never blocks. Close shuts it
 	Events   event.Sink // nil discards
 	Broker   *metadata.BrokerConfig
+	// Authorizer decides the requests that brokers forward on behalf of clients. Nil allows everything.
+	Authorizer *acl.Authorizer
 	// Founding holds the configs with which the cluster was first started. They decide the entries of Raft's log that
 	// precede the first state.RecordOptions. Nil means Broker.
 	Founding *metadata.BrokerConfig
@@ -158,6 +161,9 @@ func newNode(cfg Config) *Node {
 				n.submissions.deliverResult(number, term, r)
 			}
 		}}
+	if cfg.Authorizer != nil {
+		n.fsm.executions = &executions{newest: map[forwardingSlot]execution{}}
+	}
 	n.fsm.trimmer = newLogTrimmer(n)
 	n.fsm.znodes.Store(znode.NewTree())
 	n.transport = raftnet.New(raftnet.Config{Listener: cfg.Raft, Addr: n.peer(cfg.ID).Raft, Dial: cfg.Dial, Timeout: cfg.RaftTimeout, Leads: n.leads})

@@ -6,14 +6,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/coordinator/state"
+	"github.com/brokersim/brokersim/internal/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
 
 // This file handles Envelope (58), version 0, in which a broker forwards a client's request and receives the response
 // for the client (KIP-590). The envelope's own error is meant for the broker: NOT_CONTROLLER makes it try the next
-// node. The broker adds a metadata.Origin, by which the coordinator recognizes a retry. The broker has
-// already authorized the request, so the principal is ignored.
+// node. The broker adds a metadata.Origin, by which the coordinator recognizes a retry. If the envelope
+// names a principal, the coordinator authorizes the request (authorization.go).
 
 func (a *activeCoordinator) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.EnvelopeResponse)
@@ -34,7 +35,12 @@ func (a *activeCoordinator) envelope(req *kmsg.EnvelopeRequest) kmsg.Response {
 		}
 		return a.n.propose(a.ctx, state.DeduplicatedRequest{Origin: origin, Request: c})
 	}
-	inner, err := a.executeForwarded(body, origin.Broker, propose)
+	var inner kmsg.Response
+	if client, ok := permit.ClientOf(req); ok && a.n.cfg.Authorizer != nil {
+		inner, err = a.executeFor(client, body, origin, propose)
+	} else {
+		inner, err = a.executeForwarded(body, origin.Broker, propose)
+	}
 	if err != nil {
 		resp.ErrorCode = wire.Code(err)
 		return resp

@@ -76,7 +76,7 @@ var rules = map[Kind]func(Event) string{
 	ClientThrottled:       always("No data is lost. The client has to wait until its average rate is within the quota again."),
 
 	AuthenticationFailed: always("The broker closes the connection. It tells the client only that the login has failed, not why."),
-	AccessDenied:         always("With an authorizer, an operation needs an ACL that allows it and none that denies it. The broker checks every request."),
+	AccessDenied:         always("With an authorizer, an operation needs an ACL that allows it and none that denies it. The coordinator checks the requests that brokers forward to it, and the broker all others."),
 	ACLChanged:           always("ACLs are records in the metadata log. Each broker applies the change to open connections as soon as it reads that record."),
 	CredentialChanged:    always("A password is checked only at login, so open connections keep working until they close or authenticate again."),
 	SessionsEnded:        always("The clients have to connect and log in again, with the passwords and certificates that are valid now."),

@@ -278,6 +278,10 @@ var names = [...]string{
 	StartStoredFirst:      "the first start offset is stored",
 	ConfirmLeadership:     "confirm the leadership after the lease",
 
+	CatchUpFirst:          "catch up before serving",
+	CoordinatorAuthorizes: "the coordinator authorizes",
+	RetryKeepsRights:      "a retry keeps its rights",
+
 	NewestConnection:  "writes by the newest connection",
 	TouchSessionFirst: "respond only to sessions reported alive",
 }

@@ -1,5 +1,5 @@
 // Package permit says which rights each request needs, as Kafka's request handlers do. Every row of the broker's API
-// table names one [Rule].
+// table names one [Rule], and [Forwarded] returns those of the coordinator.
 //
 // A rule runs before the handler. It rejects the whole request, or removes the items that the client has no right to,
 // and afterwards adds their errors to the handler's response and removes what the client may not see. So handlers know

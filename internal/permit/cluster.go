@@ -17,7 +17,6 @@ var (
 	ClusterDescribe        = onCluster(describe)
 	ClusterAlter           = onCluster(alter)
 	ClusterDescribeConfigs = onCluster(describeConfigs)
-	ClusterAlterConfigs    = onCluster(alterConfigs)
 	ClusterAction          = onCluster(clusterAction)
 )
 
@@ -25,8 +24,8 @@ func onCluster(op kmsg.ACLOperation) Rule {
 	return func(c *Check, req kmsg.Request) { c.require(req, op, acl.Cluster) }
 }
 
-// DescribeQuorum needs DESCRIBE on the cluster. The error is only at the top level.
-func DescribeQuorum(c *Check, req kmsg.Request) {
+// describeQuorum needs DESCRIBE on the cluster. The error is only at the top level.
+func describeQuorum(c *Check, req kmsg.Request) {
 	if !c.require(req, describe, acl.Cluster) {
 		c.response.(*kmsg.DescribeQuorumResponse).Topics = nil
 	}
@@ -60,20 +59,6 @@ func (c *Check) allowedClusterOperations(bits *int32) {
 var DescribeConfigs = rule(func(c *Check, req *kmsg.DescribeConfigsRequest) {
 	each(c, req, &req.Resources, func(r *kmsg.DescribeConfigsRequestResource) *kerr.Error {
 		return c.Need(describeConfigs, configResource(r.ResourceType, r.ResourceName))
-	})
-})
-
-// AlterConfigs needs ALTER_CONFIGS on each resource.
-var AlterConfigs = rule(func(c *Check, req *kmsg.AlterConfigsRequest) {
-	each(c, req, &req.Resources, func(r *kmsg.AlterConfigsRequestResource) *kerr.Error {
-		return c.Need(alterConfigs, configResource(r.ResourceType, r.ResourceName))
-	})
-})
-
-// IncrementalAlterConfigs needs ALTER_CONFIGS on each resource.
-var IncrementalAlterConfigs = rule(func(c *Check, req *kmsg.IncrementalAlterConfigsRequest) {
-	each(c, req, &req.Resources, func(r *kmsg.IncrementalAlterConfigsRequestResource) *kerr.Error {
-		return c.Need(alterConfigs, configResource(r.ResourceType, r.ResourceName))
 	})
 })
 

@@ -75,8 +75,8 @@ var DescribeProducers = rule(func(c *Check, req *kmsg.DescribeProducersRequest) 
 	each(c, req, &req.Topics, func(t *kmsg.DescribeProducersRequestTopic) *kerr.Error { return c.Need(read, acl.Topic(t.Topic)) })
 })
 
-// CreatePartitions needs ALTER on each topic.
-var CreatePartitions = rule(func(c *Check, req *kmsg.CreatePartitionsRequest) {
+// createPartitions needs ALTER on each topic.
+var createPartitions = rule(func(c *Check, req *kmsg.CreatePartitionsRequest) {
 	each(c, req, &req.Topics, func(t *kmsg.CreatePartitionsRequestTopic) *kerr.Error { return c.Need(alter, acl.Topic(t.Topic)) })
 })
 
@@ -88,9 +88,9 @@ func (c *Check) needCreate(topic string) *kerr.Error {
 	return c.Need(create, acl.Topic(topic))
 }
 
-// CreateTopics needs CREATE on the cluster or on each topic. The response has a topic's settings only with
+// createTopics needs CREATE on the cluster or on each topic. The response has a topic's settings only with
 // DESCRIBE_CONFIGS.
-var CreateTopics = rule(func(c *Check, req *kmsg.CreateTopicsRequest) {
+var createTopics = rule(func(c *Check, req *kmsg.CreateTopicsRequest) {
 	each(c, req, &req.Topics, func(t *kmsg.CreateTopicsRequestTopic) *kerr.Error { return c.needCreate(t.Topic) })
 	after(c, func(resp *kmsg.CreateTopicsResponse) {
 		for i := range resp.Topics {
@@ -105,9 +105,9 @@ var CreateTopics = rule(func(c *Check, req *kmsg.CreateTopicsRequest) {
 	})
 })
 
-// DeleteTopics needs DELETE on the cluster or on each topic. With DESCRIBE, a topic that does not exist is reported as
+// deleteTopics needs DELETE on the cluster or on each topic. With DESCRIBE, a topic that does not exist is reported as
 // unknown.
-var DeleteTopics = rule(func(c *Check, req *kmsg.DeleteTopicsRequest) {
+var deleteTopics = rule(func(c *Check, req *kmsg.DeleteTopicsRequest) {
 	if c.has(remove, acl.Cluster) {
 		return
 	}
