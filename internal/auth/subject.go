@@ -2,10 +2,10 @@ package auth
 
 import (
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/asn1"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -71,29 +71,65 @@ func (rules SubjectRules) User(cert *x509.Certificate) (string, error) {
 	return "", fmt.Errorf("no rule of ssl.principal.mapping.rules matches the subject %.200q", subject)
 }
 
-// subjectOf formats a certificate's subject as Java does (RFC 2253). cert.Subject.String would reorder the attributes,
-// and it lacks two of Java's attribute names.
+// An attribute of a subject keeps the encoding of its value, which Java shows for most types.
+type attribute struct {
+	Type  asn1.ObjectIdentifier
+	Value asn1.RawValue
+}
+
+// attributeSET is one relative distinguished name. Its suffix makes package asn1 read a set.
+type attributeSET []attribute
+
+// keywords holds the attribute types that RFC 2253 has names for.
+var keywords = map[string]string{
+	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET", "2.5.4.10": "O", "2.5.4.11": "OU",
+	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
+}
+
+// subjectOf formats a certificate's subject as Java's X500Principal.getName does, from which Kafka takes the principal.
+// cert.Subject.String differs in the order, the names, the escapes and the encoding of unnamed attributes.
 func subjectOf(cert *x509.Certificate) (string, error) {
-	var sequence pkix.RDNSequence
+	var sequence []attributeSET
 	if _, err := asn1.Unmarshal(cert.RawSubject, &sequence); err != nil {
 		return "", fmt.Errorf("the subject of the certificate is malformed: %w", err)
 	}
-	names := map[string]string{"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID"}
 	var parts []string
-	for i := len(sequence) - 1; i >= 0; i-- {
+	for _, set := range slices.Backward(sequence) {
 		var attributes []string
-		for _, a := range sequence[i] {
-			name, renamed := names[a.Type.String()]
-			if renamed {
-				a.Type = asn1.ObjectIdentifier{2, 5, 4, 3} // CN, so that the value is escaped as text
-			}
-			text := pkix.RDNSequence{{a}}.String()
-			if renamed {
-				text = name + strings.TrimPrefix(text, "CN")
-			}
-			attributes = append(attributes, text)
+		for _, a := range set {
+			attributes = append(attributes, a.String())
 		}
 		parts = append(parts, strings.Join(attributes, "+"))
 	}
 	return strings.Join(parts, ","), nil
+}
+
+func (a attribute) String() string {
+	textTags := []int{asn1.TagUTF8String, asn1.TagPrintableString, asn1.TagT61String, asn1.TagIA5String, asn1.TagGeneralString, asn1.TagBMPString}
+	keyword, named := keywords[a.Type.String()]
+	switch {
+	case !named:
+		return fmt.Sprintf("%v=#%x", a.Type, a.Value.FullBytes)
+	case a.Value.Class != asn1.ClassUniversal || a.Value.IsCompound || !slices.Contains(textTags, a.Value.Tag):
+		return fmt.Sprintf("%s=#%x", keyword, a.Value.FullBytes)
+	}
+	return keyword + "=" + escapeValue(string(a.Value.Bytes)) // Java 17 reads every kind of string as UTF-8
+}
+
+// escapeValue escapes special characters anywhere in a value, and spaces and carriage returns at its ends.
+func escapeValue(value string) string {
+	const blank = " \r"
+	first, end := len(value)-len(strings.TrimLeft(value, blank)), len(strings.TrimRight(value, blank))
+	var escaped strings.Builder
+	for i, c := range value {
+		if c == 0 {
+			escaped.WriteString(`\00`)
+			continue
+		}
+		if i < first || i >= end || strings.ContainsRune(`,=+<>#;"\`, c) {
+			escaped.WriteByte('\\')
+		}
+		escaped.WriteRune(c)
+	}
+	return escaped.String()
 }
