@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,6 +43,11 @@ func (s *session) commandOf(q jute.Request) znode.Command {
 // not change the meaning of existing entries.
 func (s *session) opOf(q jute.Request) znode.Op {
 	op := q.Op
+	if (op.Kind == znode.Create || op.Kind == znode.SetData) && isKafkaSecurityPath(op.Path) {
+		s.server.reportRejection(s.nc.RemoteAddr(), "a write to Kafka's ACLs or tokens",
+			"brokers do not read them from ZooKeeper; change ACLs with kafka-acls --bootstrap-server")
+		return znode.Op{Kind: znode.Forbidden}
+	}
 	if op.Kind != znode.Create {
 		return op
 	}
@@ -59,6 +65,14 @@ func (s *session) opOf(q jute.Request) znode.Op {
 		op.Mode = znode.Persistent
 	}
 	return op
+}
+
+// isKafkaSecurityPath reports whether Kafka 3 kept ACLs or delegation tokens at a path. A write there would have no
+// effect. These paths are not reserved as others of Kafka's are, so that what an earlier release has stored there can
+// still be read and deleted.
+func isKafkaSecurityPath(path string) bool {
+	top, _, _ := strings.Cut(strings.TrimPrefix(path, znode.Root), "/")
+	return slices.Contains([]string{"kafka-acl", "kafka-acl-changes", "kafka-acl-extended", "kafka-acl-extended-changes", "delegation_token"}, top)
 }
 
 // responseTo returns the response to a request whose command has been applied.

@@ -105,9 +105,9 @@ func requestForSetData(im *metadata.Image, parent, name string, data []byte) (km
 	case "/brokers/topics":
 		return addPartitions(im.TopicByName(name), data)
 	case "/config/topics":
-		return alterConfigs(metadata.ConfigResource{Type: metadata.TopicScope, Name: name}, data)
+		return alterConfigs(im, metadata.ConfigResource{Type: metadata.TopicScope, Name: name}, data)
 	case "/config/brokers":
-		return alterConfigs(brokerResource(name), data)
+		return alterConfigs(im, brokerResource(name), data)
 	}
 	return setQuotas(im, znode.Join(parent, name), data)
 }

@@ -42,10 +42,13 @@ func addPartitions(topic *metadata.Topic, data []byte) (kmsg.Request, error) {
 	return &kmsg.CreatePartitionsRequest{Version: 3, Topics: []kmsg.CreatePartitionsRequestTopic{t}}, err
 }
 
-func alterConfigs(of metadata.ConfigResource, data []byte) (kmsg.Request, error) {
+func alterConfigs(im *metadata.Image, of metadata.ConfigResource, data []byte) (kmsg.Request, error) {
 	configs, err := readConfigs(data)
 	r := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceType(of.Type), ResourceName: of.Name}
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
+		if password, set := im.Configs(of)[name]; set && configs[name] == hiddenValue && isPassword(name) {
+			configs[name] = password // the client writes back what it has read
+		}
 		r.Configs = append(r.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: name, Value: new(configs[name])})
 	}
 	return &kmsg.AlterConfigsRequest{Version: 2, Resources: []kmsg.AlterConfigsRequestResource{r}}, err

@@ -190,7 +190,26 @@ func brokerResource(name string) metadata.ConfigResource {
 func (w clusterState) brokerConfigs() *node {
 	children := map[string]*node{}
 	for _, id := range append(w.brokerIDs(), defaultName) {
-		children[id] = configs(w.Image.Configs(brokerResource(id)))
+		children[id] = configs(withoutPasswords(w.Image.Configs(brokerResource(id))))
 	}
 	return withChildren(children)
+}
+
+// hiddenValue takes the place of a password, because any client may read Kafka's znodes.
+const hiddenValue = "[hidden]"
+
+func isPassword(name string) bool {
+	def, _ := metadata.LookupConfig(metadata.BrokerScope, name)
+	return def.Type == metadata.PasswordConfig
+}
+
+// withoutPasswords returns a copy of a broker's configs in which each password is hiddenValue.
+func withoutPasswords(set map[string]string) map[string]string {
+	shown := maps.Clone(set)
+	for name := range shown {
+		if isPassword(name) {
+			shown[name] = hiddenValue
+		}
+	}
+	return shown
 }
