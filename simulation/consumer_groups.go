@@ -78,7 +78,7 @@ type memberEpoch struct {
 // A knownOwner says when a member knew that it had a partition.
 type knownOwner struct {
 	memberEpoch
-	at int
+	at moment
 }
 
 // noteOwner records that a member knows that it has the partitions.
@@ -87,9 +87,10 @@ func (h *History) noteOwner(group string, who memberEpoch, partitions []metadata
 	if h.groups.knownOwners == nil {
 		h.groups.knownOwners = map[groupPartition][]knownOwner{}
 	}
+	h.groups.noteEpoch(group, who, h.clock, true)
 	for _, p := range partitions {
 		at := groupPartition{group, p}
-		h.groups.knownOwners[at] = append(h.groups.knownOwners[at], knownOwner{who, h.clock})
+		h.groups.knownOwners[at] = append(h.groups.knownOwners[at], knownOwner{who, h.now()})
 	}
 }
 
@@ -98,12 +99,4 @@ func (h *History) noteOwner(group string, who memberEpoch, partitions []metadata
 func (r *register) hasEpochs() bool {
 	f := r.groups.metadata[r.group]
 	return f != nil && f.hasEpochs
-}
-
-// ownedEarlier reports whether member a certainly had the partition before another member b did. Epochs start again when
-// a group changes its type while it is empty.
-func (r *register) ownedEarlier(a, b memberEpoch) bool {
-	f := r.groups.metadata[r.group]
-	first, second := f.joinedAfter[a.member].last, f.joinedAfter[b.member].first
-	return !f.gaps && a.member != b.member && a.epoch >= 0 && b.epoch >= 0 && (first < second || first == second && a.epoch < b.epoch)
 }

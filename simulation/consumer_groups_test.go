@@ -60,6 +60,33 @@ func TestCheckInConsumerGroups(t *testing.T) {
 			h.restartsEpochs()
 			h.joinsAndCommits("bob", 1, 8)
 		}},
+		{"both return after a restart, and the previous owner commits", "late commit", func(h *fakeGroupHistory) {
+			h.joinsAndCommits("bob", 8, 6)
+			h.restartsEpochs()
+			h.joinsAndCommits("ann", 1, 7)
+			h.joinsAndCommits("bob", 2, 8)
+			h.commits("ann", 1, 9)
+		}},
+		{"the previous owner commits, and both return after a restart", "late commit", func(h *fakeGroupHistory) {
+			h.joinsAndCommits("bob", 8, 6)
+			h.commits("ann", 7, 7)
+			h.restartsEpochs()
+			h.joinsAndCommits("ann", 1, 8)
+			h.joinsAndCommits("bob", 2, 9)
+		}},
+		{"both return after a restart with the epochs that they had, in the other order", "", func(h *fakeGroupHistory) {
+			h.joinsAndCommits("bob", 8, 6)
+			h.restartsEpochs()
+			h.joinsAndCommits("bob", 7, 7)
+			h.joinsAndCommits("ann", 8, 8)
+			h.joinsAndCommits("bob", 9, 9)
+		}},
+		{"a member gets its old epoch again after a restart", "", func(h *fakeGroupHistory) {
+			h.joinsAndCommits("bob", 8, 6)
+			h.restartsEpochs()
+			h.joinsAndCommits("bob", 1, 7)
+			h.joinsAndCommits("ann", 7, 8)
+		}},
 		{"the commit of the next owner is lost", "lost commit", func(h *fakeGroupHistory) {
 			h.joinsAndCommits("bob", 8, 6)
 			h.fetches(5, "ann")

@@ -21,22 +21,9 @@ type groupMetadata struct {
 	next       map[string]string         // by member: the one that took its place
 	gaps       bool                      // some events were lost
 
-	hasEpochs   bool                    // it is or was a consumer group
-	restarts    int                     // how often it has changed its type while it was empty
-	joinedAfter map[string]restartRange // by member
-}
-
-// A restartRange is the number of a group's restarts when a member joined first and last. A member that was removed may
-// join again with the same id.
-type restartRange struct{ first, last int }
-
-func (f *groupMetadata) join(member string) {
-	joined, known := f.joinedAfter[member]
-	if !known {
-		joined.first = f.restarts
-	}
-	joined.last = f.restarts
-	f.current[member], f.joinedAfter[member] = true, joined
+	hasEpochs bool              // it is or was a consumer group
+	restarts  int               // how often it has changed its type while it was empty
+	joins     map[string][]join // by member, which may join again with the same id after it was removed
 }
 
 type metadataByGroup map[string]*groupMetadata
@@ -75,13 +62,13 @@ func (h *History) Decided(e event.Event) error {
 	}
 	f := h.groups.metadata[group]
 	if f == nil {
-		f = &groupMetadata{current: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}, joinedAfter: map[string]restartRange{}}
+		f = &groupMetadata{current: map[string]bool{}, members: map[int32]map[string]bool{}, next: map[string]string{}, joins: map[string][]join{}}
 		h.groups.metadata[group] = f
 	}
-	return f.apply(group, e)
+	return f.apply(group, e, moment{h.clock, e.Time})
 }
 
-func (f *groupMetadata) apply(group string, e event.Event) error {
+func (f *groupMetadata) apply(group string, e event.Event, at moment) error {
 	member, _ := e.Data["member"].(string)
 	f.hasEpochs = f.hasEpochs || e.Data["type"] == "consumer"
 	switch e.Kind {
@@ -90,14 +77,14 @@ func (f *groupMetadata) apply(group string, e event.Event) error {
 			f.restarts++
 		}
 	case event.GroupMemberJoined:
-		f.join(member)
+		f.join(member, at)
 	case event.GroupMemberExpired, event.GroupMemberLeft:
 		delete(f.current, member)
 	case event.GroupMemberReplaced:
 		old, _ := e.Data["old"].(string)
 		delete(f.current, old)
 		f.next[old] = member
-		f.join(member)
+		f.join(member, at)
 		if m := f.members[f.generation]; m != nil {
 			m[member] = true
 		}
@@ -126,6 +113,6 @@ func (fs metadataByGroup) wasMember(group, member string, generation int32) bool
 	if f == nil || f.gaps {
 		return true
 	}
-	_, joined := f.joinedAfter[member]
+	_, joined := f.joins[member]
 	return f.members[generation][member] || f.hasEpochs && joined
 }

@@ -46,6 +46,8 @@ type groupHistory struct {
 	memberSeenAt      map[string]int                   // when a member id was first used
 	deliveredAt       map[groupPartition]map[int64]int // when a record was first given to a member
 	metadata          metadataByGroup
+	epochs            map[groupMember]*memberEpochs
+	acknowledgedAt    map[*Commit]moment
 }
 
 // Tick advances the history's clock and returns it.
@@ -60,6 +62,7 @@ func (h *History) Commits(cs ...Commit) []*Commit {
 	var begun []*Commit
 	for _, c := range cs {
 		c.Began = h.clock
+		h.groups.noteEpoch(c.Group, memberEpoch{c.Member, c.Generation}, h.clock, false)
 		begun = append(begun, &c)
 	}
 	h.groups.commits = append(h.groups.commits, begun...)
@@ -70,6 +73,12 @@ func (h *History) Commits(cs ...Commit) []*Commit {
 func (h *History) Ends(c *Commit, o Outcome, sentOnce bool) {
 	defer h.tick()()
 	c.Ended, c.Outcome, c.Lone = h.clock, o, sentOnce
+	if o == Acked {
+		if h.groups.acknowledgedAt == nil {
+			h.groups.acknowledgedAt = map[*Commit]moment{}
+		}
+		h.groups.acknowledgedAt[c] = h.now()
+	}
 }
 
 // Shows records a fetched offset, from an OffsetFetch response.

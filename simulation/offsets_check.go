@@ -54,19 +54,27 @@ type register struct {
 	writes []*write
 	byNote map[string]*write
 	shown  []FetchedOffset
+	owners []owner // only in a group that has epochs
+}
+
+// An owner is a tenure, and the time at which its member knew that it had the partition.
+type owner struct {
+	tenure
+	knownAt int
 }
 
 // A write is a commit and the time by which it had certainly taken effect. That time is
 // the constant never if no client saw an effect.
 type write struct {
 	*Commit
-	by int
+	by     int
+	tenure tenure
 }
 
 const never = math.MaxInt
 
 func (r *register) add(c *Commit) {
-	w := &write{c, never}
+	w := &write{c, never, r.tenureOf(memberEpoch{c.Member, c.Generation}, r.groups.acknowledgedAt[c])}
 	if c.Outcome == Acked {
 		w.by = c.Ended
 	}
@@ -75,6 +83,11 @@ func (r *register) add(c *Commit) {
 }
 
 func (r *register) check() {
+	for _, o := range r.groups.knownOwners[r.groupPartition] {
+		if r.hasEpochs() {
+			r.owners = append(r.owners, owner{r.tenureOf(o.memberEpoch, o.at), o.at.clock})
+		}
+	}
 	for _, s := range r.shown {
 		if w := r.fetchedWrite(s); w != nil {
 			w.by = min(w.by, s.Ended)
@@ -83,7 +96,7 @@ func (r *register) check() {
 	var effective []*write
 	for _, w := range r.writes {
 		if w.by != never {
-			w.by = min(w.by, r.deadline(w.Commit))
+			w.by = min(w.by, r.deadline(w))
 			effective = append(effective, w)
 		}
 	}
@@ -115,16 +128,16 @@ func (r *register) fetchedWrite(s FetchedOffset) *write {
 
 // deadline returns the time after which commit c can no longer take effect: when a newer
 // generation was known, or its static member had been replaced.
-func (r *register) deadline(c *Commit) int {
+func (r *register) deadline(c *write) int {
 	end := never
 	for generation, at := range r.groups.generationKnownAt[r.group] {
 		if c.Generation >= 0 && generation > c.Generation && !r.hasEpochs() {
 			end = min(end, at)
 		}
 	}
-	for _, owner := range r.groups.knownOwners[r.groupPartition] {
-		if r.hasEpochs() && r.ownedEarlier(memberEpoch{c.Member, c.Generation}, owner.memberEpoch) {
-			end = min(end, owner.at)
+	for _, owner := range r.owners {
+		if r.ownedEarlier(c.tenure, owner.tenure) {
+			end = min(end, owner.knownAt)
 		}
 	}
 	if at, met := r.groups.memberSeenAt[r.groups.metadata.replacedBy(c.Group, c.Member)]; met {
@@ -135,7 +148,7 @@ func (r *register) deadline(c *Commit) int {
 
 // checkAllowed checks that the sender of a commit was a member at that time, and not too late.
 func (r *register) checkAllowed(w *write) {
-	r.j.require(w.Began < r.deadline(w.Commit), "late commit", "%v of %s: %q was sent by member %s in generation %d after that was known to have ended, and took effect", r.partition, r.group, w.Note, w.Member, w.Generation)
+	r.j.require(w.Began < r.deadline(w), "late commit", "%v of %s: %q was sent by member %s in generation %d after that was known to have ended, and took effect", r.partition, r.group, w.Note, w.Member, w.Generation)
 	if w.Member != "" {
 		r.j.require(r.groups.metadata.wasMember(w.Group, w.Member, w.Generation), "commit of a non-member", "%v of %s: %q was accepted from %s, which was not a member of generation %d", r.partition, r.group, w.Note, w.Member, w.Generation)
 	}
@@ -147,7 +160,7 @@ func (r *register) before(a, b *write) bool {
 	case a.Lone && a.Outcome != Unknown && a.Ended < b.Began:
 		return true
 	case r.hasEpochs():
-		return r.ownedEarlier(memberEpoch{a.Member, a.Generation}, memberEpoch{b.Member, b.Generation})
+		return r.ownedEarlier(a.tenure, b.tenure)
 	case a.Generation >= 0 && b.Generation >= 0:
 		return a.Generation < b.Generation
 	case a.Generation >= 0 && b.Generation < 0: // the group had no member when b was sent
