@@ -17,6 +17,7 @@ import (
 
 // clientOptions returns options with short timeouts, so that a client notices changes of the cluster quickly.
 func (r *run) clientOptions(more ...kgo.Opt) []kgo.Opt {
+	more = append(more, r.loginOptions()...)
 	return append(more, kgo.SeedBrokers(r.cluster.Addrs()...), kgo.Dialer(r.cluster.Dial),
 		kgo.MetadataMinAge(20*time.Millisecond), kgo.MetadataMaxAge(5*time.Second),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }),

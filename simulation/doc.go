@@ -48,6 +48,9 @@
 //     is open when all faults are healed ends within a timeout, a scan for timeouts and a round of markers.
 //   - With a share group (Plan.WithShareGroup), the rules of internal/sharecheck hold, also in topics with compaction or
 //     retention. At the end every record is final.
+//   - With SASL and ACLs (Plan.WithSecurity), while users and rights change, a client with a password or a right is never
+//     refused for lack of it, and the coordinator never acts for a client without the right. As in Kafka, a broker may
+//     decide from stale users and ACLs, but none older than its process, and not for a request that it forwards.
 //
 // # What may be lost
 //

@@ -30,6 +30,10 @@ func TestMutantsAreFound(t *testing.T) {
 		{guard.StepDown, 1, 20},
 		{guard.DivergingIsNoProgress, 1, 100},
 	})
+	findMutants(t, simulation.Plan.WithSecurity, []mutant{
+		{guard.CatchUpFirst, 1, 40},
+		{guard.CoordinatorAuthorizes, 1, 40},
+	})
 	if !clustertest.VirtualClients {
 		t.Skip("the mutants of groups and transactions need -tags synctests")
 	}

@@ -39,7 +39,8 @@ type Plan struct {
 	// Hasty makes the run fail fast: it ends at the first error, and only that error is meaningful.
 	Hasty bool
 
-	shares *shares // nil: there is no share group
+	shares   *shares   // nil: there is no share group
+	security *security // nil: the cluster is open
 }
 
 // A Topic is written to by all producers, or by transactional programs.
@@ -163,6 +164,9 @@ func (p Plan) options() []brokersim.Option {
 	if p.shares != nil {
 		opts = append(opts, p.shares.options()...)
 	}
+	if p.security != nil {
+		opts = append(opts, p.security.options()...)
+	}
 	if p.OffsetsPartitions > 0 {
 		opts = append(opts, brokersim.BrokerConfig(fmt.Sprintf("offsets.topic.num.partitions=%d", p.OffsetsPartitions), "group.min.session.timeout.ms=1",
 			fmt.Sprintf("min.insync.replicas=%d", offsetsMinISR)), p.consumerGroupConfigs())
@@ -252,6 +256,9 @@ func (p Plan) String() string {
 	}
 	if p.Transactions != nil {
 		fmt.Fprintf(&b, "  transactions %+v\n", *p.Transactions)
+	}
+	if p.security != nil {
+		fmt.Fprintf(&b, "  security %+v\n", *p.security)
 	}
 	fmt.Fprintf(&b, "  %d readers; recreated topic %v; moves %v; faults: %s\n", p.Readers, p.Guest, p.Moves, strings.Join(p.Faults, ", "))
 	return b.String()

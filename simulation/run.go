@@ -159,6 +159,7 @@ func (r *run) simulate() {
 	all.Go(r.startGroups(ctx, watching))
 	finishTransactions := r.startTransactions(ctx)
 	finishShareGroup := r.startShareGroup(ctx)
+	finishSecurity := r.startSecurity(ctx)
 	if r.plan.Guest {
 		producers.Go(func() { r.recreateRepeatedly(ctx) })
 	}
@@ -175,6 +176,7 @@ func (r *run) simulate() {
 	r.waitUntil(replicasCaughtUp())
 	r.finish()
 	finishShareGroup()
+	finishSecurity()
 	if r.plan.Guest {
 		r.checkRecreatedTopic()
 	}
