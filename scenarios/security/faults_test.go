@@ -14,7 +14,6 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/guard"
 )
@@ -82,10 +81,16 @@ func denied(resp kmsg.Response) bool {
 
 var authorizationError = regexp.MustCompile(`ErrorCode:(29|30|31)\b`)
 
+func aclsOf(principal string) []kmsg.DeleteACLsRequestFilter {
+	return []kmsg.DeleteACLsRequestFilter{{
+		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+		Principal: &principal, Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
+	}}
+}
+
 // forwardedRequests returns a request of each API that brokers forward, by the right that it needs. They have the oldest
 // versions, which the broker converts, because TestLeastPrivilege sends the newest.
 func forwardedRequests() map[brokersim.ACL][]kmsg.Request {
-	grant, _ := acl.Parse(kmsg.ACLPermissionTypeAllow, "bob", "all", "cluster", acl.Wildcard)
 	return map[brokersim.ACL][]kmsg.Request{
 		brokersim.Allow("ann", "create,describe", "topic:new*"): {
 			&kmsg.CreateTopicsRequest{Version: 2, TimeoutMillis: 9000, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "new", NumPartitions: 1, ReplicationFactor: 1}}},
@@ -101,8 +106,11 @@ func forwardedRequests() map[brokersim.ACL][]kmsg.Request {
 		brokersim.Allow("ann", "alter-configs", "cluster"): {&kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{}}}},
 		brokersim.Allow("ann", "describe", "cluster"):      {&kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: 9000}, &kmsg.DescribeQuorumRequest{}},
 		brokersim.Allow("ann", "alter", "cluster"): {
-			&kmsg.CreateACLsRequest{Version: 1, Creations: []kmsg.CreateACLsRequestCreation{grant[0].Creation()}},
-			&kmsg.DeleteACLsRequest{Version: 1, Filters: []kmsg.DeleteACLsRequestFilter{kmsg.DeleteACLsRequestFilter(acl.FilterFor(grant[0]))}},
+			&kmsg.CreateACLsRequest{Version: 1, Creations: []kmsg.CreateACLsRequestCreation{{
+				ResourceType: kmsg.ACLResourceTypeCluster, ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+				Principal: "User:bob", Host: "*", Operation: kmsg.ACLOperationAll, PermissionType: kmsg.ACLPermissionTypeAllow,
+			}}},
+			&kmsg.DeleteACLsRequest{Version: 1, Filters: aclsOf("User:bob")},
 			&kmsg.AlterUserSCRAMCredentialsRequest{Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: "bob", Mechanism: 1}}},
 			&kmsg.ElectLeadersRequest{TimeoutMillis: 9000, Topics: []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0}}}},
 			&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 9000},
@@ -146,12 +154,11 @@ func TestAutoCreation_NeedsTheCurrentRight(t *testing.T) {
 
 // A client deletes its own right, and the active coordinator dies before its response arrives.
 func TestForwardedRetry_GetsTheFirstResult(t *testing.T) {
-	own, _ := acl.Parse(kmsg.ACLPermissionTypeAllow, "ann", "alter", "cluster", acl.Wildcard)
 	withAndWithout(t, guard.RetryKeepsRights, func(t *testing.T, c *brokertest.C) {
 		active := c.Coordinator().Active()
 		c.Net().OneWay([]brokersim.End{brokersim.Q(active.ID())}, []brokersim.End{brokersim.B(1)})
 		time.AfterFunc(100*time.Millisecond, func() { _ = active.Kill() })
-		req := &kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{kmsg.DeleteACLsRequestFilter(acl.FilterFor(own[0]))}}
+		req := &kmsg.DeleteACLsRequest{Version: 3, Filters: aclsOf("User:ann")}
 		resp := do[*kmsg.DeleteACLsResponse](t, login(t, c, c.Broker(1), "ann"), req)
 		require.Equal(t, !guard.RetryKeepsRights.Holds(), denied(resp))
 		require.Equal(t, guard.RetryKeepsRights.Holds(), len(resp.Results[0].MatchingACLs) == 1)
