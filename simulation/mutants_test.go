@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/brokersim/brokersim/internal/clustertest"
@@ -30,10 +31,12 @@ func TestMutantsAreFound(t *testing.T) {
 		{guard.StepDown, 1, 20},
 		{guard.DivergingIsNoProgress, 1, 100},
 	})
-	findMutants(t, simulation.Plan.WithSecurity, []mutant{
+	findMutantsBy(t, "wrong refusal", simulation.Plan.WithSecurity, []mutant{
 		{guard.CatchUpFirst, 1, 40},
 		{guard.CoordinatorAuthorizes, 1, 40},
 	})
+	findMutantsBy(t, "act without the right", simulation.Plan.WithSecurity, []mutant{{guard.CatchUpFirst, 1, 40}})
+	findMutantsBy(t, "the coordinator made a change", simulation.Plan.WithSecurity, []mutant{{guard.CoordinatorAuthorizes, 1, 40}})
 	if !clustertest.VirtualClients {
 		t.Skip("the mutants of groups and transactions need -tags synctests")
 	}
@@ -65,15 +68,23 @@ func TestMutantsAreFound(t *testing.T) {
 }
 
 func findMutants(t *testing.T, with func(simulation.Plan) simulation.Plan, mutants []mutant) {
+	findMutantsBy(t, "", with, mutants)
+}
+
+// findMutantsBy counts only the errors that contain violation.
+func findMutantsBy(t *testing.T, violation string, with func(simulation.Plan) simulation.Plan, mutants []mutant) {
 	for _, k := range mutants {
 		t.Run(fmt.Sprintf("m%d %s", k.guard, k.guard), func(t *testing.T) {
 			defer k.guard.Remove()()
 			for seed := k.from; seed < k.from+k.runs; seed++ {
 				plan := with(simulation.FromSeed(seed))
 				plan.Hasty = true
-				if result, _, _ := run(t, plan, simulation.ScheduleOf(plan)); len(result.Wrong) > 0 {
-					t.Logf("found by seed %d: %v", seed, result.Wrong[0])
-					return
+				result, _, _ := run(t, plan, simulation.ScheduleOf(plan))
+				for _, err := range result.Wrong {
+					if strings.Contains(err.Error(), violation) {
+						t.Logf("found by seed %d: %v", seed, err)
+						return
+					}
 				}
 			}
 			t.Errorf("none of %d runs detected the mutant", k.runs)

@@ -68,8 +68,9 @@ type run struct {
 	begun    time.Time
 	history  History
 	records  history.Records // of the topics of transactions
-	disks    []diskState     // by broker id, from 1
-	complete bool            // the run was not cut short
+	security securityHistory
+	disks    []diskState // by broker id, from 1
+	complete bool        // the run was not cut short
 
 	mu        sync.Mutex
 	errs      []error

@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -70,19 +71,51 @@ func (r *run) token(user string) string { return r.cluster.Token(user, 24*time.H
 // securityFaults lists the faults that leave a broker with stale users and ACLs, or with none, while clients reach it.
 var securityFaults = []fault{
 	{"cut-from-quorum", "cut from coordinators", onChosenBroker(randomBroker, cutFromQuorum), fullDuration},
+	{"revoke-while-cut", "revocation during a cut", onChosenBroker(randomBroker, revokeWhileCut), fullDuration},
 	{"restart-without-quorum", "restart without coordinators", onChosenBroker(randomBroker, withClaimedBroker(restartWithoutQuorum)), fullDuration},
+}
+
+// revokeWhileCut gives a new user a right, and takes it away while a broker cannot reach the coordinator. The user then
+// tries the right at that broker. The random changes rarely do that, because they soon give a right back.
+func revokeWhileCut(d *injection, b *brokersim.Broker) error {
+	d.Begin()
+	user, what := fmt.Sprint("visitor", d.Seed), pickRandom(d.rng, alterConfig, createACL)
+	right := brokersim.Allow(user, what.operation, what.resource)
+	change := func(f func(context.Context, ...brokersim.ACL) error) {
+		ctx, cancel := context.WithTimeout(d.Context(), timeoutDuringFaults)
+		defer cancel()
+		_ = f(ctx, right) // The events say whether it took effect.
+	}
+	change(d.run.cluster.Grant)
+	cut := d.net().Cut([]brokersim.End{brokersim.B(b.ID())}, d.nodes())
+	change(d.run.cluster.Revoke)
+	defer d.probeSoon(b, user, what)()
+	return d.hold(cut)
+}
+
+// probeSoon starts a probe, a moment after the last change so that their order is certain. wait waits for its end.
+func (d *injection) probeSoon(b *brokersim.Broker, user string, what privilege) (wait func()) {
+	var probing sync.WaitGroup
+	probing.Go(func() {
+		if clock.Sleep(d.Context(), time.Millisecond) == nil {
+			d.run.probe(d.Context(), b, user, what)
+		}
+	})
+	return probing.Wait
 }
 
 // longStart is longer than a broker is likely to wait for the coordinator, if it were to give up at all.
 const longStart = 11 * time.Second
 
-// restartWithoutQuorum restarts a broker while it cannot reach the coordinator. In one case of two the cut lasts
-// longStart longer than scheduled.
+// restartWithoutQuorum restarts a broker while it cannot reach the coordinator, and probes it with a password that is
+// right and a user who has no right. In one case of two the cut lasts longStart longer than scheduled.
 func restartWithoutQuorum(d *injection, b *brokersim.Broker) error {
 	d.Begin()
 	cut := d.net().Cut([]brokersim.End{brokersim.B(b.ID())}, d.nodes())
 	d.takeNodeDown(b, explore.Node.Kill)
 	d.EnsureUp(b)
+	defer d.probeSoon(b, steadyUser, logIn)()
+	defer d.probeSoon(b, "stranger", describeTopic)()
 	if d.rng.IntN(2) == 0 {
 		d.Notef("for %v longer", longStart)
 		_ = clock.Sleep(d.Context(), longStart)
@@ -96,7 +129,7 @@ func (r *run) startSecurity(faults context.Context) (finish func()) {
 	if r.plan.security == nil {
 		return func() {}
 	}
-	h := &securityHistory{}
+	h := &r.security
 	watching, stop := context.WithCancel(r.ctx)
 	var watcher, all sync.WaitGroup
 	watcher.Go(func() {
@@ -110,16 +143,16 @@ func (r *run) startSecurity(faults context.Context) (finish func()) {
 			rng := rand.New(rand.NewPCG(r.plan.Seed, 5540+uint64(b.ID())))
 			for clock.Sleep(faults, randomDuration(rng, time.Millisecond, 2*r.plan.security.ProbeEvery)) == nil {
 				user, what := pickRandom(rng, "ann", "ann", "bob", "bob", steadyUser), pickRandom(rng, privilegesToProbe...)
-				all.Go(func() { r.probe(h, b, user, what) }) // A probe that gets no response must not delay the next.
+				all.Go(func() { r.probe(r.ctx, b, user, what) }) // A probe that gets no response must not delay the next.
 			}
 		})
 	}
 	return func() {
 		all.Wait()
 		for _, b := range r.cluster.Brokers() {
-			r.probe(h, b, steadyUser, createACL) // If this succeeds, the broker's ACLs may no longer be stale.
+			r.probe(r.ctx, b, steadyUser, createACL) // If this succeeds, the broker's ACLs may no longer be stale.
 			for _, what := range privilegesToProbe {
-				r.probe(h, b, changingUsers[0], what)
+				r.probe(r.ctx, b, changingUsers[0], what)
 			}
 		}
 		time.Sleep(time.Millisecond) // The watcher reads the last events meanwhile.

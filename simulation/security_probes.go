@@ -35,9 +35,10 @@ var (
 const probeTimeout = longStart + 4*time.Second
 
 // probe tries a privilege of a user at a broker, and records the outcome.
-func (r *run) probe(h *securityHistory, b *brokersim.Broker, user string, what privilege) {
+func (r *run) probe(ctx context.Context, b *brokersim.Broker, user string, what privilege) {
+	h := &r.security
 	p := h.begin(b.Name(), user, what, time.Now())
-	ctx, cancel := context.WithTimeout(r.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	nc, err := r.cluster.Dial(ctx, "tcp", b.Addr())
 	if err != nil {
