@@ -325,6 +325,10 @@ func (c *config) brokerConfigs() (map[string]string, []error) {
 func (c *config) ignoredConfigs() []Event {
 	given, _ := parseKeyValues(c.brokerSettings) // resolve has checked them
 	maps.DeleteFunc(given, func(name, _ string) bool { return c.security.uses(name) })
+	listeners, _ := c.securedListeners()
+	for name, l := range listeners {
+		maps.DeleteFunc(given, func(config, _ string) bool { return l.Reads(config, name) })
+	}
 	return event.IgnoredConfigs(metadata.AllBrokers, given)
 }
 
