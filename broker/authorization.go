@@ -34,11 +34,12 @@ func (c *client) handle(ctx context.Context, a *api, r *wire.Request) wire.Reply
 
 // check returns the authorization of one request.
 func (c *client) check(im *metadata.Image, request kmsg.Key) *permit.Check {
-	check := &permit.Check{Authorizer: c.b.cfg.Security.Authorizer, Client: c.aclClient(), Image: im, AutoCreate: c.b.cfg.config().AutoCreateTopics}
+	check := &permit.Check{Authorizer: c.b.cfg.Security.Authorizer, Client: c.ACLClient(), Image: im, AutoCreate: c.b.cfg.config().AutoCreateTopics}
 	return check.ReportTo(c.b.cfg.Events, c.b.node, request)
 }
 
-func (c *client) aclClient() acl.Client {
+// ACLClient returns the client as ACLs name it. Package groups relays that to the coordinator.
+func (c *client) ACLClient() acl.Client {
 	return acl.Client{Principal: c.user.Load().principal, Host: c.host}
 }
 
@@ -49,7 +50,7 @@ type forwardedForKey struct{}
 // connection's client.
 func (b *Broker) onBehalfOf(conn *wire.Conn) context.Context {
 	if c, ok := conn.Authenticator().(*client); ok && b.cfg.Security.HasAuthorizer() && guard.CoordinatorAuthorizes.Holds() {
-		return context.WithValue(b.ctx, forwardedForKey{}, c.aclClient())
+		return context.WithValue(b.ctx, forwardedForKey{}, c.ACLClient())
 	}
 	return b.ctx
 }

@@ -15,6 +15,10 @@ type Cluster struct {
 	// TopicsVersion changes whenever a topic is created, deleted or given more partitions.
 	TopicsVersion int64
 	Config        metadata.GroupConfig
+	// Describable returns the test for the topics that a regular expression may match, or nil while that is unknown. If
+	// the field is nil, it may match all. RightsVersion changes whenever the results may have.
+	Describable   func(regex string) func(topic string) bool
+	RightsVersion int64
 	// Topics is shared by all groups, so that they do not repeat each other's work when a topic changes. It must be the
 	// same in every call of Observe. If it is nil, the group has its own.
 	Topics *patterns.Topics
@@ -33,6 +37,9 @@ func (c *Cluster) topics() *patterns.Topics {
 // changed. The group reacts with its next event.
 func (g *Group) Observe(c Cluster) {
 	c.Topics = cmp.Or(c.Topics, g.cluster.Topics)
+	if g.server != nil && c.RightsVersion != g.cluster.RightsVersion {
+		g.server.topicsVersion = -1
+	}
 	g.cluster = c
 }
 
@@ -85,7 +92,7 @@ func (g *Group) followTopics() {
 	if !affected {
 		return
 	}
-	topics := g.cluster.resolveTopics(s.Members, subscribedTopics{})
+	topics := g.resolveAllowed(s.Members, subscribedTopics{})
 	if s.tooLarge = checkServerSize(s.Type, s.Members, topics); s.tooLarge == nil && !topics.equal(s.topics) {
 		g.raiseEpoch(ReasonTopicsChanged, "", topics)
 	}
@@ -134,7 +141,7 @@ func (g *Group) removeServerSide(why Reason, ids ...string) {
 		g.prepareRebalance(why, ids[0])
 		return
 	}
-	topics := g.cluster.resolveTopics(s.Members, s.topics)
+	topics := g.resolveAllowed(s.Members, s.topics)
 	if s.tooLarge != nil { // The remaining members may fit, or they are still rejected.
 		topics, s.topicsVersion = s.topics, -1
 	}

@@ -178,7 +178,7 @@ func (g *Group) topicsWith(f *Metadata, at int, m Member) (subscribedTopics, err
 	if g.server != nil && g.server.tooLarge != nil {
 		known = subscribedTopics{}
 	}
-	topics := g.cluster.resolveTopics(members, known)
+	topics := g.resolveAllowed(members, known)
 	return topics, checkServerSize(f.Type, members, topics)
 }
 

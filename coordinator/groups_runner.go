@@ -16,6 +16,8 @@ type groupRunner struct {
 	proposing bool
 	next      time.Time // when to call the group's Tick
 	index     int       // in the heap; -1 if it is not there
+
+	subscribers subscribers // only in a cluster with an authorizer
 }
 
 // A proposal is a change of a group that waits to be committed.
@@ -78,7 +80,7 @@ func (m *groupRunner) serverSide() bool {
 
 // observe gives a runner's group the current topics and configs.
 func (t *groupManager) observe(m *groupRunner) {
-	m.group.Observe(consumergroup.Cluster{Image: t.image, TopicsVersion: t.topicsVersion, Config: t.brokerConfig.Group(t.image, m.id), Topics: &t.topics})
+	m.group.Observe(t.withRights(m, consumergroup.Cluster{Image: t.image, TopicsVersion: t.topicsVersion, Config: t.brokerConfig.Group(t.image, m.id), Topics: &t.topics}))
 }
 
 // followTopics makes im the current image. If its topics have changed, the server-side groups check their

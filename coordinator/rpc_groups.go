@@ -12,7 +12,9 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/heartbeat"
+	"github.com/brokersim/brokersim/internal/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -38,7 +40,8 @@ func (a *activeCoordinator) handleRelayed(ctx context.Context, req *kmsg.Envelop
 	if h.ClientID != nil {
 		client = *h.ClientID
 	}
-	q := relayedRequest{a.groups, ctx, relay, client}
+	sender, _ := permit.ClientOf(req)
+	q := relayedRequest{a.groups, ctx, relay, client, sender}
 	inner, offset, err := q.respond(body)
 	if err == nil && (a.ctx.Err() != nil || ctx.Err() != nil) {
 		err = fmt.Errorf("%w: the node lost leadership, or the connection is closing", metadata.ErrNotController)
@@ -58,6 +61,7 @@ type relayedRequest struct {
 	ctx    context.Context
 	relay  wire.Relay
 	client string
+	sender acl.Client // only in a cluster with an authorizer
 }
 
 // respond converts a Kafka request for the group's state machine, and converts the result to a Kafka response. It
@@ -187,7 +191,11 @@ func (q relayedRequest) memberHeartbeat(req kmsg.Request) (kmsg.Response, int64)
 	h := heartbeat.Read(req)
 	h.MemberID, h.ClientID, h.ClientHost = cmp.Or(h.MemberID, q.relay.NewMemberID), q.client, q.relay.ClientHost
 	h.Sequence, h.RenewOnly, h.Age = q.relay.Sequence, q.relay.RenewOnly, q.relay.Age
-	a := q.dispatch(h.Group, func(t consumergroup.Token) consumergroup.Request { h.Token = t; return h.MemberHeartbeat })
+	a := q.dispatch(h.Group, func(t consumergroup.Token) consumergroup.Request {
+		q.groups.noteSubscriber(h, q.sender)
+		h.Token = t
+		return h.MemberHeartbeat
+	})
 	resp := req.ResponseKind()
 	code, message := heartbeat.Result(resp)
 	*code, *message = wire.Code(a.Err), wire.Message(a.Err)

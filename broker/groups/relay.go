@@ -9,7 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -19,13 +21,18 @@ type relay struct {
 	groups  *Groups
 	shard   *shard
 	channel Channel
-	client  *string // the client's id
+	client  *string    // the client's id
+	sender  acl.Client // the zero value if ACLs do not apply to the client
 	wire.Relay
 }
 
 // relay returns the relay for a client's request to a group of the shard.
 func (g *Groups) relay(s *shard, channel Channel, r *wire.Request) relay {
-	return relay{groups: g, shard: s, channel: channel, client: r.ClientID, Relay: wire.Relay{
+	var sender acl.Client
+	if secured, ok := r.Conn.Authenticator().(interface{ ACLClient() acl.Client }); ok {
+		sender = secured.ACLClient()
+	}
+	return relay{groups: g, shard: s, channel: channel, client: r.ClientID, sender: sender, Relay: wire.Relay{
 		Broker: g.cfg.ID, LeaderEpoch: s.Epoch, ClientHost: hostOf(r.Conn.RemoteAddr()), Sequence: g.received.Add(1),
 	}}
 }
@@ -56,6 +63,7 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 	env := kmsg.NewPtrEnvelopeRequest()
 	env.RequestData = wire.AppendRequest(nil, wire.Header{ClientID: r.client}, req)[4:]
 	wire.PutRelay(env, r.Relay)
+	permit.PutClient(env, r.sender)
 	resp, err := r.channel.Do(ctx, env)
 	if over := r.shard.Err(); over != nil && guard.LeadsBeforeResponse.Holds() {
 		return nil, over

@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/internal/acl"
 )
 
@@ -58,21 +57,10 @@ func (c *Check) requireSubscription(req kmsg.Request, group string, topics []str
 		!slices.ContainsFunc(topics, func(topic string) bool { return !c.require(req, describe, acl.Topic(topic)) })
 }
 
-// ConsumerGroupHeartbeat needs READ on the group, and DESCRIBE on every topic that it subscribes to, by name or by a
-// regular expression. Kafka ignores the matches that the client may not describe instead.
+// ConsumerGroupHeartbeat needs READ on the group, and DESCRIBE on every topic that it names. The coordinator leaves out
+// the matches of a regular expression that the client may not describe.
 var ConsumerGroupHeartbeat = rule(func(c *Check, req *kmsg.ConsumerGroupHeartbeatRequest) {
-	if !c.requireSubscription(req, req.Group, req.SubscribedTopicNames) || req.SubscribedTopicRegex == nil {
-		return
-	}
-	pattern, err := consumergroup.CompileSubscription(*req.SubscribedTopicRegex)
-	if err != nil {
-		return // the handler rejects the pattern
-	}
-	for t := range c.Image.Topics() {
-		if pattern.MatchString(t.Name) && !c.require(req, describe, acl.Topic(t.Name)) {
-			return
-		}
-	}
+	c.requireSubscription(req, req.Group, req.SubscribedTopicNames)
 })
 
 func (c *Check) needToDescribeGroup(id *string) *kerr.Error { return c.Need(describe, acl.Group(*id)) }

@@ -125,15 +125,57 @@ func TestGroupRightRevoked(t *testing.T) {
 	}, tokens, brokersim.ACLs(readOrders, readGroup))
 }
 
-func TestRegexSubscription_NeedsEveryMatch(t *testing.T) {
+func TestRegexSubscription_LeavesOutForbiddenTopics(t *testing.T) {
+	seeOther := brokersim.Allow("ann", "describe", "topic:other")
 	virtual(t, func(t *testing.T, c *brokertest.C) {
-		heartbeat := func(regex string) int16 {
-			req := &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: "kitchen", MemberID: "m", MemberEpoch: 5, SubscribedTopicRegex: &regex}
-			return do[*kmsg.ConsumerGroupHeartbeatResponse](t, login(t, c, c.Broker(1), "ann"), req).ErrorCode
+		names := map[[16]byte]string{}
+		req := &kmsg.ConsumerGroupHeartbeatRequest{
+			Version: 1, Group: "kitchen", MemberID: "m", RebalanceTimeoutMillis: 60_000, SubscribedTopicRegex: new(".*"),
+			Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
 		}
-		require.NotEqual(t, kerr.TopicAuthorizationFailed.Code, heartbeat("ord.*"))
-		require.Equal(t, kerr.TopicAuthorizationFailed.Code, heartbeat("o.*"))
-	}, tokens, brokersim.Topic("other", 1, 1), brokersim.ACLs(readOrders, brokersim.Allow("ann", "read", "group:*")))
+		found := do[*kmsg.FindCoordinatorResponse](t, login(t, c, c.Broker(1), "ann"), &kmsg.FindCoordinatorRequest{CoordinatorKey: "kitchen"})
+		conn := login(t, c, c.Broker(found.NodeID), "ann")
+		// heartbeats runs the member for a while, and returns the topics that it then has.
+		heartbeats := func() (topics []string) {
+			for range 12 {
+				time.Sleep(time.Second)
+				resp := do[*kmsg.ConsumerGroupHeartbeatResponse](t, conn, req)
+				if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
+					require.True(t, kerr.IsRetriable(err), "%v", err)
+					continue
+				}
+				req.MemberEpoch, req.SubscribedTopicRegex = resp.MemberEpoch, nil // clients send it only once
+				if resp.Assignment != nil {
+					req.Topics = req.Topics[:0]
+					for _, topic := range resp.Assignment.Topics {
+						req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic(topic))
+					}
+				}
+			}
+			for _, topic := range do[*kmsg.MetadataResponse](t, conn, &kmsg.MetadataRequest{Version: 12}).Topics {
+				names[topic.TopicID] = *topic.Topic
+			}
+			for _, topic := range req.Topics {
+				topics = append(topics, names[topic.TopicID])
+			}
+			return topics
+		}
+		require.ElementsMatch(t, []string{"orders"}, heartbeats())
+
+		_, err := kadm.NewClient(franz.Client(t, c.Operator("admin"))).CreateTopics(t.Context(), 1, 1, nil, "new-mine", "new-theirs")
+		require.NoError(t, err)
+		require.NoError(t, c.Grant(t.Context(), seeOther))
+		require.ElementsMatch(t, []string{"orders", "other", "new-mine"}, heartbeats())
+
+		epoch := req.MemberEpoch
+		require.NoError(t, c.Coordinator().Active().Kill())
+		require.ElementsMatch(t, []string{"orders", "other", "new-mine"}, heartbeats())
+		require.Equal(t, epoch, req.MemberEpoch, "a failover must not change the subscription")
+
+		require.NoError(t, c.Revoke(t.Context(), seeOther))
+		require.ElementsMatch(t, []string{"orders", "new-mine"}, heartbeats())
+	}, tokens, brokersim.Coordinators(3), brokersim.Topic("other", 1, 1),
+		brokersim.ACLs(readOrders, brokersim.Allow("ann", "read", "topic:new-m*"), brokersim.Allow("ann", "read", "group:*")))
 }
 
 func TestRevokedInsideTransaction(t *testing.T) {
