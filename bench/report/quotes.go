@@ -9,6 +9,8 @@ const (
 // quotes are the figures that documents can name. A ratio must be that of a target or of its limit.
 var quotes = withTableQuotes(map[string]quote{
 	"start":            {figure{"Start", "ms/start"}, millis},
+	"edit":             {figure{edit + "brokersim", "cpu-ms/edit"}, millis},
+	"edit-kfake":       ratioQuote("cpu-ms/edit", edit, "brokersim", "kfake"),
 	"death":            {figure{death + "tuned", "p50-ms"}, millis},
 	"death-noticed":    {figure{death + "tuned", "notice-ms"}, millis},
 	"death-fenced":     {figure{death + "tuned", "fencing-to-ack-p50-ms"}, millis},

@@ -42,6 +42,7 @@ var steps = []step{
 	{"disk", ownModule, "CreateOnDisk$", "1x"},
 	{"search", taggedModule, "ASearchIsCheap$", asTest},
 	{"start", ownModule, "Start$", "20x"},
+	{"edit", peersModule, "Edit$", "1x"},
 	{"idle", ownModule, "AnIdleHourIsCheap$", asTest},
 	{"idle", ownModule, "IdleCluster$", "1x"},
 	{"partitions", ownModule, "ManyPartitions$", "1x"},

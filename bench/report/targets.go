@@ -47,6 +47,8 @@ const (
 	tools      = "Kafka's own tools, on disk, compared with Apache Kafka"
 	groups     = "Consumer groups of Kafka 4, and share groups"
 	costs      = "The fault search, and topics on disk"
+	edits      = "After an edit of a user's test"
+	edit       = "Edit/system="
 	idle       = "An idle cluster of three brokers and three coordinator nodes"
 	watches    = "From a leader's death until a ZooKeeper watch fires"
 	idleHour   = "IdleHour/of="
@@ -111,6 +113,8 @@ var targets = slices.Concat([]target{
 	ratio(groups, "the same in kfake", "records/s", shareGroup+"share/system=kfake", shareGroup+"classic/system=kfake", noBound),
 	ratio(groups, "a share group's rate with 2,000 records in a fetch, compared with a classic group's", "records/s", shareGroup+"share-2000/system="+rf3, shareGroup+"classic/system="+rf3, noBound),
 	ratio(groups, "the same in kfake", "records/s", shareGroup+"share-2000/system=kfake", shareGroup+"classic/system=kfake", noBound),
+
+	atMost(edits, "CPU time to compile, link and run the README's test, compared with the same on kfake", "cpu-ms/edit", edit+"brokersim", edit+"kfake", 2.5),
 
 	upperBoundTarget(costs, "CPU time of a run of the fault search, in ns", "ns/op", "Explore", 150e6),
 	upperBoundTarget(costs, "1,000 partitions with three replicas are created on disk, in ms", "create-ms", "CreateOnDisk", 1500),
