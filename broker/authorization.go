@@ -55,6 +55,17 @@ func (b *Broker) onBehalfOf(conn *wire.Conn) context.Context {
 	return b.ctx
 }
 
+// mayMutate returns whether this broker's ACLs let the connection's client name a topic in a CreateTopics,
+// CreatePartitions or DeleteTopics request.
+func (b *Broker) mayMutate(conn *wire.Conn, request kmsg.Key) func(topic string) bool {
+	c, ok := conn.Authenticator().(*client)
+	if !ok || !b.cfg.Security.HasAuthorizer() {
+		return func(string) bool { return true }
+	}
+	check := c.check(b.Image(), request)
+	return func(topic string) bool { return check.MayMutate(request, topic) }
+}
+
 // Rights implements [fetch.Reader].
 func (c *client) Rights(im *metadata.Image) fetch.Rights {
 	return fetch.Rights{Principal: c.user.Load().principal, ACLOffset: im.ACLOffset()}

@@ -6,6 +6,9 @@ package broker
 // One topic may exceed the quota. The topics after it are rejected with THROTTLING_QUOTA_EXCEEDED in the request
 // versions that have this error. In older versions they succeed, and the connection is muted. A topic that fails is
 // not charged.
+//
+// Authorization comes first, but the coordinator decides it. So a topic that this broker's ACLs deny is forwarded
+// whatever the quota, and is charged only if it succeeds.
 
 import (
 	"context"
@@ -26,6 +29,8 @@ type mutationCharges struct {
 	quota    quota.Quota
 	strict   bool           // the request version supports THROTTLING_QUOTA_EXCEEDED
 	paid     map[string]int // partitions charged, by topic
+	unpaid   map[string]int // partitions of the topics that allowed denies
+	allowed  func(topic string) bool
 	rejected []string
 }
 
@@ -39,7 +44,10 @@ func withMutationQuota[Q kmsg.Request](b *Broker, strictFrom int16, plain func(c
 		if !ok {
 			return forwarded(b, plain)(ctx, r, req)
 		}
-		m := &mutationCharges{quotas: b.quotas, quota: q, strict: r.Version >= strictFrom, paid: map[string]int{}}
+		m := &mutationCharges{
+			quotas: b.quotas, quota: q, strict: r.Version >= strictFrom, paid: map[string]int{}, unpaid: map[string]int{},
+			allowed: b.mayMutate(r.Conn, kmsg.Key(req.Key())),
+		}
 		reply := forwarded(b, func(ctx context.Context, req Q) kmsg.Response { return metered(ctx, req, m) })(ctx, r, req)
 		reply.Mute = m.delay()
 		return reply
@@ -52,6 +60,10 @@ func (m *mutationCharges) chargeOrReject(topic string, partitions int) bool {
 	if partitions <= 0 || m.paid[topic] > 0 {
 		return false
 	}
+	if !m.allowed(topic) {
+		m.unpaid[topic] = partitions
+		return false
+	}
 	if !m.strict {
 		m.quotas.Charge(m.quota, (*quota.Bucket).Take, float64(partitions))
 	} else if m.quotas.Charge(m.quota, (*quota.Bucket).TakeUnlessOver, float64(partitions)) > 0 {
@@ -62,8 +74,12 @@ func (m *mutationCharges) chargeOrReject(topic string, partitions int) bool {
 	return false
 }
 
-// refundIfFailed refunds the charge for a topic if code shows that the operation definitely failed.
-func (m *mutationCharges) refundIfFailed(topic string, code int16) {
+// settle charges for an unpaid topic that has succeeded, and refunds the charge for one that has definitely failed.
+func (m *mutationCharges) settle(topic string, code int16) {
+	if n := m.unpaid[topic]; n > 0 && code == 0 {
+		m.quotas.Charge(m.quota, (*quota.Bucket).Take, float64(n))
+		delete(m.unpaid, topic)
+	}
 	if n := m.paid[topic]; n > 0 && code != 0 && code != kerr.RequestTimedOut.Code {
 		m.quotas.Charge(m.quota, (*quota.Bucket).Take, -float64(n))
 		delete(m.paid, topic)
@@ -94,7 +110,7 @@ func (b *Broker) createTopicsMetered(ctx context.Context, req *kmsg.CreateTopics
 	})
 	resp := b.createTopics(ctx, req).(*kmsg.CreateTopicsResponse)
 	for _, t := range resp.Topics {
-		m.refundIfFailed(t.Topic, t.ErrorCode)
+		m.settle(t.Topic, t.ErrorCode)
 	}
 	for _, name := range m.rejected {
 		t := kmsg.NewCreateTopicsResponseTopic()
@@ -114,7 +130,7 @@ func (b *Broker) createPartitionsMetered(ctx context.Context, req *kmsg.CreatePa
 	})
 	resp := b.createPartitions(ctx, req).(*kmsg.CreatePartitionsResponse)
 	for _, t := range resp.Topics {
-		m.refundIfFailed(t.Topic, t.ErrorCode)
+		m.settle(t.Topic, t.ErrorCode)
 	}
 	for _, name := range m.rejected {
 		t := kmsg.CreatePartitionsResponseTopic{Topic: name}
@@ -138,7 +154,7 @@ func (b *Broker) deleteTopicsMetered(ctx context.Context, req *kmsg.DeleteTopics
 	resp := b.deleteTopics(ctx, req).(*kmsg.DeleteTopicsResponse)
 	for _, response := range resp.Topics {
 		if t := find(response.Topic, response.TopicID); t != nil {
-			m.refundIfFailed(t.Name, response.ErrorCode)
+			m.settle(t.Name, response.ErrorCode)
 		}
 	}
 	for _, name := range m.rejected {

@@ -132,6 +132,18 @@ var deleteTopics = rule(func(c *Check, req *kmsg.DeleteTopicsRequest) {
 	})
 })
 
+// MayMutate reports whether the rule of CreateTopics, CreatePartitions or DeleteTopics allows a topic. It reports no denial.
+func (c *Check) MayMutate(request kmsg.Key, topic string) bool {
+	if request == kmsg.CreatePartitions {
+		return c.has(alter, acl.Topic(topic))
+	}
+	op := create
+	if request == kmsg.DeleteTopics {
+		op = remove
+	}
+	return c.has(op, acl.Cluster) || c.has(op, acl.Topic(topic))
+}
+
 // Metadata needs DESCRIBE on each topic that it names, and CREATE to create one. A request for all topics gets those
 // that the client may describe.
 var Metadata = rule(func(c *Check, req *kmsg.MetadataRequest) {
