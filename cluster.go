@@ -95,6 +95,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 		cfg.membership = data.Membership() // it may have changed before the directory was locked
 	}
 	c := build(cfg, configs, data, secured)
+	c.warnOfIgnoredValues()
 	for _, o := range opts {
 		if m, ok := o.(machine.Monitor); ok {
 			m.Attach(c.env)

@@ -24,7 +24,8 @@ import (
 func Grow() Option { return option(func(c *config) { c.grow = true }) }
 
 // Warnings returns a sentence for each difference between the options and the cluster that New has resumed from a
-// [DataDir], such as a [User] of an earlier start who can still log in. The [Logger] gets them too.
+// [DataDir], such as a [User] of an earlier start who can still log in, and for each value of a [BrokerConfig] that is
+// ignored because Kafka would not start with it. The [Logger] gets them too.
 func (c *Cluster) Warnings() []string {
 	if all := c.warnings.Load(); all != nil {
 		return slices.Clone(*all)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -306,12 +307,24 @@ func (c *Cluster) Client(name string) *Link {
 }
 
 // Operator is [Cluster.Client] for a tool that needs no credentials, such as the part of a test that checks the results.
-// On a secured cluster, the link's Addrs and Dial lead to the brokers' INTERNAL listener, which exists only in memory and
-// has no TLS, SASL, ACLs or quotas. On an open cluster, Operator is the same as Client.
+// On a cluster that is secured or limits connections, the link's Addrs and Dial lead to the brokers' INTERNAL listener, which
+// exists only in memory and has no TLS, SASL, ACLs, quotas or such limits. On other clusters, Operator is the same as Client.
 func (c *Cluster) Operator(name string) *Link {
 	l := *c.Client(name)
-	l.operator = c.security != nil
+	l.operator = c.security != nil || c.limitsConnections()
 	return &l
+}
+
+// limitsConnections reports whether the configs of any broker limit the connections of clients.
+func (c *Cluster) limitsConnections() bool {
+	im := c.latestImage()
+	for _, b := range c.brokers() {
+		configs := c.configs.In(im, b.id)
+		if min(configs.MaxConnections, configs.MaxConnectionsPerIP, configs.MaxConnectionRate) < math.MaxInt32 || len(configs.MaxConnectionsByIP) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // End returns the client's end of the [Network], for faults between it and some of the nodes.

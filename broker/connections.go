@@ -43,6 +43,9 @@ func (cs *connections) admit(conn *wire.Conn, ip netip.Addr, c *metadata.BrokerC
 	if !ok {
 		ofAddress = c.MaxConnectionsPerIP
 	}
+	if len(c.MaxConnectionsByIP) == 0 && ofAddress == 0 { // The options have this value, and New has warned of it.
+		ofAddress = math.MaxInt32
+	}
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	switch rate := (quota.Limit{Rate: float64(c.MaxConnectionRate), Burst: time.Second}); {

@@ -29,6 +29,9 @@ func (a *activeCoordinator) alterConfigs(req kmsg.Request, from int32, propose p
 		if c.Type == metadata.GroupScope && rejected[i] == nil {
 			rejected[i] = a.checkGroupConfigs(c)
 		}
+		if c.Type == metadata.BrokerScope && rejected[i] == nil {
+			rejected[i] = a.n.cfg.Broker.CheckConnectionLimits(a.n.Image(), c)
+		}
 		if rejected[i] == nil {
 			cmd.Resources = append(cmd.Resources, c)
 		}

@@ -39,11 +39,7 @@ func (c *BrokerConfig) In(im *Image, broker int32) *BrokerConfig {
 	now := *options
 	now.configLayers = configLayers{options, im.configs, broker, im.Configs(BrokerResource(broker)), im.Configs(AllBrokers)}
 	now.applyRecordedOptions(im.Configs(OptionsResource))
-	for _, layer := range []map[string]string{now.onAll, now.onBroker} {
-		for name, value := range layer {
-			_ = now.set(name, value) // it was checked when it was set
-		}
-	}
+	now.applyDynamic(now.onAll, now.onBroker)
 	return &now
 }
 

@@ -140,3 +140,19 @@ func TestConfigsAreAlteredTogetherOrNotAtAll(t *testing.T) {
 		})
 	}
 }
+
+// Earlier releases stored these configs without obeying them.
+func TestStoredConnectionLimitsOfZeroAreIgnored(t *testing.T) {
+	options, err := NewBrokerConfig(map[string]string{"max.connections": "7"})
+	require.NoError(t, err)
+	zeros := map[string]string{"max.connections": "0", "max.connections.per.ip": "0", "max.connection.creation.rate": "0"}
+	c := options.In(configured(map[ConfigResource]map[string]string{AllBrokers: {"max.connections.per.ip": "5"}, BrokerResource(1): zeros}), 1)
+	require.Equal(t, []int{7, 5, maxInt}, []int{c.MaxConnections, c.MaxConnectionsPerIP, c.MaxConnectionRate})
+
+	c = options.In(configured(map[ConfigResource]map[string]string{AllBrokers: zeros, BrokerResource(1): {"max.connections.per.ip.overrides": "10.0.0.1:1"}}), 1)
+	require.Zero(t, c.MaxConnectionsPerIP, "with overrides, 0 admits only their addresses")
+
+	stored, err := ResourceChange{AllBrokers, []ConfigChange{{"max.connections.per.ip", SetConfig, "0"}}}.Alter(nil)
+	require.NoError(t, err, "an old Raft entry keeps its outcome")
+	require.Equal(t, "0", stored["max.connections.per.ip"])
+}

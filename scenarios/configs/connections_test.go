@@ -7,10 +7,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -110,4 +113,31 @@ func TestIdleTime_OverridesStrict(t *testing.T) {
 			require.Equal(t, served, probe(conn))
 		})
 	}
+}
+
+func TestConnectionLimitOfZero_IsRejected(t *testing.T) {
+	const perIP, overrides = "max.connections.per.ip", "max.connections.per.ip.overrides"
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1))
+		admin := kadm.NewClient(clustertest.Client(t, c))
+		alter := func(change kadm.AlterConfig, broker ...int32) error {
+			return alterError(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{change}, broker...))
+		}
+		for _, name := range []string{perIP, "max.connections", "max.connection.creation.rate"} {
+			require.ErrorIs(t, alter(kadm.AlterConfig{Name: name, Value: new("0")}), kerr.InvalidRequest, name)
+			require.ErrorIs(t, alter(kadm.AlterConfig{Name: name, Value: new("00")}, 1), kerr.InvalidRequest, name)
+		}
+		require.NoError(t, alter(kadm.AlterConfig{Name: overrides, Value: new("127.0.0.1:100")}, 1))
+		require.NoError(t, alter(kadm.AlterConfig{Name: perIP, Value: new("0")}))
+		require.ErrorIs(t, alter(kadm.AlterConfig{Name: overrides, Op: kadm.DeleteConfig}, 1), kerr.InvalidRequest)
+		require.Equal(t, served, probe(dial(t, c)))
+	})
+}
+
+func TestNoConnectionsPerIP_WithoutOverridesIsIgnoredWithAWarning(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig("max.connections.per.ip=0"))
+		require.Equal(t, served, probe(dial(t, c)))
+		require.Len(t, c.Warnings(), 1)
+	})
 }

@@ -57,6 +57,7 @@ type call struct {
 	settings      clientSettings // of commandConfig
 	json, remote  bool
 	timeout       time.Duration
+	passesLimits  bool // in the shell, the limits on connections do not apply, so that the subcommand can lift them
 
 	// Set by connect.
 	options []kgo.Opt

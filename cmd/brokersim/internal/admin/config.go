@@ -31,6 +31,7 @@ func (r resource) String() string {
 func (e Env) config() *cobra.Command {
 	var topic, group, id string
 	open := func(c *call, i accessMode) (resource, error) {
+		c.passesLimits = true
 		switch {
 		case c.flagSet("topic") && c.flagSet("broker"):
 			return resource{}, usageErrorf("give --topic or --broker, not both")

@@ -56,7 +56,7 @@ func (c *call) addresses() (addrs []string, _ error) {
 
 // shellLink returns the way of the shell's subcommands into their own cluster, where they need no credentials.
 func (c *call) shellLink() franz.Cluster {
-	if c.Cluster.Secured() {
+	if c.Cluster.Secured() || c.passesLimits {
 		return c.Cluster.Operator("shell")
 	}
 	return c.Cluster

@@ -35,7 +35,7 @@ func (c *call) probeError(seeds []string, errs []error, waited time.Duration) er
 		remedy += "; a secured cluster needs the right --command-config FILE"
 	}
 	if c.Cluster != nil {
-		remedy = `"dump" shows which brokers are down`
+		remedy = `"dump" shows which brokers are down, and "config get" whether max.connections or max.connections.per.ip is set`
 	}
 	return fmt.Errorf("no cluster responds at %s (%s); %s", strings.Join(seeds, ","), cause, remedy)
 }
@@ -52,6 +52,7 @@ func causeOf(err error) string {
 
 // rejection says what a server has done to cause an error, and the remedy. It returns "" if no server was reached.
 func (c *call) rejection(err error) (what, remedy string) {
+	const orLimit = "; or the broker's max.connections.per.ip is reached"
 	in := " in " + c.commandConfig
 	op, _ := errors.AsType[*net.OpError](err)
 	switch {
@@ -70,7 +71,7 @@ func (c *call) rejection(err error) (what, remedy string) {
 	case !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) && !errno.Is(err, syscall.ECONNRESET) && !errors.As(err, new(*kgo.ErrFirstReadEOF)):
 		return "", ""
 	case c.commandConfig == "":
-		return "closes the connection", "a cluster with SASL or TLS needs --command-config FILE"
+		return "closes the connection", "a cluster with SASL or TLS needs --command-config FILE" + orLimit
 	}
-	return "closes the connection", "check security.protocol and the client's certificate" + in
+	return "closes the connection", "check security.protocol and the client's certificate" + in + orLimit
 }
