@@ -16,8 +16,12 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// connectionRecheck is how often a waiting connection checks the limits again.
-const connectionRecheck = 20 * time.Millisecond
+const (
+	// connectionRecheck is how often a waiting connection checks the limits again.
+	connectionRecheck = 20 * time.Millisecond
+	// connectionWait limits that wait. Nothing is read meanwhile, so connections that clients have abandoned would pile up.
+	connectionWait = 30 * time.Second
+)
 
 // connections counts the admitted connections of clients. Its zero value is ready to use.
 type connections struct {
@@ -82,7 +86,7 @@ func (b *Broker) admitConnection(conn *wire.Conn) time.Duration {
 	if hold := b.quotas.throttleConnection(conn); hold > 0 || conn.Listener() == metadata.InternalListener {
 		return hold
 	}
-	for ip, reported := clientIP(conn), false; ; {
+	for ip, began, reported := clientIP(conn), time.Now(), false; ; {
 		switch c := b.cfg.config(); b.connections.admit(conn, ip, c, time.Now()) {
 		case admitted:
 			return 0
@@ -95,6 +99,10 @@ func (b *Broker) admitConnection(conn *wire.Conn) time.Duration {
 			}
 			reported = true
 		case tooFast:
+		}
+		if time.Since(began) >= connectionWait {
+			b.Refused(conn, wire.Rejection{What: "a further connection", Why: fmt.Sprintf("max.connections or max.connection.creation.rate has kept it waiting for %v", connectionWait)})
+			return atOnce
 		}
 		if clock.Sleep(b.ctx, connectionRecheck) != nil || b.cfg.Gate.Pass() != nil {
 			return atOnce

@@ -141,3 +141,17 @@ func TestNoConnectionsPerIP_WithoutOverridesIsIgnoredWithAWarning(t *testing.T) 
 		require.Len(t, c.Warnings(), 1)
 	})
 }
+
+// The broker reads nothing from a waiting connection, so it cannot notice that the client has given up.
+func TestWaitingConnection_IsClosedAtLast(t *testing.T) {
+	for _, limit := range []string{"max.connections=0", "max.connection.creation.rate=0"} {
+		brokertest.Virtual(t, func(t *testing.T) {
+			c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig(limit))
+			conn := dial(t, c)
+			time.Sleep(28 * time.Second)
+			require.Equal(t, waits, probe(conn), limit)
+			time.Sleep(2 * time.Second)
+			require.Equal(t, closed, probe(conn), limit)
+		})
+	}
+}
