@@ -115,6 +115,7 @@ func (c *Conn) Close() {
 
 // serve runs the connection until it has ended.
 func (c *Conn) serve() {
+	c.idle.touch() // The client was not idle while it waited for its admission and its login.
 	var wg sync.WaitGroup
 	wg.Go(c.readAhead)
 	wg.Go(c.writeReplies)

@@ -155,3 +155,13 @@ func TestWaitingConnection_IsClosedAtLast(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitForAdmission_IsNoIdleTime(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.BrokerConfig("max.connections=1", "connections.max.idle.ms=5000"))
+		require.Equal(t, served, probe(dial(t, c)))
+		next := dial(t, c)
+		time.Sleep(7 * time.Second) // After 5 seconds the broker closes the first connection, and admits this one.
+		require.Equal(t, served, probe(next))
+	})
+}

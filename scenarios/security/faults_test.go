@@ -74,6 +74,12 @@ func TestRestartedBroker_ClosesTheConnectionAtLast(t *testing.T) {
 	}
 }
 
+func TestRestartedBroker_DoesNotCountTheWaitAsIdleTime(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		do[kmsg.Response](t, connect(t, c, restartIsolated(t, c, 8*time.Second)), &kmsg.ApiVersionsRequest{})
+	}, brokersim.ACLs(), brokersim.BrokerConfig("connections.max.idle.ms=5000"))
+}
+
 // denied reports whether a response has an authorization error anywhere.
 func denied(resp kmsg.Response) bool {
 	return authorizationError.MatchString(fmt.Sprintf("%+v", resp))
