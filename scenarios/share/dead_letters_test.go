@@ -123,6 +123,26 @@ func TestDeadLetter_HasNoCopyIfThatIsTooLarge(t *testing.T) {
 	}
 }
 
+// A compacted topic rejects a whole batch if one of its records has no key.
+func TestDeadLetter_CompactedTopic(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		s.create(dlq, []int32{1, 3}, allowDLQ, "cleanup.policy=compact", "max.message.bytes=2000")
+		s.configure(useDLQ, copyRecords)
+		large := make([]byte, 3000)
+		s.produce("a")
+		s.NoError(clustertest.Client(s.t, s.c).ProduceSync(s.t.Context(), &kgo.Record{Topic: "jobs", Key: []byte("b"), Value: large},
+			&kgo.Record{Topic: "jobs", Value: []byte("no key")}, &kgo.Record{Topic: "jobs", Key: large}).FirstErr())
+		s.produce("e")
+		ann := s.worker("ann")
+		s.Equal("0-4#1", ann.fetch())
+		s.Equal("ok", ann.ack(0, 4, reject))
+		began := time.Now()
+		s.Equal([]string{letter("a", 0, 1), letter("", 1, 1), letter("e", 4, 1)}, s.deadLetters())
+		s.Less(time.Since(began), 5*time.Second, "a letter without a key is not tried again")
+		s.Contains(fmt.Sprint(s.told(event.ShareDeadLetters)), "not written to the dead-letter topic")
+	})
+}
+
 func (s *scenario) deleteRecordsBefore(offset int64) {
 	resp := ask[*kmsg.DeleteRecordsResponse](s, s.leader("jobs"), &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: "jobs", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}},

@@ -2,7 +2,9 @@ package share
 
 // This file writes archived records to their group's dead-letter topic (KIP-1191). A record is stored as Archiving
 // first, so a new leader writes it again (KAFKA-20672). After deadLetterAttempts it is archived without a dead letter.
-// A letter has no key and value if the record has left the log, cannot be read, or is too large for the topic.
+// A letter has no key and value if the record has left the log, cannot be read, or is too large for the topic. A
+// compacted topic rejects every batch with such a letter, so there a letter keeps its key if that fits, and letters without a
+// key get batches of their own.
 
 import (
 	"bytes"
@@ -66,6 +68,9 @@ func (p *partition) deadLetter(all sharepartition.Letters, s settings) {
 		var err error
 		for attempt, pause := 1, firstDeadLetterPause; s.DeadLetters; attempt, pause = attempt+1, 4*pause {
 			r.Last, err = p.sendDeadLetters(r, s.deadLetterTopic, s.deadLetterCopy)
+			if errors.Is(err, metadata.ErrInvalidRecord) { // The letters have no keys, and would have none in the next attempt.
+				break
+			}
 			if attempt == deadLetterAttempts && errors.Is(err, errNoCopy) || errors.Is(err, metadata.ErrMessageTooLarge) && s.deadLetterCopy {
 				r.Last, err = p.sendDeadLetters(r, s.deadLetterTopic, false)
 			}
@@ -102,7 +107,7 @@ func (p *partition) sendDeadLetters(r sharepartition.Letters, name string, withC
 	if err != nil {
 		return r.Last, err
 	}
-	batch, last, err := p.lettersOf(r, withCopies, maxBytes)
+	batch, last, err := p.lettersOf(r, withCopies, maxBytes, p.server.cfg.Config().Topic(topic.Configs).CleanupPolicy.Compact())
 	if err != nil {
 		return r.Last, err
 	}
@@ -128,7 +133,7 @@ func (p *partition) sendDeadLetters(r sharepartition.Letters, name string, withC
 
 // lettersOf returns a batch with the letters from r.First on that fit into maxBytes, but with at least one, and the
 // offset of the last one.
-func (p *partition) lettersOf(r sharepartition.Letters, withCopies bool, maxBytes int) (batch []byte, last int64, err error) {
+func (p *partition) lettersOf(r sharepartition.Letters, withCopies bool, maxBytes int, compacted bool) (batch []byte, last int64, err error) {
 	copies, batchBytes := map[int64]record.KeyValue{}, min(maxBytes, deadLetterBatchBytes)
 	if withCopies {
 		if r.Last, err = p.copyRecords(copies, r.Range, batchBytes); err != nil {
@@ -140,6 +145,7 @@ func (p *partition) lettersOf(r sharepartition.Letters, withCopies bool, maxByte
 		why = "Offset delivery count exceeded the threshold."
 	}
 	var letters []byte
+	var keyless bool // of the previous letter
 	for last = r.First - 1; last < r.Last; last++ {
 		offset := last + 1
 		letter := kmsg.Record{OffsetDelta: int32(offset - r.First), Key: copies[offset].Key, Value: copies[offset].Value, Headers: []kmsg.Header{
@@ -151,14 +157,18 @@ func (p *partition) lettersOf(r sharepartition.Letters, withCopies bool, maxByte
 			{Key: "__dlq.errors.message", Value: []byte(why)},
 		}}
 		encoded := encodeRecord(letter)
+		if compacted && record.HeaderSize+len(encoded) > maxBytes {
+			letter.Value = nil
+			encoded = encodeRecord(letter)
+		}
 		if record.HeaderSize+len(encoded) > maxBytes {
 			letter.Key, letter.Value = nil, nil
 			encoded = encodeRecord(letter)
 		}
-		if len(letters) > 0 && record.HeaderSize+len(letters)+len(encoded) > batchBytes {
+		if len(letters) > 0 && (record.HeaderSize+len(letters)+len(encoded) > batchBytes || compacted && keyless != (letter.Key == nil)) {
 			break
 		}
-		letters = append(letters, encoded...)
+		letters, keyless = append(letters, encoded...), letter.Key == nil
 	}
 	return batchOf(letters, int32(last-r.First+1)), last, nil
 }
