@@ -3,11 +3,13 @@ package coordinator
 // This file authorizes the requests that brokers forward on behalf of clients. Package permit has the rules.
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/internal/acl"
 	"github.com/brokersim/brokersim/internal/guard"
 	"github.com/brokersim/brokersim/internal/permit"
@@ -18,25 +20,55 @@ import (
 // executeFor is executeForwarded for the part of a request that the client has the rights for.
 func (a *activeCoordinator) executeFor(client acl.Client, body kmsg.Request, origin metadata.Origin, propose proposer) (kmsg.Response, error) {
 	key := kmsg.Key(body.Key())
-	rule := permit.Forwarded(key)
-	if rule == nil {
+	if permit.Forwarded(key) == nil {
 		return nil, fmt.Errorf("%w: API key %d in an envelope with a principal", metadata.ErrUnsupportedVersion, key)
 	}
 	// Without this, a node that has been replaced would reject a client whose right its successor has committed.
-	err := a.n.verifyLeadership(a.ctx)
-	if err != nil {
+	if err := a.n.verifyLeadership(a.ctx); err != nil {
 		return nil, err
 	}
-	im := a.n.fsm.executions.imageBefore(origin)
-	if im == nil || !guard.RetryKeepsRights.Holds() {
-		im = a.n.Image()
+	check := &permit.Check{Authorizer: a.n.cfg.Authorizer, Client: client, Image: a.n.Image()}
+	check.ReportTo(a.n.cfg.Events, a.n.name, key)
+	if before, executed := a.n.fsm.executions.imageBefore(origin); executed && guard.RetryKeepsRights.Holds() {
+		if before == nil {
+			return a.recoverResult(*check, body, origin, propose)
+		}
+		check.Image = before
 	}
-	check := &permit.Check{Authorizer: a.n.cfg.Authorizer, Client: client, Image: im}
-	reply := check.ReportTo(a.n.cfg.Events, a.n.name, key).Run(rule, &wire.Request{Body: body}, func() (reply wire.Reply) {
+	return a.executeChecked(check, body, origin, propose)
+}
+
+func (a *activeCoordinator) executeChecked(check *permit.Check, body kmsg.Request, origin metadata.Origin, propose proposer) (_ kmsg.Response, err error) {
+	reply := check.Run(permit.Forwarded(kmsg.Key(body.Key())), &wire.Request{Body: body}, func() (reply wire.Reply) {
 		reply.Response, err = a.executeForwarded(body, origin.Broker, propose)
 		return reply
 	})
 	return reply.Response, err
+}
+
+// recoverResult responds to a retry of a request that was executed before the Raft snapshot from which this node was
+// restored. The stored result has an entry for each item that was allowed then, but does not say which those were. So
+// recoverResult tries all items, and then those that are allowed now. Neither attempt is executed again.
+func (a *activeCoordinator) recoverResult(base permit.Check, body kmsg.Request, origin metadata.Origin, propose proposer) (kmsg.Response, error) {
+	encoded := body.AppendTo(nil)
+	for _, retry := range []permit.Retry{permit.AllWasAllowed, permit.PartWasAllowed} {
+		check, req := base, kmsg.RequestForKey(body.Key()) // A rule changes both.
+		req.SetVersion(body.GetVersion())
+		if err := req.ReadFrom(encoded); err != nil {
+			return nil, fmt.Errorf("%w: %w", metadata.ErrInvalidRequest, err)
+		}
+		check.Retry = retry
+		fits := false
+		resp, err := a.executeChecked(&check, req, origin, func(r state.Request) (state.Result, error) {
+			result, err := propose(r)
+			fits = !errors.Is(err, metadata.ErrMalformed) // that is the error of a result with another number of entries
+			return result, err
+		})
+		if fits {
+			return resp, err
+		}
+	}
+	return nil, fmt.Errorf("%w: a part of it was carried out, but it is not remembered which", metadata.ErrRequestTimedOut)
 }
 
 // executions remembers the image in which the newest request of each forwarding slot was executed. A retry is
@@ -52,7 +84,7 @@ type forwardingSlot struct{ broker, lane int32 }
 
 type execution struct {
 	origin metadata.Origin
-	before *metadata.Image
+	before *metadata.Image // nil if the request is known from a snapshot
 }
 
 // remember records that a copy of a request is applied to an image. Only the first copy counts.
@@ -68,12 +100,19 @@ func (e *executions) remember(o metadata.Origin, before *metadata.Image) {
 	}
 }
 
-// imageBefore returns the image in which a request was executed, or nil if none is known.
-func (e *executions) imageBefore(o metadata.Origin) *metadata.Image {
+// restore records the requests whose results are in a snapshot.
+func (e *executions) restore(origins []metadata.Origin) {
+	for _, o := range origins {
+		e.remember(o, nil)
+	}
+}
+
+// imageBefore reports whether a request was executed, and returns the image in which it was, if that is known.
+func (e *executions) imageBefore(o metadata.Origin) (before *metadata.Image, executed bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if last := e.newest[forwardingSlot{o.Broker, o.Lane}]; last.origin == o {
-		return last.before
+	if last, ok := e.newest[forwardingSlot{o.Broker, o.Lane}]; ok && last.origin == o {
+		return last.before, true
 	}
-	return nil
+	return nil, false
 }

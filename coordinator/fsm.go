@@ -142,6 +142,7 @@ func (f *fsm) Restore(source io.ReadCloser) error {
 		return fmt.Errorf("a Raft snapshot: %w", err)
 	}
 	f.state, f.groups = s, groupEventSource{}
+	f.executions.restore(s.Executed())
 	f.metadataLog.reset(s.Image(), 0)
 	f.trimmer.recordRestore(len(b))
 	f.znodes.Store(tree)

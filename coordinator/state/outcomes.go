@@ -66,6 +66,19 @@ func (o outcomes) remember(of metadata.Origin, what outcome) {
 	o[of.Broker] = l
 }
 
+// Executed returns the requests whose results are stored. Only the goroutine that calls Apply may call it.
+func (s *State) Executed() (origins []metadata.Origin) {
+	for _, id := range slices.Sorted(maps.Keys(s.outcomes)) {
+		l := s.outcomes[id]
+		for slot, what := range l.last {
+			if what.number > 0 {
+				origins = append(origins, metadata.Origin{Broker: id, BrokerEpoch: l.epoch, Lane: int32(slot), Number: what.number})
+			}
+		}
+	}
+	return origins
+}
+
 func (o outcomes) encode(e *metadata.Encoder) {
 	e.Len(len(o))
 	for _, id := range slices.Sorted(maps.Keys(o)) {

@@ -42,12 +42,24 @@ func rule[Q kmsg.Request](f func(*Check, Q)) Rule {
 	return func(c *Check, req kmsg.Request) { f(c, req.(Q)) }
 }
 
+// A Retry says what to assume about an executed copy of a forwarded request, if the image of that time is unknown. The
+// zero value assumes nothing. Another value is only safe if the request cannot be executed again.
+type Retry uint8
+
+const (
+	// AllWasAllowed assumes every right that the request needs.
+	AllWasAllowed Retry = iota + 1
+	// PartWasAllowed assumes the current rights, and that the copy has deleted the topics whose ids are unknown.
+	PartWasAllowed
+)
+
 // A Check is the authorization of one request.
 type Check struct {
 	Authorizer *acl.Authorizer
 	Client     acl.Client
 	Image      *metadata.Image
 	AutoCreate bool // auto.create.topics.enable
+	Retry      Retry
 	// Denied is called for each missing right that causes an error. by is the ACL that denies it, if there is one.
 	Denied func(op kmsg.ACLOperation, r acl.Resource, by *acl.ACL)
 
@@ -98,7 +110,7 @@ func (c *Check) has(op kmsg.ACLOperation, r acl.Resource) bool {
 // Need returns nil if the client has a right. Otherwise it reports the denial, and returns the error for the client.
 func (c *Check) Need(op kmsg.ACLOperation, r acl.Resource) *kerr.Error {
 	allowed, by := c.Authorizer.Allows(c.Image, c.Client, op, r)
-	if allowed {
+	if allowed || c.Retry == AllWasAllowed {
 		return nil
 	}
 	c.Denied(op, r, by)
@@ -118,6 +130,9 @@ func (c *Check) Need(op kmsg.ACLOperation, r acl.Resource) *kerr.Error {
 func (c *Check) needTopic(op kmsg.ACLOperation, name string, id metadata.UUID, byID bool) *kerr.Error {
 	if byID {
 		t := c.Image.TopicByID(id)
+		if t == nil && c.Retry != 0 {
+			return nil
+		}
 		if t == nil {
 			return kerr.UnknownTopicID
 		}

@@ -112,7 +112,7 @@ var deleteTopics = rule(func(c *Check, req *kmsg.DeleteTopicsRequest) {
 		return
 	}
 	byName := func(name *string) *kerr.Error {
-		if c.Image.TopicByName(*name) == nil && !c.has(remove, acl.Topic(*name)) && c.has(describe, acl.Topic(*name)) {
+		if c.Retry != AllWasAllowed && c.Image.TopicByName(*name) == nil && !c.has(remove, acl.Topic(*name)) && c.has(describe, acl.Topic(*name)) {
 			return kerr.UnknownTopicOrPartition
 		}
 		return c.Need(remove, acl.Topic(*name))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/clustertest"
 	"github.com/brokersim/brokersim/internal/guard"
@@ -169,6 +171,64 @@ func TestForwardedRetry_GetsTheFirstResult(t *testing.T) {
 		require.Equal(t, !guard.RetryKeepsRights.Holds(), denied(resp))
 		require.Equal(t, guard.RetryKeepsRights.Holds(), len(resp.Results[0].MatchingACLs) == 1)
 	}, brokersim.Coordinators(3), tokens, brokersim.ACLs(brokersim.Allow("ann", "alter", "cluster")))
+}
+
+// retryAfterSnapshot sends a request as ann, whose first response is lost. The coordinator then takes a snapshot and
+// starts again from it, before the broker's retry arrives.
+func retryAfterSnapshot[R kmsg.Response](t *testing.T, c *brokertest.C, req kmsg.Request) R {
+	active, conn := c.Coordinator().Active(), login(t, c, c.Broker(1), "ann")
+	cut := c.Net().OneWay([]brokersim.End{brokersim.Q(active.ID())}, []brokersim.End{brokersim.B(1)})
+	other := franz.Client(t, c.Operator("admin")).Broker(2)
+	var restart sync.WaitGroup
+	defer restart.Wait()
+	restart.Go(func() {
+		time.Sleep(100 * time.Millisecond)
+		for i := range 10 {
+			_, _ = other.Request(t.Context(), creation(fmt.Sprint("filler", i), 1))
+		}
+		time.Sleep(3 * time.Second) // Raft considers a snapshot at least every 2 seconds.
+		_ = active.Kill()
+		cut.Heal()
+		_ = active.Start()
+	})
+	return do[R](t, conn, req)
+}
+
+func TestForwardedRetry_AfterASnapshot(t *testing.T) {
+	for name, test := range map[string]struct {
+		topics []string // "missing" has the id of no topic
+		want   []int16
+	}{
+		"allowed":       {[]string{"orders"}, []int16{0}},
+		"partly denied": {[]string{"other", "orders"}, []int16{0, kerr.TopicAuthorizationFailed.Code}},
+		"ambiguous":     {[]string{"missing", "orders"}, []int16{kerr.RequestTimedOut.Code, kerr.RequestTimedOut.Code}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtual(t, func(t *testing.T, c *brokertest.C) {
+				ids := map[string][16]byte{"missing": {1}}
+				for _, topic := range do[*kmsg.MetadataResponse](t, login(t, c, c.Broker(1), "ann"), &kmsg.MetadataRequest{Version: 12}).Topics {
+					ids[*topic.Topic] = topic.TopicID
+				}
+				req := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: 20_000}
+				for _, name := range test.topics {
+					req.Topics = append(req.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: ids[name]})
+				}
+				var got []int16
+				for _, topic := range retryAfterSnapshot[*kmsg.DeleteTopicsResponse](t, c, req).Topics {
+					got = append(got, topic.ErrorCode)
+					require.True(t, topic.ErrorCode != 0 || topic.TopicID == ids["orders"])
+				}
+				require.Equal(t, test.want, got)
+			}, tokens, brokersim.SnapshotEvery(2), brokersim.Topic("other", 1, 1),
+				brokersim.ACLs(brokersim.Allow("ann", "delete", "topic:orders"), brokersim.Allow("ann", "describe", "topic:other")))
+		})
+	}
+	t.Run("of the client's own right", func(t *testing.T) {
+		virtual(t, func(t *testing.T, c *brokertest.C) {
+			resp := retryAfterSnapshot[*kmsg.DeleteACLsResponse](t, c, &kmsg.DeleteACLsRequest{Version: 3, Filters: aclsOf("User:ann")})
+			require.Len(t, resp.Results[0].MatchingACLs, 1)
+		}, tokens, brokersim.SnapshotEvery(2), brokersim.ACLs(brokersim.Allow("ann", "alter", "cluster")))
+	})
 }
 
 func TestAlterConfigs_PartlyDenied(t *testing.T) {
