@@ -2,6 +2,7 @@ package share
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -179,6 +180,23 @@ func TestDeadLetter_LogStartPassesARecordThatWaitsForItsLetter(t *testing.T) {
 		s.Empty(ann.fetch())
 		s.kill(2)
 		s.Empty(s.worker("bob").fetch())
+		s.Equal([]string{letter("", 0, 1)}, s.deadLetters())
+	})
+}
+
+func TestDeadLetter_LockBeforeTheLogStartStallsNobody(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		s.create(dlq, []int32{1, 3}, allowDLQ)
+		s.configure(useDLQ, "share.record.lock.duration.ms=30000", "share.partition.max.record.locks=100")
+		s.produce("a")
+		ann, bob := s.worker("ann"), s.worker("bob")
+		s.Equal("0-0#1", ann.fetch())
+		s.produce(strings.Repeat("b", 150))
+		s.produce("c")
+		s.deleteRecordsBefore(151)
+		s.Equal("151-151#1", bob.fetch())
+		s.Equal("ok", bob.ack(151, 151, accept))
+		s.Equal("ok", ann.ack(0, 0, reject))
 		s.Equal([]string{letter("", 0, 1)}, s.deadLetters())
 	})
 }

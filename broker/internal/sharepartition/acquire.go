@@ -35,8 +35,18 @@ func (p *Partition) Next() (offset int64, ok bool) {
 	return p.end, p.room() > 0
 }
 
-// room returns how many more records may be put in flight.
-func (p *Partition) room() int64 { return p.Config.MaxInFlight - (p.end - p.start) }
+// maxSpansBeforeLogStart bounds the size of the state while a member keeps renewing a lock before the log start offset.
+const maxSpansBeforeLogStart = 10_000
+
+// room returns how many more records may be put in flight. The offsets before the log start offset do not count, because
+// they are only kept for their dead letters.
+func (p *Partition) room() int64 {
+	from := p.start
+	if p.logStart > p.start && p.find(p.logStart) <= maxSpansBeforeLogStart {
+		from = p.logStart
+	}
+	return p.Config.MaxInFlight - (p.end - from)
+}
 
 func (p *Partition) acquirable(s *span) bool {
 	return s.State == Available && s.change <= p.stored || s.State == Acquired && !guard.OneLockHolder.Holds()

@@ -12,7 +12,7 @@ import (
 type Config struct {
 	LockDuration  time.Duration
 	DeliveryLimit int16
-	MaxInFlight   int64 // from the start offset to the last record fetched, final records in between included
+	MaxInFlight   int64 // from the start offset, or a later log start offset, to the last record fetched, final records in between included
 	Renew         bool  // members may renew locks
 	DeadLetters   bool  // the group has a dead-letter topic
 }
@@ -55,6 +55,7 @@ type Partition struct {
 	Config Config
 
 	start, end  int64  // end is the offset after the last record fetched
+	logStart    int64  // as TrimTo was told last
 	spans       []span // cover the offsets from start to end without holes
 	changes     uint64 // the number of the newest change
 	stored      uint64 // the number of the newest change that is stored
@@ -140,6 +141,7 @@ func (p *Partition) CloseSession(member string) {
 // TrimTo gives up the records before the log start offset, and moves the start offset past them. It stops at a record
 // that waits for its dead letter, or that is locked and may still need one.
 func (p *Partition) TrimTo(logStart int64) {
+	p.logStart = logStart
 	to := logStart
 	for _, s := range p.spans {
 		if s.First >= logStart {
