@@ -141,6 +141,9 @@ func (b *Broker) createPartitionsMetered(ctx context.Context, req *kmsg.CreatePa
 }
 
 func (b *Broker) deleteTopicsMetered(ctx context.Context, req *kmsg.DeleteTopicsRequest, m *mutationCharges) kmsg.Response {
+	if !b.cfg.config().DeleteTopics { // The coordinator rejects every topic, whatever the quota.
+		return b.deleteTopics(ctx, req)
+	}
 	im := b.Image()
 	find := func(name *string, id metadata.UUID) *metadata.Topic {
 		if name != nil {

@@ -23,6 +23,9 @@ func (a *activeCoordinator) executeFor(client acl.Client, body kmsg.Request, ori
 	if permit.Forwarded(key) == nil {
 		return nil, fmt.Errorf("%w: API key %d in an envelope with a principal", metadata.ErrUnsupportedVersion, key)
 	}
+	if key == kmsg.DeleteTopics && !a.n.cfg.Broker.DeleteTopics { // As in Kafka, this error comes before that of a missing right.
+		return a.executeForwarded(body, origin.Broker, propose)
+	}
 	// Without this, a node that has been replaced would reject a client whose right its successor has committed.
 	if err := a.n.verifyLeadership(a.ctx); err != nil {
 		return nil, err

@@ -67,3 +67,16 @@ func TestMutationQuota_ChargesWhatOnlyTheCoordinatorAllows(t *testing.T) {
 		require.EqualValues(t, 89, do[*kmsg.CreateTopicsResponse](t, login(t, c, c.Broker(2), "ann"), creation("new2", 1)).Topics[0].ErrorCode)
 	}, tokens, brokersim.ACLs())
 }
+
+func TestDisabledDeletion_ComesBeforeRightsAndQuotas(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		limitMutations(t, c)
+		req := &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 9000, TopicNames: []string{"orders", "mine1", "mine2"}}
+		var got []int16
+		for _, topic := range do[*kmsg.DeleteTopicsResponse](t, login(t, c, c.Broker(1), "ann"), req).Topics {
+			got = append(got, topic.ErrorCode)
+		}
+		require.Equal(t, []int16{73, 73, 73}, got)
+	}, tokens, brokersim.Topic("mine1", 20, 1), brokersim.Topic("mine2", 1, 1), brokersim.BrokerConfig("delete.topic.enable=false"),
+		brokersim.ACLs(brokersim.Allow("ann", "delete", "topic:mine*")))
+}
