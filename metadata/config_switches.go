@@ -83,11 +83,10 @@ func internal(defs []ConfigDef) []ConfigDef {
 	return defs
 }
 
-// rebalanceProtocols parses group.coordinator.rebalance.protocols; true means that the list has consumer. Kafka does not
-// start without classic.
-var rebalanceProtocols = valueParser[bool]{typ: ListConfig, accepts: "classic, and with it any of consumer, share and streams", parse: func(s string) (bool, bool) {
+// rebalanceProtocols parses group.coordinator.rebalance.protocols; true means that the list has consumer.
+var rebalanceProtocols = valueParser[bool]{typ: ListConfig, accepts: "any of classic, consumer, share and streams", parse: func(s string) (bool, bool) {
 	_, known := oneOfParser(ListConfig, "classic|consumer|share|streams").parse(s)
-	return slices.Contains(splitList(s), "consumer"), known && slices.Contains(splitList(s), "classic")
+	return slices.Contains(splitList(s), "consumer"), known
 }}
 
 // idleMillis parses connections.max.idle.ms. The result is never 0, and can be added to the current time.

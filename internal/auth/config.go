@@ -58,6 +58,8 @@ type Config struct {
 	MaxSession    time.Duration // connections.max.reauth.ms; 0: no limit
 	FailureDelay  time.Duration // connection.failed.authentication.delay.ms
 	MaxLoginBytes int           // sasl.server.max.receive.size
+
+	Warnings []string // a sentence for each config that Set has ignored
 }
 
 // HasSASL reports whether any listener uses SASL. c may be nil.
@@ -122,9 +124,8 @@ func (c *Config) Set(given map[string]string) (err error) {
 		return fmt.Errorf("%s: %w", subjectRules, err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Listeners)) {
-		if c.Listeners[name], err = c.Listeners[name].with(name, given); err != nil {
-			return err
-		}
+		l, warnings := c.Listeners[name].with(name, given)
+		c.Listeners[name], c.Warnings = l, append(c.Warnings, warnings...)
 	}
 	if c.Authorizer == nil {
 		return nil
@@ -157,7 +158,7 @@ var clientAuthValues = map[tls.ClientAuthType]string{
 }
 
 // with applies the given broker configs to the listener with this name. They can only require more than its options do.
-func (l Listener) with(name string, given map[string]string) (Listener, error) {
+func (l Listener) with(name string, given map[string]string) (_ Listener, warnings []string) {
 	certificates, ok := given[listenerPrefix(name)+clientAuth]
 	if !ok && l.Mechanisms == nil { // As in Kafka, SASL_SSL ignores this config without its prefix.
 		certificates = given[clientAuth]
@@ -172,13 +173,15 @@ func (l Listener) with(name string, given map[string]string) (Listener, error) {
 		if !ok || l.Mechanisms == nil {
 			continue
 		}
-		enabled, offered := strings.Fields(strings.ReplaceAll(strings.ToUpper(list), ",", " ")), l.Mechanisms
-		if l.Mechanisms = slices.DeleteFunc(slices.Clone(offered), func(m string) bool { return !slices.Contains(enabled, m) }); len(l.Mechanisms) == 0 {
-			return l, fmt.Errorf("%s=%q leaves the listener %s without a mechanism; name one of %s", config, list, name, strings.Join(offered, ", "))
+		enabled := strings.Fields(strings.ReplaceAll(strings.ToUpper(list), ",", " "))
+		if left := slices.DeleteFunc(slices.Clone(l.Mechanisms), func(m string) bool { return !slices.Contains(enabled, m) }); len(left) > 0 {
+			l.Mechanisms = left
+			break
 		}
-		break
+		warnings = append(warnings, fmt.Sprintf("%s=%q is ignored, because it leaves the listener %s without a mechanism; name one of %s",
+			config, list, name, strings.Join(l.Mechanisms, ", ")))
 	}
-	return l, nil
+	return l, warnings
 }
 
 // Describe returns the broker configs with which Kafka would require the same of its clients. c may be nil.

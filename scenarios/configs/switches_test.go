@@ -125,6 +125,13 @@ func fetchOrders(t *testing.T, c *brokertest.C) *kmsg.FetchResponse {
 }
 
 func TestTheClassicProtocolCannotBeTurnedOff(t *testing.T) {
-	_, err := brokersim.New(t.Context(), brokersim.BrokerConfig("group.coordinator.rebalance.protocols=consumer"))
-	require.ErrorContains(t, err, "accepted is classic")
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1),
+			brokersim.BrokerConfig("group.coordinator.rebalance.protocols=consumer"))
+		require.Len(t, c.Warnings(), 1)
+		require.Contains(t, c.Warnings()[0], "lacks classic")
+		cl := clustertest.Client(t, c, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
+		require.NoError(t, cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+		require.Len(t, cl.PollFetches(t.Context()).Records(), 1)
+	})
 }

@@ -38,12 +38,13 @@ func TestEnabledMechanisms_RejectTheOthers(t *testing.T) {
 	}
 }
 
-func TestEnabledMechanisms_MustLeaveOne(t *testing.T) {
-	c, err := brokersim.New(t.Context(), brokersim.SASL("PLAIN"), brokersim.BrokerConfig("sasl.enabled.mechanisms=GSSAPI"))
-	if err == nil {
-		defer c.Close()
-	}
-	require.ErrorContains(t, err, `sasl.enabled.mechanisms="GSSAPI" leaves the listener CLIENTS without a mechanism; name one of PLAIN`)
+func TestEnabledMechanisms_ThatLeaveNoneAreIgnoredWithAWarning(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		require.Equal(t, []string{`sasl.enabled.mechanisms="GSSAPI" is ignored, because it leaves the listener CLIENTS without a mechanism; name one of PLAIN`}, c.Warnings())
+		requireClosed(t, connect(t, c, c.Broker(1)))
+		_, err := connect(t, c, c.Broker(1)).Login("PLAIN", "\x00ann\x00"+secret)
+		require.NoError(t, err)
+	}, brokersim.SASL("PLAIN"), ann, brokersim.BrokerConfig("sasl.enabled.mechanisms=GSSAPI"))
 }
 
 // As in Kafka, a listener with SASL asks for certificates only if the config has its prefix.
