@@ -71,18 +71,16 @@ func (test *Test) replay() (o outcome, err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	binary, err := os.Executable()
-	if err != nil {
-		return o, err
-	}
 	dir, err := os.MkdirTemp("", "brokersim-replay")
 	if err != nil {
 		return o, err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // it is in the temporary directory
 
-	child := exec.CommandContext(ctx, binary, replayArgs(startArgs[1:], flag.NArg(), test.t.Name(), 2*timeout)...)
-	child.Dir, child.Env = startDir, append(slices.Clone(startEnv), test.seedSetting(), outcomesVariable+"="+dir)
+	child, err := Again(ctx, test.t.Name(), 2*timeout, test.seedSetting(), outcomesVariable+"="+dir)
+	if err != nil {
+		return o, err
+	}
 	if err := child.Run(); child.ProcessState == nil && ctx.Err() == nil {
 		return o, err
 	}
@@ -93,6 +91,19 @@ func (test *Test) replay() (o outcome, err error) {
 		return o, fmt.Errorf("the second run did not finish within %v", timeout.Round(time.Second))
 	}
 	return o, errors.New("in a process of its own, the test crashed or did not get as far as virtual time")
+}
+
+// Again returns a command that starts the test binary as this process was started, but with further environment variables,
+// and for only the test of that name. The timeout is that of package testing; 0 means none.
+func Again(ctx context.Context, name string, timeout time.Duration, env ...string) (*exec.Cmd, error) {
+	binary, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	added := max(0, len(os.Args)-len(startArgs)) // by an init function, for the flags of the program under test
+	child := exec.CommandContext(ctx, binary, replayArgs(startArgs[1:], max(0, flag.NArg()-added), name, timeout)...)
+	child.Dir, child.Env = startDir, slices.Concat(startEnv, env)
+	return child, nil
 }
 
 // replayArgs changes the arguments of a test binary, of which the last few are not flags, so that it runs one test

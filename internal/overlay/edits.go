@@ -1,5 +1,7 @@
 package overlay
 
+import "slices"
+
 // An edit changes one place in a file of Go's standard library. No edit adds or removes a line, so that stack traces
 // and debuggers show the line numbers of the installed Go.
 type edit struct {
@@ -8,7 +10,10 @@ type edit struct {
 	new  string // in which § stands for old
 }
 
-var edits = []edit{
+var edits = slices.Concat(replayEdits, pollEdits, processEdits, systemEdits)
+
+// replayEdits make a bubble a function of its seed.
+var replayEdits = []edit{
 	// The scheduler runs one goroutine of a bubble at a time.
 	{"runtime/synctest.go", "type synctestBubble struct {", "§ exact *exactBubble;"},
 	{"runtime/synctest.go", "gp.bubble = nil\n\t}()\n\n\t// This", "exactLeave(gp); §"},
@@ -70,4 +75,18 @@ var edits = []edit{
 	// Each bubble has its own pools.
 	{"sync/pool.go", "func (p *Pool) Put(x any) {", "§ if p.exactPut(x) { return };"},
 	{"sync/pool.go", "func (p *Pool) Get() any {", "§ if x, ok := p.exactGet(); ok { return x };"},
+}
+
+// pollEdits count the operations with which a goroutine can poll.
+var pollEdits = []edit{
+	{"runtime/runtime2.go", "valgrindStackID uintptr", "§; exactPoller exactPoller"},
+	{"runtime/chan.go", "block bool, callerpc uintptr) bool {", "§ exactPoll(uintptr(unsafe.Pointer(c)));"},
+	{"runtime/chan.go", "block bool) (selected, received bool) {", "§ exactPoll(uintptr(unsafe.Pointer(c)));"},
+	{"runtime/chan.go", "func chanlen(c *hchan) int {", "§ exactPoll(uintptr(unsafe.Pointer(c)));"},
+	{"runtime/select.go", "block bool) (int, bool) {", "§ exactPoll(sys.GetCallerPC());"},
+	{"internal/sync/mutex.go", "func (m *Mutex) Lock() {", "§ exactPoll(uintptr(unsafe.Pointer(m)));"},
+	{"internal/sync/mutex.go", "func (m *Mutex) TryLock() bool {", "§ exactPoll(uintptr(unsafe.Pointer(m)));"},
+	{"sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "§ exactPoll(uintptr(unsafe.Pointer(rw)));"},
+	{"sync/rwmutex.go", "func (rw *RWMutex) TryRLock() bool {", "§ exactPoll(uintptr(unsafe.Pointer(rw)));"},
+	{"context/context.go", "func (c *cancelCtx) Err() error {", "§ c.exactPoll();"},
 }
