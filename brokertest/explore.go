@@ -16,7 +16,7 @@ import (
 )
 
 // Explore searches for faults that make a story fail. A story starts a cluster with [Run.Start] and the programs under
-// test with [Run.Go], waits until they have done their work, calls [Run.Calm], and checks the result:
+// test with [Run.Exec] or [Run.Go], waits until they have done their work, calls [Run.Calm], and checks the result:
 //
 //	func kitchen(r *brokertest.Run) {
 //		c := r.Start(brokersim.Topic("orders", 2, 3, "min.insync.replicas=2"))
@@ -45,6 +45,9 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 		t.Fatalf("Explore: %v", err)
 	}
 	p := newPlayer(t, story)
+	if p.serveParent() {
+		return
+	}
 	p.crashNote = crashnote.Start()
 	defer p.crashNote.Close()
 
@@ -59,6 +62,13 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 			notify(t, fmt.Sprintf("%d of %s have passed, with %s", sofar.Runs, plural(search.Runs, "run"), plural(sofar.Faults(), "fault")))
 		}
 	}
+	search.Shrinking = func(sofar explore.Result) {
+		if time.Since(reported) >= progressInterval/2 {
+			reported = time.Now()
+			notify(t, fmt.Sprintf("run %d has failed with %s; after %s, %d remain", sofar.Number,
+				plural(len(sofar.Found.Injected()), "fault"), plural(sofar.ShrinkRuns, "more run"), len(sofar.Shrunk.Injected())))
+		}
+	}
 	switch result := search.Run(); {
 	case result.Baseline.Failed():
 		p.failWithoutFaults(result.Baseline, explore.MaxLength)
@@ -68,6 +78,8 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 		p.failSearch(result)
 	case result.Runs == 0:
 		t.Fatal("the test's deadline has left no time for a run with faults; raise -timeout")
+	case result.Mistake() != "":
+		t.Fatal(result.Mistake())
 	default:
 		reportPass(t, result, search.Runs, time.Since(began))
 	}
@@ -122,7 +134,7 @@ func Runs(n int) ExploreOption {
 
 // Only limits a search to the named faults.
 //
-// Programs can "crash", "restart" (their context ends, as after SIGTERM) and "pause", and "reset" breaks their connections.
+// Programs can "crash", "restart" (they get SIGTERM, or their context ends) and "pause", and "reset" breaks their connections.
 // "cut" holds back the traffic of a program or a node, and "slow" delays it. The faults of brokers are "kill", "stop",
 // "power-off", "wipe", "freeze", "isolate", "slow-disk" and "fill-disk". Most of them apply to coordinator nodes too.
 func Only(faults ...string) ExploreOption { return selectFaults("Only", faults, true) }
@@ -194,6 +206,9 @@ func Replay(t *testing.T, story func(*Run), schedule string) {
 		t.Fatalf("Replay: %v", err)
 	}
 	p := newPlayer(t, story)
+	if p.serveParent() {
+		return
+	}
 	var closest explore.Outcome // the run with the most faults
 	for i := range uint64(replaySeeds) {
 		o := p.play(explore.Schedule{Seed: s.Seed + i, Faults: s.Faults}, explore.MaxLength, "")

@@ -21,7 +21,7 @@ import (
 // failSearch ends the test with the result of a search that has found a failure.
 func (p *player) failSearch(result explore.Result) {
 	o := result.Shrunk
-	if len(o.Schedule.Faults) == 0 {
+	if len(o.Schedule.Faults) == 0 || o.Failures[0].Usage {
 		p.failWithoutFaults(o, result.Timeout())
 	}
 	summary := fmt.Sprintf("Run %d failed with %s; ", result.Number, plural(len(result.Found.Injected()), "fault"))
@@ -42,15 +42,15 @@ func (p *player) failSearch(result explore.Result) {
 
 // failWithoutFaults ends the test of a story that needs no fault to fail.
 func (p *player) failWithoutFaults(o explore.Outcome, timeout time.Duration) {
-	if o.Failures[0].Text == missingTag {
-		p.fail(explore.Outcome{Failures: o.Failures}, "")
+	if o.Failures[0].Usage {
+		p.fail(explore.Outcome{Failures: o.Failures[:1]}, "")
 	}
 	p.fail(o, "the story fails without any fault:", "To run it again:\n\n"+p.replayCall(o.Schedule)+"\n", p.repeat(o, timeout), logOf(o))
 }
 
 // failReplay ends the test with a run of Replay that has failed.
 func (p *player) failReplay(failed explore.Outcome) {
-	if len(failed.Schedule.Faults) == 0 || failed.Failures[0].Text == missingTag {
+	if len(failed.Schedule.Faults) == 0 || failed.Failures[0].Usage {
 		p.failWithoutFaults(failed, explore.MaxLength)
 	}
 	if !failed.Fatal {
@@ -64,7 +64,7 @@ func (p *player) failReplay(failed explore.Outcome) {
 // maxTimeline is how many lines of a run's timeline follow its failure.
 const maxTimeline = 20
 
-// fail ends the test. It prints the heading, the run's failures and its timeline, and then the other paragraphs.
+// fail ends the test. It prints the heading, the run's failures, its timeline and its programs, and then the other paragraphs.
 func (p *player) fail(o explore.Outcome, heading string, paragraphs ...string) {
 	lines := []string{heading}
 	for _, f := range o.Failures {
@@ -73,12 +73,60 @@ func (p *player) fail(o explore.Outcome, heading string, paragraphs ...string) {
 	if n := len(o.Timeline); n > maxTimeline {
 		o.Timeline = slices.Concat(o.Timeline[:maxTimeline/2], []string{"     ..."}, o.Timeline[n-maxTimeline/2:])
 	}
-	for _, line := range slices.Concat(lines, o.Timeline, paragraphs) {
+	for _, line := range slices.Concat(lines, o.Hints, o.Timeline, describePrograms(o.Programs, true), paragraphs) {
 		if line != "" {
 			fmt.Fprintln(p.t.Output(), line)
 		}
 	}
 	p.t.FailNow()
+}
+
+// How many lines of each program's output, and how many of its waits, follow a failure.
+const (
+	maxShownOutput = 15
+	maxShownWaits  = 6
+)
+
+// describePrograms returns what the programs have printed, and where they wait. If brief is true, it returns only the end of
+// the output and the likeliest waits.
+func describePrograms(programs []explore.ProgramReport, brief bool) (lines []string) {
+	for _, p := range programs {
+		output, waits := p.Output, p.Waits
+		if brief {
+			output, waits = output[max(0, len(output)-maxShownOutput):], waits[:min(len(waits), maxShownWaits)]
+			if idle := slices.IndexFunc(waits, func(w explore.Wait) bool { return w.Rank == 0 }); idle > 0 {
+				waits = waits[:idle]
+			}
+		}
+		if len(output) > 0 {
+			lines = append(lines, fmt.Sprintf("%s has printed%s:", p.Name, omitted(len(p.Output)-len(output), "earlier line")))
+			lines = append(lines, output...)
+		}
+		if len(waits) > 0 {
+			lines = append(lines, fmt.Sprintf("%s waits here%s:", p.Name, omitted(len(p.Waits)-len(waits), "other place")))
+		}
+		for _, w := range waits {
+			lines = append(lines, "  "+w.Text)
+		}
+	}
+	return lines
+}
+
+func omitted(n int, noun string) string {
+	if n == 0 {
+		return ""
+	}
+	return " (without " + plural(n, noun) + ")"
+}
+
+// savePrograms writes all that is known of the programs to a file in dir. It returns a line that names the file, or "" if the
+// failure itself shows everything.
+func savePrograms(dir string, programs []explore.ProgramReport) string {
+	all, file := describePrograms(programs, false), filepath.Join(dir, "programs.txt")
+	if slices.Equal(all, describePrograms(programs, true)) || os.WriteFile(file, []byte(strings.Join(all, "\n")+"\n"), 0o644) != nil {
+		return ""
+	}
+	return fmt.Sprintf("The programs' whole output and all their goroutines are in %s.\n", file)
 }
 
 func logOf(o explore.Outcome) string {
@@ -116,7 +164,7 @@ func (p *player) repeat(failed explore.Outcome, timeout time.Duration) string {
 	case attempts == 0:
 		return fmt.Sprintf("It did not fail again in %d attempts, so there is no file for the viewer; %s.", replaySeeds, exactness)
 	case page != "":
-		page = fmt.Sprintf("To step through it, open %s in a browser.\n", page)
+		page = fmt.Sprintf("To step through it, open %s in a browser.\n", page) + savePrograms(filepath.Dir(page), failed.Programs)
 	}
 	return page + fmt.Sprintf("It failed again at attempt %d; %s.", attempts, exactness)
 }

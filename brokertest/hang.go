@@ -128,10 +128,10 @@ func (h hang) spinners(bubble int) (causes []string) {
 			continue
 		}
 		cause := fmt.Sprintf("goroutine %d never waits", g.id)
-		if bubble != 0 {
+		if bubble != 0 && !g.polling {
 			cause = "virtual time stands still: " + cause
 		}
-		if slices.ContainsFunc(h.in(bubble), func(other goroutine) bool { return other.queued }) {
+		if !g.polling && slices.ContainsFunc(h.in(bubble), func(other goroutine) bool { return other.queued }) {
 			cause += `, and under "brokersim test" no other goroutine runs until it does`
 		}
 		if i := slices.IndexFunc(h.dumps, func(l stackDump) bool { return l[g.id].calls(franzPoll) }); i >= 0 {

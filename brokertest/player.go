@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,9 +22,11 @@ import (
 type player struct {
 	t               *testing.T
 	story           func(*Run)
+	call            int  // how often the test has called Explore or Replay before
 	failedBefore    bool // the test had failed before the first run
 	began, deadline time.Time
 	crashNote       *crashnote.Monitor // may be nil
+	needsChild      atomic.Bool        // the story has called Exec
 
 	mu      sync.Mutex
 	running []*explore.Schedule
@@ -38,10 +41,13 @@ func newPlayer(t *testing.T, story func(*Run)) *player {
 	if inBubble() {
 		t.Fatal("Explore and Replay give each run its own virtual time; call them outside Virtual")
 	}
-	p := &player{t: t, story: story, failedBefore: t.Failed(), began: time.Now()}
+	p := &player{t: t, story: story, call: countCall(t), failedBefore: t.Failed(), began: time.Now()}
 	p.deadline, _ = t.Deadline()
+	warmResolver()
 	return p
 }
+
+var warmResolver = sync.OnceFunc(explore.WarmResolver)
 
 // reserve returns the time before the test's deadline at which a search stops. Half of it is for shrinking.
 func (p *player) reserve() time.Duration {
@@ -63,11 +69,22 @@ func (p *player) expired(shrinking bool) bool {
 // play executes one run. With an artifactDir, a run that fails saves its trace and the viewer's file there.
 func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir string) explore.Outcome {
 	defer p.track(&s)()
+	if !p.needsChild.Load() {
+		if o := p.playHere(s, timeout, artifactDir, false); !o.NeedsProcess {
+			return o
+		}
+		p.needsChild.Store(true)
+	}
+	return p.playInChild(s, timeout, artifactDir)
+}
+
+// playHere executes one run in this process. alone is true if the process executes no other.
+func (p *player) playHere(s explore.Schedule, timeout time.Duration, artifactDir string, alone bool) explore.Outcome {
 	w := &watchdog{}
 	if !p.deadline.IsZero() {
 		w.deadline = p.deadline.Add(-p.reserve() / 4)
 	}
-	config := explore.Config{Kinds: explore.Kinds, Timeout: timeout, ArtifactDir: artifactDir, Where: w.where}
+	config := explore.Config{Kinds: explore.Kinds, Timeout: timeout, ArtifactDir: artifactDir, Where: w.where, Processes: exact.HasProcesses(), Alone: alone}
 	if !hasSynctestsTag && !exact.Enabled() {
 		config.CheckRequest = requireSynctestsTag
 	}
@@ -102,7 +119,9 @@ func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir str
 					time.Sleep(time.Second) // the programs finish what they are doing before their histories are checked
 				}
 			})
-			time.Sleep(time.Minute) // so that goroutines can exit whose client's Close does not wait for them
+			if !alone {
+				time.Sleep(time.Minute) // so that goroutines can exit whose client's Close does not wait for them
+			}
 		})
 	}()
 
@@ -115,7 +134,7 @@ func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir str
 		const text = "the test itself has failed during a run: through a data race, or because the story used the *testing.T instead of its Run"
 		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: text})
 	case result.Failed() && result.Failures[0].Text == missingTag:
-		result.Fatal, result.Failures = true, []explore.Failure{{Text: missingTag}}
+		result.Fatal, result.Failures = true, []explore.Failure{{Text: missingTag, Usage: true}}
 	}
 	return result
 }

@@ -73,6 +73,12 @@ type Program struct {
 	cluster *C
 }
 
+// Addrs returns the addresses of the brokers. They work only with [Program.Dial].
+func (p *Program) Addrs() []string {
+	p.process.NoteAddrs()
+	return p.Link.Addrs()
+}
+
 // Dial opens a connection of this process, to a broker or a ZooKeeper server.
 func (p *Program) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	return p.process.Dial(ctx, network, addr)

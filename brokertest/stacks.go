@@ -21,6 +21,7 @@ type goroutine struct {
 	state      string // as in "runnable" or "sync.Mutex.Lock"
 	durable    bool   // it is durably blocked, which lets virtual time advance
 	queued     bool   // under "brokersim test": it is runnable, but another goroutine of its bubble has to block first
+	polling    bool   // under "brokersim test": it blocks only because the runtime interrupts it
 	frames     []frame
 }
 
@@ -63,6 +64,7 @@ func parseStacks(text string) stackDump {
 		g := goroutine{id: numberIn(lines[0], stackHead), bubble: numberIn(lines[0], stackBubble), durable: strings.Contains(head[2], "(durable)")}
 		g.state, _, _ = strings.Cut(head[2], " (")
 		g.queued = strings.Contains(lines[0], ", queued")
+		g.polling = strings.Contains(lines[0], ", polling")
 		for i := 1; i+1 < len(lines) && g.parent == 0; i++ {
 			place, isCall := strings.CutPrefix(lines[i+1], "\t")
 			g.parent = numberIn(lines[i], stackParent)
@@ -91,7 +93,7 @@ func (g goroutine) drivesClock() bool { return g.calls("internal/synctest.Run") 
 // busy reports whether g is running, or runnable and not queued. Waiting for the runtime counts too, because taking a
 // dump blocks any goroutine that wants to start a garbage collection.
 func (g goroutine) busy() bool {
-	return !g.queued && slices.Contains([]string{"running", "runnable", "preempted", "semacquire"}, g.state) || strings.HasPrefix(g.state, "GC ")
+	return g.polling || !g.queued && slices.Contains([]string{"running", "runnable", "preempted", "semacquire"}, g.state) || strings.HasPrefix(g.state, "GC ")
 }
 
 func (g goroutine) calls(prefix string) bool {

@@ -13,15 +13,17 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/exact"
 )
 
 // A conn is a connection of a Process. It reaches a point before the broker can get each request, and before the
-// client can get each response.
+// client can get each response. Its methods may be called by the goroutines of a Command.
 type conn struct {
 	net.Conn
 	process *Process
 	peer    string // the node at the other end
-	kafka   bool   // false for a ZooKeeper connection, whose messages are not counted
+	kafka   bool   // false for a connection to ZooKeeper or to a program
 	broken  atomic.Bool
 	written atomic.Bool
 
@@ -69,6 +71,8 @@ func (c *conn) startsTLS(b []byte) bool {
 }
 
 func (c *conn) Write(b []byte) (int, error) {
+	c.checkUser()
+	defer exact.Leave()()
 	if c.startsTLS(b) {
 		c.process.program.run.Error(errTLS)
 		return 0, errTLS
@@ -89,6 +93,7 @@ func (c *conn) Write(b []byte) (int, error) {
 }
 
 func (c *conn) Read(b []byte) (int, error) {
+	defer exact.Leave()()
 	n, err := c.Conn.Read(b)
 	for _, q := range c.scanResponses(b[:n]) {
 		c.process.reach(gets, kmsg.NameForKey(q.Key), c)
@@ -103,11 +108,27 @@ func (c *conn) Read(b []byte) (int, error) {
 }
 
 func (c *conn) Close() error {
+	defer exact.Leave()()
 	p := c.process
 	p.mu.Lock()
 	p.conns = slices.DeleteFunc(p.conns, func(other *conn) bool { return other == c })
 	p.mu.Unlock()
 	return c.Conn.Close()
+}
+
+func (c *conn) SetDeadline(t time.Time) error {
+	defer exact.Leave()()
+	return c.Conn.SetDeadline(t)
+}
+
+func (c *conn) SetReadDeadline(t time.Time) error {
+	defer exact.Leave()()
+	return c.Conn.SetReadDeadline(t)
+}
+
+func (c *conn) SetWriteDeadline(t time.Time) error {
+	defer exact.Leave()()
+	return c.Conn.SetWriteDeadline(t)
 }
 
 // reset breaks the connection. A message that is just passing is lost.

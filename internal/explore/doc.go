@@ -18,5 +18,13 @@
 //
 //   - run.go executes the story, and tb.go records its failures in place of the real test.
 //   - inject.go counts the points and starts the faults, which kinds.go lists and loss.go limits.
-//   - program.go starts and restarts the user's programs, and conn.go finds the points on their connections.
+//   - program.go starts and restarts the user's programs, process.go is one such start, and conn.go finds the points on its
+//     connections.
+//   - stuck.go says where a program waits, and mistakes.go what keeps it from being searched.
+//
+// Under "brokersim test", a program can be an unchanged main function, a [Command]. The runtime overlay stops its goroutines
+// and passes its calls of the operating system to these parts:
+//
+//   - exec.go has its exit status and signals, exec_env.go its environment, and output.go what it prints.
+//   - net.go has its dials and listeners, hosts.go the names, and service_conn.go the points between two programs.
 package explore

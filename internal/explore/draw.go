@@ -101,14 +101,14 @@ func prevents(f, other Fault, s *Survey) bool {
 func pointWeights(points []Point) []float64 {
 	effects := map[string]float64{}
 	for _, p := range points {
-		if p.Verb == does {
+		if p.isEffect() {
 			effects[p.Actor]++
 		}
 	}
 	weights := make([]float64, len(points))
 	for i, p := range points {
 		switch {
-		case p.Verb == does:
+		case p.isEffect():
 			weights[i] = min(12, 36/effects[p.Actor])
 		case p.isWork():
 			weights[i] = 6
@@ -121,7 +121,7 @@ func pointWeights(points []Point) []float64 {
 
 // isWork reports whether a program changes records, offsets or the outside world at this point.
 func (p Point) isWork() bool {
-	return p.Verb == does || p.isMessage() && slices.Contains([]string{"Produce", "OffsetCommit", "TxnOffsetCommit", "EndTxn"}, p.Object)
+	return p.isEffect() || p.isMessage() && slices.Contains([]string{"Produce", "OffsetCommit", "TxnOffsetCommit", "EndTxn"}, p.Object)
 }
 
 // drawAction draws the kind, target and duration of a fault. It returns false if no kind has a target in this story.

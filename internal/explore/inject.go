@@ -106,6 +106,9 @@ func (r *Run) reach(p Point, on *conn) {
 	if !r.calm {
 		r.outcome.Survey.add(p, time.Since(r.began))
 	}
+	if p.isWork() {
+		r.lastWork = time.Now()
+	}
 	n := r.outcome.Survey.Counts[p]
 	r.mu.Unlock()
 	for index, f := range r.schedule.Faults {

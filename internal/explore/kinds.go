@@ -107,7 +107,7 @@ func restart(i *Injection) error {
 		case <-p.exited:
 		case <-i.Context().Done():
 		case <-time.After(gracePeriod):
-			i.Run.Notef("%s has not returned %v after its context ended, and is killed", i.Target, gracePeriod)
+			i.Run.Notef("%s has not ended %v after SIGTERM, and is killed", i.Target, gracePeriod)
 			p.kill()
 		}
 	}
@@ -158,7 +158,13 @@ func slow(i *Injection) error {
 // links returns the network endpoint of the target, and all endpoints that it communicates with.
 func (i *Injection) links() (target, others []brokersim.End) {
 	if i.program != nil {
-		return []brokersim.End{i.program.end}, []brokersim.End{brokersim.AllNodes}
+		others = []brokersim.End{brokersim.AllNodes}
+		for _, p := range i.Run.hosts.reachable() {
+			if p != i.program {
+				others = append(others, p.end)
+			}
+		}
+		return []brokersim.End{i.program.end}, others
 	}
 	others = []brokersim.End{brokersim.Clients}
 	for _, n := range i.Run.Nodes() {

@@ -22,10 +22,24 @@ type Outcome struct {
 	// Skipped is the story's reason for calling Skip, or "" if it did not.
 	Skipped string
 
+	// NeedsProcess is true if the story has called Exec in a run that is not alone in its test binary. It was skipped then.
+	NeedsProcess bool
+
+	Hints    []string        // what may have caused a failure, with the remedy
+	Programs []ProgramReport // only if the run has failed
+	Panic    string          // the newest panic of the runtime that has ended a process of a Command
+
 	Steps exact.Report // how the goroutines were scheduled; the caller of Execute sets it
 
 	Timeline []string // the newest faults, errors and restarts of programs, with their times
 	Log      []string // the newest lines that the story and its cluster have logged
+}
+
+// A ProgramReport has what a failure shows of one program.
+type ProgramReport struct {
+	Name   string
+	Output []string // the newest lines that a Command has printed, with their times
+	Waits  []Wait   // where its goroutines waited at the first failure, if that looked like a stall
 }
 
 // A FaultResult says what became of one fault of a schedule.
@@ -43,6 +57,8 @@ type Failure struct {
 	// Check identifies the failed assertion, without the values in its message. Shrinking accepts a smaller schedule
 	// only if the same assertion fails.
 	Check string
+	// Usage is true if the story uses the search wrongly, so that its faults do not matter.
+	Usage bool
 }
 
 func (f Failure) String() string {
@@ -59,6 +75,7 @@ type Survey struct {
 	Periods        map[Point]Period
 	Targets        [3][]string   // by Class
 	SessionTimeout time.Duration // the longest with which a program has joined a group
+	Unconnected    []string      // the programs that have asked for the brokers' addresses, and never dialed
 }
 
 // A Period is the time from the first to the last occurrence of a point, counted from the start of the cluster.

@@ -86,8 +86,8 @@ func (f *Fault) parseTrigger(words []string) (err error) {
 	if f.Point.Verb == "tells" {
 		f.Point.Verb = reports
 	}
-	if !slices.Contains([]string{sends, gets, does, reports}, f.Point.Verb) || (f.Point.Actor == clusterActor) != (f.Point.Verb == reports) {
-		return errors.New(`a program "sends" a request, "gets" a response or "does" an effect, and the cluster "reports" an event`)
+	if !slices.Contains([]string{sends, gets, does, calls, answers, reports}, f.Point.Verb) || (f.Point.Actor == clusterActor) != (f.Point.Verb == reports) {
+		return errors.New(`a program "sends" a request, "gets" a response, "does" an effect, or "calls" or "answers" another program, and the cluster "reports" an event`)
 	}
 	digits, ok := strings.CutPrefix(words[4], "#")
 	if f.N, err = strconv.Atoi(digits); !ok || err != nil || f.N < 1 {

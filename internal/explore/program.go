@@ -3,15 +3,13 @@ package explore
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/gate"
 )
 
@@ -27,15 +25,31 @@ type program struct {
 	main     func(context.Context, *Process) error
 	done     chan struct{} // closed when main has returned nil, or the run has ended
 	starts   *gate.Gate    // paused while no new process may start, and shut when the run ends
+	command  *Command      // nil unless Exec has started the program
+	output   lineBuffer    // what the processes of a command have printed
 
-	mu      sync.Mutex
-	current *Process // nil before the first start
+	wantsBrokers             atomic.Bool // it has asked for their addresses
+	failedStarts, secondUses int         // see Process.checkEnd
+
+	mu           sync.Mutex
+	current      *Process // nil before the first start
+	dialedBefore bool     // an earlier process has tried to connect
+	unreachable  []endpoint
+	waits        []Wait // at the first failure, if it looked like a stall
 }
+
+func newProgram(r *Run, name string, main func(context.Context, *Process) error) *program {
+	return &program{run: r, name: word(name), linkName: name, main: main, done: make(chan struct{}), starts: gate.New()}
+}
+
+// isStory reports whether this is no program, but the host of the story's own connections.
+func (p *program) isStory() bool { return p.main == nil && p.done != nil }
 
 // Go starts a program, and returns a channel that is closed when it has finished; see brokertest.Run.Go.
 func (r *Run) Go(name string, main func(context.Context, *Process) error) (done <-chan struct{}) {
 	r.Helper()
-	p := &program{run: r, name: word(name), linkName: name, main: main, done: make(chan struct{}), starts: gate.New()}
+	defer exact.Leave()()
+	p := newProgram(r, name, main)
 	if err := r.add(p); err != nil {
 		r.Fatalf("Go(%q): %v", name, err)
 	}
@@ -50,6 +64,8 @@ func (r *Run) add(p *program) error {
 		return errors.New("there is no cluster yet; call Start first")
 	case p.linkName == "" || p.name == clusterActor || classOf(p.name) != Programs:
 		return errors.New("a schedule could not tell this program from a part of the cluster; choose another name")
+	case r.story != nil && r.story.program.name == p.name:
+		return errors.New("the story's own connections have this name; choose another one")
 	case r.ending:
 		return errors.New("the story has ended")
 	case old == nil:
@@ -59,6 +75,8 @@ func (r *Run) add(p *program) error {
 	}
 	p.end = r.cluster.Client(p.linkName).End()
 	r.programs[p.name] = p
+	r.hosts.add(p)
+	p.watchLink()
 	r.goroutines.Go(p.supervise)
 	return nil
 }
@@ -82,10 +100,19 @@ func (p *program) supervise() {
 		case process.err == nil:
 			return
 		default:
-			p.run.Notef("%s returned an error: %v", p.name, process.err)
+			p.noteError(process)
 			_ = clock.Sleep(p.run.life, restartDelay)
 		}
 	}
+}
+
+func (p *program) noteError(process *Process) {
+	if p.command == nil {
+		p.run.Notef("%s returned an error: %v", p.name, process.err)
+		return
+	}
+	p.run.Notef("%s ended with %v", p.name, process.err)
+	process.checkEnd(process.err)
 }
 
 // start starts a process, unless a fault has just prevented that.
@@ -97,19 +124,38 @@ func (p *program) start() *Process {
 	}
 	if p.current != nil {
 		p.run.Notef("%s starts again", p.name)
+		p.dialedBefore = p.dialedBefore || p.current.dialed.Load()
 	}
 	process := p.newProcess()
+	switch {
+	case p.command != nil:
+		process.system = newSystem(process)
+		process.goroutines = exact.NewProcess(process.system, true)
+		process.firstOfRun = !p.run.hasCommand.Swap(true)
+		if p.current != nil {
+			p.output.add(p.run.stamp("(starts again)"))
+		}
+	case p.run.config.Processes:
+		process.goroutines = exact.NewProcess(processNetwork{process: process}, false)
+	}
 	p.current = process
 	go func() { // The run cannot wait for this goroutine, because a crashed program may never return.
 		defer close(process.exited)
 		defer p.run.recoverPanic()
+		process.label()
+		if process.goroutines != nil && process.system == nil {
+			process.goroutines.Start()
+		}
 		process.err = p.main(process.ctx, process)
 	}()
 	return process
 }
 
 func (p *program) newProcess() *Process {
-	process := &Process{Link: p.run.cluster.Client(p.linkName), program: p, gate: gate.New(), exited: make(chan struct{})}
+	process := &Process{
+		Link: p.run.cluster.Client(p.linkName), program: p, gate: gate.New(), exited: make(chan struct{}),
+		number: processNumbers.Add(1), began: time.Now(), output: output{program: p},
+	}
 	process.ctx, process.cancel = context.WithCancel(context.Background())
 	return process
 }
@@ -145,109 +191,23 @@ func (p *program) finished() bool {
 func (p *program) suspend() {
 	p.starts.Shut()
 	if process := p.running(); process != nil {
-		process.gate.Pause()
+		process.Pause()
 	}
 }
 
-// A Process is one start of a program. Go cannot stop its goroutines, so a crash or a pause applies to everything that
-// the process does to the outside world: its connections and its calls of Do pass through a gate.
-type Process struct {
-	Link *brokersim.Link
-
-	observe Observer // may be nil
-	program *program
-	gate    *gate.Gate // paused during a pause, and shut when the process has ended
-	ctx     context.Context
-	cancel  context.CancelFunc
-	exited  chan struct{} // closed when main has returned
-	err     error         // what main returned
-
-	rejected atomic.Int32 // calls of Do after the end
-
-	mu    sync.Mutex
-	conns []*conn // the open ones, oldest first
-}
-
-// NewProcess returns a process that the caller pauses and ends itself. Its messages are points, but no fault has it as
-// a target. Several processes may have the same name at a time.
-func (r *Run) NewProcess(name string, observe Observer) *Process {
-	process := (&program{run: r, name: word(name), linkName: name}).newProcess()
-	process.observe = observe
-	return process
-}
-
-// Context returns a context that ends with the process.
-func (p *Process) Context() context.Context { return p.ctx }
-
-// Pause holds the process's messages and effects until resume is called.
-func (p *Process) Pause() (resume func()) {
-	p.gate.Pause()
-	return p.gate.Resume
-}
-
-// kill simulates a crash. The program must not react to the end of its connections, so it is paused first. Its context
-// ends last, so that it cannot commit or leave its group.
-func (p *Process) kill() {
-	p.gate.Pause()
-	p.Link.Kill()
-	p.gate.Shut()
-	p.cancel()
-}
-
-// Exit ends what remains of a process, as the operating system does.
-func (p *Process) Exit() {
-	p.gate.Shut()
-	for _, c := range p.connections() {
-		_ = c.Close()
+// allPrograms returns the run's programs in the order of their first starts.
+func (r *Run) allPrograms() (programs []*program) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, name := range r.outcome.Survey.Targets[Programs] {
+		programs = append(programs, r.programs[name])
 	}
-	p.cancel()
+	return programs
 }
 
-func (p *Process) connections() []*conn {
+// report returns what a failure shows of the program.
+func (p *program) report() ProgramReport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Clone(p.conns)
-}
-
-// reach counts a point of this process, unless the process has ended. A paused process gets there when it resumes.
-func (p *Process) reach(verb, object string, on *conn) {
-	if p.gate.Pass() == nil {
-		p.program.run.reach(Point{p.program.name, verb, object}, on)
-	}
-}
-
-// retryDelay slows down the calls of a process that has ended. A loop that retried at once would stop virtual time.
-const retryDelay = 100 * time.Millisecond
-
-// Do runs an effect outside Kafka; see brokertest.Program.Do.
-func (p *Process) Do(what string, effect func()) error {
-	p.reach(does, word(what), nil)
-	if p.gate.Pass() == nil {
-		effect()
-		return nil
-	}
-	if p.rejected.Add(1) > 100 { // The first calls do not wait, because the caller may hold a mutex.
-		time.Sleep(retryDelay)
-	}
-	return fmt.Errorf("%s did not happen, because this process of %s has ended: %w", what, p.program.name, context.Canceled)
-}
-
-// Dial opens a connection of this process.
-func (p *Process) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	if p.gate.Pass() == nil {
-		inner, err := p.Link.Dial(ctx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		c := newConn(inner, p)
-		p.mu.Lock()
-		p.conns = append(p.conns, c)
-		p.mu.Unlock()
-		if p.gate.Pass() == nil {
-			return c, nil
-		}
-		_ = c.Close()
-	}
-	_ = clock.Sleep(ctx, retryDelay)
-	return nil, fmt.Errorf("this process of %s has ended: %w", p.program.name, net.ErrClosed)
+	return ProgramReport{Name: p.name, Output: p.output.lines(), Waits: p.waits}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/exact"
 	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/internal/trace"
 	"github.com/brokersim/brokersim/internal/waiting"
@@ -35,6 +36,11 @@ type Config struct {
 	// Where, if not nil, returns the place where the story waits. It is called when the timeout has passed.
 	Where func() string
 
+	// Processes is true if the run's bubble has a seed, and the overlay can simulate processes.
+	Processes bool
+	// Alone is true if the test binary executes no other run, before or after this one. Only then may the story call Exec.
+	Alone bool
+
 	// MinCopies is the smallest number of replicas that hold an acknowledged record, or 0 if that is unknown; see
 	// [Injection.LoseRecords].
 	MinCopies int
@@ -53,6 +59,10 @@ type Run struct {
 	schedule Schedule
 	progress atomic.Int64
 
+	hosts      hostTable
+	freePorts  atomic.Int32 // how many ports were chosen for listeners
+	hasCommand atomic.Bool  // a process of a Command has started
+
 	ctx, life        context.Context // ctx ends before the cleanups, as a test's context does, and life after them
 	cancelCtx, end   context.CancelFunc
 	faultsCtx        context.Context // ends with life, or with EndFaults
@@ -69,6 +79,8 @@ type Run struct {
 	began      time.Time          // when the cluster was ready
 	timers     []*time.Timer
 	programs   map[string]*program
+	story      *Process  // the host of the story's own connections, or nil
+	lastWork   time.Time // when a program last reached a point at which it works
 	claimed    map[string]bool
 	losses     map[int32]brokerLoss
 	inForce    int       // faults that are being carried out
@@ -133,7 +145,12 @@ func (r *Run) Execute(story func()) Outcome {
 			r.progress.Add(1)
 		}
 	})
-	r.call("the story", r.aborted, story)
+	r.call("the story", r.aborted, func() {
+		if r.config.Processes {
+			exact.NewProcess(storyNetwork{r}, false).Start()
+		}
+		story()
+	})
 	if !r.Failed() && !r.Skipped() {
 		r.Calm() // the checks at the end need a cluster that has recovered
 	}
@@ -141,12 +158,10 @@ func (r *Run) Execute(story func()) Outcome {
 
 	r.mu.Lock()
 	r.ending, r.outcome.Length = true, time.Since(began)
-	var programs []*program
-	for _, name := range r.outcome.Survey.Targets[Programs] {
-		programs = append(programs, r.programs[name])
-	}
 	r.mu.Unlock()
+	programs := r.allPrograms()
 	for _, p := range programs {
+		p.noteHints()
 		p.suspend() // a crash would appear in the cluster's report, and a program that runs could disturb the cleanups
 	}
 	r.cancelCtx()
@@ -158,6 +173,12 @@ func (r *Run) Execute(story func()) Outcome {
 		if process := p.running(); process != nil {
 			process.Exit()
 		}
+	}
+	r.mu.Lock()
+	own := r.story
+	r.mu.Unlock()
+	if own != nil {
+		own.Exit()
 	}
 	r.injections.Wait()
 	r.goroutines.Wait()
@@ -206,9 +227,16 @@ func (r *Run) popCleanup() (f func()) {
 
 // Outcome returns what has happened so far. It may be called from outside the run's bubble.
 func (r *Run) Outcome() Outcome {
+	var reports []ProgramReport
+	if r.Failed() {
+		for _, p := range r.allPrograms() {
+			reports = append(reports, p.report())
+		}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := r.outcome
+	o.Programs, o.Hints = reports, slices.Clone(o.Hints)
 	o.Faults, o.Failures = slices.Clone(o.Faults), slices.Clone(o.Failures)
 	o.Survey.Counts, o.Survey.Periods = maps.Clone(o.Survey.Counts), maps.Clone(o.Survey.Periods)
 	o.Timeline, o.Log = r.timeline.lines(), r.output.lines()

@@ -17,6 +17,8 @@ const (
 	sends   = "sends"   // a program sends a request; the object is the name of the API
 	gets    = "gets"    // a program receives the response
 	does    = "does"    // a program calls Do
+	calls   = "calls"   // a program begins a request to another one; the object is that program
+	answers = "answers" // a program begins its response to another one
 	reports = "reports" // the cluster emits an event; the object is its kind
 )
 
@@ -30,6 +32,20 @@ const (
 func (p Point) String() string { return p.Actor + " " + p.Verb + " " + p.Object }
 
 func (p Point) isMessage() bool { return p.Verb == sends || p.Verb == gets }
+
+// isEffect reports whether a program acts outside Kafka at this point.
+func (p Point) isEffect() bool { return p.Verb == does || p.Verb == calls || p.Verb == answers }
+
+// MarshalText lets a point be a key in JSON.
+func (p Point) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
+
+// UnmarshalText reads what MarshalText has written.
+func (p *Point) UnmarshalText(text []byte) error {
+	var rest string
+	p.Actor, rest, _ = strings.Cut(string(text), " ")
+	p.Verb, p.Object, _ = strings.Cut(rest, " ")
+	return nil
+}
 
 func comparePoints(a, b Point) int {
 	return cmp.Or(cmp.Compare(a.Actor, b.Actor), cmp.Compare(a.Verb, b.Verb), cmp.Compare(a.Object, b.Object))

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -26,6 +27,8 @@ type Search struct {
 	Expired func(shrinking bool) bool
 	// Progress, if not nil, is called after each run that has passed, by one goroutine at a time.
 	Progress func(Totals)
+	// Shrinking, if not nil, is called after each run that tries a smaller schedule, with the result so far.
+	Shrinking func(Result)
 }
 
 // A Result is the result of a search.
@@ -44,6 +47,9 @@ type Totals struct {
 	Runs     int
 	Injected [3]int         // faults that took place, by the Class of their target
 	reached  map[Point]bool // the messages that occurred before Calm in any run, and one point without an object for all effects
+
+	Panics     int     // runs in which a panic of the runtime has ended a process of a Command
+	FirstPanic Outcome // the first of them
 }
 
 // Run executes the search, and shrinks the first failure.
@@ -52,7 +58,7 @@ func (s Search) Run() Result {
 	if result.Baseline.Failed() || result.Baseline.Skipped != "" {
 		return result
 	}
-	result.notePoints(result.Baseline.Survey)
+	result.note(result.Baseline)
 	d := newDrawer(result.Baseline.Survey, s.Kinds, s.Durations)
 	timeout := result.Timeout()
 	play := func(schedule Schedule) Outcome { return s.Play(schedule, timeout) }
@@ -69,7 +75,13 @@ func (s Search) Run() Result {
 				i = fatal
 			}
 			result.Number, result.Found = first+i+1, earlier[i]
-			result.Shrunk, result.ShrinkRuns = d.shrink(result.Found, play, func() bool { return s.expired(true) })
+			sh := &shrinker{play: play, expired: func() bool { return s.expired(true) }, best: result.Found}
+			sh.progress = func() {
+				if result.Shrunk, result.ShrinkRuns = sh.best, sh.runs; s.Shrinking != nil {
+					s.Shrinking(result)
+				}
+			}
+			result.Shrunk, result.ShrinkRuns = d.shrink(sh)
 			break
 		}
 		if len(earlier) < len(schedules) {
@@ -123,12 +135,17 @@ func (t *Totals) add(o Outcome) {
 			t.Injected[classOf(f.Target)]++
 		}
 	}
-	t.notePoints(o.Survey)
+	t.note(o)
 }
 
-func (t *Totals) notePoints(s Survey) {
-	for p := range s.Counts {
-		if p.Verb == does {
+func (t *Totals) note(o Outcome) {
+	if o.Panic != "" {
+		if t.Panics++; t.Panics == 1 {
+			t.FirstPanic = o
+		}
+	}
+	for p := range o.Survey.Counts {
+		if p.isEffect() {
 			p.Object = ""
 		}
 		t.reached[p] = true
@@ -149,14 +166,28 @@ func (r Result) Warnings() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("no fault took place in the %v between Start and Calm, so the search has tested nothing. "+
 			"Let the programs work before Calm, and allow faults that apply to them", survey.Length))
 	case len(programs) == 0:
-		warnings = append(warnings, "the story has no program, so only the cluster had faults. Start the code under test with Go")
+		warnings = append(warnings, "the story has no program, so only the cluster had faults. Start the code under test with Exec or Go")
 	}
 	for _, name := range programs {
 		if lack := r.lackOf(name); lack != "" {
 			warnings = append(warnings, fmt.Sprintf("in no run did %s %s", name, lack))
 		}
 	}
+	if r.Panics > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s and started again. A program panicked in %d of the runs, first under this schedule:\n\t%s",
+			r.FirstPanic.Panic, r.Panics, strings.ReplaceAll(r.FirstPanic.Schedule.String(), "\n", "\n\t")))
+	}
 	return warnings
+}
+
+// Mistake returns a sentence if a program has asked for the addresses of the brokers, and has reached them in no run.
+func (r Result) Mistake() string {
+	for _, name := range r.Baseline.Survey.Unconnected {
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(r.reached)), func(p Point) bool { return p.Actor == name && p.isMessage() }) {
+			return missingDialer(name)
+		}
+	}
+	return ""
 }
 
 // lackOf says what a program never did while faults were possible, and how to change that. It returns "" if nothing lacks.
@@ -164,13 +195,13 @@ func (t Totals) lackOf(program string) string {
 	var connected, worked, joined, committed bool
 	for p := range t.reached {
 		if p.Actor == program {
-			connected, worked = connected || p.isMessage(), worked || p.isWork()
+			connected, worked = connected || p.isMessage() || p.Verb == calls || p.Verb == answers, worked || p.isWork()
 			joined, committed = joined || p.Object == "JoinGroup" || p.Object == "ConsumerGroupHeartbeat", committed || strings.HasSuffix(p.Object, "OffsetCommit")
 		}
 	}
 	switch {
 	case !worked:
-		return "produce, commit or call Do before Calm, so no fault could interrupt its work. Wait for the work before you call Calm"
+		return "produce, commit, call a program or call Do before Calm, so no fault could interrupt its work. Wait for the work before you call Calm"
 	case !connected:
 		return "connect through its Program, so its clients have no faults. Use franz.Reach(p), or p.Addrs and p.Dial"
 	case joined && !committed:

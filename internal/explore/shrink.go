@@ -15,21 +15,21 @@ const (
 
 // A shrinker reduces the schedule of a failed run.
 type shrinker struct {
-	play    func(Schedule) Outcome
-	expired func() bool
-	best    Outcome // the failed run with the smallest schedule so far
-	runs    int
+	play     func(Schedule) Outcome
+	expired  func() bool
+	progress func()  // is called after each run, unless it is nil
+	best     Outcome // the failed run with the smallest schedule so far
+	runs     int
 }
 
 // Shrink returns a run that fails at the same check with fewer and shorter faults, and how many runs that took. It stops
 // early if expired, which may be nil, returns true.
 func Shrink(failed Outcome, play func(Schedule) Outcome, expired func() bool) (smallest Outcome, runs int) {
-	return drawer{}.shrink(failed, play, expired)
+	return drawer{}.shrink(&shrinker{play: play, expired: expired, best: failed})
 }
 
-func (d drawer) shrink(failed Outcome, play func(Schedule) Outcome, expired func() bool) (smallest Outcome, runs int) {
-	s := &shrinker{play: play, expired: expired, best: failed}
-	if injected := failed.Injected(); len(injected) < len(s.faults()) {
+func (d drawer) shrink(s *shrinker) (smallest Outcome, runs int) {
+	if injected := s.best.Injected(); len(injected) < len(s.faults()) {
 		s.try(injected, shrinkSeeds)
 	}
 	for size := len(s.faults()) / 2; size > 1 && len(s.faults()) > maxDrawn; size /= 2 {
@@ -125,10 +125,13 @@ func (s *shrinker) try(faults []Fault, seeds uint64) bool {
 }
 
 func (s *shrinker) fails(schedule Schedule) (Outcome, bool) {
-	if s.best.Fatal || s.runs == maxShrinkRuns || s.expired != nil && s.expired() {
+	if s.best.Fatal || s.best.Failures[0].Usage || s.runs == maxShrinkRuns || s.expired != nil && s.expired() {
 		return Outcome{}, false
 	}
 	s.runs++
 	o := s.play(schedule)
+	if s.progress != nil {
+		s.progress()
+	}
 	return o, o.FailsLike(s.best) || o.Fatal
 }

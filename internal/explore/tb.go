@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/brokersim/brokersim/internal/exact"
 )
 
 // This file has the methods of testing.TB.
@@ -146,25 +148,35 @@ func (r *Run) fail(text string) {
 
 // isOwnFrame reports whether a frame belongs to the runtime or to the code that runs stories.
 func isOwnFrame(f runtime.Frame) bool {
-	const module = "github.com/brokersim/brokersim/"
 	return !strings.HasSuffix(f.File, "_test.go") && slices.ContainsFunc(
-		[]string{"runtime.", "internal/", "sync.", module + "internal/explore.", module + "brokertest."},
+		[]string{"runtime.", "internal/", "sync.", ownPackage, module + "/brokertest."},
 		func(prefix string) bool { return strings.HasPrefix(f.Function, prefix) })
 }
 
 // recoverPanic turns a panic into a failure, and ends the run. It must be deferred.
 func (r *Run) recoverPanic() {
 	if value := recover(); value != nil {
-		stack := string(debug.Stack())
-		if _, callers, ok := strings.Cut(stack, "\npanic("); ok {
-			stack = strings.SplitN(callers, "\n", 3)[2] // without the two lines of the call of panic
-		}
-		r.fail(fmt.Sprintf("panic: %v\n%s", value, stack))
+		r.fail(fmt.Sprintf("panic: %v\n%s", value, callersOfPanic(string(debug.Stack()))))
 		r.abort()
 	}
 }
 
+// callersOfPanic removes the call of panic, and everything that it has called, from a stack trace.
+func callersOfPanic(stack string) string {
+	if _, callers, ok := strings.Cut(stack, "\npanic("); ok {
+		return strings.SplitN(callers, "\n", 3)[2] // without the two lines of the call itself
+	}
+	return stack
+}
+
 func (r *Run) record(f Failure) {
+	defer exact.Leave()()
+	r.mu.Lock()
+	stuck := !r.outcome.Failed() && !f.Usage && r.looksStuck()
+	r.mu.Unlock()
+	if stuck {
+		r.noteWaits()
+	}
 	if r.config.OnFailure != nil {
 		defer r.config.OnFailure(f)
 	}

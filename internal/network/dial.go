@@ -23,6 +23,9 @@ func (h *Host) DialContext(ctx context.Context, network, address string) (net.Co
 	if name == "localhost" || net.ParseIP(name) != nil {
 		return h.DialTCP(ctx, network, address)
 	}
+	if observe := h.onDial.Load(); observe != nil {
+		(*observe)(ctx, name)
+	}
 	c, err := h.dial(ctx, name, address)
 	if err != nil {
 		return nil, opError("dial", address, err)

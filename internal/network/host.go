@@ -1,10 +1,12 @@
 package network
 
 import (
+	"context"
 	"maps"
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/brokersim/brokersim/internal/gate"
@@ -21,6 +23,8 @@ type Host struct {
 	state hostState
 	ends  map[endpoint]struct{} // the ends of connections on this host
 	tcp   map[*tcpListener]struct{}
+
+	onDial atomic.Pointer[func(ctx context.Context, to string)]
 }
 
 type hostState int
@@ -50,6 +54,9 @@ func (h *Host) Attach(g *gate.Gate) {
 	defer h.net.mu.Unlock()
 	h.gate = g
 }
+
+// OnDial makes the host call f before each dial in memory, with the name of the other host.
+func (h *Host) OnDial(f func(ctx context.Context, to string)) { h.onDial.Store(&f) }
 
 // Kill ends the host's process: its listeners close, then its connections are reset. Dials are
 // refused until the host is revived and listens again.

@@ -1,0 +1,179 @@
+package exec
+
+import (
+	"context"
+	"expvar"
+	"fmt"
+	"log"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/exact"
+)
+
+func TestExec_NamesTheCommandThatItNeeds(t *testing.T) {
+	if exact.HasProcesses() {
+		return // the merge gate runs this package with and without the overlay
+	}
+	output := clustertest.FailureOf(t, func() {
+		brokertest.Explore(t, func(r *brokertest.Run) {
+			start(r)
+			r.Exec("app", func() { fmt.Println("main has run") })
+		})
+	})
+	require.Contains(t, output, `Exec needs the runtime of "brokersim test"`)
+	require.NotRegexp(t, "main has run|Replay", output)
+}
+
+func flushReceipts() { make(chan int) <- 1 }
+
+func TestStuckProgram_ShowsWhereItWaits(t *testing.T) {
+	const want = `shop waits here.*:\n +1 goroutine sending to a channel\n\s+exec.flushReceipts  failure_test.go:\d+`
+	t.Run("Go", func(t *testing.T) {
+		require.Regexp(t, want, clustertest.FailureOf(t, func() {
+			brokertest.Replay(t, func(r *brokertest.Run) {
+				start(r)
+				r.Go("shop", func(context.Context, *brokertest.Program) error {
+					go flushReceipts()
+					select {}
+				})
+				time.Sleep(time.Minute)
+				r.Fatal("no receipt")
+			}, "")
+		}))
+	})
+	t.Run("Exec", func(t *testing.T) {
+		require.Regexp(t, want, failure(t, "", func(r *brokertest.Run) {
+			r.Exec("shop", func() {
+				client, _ := kgo.NewClient(kgo.ConsumeTopics("orders"))
+				time.AfterFunc(time.Second, flushReceipts)
+				client.PollFetches(context.Background())
+			})
+			time.Sleep(time.Minute)
+			r.Fatal("no receipt")
+		}))
+	})
+}
+
+func TestFailure_ShowsTheOutputAsText(t *testing.T) {
+	output := failure(t, "", func(r *brokertest.Run) {
+		r.Exec("app", func() {
+			for range 10_000 {
+				fmt.Println(strings.Repeat("x", 2000))
+			}
+			fmt.Fprint(os.Stderr, "\x1b[31mred\x1b[0m \x1b]0;title\a\x1b[2J")
+			fmt.Println(" and more")
+			var orders map[int]int
+			orders[1]++ //nolint:staticcheck // the bug under test
+		})
+		time.Sleep(time.Millisecond)
+		r.Fatal("no bill")
+	})
+	require.Contains(t, output, "0.000s  red \ufffd]0;title\ufffd\ufffd[2J and more\n")
+	require.Regexp(t, `panic: assignment to entry in nil map\n.*exec.TestFailure_ShowsTheOutputAsText.*failure_test.go:\d+\n`, output)
+	require.Contains(t, output, "programs.txt")
+	require.Less(t, len(output), 20_000)
+}
+
+var (
+	connectOnce  sync.Once
+	sharedClient *kgo.Client
+	sharedConn   net.Conn
+	toLogger     = make(chan chan int)
+)
+
+func init() { go func() { <-toLogger <- 1 }() }
+
+func TestMistakes_GetASentenceWithTheRemedy(t *testing.T) {
+	const crash, globals = "at 1s: crash app for 100ms", "name the variable in brokertest.Globals"
+	for name, c := range map[string]struct {
+		schedule string
+		main     func()
+		want     []string
+	}{
+		"a registry": {crash, func() {
+			expvar.NewInt("orders")
+			select {}
+		}, []string{`app cannot start a second time in one test binary (panic: "Reuse of exported var name: orders`, globals}},
+		"a client": {crash, func() {
+			connectOnce.Do(func() { sharedClient, _ = kgo.NewClient(kgo.ConsumeTopics("orders")) })
+			sharedClient.PollFetches(context.Background())
+		}, []string{"app has not connected since it started again", globals}},
+		"a connection": {crash, func() {
+			connectOnce.Do(func() { sharedConn, _ = net.Dial("tcp", "localhost:9092") })
+			_, _ = sharedConn.Write([]byte{0})
+			select {}
+		}, []string{"app uses a connection that another process of app has opened", globals}},
+		"a missing argument": {"", func() { log.Fatal("-topic is required") },
+			[]string{"app has ended 10 times before it tried to connect", "-topic is required", "brokertest.Args"}},
+		"a database": {"", func() { _, _ = net.Dial("tcp", "localhost:5432") },
+			[]string{`app connects to "localhost:5432", where no program of the story listens`}},
+		"a goroutine of init": {"", func() {
+			reply := make(chan int)
+			toLogger <- reply
+			for _, err := os.Stat("."); err == nil; _, err = os.Stat(".") { // in real time, until that goroutine has run
+			}
+		}, []string{"the process of the run has crashed", "start that goroutine in main"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			output := failure(t, c.schedule, func(r *brokertest.Run) {
+				r.Exec("app", func() {
+					starts++
+					c.main()
+				})
+				time.Sleep(15 * time.Second)
+				if c.schedule == "" || starts > 1 {
+					r.Fatal("no bill")
+				}
+			})
+			for _, want := range c.want {
+				require.Contains(t, output, want)
+			}
+		})
+	}
+}
+
+// These programs work, so only the search itself can notice that no fault could hit their requests.
+func TestGo_AProgramThatBypassesItsDialerFailsTheSearch(t *testing.T) {
+	const noDialer = "billing did not connect through its Program: give its client p.Dial"
+	for name, c := range map[string]struct {
+		options func(*brokertest.Program) []kgo.Opt
+		want    string
+	}{
+		"Link": {func(p *brokertest.Program) []kgo.Opt { return franz.Reach(p.Link) }, "billing connects through p.Link"},
+		"another dialer": {func(p *brokertest.Program) []kgo.Opt {
+			refuse := func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
+			return []kgo.Opt{kgo.SeedBrokers(p.Addrs()...), kgo.Dialer(refuse)}
+		}, noDialer},
+		"no dialer": {func(p *brokertest.Program) []kgo.Opt { return []kgo.Opt{kgo.SeedBrokers(p.Addrs()...)} }, noDialer},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if name == "no dialer" {
+				clustertest.NeedOverlay(t) // or it would ask the machine's resolver
+			}
+			require.Contains(t, clustertest.FailureOf(t, func() {
+				brokertest.Explore(t, func(r *brokertest.Run) {
+					start(r)
+					<-r.Go("billing", func(ctx context.Context, p *brokertest.Program) error {
+						client, err := kgo.NewClient(c.options(p)...)
+						if err == nil {
+							_ = client.Ping(ctx)
+							client.Close()
+						}
+						return err
+					})
+				}, brokertest.Runs(2))
+			}), c.want)
+		})
+	}
+}
