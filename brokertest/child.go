@@ -94,7 +94,7 @@ func (p *player) playInChild(s explore.Schedule, timeout time.Duration, artifact
 		}
 		return o
 	}
-	o = explore.Outcome{Schedule: s, Faults: make([]explore.FaultResult, len(s.Faults))}
+	o = explore.Outcome{Schedule: s, Crashed: true, Faults: make([]explore.FaultResult, len(s.Faults))}
 	for i := range o.Faults {
 		o.Faults[i].Injected = true // as far as the parent knows
 	}

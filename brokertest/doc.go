@@ -38,7 +38,7 @@
 // # Fault search
 //
 // [Explore] runs a test under random faults until it fails, and reduces the failure to the faults that matter. [Replay] runs
-// it under the schedule that Explore has printed.
+// it under the schedule that Explore has printed. [Run.Exec] runs the unchanged main function of a service in such a test.
 //
 // Start reading at start.go, or at explore.go for the search. watcher.go, watchdog.go and hang.go explain a test that hangs.
 package brokertest

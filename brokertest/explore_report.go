@@ -149,7 +149,7 @@ func (p *player) replayCall(s explore.Schedule) string {
 
 // repeat runs a failed schedule again. It returns the lines that name the viewer's file and say how well the failure repeats.
 func (p *player) repeat(failed explore.Outcome, timeout time.Duration) string {
-	if failed.Fatal {
+	if failed.Fatal || failed.Crashed {
 		return ""
 	}
 	var second exact.Report

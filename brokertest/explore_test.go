@@ -74,7 +74,7 @@ var searches = map[string]struct {
 			r.Start(small()...)
 			<-r.Go("cook", func(context.Context, *Program) error { time.Sleep(time.Second); return nil })
 		}, Runs(2))
-	}, passes: true, want: `warning: in no run did cook produce, commit or call Do before Calm`},
+	}, passes: true, want: `warning: in no run did cook produce, commit, call a program or call Do before Calm`},
 
 	"no fault is needed": {test: func(t *testing.T) {
 		Explore(t, func(r *Run) { r.Start(small()...); r.Log("a hint"); r.Error("wrong") })
@@ -88,6 +88,9 @@ var searches = map[string]struct {
 	"inside Virtual":   {test: func(t *testing.T) { Virtual(t, func(t *testing.T) { Explore(t, bank) }) }, want: `call them outside Virtual`},
 	"the real test": {test: func(t *testing.T) { Explore(t, func(r *Run) { transfers(r, func() { t.Error("interrupted") }) }) },
 		want: `(?s)used the \*testing.T instead of its Run.*` + crashBetweenSteps},
+
+	"a client of the real test": {test: func(t *testing.T) { Explore(t, func(r *Run) { franz.Client(t, r.Start(small()...)) }) },
+		want: `^ *explore_test.go:\d+: this call runs in virtual time, but has got the \*testing.T from outside it; in a story pass r`},
 
 	"a panic in another goroutine": {test: func(t *testing.T) {
 		Explore(t, func(r *Run) { transfers(r, func() { go panic("unbalanced"); select {} }) })

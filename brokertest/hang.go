@@ -19,7 +19,7 @@ const (
 	franzGo   = "github.com/twmb/franz-go/"
 	franzPoll = franzGo + "pkg/kgo.(*Client).Poll"
 
-	noDialHint = "no client has dialled through Cluster.Dial. In virtual time that is the only way to reach the cluster: " +
+	noDialHint = "no client has dialled through Cluster.Dial. In virtual time, only Exec reaches the cluster without it: " +
 		"give each client that function, as in kgo.Dialer(c.Dial)"
 )
 
@@ -33,6 +33,7 @@ func (h hang) causes() (causes []string) {
 		causes = append(causes, noDialHint)
 	}
 	for _, j := range h.journals {
+		causes = append(causes, j.allHints()...)
 		if e, ok := j.underMinISR(); ok {
 			causes = append(causes, event.Narrate(e)+". Producers retry until a replica is back in sync: "+
 				"start or heal its broker, lower min.insync.replicas, or give the producer a delivery timeout")

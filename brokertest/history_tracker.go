@@ -24,6 +24,7 @@ type consumerTracker struct {
 
 	history func(group string) *history.Group // returns nil if the group has no history
 	notef   func(format string, args ...any)  // adds a line to the timeline of a Run; nil in other tests
+	hint    func(sentence string)             // keeps a possible cause for the case that the test fails
 
 	mu      sync.Mutex
 	clock   int // logical clock that counts the commits
@@ -33,6 +34,9 @@ type consumerTracker struct {
 	pending map[string][]pendingCommit                       // by transactional id: the commits of its open transaction
 
 	unconfirmed []unconfirmedMove
+
+	initialLogEnds map[brokersim.TopicPartition]int64
+	skips          int // how many were reported
 }
 
 // A pendingCommit takes effect if its transaction commits.
@@ -69,6 +73,7 @@ type consumer struct {
 
 type trackedPartition struct {
 	owner      *consumer // the newest; nil: none
+	reader     *consumer // the newest owner that has fetched
 	moves      []trackedMove
 	fetched    int64 // the offset of the owner's newest fetch
 	outOfRange bool  // the owner's newest fetch was below the log start
@@ -211,6 +216,9 @@ func (t *consumerTracker) trackFetch(by consumption.Sender, tp brokersim.TopicPa
 		}
 		if offset == t.logs[tp].start && offset < p.floor && p.fetched >= p.floor {
 			name, committed = p.owner.Name, p.floor
+		}
+		if skip := t.skipOf(p, tp, offset); skip != "" && t.hint != nil {
+			t.hint(skip)
 		}
 		below := offset < t.logs[tp].start
 		if len(p.moves) == 0 || p.outOfRange && !below {

@@ -24,6 +24,7 @@ type journal struct {
 	total    int                        // how many entries there were since the cluster was ready
 	problems map[string]brokersim.Event // the event of each unresolved problem, by node, fault or partition
 	dials    func() int                 // nil until the cluster is ready
+	hints    []string                   // what may have caused a failure, with the remedy
 }
 
 // An entry is an event, with a count of the similar events that followed for other partitions of its topic. Without
@@ -86,6 +87,18 @@ func (j *journal) record(e brokersim.Event) {
 	case event.TopicDeleted:
 		maps.DeleteFunc(j.problems, func(_ string, was brokersim.Event) bool { return was.Topic == e.Topic })
 	}
+}
+
+func (j *journal) addHint(sentence string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.hints = append(j.hints, sentence)
+}
+
+func (j *journal) allHints() []string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.hints)
 }
 
 // neverDialed reports whether the cluster is ready and no client has called its Dial.

@@ -77,6 +77,9 @@ func (r *report) capture(c *brokersim.Cluster) {
 	if r.virtual && r.journal.neverDialed() {
 		fmt.Fprintln(&b, noDialHint)
 	}
+	for _, hint := range r.journal.allHints() {
+		fmt.Fprintln(&b, hint)
+	}
 	var dump bytes.Buffer
 	if r.recorder != nil {
 		c.Dump(&dump)

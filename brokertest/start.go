@@ -56,12 +56,17 @@ type C struct {
 // includes. The given options win over Start's own.
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
+	if waiting.IsOuterTest(tb) {
+		tb.Fatalf("%s", waiting.OuterTest)
+	}
 	c := &C{tb: tb, virtual: inBubble(), eventTracker: newEventTracker()}
 	c.consumers = newConsumerTracker(c.histories.existing)
 	c.report = newReport(tb, c.virtual)
 	if run := runOf(tb); run != nil { // a run has its own watchdog
 		c.consumers.notef = run.Notef
+		c.consumers.hint = func(sentence string) { run.Hintf("%s", sentence) }
 	} else {
+		c.consumers.hint = c.report.journal.addHint
 		if !c.virtual {
 			tb.Cleanup(watch(tb)) // runs after the cleanups registered later, which may hang too
 		}
@@ -87,6 +92,7 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	c.report.journal.ready(cluster)
 	s := c.Snapshot()
 	c.initialTopics, c.initialLogEnds = topics(s), logEnds(s)
+	c.consumers.startAt(c.initialLogEnds)
 	tb.Cleanup(c.cleanUp)
 	return c
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/internal/kgohook"
+	"github.com/brokersim/brokersim/internal/waiting"
 )
 
 // A Cluster is a cluster, or one client's link to it.
@@ -67,7 +68,7 @@ func Opts(c Cluster, more ...kgo.Opt) []kgo.Opt {
 // Client returns a client with [Opts] that is closed when the test ends.
 func Client(tb TB, c Cluster, more ...kgo.Opt) *kgo.Client {
 	tb.Helper()
-	life, end := cancelableContextOpt()
+	life, end := cancelableContextOpt(tb)
 	cl, err := kgo.NewClient(append(Opts(c, life), more...)...)
 	if err != nil {
 		tb.Fatalf("franz-go rejects the options: %v", err)
@@ -80,7 +81,7 @@ func Client(tb TB, c Cluster, more ...kgo.Opt) *kgo.Client {
 // committed. The options must name a transactional id, a group and its topics.
 func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
 	tb.Helper()
-	life, end := cancelableContextOpt()
+	life, end := cancelableContextOpt(tb)
 	s, err := kgo.NewGroupTransactSession(append(Opts(c, life, kgo.FetchIsolationLevel(kgo.ReadCommitted())), more...)...)
 	if err != nil {
 		tb.Fatalf("franz-go rejects the options: %v", err)
@@ -92,7 +93,11 @@ func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
 // cancelableContextOpt returns a context option for a client, and a function that closes that client. A group member
 // that is killed or cut off would try for a minute to commit and leave its group, so end cancels the context after
 // timeout.
-func cancelableContextOpt() (life kgo.Opt, end func(*kgo.Client)) {
+func cancelableContextOpt(tb TB) (life kgo.Opt, end func(*kgo.Client)) {
+	tb.Helper()
+	if waiting.IsOuterTest(tb) {
+		tb.Fatalf("%s", waiting.OuterTest)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return kgo.WithContext(ctx), func(cl *kgo.Client) {
 		defer cancel()

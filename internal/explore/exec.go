@@ -200,7 +200,7 @@ func (s *system) Hostname() string { return s.process.program.name }
 // RejectChild returns the error of os.StartProcess.
 func (s *system) RejectChild(name string) error {
 	defer exact.Leave()()
-	s.process.program.run.hintf("%s starts the child process %.80q, which cannot run in virtual time; "+
+	s.process.program.run.Hintf("%s starts the child process %.80q, which cannot run in virtual time; "+
 		"replace it with a function in the test", s.Hostname(), name)
 	return &os.PathError{Op: "fork/exec", Path: name, Err: errors.ErrUnsupported}
 }

@@ -23,8 +23,8 @@ func (r *Run) failUsage(text string) {
 // maxHints is how many hints a run keeps.
 const maxHints = 10
 
-// hintf adds a sentence that is shown if the run fails.
-func (r *Run) hintf(format string, args ...any) {
+// Hintf adds a sentence that is shown if the run fails.
+func (r *Run) Hintf(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if text := fmt.Sprintf(format, args...); len(r.outcome.Hints) < maxHints && !slices.Contains(r.outcome.Hints, text) {
@@ -136,21 +136,21 @@ func (p *program) noteHints() {
 	current, unreachable, dialedBefore := p.current, p.unreachable, p.dialedBefore
 	p.mu.Unlock()
 	if p.wantsBrokers.Load() && !p.everDialed() {
-		r.hintf("%s", missingDialer(p.name))
+		r.Hintf("%s", missingDialer(p.name))
 		r.mu.Lock()
 		r.outcome.Survey.Unconnected = append(r.outcome.Survey.Unconnected, p.name)
 		r.mu.Unlock()
 	}
 	if p.command != nil && p.running() != nil && dialedBefore && !current.dialed.Load() && time.Since(current.began) > 10*time.Second {
-		r.hintf("%s has not connected since it started again, so it may use a client whose goroutines have ended. %s", p.name, globalsRemedy)
+		r.Hintf("%s has not connected since it started again, so it may use a client whose goroutines have ended. %s", p.name, globalsRemedy)
 	}
 	for _, e := range unreachable {
 		h, _, known := r.hosts.find(e.name)
 		switch {
 		case e.port == "" && !known:
-			r.hintf("%s looks up %.80q, which is neither the cluster nor a program; start a substitute with that name with Exec", p.name, e.name)
+			r.Hintf("%s looks up %.80q, which is neither the cluster nor a program; start a substitute with that name with Exec", p.name, e.name)
 		case e.port != "" && !slices.Contains(h.ports, e.port) && (!isLocalhost(e.name) || r.hosts.local(p, e.port) == nil):
-			r.hintf("%s connects to %.80q, where no program of the story listens; a real server cannot run in virtual time, "+
+			r.Hintf("%s connects to %.80q, where no program of the story listens; a real server cannot run in virtual time, "+
 				"so start a substitute with Exec", p.name, net.JoinHostPort(e.name, e.port))
 		}
 	}

@@ -212,7 +212,7 @@ func (s *system) RejectSocket(protocol string) error {
 
 func (n processNetwork) rejectSocket(protocol string) error {
 	p := n.process.program
-	p.run.hintf("%s opens a %.20q socket in a way that the simulation does not have; "+
+	p.run.Hintf("%s opens a %.20q socket in a way that the simulation does not have; "+
 		"use net.Dial or net.Listen with TCP, or turn that part of the program off", p.name, protocol)
 	return errors.ErrUnsupported
 }

@@ -22,6 +22,8 @@ type Outcome struct {
 	// Skipped is the story's reason for calling Skip, or "" if it did not.
 	Skipped string
 
+	// Crashed is true if the run's process has ended without an outcome, so that only Schedule, Failures and Hints are known.
+	Crashed bool
 	// NeedsProcess is true if the story has called Exec in a run that is not alone in its test binary. It was skipped then.
 	NeedsProcess bool
 

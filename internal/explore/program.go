@@ -132,7 +132,7 @@ func (p *program) start() *Process {
 		process.system = newSystem(process)
 		process.goroutines = exact.NewProcess(process.system, true)
 		process.firstOfRun = !p.run.hasCommand.Swap(true)
-		if p.current != nil {
+		if p.current != nil && p.current.output.lastLine() != "" {
 			p.output.add(p.run.stamp("(starts again)"))
 		}
 	case p.run.config.Processes:

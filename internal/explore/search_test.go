@@ -190,10 +190,10 @@ func TestSearch_StopsWhenTheTimeIsUp(t *testing.T) {
 func TestResult_WarnsOfWhatAProgramNeverDid(t *testing.T) {
 	commit := Point{"cook", sends, "TxnOffsetCommit"}
 	for want, points := range map[string][]Point{
-		"in no run did cook produce, commit or call Do": {fetch, rejoin},
-		"in no run did cook connect through":            {charge},
-		"in no run did cook commit before Calm":         {charge, rejoin},
-		"":                                              {commit, rejoin},
+		"in no run did cook produce, commit, call a program or call Do": {fetch, rejoin},
+		"in no run did cook connect through":                            {charge},
+		"in no run did cook commit before Calm":                         {charge, rejoin},
+		"":                                                              {commit, rejoin},
 	} {
 		result := Search{Kinds: Kinds, Runs: 3, Play: func(s Schedule, timeout time.Duration) Outcome {
 			o := model(func([]Fault) string { return "" })(s, timeout)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -174,6 +175,64 @@ func TestGo_AProgramThatBypassesItsDialerFailsTheSearch(t *testing.T) {
 					})
 				}, brokertest.Runs(2))
 			}), c.want)
+		})
+	}
+}
+
+func TestSearches_OfOneTestEachRunTheirOwnStory(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	output := clustertest.FailureOf(t, func() {
+		replay(t, "", func(r *brokertest.Run) { <-r.Exec("first", func() {}) })
+		replay(t, "", func(r *brokertest.Run) { <-r.Exec("second", func() { r.Error("the second story has run") }) })
+	})
+	require.Contains(t, output, "10 runs passed")
+	require.Contains(t, output, "the second story has run")
+}
+
+func TestSearch_WarnsOfAPanicOfTheRuntime(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	output := clustertest.FailureOf(t, func() {
+		brokertest.Explore(t, func(r *brokertest.Run) {
+			start(r)
+			var orders []int
+			<-r.Exec("app", func() {
+				defer func() { orders = append(orders, 1) }()
+				fmt.Println(orders[0])
+			})
+		}, brokertest.Runs(1))
+		t.Errorf("the search has failed: %v", t.Failed())
+	})
+	require.Contains(t, output, `warning: app has panicked with "runtime error: index out of range`)
+	require.Contains(t, output, "the search has failed: false")
+}
+
+// The first process reads from an empty topic, and crashes before it commits. Three records arrive before the second one starts.
+func TestFailure_NamesRecordsThatWereSkippedAtTheLatestOffset(t *testing.T) {
+	for name, offset := range map[string]kgo.Offset{"latest": kgo.NewOffset().AtEnd(), "earliest": kgo.NewOffset().AtStart()} {
+		t.Run(name, func(t *testing.T) {
+			output := failure(t, "at 5s: crash billing for 5s", func(r *brokertest.Run) {
+				var starts atomic.Int32
+				r.Exec("billing", func() {
+					starts.Add(1)
+					client, _ := kgo.NewClient(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(offset))
+					for {
+						client.PollFetches(context.Background())
+					}
+				})
+				time.Sleep(6 * time.Second)
+				shop, _ := kgo.NewClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+				franz.Write(r, shop, "orders", "a", "b", "c")
+				time.Sleep(time.Minute)
+				if starts.Load() > 1 {
+					r.Fatal("no bill")
+				}
+			})
+			require.Contains(t, output, "no bill")
+			if name == "latest" {
+				require.Contains(t, output, "billing has skipped offsets 0 to 2 of orders-0")
+			} else {
+				require.NotContains(t, output, "skipped")
+			}
 		})
 	}
 }
