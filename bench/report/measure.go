@@ -30,6 +30,9 @@ func measure(runs int, chosen []step) ([]byte, error) {
 		folder, tags := s.folderAndTags()
 		binary := filepath.Join(tmp, filepath.Base(folder)+tags+".test")
 		build := exec.Command("go", "test", "-c", "-tags", tags, "-o", binary, ".")
+		if module == overlayModule {
+			build = exec.Command("go", "run", "../cmd/brokersim", "test", "-c", "-o", binary, ".")
+		}
 		build.Dir, build.Stderr = folder, os.Stderr
 		if err := build.Run(); err != nil {
 			return nil, fmt.Errorf("building %s: %w", module, err)

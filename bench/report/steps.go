@@ -25,6 +25,9 @@ const (
 	taggedModule = ownModule + tagSeparator + "synctests"
 	tagSeparator = " -tags "
 
+	// overlayModule is ownModule, built by "brokersim test". Nothing reads the tag, which only tells the two builds apart.
+	overlayModule = ownModule + tagSeparator + "overlay"
+
 	// asTest, used as a benchtime, marks a test that prints benchmark lines, because only tests can run in virtual
 	// time. It runs on one core.
 	asTest = ""
@@ -41,6 +44,7 @@ var steps = []step{
 	{"disk", ownModule, "Fsync$", "0.3s"},
 	{"disk", ownModule, "CreateOnDisk$", "1x"},
 	{"search", taggedModule, "ASearchIsCheap$", asTest},
+	{"exec", overlayModule, "ExecIsCheap$", asTest},
 	{"start", ownModule, "Start$", "20x"},
 	{"edit", peersModule, "Edit$", "1x"},
 	{"idle", ownModule, "AnIdleHourIsCheap$", asTest},

@@ -117,6 +117,7 @@ var targets = slices.Concat([]target{
 	atMost(edits, "CPU time to compile, link and run the README's test, compared with the same on kfake", "cpu-ms/edit", edit+"brokersim", edit+"kfake", 2.5),
 
 	upperBoundTarget(costs, "CPU time of a run of the fault search, in ns", "ns/op", "Explore", 150e6),
+	atMost(costs, "CPU time of a run with Exec, compared with the same with Go", "ns/op", "Run/with=Exec", "Run/with=Go", 2),
 	upperBoundTarget(costs, "1,000 partitions with three replicas are created on disk, in ms", "create-ms", "CreateOnDisk", 1500),
 
 	ratio(crashes, "crash to ack, NATS JetStream compared with brokersim", "ms/failover", failover+"nats-r3", failover+"brokersim-rf3", 10),
