@@ -13,11 +13,10 @@ import (
 // allows one request in flight, so that retries should keep the order of a partition. Its start time is the key of each record.
 func saramaShop() {
 	count := flag.Int("orders", 40, "the number of orders")
-	idempotent := flag.Bool("idempotent", false, "use the idempotent producer")
 	flag.Parse()
 	config := sarama.NewConfig()
 	config.Net.MaxOpenRequests = 1
-	config.Producer.RequiredAcks, config.Producer.Idempotent = sarama.WaitForAll, *idempotent
+	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Retry.Max, config.Producer.Retry.Backoff = 100, 500*time.Millisecond
 	config.Producer.Partitioner = sarama.NewRoundRobinPartitioner
 	producer, err := sarama.NewAsyncProducer(brokers(), config)

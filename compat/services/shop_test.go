@@ -2,42 +2,58 @@ package services
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 )
 
+const shopOrders = 40
+
 // The shop keeps no state, so a crash or a restart would only make it begin again.
-func TestShop_Sarama(t *testing.T) { search(t, shop, brokertest.Without("crash", "restart")) }
+var shopFaults = brokertest.Without("crash", "restart")
 
-// shop requires that the producer ends, and that its last start has written every order. Retries may write an order twice,
-// but in each partition the first copies must be in order.
-func shop(r *brokertest.Run) {
-	const orders = 40
+func TestShop_WritesEveryOrder(t *testing.T) {
+	search(t, func(r *brokertest.Run) {
+		written := franz.Values(shop(r))
+		for i := range shopOrders {
+			require.Contains(r, written, strconv.Itoa(i))
+		}
+	}, shopFaults)
+}
+
+// A retry may write an order twice, but in each partition the first copies must be in order.
+func TestShop_KeepsTheOrder(t *testing.T) {
+	search(t, func(r *brokertest.Run) {
+		written, latest := map[int]bool{}, map[int32]int{}
+		for _, record := range shop(r) {
+			order, err := strconv.Atoi(string(record.Value))
+			require.NoError(r, err)
+			if written[order] {
+				continue
+			}
+			if order < latest[record.Partition] {
+				r.Fatalf("order %d comes after order %d in partition %d", order, latest[record.Partition], record.Partition)
+			}
+			written[order], latest[record.Partition] = true, order
+		}
+	}, shopFaults)
+}
+
+// shop waits until the producer has ended without an error, and returns the records of that last start.
+func shop(r *brokertest.Run) []*kgo.Record {
 	c := r.Start(topic("orders"))
-	<-r.Exec("shop", saramaShop, args(), brokertest.Args(fmt.Sprint("-orders=", orders)))
+	<-r.Exec("shop", saramaShop, args(), brokertest.Args(fmt.Sprint("-orders=", shopOrders)))
 	r.Calm()
-
-	records := franz.ReadAll(r, c, "orders")
-	lastStart := ""
+	records, lastStart := franz.ReadAll(r, c, "orders"), ""
+	require.NotEmpty(r, records)
 	for _, record := range records {
 		lastStart = max(lastStart, string(record.Key))
 	}
-	written, latest := map[int]bool{}, map[int32]int{}
-	for _, record := range records {
-		order, err := strconv.Atoi(string(record.Value))
-		require.NoError(r, err)
-		if string(record.Key) != lastStart || written[order] {
-			continue
-		}
-		if order < latest[record.Partition] {
-			r.Fatalf("order %d comes after order %d in partition %d", order, latest[record.Partition], record.Partition)
-		}
-		written[order], latest[record.Partition] = true, order
-	}
-	require.Len(r, written, orders, "acknowledged orders are missing")
+	return slices.DeleteFunc(records, func(record *kgo.Record) bool { return string(record.Key) != lastStart })
 }
