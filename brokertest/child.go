@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -89,6 +90,9 @@ func (p *player) playInChild(s explore.Schedule, timeout time.Duration, artifact
 	o, err := p.runChild(runRequest{p.t.Name(), p.call, s, timeout, artifactDir}, &printed)
 	report := crashReport(printed.text)
 	if err == nil {
+		if o.Fatal && report == "" && slices.ContainsFunc(o.Failures, func(f explore.Failure) bool { return f.Text == testFailed }) {
+			report = "The test has printed:\n" + lastLines(string(printed.text), maxCrashLines)
+		}
 		if o.Fatal && report != "" {
 			o.Failures = append(o.Failures, explore.Failure{Text: report})
 		}

@@ -131,8 +131,7 @@ func (p *player) playHere(s explore.Schedule, timeout time.Duration, artifactDir
 		result.Schedule = s
 		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: hang})
 	case !p.failedBefore && p.t.Failed():
-		const text = "the test itself has failed during a run: through a data race, or because the story used the *testing.T instead of its Run"
-		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: text})
+		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: testFailed})
 	case result.Failed() && result.Failures[0].Text == missingTag:
 		result.Fatal, result.Failures = true, []explore.Failure{{Text: missingTag, Usage: true}}
 	}
@@ -160,6 +159,8 @@ func (p *player) track(s *explore.Schedule) (done func()) {
 		})
 	}
 }
+
+const testFailed = "the test itself has failed during a run: through a data race, or because the story used the *testing.T instead of its Run"
 
 const missingTag = `run this test with "go test -tags synctests" or "brokersim test". ` +
 	"Without the tag, franz-go's group consumer holds a mutex while it waits, which stops virtual time"

@@ -81,7 +81,6 @@ var quotes = withTableQuotes(map[string]quote{
 	"share-classic-kfake": ratioQuote("records/s", shareGroup, "share/system=kfake", "classic/system=kfake"),
 	"share-2000":          ratioQuote("records/s", shareGroup, "share-2000/system="+rf3, "classic/system="+rf3),
 	"share-2000-kfake":    ratioQuote("records/s", shareGroup, "share-2000/system=kfake", "classic/system=kfake"),
-	"exec":                {figure{"Run/with=Exec", "ns/op"}, nanos},
 	"exec-go":             ratioQuote("ns/op", "Run/with=", "Exec", "Go"),
 	"search":              {figure{"Explore", "ns/op"}, nanos},
 	"create-disk":         {figure{"CreateOnDisk", "create-ms"}, millis},

@@ -18,7 +18,7 @@ func joinFranz(opts ...kgo.Opt) join {
 			kgo.SessionTimeout(session), kgo.HeartbeatInterval(interval), kgo.MetadataMinAge(interval), kgo.AutoCommitMarks(),
 		}, append(opts, instance(s)...)...)...)
 		require.NoError(t, err)
-		ctx, stop := context.WithCancel(context.Background())
+		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() {
 			defer close(done)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brokersim/brokersim/internal/exact"
@@ -78,7 +79,10 @@ func (c *conn) checkUser() {
 }
 
 func (p *Process) failGlobal(what string) {
-	p.program.run.record(Failure{Text: what + ". " + globalsRemedy, Check: "a package-level variable"})
+	const check = "a package-level variable"
+	if !slices.ContainsFunc(p.program.run.Outcome().Failures, func(f Failure) bool { return f.Check == check }) {
+		p.program.run.record(Failure{Text: what + ". " + globalsRemedy, Check: check})
+	}
 	p.program.run.abort()
 }
 
@@ -133,7 +137,7 @@ func (p *program) everDialed() bool {
 func (p *program) noteHints() {
 	r := p.run
 	p.mu.Lock()
-	current, unreachable, dialedBefore := p.current, p.unreachable, p.dialedBefore
+	current, unreachable, dialedBefore, waits := p.current, p.unreachable, p.dialedBefore, p.waits
 	p.mu.Unlock()
 	if p.wantsBrokers.Load() && !p.everDialed() {
 		r.Hintf("%s", missingDialer(p.name))
@@ -144,6 +148,9 @@ func (p *program) noteHints() {
 	if p.command != nil && p.running() != nil && dialedBefore && !current.dialed.Load() && time.Since(current.began) > 10*time.Second {
 		r.Hintf("%s has not connected since it started again, so it may use a client whose goroutines have ended. %s", p.name, globalsRemedy)
 	}
+	if p.command != nil && slices.ContainsFunc(waits, func(w Wait) bool { return strings.Contains(w.Text, "kafka-go.(*connPool).sendRequest") }) {
+		r.Hintf("%s waits for a Transport of kafka-go. If that is kafka.DefaultTransport, a crash has stopped its goroutines. %s", p.name, globalsRemedy)
+	}
 	for _, e := range unreachable {
 		h, _, known := r.hosts.find(e.name)
 		switch {
@@ -151,7 +158,7 @@ func (p *program) noteHints() {
 			r.Hintf("%s looks up %.80q, which is neither the cluster nor a program; start a substitute with that name with Exec", p.name, e.name)
 		case e.port != "" && !slices.Contains(h.ports, e.port) && (!isLocalhost(e.name) || r.hosts.local(p, e.port) == nil):
 			r.Hintf("%s connects to %.80q, where no program of the story listens; a real server cannot run in virtual time, "+
-				"so start a substitute with Exec", p.name, net.JoinHostPort(e.name, e.port))
+				"so start a substitute with Exec. The cluster is at port 9092", p.name, net.JoinHostPort(e.name, e.port))
 		}
 	}
 }

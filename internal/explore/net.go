@@ -240,7 +240,7 @@ func (s storyNetwork) network() (processNetwork, bool) {
 
 func (s storyNetwork) Simulates(name, port string) bool {
 	n, ok := s.network()
-	return ok && n.Simulates(name, port)
+	return ok && (s.run.config.Alone || n.Simulates(name, port)) // a program may not listen yet, and a real server must not answer for it
 }
 
 func (s storyNetwork) Lookup(name string) (net.IP, error) {

@@ -86,7 +86,7 @@ func TestDocumentsQuoteCodeThatRuns(t *testing.T) {
 	sources := []string{
 		"examples/first-test/service_test.go", "compat/clients/settings_test.go",
 		"examples/first-test/orders_test.go", "examples/first-test/transactions_test.go", "examples/first-test/lock_test.go",
-		"internal/repotest/docs_faults_test.go", "example_test.go", "examples/find-the-bug/findthebug/story.go",
+		"internal/repotest/docs_faults_test.go", "example_test.go", "examples/find-the-bug/findthebug/story.go", "examples/billing-service/billing_test.go",
 		"compat/registry/registry_test.go", "compat/rocketmq/first_test.go",
 		"scenarios/security/acls_test.go",
 	}

@@ -236,3 +236,22 @@ func TestFailure_NamesRecordsThatWereSkippedAtTheLatestOffset(t *testing.T) {
 		})
 	}
 }
+
+func TestFailure_ShowsWhatTheStoryHasToldTheOuterTest(t *testing.T) {
+	require.Contains(t, failure(t, "", func(r *brokertest.Run) {
+		<-r.Exec("app", func() {})
+		t.Error("the sum is wrong")
+	}), "the sum is wrong")
+}
+
+func TestStory_ReachesNoRealServer(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	server, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer server.Close()
+	replay(t, "", func(r *brokertest.Run) {
+		<-r.Exec("app", func() {})
+		_, err := net.Dial("tcp", server.Addr().String())
+		require.ErrorContains(r, err, "refused")
+	})
+}
