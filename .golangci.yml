@@ -30,7 +30,7 @@ linters:
         - fmt.Fprintf
         - fmt.Fprintln
         - fmt.Fprint
-        - github.com/brokersim/brokersim/internal/clock.Sleep # a loop may ask its context by itself
+        - github.com/brokersim/brokersim/internal/base/clock.Sleep # a loop may ask its context by itself
   exclusions:
     rules:
       # What is being given up has nothing left to say.

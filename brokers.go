@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/decommission"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/kafka/decommission"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/machine"
 	"github.com/brokersim/brokersim/internal/rocketmq"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
 

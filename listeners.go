@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+	"github.com/brokersim/brokersim/internal/sim/network"
 	"github.com/brokersim/brokersim/metadata"
 )
 

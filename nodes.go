@@ -11,9 +11,9 @@ import (
 	"github.com/brokersim/brokersim/broker"
 	"github.com/brokersim/brokersim/coordinator"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/acl"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/security/acl"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+	"github.com/brokersim/brokersim/internal/sim/network"
 	"github.com/brokersim/brokersim/metadata"
 )
 

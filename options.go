@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
 

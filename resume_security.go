@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/acl"
+	"github.com/brokersim/brokersim/internal/security/acl"
 )
 
 // Prune makes New delete the users and ACLs that an earlier start on the same [DataDir] took from [User] and [ACLs],

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 // A typoFlag lets a condition notify Wait that a name is probably mistyped. It is stored in the snapshot because a

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/waiting"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/search/waiting"
 )
 
 // ErrClosed says that the cluster was closed while the caller was waiting.

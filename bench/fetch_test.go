@@ -20,7 +20,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/partition"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/wire"

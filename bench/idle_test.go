@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 // TestAnIdleHourIsCheap measures the CPU time of one virtual hour on one core, compared with an hour of plain timers.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/kgohook"
+	"github.com/brokersim/brokersim/internal/kafka/kgohook"
 )
 
 // BenchmarkTransactions measures a transaction of 100 records of 100 bytes, from its start until the commit response,

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/bench/internal/workload"
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 	"github.com/brokersim/brokersim/partition/batchtest"
 	"github.com/brokersim/brokersim/partition/record"
 )

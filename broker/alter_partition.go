@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/broker/internal/worker"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 	"github.com/brokersim/brokersim/wire"

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/broker/internal/fetch"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/replication"

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/sim/network"
 )
 
 // idlePair runs a test with broker 2 as the idle follower of broker 1. fetches counts its requests.

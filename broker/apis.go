@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/consumergroup"
-	"github.com/brokersim/brokersim/internal/permit"
+	"github.com/brokersim/brokersim/internal/security/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

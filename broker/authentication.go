@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/acl"
-	"github.com/brokersim/brokersim/internal/auth"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/permit"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/security/acl"
+	"github.com/brokersim/brokersim/internal/security/auth"
+	"github.com/brokersim/brokersim/internal/security/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

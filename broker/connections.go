@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/quota"
 	"github.com/brokersim/brokersim/wire"

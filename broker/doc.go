@@ -48,7 +48,7 @@
 //     the leader in a follower's fetch. If that checkpoint is lost, the restart is unclean.
 //   - A disk failure stops the broker, through Config.Failed. So does corruption in the log of a leader that another
 //     replica can replace. Nothing is retried.
-//   - Work that a timer starts passes the gate (package internal/gate, which blocks while the broker is paused)
+//   - Work that a timer starts passes the gate (package internal/base/gate, which blocks while the broker is paused)
 //     before it decides anything. So a resumed broker acts on current state.
 //   - Package groups handles the requests of consumer groups, and package fetch handles Fetch. Package logdir owns the
 //     disk, and lists its files. Package hosted has the table of replicas.

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/consumergroup"
-	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 	"github.com/brokersim/brokersim/partition/batchtest"
 	"github.com/brokersim/brokersim/partition/record"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/wire"
 )
 

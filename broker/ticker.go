@@ -7,7 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/broker/internal/worker"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // sweepEvery is how often the ticker ticks every replica, queued or not, in case one was missed. It is long because

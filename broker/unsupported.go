@@ -16,7 +16,7 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/openfiles"
+	"github.com/brokersim/brokersim/internal/base/openfiles"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

@@ -4,11 +4,11 @@ import (
 	"fmt"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/invariant"
+	"github.com/brokersim/brokersim/internal/check/invariant"
 	"github.com/brokersim/brokersim/metadata"
 )
 
-// CheckInvariants fails the test if the cluster currently violates one of the rules of internal/invariant. Logs
+// CheckInvariants fails the test if the cluster currently violates one of the rules of internal/check/invariant. Logs
 // must agree below the high watermark, each epoch must have one leader, the ISR and ELR must be valid, and no high
 // watermark may be above what its replicas hold. In groups, no partition may have two owners, each must have one
 // when a generation is Stable, and no offset may be committed beyond a high watermark. No transaction may hang, or

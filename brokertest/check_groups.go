@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/invariant"
+	"github.com/brokersim/brokersim/internal/check/invariant"
 )
 
 // Unruly declares that the clients of these groups may misbehave: they may commit offsets that they have not read,

@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/history"
-	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // A commit beyond the last record is reported at the end of the test, unless the

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/invariant"
+	"github.com/brokersim/brokersim/internal/check/invariant"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // NewChecked is [brokersim.New] for a program that is not a Go test, but wants to check the cluster's invariants.

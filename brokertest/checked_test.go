@@ -8,7 +8,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // environmentOption is an option that captures the cluster's environment, so that a test can forge events.

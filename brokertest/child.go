@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/exact"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // Each run of a story that calls Exec takes place in a child process, because nothing else resets the package-level

@@ -8,7 +8,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/invariant"
+	"github.com/brokersim/brokersim/internal/check/invariant"
 )
 
 // An eventTracker receives every event of a cluster and keeps what the checks need. The cluster itself retains only

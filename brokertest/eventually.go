@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/waiting"
+	"github.com/brokersim/brokersim/internal/search/waiting"
 )
 
 // Eventually is like [C.Must] for a condition on the program under test. It polls holds until that returns true,

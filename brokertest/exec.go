@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // Exec runs the unchanged main function of a service as a program with that name. It needs "brokersim test".

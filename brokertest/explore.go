@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/crashnote"
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/crashnote"
+	"github.com/brokersim/brokersim/internal/search/exact"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // Explore searches for faults that make a story fail. A story starts a cluster with [Run.Start] and the programs under

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/exact"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // This file writes the output of a failed Explore or Replay: the story's failure, the faults, the call of Replay, and

@@ -16,7 +16,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/clients/franz"
-	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 // transfers is a story whose program moves money in two steps. onRestart, if not nil, is called when the program finds that

@@ -17,8 +17,8 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/clients/franz"
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 // hangs are tests that never finish, each with a pattern that its diagnosis must match.

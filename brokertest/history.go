@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 
 	"github.com/brokersim/brokersim/history"
-	"github.com/brokersim/brokersim/internal/consumption"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
+	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // histories holds the histories that a test's clients report to.

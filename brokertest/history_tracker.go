@@ -12,8 +12,8 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/history"
-	"github.com/brokersim/brokersim/internal/consumption"
-	"github.com/brokersim/brokersim/internal/sharecheck"
+	"github.com/brokersim/brokersim/internal/check/sharecheck"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // A consumerTracker follows the consumers of every group from the cluster's side: their assignments, commits and

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/consumption"
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // CaughtUp returns a condition that holds when the group has committed past every record of these topics, and no

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // This file follows the members of KIP-848 groups by their heartbeats. It checks the protocol from what members and

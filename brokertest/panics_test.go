@@ -8,7 +8,7 @@ import (
 
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // The broker is restarted after the panics, so its own count of them is zero when the test ends.

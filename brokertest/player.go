@@ -13,9 +13,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/crashnote"
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/crashnote"
+	"github.com/brokersim/brokersim/internal/search/exact"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // A player executes the runs of one story, each in a synctest bubble of its own.

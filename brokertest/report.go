@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/exact"
+	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/page"
 )
 

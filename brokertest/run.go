@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/explore"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // A Run is one execution of a story by [Explore] or [Replay], in virtual time. Pass it wherever a test's *testing.T would

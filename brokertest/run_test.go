@@ -19,7 +19,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/nearest"
-	"github.com/brokersim/brokersim/internal/waiting"
+	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/search/waiting"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // TB is the part of testing.TB that this package needs, so that other test

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 // Virtual runs f in a testing/synctest bubble, where time is virtual. A sleep takes only the CPU time that the

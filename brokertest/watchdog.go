@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // A watchdog ends the wait for a run whose virtual time stands still, and explains why. It runs outside the run's bubble.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 // A watcher prints a diagnosis if a test is still running shortly before go test times out. It does not fail the

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 )
 
 // A Group is the state machine of one group on the active coordinator. Its methods take an event and the

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
 

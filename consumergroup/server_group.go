@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/patterns"
+	"github.com/brokersim/brokersim/internal/kafka/patterns"
 	"github.com/brokersim/brokersim/metadata"
 )
 

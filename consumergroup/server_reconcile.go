@@ -3,7 +3,7 @@ package consumergroup
 import (
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/patterns"
+	"github.com/brokersim/brokersim/internal/kafka/patterns"
 	"github.com/brokersim/brokersim/metadata"
 )
 

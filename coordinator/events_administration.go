@@ -7,7 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/auth"
+	"github.com/brokersim/brokersim/internal/security/auth"
 	"github.com/brokersim/brokersim/metadata"
 )
 

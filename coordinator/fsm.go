@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 	"github.com/brokersim/brokersim/zookeeper"

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/consumergroup"
-	"github.com/brokersim/brokersim/internal/acl"
-	"github.com/brokersim/brokersim/internal/heartbeat"
+	"github.com/brokersim/brokersim/internal/kafka/heartbeat"
+	"github.com/brokersim/brokersim/internal/security/acl"
 )
 
 // subscribers holds, for each regular expression of a group, the member whose rights apply.

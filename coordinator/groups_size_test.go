@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -9,7 +9,7 @@ import (
 	"io/fs"
 	"iter"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // A journal is one file of numbered batches. Each batch is written and synced

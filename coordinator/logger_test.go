@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/gate"
+	"github.com/brokersim/brokersim/internal/base/gate"
 )
 
 // Raft's routine election messages are not logged as warnings, because they would distract from the cause of a

@@ -12,9 +12,9 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/acl"
-	"github.com/brokersim/brokersim/internal/heartbeat"
-	"github.com/brokersim/brokersim/internal/permit"
+	"github.com/brokersim/brokersim/internal/kafka/heartbeat"
+	"github.com/brokersim/brokersim/internal/security/acl"
+	"github.com/brokersim/brokersim/internal/security/permit"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

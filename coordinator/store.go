@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // raftStorage is everything that Raft persists: its log, its term and vote, and its snapshots. Every write is durable

@@ -16,8 +16,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
-	"github.com/brokersim/brokersim/internal/gate"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/base/gate"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // boltStore keeps Raft's log, term and vote in one bbolt database file, caches the newest entries in memory, and

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/gate"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/base/gate"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // unstartedNode returns a node that is configured with a directory but not started.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/coordinator/state"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -30,7 +30,7 @@ import (
 	"github.com/brokersim/brokersim/examples/unclean/unclean"
 	"github.com/brokersim/brokersim/examples/work-queue/workqueue"
 	"github.com/brokersim/brokersim/examples/zookeeper/watcher"
-	"github.com/brokersim/brokersim/internal/fold"
+	"github.com/brokersim/brokersim/internal/base/fold"
 )
 
 // An Example is a narrated demonstration on a cluster. Run writes the narration to out as it happens, and

@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/docs"
-	"github.com/brokersim/brokersim/internal/fold"
+	"github.com/brokersim/brokersim/internal/base/fold"
 	"github.com/brokersim/brokersim/page"
 )
 

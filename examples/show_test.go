@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/docs"
 	"github.com/brokersim/brokersim/examples/internal/story"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 var shortExample = Example{"short", "", func(_ context.Context, out io.Writer, _ ...brokersim.Option) (story.Outcome, error) {

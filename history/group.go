@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // A Group is the history of one consumer group. The zero value is the history of a group without members that

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // Broken checks the history and returns an error for every violation, short enough for the message of a failed

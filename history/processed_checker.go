@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/consumption"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // errUndelivered means that a group has committed past a record that no member received.

@@ -1,6 +1,6 @@
 package metadata
 
-import "github.com/brokersim/brokersim/internal/ordered"
+import "github.com/brokersim/brokersim/internal/base/ordered"
 
 // Version is the first byte of every encoding: of deltas, images and commands. It must be raised
 // when the meaning of the bytes changes; the tests that compare with testdata/golden.txt fail then.

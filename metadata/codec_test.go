@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 var (

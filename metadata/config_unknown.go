@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 // unknownConfig returns the ErrInvalidConfig for a name that the scope does not have.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // A Delta is one change to an Image. All deltas of a command are numbered with the command's

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 // A Feature is a part of the protocol that has levels, of which the cluster has finalized one

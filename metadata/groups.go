@@ -3,7 +3,7 @@ package metadata
 import (
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // Limits on the stored metadata of one group.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // NoLeader represents the leader of a partition that has none, and for a last known leader that is

@@ -3,7 +3,7 @@ package metadata
 import (
 	"iter"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // A tree is a sorted map whose copies share the nodes that neither has changed. A nil tree is empty and can be read.

@@ -18,7 +18,7 @@
 //	 "set": {"parts": {"orders-0": {"leader": 2, "epoch": 1}}}}
 //
 // The Recorder has two sources, and is called by both on the goroutines of the cluster. Events report decisions, such
-// as elections, and fold turns them into patches. The trace (internal/trace) reports each batch that is appended,
+// as elections, and fold turns them into patches. The trace (internal/observe/trace) reports each batch that is appended,
 // copied, acknowledged or fetched. It updates counters and the histories of recent batches, and flush writes their
 // changes to a line before each line of narration. So the state is exact at every step, although most batches get no
 // line. The viewer's scripts only apply patches and draw.

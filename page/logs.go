@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 )
 
 // A recordID identifies a record. All replicas that have an offset in the same leader epoch have the same record there.

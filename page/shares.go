@@ -1,7 +1,7 @@
 package page
 
 import (
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 )
 
 // This file takes the trace entries of share groups. Their start offsets are kept like committed offsets.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 )
 

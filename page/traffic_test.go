@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // A recorded is a cluster in virtual time with the partition orders-0, and its recorder.

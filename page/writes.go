@@ -3,7 +3,7 @@ package page
 import (
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

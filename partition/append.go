@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/slab"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/base/slab"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 )

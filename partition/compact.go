@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/errno"
+	"github.com/brokersim/brokersim/internal/base/errno"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/compaction"
 	"github.com/brokersim/brokersim/partition/record"

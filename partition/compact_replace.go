@@ -3,7 +3,7 @@ package partition
 import (
 	"syscall"
 
-	"github.com/brokersim/brokersim/internal/errno"
+	"github.com/brokersim/brokersim/internal/base/errno"
 	"github.com/brokersim/brokersim/partition/segment"
 )
 

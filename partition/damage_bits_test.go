@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/testmain"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 	"github.com/brokersim/brokersim/partition/batchtest"

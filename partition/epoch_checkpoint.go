@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/brokersim/brokersim/internal/errno"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/base/errno"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // epochFile has the leader epochs. Its name and its format are Kafka's: the version, the number

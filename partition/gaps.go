@@ -4,7 +4,7 @@ import (
 	"path"
 	"sync/atomic"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/partition/segment"
 )
 

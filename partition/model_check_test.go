@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 	"github.com/brokersim/brokersim/partition"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/brokersim/brokersim/internal/errno"
+	"github.com/brokersim/brokersim/internal/base/errno"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/partition/segment"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

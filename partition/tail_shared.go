@@ -3,7 +3,7 @@ package partition
 import (
 	"sync"
 
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

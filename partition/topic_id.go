@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"path"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 )
 

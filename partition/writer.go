@@ -4,8 +4,8 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/brokersim/brokersim/internal/slab"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/base/slab"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // A writerLock is held by the goroutine that writes to the files of a log, for as long as the disk takes. Other

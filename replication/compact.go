@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/errno"
+	"github.com/brokersim/brokersim/internal/base/errno"
 	"github.com/brokersim/brokersim/partition"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 )
 
 // A catchUp tracks a follower's state relative to its leader during one leader epoch, based on fetch responses.

@@ -8,7 +8,7 @@ package replication
 import (
 	"cmp"
 
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 )
 
 // Nearest returns the preferred read replica for a consumer in rack that reads at offset. ok is false if the

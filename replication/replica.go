@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/guard"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 )
 
 // A Throttle limits the bytes per second that a broker fetches for replicas that are catching up (KIP-73). All

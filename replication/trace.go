@@ -3,7 +3,7 @@ package replication
 import (
 	"context"
 
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 )

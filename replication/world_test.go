@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/coordinator/state"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/invariant"
+	"github.com/brokersim/brokersim/internal/check/invariant"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -5,7 +5,7 @@
 // and their replication, timings, segment sizes, producers and readers (consumers), and which faults
 // are enabled. Every seed enables different faults, because a fault that is always present hides
 // bugs that only show without it. The seed also determines a schedule of these faults, several at a time.
-// Package internal/explore, which also implements brokertest.Explore, injects them while producers write, readers read
+// Package internal/search/explore, which also implements brokertest.Explore, injects them while producers write, readers read
 // and a monitor inspects all nodes:
 //
 //	            ┌── producers ──► History ◄── readers
@@ -23,7 +23,7 @@
 //   - Two readers never see different records at an offset. No reader goes back,
 //     skips a record, or is told that what it has read is gone.
 //   - A record that was sent after another one's ack comes after it in the log.
-//   - The rules of internal/invariant hold. Every replica that may lead has all that was
+//   - The rules of internal/check/invariant hold. Every replica that may lead has all that was
 //     committed, epochs increase, and no high watermark goes back while its leader leads.
 //   - A topic that is deleted and recreated (Plan.Guest) has no records of its earlier incarnations,
 //     and a broker that missed some of them copes with the old logs on its disk.
@@ -46,7 +46,7 @@
 //     retention, and a group copies each record of one topic to another exactly once.
 //     No zombie commits, and no last stable offset goes back while its leader leads. A transaction that
 //     is open when all faults are healed ends within a timeout, a scan for timeouts and a round of markers.
-//   - With a share group (Plan.WithShareGroup), the rules of internal/sharecheck hold, also in topics with compaction or
+//   - With a share group (Plan.WithShareGroup), the rules of internal/check/sharecheck hold, also in topics with compaction or
 //     retention. At the end every record is final.
 //   - With SASL and ACLs (Plan.WithSecurity), while users and rights change, a client with a password or a right is never
 //     refused for lack of it, and the coordinator never acts for a client without the right. As in Kafka, a broker may
@@ -87,7 +87,7 @@
 // determines its targets. Clients crash and pause as their plan says, so shrinking does not change that.
 //
 // The tests also show that all of these checks can fail: they detect invalid
-// histories, and clusters with one guard of the protocol removed (internal/guard). The flag -mutant
+// histories, and clusters with one guard of the protocol removed (internal/base/guard). The flag -mutant
 // removes the guard with that number in any test of seeds.
 //
 // Start reading at run.go.

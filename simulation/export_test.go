@@ -7,7 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -4,7 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 

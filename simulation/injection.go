@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // An injection is one fault of the schedule while it is being carried out. Its seed determines its choices, except for

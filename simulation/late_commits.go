@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -3,7 +3,7 @@ package simulation_test
 import (
 	"testing"
 
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.RunVirtual(m) }

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // WithMoves returns the plan with partition reassignments in addition to all other faults,

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/guard"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 	"github.com/brokersim/brokersim/simulation"
 )
 

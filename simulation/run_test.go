@@ -11,8 +11,8 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/explore"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/search/explore"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 func TestPanicInAHandlerFailsTheRun(t *testing.T) {

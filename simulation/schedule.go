@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/explore"
+	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
 // A fault is one kind of fault. It chooses its targets itself, when it begins.

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/privileges"
+	"github.com/brokersim/brokersim/internal/dev/privileges"
 )
 
 // A privilege is something that a user may or may not do: log in, or perform an operation on a resource.

@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/explore"
-	"github.com/brokersim/brokersim/internal/guard"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
+	"github.com/brokersim/brokersim/internal/search/exact"
+	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/simulation"
 )
 
@@ -26,7 +26,7 @@ var (
 	from         = flag.Uint64("seed", 1, "the first of them")
 	scheduleText = flag.String("schedule", "", "the text of a schedule, which replaces the random faults of -seed")
 	shrinkTime   = flag.Duration("shrink", 2*time.Minute, "how long to shrink the schedule of a test's first failed seed")
-	mutantNumber = flag.Uint("mutant", 0, "the number of a guard of internal/guard to remove")
+	mutantNumber = flag.Uint("mutant", 0, "the number of a guard of internal/base/guard to remove")
 )
 
 // Whatever happens to a cluster at the same time, what was acknowledged is

@@ -3,7 +3,7 @@ package simulation_test
 import (
 	"testing"
 
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 	"github.com/brokersim/brokersim/simulation"
 )
 

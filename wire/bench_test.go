@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/network"
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
+	"github.com/brokersim/brokersim/internal/sim/network"
 )
 
 // BenchmarkRoundTrip measures a request and its response between two nodes, including encoding, transfer, decoding

@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"syscall"
 
-	"github.com/brokersim/brokersim/internal/errno"
+	"github.com/brokersim/brokersim/internal/base/errno"
 )
 
 // readAhead reads frames ahead of the handler, so it notices immediately when the client disconnects. It handles a

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 )
 
 // Fetch responses are encoded here because kmsg would copy the records. The bytes equal kmsg's in every version

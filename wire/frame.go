@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brokersim/brokersim/internal/slab"
+	"github.com/brokersim/brokersim/internal/base/slab"
 )
 
 const (

@@ -3,7 +3,7 @@ package wire
 import (
 	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // muted reports whether the latest reply has throttled the connection (Reply.Mute).

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // ServerConfig says what a [Server] serves.

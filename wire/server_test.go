@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/sim/network"
 )
 
 // A rig is a test server on a simulated network, with methods to connect and send requests. It runs in a synctest

@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/zookeeper/view"
 )
 

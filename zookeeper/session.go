@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/coordinator/znode"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/zookeeper/jute"
 	"github.com/brokersim/brokersim/zookeeper/view"
 )

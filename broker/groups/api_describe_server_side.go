@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/consumergroup"
-	"github.com/brokersim/brokersim/internal/heartbeat"
+	"github.com/brokersim/brokersim/internal/kafka/heartbeat"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

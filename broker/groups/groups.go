@@ -13,7 +13,7 @@ import (
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 	"github.com/brokersim/brokersim/wire"

@@ -13,7 +13,7 @@ import (
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/consumergroup/offsets"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 )

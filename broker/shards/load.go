@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/replication"

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"regexp/syntax"
 
-	"github.com/brokersim/brokersim/internal/patterns"
+	"github.com/brokersim/brokersim/internal/kafka/patterns"
 )
 
 // These constants limit a pattern in ListTransactions. The memory for parsing depends on a pattern's length, and that for

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/shards"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/transaction"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brokersim/brokersim/internal/kgohook"
-	"github.com/brokersim/brokersim/internal/waiting"
+	"github.com/brokersim/brokersim/internal/kafka/kgohook"
+	"github.com/brokersim/brokersim/internal/search/waiting"
 )
 
 // A Cluster is a cluster, or one client's link to it.

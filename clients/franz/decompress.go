@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 )
 
 // Decompressor returns a decompressor for kgo.WithDecompressor that is safe in virtual time. [Reach] sets it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brokersim/brokersim/internal/waiting"
+	"github.com/brokersim/brokersim/internal/search/waiting"
 )
 
 // waitContext returns a context that ends after 30 seconds, or later in a fault search. It is not derived from the test's

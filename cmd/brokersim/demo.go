@@ -9,8 +9,8 @@ import (
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/examples"
-	"github.com/brokersim/brokersim/internal/fold"
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/fold"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 func demoCommand() *cobra.Command {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 	"github.com/brokersim/brokersim/docs"
-	"github.com/brokersim/brokersim/internal/fold"
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/fold"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 func glossaryCommand() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokersim/brokersim/internal/overlay"
+	"github.com/brokersim/brokersim/internal/search/overlay"
 )
 
 func testCommand() *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokersim/brokersim/internal/auth"
+	"github.com/brokersim/brokersim/internal/security/auth"
 )
 
 func (im *importer) importSecurity() {

@@ -24,7 +24,7 @@ import (
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
-	"github.com/brokersim/brokersim/internal/fold"
+	"github.com/brokersim/brokersim/internal/base/fold"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 // A commandParser holds the unread words of a shell command, which the command consumes from left to right. The parser

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
-	"github.com/brokersim/brokersim/internal/fold"
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/fold"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 // While it runs, "brokersim up" reads shell commands such as "kill 2" from its standard input and executes them.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // defaultWait is the timeout of "wait", the same as that of a Go test's Must.

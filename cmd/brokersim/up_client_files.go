@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/jaas"
-	"github.com/brokersim/brokersim/internal/auth"
+	"github.com/brokersim/brokersim/internal/security/auth"
 )
 
 // writeClientFiles fills the directory of --tls. Each user gets NAME.properties for Java's clients and

@@ -15,8 +15,8 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/internal/toolbar"
 	"github.com/brokersim/brokersim/examples"
-	"github.com/brokersim/brokersim/internal/toolbar"
 	"github.com/brokersim/brokersim/page"
 	"github.com/brokersim/brokersim/page/live"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/toolbar"
+	"github.com/brokersim/brokersim/cmd/internal/toolbar"
 	"github.com/brokersim/brokersim/page"
 )
 

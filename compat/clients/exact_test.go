@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 // sarama and kafka-go hold a mutex while they wait for a response. Under "brokersim test" that does not stop virtual time.

@@ -25,7 +25,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/auth"
+	"github.com/brokersim/brokersim/internal/security/auth"
 )
 
 // startSecured starts a broker with SASL over mutual TLS, to whose topic only ann may write. The authority is kept in dir.

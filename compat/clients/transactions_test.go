@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/compat/pricing"
-	"github.com/brokersim/brokersim/internal/kgohook"
+	"github.com/brokersim/brokersim/internal/kafka/kgohook"
 )
 
 // Each order is priced exactly once, although transactions are aborted and brokers are killed.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/privileges"
+	"github.com/brokersim/brokersim/internal/dev/privileges"
 )
 
 // A secured Kafka's responses to every request, with and without its rights, match those recorded in

@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/auth"
+	"github.com/brokersim/brokersim/internal/security/auth"
 )
 
 func TestSecurity_JavaUsesEachMechanism(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/kgohook"
+	"github.com/brokersim/brokersim/internal/kafka/kgohook"
 	"github.com/brokersim/brokersim/partition/batchtest"
 )
 

@@ -1,7 +1,7 @@
 package offsets
 
 import (
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
 

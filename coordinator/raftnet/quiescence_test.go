@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/network"
+	"github.com/brokersim/brokersim/internal/sim/network"
 )
 
 const timeout = time.Second

@@ -22,7 +22,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // Config is what a Transport needs. All fields must be set.

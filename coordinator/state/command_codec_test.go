@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/acl"
+	"github.com/brokersim/brokersim/internal/security/acl"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -3,7 +3,7 @@ package state
 import (
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 

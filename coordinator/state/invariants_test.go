@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 

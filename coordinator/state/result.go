@@ -1,7 +1,7 @@
 package state
 
 import (
-	"github.com/brokersim/brokersim/internal/acl"
+	"github.com/brokersim/brokersim/internal/security/acl"
 	"github.com/brokersim/brokersim/metadata"
 )
 

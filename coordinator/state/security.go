@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/acl"
+	"github.com/brokersim/brokersim/internal/security/acl"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 	"github.com/brokersim/brokersim/metadata"
 )
 

@@ -1,9 +1,8 @@
 package znode
 
 import (
-	"github.com/brokersim/brokersim/internal/guard"
-
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // A Command is one entry of Raft's log.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // A Tree is one immutable state of the znodes and sessions. It shares unchanged parts with the next tree, and is safe

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // An Op is one operation of a Write.

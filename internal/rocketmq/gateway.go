@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 

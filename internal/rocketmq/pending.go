@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/ordered"
+	"github.com/brokersim/brokersim/internal/base/ordered"
 )
 
 // maxPending limits the delayed and half messages, and with them the memory of the index.

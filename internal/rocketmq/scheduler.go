@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/kgohook"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/kafka/kgohook"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 

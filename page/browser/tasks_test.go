@@ -25,8 +25,8 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/examples"
 	"github.com/brokersim/brokersim/history"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/page"
 )
 

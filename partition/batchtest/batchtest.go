@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/s2"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 )
 
 // Timestamp is the default timestamp of records, in milliseconds. It is the time at which a synctest

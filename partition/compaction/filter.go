@@ -3,7 +3,7 @@ package compaction
 import (
 	"math"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

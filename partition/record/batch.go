@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 )
 
 // A Batch is the bytes of one record batch of message format 2, seen through its header. The

@@ -3,7 +3,7 @@ package record
 import (
 	"encoding/binary"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 )
 
 // HasHorizon reports whether the base timestamp is the batch's delete horizon: from then on its

@@ -1,6 +1,6 @@
 package record
 
-import "github.com/brokersim/brokersim/internal/codec"
+import "github.com/brokersim/brokersim/internal/kafka/codec"
 
 // Times yields the offset and the timestamp of each record. It fails with an InvalidReason.
 func (b Batch) Times(decoder *codec.Decoder, yield func(offset, timestamp int64) bool) error {

@@ -3,7 +3,7 @@ package record
 import (
 	"encoding/binary"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 	"github.com/brokersim/brokersim/metadata"
 )
 

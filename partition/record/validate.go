@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 	"github.com/brokersim/brokersim/metadata"
 )
 

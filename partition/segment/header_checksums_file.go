@@ -1,7 +1,7 @@
 package segment
 
 import (
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

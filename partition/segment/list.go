@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // SnapshotSuffix follows the offset in the name of a snapshot.

@@ -3,7 +3,7 @@ package segment
 import (
 	"math"
 
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

@@ -3,7 +3,7 @@ package segment
 import (
 	"cmp"
 
-	"github.com/brokersim/brokersim/internal/codec"
+	"github.com/brokersim/brokersim/internal/kafka/codec"
 	"github.com/brokersim/brokersim/partition/record"
 )
 

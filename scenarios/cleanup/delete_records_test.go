@@ -16,9 +16,9 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // deleteBefore deletes the records of orders-0 below an offset, as a client would.

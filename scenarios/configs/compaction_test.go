@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 // compactSoon configures a topic that is compacted as soon as one of its

@@ -14,7 +14,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/machine"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // effectsOnFiles covers the configs that affect the log's files on disk.

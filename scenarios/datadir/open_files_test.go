@@ -13,9 +13,9 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/openfiles"
+	"github.com/brokersim/brokersim/internal/base/openfiles"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // sharedFileCache wraps a test so that its clusters share a cache of open files.

@@ -18,7 +18,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/clients/gozk"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 // Release 963629c wrote these directories. They hold 20 jobs, a KIP-848 group, a share group with a config, a SCRAM

@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 // A broker assigns roles to its replicas one by one, and shows the new metadata to clients only afterwards, which takes

@@ -12,10 +12,10 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/testmain"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // fillUp makes a broker's disk full after n more operations that need room. A

@@ -3,8 +3,8 @@ package disks
 import (
 	"sync/atomic"
 
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // A spy wraps the disk of one incarnation of a node. It counts the changes that the incarnation makes after it has

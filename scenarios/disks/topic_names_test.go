@@ -15,7 +15,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 func TestTopicNames_ThatTheDiskCannotStoreAreRejected(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // A guarantee is a row of the table "What an ack survives" in docs/durability.md: a setting, and the crashes that

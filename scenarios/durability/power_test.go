@@ -9,9 +9,9 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 )
 
 // All nodes go down at once, and min.insync.replicas - 1 replicas lose what

@@ -18,8 +18,8 @@ import (
 
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 func TestExec_NamesTheCommandThatItNeeds(t *testing.T) {

@@ -3,7 +3,7 @@ package followers
 import (
 	"testing"
 
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.RunVirtual(m) }

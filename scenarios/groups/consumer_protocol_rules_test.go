@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 )
 
 // A rawMember is a rawClient that uses the protocol of KIP-848. Its generation is its member epoch.

@@ -15,7 +15,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 // A workload is a producer that writes to the six partitions of orders, and the consumers of the group billing. The

@@ -9,9 +9,9 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/openfiles"
+	"github.com/brokersim/brokersim/internal/base/openfiles"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // withCluster runs f on the cluster in a directory, in virtual time, and then closes the cluster.

@@ -16,7 +16,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 // kitchen lets two cooks charge 20 orders at least once, and returns how often each was charged.

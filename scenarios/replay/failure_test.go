@@ -15,7 +15,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/exact"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 func virtual(f func(*testing.T)) func(*testing.T) {

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/brokersim/brokersim/internal/exact"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
+	"github.com/brokersim/brokersim/internal/search/exact"
 )
 
 func TestMain(m *testing.M) { testmain.Run(m) }

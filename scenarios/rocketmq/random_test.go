@@ -12,8 +12,8 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
-	"github.com/brokersim/brokersim/internal/testmain"
 )
 
 // A producer sends each message once, while brokers and the gateway fail at random moments. Each acknowledged message

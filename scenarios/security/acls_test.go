@@ -22,8 +22,8 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/privileges"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/privileges"
 )
 
 var (
@@ -63,7 +63,7 @@ func TestLeastPrivilege(t *testing.T) {
 				}
 			}
 			require.Equal(t, slices.Contains(needNoRight, kmsg.Key(k.ApiKey)), len(want) == before,
-				"%s needs a case in internal/privileges", kmsg.NameForKey(k.ApiKey))
+				"%s needs a case in internal/dev/privileges", kmsg.NameForKey(k.ApiKey))
 		}
 		require.Len(t, got, len(want))
 		slices.Sort(want)

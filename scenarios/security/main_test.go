@@ -13,9 +13,9 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/privileges"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/privileges"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.RunVirtual(m) }

@@ -14,7 +14,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/privileges"
+	"github.com/brokersim/brokersim/internal/dev/privileges"
 	"github.com/brokersim/brokersim/wire"
 )
 

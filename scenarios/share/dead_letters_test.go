@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 const dlq, useDLQ, allowDLQ = "dlq.jobs", "errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.group.enable=true"

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 // This is the table in docs/groups.md: two members of each kind of group, one partition, and a member that takes the

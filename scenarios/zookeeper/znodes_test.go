@@ -12,7 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/brokersim/brokersim/coordinator/znode"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 	"github.com/brokersim/brokersim/zookeeper/jute"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/overlay"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/search/overlay"
 )
 
 // A testBinary is the compiled test binary of package simulation, in a temporary directory.

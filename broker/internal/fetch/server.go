@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/quota"
 	"github.com/brokersim/brokersim/replication"

@@ -3,7 +3,7 @@ package fetch
 import (
 	"time"
 
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/wire"
 )
 

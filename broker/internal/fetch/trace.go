@@ -1,7 +1,7 @@
 package fetch
 
 import (
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/wire"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
-	"github.com/brokersim/brokersim/internal/errno"
+	"github.com/brokersim/brokersim/internal/base/errno"
 	"github.com/brokersim/brokersim/partition"
 )
 

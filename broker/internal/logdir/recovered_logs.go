@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )

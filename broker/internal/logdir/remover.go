@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/worker"
-	"github.com/brokersim/brokersim/internal/vfs"
+	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
 )

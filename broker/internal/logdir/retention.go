@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // retention deletes old segments and expires idle producers. It works on the goroutines that call run and

@@ -6,7 +6,7 @@ import (
 
 	"github.com/brokersim/brokersim/broker/internal/hosted"
 	"github.com/brokersim/brokersim/broker/internal/worker"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // A scrubber verifies, once after each start, the parts of the logs that recovery skipped because they were already

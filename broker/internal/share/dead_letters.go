@@ -19,8 +19,8 @@ import (
 
 	"github.com/brokersim/brokersim/broker/internal/sharepartition"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/sharecheck"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/check/sharecheck"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/record"
 	"github.com/brokersim/brokersim/wire"

@@ -7,8 +7,8 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/sharepartition"
 	"github.com/brokersim/brokersim/broker/internal/sharestate"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/sharecheck"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/check/sharecheck"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/wire"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/peers"
 	"github.com/brokersim/brokersim/broker/internal/sharestate"
 	"github.com/brokersim/brokersim/broker/shards"
-	"github.com/brokersim/brokersim/internal/sharecheck"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/check/sharecheck"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 )
 

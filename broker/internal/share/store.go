@@ -9,9 +9,9 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/sharepartition"
 	"github.com/brokersim/brokersim/broker/internal/sharestate"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
-	"github.com/brokersim/brokersim/internal/guard"
-	"github.com/brokersim/brokersim/internal/sharecheck"
+	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/check/sharecheck"
 	"github.com/brokersim/brokersim/metadata"
 )
 

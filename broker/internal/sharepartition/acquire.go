@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 )
 
 // A Batch is a batch that was read from the log.

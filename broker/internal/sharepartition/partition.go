@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 )
 
 // Config holds the group's configs that a share partition depends on. They may change between calls.

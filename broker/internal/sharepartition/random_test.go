@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokersim/brokersim/internal/guard"
-	"github.com/brokersim/brokersim/internal/sharecheck"
+	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/check/sharecheck"
 )
 
 var stepKinds = map[Cause]sharecheck.Kind{

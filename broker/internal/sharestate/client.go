@@ -13,7 +13,7 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/peers"
 	"github.com/brokersim/brokersim/broker/internal/sharepartition"
 	"github.com/brokersim/brokersim/broker/shards"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )

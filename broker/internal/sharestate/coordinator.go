@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/clock"
+	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/metadata"
 )
 

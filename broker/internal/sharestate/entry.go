@@ -5,7 +5,7 @@ import (
 	"regexp"
 
 	"github.com/brokersim/brokersim/broker/internal/sharepartition"
-	"github.com/brokersim/brokersim/internal/guard"
+	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
 

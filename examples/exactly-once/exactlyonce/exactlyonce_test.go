@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/examples/internal/story"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 func TestOnlyATransactionPricesEachOrderOnce(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/examples/internal/story"
 	"github.com/brokersim/brokersim/history"
-	"github.com/brokersim/brokersim/internal/kgohook"
+	"github.com/brokersim/brokersim/internal/kafka/kgohook"
 )
 
 // A pricer is the program: after start, it alternates between write and commit. The example makes these

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/brokersim/brokersim/brokertest"
-	"github.com/brokersim/brokersim/internal/clustertest"
-	"github.com/brokersim/brokersim/internal/testmain"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 // These tests are what you would write for a service of your own. They need go test -tags synctests.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/machine"
-	"github.com/brokersim/brokersim/internal/trace"
+	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
 // The examples tell the viewer what only they know: their narration, and what their clients have seen. All of it is

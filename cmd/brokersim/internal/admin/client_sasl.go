@@ -22,7 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/jaas"
-	"github.com/brokersim/brokersim/internal/auth"
+	"github.com/brokersim/brokersim/internal/security/auth"
 )
 
 const jaasKey = "sasl.jaas.config"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/brokersim/brokersim/internal/nearest"
+	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
 // clientSettings holds the settings of --command-config that no flag has. The zero value is PLAINTEXT.

@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/brokersim/brokersim/internal/fold"
+	"github.com/brokersim/brokersim/internal/base/fold"
 )
 
 const prompt = "> "

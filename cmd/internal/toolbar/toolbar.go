@@ -1,0 +1,151 @@
+// Package toolbar runs the clients that the live viewer's toolbar controls: one producer and a group of consumers.
+// They are ordinary franz-go clients, which also report to the trace what only they know.
+package toolbar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/sim/machine"
+)
+
+const (
+	topic        = "orders" // it is created when a client first needs it
+	group        = "billing"
+	maxConsumers = 6
+)
+
+// Clients are the toolbar's clients of one cluster. Its methods are safe for concurrent use.
+type Clients struct {
+	c      *brokersim.Cluster
+	viewer trace.Tap
+
+	mu        sync.Mutex // held during a command
+	state     trace.ControlState
+	producer  *producer
+	placed    int // orders of earlier producers
+	consumers []*consumer
+	started   int // consumers so far
+	closed    bool
+}
+
+// New returns the clients of a cluster, none of which runs yet. bootstrap is shown as the address for other clients;
+// "" means that none can connect. The caller must Close them.
+func New(c *brokersim.Cluster, bootstrap string) *Clients {
+	t := &Clients{c: c, viewer: machine.TraceOf(c.Coordinator().Nodes()[0]), state: trace.ControlState{Bootstrap: bootstrap, Acks: "all"}}
+	t.report("", "")
+	return t
+}
+
+// Handles reports whether a command is one for Do.
+func Handles(line string) bool {
+	return strings.HasPrefix(line, "producer ") || strings.HasPrefix(line, "consumer ")
+}
+
+// Do runs a command: "producer start", "producer stop", "producer acks 0" (or 1, or all), "consumer add" or
+// "consumer kill".
+func (t *Clients) Do(line string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed {
+		return brokersim.ErrClosed
+	}
+	switch line {
+	case "producer start":
+		return t.startProducer()
+	case "producer stop":
+		if t.producer != nil {
+			t.producer.writing.Store(false)
+		}
+		t.state.Producing = false
+		t.report("The producer is stopped", "Records that were already sent are still replicated and read.")
+		return nil
+	case "producer acks 0", "producer acks 1", "producer acks all":
+		return t.setAcks(strings.TrimPrefix(line, "producer acks "))
+	case "consumer add":
+		return t.addConsumer()
+	case "consumer kill":
+		return t.killConsumer()
+	}
+	return fmt.Errorf("there is no command %.40q; the toolbar has producer start, stop and acks, and consumer add and kill", line)
+}
+
+// report shows the state in the viewer. If step is not "", the viewer also gets a step with this explanation.
+func (t *Clients) report(step, why string) {
+	t.state.Consumers = len(t.consumers)
+	t.viewer.Add(trace.Entry{Kind: trace.Controls, Controls: new(t.state), Text: step, Detail: why})
+}
+
+// createTopic creates the topic unless it exists.
+func (t *Clients) createTopic() error {
+	if t.c.Partition(topic, 0).Assigned != nil {
+		return nil
+	}
+	up := 0
+	for _, b := range t.c.Brokers() {
+		if b.Process() == brokersim.Running {
+			up++
+		}
+	}
+	if up == 0 || t.c.Coordinator().Active() == nil {
+		return errors.New("the topic " + topic + " cannot be created without a broker and an active coordinator; start them first")
+	}
+	return t.c.CreateTopic(topic, 3, min(2, up))
+}
+
+// connect gives a worker its client, and starts its work. The client has a link of its own, and timeouts that are
+// short enough to watch.
+func (t *Clients) connect(w *worker, name string, work func(context.Context), opts ...kgo.Opt) (err error) {
+	if err := t.createTopic(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	w.name, w.cancel = name, cancel
+	w.client, err = kgo.NewClient(append(opts,
+		kgo.WithContext(ctx),
+		kgo.SeedBrokers(t.c.Operator(name).Addrs()...), kgo.Dialer(t.c.Operator(name).Dial), kgo.ClientID(name),
+		kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(5*time.Second), kgo.RequestTimeoutOverhead(2*time.Second),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
+	)...)
+	if err != nil {
+		cancel()
+		return err
+	}
+	w.running.Go(func() { work(ctx) })
+	return nil
+}
+
+// Close ends all clients.
+func (t *Clients) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = true
+	t.closeProducer()
+	for _, c := range t.consumers {
+		c.kill()
+	}
+	t.consumers = nil
+}
+
+// A worker is a client and the goroutine that uses it.
+type worker struct {
+	name    string
+	client  *kgo.Client
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// stop ends the client at once, without waiting for responses.
+func (w *worker) stop() {
+	w.cancel()
+	w.running.Wait()
+	w.client.CloseAllowingRebalance()
+}

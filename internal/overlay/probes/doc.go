@@ -1,5 +1,0 @@
-// Package probes tests the changed runtime. Its tests need only the standard library, and skip themselves without
-// the overlay:
-//
-//	go run ./cmd/brokersim test ./internal/overlay/probes
-package probes

@@ -1,0 +1,153 @@
+package explore
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brokersim/brokersim/internal/base/nearest"
+)
+
+// maxFaults is the number of faults that a schedule may have.
+const maxFaults = 1000
+
+// Parse reads the text of a schedule, whose faults must be of the given kinds:
+//
+//	seed 23
+//	when cook-2 does charge #18: pause cook-2 for 10s
+//	at 3.2s: kill broker-1 for 500ms
+//
+// It ignores indentation, empty lines and lines that begin with # or //. Without a seed line the seed is 1. An error
+// names its line, counted from the first one that is not empty.
+func Parse(text string, kinds []Kind) (Schedule, error) {
+	s, seeded, number := Schedule{Seed: 1}, false, 0
+	for line := range strings.Lines(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))) {
+		number++
+		var err error
+		switch words := strings.Fields(line); {
+		case len(words) == 0 || strings.HasPrefix(words[0], "#") || strings.HasPrefix(words[0], "//"):
+		case words[0] == "seed" && seeded:
+			err = errors.New("the schedule has a seed already; keep one of the two lines")
+		case words[0] == "seed":
+			s.Seed, err = parseSeed(words)
+			seeded = true
+		case len(s.Faults) == maxFaults:
+			err = fmt.Errorf("a schedule can have at most %d faults", maxFaults)
+		default:
+			var f Fault
+			f, err = parseFault(line, kinds)
+			s.Faults = append(s.Faults, f)
+		}
+		if err != nil {
+			return Schedule{}, fmt.Errorf("line %d of the schedule, %.120q: %w", number, strings.TrimSpace(line), err)
+		}
+	}
+	return s, nil
+}
+
+func parseSeed(words []string) (uint64, error) {
+	if len(words) == 2 && words[0] == "seed" {
+		if seed, err := strconv.ParseUint(words[1], 10, 64); err == nil {
+			return seed, nil
+		}
+	}
+	return 0, errors.New(`a seed is a whole number, as in "seed 23"`)
+}
+
+func parseFault(line string, kinds []Kind) (f Fault, err error) {
+	trigger, action, ok := strings.Cut(line, ":")
+	if !ok {
+		return f, errors.New(`a fault is a trigger, a colon and an action, as in "at 3s: kill broker-1 for 500ms"`)
+	}
+	if err := f.parseTrigger(strings.Fields(trigger)); err != nil {
+		return f, err
+	}
+	action, seed, seeded := strings.Cut(action, ",")
+	if seeded {
+		if f.Seed, err = parseSeed(strings.Fields(seed)); err != nil {
+			return f, errors.New("only a seed may follow the comma; write each fault on a line of its own")
+		}
+	}
+	return f, f.parseAction(strings.Fields(action), kinds)
+}
+
+func (f *Fault) parseTrigger(words []string) (err error) {
+	switch {
+	case len(words) == 2 && words[0] == "at":
+		f.At, err = parseDuration(words[1])
+		return err
+	case len(words) != 5 || words[0] != "when":
+		return errors.New(`a trigger is a time, as in "at 3s", or an occurrence, as in "when cook-1 sends Produce #2"`)
+	}
+	f.Point = Point{words[1], words[2], words[3]}
+	if f.Point.Verb == "tells" {
+		f.Point.Verb = reports
+	}
+	if !slices.Contains([]string{sends, gets, does, calls, answers, reports}, f.Point.Verb) || (f.Point.Actor == clusterActor) != (f.Point.Verb == reports) {
+		return errors.New(`a program "sends" a request, "gets" a response, "does" an effect, or "calls" or "answers" another program, and the cluster "reports" an event`)
+	}
+	digits, ok := strings.CutPrefix(words[4], "#")
+	if f.N, err = strconv.Atoi(digits); !ok || err != nil || f.N < 1 {
+		return errors.New(`occurrences are numbered from 1, as in "#1"`)
+	}
+	return nil
+}
+
+func (f *Fault) parseAction(words []string, kinds []Kind) (err error) {
+	if n := len(words); n >= 3 && words[n-2] == "for" {
+		if f.For, err = parseDuration(words[n-1]); err != nil {
+			return err
+		}
+		words = words[:n-2]
+	}
+	if len(words) == 0 || len(words) > 2 {
+		return errors.New(`an action is a fault, its target and its duration, as in "kill broker-1 for 500ms"`)
+	}
+	kind, err := kindNamed(words[0], kinds)
+	if err != nil {
+		return err
+	}
+	f.Kind, f.Target = kind.Name, strings.Join(words[1:], "")
+	switch {
+	case kind.Instant && f.For > 0:
+		return fmt.Errorf(`%s has no duration; remove "for %v"`, f.Kind, f.For)
+	case !kind.Instant && f.For == 0:
+		return fmt.Errorf(`%s needs a duration above zero, as in "for 2s"`, f.Kind)
+	case f.Target == peerTarget && !f.Point.isMessage():
+		return errors.New(`"peer" is the broker of a message, so the trigger must have "sends" or "gets"; or name a broker, as in "broker-1"`)
+	}
+	return kind.checkTarget(f.Target)
+}
+
+func parseDuration(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || d > MaxLength {
+		return 0, fmt.Errorf(`%.40q is not a time from 0s to %v, such as "500ms" or "3s"`, text, MaxLength)
+	}
+	return d, nil
+}
+
+// kindNamed finds a kind by its name.
+func kindNamed(name string, kinds []Kind) (Kind, error) {
+	var names []string
+	for _, k := range kinds {
+		if k.Name == name {
+			return k, nil
+		}
+		names = append(names, k.Name)
+	}
+	return Kind{}, fmt.Errorf("there is no fault %.40q; the faults are %s%s", name, strings.Join(names, ", "), nearest.Hint(name, names))
+}
+
+// Select returns the kinds that have one of the names if keep is true, and otherwise the remaining ones.
+func Select(kinds []Kind, names []string, keep bool) ([]Kind, error) {
+	for _, name := range names {
+		if _, err := kindNamed(name, Kinds); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(kinds), func(k Kind) bool { return slices.Contains(names, k.Name) != keep }), nil
+}

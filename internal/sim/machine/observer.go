@@ -1,0 +1,32 @@
+package machine
+
+import (
+	"context"
+
+	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
+)
+
+// An Observer sees a cluster of type C from the moment that brokersim.New starts it. It is for package
+// brokertest, which must know every event and every panic, and show why a cluster did not become ready.
+type Observer[C any] struct {
+	Event    func(event.Event) // called with every event, from the first one on; see event.Log.Tap
+	NotReady func(C)           // called before New closes a cluster that was not ready in time
+	Panicked func(error)       // called when a broker recovers from a panic in a request handler, also during Close
+	NoEffect func(error)       // called for a fault that could not be injected, or that matched no request
+
+	Consumers consumption.Observer // notified of the assignments, fetches and commits of consumers
+}
+
+type observerKey[C any] struct{}
+
+// WithObserver returns a context whose observer sees the cluster that is started with it.
+func WithObserver[C any](ctx context.Context, o Observer[C]) context.Context {
+	return context.WithValue(ctx, observerKey[C]{}, o)
+}
+
+// ObserverOf returns the observer of a context, if it has one.
+func ObserverOf[C any](ctx context.Context) (o Observer[C], ok bool) {
+	o, ok = ctx.Value(observerKey[C]{}).(Observer[C])
+	return o, ok
+}
