@@ -229,6 +229,18 @@ func (c *Cluster) GroupCoordinator(group string) *Broker {
 	return c.leaderForKey(metadata.OffsetsTopic, group)
 }
 
+// TransactionCoordinator returns the transaction coordinator of a transactional id: the broker that leads the id's
+// partition of __transaction_state. It returns nil while that partition has no leader, and until the first
+// transactional producer has caused the topic to be created.
+func (c *Cluster) TransactionCoordinator(id string) *Broker {
+	return c.leaderForKey(metadata.TransactionsTopic, id)
+}
+
+// TransactionBroker is another name for [Cluster.TransactionCoordinator].
+//
+// Deprecated: Use [Cluster.TransactionCoordinator].
+func (c *Cluster) TransactionBroker(id string) *Broker { return c.TransactionCoordinator(id) }
+
 // leaderForKey returns the leader of the internal topic's partition that a group id or transactional id hashes to,
 // or nil if there is none.
 func (c *Cluster) leaderForKey(topic, key string) *Broker {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 // startWithEarlyClient starts a cluster and, during startup, connects a client that requests metadata for orders. A
@@ -161,3 +162,5 @@ func TestNilNode_MethodsPanicWithAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestMain(m *testing.M) { testmain.Run(m) }

@@ -1,6 +1,7 @@
 package brokersim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -211,6 +212,93 @@ func hasLeader(p PartitionState) (bool, string) {
 func highWatermarkReached(p PartitionState, offset int64) (bool, string) {
 	return p.HighWatermark >= offset,
 		fmt.Sprintf("the high watermark of %s-%d to reach %d: it is %d", p.Topic, p.Partition, offset, p.HighWatermark)
+}
+
+// TransactionEnded holds when a producer has initialized the transactional id, and every transaction begun with it
+// has its marker in all its partitions. A commit is acknowledged to the producer before that. For the cluster, a
+// transaction begins with its first record or offset commit.
+func TransactionEnded(id string) Cond {
+	return func(s Snapshot) (bool, string) {
+		t, ok := s.Transaction(id)
+		if !ok {
+			return false, fmt.Sprintf("a transaction coordinator that knows transactional id %q%s", id, s.transactionHint(id))
+		}
+		return !t.Open(), fmt.Sprintf("the transaction of %q to end: it is %s in %v", id, t.State, t.Partitions)
+	}
+}
+
+// TransactionsServed holds when every partition of __transaction_state has been loaded by its transaction
+// coordinator, so that no transactional id is missing from the snapshot.
+func TransactionsServed() Cond {
+	return func(s Snapshot) (bool, string) {
+		i := slices.Index(s.transactionsServed, false)
+		return i < 0, fmt.Sprintf("a transaction coordinator to load %s-%d", metadata.TransactionsTopic, i)
+	}
+}
+
+// LastStable holds when the leader's last stable offset has reached offset, so that a read_committed
+// consumer gets that far. The marker that ends a transaction takes an offset, too.
+func LastStable(topic string, partition int32, offset int64) Cond {
+	return func(s Snapshot) (bool, string) {
+		return onPartition(topic, partition, func(p PartitionState) (bool, string) {
+			why := fmt.Sprintf("the last stable offset of %s-%d to reach %d: it is %d", topic, partition, offset, p.LastStable)
+			if leader, _ := p.Replica(p.Leader); len(leader.Open) > 0 {
+				why += ", held by " + s.describeOpen(leader.Open[0])
+			}
+			return p.LastStable >= offset, why
+		})(s)
+	}
+}
+
+// describeOpen names an open transaction by its transactional id, or else by its producer id.
+func (s Snapshot) describeOpen(open OpenTransaction) string {
+	for _, t := range s.Transactions {
+		if t.ProducerID == open.ProducerID {
+			return fmt.Sprintf("the transaction of %q", t.ID)
+		}
+	}
+	return fmt.Sprintf("a transaction of producer %d", open.ProducerID)
+}
+
+// ShareStartOffset holds when the start offset of a share group in a partition is at least atLeast, so that all
+// records below it are final, and no broker crash can undo that. With atLeast 0 it holds once the group has begun to
+// read the partition, after which share.auto.offset.reset=latest skips no further record.
+func ShareStartOffset(group, topic string, partition int32, atLeast int64) Cond {
+	return onSharePartition(group, topic, partition, func(p SharePartitionState) (bool, string) {
+		return p.Start >= atLeast, fmt.Sprintf("share group %s to reach offset %d of %s-%d: its start offset is %d", group, atLeast, topic, partition, p.Start)
+	})
+}
+
+// ShareDrained holds when every committed record of the topic is final for a share group, and no broker crash can
+// undo that. A record is final if it was accepted, rejected, or delivered as often as allowed, and its dead letter, if
+// any, is written.
+func ShareDrained(group, topic string) Cond {
+	return func(s Snapshot) (bool, string) {
+		for n := int32(0); ; n++ {
+			if _, ok := s.Partition(topic, n); !ok {
+				return n > 0, fmt.Sprintf("topic %s to exist%s", topic, s.topicHint(topic))
+			}
+			ok, why := onSharePartition(group, topic, n, func(p SharePartitionState) (bool, string) {
+				return p.Lag == 0, fmt.Sprintf("share group %s to finish %s-%d: its start offset is %d, and its lag %d", group, topic, n, p.Start, p.Lag)
+			})(s)
+			if !ok {
+				return false, why
+			}
+		}
+	}
+}
+
+func onSharePartition(group, topic string, partition int32, check func(SharePartitionState) (bool, string)) Cond {
+	return func(s Snapshot) (bool, string) {
+		p, ok := s.SharePartition(group, topic, partition)
+		if !ok || p.Start < 0 {
+			return false, fmt.Sprintf("share group %s to fetch from %s-%d, and a share coordinator to serve it%s", group, topic, partition, cmp.Or(s.topicHint(topic), s.groupHint(group)))
+		}
+		if ok, why := check(p); !ok {
+			return false, why
+		}
+		return !p.Pending, fmt.Sprintf("the in-sync replicas of %s to replicate the newest change of share group %s", metadata.ShareStateTopic, group)
+	}
 }
 
 // GroupStable holds when the group is Stable, has that many members, and the members own every partition of the

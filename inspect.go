@@ -1,6 +1,7 @@
 package brokersim
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -370,4 +371,90 @@ func (g *GroupState) setOffsets(o groups.CommittedOffsets) {
 	for p, offset := range o.Offsets {
 		g.Offsets[TopicPartition{p.Topic, p.Partition}] = offset
 	}
+}
+
+// shareStatuses returns what each running broker knows of share partitions.
+func (c *Cluster) shareStatuses() map[int32]broker.ShareStatus {
+	all := map[int32]broker.ShareStatus{}
+	for _, b := range c.brokers() {
+		if run, ok := runningBroker(b); ok {
+			all[b.id] = run.Shares()
+		}
+	}
+	return all
+}
+
+// addShares adds the share partitions to s, which must have its partitions. It ignores the reports of brokers that
+// have been replaced and do not know it yet.
+func (s *Snapshot) addShares(im *metadata.Image, statuses map[int32]broker.ShareStatus) {
+	stateTopic := im.TopicByName(metadata.ShareStateTopic)
+	if stateTopic == nil {
+		return
+	}
+	for id, status := range statuses {
+		for key, stored := range status.Stored {
+			at := metadata.GroupPartition(key.String(), len(stateTopic.Partitions))
+			topic, shard := im.TopicByID(key.Topic), stateTopic.Partitions[at]
+			if topic == nil || shard.Leader != id || shard.LeaderEpoch != status.Shards[at] {
+				continue
+			}
+			share := SharePartitionState{
+				Group: key.Group, Topic: topic.Name, Partition: key.Partition, Start: stored.Start, End: stored.End(), Lag: -1, Pending: stored.Pending, Broker: id,
+			}
+			p, _ := s.Partition(topic.Name, key.Partition)
+			if led, ok := statuses[p.Leader].Led[key]; ok && led.LeaderEpoch == p.LeaderEpoch && led.StateEpoch == stored.StateEpoch {
+				share.End, share.Locked = max(share.End, led.End), led.Locked
+			}
+			if p.knowsHighWatermark() && stored.Start >= 0 {
+				share.Lag = max(0, p.HighWatermark-stored.Start-stored.Completed())
+			}
+			s.Shares = append(s.Shares, share)
+		}
+	}
+	slices.SortFunc(s.Shares, byGroupAndName)
+}
+
+// transactions returns, by broker, what the running brokers know of transactional ids.
+func (c *Cluster) transactions() map[int32][]broker.TransactionsStatus {
+	all := map[int32][]broker.TransactionsStatus{}
+	for _, b := range c.brokers() {
+		if run, ok := runningBroker(b); ok {
+			all[b.id] = run.Transactions()
+		}
+	}
+	return all
+}
+
+// addTransactions adds the transactional ids to s. Like addGroups, it uses only the leader of each partition in the
+// current leader epoch.
+func (s *Snapshot) addTransactions(im *metadata.Image, known map[int32][]broker.TransactionsStatus) {
+	topic := im.TopicByName(metadata.TransactionsTopic)
+	if topic == nil {
+		return
+	}
+	s.transactionsServed = make([]bool, len(topic.Partitions))
+	for id, shards := range known {
+		for _, shard := range shards {
+			p, ok := im.Partition(metadata.TopicIDPartition{Topic: topic.ID, Partition: shard.Partition})
+			if !ok || p.Leader != id || p.LeaderEpoch != shard.LeaderEpoch {
+				continue
+			}
+			s.transactionsServed[shard.Partition] = true
+			for _, e := range shard.Entries {
+				s.Transactions = append(s.Transactions, transactionState(e, id))
+			}
+		}
+	}
+	slices.SortFunc(s.Transactions, func(a, b TransactionState) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+func transactionState(e broker.TransactionEntry, on int32) TransactionState {
+	t := TransactionState{
+		ID: e.ID, State: e.State.String(), ProducerID: e.Producer.ID, Epoch: e.Producer.Epoch,
+		Started: e.Started, Timeout: e.Timeout, Broker: on,
+	}
+	for _, p := range e.Partitions {
+		t.Partitions = append(t.Partitions, TopicPartition(p.TopicPartition))
+	}
+	return t
 }

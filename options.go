@@ -332,6 +332,41 @@ func (c *config) ignoredConfigs() []Event {
 	return event.IgnoredConfigs(metadata.AllBrokers, given)
 }
 
+// Warnings returns a sentence for each difference between the options and the cluster that New has resumed from a
+// [DataDir], such as a [User] of an earlier start who can still log in, and for each value of a [BrokerConfig] that is
+// ignored because Kafka would not start with it. The [Logger] gets them too.
+func (c *Cluster) Warnings() []string {
+	if all := c.warnings.Load(); all != nil {
+		return slices.Clone(*all)
+	}
+	return nil
+}
+
+// warn adds one of the Warnings. Only New calls it.
+func (c *Cluster) warn(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	c.warnings.Store(new(append(c.Warnings(), text)))
+	c.cfg.logger.Warn(text)
+}
+
+// warnOfIgnoredValues warns of the broker configs with which Kafka would not start. Earlier releases started with them,
+// so they are no errors.
+func (c *Cluster) warnOfIgnoredValues() {
+	if c.configs.MaxConnectionsPerIP == 0 && len(c.configs.MaxConnectionsByIP) == 0 {
+		c.warn("max.connections.per.ip=0 is ignored, because max.connections.per.ip.overrides names no IP address")
+	}
+	const protocols = "group.coordinator.rebalance.protocols"
+	given, _ := parseKeyValues(c.cfg.brokerSettings) // resolve has checked them
+	if list, ok := given[protocols]; ok && !strings.Contains(list, "classic") {
+		c.warn("%s=%q lacks classic, without which Kafka does not start; that protocol stays on", protocols, list)
+	}
+	if c.security != nil {
+		for _, text := range c.security.config.Warnings {
+			c.warn("%s", text)
+		}
+	}
+}
+
 // secretValue matches the end of a config's name and its value, if that may be a secret.
 var secretValue = regexp.MustCompile(`(?s)(password|secret|jaas\.config|\.key)[^\w.].*`)
 

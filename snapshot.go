@@ -275,6 +275,74 @@ func (s Snapshot) groupIsLoaded(group string) bool {
 	return partitions == 0 || s.offsetsServed[metadata.GroupPartition(group, partitions)]
 }
 
+// SharePartitionState is how far a share group has got in one partition. The share coordinator knows all of it except
+// End and Locked, which only the partition's leader knows.
+type SharePartitionState struct {
+	Group     string
+	Topic     string
+	Partition int32
+	// Start is the share-partition start offset. Every record before it is final: accepted, rejected, or delivered as
+	// often as allowed. It is -1 until the group's first fetch.
+	Start int64
+	// End is the offset after the last record that was fetched. The records from Start to End are in flight.
+	End int64
+	// Lag is how many offsets from Start to the high watermark are not final; -1 if one of the two is unknown.
+	Lag int64
+	// Locked is how many records each member holds, by member id.
+	Locked map[string]int64
+	// Pending is true if the newest change has not reached all in-sync replicas yet, and can still be lost.
+	Pending bool
+	Broker  int32 // the share coordinator
+}
+
+// SharePartition returns a share partition of the snapshot.
+func (s Snapshot) SharePartition(group, topic string, partition int32) (SharePartitionState, bool) {
+	i, ok := slices.BinarySearchFunc(s.Shares, SharePartitionState{Group: group, Topic: topic, Partition: partition}, byGroupAndName)
+	if !ok {
+		return SharePartitionState{}, false
+	}
+	return s.Shares[i], true
+}
+
+func byGroupAndName(a, b SharePartitionState) int {
+	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// TransactionState is the committed state of a transactional id and of its newest transaction, as its transaction
+// coordinator knows it.
+type TransactionState struct {
+	ID         string
+	State      string // Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit or CompleteAbort
+	ProducerID int64
+	Epoch      int16
+	Partitions []TopicPartition // by topic and number; none once the transaction is complete
+	Started    time.Time        // when its first partition was added; zero while Empty
+	Timeout    time.Duration    // the producer's transaction.timeout.ms
+	Broker     int32            // the transaction coordinator, as returned by FindCoordinator
+}
+
+// Open reports whether a transaction has begun and some partition may still lack its commit or abort marker.
+func (t TransactionState) Open() bool {
+	return t.State == "Ongoing" || t.State == "PrepareCommit" || t.State == "PrepareAbort"
+}
+
+// An OpenTransaction has records in a replica's log, and no marker yet.
+type OpenTransaction struct {
+	ProducerID  int64
+	Epoch       int16
+	FirstOffset int64
+}
+
+// Transaction returns the state of a transactional id. An id is missing while its transaction coordinator is
+// unavailable.
+func (s Snapshot) Transaction(id string) (TransactionState, bool) {
+	i, ok := slices.BinarySearchFunc(s.Transactions, id, func(t TransactionState, id string) int { return cmp.Compare(t.ID, id) })
+	if !ok {
+		return TransactionState{}, false
+	}
+	return s.Transactions[i], true
+}
+
 // knowsHighWatermark reports whether the partition has a leader whose high watermark has reached the start of its epoch.
 func (p PartitionState) knowsHighWatermark() bool {
 	leader, _ := p.Replica(p.Leader)
@@ -313,6 +381,25 @@ func (b *Broker) Batches(topic string, partition int32, from, to int64) ([]Batch
 		batches[i] = Batch(s)
 	}
 	return batches, nil
+}
+
+// TransactionLog returns the states that transactional ids have been in, oldest first. It reads them from the
+// offset range [from, to) of this broker's replica of a __transaction_state partition. If compaction has left gaps,
+// it starts after the last gap, so that no transition is missing. It reads the log directly, like [Broker.Batches].
+func (b *Broker) TransactionLog(partition int32, from, to int64) ([]TransactionState, error) {
+	run, tp, err := checkReadable(b, metadata.TransactionsTopic, partition)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := run.TransactionLog(tp, from, to)
+	if err != nil {
+		return nil, fmt.Errorf("read %s-%d on %v: %w", metadata.TransactionsTopic, partition, b.process, err)
+	}
+	states := make([]TransactionState, len(entries))
+	for i, e := range entries {
+		states[i] = transactionState(e, b.id)
+	}
+	return states, nil
 }
 
 // checkReadable returns the running broker and the partition's id. It fails if the broker is not running or does

@@ -134,7 +134,7 @@ func TestALostTransactionBreaksNoRule(t *testing.T) {
 	Virtual(t, func(t *testing.T) {
 		c := Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 3), brokersim.Topic("bills", 1, 3), brokersim.Topic(metadata.TransactionsTopic, 1, 1))
 		beginAndProduce(t, transactionalProducer(t, c))
-		b := c.TransactionBroker("till")
+		b := c.TransactionCoordinator("till")
 		require.NoError(t, b.Kill())
 		c.Must(brokersim.NewLeader("orders", 0, b.ID()))
 		c.CheckInvariants()

@@ -35,7 +35,7 @@ func TestKafkaTransactionsEndsAHangingOne(t *testing.T) {
 
 	require.ElementsMatch(t, []string{fmt.Sprint("careless Empty ", hanging), fmt.Sprint("slow Ongoing ", slow)},
 		columns(t, tool("list"), "TransactionalId", "TransactionState", "ProducerId"))
-	require.Equal(t, []string{fmt.Sprint(c.TransactionBroker("slow").ID(), " Ongoing 600000 orders-0")},
+	require.Equal(t, []string{fmt.Sprint(c.TransactionCoordinator("slow").ID(), " Ongoing 600000 orders-0")},
 		columns(t, tool("describe --transactional-id slow"), "CoordinatorId", "TransactionState", "TransactionTimeoutMs", "TopicPartitions"))
 	require.ElementsMatch(t, []string{fmt.Sprint(hanging, 0), fmt.Sprint(slow, 1)},
 		columns(t, tool("describe-producers"+orders), "ProducerId", "CurrentTransactionStartOffset"))

@@ -37,7 +37,7 @@ func TestAnOpenTransactionStandsOut(t *testing.T) {
 	const id = "slow <b>one"
 	slow := producer(id)
 	p.waitFor("#brokers", fmt.Sprintf(`last stable %d\b`, write(slow)))
-	p.waitFor("#transactions", fmt.Sprintf("%s open, at broker %d", id, c.TransactionBroker(id).ID()))
+	p.waitFor("#transactions", fmt.Sprintf("%s open, at broker %d", id, c.TransactionCoordinator(id).ID()))
 	p.waitFor("#transactions", "9 more, 0 unfinished")
 	p.requireLegible(screens[1], "open")
 

@@ -38,7 +38,7 @@ var effectsOnTransactions = []effect{
 			follower := c.Followers(metadata.TransactionsTopic, 0)[0]
 			require.NoError(t, follower.Kill())
 			c.Must(brokersim.All(brokersim.NotInISR(metadata.TransactionsTopic, 0, follower.ID()), clustertest.MetadataPropagated))
-			return p.init(p.client.Broker(int(c.TransactionBroker("pricer").ID())), time.Minute)
+			return p.init(p.client.Broker(int(c.TransactionCoordinator("pricer").ID())), time.Minute)
 		},
 	},
 	{

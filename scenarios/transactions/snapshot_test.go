@@ -48,7 +48,7 @@ func TestSnapshot_ShowsTransaction(t *testing.T) {
 
 		// The snapshot ignores a transaction coordinator that does not know it has been replaced.
 		old := c.TransactionCoordinator("till")
-		require.Same(t, old, c.TransactionBroker("till"))
+		require.Same(t, old, c.TransactionBroker("till")) //nolint:staticcheck // the former name must keep working
 		old.Isolate()
 		c.Must(brokersim.All(brokersim.Registered(old.ID(), brokersim.Fenced), brokersim.TransactionsServed()))
 		require.Len(t, c.Snapshot().Transactions, 1)
@@ -86,7 +86,7 @@ func TestFaultsHitTransactions(t *testing.T) {
 		require.NoError(t, cl.EndTransaction(t.Context(), kgo.TryAbort))
 
 		require.NoError(t, write())
-		c.TransactionBroker("till").FailNext(kmsg.EndTxn.Int16(), kerr.ProducerFenced, 1)
+		c.TransactionCoordinator("till").FailNext(kmsg.EndTxn.Int16(), kerr.ProducerFenced, 1)
 		require.ErrorIs(t, cl.EndTransaction(t.Context(), kgo.TryCommit), kerr.ProducerFenced)
 	})
 }

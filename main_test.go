@@ -1,9 +1,0 @@
-package brokersim_test
-
-import (
-	"testing"
-
-	"github.com/brokersim/brokersim/internal/dev/testmain"
-)
-
-func TestMain(m *testing.M) { testmain.Run(m) }
