@@ -4,6 +4,7 @@
 //	brokersim up -n 5 -t orders:3:2    five brokers and a topic
 //	brokersim up --data-dir ./data     a cluster whose data survives the process
 //	brokersim topic list               one of the subcommands for a running cluster; see docs/cli.md
+//	brokersim explore --in T -- CMD    the fault search for any program; see docs/explore.md
 //	brokersim test ./...               go test with exact replay; see docs/exact-replay.md
 //
 // While a cluster is up, shell commands such as "kill 2" on standard input inject faults.
@@ -54,7 +55,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 	for _, v := range clusterCommands() {
 		faults = append(faults, asSubcommand(v))
 	}
-	add("Start here:", upCommand(), demoCommand(), testCommand(), glossaryCommand(), versionCommand(), licensesCommand())
+	add("Start here:", upCommand(), demoCommand(), exploreCommand(), testCommand(), glossaryCommand(), versionCommand(), licensesCommand())
 	add("Use a running cluster:", admin.Commands(admin.Env{})...)
 	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(faults, admin.Ready(), admin.SelfTest())...)
 	root.SetIn(in)

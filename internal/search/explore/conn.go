@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"slices"
@@ -21,6 +22,7 @@ import (
 // client can get each response. Its methods may be called by the goroutines of a Command.
 type conn struct {
 	net.Conn
+	reader  io.Reader // Conn, or a filter of it
 	process *Process
 	peer    string // the node at the other end
 	kafka   bool   // false for a connection to ZooKeeper or to a program
@@ -56,7 +58,7 @@ const maxPending = 4096
 func newConn(inner net.Conn, p *Process) *conn {
 	peer, _, _ := net.SplitHostPort(inner.RemoteAddr().String())
 	return &conn{
-		Conn: inner, process: p, peer: peer, kafka: classOf(peer) == Brokers,
+		Conn: inner, reader: inner, process: p, peer: peer, kafka: classOf(peer) == Brokers,
 		requests: frameScanner{headSize: 256}, responses: frameScanner{headSize: responseHeadSize},
 	}
 }
@@ -94,7 +96,7 @@ func (c *conn) Write(b []byte) (int, error) {
 
 func (c *conn) Read(b []byte) (int, error) {
 	defer exact.Leave()()
-	n, err := c.Conn.Read(b)
+	n, err := c.reader.Read(b)
 	for _, q := range c.scanResponses(b[:n]) {
 		c.process.reach(gets, kmsg.NameForKey(q.Key), c)
 		if q.OnResponse != nil && c.checkAlive("read") == nil {

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokersim/brokersim/internal/search/external"
+)
+
+const exploreHelp = `Search for faults under which a program loses, skips, duplicates or reorders records, or stalls.
+The program may be in any language, and needs no change.
+
+Each run starts a cluster and the program, feeds records with unique tokens into a topic, injects
+a fault just before a request or a response, and looks for the tokens in the program's results.
+A failure is shrunk, and confirmed with Kafka's real timeouts.
+
+The program gets these variables. The placeholders work in its arguments, in templates, and in
+--out, --setup and --check:
+
+  KAFKA_BOOTSTRAP_SERVERS  {bootstrap}  the brokers
+  INSTANCE                 {instance}   the number of its instance, from 1
+  PORT                     {port}       a free port
+  INSTANCE_DIR             {dir}        its working directory, which mirrors the current one
+  SHARED_DIR               {shared}     a directory that the instances of a run share
+
+Exit status: 0 if the program has passed, 1 for a finding, 2 if the setup is wrong.`
+
+func exploreCommand() *cobra.Command {
+	o := external.Defaults()
+	var record, samples, tokenField string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "explore --in TOPIC [--out PLACE] [FLAGS] -- PROGRAM [ARGUMENTS]",
+		Short: "Search for faults under which a program loses records",
+		Long:  exploreHelp,
+		Example: `  brokersim explore --in orders --out topic:invoices -- python billing.py
+  brokersim explore --in orders --expect once --check 'sqlite3 shop.db "select id from charges"' -- node charge.js
+  brokersim explore --in orders -- java -jar app.jar --spring.kafka.bootstrap-servers={bootstrap}`,
+		DisableFlagsInUseLine: true,
+		Args:                  cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			o.Command = args
+			switch {
+			case cmd.ArgsLenAtDash() > 0:
+				err = fmt.Errorf(`%.80q belongs to no flag; put quotes around a value with spaces, and the program after "--"`, args[0])
+			case samples != "" && cmd.Flags().Changed("record"):
+				err = errors.New("give --record or --samples, not both")
+			case samples != "":
+				o.Values, err = readSamples(samples, tokenField, o.Key)
+			default:
+				o.Values = make([]string, 1)
+				if o.Values[0], err = withToken(record, tokenField, o.Key); err != nil {
+					err = fmt.Errorf("--record: %w", err)
+				}
+			}
+			var report external.Report
+			if err != nil {
+				report = external.ErrorReport(err)
+			} else {
+				progress := newProgressPrinter(cmd.ErrOrStderr())
+				report, err = external.Search(cmd.Context(), o, progress.print)
+				progress.clear()
+			}
+			if asJSON {
+				_ = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
+			} else {
+				printReport(cmd.OutOrStdout(), cmd.ErrOrStderr(), report)
+			}
+			if err == nil && report.Finding != nil {
+				return &failure{errors.New("the search has found a failure")}
+			}
+			return err
+		},
+	}
+	f := cmd.Flags()
+	f.SortFlags = false
+	f.StringVar(&o.Input, "in", "", "the `TOPIC` that the program reads")
+	f.StringArrayVar(&o.Outputs, "out", nil, "a `PLACE` with results: stdout, stderr, file:NAME or topic:NAME; may be repeated (default stdout)")
+	f.StringVar(&o.Check, "check", "", "a shell `COMMAND` that prints the results, such as a query")
+	f.StringVar(&o.Expect, "expect", o.Expect, "the `GUARANTEE` for each record: at-least-once, once or in-order")
+
+	f.StringVar(&record, "record", o.Values[0], "the `TEMPLATE` of each record's value, with {token}, {number} and {key}")
+	f.StringVar(&samples, "samples", "", "a `FILE` with such templates, one in each line or as a JSON array, which are used in turn")
+	f.StringVar(&tokenField, "token-field", "", "the `FIELD` of a JSON record that gets the token, in place of {token}")
+	f.StringVar(&o.Key, "key", o.Key, "the `TEMPLATE` of each record's key; empty for none")
+	f.IntVar(&o.Records, "records", o.Records, "how many records a run begins with")
+
+	f.IntVar(&o.Instances, "instances", o.Instances, "how many instances of the program run at once")
+	f.StringVar(&o.Name, "name", o.Name, "the program's `NAME` in schedules")
+	f.StringArrayVar(&o.Templates, "template", nil, "a `FILE` that each instance gets with its placeholders filled in; may be repeated")
+	f.StringVar(&o.Setup, "setup", "", "a shell `COMMAND` that runs in each instance's directory before its first start")
+	f.BoolVar(&o.FirstDeployment, "first-deployment", false, "start without committed offsets, in place of a service that has run before")
+
+	f.IntVar(&o.Partitions, "partitions", o.Partitions, "partitions of each topic")
+	f.StringArrayVarP(&o.Topics, "topic", "t", nil, "a further `TOPIC` to create; may be repeated")
+	f.StringArrayVarP(&o.BrokerConfig, "config", "c", nil, "a broker config as `KEY=VALUE`; may be repeated")
+
+	f.IntVar(&o.Runs, "runs", 0, "how many runs have faults; those beyond the systematic ones are random (default: the systematic ones)")
+	f.Uint64Var(&o.Seed, "seed", o.Seed, "the seed of the first schedule")
+	f.StringSliceVar(&o.Only, "only", nil, "inject only these `FAULTS`, such as crash,isolate")
+	f.StringSliceVar(&o.Skip, "skip", nil, "do not inject these `FAULTS`")
+	f.StringVar(&o.Replay, "replay", "", "run only this `SCHEDULE`, five times or as often as --runs says")
+	f.IntVar(&o.Parallel, "parallel", 0, "how many runs go side by side; give 1 if they share a database (default: by the program's cost)")
+
+	f.BoolVar(&o.RealTimeouts, "real-timeouts", false, "shorten no timeout while searching, which is several times slower")
+	f.BoolVar(&o.Confirm, "confirm", o.Confirm, "repeat a failure with real timeouts; with --confirm=false it is reported at once, as unconfirmed")
+	f.DurationVar(&o.Quiet, "quiet", 0, "how long to wait for the result of a committed record (default: 3s or more, by the program's speed)")
+	f.DurationVar(&o.Stall, "stall", 0, "the time without progress that counts as a stall (default: 45s or more, by the program's timeouts)")
+	f.DurationVar(&o.StartTimeout, "start-timeout", o.StartTimeout, "how long the program may take to connect")
+
+	f.StringVar(&o.Artifacts, "artifacts", "", "the `DIRECTORY` for the logs and the viewer's file of a failure (default: the temporary one)")
+	f.BoolVar(&asJSON, "json", false, "print the report as JSON")
+	return cmd
+}

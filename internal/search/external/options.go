@@ -1,0 +1,192 @@
+package external
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/search/explore"
+	"github.com/brokersim/brokersim/metadata"
+)
+
+// Options has the settings of a search. Each field is a flag of "brokersim explore", which its errors name.
+type Options struct {
+	Command   []string
+	Name      string // of the program in schedules
+	Instances int
+	Templates []string // files that are copied into each instance's directory, with their placeholders filled in
+	Setup     string   // a shell command that prepares each instance's directory
+
+	Input        string // the topic that the search feeds
+	Partitions   int
+	Topics       []string // further topics
+	BrokerConfig []string
+
+	Values  []string // templates of the records' values, which are used in turn
+	Key     string   // the template of their keys
+	Records int      // how many records a run begins with
+
+	Outputs []string // "stdout", "stderr", "file:NAME" or "topic:NAME"
+	Check   string   // a shell command that prints the results
+	Expect  string   // AtLeastOnce, Once or InOrder
+
+	FirstDeployment bool // the program's groups have no committed offsets at the start
+	Runs            int  // with faults; 0 means the systematic ones
+	Seed            uint64
+	Only, Skip      []string // kinds of faults
+	Replay          string   // a schedule, whose lines may be separated by semicolons
+	Parallel        int      // runs side by side; 0 means as many as the program's cost allows
+
+	RealTimeouts bool // no run shortens a timeout
+	Confirm      bool // a failure is repeated with real timeouts before it is reported
+	// Quiet and Stall replace the limits that the search derives from the run without faults, unless they are 0.
+	Quiet, Stall time.Duration
+	StartTimeout time.Duration // how long a process may take to connect
+
+	Artifacts string // the directory for the logs and the viewer's file of a failure; "" means a new temporary one
+}
+
+// What a search expects of each record's token in the results.
+const (
+	AtLeastOnce = "at-least-once"
+	Once        = "once"
+	InOrder     = "in-order" // at least once, and first after the earlier records with the same key
+)
+
+// Defaults returns the options of a command line without flags.
+func Defaults() Options {
+	return Options{
+		Name: "app", Instances: 1, Partitions: 2, Values: []string{`{"id": "{token}"}`}, Key: "key-{key}", Records: 12,
+		Expect: AtLeastOnce, Seed: 1, Confirm: true, StartTimeout: time.Minute,
+	}
+}
+
+// The limits of the options.
+const (
+	maxInstances  = 16
+	maxPartitions = 64
+	maxRecords    = 5000
+	maxRuns       = 100_000
+	maxParallel   = 64
+)
+
+var programName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_.-]{0,63}$`)
+
+// check returns an error for the first option that is wrong.
+func (o Options) check() error {
+	for _, n := range []struct {
+		flag             string
+		value, low, high int
+	}{
+		{"instances", o.Instances, 1, maxInstances}, {"partitions", o.Partitions, 1, maxPartitions}, {"records", o.Records, 1, maxRecords},
+		{"runs", o.Runs, 0, maxRuns}, {"parallel", o.Parallel, 0, maxParallel},
+	} {
+		if n.value < n.low || n.value > n.high {
+			return fmt.Errorf("--%s is %d; give a number from %d to %d", n.flag, n.value, n.low, n.high)
+		}
+	}
+	expectations := []string{AtLeastOnce, Once, InOrder}
+	switch {
+	case len(o.Command) == 0:
+		return errors.New(`the program is missing; put its command line after "--", as in: brokersim explore --in orders -- python billing.py`)
+	case o.Input == "":
+		return errors.New("--in is missing; name the topic that the program reads")
+	case !programName.MatchString(o.Name) || slices.Contains([]string{"cluster", "peer", "coordinator", "broker"}, strings.TrimRight(o.Name, "-0123456789")):
+		return fmt.Errorf("--name %.80q cannot name a program in a schedule; use letters, digits and hyphens, and not the name of a part of the cluster", o.Name)
+	case !slices.Contains(expectations, o.Expect):
+		return fmt.Errorf("--expect %.40q is not known; use %s%s", o.Expect, strings.Join(expectations, ", "), nearest.Hint(o.Expect, expectations))
+	case slices.ContainsFunc(o.Values, func(v string) bool { return !strings.Contains(v+o.Key, tokenPlaceholder) }):
+		return fmt.Errorf("the records have no token by which the search could find their results; put %s into --record", tokenPlaceholder)
+	case o.Quiet < 0 || o.Stall < 0 || o.StartTimeout <= 0:
+		return errors.New(`--quiet, --stall and --start-timeout are times above zero, such as "30s"`)
+	}
+	for _, topic := range append([]string{o.Input}, o.Topics...) {
+		if err := metadata.ValidateTopicName(topic); err != nil {
+			return fmt.Errorf("%.80q cannot be a topic: %w", topic, err)
+		}
+	}
+	return nil
+}
+
+// outputs says where a search looks for the tokens.
+type outputs struct {
+	stdout, stderr bool
+	files, topics  []string
+	check          string
+}
+
+func (o Options) outputs() (outputs, error) {
+	all := outputs{check: o.Check, stdout: len(o.Outputs) == 0 && o.Check == ""}
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(o.Outputs))) {
+		switch kind, name, _ := strings.Cut(text, ":"); {
+		case text == "stdout":
+			all.stdout = true
+		case text == "stderr":
+			all.stderr = true
+		case kind == "file" && name != "":
+			all.files = append(all.files, filepath.Clean(name))
+		case kind == "topic" && name == o.Input:
+			return all, fmt.Errorf("--out %s is the topic that the search feeds; name the one that the program writes", text)
+		case kind == "topic":
+			if err := metadata.ValidateTopicName(name); err != nil {
+				return all, fmt.Errorf("--out %.80q: %w", text, err)
+			}
+			all.topics = append(all.topics, name)
+		default:
+			return all, fmt.Errorf("--out %.80q is not known; use stdout, stderr, file:NAME or topic:NAME", text)
+		}
+	}
+	return all, nil
+}
+
+func (o outputs) String() string {
+	var names []string
+	add := func(used bool, name string) {
+		if used {
+			names = append(names, name)
+		}
+	}
+	add(o.stdout, "stdout")
+	add(o.stderr, "stderr")
+	for _, file := range o.files {
+		add(true, "the file "+file)
+	}
+	for _, topic := range o.topics {
+		add(true, "the topic "+topic)
+	}
+	add(o.check != "", "the output of --check")
+	return strings.Join(names, " or ")
+}
+
+// kinds returns the kinds of faults that the options allow.
+func (o Options) kinds() (kinds []explore.Kind, err error) {
+	kinds = explore.Kinds
+	if len(o.Only) > 0 {
+		if kinds, err = explore.Select(kinds, o.Only, true); err != nil {
+			return nil, fmt.Errorf("--only: %w", err)
+		}
+	}
+	if kinds, err = explore.Select(kinds, o.Skip, false); err != nil {
+		return nil, fmt.Errorf("--skip: %w", err)
+	}
+	if len(kinds) == 0 {
+		return nil, errors.New("--only and --skip leave no fault; allow at least one")
+	}
+	return kinds, nil
+}
+
+// instanceNames returns the name of each instance in a schedule.
+func (o Options) instanceNames() (names []string) {
+	if o.Instances == 1 {
+		return []string{o.Name}
+	}
+	for i := range o.Instances {
+		names = append(names, fmt.Sprintf("%s-%d", o.Name, i+1))
+	}
+	return names
+}

@@ -1,0 +1,249 @@
+package external
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokersim/brokersim/internal/search/explore"
+)
+
+// How often a search repeats a run.
+const (
+	replayRuns     = 5 // of the schedule of --replay, unless --runs is given
+	confirmRuns    = 3 // of a shrunk schedule, with real timeouts
+	maxUnconfirmed = 3 // failures that real timeouts do not repeat, before the search gives up
+	baselineRuns   = 3 // of the run without faults, if librdkafka's known stall ends it
+)
+
+// A search has what its runs share.
+type search struct {
+	Options
+	outputs outputs
+	kinds   []explore.Kind
+	replay  *explore.Schedule // nil unless the search only repeats a schedule
+	layout  *layout
+	janitor *janitor
+	ports   portPool
+
+	progress func(Progress)
+	baseline result
+	pool     pool // without its function
+	report   Report
+	covered  map[explore.Fault]bool // for each planned kind and point, without an occurrence: whether it was injected
+}
+
+// Progress says what a search is doing.
+type Progress struct {
+	Text string
+	// Counter is true if the text only counts runs, so that the next one replaces it.
+	Counter bool
+}
+
+// Search runs the program under faults until it fails. An error means that there is no verdict, because the setup is
+// wrong or ctx has ended. The report then has the program's output, if there is any.
+func Search(ctx context.Context, o Options, progress func(Progress)) (Report, error) {
+	began := time.Now()
+	s := &search{Options: o, progress: progress, report: Report{Faults: map[string]int{}}, covered: map[explore.Fault]bool{}}
+	err := s.prepare()
+	if err == nil {
+		err = s.run(ctx)
+		s.janitor.close()
+	}
+	if ctx.Err() != nil {
+		err = fmt.Errorf("the search was interrupted after %d runs", s.report.Runs)
+	}
+	s.finishReport(time.Since(began), err)
+	return s.report, err
+}
+
+func (s *search) prepare() (err error) {
+	if err := cmp.Or(checkSystem(), s.check()); err != nil {
+		return err
+	}
+	if s.outputs, err = s.Options.outputs(); err != nil {
+		return err
+	}
+	if s.kinds, err = s.Options.kinds(); err != nil {
+		return err
+	}
+	if s.Replay != "" {
+		schedule, err := explore.Parse(strings.ReplaceAll(s.Replay, ";", "\n"), explore.Kinds)
+		if err != nil {
+			return fmt.Errorf("--replay: %w", err)
+		}
+		s.replay = &schedule
+	}
+	if s.layout, err = newLayout(&s.Options, s.outputs.files); err != nil {
+		return err
+	}
+	s.janitor, err = startJanitor()
+	return err
+}
+
+func (s *search) sayf(format string, args ...any) {
+	s.progress(Progress{Text: fmt.Sprintf(format, args...)})
+}
+
+func (s *search) run(ctx context.Context) error {
+	if err := s.runBaseline(ctx); err != nil {
+		return err
+	}
+	if s.baseline.finding != nil {
+		s.report.Finding = s.keep(s.baseline, true) // without a fault, no timeout matters
+		return nil
+	}
+	queue := s.schedules()
+	s.sayf("%d runs with faults, %d side by side", len(queue), min(s.pool.size, len(queue)))
+	for len(queue) > 0 && ctx.Err() == nil {
+		var failed result
+		if failed, queue = s.firstFailure(ctx, queue); failed.err != nil {
+			return s.setupError(ctx, failed)
+		}
+		if failed.finding == nil {
+			break
+		}
+		s.sayf("a run has failed (%s) under: %s", failed.finding.Kind, oneLine(failed.outcome.Schedule))
+		if err := s.examine(ctx, failed); err != nil || s.report.Finding != nil {
+			return err
+		}
+		if s.replay != nil || len(s.report.Unconfirmed) == maxUnconfirmed {
+			if s.replay == nil && len(queue) > 0 {
+				s.warnf("the search has left out %d runs, because %d failures needed shortened timeouts; --real-timeouts searches without those", len(queue), maxUnconfirmed)
+			}
+			return nil
+		}
+	}
+	return s.checkCoverage()
+}
+
+// runBaseline runs the program without faults, and derives from its cost how many runs fit side by side.
+func (s *search) runBaseline(ctx context.Context) error {
+	s.sayf("running %s without faults", s.Name)
+	for attempt := 1; ; attempt++ {
+		self, children := ownCPU()
+		s.baseline = s.play(ctx, explore.Schedule{Seed: s.Seed}, nil, s.RealTimeouts)
+		switch {
+		case s.baseline.err != nil:
+			return s.setupError(ctx, s.baseline)
+		case s.baseline.knownStall && attempt == baselineRuns:
+			return fmt.Errorf("in each run without faults, %w (%s)", errKnownStall, knownStallURL)
+		case s.baseline.knownStall:
+			continue
+		}
+		selfAfter, childrenAfter := ownCPU()
+		c, length := s.baseline.profile.cost, s.baseline.outcome.Length
+		c.cpu = max(c.cpu, childrenAfter-children) + selfAfter - self
+		s.pool.size = cmp.Or(s.Parallel, parallelism(c, length, runtime.GOMAXPROCS(0), availableMemory()))
+		s.pool.spacing = min(c.cpu/time.Duration(runtime.GOMAXPROCS(0)), length/time.Duration(s.pool.size))
+		s.report.Parallel, s.report.Requests = s.pool.size, requestsIn(s.baseline.outcome.Survey)
+		s.sayf("that took %.1f s, and %.1f s of CPU time", length.Seconds(), c.cpu.Seconds())
+		return nil
+	}
+}
+
+func (s *search) schedules() []explore.Schedule {
+	if s.replay != nil {
+		return slices.Repeat([]explore.Schedule{*s.replay}, cmp.Or(s.Runs, replayRuns))
+	}
+	return plan(s.baseline.outcome.Survey, s.kinds, s.Seed, s.Runs)
+}
+
+// poolWith returns the pool for runs with shortened or with real timeouts.
+func (s *search) poolWith(realTimeouts bool) pool {
+	p := s.pool
+	p.play = func(ctx context.Context, schedule explore.Schedule) result {
+		return s.play(ctx, schedule, &s.baseline.profile, realTimeouts)
+	}
+	return p
+}
+
+// firstFailure plays the schedules until one has a finding or an error, and returns those that remain.
+func (s *search) firstFailure(ctx context.Context, queue []explore.Schedule) (failed result, rest []explore.Schedule) {
+	planned := s.report.Runs + len(queue)
+	rest = s.poolWith(s.RealTimeouts).run(ctx, queue, func(res result) (more []explore.Schedule, stop bool) {
+		s.count(res)
+		if res.finding != nil || res.err != nil {
+			failed = res
+			return nil, true
+		}
+		if again, ok := earlier(res.outcome); ok && s.replay == nil {
+			more, planned = []explore.Schedule{again}, planned+1
+		}
+		s.progress(Progress{fmt.Sprintf("%d of %d runs have ended", s.report.Runs, planned), true})
+		return more, false
+	})
+	return failed, rest
+}
+
+// examine shrinks a failure and confirms it. It becomes the report's finding, or one of the unconfirmed ones.
+func (s *search) examine(ctx context.Context, failed result) error {
+	if s.replay == nil {
+		failed = s.shrink(ctx, failed)
+	}
+	if s.RealTimeouts || !s.Confirm {
+		s.report.Finding = s.keep(failed, s.RealTimeouts)
+		return nil
+	}
+	s.sayf("confirming that with Kafka's real timeouts, which takes a minute or two")
+	queue := slices.Repeat([]explore.Schedule{failed.outcome.Schedule}, confirmRuns)
+	// A run without faults beside the others shows whether the runs disturb each other.
+	controlled := s.pool.size == 1 || len(failed.outcome.Schedule.Faults) == 0
+	if !controlled {
+		queue = append([]explore.Schedule{{Seed: s.Seed}}, queue...)
+	}
+	var confirmed, broken result
+	s.poolWith(true).run(ctx, queue, func(res result) (_ []explore.Schedule, stop bool) {
+		isControl := len(res.outcome.Schedule.Faults) < len(failed.outcome.Schedule.Faults)
+		switch {
+		case res.err != nil:
+			broken = res
+		case isControl && res.finding != nil:
+			broken = res
+			broken.err = errors.New("the program fails without any fault when runs go side by side, but not when it runs alone. " +
+				"If the runs share a database, a port or a file, give --parallel 1")
+		case res.finding != nil && confirmed.finding == nil:
+			confirmed = res
+		}
+		controlled = controlled || isControl
+		return nil, broken.err != nil || controlled && confirmed.finding != nil
+	})
+	switch {
+	case ctx.Err() != nil:
+	case broken.err != nil:
+		return s.setupError(ctx, broken)
+	case confirmed.finding != nil:
+		s.report.Finding = s.keep(confirmed, true)
+	default:
+		s.sayf("with real timeouts, the program passes that schedule %d times", confirmRuns)
+		s.report.Unconfirmed = append(s.report.Unconfirmed, s.keep(failed, false))
+	}
+	return nil
+}
+
+// shrink returns a run that fails in the same way with fewer and shorter faults.
+func (s *search) shrink(ctx context.Context, failed result) result {
+	failures, tries := map[string]result{failed.outcome.Schedule.String(): failed}, 0
+	smallest, _ := explore.Search{
+		Durations: durations,
+		Expired:   func(bool) bool { return ctx.Err() != nil },
+		Play: func(schedule explore.Schedule, _ time.Duration) explore.Outcome {
+			if len(schedule.Faults) == 0 {
+				return s.baseline.outcome
+			}
+			tries++
+			s.progress(Progress{fmt.Sprintf("shrinking, try %d: %s", tries, oneLine(schedule)), true})
+			res := s.play(ctx, schedule, &s.baseline.profile, s.RealTimeouts)
+			if res.outcome.FailsLike(failed.outcome) {
+				failures[schedule.String()] = res
+			}
+			return res.outcome
+		},
+	}.Shrink(failed.outcome)
+	return failures[smallest.Schedule.String()]
+}

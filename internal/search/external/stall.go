@@ -1,0 +1,66 @@
+package external
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// reportStall stores a stall as the run's finding. In the run without faults, it returns an error about the setup instead.
+func (s *story) reportStall() error {
+	v, records := s.view(), s.records()
+	results, _ := s.countResults(s.life)
+	missing := results.missing(records)
+	if s.profile == nil && len(records) > 0 && len(missing) == len(records) {
+		return s.noResults()
+	}
+	cause := s.causeOfStall(v)
+	if s.profile == nil {
+		return fmt.Errorf("the program stalls in the run without faults: %s", cause)
+	}
+	message := fmt.Sprintf("the program has stopped working, and %d of the %d records have no result", len(missing), len(records))
+	if len(records) == 0 {
+		message = "the program never began to read all of " + s.search.Input
+	}
+	s.report(&Finding{Kind: stall, Message: message, Cause: cause, Records: missing})
+	return nil
+}
+
+func (s *story) causeOfStall(v view) string {
+	s.traffic.mu.Lock()
+	defer s.traffic.mu.Unlock()
+	input := s.search.Input
+	var states []string
+	for _, in := range s.instances {
+		switch p, exits := in.current.Load(), in.exits.Load(); {
+		case in.done.Load():
+			return fmt.Sprintf("%s has ended with status 0, so it is not started again. Let it end with an error if it cannot go on", in.name)
+		case exits > 3:
+			return fmt.Sprintf("%s has ended with an error %d times; its log says why", in.name, exits)
+		case p == nil:
+		case !p.client.connected:
+			return fmt.Sprintf("%s has not connected within %v of its start. It must take the brokers from $KAFKA_BOOTSTRAP_SERVERS, "+
+				"or from {bootstrap} in an argument or a template; --start-timeout gives it more time", in.name, time.Since(p.started).Round(time.Second))
+		case p.client.lastRequest != "":
+			states = append(states, fmt.Sprintf("the last request of %s was %s, %v ago", in.name, p.client.lastRequest, time.Since(p.client.lastRequestAt).Round(time.Second)))
+		}
+	}
+	var unread []string
+	for partition := range int32(s.search.Partitions) {
+		if _, ok := v.positions[partition]; !ok {
+			unread = append(unread, fmt.Sprintf("%s-%d", input, partition))
+		}
+	}
+	waited := fmt.Sprintf("nothing has happened for %v", s.idle.Round(time.Second))
+	switch asked := slices.Sorted(maps.Keys(s.traffic.asked)); {
+	case len(asked) > 0 && !s.traffic.asked[input]:
+		return fmt.Sprintf("it does not read %s, and has asked for %.200s; name its input with --in", input, strings.Join(asked, ", "))
+	case s.profile == nil && len(unread) > 0 && len(v.positions) > 0:
+		return fmt.Sprintf("it does not read %s; if it reads fixed partitions, give their number with --partitions", strings.Join(unread, ", "))
+	case len(unread) > 0:
+		waited += ", and no process has fetched from " + strings.Join(unread, ", ")
+	}
+	return strings.Join(append([]string{waited}, states...), "; ") + ". A thread may have ended after an error, or may wait for a write that has failed; its log may say which"
+}

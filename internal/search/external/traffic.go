@@ -1,0 +1,347 @@
+package external
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// maxNames limits each set of topics, groups, members and transactional ids that a run remembers.
+const maxNames = 1000
+
+// traffic is what the relays of one run have seen. Its methods expect the caller to hold mu.
+type traffic struct {
+	mu sync.Mutex
+
+	prefix       string // of the tokens
+	input        string
+	outputTopics []string
+	decompressor kgo.Decompressor
+
+	records []*fate // by number, from 1
+
+	topics             map[[16]byte]string
+	asked, written     map[string]bool // the topics that the program has asked for, and those to which it has written tokens
+	commits            int             // requests that have committed or acknowledged input
+	transactionTimeout time.Duration   // 0 if the program uses no transactions
+	producedBytes      int
+	lastWrite          time.Time // of a result
+}
+
+// A fate is what the program has done with one record.
+type fate struct {
+	Record
+	deliveries int  // fetch responses that had it
+	skipped    bool // a process began behind it, although it was not committed
+
+	write                     writeState // of its result, if that goes to a topic
+	writes                    int
+	acks                      int16
+	idempotent, inTransaction bool
+	rejection                 string
+
+	committed, committedInTransaction bool
+	writeAtCommit                     writeState
+}
+
+type writeState int
+
+const (
+	unsent writeState = iota
+	sent
+	rejected
+	acknowledged
+)
+
+// A client is what the traffic shows of one process.
+type client struct {
+	connected        bool
+	positions        map[int32]int64 // the newest fetch offset in each partition of the input; -1 for a share group
+	members          map[member]bool
+	transactionalIDs map[string]bool
+
+	librdkafka bool
+	// offsetFetchFailed is when its newest OffsetFetch reached a broker that was not the group coordinator, or zero.
+	offsetFetchFailed time.Time
+
+	lastRequest   string
+	lastRequestAt time.Time
+}
+
+func newClient() *client {
+	return &client{positions: map[int32]int64{}, members: map[member]bool{}, transactionalIDs: map[string]bool{}}
+}
+
+// A member is a process's membership in a group.
+type member struct {
+	protocol          kmsg.Key // the request with which it joins
+	group, id, static string
+}
+
+func remember[K comparable, V any](m map[K]V, key K, value V) {
+	if len(m) < maxNames {
+		m[key] = value
+	}
+}
+
+func text(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return *s
+}
+
+// topic returns the name of a topic that a message gives by its name or by its id.
+func (t *traffic) topic(name string, id [16]byte) string {
+	if name == "" {
+		return t.topics[id]
+	}
+	return name
+}
+
+// each calls f for the records of a partition from one offset up to another, which is excluded.
+func (t *traffic) each(partition int32, from, to int64, f func(*fate)) {
+	for _, r := range t.records {
+		if r.Partition == partition && from <= r.Offset && r.Offset < to {
+			f(r)
+		}
+	}
+}
+
+// recordsIn returns the records whose tokens are in the data.
+func (t *traffic) recordsIn(data []byte) (found []*fate) {
+	seen := map[int]bool{}
+	tokensIn(t.prefix, func(number int) {
+		if number <= len(t.records) && !seen[number] {
+			seen[number], found = true, append(found, t.records[number-1])
+		}
+	}, data)
+	return found
+}
+
+// request notes a request, and returns a function that notes its response, or nil.
+func (t *traffic) request(c *client, request kmsg.Request, now time.Time) func(kmsg.Response) {
+	c.lastRequest, c.lastRequestAt = kmsg.NameForKey(request.Key()), now
+	switch q := request.(type) {
+	case *kmsg.ApiVersionsRequest:
+		c.librdkafka = c.librdkafka || strings.Contains(q.ClientSoftwareName, "rdkafka") || strings.HasPrefix(q.ClientSoftwareName, "confluent-kafka")
+	case *kmsg.MetadataRequest:
+		for _, topic := range q.Topics {
+			if topic.Topic != nil {
+				remember(t.asked, *topic.Topic, true)
+			}
+		}
+		return t.metadataResponse
+	case *kmsg.FetchRequest:
+		t.fetch(c, q)
+		return t.fetchResponse
+	case *kmsg.ProduceRequest:
+		return t.produce(q, now)
+	case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest, *kmsg.ShareAcknowledgeRequest:
+		t.commit(request)
+	case *kmsg.ShareFetchRequest:
+		t.commit(request)
+		return func(r kmsg.Response) { t.shareFetchResponse(c, q, r.(*kmsg.ShareFetchResponse)) }
+	case *kmsg.OffsetFetchRequest:
+		c.offsetFetchFailed = time.Time{}
+		return func(r kmsg.Response) {
+			if missedCoordinator(r.(*kmsg.OffsetFetchResponse)) {
+				c.offsetFetchFailed = now
+			}
+		}
+	case *kmsg.InitProducerIDRequest:
+		if q.TransactionalID != nil {
+			remember(c.transactionalIDs, *q.TransactionalID, true)
+			t.transactionTimeout = max(t.transactionTimeout, time.Duration(q.TransactionTimeoutMillis)*time.Millisecond)
+		}
+	case *kmsg.JoinGroupRequest:
+		return func(r kmsg.Response) {
+			c.join(member{kmsg.JoinGroup, q.Group, r.(*kmsg.JoinGroupResponse).MemberID, text(q.InstanceID)})
+		}
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		if q.MemberEpoch == 0 {
+			c.join(member{kmsg.ConsumerGroupHeartbeat, q.Group, q.MemberID, text(q.InstanceID)})
+			return func(r kmsg.Response) {
+				c.join(member{kmsg.ConsumerGroupHeartbeat, q.Group, text(r.(*kmsg.ConsumerGroupHeartbeatResponse).MemberID), text(q.InstanceID)})
+			}
+		}
+	case *kmsg.ShareGroupHeartbeatRequest:
+		c.join(member{protocol: kmsg.ShareGroupHeartbeat, group: q.GroupID, id: q.MemberID})
+	}
+	return nil
+}
+
+func (c *client) join(m member) {
+	if m.id != "" {
+		remember(c.members, m, true)
+	}
+}
+
+func missedCoordinator(r *kmsg.OffsetFetchResponse) bool {
+	codes := []int16{r.ErrorCode}
+	for _, g := range r.Groups {
+		codes = append(codes, g.ErrorCode)
+	}
+	return slices.Contains(codes, kerr.NotCoordinator.Code) || slices.Contains(codes, kerr.CoordinatorNotAvailable.Code)
+}
+
+func (t *traffic) metadataResponse(r kmsg.Response) {
+	for _, topic := range r.(*kmsg.MetadataResponse).Topics {
+		remember(t.topics, topic.TopicID, text(topic.Topic))
+	}
+}
+
+func (t *traffic) fetch(c *client, q *kmsg.FetchRequest) {
+	for _, topic := range q.Topics {
+		if t.topic(topic.Topic, topic.TopicID) != t.input {
+			continue
+		}
+		for _, p := range topic.Partitions {
+			if _, known := c.positions[p.Partition]; !known {
+				t.each(p.Partition, 0, p.FetchOffset, func(r *fate) { r.skipped = r.skipped || !r.committed })
+			}
+			remember(c.positions, p.Partition, p.FetchOffset)
+		}
+	}
+}
+
+func (t *traffic) fetchResponse(r kmsg.Response) {
+	for _, topic := range r.(*kmsg.FetchResponse).Topics {
+		for _, p := range topic.Partitions {
+			if t.topic(topic.Topic, topic.TopicID) == t.input {
+				for _, record := range t.recordsIn(p.RecordBatches) {
+					record.deliveries++
+				}
+			}
+		}
+	}
+}
+
+// shareFetchResponse counts a partition as fetched only now, because the first ShareFetch sets the group's start offset.
+func (t *traffic) shareFetchResponse(c *client, q *kmsg.ShareFetchRequest, r *kmsg.ShareFetchResponse) {
+	for _, topic := range q.Topics {
+		for _, p := range topic.Partitions {
+			if t.topics[topic.TopicID] == t.input && r.ErrorCode == 0 {
+				remember(c.positions, p.Partition, -1)
+			}
+		}
+	}
+	for _, topic := range r.Topics {
+		for _, p := range topic.Partitions {
+			for _, acquired := range p.AcquiredRecords {
+				if t.topics[topic.TopicID] == t.input {
+					t.each(p.Partition, acquired.FirstOffset, acquired.LastOffset+1, func(record *fate) { record.deliveries++ })
+				}
+			}
+		}
+	}
+}
+
+// commit notes the records that a request commits, or acknowledges as final.
+func (t *traffic) commit(request kmsg.Request) {
+	before := t.commits
+	cover := func(topic string, partition int32, from, to int64) {
+		if topic != t.input {
+			return
+		}
+		t.each(partition, from, to, func(r *fate) {
+			if !r.committed {
+				t.commits = before + 1
+				r.committed, r.committedInTransaction, r.writeAtCommit = true, request.Key() == kmsg.TxnOffsetCommit.Int16(), r.write
+			}
+		})
+	}
+	acknowledge := func(topic [16]byte, partition int32, first, last int64, types []int8) {
+		const accept, reject = 1, 3
+		if slices.Contains(types, accept) || slices.Contains(types, reject) {
+			cover(t.topics[topic], partition, first, last+1)
+		}
+	}
+	switch q := request.(type) {
+	case *kmsg.OffsetCommitRequest:
+		for _, topic := range q.Topics {
+			for _, p := range topic.Partitions {
+				cover(t.topic(topic.Topic, topic.TopicID), p.Partition, 0, p.Offset)
+			}
+		}
+	case *kmsg.TxnOffsetCommitRequest:
+		for _, topic := range q.Topics {
+			for _, p := range topic.Partitions {
+				cover(t.topic(topic.Topic, topic.TopicID), p.Partition, 0, p.Offset)
+			}
+		}
+	case *kmsg.ShareFetchRequest:
+		for _, topic := range q.Topics {
+			for _, p := range topic.Partitions {
+				for _, b := range p.AcknowledgementBatches {
+					acknowledge(topic.TopicID, p.Partition, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+				}
+			}
+		}
+	case *kmsg.ShareAcknowledgeRequest:
+		for _, topic := range q.Topics {
+			for _, p := range topic.Partitions {
+				for _, b := range p.AcknowledgementBatches {
+					acknowledge(topic.TopicID, p.Partition, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+				}
+			}
+		}
+	}
+}
+
+// produce notes the results that a request writes.
+func (t *traffic) produce(q *kmsg.ProduceRequest, now time.Time) func(kmsg.Response) {
+	type topicPartition struct {
+		topic     string
+		partition int32
+	}
+	writes := map[topicPartition][]*fate{}
+	for _, topic := range q.Topics {
+		name := t.topic(topic.Topic, topic.TopicID)
+		for _, p := range topic.Partitions {
+			batch, records := t.openBatch(p.Records)
+			if len(records) > 0 {
+				remember(t.written, name, true)
+			}
+			if !slices.Contains(t.outputTopics, name) {
+				continue
+			}
+			writes[topicPartition{name, p.Partition}] = records
+			for _, r := range records {
+				const transactional = 0x10
+				r.write, r.acks, r.idempotent, r.inTransaction = sent, q.Acks, batch.ProducerID >= 0, batch.Attributes&transactional != 0
+				r.writes++
+				t.lastWrite = now
+			}
+		}
+	}
+	return func(response kmsg.Response) {
+		for _, topic := range response.(*kmsg.ProduceResponse).Topics {
+			for _, p := range topic.Partitions {
+				for _, r := range writes[topicPartition{t.topic(topic.Topic, topic.TopicID), p.Partition}] {
+					if r.write = acknowledged; p.ErrorCode != 0 {
+						r.write, r.rejection = rejected, kerr.TypedErrorForCode(p.ErrorCode).Message
+					}
+				}
+			}
+		}
+	}
+}
+
+// openBatch returns a batch's header, and the records whose tokens it has.
+func (t *traffic) openBatch(data []byte) (batch kmsg.RecordBatch, records []*fate) {
+	if batch.ReadFrom(data) != nil {
+		return batch, nil
+	}
+	const codecBits = 7
+	plain, err := t.decompressor.Decompress(batch.Records, kgo.CompressionCodecType(batch.Attributes&codecBits))
+	if err != nil {
+		return batch, nil
+	}
+	return batch, t.recordsIn(plain)
+}
