@@ -40,6 +40,19 @@ func (f *Fault) Heal() {
 	}
 }
 
+// ID returns the fault's number in events and snapshots, or 0 if the fault could not be injected.
+func (f *Fault) ID() int { return f.id }
+
+// Fault returns the fault with that id, or nil if it has been healed or never existed. [Snapshot] lists the ids.
+func (c *Cluster) Fault(id int) *Fault {
+	c.faults.mu.Lock()
+	defer c.faults.mu.Unlock()
+	if i := slices.IndexFunc(c.faults.active, func(f *Fault) bool { return f.id == id }); i >= 0 {
+		return c.faults.active[i]
+	}
+	return nil
+}
+
 // Err says why the fault could not be injected, for example because it names a
 // node that does not exist. Such a fault does nothing.
 func (f *Fault) Err() error { return f.err }

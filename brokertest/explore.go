@@ -135,8 +135,9 @@ func Runs(n int) ExploreOption {
 // Only limits a search to the named faults.
 //
 // Programs can "crash", "restart" (they get SIGTERM, or their context ends) and "pause", and "reset" breaks their connections.
-// "cut" holds back the traffic of a program or a node, and "slow" delays it. The faults of brokers are "kill", "stop",
-// "power-off", "wipe", "freeze", "isolate", "slow-disk" and "fill-disk". Most of them apply to coordinator nodes too.
+// "cut" holds back the traffic of a program or a node, and "slow-network" delays it. The faults of brokers are "kill", "stop",
+// "power-off", "wipe", "isolate", "slow-disk" and "fill-disk". Most of them apply to coordinator nodes too.
+// Here "pause" selects only the pauses of programs, and "freeze" those of nodes.
 func Only(faults ...string) ExploreOption { return selectFaults("Only", faults, true) }
 
 // Without removes the named faults from a search; see [Only].

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/check/caughtup"
 	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
@@ -19,110 +20,11 @@ import (
 //
 //	c.Must(c.CaughtUp("billing"))
 func (c *C) CaughtUp(group string, topics ...string) brokersim.Cond {
-	return func(s brokersim.Snapshot) (bool, string) {
-		if g, _ := s.Group(group); g.Kind == "share" {
-			return shareCaughtUp(s, g, topics)
-		}
-		if ok, why := brokersim.GroupServed(group)(s); !ok {
-			return false, why
-		}
-		for _, topic := range topics {
-			if _, ok := s.Partition(topic, 0); !ok {
-				return brokersim.HasLeader(topic, 0)(s)
-			}
-		}
-		partitions := c.consumers.consumed(s, group, topics, nil)
-		if len(topics) > 0 {
-			partitions = slices.DeleteFunc(partitions, func(p brokersim.PartitionState) bool { return !slices.Contains(topics, p.Topic) })
-		}
-		for _, p := range partitions {
-			if ok, why := c.caughtUpIn(s, group, p); !ok {
-				return false, why
-			}
-		}
-		return len(partitions) > 0, fmt.Sprintf("group %s to consume a topic", group)
-	}
-}
-
-// shareCaughtUp is CaughtUp for a share group.
-func shareCaughtUp(s brokersim.Snapshot, g brokersim.GroupState, topics []string) (bool, string) {
-	if len(topics) == 0 {
-		for _, m := range g.Members {
-			topics = append(topics, m.Subscribed...)
-		}
-		for _, p := range s.Shares {
-			if p.Group == g.ID {
-				topics = append(topics, p.Topic)
-			}
-		}
-		slices.Sort(topics)
-		topics = slices.Compact(topics)
-	}
-	for _, topic := range topics {
-		if ok, why := brokersim.ShareDrained(g.ID, topic)(s); !ok {
-			return false, why
-		}
-	}
-	return len(topics) > 0, fmt.Sprintf("group %s to consume a topic", g.ID)
-}
-
-func (c *C) caughtUpIn(s brokersim.Snapshot, group string, p brokersim.PartitionState) (bool, string) {
-	if ok, why := brokersim.HasLeader(p.Topic, p.Partition)(s); !ok {
-		return false, why
-	}
-	tp := brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}
-	leader, _ := p.Replica(p.Leader)
-	if leader.HW < leader.LEO { // a new leader's high watermark may be below records that were acknowledged
-		return brokersim.Committed(p.Topic, p.Partition, leader.LEO)(s)
-	}
-	if leader.LSO < leader.HW {
-		return false, fmt.Sprintf("the transaction that is open at offset %d of %v to end", leader.LSO, tp)
-	}
-	g, _ := s.Group(group)
-	from, committed := g.Offsets[tp]
-	if committed && g.Pending {
-		return brokersim.CommittedOffset(group, p.Topic, p.Partition, from)(s)
-	}
-	from = max(from, c.consumers.start(group, tp))
-	// Search the last record from the end, because the condition is checked often and the backlog may be long.
-	for tail, n := leader.HW, int64(1); tail > from; n *= 8 {
-		tail = max(from, leader.HW-n)
-		records, err := c.readable(tp, leader, tail)
-		if err != nil {
-			return false, fmt.Sprintf("the log of %v to be readable: %v", tp, err)
-		}
-		if len(records) > 0 {
-			return brokersim.CommittedOffset(group, p.Topic, p.Partition, records[len(records)-1].To)(s)
-		}
-	}
-	return true, ""
-}
-
-// readable returns the offsets from the given one on that a read_committed consumer gets from a replica.
-func (c *C) readable(tp brokersim.TopicPartition, r brokersim.ReplicaState, from int64) (records []consumption.Range, _ error) {
-	host := c.Cluster.Broker(r.Broker)
-	if host == nil {
-		return nil, fmt.Errorf("broker %d is decommissioned", r.Broker)
-	}
-	from = max(from, r.LogStart)
-	batches, err := host.Batches(tp.Topic, tp.Partition, from, r.HW)
-	if err != nil {
-		return nil, err
-	}
-	commits := map[int64]bool{} // by producer id: whether its next marker is a commit
-	for _, b := range slices.Backward(batches) {
-		switch n := len(records); {
-		case b.Marker:
-			commits[b.ProducerID] = b.Commit
-		case b.BaseOffset >= r.LSO || b.Transactional && !commits[b.ProducerID]:
-		case n > 0 && records[n-1].From == b.LastOffset+1:
-			records[n-1].From = max(b.BaseOffset, from)
-		default:
-			records = append(records, consumption.Range{From: max(b.BaseOffset, from), To: b.LastOffset + 1})
-		}
-	}
-	slices.Reverse(records)
-	return records, nil
+	return caughtup.Group{
+		Cluster: c.Cluster, ID: group, Topics: topics,
+		Consumed: func(s brokersim.Snapshot) []brokersim.PartitionState { return c.consumers.consumed(s, group, nil, nil) },
+		Start:    func(tp brokersim.TopicPartition) int64 { return c.consumers.start(group, tp) },
+	}.Holds
 }
 
 // groupView returns what the checks of a group's history need from the cluster. It reads the committed offsets before
@@ -169,7 +71,7 @@ func (c *C) readableAnywhere(p brokersim.PartitionState) (records []consumption.
 	}
 	err = errors.New("no replica is running")
 	for _, r := range slices.SortedStableFunc(slices.Values(p.Replicas), func(a, b brokersim.ReplicaState) int { return cmp.Compare(rank(b), rank(a)) }) {
-		if records, err = c.readable(brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}, r, 0); err == nil {
+		if records, err = caughtup.Readable(c.Cluster, brokersim.TopicPartition{Topic: p.Topic, Partition: p.Partition}, r, 0); err == nil {
 			break
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/faults"
 )
 
 //go:embed assets
@@ -32,6 +33,8 @@ type recording struct {
 	Live  *Live         `json:"live,omitempty"`
 	Run   int           `json:"run"`            // the index of the run that At refers to
 	Data  bool          `json:"data,omitempty"` // the page has keys and values of users' records
+
+	Faults map[string]string `json:"faults,omitempty"` // for the live viewer's buttons: the summary of each fault, by name
 }
 
 type recordedRun struct {
@@ -71,7 +74,12 @@ func (r *Recorder) Save(file string) error {
 // follows the running cluster, and has the keys and values of records. See also [Recorder.IncludeRecordData].
 func (r *Recorder) Page(live *Live) ([]byte, error) {
 	rec := r.recording()
-	rec.Live = live
+	if rec.Live = live; live != nil {
+		rec.Faults = map[string]string{}
+		for _, k := range faults.OfCluster() {
+			rec.Faults[k.Name] = k.Summary
+		}
+	}
 	for i := range rec.Runs {
 		if rec.Runs[i].Lines = withoutRepeats(rec.Runs[i].Lines); live == nil && !rec.Data {
 			rec.Runs[i].Lines = withoutUserData(rec.Runs[i].Lines)

@@ -48,7 +48,7 @@ var generalFaults = []fault{
 	{"intercept", "intercept", intercept, fullDuration},
 	{"kill-coordinator", "kill coordinator", func(d *injection) error { return d.Apply("kill", d.pickCoordinatorNode()) }, fullDuration},
 	{"power-off-coordinator", "power off coordinator", func(d *injection) error { return d.Apply("power-off", d.pickCoordinatorNode()) }, fullDuration},
-	{"freeze-coordinator", "pause coordinator", func(d *injection) error { return d.Apply("freeze", d.pickCoordinatorNode()) }, fullDuration},
+	{"freeze-coordinator", "pause coordinator", func(d *injection) error { return d.Apply("pause", d.pickCoordinatorNode()) }, fullDuration},
 	{"isolate-coordinator", "isolate coordinator", func(d *injection) error { return d.hold(d.pickCoordinatorNode().Isolate()) }, fullDuration},
 	{"elect-preferred-leaders", "preferred election", electPreferredLeaders, noDuration},
 	{"kill-leaders", "leaders in a row", func(d *injection) error { return d.killLeaders(pickRandom(d.rng, d.run.plan.partitions()...)) }, noDuration},

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/page/live"
 )
 
@@ -120,8 +121,8 @@ func TestControlAPI_DrivesAFailover(t *testing.T) {
 	require.Contains(t, f.call(200, "/v1/cluster", ""), `"broker-4"`)
 	require.Equal(t, []string{"broker-1", "coordinator-1"}, f.do("cut 1 coordinators,clients").Nodes)
 	help := f.call(200, "/v1/commands", "")
-	for _, v := range clusterCommands() {
-		require.Contains(t, help, v.usage())
+	for _, v := range shell.ClusterCommands() {
+		require.Contains(t, help, v.Usage())
 	}
 
 	for name := range f.Brokers { // the subcommands find the API by the brokers' ports
@@ -145,6 +146,31 @@ func TestControlAPI_DrivesAFailover(t *testing.T) {
 	for line := range strings.Lines(f.out.String()) {
 		require.True(t, json.Valid([]byte(line)), line)
 	}
+}
+
+func TestSubcommands_TakeEverySpellingAndHealOneFault(t *testing.T) {
+	f := startFixture(t, "--control -n 2")
+	run := func(line string) string {
+		status, out, errs := runCommand(t.Context(), line+" --control "+f.Control, "")
+		require.Zero(t, status, errs)
+		return out
+	}
+	require.Equal(t, 1, f.do("one-way 1 2").Fault)
+	require.Equal(t, "slow 2: done (fault 2)\n", run("slow 2"))
+	require.Contains(t, run("slow broker-2 for 1h --json"), `"fault":3`)
+	require.Equal(t, "heal 1: done\n", run("heal 1"))
+	var state control.State
+	require.NoError(t, json.Unmarshal([]byte(f.call(200, "/v1/state", "")), &state))
+	require.Equal(t, []control.Fault{
+		{ID: 2, What: "broker 2: slow disk: 3s per write, 3s per sync"},
+		{ID: 3, What: "500ms±500ms between broker 2 and broker 1, coordinator 1, clients"},
+	}, state.Faults)
+	run("heal")
+	require.NotContains(t, run("poweroff 1 --json"), `"fault"`)
+	run("power-off 2 for 1ms")
+	f.out.waitFor(t, "broker 2 loses power")
+	f.out.waitFor(t, "broker 2 is started")
+	f.end(t)
 }
 
 func TestControlAPI_SharesTheViewersPort(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/examples"
 	"github.com/brokersim/brokersim/internal/base/fold"
 	"github.com/brokersim/brokersim/internal/base/nearest"
@@ -59,7 +60,7 @@ func demos() string {
 func example(name string) (examples.Example, error) {
 	var names []string
 	for _, e := range examples.All {
-		if strings.EqualFold(e.Name, resolveControllerAlias(strings.Join(strings.Fields(name), "-"))) {
+		if strings.EqualFold(e.Name, shell.ResolveControllerAlias(strings.Join(strings.Fields(name), "-"))) {
 			return e, nil
 		}
 		names = append(names, e.Name)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
@@ -54,14 +55,14 @@ var serviceLinkName = regexp.MustCompile(`_PORT_\d+_(TCP|UDP|SCTP)|_SERVICE_(HOS
 func setFlag(flags *pflag.FlagSet, f *pflag.Flag, value string) (err error) {
 	values := []string{value}
 	if f.Value.Type() == "stringArray" {
-		if values, err = splitWords(value); err != nil {
+		if values, err = shell.SplitWords(value); err != nil {
 			return errors.New("close the quote or the bracket") // the error would quote the value, which may hold a password
 		}
 	}
 	if value == "" || len(values) == 0 {
 		return fmt.Errorf("the value is empty; unset the variable, or give it a value: %s", f.Usage)
 	}
-	if _, isPort := f.Value.(optionalPort); isPort && !isNumber(value) {
+	if _, isPort := f.Value.(optionalPort); isPort && !shell.IsNumber(value) {
 		if on, err := strconv.ParseBool(value); err == nil && !on {
 			return nil
 		} else if on {

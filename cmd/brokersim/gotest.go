@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/internal/search/overlay"
 )
 
@@ -50,6 +51,6 @@ With -flags as the first argument, print the flag for GOFLAGS or an editor, and 
 
 func warnInexact(errs io.Writer, reason error) {
 	if reason != nil {
-		printError(errs, fmt.Errorf("exact replay is off, so go test runs with -tags synctests: %w", reason))
+		admin.PrintError(errs, fmt.Errorf("exact replay is off, so go test runs with -tags synctests: %w", reason))
 	}
 }

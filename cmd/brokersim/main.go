@@ -25,7 +25,6 @@ import (
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
-	"github.com/brokersim/brokersim/internal/base/fold"
 )
 
 func main() {
@@ -51,13 +50,9 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 			root.AddCommand(cmd)
 		}
 	}
-	var faults []*cobra.Command
-	for _, v := range clusterCommands() {
-		faults = append(faults, asSubcommand(v))
-	}
 	add("Start here:", upCommand(), demoCommand(), exploreCommand(), testCommand(), glossaryCommand(), versionCommand(), licensesCommand())
 	add("Use a running cluster:", admin.Commands(admin.Env{})...)
-	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(faults, admin.Ready(), admin.SelfTest())...)
+	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(admin.ShellCommands(), admin.Ready(), admin.SelfTest())...)
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errs)
@@ -68,34 +63,16 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 	if err == nil {
 		return 0
 	}
-	printError(errs, err)
+	admin.PrintError(errs, err)
 	if errors.As(err, new(*failure)) || errors.As(err, new(admin.Failure)) {
 		return 1
 	}
 	return 2
 }
 
-// asSubcommand wraps a shell command of "brokersim up" as a subcommand that can be run from another terminal.
-func asSubcommand(v shellCommand) *cobra.Command {
-	cmd := admin.ShellCommand(v.usage(), strings.ToUpper(v.summary[:1])+v.summary[1:])
-	cmd.Long = cmd.Short
-	for _, l := range legend {
-		if strings.Contains(v.params, l[0]) {
-			cmd.Long += "\n\n" + fold.Text(l[0]+": "+l[1], fold.Columns)
-		}
-	}
-	return cmd
-}
-
-// printError prints an error as one line.
-func printError(errs io.Writer, err error) {
-	message := strings.TrimPrefix(err.Error(), "brokersim: ") // the library's errors have this prefix, too
-	fmt.Fprintf(errs, "brokersim: %s\n", admin.EscapeText(strings.ReplaceAll(message, "\n", "; ")))
-}
-
 // printWarning prints a warning as one line.
 func printWarning(errs io.Writer, format string, args ...any) {
-	printError(errs, fmt.Errorf("warning: "+format, args...))
+	admin.PrintError(errs, fmt.Errorf("warning: "+format, args...))
 }
 
 // A failure is an error that occurred after the cluster had started. The other

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -79,21 +78,4 @@ func rocketMQAddr(c *brokersim.Cluster) string {
 		return g.Addr()
 	}
 	return ""
-}
-
-// rocketMQ is the shell command that kills and starts the gateway.
-func rocketMQ(p *commandParser) error {
-	do := (*brokersim.RocketMQGateway).Kill
-	if p.skip("start") {
-		do = (*brokersim.RocketMQGateway).Start
-	} else if !p.skip("kill") {
-		p.failExpected("kill or start", p.next(), "kill", "start")
-	}
-	if err := p.end(); err != nil {
-		return err
-	}
-	if p.c.RocketMQ() == nil {
-		return errors.New("the cluster has no RocketMQ gateway: start it with --rocketmq")
-	}
-	return do(p.c.RocketMQ())
 }

@@ -2,10 +2,7 @@ package main
 
 import (
 	"regexp"
-	"strings"
 	"testing"
-
-	"github.com/stretchr/testify/require"
 )
 
 func TestShell_RunsSubcommandsWatchesAndQuits(t *testing.T) {
@@ -28,17 +25,4 @@ func TestShell_RunsSubcommandsWatchesAndQuits(t *testing.T) {
 	s.end(t)
 	events := regexp.MustCompile(`(?m)^ *[0-9.]+ m?s .*`) // in a pipe each is one line, however long
 	requireFits(t, events.ReplaceAllString(s.out.String(), ""))
-}
-
-func FuzzQuotedTextStaysAsTyped(f *testing.F) {
-	f.Add(`{"a": "b  c"}`)
-	f.Add("")
-	f.Add("it's")
-	f.Fuzz(func(t *testing.T, text string) {
-		words, err := splitWords(` {"a":1}  '` + text + `' --key="a b"`)
-		if !strings.Contains(text, "'") {
-			require.NoError(t, err)
-			require.Equal(t, []string{`{"a":1}`, text, "--key=a b"}, words)
-		}
-	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
@@ -106,8 +107,8 @@ func TestShell_NodeCommands(t *testing.T) {
 
 	page, err := os.ReadFile("../../docs/cli.md")
 	require.NoError(t, err)
-	for _, v := range allShellCommands() {
-		require.Contains(t, string(page), "| `"+v.name, "docs/cli.md")
+	for _, v := range shell.Commands() {
+		require.Contains(t, string(page), "| `"+v.Name, "docs/cli.md")
 	}
 }
 
@@ -124,7 +125,8 @@ func TestShell_ReportsBadCommandsAndKeepsRunning(t *testing.T) {
 		{"kill 4", `"4" is none of broker-1`},
 		{"kill 1 3", `usage: kill NODE; unexpected "3"`},
 		{"stop coordinator-1", "kill it instead"},
-		{"heal 2", `unexpected "2"`},
+		{"heal 2", "no fault with the id 2 is in force"},
+		{"dump 2", `unexpected "2"`},
 		{"\x1b[2J\x00\xff", `"\x1b[2J\x00\xff"`},
 		{strings.Repeat("kill 1 ", 1e5), "unexpected"},
 	} {
@@ -133,7 +135,7 @@ func TestShell_ReportsBadCommandsAndKeepsRunning(t *testing.T) {
 		require.Contains(t, message, c.wantText)
 		require.Less(t, len(message), 200)
 	}
-	require.Equal(t, 11, strings.Count(s.errs.String(), "\n"), s.errs.String())
+	require.Equal(t, 12, strings.Count(s.errs.String(), "\n"), s.errs.String())
 
 	require.NoError(t, s.in.Close())
 	client := retryingClient(t, s.servers, kgo.DefaultProduceTopic("orders"))
@@ -181,5 +183,31 @@ func TestShell_ReplacesABroker(t *testing.T) {
 
 	s = start(t, "--data-dir "+dir)
 	require.Len(t, s.servers, 1)
+	s.end(t)
+}
+
+func TestUp_ReadsAScriptAsEditorsSaveIt(t *testing.T) {
+	script := "produce orders {\"id\": 2} a #1 # three records\n# a comment\nheal # nothing\nconsume orders -f <%v>\nquit\n"
+	for name, input := range map[string]string{
+		"BOM and CRLF": "\ufeff" + strings.ReplaceAll(script, "\n", "\r\n"),
+		"CR":           strings.ReplaceAll(script, "\n", "\r"),
+		"UTF-16":       "\xff\xfe" + strings.Join(strings.Split(script, ""), "\x00") + "\x00",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, "-n 1 --coordinators 1 -t orders:1:1")
+			_, err := io.WriteString(s.in, input)
+			require.NoError(t, err)
+			s.out.waitFor(t, "stopping")
+			s.end(t)
+			require.Contains(t, s.out.String(), "\n<{\"id\": 2}><a><#1>\n")
+			require.Empty(t, s.errs.String())
+		})
+	}
+}
+
+func TestUp_ReportsDamagedUTF16(t *testing.T) {
+	s := start(t, "-n 1 --coordinators 1")
+	s.send(t, "\xff\xfe\x00\xdca\x00")
+	s.errs.waitFor(t, "the input is UTF-16")
 	s.end(t)
 }

@@ -12,7 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/prompt"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/event"
 )
 
@@ -151,20 +154,23 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	u.warnIfExposed(c, errs)
 	u.rocketMQ.warn(errs, c.Secured())
 	output := &printer{out: out, json: u.json, narrator: event.Narrator{Zero: started, Internal: u.allEvents}}
-	shell := newShell(ctx, c, in, output.shellOutput(), errs)
-	shell.exitOnEOF, shell.exitOnError = u.exitOnEOF, u.exitOnError
-	defer shell.close()
-	ctx = shell.ctx
-	output.use(shell)
-	if err := servers.serve(ctx, shell.out); err != nil {
+	var input *prompt.Prompt
+	sh := shell.New(c, shell.Options{Subcommands: admin.ForShell(c), Warn: func(err error) { printWarning(input.Errs(), "%v", err) }})
+	defer sh.Close()
+	input = prompt.New(ctx, c, sh, in, output.shellOutput(), errs)
+	input.ExitOnEOF, input.ExitOnError = u.exitOnEOF, u.exitOnError
+	defer input.Close()
+	ctx = input.Context()
+	output.use(input)
+	if err := servers.serve(ctx, sh, input.Out()); err != nil {
 		return errors.Join(err, c.Close())
 	}
 	output.addresses(servers.info(), c.Listeners())
-	if shell.console == nil { // formatted as a narration line, so that programs that parse the output skip it
-		output.say(started, shellGreeting)
+	if !input.AtTerminal() { // formatted as a narration line, so that programs that parse the output skip it
+		output.say(started, prompt.Greeting)
 	}
 	var running sync.WaitGroup
-	running.Go(shell.run)
+	running.Go(input.Run)
 	events := eventsUntilDone(ctx, c)
 	if !u.allEvents {
 		events = withoutPlainCommits(events)
@@ -173,7 +179,7 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	if ctx.Err() != nil {
 		narrationErr = nil // the cluster was asked to stop, so the rest of the narration may go unread
 	}
-	shell.close() // restores the terminal first, because a second interrupt may end the process during Close
+	input.Close() // restores the terminal first, because a second interrupt may end the process during Close
 	servers.notReady()
 	output.say(time.Now(), "stopping; interrupt again to stop at once")
 	err = c.Close() // comes before Wait, because it also aborts a "stop" that is waiting for the coordinator
@@ -184,7 +190,10 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	if narrationErr != nil {
 		return &failure{fmt.Errorf("narrating: %w", narrationErr)}
 	}
-	return shell.failure()
+	if err := input.Err(); err != nil {
+		return &failure{err}
+	}
+	return nil
 }
 
 func (u up) options() ([]brokersim.Option, error) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/prompt"
 	"github.com/brokersim/brokersim/event"
 )
 
@@ -28,12 +29,12 @@ func (p *printer) shellOutput() io.Writer {
 	return p.out
 }
 
-// use makes the printer share the terminal with a shell, and stop waiting for a reader when the shell ends.
-func (p *printer) use(d *shell) {
+// use makes the printer share the terminal with the prompt, and stop waiting for a reader when the prompt ends.
+func (p *printer) use(input *prompt.Prompt) {
 	if p.json {
-		p.out = output.Until(d.ctx, p.out)
+		p.out = output.Until(input.Context(), p.out)
 	} else {
-		p.out = d.out
+		p.out = input.Out()
 	}
 }
 

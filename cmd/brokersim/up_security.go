@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
 // securityFlags holds the flags of "brokersim up" for SASL, TLS and ACLs.
@@ -98,14 +99,14 @@ func (s *securityFlags) options() (opts []brokersim.Option, err error) {
 	var acls []brokersim.ACL
 	for i, text := range slices.Concat(s.allow, s.deny) {
 		words := strings.Fields(text)
-		if !isACL(words) || slices.ContainsFunc(words, func(word string) bool { return word[0] == '"' || word[0] == '\'' }) {
-			if words, err = splitWords(text); err != nil {
+		if !shell.IsACL(words) || slices.ContainsFunc(words, func(word string) bool { return word[0] == '"' || word[0] == '\'' }) {
+			if words, err = shell.SplitWords(text); err != nil {
 				return nil, fmt.Errorf("the ACL %.80q: %w", text, err)
 			}
 		}
-		a, ok := parseACL(words, i >= len(s.allow))
+		a, ok := shell.ParseACL(words, i >= len(s.allow))
 		if !ok {
-			return nil, fmt.Errorf("the ACL %.80q: want %s, such as 'ann read,write topic:orders'", text, aclParams)
+			return nil, fmt.Errorf("the ACL %.80q: want %s, such as 'ann read,write topic:orders'", text, shell.ACLParams)
 		}
 		acls = append(acls, a)
 	}
@@ -113,22 +114,6 @@ func (s *securityFlags) options() (opts []brokersim.Option, err error) {
 		opts = append(opts, brokersim.ACLs(acls...))
 	}
 	return opts, nil
-}
-
-const aclParams = "USER OPS RESOURCE [IP]"
-
-// parseACL parses the words of aclParams. The cluster checks their values.
-func parseACL(words []string, deny bool) (a brokersim.ACL, ok bool) {
-	if len(words) != 3 && len(words) != 4 {
-		return a, false
-	}
-	if a = brokersim.Allow(words[0], words[1], words[2]); deny {
-		a = brokersim.Deny(words[0], words[1], words[2])
-	}
-	if len(words) == 4 {
-		a = a.From(words[3])
-	}
-	return a, true
 }
 
 // serve starts the token endpoint, whose URL it returns, and writes the clients' files. stop is never nil.

@@ -15,6 +15,7 @@ import (
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/cmd/internal/toolbar"
 	"github.com/brokersim/brokersim/examples"
 	"github.com/brokersim/brokersim/page"
@@ -103,23 +104,23 @@ func (s *servers) startCluster(ctx context.Context, opts []brokersim.Option) (_ 
 }
 
 // serve starts the viewer and makes the control API ready. The output of the viewer's commands goes to out.
-func (s *servers) serve(ctx context.Context, out io.Writer) error {
+func (s *servers) serve(ctx context.Context, sh *shell.Shell, out io.Writer) error {
 	if s.api == nil {
 		return nil
 	}
 	if s.pagePort >= 0 {
-		if err := s.serveViewer(ctx, out); err != nil {
+		if err := s.serveViewer(ctx, sh, out); err != nil {
 			return fmt.Errorf("--page %d: %w; choose another port, or omit it to get a free one", s.pagePort, err)
 		}
 	}
-	s.api.SetBackend(&control.Backend{Cluster: s.c, Info: s.info, Execute: s.execute, Check: s.check, Help: s.help()})
+	s.api.SetBackend(&control.Backend{Cluster: s.c, Shell: sh, Info: s.info, Check: s.check})
 	s.closers = append(s.closers, admin.AnnounceControlAPI(cmp.Or(s.pageURL, s.controlURL), s.c.Addrs()))
 	return nil
 }
 
-func (s *servers) serveViewer(ctx context.Context, out io.Writer) error {
+func (s *servers) serveViewer(ctx context.Context, sh *shell.Shell, out io.Writer) error {
 	execute := func(line string, out io.Writer) error {
-		_, err := s.execute(ctx, control.Command{Line: line}, out)
+		_, err := sh.Execute(ctx, shell.Request{Line: line}, shell.Streams{Out: out})
 		return err
 	}
 	clients := toolbar.New(s.c, strings.Join(s.c.Addrs(), ","))
@@ -154,13 +155,6 @@ func viewerExamples() (all []live.Story) {
 	return all
 }
 
-// execute executes a command that has arrived from the viewer or through the control API.
-func (s *servers) execute(ctx context.Context, command control.Command, out io.Writer) (nodes []string, _ error) {
-	p := &commandParser{ctx: ctx, c: s.c, out: out, timeout: command.Timeout}
-	err := p.executeLine(command.Line, command.Args...)
-	return p.named, err
-}
-
 // info returns the cluster's current addresses.
 func (s *servers) info() control.Info {
 	info := control.Info{
@@ -175,19 +169,6 @@ func (s *servers) info() control.Info {
 		info.Listeners[name] = strings.Join(s.c.AddrsOf(name), ",")
 	}
 	return info
-}
-
-func (s *servers) help() (h control.Help) {
-	for _, v := range clusterCommands() {
-		h.Commands = append(h.Commands, control.Usage{Usage: v.usage(), Summary: v.summary})
-	}
-	for _, cmd := range clientCommands(s.c) {
-		h.Commands = append(h.Commands, control.Usage{Usage: cmd.Name() + " ...", Summary: summaryOf(cmd)})
-	}
-	for _, c := range conditions() {
-		h.Conditions = append(h.Conditions, control.Usage{Usage: c.usage(), Summary: c.summary})
-	}
-	return h
 }
 
 // notReady makes /readyz fail, because the cluster is about to stop.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"syscall/js"
 	"time"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 	"github.com/brokersim/brokersim/cmd/internal/toolbar"
 	"github.com/brokersim/brokersim/page"
 )
@@ -23,7 +23,8 @@ func main() {
 		post(map[string]any{"status": err.Error()})
 		return
 	}
-	p := playground{c, recorder, toolbar.New(c, "")}
+	p := playground{recorder, toolbar.New(c, ""), shell.New(c, shell.Options{})}
+	defer p.shell.Close()
 	js.Global().Call("serve", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		id, path, command := args[0].Get("id").Int(), args[0].Get("path").String(), args[0].Get("command").String()
 		go func() { // a callback must not block; the goroutine ends with its request
@@ -44,15 +45,15 @@ func main() {
 func post(message map[string]any) { js.Global().Call("postMessage", message) }
 
 type playground struct {
-	c        *brokersim.Cluster
 	recorder *page.Recorder
 	clients  *toolbar.Clients
+	shell    *shell.Shell
 }
 
 func (p playground) respond(ctx context.Context, path, command string) ([]byte, error) {
 	switch path {
 	case "do":
-		return nil, p.do(command)
+		return nil, p.do(ctx, command)
 	case "saved.html":
 		return p.recorder.Page(nil)
 	}
@@ -70,48 +71,11 @@ func (p playground) respond(ctx context.Context, path, command string) ([]byte, 
 	return nil, fmt.Errorf("the playground has no %.40q", path)
 }
 
-// A node is a broker or a coordinator node.
-type node interface {
-	Start() error
-	Kill() error
-	PowerOff() error
-	Pause()
-	Resume()
-	Isolate() *brokersim.Fault
-}
-
 // do runs one of the commands that the viewer's buttons send.
-func (p playground) do(line string) error {
+func (p playground) do(ctx context.Context, line string) error {
 	if toolbar.Handles(line) {
 		return p.clients.Do(line)
 	}
-	nodes := map[string]node{}
-	for _, b := range p.c.Brokers() {
-		nodes[fmt.Sprint(b.ID())] = b
-	}
-	for _, n := range p.c.Coordinator().Nodes() {
-		nodes[n.Name()] = n
-	}
-	verb, name, _ := strings.Cut(line, " ")
-	switch n := nodes[name]; {
-	case line == "heal":
-		p.c.Heal()
-	case n == nil:
-		return fmt.Errorf("there is no node %.40q", name)
-	case verb == "start":
-		return n.Start()
-	case verb == "kill":
-		return n.Kill()
-	case verb == "poweroff":
-		return n.PowerOff()
-	case verb == "isolate":
-		return n.Isolate().Err()
-	case verb == "pause":
-		n.Pause()
-	case verb == "resume":
-		n.Resume()
-	default:
-		return fmt.Errorf("there is no command %.40q", verb)
-	}
-	return nil
+	_, err := p.shell.Execute(ctx, shell.Request{Line: line}, shell.Streams{Out: io.Discard})
+	return err
 }

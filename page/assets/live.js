@@ -106,22 +106,28 @@ function newestMessages(from) {
   return undefined
 }
 
-/** Sets up the toolbar. Its buttons stay the same elements, so that a click or the keyboard's focus survives an update. */
-function setUpToolbar() {
+/**
+ * Sets up the toolbar. Its buttons stay the same elements, so that a click or the keyboard's focus survives an update.
+ * The id of a fault's button is the fault's name.
+ * @param {Record<string, string>} faults
+ */
+function setUpToolbar(faults) {
   const process = () => run.state.brokers[chosenBroker ?? '']
   $('produce').onclick = () => command(`producer ${run.state.controls?.producing ? 'stop' : 'start'}`)
   for (const acks of ['0', '1', 'all']) $(`acks-${acks}`).onclick = () => command(`producer acks ${acks}`)
   $('consume').onclick = () => command('consumer add')
   $('crash').onclick = () => command('consumer kill')
-  $('kill').onclick = () => command(`${isUp(process()) ? 'kill' : 'start'} ${chosenBroker}`)
-  $('isolate').onclick = () => command(`isolate ${chosenBroker}`)
-  $('pause').onclick = () => command(`${process()?.process === 'paused' ? 'resume' : 'pause'} ${chosenBroker}`)
-  $('poweroff').onclick = () => command(`poweroff ${chosenBroker}`)
+  /** The commands that a button sends in place of its fault while that fault is in force. @type {Record<string, () => string | false>} */
+  const undo = {kill: () => !isUp(process()) && 'start', pause: () => process()?.process === 'paused' && 'resume'}
+  for (const {id} of document.querySelectorAll('[data-fault]')) {
+    $(id).title = `${id}: ${faults[id]}`
+    $(id).onclick = () => command(`${undo[id]?.() || id} ${chosenBroker}`)
+  }
   $('heal').onclick = () => command('heal')
   $('save').onclick = save
   $('newest').onclick = goLive
   $('bootstrap').onclick = () => navigator.clipboard?.writeText(run.state.controls?.bootstrap ?? '').catch(() => {})
-  Object.assign(keys, {w: 'produce', j: 'consume', d: 'crash', k: 'kill', x: 'isolate', u: 'pause', o: 'poweroff', h: 'heal', s: 'save', n: 'newest'})
+  Object.assign(keys, {w: 'produce', j: 'consume', d: 'crash', k: 'kill', x: 'isolate', u: 'pause', o: 'power-off', h: 'heal', s: 'save', n: 'newest'})
   keys.a = () => $(`acks-${{all: '1', 1: '0', 0: 'all'}[run.state.controls?.acks ?? 'all']}`).click()
   for (let i = 1; i <= 9; i++) keys[i] = () => chooseBroker(String(i))
 }
@@ -141,7 +147,7 @@ function updateToolbar(state) {
   update('kill', chosen, !chosen || isUp(chosen) ? 'Kill' : 'Start')
   update('isolate', isUp(chosen) && conditionOf(state, chosenBroker ?? '') !== 'isolated')
   update('pause', isUp(chosen), chosen?.process === 'paused' ? 'Resume' : 'Pause')
-  update('poweroff', isUp(chosen))
+  update('power-off', isUp(chosen))
   update('heal', Object.keys(state.faults).length || Object.values(state.brokers).some(b => b.process === 'paused'))
   const first = Math.max(0, Math.min(brokers.indexOf(chosenBroker ?? '') - 1, brokers.length - 3)), offered = brokers.slice(first, first + 3)
   if ($('choose').dataset.brokers !== offered.join()) {
@@ -152,10 +158,10 @@ function updateToolbar(state) {
   update('bootstrap', controls?.bootstrap, controls?.bootstrap ? `Bootstrap ${controls.bootstrap.split(',')[0]}` : 'runs in this tab')
 }
 
-/** Starts to follow the cluster. It redraws at most twenty times a second, and not at all in a hidden tab. @param {NonNullable<Recording['live']>} live */
-function connect(live) {
+/** Starts to follow the cluster. It redraws at most twenty times a second, and not at all in a hidden tab. @param {NonNullable<Recording['live']>} live  @param {Record<string, string>} faults */
+function connect(live, faults) {
   connection = live.server === 'worker' ? workerConnection() : serverConnection(live)
-  setUpToolbar()
+  setUpToolbar(faults)
   let due = false
   connection.follow(line => {
     liveRun.add(line)

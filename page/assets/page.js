@@ -298,6 +298,6 @@ function openAddress() {
 }
 
 drawLegend()
-if (recording.live) connect(recording.live)
+if (recording.live) connect(recording.live, recording.faults ?? {})
 else addEventListener('hashchange', openAddress)
 openAddress()

@@ -9,6 +9,7 @@
  * @property {number} [at]  the line to open it at
  * @property {boolean} [data]  the user has asked to include keys and values
  * @property {{token: string, server?: string, stories?: {name: string, shows: string}[]}} [live]
+ * @property {Record<string, string>} [faults]  for a live viewer: the summary of each fault, by its name in the shell
  *
  * @typedef {{schedule?: string, client?: string}} Failure
  * @typedef {{what: string, node: string, isolates: boolean, type?: string, from?: string[], to?: string[]}} Fault

@@ -27,3 +27,11 @@ def test_a_group_reads_what_was_written_before_and_after_a_failover(kafka_cluste
     kafka_cluster.wait("group-stable billing 1")
     consumer.close()
     kafka_cluster.wait("group-offset billing orders-0 2")
+    kafka_cluster.wait("caught-up billing")
+
+    isolated = kafka_cluster.do("isolate group-coordinator billing")
+    slow = kafka_cluster.do("slow-disk 1 1ms")
+    kafka_cluster.heal(isolated["fault"])
+    assert [f["id"] for f in kafka_cluster.state()["faults"]] == [slow["fault"]]
+    kafka_cluster.heal()
+    assert kafka_cluster.state()["faults"] == []

@@ -10,7 +10,7 @@ var importTable = []row{
 		name: "cmd/...",
 		ours: "cmd/... . brokertest event metadata examples/... page page/live docs internal/base/fold " +
 			"internal/search/overlay/... internal/security/auth clients/franz internal/sim/machine " +
-			"internal/observe/trace",
+			"internal/observe/trace internal/faults internal/check/caughtup",
 		libraries: "cobra pflag franz-go term sys",
 	},
 	{
@@ -46,12 +46,12 @@ var importTable = []row{
 		name: "brokertest",
 		ours: ". event history metadata page internal/sim/machine internal/check/invariant " +
 			"internal/check/sharecheck internal/search/explore internal/search/exact internal/search/crashnote " +
-			"internal/observe/consumption internal/observe/trace",
+			"internal/observe/consumption internal/observe/trace internal/check/caughtup",
 		libraries: "kmsg",
 	},
 	{
 		name: "internal/search/explore",
-		ours: ". internal/search/exact internal/base/gate internal/sim/machine internal/sim/network " +
+		ours: ". internal/faults internal/search/exact internal/base/gate internal/sim/machine internal/sim/network " +
 			"internal/observe/trace",
 		libraries: "kmsg",
 	},
@@ -61,9 +61,11 @@ var importTable = []row{
 	{
 		name: "page",
 		ours: ". event metadata history consumergroup partition/record wire internal/sim/machine " +
-			"internal/observe/trace",
+			"internal/observe/trace internal/faults",
 		libraries: "kerr",
 	},
+	{name: "internal/faults", ours: ". event", libraries: "kerr"},
+	{name: "internal/check/caughtup", ours: ". internal/observe/consumption"},
 	{
 		name: ".",
 		ours: "broker broker/groups broker/transactions coordinator consumergroup transaction wire metadata event " +

@@ -12,21 +12,12 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/faults"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 )
 
 // A Node is a broker or a coordinator node.
-type Node interface {
-	Name() string
-	Process() brokersim.Process
-	Start() error
-	Kill() error
-	PowerOff() error
-	Pause()
-	Resume()
-	Isolate() *brokersim.Fault
-	Disk() *brokersim.Disk
-}
+type Node = faults.Node
 
 // An Injection is one fault of a schedule while it is being carried out. Its Target is the actual one, such as
 // "broker-2" where the schedule has "peer".
@@ -176,7 +167,7 @@ func (r *Run) lastFault() time.Time {
 
 // carryOut injects the fault and undoes it. It returns the reason if the fault could not take place.
 func (i *Injection) carryOut() error {
-	kind, err := kindNamed(i.Kind, i.Run.config.Kinds)
+	kind, err := kindFor(i.Kind, i.Target, i.Run.config.Kinds)
 	if err != nil {
 		return err
 	}
@@ -210,7 +201,7 @@ func (i *Injection) On(n Node, inject func(*Injection) error) error {
 
 // Apply is On with the kind of that name in Kinds.
 func (i *Injection) Apply(name string, n Node) error {
-	kind, err := kindNamed(name, Kinds)
+	kind, err := kindFor(name, n.Name(), Kinds)
 	if err != nil {
 		return err
 	}
@@ -246,15 +237,7 @@ func (i *Injection) findTarget() error {
 }
 
 // Nodes returns the cluster's brokers, followed by its coordinator nodes.
-func (r *Run) Nodes() (all []Node) {
-	for _, b := range r.cluster.Brokers() {
-		all = append(all, b)
-	}
-	for _, n := range r.cluster.Coordinator().Nodes() {
-		all = append(all, n)
-	}
-	return all
-}
+func (r *Run) Nodes() []Node { return faults.Nodes(r.cluster) }
 
 // node returns the node with that name, or nil.
 func (r *Run) node(name string) Node {

@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
-	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/faults"
 )
 
 // A Kind is one kind of fault.
 type Kind struct {
 	Name string
+	// Aliases are other names that a schedule may use.
+	Aliases []string
 	// Weights says which classes of targets the kind applies to, and how often a search draws it for each. It is
 	// zero for a kind that chooses its targets itself.
 	Weights Weights
@@ -25,34 +27,34 @@ type Kind struct {
 }
 
 // A Class is a class of targets.
-type Class int
+type Class = faults.Class
 
 // The classes of targets.
 const (
-	Programs Class = iota
-	Brokers
-	Coordinators
+	Programs     = faults.Programs
+	Brokers      = faults.Brokers
+	Coordinators = faults.Coordinators
 )
 
 // Weights has a relative frequency for each Class.
-type Weights [3]int
+type Weights = faults.Weights
 
-// Kinds lists the faults of a user's search. A program that uses Kafka correctly must survive all of them.
-var Kinds = []Kind{
-	{Name: "crash", Weights: Weights{Programs: 20}, Inject: crash},
-	{Name: "restart", Weights: Weights{Programs: 7}, Inject: restart},
-	{Name: "pause", Weights: Weights{Programs: 18}, Inject: pause},
-	{Name: "reset", Weights: Weights{Programs: 10}, Instant: true, Inject: reset},
-	{Name: "cut", Weights: Weights{Programs: 9, Brokers: 2, Coordinators: 1}, Inject: cut},
-	{Name: "slow", Weights: Weights{Programs: 2, Brokers: 1, Coordinators: 1}, Inject: slow},
-	{Name: "kill", Weights: Weights{Brokers: 5, Coordinators: 2}, Inject: kill},
-	{Name: "stop", Weights: Weights{Brokers: 3}, Inject: stop},
-	{Name: "power-off", Weights: Weights{Brokers: 3, Coordinators: 1}, Inject: powerOff},
-	{Name: "wipe", Weights: Weights{Brokers: 1}, Inject: wipe},
-	{Name: "freeze", Weights: Weights{Brokers: 4, Coordinators: 1}, Inject: freeze},
-	{Name: "isolate", Weights: Weights{Brokers: 12, Coordinators: 1}, Inject: isolate},
-	{Name: "slow-disk", Weights: Weights{Brokers: 2, Coordinators: 1}, Inject: slowDisk},
-	{Name: "fill-disk", Weights: Weights{Brokers: 1}, Inject: fillDisk},
+// Kinds lists the faults of a user's search, which are the rows of faults.Table that have weights. A program that uses
+// Kafka correctly must survive all of them.
+var Kinds = searchedKinds()
+
+func searchedKinds() (kinds []Kind) {
+	ofPrograms := map[string]func(*Injection) error{"crash": crash, "restart": restart, "pause": pause, "reset": reset}
+	for _, row := range faults.Table {
+		k := Kind{Name: row.Name, Aliases: row.Aliases, Weights: row.Weights, Instant: row.Instant, Inject: ofPrograms[row.Name]}
+		if row.Target != faults.OnProgram {
+			k.Inject = func(i *Injection) error { return i.injectRow(row) }
+		}
+		if k.Weights != (Weights{}) {
+			kinds = append(kinds, k)
+		}
+	}
+	return kinds
 }
 
 // classOf returns the class of a target in a schedule.
@@ -145,14 +147,37 @@ func reset(i *Injection) error {
 	return nil
 }
 
-// cut holds back all traffic of the target.
-func cut(i *Injection) error {
-	return i.HoldFault(i.Run.cluster.Net().Cut(i.links()))
+// injectRow carries out a fault of the cluster or its network.
+func (i *Injection) injectRow(row faults.Kind) error {
+	if row.LosesRecords && classOf(i.Target) == Brokers { // Raft syncs every entry, so a coordinator node loses nothing
+		return i.LoseRecords(func() error { return i.holdRow(row) })
+	}
+	return i.holdRow(row)
 }
 
-func slow(i *Injection) error {
-	target, others := i.links()
-	return i.HoldFault(i.Run.cluster.Net().Latency(target, others, 500*time.Millisecond, 500*time.Millisecond))
+// holdRow injects a fault, and undoes it after its duration.
+func (i *Injection) holdRow(row faults.Kind) error {
+	args := faults.Args{Cluster: i.Run.cluster, Node: i.node, EnsureUp: i.EnsureUp}
+	if row.Target == faults.OnLink {
+		args.From, args.To = i.links()
+	}
+	if row.Gradual {
+		i.Begin() // the program continues meanwhile
+	}
+	effect, err := row.Inject(args)
+	if !effect.Lasts() {
+		if row.OfProcess {
+			i.EnsureUp(i.node) // the node may just have shut itself down
+		}
+		return err
+	}
+	if err != nil {
+		i.Run.Notef("%v", err)
+	}
+	i.Hold()
+	effect.Heal()
+	effect.Recover(i.Context())
+	return nil
 }
 
 // links returns the network endpoint of the target, and all endpoints that it communicates with.
@@ -173,52 +198,6 @@ func (i *Injection) links() (target, others []brokersim.End) {
 		}
 	}
 	return []brokersim.End{brokersim.End(i.Target)}, others
-}
-
-func kill(i *Injection) error { return i.HoldDown(i.node.Kill) }
-
-func stop(i *Injection) error {
-	return i.HoldDown(func() error {
-		i.Begin() // a controlled shutdown takes time, during which the program continues
-		if err := i.node.(*brokersim.Broker).Stop(); err != nil {
-			i.Run.Notef("%v", err) // the broker has exited all the same
-		}
-		return nil
-	})
-}
-
-func powerOff(i *Injection) error {
-	if classOf(i.Target) == Coordinators {
-		return i.HoldDown(i.node.PowerOff) // Raft syncs every entry, so nothing is lost
-	}
-	return i.LoseRecords(func() error { return i.HoldDown(i.node.PowerOff) })
-}
-
-func wipe(i *Injection) error {
-	return i.LoseRecords(func() error {
-		return i.HoldDown(func() error { return errors.Join(i.node.Kill(), i.node.(*brokersim.Broker).Wipe()) })
-	})
-}
-
-func freeze(i *Injection) error {
-	i.node.Pause()
-	defer i.node.Resume()
-	i.Hold()
-	return nil
-}
-
-func isolate(i *Injection) error { return i.HoldFault(i.node.Isolate()) }
-
-func slowDisk(i *Injection) error {
-	return i.HoldFault(i.node.Disk().Slow(200*time.Millisecond, 500*time.Millisecond))
-}
-
-// fillDisk makes the broker's next write fail, so that it shuts down. It is started again when the disk has space.
-func fillDisk(i *Injection) error {
-	err := i.HoldFault(i.node.Disk().Full())
-	_ = clock.Sleep(i.Context(), 100*time.Millisecond) // the broker may still be shutting down
-	i.EnsureUp(i.node)
-	return err
 }
 
 // HoldDown ends the target's process, and starts it again after the fault's duration.

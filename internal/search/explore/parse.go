@@ -106,11 +106,12 @@ func (f *Fault) parseAction(words []string, kinds []Kind) (err error) {
 	if len(words) == 0 || len(words) > 2 {
 		return errors.New(`an action is a fault, its target and its duration, as in "kill broker-1 for 500ms"`)
 	}
-	kind, err := kindNamed(words[0], kinds)
+	f.Target = strings.Join(words[1:], "")
+	kind, err := kindFor(words[0], f.Target, kinds)
 	if err != nil {
 		return err
 	}
-	f.Kind, f.Target = kind.Name, strings.Join(words[1:], "")
+	f.Kind = kind.Name
 	switch {
 	case kind.Instant && f.For > 0:
 		return fmt.Errorf(`%s has no duration; remove "for %v"`, f.Kind, f.For)
@@ -130,24 +131,41 @@ func parseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// kindNamed finds a kind by its name.
+// kindNamed returns the first kind that has the name or alias.
 func kindNamed(name string, kinds []Kind) (Kind, error) {
 	var names []string
 	for _, k := range kinds {
-		if k.Name == name {
+		if k.Name == name || slices.Contains(k.Aliases, name) {
 			return k, nil
 		}
-		names = append(names, k.Name)
+		if !slices.Contains(names, k.Name) {
+			names = append(names, k.Name)
+		}
 	}
 	return Kind{}, fmt.Errorf("there is no fault %.40q; the faults are %s%s", name, strings.Join(names, ", "), nearest.Hint(name, names))
 }
 
-// Select returns the kinds that have one of the names if keep is true, and otherwise the remaining ones.
+// kindFor is kindNamed, but of several kinds with the same name it prefers the one that applies to the target.
+func kindFor(name, target string, kinds []Kind) (Kind, error) {
+	named, err := kindNamed(name, kinds)
+	if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == named.Name && k.Weights[classOf(target)] > 0 }); i >= 0 {
+		return kinds[i], err
+	}
+	return named, err
+}
+
+// Select returns the kinds that have one of the names if keep is true, and otherwise the remaining ones. Each name
+// stands for one kind: "pause" for that of programs, and "freeze" for that of nodes.
 func Select(kinds []Kind, names []string, keep bool) ([]Kind, error) {
+	var named []Kind
 	for _, name := range names {
-		if _, err := kindNamed(name, Kinds); err != nil {
+		k, err := kindNamed(name, Kinds)
+		if err != nil {
 			return nil, err
 		}
+		named = append(named, k)
 	}
-	return slices.DeleteFunc(slices.Clone(kinds), func(k Kind) bool { return slices.Contains(names, k.Name) != keep }), nil
+	return slices.DeleteFunc(slices.Clone(kinds), func(k Kind) bool {
+		return slices.ContainsFunc(named, func(n Kind) bool { return n.Name == k.Name && n.Weights == k.Weights }) != keep
+	}), nil
 }

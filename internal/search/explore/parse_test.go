@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -49,6 +50,40 @@ func TestParse_IgnoresHowTheTextWasSaved(t *testing.T) {
 	s, err := Parse("", Kinds)
 	require.NoError(t, err)
 	require.Equal(t, Schedule{Seed: 1}, s)
+}
+
+func TestParse_PrintsOneNameForEachFault(t *testing.T) {
+	for typed, want := range map[string]string{
+		"freeze broker-1": "pause broker-1", "pause coordinator": "pause coordinator", "pause cook": "pause cook",
+		"slow cook": "slow-network cook", "poweroff broker-1": "power-off broker-1",
+	} {
+		s, err := Parse("at 1s: "+typed+" for 1s", Kinds)
+		require.NoError(t, err)
+		require.Equal(t, "at 1s: "+want+" for 1s", s.Faults[0].String())
+	}
+}
+
+// A seed chooses a kind by its position and its weights.
+func TestKinds_KeepTheirOrderAndWeights(t *testing.T) {
+	var all []string
+	for _, k := range Kinds {
+		require.NotNil(t, k.Inject, k.Name)
+		all = append(all, fmt.Sprint(k.Name, k.Weights))
+	}
+	require.Equal(t, "crash[20 0 0] restart[7 0 0] pause[18 0 0] reset[10 0 0] cut[9 2 1] slow-network[2 1 1] kill[0 5 2] stop[0 3 0] "+
+		"power-off[0 3 1] wipe[0 1 0] pause[0 4 1] isolate[0 12 1] slow-disk[0 2 1] fill-disk[0 1 0]", strings.Join(all, " "))
+}
+
+func TestSelect_PauseIsForProgramsAndFreezeForNodes(t *testing.T) {
+	for name, want := range map[string]Weights{"pause": {18, 0, 0}, "freeze": {0, 4, 1}, "slow": {2, 1, 1}} {
+		only, err := Select(Kinds, []string{name}, true)
+		require.NoError(t, err)
+		require.Len(t, only, 1)
+		require.Equal(t, want, only[0].Weights)
+		without, err := Select(Kinds, []string{name}, false)
+		require.NoError(t, err)
+		require.Len(t, without, len(Kinds)-1)
+	}
 }
 
 func TestParse_NamesTheLineAndTheRemedy(t *testing.T) {

@@ -71,9 +71,11 @@ func TestSearch_DrawsSchedulesThatParse(t *testing.T) {
 		require.Equal(t, s.String(), parsed.String())
 		require.LessOrEqual(t, len(s.Faults), maxDrawn)
 		for _, f := range s.Faults {
-			kinds[f.Kind] = true
+			kind, err := kindFor(f.Kind, f.Target, Kinds)
+			require.NoError(t, err)
+			kinds[fmt.Sprint(kind.Name, kind.Weights)] = true
 			points[f.Point]++
-			if f.Kind == "pause" && f.For > 45*time.Second {
+			if f.Kind == "pause" && classOf(f.Target) == Programs && f.For > 45*time.Second {
 				outlastsSession++
 			}
 		}

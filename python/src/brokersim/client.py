@@ -35,16 +35,21 @@ class Client:
     def do(self, command: str, *, timeout: float | None = 120) -> Result:
         """Executes a shell command such as "kill leader orders-0", and returns when it has taken effect.
 
-        The result's "nodes" are the nodes that the command hit. After timeout seconds, do raises WaitTimeout;
-        None means no limit.
+        The result's "nodes" are the nodes that the command hit, and its "fault" is the id of a fault that heal can end.
+        After timeout seconds, do raises WaitTimeout; None means no limit.
         """
         __tracebackhide__ = True
         if timeout is not None and not 0 < timeout <= threading.TIMEOUT_MAX:
             raise ValueError(f"timeout={timeout!r}: want a positive number of seconds")
         return cast(Result, self._call("/v1/commands", {"command": command}, timeout))
 
+    def heal(self, fault: int | None = None) -> None:
+        """Ends the fault with that id. Without an id, it ends all faults and resumes paused nodes."""
+        __tracebackhide__ = True
+        self.do("heal" if fault is None else f"heal {fault}")
+
     def wait(self, condition: str, *, timeout: float = 30) -> None:
-        """Waits for a condition such as "full-isr", and raises WaitTimeout after timeout seconds."""
+        """Waits for a condition such as "caught-up billing", and raises WaitTimeout after timeout seconds."""
         __tracebackhide__ = True
         self._call("/v1/wait", {"condition": condition, "timeout_ms": round(timeout * 1000)}, abs(timeout) + 30)
 

@@ -19,7 +19,11 @@ class Info(_OptionalInfo):
     pid: int
 
 
-class Result(TypedDict):
+class _OptionalResult(TypedDict, total=False):
+    fault: int
+
+
+class Result(_OptionalResult):
     command: str
     nodes: list[str]
     output: str

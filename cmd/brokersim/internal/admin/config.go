@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
 // A resource is what configs apply to: a topic, a group, one broker, or, if all fields are empty, the whole cluster.
@@ -85,8 +85,8 @@ func configChanges(set, unset []string) (changes []kadm.AlterConfig, _ error) {
 	for _, pair := range set {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || normalizeKeyword(key) == "" {
-			if slices.ContainsFunc(set, control.IsSecretConfig) { // the word may be a part of the password
-				pair = control.Hidden
+			if slices.ContainsFunc(set, shell.IsSecretConfig) { // the word may be a part of the password
+				pair = shell.Hidden
 			}
 			return nil, usageErrorf("config %.60q: want key=value as one word, such as retention.ms=60000", pair)
 		}
@@ -171,8 +171,8 @@ func (c *call) alter(r resource, changes []kadm.AlterConfig, done *table) error 
 	for _, change := range changes {
 		var value any
 		if change.Value != nil {
-			if value = *change.Value; all[change.Name].Sensitive || control.IsSecretConfig(change.Name) {
-				value = control.Hidden
+			if value = *change.Value; all[change.Name].Sensitive || shell.IsSecretConfig(change.Name) {
+				value = shell.Hidden
 			}
 		}
 		done.add(r.String(), change.Name, value)

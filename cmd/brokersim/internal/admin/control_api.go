@@ -17,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
+	"github.com/brokersim/brokersim/internal/base/fold"
 )
 
 // AnnounceControlAPI lets subcommands in other processes find the control API, even while all brokers are down. It
@@ -121,8 +123,22 @@ func (c *call) findControlAPI(client control.Client) (control.Client, error) {
 	return client, fmt.Errorf(`found no control API for %s; start the cluster with "brokersim up --control" or "up --page", or give the API's address with --control`, strings.Join(seeds, ","))
 }
 
-// ShellCommand returns a subcommand that sends its name and arguments to the control API, as a shell command such as "kill 2".
-func ShellCommand(use, short string) *cobra.Command {
+// ShellCommands returns a subcommand for each command of the shell that concerns the cluster, such as "kill 2".
+func ShellCommands() (all []*cobra.Command) {
+	for _, v := range shell.ClusterCommands() {
+		cmd := shellCommand(v.Usage(), strings.ToUpper(v.Summary[:1])+v.Summary[1:])
+		cmd.Aliases, cmd.Long = v.Aliases, cmd.Short
+		for _, paragraph := range v.Details() {
+			cmd.Long += "\n\n" + fold.Text(paragraph, fold.Columns)
+		}
+		all = append(all, cmd)
+	}
+	return all
+}
+
+// shellCommand returns a subcommand that sends its name and arguments to the control API. It sends the name as it was
+// typed, because the shell decides what "slow" means.
+func shellCommand(use, short string) *cobra.Command {
 	least := 0
 	if _, takes, ok := strings.Cut(use, " "); ok && !strings.HasPrefix(takes, "[") {
 		least = 1
@@ -135,21 +151,25 @@ func ShellCommand(use, short string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		line := control.Command{Line: c.cmd.Name(), Args: c.args}.String()
+		line := shell.Request{Line: c.cmd.CalledAs(), Args: c.args}.String()
 		c.progress.setMessage("waiting for the end of " + strconv.Quote(line))
 		ctx := c.ctx
 		if c.cmd.Name() == "wait" && !c.flagSet("timeout") {
 			ctx = c.cmd.Context() // the command has its own timeout, whose error says what was missing
 		}
-		result, err := controlAPI.Do(ctx, c.cmd.Name(), c.args...)
+		result, err := controlAPI.Do(ctx, c.cmd.CalledAs(), c.args...)
 		if err != nil {
 			return err
 		}
+		done, fields := line+": done", object{"line": line, "output": result.Output, "nodes": result.Nodes}
+		if result.Fault != 0 {
+			done, fields["fault"] = fmt.Sprintf("%s (fault %d)", done, result.Fault), result.Fault
+		}
 		var text strings.Builder
-		for l := range strings.Lines(cmp.Or(result.Output, line+": done")) {
+		for l := range strings.Lines(cmp.Or(result.Output, done)) {
 			text.WriteString(EscapeText(strings.TrimSuffix(l, "\n")) + "\n")
 		}
-		return c.print(object{"line": line, "output": result.Output, "nodes": result.Nodes}, text.String())
+		return c.print(fields, text.String())
 	}))
 }
 

@@ -13,7 +13,7 @@ import (
 
 func TestGroup_ConsumerProtocol(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		s.ok("produce orders a b c --remote")
 		member := clustertest.Client(s, c, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ServerSideBalancer(), kgo.ClientID("ann"))
 		c.Must(brokersim.GroupStable("billing", 1))
@@ -33,7 +33,7 @@ func TestGroup_ConsumerProtocol(t *testing.T) {
 }
 
 func TestConfig_OfAGroup(t *testing.T) {
-	inVirtualShell(t, func(s shell, _ *brokertest.C) {
+	inVirtualShell(t, func(s terminal, _ *brokertest.C) {
 		s.ok("config set --group billing consumer.session.timeout.ms=7000 --remote")
 		require.Regexp(s, `consumer.session.timeout.ms +7000 +\w*GROUP`, s.ok("config get --group billing"))
 		s.fails(1, "config set --group billing consumer.session.timeout.ms=61000 --remote", "group.consumer.max.session.timeout.ms=60000")

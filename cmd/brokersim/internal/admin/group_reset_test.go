@@ -9,7 +9,7 @@ import (
 )
 
 func TestGroupReset_CreatesAGroup(t *testing.T) {
-	inVirtualShell(t, func(s shell, _ *brokertest.C) {
+	inVirtualShell(t, func(s terminal, _ *brokertest.C) {
 		s.ok("produce orders a b c --remote")
 		s.fails(1, "group reset billing --to 1 --remote", `a new group needs --topic, and there is no group "billing"`)
 		require.Regexp(s, `orders +0 +- +1`, s.ok("group reset billing --topic orders --to 1 --dry-run"))

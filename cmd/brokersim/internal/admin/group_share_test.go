@@ -13,7 +13,7 @@ import (
 
 func TestGroup_ShareGroup(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		member := clustertest.Client(s, c, kgo.ShareGroup("workers"), kgo.ConsumeTopics("orders"))
 		c.Must(brokersim.ShareStartOffset("workers", "orders", 0, 0))
 		s.ok("produce orders a b c --remote")

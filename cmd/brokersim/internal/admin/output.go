@@ -126,3 +126,9 @@ func writeJSON(out io.Writer, value any) error {
 	_, err = out.Write(append(line, '\n'))
 	return err
 }
+
+// PrintError prints an error as one line.
+func PrintError(errs io.Writer, err error) {
+	message := strings.TrimPrefix(err.Error(), "brokersim: ") // the library's errors have this prefix, too
+	fmt.Fprintf(errs, "brokersim: %s\n", EscapeText(strings.ReplaceAll(message, "\n", "; ")))
+}

@@ -18,19 +18,20 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
-// A shell runs subcommands against the cluster of its test.
-type shell struct {
+// A terminal runs subcommands against the cluster of its test.
+type terminal struct {
 	*testing.T
 	env   Env
 	addrs []string
 }
 
-func (s shell) run(line, input string) (string, error) {
+func (s terminal) run(line, input string) (string, error) {
 	var out strings.Builder
 	root := &cobra.Command{Use: "brokersim"}
-	root.AddCommand(append(Commands(s.env), ShellCommand("kill NODE", "Kill"))...)
+	root.AddCommand(append(Commands(s.env), ShellCommands()...)...)
 	root.SetIn(strings.NewReader(input))
 	root.SetOut(&out)
 	root.SetErr(io.Discard)
@@ -42,14 +43,14 @@ func (s shell) run(line, input string) (string, error) {
 	return out.String(), err
 }
 
-func (s shell) ok(line string, input ...string) string {
+func (s terminal) ok(line string, input ...string) string {
 	s.Helper()
 	out, err := s.run(line, strings.Join(input, ""))
 	require.NoError(s, err, line)
 	return out
 }
 
-func (s shell) fails(status int, line, wantText string) {
+func (s terminal) fails(status int, line, wantText string) {
 	s.Helper()
 	_, err := s.run(line, "")
 	require.ErrorContains(s, err, wantText, line)
@@ -57,7 +58,7 @@ func (s shell) fails(status int, line, wantText string) {
 }
 
 func TestUsageErrors_AreReportedBeforeDialling(t *testing.T) {
-	s := shell{t, Env{Dial: func(_ context.Context, _, addr string) (net.Conn, error) {
+	s := terminal{t, Env{Dial: func(_ context.Context, _, addr string) (net.Conn, error) {
 		t.Errorf("dialled %s", addr)
 		return nil, net.ErrClosed
 	}}, []string{"127.0.0.1:1", "kafka.invalid:9092"}}
@@ -87,7 +88,7 @@ func TestLoopbackSeedThatAdvertisesAnotherHost(t *testing.T) {
 	c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Advertise("kafka.invalid"))
 	own := "127.0.0.1:" + portOf(c.Addrs()[0])
 	var elsewhere atomic.Bool
-	s := shell{t, Env{Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
+	s := terminal{t, Env{Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if addr != own {
 			elsewhere.Store(true)
 		}
@@ -109,19 +110,16 @@ func TestControlAPI_IsFoundWhileAllBrokersAreDown(t *testing.T) {
 	defer server.Close()
 	url, err := server.Listen(netip.AddrPortFrom(control.Loopback, 0))
 	require.NoError(t, err)
+	sh := shell.New(c.Cluster, shell.Options{})
+	defer sh.Close()
 	server.SetBackend(&control.Backend{
 		Cluster: c.Cluster,
 		Info:    func() control.Info { return control.Info{BootstrapServers: strings.Join(c.Addrs(), ",")} },
-		Execute: func(_ context.Context, command control.Command, _ io.Writer) ([]string, error) {
-			if command.Line != "kill 1" {
-				return nil, errors.New("kill what?")
-			}
-			return []string{"broker-1"}, c.Broker(1).Kill()
-		},
+		Shell:   sh,
 	})
 	remove := AnnounceControlAPI(url, c.Addrs())
-	s := shell{t, Env{}, c.Addrs()}
-	s.fails(1, "kill 7", "kill what?")
+	s := terminal{t, Env{}, c.Addrs()}
+	s.fails(1, "kill 7", `"7" is none of broker-1`)
 	s.ok("Kill 1")
 	require.Regexp(t, `orders-0 +1 +killed`, s.ok("topic replicas orders"))
 	s.fails(1, "topic replicas order", `did you mean "orders"`)
@@ -129,7 +127,7 @@ func TestControlAPI_IsFoundWhileAllBrokersAreDown(t *testing.T) {
 	stale, err := portFilePath("127.0.0.1:1")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(stale, []byte(url), 0o600))
-	shell{t, Env{}, []string{"127.0.0.1:1"}}.fails(1, "kill 1", "no control API")
+	terminal{t, Env{}, []string{"127.0.0.1:1"}}.fails(1, "kill 1", "no control API")
 
 	remove()
 	s.fails(1, "topic replicas", "up --page")
@@ -144,7 +142,7 @@ func TestControlAPI_IsFoundWhileAllBrokersAreDown(t *testing.T) {
 func TestSubcommands_FromCreateToDelete(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.BrokerConfig("offsets.topic.num.partitions=1"))
-		s := shell{t, Env{Dial: c.Dial}, c.Addrs()}
+		s := terminal{t, Env{Dial: c.Dial}, c.Addrs()}
 		change := func(line string, input ...string) string {
 			t.Helper()
 			defer time.Sleep(100 * time.Millisecond) // until every broker has heard of it
@@ -156,7 +154,7 @@ func TestSubcommands_FromCreateToDelete(t *testing.T) {
 
 		change("produce orders -K :", "\ufeffa:1\r\n\r\nb:\x1b[2J\r\nc:\xff")
 		require.Equal(t, "a=1\nb=\x1b[2J\nc=\xff\n", s.ok("consume orders -e -K ="))
-		require.Equal(t, "1\n\\x1b[2J\n\\xff\n", shell{t, Env{Cluster: c.Cluster}, nil}.ok("consume orders"))
+		require.Equal(t, "1\n\\x1b[2J\n\\xff\n", terminal{t, Env{Cluster: c.Cluster}, nil}.ok("consume orders"))
 		require.Contains(t, s.ok("consume orders -o -1 -n 1 --json"), `"value_base64":"/w=="`)
 
 		require.Equal(t, "01", change("consume orders -g billing -n 2 -f %o"))
@@ -183,7 +181,7 @@ func TestSubcommands_FromCreateToDelete(t *testing.T) {
 		require.Regexp(t, `orders +1 +- `, s.ok("topic describe"))
 		s.fails(1, "consume orders -e --timeout 1s", "leader of orders-1")
 		s.fails(1, "produce orders x -p 1 --timeout 1s --remote", "0 written")
-		shell{t, s.env, s.addrs[2:]}.fails(1, "status", "no cluster responds")
+		terminal{t, s.env, s.addrs[2:]}.fails(1, "status", "no cluster responds")
 
 		change("topic delete orders")
 		require.Equal(t, "[]\n", s.ok("topic list --json"))

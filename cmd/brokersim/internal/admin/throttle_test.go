@@ -34,7 +34,7 @@ func TestProduceAndConsume_WaitWhileThrottled(t *testing.T) {
 	}
 	for _, rate := range []float64{10_000, 1000} {
 		for _, acks := range []string{"all", "1"} {
-			inVirtualShell(t, func(s shell, c *brokertest.C) {
+			inVirtualShell(t, func(s terminal, c *brokertest.C) {
 				setQuota(s.T, c, "producer_byte_rate", rate)
 				setQuota(s.T, c, "consumer_byte_rate", rate)
 				began := time.Now()
@@ -49,7 +49,7 @@ func TestProduceAndConsume_WaitWhileThrottled(t *testing.T) {
 }
 
 func TestTopicSubcommands_WaitWhileThrottled(t *testing.T) {
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		setQuota(s.T, c, "controller_mutation_rate", 0.1)
 		for _, line := range []string{"topic create a b -p 4", "topic alter a -p 8", "topic delete a b"} {
 			began := time.Now()
@@ -60,7 +60,7 @@ func TestTopicSubcommands_WaitWhileThrottled(t *testing.T) {
 }
 
 func TestProduce_CountsUnacknowledgedRecordsAsUnknown(t *testing.T) {
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		_, err := s.run("produce orders --remote", "a\nb\n"+strings.Repeat("x", 2000))
 		require.ErrorContains(s, err, "stopped with 2 written: line 3: MESSAGE_TOO_LARGE")
 
@@ -71,7 +71,7 @@ func TestProduce_CountsUnacknowledgedRecordsAsUnknown(t *testing.T) {
 }
 
 func TestProduce_SlowNetworkIsNoTimeout(t *testing.T) {
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		require.NoError(s, c.Net().Bandwidth(clients, broker1, 5000).Err())
 		began := time.Now()
 		s.ok("produce orders --remote --timeout 5s", strings.Repeat(strings.Repeat("x", 900)+"\n", 50))

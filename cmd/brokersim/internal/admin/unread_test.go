@@ -28,7 +28,7 @@ func abortBeforeOpenTransaction(t *testing.T, c *brokertest.C, aborted ...string
 }
 
 func TestConsume_EndsAfterAbortedRecords(t *testing.T) {
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		s.ok("produce orders plain --remote")
 		large := strings.Repeat("x", 600_000) // several fetches are needed to pass three of these
 		abortBeforeOpenTransaction(s.T, c, large, large, large)
@@ -47,7 +47,7 @@ func TestConsume_EndsAfterAbortedRecords(t *testing.T) {
 }
 
 func TestConsume_EndsIfTheRecordsAreDeletedMeanwhile(t *testing.T) {
-	inVirtualShell(t, func(s shell, c *brokertest.C) {
+	inVirtualShell(t, func(s terminal, c *brokertest.C) {
 		s.ok("produce orders a b --remote")
 		admin := kadm.NewClient(franz.Client(s.T, c))
 		deleted := make(chan error)

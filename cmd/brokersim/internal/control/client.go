@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
 // A Client calls the control API.
@@ -42,7 +44,7 @@ func (c Client) State(ctx context.Context) (s State, err error) {
 
 // Do executes a shell command such as "kill 2". The args become further words of the command, unchanged.
 func (c Client) Do(ctx context.Context, line string, args ...string) (r Result, err error) {
-	if !slices.ContainsFunc(args, func(arg string) bool { return !plainWord.MatchString(arg) }) {
+	if !slices.ContainsFunc(args, shell.NeedsQuotes) {
 		line, args = strings.Join(append([]string{line}, args...), " "), nil // the API of an earlier release has no key "args"
 	}
 	err = c.call(ctx, "/v1/commands", CommandRequest{line, args}, &r)

@@ -57,7 +57,8 @@ type Result struct {
 	Command string   `json:"command"`
 	Nodes   []string `json:"nodes"`
 	Output  string   `json:"output"`
-	After   uint64   `json:"after"` // the newest event before the command
+	After   uint64   `json:"after"`           // the newest event before the command
+	Fault   int      `json:"fault,omitempty"` // the id that "heal" takes
 }
 
 // Invariants is the result of the invariant check.

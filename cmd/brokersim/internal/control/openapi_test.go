@@ -21,6 +21,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
 type schema struct {
@@ -106,27 +107,30 @@ func respond(s *Server, r *http.Request) *httptest.ResponseRecorder {
 	return w
 }
 
-// newBackend returns a backend of a small cluster, whose commands are named after their outcomes.
+// newBackend returns a backend of a small cluster. Its shell has further commands, which are named after their outcomes.
 func newBackend(t *testing.T) *Backend {
 	c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1))
-	return &Backend{
-		Cluster: c.Cluster,
-		Info:    func() Info { return Info{Brokers: map[string]string{}, Listeners: map[string]string{}} },
-		Help:    Help{[]Usage{}, []Usage{}},
-		Check:   func() []error { return []error{errors.New("two leaders")} },
-		Execute: func(ctx context.Context, command Command, out io.Writer) ([]string, error) {
-			switch strings.TrimPrefix(command.Line, "wait ") {
+	sh := shell.New(c.Cluster, shell.Options{Subcommands: []shell.Subcommand{{
+		Name: "fine", Aliases: []string{"rejected", "late", "blocked", "talkative"},
+		Run: func(ctx context.Context, words []string, out, _ io.Writer) error {
+			switch words[0] {
 			case "rejected":
-				return nil, errors.New("no")
+				return errors.New("no")
 			case "late":
-				return nil, fmt.Errorf("waited: %w", context.DeadlineExceeded)
+				return fmt.Errorf("waited: %w", context.DeadlineExceeded)
 			case "blocked":
 				<-ctx.Done()
 			case "talkative":
 				_, _ = out.Write(make([]byte, maxOutputBytes+1))
 			}
-			return nil, nil
+			return nil
 		},
+	}}})
+	t.Cleanup(sh.Close)
+	return &Backend{
+		Cluster: c.Cluster, Shell: sh,
+		Info:  func() Info { return Info{Brokers: map[string]string{}, Listeners: map[string]string{}} },
+		Check: func() []error { return []error{errors.New("two leaders")} },
 	}
 }
 
@@ -134,8 +138,11 @@ var requestTypes = map[string]reflect.Type{
 	"POST /v1/commands": reflect.TypeFor[CommandRequest](), "POST /v1/wait": reflect.TypeFor[WaitRequest](),
 }
 
-// bodyFor returns a request body that has the text under the route's first key.
+// bodyFor returns a request body that has a command or a condition with that outcome under the route's first key.
 func bodyFor(r route, text string) string {
+	if r.path == "/v1/wait" {
+		text = map[string]string{"fine": "full-isr", "rejected": "nothing", "late": "fenced 1 1ms"}[text]
+	}
 	if goType := requestTypes[r.method+" "+r.path]; goType != nil {
 		return fmt.Sprintf("{%q: %q}", goType.Field(0).Tag.Get("json"), text)
 	}

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
 //go:embed openapi.json
@@ -71,8 +72,13 @@ type call struct {
 func (call) ok() (any, error)      { return Health{OK: true}, nil }
 func (call) openAPI() (any, error) { return json.RawMessage(openAPI), nil }
 func (c call) info() (any, error)  { return c.Info(), nil }
-func (c call) help() (any, error)  { return c.Help, nil }
 func (c call) state() (any, error) { return stateOf(c.Cluster.Snapshot()), nil }
+
+func (c call) help() (any, error) {
+	commands, conditions := c.Shell.Help()
+	usage := func(u shell.Usage) Usage { return Usage(u) }
+	return Help{convert(commands, usage), convert(conditions, usage)}, nil
+}
 
 func (c call) metrics() (any, error) {
 	select {
@@ -114,7 +120,7 @@ func (c call) command() (any, error) {
 	if line == "" || strings.ContainsAny(line, "\r\n") {
 		return nil, statusErrorf(http.StatusBadRequest, `"command" must be one line, such as "kill 2"`)
 	}
-	return c.execute(Command{Line: line, Args: r.Args})
+	return c.execute(shell.Request{Line: line, Args: r.Args})
 }
 
 func (c call) wait() (any, error) {
@@ -122,22 +128,22 @@ func (c call) wait() (any, error) {
 	if err := c.decode(&r, `{"condition": "full-isr", "timeout_ms": 5000}`); err != nil {
 		return nil, err
 	}
-	command := Command{Line: "wait " + strings.TrimSpace(r.Condition)}
+	command := shell.Request{Line: "wait " + strings.TrimSpace(r.Condition)}
 	if r.TimeoutMS != nil {
 		command.Timeout = fmt.Sprintf("%dms", *r.TimeoutMS)
 	}
 	return c.execute(command)
 }
 
-func (c call) execute(command Command) (any, error) {
+func (c call) execute(command shell.Request) (any, error) {
 	ctx, cancel := context.WithCancel(c.req.Context())
 	defer cancel()
 	out, before := &limitedOutput{full: cancel}, lastSeq(c.Cluster)
-	nodes, err := c.Execute(ctx, command, out)
+	result, err := c.Shell.Execute(ctx, command, shell.Streams{Out: out})
 	if out.exceeded {
 		err = errTooMuchOutput
 	}
-	return Result{Command: command.String(), Nodes: list(nodes), Output: out.text.String(), After: before}, err
+	return Result{Command: command.String(), Nodes: list(result.Nodes), Output: out.text.String(), After: before, Fault: result.Fault}, err
 }
 
 var errTooMuchOutput = fmt.Errorf("the command prints more than %d MiB; ask for less, or use a Kafka client", maxOutputBytes>>20)

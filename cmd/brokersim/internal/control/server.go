@@ -14,18 +14,17 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/cmd/internal/shell"
 )
 
 // A Backend is the running cluster that a Server controls.
 type Backend struct {
 	Cluster *brokersim.Cluster
+	Shell   *shell.Shell
 	// Info returns the current addresses.
 	Info func() Info
-	// Execute runs a shell command such as "kill 2", and returns the nodes that the command named or added.
-	Execute func(ctx context.Context, command Command, out io.Writer) (nodes []string, err error)
 	// Check returns an error for each invariant that the cluster violates.
 	Check func() []error
-	Help  Help
 }
 
 // maxRequests limits the requests in progress. The routes for monitoring do not count, so that a probe never fails

@@ -1,4 +1,4 @@
-package main
+package shell
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// splitWords splits a line of "brokersim up" at white space, and drops its comment.
+// SplitWords splits a line of "brokersim up" at white space, and drops its comment.
 //
 // A whole word, or the part after its first "=", may be quoted, and those quotes are removed. Other quotes and all
 // brackets are kept, so that JSON and apostrophes stay as they are typed. White space between such a pair
@@ -16,7 +16,7 @@ import (
 // A comment begins at a "#" that is a word of its own, or that begins the line.
 //
 // An error does not quote the line, which may hold a password.
-func splitWords(line string) (words []string, _ error) {
+func SplitWords(line string) (words []string, _ error) {
 	index := newLineIndex(line)
 	for at := 0; ; {
 		from := strings.TrimLeftFunc(line[at:], unicode.IsSpace)

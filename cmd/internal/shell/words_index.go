@@ -1,4 +1,4 @@
-package main
+package shell
 
 import (
 	"slices"
@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// A lineIndex finds closing quotes and brackets for splitWords. It reads the line once for each kind, because a new
+// A lineIndex finds closing quotes and brackets for SplitWords. It reads the line once for each kind, because a new
 // search from every quote or bracket that is never closed would take quadratic time.
 type lineIndex struct {
 	line      string

@@ -1,7 +1,6 @@
-package main
+package shell
 
 import (
-	"io"
 	"strings"
 	"testing"
 
@@ -28,7 +27,7 @@ func TestSplitWords(t *testing.T) {
 		"  # kill 2":                         nil,
 		"#kill 2":                            nil,
 	} {
-		words, err := splitWords(line)
+		words, err := SplitWords(line)
 		require.NoError(t, err, line)
 		require.Equal(t, want, words, line)
 	}
@@ -36,35 +35,9 @@ func TestSplitWords(t *testing.T) {
 		`"a b`: "close the quote", `“a b`: "close the quote", `"say "hi" now"`: "close the quote",
 		`{"id": 2`: "close the bracket", `k:[{"id": 2}`: "close the bracket",
 	} {
-		_, err := splitWords(line)
+		_, err := SplitWords(line)
 		require.ErrorContains(t, err, wantText, line)
 	}
-}
-
-func TestUp_ReadsAScriptAsEditorsSaveIt(t *testing.T) {
-	script := "produce orders {\"id\": 2} a #1 # three records\n# a comment\nheal # nothing\nconsume orders -f <%v>\nquit\n"
-	for name, input := range map[string]string{
-		"BOM and CRLF": "\ufeff" + strings.ReplaceAll(script, "\n", "\r\n"),
-		"CR":           strings.ReplaceAll(script, "\n", "\r"),
-		"UTF-16":       "\xff\xfe" + strings.Join(strings.Split(script, ""), "\x00") + "\x00",
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := start(t, "-n 1 --coordinators 1 -t orders:1:1")
-			_, err := io.WriteString(s.in, input)
-			require.NoError(t, err)
-			s.out.waitFor(t, "stopping")
-			s.end(t)
-			require.Contains(t, s.out.String(), "\n<{\"id\": 2}><a><#1>\n")
-			require.Empty(t, s.errs.String())
-		})
-	}
-}
-
-func TestUp_ReportsDamagedUTF16(t *testing.T) {
-	s := start(t, "-n 1 --coordinators 1")
-	s.send(t, "\xff\xfe\x00\xdca\x00")
-	s.errs.waitFor(t, "the input is UTF-16")
-	s.end(t)
 }
 
 // A search from each unclosed bracket or quote would take many minutes for each of these lines.
@@ -74,7 +47,7 @@ func TestSplitWords_TakesLinearTime(t *testing.T) {
 		strings.Repeat("[", 2*n), strings.Repeat("{ ", n), strings.Repeat("[", n) + `"`, "a" + strings.Repeat(":“", n),
 		strings.Repeat("a", n) + strings.Repeat("=="+`"a`, n), strings.Repeat(`"\" `, n),
 	} {
-		_, err := splitWords(line)
+		_, err := SplitWords(line)
 		require.NoError(t, err)
 	}
 }
@@ -84,7 +57,20 @@ func FuzzSplitWords(f *testing.F) {
 		f.Add(line)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		words, _ := splitWords(line)
+		words, _ := SplitWords(line)
 		require.LessOrEqual(t, len(strings.Join(words, " ")), len(line))
+	})
+}
+
+func FuzzQuotedTextStaysAsTyped(f *testing.F) {
+	f.Add(`{"a": "b  c"}`)
+	f.Add("")
+	f.Add("it's")
+	f.Fuzz(func(t *testing.T, text string) {
+		words, err := SplitWords(` {"a":1}  '` + text + `' --key="a b"`)
+		if !strings.Contains(text, "'") {
+			require.NoError(t, err)
+			require.Equal(t, []string{`{"a":1}`, text, "--key=a b"}, words)
+		}
 	})
 }

@@ -1,4 +1,4 @@
-package main
+package shell
 
 import (
 	"context"
@@ -13,7 +13,9 @@ import (
 )
 
 func executeLine(c *brokersim.Cluster, line string, out io.Writer) error {
-	return (&commandParser{ctx: context.Background(), c: c, out: out, words: strings.Fields(line)}).execute()
+	s := New(c, Options{})
+	defer s.Close()
+	return (&parser{Shell: s, Streams: Streams{Out: out}, ctx: context.Background(), words: strings.Fields(line)}).execute()
 }
 
 func TestShellCommands_InjectFaults(t *testing.T) {
@@ -38,6 +40,14 @@ func TestShellCommands_InjectFaults(t *testing.T) {
 			{"failnext 1 Produce not_enough_replicas 3", "3 Produce requests to broker 1 will fail with NOT_ENOUGH_REPLICAS"},
 			{"full disk 1", "broker 1: full disk"},
 			{"fail disk 1", "broker 1: failing disk"},
+			{"full 1", "broker 1: full disk"},
+			{"slow 2", "broker 2: slow disk: 3s per write, 3s per sync"},
+			{"slow disk 2 for 5s", "broker 2: slow disk: 3s per write, 3s per sync"},
+			{"slow 2 1ms for 5s", "broker 2: slow disk: 1ms per write, 1ms per sync"},
+			{"slow 2 for 5s", "500ms±500ms between broker 2 and broker 1, coordinator 1, clients"},
+			{"slow-disk coordinator", "coordinator 1: slow disk: 200ms per write, 500ms per sync"},
+			{"cut coordinator 1", "coordinator 1 cut from broker 1, broker 2, clients"},
+			{"cut controller broker-1", "coordinator 1 cut from broker 1"},
 		} {
 			require.NoError(t, executeLine(c.Cluster, l[0], io.Discard))
 			require.Contains(t, c.Snapshot().Faults[0].What, l[1])
@@ -50,18 +60,25 @@ func TestShellCommands_FindNodesByRoleAndSuggestNames(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
 		for line, wantText := range map[string]string{
-			"kill controller-9":    `"controller-9" is none of`,
-			"kil 1":                `did you mean "kill"?`,
-			"kill brokr 2":         `did you mean "broker-2"?`,
-			"kill leadr orders-0":  `did you mean "leader"?`,
-			"kill leader Orders-0": `did you mean "orders-0"?`,
-			"failnext 1 Prodce":    `did you mean "Produce"?`,
-			"latency 1 2":          `such as 200ms or 3s, not "2"`,
-			"loss 2 1":             `0% to 100%, not "1"`,
-			"full disk 1 2":        `unexpected "2"`,
-			"wipe active":          "needs a broker",
-			"rot 1 orders-0":       "has no record",
-			"quit":                 "standard input",
+			"kill controller-9":        `"controller-9" is none of`,
+			"kil 1":                    `did you mean "kill"?`,
+			"kill brokr 2":             `did you mean "broker-2"?`,
+			"kill leadr orders-0":      `did you mean "leader"?`,
+			"kill leader Orders-0":     `did you mean "orders-0"?`,
+			"failnext 1 Prodce":        `did you mean "Produce"?`,
+			"latency 1 2":              `such as 200ms or 3s, not "2"`,
+			"loss 2 1":                 `0% to 100%, not "1"`,
+			"full disk 1 2":            `unexpected "2"`,
+			"wipe active":              "needs a broker",
+			"rot 1 orders-0":           "has no record",
+			"kill 1 for 0s":            "a duration above zero",
+			"kill 1 for 5":             `such as 200ms or 3s, not "5"`,
+			"rot 1 orders-0 for 5s":    `remove "for 5s"`,
+			"heal one":                 "the id of a fault",
+			"kill group-coordinator":   "needs a group",
+			"kill group-coordinator g": `group "g" has no coordinator`,
+			"kill group-cordinator g":  `did you mean "group-coordinator"?`,
+			"quit":                     "standard input",
 		} {
 			require.ErrorContains(t, executeLine(c.Cluster, line, io.Discard), wantText)
 		}
@@ -84,9 +101,9 @@ func FuzzLinesWithAWrongEnd(f *testing.F) {
 	f.Fuzz(func(t *testing.T, words string) {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
-			for _, v := range clusterCommands() {
-				err := executeLine(c.Cluster, v.name+" "+words+" ! !", io.Discard)
-				require.Error(t, err, v.name)
+			for _, v := range ClusterCommands() {
+				err := executeLine(c.Cluster, v.Name+" "+words+" ! !", io.Discard)
+				require.Error(t, err, v.Name)
 				require.False(t, strings.ContainsAny(err.Error(), "\n\x1b"), err)
 			}
 			require.Empty(t, c.Snapshot().Faults)

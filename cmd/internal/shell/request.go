@@ -1,4 +1,4 @@
-package control
+package shell
 
 import (
 	"regexp"
@@ -8,8 +8,8 @@ import (
 	"github.com/brokersim/brokersim/internal/base/nearest"
 )
 
-// A Command is a shell command that a request asks for.
-type Command struct {
+// A Request is a command as a user or a program has given it.
+type Request struct {
 	Line    string   // is split into words as a line of the shell is
 	Args    []string // further words, which are not split or unquoted
 	Timeout string   // of "wait", such as "200ms"; it is kept apart so that it cannot replace a missing argument
@@ -17,16 +17,19 @@ type Command struct {
 
 var plainWord = regexp.MustCompile(`^[\w,.:%*/@+=-]+$`)
 
+// NeedsQuotes reports whether a word would have to be quoted in a line.
+func NeedsQuotes(word string) bool { return !plainWord.MatchString(word) }
+
 // String returns the command for results and messages, without passwords.
-func (c Command) String() string {
-	words := []string{c.Line}
-	for _, arg := range c.Args {
-		if !plainWord.MatchString(arg) {
+func (r Request) String() string {
+	words := []string{r.Line}
+	for _, arg := range r.Args {
+		if NeedsQuotes(arg) {
 			arg = strconv.Quote(arg)
 		}
 		words = append(words, arg)
 	}
-	return hidePasswords(strings.TrimSpace(strings.Join(append(words, c.Timeout), " ")))
+	return hidePasswords(strings.TrimSpace(strings.Join(append(words, r.Timeout), " ")))
 }
 
 // Hidden replaces a password in output.

@@ -1,4 +1,4 @@
-package main
+package shell
 
 import (
 	"strconv"
@@ -11,23 +11,27 @@ import (
 
 const digits = "0123456789"
 
-func isNumber(word string) bool { return word != "" && strings.Trim(word, digits) == "" }
+// IsNumber reports whether word consists of digits.
+func IsNumber(word string) bool { return word != "" && strings.Trim(word, digits) == "" }
 
 // isAmount reports whether word begins like a number but is not a plain integer, such as "200ms" or "30%". Amounts
 // need a unit so that they cannot be mistaken for a broker id.
-func isAmount(word string) bool { return strings.IndexAny(word, digits+"-.") == 0 && !isNumber(word) }
+func isAmount(word string) bool { return strings.IndexAny(word, digits+"-.") == 0 && !IsNumber(word) }
 
-func (p *commandParser) duration() time.Duration {
+// maxDuration is the longest time that a command takes as an argument.
+const maxDuration = 60 * time.Minute
+
+func (p *parser) duration() time.Duration {
 	word := p.next()
 	d, err := time.ParseDuration(strings.ToLower(word))
-	if err != nil || d < 0 || d > time.Hour {
+	if err != nil || d < 0 || d > maxDuration {
 		p.failExpected("a duration of up to an hour, such as 200ms or 3s", word)
 	}
 	return d
 }
 
 // percentage reads a percentage, and returns it as a number from 0 to 1.
-func (p *commandParser) percentage() float64 {
+func (p *parser) percentage() float64 {
 	word := p.next()
 	number, ok := strings.CutSuffix(word, "%")
 	percent, err := strconv.ParseFloat(number, 64)
@@ -38,7 +42,7 @@ func (p *commandParser) percentage() float64 {
 }
 
 // rate reads a bandwidth such as "64KB", and returns it in bytes per second.
-func (p *commandParser) rate() int {
+func (p *parser) rate() int {
 	word := p.next()
 	text := strings.TrimSuffix(strings.ToLower(word), "/s")
 	unit := strings.TrimLeft(text, digits+".")
@@ -50,7 +54,7 @@ func (p *commandParser) rate() int {
 	return int(n)
 }
 
-func (p *commandParser) count() int {
+func (p *parser) count() int {
 	word := p.next()
 	n, err := strconv.Atoi(word)
 	if err != nil || n < 1 {
@@ -60,7 +64,7 @@ func (p *commandParser) count() int {
 }
 
 // optional returns the result of read, or fallback if no words are left.
-func optional[T any](p *commandParser, read func() T, fallback T) T {
+func optional[T any](p *parser, read func() T, fallback T) T {
 	if len(p.words) == 0 {
 		return fallback
 	}
@@ -68,7 +72,7 @@ func optional[T any](p *commandParser, read func() T, fallback T) T {
 }
 
 // oneOf reads one of the names, in any letter case, and returns what it stands for.
-func oneOf[T any](p *commandParser, what string, values map[string]T) (none T) {
+func oneOf[T any](p *parser, what string, values map[string]T) (none T) {
 	word := p.next()
 	var names []string
 	for name, value := range values {
@@ -81,7 +85,7 @@ func oneOf[T any](p *commandParser, what string, values map[string]T) (none T) {
 	return none
 }
 
-func (p *commandParser) api() int16 {
+func (p *parser) api() int16 {
 	keys := map[string]int16{}
 	for key := range int16(kmsg.MaxKey + 1) {
 		if kmsg.RequestForKey(key) != nil {
@@ -91,7 +95,7 @@ func (p *commandParser) api() int16 {
 	return oneOf(p, "an API such as Produce", keys)
 }
 
-func (p *commandParser) kafkaError() *kerr.Error {
+func (p *parser) kafkaError() *kerr.Error {
 	const beyondAllCodes = 1 << 10
 	all := map[string]*kerr.Error{"NOT_LEADER_OR_FOLLOWER": kerr.NotLeaderForPartition} // kerr has its older name
 	for code := range int16(beyondAllCodes) {

@@ -1,4 +1,4 @@
-package main
+package shell
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/check/caughtup"
 )
 
 // defaultWait is the timeout of "wait", the same as that of a Go test's Must.
@@ -18,7 +19,7 @@ type condition struct {
 	name    string
 	params  string
 	summary string
-	read    func(*commandParser) brokersim.Cond
+	read    func(*parser) brokersim.Cond
 }
 
 func (c condition) usage() string { return strings.TrimSpace(c.name + " " + c.params) }
@@ -26,38 +27,39 @@ func (c condition) usage() string { return strings.TrimSpace(c.name + " " + c.pa
 func conditions() []condition {
 	return []condition{
 		{"leader", "PARTITION [[not] NODE]", "a broker leads and serves clients: any, that one, or another one", leaderCondition},
-		{"no-leader", "PARTITION", "the partition has no leader", func(p *commandParser) brokersim.Cond { return brokersim.NoLeader(p.anyPartition()) }},
-		{"full-isr", "", "every broker is up and unfenced, and every replica is in sync", func(*commandParser) brokersim.Cond { return brokersim.FullISR() }},
+		{"no-leader", "PARTITION", "the partition has no leader", func(p *parser) brokersim.Cond { return brokersim.NoLeader(p.anyPartition()) }},
+		{"full-isr", "", "every broker is up and unfenced, and every replica is in sync", func(*parser) brokersim.Cond { return brokersim.FullISR() }},
 		{"in-isr", "PARTITION NODE", "the broker is in the ISR", onReplica(brokersim.InISR)},
 		{"not-in-isr", "PARTITION NODE", "the broker is not in the ISR", onReplica(brokersim.NotInISR)},
 		{"committed", "PARTITION OFFSET", "the high watermark has reached the offset", onOffset(brokersim.Committed)},
 		{"replicated", "PARTITION OFFSET", "every replica has the records below the offset", onOffset(brokersim.Replicated)},
 		{"last-stable", "PARTITION OFFSET", "the last stable offset has reached the offset", onOffset(brokersim.LastStable)},
-		{"reassigned", "PARTITION", "no reassignment of the partition is in progress", func(p *commandParser) brokersim.Cond {
+		{"reassigned", "PARTITION", "no reassignment of the partition is in progress", func(p *parser) brokersim.Cond {
 			topic, partition := p.anyPartition()
 			return brokersim.Reassigned(topic, partition)
 		}},
 		{"fenced", "NODE", "the coordinator has fenced the broker", registeredAs(brokersim.Fenced)},
 		{"unfenced", "NODE", "the broker is up and unfenced", registeredAs(brokersim.Unfenced)},
-		{"active-coordinator", "", "some coordinator node is active", func(*commandParser) brokersim.Cond { return brokersim.ActiveCoordinator() }},
-		{"group-stable", "GROUP MEMBERS", "the group is stable with that many members, which own all its partitions", func(p *commandParser) brokersim.Cond {
+		{"active-coordinator", "", "some coordinator node is active", func(*parser) brokersim.Cond { return brokersim.ActiveCoordinator() }},
+		{"group-stable", "GROUP MEMBERS", "the group is stable with that many members, which own all its partitions", func(p *parser) brokersim.Cond {
 			return brokersim.GroupStable(p.word("a group"), p.count())
 		}},
-		{"group-empty", "GROUP", "the group exists and has no members", func(p *commandParser) brokersim.Cond { return brokersim.GroupEmpty(p.word("a group")) }},
-		{"group-offset", "GROUP PARTITION OFFSET", "the group has committed at least that offset", func(p *commandParser) brokersim.Cond {
+		{"group-empty", "GROUP", "the group exists and has no members", func(p *parser) brokersim.Cond { return brokersim.GroupEmpty(p.word("a group")) }},
+		{"group-offset", "GROUP PARTITION OFFSET", "the group has committed at least that offset", func(p *parser) brokersim.Cond {
 			group := p.word("a group")
 			topic, partition := p.anyPartition()
 			return brokersim.CommittedOffset(group, topic, partition, p.offset())
 		}},
-		{"share-offset", "GROUP PARTITION OFFSET", "the share group's start offset has reached the offset", func(p *commandParser) brokersim.Cond {
+		{"caught-up", "GROUP [TOPIC...]", "the group has committed past every record of these topics, or of all that it consumes", caughtUp},
+		{"share-offset", "GROUP PARTITION OFFSET", "the share group's start offset has reached the offset", func(p *parser) brokersim.Cond {
 			group := p.word("a group")
 			topic, partition := p.anyPartition()
 			return brokersim.ShareStartOffset(group, topic, partition, p.offset())
 		}},
-		{"share-drained", "GROUP TOPIC", "every record of the topic is final for the share group", func(p *commandParser) brokersim.Cond {
+		{"share-drained", "GROUP TOPIC", "every record of the topic is final for the share group", func(p *parser) brokersim.Cond {
 			return brokersim.ShareDrained(p.word("a group"), p.word("a topic"))
 		}},
-		{"transaction-ended", "ID", "every transaction of the transactional id has its markers", func(p *commandParser) brokersim.Cond {
+		{"transaction-ended", "ID", "every transaction of the transactional id has its markers", func(p *parser) brokersim.Cond {
 			return brokersim.TransactionEnded(p.word("a transactional id"))
 		}},
 	}
@@ -71,7 +73,7 @@ func conditionsLegend() string {
 	return strings.Join(usages, "; ")
 }
 
-func wait(p *commandParser) error {
+func wait(p *parser) error {
 	split := *p
 	split.words = splitAtSpaces(p.words)
 	cond, timeout, err := readWait(p)
@@ -88,7 +90,7 @@ func wait(p *commandParser) error {
 }
 
 // readWait reads the arguments of "wait".
-func readWait(p *commandParser) (_ brokersim.Cond, timeout time.Duration, _ error) {
+func readWait(p *parser) (_ brokersim.Cond, timeout time.Duration, _ error) {
 	p.splitNextWord()
 	p.skip("for")
 	byName := map[string]condition{}
@@ -99,7 +101,7 @@ func readWait(p *commandParser) (_ brokersim.Cond, timeout time.Duration, _ erro
 	if p.err != nil {
 		return nil, 0, p.err
 	}
-	p.command.params = c.usage() + " [TIME]" // for the usage in errors
+	p.command.Params = c.usage() + " [TIME]" // for the usage in errors
 	cond := c.read(p)
 	if p.timeout != "" {
 		p.words = append(p.words, p.timeout)
@@ -108,7 +110,7 @@ func readWait(p *commandParser) (_ brokersim.Cond, timeout time.Duration, _ erro
 	return cond, timeout, p.end()
 }
 
-func sleep(p *commandParser) error {
+func sleep(p *parser) error {
 	d := p.duration()
 	if err := p.end(); err != nil {
 		return err
@@ -116,7 +118,7 @@ func sleep(p *commandParser) error {
 	return clock.Sleep(p.ctx, d)
 }
 
-func leaderCondition(p *commandParser) brokersim.Cond {
+func leaderCondition(p *parser) brokersim.Cond {
 	topic, partition := p.anyPartition()
 	switch {
 	case p.skip("not"):
@@ -127,26 +129,37 @@ func leaderCondition(p *commandParser) brokersim.Cond {
 	return brokersim.HasLeader(topic, partition)
 }
 
-func onReplica(cond func(topic string, partition, broker int32) brokersim.Cond) func(*commandParser) brokersim.Cond {
-	return func(p *commandParser) brokersim.Cond {
+func caughtUp(p *parser) brokersim.Cond {
+	g := caughtup.Group{Cluster: p.c, ID: p.word("a group")}
+	for len(p.words) > 0 {
+		if _, err := time.ParseDuration(strings.ToLower(p.peek())); err == nil && len(p.words) == 1 {
+			break // the timeout
+		}
+		g.Topics = append(g.Topics, p.next())
+	}
+	return g.Holds
+}
+
+func onReplica(cond func(topic string, partition, broker int32) brokersim.Cond) func(*parser) brokersim.Cond {
+	return func(p *parser) brokersim.Cond {
 		topic, partition := p.anyPartition()
 		return cond(topic, partition, p.brokerID())
 	}
 }
 
-func onOffset(cond func(topic string, partition int32, offset int64) brokersim.Cond) func(*commandParser) brokersim.Cond {
-	return func(p *commandParser) brokersim.Cond {
+func onOffset(cond func(topic string, partition int32, offset int64) brokersim.Cond) func(*parser) brokersim.Cond {
+	return func(p *parser) brokersim.Cond {
 		topic, partition := p.anyPartition()
 		return cond(topic, partition, p.offset())
 	}
 }
 
-func registeredAs(as brokersim.Registration) func(*commandParser) brokersim.Cond {
-	return func(p *commandParser) brokersim.Cond { return brokersim.Registered(p.brokerID(), as) }
+func registeredAs(as brokersim.Registration) func(*parser) brokersim.Cond {
+	return func(p *parser) brokersim.Cond { return brokersim.Registered(p.brokerID(), as) }
 }
 
 // anyPartition reads TOPIC-NUMBER. The partition need not exist, because a client may create it during the wait.
-func (p *commandParser) anyPartition() (topic string, partition int32) {
+func (p *parser) anyPartition() (topic string, partition int32) {
 	word := p.next()
 	dash := strings.LastIndexByte(word, '-')
 	number, err := strconv.ParseUint(word[dash+1:], 10, 31)
@@ -157,14 +170,14 @@ func (p *commandParser) anyPartition() (topic string, partition int32) {
 	return word[:dash], int32(number)
 }
 
-func (p *commandParser) brokerID() int32 {
+func (p *parser) brokerID() int32 {
 	if b := p.broker(); b != nil {
 		return b.ID()
 	}
 	return -1
 }
 
-func (p *commandParser) offset() int64 {
+func (p *parser) offset() int64 {
 	word := p.next()
 	n, err := strconv.ParseUint(word, 10, 63)
 	if err != nil {
@@ -174,7 +187,7 @@ func (p *commandParser) offset() int64 {
 }
 
 // word reads any word, such as a name.
-func (p *commandParser) word(what string) string {
+func (p *parser) word(what string) string {
 	if len(p.words) == 0 {
 		p.failExpected(what, "")
 	}

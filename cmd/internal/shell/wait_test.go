@@ -1,4 +1,4 @@
-package main
+package shell
 
 import (
 	"io"
@@ -31,6 +31,8 @@ func TestWait_ChecksTheConditionThatItNames(t *testing.T) {
 			"last-stable new-orders-0 5 1ms":    "last stable offset",
 			"fenced 1 1ms":                      "to be fenced",
 			"group-stable g 2 1ms":              "group g to exist",
+			"caught-up g 1ms":                   "group g to exist",
+			"caught-up":                         "needs a group",
 			"group-empty g 1ms":                 "group g to exist",
 			"group-offset g new-orders-0 5 1ms": "group g to exist",
 			"share-offset g new-orders-0 5 1ms": "share group g",
@@ -54,7 +56,7 @@ func TestWait_ChecksTheConditionThatItNames(t *testing.T) {
 }
 
 func TestEveryConditionIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/cli.md")
+	page, err := os.ReadFile("../../../docs/cli.md")
 	require.NoError(t, err)
 	for _, c := range conditions() {
 		require.Contains(t, string(page), "| `"+c.usage()+"` |")

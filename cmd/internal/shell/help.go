@@ -1,0 +1,77 @@
+package shell
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/fold"
+)
+
+// legend explains the upper-case placeholders in the usage of the commands.
+var legend = [][2]string{
+	{"NODE", "broker-2 (or just 2); a coordinator (Kafka's controller) node: coordinator-1, or coordinator for the active one; " +
+		"leader orders-0; follower orders-0; group-coordinator GROUP; or transaction-coordinator ID"},
+	{"SIDE", "a comma-separated list of nodes, clients, brokers or coordinators (Kafka's controllers); an omitted second side means all the others"},
+	{"ACTION", "delay TIME, answer ERROR, hold-request, hold-response, drop-request or drop-response"},
+	{"ACL", ACLParams + ", where OPS is a list such as read,write and RESOURCE is topic:NAME, group:NAME, transactional-id:NAME or cluster"},
+	{"CONDITION", conditionsLegend()},
+}
+
+const durationHelp = `A fault that ends with "for TIME" is undone after that time: kill 2 for 5s`
+
+// Details returns the paragraphs that follow the summary in the help for one command.
+func (v Command) Details() (paragraphs []string) {
+	for _, l := range legend {
+		if strings.Contains(v.Params, l[0]) {
+			paragraphs = append(paragraphs, l[0]+": "+l[1])
+		}
+	}
+	if v.fault == nil {
+		return paragraphs
+	}
+	if !v.fault.Instant {
+		paragraphs = append(paragraphs, durationHelp)
+	}
+	if events := strings.Fields(string(v.fault.Event + " " + v.fault.CoordinatorEvent)); len(events) > 0 {
+		paragraphs = append(paragraphs, "Event: "+strings.Join(events, " or "))
+	}
+	return paragraphs
+}
+
+func usages(commands []Command, subcommands []Subcommand) (all []Usage) {
+	for _, v := range commands {
+		all = append(all, Usage{v.Usage(), v.Summary})
+	}
+	for _, sub := range subcommands {
+		all = append(all, Usage{sub.Name + " ...", sub.Summary})
+	}
+	return all
+}
+
+func help(p *parser) error {
+	listed, details := usages(Commands(), p.subcommands), []string{durationHelp}
+	for _, l := range legend {
+		details = append(details, fmt.Sprintf("%-6s  %s", l[0], l[1]))
+	}
+	if len(p.words) > 0 {
+		if p.Subcommand(p.peek()) != nil {
+			p.words = append(p.words, "--help")
+			return p.execute()
+		}
+		v, err := p.readCommand()
+		if err != nil {
+			return err
+		}
+		listed, details = usages([]Command{v}, nil), v.Details()
+	}
+	var text strings.Builder
+	for _, u := range listed {
+		fmt.Fprintf(&text, "%-33s  %s\n", u.Usage, u.Summary)
+	}
+	for _, paragraph := range details {
+		fmt.Fprintf(&text, "  %s\n", paragraph)
+	}
+	_, err := io.WriteString(p.Out, fold.Text(text.String(), fold.Columns))
+	return err
+}
