@@ -9,7 +9,7 @@ var importTable = []row{
 	{
 		name: "cmd/...",
 		ours: "cmd/... . brokertest event metadata examples/... page page/live docs internal/base/fold " +
-			"internal/search/overlay/... internal/security/auth clients/franz internal/sim/machine " +
+			"internal/search/overlay/... internal/search/external internal/security/auth clients/franz internal/sim/machine " +
 			"internal/observe/trace internal/faults internal/check/caughtup",
 		libraries: "cobra pflag franz-go term sys",
 	},
@@ -36,6 +36,11 @@ var importTable = []row{
 	{name: "internal/dev/privileges", ours: "./...", libraries: "..."},
 	{name: "internal/dev/testmain", ours: "./...", libraries: "..."},
 	{name: "partition/batchtest", ours: "./...", libraries: "..."},
+	{
+		name:      "internal/search/external",
+		ours:      ". clients/franz history metadata page wire internal/search/explore",
+		libraries: "franz-go",
+	},
 	{
 		name:      "clients/franz",
 		ours:      "history internal/kafka/codec internal/observe/consumption internal/kafka/kgohook",
