@@ -10,7 +10,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
-	"github.com/brokersim/brokersim/internal/base/fold"
 	"github.com/brokersim/brokersim/internal/search/external"
 )
 
@@ -75,7 +74,7 @@ func printReport(out, errs io.Writer, r external.Report) {
 	}
 	fmt.Fprintln(out)
 	for _, paragraph := range []string{r.Summary + ".", "Likely cause: " + f.Cause + ".", confirmation} {
-		fmt.Fprintf(out, "%s\n\n", fold.Text(admin.EscapeText(paragraph), fold.Columns))
+		fmt.Fprintf(out, "%s\n\n", admin.EscapeText(paragraph))
 	}
 	printLines(out, "What happened:", f.Timeline)
 	printLines(out, "To run it again, add:", []string{"--replay " + shellQuote(f.Replay)})

@@ -99,8 +99,9 @@ func describe(kind string, records []Record, all int, input string, o outputs) s
 	for _, r := range records[1:min(len(records), shown)] {
 		others = append(others, fmt.Sprint(r.Number))
 	}
+	list := strings.Join(others, ", ")
 	if len(records) > shown {
-		others = append(others, "…")
+		list += fmt.Sprintf(" and %d more", len(records)-shown)
 	}
-	return fmt.Sprintf("%s. That holds for %d of the %d records: also for %s", sentence, len(records), all, strings.Join(others, ", "))
+	return fmt.Sprintf("%s. Of the %d records, that also holds for %s", sentence, all, list)
 }

@@ -83,7 +83,7 @@ func (s *search) count(res result) {
 // checkCoverage says what a search that has passed could not test. It returns an error if that is everything.
 func (s *search) checkCoverage() error {
 	if r := s.report; len(r.Faults) == 0 && len(r.missed) > 0 {
-		return fmt.Errorf("no fault took place in %d runs, so the search has tested nothing: %s", r.Runs, r.missed[0])
+		return fmt.Errorf("no fault took place in %s, so the search has tested nothing: %s", plural(r.Runs, "run"), r.missed[0])
 	}
 	var missed []string
 	for f, injected := range s.covered {

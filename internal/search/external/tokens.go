@@ -15,7 +15,14 @@ const (
 	numberDigits     = 4
 )
 
-func newTokenPrefix() string { return strconv.FormatInt(1e10+rand.Int64N(8e10), 10) }
+// newTokenPrefix returns a 9 and ten lower digits, so that digits before a token cannot begin a second match.
+func newTokenPrefix() string {
+	prefix := []byte("9")
+	for range 10 {
+		prefix = append(prefix, byte('0'+rand.IntN(9)))
+	}
+	return string(prefix)
+}
 
 // A Record is a record that the search has fed to the program.
 type Record struct {

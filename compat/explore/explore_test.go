@@ -1,0 +1,193 @@
+//go:build unix
+
+package explore
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var binary, self string
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "program" {
+		program(os.Args[2:])
+		return
+	}
+	self = must(os.Executable())
+	if binary = os.Getenv("BROKERSIM_BINARY"); binary == "" {
+		dir := must(os.MkdirTemp("", "explore"))
+		defer os.RemoveAll(dir)
+		binary = filepath.Join(dir, "brokersim")
+		build := exec.Command("go", "build", "-C", "../..", "-o", binary, "./cmd/brokersim")
+		build.Stderr = os.Stderr
+		check(build.Run())
+	}
+	m.Run()
+}
+
+type report struct {
+	Verdict, Summary string
+	Finding          *struct {
+		Kind, Cause, Replay, Viewer string
+		Confirmed                   bool
+		Logs                        []string
+		Records                     []struct{ Token string }
+	}
+	Output, Warnings []string
+	Runs             int
+	Faults           map[string]int
+}
+
+// A search is one execution of the command, with a working and a temporary directory of its own.
+type search struct {
+	*exec.Cmd
+	temporary      string
+	stdout, stderr bytes.Buffer
+}
+
+// newSearch prepares the command. An argument "program" stands for this binary's program.
+func newSearch(t *testing.T, args ...string) *search {
+	all := []string{"explore", "--in", "orders", "--artifacts", t.TempDir()}
+	for _, arg := range args {
+		if arg == "program" {
+			all = append(all, "--", self)
+		}
+		all = append(all, arg)
+	}
+	s := &search{Cmd: exec.CommandContext(t.Context(), binary, all...), temporary: must(os.MkdirTemp("/tmp", "explore"))}
+	t.Cleanup(func() { os.RemoveAll(s.temporary) })
+	s.Dir, s.Env, s.Stdout, s.Stderr = t.TempDir(), append(os.Environ(), "TMPDIR="+s.temporary), &s.stdout, &s.stderr
+	return s
+}
+
+// report runs the search, and requires an exit status that fits its verdict, and that it leaves no directory.
+func (s *search) report(t *testing.T, verdict string) (r report) {
+	t.Helper()
+	s.Args = append([]string{s.Args[0], s.Args[1], "--json"}, s.Args[2:]...)
+	_ = s.Run()
+	require.NoError(t, json.Unmarshal(s.stdout.Bytes(), &r), s.stderr.String())
+	require.Equal(t, verdict, r.Verdict, "%s%s", &s.stderr, &s.stdout)
+	require.Equal(t, map[string]int{"passed": 0, "failed": 1, "error": 2}[verdict], s.ProcessState.ExitCode())
+	require.Empty(t, must(os.ReadDir(s.temporary)))
+	return r
+}
+
+func words(text string) []string { return strings.Fields(text) }
+
+// Each program fails under its schedule with the bug, and passes without it.
+func TestReplay_FindsTheBugAndPassesTheFix(t *testing.T) {
+	t.Parallel()
+	const crashAfterCommit = "when app gets OffsetCommit #2: crash app for 100ms"
+	for name, c := range map[string]struct{ flags, program, bug, schedule, kind, cause string }{
+		"a classic group":  {"", "", "commit-first", crashAfterCommit, "lost", "committed the record before its work"},
+		"a consumer group": {"--out file:out.txt", "-protocol consumer -file out.txt", "commit-first", crashAfterCommit, "lost", "committed the record before its work"},
+		"a share group": {
+			"", "-protocol share", "commit-first", "when app gets ShareAcknowledge #2: crash app for 100ms", "lost", "committed the record before its work",
+		},
+		"a write that the commit overtakes": {
+			"--out topic:invoices", "-topic invoices", "no-flush", "when app sends Produce #2: crash app for 100ms", "lost", "the program committed the record before",
+		},
+		"an isolated leader": {"--out topic:invoices", "-topic invoices", "acks=1", "when app sends Produce #3: isolate peer for 20s", "lost", "acks=1"},
+		"a transaction": {
+			"--out topic:invoices --topic audit --expect once", "-protocol transaction", "outside", "when app sends EndTxn #2: crash app for 100ms",
+			"duplicate", "outside of one",
+		},
+		"a first deployment":      {"--first-deployment", "", "latest", "when app sends OffsetCommit #1: crash app for 2s", "skipped", "auto.offset.reset"},
+		"a program that hangs":    {"--stall 8s", "", "hangs", crashAfterCommit, "stall", "nothing has happened for"},
+		"a program that gives up": {"", "", "gives-up", crashAfterCommit, "stall", "ended with status 0"},
+		"the order":               {"--expect in-order", "", "swaps", "when app gets Fetch #6: restart app for 100ms", "out-of-order", "several records of one key"},
+	} {
+		for _, bug := range []string{c.bug, ""} {
+			t.Run(name+"/"+cmp.Or(bug, "correct"), func(t *testing.T) {
+				t.Parallel()
+				args := append(words("--confirm=false --runs 1 "+c.flags), "--replay", c.schedule, "program", "-bug", bug)
+				s := newSearch(t, append(args, words(c.program)...)...)
+				if bug == "" {
+					require.Len(t, s.report(t, "passed").Faults, 1)
+					return
+				}
+				f := s.report(t, "failed").Finding
+				require.Equal(t, c.kind, f.Kind, f.Cause)
+				require.Contains(t, f.Cause, c.cause)
+				require.Equal(t, bug == "swaps", f.Confirmed, "only a failure without faults needs no confirmation")
+			})
+		}
+	}
+}
+
+func TestSearch_ShrinksConfirmsAndExplainsAFailure(t *testing.T) {
+	t.Parallel()
+	s := newSearch(t, "--runs", "1", "--name", "billing", "program", "-bug", "commit-first")
+	require.Error(t, s.Run())
+	require.Equal(t, 1, s.ProcessState.ExitCode(), s.stderr.String())
+	text := s.stdout.String()
+	require.Regexp(t, `lost: record \d+ \(orders-\d, offset \d+, token \d{15}\) has no result in stdout`, text)
+	require.Contains(t, text, "This is confirmed")
+	require.Contains(t, text, "--replay 'seed 1; when billing gets OffsetCommit #1: crash billing for 100ms'")
+	require.Contains(t, s.stderr.String(), "confirming that with Kafka's real timeouts")
+	for suffix, content := range map[string]string{"billing.log": "invoice for", "viewer.html": "has no result in stdout"} {
+		before, _, found := strings.Cut(text, suffix)
+		require.True(t, found, suffix)
+		require.Contains(t, string(must(os.ReadFile(before[strings.LastIndex(before, " ")+1:]+suffix))), content)
+	}
+}
+
+func TestSearch_StartsAsAServiceThatHasRunBefore(t *testing.T) {
+	t.Parallel()
+	newSearch(t, "--runs", "1", "--replay", "when app sends OffsetCommit #1: crash app for 2s", "program", "-bug", "latest").report(t, "passed")
+}
+
+func TestSearch_PassesAProgramThatNeverCommits(t *testing.T) {
+	t.Parallel()
+	newSearch(t, "--runs", "1", "--replay", "when app gets Fetch #8: crash app for 100ms", "program", "-protocol", "none").report(t, "passed")
+}
+
+func TestInstances_GetTheirOwnPortsAndFiles(t *testing.T) {
+	t.Parallel()
+	s := newSearch(t, "--instances", "2", "--runs", "1", "--replay", "at 2s: pause app-1 for 1m",
+		"--template", "conf/app.conf.tmpl", "--setup", `test "$INSTANCE" = {instance} && grep -q old out.txt && touch {shared}/out.txt`,
+		"--check", "cat {shared}/out.txt", "program", "-config", "conf/app.conf.tmpl", "-file", "{shared}/out.txt")
+	check(os.Mkdir(filepath.Join(s.Dir, "conf"), 0o777))
+	check(os.WriteFile(filepath.Join(s.Dir, "conf", "app.conf.tmpl"), []byte("{bootstrap} 127.0.0.1:{port}"), 0o666))
+	check(os.WriteFile(filepath.Join(s.Dir, "out.txt"), []byte("old"), 0o666))
+	// The runs do not take place in a directory whose name a shell would execute.
+	hostile := filepath.Join(t.TempDir(), "a b;$(touch executed)")
+	check(os.Mkdir(hostile, 0o777))
+	s.Env = append(s.Env, "TMPDIR="+hostile)
+	require.Equal(t, map[string]int{"pause": 1}, s.report(t, "passed").Faults)
+	require.Len(t, must(os.ReadDir(s.Dir)), 2, "the program's files stay out of the user's directory")
+}
+
+func TestAWrongSetup_GetsItsCauseAndRemedy(t *testing.T) {
+	t.Parallel()
+	for want, args := range map[string][]string{
+		"app has ended in the run without faults: exit status 3": {"--", "sh", "-c", "echo no module named billing >&2; exit 3"},
+		"It must stay in the foreground":                         {"--", "true"},
+		"It must take the brokers from $KAFKA_BOOTSTRAP_SERVERS": {"--start-timeout", "1s", "--", "sleep", "60"},
+		"Tokens have appeared in topic:invoices":                 {"--quiet", "300ms", "program", "-topic", "invoices"},
+		"has asked for orders; name its input with --in":         {"--in", "order", "--stall", "3s", "program"},
+		"the command of --setup has failed":                      {"--setup", "false", "program"},
+		"the command of --check has failed: exit status 127":     {"--check", "no-such-command", "program"},
+		"no fault took place in 1 run":                           {"--runs", "1", "--replay", "at 1s: crash billing for 1s", "program"},
+		`cannot start "no-such-program"`:                         {"--", "no-such-program"},
+		"without quotes around the whole command line":           {"--", "python billing.py"},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			r := newSearch(t, append([]string{"--topic", "invoices"}, args...)...).report(t, "error")
+			require.Contains(t, r.Summary, want)
+			if strings.Contains(want, "exit status 3") {
+				require.Equal(t, []string{"no module named billing"}, r.Output)
+			}
+		})
+	}
+}
