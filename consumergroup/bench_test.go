@@ -35,7 +35,7 @@ func (r *rebalance) run(b *testing.B) {
 			NewMemberID: id, SessionTimeout: time.Minute, RebalanceTimeout: time.Minute, ProtocolType: "consumer",
 			Protocols: []Protocol{{"range", fmt.Sprint("orders ", r.offset)}, {"sticky", "orders"}},
 		}
-		if r.offset > 0 && r.g.hasMember(id) {
+		if r.offset > 0 && r.g.current.(*classicGroup).hasMember(id) {
 			join.MemberID = id
 		}
 		r.token++

@@ -109,7 +109,7 @@ func CheckOffsetDelete(f *Metadata) error {
 // ConsumerProtocolType is the protocol type of Kafka's consumers.
 const ConsumerProtocolType = "consumer"
 
-// A memberLookup finds the members of a group. Both the committed *Metadata and the live *Group implement it.
+// A memberLookup finds the members of a group. Both the committed *Metadata and a running *classicGroup implement it.
 type memberLookup interface {
 	hasMember(id string) bool
 	// instance returns the member id of a static member, "" if there is none.
@@ -131,6 +131,20 @@ func checkMember(r memberLookup, id, instance string) error {
 		return fmt.Errorf("%q: %w", id, metadata.ErrUnknownMemberID)
 	}
 	return nil
+}
+
+// LeavingMemberID returns the id of the member that is to leave, from the group metadata that the group coordinator
+// has replayed. It is "" if there is no such member. LeaveGroup does not apply to the members of a share group.
+func LeavingMemberID(f *Metadata, who LeavingMember) string {
+	switch {
+	case who == LeavingMember{} || f != nil && f.Type == ShareGroup:
+		return ""
+	case who.MemberID == "":
+		return f.instance(who.Instance)
+	case checkMember(f, who.MemberID, who.Instance) != nil:
+		return ""
+	}
+	return who.MemberID
 }
 
 func illegalGeneration(id string, named, current int32) error {

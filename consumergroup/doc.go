@@ -1,12 +1,17 @@
-// Package consumergroup is the state machine of one group: its members, its current generation, their
-// assignments, and the timeouts that end a membership or a generation. Most of this comment describes a classic
-// group; the section on server-side groups says what differs for the others.
+// Package consumergroup, which tests need not import, is the state machine of one group: its members, its current
+// generation, their assignments, and the timeouts that end a membership or a generation. Most of this comment describes
+// a classic group; the section on server-side groups says what differs for the others.
 //
 // The package is pure. A [Group] receives events with the current time, and returns responses to
 // requests, group metadata records to commit, and when to be called again. It has no goroutine, lock,
 // clock or random source, ranges over no map, and knows neither Raft nor the wire format. It does not
 // store offsets either: those are records of __consumer_offsets, and this package only has the checks
 // that decide whether a client may commit them.
+//
+// The Group proposes records and holds requests and responses meanwhile. The members and the rules of their protocol
+// are in a classicGroup (classic_*.go), a consumerGroup (consumer_*.go) or a shareGroup (share_group.go). The last two
+// are the server-side groups, whose common part is a serverGroup (server_*.go). A change of protocol replaces one of
+// these values with another (migrate.go).
 //
 // # Where a group lives
 //
@@ -99,7 +104,9 @@
 //  4. An offset commit names the member's epoch, or an earlier one since which the member has owned the partition.
 //  5. A consumer group can have classic members, and changes its type with one record.
 //
-// The files are server_*.go and migrate.go; begin with server_scenarios_test.go.
+// A change of one member is one small record, so the bytes for a join grow with the number of members and not with its
+// square. The group coordinator builds each response from the metadata that it has replayed, so a request that was
+// executed twice gets the right response. Begin with server_scenarios_test.go.
 //
 // # Differences from Kafka
 //
@@ -118,6 +125,7 @@
 //
 // Start with testdata: each file is a data-driven test, beginning with TwoJoinOneDies.txt.
 // TestMutantsAreKilled removes one rule at a time and shows which of those tests, and which random run, then
-// fails. After that read request.go, decision.go and metadata.go (input and output), group.go and propose.go
-// (proposing and committing), join.go, rebalance.go, sync.go, static.go, expire.go, and checks.go for brokers.
+// fails. After that read request.go, decision.go and metadata.go (input and output), group.go, core.go and
+// propose.go (proposing and committing), classic_join.go, classic_rebalance.go and classic_sync.go, and checks.go for
+// brokers.
 package consumergroup

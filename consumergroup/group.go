@@ -1,7 +1,7 @@
 package consumergroup
 
 import (
-	"fmt"
+	"cmp"
 	"time"
 
 	"github.com/brokersim/brokersim/internal/base/guard"
@@ -12,38 +12,11 @@ import (
 // response reflects it before it is committed. While a proposal is in flight, requests wait. A Group is not
 // safe for concurrent use.
 type Group struct {
-	id        string
-	config    Config
+	core
 	committed *Metadata // the committed group metadata; nil if the group does not exist
 	offset    int64     // metadata offset of the newest committed record
 
-	cluster Cluster
-
-	// The current state: the committed metadata, plus the changes that were recorded since. If server is not nil, it
-	// holds that state, and the group has no classic members or deadlines.
-	exists                         bool
-	server                         *serverGroup
-	state                          State
-	generation                     int32
-	protocolType, protocol, leader string
-	since                          int64
-	members                        []*member // in the order in which they joined
-	byID                           map[string]*member
-
-	// The state that is kept only in memory and is lost in a failover.
-	pending           []pendingMember // were given a member id and have not joined with it yet
-	initial           bool            // this rebalance began in state Empty, so it ends with the initial delay, not with the last join
-	joinedDuringDelay bool            // a new member joined during the current initial delay
-	delay             time.Duration   // the current delay
-	delayLeft         time.Duration   // by how much it may still be extended
-	joinDeadline      time.Time       // zero if no member has to join
-	syncDeadline      time.Time       // zero if all members have synced
-
-	time          clock
 	lastReachable time.Time  // when the group coordinator was last known to be reachable, in real time
-	now           time.Time  // the group's time of the current event
-	batch         []Record   // recorded, but not proposed yet
-	out           []Response // responses of the current event
 	held          []Response // responses that wait for the proposal to be committed
 	proposed      []Record
 	queue         []Request // requests that arrived since the proposal
@@ -54,9 +27,19 @@ type Group struct {
 // the same generation, a full session for every member, and no waiting requests. committed is nil
 // for a group that does not exist yet.
 func Rebuild(id string, config Config, committed *Metadata, offset int64, now time.Time) (*Group, Decision) {
-	g := &Group{id: id, config: config, byID: map[string]*member{}, committed: committed, offset: offset}
+	g := &Group{core: core{id: id, config: config}, committed: committed, offset: offset}
 	g.restart(now)
 	return g, g.decide(now)
+}
+
+// Observe gives the group the current state of the cluster. Call it before the first event, and whenever the state has
+// changed. The group reacts with its next event.
+func (g *Group) Observe(c Cluster) {
+	c.Topics = cmp.Or(c.Topics, g.cluster.Topics)
+	if s := g.server(); s != nil && c.RightsVersion != g.cluster.RightsVersion {
+		s.topicsVersion = -1
+	}
+	g.cluster = c
 }
 
 // Handle processes a request. The response may be part of a later decision.
@@ -79,26 +62,7 @@ func (g *Group) handle(r Request) {
 	case EnsureEmpty:
 		g.respond(r.Token, g.ensureEmpty(r.Type), nil)
 	default:
-		if g.server != nil {
-			g.handleMixed(r)
-		} else {
-			g.handleClassic(r)
-		}
-	}
-}
-
-func (g *Group) handleClassic(r Request) {
-	switch r := r.(type) {
-	case Join:
-		g.join(r)
-	case Sync:
-		g.sync(r)
-	case Heartbeat:
-		g.respond(r.Token, g.heartbeat(r), nil)
-	case ImplicitHeartbeat:
-		g.renewAfterCommit(r)
-	case Leave:
-		g.leave(r)
+		g.current.handleClassic(r)
 	}
 }
 
@@ -135,7 +99,7 @@ func (g *Group) decide(now time.Time) (d Decision) {
 	}
 	g.now = g.time.toGroupTime(now)
 	g.followTopics()
-	if g.time.reasons == 0 && (g.server == nil || g.cluster.Image != nil) { // Rebuild precedes Observe.
+	if g.time.reasons == 0 && (g.server() == nil || g.cluster.Image != nil) { // Rebuild precedes Observe.
 		g.expire()
 	}
 	if len(g.batch) > 0 {
@@ -149,29 +113,32 @@ func (g *Group) decide(now time.Time) (d Decision) {
 	for i := range d.Answers {
 		d.Answers[i].Offset = g.offset
 	}
-	d.Next = g.time.toRealTime(g.nextDeadline())
+	d.Next = g.time.toRealTime(g.current.nextDeadline())
 	return d
 }
 
-// respond adds the response to a request to the current event's output. It ignores token 0.
-func (g *Group) respond(to Token, err error, reply Reply) {
-	if to == 0 {
-		return
+// expire handles the timeouts that are due, the earliest first.
+func (g *Group) expire() {
+	for {
+		due := g.current.nextDeadline()
+		if due.IsZero() || g.now.Before(due) {
+			return
+		}
+		g.current.expireAt(due)
 	}
-	if err != nil {
-		err = fmt.Errorf("group %s: %w", g.id, err)
-	}
-	g.out = append(g.out, Response{To: to, Err: err, Reply: reply})
 }
 
-// hasMember reports whether there is a member with that id, or one that is about to join.
-func (g *Group) hasMember(id string) bool { return g.byID[id] != nil }
-
-func (g *Group) instance(instance string) string {
-	for _, m := range g.members {
-		if m.Instance == instance {
-			return m.ID
-		}
+// server returns the state of a consumer group or a share group, and nil for a classic group.
+func (g *Group) server() *serverGroup {
+	if p, ok := g.current.(serverProtocol); ok {
+		return p.server()
 	}
-	return ""
+	return nil
+}
+
+// followTopics lets a server-side group react to changed topics. In a classic group the members watch the topics.
+func (g *Group) followTopics() {
+	if s := g.server(); s != nil && g.cluster.Image != nil {
+		s.followTopics()
+	}
 }

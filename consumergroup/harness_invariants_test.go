@@ -97,7 +97,7 @@ func (w *harness) checkGroupState() {
 	if w.group == nil || w.proposal != nil {
 		return
 	}
-	g, f := w.group, w.committed
+	g, f := w.group.current.(*classicGroup), w.committed
 	if f == nil {
 		if g.exists {
 			w.violation("the group exists without committed metadata")

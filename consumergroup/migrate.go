@@ -14,16 +14,17 @@ import (
 // firstGroupEpoch is the epoch of a new server-side group, as in Kafka.
 const firstGroupEpoch = 1
 
-func (g *Group) newServerGroup(t Type) *Metadata {
+// emptyServerGroup returns the metadata of a new server-side group.
+func emptyServerGroup(t Type, config metadata.GroupConfig) *Metadata {
 	f := &Metadata{Type: t, ProtocolType: t.String(), Generation: firstGroupEpoch, AssignmentEpoch: firstGroupEpoch}
-	f.Protocol = f.PreferredAssignor(g.cluster.Config)
+	f.Protocol = f.PreferredAssignor(config)
 	return f
 }
 
 // asConsumerGroup returns the consumer group that the classic group would become. Its members keep their ids and
 // partitions, and their generation becomes their epoch. Members that wait for their first generation are left out.
-func (g *Group) asConsumerGroup() (*Metadata, error) {
-	f := g.newServerGroup(ConsumerGroup)
+func (g *classicGroup) asConsumerGroup() (*Metadata, error) {
+	f := emptyServerGroup(ConsumerGroup, g.cluster.Config)
 	if len(g.members) == 0 {
 		return f, nil
 	}
@@ -65,7 +66,7 @@ func (g *Group) asConsumerGroup() (*Metadata, error) {
 // settleOwners gives each partition of a converted group at most one owner. A cooperative member may still consume
 // partitions that it claimed in its Join and was not assigned. It keeps them if the generation has no assignment yet,
 // and otherwise it is revoking them.
-func (g *Group) settleOwners(f *Metadata, claims [][]Partition) {
+func (g *classicGroup) settleOwners(f *Metadata, claims [][]Partition) {
 	owned := map[metadata.TopicIDPartition]bool{}
 	take := func(list []Partition) (taken []Partition) {
 		for _, p := range list {
@@ -93,8 +94,19 @@ func (g *Group) settleOwners(f *Metadata, claims [][]Partition) {
 	}
 }
 
-// upgrade makes the group the server-side group f. The waiting requests of classic members fail, and they rejoin.
-func (g *Group) upgrade(f *Metadata) {
+// upgrade makes a classic group, or one that does not exist, the server-side group p.
+func (g *Group) upgrade(p serverProtocol) {
+	if classic, ok := g.current.(*classicGroup); ok {
+		classic.askToRejoin()
+	}
+	s := p.server()
+	s.deriveState()
+	g.record(GenerationFormed{*mutableCopy(s.Metadata)})
+	g.current, s.topicsVersion = p, g.cluster.TopicsVersion
+}
+
+// askToRejoin fails the waiting requests of all members, so that they join again.
+func (g *classicGroup) askToRejoin() {
 	for _, m := range g.members {
 		if m.join != 0 {
 			g.respond(m.join, metadata.ErrRebalanceInProgress, JoinReply{MemberID: m.ID})
@@ -103,46 +115,39 @@ func (g *Group) upgrade(f *Metadata) {
 			g.failSync(m)
 		}
 	}
-	f.deriveState()
-	g.record(GenerationFormed{*f})
-	g.continueFrom(f)
-	g.server.topicsVersion = g.cluster.TopicsVersion
 }
 
 // mayDowngrade reports whether a consumer group has only classic members, and may become a classic group.
-func (g *Group) mayDowngrade() bool {
-	s := g.server
-	return g.cluster.Config.Consumer.Migration.Downgrade && len(s.Members) > 0 && len(s.Members) <= g.config.MaxSize &&
-		!slices.ContainsFunc(s.Members, func(m Member) bool { return !m.isClassic() })
+func (g *consumerGroup) mayDowngrade() bool {
+	return g.cluster.Config.Consumer.Migration.Downgrade && len(g.Members) > 0 && len(g.Members) <= g.config.MaxSize &&
+		!slices.ContainsFunc(g.Members, func(m Member) bool { return !m.isClassic() })
 }
 
-// downgrade makes a consumer group a Stable classic group whose generation is the group epoch. It reports whether all
-// members were reconciled. If not, the caller must begin a rebalance.
-func (g *Group) downgrade() (stable bool) {
-	s := g.server
-	s.deriveState()
-	f := &Metadata{State: Stable, Generation: s.Generation, ProtocolType: ConsumerProtocolType, Leader: s.Members[0].ID, Since: g.realNow()}
-	for _, m := range s.Members {
+// downgrade makes a consumer group a Stable classic group whose generation is the group epoch. It returns that
+// group, and reports whether all members were reconciled. If not, the caller must begin a rebalance.
+func (g *consumerGroup) downgrade() (_ *classicGroup, stable bool) {
+	g.deriveState()
+	f := &Metadata{State: Stable, Generation: g.Generation, ProtocolType: ConsumerProtocolType, Leader: g.Members[0].ID, Since: g.realNow()}
+	for _, m := range g.Members {
 		m.Assignment, m.ServerSide = classicAssignment(&m, m.ServerSide.Assigned), nil
 		f.Members = append(f.Members, m)
 	}
-	g.continueFrom(f)
-	g.protocol = g.chooseProtocol()
-	g.record(g.formedRecord())
-	return s.State == Stable
+	classic := newClassicGroup(g.core, f)
+	g.current, classic.protocol = classic, classic.chooseProtocol()
+	g.record(classic.formedRecord())
+	return classic, g.State == Stable
 }
 
-// joinEmptyConsumerGroup makes an empty consumer group a new classic group, if the Join is accepted there.
-func (g *Group) joinEmptyConsumerGroup(r Join) {
-	s := g.server
-	g.continueFrom(&Metadata{Since: g.realNow()})
-	if err := g.mayJoin(r); err != nil {
-		g.server = s
+// joinAsClassicGroup makes an empty consumer group a new classic group, if the Join is accepted there.
+func (g *consumerGroup) joinAsClassicGroup(r Join) {
+	classic := newClassicGroup(g.core, &Metadata{Since: g.realNow()})
+	if err := classic.mayJoin(r); err != nil {
 		g.respond(r.Token, err, JoinReply{MemberID: r.MemberID})
 		return
 	}
-	g.record(g.formedRecord())
-	g.join(r)
+	g.current = classic
+	g.record(classic.formedRecord())
+	classic.join(r)
 }
 
 // EnsureEmpty asks for a server-side group without members, and creates it if there is none. An administrator needs
@@ -155,12 +160,12 @@ type EnsureEmpty struct {
 func (r EnsureEmpty) token() Token { return r.Token }
 
 func (g *Group) ensureEmpty(t Type) error {
-	switch {
+	switch s := g.server(); {
 	case !g.exists:
-		g.upgrade(g.newServerGroup(t))
-	case g.server == nil || g.server.Type != t:
+		g.upgrade(newServerProtocol(&g.core, emptyServerGroup(t, g.cluster.Config)))
+	case s == nil || s.Type != t:
 		return fmt.Errorf("it is not a %v group: %w", t, metadata.ErrGroupIDNotFound)
-	case len(g.server.Members) > 0:
+	case len(s.Members) > 0:
 		return metadata.ErrNonEmptyGroup
 	}
 	return nil

@@ -4,15 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/brokersim/brokersim/internal/base/guard"
 	"github.com/brokersim/brokersim/metadata"
 )
-
-// record records a change that is to be committed. The caller has already made the change.
-func (g *Group) record(f Record) {
-	g.batch = append(g.batch, f)
-	g.exists = true
-}
 
 // propose proposes the recorded changes. All responses of the current event wait for the proposal, because
 // any of them may reflect it.
@@ -44,7 +37,7 @@ func (g *Group) Failed(err error, now time.Time) Decision {
 	for _, a := range held {
 		g.respond(a.To, err, nil)
 	}
-	g.failWaitingRequests(err)
+	g.current.failWaitingRequests(err)
 	g.restart(now)
 	return g.resume(now)
 }
@@ -91,7 +84,7 @@ func (g *Group) Moved(now time.Time) Decision {
 }
 
 func (g *Group) resetAfterMove(now time.Time) {
-	g.failWaitingRequests(metadata.ErrNotCoordinator)
+	g.current.failWaitingRequests(metadata.ErrNotCoordinator)
 	g.time.start(brokerUnreachable, now)
 	g.restart(now)
 }
@@ -102,7 +95,7 @@ func (g *Group) Close(err error) []Response {
 	for _, a := range g.held {
 		g.respond(a.To, err, nil)
 	}
-	g.failWaitingRequests(err)
+	g.current.failWaitingRequests(err)
 	for _, r := range g.queue {
 		g.respond(r.token(), err, nil)
 	}
@@ -111,46 +104,17 @@ func (g *Group) Close(err error) []Response {
 	return answers
 }
 
-// failWaitingRequests responds to the waiting requests of all members with err.
-func (g *Group) failWaitingRequests(err error) {
-	for _, m := range g.members {
-		g.failMemberRequests(m, err)
-	}
-}
-
 // restart discards all uncommitted state: waiting requests (which the caller has already failed),
 // members that were about to join, and all timeouts. The generation continues, and every member gets
 // a full session. A rebalance in progress starts again from its beginning.
 func (g *Group) restart(now time.Time) {
 	g.batch, g.exists = nil, g.committed != nil
 	g.now, g.lastReachable = g.time.toGroupTime(now), now
-	g.continueFrom(cmp.Or(g.committed, &Metadata{}))
-	if !guard.SameGeneration.Holds() {
-		g.generation = max(g.generation-1, 0)
+	if g.committed.serverSide() {
+		g.current = newServerProtocol(&g.core, g.committed)
+		return
 	}
-	switch {
-	case g.state == PreparingRebalance:
-		g.completeOrWait()
-	case g.state == CompletingRebalance:
-		g.syncDeadline = g.now.Add(g.rebalanceTimeout())
-	case g.state == Stable && len(g.members) > g.config.MaxSize:
-		g.prepareRebalance(ReasonGroupFull, "") // group.max.size was lowered
-	}
-}
-
-// continueFrom makes f the current state. Every member gets a full session.
-func (g *Group) continueFrom(f *Metadata) {
-	g.server, g.pending, g.members = nil, nil, nil
-	clear(g.byID)
-	g.initial, g.joinedDuringDelay, g.joinDeadline, g.syncDeadline = false, false, time.Time{}, time.Time{}
-	if f.serverSide() {
-		g.runServerSide(f)
-		f = &Metadata{}
-	}
-	g.state, g.generation, g.since = f.State, f.Generation, f.Since
-	g.protocolType, g.protocol, g.leader = f.ProtocolType, f.Protocol, f.Leader
-	for _, m := range f.Members {
-		g.insert(&member{Member: m, committed: true, unsynced: f.State == CompletingRebalance})
-		g.renew(g.byID[m.ID])
-	}
+	classic := newClassicGroup(&g.core, cmp.Or(g.committed, &Metadata{}))
+	g.current = classic
+	classic.restartRebalance()
 }

@@ -1,7 +1,7 @@
 package consumergroup
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -33,87 +33,90 @@ func (c *Cluster) topics() *patterns.Topics {
 	return c.Topics
 }
 
-// Observe gives the group the current state of the cluster. Call it before the first event, and whenever the state has
-// changed. The group reacts with its next event.
-func (g *Group) Observe(c Cluster) {
-	c.Topics = cmp.Or(c.Topics, g.cluster.Topics)
-	if g.server != nil && c.RightsVersion != g.cluster.RightsVersion {
-		g.server.topicsVersion = -1
-	}
-	g.cluster = c
+// A serverProtocol is the protocol of a server-side group: a *consumerGroup or a *shareGroup.
+type serverProtocol interface {
+	groupProtocol
+	server() *serverGroup
+	// admit stores m, the sender of r, as the member at an index or as a new member for -1, and moves it toward its target.
+	admit(at int, m Member, topics subscribedTopics, r MemberHeartbeat)
+	// leaveForNow records that a static member has stopped consuming. It keeps its assignment until its session ends.
+	leaveForNow(at int)
+	// remove removes members, whose partitions are free at once.
+	remove(why Reason, ids ...string)
 }
 
-// A serverGroup is the current state of a server-side group. Apart from the timers it changes only by records, so it
-// cannot differ from what brokers replay.
+// A serverGroup is the state that consumer groups and share groups have in common. Its metadata changes only by
+// records, so it cannot differ from what brokers replay.
 type serverGroup struct {
+	*core
 	*Metadata                       // a mutable copy, whose State is not kept current
-	timers        []memberTimer     // in the order of the members
+	sessions      []session         // in the order of the members
 	assignedAt    time.Time         // when the target was computed; zero if the next one may be computed at once
 	topicsVersion int64             // the TopicsVersion at which the subscriptions were resolved; -1 if they were not
 	topicsAt      patterns.Position // the position of Cluster.Topics at that version
 	tooLarge      error             // if not nil, the topics have outgrown the group, and no target can be stored
 }
 
-// A memberTimer holds the deadlines of a member. One that is zero does not apply.
-type memberTimer struct {
-	session   time.Time
-	rebalance time.Time // to revoke partitions; for a classic member, to rejoin
-	sync      time.Time // for a classic member, to ask for its assignment
-	sequence  int64     // of the member's newest request
+// A session is what the coordinator remembers of a member's requests.
+type session struct {
+	deadline time.Time
+	sequence int64 // of the member's newest request
 }
 
-// runServerSide continues the group from the metadata of a server-side group, with a full session for every member.
-func (g *Group) runServerSide(f *Metadata) {
-	s := &serverGroup{Metadata: mutableCopy(f), timers: make([]memberTimer, len(f.Members)), topicsVersion: -1}
+// newServerProtocol continues a server-side group from its metadata, with a full session for every member.
+func newServerProtocol(c *core, f *Metadata) serverProtocol {
+	s := serverGroup{core: c, Metadata: mutableCopy(f), sessions: make([]session, len(f.Members)), topicsVersion: -1}
 	for i := range f.Members {
-		m := &f.Members[i]
-		s.timers[i].session = g.now.Add(m.SessionTimeout)
-		if len(m.ServerSide.Revoking) > 0 && !m.isClassic() {
-			s.timers[i].rebalance = g.now.Add(m.RebalanceTimeout)
-		}
+		s.sessions[i].deadline = c.now.Add(f.Members[i].SessionTimeout)
 	}
-	g.server = s
+	if f.Type == ShareGroup {
+		return &shareGroup{s}
+	}
+	return newConsumerGroup(s)
 }
+
+func (s *serverGroup) server() *serverGroup { return s }
+
+// failWaitingRequests does nothing, because no request to a server-side group waits for another member.
+func (s *serverGroup) failWaitingRequests(error) {}
 
 // change applies a record to the server-side group and records it.
-func (g *Group) change(r serverRecord) {
-	r.edit(g.server.Metadata)
-	g.record(r)
+func (s *serverGroup) change(r serverRecord) {
+	r.edit(s.Metadata)
+	s.record(r)
 }
 
 // followTopics raises the group epoch if the subscribed topics have changed in the cluster.
-func (g *Group) followTopics() {
-	s := g.server
-	if s == nil || g.cluster.Image == nil || s.topicsVersion == g.cluster.TopicsVersion {
+func (s *serverGroup) followTopics() {
+	if s.topicsVersion == s.cluster.TopicsVersion {
 		return
 	}
-	affected := s.topicsVersion < 0 || s.tooLarge != nil || g.cluster.affects(s.Metadata, s.topicsAt)
-	s.topicsVersion, s.topicsAt = g.cluster.TopicsVersion, g.cluster.topics().Position()
+	affected := s.topicsVersion < 0 || s.tooLarge != nil || s.cluster.affects(s.Metadata, s.topicsAt)
+	s.topicsVersion, s.topicsAt = s.cluster.TopicsVersion, s.cluster.topics().Position()
 	if !affected {
 		return
 	}
-	topics := g.resolveAllowed(s.Members, subscribedTopics{})
+	topics := s.resolveAllowed(s.Members, subscribedTopics{})
 	if s.tooLarge = checkServerSize(s.Type, s.Members, topics); s.tooLarge == nil && !topics.equal(s.topics) {
-		g.raiseEpoch(ReasonTopicsChanged, "", topics)
+		s.raiseEpoch(ReasonTopicsChanged, "", topics)
 	}
 }
 
 // raiseEpoch starts the next group epoch, in which the members subscribe to topics.
-func (g *Group) raiseEpoch(why Reason, member string, topics subscribedTopics) {
-	r := EpochRaised{Epoch: g.server.Generation + 1, Why: why, Member: member}
-	if !topics.equal(g.server.topics) {
+func (s *serverGroup) raiseEpoch(why Reason, member string, topics subscribedTopics) {
+	r := EpochRaised{Epoch: s.Generation + 1, Why: why, Member: member}
+	if !topics.equal(s.topics) {
 		r.topics = &topics
 	}
-	g.change(r)
+	s.change(r)
 }
 
 // assignIfDue computes a new target if the group epoch is ahead, but at most once per assignment interval. As in
 // Kafka, only a member's request triggers it.
-func (g *Group) assignIfDue() {
-	s := g.server
-	if s.Generation > s.AssignmentEpoch && (s.assignedAt.IsZero() || g.now.Sub(s.assignedAt) >= membershipConfig(s.Type, g.cluster.Config).AssignmentInterval) {
-		g.change(s.assign(s.PreferredAssignor(g.cluster.Config)))
-		s.assignedAt = g.now
+func (s *serverGroup) assignIfDue() {
+	if s.Generation > s.AssignmentEpoch && (s.assignedAt.IsZero() || s.now.Sub(s.assignedAt) >= membershipConfig(s.Type, s.cluster.Config).AssignmentInterval) {
+		s.change(s.assign(s.PreferredAssignor(s.cluster.Config)))
+		s.assignedAt = s.now
 	}
 }
 
@@ -124,50 +127,45 @@ func membershipConfig(t Type, config metadata.GroupConfig) metadata.MembershipCo
 	return config.Consumer.MembershipConfig
 }
 
-// removeServerSide removes members, whose partitions are free at once. If only classic members are left, the group
-// becomes a classic group.
-func (g *Group) removeServerSide(why Reason, ids ...string) {
-	s := g.server
-	kept := s.timers[:0]
-	for i := range s.Members {
-		if !slices.Contains(ids, s.Members[i].ID) {
-			kept = append(kept, s.timers[i])
+// dropMembers records that members are removed. The caller then raises the group epoch or changes the protocol.
+func (s *serverGroup) dropMembers(why Reason, ids []string) {
+	s.sessions = withoutMembers(s.sessions, s.Members, ids)
+	s.change(MembersRemoved{Members: ids, Why: why})
+}
+
+// withoutMembers deletes the entries of some members from a list that is in the order of the members.
+func withoutMembers[T any](list []T, members []Member, ids []string) []T {
+	kept := list[:0]
+	for i := range members {
+		if !slices.Contains(ids, members[i].ID) {
+			kept = append(kept, list[i])
 		}
 	}
-	s.timers = kept
-	g.change(MembersRemoved{Members: ids, Why: why})
-	if g.mayDowngrade() {
-		g.downgrade()
-		g.prepareRebalance(why, ids[0])
-		return
-	}
-	topics := g.resolveAllowed(s.Members, s.topics)
+	return kept
+}
+
+// raiseEpochAfterRemoval starts the next group epoch, with the topics of the remaining members.
+func (s *serverGroup) raiseEpochAfterRemoval(why Reason, member string) {
+	topics := s.resolveAllowed(s.Members, s.topics)
 	if s.tooLarge != nil { // The remaining members may fit, or they are still rejected.
 		topics, s.topicsVersion = s.topics, -1
 	}
-	g.raiseEpoch(why, ids[0], topics)
+	s.raiseEpoch(why, member, topics)
 	if len(s.Members) == 0 { // The next member need not wait for the assignment interval (KAFKA-20442).
-		g.change(TargetAssigned{Epoch: s.Generation, Assignor: s.PreferredAssignor(g.cluster.Config)})
+		s.change(TargetAssigned{Epoch: s.Generation, Assignor: s.PreferredAssignor(s.cluster.Config)})
 		s.assignedAt = time.Time{}
 	}
 }
 
-// expireServerSide removes one member whose deadline is due.
-func (g *Group) expireServerSide(due time.Time) {
-	for i, t := range g.server.timers {
-		m, why := &g.server.Members[i], ReasonSessionTimeout
-		switch {
-		case t.session.Equal(due):
-		case t.sync.Equal(due):
-			why = ReasonNoSyncGroup
-		case !t.rebalance.Equal(due):
-			continue
-		case m.isClassic():
-			why = ReasonRebalanceTimeout
-		default:
-			why = ReasonNotRevoked
-		}
-		g.removeServerSide(why, m.ID)
-		return
+// firstSessionEnd returns when the first session ends; zero if there is no member.
+func (s *serverGroup) firstSessionEnd() (first time.Time) {
+	for i := range s.sessions {
+		first = earlier(first, s.sessions[i].deadline)
 	}
+	return first
+}
+
+// wrongProtocolType returns the error for a Join whose protocol type does not fit the group.
+func (s *serverGroup) wrongProtocolType(r Join) error {
+	return fmt.Errorf("type %q, and it is a %v group: %w", r.ProtocolType, s.Type, metadata.ErrInconsistentGroupProtocol)
 }

@@ -38,51 +38,64 @@ func (r MemberHeartbeat) token() Token { return r.Token }
 
 // memberHeartbeat processes a MemberHeartbeat.
 func (g *Group) memberHeartbeat(r MemberHeartbeat) error {
-	f, err := g.groupFor(r)
+	p, err := g.protocolFor(r)
 	if err != nil {
 		return err
 	}
-	at, err := f.findSender(r, g.cluster.Config)
+	s := p.server()
+	at, err := s.findSender(r, g.cluster.Config)
 	if err != nil {
 		return err
 	}
 	switch {
 	case r.RenewOnly:
-		g.renewServerSide(at, r.Age)
+		s.renew(at, r.Age)
 		return nil
-	case g.overtaken(at, r.Sequence):
+	case s.overtaken(at, r.Sequence):
 		return fmt.Errorf("a newer request of %q was handled: %w", r.MemberID, metadata.ErrCoordinatorLoadInProgress)
 	case r.Epoch == StaticLeaveEpoch:
-		g.leaveForNow(at)
+		p.leaveForNow(at)
 		return nil
 	case r.Epoch < 0:
-		g.removeServerSide(ReasonLeaveGroup, r.MemberID)
+		p.remove(ReasonLeaveGroup, r.MemberID)
 		return nil
 	}
-	m := r.update(f.memberAt(at), membershipConfig(r.Type, g.cluster.Config))
-	topics, err := g.topicsWith(f, at, m)
+	m := r.update(s.memberAt(at), membershipConfig(r.Type, g.cluster.Config))
+	topics, err := s.topicsWith(at, m)
 	if err != nil {
 		return err
 	}
-	if g.server == nil {
-		g.upgrade(f)
+	if p != g.current {
+		g.upgrade(p)
 	}
-	g.advance(at, m, topics, reported(r.Owned), r.Epoch, r.Sequence)
+	p.admit(at, m, topics, r)
 	return nil
 }
 
-// groupFor returns the server-side group that a heartbeat is for. A member that joins may create it or convert a
-// classic group; then the result is what the group would become.
-func (g *Group) groupFor(r MemberHeartbeat) (*Metadata, error) {
+// protocolFor returns the server-side group that a heartbeat is for. A member that joins may create it or convert a
+// classic group; then the result is what the group would become, and is not the current protocol yet.
+func (g *Group) protocolFor(r MemberHeartbeat) (serverProtocol, error) {
 	switch {
-	case g.server != nil && g.server.Type == r.Type:
-		return g.server.Metadata, nil
 	case !g.exists && r.Epoch == 0:
-		return g.newServerGroup(r.Type), nil
+		return newServerProtocol(&g.core, emptyServerGroup(r.Type, g.cluster.Config)), nil
 	case !g.exists:
 		return nil, metadata.ErrGroupIDNotFound
-	case g.server == nil && r.Type == ConsumerGroup && r.Epoch == 0:
-		return g.asConsumerGroup()
+	}
+	switch p := g.current.(type) {
+	case serverProtocol:
+		if p.server().Type == r.Type {
+			return p, nil
+		}
+	case *classicGroup:
+		if r.Type == ConsumerGroup && r.Epoch == 0 {
+			f, err := p.asConsumerGroup()
+			if err != nil {
+				return nil, err
+			}
+			converted := newServerProtocol(&g.core, f)
+			converted.server().tooLarge = checkServerSize(f.Type, f.Members, f.topics)
+			return converted, nil
+		}
 	}
 	return nil, fmt.Errorf("it is not a %v group: %w", r.Type, metadata.ErrGroupIDNotFound)
 }
@@ -162,44 +175,41 @@ func (r MemberHeartbeat) update(m Member, config metadata.MembershipConfig) Memb
 	return m
 }
 
-// topicsWith returns the topics of f with m as the member at an index, or an error if the group would be too large.
-func (g *Group) topicsWith(f *Metadata, at int, m Member) (subscribedTopics, error) {
-	if at >= 0 && sameSubscription(f.Members[at].ServerSide, m.ServerSide) && m.serverSize() <= f.Members[at].serverSize() {
-		if g.server == nil {
-			return f.topics, checkServerSize(f.Type, f.Members, f.topics)
-		}
-		return f.topics, g.server.tooLarge
+// topicsWith returns the group's topics with m as the member at an index, or an error if the group would be too large.
+func (s *serverGroup) topicsWith(at int, m Member) (subscribedTopics, error) {
+	if at >= 0 && sameSubscription(s.Members[at].ServerSide, m.ServerSide) && m.serverSize() <= s.Members[at].serverSize() {
+		return s.topics, s.tooLarge
 	}
-	members := slices.Concat(f.Members, []Member{m})
+	members := slices.Concat(s.Members, []Member{m})
 	if at >= 0 {
 		members = slices.Delete(members, at, at+1)
 	}
-	known := f.topics
-	if g.server != nil && g.server.tooLarge != nil {
+	known := s.topics
+	if s.tooLarge != nil {
 		known = subscribedTopics{}
 	}
-	topics := g.resolveAllowed(members, known)
-	return topics, checkServerSize(f.Type, members, topics)
+	topics := s.resolveAllowed(members, known)
+	return topics, checkServerSize(s.Type, members, topics)
 }
 
 // advance stores m as the member at an index, or as a new member for -1. It computes a new target if one is due, and
-// moves the member one step toward it. knownEpoch is the epoch that the member has named. advance returns the index.
-func (g *Group) advance(at int, m Member, topics subscribedTopics, owned reportedPartitions, knownEpoch int32, sequence int64) int {
-	s := g.server
-	old, assignor := s.memberAt(at), s.PreferredAssignor(g.cluster.Config)
+// moves the member one step toward it. knownEpoch is the epoch that the member has named. advance returns the index,
+// and the partitions that the member was revoking before the step.
+func (s *serverGroup) advance(at int, m Member, topics subscribedTopics, owned reportedPartitions, knownEpoch int32, sequence int64) (_ int, wasRevoking []Partition) {
+	old, assignor := s.memberAt(at), s.PreferredAssignor(s.cluster.Config)
 	if at < 0 {
-		at, s.timers = len(s.Members), append(s.timers, memberTimer{})
+		at, s.sessions = len(s.Members), append(s.sessions, session{})
 	}
-	g.store(&old, m)
+	s.store(&old, m)
 	s.tooLarge = nil
 	switch {
 	case old.ID == "":
-		g.raiseEpoch(ReasonNewMember, m.ID, topics)
+		s.raiseEpoch(ReasonNewMember, m.ID, topics)
 	case !sameSubscription(old.ServerSide, m.ServerSide), !topics.equal(s.topics),
-		!m.isClassic() && old.ServerSide.Assignor != m.ServerSide.Assignor && assignor != s.PreferredAssignor(g.cluster.Config):
-		g.raiseEpoch(ReasonSubscriptionChanged, m.ID, topics)
+		!m.isClassic() && old.ServerSide.Assignor != m.ServerSide.Assignor && assignor != s.PreferredAssignor(s.cluster.Config):
+		s.raiseEpoch(ReasonSubscriptionChanged, m.ID, topics)
 	}
-	g.assignIfDue()
+	s.assignIfDue()
 
 	old = s.Members[at]
 	next := s.reconcile(m.ID, *old.ServerSide, owned)
@@ -207,20 +217,13 @@ func (g *Group) advance(at int, m Member, topics subscribedTopics, owned reporte
 		next.previousEpoch = knownEpoch
 	}
 	m.ServerSide = &next
-	g.store(&old, m)
-	t := &s.timers[at]
-	t.session, t.sequence = g.now.Add(m.SessionTimeout), max(t.sequence, sequence)
-	switch {
-	case len(next.Revoking) == 0 || m.isClassic():
-		t.rebalance, t.sync = time.Time{}, time.Time{}
-	case t.rebalance.IsZero() || !owned.mayOwnAny(old.ServerSide.Revoking): // The revocation is a new one.
-		t.rebalance, t.sync = g.now.Add(m.RebalanceTimeout), time.Time{}
-	}
-	return at
+	s.store(&old, m)
+	s.sessions[at] = session{s.now.Add(m.SessionTimeout), max(s.sessions[at].sequence, sequence)}
+	return at, old.ServerSide.Revoking
 }
 
 // store records m in place of old, unless they are the same.
-func (g *Group) store(old *Member, m Member) {
+func (s *serverGroup) store(old *Member, m Member) {
 	if sameMember(old, &m) {
 		return
 	}
@@ -228,30 +231,28 @@ func (g *Group) store(old *Member, m Member) {
 	if old.ID != m.ID {
 		r.Replaces = old.ID
 	}
-	g.change(r)
+	s.change(r)
 }
 
 // overtaken reports whether a later request of the member at an index has been handled. A relayed request can arrive
 // after its client has given up and retried. Its list of owned partitions is outdated then, and could free a
 // partition that the member is consuming.
-func (g *Group) overtaken(at int, sequence int64) bool {
-	return g.server != nil && at >= 0 && sequence != 0 && sequence < g.server.timers[at].sequence && guard.HeartbeatOrder.Holds()
+func (s *serverGroup) overtaken(at int, sequence int64) bool {
+	return at >= 0 && sequence != 0 && sequence < s.sessions[at].sequence && guard.HeartbeatOrder.Holds()
 }
 
-// renewServerSide restarts the session of a member that was last heard age ago, unless a newer request has done so.
-func (g *Group) renewServerSide(at int, age time.Duration) {
-	t := &g.server.timers[at]
-	if deadline := g.now.Add(g.server.Members[at].SessionTimeout - age); deadline.After(t.session) {
-		t.session = deadline
+// renew restarts the session of a member that was last heard age ago, unless a newer request has done so.
+func (s *serverGroup) renew(at int, age time.Duration) {
+	t := &s.sessions[at]
+	if deadline := s.now.Add(s.Members[at].SessionTimeout - age); deadline.After(t.deadline) {
+		t.deadline = deadline
 	}
 }
 
-// leaveForNow records that a static member has stopped consuming. It keeps its assignment until its session ends.
-func (g *Group) leaveForNow(at int) {
-	m := g.server.memberAt(at)
+func (s *serverGroup) leaveForNow(at int) {
+	m := s.memberAt(at)
 	m.ServerSide.Epoch, m.ServerSide.previousEpoch, m.ServerSide.Revoking = StaticLeaveEpoch, 0, nil
-	g.store(&g.server.Members[at], m)
-	g.server.timers[at].rebalance = time.Time{}
+	s.store(&s.Members[at], m)
 }
 
 // OnlyRenews reports whether a heartbeat would succeed and change nothing but the member's session, judging by the

@@ -22,7 +22,7 @@ func (m *Member) size() int {
 }
 
 // checkSize returns an error if the group would have more than MaxBytes after a Join.
-func (g *Group) checkSize(r Join) error {
+func (g *classicGroup) checkSize(r Join) error {
 	joins := Member{ID: cmp.Or(r.MemberID, r.NewMemberID), Instance: r.Instance, ClientID: r.ClientID, ClientHost: r.ClientHost, Protocols: r.Protocols}
 	size := joins.size()
 	for _, m := range g.members {
@@ -37,7 +37,7 @@ func (g *Group) checkSize(r Join) error {
 }
 
 // checkAssignments returns an error if the group would have more than MaxBytes with these assignments.
-func (g *Group) checkAssignments(assignments []Assignment) error {
+func (g *classicGroup) checkAssignments(assignments []Assignment) error {
 	size := 0
 	for _, m := range g.members {
 		size += m.size()

@@ -1,7 +1,6 @@
-// Package offsets stores the committed offsets of consumer groups. It defines the records of
-// __consumer_offsets, the table that results from them, and when offsets expire. It is pure: no
-// goroutine, lock, clock or disk. Whether a client may commit is decided by CheckCommit in package
-// consumergroup.
+// Package offsets, which tests need not import, stores the committed offsets of consumer groups. It defines the records
+// of __consumer_offsets, the table that results from them, and when offsets expire. It is pure: no goroutine, lock,
+// clock or disk. Whether a client may commit is decided by CheckCommit in package consumergroup.
 //
 //	key                               value
 //	OffsetCommitKey                   OffsetCommitValue: the offset, metadata, when; null deletes

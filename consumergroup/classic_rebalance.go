@@ -10,7 +10,7 @@ import (
 )
 
 // rebalance begins a rebalance, or checks whether the current one can end.
-func (g *Group) rebalance(why Reason, who string) {
+func (g *classicGroup) rebalance(why Reason, who string) {
 	if g.state == PreparingRebalance {
 		g.completeIfJoined()
 		return
@@ -20,7 +20,7 @@ func (g *Group) rebalance(why Reason, who string) {
 
 // prepareRebalance ends the generation: all members have to join. The first members of an empty
 // group get group.initial.rebalance.delay.ms to gather.
-func (g *Group) prepareRebalance(why Reason, who string) {
+func (g *classicGroup) prepareRebalance(why Reason, who string) {
 	g.initial = g.state == Empty
 	g.state, g.syncDeadline = PreparingRebalance, time.Time{}
 	g.record(RebalanceStarted{g.protocolType, why, who})
@@ -41,14 +41,14 @@ func (g *Group) prepareRebalance(why Reason, who string) {
 	g.joinDeadline = g.now.Add(g.delay)
 }
 
-func (g *Group) failSync(m *member) {
+func (g *classicGroup) failSync(m *member) {
 	g.respond(m.sync, metadata.ErrRebalanceInProgress, nil)
 	m.sync = 0
 }
 
 // completeOrWait forms the generation if all members have joined. Otherwise they get the rebalance
 // timeout of the slowest one.
-func (g *Group) completeOrWait() {
+func (g *classicGroup) completeOrWait() {
 	if g.allJoined() {
 		g.complete()
 		return
@@ -58,7 +58,7 @@ func (g *Group) completeOrWait() {
 
 // completeIfJoined forms the generation if all members have joined. During the initial delay it does
 // nothing, because only the deadline ends that wait.
-func (g *Group) completeIfJoined() {
+func (g *classicGroup) completeIfJoined() {
 	if g.state == PreparingRebalance && !g.initial && g.allJoined() {
 		g.complete()
 	}
@@ -66,7 +66,7 @@ func (g *Group) completeIfJoined() {
 
 // allJoined reports whether the join phase can end. It is a barrier: no member may enter the next generation
 // while another one is still consuming in this one.
-func (g *Group) allJoined() bool {
+func (g *classicGroup) allJoined() bool {
 	if !guard.JoinBarrier.Holds() {
 		return len(g.members) == 0 || g.waitingJoins() > 0
 	}
@@ -74,7 +74,7 @@ func (g *Group) allJoined() bool {
 }
 
 // joinTimedOut ends the wait for members that have not joined.
-func (g *Group) joinTimedOut() {
+func (g *classicGroup) joinTimedOut() {
 	if !g.initial || !g.joinedDuringDelay || g.delayLeft == 0 {
 		g.complete()
 		return
@@ -89,7 +89,7 @@ func (g *Group) joinTimedOut() {
 
 // complete forms the next generation from the members that have joined. Static members stay even if
 // they have not, because they may be restarting.
-func (g *Group) complete() {
+func (g *classicGroup) complete() {
 	g.joinDeadline = time.Time{}
 	late := slices.Collect(g.lateMembers())
 	if guard.JoinBarrier.Holds() && len(late) > 0 {
@@ -124,12 +124,8 @@ func (g *Group) complete() {
 	}
 }
 
-// realNow returns the real time of the current event, in ms since 1970. Records must not contain the
-// group's own time, because other nodes do not know how far it is behind.
-func (g *Group) realNow() int64 { return g.now.Add(g.time.behind).UnixMilli() }
-
 // lateMembers yields the dynamic members that have not joined.
-func (g *Group) lateMembers() func(yield func(*member) bool) {
+func (g *classicGroup) lateMembers() func(yield func(*member) bool) {
 	return func(yield func(*member) bool) {
 		for _, m := range g.members {
 			if !m.rejoined() && m.Instance == "" && !yield(m) {
@@ -141,7 +137,7 @@ func (g *Group) lateMembers() func(yield func(*member) bool) {
 
 // leaderJoined keeps the group leader if it has joined. Otherwise the oldest member that has joined
 // becomes the leader. It returns false if no member has joined.
-func (g *Group) leaderJoined() bool {
+func (g *classicGroup) leaderJoined() bool {
 	if m := g.byID[g.leader]; m != nil && m.rejoined() {
 		return true
 	}
@@ -154,7 +150,7 @@ func (g *Group) leaderJoined() bool {
 }
 
 // formedRecord returns a GenerationFormed record with the current state of the group.
-func (g *Group) formedRecord() GenerationFormed {
+func (g *classicGroup) formedRecord() GenerationFormed {
 	f := GenerationFormed{Metadata{
 		State: g.state, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,
 		Since: g.since,

@@ -33,10 +33,10 @@ func (m *member) rejoined() bool { return m.join != 0 }
 func (m *member) deadlineApplies() bool { return m.isNew || m.join == 0 && m.sync == 0 }
 
 // renew restarts a member's session timeout.
-func (g *Group) renew(m *member) { m.deadline = g.now.Add(m.SessionTimeout) }
+func (g *classicGroup) renew(m *member) { m.deadline = g.now.Add(m.SessionTimeout) }
 
 // insert adds a member after the others. The first new member of an empty group becomes its leader.
-func (g *Group) insert(m *member) {
+func (g *classicGroup) insert(m *member) {
 	if len(g.members) == 0 && m.isNew {
 		g.leader = m.ID
 	}
@@ -48,7 +48,7 @@ func (g *Group) insert(m *member) {
 // remove removes members and fails their waiting requests. If the group leader is among
 // them, the oldest of the remaining members becomes the leader. Members that are in the
 // committed metadata are recorded as removed.
-func (g *Group) remove(why Reason, gone ...*member) {
+func (g *classicGroup) remove(why Reason, gone ...*member) {
 	var committed []string
 	for _, m := range gone {
 		g.failMemberRequests(m, metadata.ErrUnknownMemberID)
@@ -70,7 +70,7 @@ func (g *Group) remove(why Reason, gone ...*member) {
 }
 
 // failMemberRequests responds to a member's waiting requests with err.
-func (g *Group) failMemberRequests(m *member, err error) {
+func (g *classicGroup) failMemberRequests(m *member, err error) {
 	if m.join != 0 {
 		g.respond(m.join, err, JoinReply{})
 		m.join = 0
@@ -81,23 +81,23 @@ func (g *Group) failMemberRequests(m *member, err error) {
 	}
 }
 
-func (g *Group) dropPending(id string) {
+func (g *classicGroup) dropPending(id string) {
 	g.pending = slices.DeleteFunc(g.pending, func(p pendingMember) bool { return p.id == id })
 }
 
-func (g *Group) isPending(id string) bool {
+func (g *classicGroup) isPending(id string) bool {
 	return slices.ContainsFunc(g.pending, func(p pendingMember) bool { return p.id == id })
 }
 
 // rebalanceTimeout returns how long the slowest member may take to rejoin.
-func (g *Group) rebalanceTimeout() (longest time.Duration) {
+func (g *classicGroup) rebalanceTimeout() (longest time.Duration) {
 	for _, m := range g.members {
 		longest = max(longest, m.RebalanceTimeout)
 	}
 	return longest
 }
 
-func (g *Group) waitingJoins() (n int) {
+func (g *classicGroup) waitingJoins() (n int) {
 	for _, m := range g.members {
 		if m.rejoined() {
 			n++

@@ -8,7 +8,7 @@ import (
 )
 
 // leave ends any number of memberships. A single rebalance follows.
-func (g *Group) leave(r Leave) {
+func (g *classicGroup) leave(r Leave) {
 	results := make(LeaveReply, 0, len(r.Members))
 	var gone []*member
 	for _, who := range r.Members {
@@ -33,7 +33,7 @@ func (g *Group) leave(r Leave) {
 
 // findLeavingMember returns the member that is to leave. For a pending member it drops the id and returns nil
 // without an error. An admin client names the instance and no member id.
-func (g *Group) findLeavingMember(who LeavingMember) (*member, error) {
+func (g *classicGroup) findLeavingMember(who LeavingMember) (*member, error) {
 	switch {
 	case who.MemberID == "":
 		who.MemberID = g.instance(who.Instance)
@@ -48,18 +48,4 @@ func (g *Group) findLeavingMember(who LeavingMember) (*member, error) {
 		return nil, err
 	}
 	return g.byID[who.MemberID], nil
-}
-
-// LeavingMemberID returns the id of the member that is to leave, from the group metadata that the group coordinator
-// has replayed. It is "" if there is no such member. LeaveGroup does not apply to the members of a share group.
-func LeavingMemberID(f *Metadata, who LeavingMember) string {
-	switch {
-	case who == LeavingMember{} || f != nil && f.Type == ShareGroup:
-		return ""
-	case who.MemberID == "":
-		return f.instance(who.Instance)
-	case checkMember(f, who.MemberID, who.Instance) != nil:
-		return ""
-	}
-	return who.MemberID
 }

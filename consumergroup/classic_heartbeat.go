@@ -7,7 +7,7 @@ import (
 )
 
 // heartbeat renews a session, and tells the member to rejoin if its generation is over.
-func (g *Group) heartbeat(r Heartbeat) error {
+func (g *classicGroup) heartbeat(r Heartbeat) error {
 	if err := checkMember(g, r.MemberID, r.Instance); err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (g *Group) heartbeat(r Heartbeat) error {
 }
 
 // renewAfterCommit renews the session of a member that has committed offsets.
-func (g *Group) renewAfterCommit(r ImplicitHeartbeat) {
+func (g *classicGroup) renewAfterCommit(r ImplicitHeartbeat) {
 	if checkMember(g, r.MemberID, r.Instance) == nil {
 		g.renew(g.byID[r.MemberID])
 	}

@@ -10,7 +10,7 @@ import (
 
 // joinStatic processes the Join of a static member's process that has no member id yet: it is a new
 // member, or the next process of a current one (KIP-345).
-func (g *Group) joinStatic(r Join) {
+func (g *classicGroup) joinStatic(r Join) {
 	old := g.byID[g.instance(r.Instance)]
 	if old == nil || !guard.OneInstance.Holds() {
 		g.add(r, r.NewMemberID)
@@ -40,7 +40,7 @@ func (g *Group) joinStatic(r Join) {
 
 // replace substitutes a new process of a static member for the old one. The old process is fenced,
 // and its waiting requests fail.
-func (g *Group) replace(old *member, r Join) *member {
+func (g *classicGroup) replace(old *member, r Join) *member {
 	m := &member{Member: old.Member, committed: old.committed, unsynced: old.unsynced}
 	m.ID, m.ClientID, m.ClientHost = r.NewMemberID, r.ClientID, r.ClientHost
 	g.members[slices.Index(g.members, old)] = m
@@ -66,7 +66,7 @@ func fencedInstanceError(by *member, id string) error {
 // returningReply returns the response for a static member that comes back while the group is Stable:
 // nothing changes for any member. If it is the group leader, it gets the list of all members, to
 // watch their topics, and is told not to assign (KIP-814).
-func (g *Group) returningReply(m *member, skips bool) JoinReply {
+func (g *classicGroup) returningReply(m *member, skips bool) JoinReply {
 	r := g.joinReply(m, skips)
 	r.SkipAssignment = skips && g.leader == m.ID
 	return r

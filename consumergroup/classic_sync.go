@@ -8,7 +8,7 @@ import (
 )
 
 // sync processes a Sync. During a rebalance the Sync waits for that of the group leader, which ends the rebalance.
-func (g *Group) sync(r Sync) {
+func (g *classicGroup) sync(r Sync) {
 	if err := g.maySync(r); err != nil {
 		g.respond(r.Token, err, nil)
 		return
@@ -33,7 +33,7 @@ func (g *Group) sync(r Sync) {
 }
 
 // maySync checks a Sync, in Kafka's order.
-func (g *Group) maySync(r Sync) error {
+func (g *classicGroup) maySync(r Sync) error {
 	if !g.exists || g.state == Empty {
 		return fmt.Errorf("%q, but the group has no members: %w", r.MemberID, metadata.ErrUnknownMemberID)
 	}
@@ -56,7 +56,7 @@ func (g *Group) maySync(r Sync) error {
 
 // assign applies the group leader's assignment. Members that it left out get nothing; ids that are
 // not members are ignored.
-func (g *Group) assign(assignments []Assignment) {
+func (g *classicGroup) assign(assignments []Assignment) {
 	given := make(map[string]string, len(assignments))
 	for _, a := range assignments {
 		given[a.Member] = a.Bytes
@@ -77,11 +77,11 @@ func (g *Group) assign(assignments []Assignment) {
 	}
 }
 
-func (g *Group) syncReply(m *member) SyncReply {
+func (g *classicGroup) syncReply(m *member) SyncReply {
 	return SyncReply{g.protocolType, g.protocol, m.Assignment}
 }
 
-func (g *Group) awaitsSync() bool {
+func (g *classicGroup) awaitsSync() bool {
 	for _, m := range g.members {
 		if m.unsynced {
 			return true

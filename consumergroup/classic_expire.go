@@ -5,23 +5,7 @@ import (
 	"time"
 )
 
-// expire handles the timeouts that are due, the earliest first.
-func (g *Group) expire() {
-	for {
-		due := g.nextDeadline()
-		if due.IsZero() || g.now.Before(due) {
-			return
-		}
-		g.expireAt(due)
-	}
-}
-
-// expireAt handles one timeout that is due at the given time. Each call removes a deadline, or moves it past now.
-func (g *Group) expireAt(due time.Time) {
-	if g.server != nil {
-		g.expireServerSide(due)
-		return
-	}
+func (g *classicGroup) expireAt(due time.Time) {
 	for _, m := range g.members {
 		if m.deadlineApplies() && m.deadline.Equal(due) {
 			g.sessionEnded(m)
@@ -42,36 +26,21 @@ func (g *Group) expireAt(due time.Time) {
 	g.syncTimedOut()
 }
 
-// nextDeadline returns the earliest deadline, in the group's time; zero if there is none.
-func (g *Group) nextDeadline() (first time.Time) {
-	earlier := func(t time.Time) {
-		if !t.IsZero() && (first.IsZero() || t.Before(first)) {
-			first = t
-		}
-	}
-	if g.server != nil {
-		for i := range g.server.timers {
-			t := &g.server.timers[i]
-			earlier(t.session)
-			earlier(t.rebalance)
-			earlier(t.sync)
-		}
-	}
+func (g *classicGroup) nextDeadline() time.Time {
+	first := earlier(g.joinDeadline, g.syncDeadline)
 	for _, m := range g.members {
 		if m.deadlineApplies() {
-			earlier(m.deadline)
+			first = earlier(first, m.deadline)
 		}
 	}
 	for _, p := range g.pending {
-		earlier(p.deadline)
+		first = earlier(first, p.deadline)
 	}
-	earlier(g.joinDeadline)
-	earlier(g.syncDeadline)
 	return first
 }
 
 // sessionEnded removes a member whose session has timed out.
-func (g *Group) sessionEnded(m *member) {
+func (g *classicGroup) sessionEnded(m *member) {
 	g.remove(ReasonSessionTimeout, m)
 	if g.state == Stable || g.state == CompletingRebalance {
 		g.prepareRebalance(ReasonSessionTimeout, m.ID)
@@ -82,7 +51,7 @@ func (g *Group) sessionEnded(m *member) {
 
 // syncTimedOut removes the members that joined the generation but never sent a Sync, because their
 // partitions are not being consumed.
-func (g *Group) syncTimedOut() {
+func (g *classicGroup) syncTimedOut() {
 	g.syncDeadline = time.Time{}
 	var gone []*member
 	for _, m := range g.members {

@@ -4,7 +4,7 @@ import "slices"
 
 // supports reports whether the group could accept a member with these protocols: at least one of
 // them must be known to every current member.
-func (g *Group) supports(protocolType string, protocolCounts []Protocol) bool {
+func (g *classicGroup) supports(protocolType string, protocolCounts []Protocol) bool {
 	if g.state == Empty {
 		return protocolType != "" && len(protocolCounts) > 0
 	}
@@ -15,7 +15,7 @@ func (g *Group) supports(protocolType string, protocolCounts []Protocol) bool {
 // supportedByAll returns a function that reports whether every member supports a protocol. Usually the first
 // protocol is supported, so a linear search of the members' lists is fastest. But a list may have tens of
 // thousands of names, and searching for each would block all groups, so later calls use a map.
-func (g *Group) supportedByAll() func(name string) bool {
+func (g *classicGroup) supportedByAll() func(name string) bool {
 	const searches = 4
 	asked, knownTo := 0, map[string]int(nil)
 	return func(name string) bool {
@@ -31,7 +31,7 @@ func (g *Group) supportedByAll() func(name string) bool {
 
 // protocolCounts returns for each protocol how many members support it, counting from the oldest member up to
 // the first one that does not.
-func (g *Group) protocolCounts() map[string]int {
+func (g *classicGroup) protocolCounts() map[string]int {
 	knownTo := map[string]int{}
 	for i, m := range g.members {
 		for _, p := range m.Protocols {
@@ -45,7 +45,7 @@ func (g *Group) protocolCounts() map[string]int {
 
 // chooseProtocol chooses the generation's protocol. Each member votes for the first protocol in its list that
 // all members support. In a tie, the choice of the older member wins.
-func (g *Group) chooseProtocol() string {
+func (g *classicGroup) chooseProtocol() string {
 	votes, chosen, common := map[string]int{}, "", g.supportedByAll()
 	for _, m := range g.members {
 		for _, p := range m.Protocols {

@@ -3,7 +3,6 @@ package consumergroup
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/brokersim/brokersim/internal/base/guard"
@@ -12,7 +11,7 @@ import (
 
 // join processes a Join: it rejects it, issues a member id, responds with the current generation,
 // or makes the Join wait for the next one.
-func (g *Group) join(r Join) {
+func (g *classicGroup) join(r Join) {
 	r.RebalanceTimeout = max(r.RebalanceTimeout, 0)
 	isRetry := false
 	if r.MemberID == "" && guard.OneMember.Holds() {
@@ -48,7 +47,7 @@ func (g *Group) join(r Join) {
 }
 
 // mayJoin checks a Join, in Kafka's order.
-func (g *Group) mayJoin(r Join) error {
+func (g *classicGroup) mayJoin(r Join) error {
 	if err := g.checkJoinLimits(r); err != nil {
 		return err
 	}
@@ -67,21 +66,9 @@ func (g *Group) mayJoin(r Join) error {
 	return g.checkSize(r)
 }
 
-// checkJoinLimits checks the parts of a Join that do not depend on the group.
-func (g *Group) checkJoinLimits(r Join) error {
-	switch {
-	case len(r.NewMemberID) > math.MaxInt16: // The id contains the client's name, and must fit into a protocol string.
-		return fmt.Errorf("the client's name is too long: its member id would exceed %d bytes: %w", math.MaxInt16, metadata.ErrInvalidRequest)
-	case r.SessionTimeout < g.config.MinSessionTimeout || r.SessionTimeout > g.config.MaxSessionTimeout:
-		return fmt.Errorf("the session timeout of %v is outside the allowed range of %v to %v: %w",
-			r.SessionTimeout, g.config.MinSessionTimeout, g.config.MaxSessionTimeout, metadata.ErrInvalidSessionTimeout)
-	}
-	return nil
-}
-
 // hasRoom reports whether the group accepts this member. While members rejoin, only those that have
 // done so count: if group.max.size was lowered, the last ones are rejected.
-func (g *Group) hasRoom(id string) bool {
+func (g *classicGroup) hasRoom(id string) bool {
 	m := g.byID[id]
 	switch g.state {
 	case Empty:
@@ -94,7 +81,7 @@ func (g *Group) hasRoom(id string) bool {
 }
 
 // evictForMaxSize removes a member whose join was rejected because the group is full.
-func (g *Group) evictForMaxSize(id string) {
+func (g *classicGroup) evictForMaxSize(id string) {
 	g.dropPending(id)
 	if m := g.byID[id]; m != nil {
 		g.remove(ReasonGroupFull, m)
@@ -104,7 +91,7 @@ func (g *Group) evictForMaxSize(id string) {
 
 // giveID gives a new dynamic member an id, with which it has to join again. So a client that never
 // receives the response leaves no member in the group (KIP-394).
-func (g *Group) giveID(r Join) {
+func (g *classicGroup) giveID(r Join) {
 	g.dropPending(r.NewMemberID) // The request may be a retry.
 	g.pending = append(g.pending, pendingMember{r.NewMemberID, g.now.Add(r.SessionTimeout)})
 	if !g.exists {
@@ -115,7 +102,7 @@ func (g *Group) giveID(r Join) {
 }
 
 // add adds a new member to the next generation.
-func (g *Group) add(r Join, id string) {
+func (g *classicGroup) add(r Join, id string) {
 	if len(g.members) == 0 {
 		g.protocolType = r.ProtocolType
 	}
@@ -129,7 +116,7 @@ func (g *Group) add(r Join, id string) {
 
 // update copies the contents of a Join to its member, and makes the Join wait. An earlier Join of
 // the same member that still waits gets ErrRebalanceInProgress.
-func (g *Group) update(m *member, r Join) {
+func (g *classicGroup) update(m *member, r Join) {
 	if m.join != 0 {
 		g.respond(m.join, metadata.ErrRebalanceInProgress, JoinReply{MemberID: m.ID})
 	}
@@ -140,7 +127,7 @@ func (g *Group) update(m *member, r Join) {
 // rejoin processes the Join of a current member. If its protocols are unchanged, the earlier response may have
 // been lost, so it gets the current generation. In a Stable group the group leader's Join always starts
 // a rebalance, because the leader rejoins when it sees that the topics have changed.
-func (g *Group) rejoin(r Join, m *member) {
+func (g *classicGroup) rejoin(r Join, m *member) {
 	unchanged := slices.Equal(m.Protocols, r.Protocols)
 	switch {
 	case g.state == CompletingRebalance && unchanged,
@@ -154,7 +141,7 @@ func (g *Group) rejoin(r Join, m *member) {
 
 // joinReply returns the response for a member of the generation. The group leader, if it has to make the
 // assignment, gets the list of all members.
-func (g *Group) joinReply(m *member, assigns bool) JoinReply {
+func (g *classicGroup) joinReply(m *member, assigns bool) JoinReply {
 	r := JoinReply{
 		MemberID: m.ID, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,
 	}
@@ -165,7 +152,7 @@ func (g *Group) joinReply(m *member, assigns bool) JoinReply {
 }
 
 // memberList lists the members with their protocol metadata, for the group leader.
-func (g *Group) memberList() []JoinedMember {
+func (g *classicGroup) memberList() []JoinedMember {
 	memberList := make([]JoinedMember, 0, len(g.members))
 	for _, m := range g.members {
 		metadata, _ := m.metadata(g.protocol)

@@ -14,31 +14,30 @@ import (
 // This file serves the classic members of a consumer group. For such a member a Join is a heartbeat that lists its
 // partitions, the generation is its member epoch, and Sync returns its assignment. No member is the group leader.
 
-// handleMixed processes a request of the classic protocol to a server-side group.
-func (g *Group) handleMixed(r Request) {
+func (g *consumerGroup) handleClassic(r Request) {
 	switch r := r.(type) {
 	case Join:
-		g.joinMixed(r)
+		g.joinClassic(r)
 	case Sync:
-		reply, err := g.syncMixed(r)
+		reply, err := g.syncClassic(r)
 		g.respond(r.Token, err, reply)
 	case Heartbeat:
-		g.respond(r.Token, g.heartbeatMixed(r), nil)
+		g.respond(r.Token, g.heartbeatClassic(r), nil)
 	case Leave:
-		g.leaveMixed(r)
+		g.leaveClassic(r)
 	}
 }
 
-// joinMixed processes a Join to a server-side group.
-func (g *Group) joinMixed(r Join) {
-	if s := g.server; s.Type == ConsumerGroup && len(s.Members) == 0 {
-		g.joinEmptyConsumerGroup(r)
+// joinClassic processes the Join of a classic member.
+func (g *consumerGroup) joinClassic(r Join) {
+	if len(g.Members) == 0 {
+		g.joinAsClassicGroup(r)
 		return
 	}
 	at, m, owned, err := g.admitClassic(r)
 	var topics subscribedTopics
 	if err == nil {
-		topics, err = g.topicsWith(g.server.Metadata, at, m)
+		topics, err = g.topicsWith(at, m)
 	}
 	switch {
 	case err != nil:
@@ -48,40 +47,41 @@ func (g *Group) joinMixed(r Join) {
 		g.respond(r.Token, metadata.ErrMemberIDRequired, JoinReply{MemberID: m.ID})
 		return
 	}
-	at = g.advance(at, m, topics, owned, m.ServerSide.Epoch, r.Sequence)
-	g.server.timers[at].sync = g.now.Add(m.RebalanceTimeout)
-	reply := JoinReply{MemberID: m.ID, Generation: g.server.Members[at].ServerSide.Epoch, ProtocolType: ConsumerProtocolType, Protocol: m.Protocols[0].Name}
+	at = g.advanceAndTime(at, m, topics, owned, m.ServerSide.Epoch, r.Sequence)
+	g.timers[at].sync = g.now.Add(m.RebalanceTimeout)
+	reply := JoinReply{MemberID: m.ID, Generation: g.Members[at].ServerSide.Epoch, ProtocolType: ConsumerProtocolType, Protocol: m.Protocols[0].Name}
 	if g.mayDowngrade() { // A static member has replaced the last member of the new protocol.
-		if stable := g.downgrade(); !stable {
-			g.prepareRebalance(ReasonStaticRestart, m.ID)
+		classic, stable := g.downgrade()
+		if !stable {
+			classic.prepareRebalance(ReasonStaticRestart, m.ID)
 		}
-		reply.Protocol = g.protocol
+		reply.Protocol = classic.protocol
 	}
 	g.respond(r.Token, nil, reply)
 }
 
 // admitClassic checks a Join. It returns the index of the member that it comes from or replaces, -1 for a new one, and
 // the member as the Join describes it.
-func (g *Group) admitClassic(r Join) (at int, m Member, owned reportedPartitions, err error) {
-	s, id := g.server, cmp.Or(r.MemberID, r.NewMemberID)
-	at = s.find(id)
-	if holder := s.instance(r.Instance); r.Instance != "" && r.MemberID == "" && at < 0 && holder != "" {
-		if at = s.find(holder); madeBefore(id, holder) {
+func (g *consumerGroup) admitClassic(r Join) (at int, m Member, owned reportedPartitions, err error) {
+	id := cmp.Or(r.MemberID, r.NewMemberID)
+	at = g.find(id)
+	if holder := g.instance(r.Instance); r.Instance != "" && r.MemberID == "" && at < 0 && holder != "" {
+		if at = g.find(holder); madeBefore(id, holder) {
 			return at, m, nil, fmt.Errorf("instance %q is %q now, not %q: %w", r.Instance, holder, id, metadata.ErrFencedInstanceID)
 		}
 	}
-	if err := cmp.Or(g.checkJoinLimits(r), g.checkClassicProtocols(r), s.checkRoom(at, g.cluster.Config)); err != nil {
+	if err := cmp.Or(g.checkJoinLimits(r), g.checkClassicProtocols(r), g.checkRoom(at, g.cluster.Config)); err != nil {
 		return at, m, nil, err
 	}
 	if r.Instance != "" && r.MemberID != "" {
-		if err := checkMember(s, r.MemberID, r.Instance); err != nil {
+		if err := checkMember(g, r.MemberID, r.Instance); err != nil {
 			return at, m, nil, err
 		}
 	}
 	if g.overtaken(at, r.Sequence) {
 		return at, m, nil, fmt.Errorf("a newer request of %q was handled: %w", id, metadata.ErrRebalanceInProgress)
 	}
-	m = s.memberAt(at)
+	m = g.memberAt(at)
 	m.ID, m.Instance, m.ClientID, m.ClientHost = id, cmp.Or(r.Instance, m.Instance), r.ClientID, r.ClientHost
 	m.SessionTimeout, m.RebalanceTimeout, m.Protocols = r.SessionTimeout, max(r.RebalanceTimeout, 0), slices.Clone(r.Protocols)
 	claimed, ok := readSubscription(m.ServerSide, r.Protocols[0].Metadata, g.cluster.Image)
@@ -93,16 +93,15 @@ func (g *Group) admitClassic(r Join) (at int, m Member, owned reportedPartitions
 
 // checkClassicProtocols returns an error unless a Join has a protocol that all classic members support, which they
 // need if the group becomes a classic group again.
-func (g *Group) checkClassicProtocols(r Join) error {
-	s := g.server
-	if s.Type != ConsumerGroup || r.ProtocolType != ConsumerProtocolType {
-		return fmt.Errorf("type %q, and it is a %v group: %w", r.ProtocolType, s.Type, metadata.ErrInconsistentGroupProtocol)
+func (g *consumerGroup) checkClassicProtocols(r Join) error {
+	if r.ProtocolType != ConsumerProtocolType {
+		return g.wrongProtocolType(r)
 	}
-	if g.cluster.Config.Consumer.Migration == (metadata.MigrationPolicy{}) && s.find(r.MemberID) < 0 {
+	if g.cluster.Config.Consumer.Migration == (metadata.MigrationPolicy{}) && g.find(r.MemberID) < 0 {
 		return fmt.Errorf("group.consumer.migration.policy admits no classic member: %w", metadata.ErrInconsistentGroupProtocol)
 	}
-	classic := Group{state: Stable, protocolType: ConsumerProtocolType}
-	for _, m := range s.Members {
+	classic := classicGroup{state: Stable, protocolType: ConsumerProtocolType}
+	for _, m := range g.Members {
 		if m.isClassic() {
 			classic.members = append(classic.members, &member{Member: m})
 		}
@@ -196,56 +195,53 @@ func (f *Metadata) checkRejoin(m *Member) error {
 	return nil
 }
 
-func (g *Group) heartbeatMixed(r Heartbeat) error {
-	at, err := g.server.classicMember(r.MemberID, r.Instance, r.Generation)
+func (g *consumerGroup) heartbeatClassic(r Heartbeat) error {
+	at, err := g.classicMember(r.MemberID, r.Instance, r.Generation)
 	if err != nil {
 		return err
 	}
-	g.renewServerSide(at, r.Age)
-	return g.awaitRejoin(at, g.server.checkRejoin(&g.server.Members[at]))
+	g.renew(at, r.Age)
+	return g.awaitRejoin(at, g.checkRejoin(&g.Members[at]))
 }
 
 // awaitRejoin starts the rebalance timeout of a classic member if err tells it to rejoin, and returns err.
-func (g *Group) awaitRejoin(at int, err error) error {
-	if t := &g.server.timers[at]; err != nil && t.rebalance.IsZero() {
-		t.rebalance = g.now.Add(g.server.Members[at].RebalanceTimeout)
+func (g *consumerGroup) awaitRejoin(at int, err error) error {
+	if t := &g.timers[at]; err != nil && t.rebalance.IsZero() {
+		t.rebalance = g.now.Add(g.Members[at].RebalanceTimeout)
 	}
 	return err
 }
 
-func (g *Group) syncMixed(r Sync) (Reply, error) {
-	s := g.server
-	at, err := s.classicMember(r.MemberID, r.Instance, r.Generation)
+func (g *consumerGroup) syncClassic(r Sync) (Reply, error) {
+	at, err := g.classicMember(r.MemberID, r.Instance, r.Generation)
 	if err != nil {
 		return nil, err
 	}
-	m := &s.Members[at]
+	m := &g.Members[at]
 	protocol := m.Protocols[0].Name
 	if r.ProtocolType != "" && r.ProtocolType != ConsumerProtocolType || r.Protocol != "" && r.Protocol != protocol {
 		return nil, fmt.Errorf("%s/%s, the member has %s/%s: %w", r.ProtocolType, r.Protocol, ConsumerProtocolType, protocol, metadata.ErrInconsistentGroupProtocol)
 	}
 	// A member that has partitions to revoke learns of them from this response, whatever has happened since. A
 	// group epoch without a target is no reason to rejoin, or the member would do so without a pause until there is one.
-	if m.ServerSide.Epoch < s.AssignmentEpoch && len(m.ServerSide.Revoking) == 0 {
-		return nil, g.awaitRejoin(at, s.checkRejoin(m))
+	if m.ServerSide.Epoch < g.AssignmentEpoch && len(m.ServerSide.Revoking) == 0 {
+		return nil, g.awaitRejoin(at, g.checkRejoin(m))
 	}
-	s.timers[at].sync = time.Time{}
-	g.renewServerSide(at, 0)
+	g.timers[at].sync = time.Time{}
+	g.renew(at, 0)
 	return SyncReply{ConsumerProtocolType, protocol, classicAssignment(m, m.ServerSide.Assigned)}, nil
 }
 
-// leaveMixed removes members of either protocol, because admin clients also use LeaveGroup for that.
-func (g *Group) leaveMixed(r Leave) {
+// leaveClassic removes members of either protocol, because admin clients also use LeaveGroup for that.
+func (g *consumerGroup) leaveClassic(r Leave) {
 	results := make(LeaveReply, 0, len(r.Members))
 	var gone []string
 	for _, who := range r.Members {
-		id := LeavingMemberID(g.server.Metadata, who)
+		id := LeavingMemberID(g.Metadata, who)
 		var err error
 		switch {
-		case g.server.Type == ShareGroup:
-			err = fmt.Errorf("it is a share group: %w", metadata.ErrUnknownMemberID)
 		case id == "" && who.MemberID != "":
-			err = checkMember(g.server, who.MemberID, who.Instance)
+			err = checkMember(g, who.MemberID, who.Instance)
 		case id == "" || slices.Contains(gone, id):
 			err = fmt.Errorf("%q, instance %q: %w", who.MemberID, who.Instance, metadata.ErrUnknownMemberID)
 		default:
@@ -254,7 +250,7 @@ func (g *Group) leaveMixed(r Leave) {
 		results = append(results, LeaveResult{who, err})
 	}
 	if len(gone) > 0 {
-		g.removeServerSide(ReasonLeaveGroup, gone...)
+		g.remove(ReasonLeaveGroup, gone...)
 	}
 	g.respond(r.Token, nil, results)
 }
