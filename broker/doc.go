@@ -1,4 +1,4 @@
-// Package broker is a Kafka server that hosts replicas.
+// Package broker, which tests need not import, is a Kafka server that hosts replicas.
 //
 // A broker owns a disk with the logs of its replicas. It has an INTERNAL listener for the other nodes, a CLIENTS
 // listener, and optionally more listeners for clients. One handler serves Kafka's protocol on all of them. A broker
@@ -37,6 +37,7 @@
 //   - Only the metadata log changes which replicas exist and what their roles are, in log order. Nothing is applied
 //     until the log contains the broker's own registration, because an older state may contain deleted topics whose
 //     names now belong to live logs.
+//   - A broker fails instead of following coordinator nodes that have lost their log (registration.go).
 //   - A metadata image is published only after the replicas have applied it. So when a client sees a new leader, that
 //     replica already leads.
 //   - The metadata follower waits for the disk only to create a new log. Role changes that need the disk run in

@@ -1,5 +1,6 @@
-// Package coordinator implements the coordinator (Kafka's controller). It decides the state of the cluster: which
-// brokers are alive, which topics exist, which replica leads each partition, and which replicas are in sync.
+// Package coordinator, which tests need not import, implements the coordinator (Kafka's controller). It decides the
+// state of the cluster: which brokers are alive, which topics exist, which replica leads each partition, and which
+// replicas are in sync.
 //
 // One, three or five nodes form a Raft quorum. One node is active and makes the decisions; the others are standbys
 // that also serve the metadata log to brokers. Any minority of the nodes may crash, and all of them may restart. The
@@ -107,6 +108,8 @@
 //   - If the outcome of a command is unknown, the response is NOT_CONTROLLER; every command is safe to retry. Most
 //     commands name the epoch that they expect. Requests forwarded for clients have a sequence number instead, and
 //     the state remembers their results (state.DeduplicatedRequest).
+//   - A forwarded request carries the client's principal, and this node checks the client's rights, because the
+//     broker's image may be stale (authorization.go).
 //   - The first entry of each term records the options on which decisions depend (takeOver in raft.go). The active
 //     node has applied that entry, so no decision is based on the options of an earlier start.
 //   - For a linearizable read, the node first reads the data from the fsm and then commits an empty entry to prove

@@ -9,6 +9,9 @@
 //	                                 ▲                           │
 //	                                 └──── what else happened ───┘
 //
+// The first schedules try each frequent fault at each kind of work. Later ones also add faults to earlier schedules, to
+// reach the code that recovers from them.
+//
 // These parts are pure, and see runs only through a function that returns an [Outcome]:
 //
 //   - schedule.go and parse.go have the schedule and its text, whose grammar is part of the API.

@@ -10,5 +10,7 @@
 // outlives the cluster ([DataDir]), and gives each broker an [Address] for each client [Listener]. A [Membership] lists
 // the nodes as brokers are added and decommissioned.
 //
+// A process starts only when its previous incarnation has ended completely, including its disk calls in the kernel.
+//
 // Tests of this module get a node's machine with [Of]. Begin reading with process.go.
 package machine
