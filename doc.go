@@ -27,6 +27,17 @@
 //     transactions, and each group's members, assignments and committed offsets. [Cluster.Events] yields every
 //     event with its cause. [Cluster.Dump] writes the state as readable text.
 //
+// # Packages for users
+//
+//   - [github.com/brokersim/brokersim/brokertest] starts a cluster for a test, and searches for faults that break it.
+//   - [github.com/brokersim/brokersim/clients/franz] and [github.com/brokersim/brokersim/clients/gozk] connect franz-go
+//     and go-zookeeper to a cluster.
+//   - [github.com/brokersim/brokersim/event] has the kinds of events.
+//   - [github.com/brokersim/brokersim/history] checks what clients observed.
+//   - [github.com/brokersim/brokersim/page] and [github.com/brokersim/brokersim/page/live] show a cluster in a browser.
+//
+// The other packages are the engine, its tests and the examples. Tests need not import them.
+//
 // # What survives a crash
 //
 // By default all disks are in memory, and the cluster ends with its process. [DataDir] keeps everything in a
@@ -54,5 +65,5 @@
 // lists what else is missing and how clients notice it.
 //
 // README.md shows a failover, docs/durability.md says which failures an acknowledged record survives, and
-// ARCHITECTURE.md describes the packages and how they work together.
+// ARCHITECTURE.md has a map of the packages and the reasons for the design.
 package brokersim

@@ -1,4 +1,5 @@
-// Package docs embeds the glossary, so that the brokersim command can print it without the repository.
+// Package docs, which tests need not import, embeds the glossary, so that the brokersim command can print it without
+// the repository.
 package docs
 
 import (

@@ -1,4 +1,4 @@
-// Package examples lists the examples and runs them, each as a program of its own.
+// Package examples, which tests need not import, lists the examples and runs them, each as a program of its own.
 //
 // An example is a directory with a package, whose Run function starts a cluster and narrates what happens
 // to it, and a main.go that passes the example's name to [Main]. The command-line handling that all examples

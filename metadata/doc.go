@@ -1,5 +1,5 @@
-// Package metadata defines the cluster state that all nodes agree on, the changes to that state, and the errors and
-// configs that the other packages share.
+// Package metadata, which tests need not import, defines the cluster state that all nodes agree on, the changes to that
+// state, and the errors and configs that the other packages share.
 //
 // The package makes no decisions and never blocks. Package coordinator/state, the state machine of the coordinator
 // (Kafka's controller), makes the decisions, and packages coordinator and broker deliver them to the brokers. Every

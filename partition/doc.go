@@ -1,5 +1,5 @@
-// Package partition stores the log of one replica: the records of a partition, in the order and
-// with the bytes that the leader gave them. The file formats are Kafka's.
+// Package partition, which tests need not import, stores the log of one replica: the records of a partition, in the
+// order and with the bytes that the leader gave them. The file formats are Kafka's.
 //
 // # What it is
 //

@@ -1,4 +1,4 @@
-// Package quota computes the throttle time for a client or replica that exceeds a rate.
+// Package quota, which tests need not import, computes the throttle time for a client or replica that exceeds a rate.
 //
 // A [Bucket] is a leaky bucket that measures one rate against a [Limit]; replication throttles need only that.
 // For clients, [OfClient] and [OfAddress] find the quota that applies, and a [UsageTracker] keeps a bucket for each

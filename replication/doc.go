@@ -1,4 +1,4 @@
-// Package replication keeps the replicas of one partition consistent.
+// Package replication, which tests need not import, keeps the replicas of one partition consistent.
 //
 // Four rules prevent the loss of a committed record. The rest of the package follows from these rules or optimizes
 // them.

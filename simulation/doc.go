@@ -1,4 +1,5 @@
-// Package simulation runs whole clusters through random faults generated from a seed, and checks the outcome.
+// Package simulation, which tests need not import, runs whole clusters through random faults generated from a seed, and
+// checks the outcome.
 //
 // One run is one cluster of real nodes with real clients (kgo) in a synctest bubble, in virtual
 // time. A seed determines a Plan: how many brokers and coordinator (Kafka's controller) nodes, topics

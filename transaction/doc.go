@@ -1,6 +1,6 @@
-// Package transaction is the state machine of one transactional id: which producer may use it, which
-// partitions its transaction has, and how the transaction ends. It is pure: no goroutine, lock, clock or disk.
-// Package broker/transactions drives it. In Kafka this is TransactionCoordinator with TransactionMetadata.
+// Package transaction, which tests need not import, is the state machine of one transactional id: which producer may
+// use it, which partitions its transaction has, and how the transaction ends. It is pure: no goroutine, lock, clock or
+// disk. Package broker/transactions drives it. In Kafka this is TransactionCoordinator with TransactionMetadata.
 //
 // An [Entry] is the state of an id. Applying a request to it yields an error or a [Step], a state transition
 // that is stored as one record of __transaction_state:

@@ -1,4 +1,4 @@
-// Package wire implements Kafka's wire protocol: frames, headers, bodies and error codes.
+// Package wire, which tests need not import, implements Kafka's wire protocol: frames, headers, bodies and error codes.
 //
 // # Overview
 //

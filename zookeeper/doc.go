@@ -1,4 +1,5 @@
-// Package zookeeper is the ZooKeeper server of a coordinator (Kafka's controller) node. The server type is [Server].
+// Package zookeeper, which tests need not import, is the ZooKeeper server of a coordinator (Kafka's controller) node.
+// The server type is [Server].
 //
 //	                       ┌─ read.go ──► the tree of users' znodes, and the view of Kafka's
 //	client ──► session.go ─┤                        ▲

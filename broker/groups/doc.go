@@ -1,5 +1,5 @@
-// Package groups implements the group coordinator: the broker that leads a group's partition of
-// __consumer_offsets and serves the group's clients.
+// Package groups, which tests need not import, implements the group coordinator: the broker that leads a group's
+// partition of __consumer_offsets and serves the group's clients.
 //
 // Unlike in Kafka, the group coordinator does not decide membership. The active coordinator (Kafka's
 // controller) does, in coordinator/groups.go with the state machines of package consumergroup, and writes

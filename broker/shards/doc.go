@@ -1,6 +1,6 @@
-// Package shards maintains in-memory tables that are backed by the partitions of an internal topic. The group
-// coordinator uses it for __consumer_offsets, and the transaction coordinator for __transaction_state. In
-// Kafka this is CoordinatorRuntime.
+// Package shards, which tests need not import, maintains in-memory tables that are backed by the partitions of an
+// internal topic. The group coordinator uses it for __consumer_offsets, and the transaction coordinator for
+// __transaction_state. In Kafka this is CoordinatorRuntime.
 //
 // A shard is a broker's state for one partition while it leads the partition in one leader epoch.
 //

@@ -1,4 +1,4 @@
-// Package transactions implements a broker's two roles in transactions.
+// Package transactions, which tests need not import, implements a broker's two roles in transactions.
 //
 // As the transaction coordinator, which leads a transactional id's partition of __transaction_state, the
 // broker drives the state machine of package transaction. A request yields a step (a state transition), the

@@ -1,4 +1,5 @@
-// Package raftnet carries Raft's messages between coordinator nodes, as bytes on the simulated network.
+// Package raftnet, which tests need not import, carries Raft's messages between coordinator nodes, as bytes on the
+// simulated network.
 //
 // It replaces raft.NetworkTransport, for three reasons. That transport encodes by reflection, which is a large part
 // of an idle cluster's cost (TestAnIdleHourIsCheap in bench). It gives every message the same timeout regardless of

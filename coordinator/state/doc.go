@@ -1,6 +1,6 @@
-// Package state is the state machine of the coordinator (Kafka's controller). It decides which replica leads each
-// partition, which replicas are in sync, which brokers are in the cluster, and where the replicas of a new topic are
-// placed. Every coordinator node applies the entries of its Raft log to it.
+// Package state, which tests need not import, is the state machine of the coordinator (Kafka's controller). It decides
+// which replica leads each partition, which replicas are in sync, which brokers are in the cluster, and where the
+// replicas of a new topic are placed. Every coordinator node applies the entries of its Raft log to it.
 //
 // The package is not a server. It has no goroutine, clock, socket or random source, and never depends on map order: a
 // [Command] carries its time and its seed, and equal commands produce equal states, byte for byte. Sessions,

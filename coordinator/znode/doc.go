@@ -1,7 +1,7 @@
-// Package znode is the state machine of the ZooKeeper server of the coordinator (Kafka's controller): the znodes
-// that users store, and their sessions. It is pure. A [Tree] is immutable, and [Tree.Apply] derives the next one from
-// a [Command] in Raft's log, identically on every node. It corresponds to ZooKeeper's DataTree, with the checks of
-// PrepRequestProcessor.
+// Package znode, which tests need not import, is the state machine of the ZooKeeper server of the coordinator (Kafka's
+// controller): the znodes that users store, and their sessions. It is pure. A [Tree] is immutable, and [Tree.Apply]
+// derives the next one from a [Command] in Raft's log, identically on every node. It corresponds to ZooKeeper's
+// DataTree, with the checks of PrepRequestProcessor.
 //
 // Kafka's znodes are not here: package zookeeper/view computes them from the metadata image.
 //

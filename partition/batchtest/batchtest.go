@@ -1,4 +1,4 @@
-// Package batchtest builds record batches for tests. It uses kmsg's encoders, so that the
+// Package batchtest, which tests need not import, builds record batches for tests. It uses kmsg's encoders, so that the
 // batches do not depend on the code under test.
 //
 //	batchtest.NewBatch("a", "b")                        // two records, as a plain client sends them

@@ -1,6 +1,6 @@
-// Package compaction removes from a log's segments the records that a later one with the same key
-// makes obsolete. It needs only the log's sealed segments and a callback that replaces them.
-// Package partition decides when and how a compaction may change the log.
+// Package compaction, which tests need not import, removes from a log's segments the records that a later one with the
+// same key makes obsolete. It needs only the log's sealed segments and a callback that replaces them. Package partition
+// decides when and how a compaction may change the log.
 package compaction
 
 import (

@@ -1,5 +1,5 @@
-// Package record implements record batches in Kafka's message format 2, and validates the batches
-// that are appended to a log. It reads and writes no files, and does not depend on the log.
+// Package record, which tests need not import, implements record batches in Kafka's message format 2, and validates the
+// batches that are appended to a log. It reads and writes no files, and does not depend on the log.
 //
 // A batch is the unit of a log, on disk and on the wire. All numbers are big-endian:
 //

@@ -1,8 +1,7 @@
-// Package segment implements a log segment: a file of batches and the indexes into it, named after
-// the offset at which the segment begins. It tracks where its batches are, how old they are, and
-// whether their headers are intact. It does not depend on the log that it is part of:
-// package partition handles epochs, producers, what is committed, and the locking
-// of writes.
+// Package segment, which tests need not import, implements a log segment: a file of batches and the indexes into it,
+// named after the offset at which the segment begins. It tracks where its batches are, how old they are, and whether
+// their headers are intact. It does not depend on the log that it is part of: package partition handles epochs,
+// producers, what is committed, and the locking of writes.
 //
 // # The files
 //

@@ -1,4 +1,4 @@
-// Package answers compares brokersim's responses with those of Apache Kafka.
+// Package answers, which tests need not import, compares brokersim's responses with those of Apache Kafka.
 //
 // A [Case] is a sequence of raw requests to which two implementations could plausibly respond differently. [Run] runs
 // all cases, in order, against a new cluster with three brokers. Kafka's responses are recorded in testdata/kafka-4.4,

@@ -1,5 +1,5 @@
-// Package jute reads and writes ZooKeeper's messages. Each is a frame: its length, then its fields.
-// Numbers are big-endian. Strings, buffers and vectors begin with an int32 length, which is -1 for null.
+// Package jute, which tests need not import, reads and writes ZooKeeper's messages. Each is a frame: its length, then
+// its fields. Numbers are big-endian. Strings, buffers and vectors begin with an int32 length, which is -1 for null.
 // There are no versions.
 //
 // A [Reader] never panics, and what it allocates is in proportion to the frame. request.go has the requests.

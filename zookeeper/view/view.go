@@ -1,6 +1,6 @@
-// Package view presents a cluster's metadata as the znodes that Kafka kept in ZooKeeper up to version 3.9. The znodes
-// are computed from the metadata image on every read, so there is no second copy to keep consistent. The package is
-// pure.
+// Package view, which tests need not import, presents a cluster's metadata as the znodes that Kafka kept in ZooKeeper
+// up to version 3.9. The znodes are computed from the metadata image on every read, so there is no second copy to keep
+// consistent. The package is pure.
 //
 // znodes.go, consumers.go and quotas.go define the znodes, changes.go finds the znodes that an entry of the metadata
 // log changes, and admin_session.go translates writes to admin requests.

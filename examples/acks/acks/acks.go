@@ -1,4 +1,4 @@
-// Package acks exposes orders with acks 0, 1 and all to the same crash, and counts what
+// Package acks, which tests need not import, exposes orders with acks 0, 1 and all to the same crash, and counts what
 // is lost under each setting.
 //
 // The follower lags a little behind the leader, because the network between

@@ -1,8 +1,8 @@
-// Package consumergroup shows which member owns which partitions after each change to a group, and why.
-// Members join one by one, a static member restarts, one member leaves and one crashes. Then the group
-// leader, the active node of the coordinator (Kafka's controller) and the group coordinator crash too. In
-// between, zombies (members with outdated state) try to commit offsets that they may no longer commit. At the end
-// the example measures one rebalance under the classic protocol and under that of KIP-848.
+// Package consumergroup, which tests need not import, shows which member owns which partitions after each change to a
+// group, and why. Members join one by one, a static member restarts, one member leaves and one crashes. Then the group
+// leader, the active node of the coordinator (Kafka's controller) and the group coordinator crash too. In between,
+// zombies (members with outdated state) try to commit offsets that they may no longer commit. At the end the example
+// measures one rebalance under the classic protocol and under that of KIP-848.
 //
 // The exit status is 1 if a partition had no owner or two at any step, if the group began a new generation
 // in a step that should not cause a rebalance, or if a zombie's commit was accepted.

@@ -1,6 +1,6 @@
-// Package exactlyonce shows what a transaction guarantees. A program reads an order, writes its price, and
-// commits the order's offset. Three times a process is killed between the last two steps: the program,
-// the leader that stores the price, and the group or transaction coordinator that is to handle the commit.
+// Package exactlyonce, which tests need not import, shows what a transaction guarantees. A program reads an order,
+// writes its price, and commits the order's offset. Three times a process is killed between the last two steps: the
+// program, the leader that stores the price, and the group or transaction coordinator that is to handle the commit.
 //
 // The example runs twice. With at-least-once delivery, the price stays in the log when the program dies, and
 // the restarted program prices the order again. In a transaction, the price and the offset commit take effect

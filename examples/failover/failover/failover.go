@@ -1,4 +1,4 @@
-// Package failover kills the leader of a partition under load and shows that nothing
+// Package failover, which tests need not import, kills the leader of a partition under load and shows that nothing
 // acknowledged is lost.
 //
 // Three coordinator nodes and three brokers start; orders are produced with

@@ -1,4 +1,5 @@
-// Package findthebug lets a fault search find a consumer's bug: it commits its offsets before it has done the work.
+// Package findthebug, which tests need not import, lets a fault search find a consumer's bug: it commits its offsets
+// before it has done the work.
 //
 // billing.go has the consumer with and without the bug, story.go the story that tests it, and story_test.go the calls of
 // brokertest.Explore and brokertest.Replay. To see the search fail, run

@@ -1,4 +1,4 @@
-// Package isolatedleader cuts a leader off from the cluster but not from a client, and
+// Package isolatedleader, which tests need not import, cuts a leader off from the cluster but not from a client, and
 // shows what that client loses: only what was never acknowledged.
 //
 // The old leader does not know that it was replaced. It goes on taking orders but

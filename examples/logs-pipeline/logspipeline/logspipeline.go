@@ -1,6 +1,6 @@
-// Package logspipeline shows log aggregation, Kafka's original use. Three applications write their logs, each
-// to its own topic. A group of aggregators shares the partitions and counts the lines by level. Halfway
-// through, the broker that is the group coordinator and also leads some partitions is killed, and stays dead.
+// Package logspipeline, which tests need not import, shows log aggregation, Kafka's original use. Three applications
+// write their logs, each to its own topic. A group of aggregators shares the partitions and counts the lines by level.
+// Halfway through, the broker that is the group coordinator and also leads some partitions is killed, and stays dead.
 //
 // A group delivers at least once, but a line must not be counted twice. So the totals store the offset up
 // to which they have counted in each partition.

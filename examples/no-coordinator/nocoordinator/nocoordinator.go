@@ -1,4 +1,5 @@
-// Package nocoordinator kills the nodes of the coordinator (Kafka's controller) one by one while orders flow.
+// Package nocoordinator, which tests need not import, kills the nodes of the coordinator (Kafka's controller) one by
+// one while orders flow.
 //
 // When one node of three dies, the others elect a new active node. With two dead, the metadata cannot change,
 // but orders still flow, because leaders and followers do not need the coordinator to replicate records. Writes

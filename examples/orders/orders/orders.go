@@ -1,5 +1,6 @@
-// Package orders shows at-least-once processing under failures. A shop places orders, a group of consumers (the
-// kitchen) processes ("cooks") them, and a consumer, a broker and the active coordinator node die in turn.
+// Package orders, which tests need not import, shows at-least-once processing under failures. A shop places orders, a
+// group of consumers (the kitchen) processes ("cooks") them, and a consumer, a broker and the active coordinator node
+// die in turn.
 //
 // Three brokers keep the topic orders in three partitions with two replicas
 // each. An order's id decides its partition. Each consumer commits what it has

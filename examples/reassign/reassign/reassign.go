@@ -1,5 +1,5 @@
-// Package reassign moves a partition from its leader to a broker that has just joined, while orders
-// come in: the added replica copies the log and joins the ISR, and only then does the old one leave.
+// Package reassign, which tests need not import, moves a partition from its leader to a broker that has just joined,
+// while orders come in: the added replica copies the log and joins the ISR, and only then does the old one leave.
 package reassign
 
 import (

@@ -1,6 +1,6 @@
-// Package restartfromdisk takes all nodes down at once and starts them again from what
-// is on disk, in three ways: every process is killed; the power fails everywhere,
-// with each record synced before it was acknowledged; and the same without a sync.
+// Package restartfromdisk, which tests need not import, takes all nodes down at once and starts them again from what is
+// on disk, in three ways: every process is killed; the power fails everywhere, with each record synced before it was
+// acknowledged; and the same without a sync.
 //
 // The first two are guaranteed to lose nothing that was acknowledged. The third may
 // lose any record that was not synced, and the program counts how many it loses.

@@ -1,6 +1,6 @@
-// Package slowfollower gives one follower a slow disk and watches the partition deal with
-// it: the high watermark waits for the slow replica, then the ISR shrinks and the
-// high watermark moves on, and when the disk recovers the ISR grows again.
+// Package slowfollower, which tests need not import, gives one follower a slow disk and watches the partition deal with
+// it: the high watermark waits for the slow replica, then the ISR shrinks and the high watermark moves on, and when the
+// disk recovers the ISR grows again.
 package slowfollower
 
 import (

@@ -1,4 +1,5 @@
-// Package unclean shows what an unclean election loses, and why an operator would allow it.
+// Package unclean, which tests need not import, shows what an unclean election loses, and why an operator would allow
+// it.
 //
 // A follower dies, and the leader continues alone: acks=all waits for the in-sync replicas, and the leader is
 // the only one. Then the leader dies too, and the follower returns without the newest orders. If only a replica

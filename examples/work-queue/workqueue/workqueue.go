@@ -1,6 +1,6 @@
-// Package workqueue uses a share group (KIP-932) as a work queue. Four workers take jobs from one partition, one job
-// at a time. One job takes longer than its lock, one worker crashes, the partition's leader dies, and one job fails
-// every time until it ends in the dead-letter topic.
+// Package workqueue, which tests need not import, uses a share group (KIP-932) as a work queue. Four workers take jobs
+// from one partition, one job at a time. One job takes longer than its lock, one worker crashes, the partition's leader
+// dies, and one job fails every time until it ends in the dead-letter topic.
 //
 // The exit status is 1 if a job was neither done nor found in the dead-letter topic, or if any job other than the
 // poison job was found there.

@@ -1,4 +1,5 @@
-// Package watcher observes a failover through a ZooKeeper client, as operators of ZooKeeper-based Kafka did.
+// Package watcher, which tests need not import, observes a failover through a ZooKeeper client, as operators of
+// ZooKeeper-based Kafka did.
 //
 // A broker is an ephemeral znode below /brokers/ids, and a partition's leader and ISR are the data of
 // another znode. A watch fires once and says only that something has changed, so the client reads again,

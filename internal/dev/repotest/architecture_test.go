@@ -107,13 +107,16 @@ func short(path string) string {
 
 type listed struct {
 	ImportPath  string
+	Name        string
+	Doc         string   // the first sentence of the package comment
+	GoFiles     []string // that are not tests
 	Imports     []string // of the files that are not tests
 	TestImports []string
 }
 
 func packages(t *testing.T) (all []listed) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports,TestImports", "./...").Output()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Name,Doc,GoFiles,Imports,TestImports", "./...").Output()
 	if e := (*exec.ExitError)(nil); errors.As(err, &e) {
 		t.Fatalf("go list: %s", e.Stderr)
 	}

@@ -28,13 +28,7 @@ const maxInstantiated = 400
 // Go compiles the methods of a generic type in each package that can reach the type, so users would wait for the
 // engine's generic types after each edit. CONTRIBUTING.md says how to keep them out of reach.
 func TestUsersPackage_CompilesNoGenericTypeOfTheEngine(t *testing.T) {
-	var users []string
-	for line := range strings.Lines(document(t, ".ci/promised/users.txt")) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			users = append(users, path.Join(module, line))
-		}
-	}
-	byType, total := instantiated(t, callEverything(t, users))
+	byType, total := instantiated(t, callEverything(t, usersPackages(t)))
 	t.Logf("%d functions: %v", total, byType)
 	require.Empty(t, engineTypes(byType), "the API leads to these generic types; see \"Keep users' builds quick\" in CONTRIBUTING.md")
 	require.LessOrEqual(t, total, maxInstantiated, "too many generic functions are compiled for a user's package: %v", byType)
@@ -43,6 +37,16 @@ func TestUsersPackage_CompilesNoGenericTypeOfTheEngine(t *testing.T) {
 func TestUsersPackage_ReachableEngineIsNoticed(t *testing.T) {
 	byType, _ := instantiated(t, "package user\nimport \""+module+"/broker\"\ntype Cluster struct{ hidden *broker.Broker }")
 	require.Contains(t, engineTypes(byType), module+"/broker/shards.Shard")
+}
+
+// usersPackages returns the import paths of the packages that are meant for users.
+func usersPackages(t *testing.T) (users []string) {
+	for line := range strings.Lines(document(t, ".ci/promised/users.txt")) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			users = append(users, path.Join(module, line))
+		}
+	}
+	return users
 }
 
 // engineTypes returns the generic types of this module and of the B-tree library.
