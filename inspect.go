@@ -21,13 +21,13 @@ type imageCache struct {
 	image *metadata.Image
 }
 
-func (n *imageCache) offer(im *metadata.Image) *metadata.Image {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if im != nil && (n.image == nil || im.Offset() > n.image.Offset()) {
-		n.image = im
+func (c *imageCache) offer(im *metadata.Image) *metadata.Image {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if im != nil && (c.image == nil || im.Offset() > c.image.Offset()) {
+		c.image = im
 	}
-	return n.image
+	return c.image
 }
 
 // latestImage returns the newest metadata image that any running node has, or the cached one if that is newer.
@@ -264,12 +264,12 @@ type groupMetadataCache struct {
 }
 
 // decodeAll returns the group metadata of all groups in an image. It omits groups whose metadata cannot be decoded.
-func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumergroup.Metadata {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (c *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumergroup.Metadata {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	metas, known := map[string]*consumergroup.Metadata{}, map[string]*consumergroup.Cache{}
 	for _, id := range im.GroupIDs() {
-		if known[id] = b.byID[id]; known[id] == nil {
+		if known[id] = c.byID[id]; known[id] == nil {
 			known[id] = &consumergroup.Cache{}
 		}
 		stored, _ := im.Group(id)
@@ -277,7 +277,7 @@ func (b *groupMetadataCache) decodeAll(im *metadata.Image) map[string]*consumerg
 			metas[id] = f
 		}
 	}
-	b.byID = known
+	c.byID = known
 	return metas
 }
 

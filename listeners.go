@@ -39,8 +39,8 @@ type extraListener struct {
 	advertise string
 }
 
-func (f extraListener) String() string {
-	return fmt.Sprintf("Listener(%q, %q, %q)", f.name, f.hosts, f.advertise)
+func (l extraListener) String() string {
+	return fmt.Sprintf("Listener(%q, %q, %q)", l.name, l.hosts, l.advertise)
 }
 
 const maxExtraListeners = 14 // the coordinator accepts 16 listeners, and every broker has two built in

@@ -46,11 +46,11 @@ type brokerFault struct {
 	isolated bool // cut the broker off from the coordinator first
 }
 
-func (l brokerFault) inject(c *brokertest.C, broker *brokersim.Broker) error {
-	if l.isolated {
+func (f brokerFault) inject(c *brokertest.C, broker *brokersim.Broker) error {
+	if f.isolated {
 		c.Net().Cut([]brokersim.End{brokersim.B(broker.ID())}, []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)})
 	}
-	return l.end(broker)
+	return f.end(broker)
 }
 
 func failover(b *testing.B, loss brokerFault, opts []kgo.Opt) {

@@ -144,15 +144,15 @@ type countedFS struct {
 	syncs atomic.Int64
 }
 
-func (d *countedFS) Open(name string) (vfs.File, error)   { return d.count(name, d.FS.Open) }
-func (d *countedFS) Create(name string) (vfs.File, error) { return d.count(name, d.FS.Create) }
+func (c *countedFS) Open(name string) (vfs.File, error)   { return c.count(name, c.FS.Open) }
+func (c *countedFS) Create(name string) (vfs.File, error) { return c.count(name, c.FS.Create) }
 
-func (d *countedFS) count(name string, open func(string) (vfs.File, error)) (vfs.File, error) {
+func (c *countedFS) count(name string, open func(string) (vfs.File, error)) (vfs.File, error) {
 	f, err := open(name)
 	if err != nil || path.Ext(name) != ".log" {
 		return f, err
 	}
-	return &countedFile{f, d}, nil
+	return &countedFile{f, c}, nil
 }
 
 type countedFile struct {

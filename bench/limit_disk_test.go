@@ -86,29 +86,29 @@ type freshFiles struct {
 	total, since int64
 }
 
-func (w *freshFiles) Write(p []byte) (int, error) {
-	if w.file == nil || w.since+int64(len(p)) > w.limit {
-		if err := w.next(); err != nil {
+func (f *freshFiles) Write(p []byte) (int, error) {
+	if f.file == nil || f.since+int64(len(p)) > f.limit {
+		if err := f.next(); err != nil {
 			return 0, err
 		}
 	}
-	n, err := w.file.Write(p)
-	w.total += int64(n)
-	w.since += int64(n)
+	n, err := f.file.Write(p)
+	f.total += int64(n)
+	f.since += int64(n)
 	return n, err
 }
 
-func (w *freshFiles) next() (err error) {
-	w.close()
-	w.since = 0
-	w.file, err = os.CreateTemp(w.dir, "raw")
+func (f *freshFiles) next() (err error) {
+	f.close()
+	f.since = 0
+	f.file, err = os.CreateTemp(f.dir, "raw")
 	return err
 }
 
-func (w *freshFiles) close() {
-	if w.file != nil {
-		w.file.Close()
-		os.Remove(w.file.Name())
+func (f *freshFiles) close() {
+	if f.file != nil {
+		f.file.Close()
+		os.Remove(f.file.Name())
 	}
 }
 

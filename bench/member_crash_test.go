@@ -162,32 +162,32 @@ func (r *readers) await(done func(map[int32]ownership) bool) {
 	}
 }
 
-func (m *reader) dial(ctx context.Context, c *brokertest.C, network, addr string) (net.Conn, error) {
+func (r *reader) dial(ctx context.Context, c *brokertest.C, network, addr string) (net.Conn, error) {
 	conn, err := c.Dial(ctx, network, addr)
 	if err != nil {
 		return nil, err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.dead {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.dead {
 		_ = conn.Close()
 		return nil, net.ErrClosed
 	}
-	m.conns = append(m.conns, conn)
+	r.conns = append(r.conns, conn)
 	return conn, nil
 }
 
 // cut closes all connections and prevents new ones, so that the member cannot send LeaveGroup.
-func (m *reader) cut() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.dead = true
-	for _, conn := range m.conns {
+func (r *reader) cut() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.dead = true
+	for _, conn := range r.conns {
 		_ = conn.Close()
 	}
 }
 
-func (m *reader) close() {
-	m.client.Close()
-	m.wg.Wait()
+func (r *reader) close() {
+	r.client.Close()
+	r.wg.Wait()
 }

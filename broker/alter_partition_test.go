@@ -44,7 +44,7 @@ func newAlterFixture() *alterFixture {
 	return s
 }
 
-func (s *alterFixture) response(req *kmsg.AlterPartitionRequest, code int16) kmsg.Response {
+func (f *alterFixture) response(req *kmsg.AlterPartitionRequest, code int16) kmsg.Response {
 	resp := &kmsg.AlterPartitionResponse{}
 	for _, t := range req.Topics {
 		rt := kmsg.AlterPartitionResponseTopic{TopidID: t.TopicID}
@@ -56,19 +56,19 @@ func (s *alterFixture) response(req *kmsg.AlterPartitionRequest, code int16) kms
 	return resp
 }
 
-func (s *alterFixture) propose(partition, partitionEpoch int32, isr ...int32) {
-	p := replication.Proposal{ID: metadata.TopicIDPartition{Topic: s.topic, Partition: partition}, LeaderEpoch: 3, PartitionEpoch: partitionEpoch, Recovered: true}
+func (f *alterFixture) propose(partition, partitionEpoch int32, isr ...int32) {
+	p := replication.Proposal{ID: metadata.TopicIDPartition{Topic: f.topic, Partition: partition}, LeaderEpoch: 3, PartitionEpoch: partitionEpoch, Recovered: true}
 	for _, id := range isr {
 		p.ISR = append(p.ISR, replication.ISRMember{Broker: id, Epoch: 30 + int64(id)})
 	}
-	s.manager.propose(p)
+	f.manager.propose(p)
 }
 
 // run starts the manager, calls script, and lets a second of virtual time pass.
-func (s *alterFixture) run(t *testing.T, script func()) {
+func (f *alterFixture) run(t *testing.T, script func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { defer close(done); s.manager.run(ctx) }()
+	go func() { defer close(done); f.manager.run(ctx) }()
 	script()
 	time.Sleep(time.Second)
 	cancel()

@@ -41,23 +41,23 @@ func newOpenTxnPartition(t *testing.T) openTxnPartition {
 	return h
 }
 
-func (h openTxnPartition) abort() {
-	if _, err := h.log.AppendMarker(h.t.Context(), replication.AnyEpoch, metadata.Marker{Producer: txnProducer}, time.Now()); err != nil {
-		h.t.Error(err)
+func (p openTxnPartition) abort() {
+	if _, err := p.log.AppendMarker(p.t.Context(), replication.AnyEpoch, metadata.Marker{Producer: txnProducer}, time.Now()); err != nil {
+		p.t.Error(err)
 	}
 }
 
-func (h openTxnPartition) committedFrom(offset int64) *kmsg.FetchRequest {
-	req := fetchRequest(13, h.topic, 0)
+func (p openTxnPartition) committedFrom(offset int64) *kmsg.FetchRequest {
+	req := fetchRequest(13, p.topic, 0)
 	req.IsolationLevel, req.Topics[0].Partitions[0].FetchOffset = fetch.ReadCommitted, offset
 	return req
 }
 
 // idleSession returns the next request of a session that has read all that is stable.
-func (h openTxnPartition) idleSession(t *testing.T) *kmsg.FetchRequest {
-	req := h.committedFrom(1)
+func (p openTxnPartition) idleSession(t *testing.T) *kmsg.FetchRequest {
+	req := p.committedFrom(1)
 	req.SessionEpoch = newSessionEpoch
-	req.SessionID = mustRequest[*kmsg.FetchResponse](t, h.client(1), req).SessionID
+	req.SessionID = mustRequest[*kmsg.FetchResponse](t, p.client(1), req).SessionID
 	req.SessionEpoch, req.Topics = 1, nil
 	return req
 }

@@ -173,18 +173,18 @@ func rejectWithMessage(with *kerr.Error) handler[kmsg.Request] {
 }
 
 // forListener returns the rows that a listener serves.
-func (t apis) forListener(listener string) apis {
+func (as apis) forListener(listener string) apis {
 	if listener == metadata.InternalListener {
-		return t
+		return as
 	}
-	return slices.DeleteFunc(slices.Clone(t), func(a api) bool { return a.has(internalOnly) })
+	return slices.DeleteFunc(slices.Clone(as), func(a api) bool { return a.has(internalOnly) })
 }
 
 // find returns the row for an API key, or nil if there is none.
-func (t apis) find(key int16) *api {
-	for i := range t {
-		if t[i].key.Int16() == key {
-			return &t[i]
+func (as apis) find(key int16) *api {
+	for i := range as {
+		if as[i].key.Int16() == key {
+			return &as[i]
 		}
 	}
 	return nil
@@ -192,16 +192,16 @@ func (t apis) find(key int16) *api {
 
 // versions returns the range of versions in which requests with this key are supported. ok is false
 // if they are not supported at all.
-func (t apis) versions(key int16) (low, high int16, ok bool) {
-	if a := t.find(key); a != nil {
+func (as apis) versions(key int16) (low, high int16, ok bool) {
+	if a := as.find(key); a != nil {
 		return a.low, a.high, true
 	}
 	return 0, 0, false
 }
 
 // isInline reports whether the API with this key has the inline flag.
-func (t apis) isInline(key int16) bool {
-	a := t.find(key)
+func (as apis) isInline(key int16) bool {
+	a := as.find(key)
 	return a != nil && a.has(inline)
 }
 

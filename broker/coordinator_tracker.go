@@ -30,66 +30,66 @@ func newCoordinatorTracker(addrs []string) *coordinatorTracker {
 }
 
 // presumedActive returns the node that last responded as the active coordinator, and its presumed term.
-func (q *coordinatorTracker) presumedActive() (node int, term context.Context) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.active, q.termLocked(q.active)
+func (t *coordinatorTracker) presumedActive() (node int, term context.Context) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.active, t.termLocked(t.active)
 }
 
 // term returns a context for the node's current presumed term. The node is not necessarily active.
-func (q *coordinatorTracker) term(node int) context.Context {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.termLocked(node)
+func (t *coordinatorTracker) term(node int) context.Context {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.termLocked(node)
 }
 
-func (q *coordinatorTracker) termLocked(node int) context.Context {
-	e := &q.terms[node]
+func (t *coordinatorTracker) termLocked(node int) context.Context {
+	e := &t.terms[node]
 	if e.Context == nil {
 		e.Context, e.end = context.WithCancel(context.Background())
 	}
 	return e.Context
 }
 
-func (q *coordinatorTracker) endTermLocked(node int) {
-	if e := &q.terms[node]; e.Context != nil {
+func (t *coordinatorTracker) endTermLocked(node int) {
+	if e := &t.terms[node]; e.Context != nil {
 		e.end()
 		*e = presumedTerm{}
 	}
 }
 
 // markActive records that node responded as the active coordinator, and ends the presumed terms of the other nodes.
-func (q *coordinatorTracker) markActive(node int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.probationUntil[node] = time.Time{}
-	q.active = node
-	for other := range q.terms {
+func (t *coordinatorTracker) markActive(node int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.probationUntil[node] = time.Time{}
+	t.active = node
+	for other := range t.terms {
 		if other != node {
-			q.endTermLocked(other)
+			t.endTermLocked(other)
 		}
 	}
 }
 
 // markUnresponsive records that node timed out, and puts it on probation (see next) until the given time. Requests
 // that wait for the node without a timeout are retried.
-func (q *coordinatorTracker) markUnresponsive(node int, until time.Time) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.probationUntil[node] = until
-	q.endTermLocked(node)
+func (t *coordinatorTracker) markUnresponsive(node int, until time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.probationUntil[node] = until
+	t.endTermLocked(node)
 }
 
 // next chooses the node to try: the presumed active node first, then the others in turn. Nodes that timed out
 // recently come last. For those, probation is true, unless all nodes timed out recently. ok is false when all nodes
 // were tried.
-func (q *coordinatorTracker) next(tried []bool, now time.Time) (node int, probation, ok bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
+func (t *coordinatorTracker) next(tried []bool, now time.Time) (node int, probation, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	anyResponsive, last := false, -1 // last is the first untried node that timed out recently
-	for i := range q.addrs {
-		n := (q.active + i) % len(q.addrs)
-		timedOut := now.Before(q.probationUntil[n])
+	for i := range t.addrs {
+		n := (t.active + i) % len(t.addrs)
+		timedOut := now.Before(t.probationUntil[n])
 		anyResponsive = anyResponsive || !timedOut
 		switch {
 		case tried[n]:

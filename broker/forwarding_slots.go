@@ -33,17 +33,17 @@ func newForwardingSlots(broker int32, epoch *atomic.Int64, registered <-chan str
 
 // take waits until the broker is registered and a slot is free, and returns the origin for the next request. The
 // caller must call release when the request is finished.
-func (l *forwardingSlots) take(ctx context.Context) (o metadata.Origin, release func(), err error) {
+func (s *forwardingSlots) take(ctx context.Context) (o metadata.Origin, release func(), err error) {
 	select {
-	case <-l.registered:
+	case <-s.registered:
 	case <-ctx.Done():
 		return o, nil, context.Cause(ctx)
 	}
 	select {
-	case next := <-l.free:
+	case next := <-s.free:
 		next.requests++
-		o = metadata.Origin{Broker: l.broker, BrokerEpoch: l.epoch.Load(), Lane: next.number, Number: next.requests}
-		return o, func() { l.free <- next }, nil
+		o = metadata.Origin{Broker: s.broker, BrokerEpoch: s.epoch.Load(), Lane: next.number, Number: next.requests}
+		return o, func() { s.free <- next }, nil
 	case <-ctx.Done():
 		return o, nil, context.Cause(ctx)
 	}

@@ -11,13 +11,13 @@ import (
 )
 
 // killCoordinators kills every coordinator node. The returned function starts them again.
-func (q *groupClient) killCoordinators() (back func()) {
-	for _, n := range q.c.coordinators {
-		q.c.kill(n)
+func (c *groupClient) killCoordinators() (back func()) {
+	for _, n := range c.c.coordinators {
+		c.c.kill(n)
 	}
 	return func() {
-		for id := range q.c.coordinators {
-			q.c.startCoordinator(id, false)
+		for id := range c.c.coordinators {
+			c.c.startCoordinator(id, false)
 		}
 	}
 }

@@ -61,42 +61,42 @@ func newGroupClient(t *testing.T) *groupClient {
 }
 
 // coordinatorClient returns a client of the group coordinator, once that broker has loaded the group.
-func (q *groupClient) coordinatorClient(group string) *wire.Client {
-	q.Helper()
+func (c *groupClient) coordinatorClient(group string) *wire.Client {
+	c.Helper()
 	id := int32(-1)
-	q.c.eventually("group "+group+" has a group coordinator", func() bool {
+	c.c.eventually("group "+group+" has a group coordinator", func() bool {
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.CoordinatorKey = group
-		resp := mustRequest[*kmsg.FindCoordinatorResponse](q.T, q.clients[1], req)
+		resp := mustRequest[*kmsg.FindCoordinatorResponse](c.T, c.clients[1], req)
 		if id = resp.NodeID; resp.ErrorCode != 0 {
 			return false
 		}
-		return slices.ContainsFunc(q.c.brokers[id].CommittedOffsets(), func(s groups.OffsetsStatus) bool {
+		return slices.ContainsFunc(c.c.brokers[id].CommittedOffsets(), func(s groups.OffsetsStatus) bool {
 			return s.Partition == metadata.GroupPartition(group, 50)
 		})
 	})
-	return q.clients[id]
+	return c.clients[id]
 }
 
 // newCoordinatorClient is like coordinatorClient, but opens a new connection, for a request that will block.
-func (q *groupClient) newCoordinatorClient(group string) *wire.Client {
-	if q.coordinatorClient(group) == q.clients[1] {
-		return q.c.client(1)
+func (c *groupClient) newCoordinatorClient(group string) *wire.Client {
+	if c.coordinatorClient(group) == c.clients[1] {
+		return c.c.client(1)
 	}
-	return q.c.client(2)
+	return c.c.client(2)
 }
 
 // nonCoordinatorClient returns a client of a broker that is not the group coordinator.
-func (q *groupClient) nonCoordinatorClient(group string) *wire.Client {
-	if q.coordinatorClient(group) == q.clients[1] {
-		return q.clients[2]
+func (c *groupClient) nonCoordinatorClient(group string) *wire.Client {
+	if c.coordinatorClient(group) == c.clients[1] {
+		return c.clients[2]
 	}
-	return q.clients[1]
+	return c.clients[1]
 }
 
 // requireCode asserts that code is the wanted error. It compares names, so that a failure is readable.
-func (q *groupClient) requireCode(want *kerr.Error, requireCode int16, what ...any) {
-	q.Helper()
+func (c *groupClient) requireCode(want *kerr.Error, requireCode int16, what ...any) {
+	c.Helper()
 	name := "NONE"
 	if want != nil {
 		name = want.Message
@@ -105,7 +105,7 @@ func (q *groupClient) requireCode(want *kerr.Error, requireCode int16, what ...a
 	if requireCode != 0 {
 		got = kerr.ErrorForCode(requireCode).(*kerr.Error).Message
 	}
-	require.Equal(q.T, name, got, what...)
+	require.Equal(c.T, name, got, what...)
 }
 
 // joinRequest returns the request of a new member, if member is "", or of a known one.
@@ -125,35 +125,35 @@ func subscription(topics ...string) []byte {
 }
 
 // join adds the only member of a group, which is not synced yet.
-func (q *groupClient) join(group string) (member string, generation int32) {
-	q.Helper()
+func (c *groupClient) join(group string) (member string, generation int32) {
+	c.Helper()
 	req := joinRequest(5, group, "")
-	q.coordinatorClient(group)
-	first := mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(group), req)
-	q.requireCode(kerr.MemberIDRequired, first.ErrorCode)
+	c.coordinatorClient(group)
+	first := mustRequest[*kmsg.JoinGroupResponse](c.T, c.coordinatorClient(group), req)
+	c.requireCode(kerr.MemberIDRequired, first.ErrorCode)
 	req.MemberID = first.MemberID
-	second := mustRequest[*kmsg.JoinGroupResponse](q.T, q.coordinatorClient(group), req)
-	q.requireCode(nil, second.ErrorCode)
+	second := mustRequest[*kmsg.JoinGroupResponse](c.T, c.coordinatorClient(group), req)
+	c.requireCode(nil, second.ErrorCode)
 	return second.MemberID, second.Generation
 }
 
 // stable adds the only member of a group, which is Stable then.
-func (q *groupClient) stable(group string) (member string, generation int32) {
-	q.Helper()
-	member, generation = q.join(group)
+func (c *groupClient) stable(group string) (member string, generation int32) {
+	c.Helper()
+	member, generation = c.join(group)
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.Version, req.Group, req.MemberID, req.Generation = 3, group, member, generation
 	req.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: member, MemberAssignment: []byte("all")}}
-	q.requireCode(nil, mustRequest[*kmsg.SyncGroupResponse](q.T, q.coordinatorClient(group), req).ErrorCode)
+	c.requireCode(nil, mustRequest[*kmsg.SyncGroupResponse](c.T, c.coordinatorClient(group), req).ErrorCode)
 	return member, generation
 }
 
 // commit commits an offset of orders-0 without a member, for a group that has none.
-func (q *groupClient) commit(group string, offset int64) {
-	q.Helper()
-	req := commitRequest(8, group, q.c.brokers[1].Image().TopicByName("orders").ID, offset)
-	resp := mustRequest[*kmsg.OffsetCommitResponse](q.T, q.coordinatorClient(group), req)
-	q.requireCode(nil, resp.Topics[0].Partitions[0].ErrorCode)
+func (c *groupClient) commit(group string, offset int64) {
+	c.Helper()
+	req := commitRequest(8, group, c.c.brokers[1].Image().TopicByName("orders").ID, offset)
+	resp := mustRequest[*kmsg.OffsetCommitResponse](c.T, c.coordinatorClient(group), req)
+	c.requireCode(nil, resp.Topics[0].Partitions[0].ErrorCode)
 }
 
 // commitRequest returns a commit for orders-0 without a member.
@@ -173,12 +173,12 @@ func commitRequest(version int16, group string, topic [16]byte, offset int64) *k
 func groupName(what string, version int16) string { return fmt.Sprintf("%s-%d", what, version) }
 
 // leave has these members leave their group.
-func (q *groupClient) leave(group string, members ...string) {
-	q.Helper()
+func (c *groupClient) leave(group string, members ...string) {
+	c.Helper()
 	for _, m := range members {
 		req := kmsg.NewPtrLeaveGroupRequest()
 		req.Group, req.MemberID = group, m
-		q.requireCode(nil, mustRequest[*kmsg.LeaveGroupResponse](q.T, q.coordinatorClient(group), req).ErrorCode)
+		c.requireCode(nil, mustRequest[*kmsg.LeaveGroupResponse](c.T, c.coordinatorClient(group), req).ErrorCode)
 	}
 }
 

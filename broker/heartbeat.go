@@ -17,21 +17,21 @@ import (
 // sendHeartbeats sends heartbeats in a loop. It returns nil if the broker epoch is stale, so that the broker must
 // register again, and an error if ctx ends or the broker cannot continue. A broker that is only fenced keeps sending
 // heartbeats, which get it unfenced once it has caught up.
-func (s *lifecycleManager) sendHeartbeats(ctx context.Context) error {
+func (m *lifecycleManager) sendHeartbeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-s.heartbeatDue:
+		case <-m.heartbeatDue:
 		case <-timer.C:
-			if err := s.cfg.Gate.Pass(); err != nil {
+			if err := m.cfg.Gate.Pass(); err != nil {
 				return err
 			}
 		}
 		sent := time.Now()
-		resp, err := s.channel.Do(ctx, s.heartbeat())
+		resp, err := m.channel.Do(ctx, m.heartbeat())
 		if err != nil {
 			return err
 		}
@@ -39,33 +39,33 @@ func (s *lifecycleManager) sendHeartbeats(ctx context.Context) error {
 		if !ok {
 			return fmt.Errorf("%w: unexpected response %T to a heartbeat", metadata.ErrUnknownServer, resp)
 		}
-		if again, err := s.handleHeartbeatResponse(response); again || err != nil {
+		if again, err := m.handleHeartbeatResponse(response); again || err != nil {
 			return err
 		}
-		s.channel.lease.heartbeatAcked(sent, response.IsFenced)
-		timer.Reset(clock.UntilNextTick(s.cfg.config().HeartbeatInterval, time.Now()))
+		m.channel.lease.heartbeatAcked(sent, response.IsFenced)
+		timer.Reset(clock.UntilNextTick(m.cfg.config().HeartbeatInterval, time.Now()))
 	}
 }
 
 // heartbeat builds a new request each time, because a node that timed out may still be reading the previous one.
-func (s *lifecycleManager) heartbeat() *kmsg.BrokerHeartbeatRequest {
+func (m *lifecycleManager) heartbeat() *kmsg.BrokerHeartbeatRequest {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 1
-	req.BrokerID = s.cfg.ID
-	req.BrokerEpoch = s.epoch.Load()
-	req.CurrentMetadataOffset = s.appliedOffset()
+	req.BrokerID = m.cfg.ID
+	req.BrokerEpoch = m.epoch.Load()
+	req.CurrentMetadataOffset = m.appliedOffset()
 	req.WantFence = req.CurrentMetadataOffset < req.BrokerEpoch // the broker has not created its replicas yet
-	req.WantShutdown = s.wantShutdown.Load()
+	req.WantShutdown = m.wantShutdown.Load()
 	return req
 }
 
 // handleHeartbeatResponse handles the response to a heartbeat. again is true if the broker must register again.
-func (s *lifecycleManager) handleHeartbeatResponse(response *kmsg.BrokerHeartbeatResponse) (again bool, err error) {
+func (m *lifecycleManager) handleHeartbeatResponse(response *kmsg.BrokerHeartbeatResponse) (again bool, err error) {
 	err = wire.Err(response.ErrorCode)
 	switch {
 	case err == nil:
 	case errors.Is(err, metadata.ErrStaleBrokerEpoch):
-		s.cfg.Logger.Info("registering again", "why", err)
+		m.cfg.Logger.Info("registering again", "why", err)
 		return true, nil
 	case errors.Is(err, metadata.ErrBrokerIDNotRegistered):
 		// Registering again would either undo the operator's action, or make the broker follow a metadata log that
@@ -74,32 +74,32 @@ func (s *lifecycleManager) handleHeartbeatResponse(response *kmsg.BrokerHeartbea
 	case errors.Is(err, metadata.ErrInconsistentClusterID):
 		return false, err
 	default:
-		s.cfg.Logger.Warn("heartbeat rejected", "error", err)
+		m.cfg.Logger.Warn("heartbeat rejected", "error", err)
 		return false, nil
 	}
-	if was := s.fenced.Swap(response.IsFenced); was != response.IsFenced {
-		s.cfg.Logger.Info("fencing changed", "fenced", response.IsFenced)
+	if was := m.fenced.Swap(response.IsFenced); was != response.IsFenced {
+		m.cfg.Logger.Info("fencing changed", "fenced", response.IsFenced)
 	}
-	if response.ShouldShutdown && s.wantShutdown.Load() {
-		closeOnce(s.shutdownApproved)
+	if response.ShouldShutdown && m.wantShutdown.Load() {
+		closeOnce(m.shutdownApproved)
 	}
 	return false, nil
 }
 
 // onMetadataAdvanced is called when the broker has applied more metadata. If the coordinator is waiting for that,
 // because this broker is fenced or any broker is shutting down, a heartbeat reports it immediately.
-func (s *lifecycleManager) onMetadataAdvanced(im *metadata.Image) {
-	awaited := s.fenced.Load()
+func (m *lifecycleManager) onMetadataAdvanced(im *metadata.Image) {
+	awaited := m.fenced.Load()
 	for _, b := range im.Brokers() {
 		awaited = awaited || b.ShuttingDown && !b.Fenced
 	}
 	if awaited {
-		s.heartbeatNow()
+		m.heartbeatNow()
 	}
 }
 
 // heartbeatNow makes the next heartbeat due immediately.
-func (s *lifecycleManager) heartbeatNow() { worker.Signal(s.heartbeatDue) }
+func (m *lifecycleManager) heartbeatNow() { worker.Signal(m.heartbeatDue) }
 
 // closeOnce closes c if it is open. Only one goroutine may call it for the same channel.
 func closeOnce(c chan struct{}) {

@@ -30,27 +30,27 @@ func newImages(empty *metadata.Image) *images {
 }
 
 // publish makes im visible to request handlers, and wakes all goroutines that wait for a new image.
-func (s *images) publish(im *metadata.Image) {
-	s.published.Store(im)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	close(s.changed)
-	s.changed = make(chan struct{})
+func (i *images) publish(im *metadata.Image) {
+	i.published.Store(im)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	close(i.changed)
+	i.changed = make(chan struct{})
 }
 
 // nextPublish returns a channel that the next call of publish closes.
-func (s *images) nextPublish() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.changed
+func (i *images) nextPublish() <-chan struct{} {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.changed
 }
 
 // waitFor waits until a published image satisfies cond. It returns the cause if ctx ends first, and errClosed if done
 // is closed first.
-func (s *images) waitFor(ctx context.Context, done <-chan struct{}, cond func(*metadata.Image) bool) error {
+func (i *images) waitFor(ctx context.Context, done <-chan struct{}, cond func(*metadata.Image) bool) error {
 	for {
-		nextPublish := s.nextPublish()
-		if cond(s.published.Load()) {
+		nextPublish := i.nextPublish()
+		if cond(i.published.Load()) {
 			return nil
 		}
 		select {

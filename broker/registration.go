@@ -48,12 +48,12 @@ func newLifecycleManager(cfg Config, channel *coordinatorChannel, epoch *atomic.
 
 // run keeps the broker registered until ctx ends. Any other error means that the broker cannot be
 // registered.
-func (s *lifecycleManager) run(ctx context.Context) error {
+func (m *lifecycleManager) run(ctx context.Context) error {
 	for {
-		if err := s.register(ctx); err != nil {
+		if err := m.register(ctx); err != nil {
 			return err
 		}
-		if err := s.sendHeartbeats(ctx); err != nil {
+		if err := m.sendHeartbeats(ctx); err != nil {
 			return err
 		}
 	}
@@ -61,44 +61,44 @@ func (s *lifecycleManager) run(ctx context.Context) error {
 
 // register obtains a broker epoch, and writes it to disk before the broker uses it. A process that registers twice,
 // because a response was lost, gets the same epoch both times.
-func (s *lifecycleManager) register(ctx context.Context) error {
-	known := max(s.epoch.Load(), s.lastKnownEpoch, s.appliedOffset())
-	resp, err := s.requestRegistration(ctx)
+func (m *lifecycleManager) register(ctx context.Context) error {
+	known := max(m.epoch.Load(), m.lastKnownEpoch, m.appliedOffset())
+	resp, err := m.requestRegistration(ctx)
 	if err != nil {
 		return err
 	}
-	if resp.BrokerEpoch <= known && !s.isRegistered(resp.BrokerEpoch) {
+	if resp.BrokerEpoch <= known && !m.isRegistered(resp.BrokerEpoch) {
 		// An epoch is the offset of a new entry in the metadata log.
 		return fmt.Errorf("registered at metadata offset %d, although this broker knows the log up to %d: %w",
 			resp.BrokerEpoch, known, errLogLost)
 	}
-	if err := s.saveEpoch(resp.BrokerEpoch); err != nil {
+	if err := m.saveEpoch(resp.BrokerEpoch); err != nil {
 		return err
 	}
-	s.epoch.Store(resp.BrokerEpoch)
-	s.fenced.Store(true)
-	closeOnce(s.registered)
-	s.cfg.Logger.Info("registered", "epoch", resp.BrokerEpoch)
+	m.epoch.Store(resp.BrokerEpoch)
+	m.fenced.Store(true)
+	closeOnce(m.registered)
+	m.cfg.Logger.Info("registered", "epoch", resp.BrokerEpoch)
 	return nil
 }
 
 // lastCleanEpoch returns the newest epoch since which the disk has lost nothing, or -1 if there is none.
-func (s *lifecycleManager) lastCleanEpoch() int64 {
-	if epoch := s.epoch.Load(); epoch >= 0 {
+func (m *lifecycleManager) lastCleanEpoch() int64 {
+	if epoch := m.epoch.Load(); epoch >= 0 {
 		return epoch
 	}
-	return s.cleanEpoch
+	return m.cleanEpoch
 }
 
 // appliedOffset returns the newest metadata offset that the broker has applied.
-func (s *lifecycleManager) appliedOffset() int64 { return s.images.published.Load().Offset() }
+func (m *lifecycleManager) appliedOffset() int64 { return m.images.published.Load().Offset() }
 
 // isRegistered reports whether the metadata that the broker has applied shows this process as registered under epoch.
 // That happens if the coordinator executed an earlier request of this process late, after a request of a previous
 // process.
-func (s *lifecycleManager) isRegistered(epoch int64) bool {
-	b, ok := s.images.published.Load().Broker(s.cfg.ID)
-	return ok && b.Epoch == epoch && b.Incarnation == s.incarnationID
+func (m *lifecycleManager) isRegistered(epoch int64) bool {
+	b, ok := m.images.published.Load().Broker(m.cfg.ID)
+	return ok && b.Epoch == epoch && b.Incarnation == m.incarnationID
 }
 
 // errLogLost means that the coordinator nodes do not have the metadata log that this broker has followed. If the
@@ -108,10 +108,10 @@ var errLogLost = fmt.Errorf("%w: the coordinator nodes have lost their log, or a
 // requestRegistration sends BrokerRegistration until the coordinator accepts it. While another process is registered
 // under the same id, it retries for a few session timeouts, which is long enough for the session of a dead process to
 // expire.
-func (s *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
+func (m *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
 	var rejected time.Time
 	for {
-		resp, err := s.channel.Do(ctx, s.request())
+		resp, err := m.channel.Do(ctx, m.request())
 		if err != nil {
 			return nil, err
 		}
@@ -124,34 +124,34 @@ func (s *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.Broke
 		case err == nil:
 			return response, nil
 		case !errors.Is(err, metadata.ErrDuplicateBrokerRegistration):
-			return nil, fmt.Errorf("registering broker %d: %w", s.cfg.ID, err)
+			return nil, fmt.Errorf("registering broker %d: %w", m.cfg.ID, err)
 		case rejected.IsZero():
 			rejected = now
-			s.cfg.Logger.Info("another process is registered under this id; trying again", "id", s.cfg.ID)
-		case now.Sub(rejected) > 5*s.cfg.config().SessionTimeout:
-			return nil, fmt.Errorf("registering broker %d: %w: another broker with this id is running", s.cfg.ID, err)
+			m.cfg.Logger.Info("another process is registered under this id; trying again", "id", m.cfg.ID)
+		case now.Sub(rejected) > 5*m.cfg.config().SessionTimeout:
+			return nil, fmt.Errorf("registering broker %d: %w: another broker with this id is running", m.cfg.ID, err)
 		}
-		if err := clock.Sleep(ctx, s.cfg.config().HeartbeatInterval/4); err != nil {
+		if err := clock.Sleep(ctx, m.cfg.config().HeartbeatInterval/4); err != nil {
 			return nil, err
 		}
-		if err := s.cfg.Gate.Pass(); err != nil {
+		if err := m.cfg.Gate.Pass(); err != nil {
 			return nil, err
 		}
 	}
 }
 
-func (s *lifecycleManager) request() *kmsg.BrokerRegistrationRequest {
+func (m *lifecycleManager) request() *kmsg.BrokerRegistrationRequest {
 	req := kmsg.NewPtrBrokerRegistrationRequest()
 	req.Version = 4
-	req.BrokerID = s.cfg.ID
-	req.ClusterID = s.cfg.ClusterID
-	req.IncarnationID = s.incarnationID
-	req.LogDirs = [][16]byte{s.directory}
-	req.PreviousBrokerEpoch = s.lastCleanEpoch()
-	if s.cfg.Rack != "" {
-		req.Rack = &s.cfg.Rack
+	req.BrokerID = m.cfg.ID
+	req.ClusterID = m.cfg.ClusterID
+	req.IncarnationID = m.incarnationID
+	req.LogDirs = [][16]byte{m.directory}
+	req.PreviousBrokerEpoch = m.lastCleanEpoch()
+	if m.cfg.Rack != "" {
+		req.Rack = &m.cfg.Rack
 	}
-	for _, l := range s.cfg.Listeners {
+	for _, l := range m.cfg.Listeners {
 		listener := kmsg.NewBrokerRegistrationRequestListener()
 		listener.Name, listener.Host, listener.Port = l.Name, l.Host, uint16(l.Port)
 		req.Listeners = append(req.Listeners, listener)

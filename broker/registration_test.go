@@ -20,9 +20,9 @@ import (
 // A registrar is a fake active coordinator that returns the same broker epoch for every registration.
 type registrar int64
 
-func (e registrar) Handle(_ context.Context, r *wire.Request) wire.Reply {
+func (reg registrar) Handle(_ context.Context, r *wire.Request) wire.Reply {
 	resp := r.Body.ResponseKind().(*kmsg.BrokerRegistrationResponse)
-	resp.BrokerEpoch = int64(e)
+	resp.BrokerEpoch = int64(reg)
 	return wire.Reply{Response: resp}
 }
 

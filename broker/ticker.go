@@ -110,28 +110,28 @@ type tickQueue struct {
 }
 
 // add adds a replica. A replica calls it once, and not again until it is ticked. add never blocks.
-func (s *tickQueue) add(h *hosted.Replica) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.list = append(s.list, h)
-	s.version++
+func (q *tickQueue) add(h *hosted.Replica) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.list = append(q.list, h)
+	q.version++
 }
 
 // take returns the replicas that were added since the last call.
-func (s *tickQueue) take() []*hosted.Replica {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	list := s.list
+func (q *tickQueue) take() []*hosted.Replica {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	list := q.list
 	if len(list) > 0 {
-		s.list, s.version = nil, s.version+1
+		q.list, q.version = nil, q.version+1
 	}
 	return list
 }
 
 // changedSince reports whether any replica may have changed since the call that returned version, and returns the version to
 // pass next time. Call it before reading the replicas' state, so that no change is missed.
-func (s *tickQueue) changedSince(version uint64) (now uint64, changed bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.version, s.version != version || len(s.list) > 0
+func (q *tickQueue) changedSince(version uint64) (now uint64, changed bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.version, q.version != version || len(q.list) > 0
 }

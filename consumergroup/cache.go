@@ -15,11 +15,11 @@ type Cache struct {
 
 // Of is [MetadataOf] for the cache's group.
 func (c *Cache) Of(g metadata.Group) (*Metadata, error) {
-	var f *Metadata
+	var md *Metadata
 	var changes [][]byte
 	// The versions of a group share the bytes of their snapshot, and its changes are only appended.
 	if known := len(c.stored.Since); len(g.Whole) > 0 && len(c.stored.Whole) > 0 && &g.Whole[0] == &c.stored.Whole[0] && known <= len(g.Since) {
-		f, changes = c.decoded, g.Since[known:]
+		md, changes = c.decoded, g.Since[known:]
 	} else {
 		changes = append([][]byte{g.Whole}, g.Since...)
 	}
@@ -34,6 +34,6 @@ func (c *Cache) Of(g metadata.Group) (*Metadata, error) {
 		}
 		records = append(records, more...)
 	}
-	c.stored, c.decoded = g, Replay(f, records...)
+	c.stored, c.decoded = g, Replay(md, records...)
 	return c.decoded, nil
 }

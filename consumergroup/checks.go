@@ -28,32 +28,32 @@ type Committer struct {
 //     has been replaced, or is in another generation.
 //   - ErrRebalanceInProgress: the generation is not assigned yet.
 //   - ErrStaleMemberEpoch: a member of a consumer group names another epoch than its current one.
-func CheckCommit(f *Metadata, c Committer) error { return CheckCommitOf(f, c, nil) }
+func CheckCommit(md *Metadata, c Committer) error { return CheckCommitOf(md, c, nil) }
 
 // CheckCommitOf is CheckCommit for a commit of the given partitions. A member of a consumer group may name an
 // earlier epoch if it has owned all of them since then.
-func CheckCommitOf(f *Metadata, c Committer, partitions []metadata.TopicIDPartition) error {
+func CheckCommitOf(md *Metadata, c Committer, partitions []metadata.TopicIDPartition) error {
 	switch {
-	case f.serverSide():
-		return checkServerSideCommit(f, c, partitions)
-	case c.Generation < 0 && (f == nil || f.State == Empty):
+	case md.serverSide():
+		return checkServerSideCommit(md, c, partitions)
+	case c.Generation < 0 && (md == nil || md.State == Empty):
 		return nil // a simple consumer needs no group
-	case f == nil:
+	case md == nil:
 		return fmt.Errorf("commit of %q: %w", c.MemberID, metadata.ErrGroupIDNotFound)
 	case c.Generation < 0 && c.MemberID == "" && c.Instance == "":
 		if c.Transactional {
 			return nil
 		}
-		return fmt.Errorf("a commit without a member id, and the group is %v: %w", f.State, metadata.ErrUnknownMemberID)
+		return fmt.Errorf("a commit without a member id, and the group is %v: %w", md.State, metadata.ErrUnknownMemberID)
 	}
-	if err := checkMember(f, c.MemberID, c.Instance); err != nil && guard.MembersOnly.Holds() {
+	if err := checkMember(md, c.MemberID, c.Instance); err != nil && guard.MembersOnly.Holds() {
 		return err
 	}
-	if c.Generation != f.Generation && guard.Generation.Holds() {
-		return illegalGeneration(c.MemberID, c.Generation, f.Generation)
+	if c.Generation != md.Generation && guard.Generation.Holds() {
+		return illegalGeneration(c.MemberID, c.Generation, md.Generation)
 	}
-	if f.State == CompletingRebalance && !c.Transactional {
-		return fmt.Errorf("generation %d is not assigned yet: %w", f.Generation, metadata.ErrRebalanceInProgress)
+	if md.State == CompletingRebalance && !c.Transactional {
+		return fmt.Errorf("generation %d is not assigned yet: %w", md.Generation, metadata.ErrRebalanceInProgress)
 	}
 	return nil
 }
@@ -61,34 +61,34 @@ func CheckCommitOf(f *Metadata, c Committer, partitions []metadata.TopicIDPartit
 // CheckHeartbeat returns the result of a member's heartbeat from the group metadata that the group coordinator
 // has replayed, for when the active coordinator is unavailable. Errors: ErrUnknownMemberID,
 // ErrFencedInstanceID, ErrIllegalGeneration, ErrRebalanceInProgress.
-func CheckHeartbeat(f *Metadata, h Heartbeat) error {
-	if f.serverSide() {
-		at, err := f.classicMember(h.MemberID, h.Instance, h.Generation)
+func CheckHeartbeat(md *Metadata, h Heartbeat) error {
+	if md.serverSide() {
+		at, err := md.classicMember(h.MemberID, h.Instance, h.Generation)
 		if err != nil {
 			return err
 		}
-		return f.checkRejoin(&f.Members[at])
+		return md.checkRejoin(&md.Members[at])
 	}
-	if err := checkMember(f, h.MemberID, h.Instance); err != nil {
+	if err := checkMember(md, h.MemberID, h.Instance); err != nil {
 		return err
 	}
-	if h.Generation != f.Generation {
-		return illegalGeneration(h.MemberID, h.Generation, f.Generation)
+	if h.Generation != md.Generation {
+		return illegalGeneration(h.MemberID, h.Generation, md.Generation)
 	}
-	if f.State == PreparingRebalance {
-		return fmt.Errorf("generation %d is over: %w", f.Generation, metadata.ErrRebalanceInProgress)
+	if md.State == PreparingRebalance {
+		return fmt.Errorf("generation %d is over: %w", md.Generation, metadata.ErrRebalanceInProgress)
 	}
 	return nil
 }
 
 // CheckDelete returns an error unless the group may be deleted:
 // ErrNonEmptyGroup, ErrGroupIDNotFound.
-func CheckDelete(f *Metadata) error {
+func CheckDelete(md *Metadata) error {
 	switch {
-	case f == nil:
+	case md == nil:
 		return metadata.ErrGroupIDNotFound
-	case f.State != Empty:
-		return fmt.Errorf("the group is %v: %w", f.State, metadata.ErrNonEmptyGroup)
+	case md.State != Empty:
+		return fmt.Errorf("the group is %v: %w", md.State, metadata.ErrNonEmptyGroup)
 	}
 	return nil
 }
@@ -96,14 +96,14 @@ func CheckDelete(f *Metadata) error {
 // CheckOffsetDelete returns an error unless single offsets of the group may be deleted:
 // ErrNonEmptyGroup, ErrGroupIDNotFound. For a "consumer" group with members it returns nil, but
 // only offsets of topics that no member subscribes to may be deleted.
-func CheckOffsetDelete(f *Metadata) error {
+func CheckOffsetDelete(md *Metadata) error {
 	switch {
-	case f != nil && f.Type == ShareGroup:
+	case md != nil && md.Type == ShareGroup:
 		return fmt.Errorf("a share group has no committed offsets: %w", metadata.ErrGroupIDNotFound)
-	case f != nil && f.ProtocolType == ConsumerProtocolType:
+	case md != nil && md.ProtocolType == ConsumerProtocolType:
 		return nil
 	}
-	return CheckDelete(f)
+	return CheckDelete(md)
 }
 
 // ConsumerProtocolType is the protocol type of Kafka's consumers.
@@ -135,13 +135,13 @@ func checkMember(r memberLookup, id, instance string) error {
 
 // LeavingMemberID returns the id of the member that is to leave, from the group metadata that the group coordinator
 // has replayed. It is "" if there is no such member. LeaveGroup does not apply to the members of a share group.
-func LeavingMemberID(f *Metadata, who LeavingMember) string {
+func LeavingMemberID(md *Metadata, who LeavingMember) string {
 	switch {
-	case who == LeavingMember{} || f != nil && f.Type == ShareGroup:
+	case who == LeavingMember{} || md != nil && md.Type == ShareGroup:
 		return ""
 	case who.MemberID == "":
-		return f.instance(who.Instance)
-	case checkMember(f, who.MemberID, who.Instance) != nil:
+		return md.instance(who.Instance)
+	case checkMember(md, who.MemberID, who.Instance) != nil:
 		return ""
 	}
 	return who.MemberID
@@ -151,15 +151,15 @@ func illegalGeneration(id string, named, current int32) error {
 	return fmt.Errorf("%q is in generation %d, the group in %d: %w", id, named, current, metadata.ErrIllegalGeneration)
 }
 
-func (f *Metadata) hasMember(id string) bool { return f.find(id) >= 0 }
+func (md *Metadata) hasMember(id string) bool { return md.find(id) >= 0 }
 
-func (f *Metadata) instance(instance string) string {
-	if f == nil {
+func (md *Metadata) instance(instance string) string {
+	if md == nil {
 		return ""
 	}
-	for i := range f.Members {
-		if f.Members[i].Instance == instance {
-			return f.Members[i].ID
+	for i := range md.Members {
+		if md.Members[i].Instance == instance {
+			return md.Members[i].ID
 		}
 	}
 	return ""

@@ -29,13 +29,13 @@ type classicGroup struct {
 }
 
 // newClassicGroup continues a classic group from its metadata, with a full session for every member.
-func newClassicGroup(c *core, f *Metadata) *classicGroup {
+func newClassicGroup(c *core, md *Metadata) *classicGroup {
 	g := &classicGroup{
-		core: c, state: f.State, generation: f.Generation, protocolType: f.ProtocolType, protocol: f.Protocol, leader: f.Leader,
-		since: f.Since, byID: make(map[string]*member, len(f.Members)),
+		core: c, state: md.State, generation: md.Generation, protocolType: md.ProtocolType, protocol: md.Protocol, leader: md.Leader,
+		since: md.Since, byID: make(map[string]*member, len(md.Members)),
 	}
-	for _, m := range f.Members {
-		g.insert(&member{Member: m, committed: true, unsynced: f.State == CompletingRebalance})
+	for _, m := range md.Members {
+		g.insert(&member{Member: m, committed: true, unsynced: md.State == CompletingRebalance})
 		g.renew(g.byID[m.ID])
 	}
 	return g

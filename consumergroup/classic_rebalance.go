@@ -151,12 +151,12 @@ func (g *classicGroup) leaderJoined() bool {
 
 // formedRecord returns a GenerationFormed record with the current state of the group.
 func (g *classicGroup) formedRecord() GenerationFormed {
-	f := GenerationFormed{Metadata{
+	r := GenerationFormed{Metadata{
 		State: g.state, Generation: g.generation, ProtocolType: g.protocolType, Protocol: g.protocol, Leader: g.leader,
 		Since: g.since,
 	}}
 	for _, m := range g.members {
-		f.Members = append(f.Members, m.Member)
+		r.Members = append(r.Members, m.Member)
 	}
-	return f
+	return r
 }

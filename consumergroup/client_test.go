@@ -48,15 +48,15 @@ const (
 	leaving
 )
 
-func (w *harness) client(name string) *client {
-	i := slices.IndexFunc(w.clients, func(c *client) bool { return c.name == name })
+func (h *harness) client(name string) *client {
+	i := slices.IndexFunc(h.clients, func(c *client) bool { return c.name == name })
 	if i < 0 {
-		w.clients = append(w.clients, &client{
-			w: w, name: name, session: 10 * time.Second, timeout: time.Minute, kind: ConsumerProtocolType, version: 9, generation: -1,
+		h.clients = append(h.clients, &client{
+			w: h, name: name, session: 10 * time.Second, timeout: time.Minute, kind: ConsumerProtocolType, version: 9, generation: -1,
 		})
-		i = len(w.clients) - 1
+		i = len(h.clients) - 1
 	}
-	return w.clients[i]
+	return h.clients[i]
 }
 
 // protocols returns the client's protocols. Cooperative clients tell which partitions they own.

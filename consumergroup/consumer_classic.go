@@ -172,12 +172,12 @@ func classicAssignment(m *Member, partitions []Partition) string {
 }
 
 // classicMember returns the index of the classic member that a request comes from, if it names its member epoch.
-func (f *Metadata) classicMember(id, instance string, generation int32) (int, error) {
-	if err := checkMember(f, id, instance); err != nil {
+func (md *Metadata) classicMember(id, instance string, generation int32) (int, error) {
+	if err := checkMember(md, id, instance); err != nil {
 		return -1, err
 	}
-	at := f.find(id)
-	switch m := &f.Members[at]; {
+	at := md.find(id)
+	switch m := &md.Members[at]; {
 	case !m.isClassic():
 		return -1, fmt.Errorf("%q does not use the classic protocol: %w", id, metadata.ErrUnknownMemberID)
 	case m.ServerSide.Epoch != generation:
@@ -187,9 +187,9 @@ func (f *Metadata) classicMember(id, instance string, generation int32) (int, er
 }
 
 // checkRejoin returns ErrRebalanceInProgress if a classic member can move toward the target by joining again.
-func (f *Metadata) checkRejoin(m *Member) error {
+func (md *Metadata) checkRejoin(m *Member) error {
 	s := m.ServerSide
-	if s.Epoch < f.Generation || len(s.Revoking) > 0 || s.unreleased && !f.reconcile(m.ID, *s, reportedPartitions{}).unreleased {
+	if s.Epoch < md.Generation || len(s.Revoking) > 0 || s.unreleased && !md.reconcile(m.ID, *s, reportedPartitions{}).unreleased {
 		return fmt.Errorf("the assignment of %q changes: %w", m.ID, metadata.ErrRebalanceInProgress)
 	}
 	return nil

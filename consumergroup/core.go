@@ -57,8 +57,8 @@ func (c *core) respond(to Token, err error, reply Reply) {
 }
 
 // record records a change that is to be committed. The caller has already made the change.
-func (c *core) record(f Record) {
-	c.batch = append(c.batch, f)
+func (c *core) record(r Record) {
+	c.batch = append(c.batch, r)
 	c.exists = true
 }
 

@@ -59,17 +59,17 @@ type Removed = MembersRemoved
 // Whole is the former name of [SnapshotRecords].
 //
 // Deprecated: use SnapshotRecords.
-func Whole(f *Metadata) []Record { return SnapshotRecords(f) }
+func Whole(md *Metadata) []Record { return SnapshotRecords(md) }
 
 // Grace is the former name of [LeaseDuration].
 //
 // Deprecated: use LeaseDuration.
-func Grace(f *Metadata, member string) time.Duration { return LeaseDuration(f, member) }
+func Grace(md *Metadata, member string) time.Duration { return LeaseDuration(md, member) }
 
 // Rejoined is the former name of [KnowsGeneration].
 //
 // Deprecated: use KnowsGeneration.
-func Rejoined(f *Metadata, member string) bool { return KnowsGeneration(f, member) }
+func Rejoined(md *Metadata, member string) bool { return KnowsGeneration(md, member) }
 
 // AppendFacts is the former name of [AppendRecords].
 //
@@ -144,4 +144,4 @@ type Leaver = LeavingMember
 // MemberOf is the former name of [LeavingMemberID].
 //
 // Deprecated: use LeavingMemberID.
-func MemberOf(f *Metadata, who LeavingMember) string { return LeavingMemberID(f, who) }
+func MemberOf(md *Metadata, who LeavingMember) string { return LeavingMemberID(md, who) }

@@ -6,42 +6,42 @@ import (
 )
 
 // checkRecord checks the change that one group metadata record made.
-func (w *harness) checkRecord(before, after *Metadata) {
+func (h *harness) checkRecord(before, after *Metadata) {
 	switch f, b := after, before; {
 	case f == nil, b == nil:
 	case f.Generation < b.Generation:
-		w.violation("generation %d follows %d", f.Generation, b.Generation)
+		h.violation("generation %d follows %d", f.Generation, b.Generation)
 	case f.State == CompletingRebalance && b.State != CompletingRebalance && f.Generation == b.Generation:
-		w.violation("generation %d is formed twice", f.Generation)
+		h.violation("generation %d is formed twice", f.Generation)
 	}
 }
 
 // checkMetadata checks the group metadata after an entry.
-func (w *harness) checkMetadata() {
-	f := w.committed
+func (h *harness) checkMetadata() {
+	f := h.committed
 	switch {
 	case f == nil:
 		return
 	case (f.State == Empty) != (len(f.Members) == 0) && f.State != PreparingRebalance:
-		w.violation("%v with %d members", f.State, len(f.Members))
+		h.violation("%v with %d members", f.State, len(f.Members))
 	case f.State == Stable && f.find(f.Leader) < 0:
-		w.violation("stable without a leader")
+		h.violation("stable without a leader")
 	}
 	ids, instances := map[string]bool{}, map[string]bool{}
 	for _, m := range f.Members {
 		if ids[m.ID] || m.Instance != "" && instances[m.Instance] {
-			w.violation("two members are %s%s", m.ID, m.Instance)
+			h.violation("two members are %s%s", m.ID, m.Instance)
 		}
 		ids[m.ID], instances[m.Instance] = true, true
 		if _, ok := m.metadata(f.Protocol); !ok && f.State != PreparingRebalance && f.State != Empty {
-			w.violation("%s does not know protocol %q", m.ID, f.Protocol)
+			h.violation("%s does not know protocol %q", m.ID, f.Protocol)
 		}
 	}
 	owners := map[string]string{}
 	for _, m := range f.Members {
 		for _, p := range partitions(m.Assignment) {
 			if owners[p] != "" {
-				w.violation("partition %s is %s's and %s's in generation %d", p, owners[p], m.ID, f.Generation)
+				h.violation("partition %s is %s's and %s's in generation %d", p, owners[p], m.ID, f.Generation)
 			}
 			owners[p] = m.ID
 		}
@@ -49,43 +49,43 @@ func (w *harness) checkMetadata() {
 }
 
 // check returns the invariants that do not hold after a step.
-func (w *harness) check() []string {
-	w.checkOwners()
-	w.checkGroupState()
-	for _, token := range w.waiting() {
-		if c := w.calls[token]; !w.faultInjected && w.now.Sub(c.since) > w.maxWait() {
-			w.violation("%s waits for %v", formatRequest(c), w.now.Sub(c.since))
+func (h *harness) check() []string {
+	h.checkOwners()
+	h.checkGroupState()
+	for _, token := range h.waiting() {
+		if c := h.calls[token]; !h.faultInjected && h.now.Sub(c.since) > h.maxWait() {
+			h.violation("%s waits for %v", formatRequest(c), h.now.Sub(c.since))
 		}
 	}
-	wrong := w.violations
-	w.violations = nil
+	wrong := h.violations
+	h.violations = nil
 	return wrong
 }
 
 // maxWait returns how long any request may wait unless the clock is paused: the initial delay or the
 // longest rebalance timeout, and a second more.
-func (w *harness) maxWait() time.Duration {
-	longest := w.config.InitialDelay
-	for _, c := range w.clients {
+func (h *harness) maxWait() time.Duration {
+	longest := h.config.InitialDelay
+	for _, c := range h.clients {
 		longest = max(longest, c.timeout)
 	}
 	return longest + time.Second
 }
 
 // checkOwners checks that no two live members believe that they own the same partition.
-func (w *harness) checkOwners() {
-	f := w.committed
+func (h *harness) checkOwners() {
+	f := h.committed
 	if f == nil {
 		return
 	}
 	owners := map[string]*client{}
-	for _, c := range w.clients {
+	for _, c := range h.clients {
 		if i := f.find(c.id); i < 0 || c.instance != "" && c.generation != f.Generation {
 			continue // not a member, or a static one that was not there when the generation was formed
 		}
 		for _, p := range c.owned {
 			if other := owners[p]; other != nil {
-				w.violation("%s and %s both work on partition %s", other.name, c.name, p)
+				h.violation("%s and %s both work on partition %s", other.name, c.name, p)
 			}
 			owners[p] = c
 		}
@@ -93,14 +93,14 @@ func (w *harness) checkOwners() {
 }
 
 // checkGroupState checks that the Group matches its committed metadata when no proposal is in flight.
-func (w *harness) checkGroupState() {
-	if w.group == nil || w.proposal != nil {
+func (h *harness) checkGroupState() {
+	if h.group == nil || h.proposal != nil {
 		return
 	}
-	g, f := w.group.current.(*classicGroup), w.committed
+	g, f := h.group.current.(*classicGroup), h.committed
 	if f == nil {
 		if g.exists {
-			w.violation("the group exists without committed metadata")
+			h.violation("the group exists without committed metadata")
 		}
 		return
 	}
@@ -115,9 +115,9 @@ func (w *harness) checkGroupState() {
 		members = append(members, m.ID)
 	}
 	if g.state != f.State || g.generation != f.Generation || !slices.Equal(known, members) {
-		w.violation("the group is %v %d %v, but its metadata says %v %d %v", g.state, g.generation, known, f.State, f.Generation, members)
+		h.violation("the group is %v %d %v, but its metadata says %v %d %v", g.state, g.generation, known, f.State, f.Generation, members)
 	}
 	if f.State != PreparingRebalance && g.leader != f.Leader {
-		w.violation("the leader is %s, but the metadata says %s", g.leader, f.Leader)
+		h.violation("the leader is %s, but the metadata says %s", g.leader, f.Leader)
 	}
 }

@@ -65,56 +65,56 @@ func defaultConfig() Config {
 	return Config{MinSessionTimeout: time.Second, MaxSessionTimeout: 30 * time.Minute, MaxSize: math.MaxInt32}
 }
 
-func (w *harness) logf(format string, args ...any) {
-	w.transcript = append(w.transcript, fmt.Sprintf(format, args...))
+func (h *harness) logf(format string, args ...any) {
+	h.transcript = append(h.transcript, fmt.Sprintf(format, args...))
 }
 
-func (w *harness) violation(format string, args ...any) {
-	w.violations = append(w.violations, fmt.Sprintf(format, args...))
+func (h *harness) violation(format string, args ...any) {
+	h.violations = append(h.violations, fmt.Sprintf(format, args...))
 }
 
 // newMemberID generates the id for the next process of a client. The output shows it as name-number.
-func (w *harness) newMemberID(client string, process int) string {
-	w.lastIDMoment = w.lastIDMoment.Next(int64(w.replayedN))
-	id := NewMemberID(client, metadata.UUID{byte(process)}, w.lastIDMoment)
-	w.shortIDs = append(w.shortIDs, id, fmt.Sprintf("%s-%d", client, process))
+func (h *harness) newMemberID(client string, process int) string {
+	h.lastIDMoment = h.lastIDMoment.Next(int64(h.replayedN))
+	id := NewMemberID(client, metadata.UUID{byte(process)}, h.lastIDMoment)
+	h.shortIDs = append(h.shortIDs, id, fmt.Sprintf("%s-%d", client, process))
 	return id
 }
 
 // start makes a coordinator active. It knows only what is committed.
-func (w *harness) start() {
+func (h *harness) start() {
 	var d Decision
-	w.group, d = Rebuild("orders", w.config, w.committed, w.offset, w.now)
-	w.apply(d)
+	h.group, d = Rebuild("orders", h.config, h.committed, h.offset, h.now)
+	h.apply(d)
 }
 
 // crash ends the coordinator. Clients that waited for it ask again some time later. A proposal
 // under way may still be committed.
-func (w *harness) crash(committed bool) {
-	proposal := w.proposal
-	closed := w.group.Close(metadata.ErrNotCoordinator)
-	w.group, w.proposal, w.next = nil, nil, time.Time{}
+func (h *harness) crash(committed bool) {
+	proposal := h.proposal
+	closed := h.group.Close(metadata.ErrNotCoordinator)
+	h.group, h.proposal, h.next = nil, nil, time.Time{}
 	if committed && proposal != nil {
-		w.append(proposal)
+		h.append(proposal)
 	}
-	for _, token := range w.waiting() {
+	for _, token := range h.waiting() {
 		answers := func(a Response) bool { return a.To == token }
-		if slices.ContainsFunc(w.answers, answers) {
+		if slices.ContainsFunc(h.answers, answers) {
 			continue // Its response is already on its way.
 		}
 		if !slices.ContainsFunc(closed, answers) {
-			w.violation("%s is forgotten", formatRequest(w.calls[token]))
+			h.violation("%s is forgotten", formatRequest(h.calls[token]))
 		}
-		c := w.calls[token]
-		delete(w.calls, token)
+		c := h.calls[token]
+		delete(h.calls, token)
 		if c.by != nil {
 			c.by.lost(c.request)
 		}
 	}
 }
 
-func (w *harness) waiting() (tokens []Token) {
-	for token := range w.calls {
+func (h *harness) waiting() (tokens []Token) {
+	for token := range h.calls {
 		tokens = append(tokens, token)
 	}
 	slices.Sort(tokens)
@@ -122,112 +122,112 @@ func (w *harness) waiting() (tokens []Token) {
 }
 
 // send relays a request to the coordinator.
-func (w *harness) send(by *client, make func(Token) Request) {
-	w.last++
-	r := make(w.last)
-	w.calls[w.last] = &call{by, r, w.now}
-	if w.group == nil {
-		delete(w.calls, w.last)
+func (h *harness) send(by *client, make func(Token) Request) {
+	h.last++
+	r := make(h.last)
+	h.calls[h.last] = &call{by, r, h.now}
+	if h.group == nil {
+		delete(h.calls, h.last)
 		if by != nil {
 			by.lost(r)
 		}
 		return
 	}
-	w.apply(w.group.Handle(r, w.now))
+	h.apply(h.group.Handle(r, h.now))
 }
 
 // apply carries out a decision.
-func (w *harness) apply(d Decision) {
-	w.next = d.Next
-	w.answers = append(w.answers, d.Answers...)
+func (h *harness) apply(d Decision) {
+	h.next = d.Next
+	h.answers = append(h.answers, d.Answers...)
 	if d.Propose != nil {
-		if w.proposal != nil {
-			w.violation("two proposals under way")
+		if h.proposal != nil {
+			h.violation("two proposals under way")
 		}
-		w.proposal = d.Propose
+		h.proposal = d.Propose
 	}
-	if w.proposal != nil && !w.slow {
-		w.commit()
+	if h.proposal != nil && !h.slow {
+		h.commit()
 	}
-	if w.proposal == nil && w.committed == nil && d.Next.IsZero() {
-		w.group, _ = Rebuild("orders", w.config, nil, w.offset, w.now) // The coordinator drops such a group, and rebuilds it on demand.
+	if h.proposal == nil && h.committed == nil && d.Next.IsZero() {
+		h.group, _ = Rebuild("orders", h.config, nil, h.offset, h.now) // The coordinator drops such a group, and rebuilds it on demand.
 	}
-	w.deliver()
+	h.deliver()
 }
 
 // commit commits the proposal under way.
-func (w *harness) commit() {
-	proposal := w.proposal
-	w.proposal = nil
-	w.append(proposal)
-	w.apply(w.group.Committed(w.offset, w.now))
+func (h *harness) commit() {
+	proposal := h.proposal
+	h.proposal = nil
+	h.append(proposal)
+	h.apply(h.group.Committed(h.offset, h.now))
 }
 
-func (w *harness) append(entry []Record) {
+func (h *harness) append(entry []Record) {
 	encoded := AppendRecords(nil, entry)
 	decoded, err := DecodeRecords(encoded)
 	if err != nil || string(AppendRecords(nil, decoded)) != string(encoded) {
-		w.violation("records do not survive their encoding: %v", err)
+		h.violation("records do not survive their encoding: %v", err)
 	}
-	w.log = append(w.log, decoded)
-	w.offset++
+	h.log = append(h.log, decoded)
+	h.offset++
 	for _, f := range decoded {
-		before := w.committed
-		w.committed = Replay(w.committed, f)
-		w.logf("committed: %s", formatRecord(f))
-		w.checkRecord(before, w.committed)
+		before := h.committed
+		h.committed = Replay(h.committed, f)
+		h.logf("committed: %s", formatRecord(f))
+		h.checkRecord(before, h.committed)
 	}
-	w.checkMetadata()
-	w.deliver()
+	h.checkMetadata()
+	h.deliver()
 }
 
 // delete deletes the group if its committed metadata allows that, bypassing the Group. The coordinator
 // discards its uncommitted decisions and rebuilds the Group.
-func (w *harness) delete() {
-	if err := CheckDelete(w.committed); err != nil {
-		w.logf("deletion: %s", code(err))
+func (h *harness) delete() {
+	if err := CheckDelete(h.committed); err != nil {
+		h.logf("deletion: %s", code(err))
 		return
 	}
-	w.committed, w.log = nil, append(w.log, nil)
-	w.offset++
-	w.newestReported, w.deleted = 0, w.offset // the group starts over
-	w.logf("committed: deleted")
-	if w.group != nil {
-		w.crash(false)
-		w.start()
+	h.committed, h.log = nil, append(h.log, nil)
+	h.offset++
+	h.newestReported, h.deleted = 0, h.offset // the group starts over
+	h.logf("committed: deleted")
+	if h.group != nil {
+		h.crash(false)
+		h.start()
 	}
-	w.deliver()
+	h.deliver()
 }
 
-func (w *harness) fail(err error) {
-	w.proposal = nil
-	w.apply(w.group.Failed(err, w.now))
+func (h *harness) fail(err error) {
+	h.proposal = nil
+	h.apply(h.group.Failed(err, h.now))
 }
 
 // deliver replays records on the group coordinator and delivers the responses that reflect nothing newer.
-func (w *harness) deliver() {
-	for !w.replayPaused && w.replayedN < len(w.log) {
-		if w.replayed = Replay(w.replayed, w.log[w.replayedN]...); w.log[w.replayedN] == nil {
-			w.replayed = nil
+func (h *harness) deliver() {
+	for !h.replayPaused && h.replayedN < len(h.log) {
+		if h.replayed = Replay(h.replayed, h.log[h.replayedN]...); h.log[h.replayedN] == nil {
+			h.replayed = nil
 		}
-		w.replayedN++
+		h.replayedN++
 	}
 	for {
-		i := slices.IndexFunc(w.answers, func(a Response) bool { return a.Offset <= int64(w.replayedN) })
+		i := slices.IndexFunc(h.answers, func(a Response) bool { return a.Offset <= int64(h.replayedN) })
 		if i < 0 {
 			return
 		}
-		a := w.answers[i]
-		w.answers = slices.Delete(w.answers, i, i+1)
-		c := w.calls[a.To]
+		a := h.answers[i]
+		h.answers = slices.Delete(h.answers, i, i+1)
+		c := h.calls[a.To]
 		if c == nil {
-			w.violation("request %d is answered, and nobody waits for it", a.To)
+			h.violation("request %d is answered, and nobody waits for it", a.To)
 			continue
 		}
-		delete(w.calls, a.To)
-		w.logf("%s", formatResponse(c, a))
-		if r, ok := a.Reply.(JoinReply); ok && a.Err == nil && a.Offset > w.deleted {
-			w.newestReported = max(w.newestReported, r.Generation)
+		delete(h.calls, a.To)
+		h.logf("%s", formatResponse(c, a))
+		if r, ok := a.Reply.(JoinReply); ok && a.Err == nil && a.Offset > h.deleted {
+			h.newestReported = max(h.newestReported, r.Generation)
 		}
 		if c.by != nil {
 			c.by.receive(c.request, a)
@@ -236,32 +236,32 @@ func (w *harness) deliver() {
 }
 
 // sleep lets time pass, and calls Tick whenever the group wants it.
-func (w *harness) sleep(d time.Duration) {
-	end := w.now.Add(d)
-	for !w.next.IsZero() && !w.next.After(end) {
-		if w.next.Before(w.now) {
-			w.violation("asks for a tick in the past")
+func (h *harness) sleep(d time.Duration) {
+	end := h.now.Add(d)
+	for !h.next.IsZero() && !h.next.After(end) {
+		if h.next.Before(h.now) {
+			h.violation("asks for a tick in the past")
 		}
-		w.now = w.next
-		before := w.next
-		n := len(w.transcript)
-		w.apply(w.group.Tick(w.now))
-		if w.next.Equal(before) && w.proposal == nil {
-			w.violation("a tick leads nowhere")
+		h.now = h.next
+		before := h.next
+		n := len(h.transcript)
+		h.apply(h.group.Tick(h.now))
+		if h.next.Equal(before) && h.proposal == nil {
+			h.violation("a tick leads nowhere")
 			break
 		}
-		if len(w.transcript) > n {
-			w.transcript[n] = fmt.Sprintf("after %v: %s", w.now.Sub(end.Add(-d)), w.transcript[n])
+		if len(h.transcript) > n {
+			h.transcript[n] = fmt.Sprintf("after %v: %s", h.now.Sub(end.Add(-d)), h.transcript[n])
 		}
 	}
-	w.now = end
+	h.now = end
 }
 
 // commitOffsets commits offsets at the group coordinator.
-func (w *harness) commitOffsets(c Committer) error {
-	err := CheckCommit(w.replayed, c)
-	if err == nil && c.Generation >= 0 && c.Generation < w.newestReported {
-		w.violation("a commit of generation %d is accepted, and generation %d is at work", c.Generation, w.newestReported)
+func (h *harness) commitOffsets(c Committer) error {
+	err := CheckCommit(h.replayed, c)
+	if err == nil && c.Generation >= 0 && c.Generation < h.newestReported {
+		h.violation("a commit of generation %d is accepted, and generation %d is at work", c.Generation, h.newestReported)
 	}
 	return err
 }

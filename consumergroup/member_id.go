@@ -14,11 +14,11 @@ type LogicalTime struct {
 }
 
 // Next returns the moment of the broker's next request.
-func (m LogicalTime) Next(replayed int64) LogicalTime {
-	if replayed > m.Replayed {
+func (t LogicalTime) Next(replayed int64) LogicalTime {
+	if replayed > t.Replayed {
 		return LogicalTime{Replayed: replayed}
 	}
-	return LogicalTime{m.Replayed, m.Number + 1}
+	return LogicalTime{t.Replayed, t.Number + 1}
 }
 
 // NewMemberID returns the id for a new member: as in Kafka, the member's name and a UUID. Half of the

@@ -109,63 +109,63 @@ type MembersRemoved struct {
 	Why     Reason
 }
 
-// Replay returns the group metadata after some changes; f itself does not change. A change that contradicts
-// f, which only happens if a disk returns wrong data, has no effect.
-func Replay(f *Metadata, changes ...Record) *Metadata { return replay(f, nil, changes) }
+// Replay returns the group metadata after some changes; md itself does not change. A change that contradicts
+// md, which only happens if a disk returns wrong data, has no effect.
+func Replay(md *Metadata, changes ...Record) *Metadata { return replay(md, nil, changes) }
 
-// ReplayInPlace is [Replay] for a caller that shares neither f nor the changes. It may modify them, which saves a copy
+// ReplayInPlace is [Replay] for a caller that shares neither md nor the changes. It may modify them, which saves a copy
 // of all members.
-func ReplayInPlace(f *Metadata, changes ...Record) *Metadata {
-	if !f.serverSide() {
-		return Replay(f, changes...)
+func ReplayInPlace(md *Metadata, changes ...Record) *Metadata {
+	if !md.serverSide() {
+		return Replay(md, changes...)
 	}
-	return replay(f, f, changes)
+	return replay(md, md, changes)
 }
 
-// replay applies changes to f. edited is the metadata of a server-side group that it may modify, or nil.
-func replay(f, edited *Metadata, changes []Record) *Metadata {
+// replay applies changes to md. edited is the metadata of a server-side group that it may modify, or nil.
+func replay(md, edited *Metadata, changes []Record) *Metadata {
 	for _, c := range changes {
 		_, whole := c.(GenerationFormed)
-		if whole || !f.serverSide() {
-			f = c.replay(f)
+		if whole || !md.serverSide() {
+			md = c.replay(md)
 		} else if c, ok := c.(serverRecord); ok {
-			if f != edited {
-				edited = mutableCopy(f)
+			if md != edited {
+				edited = mutableCopy(md)
 			}
-			f = edited
-			c.edit(f)
+			md = edited
+			c.edit(md)
 		}
 	}
 	if edited != nil {
 		edited.deriveState()
 	}
-	return f
+	return md
 }
 
-// SnapshotRecords returns a snapshot of f: the records that rebuild it from nothing.
-func SnapshotRecords(f *Metadata) []Record {
-	if f == nil {
+// SnapshotRecords returns a snapshot of md: the records that rebuild it from nothing.
+func SnapshotRecords(md *Metadata) []Record {
+	if md == nil {
 		return nil
 	}
-	return []Record{GenerationFormed{*f}}
+	return []Record{GenerationFormed{*md}}
 }
 
-func (c GenerationFormed) replay(*Metadata) *Metadata { return &c.Facts }
+func (r GenerationFormed) replay(*Metadata) *Metadata { return &r.Facts }
 
-func (c RebalanceStarted) replay(f *Metadata) *Metadata {
-	next := mutableCopy(f)
-	next.State, next.ProtocolType = PreparingRebalance, c.ProtocolType
+func (r RebalanceStarted) replay(md *Metadata) *Metadata {
+	next := mutableCopy(md)
+	next.State, next.ProtocolType = PreparingRebalance, r.ProtocolType
 	return next
 }
 
-func (c AssignmentStored) replay(f *Metadata) *Metadata {
-	next := mutableCopy(f)
+func (r AssignmentStored) replay(md *Metadata) *Metadata {
+	next := mutableCopy(md)
 	if next.State != CompletingRebalance {
-		return f
+		return md
 	}
 	next.State = Stable
-	given := make(map[string]string, len(c.Assignments))
-	for _, a := range c.Assignments {
+	given := make(map[string]string, len(r.Assignments))
+	for _, a := range r.Assignments {
 		given[a.Member] = a.Bytes
 	}
 	for i := range next.Members {
@@ -174,43 +174,43 @@ func (c AssignmentStored) replay(f *Metadata) *Metadata {
 	return next
 }
 
-func (c StaticMemberReplaced) replay(f *Metadata) *Metadata {
-	next := mutableCopy(f)
-	i := next.find(c.Old)
+func (r StaticMemberReplaced) replay(md *Metadata) *Metadata {
+	next := mutableCopy(md)
+	i := next.find(r.Old)
 	if i < 0 {
-		return f
+		return md
 	}
-	next.Members[i] = c.New
-	if next.Leader == c.Old {
-		next.Leader = c.New.ID
+	next.Members[i] = r.New
+	if next.Leader == r.Old {
+		next.Leader = r.New.ID
 	}
 	return next
 }
 
-func (c MembersRemoved) replay(f *Metadata) *Metadata {
-	next := mutableCopy(f)
+func (r MembersRemoved) replay(md *Metadata) *Metadata {
+	next := mutableCopy(md)
 	if len(next.Members) == 0 {
-		return f
+		return md
 	}
-	next.Members = slices.DeleteFunc(next.Members, func(m Member) bool { return slices.Contains(c.Members, m.ID) })
-	next.Leader = c.Leader
+	next.Members = slices.DeleteFunc(next.Members, func(m Member) bool { return slices.Contains(r.Members, m.ID) })
+	next.Leader = r.Leader
 	return next
 }
 
-// mutableCopy returns a copy of the group metadata that may be modified. If f is nil, it returns an empty group.
-func mutableCopy(f *Metadata) *Metadata {
-	if f == nil {
+// mutableCopy returns a copy of the group metadata that may be modified. If md is nil, it returns an empty group.
+func mutableCopy(md *Metadata) *Metadata {
+	if md == nil {
 		return &Metadata{}
 	}
-	next := *f
-	next.Members = slices.Clone(f.Members)
+	next := *md
+	next.Members = slices.Clone(md.Members)
 	return &next
 }
 
 // SessionTimeout returns the session timeout of a member of the group, 0 if there is no such member.
-func SessionTimeout(f *Metadata, member string) time.Duration {
-	if i := f.find(member); i >= 0 {
-		return f.Members[i].SessionTimeout
+func SessionTimeout(md *Metadata, member string) time.Duration {
+	if i := md.find(member); i >= 0 {
+		return md.Members[i].SessionTimeout
 	}
 	return 0
 }
@@ -219,31 +219,31 @@ func SessionTimeout(f *Metadata, member string) time.Duration {
 // coordinator has confirmed the membership without the active coordinator. It is the session timeout, or the
 // rebalance timeout if that is shorter, because a rebalance may have begun, and a member revokes its partitions
 // when it rejoins. It is 0 if there is no such member.
-func LeaseDuration(f *Metadata, member string) time.Duration {
-	i := f.find(member)
+func LeaseDuration(md *Metadata, member string) time.Duration {
+	i := md.find(member)
 	if i < 0 {
 		return 0
 	}
-	if m := &f.Members[i]; m.ServerSide != nil && !m.isClassic() && len(m.ServerSide.Revoking) == 0 {
+	if m := &md.Members[i]; m.ServerSide != nil && !m.isClassic() && len(m.ServerSide.Revoking) == 0 {
 		return m.SessionTimeout // Its rebalance timeout cannot begin without a request of its own.
 	}
-	return min(f.Members[i].SessionTimeout, f.Members[i].RebalanceTimeout)
+	return min(md.Members[i].SessionTimeout, md.Members[i].RebalanceTimeout)
 }
 
 // KnowsGeneration reports whether a member certainly knows the group's current generation. A dynamic
 // member does, because it joined it. A static one may be in a generation without knowing it.
-func KnowsGeneration(f *Metadata, member string) bool {
-	i := f.find(member)
-	return i >= 0 && f.Members[i].Instance == "" && f.State != PreparingRebalance
+func KnowsGeneration(md *Metadata, member string) bool {
+	i := md.find(member)
+	return i >= 0 && md.Members[i].Instance == "" && md.State != PreparingRebalance
 }
 
 // find returns the index of a member, -1 if there is none with that id.
-func (f *Metadata) find(id string) int {
-	if f == nil {
+func (md *Metadata) find(id string) int {
+	if md == nil {
 		return -1
 	}
-	for i := range f.Members {
-		if f.Members[i].ID == id {
+	for i := range md.Members {
+		if md.Members[i].ID == id {
 			return i
 		}
 	}

@@ -24,8 +24,8 @@ const (
 // recordsVersion is the first byte of every encoded list of group metadata records.
 const recordsVersion = 1
 
-func (c GenerationFormed) tag() byte {
-	if c.Type != ClassicGroup {
+func (r GenerationFormed) tag() byte {
+	if r.Type != ClassicGroup {
 		return tagServerGroup
 	}
 	return tagFormed
@@ -44,9 +44,9 @@ func AppendRecords(dst []byte, records []Record) []byte {
 	e := metadata.Encoder{Buf: dst}
 	e.Byte(recordsVersion)
 	e.Len(len(records))
-	for _, f := range records {
-		e.Byte(f.tag())
-		encodeRecord(&e, f)
+	for _, r := range records {
+		e.Byte(r.tag())
+		encodeRecord(&e, r)
 	}
 	return e.Buf
 }
@@ -72,45 +72,45 @@ func MetadataAt(im *metadata.Image, group string) (*Metadata, error) {
 	if !ok {
 		return nil, nil
 	}
-	f, err := MetadataOf(g)
+	md, err := MetadataOf(g)
 	if err != nil {
 		return nil, fmt.Errorf("group %q: %w", group, err)
 	}
-	return f, nil
+	return md, nil
 }
 
-func encodeRecord(e *metadata.Encoder, f Record) {
-	switch f := f.(type) {
+func encodeRecord(e *metadata.Encoder, r Record) {
+	switch r := r.(type) {
 	case GenerationFormed:
-		if f.Type != ClassicGroup {
-			encodeServerGroup(e, &f.Facts)
+		if r.Type != ClassicGroup {
+			encodeServerGroup(e, &r.Facts)
 			return
 		}
-		e.Byte(byte(f.State))
-		e.Int(int64(f.Generation))
-		e.String(f.ProtocolType)
-		e.String(f.Protocol)
-		e.String(f.Leader)
-		e.Int(f.Since)
-		encodeList(e, f.Members, encodeMember)
+		e.Byte(byte(r.State))
+		e.Int(int64(r.Generation))
+		e.String(r.ProtocolType)
+		e.String(r.Protocol)
+		e.String(r.Leader)
+		e.Int(r.Since)
+		encodeList(e, r.Members, encodeMember)
 	case RebalanceStarted:
-		e.String(f.ProtocolType)
-		e.Byte(byte(f.Why))
-		e.String(f.Member)
+		e.String(r.ProtocolType)
+		e.Byte(byte(r.Why))
+		e.String(r.Member)
 	case AssignmentStored:
-		encodeList(e, f.Assignments, func(e *metadata.Encoder, a Assignment) {
+		encodeList(e, r.Assignments, func(e *metadata.Encoder, a Assignment) {
 			e.String(a.Member)
 			encodeOpaque(e, a.Bytes)
 		})
 	case StaticMemberReplaced:
-		e.String(f.Old)
-		encodeMember(e, f.New)
+		e.String(r.Old)
+		encodeMember(e, r.New)
 	case MembersRemoved:
-		encodeList(e, f.Members, (*metadata.Encoder).String)
-		e.String(f.Leader)
-		e.Byte(byte(f.Why))
+		encodeList(e, r.Members, (*metadata.Encoder).String)
+		e.String(r.Leader)
+		e.Byte(byte(r.Why))
 	default:
-		encodeServerRecord(e, f)
+		encodeServerRecord(e, r)
 	}
 }
 

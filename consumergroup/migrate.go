@@ -16,17 +16,17 @@ const firstGroupEpoch = 1
 
 // emptyServerGroup returns the metadata of a new server-side group.
 func emptyServerGroup(t Type, config metadata.GroupConfig) *Metadata {
-	f := &Metadata{Type: t, ProtocolType: t.String(), Generation: firstGroupEpoch, AssignmentEpoch: firstGroupEpoch}
-	f.Protocol = f.PreferredAssignor(config)
-	return f
+	md := &Metadata{Type: t, ProtocolType: t.String(), Generation: firstGroupEpoch, AssignmentEpoch: firstGroupEpoch}
+	md.Protocol = md.PreferredAssignor(config)
+	return md
 }
 
 // asConsumerGroup returns the consumer group that the classic group would become. Its members keep their ids and
 // partitions, and their generation becomes their epoch. Members that wait for their first generation are left out.
 func (g *classicGroup) asConsumerGroup() (*Metadata, error) {
-	f := emptyServerGroup(ConsumerGroup, g.cluster.Config)
+	md := emptyServerGroup(ConsumerGroup, g.cluster.Config)
 	if len(g.members) == 0 {
-		return f, nil
+		return md, nil
 	}
 	refuse := func(why string) (*Metadata, error) {
 		return nil, fmt.Errorf("the classic group cannot become a consumer group, because %s: %w", why, metadata.ErrGroupIDNotFound)
@@ -37,7 +37,7 @@ func (g *classicGroup) asConsumerGroup() (*Metadata, error) {
 	case g.protocolType != ConsumerProtocolType:
 		return refuse(fmt.Sprintf("its protocol type is %q", g.protocolType))
 	}
-	f.Generation, f.AssignmentEpoch = g.generation, g.generation
+	md.Generation, md.AssignmentEpoch = g.generation, g.generation
 	var claims [][]Partition
 	for _, old := range g.members {
 		if !old.committed {
@@ -56,17 +56,17 @@ func (g *classicGroup) asConsumerGroup() (*Metadata, error) {
 		for _, t := range a.Topics {
 			m.ServerSide.Assigned = appendNamed(m.ServerSide.Assigned, t.Topic, t.Partitions, g.cluster.Image)
 		}
-		f.Members, claims = append(f.Members, m), append(claims, claimed)
+		md.Members, claims = append(md.Members, m), append(claims, claimed)
 	}
-	g.settleOwners(f, claims)
-	f.topics = g.cluster.resolveTopics(f.Members, subscribedTopics{})
-	return f, nil
+	g.settleOwners(md, claims)
+	md.topics = g.cluster.resolveTopics(md.Members, subscribedTopics{})
+	return md, nil
 }
 
 // settleOwners gives each partition of a converted group at most one owner. A cooperative member may still consume
 // partitions that it claimed in its Join and was not assigned. It keeps them if the generation has no assignment yet,
 // and otherwise it is revoking them.
-func (g *classicGroup) settleOwners(f *Metadata, claims [][]Partition) {
+func (g *classicGroup) settleOwners(md *Metadata, claims [][]Partition) {
 	owned := map[metadata.TopicIDPartition]bool{}
 	take := func(list []Partition) (taken []Partition) {
 		for _, p := range list {
@@ -77,10 +77,10 @@ func (g *classicGroup) settleOwners(f *Metadata, claims [][]Partition) {
 		}
 		return merge(nil, taken)
 	}
-	for _, m := range f.Members {
+	for _, m := range md.Members {
 		m.ServerSide.Assigned = take(m.ServerSide.Assigned)
 	}
-	for i, m := range f.Members {
+	for i, m := range md.Members {
 		s := m.ServerSide
 		if g.byID[m.ID].Assignment == "" {
 			s.Assigned = take(claims[i])
@@ -127,12 +127,12 @@ func (g *consumerGroup) mayDowngrade() bool {
 // group, and reports whether all members were reconciled. If not, the caller must begin a rebalance.
 func (g *consumerGroup) downgrade() (_ *classicGroup, stable bool) {
 	g.deriveState()
-	f := &Metadata{State: Stable, Generation: g.Generation, ProtocolType: ConsumerProtocolType, Leader: g.Members[0].ID, Since: g.realNow()}
+	md := &Metadata{State: Stable, Generation: g.Generation, ProtocolType: ConsumerProtocolType, Leader: g.Members[0].ID, Since: g.realNow()}
 	for _, m := range g.Members {
 		m.Assignment, m.ServerSide = classicAssignment(&m, m.ServerSide.Assigned), nil
-		f.Members = append(f.Members, m)
+		md.Members = append(md.Members, m)
 	}
-	classic := newClassicGroup(g.core, f)
+	classic := newClassicGroup(g.core, md)
 	g.current, classic.protocol = classic, classic.chooseProtocol()
 	g.record(classic.formedRecord())
 	return classic, g.State == Stable

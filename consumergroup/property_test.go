@@ -92,8 +92,8 @@ func (s script) play() (w *harness, transcript []string, wrong error) {
 	return w, transcript, wrong
 }
 
-func (w *harness) applyEvent(e scriptEvent) {
-	c := w.clients[e.who]
+func (h *harness) applyEvent(e scriptEvent) {
+	c := h.clients[e.who]
 	switch e.what {
 	case "act":
 		c.act()
@@ -102,7 +102,7 @@ func (w *harness) applyEvent(e scriptEvent) {
 			c.heartbeat()
 		}
 	case "sleep":
-		w.sleep(e.long)
+		h.sleep(e.long)
 	case "commit":
 		c.commit()
 	case "rejoin":
@@ -124,52 +124,52 @@ func (w *harness) applyEvent(e scriptEvent) {
 			c.sendStaleJoin()
 		}
 	case "delete":
-		w.delete()
+		h.delete()
 	case "simple":
-		_ = w.commitOffsets(Committer{Generation: -1})
+		_ = h.commitOffsets(Committer{Generation: -1})
 	default:
-		w.injectFault(e)
+		h.injectFault(e)
 	}
 }
 
 // injectFault applies an event that concerns the cluster.
-func (w *harness) injectFault(e scriptEvent) {
-	w.faultInjected = true
+func (h *harness) injectFault(e scriptEvent) {
+	h.faultInjected = true
 	switch e.what {
 	case "slow":
-		w.slow = true
+		h.slow = true
 	case "entry":
-		if w.proposal != nil {
-			w.commit()
+		if h.proposal != nil {
+			h.commit()
 		}
 	case "failed":
-		if w.proposal != nil {
-			w.fail(metadata.ErrCoordinatorNotAvailable)
+		if h.proposal != nil {
+			h.fail(metadata.ErrCoordinatorNotAvailable)
 		}
 	case "crash", "crash-committed":
-		if w.group != nil {
-			w.crash(e.what != "crash")
+		if h.group != nil {
+			h.crash(e.what != "crash")
 		}
 	case "start":
-		if w.group == nil {
-			w.start()
+		if h.group == nil {
+			h.start()
 		}
 	case "deaf":
-		w.replayPaused = true
+		h.replayPaused = true
 	case "hear":
-		w.replayPaused = false
-		w.deliver()
+		h.replayPaused = false
+		h.deliver()
 	case "silent":
-		if w.group != nil {
-			w.group.Freeze(w.now.Add(-e.long))
+		if h.group != nil {
+			h.group.Freeze(h.now.Add(-e.long))
 		}
 	case "heard":
-		if w.group != nil {
-			w.apply(w.group.Thaw(w.now))
+		if h.group != nil {
+			h.apply(h.group.Thaw(h.now))
 		}
 	case "moved":
-		if w.group != nil {
-			w.apply(w.group.Moved(w.now))
+		if h.group != nil {
+			h.apply(h.group.Moved(h.now))
 		}
 	}
 }
@@ -191,33 +191,33 @@ func (c *client) act() {
 
 // heal ends all faults and lets all clients work for half a second. Of two processes with the
 // same instance only the first one lives on.
-func (w *harness) heal(static int) {
-	if w.group == nil {
-		w.start()
+func (h *harness) heal(static int) {
+	if h.group == nil {
+		h.start()
 	}
-	w.slow, w.replayPaused = false, false
-	if w.proposal != nil {
-		w.commit()
+	h.slow, h.replayPaused = false, false
+	if h.proposal != nil {
+		h.commit()
 	}
-	w.apply(w.group.Thaw(w.now))
-	for i, c := range w.clients {
+	h.apply(h.group.Thaw(h.now))
+	for i, c := range h.clients {
 		if i >= 2 && i < static {
 			c.restart()
 			continue
 		}
 		c.act()
 	}
-	w.sleep(500 * time.Millisecond)
+	h.sleep(500 * time.Millisecond)
 }
 
 // checkHealed returns an error if anything is not as it should be after everything has healed.
-func (w *harness) checkHealed(s script) error {
-	f := w.committed
+func (h *harness) checkHealed(s script) error {
+	f := h.committed
 	if f == nil || f.State != Stable {
-		return fmt.Errorf("the group is not stable: %v", formatMetadata(w.committed))
+		return fmt.Errorf("the group is not stable: %v", formatMetadata(h.committed))
 	}
 	owned := 0
-	for _, c := range w.clients {
+	for _, c := range h.clients {
 		owned += len(c.owned)
 		if c.phase == working && (f.find(c.id) < 0 || c.generation != f.Generation) {
 			return fmt.Errorf("%s works, and is no member", c.name)

@@ -9,14 +9,14 @@ import (
 )
 
 // checkServerSideCommit is CheckCommitOf for a server-side group.
-func checkServerSideCommit(f *Metadata, c Committer, partitions []metadata.TopicIDPartition) error {
+func checkServerSideCommit(md *Metadata, c Committer, partitions []metadata.TopicIDPartition) error {
 	switch {
-	case f.Type == ShareGroup:
+	case md.Type == ShareGroup:
 		return fmt.Errorf("a share group has no committed offsets: %w", metadata.ErrGroupIDNotFound)
-	case c.Generation < 0 && (f.State == Empty || c.Transactional && c.MemberID == "" && c.Instance == ""):
+	case c.Generation < 0 && (md.State == Empty || c.Transactional && c.MemberID == "" && c.Instance == ""):
 		return nil
 	}
-	m, ok := f.Member(c.MemberID)
+	m, ok := md.Member(c.MemberID)
 	switch {
 	case !ok && !guard.MembersOnly.Holds():
 		return nil
@@ -49,11 +49,11 @@ func staleEpoch(m *Member, named int32) error {
 
 // CheckOffsetFetch checks the member that asks a consumer group for its committed offsets. Other groups accept every
 // request. Errors: ErrUnknownMemberID, ErrStaleMemberEpoch, and ErrIllegalGeneration for a classic member.
-func CheckOffsetFetch(f *Metadata, memberID string, epoch int32) error {
-	if f == nil || f.Type != ConsumerGroup {
+func CheckOffsetFetch(md *Metadata, memberID string, epoch int32) error {
+	if md == nil || md.Type != ConsumerGroup {
 		return nil
 	}
-	m, ok := f.Member(memberID)
+	m, ok := md.Member(memberID)
 	switch {
 	case !ok:
 		return fmt.Errorf("%q: %w", memberID, metadata.ErrUnknownMemberID)

@@ -8,13 +8,13 @@ import (
 
 // This file encodes the records of server-side groups. metadata_codec.go has the tags.
 
-func encodeServerGroup(e *metadata.Encoder, f *Metadata) {
-	e.Byte(byte(f.Type))
-	e.Int(int64(f.Generation))
-	e.Int(int64(f.AssignmentEpoch))
-	e.String(f.Protocol)
-	encodeTopics(e, f.topics)
-	encodeList(e, f.Members, encodeServerMember)
+func encodeServerGroup(e *metadata.Encoder, md *Metadata) {
+	e.Byte(byte(md.Type))
+	e.Int(int64(md.Generation))
+	e.Int(int64(md.AssignmentEpoch))
+	e.String(md.Protocol)
+	encodeTopics(e, md.topics)
+	encodeList(e, md.Members, encodeServerMember)
 }
 
 func decodeServerGroup(d *metadata.Decoder) Metadata {
@@ -23,12 +23,12 @@ func decodeServerGroup(d *metadata.Decoder) Metadata {
 		d.Fail("invalid group type %d", t)
 		return Metadata{}
 	}
-	f := Metadata{
+	md := Metadata{
 		Type: t, ProtocolType: t.String(), Generation: d.Int32(), AssignmentEpoch: d.Int32(), Protocol: d.String(),
 		topics: decodeTopics(d), Members: metadata.DecodeList(d, 18, decodeServerMember),
 	}
-	f.deriveState()
-	return f
+	md.deriveState()
+	return md
 }
 
 func encodeServerMember(e *metadata.Encoder, m Member) {

@@ -64,12 +64,12 @@ type session struct {
 }
 
 // newServerProtocol continues a server-side group from its metadata, with a full session for every member.
-func newServerProtocol(c *core, f *Metadata) serverProtocol {
-	s := serverGroup{core: c, Metadata: mutableCopy(f), sessions: make([]session, len(f.Members)), topicsVersion: -1}
-	for i := range f.Members {
-		s.sessions[i].deadline = c.now.Add(f.Members[i].SessionTimeout)
+func newServerProtocol(c *core, md *Metadata) serverProtocol {
+	s := serverGroup{core: c, Metadata: mutableCopy(md), sessions: make([]session, len(md.Members)), topicsVersion: -1}
+	for i := range md.Members {
+		s.sessions[i].deadline = c.now.Add(md.Members[i].SessionTimeout)
 	}
-	if f.Type == ShareGroup {
+	if md.Type == ShareGroup {
 		return &shareGroup{s}
 	}
 	return newConsumerGroup(s)

@@ -88,12 +88,12 @@ func (g *Group) protocolFor(r MemberHeartbeat) (serverProtocol, error) {
 		}
 	case *classicGroup:
 		if r.Type == ConsumerGroup && r.Epoch == 0 {
-			f, err := p.asConsumerGroup()
+			md, err := p.asConsumerGroup()
 			if err != nil {
 				return nil, err
 			}
-			converted := newServerProtocol(&g.core, f)
-			converted.server().tooLarge = checkServerSize(f.Type, f.Members, f.topics)
+			converted := newServerProtocol(&g.core, md)
+			converted.server().tooLarge = checkServerSize(md.Type, md.Members, md.topics)
 			return converted, nil
 		}
 	}
@@ -102,38 +102,38 @@ func (g *Group) protocolFor(r MemberHeartbeat) (serverProtocol, error) {
 
 // findSender returns the index of the member that a heartbeat comes from, or whose place it takes. It returns -1 for a
 // new member.
-func (f *Metadata) findSender(r MemberHeartbeat, config metadata.GroupConfig) (int, error) {
-	at := f.find(r.MemberID)
+func (md *Metadata) findSender(r MemberHeartbeat, config metadata.GroupConfig) (int, error) {
+	at := md.find(r.MemberID)
 	if r.Epoch != 0 {
-		if err := checkMember(f, r.MemberID, r.Instance); err != nil {
+		if err := checkMember(md, r.MemberID, r.Instance); err != nil {
 			return -1, err
 		}
 		if r.Epoch < 0 || r.RenewOnly {
 			return at, nil
 		}
-		return at, f.checkEpoch(&f.Members[at], r)
+		return at, md.checkEpoch(&md.Members[at], r)
 	}
-	if holder := f.instance(r.Instance); r.Instance != "" && holder != "" && holder != r.MemberID {
-		old := f.find(holder)
-		if m := &f.Members[old]; at >= 0 || m.ServerSide.Epoch != StaticLeaveEpoch && !m.isClassic() && guard.OneInstance.Holds() {
+	if holder := md.instance(r.Instance); r.Instance != "" && holder != "" && holder != r.MemberID {
+		old := md.find(holder)
+		if m := &md.Members[old]; at >= 0 || m.ServerSide.Epoch != StaticLeaveEpoch && !m.isClassic() && guard.OneInstance.Holds() {
 			return -1, fmt.Errorf("instance %q belongs to %q: %w", r.Instance, holder, metadata.ErrUnreleasedInstanceID)
 		}
 		return old, nil
 	}
-	return at, f.checkRoom(at, config)
+	return at, md.checkRoom(at, config)
 }
 
 // checkRoom returns an error if the member at an index is new, and the group is full.
-func (f *Metadata) checkRoom(at int, config metadata.GroupConfig) error {
-	if limit := membershipConfig(f.Type, config).MaxSize; at < 0 && len(f.Members) >= limit {
-		return fmt.Errorf("it has %d members, and group.%v.max.size is %d: %w", len(f.Members), f.Type, limit, metadata.ErrGroupMaxSizeReached)
+func (md *Metadata) checkRoom(at int, config metadata.GroupConfig) error {
+	if limit := membershipConfig(md.Type, config).MaxSize; at < 0 && len(md.Members) >= limit {
+		return fmt.Errorf("it has %d members, and group.%v.max.size is %d: %w", len(md.Members), md.Type, limit, metadata.ErrGroupMaxSizeReached)
 	}
 	return nil
 }
 
 // checkEpoch accepts a member's epoch. It also accepts the previous one if the member claims nothing that it has lost,
 // because then only the response that raised the epoch has gone missing.
-func (f *Metadata) checkEpoch(m *Member, r MemberHeartbeat) error {
+func (md *Metadata) checkEpoch(m *Member, r MemberHeartbeat) error {
 	s := m.ServerSide
 	if r.Epoch == s.Epoch || !guard.MemberEpoch.Holds() {
 		return nil
@@ -143,7 +143,7 @@ func (f *Metadata) checkEpoch(m *Member, r MemberHeartbeat) error {
 		for _, p := range s.Assigned {
 			delete(claims, p.TopicIDPartition)
 		}
-		if f.Type == ShareGroup || claims != nil && len(claims) == 0 {
+		if md.Type == ShareGroup || claims != nil && len(claims) == 0 {
 			return nil
 		}
 	}
@@ -151,11 +151,11 @@ func (f *Metadata) checkEpoch(m *Member, r MemberHeartbeat) error {
 }
 
 // memberAt returns a copy of a member that may be changed, or a new member for the index -1.
-func (f *Metadata) memberAt(at int) Member {
+func (md *Metadata) memberAt(at int) Member {
 	if at < 0 {
 		return Member{ServerSide: &ServerSideMember{}}
 	}
-	m := f.Members[at]
+	m := md.Members[at]
 	m.ServerSide = new(*m.ServerSide)
 	return m
 }
@@ -257,17 +257,17 @@ func (s *serverGroup) leaveForNow(at int) {
 
 // OnlyRenews reports whether a heartbeat would succeed and change nothing but the member's session, judging by the
 // group metadata that the group coordinator has replayed.
-func OnlyRenews(f *Metadata, r MemberHeartbeat, config metadata.GroupConfig) bool {
-	if !f.serverSide() || f.Type != r.Type || f.Generation != f.AssignmentEpoch || r.Epoch <= 0 || checkMember(f, r.MemberID, r.Instance) != nil {
+func OnlyRenews(md *Metadata, r MemberHeartbeat, config metadata.GroupConfig) bool {
+	if !md.serverSide() || md.Type != r.Type || md.Generation != md.AssignmentEpoch || r.Epoch <= 0 || checkMember(md, r.MemberID, r.Instance) != nil {
 		return false
 	}
-	at := f.find(r.MemberID)
-	m := r.update(f.memberAt(at), membershipConfig(f.Type, config))
+	at := md.find(r.MemberID)
+	m := r.update(md.memberAt(at), membershipConfig(md.Type, config))
 	if r.Epoch != m.ServerSide.Epoch {
 		return false
 	}
-	if !f.reconciled(m.ServerSide) {
-		*m.ServerSide = f.reconcile(m.ID, *m.ServerSide, reported(r.Owned))
+	if !md.reconciled(m.ServerSide) {
+		*m.ServerSide = md.reconcile(m.ID, *m.ServerSide, reported(r.Owned))
 	}
-	return sameMember(&f.Members[at], &m)
+	return sameMember(&md.Members[at], &m)
 }

@@ -91,31 +91,31 @@ func contains(list []Partition, p Partition) bool {
 func (m *Member) isClassic() bool { return len(m.Protocols) > 0 }
 
 // reconciled reports whether a member has exactly its part of the group's newest target.
-func (f *Metadata) reconciled(m *ServerSideMember) bool {
-	return m.Epoch == f.AssignmentEpoch && len(m.Revoking) == 0 && !m.unreleased
+func (md *Metadata) reconciled(m *ServerSideMember) bool {
+	return m.Epoch == md.AssignmentEpoch && len(m.Revoking) == 0 && !m.unreleased
 }
 
 // deriveState sets the state of a server-side group, which follows from the rest of its metadata.
-func (f *Metadata) deriveState() {
+func (md *Metadata) deriveState() {
 	switch {
-	case len(f.Members) == 0:
-		f.State = Empty
-	case f.Type == ShareGroup:
-		f.State = Stable
-	case f.Generation > f.AssignmentEpoch:
-		f.State = Assigning
-	case slices.ContainsFunc(f.Members, func(m Member) bool { return !f.reconciled(m.ServerSide) }):
-		f.State = Reconciling
+	case len(md.Members) == 0:
+		md.State = Empty
+	case md.Type == ShareGroup:
+		md.State = Stable
+	case md.Generation > md.AssignmentEpoch:
+		md.State = Assigning
+	case slices.ContainsFunc(md.Members, func(m Member) bool { return !md.reconciled(m.ServerSide) }):
+		md.State = Reconciling
 	default:
-		f.State = Stable
+		md.State = Stable
 	}
 }
 
 // A serverRecord is a record that can change a server-side group in place, which is much cheaper than a copy of a
-// large group for each record. f must be a mutableCopy.
+// large group for each record. md must be a mutableCopy.
 type serverRecord interface {
 	Record
-	edit(f *Metadata)
+	edit(md *Metadata)
 }
 
 // MemberStored records a member of a server-side group that is new or has changed. Replaces is the id of the static
@@ -146,26 +146,26 @@ type memberTarget struct {
 	target []Partition
 }
 
-func (c MemberStored) edit(f *Metadata) {
-	if i := f.find(cmp.Or(c.Replaces, c.Member.ID)); i >= 0 {
-		f.Members[i] = c.Member
+func (r MemberStored) edit(md *Metadata) {
+	if i := md.find(cmp.Or(r.Replaces, r.Member.ID)); i >= 0 {
+		md.Members[i] = r.Member
 	} else {
-		f.Members = append(f.Members, c.Member)
+		md.Members = append(md.Members, r.Member)
 	}
 }
 
-func (c EpochRaised) edit(f *Metadata) {
-	f.Generation = c.Epoch
-	if c.topics != nil {
-		f.topics = *c.topics
+func (r EpochRaised) edit(md *Metadata) {
+	md.Generation = r.Epoch
+	if r.topics != nil {
+		md.topics = *r.topics
 	}
 }
 
-func (c TargetAssigned) edit(f *Metadata) {
-	f.AssignmentEpoch, f.Protocol = c.Epoch, c.Assignor
-	changed := c.changed
-	for i := 0; i < len(f.Members) && len(changed) > 0; i++ {
-		if m := &f.Members[i]; m.ID == changed[0].id {
+func (r TargetAssigned) edit(md *Metadata) {
+	md.AssignmentEpoch, md.Protocol = r.Epoch, r.Assignor
+	changed := r.changed
+	for i := 0; i < len(md.Members) && len(changed) > 0; i++ {
+		if m := &md.Members[i]; m.ID == changed[0].id {
 			next := *m.ServerSide
 			next.Target = changed[0].target
 			m.ServerSide, changed = &next, changed[1:]
@@ -173,22 +173,22 @@ func (c TargetAssigned) edit(f *Metadata) {
 	}
 }
 
-func (c MembersRemoved) edit(f *Metadata) {
-	f.Members = slices.DeleteFunc(f.Members, func(m Member) bool { return slices.Contains(c.Members, m.ID) })
+func (r MembersRemoved) edit(md *Metadata) {
+	md.Members = slices.DeleteFunc(md.Members, func(m Member) bool { return slices.Contains(r.Members, m.ID) })
 }
 
 // Replay edits a server-side group itself. These records have no effect on any other.
-func (MemberStored) replay(f *Metadata) *Metadata   { return f }
-func (EpochRaised) replay(f *Metadata) *Metadata    { return f }
-func (TargetAssigned) replay(f *Metadata) *Metadata { return f }
+func (MemberStored) replay(md *Metadata) *Metadata   { return md }
+func (EpochRaised) replay(md *Metadata) *Metadata    { return md }
+func (TargetAssigned) replay(md *Metadata) *Metadata { return md }
 
 // serverSide reports whether the group exists and is a consumer group or a share group.
-func (f *Metadata) serverSide() bool { return f != nil && f.Type != ClassicGroup }
+func (md *Metadata) serverSide() bool { return md != nil && md.Type != ClassicGroup }
 
-// Member returns the member with that id. f may be nil.
-func (f *Metadata) Member(id string) (Member, bool) {
-	if i := f.find(id); i >= 0 {
-		return f.Members[i], true
+// Member returns the member with that id. md may be nil.
+func (md *Metadata) Member(id string) (Member, bool) {
+	if i := md.find(id); i >= 0 {
+		return md.Members[i], true
 	}
 	return Member{}, false
 }

@@ -32,9 +32,9 @@ func (r reportedPartitions) mayOwnAny(list []Partition) bool {
 // reconcile returns a member's state after one step toward its target. A member first revokes what it must give up,
 // and stays at its epoch until it has confirmed that. Then it moves to the assignment epoch, and takes the partitions
 // of its target as they become free. A member of a share group takes its target at once.
-func (f *Metadata) reconcile(id string, m ServerSideMember, owned reportedPartitions) ServerSideMember {
-	exclusive := f.Type != ShareGroup
-	subscribed := func(p Partition) bool { return f.topics.includes(&m, p) }
+func (md *Metadata) reconcile(id string, m ServerSideMember, owned reportedPartitions) ServerSideMember {
+	exclusive := md.Type != ShareGroup
+	subscribed := func(p Partition) bool { return md.topics.includes(&m, p) }
 	if exclusive && owned.mayOwnAny(m.Revoking) {
 		if keep, drop := split(m.Assigned, subscribed); len(drop) > 0 {
 			m.Assigned, m.Revoking = keep, merge(m.Revoking, drop)
@@ -50,17 +50,17 @@ func (f *Metadata) reconcile(id string, m ServerSideMember, owned reportedPartit
 	_, missing := split(target, func(p Partition) bool { return contains(keep, p) })
 	free := missing
 	if exclusive {
-		free = f.freePartitions(missing, id)
+		free = md.freePartitions(missing, id)
 	}
 	for i := range free {
-		free[i].Epoch = f.AssignmentEpoch
+		free[i].Epoch = md.AssignmentEpoch
 	}
-	m.Epoch, m.Assigned, m.Revoking, m.unreleased = f.AssignmentEpoch, merge(keep, free), nil, len(free) < len(missing)
+	m.Epoch, m.Assigned, m.Revoking, m.unreleased = md.AssignmentEpoch, merge(keep, free), nil, len(free) < len(missing)
 	return m
 }
 
 // freePartitions returns those of the wanted partitions that no member other than id owns.
-func (f *Metadata) freePartitions(wanted []Partition, id string) []Partition {
+func (md *Metadata) freePartitions(wanted []Partition, id string) []Partition {
 	if len(wanted) == 0 || !guard.OneOwner.Holds() {
 		return wanted
 	}
@@ -68,8 +68,8 @@ func (f *Metadata) freePartitions(wanted []Partition, id string) []Partition {
 	for _, p := range wanted {
 		free[p.TopicIDPartition] = true
 	}
-	for i := range f.Members {
-		if m := &f.Members[i]; m.ID != id {
+	for i := range md.Members {
+		if m := &md.Members[i]; m.ID != id {
 			for _, p := range m.ServerSide.Assigned {
 				delete(free, p.TopicIDPartition)
 			}

@@ -13,13 +13,13 @@ const shareAssignor = "simple"
 
 // PreferredAssignor returns the assignor that most members of a server-side group ask for. In a tie, or if none asks,
 // the first of the configured ones wins.
-func (f *Metadata) PreferredAssignor(config metadata.GroupConfig) string {
-	if f.Type == ShareGroup {
+func (md *Metadata) PreferredAssignor(config metadata.GroupConfig) string {
+	if md.Type == ShareGroup {
 		return shareAssignor
 	}
 	votes := func(name string) (n int) {
-		for i := range f.Members {
-			if f.Members[i].ServerSide.Assignor == name {
+		for i := range md.Members {
+			if md.Members[i].ServerSide.Assignor == name {
 				n++
 			}
 		}
@@ -29,32 +29,32 @@ func (f *Metadata) PreferredAssignor(config metadata.GroupConfig) string {
 }
 
 // assign computes the target for the current group epoch with the named assignor.
-func (f *Metadata) assign(name string) TargetAssigned {
-	order := make([]int, len(f.Members)) // the indexes of the members, in the order in which the assignor gets them
+func (md *Metadata) assign(name string) TargetAssigned {
+	order := make([]int, len(md.Members)) // the indexes of the members, in the order in which the assignor gets them
 	for i := range order {
 		order[i] = i
 	}
 	if name == "range" {
-		slices.SortFunc(order, func(a, b int) int { return compareForRange(&f.Members[a], &f.Members[b]) })
+		slices.SortFunc(order, func(a, b int) int { return compareForRange(&md.Members[a], &md.Members[b]) })
 	}
 	members := make([]assignor.Member, len(order))
 	for i, at := range order {
-		members[i] = f.topics.assignorMember(f.Members[at].ServerSide)
+		members[i] = md.topics.assignorMember(md.Members[at].ServerSide)
 	}
-	counts := make([]int32, len(f.topics.existing))
-	for i, t := range f.topics.existing {
+	counts := make([]int32, len(md.topics.existing))
+	for i, t := range md.topics.existing {
 		counts[i] = t.partitions
 	}
 	targets := make([][]Partition, len(order))
 	for i, target := range assignor.ByName[name](counts, members) {
 		for _, p := range target {
-			t := f.topics.existing[p.Topic]
+			t := md.topics.existing[p.Topic]
 			targets[order[i]] = append(targets[order[i]], Partition{TopicIDPartition: metadata.TopicIDPartition{Topic: t.id, Partition: p.Number}, Name: t.name})
 		}
 	}
-	r := TargetAssigned{Epoch: f.Generation, Assignor: name}
+	r := TargetAssigned{Epoch: md.Generation, Assignor: name}
 	for i, target := range targets {
-		if m := &f.Members[i]; !slices.Equal(target, m.ServerSide.Target) {
+		if m := &md.Members[i]; !slices.Equal(target, m.ServerSide.Target) {
 			r.changed = append(r.changed, memberTarget{m.ID, target})
 		}
 	}

@@ -108,7 +108,7 @@ func (c *Cluster) resolveTopics(members []Member, known subscribedTopics) (s sub
 
 // affects reports whether a topic that was created, deleted or extended after a position concerns a group, whose
 // subscriptions were resolved at that position.
-func (c *Cluster) affects(f *Metadata, since patterns.Position) bool {
+func (c *Cluster) affects(md *Metadata, since patterns.Position) bool {
 	changed, known := c.topics().ChangedSince(since)
 	if !known {
 		return true
@@ -119,12 +119,12 @@ func (c *Cluster) affects(f *Metadata, since patterns.Position) bool {
 			return found
 		})
 	}
-	for _, m := range f.topics.matches {
+	for _, m := range md.topics.matches {
 		if anyChanged(m.topics) || anyChanged(c.topics().Matching(m.regex)) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(f.Members, func(m Member) bool { return anyChanged(m.ServerSide.Topics) })
+	return slices.ContainsFunc(md.Members, func(m Member) bool { return anyChanged(m.ServerSide.Topics) })
 }
 
 // CompileSubscription compiles the regular expression of a subscription, which must match the whole name of a topic.

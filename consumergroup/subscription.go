@@ -11,14 +11,14 @@ import (
 
 // Subscription returns the topics that a member of a "consumer" group subscribes to, according to
 // the protocol that the group has chosen. ok is false if they cannot be decoded.
-func (f *Metadata) Subscription(m Member) (topics []string, ok bool) {
+func (md *Metadata) Subscription(m Member) (topics []string, ok bool) {
 	if m.ServerSide != nil {
-		return f.topics.of(m.ServerSide), true
+		return md.topics.of(m.ServerSide), true
 	}
-	if f.ProtocolType != ConsumerProtocolType {
+	if md.ProtocolType != ConsumerProtocolType {
 		return nil, false
 	}
-	i := slices.IndexFunc(m.Protocols, func(p Protocol) bool { return p.Name == f.Protocol })
+	i := slices.IndexFunc(m.Protocols, func(p Protocol) bool { return p.Name == md.Protocol })
 	if i < 0 {
 		return nil, false
 	}
@@ -31,11 +31,11 @@ func (f *Metadata) Subscription(m Member) (topics []string, ok bool) {
 
 // Owned returns, by topic, the partitions that a member of a "consumer" group was assigned. In a server-side group
 // that includes those which it is revoking. ok is false if they cannot be decoded.
-func (f *Metadata) Owned(m Member) (partitions map[string][]int32, ok bool) {
+func (md *Metadata) Owned(m Member) (partitions map[string][]int32, ok bool) {
 	if m.ServerSide != nil {
 		return ByName(m.ServerSide.Owned()), true
 	}
-	if f.ProtocolType != ConsumerProtocolType {
+	if md.ProtocolType != ConsumerProtocolType {
 		return nil, false
 	}
 	if m.Assignment == "" {
@@ -54,12 +54,12 @@ func (f *Metadata) Owned(m Member) (partitions map[string][]int32, ok bool) {
 
 // Subscribes reports whether some member of the group subscribes to a topic. known is false if that
 // cannot be determined: the protocol type is not "consumer", or the group is between two generations.
-func Subscribes(f *Metadata, topic string) (subscribes, known bool) {
-	if f == nil {
+func Subscribes(md *Metadata, topic string) (subscribes, known bool) {
+	if md == nil {
 		return false, false
 	}
-	for _, m := range f.Members {
-		topics, ok := f.Subscription(m)
+	for _, m := range md.Members {
+		topics, ok := md.Subscription(m)
 		if !ok {
 			return false, false
 		}

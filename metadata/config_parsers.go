@@ -17,8 +17,8 @@ type valueParser[T any] struct {
 }
 
 // parseInto parses value into field. If value is invalid, it leaves the field alone and returns false.
-func (k valueParser[T]) parseInto(field *T, value string) bool {
-	v, ok := k.parse(strings.TrimSpace(value))
+func (p valueParser[T]) parseInto(field *T, value string) bool {
+	v, ok := p.parse(strings.TrimSpace(value))
 	if ok {
 		*field = v
 	}

@@ -163,7 +163,7 @@ func (l *Log) write(batches slab.Span, cfg *settings, now time.Time) error {
 		w.next = b.NextOffset()
 	}
 	t.mu.Unlock()
-	w.fileEnd = active.MilestoneAt(position)
+	w.fileEnd = active.HeaderChecksumAt(position)
 	if !follows {
 		if err := l.logEnd.writeHeaderChecksum(active, position, l.gaps.allowed.Load()); err != nil {
 			return err

@@ -71,35 +71,35 @@ func newBitRotFixture(t *testing.T, compacted bool) *bitRotFixture {
 }
 
 // recordExpected reads the intact log, and stores the results as the expected ones.
-func (w *bitRotFixture) recordExpected(t *testing.T) {
-	l := w.log
-	w.from, w.end, w.batches = l.LogStartOffset(), l.LogEndOffset(), map[int64]string{}
-	for offset := w.from; offset < w.end; offset++ {
-		b, err := l.Read(nil, offset, w.end, 1, true)
+func (r *bitRotFixture) recordExpected(t *testing.T) {
+	l := r.log
+	r.from, r.end, r.batches = l.LogStartOffset(), l.LogEndOffset(), map[int64]string{}
+	for offset := r.from; offset < r.end; offset++ {
+		b, err := l.Read(nil, offset, r.end, 1, true)
 		require.NoError(t, err)
-		w.batches[offset] = string(b)
+		r.batches[offset] = string(b)
 	}
-	w.epochs, w.producers = l.Epochs(), partition.ProducerStates(l)
-	w.times = w.times[:0]
-	w.eachTime(l, func(found partition.TimedOffset, err error) {
+	r.epochs, r.producers = l.Epochs(), partition.ProducerStates(l)
+	r.times = r.times[:0]
+	r.eachTime(l, func(found partition.TimedOffset, err error) {
 		require.NoError(t, err)
-		w.times = append(w.times, found)
+		r.times = append(r.times, found)
 	})
 }
 
 // eachTime calls f with the result of every search by time.
-func (w *bitRotFixture) eachTime(l *partition.Log, f func(partition.TimedOffset, error)) {
+func (r *bitRotFixture) eachTime(l *partition.Log, f func(partition.TimedOffset, error)) {
 	for ms := int64(-1); ms < 10; ms += 2 {
 		f(l.OffsetForTime(batchtest.Timestamp + ms))
 	}
-	for limit := w.from; limit <= w.end; limit += 3 {
+	for limit := r.from; limit <= r.end; limit += 3 {
 		f(l.OffsetOfMaxTime(limit))
 	}
 }
 
 // servesExpected reports whether all reads and searches still return the expected results. Any that
 // does not must return an error, or the test fails.
-func (w *bitRotFixture) servesExpected(t *testing.T, l *partition.Log, what string) (all bool) {
+func (r *bitRotFixture) servesExpected(t *testing.T, l *partition.Log, what string) (all bool) {
 	all = true
 	checkResult := func(same bool, err error) {
 		if err != nil {
@@ -110,18 +110,18 @@ func (w *bitRotFixture) servesExpected(t *testing.T, l *partition.Log, what stri
 			require.Fail(t, "the log served corrupt data", what)
 		}
 	}
-	end := min(w.end, l.LogEndOffset())
-	for offset := w.from; offset < end; offset++ {
+	end := min(r.end, l.LogEndOffset())
+	for offset := r.from; offset < end; offset++ {
 		var err error
-		w.buf, err = l.Read(w.buf[:0], offset, end, 1, true)
-		checkResult(w.batches[offset] == string(w.buf), err)
+		r.buf, err = l.Read(r.buf[:0], offset, end, 1, true)
+		checkResult(r.batches[offset] == string(r.buf), err)
 	}
-	if end < w.end {
+	if end < r.end {
 		return false
 	}
 	i := 0
-	w.eachTime(l, func(found partition.TimedOffset, err error) {
-		checkResult(found == w.times[i], err)
+	r.eachTime(l, func(found partition.TimedOffset, err error) {
+		checkResult(found == r.times[i], err)
 		i++
 	})
 	return all
@@ -226,16 +226,16 @@ func cloneDirUnsynced(t *testing.T, disk vfs.FS) *vfs.Mem {
 }
 
 // checkReopen opens a log in which one file may have changed, and checks that the change is reported or harmless.
-func (w *bitRotFixture) checkReopen(t *testing.T, disk vfs.FS, name, what string) {
-	l, found, err := partition.Open(disk, dir, w.cfg)
+func (r *bitRotFixture) checkReopen(t *testing.T, disk vfs.FS, name, what string) {
+	l, found, err := partition.Open(disk, dir, r.cfg)
 	require.NoError(t, err, what)
 	defer l.Close()
 	reported := len(found.Corrupt) > 0 || found.TornBytes > 0
-	same := w.servesExpected(t, l, what)
-	require.True(t, same || reported || isLog(name) && l.LogEndOffset() == w.end, "%s: %v", what, found)
+	same := r.servesExpected(t, l, what)
+	require.True(t, same || reported || isLog(name) && l.LogEndOffset() == r.end, "%s: %v", what, found)
 	require.True(t, !same || !isLog(name), "%s: the damage was not detected", what)
 	if same {
-		require.Equal(t, w.epochs, l.Epochs(), what)
-		require.Equal(t, w.producers, partition.ProducerStates(l), what)
+		require.Equal(t, r.epochs, l.Epochs(), what)
+		require.Equal(t, r.producers, partition.ProducerStates(l), what)
 	}
 }

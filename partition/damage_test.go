@@ -57,32 +57,32 @@ func newDamageFixture(t testing.TB) *damageFixture {
 }
 
 // saveFileVersions keeps a copy of each file that has changed.
-func (w *damageFixture) saveFileVersions(t testing.TB) {
-	names, err := w.disk.List(dir)
+func (f *damageFixture) saveFileVersions(t testing.TB) {
+	names, err := f.disk.List(dir)
 	require.NoError(t, err)
 	for _, name := range names {
-		b, err := vfs.ReadFile(w.disk, dir+"/"+name)
+		b, err := vfs.ReadFile(f.disk, dir+"/"+name)
 		require.NoError(t, err)
-		if n := len(w.older[name]); n == 0 || string(w.older[name][n-1]) != string(b) {
-			w.older[name] = append(w.older[name], b)
+		if n := len(f.older[name]); n == 0 || string(f.older[name][n-1]) != string(b) {
+			f.older[name] = append(f.older[name], b)
 		}
 	}
 }
 
 // checkOpenAfter changes a copy of the files and opens the log there. The log must be what it was, or be
 // reported as damaged, and must serve nothing that is wrong.
-func (w *damageFixture) checkOpenAfter(t testing.TB, name, what string, change func(disk vfs.FS)) {
-	disk := cloneDir(t, w.disk, func(string) bool { return true })
+func (f *damageFixture) checkOpenAfter(t testing.TB, name, what string, change func(disk vfs.FS)) {
+	disk := cloneDir(t, f.disk, func(string) bool { return true })
 	change(disk)
-	l, found, err := partition.Open(disk, dir, w.cfg)
+	l, found, err := partition.Open(disk, dir, f.cfg)
 	require.NoError(t, err, "%s %s", name, what)
 	defer l.Close()
-	end, whole := l.LogEndOffset(), l.LogEndOffset() == int64(len(w.batches))
+	end, whole := l.LogEndOffset(), l.LogEndOffset() == int64(len(f.batches))
 	isLog := strings.HasSuffix(name, ".log")
 	if !isLog {
 		require.True(t, whole && len(found.Corrupt) == 0 || strings.HasSuffix(name, ".snapshot") && len(found.Corrupt) > 0, "%s %s: %v", name, what, found)
 	}
-	require.True(t, end >= w.recoveryPoint || len(found.Corrupt) > 0, "%s %s: the log ends at %d", name, what, end)
+	require.True(t, end >= f.recoveryPoint || len(found.Corrupt) > 0, "%s %s: the log ends at %d", name, what, end)
 	for offset := l.LogStartOffset(); offset < end; offset++ {
 		b, err := l.Read(nil, offset, end, 1, true)
 		if err != nil {
@@ -90,15 +90,15 @@ func (w *damageFixture) checkOpenAfter(t testing.TB, name, what string, change f
 			require.True(t, isLog, "%s %s: %v", name, what, err)
 			continue
 		}
-		require.Equal(t, w.batches[offset][16:], b[16:], "%s %s: offset %d", name, what, offset)
+		require.Equal(t, f.batches[offset][16:], b[16:], "%s %s: offset %d", name, what, offset)
 	}
 	if whole && len(found.Corrupt) == 0 && !isLog {
-		require.Equal(t, w.epochs, l.Epochs(), "%s %s", name, what)
-		require.Equal(t, w.producers, partition.ProducerStates(l), "%s %s", name, what)
-		require.Equal(t, w.times, timeSearchResults(t, l), "%s %s", name, what)
+		require.Equal(t, f.epochs, l.Epochs(), "%s %s", name, what)
+		require.Equal(t, f.producers, partition.ProducerStates(l), "%s %s", name, what)
+		require.Equal(t, f.times, timeSearchResults(t, l), "%s %s", name, what)
 	}
 	require.NoError(t, l.Close())
-	again, second, err := partition.Open(disk, dir, w.cfg)
+	again, second, err := partition.Open(disk, dir, f.cfg)
 	require.NoError(t, err)
 	defer again.Close()
 	require.Empty(t, second.Corrupt, "%s %s: the damage is reported only once", name, what)

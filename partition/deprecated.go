@@ -1,5 +1,11 @@
 package partition
 
+import (
+	"time"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
 // Commons is the former name of [SharedResources].
 //
 // Deprecated: use SharedResources.
@@ -39,3 +45,17 @@ type Ticket = VerificationGuard
 //
 // Deprecated: use SkipVerification.
 var Unverified = SkipVerification
+
+// StageWithTicket is the former name of [Log.StageWithGuard].
+//
+// Deprecated: use StageWithGuard.
+func (l *Log) StageWithTicket(batch []byte, guard VerificationGuard, leaderEpoch int32, now time.Time) (AppendInfo, error) {
+	return l.StageWithGuard(batch, guard, leaderEpoch, now)
+}
+
+// TicketFor is the former name of [Log.GuardFor].
+//
+// Deprecated: use GuardFor.
+func (l *Log) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
+	return l.GuardFor(p, sequence, v, now)
+}

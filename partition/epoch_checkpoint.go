@@ -54,58 +54,58 @@ type leaderEpochs struct {
 }
 
 // set publishes e once it is durable. The caller holds the writer's lock.
-func (p *leaderEpochs) set(e epochStarts) error {
-	if err := p.save(e); err != nil {
-		return p.dir.fail("write the leader epochs", err)
+func (l *leaderEpochs) set(e epochStarts) error {
+	if err := l.save(e); err != nil {
+		return l.dir.fail("write the leader epochs", err)
 	}
-	p.store(e)
+	l.store(e)
 	return nil
 }
 
 // save writes e to the checkpoint file, unless the file already contains e.
-func (p *leaderEpochs) save(e epochStarts) error {
-	if slices.Equal(e, p.saved) {
+func (l *leaderEpochs) save(e epochStarts) error {
+	if slices.Equal(e, l.saved) {
 		return nil
 	}
-	err := vfs.WriteFileSynced(p.dir.fs, path.Join(p.dir.path, epochFile), encodeEpochs(e))
+	err := vfs.WriteFileSynced(l.dir.fs, path.Join(l.dir.path, epochFile), encodeEpochs(e))
 	if err == nil {
-		p.saved = e
-		p.dir.synced.Store(true) // WriteFileSynced has synced the directory
+		l.saved = e
+		l.dir.synced.Store(true) // WriteFileSynced has synced the directory
 	}
 	return err
 }
 
-func (p *leaderEpochs) load() epochStarts {
-	if list := p.list.Load(); list != nil {
+func (l *leaderEpochs) load() epochStarts {
+	if list := l.list.Load(); list != nil {
 		return *list
 	}
 	return nil
 }
 
 // store publishes e to readers if it differs from the current list.
-func (p *leaderEpochs) store(e epochStarts) {
-	if !slices.Equal(e, p.load()) {
+func (l *leaderEpochs) store(e epochStarts) {
+	if !slices.Equal(e, l.load()) {
 		changed := e // copy here, so that e escapes to the heap only when the list changes
-		p.list.Store(&changed)
+		l.list.Store(&changed)
 	}
 }
 
-// read loads the checkpoint file into p.saved.
-func (p *leaderEpochs) read() error {
-	b, err := readFile(p.dir.fs, path.Join(p.dir.path, epochFile))
+// read loads the checkpoint file into l.saved.
+func (l *leaderEpochs) read() error {
+	b, err := readFile(l.dir.fs, path.Join(l.dir.path, epochFile))
 	if err != nil {
-		return p.dir.storageError("read "+epochFile, err)
+		return l.dir.storageError("read "+epochFile, err)
 	}
-	p.saved = decodeEpochs(b)
+	l.saved = decodeEpochs(b)
 	return nil
 }
 
 // restore publishes the epochs that recovery has found, and replaces a checkpoint that is missing,
 // torn or stale.
-func (p *leaderEpochs) restore(found epochStarts) error {
-	p.store(found)
-	if err := p.save(found); err != nil && !errno.Is(err, syscall.ENOSPC) {
-		return p.dir.storageError("write the leader epochs", err)
+func (l *leaderEpochs) restore(found epochStarts) error {
+	l.store(found)
+	if err := l.save(found); err != nil && !errno.Is(err, syscall.ENOSPC) {
+		return l.dir.storageError("write the leader epochs", err)
 	}
 	return nil
 }

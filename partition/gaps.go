@@ -47,6 +47,6 @@ func (g *offsetGaps) allow(active *segment.Segment) error {
 		return err
 	}
 	g.allowed.Store(true)
-	active.SyncMilestonesFirst()
+	active.SyncHeaderChecksumsFirst()
 	return nil
 }

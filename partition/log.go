@@ -144,7 +144,7 @@ func (l *Log) roll(base int64) error {
 	}
 	l.dir.entriesChanged.Store(true)
 	if l.gaps.allowed.Load() {
-		s.SyncMilestonesFirst()
+		s.SyncHeaderChecksumsFirst()
 	}
 	list := l.view.list()
 	grown := append(list[:len(list):len(list)], s)

@@ -45,142 +45,142 @@ type endPosition struct {
 	active  *segment.Segment
 }
 
-func (t *logEnd) init(dir *directory, view *view, cfg *atomic.Pointer[settings]) {
-	t.dir, t.view, t.cfg, t.syncing = dir, view, cfg, make(chan struct{}, 1)
-	t.writer.cond.L, t.writer.unlock = &t.mu, t.unlockWriter
+func (e *logEnd) init(dir *directory, view *view, cfg *atomic.Pointer[settings]) {
+	e.dir, e.view, e.cfg, e.syncing = dir, view, cfg, make(chan struct{}, 1)
+	e.writer.cond.L, e.writer.unlock = &e.mu, e.unlockWriter
 }
 
 // begin sets the log end to the end that recovery has published. How much of the last segment is
 // durable above the recovery point is not known; the segments before it were synced when they were
 // rolled.
-func (t *logEnd) begin(end, recoveryPoint int64, active *segment.Segment) {
-	t.written = endPosition{next: end, fileEnd: active.End(), active: active}
-	t.staged = t.written
-	t.durable = max(active.Base, recoveryPoint)
+func (e *logEnd) begin(end, recoveryPoint int64, active *segment.Segment) {
+	e.written = endPosition{next: end, fileEnd: active.End(), active: active}
+	e.staged = e.written
+	e.durable = max(active.Base, recoveryPoint)
 }
 
 // moveTo sets where the next append goes, after a roll or a truncation. Everything that was written must
 // be visible, and the caller holds the writer's lock.
-func (t *logEnd) moveTo(next int64, fileEnd segment.HeaderChecksum, active *segment.Segment) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.tail.drop()
-	t.written.next, t.written.fileEnd, t.written.active = next, fileEnd, active
-	t.staged = t.written
-	t.durable = min(t.durable, next)
+func (e *logEnd) moveTo(next int64, fileEnd segment.HeaderChecksum, active *segment.Segment) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.tail.drop()
+	e.written.next, e.written.fileEnd, e.written.active = next, fileEnd, active
+	e.staged = e.written
+	e.durable = min(e.durable, next)
 }
 
-func (t *logEnd) needsSyncLocked(flush int64) bool { return t.written.next-t.durable >= flush }
+func (e *logEnd) needsSyncLocked(flush int64) bool { return e.written.next-e.durable >= flush }
 
-func (t *logEnd) flushedLocked(flush int64) bool {
-	return t.visible == t.written.number && !t.needsSyncLocked(flush)
+func (e *logEnd) flushedLocked(flush int64) bool {
+	return e.visible == e.written.number && !e.needsSyncLocked(flush)
 }
 
 // markWrittenLocked records that everything up to w is written, and makes it visible unless a sync is pending.
 // The caller holds the writer's lock.
-func (t *logEnd) markWrittenLocked(w endPosition) {
-	t.written = w
-	if !t.needsSyncLocked(t.cfg.Load().FlushMessages) {
-		t.publishLocked(t.written)
+func (e *logEnd) markWrittenLocked(w endPosition) {
+	e.written = w
+	if !e.needsSyncLocked(e.cfg.Load().FlushMessages) {
+		e.publishLocked(e.written)
 	}
 }
 
 // markSynced records that a sync has covered everything written up to w, and makes those batches visible.
-func (t *logEnd) markSynced(w endPosition) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.durable = max(t.durable, w.next)
-	if !t.needsSyncLocked(t.cfg.Load().FlushMessages) {
-		w = t.written
+func (e *logEnd) markSynced(w endPosition) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.durable = max(e.durable, w.next)
+	if !e.needsSyncLocked(e.cfg.Load().FlushMessages) {
+		w = e.written
 	}
-	t.publishLocked(w)
+	e.publishLocked(w)
 }
 
 // publishLocked makes the batches written up to w visible to readers.
-func (t *logEnd) publishLocked(w endPosition) {
-	if w.number <= t.visible {
+func (e *logEnd) publishLocked(w endPosition) {
+	if w.number <= e.visible {
 		return // these batches are visible already
 	}
 	w.active.Show(w.fileEnd)
-	t.view.end.Store(w.next)
-	t.visible = w.number
-	if t.visibleChanged != nil {
-		close(t.visibleChanged)
-		t.visibleChanged = nil
+	e.view.end.Store(w.next)
+	e.visible = w.number
+	if e.visibleChanged != nil {
+		close(e.visibleChanged)
+		e.visibleChanged = nil
 	}
 }
 
 // pendingSync returns the number of the newest append if it waits for a sync, or 0 if it is visible. The
 // caller holds the writer's lock.
-func (t *logEnd) pendingSync() uint64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.written.number > t.visible {
-		return t.written.number
+func (e *logEnd) pendingSync() uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.written.number > e.visible {
+		return e.written.number
 	}
 	return 0
 }
 
 // isVisible reports whether the append with this number is visible, or returns why it never will be.
 // The channel more is closed when further appends become visible.
-func (t *logEnd) isVisible(number uint64) (visible bool, more <-chan struct{}, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if number <= t.visible {
+func (e *logEnd) isVisible(number uint64) (visible bool, more <-chan struct{}, err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if number <= e.visible {
 		return true, nil, nil
 	}
-	if err := t.dir.checkWritable(); err != nil {
+	if err := e.dir.checkWritable(); err != nil {
 		return false, nil, err
 	}
-	if t.visibleChanged == nil {
-		t.visibleChanged = make(chan struct{})
+	if e.visibleChanged == nil {
+		e.visibleChanged = make(chan struct{})
 	}
-	return false, t.visibleChanged, nil
+	return false, e.visibleChanged, nil
 }
 
 // syncLocked fsyncs the written batches and makes them visible to readers. The caller holds the sync lock.
-func (t *logEnd) syncLocked() error {
-	t.mu.Lock()
-	w := t.written
-	t.mu.Unlock()
+func (e *logEnd) syncLocked() error {
+	e.mu.Lock()
+	w := e.written
+	e.mu.Unlock()
 	if err := w.active.Sync(); err != nil {
-		return t.dir.fail("sync", err)
+		return e.dir.fail("sync", err)
 	}
-	if err := t.dir.syncEntries(); err != nil {
+	if err := e.dir.syncEntries(); err != nil {
 		return err
 	}
-	if err := t.dir.syncIfNew(); err != nil {
+	if err := e.dir.syncIfNew(); err != nil {
 		return err
 	}
-	t.markSynced(w)
+	e.markSynced(w)
 	return nil
 }
 
 // writeHeaderChecksum writes the header checksums for an upcoming append whose offset or epoch does not
 // continue from the previous batch. It writes one at end, where the append will end, and perhaps others
 // within the append. The caller holds the writer's lock.
-func (t *logEnd) writeHeaderChecksum(s *segment.Segment, end int64, gaps bool) error {
-	defer t.lockSync()()
-	if err := s.WriteMilestone(end, gaps); err != nil {
-		return t.dir.fail("write a header checksum", err)
+func (e *logEnd) writeHeaderChecksum(s *segment.Segment, end int64, gaps bool) error {
+	defer e.lockSync()()
+	if err := s.WriteHeaderChecksums(end, gaps); err != nil {
+		return e.dir.fail("write a header checksum", err)
 	}
-	return t.dir.checkWritable()
+	return e.dir.checkWritable()
 }
 
 // awaitSynced waits until the append with this number is visible. If no sync is running, it does the
 // sync itself.
-func (t *logEnd) awaitSynced(number uint64) error {
+func (e *logEnd) awaitSynced(number uint64) error {
 	for {
-		visible, more, err := t.isVisible(number)
+		visible, more, err := e.isVisible(number)
 		if visible || err != nil {
 			return err
 		}
 		select {
-		case t.syncing <- struct{}{}:
-			if visible, _, err = t.isVisible(number); !visible && err == nil {
-				err = t.syncLocked()
+		case e.syncing <- struct{}{}:
+			if visible, _, err = e.isVisible(number); !visible && err == nil {
+				err = e.syncLocked()
 			}
-			<-t.syncing
+			<-e.syncing
 			if err != nil {
 				return err
 			}
@@ -190,40 +190,40 @@ func (t *logEnd) awaitSynced(number uint64) error {
 }
 
 // flush implements Log.Flush.
-func (t *logEnd) flush() error {
-	t.mu.Lock()
-	err := t.awaitWriteLocked(t.staged.number)
-	flushed := t.flushedLocked(t.cfg.Load().FlushMessages)
-	t.mu.Unlock()
+func (e *logEnd) flush() error {
+	e.mu.Lock()
+	err := e.awaitWriteLocked(e.staged.number)
+	flushed := e.flushedLocked(e.cfg.Load().FlushMessages)
+	e.mu.Unlock()
 	if flushed || err != nil {
 		return err
 	}
-	return t.sync()
+	return e.sync()
 }
 
 // checkAndFlush prepares an operation other than an append: it checks that the log is usable, and flushes it.
 // Afterwards everything written is visible, and that stays true while the writer's lock is held.
-func (t *logEnd) checkAndFlush() error {
-	if err := t.dir.checkWritable(); err != nil {
+func (e *logEnd) checkAndFlush() error {
+	if err := e.dir.checkWritable(); err != nil {
 		return err
 	}
-	return t.flush()
+	return e.flush()
 }
 
 // sync implements Log.Sync.
-func (t *logEnd) sync() error {
-	defer t.lockSync()()
-	if err := t.dir.checkWritable(); err != nil {
+func (e *logEnd) sync() error {
+	defer e.lockSync()()
+	if err := e.dir.checkWritable(); err != nil {
 		return err
 	}
-	return t.syncLocked()
+	return e.syncLocked()
 }
 
 // lockSync waits for the sync lock. The holder of the writer's lock may wait for it, never the other
 // way round.
-func (t *logEnd) lockSync() (unlockSync func()) {
-	t.syncing <- struct{}{}
-	return t.unlockSync
+func (e *logEnd) lockSync() (unlockSync func()) {
+	e.syncing <- struct{}{}
+	return e.unlockSync
 }
 
-func (t *logEnd) unlockSync() { <-t.syncing }
+func (e *logEnd) unlockSync() { <-e.syncing }

@@ -28,15 +28,15 @@ type syncedFS struct {
 	syncs  atomic.Int64
 }
 
-func (d *syncedFS) Open(name string) (vfs.File, error)   { return d.wrap(name, d.FS.Open) }
-func (d *syncedFS) Create(name string) (vfs.File, error) { return d.wrap(name, d.FS.Create) }
+func (s *syncedFS) Open(name string) (vfs.File, error)   { return s.wrap(name, s.FS.Open) }
+func (s *syncedFS) Create(name string) (vfs.File, error) { return s.wrap(name, s.FS.Create) }
 
-func (d *syncedFS) wrap(name string, open func(string) (vfs.File, error)) (vfs.File, error) {
+func (s *syncedFS) wrap(name string, open func(string) (vfs.File, error)) (vfs.File, error) {
 	f, err := open(name)
 	if err != nil || path.Ext(name) != ".log" {
 		return f, err
 	}
-	return &syncedFile{f, d}, nil
+	return &syncedFile{f, s}, nil
 }
 
 type syncedFile struct {

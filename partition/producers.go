@@ -34,11 +34,11 @@ type recentProducer struct {
 }
 
 // get returns the producer with an id, or nil.
-func (s *producers) get(id int64) *producer {
-	if s.recent.id == id && s.recent.producer != nil {
-		return s.recent.producer
+func (ps *producers) get(id int64) *producer {
+	if ps.recent.id == id && ps.recent.producer != nil {
+		return ps.recent.producer
 	}
-	return s.byID[id]
+	return ps.byID[id]
 }
 
 // none represents an offset, an epoch or a sequence number that a producer does not have.
@@ -66,28 +66,28 @@ func (p *producer) newest() *batchMetadata { return &p.batches[(p.n-1)%batchesPe
 
 // record updates the producer state for a batch that was added to the log. For a data batch b needs only the
 // header; a control batch must be complete. If the batch aborts a transaction, record returns that transaction.
-func (s *producers) record(b incomingBatch) (a AbortedTransaction, aborts bool) {
+func (ps *producers) record(b incomingBatch) (a AbortedTransaction, aborts bool) {
 	id, epoch := b.ProducerID(), b.ProducerEpoch()
 	if id < 0 || epoch < 0 {
 		return a, false
 	}
-	p := s.get(id)
+	p := ps.get(id)
 	if p == nil {
 		p = &producer{epoch: epoch, last: math.MinInt64, coordinatorEpoch: none, first: none, marker: none}
-		s.put(id, p)
+		ps.put(id, p)
 	}
-	s.recent = recentProducer{id, p}
+	ps.recent = recentProducer{id, p}
 	if p.epoch != epoch {
 		p.epoch, p.n = epoch, 0
 	}
 	p.last = max(p.last, b.MaxTimestamp())
 	if b.Control() {
-		return s.recordMarker(p, b)
+		return ps.recordMarker(p, b)
 	}
 	if b.Transactional() && !p.inTransaction() {
 		p.first = b.BaseOffset()
-		s.stable.begin(p.first)
-		s.guards.invalidate(id, epoch)
+		ps.stable.begin(p.first)
+		ps.guards.invalidate(id, epoch)
 	}
 	if b.BaseSequence() >= 0 {
 		x := batchMetadata{b.BaseSequence(), b.LastSequence(), b.BaseOffset(), b.LastOffset(), -1}
@@ -100,7 +100,7 @@ func (s *producers) record(b incomingBatch) (a AbortedTransaction, aborts bool) 
 }
 
 // recordMarker ends the producer's transaction, whether it is open in this log or only has a verification guard.
-func (s *producers) recordMarker(p *producer, b incomingBatch) (a AbortedTransaction, aborts bool) {
+func (ps *producers) recordMarker(p *producer, b incomingBatch) (a AbortedTransaction, aborts bool) {
 	m, ok := b.Marker()
 	if !ok {
 		return a, false
@@ -109,21 +109,21 @@ func (s *producers) recordMarker(p *producer, b incomingBatch) (a AbortedTransac
 	if b.version >= metadata.TV2 {
 		ended-- // the marker carries the next transaction's epoch, whose guard may exist already and must stay
 	}
-	s.guards.invalidate(m.ID, ended)
-	p.coordinatorEpoch, p.marker, s.stable.markersEnd = m.CoordinatorEpoch, b.BaseOffset(), b.NextOffset()
+	ps.guards.invalidate(m.ID, ended)
+	p.coordinatorEpoch, p.marker, ps.stable.markersEnd = m.CoordinatorEpoch, b.BaseOffset(), b.NextOffset()
 	if !p.inTransaction() {
 		return a, false
 	}
-	a = AbortedTransaction{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: s.stable.end(p.first, p.marker)}
+	a = AbortedTransaction{ProducerID: m.ID, FirstOffset: p.first, Marker: p.marker, Decided: ps.stable.end(p.first, p.marker)}
 	p.first = none
 	return a, !m.Commit
 }
 
-func (s *producers) put(id int64, p *producer) {
-	if s.byID == nil {
-		s.byID = map[int64]*producer{}
+func (ps *producers) put(id int64, p *producer) {
+	if ps.byID == nil {
+		ps.byID = map[int64]*producer{}
 	}
-	s.byID[id] = p
+	ps.byID[id] = p
 }
 
 // add makes x the newest batch.
@@ -139,65 +139,65 @@ func (p *producer) mayHaveWrittenFrom(offset int64) bool {
 
 // anyReaches reports whether a truncation to offset changes the state of any producer, including one that
 // has expired since its marker.
-func (s *producers) anyReaches(offset int64) bool {
-	for _, p := range s.byID {
+func (ps *producers) anyReaches(offset int64) bool {
+	for _, p := range ps.byID {
 		if p.mayHaveWrittenFrom(offset) {
 			return true
 		}
 	}
-	return s.stable.markersEnd > offset
+	return ps.stable.markersEnd > offset
 }
 
 // truncate replaces the state of the producers that may have written at or above end with their state in rebuilt,
 // which comes from the log below end. Others are unchanged. A transaction that lost its marker is open again.
-func (s *producers) truncate(end int64, rebuilt producers) {
-	s.recent = recentProducer{}
-	for id, p := range s.byID {
+func (ps *producers) truncate(end int64, rebuilt producers) {
+	ps.recent = recentProducer{}
+	for id, p := range ps.byID {
 		if !p.mayHaveWrittenFrom(end) {
 			continue
 		}
 		if before := rebuilt.byID[id]; before != nil {
-			s.byID[id] = before
+			ps.byID[id] = before
 		} else {
-			delete(s.byID, id)
+			delete(ps.byID, id)
 		}
 	}
 	for id, p := range rebuilt.byID {
 		if p.inTransaction() {
-			s.put(id, p)
+			ps.put(id, p)
 		}
 	}
-	was := s.stable
-	s.stable = stableOffsetTracker{open: firstOffsets(s.byID), unreplicated: was.unreplicated[:was.countMarkersBelow(end)], markersEnd: min(was.markersEnd, end)}
+	was := ps.stable
+	ps.stable = stableOffsetTracker{open: firstOffsets(ps.byID), unreplicated: was.unreplicated[:was.countMarkersBelow(end)], markersEnd: min(was.markersEnd, end)}
 }
 
 // addUnknown adds those of others that are not known yet. The log no longer has their records, so their
 // transactions are not treated as open.
-func (s *producers) addUnknown(others map[int64]*producer) {
+func (ps *producers) addUnknown(others map[int64]*producer) {
 	for id, p := range others {
-		if s.byID[id] == nil {
+		if ps.byID[id] == nil {
 			p.first = none
-			s.put(id, p)
+			ps.put(id, p)
 		}
 	}
 }
 
 // sweep removes producers that have not written for longer than expiration, unless it did so recently. It uses
 // the records' timestamps, as Kafka does. A producer with an open transaction is kept.
-func (s *producers) sweep(now time.Time, expiration time.Duration) {
-	if now.Sub(s.lastSweep) >= min(sweepEvery, expiration) {
-		s.expire(now, expiration)
+func (ps *producers) sweep(now time.Time, expiration time.Duration) {
+	if now.Sub(ps.lastSweep) >= min(sweepEvery, expiration) {
+		ps.expire(now, expiration)
 	}
 }
 
 // expire is like sweep, but runs regardless of when it last ran.
-func (s *producers) expire(now time.Time, expiration time.Duration) {
-	s.lastSweep, s.recent = now, recentProducer{}
-	s.guards.expire(now)
+func (ps *producers) expire(now time.Time, expiration time.Duration) {
+	ps.lastSweep, ps.recent = now, recentProducer{}
+	ps.guards.expire(now)
 	deadline := now.UnixMilli() - expiration.Milliseconds()
-	for id, p := range s.byID {
+	for id, p := range ps.byID {
 		if p.last <= deadline && !p.inTransaction() {
-			delete(s.byID, id)
+			delete(ps.byID, id)
 		}
 	}
 }
@@ -206,9 +206,9 @@ func (s *producers) expire(now time.Time, expiration time.Duration) {
 // each producer's newest batch; its newest batch below committed, which becomes the newest if the
 // uncommitted ones are lost; and its newest marker, which has its epochs. unsettled lists the producers for
 // which this is not enough, because uncommitted batches or markers have displaced the committed ones in memory.
-func (s *producers) batchesToKeep(committed int64) (keep, unsettled map[int64]bool) {
-	keep, unsettled = make(map[int64]bool, len(s.byID)), map[int64]bool{}
-	for id, p := range s.byID {
+func (ps *producers) batchesToKeep(committed int64) (keep, unsettled map[int64]bool) {
+	keep, unsettled = make(map[int64]bool, len(ps.byID)), map[int64]bool{}
+	for id, p := range ps.byID {
 		oldest := max(0, p.n-batchesPerProducer)
 		if p.marker >= committed || p.n > 0 && p.batches[oldest%batchesPerProducer].endOffset >= committed {
 			unsettled[id] = true

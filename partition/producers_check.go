@@ -19,11 +19,11 @@ type incomingBatch struct {
 
 // check reports whether a leader may append a batch. duplicate is the batch that it repeats, if any.
 // Followers and recovery check nothing.
-func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error) {
+func (ps *producers) check(b incomingBatch) (duplicate *batchMetadata, err error) {
 	if b.ProducerID() < 0 {
 		return nil, nil
 	}
-	p := s.get(b.ProducerID())
+	p := ps.get(b.ProducerID())
 	if p.fencesEpoch(b.ProducerEpoch()) {
 		return nil, metadata.ErrInvalidProducerEpoch
 	}
@@ -37,7 +37,7 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 	switch {
 	case !b.Transactional() && p.inTransaction():
 		return nil, fmt.Errorf("%w: the batch is not transactional, and its producer has an open transaction", metadata.ErrInvalidTxnState)
-	case b.Transactional() && !p.hasOpenTransactionIn(b.ProducerEpoch()) && !s.guards.admit(b.Producer(), b.guard):
+	case b.Transactional() && !p.hasOpenTransactionIn(b.ProducerEpoch()) && !ps.guards.admit(b.Producer(), b.guard):
 		return nil, fmt.Errorf("%w: the batch belongs to no open transaction", metadata.ErrInvalidTxnState)
 	case b.BaseSequence() >= 0 && !p.isNextInSequence(b) && guard.Dedupe.Holds():
 		return nil, metadata.ErrOutOfOrderSequenceNumber
@@ -45,9 +45,9 @@ func (s *producers) check(b incomingBatch) (duplicate *batchMetadata, err error)
 	return nil, nil
 }
 
-// guardFor implements Log.TicketFor.
-func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
-	switch p := s.byID[who.ID]; {
+// guardFor implements Log.GuardFor.
+func (ps *producers) guardFor(who metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
+	switch p := ps.byID[who.ID]; {
 	case p.fencesEpoch(who.Epoch):
 		return VerificationGuard{}, metadata.ErrInvalidProducerEpoch
 	case p.hasOpenTransactionIn(who.Epoch), p.findBatch(who.Epoch, sequence) != nil:
@@ -55,7 +55,7 @@ func (s *producers) guardFor(who metadata.Producer, sequence int32, v metadata.T
 	case v >= metadata.TV2, sequence < 0:
 		sequence = 0 // each transaction has its own epoch, so its sequence numbers start at 0
 	}
-	return s.guards.issue(who, sequence, now), nil
+	return ps.guards.issue(who, sequence, now), nil
 }
 
 // In the methods below, p is nil if the log does not know the producer.

@@ -151,45 +151,45 @@ func (r *recovery) readLog() (a *attempt, durableEnd int64, err error) {
 var errSnapshotMismatch = errors.New("the log is not what its snapshot says")
 
 // readSegments adds the segments to the log, up to the first damage.
-func (r *attempt) readSegments() error {
-	for i, base := range r.bases {
-		intact, err := r.readSegment(base, r.bases[i+1:])
+func (att *attempt) readSegments() error {
+	for i, base := range att.bases {
+		intact, err := att.readSegment(base, att.bases[i+1:])
 		if err != nil {
 			return err
 		}
 		if !intact {
-			if err := r.removeSegments(r.bases[len(r.segments):]); err != nil {
+			if err := att.removeSegments(att.bases[len(att.segments):]); err != nil {
 				return err
 			}
 			break
 		}
 	}
-	if r.next < r.recoveryPoint {
+	if att.next < att.recoveryPoint {
 		return errSnapshotMismatch
 	}
-	return r.rebuildEarlyEpochs()
+	return att.rebuildEarlyEpochs()
 }
 
 // readSegment adds the valid part of one segment to the log. intact is false if the log ends
 // here, whatever follows.
-func (r *attempt) readSegment(base int64, following []int64) (intact bool, err error) {
-	if len(r.segments) == 0 {
-		r.next = base
+func (att *attempt) readSegment(base int64, following []int64) (intact bool, err error) {
+	if len(att.segments) == 0 {
+		att.next = base
 	}
-	if why := r.checkSegmentBase(base); why != "" {
-		r.reportCorruption(segment.FileName(r.dir.path, base, segment.BatchesSuffix), 0, why)
-		return false, r.failIfBelowRecoveryPoint()
+	if why := att.checkSegmentBase(base); why != "" {
+		att.reportCorruption(segment.FileName(att.dir.path, base, segment.BatchesSuffix), 0, why)
+		return false, att.failIfBelowRecoveryPoint()
 	}
-	r.next = base
-	s, err := segment.Open(r.dir.fs, r.dir.path, base, r.gaps)
+	att.next = base
+	s, err := segment.Open(att.dir.fs, att.dir.path, base, att.gaps)
 	if err != nil {
 		return false, err
 	}
-	r.segments = append(r.segments, s.Segment)
+	att.segments = append(att.segments, s.Segment)
 	size := s.Size()
-	from, known, err := r.compareWithSnapshot(s)
+	from, known, err := att.compareWithSnapshot(s)
 	if err == nil {
-		err = r.loadAborted(s)
+		err = att.loadAborted(s)
 	}
 	if err != nil {
 		return false, err
@@ -197,72 +197,72 @@ func (r *attempt) readSegment(base int64, following []int64) (intact bool, err e
 	if from == 0 && (size > 0 || len(following) > 0) {
 		s.Forget()
 	}
-	good, why, err := r.readBatches(s, from, size, known)
+	good, why, err := att.readBatches(s, from, size, known)
 	if err != nil {
 		return false, err
 	}
 	s.SetEnd(good)
-	if r.firstMismatch != nil && r.firstMismatch.Base == base && r.firstMismatch.End() == s.End() {
-		r.firstMismatch = nil // every batch is there, so it was the snapshot that was wrong
+	if att.firstMismatch != nil && att.firstMismatch.Base == base && att.firstMismatch.End() == s.End() {
+		att.firstMismatch = nil // every batch is there, so it was the snapshot that was wrong
 	}
 	if good == size {
-		return true, s.CutMilestones(s.End())
+		return true, s.CutHeaderChecksums(s.End())
 	}
-	if err := r.failIfBelowRecoveryPoint(); err != nil {
+	if err := att.failIfBelowRecoveryPoint(); err != nil {
 		return false, err
 	}
-	if err := r.reportDamage(s.Segment, good, size, following, why); err != nil {
+	if err := att.reportDamage(s.Segment, good, size, following, why); err != nil {
 		return false, err
 	}
 	return false, s.CutRest()
 }
 
 // checkSegmentBase returns why a segment at base cannot be the next one, or "" if it can.
-func (r *attempt) checkSegmentBase(base int64) string {
+func (att *attempt) checkSegmentBase(base int64) string {
 	switch {
-	case base < r.next:
+	case base < att.next:
 		return "it begins below the end of the segment before"
-	case base > r.next && !r.gaps, r.recoveryPoint == 0 && r.firstMismatch != nil && base > r.firstMismatch.Base:
+	case base > att.next && !att.gaps, att.recoveryPoint == 0 && att.firstMismatch != nil && base > att.firstMismatch.Base:
 		return "the records before it are missing"
 	}
 	return ""
 }
 
-// failIfBelowRecoveryPoint is called when there is damage at the offset r.next. It returns
+// failIfBelowRecoveryPoint is called when there is damage at the offset att.next. It returns
 // errSnapshotMismatch if that offset is below the recovery point.
-func (r *attempt) failIfBelowRecoveryPoint() error {
-	if r.next < r.recoveryPoint {
+func (att *attempt) failIfBelowRecoveryPoint() error {
+	if att.next < att.recoveryPoint {
 		return errSnapshotMismatch
 	}
 	return nil
 }
 
 // removeSegments removes segments that lie beyond the log's end, the newest first.
-func (r *attempt) removeSegments(bases []int64) error {
+func (att *attempt) removeSegments(bases []int64) error {
 	for _, base := range slices.Backward(bases) {
-		if err := segment.Remove(r.dir.fs, r.dir.path, base); err != nil {
+		if err := segment.Remove(att.dir.fs, att.dir.path, base); err != nil {
 			return err
 		}
 	}
-	return r.dir.fs.SyncDir(r.dir.path)
+	return att.dir.fs.SyncDir(att.dir.path)
 }
 
 // close closes the segments of an abandoned attempt.
-func (r *attempt) close() {
-	for _, s := range r.segments {
+func (att *attempt) close() {
+	for _, s := range att.segments {
 		s.Close()
 	}
 }
 
 // finish updates the indexes and snapshots to match the log end that was found. durableEnd is the offset
 // up to which the log was durable, according to a snapshot.
-func (r *attempt) finish(durableEnd int64) error {
-	for i, s := range r.segments {
-		sealed := i+1 < len(r.segments)
+func (att *attempt) finish(durableEnd int64) error {
+	for i, s := range att.segments {
+		sealed := i+1 < len(att.segments)
 		if sealed {
 			s.FinishTimes()
 		}
-		err := segment.Unchecked{Segment: s}.CompleteMilestones()
+		err := segment.Unchecked{Segment: s}.CompleteHeaderChecksums()
 		if err == nil && sealed {
 			err = s.FlushIndexes()
 		}
@@ -270,19 +270,19 @@ func (r *attempt) finish(durableEnd int64) error {
 			return err // ENOSPC is tolerated: on a full disk the indexes stay in memory only
 		}
 	}
-	if durableEnd > r.next && len(r.found.Corrupt) == 0 {
-		r.reportLost(durableEnd)
+	if durableEnd > att.next && len(att.found.Corrupt) == 0 {
+		att.reportLost(durableEnd)
 	}
-	if err := r.finishSnapshots(durableEnd); err != nil {
+	if err := att.finishSnapshots(durableEnd); err != nil {
 		return err
 	}
-	if len(r.segments) == 0 {
-		s, err := segment.Create(r.dir.fs, r.dir.path, 0)
+	if len(att.segments) == 0 {
+		s, err := segment.Create(att.dir.fs, att.dir.path, 0)
 		if err != nil {
 			return err
 		}
-		r.segments = append(r.segments, s)
+		att.segments = append(att.segments, s)
 	}
-	r.found.LogStartOffset, r.found.LogEndOffset, r.found.Missing = r.segments[0].Base, r.next, r.missingOffsets()
+	att.found.LogStartOffset, att.found.LogEndOffset, att.found.Missing = att.segments[0].Base, att.next, att.missingOffsets()
 	return nil
 }

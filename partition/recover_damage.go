@@ -12,16 +12,16 @@ import (
 // After a power loss the two can look alike, since a file's later sectors may have reached the
 // disk before its earlier ones. That counts as damage too, which does no harm, because such a replica
 // is behind anyway.
-func (r *attempt) validBatchFollows(s *segment.Segment, good, size int64, following []int64) (bool, error) {
-	if ok, err := r.stream.FindBatch(s, good, size, r.gaps); ok || err != nil {
+func (att *attempt) validBatchFollows(s *segment.Segment, good, size int64, following []int64) (bool, error) {
+	if ok, err := att.stream.FindBatch(s, good, size, att.gaps); ok || err != nil {
 		return ok, err
 	}
 	for _, base := range following {
-		s, err := segment.Open(r.dir.fs, r.dir.path, base, r.gaps)
+		s, err := segment.Open(att.dir.fs, att.dir.path, base, att.gaps)
 		if err != nil {
 			return false, err
 		}
-		ok, err := r.stream.FindBatch(s.Segment, 0, s.Size(), r.gaps)
+		ok, err := att.stream.FindBatch(s.Segment, 0, s.Size(), att.gaps)
 		s.Close()
 		if ok || err != nil {
 			return ok, err
@@ -30,23 +30,23 @@ func (r *attempt) validBatchFollows(s *segment.Segment, good, size int64, follow
 	return false, nil
 }
 
-// reportDamage records in r.found what the log loses by ending after the valid batches of s: either a
+// reportDamage records in att.found what the log loses by ending after the valid batches of s: either a
 // torn tail or a corrupt range.
-func (r *attempt) reportDamage(s *segment.Segment, good, size int64, following []int64, why string) error {
+func (att *attempt) reportDamage(s *segment.Segment, good, size int64, following []int64, why string) error {
 	validFollows, err := len(following) > 0, error(nil)
 	if why != segment.ReasonUnverifiedHeader && why != segment.ReasonIncompleteAppend { // such batches were never synced
-		validFollows, err = r.validBatchFollows(s, good, size, following)
+		validFollows, err = att.validBatchFollows(s, good, size, following)
 	}
 	if err != nil {
 		return err
 	}
 	if validFollows {
-		r.reportCorruption(s.Name, good, why)
+		att.reportCorruption(s.Name, good, why)
 		return nil
 	}
-	r.found.TornBytes += size - good
-	garbled, err := r.tailIsGarbled(s, good, size)
-	r.found.Garbled = garbled && why != segment.ReasonIncompleteAppend
+	att.found.TornBytes += size - good
+	garbled, err := att.tailIsGarbled(s, good, size)
+	att.found.Garbled = garbled && why != segment.ReasonIncompleteAppend
 	return err
 }
 
@@ -65,16 +65,16 @@ func (r *recovery) tailIsGarbled(s *segment.Segment, good, size int64) (bool, er
 }
 
 // reportLost reports that the log ends below durableEnd, an offset up to which it was durable.
-func (r *attempt) reportLost(durableEnd int64) {
-	file, at := segment.FileName(r.dir.path, durableEnd, segment.SnapshotSuffix), int64(0)
-	if n := len(r.segments); n > 0 {
-		file, at = r.segments[n-1].Name, r.segments[n-1].Size()
+func (att *attempt) reportLost(durableEnd int64) {
+	file, at := segment.FileName(att.dir.path, durableEnd, segment.SnapshotSuffix), int64(0)
+	if n := len(att.segments); n > 0 {
+		file, at = att.segments[n-1].Name, att.segments[n-1].Size()
 	}
-	r.found.TornBytes = 0
-	r.reportCorruption(file, at, fmt.Sprintf("the log ends at offset %d, and was durable up to %d", r.next, durableEnd))
+	att.found.TornBytes = 0
+	att.reportCorruption(file, at, fmt.Sprintf("the log ends at offset %d, and was durable up to %d", att.next, durableEnd))
 }
 
 // reportCorruption reports damage. There is only ever one report, since the log ends there.
-func (r *attempt) reportCorruption(file string, position int64, why string) {
-	r.found.Corrupt = []*segment.CorruptError{{File: file, Offset: position, Why: why}}
+func (att *attempt) reportCorruption(file string, position int64, why string) {
+	att.found.Corrupt = []*segment.CorruptError{{File: file, Offset: position, Why: why}}
 }

@@ -11,11 +11,11 @@ import (
 // whose batches Kafka has compacted away. own is true if only this package has compacted the log.
 // If the log's first records are missing, their epochs stay in the checkpoint, so that later calls of
 // Open also report them in Recovery.Missing.
-func (r *attempt) reconciledEpochs(own bool) epochStarts {
-	epochs, kept := r.epochs, r.checkpoint
-	start, end := r.found.LogStartOffset, r.found.LogEndOffset
+func (att *attempt) reconciledEpochs(own bool) epochStarts {
+	epochs, kept := att.epochs, att.checkpoint
+	start, end := att.found.LogStartOffset, att.found.LogEndOffset
 	switch {
-	case start < end && r.gaps && !own && r.recoveryPoint == 0:
+	case start < end && att.gaps && !own && att.recoveryPoint == 0:
 		epochs = epochs.mergeCheckpoint(kept).truncateFromEnd(end)
 	case start < end:
 		epochs = epochs.truncateFromEnd(end)
@@ -23,7 +23,7 @@ func (r *attempt) reconciledEpochs(own bool) epochStarts {
 		epochs = kept.truncateFromEnd(start + 1)
 	}
 	epochs = epochs.truncateFromStart(start) // retention may have removed segments since the snapshot
-	if r.found.Missing > 0 {
+	if att.found.Missing > 0 {
 		epochs = kept.truncateFromEnd(start).followedBy(epochs)
 	}
 	return epochs
@@ -40,13 +40,13 @@ func (r *recovery) missingOffsets() int64 {
 
 // rebuildEarlyEpochs rebuilds the epochs of batches below the first epoch that the snapshot knows,
 // from their headers. There are such batches if the log start had been moved up past them.
-func (r *attempt) rebuildEarlyEpochs() error {
-	known := r.snapshot.epochs
-	if len(known) == 0 || r.recoveryPoint == 0 {
+func (att *attempt) rebuildEarlyEpochs() error {
+	known := att.snapshot.epochs
+	if len(known) == 0 || att.recoveryPoint == 0 {
 		return nil
 	}
 	var early epochStarts
-	for _, s := range r.segments {
+	for _, s := range att.segments {
 		if s.Base >= known[0].Offset {
 			break
 		}
@@ -68,9 +68,9 @@ func (r *attempt) rebuildEarlyEpochs() error {
 			return err
 		}
 	}
-	if len(early) > 0 && early.latest() == r.epochs[0].Epoch {
-		r.epochs = r.epochs[1:]
+	if len(early) > 0 && early.latest() == att.epochs[0].Epoch {
+		att.epochs = att.epochs[1:]
 	}
-	r.epochs = append(early, r.epochs...)
+	att.epochs = append(early, att.epochs...)
 	return nil
 }

@@ -62,100 +62,100 @@ func newRecoveryModel(t *rapid.T) *recoveryModel {
 	return h
 }
 
-func (h *recoveryModel) open(t *rapid.T) partition.Recovery {
-	l, found, err := partition.Open(h.disk, dir, h.cfg)
+func (m *recoveryModel) open(t *rapid.T) partition.Recovery {
+	l, found, err := partition.Open(m.disk, dir, m.cfg)
 	require.NoError(t, err)
-	h.log = l
+	m.log = l
 	return found
 }
 
 // spec generates a random batch. The timestamps go up and down along the log.
-func (h *recoveryModel) spec(t *rapid.T, offset int64) batchtest.Spec {
-	s := batchtest.Spec{BaseOffset: offset, LeaderEpoch: h.epoch}
+func (m *recoveryModel) spec(t *rapid.T, offset int64) batchtest.Spec {
+	s := batchtest.Spec{BaseOffset: offset, LeaderEpoch: m.epoch}
 	for range rapid.IntRange(1, 3).Draw(t, "records") {
-		h.ms += rapid.Int64Range(-3, 5).Draw(t, "ms")
+		m.ms += rapid.Int64Range(-3, 5).Draw(t, "ms")
 		s.Records = append(s.Records, batchtest.Record{
 			Value:     []byte(strings.Repeat("v", rapid.IntRange(0, 60).Draw(t, "size"))),
-			Timestamp: batchtest.Timestamp + h.ms,
+			Timestamp: batchtest.Timestamp + m.ms,
 		})
 	}
-	if id := rapid.IntRange(-1, len(h.seq)-1).Draw(t, "producer"); id >= 0 {
-		s.Producer = &batchtest.Producer{ID: int64(id), Sequence: h.seq[id]}
-		h.seq[id] += int32(len(s.Records))
+	if id := rapid.IntRange(-1, len(m.seq)-1).Draw(t, "producer"); id >= 0 {
+		s.Producer = &batchtest.Producer{ID: int64(id), Sequence: m.seq[id]}
+		m.seq[id] += int32(len(s.Records))
 	}
 	return s
 }
 
-func (h *recoveryModel) append(t *rapid.T) {
-	h.epoch += rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "newer")
-	s := h.spec(t, h.log.LogEndOffset())
-	if _, err := h.log.AppendAsLeader(s.Bytes(), h.epoch, now); err != nil { // a truncation has removed the batch before it
+func (m *recoveryModel) append(t *rapid.T) {
+	m.epoch += rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "newer")
+	s := m.spec(t, m.log.LogEndOffset())
+	if _, err := m.log.AppendAsLeader(s.Bytes(), m.epoch, now); err != nil { // a truncation has removed the batch before it
 		s.Producer = nil
-		_, err := h.log.AppendAsLeader(s.Bytes(), h.epoch, now)
+		_, err := m.log.AppendAsLeader(s.Bytes(), m.epoch, now)
 		require.NoError(t, err)
 	}
 }
 
-func (h *recoveryModel) follow(t *rapid.T) {
+func (m *recoveryModel) follow(t *rapid.T) {
 	var all []byte
-	end := h.log.LogEndOffset()
+	end := m.log.LogEndOffset()
 	for range rapid.IntRange(1, 8).Draw(t, "batches") {
-		b := record.Batch(h.spec(t, end).Bytes())
+		b := record.Batch(m.spec(t, end).Bytes())
 		end = b.NextOffset()
 		all = append(all, b...)
 	}
-	_, err := h.log.AppendAsFollower(all, h.epoch)
+	_, err := m.log.AppendAsFollower(all, m.epoch)
 	require.NoError(t, err)
 }
 
-func (h *recoveryModel) truncate(t *rapid.T) {
-	from, to := h.log.LogStartOffset(), h.log.LogEndOffset()
-	_, err := h.log.Truncate(rapid.Int64Range(max(from, to-30), to).Draw(t, "to"))
+func (m *recoveryModel) truncate(t *rapid.T) {
+	from, to := m.log.LogStartOffset(), m.log.LogEndOffset()
+	_, err := m.log.Truncate(rapid.Int64Range(max(from, to-30), to).Draw(t, "to"))
 	require.NoError(t, err)
 }
 
-func (h *recoveryModel) reset(t *rapid.T) {
-	require.NoError(t, h.log.Reset(rapid.Int64Range(0, h.log.LogEndOffset()+5).Draw(t, "to")))
+func (m *recoveryModel) reset(t *rapid.T) {
+	require.NoError(t, m.log.Reset(rapid.Int64Range(0, m.log.LogEndOffset()+5).Draw(t, "to")))
 }
 
-func (h *recoveryModel) retain(t *rapid.T) {
-	keep := rapid.Int64Range(0, h.log.Size()).Draw(t, "bytes")
-	_, err := h.log.Retain(now, h.log.LogEndOffset(), partition.Retention{Delete: true, Time: -1, Bytes: keep})
+func (m *recoveryModel) retain(t *rapid.T) {
+	keep := rapid.Int64Range(0, m.log.Size()).Draw(t, "bytes")
+	_, err := m.log.Retain(now, m.log.LogEndOffset(), partition.Retention{Delete: true, Time: -1, Bytes: keep})
 	require.NoError(t, err)
 }
 
-func (h *recoveryModel) start(t *rapid.T) {
-	require.NoError(t, h.log.SetLogStart(rapid.Int64Range(0, h.log.LogEndOffset()).Draw(t, "start")))
+func (m *recoveryModel) start(t *rapid.T) {
+	require.NoError(t, m.log.SetLogStart(rapid.Int64Range(0, m.log.LogEndOffset()).Draw(t, "start")))
 }
 
 // crash ends the process. Nothing at all is lost, not even what is known of producers whose
 // records are gone.
-func (h *recoveryModel) crash(t *rapid.T) {
-	end, before := h.log.LogEndOffset(), partition.ProducerStates(h.log)
-	require.NoError(t, h.log.Close())
-	h.compare(t)
-	require.Equal(t, end, h.log.LogEndOffset())
-	require.Equal(t, before, partition.ProducerStates(h.log))
+func (m *recoveryModel) crash(t *rapid.T) {
+	end, before := m.log.LogEndOffset(), partition.ProducerStates(m.log)
+	require.NoError(t, m.log.Close())
+	m.compare(t)
+	require.Equal(t, end, m.log.LogEndOffset())
+	require.Equal(t, before, partition.ProducerStates(m.log))
 }
 
-func (h *recoveryModel) powerLoss(t *rapid.T) {
-	point := h.log.RecoveryPoint()
-	h.disk.PowerLoss()
-	_ = h.log.Close()
-	require.NoError(t, h.disk.MkdirAll(dir)) // the directory of an unused log may be gone
-	h.compare(t)
-	require.GreaterOrEqual(t, h.log.LogEndOffset(), point)
+func (m *recoveryModel) powerLoss(t *rapid.T) {
+	point := m.log.RecoveryPoint()
+	m.disk.PowerLoss()
+	_ = m.log.Close()
+	require.NoError(t, m.disk.MkdirAll(dir)) // the directory of an unused log may be gone
+	m.compare(t)
+	require.GreaterOrEqual(t, m.log.LogEndOffset(), point)
 }
 
-func (h *recoveryModel) compare(t *rapid.T) {
-	copied := cloneDir(t, h.disk, func(name string) bool { return !strings.HasSuffix(name, ".snapshot") })
-	full, found, err := partition.Open(copied, dir, h.cfg)
+func (m *recoveryModel) compare(t *rapid.T) {
+	copied := cloneDir(t, m.disk, func(name string) bool { return !strings.HasSuffix(name, ".snapshot") })
+	full, found, err := partition.Open(copied, dir, m.cfg)
 	require.NoError(t, err)
 	defer full.Close()
-	require.Equal(t, found, h.open(t))
-	requireSameResults(t, full, h.log)
+	require.Equal(t, found, m.open(t))
+	requireSameResults(t, full, m.log)
 	whole := full.LogStartOffset() == 0
-	quick := partition.ProducerStates(h.log)
+	quick := partition.ProducerStates(m.log)
 	for id, state := range partition.ProducerStates(full) {
 		if whole {
 			require.Equal(t, state, quick[id], "producer %d", id)

@@ -17,8 +17,8 @@ type SharedResources struct {
 }
 
 // validator takes a validator from the pool. The caller puts it back after use.
-func (c *SharedResources) validator() *record.Validator {
-	if v, ok := c.validators.Get().(*record.Validator); ok {
+func (r *SharedResources) validator() *record.Validator {
+	if v, ok := r.validators.Get().(*record.Validator); ok {
 		return v
 	}
 	return new(record.Validator)

@@ -133,8 +133,8 @@ func (s *snapshot) appendExtension(b []byte, ids []int64) []byte {
 	return appendList(b, s.unreplicated)
 }
 
-func (x *batchMetadata) entry() batchEntry {
-	return batchEntry{x.last, x.endOffset, int32(x.endOffset - x.baseOffset), x.appendTime}
+func (m *batchMetadata) entry() batchEntry {
+	return batchEntry{m.last, m.endOffset, int32(m.endOffset - m.baseOffset), m.appendTime}
 }
 
 // appendList appends the number of the entries, and the entries.

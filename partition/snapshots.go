@@ -29,22 +29,22 @@ type snapshots struct {
 }
 
 // removeFrom durably removes the snapshots at an offset and above.
-func (x *snapshots) removeFrom(from int64) error {
-	keep, _ := slices.BinarySearch(x.offsets, from)
-	for _, at := range slices.Backward(x.offsets[keep:]) {
-		if err := x.remove(at); err != nil {
+func (ss *snapshots) removeFrom(from int64) error {
+	keep, _ := slices.BinarySearch(ss.offsets, from)
+	for _, at := range slices.Backward(ss.offsets[keep:]) {
+		if err := ss.remove(at); err != nil {
 			return err
 		}
 	}
-	x.offsets = x.offsets[:keep:keep]
-	if x.recoveryPoint.Load() >= from {
-		x.recoveryPoint.Store(0)
+	ss.offsets = ss.offsets[:keep:keep]
+	if ss.recoveryPoint.Load() >= from {
+		ss.recoveryPoint.Store(0)
 	}
-	return x.dir.fs.SyncDir(x.dir.path)
+	return ss.dir.fs.SyncDir(ss.dir.path)
 }
 
-func (x *snapshots) remove(at int64) error {
-	err := x.dir.fs.Remove(segment.FileName(x.dir.path, at, segment.SnapshotSuffix))
+func (ss *snapshots) remove(at int64) error {
+	err := ss.dir.fs.Remove(segment.FileName(ss.dir.path, at, segment.SnapshotSuffix))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -53,25 +53,25 @@ func (x *snapshots) remove(at int64) error {
 
 // removeOld removes all but the newest ones. The next sync of the directory makes that
 // durable.
-func (x *snapshots) removeOld() error {
-	for len(x.offsets) > keptSnapshots {
-		if err := x.remove(x.offsets[0]); err != nil {
-			return x.dir.fail("remove a snapshot", err)
+func (ss *snapshots) removeOld() error {
+	for len(ss.offsets) > keptSnapshots {
+		if err := ss.remove(ss.offsets[0]); err != nil {
+			return ss.dir.fail("remove a snapshot", err)
 		}
-		x.offsets = x.offsets[1:]
-		x.dir.entriesChanged.Store(true)
+		ss.offsets = ss.offsets[1:]
+		ss.dir.entriesChanged.Store(true)
 	}
 	return nil
 }
 
 // newest returns the newest valid extended snapshot with an offset between from and upTo, inclusive.
 // Its offset is 0 if there is none.
-func (x *snapshots) newest(from, upTo int64) (s snapshot, at int64, err error) {
-	for _, at := range slices.Backward(x.offsets) {
+func (ss *snapshots) newest(from, upTo int64) (s snapshot, at int64, err error) {
+	for _, at := range slices.Backward(ss.offsets) {
 		if at < from || at > upTo {
 			continue
 		}
-		b, err := readFile(x.dir.fs, segment.FileName(x.dir.path, at, segment.SnapshotSuffix))
+		b, err := readFile(ss.dir.fs, segment.FileName(ss.dir.path, at, segment.SnapshotSuffix))
 		if err != nil {
 			return s, 0, err
 		}
@@ -79,21 +79,21 @@ func (x *snapshots) newest(from, upTo int64) (s snapshot, at int64, err error) {
 		if ok && s.extended {
 			return s, at, nil
 		}
-		if ok && x.kafkaProducers == nil {
-			x.kafkaProducers, x.kafkaOffset = s.producers, at
+		if ok && ss.kafkaProducers == nil {
+			ss.kafkaProducers, ss.kafkaOffset = s.producers, at
 		}
 	}
 	return s, 0, nil
 }
 
 // write writes a snapshot at an offset, which becomes the recovery point.
-func (x *snapshots) write(at int64, s snapshot) error {
-	if err := vfs.WriteFileSynced(x.dir.fs, segment.FileName(x.dir.path, at, segment.SnapshotSuffix), encodeSnapshot(s)); err != nil {
+func (ss *snapshots) write(at int64, s snapshot) error {
+	if err := vfs.WriteFileSynced(ss.dir.fs, segment.FileName(ss.dir.path, at, segment.SnapshotSuffix), encodeSnapshot(s)); err != nil {
 		return err
 	}
-	if i, found := slices.BinarySearch(x.offsets, at); !found {
-		x.offsets = slices.Insert(x.offsets, i, at)
+	if i, found := slices.BinarySearch(ss.offsets, at); !found {
+		ss.offsets = slices.Insert(ss.offsets, i, at)
 	}
-	x.recoveryPoint.Store(at)
+	ss.recoveryPoint.Store(at)
 	return nil
 }

@@ -15,12 +15,12 @@ import (
 // Stage itself waits for the disk only if an epoch or a segment begins, or if a header checksum
 // has to be written before the batch.
 func (l *Log) Stage(batch []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
-	return l.StageWithTicket(batch, VerificationGuard{}, leaderEpoch, now)
+	return l.StageWithGuard(batch, VerificationGuard{}, leaderEpoch, now)
 }
 
-// StageWithTicket is like Stage, but also takes the verification guard (KIP-890) that TicketFor issued. If the batch
+// StageWithGuard is like Stage, but also takes the verification guard (KIP-890) that GuardFor issued. If the batch
 // begins a transaction and the guard is not valid, the error is ErrInvalidTxnState.
-func (l *Log) StageWithTicket(batch []byte, guard VerificationGuard, leaderEpoch int32, now time.Time) (AppendInfo, error) {
+func (l *Log) StageWithGuard(batch []byte, guard VerificationGuard, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	cfg := l.cfg.Load()
 	v := cfg.Commons.validator()
 	defer cfg.Commons.validators.Put(v)
@@ -131,7 +131,7 @@ func (l *Log) stageLocked(o incomingBatch, leaderEpoch int32, cfg *settings, now
 	active.Note(b, position, cfg.IndexIntervalBytes)
 	position += int64(len(b))
 	t.staged.number++
-	t.staged.next, t.staged.fileEnd = b.NextOffset(), active.MilestoneAt(position)
+	t.staged.next, t.staged.fileEnd = b.NextOffset(), active.HeaderChecksumAt(position)
 	info.pendingWrite = t.staged.number
 	if len(b) >= minSharedBatchBytes && vfs.SharesMemory(active.File) {
 		t.tail.addShared(b, t.staged, t.written)

@@ -69,8 +69,8 @@ func TestTheTailReadsAsTheFilesDo(t *testing.T) {
 // unreadable is a disk from which no batch can be read.
 type unreadable struct{ vfs.FS }
 
-func (d unreadable) Create(name string) (vfs.File, error) {
-	f, err := d.FS.Create(name)
+func (u unreadable) Create(name string) (vfs.File, error) {
+	f, err := u.FS.Create(name)
 	return unreadableFile{f}, err
 }
 

@@ -28,11 +28,11 @@ type ProducerState struct {
 	FirstOffset      int64 // first offset of the producer's open transaction
 }
 
-// TicketFor issues the [VerificationGuard] (KIP-890) for a transactional batch; "ticket" is this API's name for a
-// verification guard. sequence is the batch's first sequence number, or -1 if it has none. If the transaction is open
-// in this log or the batch is a duplicate, no verification is needed, and TicketFor returns the zero guard. It never
-// waits, and fails with ErrInvalidProducerEpoch if the producer is fenced.
-func (l *Log) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
+// GuardFor issues the [VerificationGuard] (KIP-890) for a transactional batch. sequence is the batch's first sequence
+// number, or -1 if it has none. If the transaction is open in this log or the batch is a duplicate, no verification is
+// needed, and GuardFor returns the zero guard. It never waits, and fails with ErrInvalidProducerEpoch if the producer
+// is fenced.
+func (l *Log) GuardFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
 	l.logEnd.mu.Lock()
 	defer l.logEnd.mu.Unlock()
 	t, err := l.producers.guardFor(p, sequence, v, now)

@@ -61,7 +61,7 @@ func markerSpec(m metadata.Marker) batchtest.Spec {
 
 // appendWithGuard appends a batch as the leader, with a verification guard.
 func appendWithGuard(l *partition.Log, s batchtest.Spec, issued partition.VerificationGuard, at time.Time) (partition.AppendInfo, error) {
-	info, err := l.StageWithTicket(s.Bytes(), issued, 0, at)
+	info, err := l.StageWithGuard(s.Bytes(), issued, 0, at)
 	if err != nil {
 		return info, err
 	}

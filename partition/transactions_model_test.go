@@ -105,7 +105,7 @@ func (m *transactionModel) produce(t *rapid.T, id int) {
 	if id >= 0 {
 		p, sequence := m.next(id)
 		s = inTransaction(p, sequence, words...)
-		issued, err = m.log.TicketFor(p, sequence, metadata.TV1, m.now)
+		issued, err = m.log.GuardFor(p, sequence, metadata.TV1, m.now)
 		require.NoError(t, err)
 	}
 	info, err := appendWithGuard(m.log, s, issued, m.now)

@@ -26,20 +26,20 @@ func newTxnProducer(t *testing.T, v metadata.TransactionVersion) txnProducer {
 
 func producerAtEpoch(epoch int16) metadata.Producer { return metadata.Producer{ID: 1, Epoch: epoch} }
 
-func (x txnProducer) requestGuard(epoch int16, sequence int32) partition.VerificationGuard {
-	x.t.Helper()
-	issued, err := x.TicketFor(producerAtEpoch(epoch), sequence, x.version, now)
-	require.NoError(x.t, err)
+func (p txnProducer) requestGuard(epoch int16, sequence int32) partition.VerificationGuard {
+	p.t.Helper()
+	issued, err := p.GuardFor(producerAtEpoch(epoch), sequence, p.version, now)
+	require.NoError(p.t, err)
 	return issued
 }
 
-func (x txnProducer) send(epoch int16, sequence int32, issued partition.VerificationGuard) error {
-	_, err := appendWithGuard(x.Log, inTransaction(producerAtEpoch(epoch), sequence, "a=1"), issued, now)
+func (p txnProducer) send(epoch int16, sequence int32, issued partition.VerificationGuard) error {
+	_, err := appendWithGuard(p.Log, inTransaction(producerAtEpoch(epoch), sequence, "a=1"), issued, now)
 	return err
 }
 
-func (x txnProducer) abort(epoch int16, coordinatorEpoch int32) error {
-	return appendMarker(x.Log, metadata.Marker{Producer: producerAtEpoch(epoch), CoordinatorEpoch: coordinatorEpoch, Version: x.version}, now)
+func (p txnProducer) abort(epoch int16, coordinatorEpoch int32) error {
+	return appendMarker(p.Log, metadata.Marker{Producer: producerAtEpoch(epoch), CoordinatorEpoch: coordinatorEpoch, Version: p.version}, now)
 }
 
 // Each script ends with a batch or marker that comes too late. The log rejects it, and accepts it once the
@@ -108,7 +108,7 @@ func TestOnlyTheFirstBatchNeedsAVerificationGuard(t *testing.T) {
 	require.NoError(t, x.send(3, 10, x.requestGuard(3, 10)))
 
 	require.NoError(t, x.abort(4, 0))
-	_, err = x.TicketFor(producerAtEpoch(3), 11, metadata.TV1, now)
+	_, err = x.GuardFor(producerAtEpoch(3), 11, metadata.TV1, now)
 	require.ErrorIs(t, err, metadata.ErrInvalidProducerEpoch)
 	require.ErrorIs(t, x.send(3, 11, partition.SkipVerification), metadata.ErrInvalidProducerEpoch)
 	require.ErrorIs(t, x.abort(3, 0), metadata.ErrInvalidProducerEpoch)

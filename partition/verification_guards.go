@@ -35,22 +35,22 @@ type verificationGuard struct {
 type verificationGuards map[int64][]*verificationGuard
 
 // issue returns the producer's guard, and creates it if necessary. Batches that are in flight together share it.
-func (ts *verificationGuards) issue(p metadata.Producer, sequence int32, now time.Time) VerificationGuard {
-	t := ts.of(p)
+func (g *verificationGuards) issue(p metadata.Producer, sequence int32, now time.Time) VerificationGuard {
+	t := g.of(p)
 	if t == nil {
-		if *ts == nil {
-			*ts = verificationGuards{}
+		if *g == nil {
+			*g = verificationGuards{}
 		}
 		t = &verificationGuard{epoch: p.Epoch, lowestSequence: sequence}
-		(*ts)[p.ID] = append((*ts)[p.ID], t)
+		(*g)[p.ID] = append((*g)[p.ID], t)
 	}
 	t.lowestSequence, t.lastRequested = min(t.lowestSequence, sequence), now
 	return VerificationGuard{issued: t}
 }
 
 // of returns the valid guard of a producer, or nil if there is none.
-func (ts verificationGuards) of(p metadata.Producer) *verificationGuard {
-	for _, t := range ts[p.ID] {
+func (g verificationGuards) of(p metadata.Producer) *verificationGuard {
+	for _, t := range g[p.ID] {
 		if t.epoch == p.Epoch {
 			return t
 		}
@@ -59,30 +59,30 @@ func (ts verificationGuards) of(p metadata.Producer) *verificationGuard {
 }
 
 // admit reports whether a producer may begin a transaction with the guard that it presents.
-func (ts verificationGuards) admit(p metadata.Producer, presented VerificationGuard) bool {
+func (g verificationGuards) admit(p metadata.Producer, presented VerificationGuard) bool {
 	if presented.unverified || !guard.VerificationGuard.Holds() {
 		return true
 	}
-	t := ts.of(p)
+	t := g.of(p)
 	return t != nil && (t == presented.issued || !guard.VerificationGuardUnique.Holds())
 }
 
 // invalidate removes the guards of a producer id up to and including an epoch.
-func (ts verificationGuards) invalidate(id int64, epoch int16) {
-	ts.remove(id, func(t *verificationGuard) bool { return t.epoch <= epoch })
+func (g verificationGuards) invalidate(id int64, epoch int16) {
+	g.remove(id, func(t *verificationGuard) bool { return t.epoch <= epoch })
 }
 
 // expire removes the guards that have not been requested for guardLifetime.
-func (ts verificationGuards) expire(now time.Time) {
-	for id := range ts {
-		ts.remove(id, func(t *verificationGuard) bool { return now.Sub(t.lastRequested) >= guardLifetime })
+func (g verificationGuards) expire(now time.Time) {
+	for id := range g {
+		g.remove(id, func(t *verificationGuard) bool { return now.Sub(t.lastRequested) >= guardLifetime })
 	}
 }
 
-func (ts verificationGuards) remove(id int64, gone func(*verificationGuard) bool) {
-	if left := slices.DeleteFunc(ts[id], gone); len(left) > 0 {
-		ts[id] = left
+func (g verificationGuards) remove(id int64, gone func(*verificationGuard) bool) {
+	if left := slices.DeleteFunc(g[id], gone); len(left) > 0 {
+		g[id] = left
 	} else {
-		delete(ts, id)
+		delete(g, id)
 	}
 }

@@ -23,47 +23,47 @@ type writerLock struct {
 
 // lockWriter takes the writer's lock exclusively, which blocks staging until unlockWriter is called. It first
 // writes the staged batches, unless the disk fails.
-func (t *logEnd) lockWriter() (unlockWriter func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.writer.exclusiveWaiters++
-	for t.writer.held {
-		t.writer.cond.Wait()
+func (e *logEnd) lockWriter() (unlockWriter func()) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.writer.exclusiveWaiters++
+	for e.writer.held {
+		e.writer.cond.Wait()
 	}
-	t.writer.exclusiveWaiters--
-	t.writer.held, t.writer.exclusive = true, true
-	for t.written.number < t.staged.number && t.dir.checkWritable() == nil {
-		t.writeStagedLocked()
-		t.writer.cond.Broadcast() // wake the appenders now, so that they need not wait for the exclusive operation
+	e.writer.exclusiveWaiters--
+	e.writer.held, e.writer.exclusive = true, true
+	for e.written.number < e.staged.number && e.dir.checkWritable() == nil {
+		e.writeStagedLocked()
+		e.writer.cond.Broadcast() // wake the appenders now, so that they need not wait for the exclusive operation
 	}
-	return t.writer.unlock
+	return e.writer.unlock
 }
 
-func (t *logEnd) unlockWriter() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.writer.held, t.writer.exclusive = false, false
-	t.writer.cond.Broadcast()
+func (e *logEnd) unlockWriter() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.writer.held, e.writer.exclusive = false, false
+	e.writer.cond.Broadcast()
 }
 
 // awaitWriteLocked waits until everything up to the append with this number is written. If it finds
 // the lock free, it does the write itself.
-func (t *logEnd) awaitWriteLocked(number uint64) error {
-	for number > t.written.number {
-		if err := t.dir.checkWritable(); err != nil {
+func (e *logEnd) awaitWriteLocked(number uint64) error {
+	for number > e.written.number {
+		if err := e.dir.checkWritable(); err != nil {
 			return err
 		}
-		if t.writer.held {
-			t.writer.lastWriteAppends = max(t.writer.lastWriteAppends, 2)
-			t.writer.cond.Wait()
+		if e.writer.held {
+			e.writer.lastWriteAppends = max(e.writer.lastWriteAppends, 2)
+			e.writer.cond.Wait()
 			continue
 		}
-		t.writer.held = true
-		t.gatherLocked()
-		t.writer.lastWriteAppends = t.staged.number - t.written.number
-		t.writeStagedLocked()
-		t.writer.held = false
-		t.writer.cond.Broadcast()
+		e.writer.held = true
+		e.gatherLocked()
+		e.writer.lastWriteAppends = e.staged.number - e.written.number
+		e.writeStagedLocked()
+		e.writer.held = false
+		e.writer.cond.Broadcast()
 	}
 	return nil
 }
@@ -72,14 +72,14 @@ func (t *logEnd) awaitWriteLocked(number uint64) error {
 // many batches costs little more than a write of one. It does so only if the previous write served several appenders,
 // which are likely to append again. It yields the processor until no new batches arrive, efficientWriteBytes are
 // staged (waiting to be written), or it has yielded maxYields times.
-func (t *logEnd) gatherLocked() {
-	gathered := func() bool { return t.staged.fileEnd.Position()-t.written.fileEnd.Position() >= efficientWriteBytes }
-	for i, idle := 0, 0; t.writer.lastWriteAppends > 1 && i < maxYields && idle < maxIdleYields && !gathered(); i++ {
-		before := t.staged.number
-		t.mu.Unlock()
+func (e *logEnd) gatherLocked() {
+	gathered := func() bool { return e.staged.fileEnd.Position()-e.written.fileEnd.Position() >= efficientWriteBytes }
+	for i, idle := 0, 0; e.writer.lastWriteAppends > 1 && i < maxYields && idle < maxIdleYields && !gathered(); i++ {
+		before := e.staged.number
+		e.mu.Unlock()
 		runtime.Gosched()
-		t.mu.Lock()
-		if idle++; t.staged.number > before {
+		e.mu.Lock()
+		if idle++; e.staged.number > before {
 			idle = 0
 		}
 	}
@@ -95,23 +95,23 @@ const (
 
 // writeStagedLocked writes the oldest staged batches, as many as tail.unwrittenSpans returns at once. The
 // caller holds the writer's lock, and logEnd.mu, which is released during the write.
-func (t *logEnd) writeStagedLocked() {
-	spans, upTo := t.tail.unwrittenSpans(t.writer.spans[:0], t.written)
-	at := t.written.fileEnd.Position()
-	t.mu.Unlock()
+func (e *logEnd) writeStagedLocked() {
+	spans, upTo := e.tail.unwrittenSpans(e.writer.spans[:0], e.written)
+	at := e.written.fileEnd.Position()
+	e.mu.Unlock()
 	var err error
 	for _, batches := range spans {
 		var n int
 		if n, err = vfs.WriteSpanAt(upTo.active.File, batches, at); err != nil {
-			_ = t.dir.fail("append", err) // callers that wait for the write learn of it from usable
+			_ = e.dir.fail("append", err) // callers that wait for the write learn of it from usable
 			break
 		}
 		at += int64(n)
 	}
 	clear(spans)
-	t.mu.Lock()
-	t.writer.spans = spans[:0]
+	e.mu.Lock()
+	e.writer.spans = spans[:0]
 	if err == nil {
-		t.markWrittenLocked(upTo)
+		e.markWrittenLocked(upTo)
 	}
 }

@@ -30,9 +30,9 @@ type TakeFunc func(b *Bucket, l Limit, n float64, now time.Time) time.Duration
 
 // Charge counts n units against a quota, and returns the delay. first is true for the first delay of a
 // throttling episode.
-func (l *UsageTracker) Charge(q Quota, take TakeFunc, n float64, now time.Time) (delay time.Duration, first bool) {
-	l.sweep(now)
-	a := l.account(q.Party)
+func (t *UsageTracker) Charge(q Quota, take TakeFunc, n float64, now time.Time) (delay time.Duration, first bool) {
+	t.sweep(now)
+	a := t.account(q.Party)
 	a.limit = q.Limit
 	if delay = take(&a.bucket, q.Limit, n, now); delay > 0 {
 		first, a.quietAfter = now.After(a.quietAfter), now.Add(delay+quietPeriod)
@@ -40,26 +40,26 @@ func (l *UsageTracker) Charge(q Quota, take TakeFunc, n float64, now time.Time) 
 	return delay, first
 }
 
-func (l *UsageTracker) account(p BucketKey) *account {
-	if l.accounts == nil {
-		l.accounts = map[BucketKey]*account{}
+func (t *UsageTracker) account(p BucketKey) *account {
+	if t.accounts == nil {
+		t.accounts = map[BucketKey]*account{}
 	}
-	if l.accounts[p] == nil && len(l.accounts) >= maxAccounts {
+	if t.accounts[p] == nil && len(t.accounts) >= maxAccounts {
 		p = BucketKey{Key: p.Key, Shared: true}
 	}
-	if l.accounts[p] == nil {
-		l.accounts[p] = new(account)
+	if t.accounts[p] == nil {
+		t.accounts[p] = new(account)
 	}
-	return l.accounts[p]
+	return t.accounts[p]
 }
 
 // sweep removes the accounts that are empty and not recently throttled. It runs at most once per quietPeriod.
-func (l *UsageTracker) sweep(now time.Time) {
-	if now.Sub(l.swept) < quietPeriod {
+func (t *UsageTracker) sweep(now time.Time) {
+	if now.Sub(t.swept) < quietPeriod {
 		return
 	}
-	l.swept = now
-	maps.DeleteFunc(l.accounts, func(_ BucketKey, a *account) bool {
+	t.swept = now
+	maps.DeleteFunc(t.accounts, func(_ BucketKey, a *account) bool {
 		a.bucket.leak(a.limit, now)
 		return a.bucket.level == 0 && now.After(a.quietAfter)
 	})

@@ -1,5 +1,11 @@
 package replication
 
+import (
+	"time"
+
+	"github.com/brokersim/brokersim/metadata"
+)
+
 // Moment is the former name of [EventContext].
 //
 // Deprecated: use EventContext.
@@ -34,3 +40,10 @@ type Ticket = VerificationGuard
 //
 // Deprecated: use SkipVerification.
 var Unverified = SkipVerification
+
+// TicketFor is the former name of [Replica.GuardFor].
+//
+// Deprecated: use GuardFor.
+func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
+	return r.GuardFor(p, sequence, v, now)
+}

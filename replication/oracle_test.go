@@ -27,62 +27,62 @@ type ackedRecord struct {
 	epoch int32
 }
 
-func (g *oracle) init(w *world) {
-	*g = oracle{w: w, ackedRecords: map[int64]ackedRecord{}, leaders: map[int32]int32{}, watermarks: map[int32]int64{}, consumed: map[int64]string{}}
+func (o *oracle) init(w *world) {
+	*o = oracle{w: w, ackedRecords: map[int64]ackedRecord{}, leaders: map[int32]int32{}, watermarks: map[int32]int64{}, consumed: map[int64]string{}}
 }
 
 // decided is called for every change of the partition state.
-func (g *oracle) decided(before, after metadata.Partition, res state.Result) {
+func (o *oracle) decided(before, after metadata.Partition, res state.Result) {
 	for _, e := range res.Elections {
 		if e.Unclean {
-			g.lossy = true
+			o.lossy = true
 			// An unclean election may lose records, so the oracle resets its expectations.
-			g.ackedRecords, g.consumed, g.end, g.deleted = map[int64]ackedRecord{}, map[int64]string{}, 0, 0
+			o.ackedRecords, o.consumed, o.end, o.deleted = map[int64]ackedRecord{}, map[int64]string{}, 0, 0
 		}
 	}
 }
 
 // acked is called for every successful produce.
-func (g *oracle) acked(p *produced) {
+func (o *oracle) acked(p *produced) {
 	if p.acks != acksAll {
 		return
 	}
 	for i, value := range p.values {
-		g.ackedRecords[p.at.BaseOffset+int64(i)] = ackedRecord{value, p.at.Epoch}
+		o.ackedRecords[p.at.BaseOffset+int64(i)] = ackedRecord{value, p.at.Epoch}
 	}
 }
 
 // read is called for every response to a consumer.
-func (g *oracle) read(raw []byte) (wrong []string) {
+func (o *oracle) read(raw []byte) (wrong []string) {
 	batches, err := readBatches(raw)
 	if err != nil {
 		return []string{err.Error()}
 	}
 	for at, e := range entries(batches, func(string, ...any) {}, 0) {
-		if old, ok := g.consumed[at]; ok && old != e.value {
+		if old, ok := o.consumed[at]; ok && old != e.value {
 			wrong = append(wrong, fmt.Sprintf("a consumer got %q at offset %d, another one %q", old, at, e.value))
 		}
-		g.consumed[at] = e.value
+		o.consumed[at] = e.value
 	}
 	return wrong
 }
 
 // listed is called for every ListOffsets response.
-func (g *oracle) listed(end int64) (wrong []string) {
-	if end < g.end {
-		wrong = append(wrong, fmt.Sprintf("the end of the partition went back from %d to %d", g.end, end))
+func (o *oracle) listed(end int64) (wrong []string) {
+	if end < o.end {
+		wrong = append(wrong, fmt.Sprintf("the end of the partition went back from %d to %d", o.end, end))
 	}
-	g.end = max(g.end, end)
+	o.end = max(o.end, end)
 	return wrong
 }
 
 // check checks all invariants and returns the violations.
-func (g *oracle) check() []string {
+func (o *oracle) check() []string {
 	var wrong []string
 	bad := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
 	var alive []*node
 	logs := map[int32]map[int64]entry{}
-	for _, n := range g.w.nodes {
+	for _, n := range o.w.nodes {
 		if n.up && n.replica != nil {
 			alive = append(alive, n)
 			logs[n.id] = entries(n.batches(), bad, n.id)
@@ -93,35 +93,35 @@ func (g *oracle) check() []string {
 		if s.HighWatermark > s.LogEndOffset {
 			bad("broker %d: high watermark %d above log end %d", n.id, s.HighWatermark, s.LogEndOffset)
 		}
-		g.checkEpochs(s, n, bad)
+		o.checkEpochs(s, n, bad)
 		if s.Role == Leading {
-			g.checkLeader(s, n, logs, bad)
+			o.checkLeader(s, n, logs, bad)
 		}
 	}
-	g.checkMatching(alive, logs, bad)
-	g.checkAcked(logs, bad)
+	o.checkMatching(alive, logs, bad)
+	o.checkAcked(logs, bad)
 	return wrong
 }
 
 // checkLeader checks that an epoch has only one leader, and that the leader's high watermark never decreases. When
 // it advances, every member of the maximal ISR must have reached it. (A member may have less later: a broker that
 // lost power restarts with a shorter log, and is removed from the ISR.)
-func (g *oracle) checkLeader(s Status, n *node, logs map[int32]map[int64]entry, bad func(string, ...any)) {
-	if other, ok := g.leaders[s.LeaderEpoch]; ok && other != n.id {
+func (o *oracle) checkLeader(s Status, n *node, logs map[int32]map[int64]entry, bad func(string, ...any)) {
+	if other, ok := o.leaders[s.LeaderEpoch]; ok && other != n.id {
 		bad("brokers %d and %d both lead in epoch %d", other, n.id, s.LeaderEpoch)
 	}
-	g.leaders[s.LeaderEpoch] = n.id
-	before, known := g.watermarks[s.LeaderEpoch]
+	o.leaders[s.LeaderEpoch] = n.id
+	before, known := o.watermarks[s.LeaderEpoch]
 	if known && s.HighWatermark < before {
 		bad("broker %d: high watermark went back from %d to %d in epoch %d", n.id, before, s.HighWatermark, s.LeaderEpoch)
 	}
-	g.watermarks[s.LeaderEpoch] = s.HighWatermark
+	o.watermarks[s.LeaderEpoch] = s.HighWatermark
 	for _, f := range s.Followers {
 		if known && s.HighWatermark > before && slices.Contains(s.MaximalISR, f.Broker) && s.HighWatermark > f.LogEndOffset {
 			bad("broker %d: high watermark went to %d, past %d, where broker %d of the maximal ISR is", n.id, s.HighWatermark, f.LogEndOffset, f.Broker)
 		}
 	}
-	p := g.w.partition()
+	p := o.w.partition()
 	if s.LeaderEpoch != p.LeaderEpoch {
 		return
 	}
@@ -133,7 +133,7 @@ func (g *oracle) checkLeader(s Status, n *node, logs map[int32]map[int64]entry, 
 }
 
 // checkEpochs checks that a log's leader epoch cache matches the epochs of its records.
-func (g *oracle) checkEpochs(s Status, n *node, bad func(string, ...any)) {
+func (o *oracle) checkEpochs(s Status, n *node, bad func(string, ...any)) {
 	last := int32(-1)
 	for _, b := range n.batches() {
 		if b.epoch < last {
@@ -151,7 +151,7 @@ func (g *oracle) checkEpochs(s Status, n *node, bad func(string, ...any)) {
 
 // checkMatching checks that two logs that agree on the epoch of a record agree on everything before
 // it, and that they agree on everything below both high watermarks.
-func (g *oracle) checkMatching(alive []*node, logs map[int32]map[int64]entry, bad func(string, ...any)) {
+func (o *oracle) checkMatching(alive []*node, logs map[int32]map[int64]entry, bad func(string, ...any)) {
 	for i, a := range alive {
 		for _, b := range alive[i+1:] {
 			from := max(a.log.LogStartOffset(), b.log.LogStartOffset())
@@ -165,7 +165,7 @@ func (g *oracle) checkMatching(alive []*node, logs map[int32]map[int64]entry, ba
 					bad("brokers %d and %d share offset %d of epoch %d, but not %d", a.id, b.id, at, x.epoch, divergedAt)
 				case x != y && x.epoch == y.epoch:
 					bad("brokers %d and %d have %q and %q at offset %d of epoch %d", a.id, b.id, x.value, y.value, at, x.epoch)
-				case x != y && at < committed && !g.lossy:
+				case x != y && at < committed && !o.lossy:
 					bad("brokers %d and %d differ at offset %d, committed on both", a.id, b.id, at)
 				}
 				if x != y && divergedAt < 0 {
@@ -178,21 +178,21 @@ func (g *oracle) checkMatching(alive []*node, logs map[int32]map[int64]entry, ba
 
 // checkAcked checks that the leader of the latest epoch has every record that was acked or consumed, and none that
 // was deleted.
-func (g *oracle) checkAcked(logs map[int32]map[int64]entry, bad func(string, ...any)) {
-	p := g.w.partition()
+func (o *oracle) checkAcked(logs map[int32]map[int64]entry, bad func(string, ...any)) {
+	p := o.w.partition()
 	if p.Leader == metadata.NoLeader || logs[p.Leader] == nil {
 		return
 	}
-	leader := g.w.node(p.Leader)
-	if start := leader.log.LogStartOffset(); start < g.deleted {
-		bad("broker %d leads from offset %d on, and everything below %d was deleted", leader.id, start, g.deleted)
+	leader := o.w.node(p.Leader)
+	if start := leader.log.LogStartOffset(); start < o.deleted {
+		bad("broker %d leads from offset %d on, and everything below %d was deleted", leader.id, start, o.deleted)
 	}
-	for at, record := range g.ackedRecords {
+	for at, record := range o.ackedRecords {
 		if got := logs[leader.id][at]; got.value != record.value && at >= leader.log.LogStartOffset() {
 			bad("broker %d leads without %q, acked at offset %d in epoch %d; it has %q", leader.id, record.value, at, record.epoch, got.value)
 		}
 	}
-	for at, value := range g.consumed {
+	for at, value := range o.consumed {
 		if got := logs[leader.id][at]; got.value != value && at >= leader.log.LogStartOffset() {
 			bad("broker %d leads without %q, which a consumer got at offset %d; it has %q", leader.id, value, at, got.value)
 		}

@@ -223,16 +223,16 @@ func TestRead_RepeatedFetchDoesNotUpdateFollower(t *testing.T) {
 // A changeSignal is a Subscriber that a goroutine can wait for.
 type changeSignal chan struct{}
 
-func (b changeSignal) News(*Replica, Change) {
+func (s changeSignal) News(*Replica, Change) {
 	select {
-	case b <- struct{}{}:
+	case s <- struct{}{}:
 	default:
 	}
 }
 
-func (b changeSignal) wait(ctx context.Context) {
+func (s changeSignal) wait(ctx context.Context) {
 	select {
-	case <-b:
+	case <-s:
 	case <-ctx.Done():
 	}
 }

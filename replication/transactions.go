@@ -15,15 +15,15 @@ type VerificationGuard = partition.VerificationGuard
 // SkipVerification is a verification guard that is always accepted.
 var SkipVerification = partition.SkipVerification
 
-// TicketFor returns the verification guard that the caller takes before it verifies a batch with the transaction
+// GuardFor returns the verification guard that the caller takes before it verifies a batch with the transaction
 // coordinator. sequence is the batch's first sequence number, or -1. The zero VerificationGuard means that no verification is
-// needed: the transaction is already open in this partition, or the batch is a duplicate. TicketFor does not wait
+// needed: the transaction is already open in this partition, or the batch is a duplicate. GuardFor does not wait
 // for appends. Errors: ErrNotLeaderOrFollower, ErrInvalidProducerEpoch.
-func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
+func (r *Replica) GuardFor(p metadata.Producer, sequence int32, v metadata.TransactionVersion, now time.Time) (VerificationGuard, error) {
 	if _, _, err := r.checkLeadership(AnyEpoch); err != nil {
 		return VerificationGuard{}, err
 	}
-	return r.cfg.Log.TicketFor(p, sequence, v, now)
+	return r.cfg.Log.GuardFor(p, sequence, v, now)
 }
 
 // AppendTransactional is like AppendIn for a transactional batch. It fails with ErrInvalidTxnState if the
@@ -31,7 +31,7 @@ func (r *Replica) TicketFor(p metadata.Producer, sequence int32, v metadata.Tran
 // numbers is never treated as a duplicate.
 func (r *Replica) AppendTransactional(ctx context.Context, leaderEpoch int32, batch []byte, t VerificationGuard, acks int16, now time.Time) (AppendResult, error) {
 	return r.append(ctx, acks, leaderEpoch, func(epoch int32) (partition.AppendInfo, error) {
-		info, err := r.cfg.Log.StageWithTicket(batch, t, epoch, now)
+		info, err := r.cfg.Log.StageWithGuard(batch, t, epoch, now)
 		r.traceAppend(ctx, AppendResult{info, epoch}, err, acks, batch)
 		return info, err
 	})

@@ -82,14 +82,14 @@ type waitTarget struct {
 	minISR bool // once the offset is reached, the ISR must be large enough
 }
 
-// waitResult reports whether a wait for g ends in state m, and with which error.
-func (g waitTarget) waitResult(m watermarkState) (waitResult bool, err error) {
+// waitResult reports whether a wait for t ends in state m, and with which error.
+func (t waitTarget) waitResult(m watermarkState) (waitResult bool, err error) {
 	switch {
-	case (!m.leading || m.epoch != g.epoch) && guard.WaitInEpoch.Holds():
+	case (!m.leading || m.epoch != t.epoch) && guard.WaitInEpoch.Holds():
 		return true, metadata.ErrNotLeaderOrFollower
-	case (!m.leading || m.offset < g.offset) && guard.AckAfterCommit.Holds():
+	case (!m.leading || m.offset < t.offset) && guard.AckAfterCommit.Holds():
 		return false, nil
-	case m.underMinISR && g.minISR:
+	case m.underMinISR && t.minISR:
 		return true, metadata.ErrNotEnoughReplicasAfterAppend
 	}
 	return true, nil

@@ -16,44 +16,44 @@ type writeLock struct {
 }
 
 // acquire waits for the lock until ctx ends. After a success, the caller must call Replica.releaseWriteLock.
-func (s *writeLock) acquire(ctx context.Context) error {
-	s.mu.Lock()
-	if !s.held {
-		s.held = true
-		s.mu.Unlock()
+func (l *writeLock) acquire(ctx context.Context) error {
+	l.mu.Lock()
+	if !l.held {
+		l.held = true
+		l.mu.Unlock()
 		return nil
 	}
 	turn := make(chan struct{})
-	s.waiting = append(s.waiting, turn)
-	s.mu.Unlock()
+	l.waiting = append(l.waiting, turn)
+	l.mu.Unlock()
 	select {
 	case <-turn:
 		return nil
 	case <-ctx.Done():
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	i := slices.Index(s.waiting, turn)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	i := slices.Index(l.waiting, turn)
 	if i < 0 {
 		return nil // the lock was passed to this caller just as ctx ended
 	}
-	s.waiting = slices.Delete(s.waiting, i, i+1)
+	l.waiting = slices.Delete(l.waiting, i, i+1)
 	return ctx.Err()
 }
 
-func (s *writeLock) tryAcquire() (ok bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ok, s.held = !s.held, true
+func (l *writeLock) tryAcquire() (ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	ok, l.held = !l.held, true
 	return ok
 }
 
-func (s *writeLock) unlock() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.held = len(s.waiting) > 0; s.held {
-		close(s.waiting[0])
-		s.waiting = slices.Delete(s.waiting, 0, 1)
+func (l *writeLock) unlock() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.held = len(l.waiting) > 0; l.held {
+		close(l.waiting[0])
+		l.waiting = slices.Delete(l.waiting, 0, 1)
 	}
 }
 

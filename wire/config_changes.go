@@ -15,10 +15,10 @@ type ConfigResult struct {
 }
 
 // Set stores the code and message of err; nil means success.
-func (a ConfigResult) Set(err error) { *a.code, *a.message = Code(err), Message(err) }
+func (r ConfigResult) Set(err error) { *r.code, *r.message = Code(err), Message(err) }
 
 // Done reports whether the change succeeded, or would have without ValidateOnly.
-func (a ConfigResult) Done() bool { return *a.code == 0 }
+func (r ConfigResult) Done() bool { return *r.code == 0 }
 
 // ConfigChanges returns the changes in an IncrementalAlterConfigs request, or in the older AlterConfigs, which
 // replaces all configs of a resource. refused has one entry for each change: an error if the request is invalid for

@@ -20,16 +20,16 @@ type rejectionRecorder struct {
 	rejections []string
 }
 
-func (h *rejectionRecorder) MaxIdle(string) time.Duration { return h.idle }
+func (rr *rejectionRecorder) MaxIdle(string) time.Duration { return rr.idle }
 
-func (h *rejectionRecorder) Refused(_ *Conn, r Rejection) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (rr *rejectionRecorder) Refused(_ *Conn, r Rejection) {
+	rr.mu.Lock()
+	defer rr.mu.Unlock()
 	client := "somebody"
 	if r.ClientID != nil {
 		client = *r.ClientID
 	}
-	h.rejections = append(h.rejections, client+" "+r.What+": "+r.Why)
+	rr.rejections = append(rr.rejections, client+" "+r.What+": "+r.Why)
 }
 
 // newRejectionRecorder returns a host that responds to Metadata.

@@ -28,8 +28,8 @@ type pipeline struct {
 
 // isPipelinedWrite reports whether the request can be a write of a pipeline. Such a request is committed as exactly
 // one Raft entry and leaves the session open. CloseSession is excluded, because it ends the session.
-func (q *request) isPipelinedWrite() bool {
-	return q.err == nil && (q.Code == jute.Sync || q.Code == jute.Multi || q.Writes && !view.IsReserved(q.Path))
+func (r *request) isPipelinedWrite() bool {
+	return r.err == nil && (r.Code == jute.Sync || r.Code == jute.Multi || r.Writes && !view.IsReserved(r.Path))
 }
 
 // maxPipelineLength returns how many requests a pipeline of the session may have. Each command repeats the connection's

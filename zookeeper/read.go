@@ -12,13 +12,13 @@ import (
 
 // getLocked returns a znode from the stored tree or from the view of Kafka's metadata. The root is stored, but has
 // children of both kinds.
-func (d *Server) getLocked(path string) (znode.Node, bool) {
+func (srv *Server) getLocked(path string) (znode.Node, bool) {
 	if view.IsReserved(path) {
-		return d.kafka.Get(path)
+		return srv.kafka.Get(path)
 	}
-	n, ok := d.tree.Get(path)
+	n, ok := srv.tree.Get(path)
 	if path == znode.Root {
-		n.NumChildren += int32(len(d.kafka.Children(path)))
+		n.NumChildren += int32(len(srv.kafka.Children(path)))
 		if n.Mzxid == 0 {
 			n.Data = []byte{} // in ZooKeeper, the root's data is initially empty, not null
 		}
@@ -26,12 +26,12 @@ func (d *Server) getLocked(path string) (znode.Node, bool) {
 	return n, ok
 }
 
-func (d *Server) childrenLocked(path string) []string {
-	return append(d.kafka.Children(path), d.tree.Children(path)...)
+func (srv *Server) childrenLocked(path string) []string {
+	return append(srv.kafka.Children(path), srv.tree.Children(path)...)
 }
 
-func (d *Server) descendantsLocked(path string) int32 {
-	return int32(d.kafka.Descendants(path) + d.tree.Descendants(path))
+func (srv *Server) descendantsLocked(path string) int32 {
+	return int32(srv.kafka.Descendants(path) + srv.tree.Descendants(path))
 }
 
 // readLocked executes a request that needs no other node.

@@ -73,18 +73,18 @@ func NewServer(cfg Config) *Server {
 }
 
 // Serve serves clients until ctx ends, and closes the listener.
-func (d *Server) Serve(ctx context.Context) {
+func (srv *Server) Serve(ctx context.Context) {
 	var conns sync.WaitGroup
 	defer conns.Wait()
 	conns.Go(func() {
 		<-ctx.Done()
-		d.cfg.Listener.Close()
+		srv.cfg.Listener.Close()
 	})
 	for {
-		nc, err := d.cfg.Listener.Accept()
+		nc, err := srv.cfg.Listener.Accept()
 		switch {
 		case err == nil:
-			conns.Go(func() { d.serve(ctx, nc) })
+			conns.Go(func() { srv.serve(ctx, nc) })
 		case errors.Is(err, net.ErrClosed), clock.Sleep(ctx, 10*time.Millisecond) != nil: // retry, since the process may be out of file descriptors
 			return
 		}
@@ -93,13 +93,13 @@ func (d *Server) Serve(ctx context.Context) {
 
 // Reset replaces the whole state, at the start or after a snapshot is restored. The server cannot tell which watches
 // that should fire, so it disconnects all clients. They reconnect and report the last zxid that they saw.
-func (d *Server) Reset(tree *znode.Tree, cluster view.Cluster) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.tree, d.kafka = tree, view.New(cluster, d.cfg.Started)
-	d.kafka.SetProtocols(d.cfg.Protocols)
-	for _, s := range d.sessions {
-		d.detachLocked(s)
+func (srv *Server) Reset(tree *znode.Tree, cluster view.Cluster) {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.tree, srv.kafka = tree, view.New(cluster, srv.cfg.Started)
+	srv.kafka.SetProtocols(srv.cfg.Protocols)
+	for _, s := range srv.sessions {
+		srv.detachLocked(s)
 	}
 }
 
@@ -112,32 +112,32 @@ type Entry struct {
 }
 
 // Apply makes the next entry visible to clients and fires their watches. It never waits for a client.
-func (d *Server) Apply(e Entry) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.zxid, d.tree = e.Zxid, e.Tree
-	if s := d.sessions[e.Command.Session.ID]; s != nil && !d.attachedLocked(s) {
+func (srv *Server) Apply(e Entry) {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.zxid, srv.tree = e.Zxid, e.Tree
+	if s := srv.sessions[e.Command.Session.ID]; s != nil && !srv.attachedLocked(s) {
 		if e.Command.Kind == znode.Close { // keep the connection open for the response to the close request
-			d.watches.drop(s)
+			srv.watches.drop(s)
 		} else {
-			d.detachLocked(s)
+			srv.detachLocked(s)
 		}
 	}
-	d.watches.fire(e.Zxid, e.Result.Changes)
-	d.watches.fire(e.Zxid, d.kafka.Apply(e.Entry))
-	if applied := d.waiting[e.Command.Token]; applied != nil {
+	srv.watches.fire(e.Zxid, e.Result.Changes)
+	srv.watches.fire(e.Zxid, srv.kafka.Apply(e.Entry))
+	if applied := srv.waiting[e.Command.Token]; applied != nil {
 		applied(e.Result)
-		delete(d.waiting, e.Command.Token)
+		delete(srv.waiting, e.Command.Token)
 	}
 }
 
 // commit commits a command, and returns its result when this node has applied it.
-func (d *Server) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
+func (srv *Server) commit(ctx context.Context, c znode.Command) (znode.Result, error) {
 	c = withTimeAndToken(c)
 	applied := make(chan znode.Result, 1)
-	d.withLock(func() { d.waiting[c.Token] = func(r znode.Result) { applied <- r } })
-	defer d.withLock(func() { delete(d.waiting, c.Token) })
-	if err := d.cfg.Quorum.Commit(ctx, c); err != nil {
+	srv.withLock(func() { srv.waiting[c.Token] = func(r znode.Result) { applied <- r } })
+	defer srv.withLock(func() { delete(srv.waiting, c.Token) })
+	if err := srv.cfg.Quorum.Commit(ctx, c); err != nil {
 		return znode.Result{}, err
 	}
 	select {
@@ -155,45 +155,45 @@ func withTimeAndToken(c znode.Command) znode.Command {
 }
 
 // commitAll commits commands in order. It does not wait until this node has applied them.
-func (d *Server) commitAll(ctx context.Context, commands []znode.Command) error {
-	if e, ok := d.cfg.Quorum.(Ensemble); ok {
+func (srv *Server) commitAll(ctx context.Context, commands []znode.Command) error {
+	if e, ok := srv.cfg.Quorum.(Ensemble); ok {
 		return e.CommitAll(ctx, commands)
 	}
 	for _, c := range commands {
-		if err := d.cfg.Quorum.Commit(ctx, c); err != nil {
+		if err := srv.cfg.Quorum.Commit(ctx, c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (d *Server) withLock(f func()) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+func (srv *Server) withLock(f func()) {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
 	f()
 }
 
 // attachedLocked reports whether a session still exists and has not moved to a newer connection.
-func (d *Server) attachedLocked(s *session) bool {
-	now, ok := d.tree.Session(s.ID)
+func (srv *Server) attachedLocked(s *session) bool {
+	now, ok := srv.tree.Session(s.ID)
 	return ok && now.Attached == s.Attached
 }
 
 // detachLocked closes a session's connection and drops its watches. The session itself continues until it expires.
-func (d *Server) detachLocked(s *session) {
+func (srv *Server) detachLocked(s *session) {
 	s.out.abandon()
-	d.watches.drop(s)
-	if d.sessions[s.ID] == s {
-		delete(d.sessions, s.ID)
+	srv.watches.drop(s)
+	if srv.sessions[s.ID] == s {
+		delete(srv.sessions, s.ID)
 	}
 }
 
 // reportRejection emits an event that explains why a client was rejected, because ZooKeeper's errors carry no
 // message.
-func (d *Server) reportRejection(client net.Addr, what, why string) {
+func (srv *Server) reportRejection(client net.Addr, what, why string) {
 	what, why = what[:min(len(what), 300)], why[:min(len(why), 1000)]
-	d.cfg.Events.Emit(event.Event{
-		Kind: event.ClientRefused, Node: d.cfg.Node, Part: -1, Once: event.RefusalKey("", "ZooKeeper", what+why),
+	srv.cfg.Events.Emit(event.Event{
+		Kind: event.ClientRefused, Node: srv.cfg.Node, Part: -1, Once: event.RefusalKey("", "ZooKeeper", what+why),
 		Data: map[string]any{"client": client.String() + " (ZooKeeper)", "what": what, "why": why},
 	})
 }

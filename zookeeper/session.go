@@ -39,21 +39,21 @@ type session struct {
 }
 
 // serve handles a connection until it is closed.
-func (d *Server) serve(ctx context.Context, nc net.Conn) {
+func (srv *Server) serve(ctx context.Context, nc net.Conn) {
 	ctx, disconnect := context.WithCancel(ctx)
-	s := &session{server: d, nc: nc, identities: []znode.Identity{addressOf(nc)}}
+	s := &session{server: srv, nc: nc, identities: []znode.Identity{addressOf(nc)}}
 	s.out = newOutbox(disconnect, func() {
-		d.reportRejection(nc.RemoteAddr(), "a connection", fmt.Sprintf("it has left more than %d MiB unread; read responses and watch events as they come", maxConnBytes>>20))
+		srv.reportRejection(nc.RemoteAddr(), "a connection", fmt.Sprintf("it has left more than %d MiB unread; read responses and watch events as they come", maxConnBytes>>20))
 	})
 	var transfers sync.WaitGroup
 	transfers.Go(func() { s.out.writeTo(ctx, nc) })
 	defer transfers.Wait()
-	defer d.withLock(func() { d.detachLocked(s) })
+	defer srv.withLock(func() { srv.detachLocked(s) })
 
 	r := bufio.NewReader(nc)
 	nc.SetDeadline(time.Now().Add(handshakeTimeout))
 	if word, _ := r.Peek(4); isFourLetterWord(word) {
-		_, _ = io.WriteString(nc, d.runFourLetterWord(string(word)))
+		_, _ = io.WriteString(nc, srv.runFourLetterWord(string(word)))
 		return
 	}
 	err := s.connect(ctx, r)
@@ -66,7 +66,7 @@ func (d *Server) serve(ctx context.Context, nc net.Conn) {
 		}
 	}
 	if errors.Is(err, jute.ErrMalformed) {
-		d.reportRejection(nc.RemoteAddr(), "a request", err.Error())
+		srv.reportRejection(nc.RemoteAddr(), "a request", err.Error())
 	}
 	_ = s.out.flush(ctx) // send a final response, if there is one
 }

@@ -144,10 +144,10 @@ func (r *readers) stop() {
 	}
 }
 
-func (s *kafkaAPICluster) setTopicConfig(b *testing.B, name, value string) {
-	client := s.client(b)
+func (c *kafkaAPICluster) setTopicConfig(b *testing.B, name, value string) {
+	client := c.client(b)
 	defer client.Close()
-	altered, err := kadm.NewClient(client).AlterTopicConfigs(b.Context(), []kadm.AlterConfig{{Name: name, Value: &value}}, s.topic)
+	altered, err := kadm.NewClient(client).AlterTopicConfigs(b.Context(), []kadm.AlterConfig{{Name: name, Value: &value}}, c.topic)
 	require.NoError(b, err)
 	require.NoError(b, altered[0].Err)
 }

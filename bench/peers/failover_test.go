@@ -84,29 +84,29 @@ type brokersimCrash struct {
 	victim *brokersim.Broker
 }
 
-func (o *brokersimCrash) start(tb testing.TB) {
-	o.c = brokertest.Start(tb, discardLogs, brokersim.Topic(topic, 1, 3))
-	s := &kafkaAPICluster{topic: topic, addrs: o.c.Addrs()}
-	o.client = s.client(tb, o.opts...)
+func (c *brokersimCrash) start(tb testing.TB) {
+	c.c = brokertest.Start(tb, discardLogs, brokersim.Topic(topic, 1, 3))
+	s := &kafkaAPICluster{topic: topic, addrs: c.c.Addrs()}
+	c.client = s.client(tb, c.opts...)
 }
 
-func (o *brokersimCrash) sendOne() error { return kgoProducer{o.client}.sendOne([]byte("order")) }
+func (c *brokersimCrash) sendOne() error { return kgoProducer{c.client}.sendOne([]byte("order")) }
 
-func (o *brokersimCrash) crash(tb testing.TB) {
-	o.victim = o.c.Leader(topic, 0)
-	if o.unseen {
-		o.c.Net().Cut([]brokersim.End{brokersim.B(o.victim.ID())}, []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)})
+func (c *brokersimCrash) crash(tb testing.TB) {
+	c.victim = c.c.Leader(topic, 0)
+	if c.unseen {
+		c.c.Net().Cut([]brokersim.End{brokersim.B(c.victim.ID())}, []brokersim.End{brokersim.Q(1), brokersim.Q(2), brokersim.Q(3)})
 	}
-	require.NoError(tb, o.victim.Kill())
+	require.NoError(tb, c.victim.Kill())
 }
 
-func (o *brokersimCrash) repair(tb testing.TB) {
-	o.c.Heal()
-	require.NoError(tb, o.victim.Start())
-	o.c.Must(brokersim.FullISR())
+func (c *brokersimCrash) repair(tb testing.TB) {
+	c.c.Heal()
+	require.NoError(tb, c.victim.Start())
+	c.c.Must(brokersim.FullISR())
 }
 
-func (o *brokersimCrash) close(testing.TB) { o.client.Close() }
+func (c *brokersimCrash) close(testing.TB) { c.client.Close() }
 
 // kafkaCrash kills the process of an Apache Kafka node. It starts its own cluster, because a restarted node of the
 // shared one would run the other benchmarks with a cold JIT compiler.

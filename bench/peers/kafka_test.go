@@ -104,15 +104,15 @@ func newTopic(tb testing.TB, k *kafkaNodes, partitions int) *kafkaAPICluster {
 }
 
 // insync reports whether all replicas of the topic are in sync.
-func (s *kafkaAPICluster) insync(admin *kadm.Client) bool {
-	topics, err := admin.ListTopics(context.Background(), s.topic)
+func (c *kafkaAPICluster) insync(admin *kadm.Client) bool {
+	topics, err := admin.ListTopics(context.Background(), c.topic)
 	if err != nil || topics.Error() != nil {
 		return false
 	}
-	for _, p := range topics[s.topic].Partitions {
+	for _, p := range topics[c.topic].Partitions {
 		if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
 			return false
 		}
 	}
-	return len(topics[s.topic].Partitions) > 0
+	return len(topics[c.topic].Partitions) > 0
 }

@@ -45,14 +45,14 @@ func BenchmarkKafkaTools(b *testing.B) {
 }
 
 // runTool runs a class of Kafka's tools with the heap that its script gives it, and returns the rate in its summary.
-func (s *kafkaAPICluster) runTool(b *testing.B, summary *regexp.Regexp, class string, args ...string) float64 {
+func (c *kafkaAPICluster) runTool(b *testing.B, summary *regexp.Regexp, class string, args ...string) float64 {
 	jars, err := classpath()
 	require.NoError(b, err)
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, "java", append([]string{
 		"-Xmx512M", "-Duser.language=en", "-cp", jars, "org.apache.kafka.tools." + class,
-		"--bootstrap-server", strings.Join(s.addrs, ","), "--topic", s.topic, "--num-records", fmt.Sprint(toolRecords),
+		"--bootstrap-server", strings.Join(c.addrs, ","), "--topic", c.topic, "--num-records", fmt.Sprint(toolRecords),
 	}, args...)...).CombinedOutput()
 	require.NoError(b, err, "%s", out)
 	m := summary.FindStringSubmatch(string(out))

@@ -21,41 +21,41 @@ type kafkaAPICluster struct {
 	stop          func()
 }
 
-func (s *kafkaAPICluster) close() { s.stop() }
+func (c *kafkaAPICluster) close() { c.stop() }
 
 // client returns the kgo client that all these systems use. It has kgo's defaults (idempotent, acks=all), but no
 // linger and no compression, which would hide the server's cost.
-func (s *kafkaAPICluster) client(tb testing.TB, opts ...kgo.Opt) *kgo.Client {
+func (c *kafkaAPICluster) client(tb testing.TB, opts ...kgo.Opt) *kgo.Client {
 	all := []kgo.Opt{
-		kgo.SeedBrokers(s.addrs...),
-		kgo.DefaultProduceTopic(s.topic),
+		kgo.SeedBrokers(c.addrs...),
+		kgo.DefaultProduceTopic(c.topic),
 		kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 	}
-	if s.dial != nil {
-		all = append(all, kgo.Dialer(s.dial))
+	if c.dial != nil {
+		all = append(all, kgo.Dialer(c.dial))
 	}
 	client, err := kgo.NewClient(append(all, opts...)...)
 	require.NoError(tb, err)
 	return client
 }
 
-func (s *kafkaAPICluster) requireRecords(tb testing.TB, records int64) {
-	client := s.client(tb)
+func (c *kafkaAPICluster) requireRecords(tb testing.TB, records int64) {
+	client := c.client(tb)
 	defer client.Close()
-	ends, err := kadm.NewClient(client).ListEndOffsets(context.Background(), s.topic)
+	ends, err := kadm.NewClient(client).ListEndOffsets(context.Background(), c.topic)
 	require.NoError(tb, err)
 	require.NoError(tb, ends.Error())
 	sum := int64(0)
 	ends.Each(func(o kadm.ListedOffset) { sum += o.Offset })
 	require.Equal(tb, records, sum)
-	if s.checkReplicas != nil {
-		s.checkReplicas(tb, records)
+	if c.checkReplicas != nil {
+		c.checkReplicas(tb, records)
 	}
 }
 
-func (s *kafkaAPICluster) producer(tb testing.TB) producer {
-	return kgoProducer{s.client(tb, kgo.ProducerLinger(workloadFlags.Linger))}
+func (c *kafkaAPICluster) producer(tb testing.TB) producer {
+	return kgoProducer{c.client(tb, kgo.ProducerLinger(workloadFlags.Linger))}
 }
 
 type kgoProducer struct{ client *kgo.Client }
@@ -86,12 +86,12 @@ func (p kgoProducer) sendOne(value []byte) error {
 	return p.client.ProduceSync(context.Background(), &kgo.Record{Value: value}).FirstErr()
 }
 
-func (s *kafkaAPICluster) consume(tb testing.TB, partitions []int, received func(records int)) (stop func()) {
+func (c *kafkaAPICluster) consume(tb testing.TB, partitions []int, received func(records int)) (stop func()) {
 	from := map[int32]kgo.Offset{}
 	for _, p := range partitions {
 		from[int32(p)] = kgo.NewOffset().AtStart()
 	}
-	client := s.client(tb, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{s.topic: from}))
+	client := c.client(tb, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.topic: from}))
 	var polling sync.WaitGroup
 	polling.Go(func() {
 		for {

@@ -112,17 +112,17 @@ func startNothing(tb testing.TB, partitions int, replicate replication, listen f
 }
 
 // close waits until the clients are gone.
-func (f *noopServer) close(tb testing.TB) {
-	for _, l := range f.brokers {
+func (s *noopServer) close(tb testing.TB) {
+	for _, l := range s.brokers {
 		require.NoError(tb, l.Close())
 	}
-	f.conns.Wait()
+	s.conns.Wait()
 }
 
 // serve reads requests and writes the responses, all in one goroutine.
-func (f *noopServer) serve(nc net.Conn) {
+func (s *noopServer) serve(nc net.Conn) {
 	defer nc.Close()
-	forward, stop := f.replicate(&f.conns)
+	forward, stop := s.replicate(&s.conns)
 	defer stop()
 	r, head := bufio.NewReaderSize(nc, 8<<10), make([]byte, 4)
 	var frame, encoded []byte
@@ -149,7 +149,7 @@ func (f *noopServer) serve(nc net.Conn) {
 		}
 		resp := req.ResponseKind()
 		resp.SetVersion(h.Version)
-		f.fillResponse(req, resp)
+		s.fillResponse(req, resp)
 		if req.Key() == int16(kmsg.Produce) {
 			forward(frame)
 		}
@@ -160,14 +160,14 @@ func (f *noopServer) serve(nc net.Conn) {
 	}
 }
 
-func (f *noopServer) fillResponse(req kmsg.Request, to kmsg.Response) {
+func (s *noopServer) fillResponse(req kmsg.Request, to kmsg.Response) {
 	switch resp := to.(type) {
 	case *kmsg.ApiVersionsResponse:
 		for key, most := range map[int16]int16{0: 9, 2: 5, 3: 9, 18: 3, 22: 4} {
 			resp.ApiKeys = append(resp.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: most})
 		}
 	case *kmsg.MetadataResponse:
-		f.describe(resp)
+		s.describe(resp)
 	case *kmsg.InitProducerIDResponse:
 		resp.ProducerID = 1
 	case *kmsg.ProduceResponse:
@@ -178,7 +178,7 @@ func (f *noopServer) fillResponse(req kmsg.Request, to kmsg.Response) {
 				const countAt = 57 // in a batch of format 2
 				records := int64(binary.BigEndian.Uint32(p.Records[countAt:]))
 				a := kmsg.NewProduceResponseTopicPartition()
-				a.Partition, a.BaseOffset = p.Partition, f.ends[p.Partition].Add(records)-records
+				a.Partition, a.BaseOffset = p.Partition, s.ends[p.Partition].Add(records)-records
 				of.Partitions = append(of.Partitions, a)
 			}
 			resp.Topics = append(resp.Topics, of)
@@ -189,7 +189,7 @@ func (f *noopServer) fillResponse(req kmsg.Request, to kmsg.Response) {
 			of.Topic = t.Topic
 			for _, p := range t.Partitions {
 				a := kmsg.NewListOffsetsResponseTopicPartition()
-				a.Partition, a.Offset = p.Partition, f.ends[p.Partition].Load()
+				a.Partition, a.Offset = p.Partition, s.ends[p.Partition].Load()
 				of.Partitions = append(of.Partitions, a)
 			}
 			resp.Topics = append(resp.Topics, of)
@@ -197,8 +197,8 @@ func (f *noopServer) fillResponse(req kmsg.Request, to kmsg.Response) {
 	}
 }
 
-func (f *noopServer) describe(resp *kmsg.MetadataResponse) {
-	for i, l := range f.brokers {
+func (s *noopServer) describe(resp *kmsg.MetadataResponse) {
+	for i, l := range s.brokers {
 		host, port, _ := net.SplitHostPort(l.Addr().String())
 		number, _ := strconv.Atoi(port)
 		b := kmsg.NewMetadataResponseBroker()
@@ -207,9 +207,9 @@ func (f *noopServer) describe(resp *kmsg.MetadataResponse) {
 	}
 	t := kmsg.NewMetadataResponseTopic()
 	t.Topic = kmsg.StringPtr(topic)
-	for i := range f.partitions {
+	for i := range s.partitions {
 		p := kmsg.NewMetadataResponseTopicPartition()
-		p.Partition, p.Leader = int32(i), int32(i%len(f.brokers))
+		p.Partition, p.Leader = int32(i), int32(i%len(s.brokers))
 		p.Replicas, p.ISR = []int32{p.Leader}, []int32{p.Leader}
 		t.Partitions = append(t.Partitions, p)
 	}

@@ -86,12 +86,12 @@ func BenchmarkConcurrentTransactions(b *testing.B) {
 }
 
 // transactionalProducers returns 16 producers. Each has a transactional id of its own, and writes to one of six partitions.
-func (s *kafkaAPICluster) transactionalProducers(tb testing.TB) (producers []kgoProducer) {
+func (c *kafkaAPICluster) transactionalProducers(tb testing.TB) (producers []kgoProducer) {
 	for i := range 16 {
 		partitioner := kgo.BasicConsistentPartitioner(func(string) func(*kgo.Record, int) int {
 			return func(_ *kgo.Record, partitions int) int { return i % partitions }
 		})
-		producers = append(producers, kgoProducer{s.client(tb, kgo.TransactionalID(fmt.Sprint(s.topic, "-", i)), kgohook.AwaitPartitions(), kgo.RecordPartitioner(partitioner))})
+		producers = append(producers, kgoProducer{c.client(tb, kgo.TransactionalID(fmt.Sprint(c.topic, "-", i)), kgohook.AwaitPartitions(), kgo.RecordPartitioner(partitioner))})
 	}
 	return producers
 }
@@ -125,8 +125,8 @@ func (p kgoProducer) transact(value []byte) error {
 }
 
 // requireCommitted checks that a read_committed consumer is given this many records.
-func (s *kafkaAPICluster) requireCommitted(tb testing.TB, records int64) {
-	consumer := s.client(tb, kgo.ConsumeTopics(s.topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+func (c *kafkaAPICluster) requireCommitted(tb testing.TB, records int64) {
+	consumer := c.client(tb, kgo.ConsumeTopics(c.topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer consumer.Close()
 	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
 	defer cancel()

@@ -67,30 +67,30 @@ func addOnce(list []string, value string) []string {
 	return append(list, value)
 }
 
-func (r *samples) add(name, unit string, s sample) {
-	if r.figures[name] == nil {
-		r.figures[name] = map[string][]sample{}
+func (ss *samples) add(name, unit string, s sample) {
+	if ss.figures[name] == nil {
+		ss.figures[name] = map[string][]sample{}
 	}
-	r.figures[name][unit] = append(r.figures[name][unit], s)
+	ss.figures[name][unit] = append(ss.figures[name][unit], s)
 }
 
 // A figure identifies one metric of one benchmark.
 type figure struct{ name, unit string }
 
-func (r *samples) of(f figure) (s spread) {
-	for _, of := range r.figures[f.name][f.unit] {
+func (ss *samples) of(f figure) (s spread) {
+	for _, of := range ss.figures[f.name][f.unit] {
 		s = append(s, of.value)
 	}
 	return s
 }
 
 // ratio returns a divided by b, run by run, or a alone if b is empty.
-func (r *samples) ratio(a, b figure) (s spread) {
+func (ss *samples) ratio(a, b figure) (s spread) {
 	if b.name == "" {
-		return r.of(a)
+		return ss.of(a)
 	}
-	for _, over := range r.figures[a.name][a.unit] {
-		for _, under := range r.figures[b.name][b.unit] {
+	for _, over := range ss.figures[a.name][a.unit] {
+		for _, under := range ss.figures[b.name][b.unit] {
 			if over.run == under.run {
 				s = append(s, over.value/under.value)
 			}

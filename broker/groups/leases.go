@@ -59,67 +59,67 @@ func leaseFor(f *consumergroup.Metadata, id string, now time.Time) memberLease {
 }
 
 // grant guarantees a member that it keeps its partitions until the lease ends.
-func (p *memberLeases) grant(m member, q memberLease, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	group := p.granted[m.group]
+func (l *memberLeases) grant(m member, q memberLease, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	group := l.granted[m.group]
 	if group == nil {
 		group = map[string]memberLease{}
-		p.granted[m.group] = group
+		l.granted[m.group] = group
 	}
-	p.n -= len(group)
+	l.n -= len(group)
 	group[m.id] = q
-	if p.n += len(group); p.n > p.sweepAt {
-		p.sweep(now)
+	if l.n += len(group); l.n > l.sweepAt {
+		l.sweep(now)
 	}
 }
 
 // sweep removes the expired leases.
-func (p *memberLeases) sweep(now time.Time) {
-	p.n = 0
-	for group, granted := range p.granted {
+func (l *memberLeases) sweep(now time.Time) {
+	l.n = 0
+	for group, granted := range l.granted {
 		maps.DeleteFunc(granted, func(_ string, q memberLease) bool { return !q.until.After(now) })
-		if p.n += len(granted); len(granted) == 0 {
-			delete(p.granted, group)
+		if l.n += len(granted); len(granted) == 0 {
+			delete(l.granted, group)
 		}
 	}
-	p.sweepAt = max(minLeaseSweep, 2*p.n)
+	l.sweepAt = max(minLeaseSweep, 2*l.n)
 }
 
 // release ends a member's lease, and the leases of all members with the same instance id.
-func (p *memberLeases) release(m member, instance *string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	group := p.granted[m.group]
+func (l *memberLeases) release(m member, instance *string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	group := l.granted[m.group]
 	before := len(group)
 	delete(group, m.id)
 	if instance != nil {
 		maps.DeleteFunc(group, func(_ string, q memberLease) bool { return q.instance == *instance })
 	}
 	if len(group) < before {
-		p.n -= before - len(group)
-		close(p.changed)
-		p.changed = make(chan struct{})
+		l.n -= before - len(group)
+		close(l.changed)
+		l.changed = make(chan struct{})
 	}
 }
 
 // blockedUntil returns when the last lease ends that another member holds from an earlier generation, or the
 // zero time if there is none. It ignores the leases of members that have rejoined. changed is closed when
 // a lease is released.
-func (p *memberLeases) blockedUntil(who member, generation int32, rejoined func(id string) bool, now time.Time) (until time.Time, changed <-chan struct{}) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for id, q := range p.granted[who.group] {
+func (l *memberLeases) blockedUntil(who member, generation int32, rejoined func(id string) bool, now time.Time) (until time.Time, changed <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, q := range l.granted[who.group] {
 		if id != who.id && q.generation < generation && q.until.After(now) && q.until.After(until) && !rejoined(id) {
 			until = q.until
 		}
 	}
-	return until, p.changed
+	return until, l.changed
 }
 
 // partitionsLeasedUntil returns when the last lease ends that a removed member holds on a partition that is assigned to
 // who in the consumer group f. changed is closed when a lease is released. Both are zero if there is no such lease.
-func (p *memberLeases) partitionsLeasedUntil(who member, f *consumergroup.Metadata, now time.Time) (until time.Time, changed <-chan struct{}) {
+func (l *memberLeases) partitionsLeasedUntil(who member, f *consumergroup.Metadata, now time.Time) (until time.Time, changed <-chan struct{}) {
 	m, _ := f.Member(who.id)
 	if m.ServerSide == nil || !guard.MemberLease.Holds() {
 		return time.Time{}, nil
@@ -128,20 +128,20 @@ func (p *memberLeases) partitionsLeasedUntil(who member, f *consumergroup.Metada
 	for i := range f.Members {
 		isMember[f.Members[i].ID] = true
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for id, q := range p.granted[who.group] {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, q := range l.granted[who.group] {
 		if !isMember[id] && q.until.After(now) && q.until.After(until) && q.covers(m.ServerSide.Assigned) {
-			until, changed = q.until, p.changed
+			until, changed = q.until, l.changed
 		}
 	}
 	return until, changed
 }
 
 // covers reports whether the holder of a lease owned one of the partitions.
-func (q memberLease) covers(partitions []consumergroup.Partition) bool {
+func (l memberLease) covers(partitions []consumergroup.Partition) bool {
 	consumers := consumergroup.Metadata{ProtocolType: consumergroup.ConsumerProtocolType}
-	owned, known := consumers.Owned(q.holder)
+	owned, known := consumers.Owned(l.holder)
 	return !known || slices.ContainsFunc(partitions, func(p consumergroup.Partition) bool { return slices.Contains(owned[p.Name], p.Partition) })
 }
 

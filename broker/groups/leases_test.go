@@ -14,8 +14,8 @@ import (
 func billing(id string) member { return member{"billing", id} }
 
 // blockedFor returns for how long leases delay a member's assignment of a generation.
-func (p *memberLeases) blockedFor(who member, generation int32, rejoined ...string) time.Duration {
-	until, _ := p.blockedUntil(who, generation, func(id string) bool { return slices.Contains(rejoined, id) }, time.Now())
+func (l *memberLeases) blockedFor(who member, generation int32, rejoined ...string) time.Duration {
+	until, _ := l.blockedUntil(who, generation, func(id string) bool { return slices.Contains(rejoined, id) }, time.Now())
 	if until.IsZero() {
 		return 0
 	}

@@ -131,65 +131,65 @@ func withFixture(t *testing.T, f func(t *testing.T, w *fixture)) {
 }
 
 // elect publishes the leader and the ISR of the next leader epoch.
-func (w *fixture) elect(leader int32, isr ...int32) {
-	old := w.topic.Partitions[0]
+func (fx *fixture) elect(leader int32, isr ...int32) {
+	old := fx.topic.Partitions[0]
 	p := metadata.Partition{Replicas: []int32{1, 2}, ISR: isr, Leader: leader, LeaderEpoch: old.LeaderEpoch + 1, PartitionEpoch: old.PartitionEpoch + 1}
-	w.publish(p)
+	fx.publish(p)
 }
 
-func (w *fixture) publish(p metadata.Partition) {
-	topic := *w.topic
+func (fx *fixture) publish(p metadata.Partition) {
+	topic := *fx.topic
 	topic.Partitions = []metadata.Partition{p}
-	w.topic = &topic
-	w.replica.Apply(p, time.Now())
-	w.replica.BeginPendingRole()
-	w.shards.Follow(w.topic)
+	fx.topic = &topic
+	fx.replica.Apply(p, time.Now())
+	fx.replica.BeginPendingRole()
+	fx.shards.Follow(fx.topic)
 }
 
 // open elects broker 2 as the only member of the ISR, and returns the shard when it is loaded.
-func (w *fixture) open() *shop {
-	w.elect(2, 2)
+func (fx *fixture) open() *shop {
+	fx.elect(2, 2)
 	synctest.Wait()
-	s, err := w.shards.Loaded(w.t.Context(), "apples")
-	require.NoError(w.t, err)
+	s, err := fx.shards.Loaded(fx.t.Context(), "apples")
+	require.NoError(fx.t, err)
 	return s
 }
 
 // follow simulates a fetch by broker 1 at the log end offset.
-func (w *fixture) follow() {
-	epoch := w.topic.Partitions[0].LeaderEpoch
-	res := w.replica.Read(nil, replication.ReadRequest{
-		Offset: w.replica.Log().LogEndOffset(), MaxBytes: 1, CurrentLeaderEpoch: epoch, LastFetchedEpoch: epoch, Follower: 1, FollowerEpoch: 10,
+func (fx *fixture) follow() {
+	epoch := fx.topic.Partitions[0].LeaderEpoch
+	res := fx.replica.Read(nil, replication.ReadRequest{
+		Offset: fx.replica.Log().LogEndOffset(), MaxBytes: 1, CurrentLeaderEpoch: epoch, LastFetchedEpoch: epoch, Follower: 1, FollowerEpoch: 10,
 	}, time.Now())
-	require.NoError(w.t, res.Err)
+	require.NoError(fx.t, res.Err)
 	synctest.Wait()
 }
 
 // appendFetched appends records as if this broker had fetched them from another leader.
-func (w *fixture) appendFetched(kvs ...record.KeyValue) {
-	_, err := w.replica.Log().AppendAsLeader(record.BatchOf(kvs, time.Now().UnixMilli()), w.topic.Partitions[0].LeaderEpoch, time.Now())
-	require.NoError(w.t, err)
+func (fx *fixture) appendFetched(kvs ...record.KeyValue) {
+	_, err := fx.replica.Log().AppendAsLeader(record.BatchOf(kvs, time.Now().UnixMilli()), fx.topic.Partitions[0].LeaderEpoch, time.Now())
+	require.NoError(fx.t, err)
 }
 
 // flipBit corrupts a byte of the log on disk. A second call with the same position repairs it.
-func (w *fixture) flipBit(at int64) {
-	f, err := w.disk.Open("stock-0/00000000000000000000.log")
-	require.NoError(w.t, err)
+func (fx *fixture) flipBit(at int64) {
+	f, err := fx.disk.Open("stock-0/00000000000000000000.log")
+	require.NoError(fx.t, err)
 	var b [1]byte
 	_, err = f.ReadAt(b[:], at)
-	require.NoError(w.t, err)
+	require.NoError(fx.t, err)
 	b[0] ^= 1
 	_, err = f.WriteAt(b[:], at)
-	require.NoError(w.t, err)
-	require.NoError(w.t, f.Close())
+	require.NoError(fx.t, err)
+	require.NoError(fx.t, f.Close())
 }
 
 // write writes counts and waits until they are committed.
-func (w *fixture) write(s *shop, counts ...count) {
-	w.t.Helper()
-	pending, err := s.Write(w.t.Context(), set(counts...))
-	require.NoError(w.t, err)
-	require.NoError(w.t, pending.Await(w.t.Context()))
+func (fx *fixture) write(s *shop, counts ...count) {
+	fx.t.Helper()
+	pending, err := s.Write(fx.t.Context(), set(counts...))
+	require.NoError(fx.t, err)
+	require.NoError(fx.t, pending.Await(fx.t.Context()))
 }
 
 // dump returns the table as text.

@@ -74,33 +74,33 @@ func New[S Role](ctx context.Context, cfg Config, begin func(*Leadership) S) *Sh
 
 // Follow ends the shards of leaderships that are over and begins those of new ones. topic is the
 // newest state of the topic, nil if there is none. Follow never waits.
-func (c *Shards[S]) Follow(topic *metadata.Topic) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.topic.Swap(topic) == topic {
+func (ss *Shards[S]) Follow(topic *metadata.Topic) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if ss.topic.Swap(topic) == topic {
 		return
 	}
-	for i, s := range c.shards {
+	for i, s := range ss.shards {
 		if !s.leadership().follow(topic) {
-			delete(c.shards, i)
+			delete(ss.shards, i)
 		}
 	}
 	if topic == nil {
 		return
 	}
 	for i, p := range topic.Partitions {
-		if _, ok := c.shards[int32(i)]; ok || p.Leader != c.cfg.ID {
+		if _, ok := ss.shards[int32(i)]; ok || p.Leader != ss.cfg.ID {
 			continue
 		}
-		r := c.cfg.Replica(metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(i)})
+		r := ss.cfg.Replica(metadata.TopicIDPartition{Topic: topic.ID, Partition: int32(i)})
 		if r == nil {
 			continue
 		}
-		l := &Leadership{Partition: int32(i), Epoch: p.LeaderEpoch, Replica: r, cfg: &c.cfg, topic: &c.topic, begun: time.Now(), loaded: make(chan struct{})}
-		l.Context, l.end = context.WithCancel(c.ctx)
-		s := c.begin(l)
-		c.shards[l.Partition] = s
-		c.cfg.Join.Go(func() {
+		l := &Leadership{Partition: int32(i), Epoch: p.LeaderEpoch, Replica: r, cfg: &ss.cfg, topic: &ss.topic, begun: time.Now(), loaded: make(chan struct{})}
+		l.Context, l.end = context.WithCancel(ss.ctx)
+		s := ss.begin(l)
+		ss.shards[l.Partition] = s
+		ss.cfg.Join.Go(func() {
 			if s.load() {
 				s.OnLoad()
 			}
@@ -115,8 +115,8 @@ const loadTimeout = 250 * time.Millisecond
 
 // Loaded returns the shard of a key once the shard is loaded. It returns the errors of Of,
 // and ErrCoordinatorLoadInProgress if loading takes too long.
-func (c *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
-	s, err = c.Of(key)
+func (ss *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
+	s, err = ss.Of(key)
 	if err != nil {
 		return s, err
 	}
@@ -125,7 +125,7 @@ func (c *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
 	if l.ready() {
 		return s, nil
 	}
-	if !c.cfg.Config().Strict {
+	if !ss.cfg.Config().Strict {
 		ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 		defer cancel()
 		select {
@@ -143,36 +143,36 @@ func (c *Shards[S]) Loaded(ctx context.Context, key string) (s S, err error) {
 // Of returns the shard of a key. The shard may still be loading; until it has loaded, its table is
 // empty and nothing can be written. The error is ErrNotCoordinator if this broker does not lead the
 // key's partition.
-func (c *Shards[S]) Of(key string) (s S, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	topic := c.topic.Load()
+func (ss *Shards[S]) Of(key string) (s S, err error) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	topic := ss.topic.Load()
 	if topic == nil {
-		return s, fmt.Errorf("%q: %w: %s is not made yet", key, metadata.ErrNotCoordinator, c.cfg.Topic)
+		return s, fmt.Errorf("%q: %w: %s is not made yet", key, metadata.ErrNotCoordinator, ss.cfg.Topic)
 	}
 	partition := metadata.GroupPartition(key, len(topic.Partitions))
-	s, ok := c.shards[partition]
+	s, ok := ss.shards[partition]
 	if !ok {
-		return s, fmt.Errorf("%q: %w: broker %d does not lead %s-%d", key, metadata.ErrNotCoordinator, c.cfg.ID, c.cfg.Topic, partition)
+		return s, fmt.Errorf("%q: %w: broker %d does not lead %s-%d", key, metadata.ErrNotCoordinator, ss.cfg.ID, ss.cfg.Topic, partition)
 	}
 	return s, nil
 }
 
 // At returns the shard of a partition, which may still be loading, if this broker leads it.
-func (c *Shards[S]) At(partition int32) (s S, ok bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	s, ok = c.shards[partition]
+func (ss *Shards[S]) At(partition int32) (s S, ok bool) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	s, ok = ss.shards[partition]
 	return s, ok
 }
 
 // Ready returns the shards that are loaded, by partition. all is false if others are still being
 // loaded.
-func (c *Shards[S]) Ready() (shards []S, all bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (ss *Shards[S]) Ready() (shards []S, all bool) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
 	all = true
-	for _, s := range c.shards {
+	for _, s := range ss.shards {
 		if s.leadership().ready() {
 			shards = append(shards, s)
 		} else {

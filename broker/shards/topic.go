@@ -12,43 +12,43 @@ import (
 // EnsureTopic creates the topic if it does not exist yet. It returns nil if the topic is in this broker's
 // metadata now, and ErrCoordinatorNotAvailable otherwise. With BrokerConfig.Strict it also returns that
 // error if the topic did not exist before the call, because Kafka does not wait for the creation.
-func (c *Shards[S]) EnsureTopic(ctx context.Context) error {
-	if c.exists() {
+func (ss *Shards[S]) EnsureTopic(ctx context.Context) error {
+	if ss.exists() {
 		return nil
 	}
-	err := c.makeTopic(ctx)
-	if err == nil && c.cfg.Config().Strict {
+	err := ss.makeTopic(ctx)
+	if err == nil && ss.cfg.Config().Strict {
 		err = errors.New("the topic has only just been created")
 	}
 	if errors.Is(err, metadata.ErrInvalidReplicationFactor) {
-		c.cfg.Events.Emit(event.Event{
-			Kind: c.cfg.Waits, Node: c.cfg.Node, Topic: c.cfg.Topic, Part: -1,
-			Once: event.Key("missing/" + c.cfg.Topic), Data: map[string]any{"why": err.Error() + "; set " + c.cfg.ReplicasConfig},
+		ss.cfg.Events.Emit(event.Event{
+			Kind: ss.cfg.Waits, Node: ss.cfg.Node, Topic: ss.cfg.Topic, Part: -1,
+			Once: event.Key("missing/" + ss.cfg.Topic), Data: map[string]any{"why": err.Error() + "; set " + ss.cfg.ReplicasConfig},
 		})
 	}
 	if err != nil {
 		// Not %w: clients expect only a few error codes from a group or transaction coordinator.
-		return fmt.Errorf("%w: %s: %s", metadata.ErrCoordinatorNotAvailable, c.cfg.Topic, err.Error())
+		return fmt.Errorf("%w: %s: %s", metadata.ErrCoordinatorNotAvailable, ss.cfg.Topic, err.Error())
 	}
 	return nil
 }
 
-func (c *Shards[S]) exists() bool { return c.cfg.Image().TopicByName(c.cfg.Topic) != nil }
+func (ss *Shards[S]) exists() bool { return ss.cfg.Image().TopicByName(ss.cfg.Topic) != nil }
 
 // makeTopic creates the topic and returns nil if it is then in this broker's metadata. Calls run one at a time.
-func (c *Shards[S]) makeTopic(ctx context.Context) error {
+func (ss *Shards[S]) makeTopic(ctx context.Context) error {
 	select {
-	case c.creating <- struct{}{}:
-		defer func() { <-c.creating }()
+	case ss.creating <- struct{}{}:
+		defer func() { <-ss.creating }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if c.exists() {
+	if ss.exists() {
 		return nil
 	}
-	err := c.cfg.CreateTopic(c.cfg.Topic)
+	err := ss.cfg.CreateTopic(ss.cfg.Topic)
 	switch {
-	case c.exists():
+	case ss.exists():
 		return nil
 	case err == nil:
 		return errors.New("the topic is not in this broker's metadata yet")

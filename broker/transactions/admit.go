@@ -46,7 +46,7 @@ func (t *Transactions) Admit(id string, p metadata.Producer, v metadata.Transact
 			continue
 		}
 		var none replication.VerificationGuard
-		if a.Ticket, a.Err = a.Replica.TicketFor(p, a.Sequence, v, now); a.Err == nil && a.Ticket != none {
+		if a.Ticket, a.Err = a.Replica.GuardFor(p, a.Sequence, v, now); a.Err == nil && a.Ticket != none {
 			first = append(first, a)
 		}
 	}

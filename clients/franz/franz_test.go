@@ -35,8 +35,8 @@ type fatalRecorder struct {
 	message string
 }
 
-func (d *fatalRecorder) Fatalf(format string, args ...any) {
-	d.message = fmt.Sprintf(format, args...)
+func (r *fatalRecorder) Fatalf(format string, args ...any) {
+	r.message = fmt.Sprintf(format, args...)
 	runtime.Goexit()
 }
 

@@ -57,57 +57,57 @@ func newReporter(h *history.Records, name string, id ID) *reporter {
 }
 
 // OnNewClient implements [kgo.HookNewClient].
-func (p *reporter) OnNewClient(cl *kgo.Client) {
-	p.client = cl
-	p.group, _ = cl.OptValue(kgo.ConsumerGroup).(string)
-	p.transactional, _ = cl.OptValues(kgo.TransactionalID)[1].(bool)
-	p.noAcks = cl.OptValue(kgo.RequiredAcks) == kgo.NoAck()
+func (rep *reporter) OnNewClient(cl *kgo.Client) {
+	rep.client = cl
+	rep.group, _ = cl.OptValue(kgo.ConsumerGroup).(string)
+	rep.transactional, _ = cl.OptValues(kgo.TransactionalID)[1].(bool)
+	rep.noAcks = cl.OptValue(kgo.RequiredAcks) == kgo.NoAck()
 }
 
 // OnProduceRecordPartitioned implements [kgo.HookProduceRecordPartitioned]. The client calls it under the
 // partition's lock, so goroutines that share a client report in the order that the log must have.
-func (p *reporter) OnProduceRecordPartitioned(r *kgo.Record, _ int32) {
-	id := p.id(r)
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (rep *reporter) OnProduceRecordPartitioned(r *kgo.Record, _ int32) {
+	id := rep.id(r)
+	rep.mu.Lock()
+	defer rep.mu.Unlock()
 	switch {
-	case !p.transactional:
-		p.sends[r] = p.producer.Sending(r.Topic, id)
-	case p.reportsOutcomes:
-		p.sends[r] = p.openLocked().Sending(r.Topic, id)
+	case !rep.transactional:
+		rep.sends[r] = rep.producer.Sending(r.Topic, id)
+	case rep.reportsOutcomes:
+		rep.sends[r] = rep.openLocked().Sending(r.Topic, id)
 	default:
-		tx := p.producer.Begin()
-		p.sends[r] = tx.Sending(r.Topic, id)
+		tx := rep.producer.Begin()
+		rep.sends[r] = tx.Sending(r.Topic, id)
 		tx.Committing()
 	}
 }
 
 // OnProduceRecordUnbuffered implements [kgo.HookProduceRecordUnbuffered].
-func (p *reporter) OnProduceRecordUnbuffered(r *kgo.Record, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.sends[r]; s != nil && err == nil && !p.noAcks {
+func (rep *reporter) OnProduceRecordUnbuffered(r *kgo.Record, err error) {
+	rep.mu.Lock()
+	defer rep.mu.Unlock()
+	if s := rep.sends[r]; s != nil && err == nil && !rep.noAcks {
 		s.Acked(r.Partition, r.Offset)
 	}
-	delete(p.sends, r)
+	delete(rep.sends, r)
 }
 
 // OnFetchRecordUnbuffered implements [kgo.HookFetchRecordUnbuffered].
-func (p *reporter) OnFetchRecordUnbuffered(r *kgo.Record, polled bool) {
+func (rep *reporter) OnFetchRecordUnbuffered(r *kgo.Record, polled bool) {
 	if !polled || r.Attrs.IsControl() {
 		return
 	}
-	p.reader.Read(r.Topic, r.Partition, r.Offset, p.id(r))
-	if p.reportsOutcomes {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.polled = append(p.polled, input{r.Topic, r.Partition, r.Offset})
+	rep.reader.Read(r.Topic, r.Partition, r.Offset, rep.id(r))
+	if rep.reportsOutcomes {
+		rep.mu.Lock()
+		defer rep.mu.Unlock()
+		rep.polled = append(rep.polled, input{r.Topic, r.Partition, r.Offset})
 	}
 }
 
-func (p *reporter) openLocked() *history.Transaction {
-	if p.open == nil {
-		p.open = p.producer.Begin()
+func (rep *reporter) openLocked() *history.Transaction {
+	if rep.open == nil {
+		rep.open = rep.producer.Begin()
 	}
-	return p.open
+	return rep.open
 }

@@ -65,11 +65,11 @@ func (t *Transactions) EndSession(ctx context.Context, s *kgo.GroupTransactSessi
 }
 
 // reportEnding reports that the open transaction is about to be ended, and returns it with its inputs.
-func (p *reporter) reportEnding(commit kgo.TransactionEndTry) (*history.Transaction, []input) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	tx, inputs := p.openLocked(), p.polled
-	p.polled = nil
+func (rep *reporter) reportEnding(commit kgo.TransactionEndTry) (*history.Transaction, []input) {
+	rep.mu.Lock()
+	defer rep.mu.Unlock()
+	tx, inputs := rep.openLocked(), rep.polled
+	rep.polled = nil
 	if commit {
 		tx.Committing()
 	}
@@ -78,10 +78,10 @@ func (p *reporter) reportEnding(commit kgo.TransactionEndTry) (*history.Transact
 
 // ended reports the outcome if it is the one that was requested. Otherwise the outcome stays unknown, because a
 // commit that seemed to fail may have taken effect before the abort that followed it.
-func (p *reporter) ended(tx *history.Transaction, commit kgo.TransactionEndTry, asAsked bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.open = nil
+func (rep *reporter) ended(tx *history.Transaction, commit kgo.TransactionEndTry, asAsked bool) {
+	rep.mu.Lock()
+	defer rep.mu.Unlock()
+	rep.open = nil
 	if asAsked && commit == kgo.TryCommit {
 		tx.Committed()
 	} else if asAsked {

@@ -61,20 +61,20 @@ func TestFailover_AckedRecordsAreRead(t *testing.T) {
 }
 
 // countDuplicates returns how many records of the topic repeat an earlier one.
-func (h *fixture) countDuplicates() (n int) {
+func (f *fixture) countDuplicates() (n int) {
 	stored := int64(0)
-	for _, p := range h.c.Snapshot().Partitions {
+	for _, p := range f.c.Snapshot().Partitions {
 		if p.Topic == topic {
 			stored += p.HighWatermark
 		}
 	}
-	cl, err := kgo.NewClient(kgo.SeedBrokers(h.c.Addrs()...), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
-	require.NoError(h.t, err)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(f.c.Addrs()...), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	require.NoError(f.t, err)
 	defer cl.Close()
 	values := map[string]bool{}
 	for read := int64(0); read < stored; {
-		fetches := cl.PollFetches(h.t.Context())
-		require.NoError(h.t, fetches.Err())
+		fetches := cl.PollFetches(f.t.Context())
+		require.NoError(f.t, fetches.Err())
 		for _, r := range fetches.Records() {
 			read++
 			if values[string(r.Value)] {

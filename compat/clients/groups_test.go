@@ -136,58 +136,58 @@ func newFixture(t *testing.T, join join) *fixture {
 	return &fixture{t: t, c: c, join: join, kgo: cl, adm: kadm.NewClient(cl), seen: map[string]int{}}
 }
 
-func (h *fixture) addMember(name string) member { return h.addStaticMember(name, "") }
+func (f *fixture) addMember(name string) member { return f.addStaticMember(name, "") }
 
-func (h *fixture) addStaticMember(name, instance string) member {
-	s := memberConfig{name: name, instance: instance, addrs: h.c.Addrs(), link: h.c.Client(name), onRecord: h.onRecord}
-	leave := sync.OnceFunc(h.join(h.t, s))
-	h.t.Cleanup(leave)
+func (f *fixture) addStaticMember(name, instance string) member {
+	s := memberConfig{name: name, instance: instance, addrs: f.c.Addrs(), link: f.c.Client(name), onRecord: f.onRecord}
+	leave := sync.OnceFunc(f.join(f.t, s))
+	f.t.Cleanup(leave)
 	return member{s, leave}
 }
 
-func (h *fixture) onRecord(record string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.seen[record]++
+func (f *fixture) onRecord(record string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.seen[record]++
 }
 
 // readCount returns how many records were read, including repeated reads.
-func (h *fixture) readCount() (n int) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, times := range h.seen {
+func (f *fixture) readCount() (n int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, times := range f.seen {
 		n += times
 	}
 	return n
 }
 
 // write writes n records, spread over the partitions.
-func (h *fixture) write(n int) {
+func (f *fixture) write(n int) {
 	for range n {
-		r := &kgo.Record{Key: fmt.Append(nil, h.written), Value: fmt.Append(nil, "order ", h.written)}
-		h.kgo.Produce(h.t.Context(), r, func(_ *kgo.Record, err error) {
+		r := &kgo.Record{Key: fmt.Append(nil, f.written), Value: fmt.Append(nil, "order ", f.written)}
+		f.kgo.Produce(f.t.Context(), r, func(_ *kgo.Record, err error) {
 			if err != nil {
-				h.t.Errorf("write: %v", err)
+				f.t.Errorf("write: %v", err)
 			}
 		})
-		h.written++
+		f.written++
 	}
-	require.NoError(h.t, h.kgo.Flush(h.t.Context()))
+	require.NoError(f.t, f.kgo.Flush(f.t.Context()))
 }
 
 // awaitAllRead waits until everything that was written has been read.
-func (h *fixture) awaitAllRead() {
-	h.until("all is read", func() (bool, any) {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		return len(h.seen) == h.written, len(h.seen)
+func (f *fixture) awaitAllRead() {
+	f.until("all is read", func() (bool, any) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		return len(f.seen) == f.written, len(f.seen)
 	})
 }
 
 // awaitAssignment waits until the group is Stable or Empty, and each member has the wanted number of partitions.
-func (h *fixture) awaitAssignment(want map[string]int) {
-	h.until(fmt.Sprint("given ", want), func() (bool, any) {
-		d := h.describe()
+func (f *fixture) awaitAssignment(want map[string]int) {
+	f.until(fmt.Sprint("given ", want), func() (bool, any) {
+		d := f.describe()
 		got := map[string]int{}
 		for name, ps := range assignment(d) {
 			got[name] = len(ps)
@@ -197,9 +197,9 @@ func (h *fixture) awaitAssignment(want map[string]int) {
 }
 
 // awaitShared waits until exactly these members own all partitions, each at least one.
-func (h *fixture) awaitShared(names ...string) {
-	h.until(fmt.Sprint("shared by ", names), func() (bool, any) {
-		d := h.describe()
+func (f *fixture) awaitShared(names ...string) {
+	f.until(fmt.Sprint("shared by ", names), func() (bool, any) {
+		d := f.describe()
 		a := assignment(d)
 		var all []int32
 		for _, name := range names {
@@ -212,27 +212,27 @@ func (h *fixture) awaitShared(names ...string) {
 }
 
 // awaitCommitted waits until the group has committed all that was written.
-func (h *fixture) awaitCommitted() {
-	h.until("all is committed", func() (bool, any) {
-		os, err := h.adm.FetchOffsets(h.t.Context(), group)
+func (f *fixture) awaitCommitted() {
+	f.until("all is committed", func() (bool, any) {
+		os, err := f.adm.FetchOffsets(f.t.Context(), group)
 		if err != nil {
 			return false, err
 		}
 		sum := int64(0)
 		os.Each(func(o kadm.OffsetResponse) { sum += o.At })
-		return sum == int64(h.written), sum
+		return sum == int64(f.written), sum
 	})
 }
 
 // groupCoordinator returns the broker that serves the group.
-func (h *fixture) groupCoordinator() *brokersim.Broker {
-	return h.c.Broker(h.describe().Coordinator.NodeID)
+func (f *fixture) groupCoordinator() *brokersim.Broker {
+	return f.c.Broker(f.describe().Coordinator.NodeID)
 }
 
-func (h *fixture) describe() kadm.DescribedGroup {
-	ctx, cancel := context.WithTimeout(h.t.Context(), 5*time.Second)
+func (f *fixture) describe() kadm.DescribedGroup {
+	ctx, cancel := context.WithTimeout(f.t.Context(), 5*time.Second)
 	defer cancel()
-	ds, err := h.adm.DescribeGroups(ctx, group)
+	ds, err := f.adm.DescribeGroups(ctx, group)
 	if err != nil {
 		return kadm.DescribedGroup{}
 	}
@@ -263,8 +263,8 @@ func memberOf(d kadm.DescribedGroup, name string) string {
 	return ""
 }
 
-func (h *fixture) until(what string, done func() (bool, any)) {
-	h.t.Helper()
+func (f *fixture) until(what string, done func() (bool, any)) {
+	f.t.Helper()
 	var last any
 	for end := time.Now().Add(40 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		ok, is := done()
@@ -273,5 +273,5 @@ func (h *fixture) until(what string, done func() (bool, any)) {
 		}
 		last = is
 	}
-	require.FailNow(h.t, what, "last state: %v", last)
+	require.FailNow(f.t, what, "last state: %v", last)
 }

@@ -23,24 +23,24 @@ type ackedRecords struct {
 	records map[string][]*kgo.Record
 }
 
-func (l *ackedRecords) add(r *kgo.Record) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.records == nil {
-		l.records = map[string][]*kgo.Record{}
+func (ar *ackedRecords) add(r *kgo.Record) {
+	ar.mu.Lock()
+	defer ar.mu.Unlock()
+	if ar.records == nil {
+		ar.records = map[string][]*kgo.Record{}
 	}
-	l.records[r.Topic] = append(l.records[r.Topic], r)
+	ar.records[r.Topic] = append(ar.records[r.Topic], r)
 }
 
 // since returns the records that were acknowledged from an offset on, in the order of their
 // offsets.
-func (l *ackedRecords) since(topic string, start int64) []*kgo.Record {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (ar *ackedRecords) since(topic string, start int64) []*kgo.Record {
+	ar.mu.Lock()
+	defer ar.mu.Unlock()
 	byOffset := func(a, b *kgo.Record) int { return cmp.Compare(a.Offset, b.Offset) }
-	slices.SortFunc(l.records[topic], byOffset)
-	i, _ := slices.BinarySearchFunc(l.records[topic], &kgo.Record{Offset: start}, byOffset)
-	return l.records[topic][i:]
+	slices.SortFunc(ar.records[topic], byOffset)
+	i, _ := slices.BinarySearchFunc(ar.records[topic], &kgo.Record{Offset: start}, byOffset)
+	return ar.records[topic][i:]
 }
 
 // expectedDump returns r as DumpLogSegments should print it. For the topic with LogAppendTime, it takes the timestamp

@@ -81,29 +81,29 @@ type committer struct {
 	adm *kadm.Client
 }
 
-func (g committer) commit(group, topic string, partition int32, at int64, note string, epoch int32) {
-	g.t.Helper()
+func (c committer) commit(group, topic string, partition int32, at int64, note string, epoch int32) {
+	c.t.Helper()
 	o := kadm.Offsets{}
 	o.Add(kadm.Offset{Topic: topic, Partition: partition, At: at, LeaderEpoch: epoch, Metadata: note})
-	rs, err := g.adm.CommitOffsets(g.t.Context(), group, o)
-	require.NoError(g.t, err)
-	require.NoError(g.t, rs.Error())
+	rs, err := c.adm.CommitOffsets(c.t.Context(), group, o)
+	require.NoError(c.t, err)
+	require.NoError(c.t, rs.Error())
 }
 
 // expiring commits an offset with a retention time, as old clients did. Such a commit is stored in another format.
-func (g committer) expiring(group, topic string, partition int32) {
-	g.t.Helper()
+func (c committer) expiring(group, topic string, partition int32) {
+	c.t.Helper()
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
 	p.Partition, p.Offset, p.Metadata = partition, 5, kmsg.StringPtr("for an hour")
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group, req.Generation, req.RetentionTimeMillis = group, -1, 3_600_000
 	req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
-	old, err := kgo.NewClient(append(g.cl.Opts(), kgo.MaxVersions(kversion.V2_0_0()))...)
-	require.NoError(g.t, err)
+	old, err := kgo.NewClient(append(c.cl.Opts(), kgo.MaxVersions(kversion.V2_0_0()))...)
+	require.NoError(c.t, err)
 	defer old.Close()
-	resp, err := req.RequestWith(g.t.Context(), old)
-	require.NoError(g.t, err)
-	require.Zero(g.t, resp.Topics[0].Partitions[0].ErrorCode)
+	resp, err := req.RequestWith(c.t.Context(), old)
+	require.NoError(c.t, err)
+	require.Zero(c.t, resp.Topics[0].Partitions[0].ErrorCode)
 }
 
 // expectedCommits returns the groups' commits as DumpLogSegments should show them.

@@ -40,13 +40,13 @@ func (t *Table) Expired(group string, f *consumergroup.Metadata, age ExpiryCrite
 }
 
 // Gone reports whether the topic of a commit no longer exists.
-func (a ExpiryCriteria) Gone(p metadata.TopicPartition, c Commit) bool {
-	id, ok := a.Topic(p.Topic)
+func (e ExpiryCriteria) Gone(p metadata.TopicPartition, c Commit) bool {
+	id, ok := e.Topic(p.Topic)
 	return !ok || !c.TopicID.IsZero() && c.TopicID != id
 }
 
-func (a ExpiryCriteria) expired(f *consumergroup.Metadata, p metadata.TopicPartition, c Commit) bool {
-	if a.Gone(p, c) {
+func (e ExpiryCriteria) expired(f *consumergroup.Metadata, p metadata.TopicPartition, c Commit) bool {
+	if e.Gone(p, c) {
 		return true
 	}
 	since := c.At
@@ -62,7 +62,7 @@ func (a ExpiryCriteria) expired(f *consumergroup.Metadata, p metadata.TopicParti
 		}
 	}
 	if c.Expires >= 0 {
-		return a.Now.UnixMilli() >= c.Expires
+		return e.Now.UnixMilli() >= c.Expires
 	}
-	return a.Now.Sub(time.UnixMilli(since)) >= a.Retention
+	return e.Now.Sub(time.UnixMilli(since)) >= e.Retention
 }

@@ -34,11 +34,11 @@ type quiescence struct {
 	ended   chan struct{} // closed when the quiescence ends; nil while the follower is not quiescent
 }
 
-func (l *quiescence) end() {
-	if l.ended != nil {
-		close(l.ended)
+func (q *quiescence) end() {
+	if q.ended != nil {
+		close(q.ended)
 	}
-	l.repeats, l.ended = 0, nil
+	q.repeats, q.ended = 0, nil
 }
 
 // Expect notifies the transport that an entry is about to be submitted to Raft. No request is delayed as a duplicate

@@ -56,12 +56,12 @@ func (c RegisterBroker) isCleanRestart(old metadata.Broker) bool {
 }
 
 // removeFromISRs removes a broker from every ISR and, if lost says that it may have lost data, from every ELR too.
-func (w *execution) removeFromISRs(id int32, lost bool) {
+func (e *execution) removeFromISRs(id int32, lost bool) {
 	who := metadata.NoLeader
 	if lost {
 		who = id
 	}
-	w.changePartitionsOn(id, func(p metadata.Partition) (intent, bool) {
+	e.changePartitionsOn(id, func(p metadata.Partition) (intent, bool) {
 		in := slices.Contains(p.ISR, id)
 		if !in && !(lost && slices.Contains(p.ELR, id)) {
 			return intent{}, false
@@ -76,13 +76,13 @@ func (w *execution) removeFromISRs(id int32, lost bool) {
 
 // currentBroker returns the broker if it is registered with this epoch. Otherwise the command is stale, and
 // currentBroker sets the result's error.
-func (w *execution) currentBroker(id int32, epoch int64) (metadata.Broker, bool) {
-	b, known := w.image.Broker(id)
+func (e *execution) currentBroker(id int32, epoch int64) (metadata.Broker, bool) {
+	b, known := e.image.Broker(id)
 	switch {
 	case !known:
-		w.result.Err = fmt.Errorf("%w: broker %d", metadata.ErrBrokerIDNotRegistered, id)
+		e.result.Err = fmt.Errorf("%w: broker %d", metadata.ErrBrokerIDNotRegistered, id)
 	case b.Epoch != epoch:
-		w.result.Err = fmt.Errorf("%w: broker %d has %d, not %d", metadata.ErrStaleBrokerEpoch, id, b.Epoch, epoch)
+		e.result.Err = fmt.Errorf("%w: broker %d has %d, not %d", metadata.ErrStaleBrokerEpoch, id, b.Epoch, epoch)
 	default:
 		return b, true
 	}

@@ -93,29 +93,29 @@ func (c AlterConfigs) configDelta(im *metadata.Image, r metadata.ResourceChange)
 // ISR has. So the ELR is cleared in the same command (KAFKA-16540). A partition without a leader, or whose ISR is
 // still too small, commits nothing and keeps its ELR, because forgetting which replicas are complete could only lose
 // records.
-func (w *execution) reevaluatePartitions() {
-	after := w.currentImage()
-	config := w.config.In(after, metadata.AnyBroker)
-	for _, t := range w.reconfiguredTopics(config != w.config) {
-		was, now := w.rules(t), w.rulesBy(config, after.TopicByID(t.ID))
+func (e *execution) reevaluatePartitions() {
+	after := e.currentImage()
+	config := e.config.In(after, metadata.AnyBroker)
+	for _, t := range e.reconfiguredTopics(config != e.config) {
+		was, now := e.rules(t), e.rulesBy(config, after.TopicByID(t.ID))
 		if (was.minInsyncReplicas == now.minInsyncReplicas || !guard.MinISRClearsELR.Holds()) && was.unclean == now.unclean {
 			continue
 		}
 		for i := range t.Partitions {
-			w.change(t, int32(i), now, keepISRIntent(w.partition(t, int32(i))))
+			e.change(t, int32(i), now, keepISRIntent(e.partition(t, int32(i))))
 		}
 	}
 }
 
 // reconfiguredTopics returns the topics whose configs have changed, sorted by name. If all is set, the defaults have
 // changed, and it returns every topic.
-func (w *execution) reconfiguredTopics(all bool) (topics []*metadata.Topic) {
+func (e *execution) reconfiguredTopics(all bool) (topics []*metadata.Topic) {
 	if all {
-		return slices.Collect(w.image.Topics())
+		return slices.Collect(e.image.Topics())
 	}
-	for _, d := range w.result.Deltas {
+	for _, d := range e.result.Deltas {
 		if c, ok := d.(metadata.TopicConfigured); ok {
-			topics = append(topics, w.image.TopicByID(c.ID))
+			topics = append(topics, e.image.TopicByID(c.ID))
 		}
 	}
 	slices.SortFunc(topics, func(a, b *metadata.Topic) int { return cmp.Compare(a.Name, b.Name) })

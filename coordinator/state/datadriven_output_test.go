@@ -13,7 +13,7 @@ import (
 )
 
 // writeResult writes the result of a command as text.
-func (s *harness) writeResult(out *strings.Builder, r Result) {
+func (h *harness) writeResult(out *strings.Builder, r Result) {
 	say := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) }
 	if r.Err != nil {
 		say("error: %v", r.Err)
@@ -87,7 +87,7 @@ func (s *harness) writeResult(out *strings.Builder, r Result) {
 		if p.Err != nil {
 			say("error: %v", p.Err)
 		} else if p.ID.Topic.IsZero() {
-			say("%s-%d: %s", p.Topic, p.ID.Partition, describe(s.state.Image().TopicByName(p.Topic).Partitions[p.ID.Partition]))
+			say("%s-%d: %s", p.Topic, p.ID.Partition, describe(h.state.Image().TopicByName(p.Topic).Partitions[p.ID.Partition]))
 		} else {
 			say("%s-%d: ok, partition epoch %d", p.Topic, p.ID.Partition, p.State.PartitionEpoch)
 		}
@@ -100,15 +100,15 @@ func (s *harness) writeResult(out *strings.Builder, r Result) {
 			who := map[metadata.ConfigResource]string{metadata.OptionsResource: "the options", metadata.AllBrokers: "all brokers"}[d.Resource]
 			say("configs of %s: %v", cmp.Or(who, "broker "+d.Resource.Name), d.Configs)
 		case metadata.TopicConfigured:
-			say("configs of %s: %v", s.state.Image().TopicByID(d.ID).Name, d.Configs)
+			say("configs of %s: %v", h.state.Image().TopicByID(d.ID).Name, d.Configs)
 		}
 	}
 }
 
-func (s *harness) show(d *datadriven.TestData) string {
+func (h *harness) show(d *datadriven.TestData) string {
 	var out strings.Builder
 	if len(d.CmdArgs) == 0 {
-		for _, b := range s.state.Image().Brokers() {
+		for _, b := range h.state.Image().Brokers() {
 			fmt.Fprintf(&out, "broker %d: epoch %d", b.ID, b.Epoch)
 			if b.Fenced {
 				out.WriteString(", fenced")
@@ -119,7 +119,7 @@ func (s *harness) show(d *datadriven.TestData) string {
 			out.WriteString("\n")
 		}
 	}
-	for t := range s.state.Image().Topics() {
+	for t := range h.state.Image().Topics() {
 		if len(d.CmdArgs) > 0 && t.Name != d.CmdArgs[0].Key {
 			continue
 		}

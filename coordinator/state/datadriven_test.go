@@ -58,19 +58,19 @@ func newHarness(t *testing.T) *harness {
 	return &harness{t: t, state: New("story", defaults)}
 }
 
-func (s *harness) apply(c Command) Result {
+func (h *harness) apply(c Command) Result {
 	decoded, err := DecodeCommand(EncodeCommand(c))
-	require.NoError(s.t, err)
-	require.Equal(s.t, c, decoded)
-	s.offset++
-	before := s.state.Image()
-	r := s.state.Apply(s.offset, decoded)
-	require.NoError(s.t, checkImage(s.state), "after offset %d", s.offset)
-	require.NoError(s.t, checkStep(s.state, before, decoded, r), "after offset %d", s.offset)
+	require.NoError(h.t, err)
+	require.Equal(h.t, c, decoded)
+	h.offset++
+	before := h.state.Image()
+	r := h.state.Apply(h.offset, decoded)
+	require.NoError(h.t, checkImage(h.state), "after offset %d", h.offset)
+	require.NoError(h.t, checkStep(h.state, before, decoded, r), "after offset %d", h.offset)
 	return r
 }
 
-func (s *harness) run(d *datadriven.TestData) string {
+func (h *harness) run(d *datadriven.TestData) string {
 	switch d.Cmd {
 	case "brokers":
 		var out strings.Builder
@@ -80,30 +80,30 @@ func (s *harness) run(d *datadriven.TestData) string {
 			if i < len(racks) {
 				rack = racks[i]
 			}
-			s.writeResult(&out, s.apply(s.registration(arg, rack, -1, 0)))
-			s.writeResult(&out, s.apply(UnfenceBroker{arg, s.offset}))
+			h.writeResult(&out, h.apply(h.registration(arg, rack, -1, 0)))
+			h.writeResult(&out, h.apply(UnfenceBroker{arg, h.offset}))
 		}
 		return out.String()
 	case "show":
-		return s.show(d)
+		return h.show(d)
 	}
-	c := s.command(d)
+	c := h.command(d)
 	if once := values(d, "once"); once != nil {
-		by, number := s.id(once[0]), int64(s.id(once[1]))
-		c = DeduplicatedRequest{metadata.Origin{Broker: by, BrokerEpoch: s.epoch(d, by), Number: number}, c.(Request)}
+		by, number := h.id(once[0]), int64(h.id(once[1]))
+		c = DeduplicatedRequest{metadata.Origin{Broker: by, BrokerEpoch: h.epoch(d, by), Number: number}, c.(Request)}
 	}
 	var out strings.Builder
-	s.writeResult(&out, s.apply(c))
+	h.writeResult(&out, h.apply(c))
 	if out.Len() == 0 {
 		return "nothing\n"
 	}
 	return out.String()
 }
 
-func (s *harness) registration(id int32, rack string, previous int64, process byte) Command {
+func (h *harness) registration(id int32, rack string, previous int64, process byte) Command {
 	if process == 0 {
-		s.processes++
-		process = 100 + s.processes
+		h.processes++
+		process = 100 + h.processes
 	}
 	return RegisterBroker{
 		Broker: metadata.Broker{
@@ -114,7 +114,7 @@ func (s *harness) registration(id int32, rack string, previous int64, process by
 	}
 }
 
-func (s *harness) command(d *datadriven.TestData) Command {
+func (h *harness) command(d *datadriven.TestData) Command {
 	first := ""
 	if len(d.CmdArgs) > 0 {
 		first = d.CmdArgs[0].Key
@@ -122,49 +122,49 @@ func (s *harness) command(d *datadriven.TestData) Command {
 	switch d.Cmd {
 	case "register":
 		rack := strings.Join(values(d, "rack"), "")
-		return s.registration(s.id(first), rack, number(d, "previous", -1), byte(number(d, "process", 0)))
+		return h.registration(h.id(first), rack, number(d, "previous", -1), byte(number(d, "process", 0)))
 	case "fence":
-		return FenceBroker{s.id(first), s.epoch(d, s.id(first)), "for the story"}
+		return FenceBroker{h.id(first), h.epoch(d, h.id(first)), "for the story"}
 	case "unfence":
-		return UnfenceBroker{s.id(first), s.epoch(d, s.id(first))}
+		return UnfenceBroker{h.id(first), h.epoch(d, h.id(first))}
 	case "shutdown":
-		return BeginShutdown{s.id(first), s.epoch(d, s.id(first))}
+		return BeginShutdown{h.id(first), h.epoch(d, h.id(first))}
 	case "create":
-		return s.create(d)
+		return h.create(d)
 	case "extend":
 		c := CreatePartitions{Seed: 1, ValidateOnly: d.HasArg("validate"), Limit: int32(number(d, "limit", 0))}
-		c.Topics = []NewPartitions{{Topic: first, Count: int32(number(d, "to", 0)), Assignment: s.assignment(d)}}
+		c.Topics = []NewPartitions{{Topic: first, Count: int32(number(d, "to", 0)), Assignment: h.assignment(d)}}
 		return c
 	case "delete":
-		if t := s.state.Image().TopicByName(first); d.HasArg("id") && t != nil {
+		if t := h.state.Image().TopicByName(first); d.HasArg("id") && t != nil {
 			return DeleteTopics{[]TopicRef{{ID: t.ID}}}
 		}
 		return DeleteTopics{[]TopicRef{{Name: first}}}
 	case "alter":
-		return s.alter(d, first)
+		return h.alter(d, first)
 	case "elect":
 		c := ElectLeaders{Unclean: first == "unclean"}
 		for _, arg := range d.CmdArgs[1:] {
 			if arg.Key == "once" {
 				continue
 			}
-			c.Partitions = append(c.Partitions, s.partition(arg.Key))
+			c.Partitions = append(c.Partitions, h.partition(arg.Key))
 		}
 		return c
 	case "reassign", "cancel":
-		return s.reassign(d, first)
+		return h.reassign(d, first)
 	case "unregister":
-		return UnregisterBroker{s.id(first)}
+		return UnregisterBroker{h.id(first)}
 	case "options":
 		c, err := metadata.NewBrokerConfig(keyValues(d.CmdArgs))
-		require.NoError(s.t, err)
+		require.NoError(h.t, err)
 		return RecordOptions{c.Deciding()}
 	case "configure":
-		return s.configure(d, first)
+		return h.configure(d, first)
 	case "ids":
-		return AllocateProducerIDs{s.id(first), s.epoch(d, s.id(first)), int32(number(d, "count", ProducerIDBlock)), number(d, "from", 0)}
+		return AllocateProducerIDs{h.id(first), h.epoch(d, h.id(first)), int32(number(d, "count", ProducerIDBlock)), number(d, "from", 0)}
 	}
-	d.Fatalf(s.t, "no command %q", d.Cmd)
+	d.Fatalf(h.t, "no command %q", d.Cmd)
 	return nil
 }
 
@@ -179,7 +179,7 @@ func keyValues(args []datadriven.CmdArg) map[string]string {
 	return configs
 }
 
-func (s *harness) configure(d *datadriven.TestData, name string) Command {
+func (h *harness) configure(d *datadriven.TestData, name string) Command {
 	r := metadata.ResourceChange{ConfigResource: metadata.ConfigResource{Type: metadata.TopicScope, Name: name}}
 	if id, err := strconv.Atoi(name); err == nil {
 		r.ConfigResource = metadata.BrokerResource(int32(id))
@@ -200,30 +200,30 @@ func (s *harness) configure(d *datadriven.TestData, name string) Command {
 	return AlterConfigs{Resources: []metadata.ResourceChange{r}}
 }
 
-func (s *harness) reassign(d *datadriven.TestData, name string) Command {
+func (h *harness) reassign(d *datadriven.TestData, name string) Command {
 	topic, partition, _ := strings.Cut(name, "-")
-	r := Reassignment{TopicPartition: metadata.TopicPartition{Topic: topic, Partition: s.id(partition)}, Cancel: d.Cmd == "cancel"}
+	r := Reassignment{TopicPartition: metadata.TopicPartition{Topic: topic, Partition: h.id(partition)}, Cancel: d.Cmd == "cancel"}
 	for _, id := range values(d, "to") {
-		r.To = append(r.To, s.id(id))
+		r.To = append(r.To, h.id(id))
 	}
 	return Reassign{[]Reassignment{r}, d.HasArg("keep-rf")}
 }
 
-func (s *harness) assignment(d *datadriven.TestData) (assignment [][]int32) {
+func (h *harness) assignment(d *datadriven.TestData) (assignment [][]int32) {
 	for _, list := range values(d, "replicas") {
 		var replicas []int32
 		for _, r := range strings.Split(list, "+") {
-			replicas = append(replicas, s.id(r))
+			replicas = append(replicas, h.id(r))
 		}
 		assignment = append(assignment, replicas)
 	}
 	return assignment
 }
 
-func (s *harness) create(d *datadriven.TestData) Command {
+func (h *harness) create(d *datadriven.TestData) Command {
 	c := CreateTopics{Seed: uint64(number(d, "seed", 1)), ValidateOnly: d.HasArg("validate"), Limit: int32(number(d, "limit", 0))}
 	partitions, rf := int32(number(d, "partitions", -1)), int16(number(d, "rf", -1))
-	assignment := s.assignment(d)
+	assignment := h.assignment(d)
 	configs := map[string]string{}
 	var names []string
 	for _, arg := range d.CmdArgs {
@@ -245,17 +245,17 @@ func (s *harness) create(d *datadriven.TestData) Command {
 		configs = nil
 	}
 	for _, name := range names {
-		s.topics++
+		h.topics++
 		c.Topics = append(c.Topics, NewTopic{
-			Name: name, ID: metadata.UUID{200, s.topics}, Partitions: partitions, ReplicationFactor: rf, Assignment: assignment, Configs: configs,
+			Name: name, ID: metadata.UUID{200, h.topics}, Partitions: partitions, ReplicationFactor: rf, Assignment: assignment, Configs: configs,
 		})
 	}
 	return c
 }
 
-func (s *harness) alter(d *datadriven.TestData, name string) Command {
-	tp := s.partition(name)
-	p, _ := s.state.Image().Partition(tp)
+func (h *harness) alter(d *datadriven.TestData, name string) Command {
+	tp := h.partition(name)
+	p, _ := h.state.Image().Partition(tp)
 	by := int32(number(d, "by", int64(p.Leader)))
 	change := PartitionChange{
 		TopicIDPartition: tp, LeaderEpoch: int32(number(d, "leader-epoch", int64(p.LeaderEpoch))),
@@ -263,38 +263,38 @@ func (s *harness) alter(d *datadriven.TestData, name string) Command {
 	}
 	for _, member := range values(d, "isr") {
 		id, epoch, given := strings.Cut(member, "@")
-		m := ISRMember{Broker: s.id(id), Epoch: -1}
-		if b, known := s.state.Image().Broker(m.Broker); known {
+		m := ISRMember{Broker: h.id(id), Epoch: -1}
+		if b, known := h.state.Image().Broker(m.Broker); known {
 			m.Epoch = b.Epoch
 		}
 		if given {
 			var err error
 			m.Epoch, err = strconv.ParseInt(epoch, 10, 64)
-			require.NoError(s.t, err)
+			require.NoError(h.t, err)
 		}
 		change.ISR = append(change.ISR, m)
 	}
-	return AlterPartitions{Broker: by, BrokerEpoch: s.epoch(d, by), Changes: []PartitionChange{change}}
+	return AlterPartitions{Broker: by, BrokerEpoch: h.epoch(d, by), Changes: []PartitionChange{change}}
 }
 
-func (s *harness) id(text string) int32 {
+func (h *harness) id(text string) int32 {
 	id, err := strconv.ParseInt(text, 10, 32)
-	require.NoError(s.t, err)
+	require.NoError(h.t, err)
 	return int32(id)
 }
 
-func (s *harness) partition(name string) metadata.TopicIDPartition {
+func (h *harness) partition(name string) metadata.TopicIDPartition {
 	i := strings.LastIndex(name, "-")
-	require.Positive(s.t, i, name)
-	t := s.state.Image().TopicByName(name[:i])
+	require.Positive(h.t, i, name)
+	t := h.state.Image().TopicByName(name[:i])
 	if t == nil {
-		return metadata.TopicIDPartition{Topic: metadata.UUID{255}, Partition: s.id(name[i+1:])}
+		return metadata.TopicIDPartition{Topic: metadata.UUID{255}, Partition: h.id(name[i+1:])}
 	}
-	return metadata.TopicIDPartition{Topic: t.ID, Partition: s.id(name[i+1:])}
+	return metadata.TopicIDPartition{Topic: t.ID, Partition: h.id(name[i+1:])}
 }
 
-func (s *harness) epoch(d *datadriven.TestData, broker int32) int64 {
-	b, _ := s.state.Image().Broker(broker)
+func (h *harness) epoch(d *datadriven.TestData, broker int32) int64 {
+	b, _ := h.state.Image().Broker(broker)
 	return number(d, "epoch", b.Epoch)
 }
 

@@ -78,12 +78,12 @@ func TestOnce_ExecutesAtMostOnce(t *testing.T) {
 }
 
 // drawRequest generates a random client request, usually for one of a few topics.
-func (g *world) drawRequest(t *rapid.T) Request {
+func (w *world) drawRequest(t *rapid.T) Request {
 	name := rapid.SampledFrom([]string{"a", "b", "a/b"}).Draw(t, "name")
-	topic := g.state.Image().TopicByName(name)
+	topic := w.state.Image().TopicByName(name)
 	switch rapid.SampledFrom([]string{"create", "delete", "elect", "group"}).Draw(t, "request") {
 	case "group":
-		kept, _ := g.state.Image().Group("billing")
+		kept, _ := w.state.Image().Group("billing")
 		return DeleteGroup{"billing", kept.Offset}
 	case "create":
 		return CreateTopics{Topics: []NewTopic{
@@ -105,14 +105,14 @@ func (g *world) drawRequest(t *rapid.T) Request {
 
 // copyOf returns the command that a coordinator builds from another copy of a request, with new topic ids and another
 // seed.
-func (g *world) copyOf(r Request) Request {
+func (w *world) copyOf(r Request) Request {
 	c, ok := r.(CreateTopics)
 	if !ok {
 		return r
 	}
-	c.Seed, c.Topics = uint64(g.offset), append([]NewTopic(nil), c.Topics...)
+	c.Seed, c.Topics = uint64(w.offset), append([]NewTopic(nil), c.Topics...)
 	for i := range c.Topics {
-		c.Topics[i].ID = metadata.UUID{3, byte(g.offset), byte(g.offset >> 8), byte(i)}
+		c.Topics[i].ID = metadata.UUID{3, byte(w.offset), byte(w.offset >> 8), byte(i)}
 	}
 	return c
 }

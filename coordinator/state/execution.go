@@ -35,26 +35,26 @@ func newExecution(s *State, offset int64) *execution {
 }
 
 // currentImage returns the image with all of the command's changes so far.
-func (w *execution) currentImage() *metadata.Image {
-	w.next, w.applied = w.next.Apply(w.offset, w.result.Deltas[w.applied:]), len(w.result.Deltas)
-	return w.next
+func (e *execution) currentImage() *metadata.Image {
+	e.next, e.applied = e.next.Apply(e.offset, e.result.Deltas[e.applied:]), len(e.result.Deltas)
+	return e.next
 }
 
 // setBroker adds a delta that replaces a broker's registration.
-func (w *execution) setBroker(b metadata.Broker) {
-	w.live[b.ID] = b.Active()
-	w.result.Deltas = append(w.result.Deltas, metadata.BrokerRegistered{Broker: b})
+func (e *execution) setBroker(b metadata.Broker) {
+	e.live[b.ID] = b.Active()
+	e.result.Deltas = append(e.result.Deltas, metadata.BrokerRegistered{Broker: b})
 }
 
 // changeBroker replaces a broker's registration and records the kind of change in the result.
-func (w *execution) changeBroker(b metadata.Broker, what BrokerStep, reason string) {
-	w.setBroker(b)
-	w.result.Brokers = append(w.result.Brokers, BrokerChange{Broker: b, What: what, Reason: reason})
+func (e *execution) changeBroker(b metadata.Broker, what BrokerStep, reason string) {
+	e.setBroker(b)
+	e.result.Brokers = append(e.result.Brokers, BrokerChange{Broker: b, What: what, Reason: reason})
 }
 
 // partition returns the newest state of a partition that exists.
-func (w *execution) partition(t *metadata.Topic, i int32) metadata.Partition {
-	if p, ok := w.changed[metadata.TopicIDPartition{Topic: t.ID, Partition: i}]; ok {
+func (e *execution) partition(t *metadata.Topic, i int32) metadata.Partition {
+	if p, ok := e.changed[metadata.TopicIDPartition{Topic: t.ID, Partition: i}]; ok {
 		return p
 	}
 	return t.Partitions[i]
@@ -62,52 +62,52 @@ func (w *execution) partition(t *metadata.Topic, i int32) metadata.Partition {
 
 // rules returns the rules for a topic's elections and ELR. The effective min ISR differs between
 // partitions only if their replication factors do.
-func (w *execution) rules(t *metadata.Topic) rules { return w.rulesBy(w.config, t) }
+func (e *execution) rules(t *metadata.Topic) rules { return e.rulesBy(e.config, t) }
 
-func (w *execution) rulesBy(config *metadata.BrokerConfig, t *metadata.Topic) rules {
+func (e *execution) rulesBy(config *metadata.BrokerConfig, t *metadata.Topic) rules {
 	c := config.Topic(t.Configs)
-	return rules{minInsyncReplicas: c.MinInsyncReplicas, unclean: c.UncleanLeaderElection, live: w.live}
+	return rules{minInsyncReplicas: c.MinInsyncReplicas, unclean: c.UncleanLeaderElection, live: e.live}
 }
 
 // changePartitionsOn calls want for every partition of the topics that have a replica on the broker, and applies the
 // intent if want returns true. It visits topics by name and partitions by number.
-func (w *execution) changePartitionsOn(on int32, want func(metadata.Partition) (intent, bool)) {
-	names := w.index.byBroker[on]
+func (e *execution) changePartitionsOn(on int32, want func(metadata.Partition) (intent, bool)) {
+	names := e.index.byBroker[on]
 	if names == nil {
 		return
 	}
 	for name := range ordered.From(*names, "") {
-		t := w.image.TopicByName(name)
-		r := w.rules(t)
+		t := e.image.TopicByName(name)
+		r := e.rules(t)
 		for i := range t.Partitions {
 			if a, ok := want(t.Partitions[i]); ok {
-				w.change(t, int32(i), r, a)
+				e.change(t, int32(i), r, a)
 			}
 		}
 	}
 }
 
 // change applies an intent to one partition and reports whether the partition changed.
-func (w *execution) change(t *metadata.Topic, i int32, r rules, a intent) bool {
+func (e *execution) change(t *metadata.Topic, i int32, r rules, a intent) bool {
 	id := metadata.TopicIDPartition{Topic: t.ID, Partition: i}
-	old := w.partition(t, i)
+	old := e.partition(t, i)
 	next, why := r.decide(old, a)
 	if samePartitionState(old, next) && !a.bumpEpoch {
 		return false
 	}
 	next.PartitionEpoch++
-	w.changed[id] = next
-	w.recordMoves(metadata.TopicPartition{Topic: t.Name, Partition: i}, old, next, a)
-	w.result.Deltas = append(w.result.Deltas, metadata.PartitionChanged{TopicIDPartition: id, State: next})
+	e.changed[id] = next
+	e.recordMoves(metadata.TopicPartition{Topic: t.Name, Partition: i}, old, next, a)
+	e.result.Deltas = append(e.result.Deltas, metadata.PartitionChanged{TopicIDPartition: id, State: next})
 	if next.LeaderEpoch != old.LeaderEpoch {
-		w.result.Elections = append(w.result.Elections, Election{
+		e.result.Elections = append(e.result.Elections, Election{
 			ID: id, Topic: t.Name, From: old.Leader, To: next.Leader, Epoch: next.LeaderEpoch, Why: why.text, Unclean: why.unclean,
 		})
 	}
 	left, joined := without(old.ISR, next.ISR), without(next.ISR, old.ISR)
 	elr := !slices.Equal(old.ELR, next.ELR)
 	if len(left) > 0 || len(joined) > 0 || elr {
-		w.result.ISRs = append(w.result.ISRs, ISRChange{
+		e.result.ISRs = append(e.result.ISRs, ISRChange{
 			ID: id, Topic: t.Name, LeaderEpoch: next.LeaderEpoch, ISR: next.ISR, Left: left, Joined: joined, ELR: next.ELR, ELRChanged: elr,
 		})
 	}

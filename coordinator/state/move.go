@@ -71,15 +71,15 @@ func canComplete(p metadata.Partition) bool {
 }
 
 // recordMoves adds to the result whether a partition's change started, cancelled or completed a reassignment.
-func (w *execution) recordMoves(name metadata.TopicPartition, old, next metadata.Partition, a intent) {
+func (e *execution) recordMoves(name metadata.TopicPartition, old, next metadata.Partition, a intent) {
 	if a.target != nil {
 		old = movingTo(old, a.target)
-		w.result.Moves = append(w.result.Moves, Move{name, MoveBegun, old})
+		e.result.Moves = append(e.result.Moves, Move{name, MoveBegun, old})
 	}
 	switch {
 	case a.cancels:
-		w.result.Moves = append(w.result.Moves, Move{name, MoveCancelled, old})
+		e.result.Moves = append(e.result.Moves, Move{name, MoveCancelled, old})
 	case old.Moving() && !next.Moving():
-		w.result.Moves = append(w.result.Moves, Move{name, MoveCompleted, old})
+		e.result.Moves = append(e.result.Moves, Move{name, MoveCompleted, old})
 	}
 }

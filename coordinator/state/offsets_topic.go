@@ -11,16 +11,16 @@ import "github.com/brokersim/brokersim/metadata"
 //
 // With a smaller min ISR, a leader may commit records that no other replica has. So the ELR is updated in the same
 // command.
-func (w *execution) migrateOffsetsTopic(t NewTopic) {
-	old := w.image.TopicByName(t.Name)
+func (e *execution) migrateOffsetsTopic(t NewTopic) {
+	old := e.image.TopicByName(t.Name)
 	if t.Name != metadata.OffsetsTopic || metadata.IsLegacyOffsetsTopicConfig(t.Configs) || !metadata.IsLegacyOffsetsTopicConfig(old.Configs) {
 		return
 	}
 	now := *old
 	now.Configs = t.Configs
-	w.result.Deltas = append(w.result.Deltas, metadata.TopicConfigured{ID: old.ID, Configs: t.Configs})
-	r := w.rules(&now)
+	e.result.Deltas = append(e.result.Deltas, metadata.TopicConfigured{ID: old.ID, Configs: t.Configs})
+	r := e.rules(&now)
 	for i := range old.Partitions {
-		w.change(old, int32(i), r, keepISRIntent(w.partition(old, int32(i))))
+		e.change(old, int32(i), r, keepISRIntent(e.partition(old, int32(i))))
 	}
 }

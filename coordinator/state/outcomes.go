@@ -97,8 +97,8 @@ func (o outcomes) encode(e *metadata.Encoder) {
 }
 
 // usedCount returns how many forwarding slots have had a request.
-func (l forwardingSlots) usedCount() (n int) {
-	for _, what := range l.last {
+func (s forwardingSlots) usedCount() (n int) {
+	for _, what := range s.last {
 		if what.number > 0 {
 			n++
 		}
@@ -123,7 +123,7 @@ func decodeOutcomes(d *metadata.Decoder) outcomes {
 	return o
 }
 
-func (l *forwardingSlots) decode(d *metadata.Decoder) {
+func (s *forwardingSlots) decode(d *metadata.Decoder) {
 	last := int32(-1)
 	for range d.Len(3) {
 		slot, what := d.Int32(), outcome{d.Int(), d.Bytes(maxOutcome)}
@@ -133,6 +133,6 @@ func (l *forwardingSlots) decode(d *metadata.Decoder) {
 		if d.Err() != nil {
 			return
 		}
-		l.last[slot], last = what, slot
+		s.last[slot], last = what, slot
 	}
 }

@@ -75,8 +75,8 @@ func (c AlterPartitions) validate(w *execution, p metadata.Partition, change Par
 // whyIneligible says why a broker may not be in an ISR, or returns "" if it may. The leader names the
 // epoch under which the broker fetched up to the end of the log: a broker that has registered again
 // since may have lost that data (KIP-903).
-func (w *execution) whyIneligible(m ISRMember) string {
-	b, known := w.image.Broker(m.Broker)
+func (e *execution) whyIneligible(m ISRMember) string {
+	b, known := e.image.Broker(m.Broker)
 	switch {
 	case !known:
 		return "is not registered"
@@ -142,9 +142,9 @@ func (c ElectLeaders) elect(w *execution, tp metadata.TopicIDPartition) Partitio
 
 // find returns a partition's topic and the result to fill in. The result has the partition's state,
 // or the error that the partition does not exist.
-func (w *execution) find(tp metadata.TopicIDPartition, noTopic error) (*metadata.Topic, PartitionResult) {
+func (e *execution) find(tp metadata.TopicIDPartition, noTopic error) (*metadata.Topic, PartitionResult) {
 	res := PartitionResult{ID: tp}
-	t := w.image.TopicByID(tp.Topic)
+	t := e.image.TopicByID(tp.Topic)
 	if t == nil {
 		res.Err = fmt.Errorf("%w: %v", noTopic, tp.Topic)
 		return nil, res
@@ -154,7 +154,7 @@ func (w *execution) find(tp metadata.TopicIDPartition, noTopic error) (*metadata
 		res.Err = fmt.Errorf("%w: %s-%d", metadata.ErrUnknownTopicOrPartition, t.Name, tp.Partition)
 		return t, res
 	}
-	res.State = w.partition(t, tp.Partition)
+	res.State = e.partition(t, tp.Partition)
 	return t, res
 }
 

@@ -68,40 +68,40 @@ func newWorld(t *rapid.T) *world {
 	return g
 }
 
-func (g *world) apply(t *rapid.T, entry []byte) Result {
-	g.offset++
-	before := g.state.Image()
+func (w *world) apply(t *rapid.T, entry []byte) Result {
+	w.offset++
+	before := w.state.Image()
 	c, err := DecodeCommand(entry)
 	require.NoError(t, err)
-	r := g.state.Apply(g.offset, c)
-	require.NoError(t, checkImage(g.state), "%#v", c)
-	require.NoError(t, checkStep(g.state, before, c, r), "%#v", c)
+	r := w.state.Apply(w.offset, c)
+	require.NoError(t, checkImage(w.state), "%#v", c)
+	require.NoError(t, checkStep(w.state, before, c, r), "%#v", c)
 
 	again, err := DecodeCommand(entry)
 	require.NoError(t, err)
-	require.Equal(t, r, g.twin.Apply(g.offset, again))
-	require.Equal(t, g.state.Snapshot().AppendTo(nil), g.twin.Snapshot().AppendTo(nil))
+	require.Equal(t, r, w.twin.Apply(w.offset, again))
+	require.Equal(t, w.state.Snapshot().AppendTo(nil), w.twin.Snapshot().AppendTo(nil))
 
 	// A broker that applies the deltas gets the same image as the coordinator.
 	deltas, err := metadata.DecodeDeltas(metadata.AppendDeltas(nil, r.Deltas))
 	require.NoError(t, err)
 	if len(deltas) > 0 {
-		require.Equal(t, g.state.Image().AppendTo(nil), before.Apply(g.offset, deltas).AppendTo(nil))
+		require.Equal(t, w.state.Image().AppendTo(nil), before.Apply(w.offset, deltas).AppendTo(nil))
 	}
 	return r
 }
 
-func (g *world) register(id int32, previous int64) Command {
-	g.process++
+func (w *world) register(id int32, previous int64) Command {
+	w.process++
 	return RegisterBroker{
-		Broker:        metadata.Broker{ID: id, Incarnation: metadata.UUID{1, g.process}, Rack: string('a' + id%2)},
+		Broker:        metadata.Broker{ID: id, Incarnation: metadata.UUID{1, w.process}, Rack: string('a' + id%2)},
 		PreviousEpoch: previous,
 	}
 }
 
-func (g *world) draw(t *rapid.T) Command {
+func (w *world) draw(t *rapid.T) Command {
 	id := rapid.SampledFrom([]int32{0, 1, 2, 3}).Draw(t, "broker")
-	b, _ := g.state.Image().Broker(id)
+	b, _ := w.state.Image().Broker(id)
 	epoch := b.Epoch
 	if rapid.IntRange(0, 19).Draw(t, "late") == 0 {
 		epoch--
@@ -109,7 +109,7 @@ func (g *world) draw(t *rapid.T) Command {
 	// The kind is sampled, because values from a range are mostly near its lower end.
 	switch rapid.SampledFrom(kinds).Draw(t, "command") {
 	case 0, 1:
-		return g.register(id, rapid.SampledFrom([]int64{-1, b.UnfencedEpoch - 1, b.UnfencedEpoch, b.Epoch, b.Epoch + 1}).Draw(t, "previous"))
+		return w.register(id, rapid.SampledFrom([]int64{-1, b.UnfencedEpoch - 1, b.UnfencedEpoch, b.Epoch, b.Epoch + 1}).Draw(t, "previous"))
 	case 2, 3, 4:
 		return FenceBroker{id, epoch, "drawn"}
 	case 5, 6, 7, 8:
@@ -117,55 +117,55 @@ func (g *world) draw(t *rapid.T) Command {
 	case 9:
 		return BeginShutdown{id, epoch}
 	case 10, 11:
-		return g.drawTopics(t)
+		return w.drawTopics(t)
 	case 12:
-		if topics := slices.Collect(g.state.Image().Topics()); len(topics) > 3 {
+		if topics := slices.Collect(w.state.Image().Topics()); len(topics) > 3 {
 			return DeleteTopics{[]TopicRef{{ID: rapid.SampledFrom(topics).Draw(t, "topic").ID}}}
 		}
 		return DeleteTopics{[]TopicRef{{Name: "nothing"}}}
 	case 13:
 		c := ElectLeaders{Unclean: rapid.IntRange(0, 3).Draw(t, "unclean") == 0}
 		if rapid.Bool().Draw(t, "one") {
-			c.Partitions = []metadata.TopicIDPartition{g.drawPartition(t)}
+			c.Partitions = []metadata.TopicIDPartition{w.drawPartition(t)}
 		}
 		return c
 	case 14:
 		return AllocateProducerIDs{id, epoch, rapid.Int32Range(-1, 5).Draw(t, "count"), rapid.Int64Range(0, 2).Draw(t, "from")}
 	case 15:
 		more := NewPartitions{Topic: "nothing", Count: rapid.Int32Range(0, 5).Draw(t, "count")}
-		if topics := slices.Collect(g.state.Image().Topics()); len(topics) > 0 {
+		if topics := slices.Collect(w.state.Image().Topics()); len(topics) > 0 {
 			more.Topic = rapid.SampledFrom(topics).Draw(t, "topic").Name
 		}
 		return CreatePartitions{Topics: []NewPartitions{more}, Seed: rapid.Uint64().Draw(t, "seed"), ValidateOnly: rapid.IntRange(0, 9).Draw(t, "validate") == 0}
 	case 20, 21, 22:
-		return g.drawGroup(t)
+		return w.drawGroup(t)
 	case 23:
-		c, err := metadata.NewBrokerConfig(g.drawConfigs(t))
+		c, err := metadata.NewBrokerConfig(w.drawConfigs(t))
 		require.NoError(t, err)
 		return RecordOptions{c.Deciding()}
 	case 24, 25:
-		return g.drawAlterConfigs(t)
+		return w.drawAlterConfigs(t)
 	case 26, 27, 28, 29:
-		return g.drawReassign(t)
+		return w.drawReassign(t)
 	case 30:
 		return UnregisterBroker{id}
 	case 31:
 		return drawQuotas(t)
 	default:
-		return g.drawAlter(t)
+		return w.drawAlter(t)
 	}
 }
 
 // drawGroup generates a random group change that usually expects the newest committed offset.
-func (g *world) drawGroup(t *rapid.T) Command {
+func (w *world) drawGroup(t *rapid.T) Command {
 	c := ChangeGroup{ID: rapid.SampledFrom([]string{"a", "b", "billing"}).Draw(t, "group"), Whole: rapid.Bool().Draw(t, "whole")}
-	group, _ := g.state.Image().Group(c.ID)
+	group, _ := w.state.Image().Group(c.ID)
 	c.Presumes = group.Offset - int64(rapid.SampledFrom([]int{0, 0, 0, 0, 1}).Draw(t, "late"))
 	c.Facts = append([]byte(nil), rapid.SliceOfN(rapid.Byte(), 0, 3).Draw(t, "facts")...)
 	return c
 }
 
-func (g *world) drawConfigs(t *rapid.T) map[string]string {
+func (w *world) drawConfigs(t *rapid.T) map[string]string {
 	return map[string]string{
 		"min.insync.replicas":            rapid.SampledFrom([]string{"1", "2", "3"}).Draw(t, "min ISR"),
 		"unclean.leader.election.enable": rapid.SampledFrom([]string{"false", "false", "true"}).Draw(t, "unclean"),
@@ -173,14 +173,14 @@ func (g *world) drawConfigs(t *rapid.T) map[string]string {
 }
 
 // drawAlterConfigs generates random changes of the election configs for one topic or for all, some of them invalid.
-func (g *world) drawAlterConfigs(t *rapid.T) Command {
+func (w *world) drawAlterConfigs(t *rapid.T) Command {
 	r := metadata.ResourceChange{ConfigResource: rapid.SampledFrom([]metadata.ConfigResource{
 		metadata.AllBrokers, metadata.AllBrokers, metadata.BrokerResource(1), metadata.BrokerResource(9), metadata.OptionsResource,
 	}).Draw(t, "resource")}
-	if topics := slices.Collect(g.state.Image().Topics()); len(topics) > 0 && rapid.Bool().Draw(t, "of a topic") {
+	if topics := slices.Collect(w.state.Image().Topics()); len(topics) > 0 && rapid.Bool().Draw(t, "of a topic") {
 		r.ConfigResource = metadata.ConfigResource{Type: metadata.TopicScope, Name: rapid.SampledFrom(topics).Draw(t, "topic").Name}
 	}
-	configs := g.drawConfigs(t)
+	configs := w.drawConfigs(t)
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		op := rapid.SampledFrom([]metadata.ConfigOp{metadata.SetConfig, metadata.SetConfig, metadata.DeleteConfig, metadata.AppendConfig}).Draw(t, "operation")
 		r.Changes = append(r.Changes, metadata.ConfigChange{Name: name, Op: op, Value: configs[name]})
@@ -188,12 +188,12 @@ func (g *world) drawAlterConfigs(t *rapid.T) Command {
 	return AlterConfigs{Resources: []metadata.ResourceChange{r}, ValidateOnly: rapid.IntRange(0, 9).Draw(t, "validate") == 0}
 }
 
-func (g *world) drawTopics(t *rapid.T) Command {
+func (w *world) drawTopics(t *rapid.T) Command {
 	c := CreateTopics{Seed: rapid.Uint64().Draw(t, "seed"), ValidateOnly: rapid.IntRange(0, 9).Draw(t, "validate") == 0}
 	for range rapid.IntRange(1, 2).Draw(t, "topics") {
-		g.topics++
+		w.topics++
 		topic := NewTopic{
-			Name: string([]byte{'t', 'a' + g.topics%26, "._"[g.topics%2]}), ID: metadata.UUID{2, g.topics},
+			Name: string([]byte{'t', 'a' + w.topics%26, "._"[w.topics%2]}), ID: metadata.UUID{2, w.topics},
 			Partitions: rapid.Int32Range(-1, 3).Draw(t, "partitions"), ReplicationFactor: rapid.Int16Range(-1, worldBrokers).Draw(t, "rf"),
 			Configs: rapid.SampledFrom([]map[string]string{
 				nil, {"min.insync.replicas": "2"}, {"min.insync.replicas": "3"}, {"unclean.leader.election.enable": "true"},
@@ -208,8 +208,8 @@ func (g *world) drawTopics(t *rapid.T) Command {
 	return c
 }
 
-func (g *world) drawPartition(t *rapid.T) metadata.TopicIDPartition {
-	topics := slices.Collect(g.state.Image().Topics())
+func (w *world) drawPartition(t *rapid.T) metadata.TopicIDPartition {
+	topics := slices.Collect(w.state.Image().Topics())
 	if len(topics) == 0 {
 		return metadata.TopicIDPartition{}
 	}
@@ -219,9 +219,9 @@ func (g *world) drawPartition(t *rapid.T) metadata.TopicIDPartition {
 
 // drawAlter generates a random ISR change. It usually names replicas of the partition and comes from a leader that is
 // up to date.
-func (g *world) drawAlter(t *rapid.T) Command {
-	tp := g.drawPartition(t)
-	im := g.state.Image()
+func (w *world) drawAlter(t *rapid.T) Command {
+	tp := w.drawPartition(t)
+	im := w.state.Image()
 	p, _ := im.Partition(tp)
 	behind := func(what string) int32 {
 		return int32(rapid.SampledFrom([]int{0, 0, 0, 0, 0, 0, 0, 0, -1, 1}).Draw(t, what))
@@ -244,13 +244,13 @@ func (g *world) drawAlter(t *rapid.T) Command {
 }
 
 // drawReassign generates a reassignment, a cancellation, or a reassignment to the original replicas.
-func (g *world) drawReassign(t *rapid.T) Command {
-	tp := g.drawPartition(t)
+func (w *world) drawReassign(t *rapid.T) Command {
+	tp := w.drawPartition(t)
 	r := Reassignment{TopicPartition: metadata.TopicPartition{Partition: tp.Partition}}
-	if topic := g.state.Image().TopicByID(tp.Topic); topic != nil {
+	if topic := w.state.Image().TopicByID(tp.Topic); topic != nil {
 		r.Topic = topic.Name
 	}
-	switch p, _ := g.state.Image().Partition(tp); rapid.SampledFrom([]string{"move", "move", "cancel", "back"}).Draw(t, "wish") {
+	switch p, _ := w.state.Image().Partition(tp); rapid.SampledFrom([]string{"move", "move", "cancel", "back"}).Draw(t, "wish") {
 	case "cancel":
 		r.Cancel = true
 	case "back":

@@ -37,8 +37,8 @@ type storedError struct {
 	kind error
 }
 
-func (r storedError) Error() string { return r.text }
-func (r storedError) Unwrap() error { return r.kind }
+func (e storedError) Error() string { return e.text }
+func (e storedError) Unwrap() error { return e.kind }
 
 // maxTexts is the size of an encoded result, in bytes, beyond which errors are stored without their texts.
 const maxTexts = 64 << 10

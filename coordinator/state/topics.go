@@ -194,18 +194,18 @@ func (b *topicBuilder) checkAssignment(t NewTopic) ([][]int32, error) {
 }
 
 // wrongReplicas says what is wrong with the replicas of one partition, or returns "".
-func (w *execution) wrongReplicas(replicas []int32, first int) string {
+func (e *execution) wrongReplicas(replicas []int32, first int) string {
 	switch {
 	case len(replicas) == 0:
 		return "has no replica"
 	case len(replicas) != first:
 		return fmt.Sprintf("has %d replicas, partition 0 has %d", len(replicas), first)
-	case len(replicas) > len(w.live):
-		return fmt.Sprintf("has %d replicas, there are %d brokers", len(replicas), len(w.live))
+	case len(replicas) > len(e.live):
+		return fmt.Sprintf("has %d replicas, there are %d brokers", len(replicas), len(e.live))
 	case !allDistinct(replicas):
 		return fmt.Sprintf("names a broker twice: %v", replicas)
 	}
-	if i := slices.IndexFunc(replicas, func(id int32) bool { _, known := w.live[id]; return !known }); i >= 0 {
+	if i := slices.IndexFunc(replicas, func(id int32) bool { _, known := e.live[id]; return !known }); i >= 0 {
 		return fmt.Sprintf("names broker %d, which is not registered", replicas[i])
 	}
 	return ""

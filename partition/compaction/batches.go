@@ -7,21 +7,21 @@ import (
 
 // batches calls each for the segment's batches from a position on, whole and with their checksums
 // verified. The headers are only known to be correct once batches has returned without an error.
-func (c *run) batches(s *segment.Segment, at int64, each func(b record.Batch, at int64) error) error {
+func (r *run) batches(s *segment.Segment, at int64, each func(b record.Batch, at int64) error) error {
 	sc, next, epoch := s.Scan(at, nil), s.Base, int32(-1)
-	c.in.Begin(s)
+	r.in.Begin(s)
 	for sc.Pos < sc.End.Position() {
-		if err := c.job.Check(); err != nil {
+		if err := r.job.Check(); err != nil {
 			return err
 		}
-		b, err := c.in.Batch(sc.Pos, sc.End.Position())
+		b, err := r.in.Batch(sc.Pos, sc.End.Position())
 		if err != nil {
 			return err
 		}
 		if b.BaseOffset() < next || b.LeaderEpoch() < epoch {
 			return sc.Corrupt("its offset or epoch goes back")
 		}
-		if why := c.job.Contradict(b); why != "" {
+		if why := r.job.Contradict(b); why != "" {
 			return sc.Corrupt(why)
 		}
 		if sc.Pos >= at {

@@ -105,36 +105,36 @@ func (c *Cleaner) release() {
 }
 
 // rewriteAll maps the keys, and rewrites the segments in which something changes.
-func (c *run) rewriteAll() (err error) {
-	if err := c.keepUnsettled(); err != nil {
+func (r *run) rewriteAll() (err error) {
+	if err := r.keepUnsettled(); err != nil {
 		return err
 	}
-	if c.filter.mapped, err = c.mapKeys(); err != nil {
+	if r.filter.mapped, err = r.mapKeys(); err != nil {
 		return err
 	}
-	for _, g := range groupSegments(c.job.Segments[:segment.CountBelow(c.job.Segments, c.filter.mapped)], c.job.End, c.job.Limits) {
-		if same, err := c.needsNoRewrite(g); err != nil {
+	for _, g := range groupSegments(r.job.Segments[:segment.CountBelow(r.job.Segments, r.filter.mapped)], r.job.End, r.job.Limits) {
+		if same, err := r.needsNoRewrite(g); err != nil {
 			return err
 		} else if same {
 			continue
 		}
-		fresh, err := c.rewrite(g)
+		fresh, err := r.rewrite(g)
 		if err != nil {
 			return err
 		}
-		if err := c.job.Replace(g, fresh); err != nil {
+		if err := r.job.Replace(g, fresh); err != nil {
 			return err
 		}
-		c.done.SegmentsBefore += len(g)
-		c.done.SegmentsLeft++
+		r.done.SegmentsBefore += len(g)
+		r.done.SegmentsLeft++
 	}
 	return nil
 }
 
 // keepUnsettled marks the last batch and the last marker of each producer in Job.Unsettled to be kept. If there
 // are such producers, it reads all segments.
-func (c *run) keepUnsettled() error {
-	if len(c.job.Unsettled) == 0 {
+func (r *run) keepUnsettled() error {
+	if len(r.job.Unsettled) == 0 {
 		return nil
 	}
 	type kind struct {
@@ -142,9 +142,9 @@ func (c *run) keepUnsettled() error {
 		marker   bool
 	}
 	last := map[kind]int64{}
-	for _, s := range c.job.Segments {
-		err := c.batches(s, 0, func(b record.Batch, _ int64) error {
-			if c.job.Unsettled[b.ProducerID()] {
+	for _, s := range r.job.Segments {
+		err := r.batches(s, 0, func(b record.Batch, _ int64) error {
+			if r.job.Unsettled[b.ProducerID()] {
 				last[kind{b.ProducerID(), b.Control()}] = b.LastOffset()
 			}
 			return nil
@@ -154,27 +154,27 @@ func (c *run) keepUnsettled() error {
 		}
 	}
 	for _, offset := range last {
-		c.filter.keep[offset] = true
+		r.filter.keep[offset] = true
 	}
 	return nil
 }
 
 // mapKeys puts the keys of the dirty records into the map, and returns the offset up
 // to which there was room.
-func (c *run) mapKeys() (mapped int64, err error) {
-	mapped = c.job.End
-	for _, s := range segment.From(c.job.Segments, c.job.Dirty) {
-		sc := s.ScanFrom(c.job.Dirty, nil, false)
+func (r *run) mapKeys() (mapped int64, err error) {
+	mapped = r.job.End
+	for _, s := range segment.From(r.job.Segments, r.job.Dirty) {
+		sc := s.ScanFrom(r.job.Dirty, nil, false)
 		if err := sc.Err(); err != nil {
 			return 0, err
 		}
-		err = c.batches(s, sc.Pos, func(b record.Batch, at int64) (err error) {
-			if mapped == c.job.End {
-				mapped, err = c.filter.mapBatch(b, c.job.Dirty, c.job.End)
+		err = r.batches(s, sc.Pos, func(b record.Batch, at int64) (err error) {
+			if mapped == r.job.End {
+				mapped, err = r.filter.mapBatch(b, r.job.Dirty, r.job.End)
 			}
 			return s.WithPosition(err, at)
 		})
-		if err != nil || mapped < c.job.End {
+		if err != nil || mapped < r.job.End {
 			return mapped, err
 		}
 	}

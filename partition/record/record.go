@@ -74,33 +74,33 @@ func (b Batch) Iterate(unpacked []byte) Iterator {
 }
 
 // Next goes on to the next record. It returns false after the last one, and at one that is wrong.
-func (w *Iterator) Next() bool {
-	if w.Left == 0 {
-		if len(w.rest) > 0 {
-			w.why = "bytes follow its last record"
+func (i *Iterator) Next() bool {
+	if i.Left == 0 {
+		if len(i.rest) > 0 {
+			i.why = "bytes follow its last record"
 		}
 		return false
 	}
-	before := w.Offset
+	before := i.Offset
 	var ok bool
-	if w.Record, w.rest, ok = takeRecord(w.rest); !ok || w.Offset <= before || w.Offset > w.max {
-		w.why = "a record does not fit its batch"
+	if i.Record, i.rest, ok = takeRecord(i.rest); !ok || i.Offset <= before || i.Offset > i.max {
+		i.why = "a record does not fit its batch"
 		return false
 	}
-	w.Left--
-	w.At, w.end = w.end, w.end+len(w.Raw)
+	i.Left--
+	i.At, i.end = i.end, i.end+len(i.Raw)
 	return true
 }
 
 // Err returns what is wrong with the batch, once Next has returned false.
-func (w *Iterator) Err() error {
-	if w.why == "" {
+func (i *Iterator) Err() error {
+	if i.why == "" {
 		return nil
 	}
-	return w.why
+	return i.why
 }
 
 // An InvalidReason says what is wrong with the records of a batch; "" means nothing.
 type InvalidReason string
 
-func (f InvalidReason) Error() string { return string(f) }
+func (r InvalidReason) Error() string { return string(r) }

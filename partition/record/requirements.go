@@ -34,12 +34,12 @@ func requirementsOf(b Batch, cfg *Rules, now time.Time) requirements {
 
 // metByAll reports whether the summary alone shows that every record of a batch is acceptable. If it
 // does not, check examines each record.
-func (t requirements) metByAll(w recordSummary, header Batch) bool {
+func (rs requirements) metByAll(w recordSummary, header Batch) bool {
 	oldest, newest := w.oldest, w.newest
 	if header.LogAppendTime() {
 		oldest, newest = header.MaxTimestamp(), header.MaxTimestamp()
 	}
-	return !t.forbidden && !(t.keys && w.keyless) && oldest >= t.oldest && newest <= t.newest
+	return !rs.forbidden && !(rs.keys && w.keyless) && oldest >= rs.oldest && newest <= rs.newest
 }
 
 // maxBadRecords limits how many records an error lists, since a small batch can decompress to many.
@@ -48,7 +48,7 @@ const maxBadRecords = 10_000
 // check returns an error that names every record that is not accepted, nil if there is none. The
 // records must have passed checkRecords. As in Kafka, a bad timestamp decides which error
 // the client gets.
-func (t requirements) check(records []byte, header Batch) error {
+func (rs requirements) check(records []byte, header Batch) error {
 	e := &Error{Err: metadata.ErrInvalidRecord}
 	for i := range header.Count() {
 		size, n := varint(records, maxVarint32Bytes)
@@ -58,7 +58,7 @@ func (t requirements) check(records []byte, header Batch) error {
 		if header.LogAppendTime() {
 			timestamp = header.MaxTimestamp()
 		}
-		why, badTimestamp := t.checkRecord(r.keyless, timestamp)
+		why, badTimestamp := rs.checkRecord(r.keyless, timestamp)
 		if why == "" {
 			continue
 		}
@@ -77,17 +77,17 @@ func (t requirements) check(records []byte, header Batch) error {
 
 // checkRecord returns why a record is rejected, and whether its timestamp is the reason. why is "" if the
 // record is accepted.
-func (t requirements) checkRecord(keyless bool, timestamp int64) (why string, badTimestamp bool) {
+func (rs requirements) checkRecord(keyless bool, timestamp int64) (why string, badTimestamp bool) {
 	switch {
-	case t.keys && keyless:
+	case rs.keys && keyless:
 		return "it has no key, and the topic is compacted", false
-	case t.forbidden:
+	case rs.forbidden:
 		return "clients may not set LogAppendTime", true
 	case timestamp == NoTimestamp:
 		return "", false
-	case timestamp < t.oldest:
+	case timestamp < rs.oldest:
 		return "its timestamp is older than message.timestamp.before.max.ms", true
-	case timestamp > t.newest:
+	case timestamp > rs.newest:
 		return "its timestamp is further ahead than message.timestamp.after.max.ms", true
 	}
 	return "", false

@@ -113,8 +113,8 @@ type batchError struct {
 	why string
 }
 
-func (r batchError) Error() string { return r.why + ": " + r.err.Error() }
-func (r batchError) Unwrap() error { return r.err }
+func (e batchError) Error() string { return e.why + ": " + e.err.Error() }
+func (e batchError) Unwrap() error { return e.err }
 
 var errTooLarge = batchError{metadata.ErrMessageTooLarge, "it is larger than max.message.bytes"}
 

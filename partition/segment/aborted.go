@@ -90,8 +90,8 @@ func AbortedWithin(segments []*Segment, from, end int64) (found []AbortedTransac
 // LoadAborted opens the .txnindex file and loads the entries that the checksum known covers: those of the markers
 // below the recovery point. Later entries are not trusted, and the next flush replaces them. ok is false if
 // the beginning of the file does not match known.
-func (s Unchecked) LoadAborted(known IndexChecksum, recoveryPoint int64) (ok bool, err error) {
-	x := &s.aborted
+func (u Unchecked) LoadAborted(known IndexChecksum, recoveryPoint int64) (ok bool, err error) {
+	x := &u.aborted
 	if known.Entries > 0 {
 		return x.read(known)
 	}
@@ -107,5 +107,5 @@ func (s Unchecked) LoadAborted(known IndexChecksum, recoveryPoint int64) (ok boo
 		return false, err
 	}
 	first := x.decode(b)
-	return !x.canFollow(x.before, first) || first.Marker < s.Base || first.Marker >= recoveryPoint, nil
+	return !x.canFollow(x.before, first) || first.Marker < u.Base || first.Marker >= recoveryPoint, nil
 }

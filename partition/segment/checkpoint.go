@@ -18,7 +18,7 @@ type BasicCheckpoint struct {
 }
 
 // End returns the header checksum at the end of the range that the checkpoint describes.
-func (x Checkpoint) End() HeaderChecksum { return HeaderChecksum{uint32(x.Size), x.Headers} }
+func (c Checkpoint) End() HeaderChecksum { return HeaderChecksum{uint32(c.Size), c.Headers} }
 
 // An IndexChecksum is the number of entries in an index and the checksum of their bytes.
 type IndexChecksum struct {

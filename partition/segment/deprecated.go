@@ -59,3 +59,37 @@ type Checksum = IndexChecksum
 //
 // Deprecated: use ScanWindowBytes.
 const Window = ScanWindowBytes
+
+// WriteMilestone is the former name of [Segment.WriteHeaderChecksums].
+//
+// Deprecated: use WriteHeaderChecksums.
+func (s *Segment) WriteMilestone(end int64, gaps bool) error {
+	return s.WriteHeaderChecksums(end, gaps)
+}
+
+// SyncMilestonesFirst is the former name of [Segment.SyncHeaderChecksumsFirst].
+//
+// Deprecated: use SyncHeaderChecksumsFirst.
+func (s *Segment) SyncMilestonesFirst() { s.SyncHeaderChecksumsFirst() }
+
+// CheckMilestones is the former name of [Unchecked.CheckHeaderChecksums].
+//
+// Deprecated: use CheckHeaderChecksums.
+func (u Unchecked) CheckMilestones(from int64, known []HeaderChecksum) HeaderVerifier {
+	return u.CheckHeaderChecksums(from, known)
+}
+
+// CompleteMilestones is the former name of [Unchecked.CompleteHeaderChecksums].
+//
+// Deprecated: use CompleteHeaderChecksums.
+func (u Unchecked) CompleteMilestones() error { return u.CompleteHeaderChecksums() }
+
+// CutMilestones is the former name of [Unchecked.CutHeaderChecksums].
+//
+// Deprecated: use CutHeaderChecksums.
+func (u Unchecked) CutMilestones(end HeaderChecksum) error { return u.CutHeaderChecksums(end) }
+
+// MilestoneAt is the former name of [Segment.HeaderChecksumAt].
+//
+// Deprecated: use HeaderChecksumAt.
+func (s *Segment) MilestoneAt(position int64) HeaderChecksum { return s.HeaderChecksumAt(position) }

@@ -30,132 +30,132 @@ type entries[E any] struct {
 	stale   bool  // the file has obsolete entries after the flushed ones, or is missing
 }
 
-func (x *entries[E]) load() []E {
-	list := x.list.Load()
-	n := x.n.Load()
+func (es *entries[E]) load() []E {
+	list := es.list.Load()
+	n := es.n.Load()
 	if list == nil {
 		return nil
 	}
 	return (*list)[:min(n, int64(len(*list)))]
 }
 
-func (x *entries[E]) add(e E) {
-	n := x.n.Load()
-	list := x.list.Load()
+func (es *entries[E]) add(e E) {
+	n := es.n.Load()
+	list := es.list.Load()
 	if list == nil || n == int64(len(*list)) {
 		bigger := make([]E, max(16, 2*n))
 		if list != nil {
 			copy(bigger, *list)
 		}
 		list = &bigger
-		x.list.Store(list)
+		es.list.Store(list)
 	}
-	(*list)[n], x.last = e, e
-	x.n.Store(n + 1)
+	(*list)[n], es.last = e, e
+	es.n.Store(n + 1)
 }
 
 // keepFirst drops all but the first n entries. Readers that hold the old list may continue to use it,
 // because it is never written again. A flush must follow, to remove the entries from the file too.
-func (x *entries[E]) keepFirst(n int) {
-	kept := slices.Clone(x.load()[:n])
-	x.n.Store(int64(n))
-	x.publish(kept)
-	if x.flushed > int64(n) {
-		x.flushed, x.stale = int64(n), true
+func (es *entries[E]) keepFirst(n int) {
+	kept := slices.Clone(es.load()[:n])
+	es.n.Store(int64(n))
+	es.publish(kept)
+	if es.flushed > int64(n) {
+		es.flushed, es.stale = int64(n), true
 	}
 }
 
 // publish replaces the list with one in which every element is in use.
-func (x *entries[E]) publish(list []E) {
-	x.list.Store(&list)
+func (es *entries[E]) publish(list []E) {
+	es.list.Store(&list)
 	if len(list) > 0 {
-		x.last = list[len(list)-1]
+		es.last = list[len(list)-1]
 	}
 }
 
 // flush brings the file up to date with the list.
-func (x *entries[E]) flush() (err error) {
-	list := x.load()
-	if x.flushed == int64(len(list)) && !x.stale {
+func (es *entries[E]) flush() (err error) {
+	list := es.load()
+	if es.flushed == int64(len(list)) && !es.stale {
 		return nil
 	}
-	if x.file == nil {
-		if x.file, err = x.location.disk.Create(x.location.name(x.suffix)); err != nil {
+	if es.file == nil {
+		if es.file, err = es.location.disk.Create(es.location.name(es.suffix)); err != nil {
 			return err
 		}
-		x.flushed, x.stale = 0, false
+		es.flushed, es.stale = 0, false
 	}
-	if x.stale {
-		if err := x.file.Truncate(x.flushed * x.size); err != nil {
+	if es.stale {
+		if err := es.file.Truncate(es.flushed * es.size); err != nil {
 			return err
 		}
-		x.stale = false
+		es.stale = false
 	}
-	if _, err := x.file.WriteAt(x.encodeAll(list[x.flushed:]), x.flushed*x.size); err != nil {
+	if _, err := es.file.WriteAt(es.encodeAll(list[es.flushed:]), es.flushed*es.size); err != nil {
 		return err
 	}
-	x.flushed = int64(len(list))
+	es.flushed = int64(len(list))
 	return nil
 }
 
 // sync brings the file up to date and makes it durable.
-func (x *entries[E]) sync() error {
-	x.stale = x.stale || x.file == nil
-	if err := x.flush(); err != nil {
+func (es *entries[E]) sync() error {
+	es.stale = es.stale || es.file == nil
+	if err := es.flush(); err != nil {
 		return err
 	}
-	return x.file.Sync()
+	return es.file.Sync()
 }
 
 // open opens the file and returns its length in bytes: 0 if there is none.
-func (x *entries[E]) open() (length int64, err error) {
-	f, err := x.location.disk.Open(x.location.name(x.suffix))
+func (es *entries[E]) open() (length int64, err error) {
+	f, err := es.location.disk.Open(es.location.name(es.suffix))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, err
 	}
-	x.file = f
+	es.file = f
 	return f.Size()
 }
 
 // read loads the first known.Entries entries of the file. ok is false if they are missing, do not match
 // known.CRC, or are out of order.
-func (x *entries[E]) read(known IndexChecksum) (ok bool, err error) {
+func (es *entries[E]) read(known IndexChecksum) (ok bool, err error) {
 	if known.Entries == 0 {
 		return true, nil
 	}
-	size := int64(known.Entries) * x.size
-	length, err := x.open()
+	size := int64(known.Entries) * es.size
+	length, err := es.open()
 	if err != nil || length < size {
 		return false, err
 	}
 	b := make([]byte, size)
-	if n, err := x.file.ReadAt(b, 0); n < len(b) {
+	if n, err := es.file.ReadAt(b, 0); n < len(b) {
 		return false, err
 	}
 	if crc32.Checksum(b, castagnoli) != known.CRC {
 		return false, nil
 	}
-	list, before := make([]E, 0, known.Entries), x.before
-	for ; len(b) > 0; b = b[x.size:] {
-		e := x.decode(b)
-		if !x.canFollow(before, e) {
+	list, before := make([]E, 0, known.Entries), es.before
+	for ; len(b) > 0; b = b[es.size:] {
+		e := es.decode(b)
+		if !es.canFollow(before, e) {
 			return false, nil
 		}
 		list, before = append(list, e), e
 	}
-	x.loaded(list, length)
+	es.loaded(list, length)
 	return true, nil
 }
 
 // loaded sets the index to list, the entries at the beginning of a file of that length.
-func (x *entries[E]) loaded(list []E, length int64) {
-	x.publish(list)
-	x.n.Store(int64(len(list)))
-	x.flushed = int64(len(list))
-	x.stale = length > x.flushed*x.size
+func (es *entries[E]) loaded(list []E, length int64) {
+	es.publish(list)
+	es.n.Store(int64(len(list)))
+	es.flushed = int64(len(list))
+	es.stale = length > es.flushed*es.size
 }
 
 // countUpTo counts the entries whose key is at most place.
@@ -168,9 +168,9 @@ func countUpTo[E any](list []E, place int64, compare func(E, int64) int) int {
 }
 
 // sum returns the number and the checksum of all entries.
-func (x *entries[E]) sum() IndexChecksum {
-	list := x.load()
-	return IndexChecksum{int32(len(list)), crc32.Checksum(x.encodeAll(list), castagnoli)}
+func (es *entries[E]) sum() IndexChecksum {
+	list := es.load()
+	return IndexChecksum{int32(len(list)), crc32.Checksum(es.encodeAll(list), castagnoli)}
 }
 
 // A format says how entries are encoded in a file.

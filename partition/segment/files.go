@@ -25,9 +25,9 @@ func (s *Segment) Sync() error {
 	return runInOrder(s.FlushIndexes, s.checksums.sync, s.File.Sync)
 }
 
-// WriteMilestone writes the header checksums up to end, the position at which an upcoming append will end.
+// WriteHeaderChecksums writes the header checksums up to end, the position at which an upcoming append will end.
 // It does nothing unless the checksum file covers the segment from its beginning.
-func (s *Segment) WriteMilestone(end int64, gaps bool) error {
+func (s *Segment) WriteHeaderChecksums(end int64, gaps bool) error {
 	if !s.checksums.covered {
 		return nil
 	}
@@ -39,8 +39,8 @@ func (s *Segment) WriteMilestone(end int64, gaps bool) error {
 	return nil
 }
 
-// SyncMilestonesFirst makes the next Sync fsync the header checksums before the batches.
-func (s *Segment) SyncMilestonesFirst() { s.checksums.syncFirst.Store(true) }
+// SyncHeaderChecksumsFirst makes the next Sync fsync the header checksums before the batches.
+func (s *Segment) SyncHeaderChecksumsFirst() { s.checksums.syncFirst.Store(true) }
 
 // FinishTimes adds the last entry of the time index, before the segment is sealed or closed.
 func (s *Segment) FinishTimes() { s.times.addEntry() }

@@ -5,8 +5,8 @@ import "github.com/brokersim/brokersim/partition/record"
 // FindBatch looks for a valid batch at any position from `from` on, since a damaged length does not
 // tell where the next batch begins. The work is bounded: after too many candidates with a wrong
 // CRC, FindBatch stops and reports true.
-func (w *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error) {
-	w.Begin(s)
+func (r *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error) {
+	r.Begin(s)
 	budget := 4*(size-from) + 1<<20
 	window := make([]byte, 64<<10)
 	for at := from; size-at >= record.HeaderSize; {
@@ -28,7 +28,7 @@ func (w *Reader) FindBatch(s *Segment, from, size int64, gaps bool) (bool, error
 			if budget -= h.Size(); budget < 0 {
 				return true, nil
 			}
-			ok, err := w.ChecksumFits(position, h.Size(), position+h.Size())
+			ok, err := r.ChecksumFits(position, h.Size(), position+h.Size())
 			if ok || err != nil {
 				return ok, err
 			}

@@ -40,10 +40,10 @@ type headerChecksums struct {
 }
 
 // begin sets the list to that of an empty segment.
-func (m *headerChecksums) begin() {
-	first := firstChecksum(m.location.Base)
-	m.next, m.sum = NoOffset, first.sum
-	m.add(first)
+func (c *headerChecksums) begin() {
+	first := firstChecksum(c.location.Base)
+	c.next, c.sum = NoOffset, first.sum
+	c.add(first)
 }
 
 // firstChecksum returns the header checksum at the beginning of a segment. It is seeded with the base
@@ -54,49 +54,49 @@ func firstChecksum(base int64) HeaderChecksum {
 
 // continuesPrevious reports whether a batch continues the offsets and the epoch of the previous one, so that it
 // needs no header checksum after it.
-func (m *headerChecksums) continuesPrevious(h record.Batch) bool {
-	return m.next != NoOffset && h.BaseOffset() == m.next && h.LeaderEpoch() == m.epoch
+func (c *headerChecksums) continuesPrevious(h record.Batch) bool {
+	return c.next != NoOffset && h.BaseOffset() == c.next && h.LeaderEpoch() == c.epoch
 }
 
 // track adds the header of a batch appended at position to the sum, and adds an entry every interval bytes.
-func (m *headerChecksums) track(h record.Batch, position int64, interval int) {
-	if position-m.last.Position() > int64(interval) {
-		m.add(HeaderChecksum{uint32(position), m.sum})
+func (c *headerChecksums) track(h record.Batch, position int64, interval int) {
+	if position-c.last.Position() > int64(interval) {
+		c.add(HeaderChecksum{uint32(position), c.sum})
 	}
-	m.sum = addHeader(m.sum, h)
-	m.next, m.epoch = h.NextOffset(), h.LeaderEpoch()
+	c.sum = addHeader(c.sum, h)
+	c.next, c.epoch = h.NextOffset(), h.LeaderEpoch()
 }
 
 // addEntry adds an entry at position, which must be the end of the segment, unless there is one.
-func (m *headerChecksums) addEntry(position int64) {
-	if m.last.Position() < position {
-		m.add(HeaderChecksum{uint32(position), m.sum})
+func (c *headerChecksums) addEntry(position int64) {
+	if c.last.Position() < position {
+		c.add(HeaderChecksum{uint32(position), c.sum})
 	}
 }
 
 // cut drops the entries after the new end of the segment, and reports whether there were any. If so,
 // it adds an entry at the new end, since a dropped one may have covered batches that remain.
 // A flush must follow.
-func (m *headerChecksums) cut(end HeaderChecksum) (shorter bool) {
-	m.sum, m.next = end.sum, NoOffset
-	list := m.load()
+func (c *headerChecksums) cut(end HeaderChecksum) (shorter bool) {
+	c.sum, c.next = end.sum, NoOffset
+	list := c.load()
 	n := countUpTo(list, end.Position(), compareChecksumPosition)
 	if n == len(list) {
 		return false
 	}
-	m.keepFirst(n)
-	m.addEntry(end.Position())
+	c.keepFirst(n)
+	c.addEntry(end.Position())
 	return true
 }
 
 // floor returns the last entry at or before a position, and the entries after it.
-func (m *headerChecksums) floor(position int64) (HeaderChecksum, []HeaderChecksum) {
-	list := m.load()
+func (c *headerChecksums) floor(position int64) (HeaderChecksum, []HeaderChecksum) {
+	list := c.load()
 	i := countUpTo(list, position, compareChecksumPosition)
 	return list[i-1], list[i:]
 }
 
-func (m HeaderChecksum) Position() int64 { return int64(m.position) }
+func (c HeaderChecksum) Position() int64 { return int64(c.position) }
 
 func compareChecksumPosition(m HeaderChecksum, position int64) int {
 	return cmp.Compare(m.Position(), position)

@@ -27,54 +27,54 @@ const (
 	headersChanged         = "a batch header at or after this position has changed since it was written"
 )
 
-// CheckMilestones begins a check of the header checksums at a position. known adds checksums after those in the file.
-func (s Unchecked) CheckMilestones(from int64, known []HeaderChecksum) HeaderVerifier {
-	verified, ahead := s.checksums.floor(from)
-	return HeaderVerifier{s.Segment, append(ahead[:len(ahead):len(ahead)], known...), len(known), verified.Position(), noPosition}
+// CheckHeaderChecksums begins a check of the header checksums at a position. known adds checksums after those in the file.
+func (u Unchecked) CheckHeaderChecksums(from int64, known []HeaderChecksum) HeaderVerifier {
+	verified, ahead := u.checksums.floor(from)
+	return HeaderVerifier{u.Segment, append(ahead[:len(ahead):len(ahead)], known...), len(known), verified.Position(), noPosition}
 }
 
 // Leaps is called for a batch whose offset or epoch follows neither from the previous batch nor from the
 // epoch checkpoint. It returns a reason to reject the batch if the checksum file covers the segment but has
 // no later checksum that could confirm the batch.
-func (t *HeaderVerifier) Leaps(at int64) (why string) {
-	m := &t.s.checksums
-	if len(t.ahead) == 0 && m.covered {
+func (v *HeaderVerifier) Leaps(at int64) (why string) {
+	m := &v.s.checksums
+	if len(v.ahead) == 0 && m.covered {
 		return ReasonUnverifiedHeader
 	}
-	m.incomplete = m.incomplete || len(t.ahead) <= t.known
-	if t.firstJump == noPosition {
-		t.firstJump = at
+	m.incomplete = m.incomplete || len(v.ahead) <= v.known
+	if v.firstJump == noPosition {
+		v.firstJump = at
 	}
 	return ""
 }
 
 // Compare compares the headers up to a position with the header checksum there, if there is one.
-func (t *HeaderVerifier) Compare(at int64) error {
-	if len(t.ahead) == 0 || at < t.ahead[0].Position() {
+func (v *HeaderVerifier) Compare(at int64) error {
+	if len(v.ahead) == 0 || at < v.ahead[0].Position() {
 		return nil
 	}
-	if t.ahead[0] == t.s.MilestoneAt(at) {
-		t.verified, t.firstJump, t.ahead = at, noPosition, t.ahead[1:]
+	if v.ahead[0] == v.s.HeaderChecksumAt(at) {
+		v.verified, v.firstJump, v.ahead = at, noPosition, v.ahead[1:]
 		return nil
 	}
-	if t.firstJump == noPosition {
-		t.firstJump = t.verified
+	if v.firstJump == noPosition {
+		v.firstJump = v.verified
 	}
-	return t.mismatchError(headersChanged)
+	return v.mismatchError(headersChanged)
 }
 
 // End is called at the end of a segment of that size. It fails if a batch that was passed to Leaps
 // is still unconfirmed, because the check has not reached the next header checksum.
-func (t *HeaderVerifier) End(size int64) error {
+func (v *HeaderVerifier) End(size int64) error {
 	switch {
-	case t.firstJump == noPosition || len(t.ahead) == 0:
+	case v.firstJump == noPosition || len(v.ahead) == 0:
 		return nil
-	case size < t.ahead[0].Position():
-		return t.mismatchError(ReasonIncompleteAppend)
+	case size < v.ahead[0].Position():
+		return v.mismatchError(ReasonIncompleteAppend)
 	}
-	return t.mismatchError(headersChanged)
+	return v.mismatchError(headersChanged)
 }
 
-func (t *HeaderVerifier) mismatchError(why string) error {
-	return &HeaderMismatchError{t.s.Base, t.firstJump, why}
+func (v *HeaderVerifier) mismatchError(why string) error {
+	return &HeaderMismatchError{v.s.Base, v.firstJump, why}
 }

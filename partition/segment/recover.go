@@ -40,43 +40,43 @@ func (s *Segment) open() (size int64, err error) {
 // those, or NoOffset if an index or the header checksums are lost, so that all batches have to be read.
 // same is false if the segment has changed. mayBeAt reports whether a header is plausible for a batch at an
 // offset, with room bytes left.
-func (s Unchecked) Compare(known Checkpoint, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, same bool, err error) {
-	nearest, later := s.checksums.floor(known.Size)
+func (u Unchecked) Compare(known Checkpoint, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, same bool, err error) {
+	nearest, later := u.checksums.floor(known.Size)
 	checksumMatches := nearest == known.End()
 	if !checksumMatches && (nearest.Position() == known.Size || len(later) > 0) {
 		return 0, false, nil
 	}
-	indexed, err := s.index.read(known.Index)
+	indexed, err := u.index.read(known.Index)
 	if indexed && err == nil {
-		indexed, err = s.times.read(known.Times)
+		indexed, err = u.times.read(known.Times)
 	}
 	if err != nil || !indexed || !checksumMatches {
 		return NoOffset, true, err
 	}
-	if next, same, err = s.endsMatch(known, in, mayBeAt); same {
-		s.times.newest.Store(known.Newest)
-		s.times.newestAt = known.NewestAt
-		s.sealed = &known
-		s.checksums.sum = known.Headers
+	if next, same, err = u.endsMatch(known, in, mayBeAt); same {
+		u.times.newest.Store(known.Newest)
+		u.times.newestAt = known.NewestAt
+		u.sealed = &known
+		u.checksums.sum = known.Headers
 	}
 	return next, same, err
 }
 
 // endsMatch checks the first batch, and the batches from the last index entry on, against the checkpoint.
-func (s Unchecked) endsMatch(known Checkpoint, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, ok bool, err error) {
-	in.Begin(s.Segment)
+func (u Unchecked) endsMatch(known Checkpoint, in *Reader, mayBeAt func(h record.Batch, room, offset int64) bool) (next int64, ok bool, err error) {
+	in.Begin(u.Segment)
 	first, err := in.Window(0, record.HeaderSize, min(record.HeaderSize, known.Size))
-	if err != nil || !mayBeAt(record.Batch(first), known.Size, s.Base) {
+	if err != nil || !mayBeAt(record.Batch(first), known.Size, u.Base) {
 		return 0, false, err
 	}
-	s.age.first = record.Batch(first).MaxTimestamp()
-	at, next := int64(0), s.Base
-	if list := s.index.load(); len(list) > 0 {
+	u.age.first = record.Batch(first).MaxTimestamp()
+	at, next := int64(0), u.Base
+	if list := u.index.load(); len(list) > 0 {
 		e := list[len(list)-1]
 		at, next = int64(e.position), NoOffset
 	}
-	s.index.bytesSinceEntry = int(known.Size - at)
-	in.Begin(s.Segment)
+	u.index.bytesSinceEntry = int(known.Size - at)
+	in.Begin(u.Segment)
 	for at < known.Size {
 		head, err := in.Window(at, record.HeaderSize, known.Size)
 		if err != nil || !mayBeAt(record.Batch(head), known.Size-at, next) {
@@ -84,7 +84,7 @@ func (s Unchecked) endsMatch(known Checkpoint, in *Reader, mayBeAt func(h record
 		}
 		h := record.Batch(head)
 		size, end := h.Size(), h.NextOffset()
-		if next == NoOffset && !s.index.lastEntryIs(end-1-s.Base) {
+		if next == NoOffset && !u.index.lastEntryIs(end-1-u.Base) {
 			return 0, false, nil
 		}
 		if ok, err := in.ChecksumFits(at, size, known.Size); !ok || err != nil {
@@ -96,41 +96,41 @@ func (s Unchecked) endsMatch(known Checkpoint, in *Reader, mayBeAt func(h record
 }
 
 // Forget empties the indexes of a segment that is about to be read whole.
-func (s Unchecked) Forget() {
-	s.index.truncate(0)
-	s.times.keepFirst(0)
-	s.index.stale, s.times.stale = true, true
+func (u Unchecked) Forget() {
+	u.index.truncate(0)
+	u.times.keepFirst(0)
+	u.index.stale, u.times.stale = true, true
 }
 
 // SetEnd sets the end of the segment to position. Note must have been called for all batches before it.
-func (s Unchecked) SetEnd(position int64) { s.size.Store(s.MilestoneAt(position)) }
+func (u Unchecked) SetEnd(position int64) { u.size.Store(u.HeaderChecksumAt(position)) }
 
 // CutRest durably truncates the file to the segment's end, so that the removed bytes cannot reappear between
 // records that are appended later.
-func (s Unchecked) CutRest() error {
-	if err := s.File.Truncate(s.Size()); err != nil {
+func (u Unchecked) CutRest() error {
+	if err := u.File.Truncate(u.Size()); err != nil {
 		return err
 	}
-	if err := s.File.Sync(); err != nil {
+	if err := u.File.Sync(); err != nil {
 		return err
 	}
-	return s.CutMilestones(s.End())
+	return u.CutHeaderChecksums(u.End())
 }
 
-// CompleteMilestones writes header checksums for the whole segment, if the file lacks any that are needed.
-func (s Unchecked) CompleteMilestones() error {
-	if s.checksums.covered && !s.checksums.incomplete {
+// CompleteHeaderChecksums writes header checksums for the whole segment, if the file lacks any that are needed.
+func (u Unchecked) CompleteHeaderChecksums() error {
+	if u.checksums.covered && !u.checksums.incomplete {
 		return nil
 	}
-	s.checksums.addEntry(s.Size())
-	return s.checksums.save()
+	u.checksums.addEntry(u.Size())
+	return u.checksums.save()
 }
 
-// CutMilestones durably removes the header checksums of truncated batches. This has to happen
+// CutHeaderChecksums durably removes the header checksums of truncated batches. This has to happen
 // after the batches are durably gone, and before anything is written in their place.
-func (s Unchecked) CutMilestones(end HeaderChecksum) error {
-	if !s.checksums.cut(end) || !s.checksums.covered {
+func (u Unchecked) CutHeaderChecksums(end HeaderChecksum) error {
+	if !u.checksums.cut(end) || !u.checksums.covered {
 		return nil
 	}
-	return s.checksums.save()
+	return u.checksums.save()
 }

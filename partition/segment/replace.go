@@ -43,69 +43,69 @@ func (s *Segment) CreateReplacement() (Replacement, error) {
 }
 
 // Write appends batches. Note must already have been called for each of them.
-func (s Replacement) Write(batches []byte) error {
-	at := s.Size()
+func (r Replacement) Write(batches []byte) error {
+	at := r.Size()
 	if len(batches) > 0 {
-		if _, err := s.File.WriteAt(batches, at); err != nil {
+		if _, err := r.File.WriteAt(batches, at); err != nil {
 			return err
 		}
 	}
-	s.size.Store(s.MilestoneAt(at + int64(len(batches))))
+	r.size.Store(r.HeaderChecksumAt(at + int64(len(batches))))
 	return nil
 }
 
 // Finish makes a replacement durable, except for the names of its files.
-func (s Replacement) Finish() error {
-	s.times.addEntry()
-	s.checksums.addEntry(s.Size())
-	return runInOrder(s.syncIndexes, s.File.Sync)
+func (r Replacement) Finish() error {
+	r.times.addEntry()
+	r.checksums.addEntry(r.Size())
+	return runInOrder(r.syncIndexes, r.File.Sync)
 }
 
 // Discard removes a replacement that will not be used. The next Open removes any file that Discard
 // fails to remove.
-func (s Replacement) Discard() {
-	s.Close()
+func (r Replacement) Discard() {
+	r.Close()
 	for _, suffix := range replacementSuffixes {
-		_ = s.disk.Remove(s.name(suffix))
+		_ = r.disk.Remove(r.name(suffix))
 	}
 }
 
 // Announce commits the replacement by renaming its files to .swap (step 1).
-func (s Replacement) Announce() error {
+func (r Replacement) Announce() error {
 	for _, suffix := range replacementSuffixes {
-		if f := s.file(suffix); *f != nil {
+		if f := r.file(suffix); *f != nil {
 			*f = newRenamableFile(*f)
 		}
-		if err := s.rename(suffix, s.name(suffix), FileName(s.dir, s.Base, suffix)+swapSuffix); err != nil {
+		if err := r.rename(suffix, r.name(suffix), FileName(r.dir, r.Base, suffix)+swapSuffix); err != nil {
 			return err
 		}
 	}
-	s.tempSuffix = ""
-	return s.disk.SyncDir(s.dir)
+	r.tempSuffix = ""
+	return r.disk.SyncDir(r.dir)
 }
 
 // rename renames one of the replacement's files, if it has that file. The file stays usable.
-func (s Replacement) rename(suffix, from, to string) error {
-	if f, ok := (*s.file(suffix)).(*renamableFile); ok {
-		return f.rename(s.disk, from, to)
+func (r Replacement) rename(suffix, from, to string) error {
+	if f, ok := (*r.file(suffix)).(*renamableFile); ok {
+		return f.rename(r.disk, from, to)
 	}
 	return nil
 }
 
 // TakePlace removes the old segments and gives the files their final names (steps 2 and 3). The old segments
 // must no longer be in use.
-func (s Replacement) TakePlace(group []*Segment) error {
+func (r Replacement) TakePlace(group []*Segment) error {
 	bases := make([]int64, len(group))
 	for i, old := range group {
 		old.Close()
 		bases[i] = old.Base
 	}
 	if first := group[0]; first.aborted.file != nil { // the replacement may have no .txnindex to overwrite the old one
-		if err := removeIfExists(s.disk, first.name(abortedFormat.suffix)); err != nil {
+		if err := removeIfExists(r.disk, first.name(abortedFormat.suffix)); err != nil {
 			return err
 		}
 	}
-	return finishSwap(s.disk, s.dir, s.Base, bases, s.rename)
+	return finishSwap(r.disk, r.dir, r.Base, bases, r.rename)
 }
 
 // finishSwap does the steps that are left once a segment's files are named .swap. old are the

@@ -28,7 +28,7 @@ type location struct {
 	tempSuffix string // appended to the file names while the segment is being built or removed
 }
 
-func (p *location) name(suffix string) string { return FileName(p.dir, p.Base, suffix) + p.tempSuffix }
+func (l *location) name(suffix string) string { return FileName(l.dir, l.Base, suffix) + l.tempSuffix }
 
 // A Segment is a part of a log: a file of batches and the indexes into it. One writer appends;
 // any goroutine may read below size.
@@ -141,9 +141,9 @@ func (s *Segment) End() HeaderChecksum { return s.size.end() }
 // Follows reports whether a batch has the offset and the epoch that must come next.
 func (s *Segment) Follows(h record.Batch) bool { return s.checksums.continuesPrevious(h) }
 
-// MilestoneAt returns the current header checksum. position must be the end of the last batch that was
+// HeaderChecksumAt returns the current header checksum. position must be the end of the last batch that was
 // passed to Note.
-func (s *Segment) MilestoneAt(position int64) HeaderChecksum {
+func (s *Segment) HeaderChecksumAt(position int64) HeaderChecksum {
 	return HeaderChecksum{uint32(position), s.checksums.sum}
 }
 

@@ -20,46 +20,46 @@ type Reader struct {
 }
 
 // Begin switches to another segment, and releases the buffer if a large batch has enlarged it.
-func (w *Reader) Begin(s *Segment) {
-	w.s, w.at, w.filledBytes = s, 0, 0
-	if len(w.buf) > readChunkBytes {
-		w.buf = nil
+func (r *Reader) Begin(s *Segment) {
+	r.s, r.at, r.filledBytes = s, 0, 0
+	if len(r.buf) > readChunkBytes {
+		r.buf = nil
 	}
 }
 
 // Window returns n bytes from a position on, or those up to end if there are fewer. They are
 // valid until the next call.
-func (w *Reader) Window(position, n, end int64) ([]byte, error) {
+func (r *Reader) Window(position, n, end int64) ([]byte, error) {
 	n = min(n, end-position)
-	if i := position - w.at; i >= 0 && i+n <= int64(w.filledBytes) {
-		return w.buf[i : i+n], nil
+	if i := position - r.at; i >= 0 && i+n <= int64(r.filledBytes) {
+		return r.buf[i : i+n], nil
 	}
 	kept := 0
-	if i := position - w.at; i >= 0 && i < int64(w.filledBytes) {
-		kept = copy(w.buf, w.buf[i:w.filledBytes])
+	if i := position - r.at; i >= 0 && i < int64(r.filledBytes) {
+		kept = copy(r.buf, r.buf[i:r.filledBytes])
 	}
-	w.at, w.filledBytes = position, kept
+	r.at, r.filledBytes = position, kept
 	want := int(min(max(n, readChunkBytes), end-position))
-	if len(w.buf) < want {
-		w.buf = append(make([]byte, 0, want), w.buf[:kept]...)[:want]
+	if len(r.buf) < want {
+		r.buf = append(make([]byte, 0, want), r.buf[:kept]...)[:want]
 	}
-	if err := w.s.ReadFull(w.buf[kept:want], position+int64(kept)); err != nil {
-		w.filledBytes = 0
+	if err := r.s.ReadFull(r.buf[kept:want], position+int64(kept)); err != nil {
+		r.filledBytes = 0
 		return nil, err
 	}
-	w.filledBytes = want
-	return w.buf[:n], nil
+	r.filledBytes = want
+	return r.buf[:n], nil
 }
 
 // Batch returns the whole batch at a position, after verifying its CRC. It is valid until the next call.
-func (w *Reader) Batch(position, end int64) (record.Batch, error) {
-	b, err := w.Window(position, record.HeaderSize, end)
+func (r *Reader) Batch(position, end int64) (record.Batch, error) {
+	b, err := r.Window(position, record.HeaderSize, end)
 	if err != nil {
 		return nil, err
 	}
 	why := record.Batch(b).FaultIn(end - position)
 	if why == "" {
-		if b, err = w.Window(position, record.Batch(b).Size(), end); err != nil {
+		if b, err = r.Window(position, record.Batch(b).Size(), end); err != nil {
 			return nil, err
 		}
 		if record.Batch(b).Checksum() != record.Batch(b).CRC() {
@@ -67,18 +67,18 @@ func (w *Reader) Batch(position, end int64) (record.Batch, error) {
 		}
 	}
 	if why != "" {
-		return nil, w.s.Corrupt(position, why)
+		return nil, r.s.Corrupt(position, why)
 	}
 	return b, nil
 }
 
 // ChecksumFits reports whether the checksum of the batch at a position is right. size is what the
 // batch's header says, and reaches no further than end, up to which the window may be filled.
-func (w *Reader) ChecksumFits(position, size, end int64) (bool, error) {
+func (r *Reader) ChecksumFits(position, size, end int64) (bool, error) {
 	if size > readChunkBytes {
-		return w.checksumInChunks(position, size)
+		return r.checksumInChunks(position, size)
 	}
-	b, err := w.Window(position, size, end)
+	b, err := r.Window(position, size, end)
 	if err != nil {
 		return false, err
 	}
@@ -87,14 +87,14 @@ func (w *Reader) ChecksumFits(position, size, end int64) (bool, error) {
 
 // checksumInChunks verifies the CRC of a large batch in chunks. The length may be corrupt, so it must not
 // determine how much memory is allocated.
-func (w *Reader) checksumInChunks(position, size int64) (bool, error) {
-	head, err := w.Window(position, record.HeaderSize, position+size)
+func (r *Reader) checksumInChunks(position, size int64) (bool, error) {
+	head, err := r.Window(position, record.HeaderSize, position+size)
 	if err != nil {
 		return false, err
 	}
 	want, sum := record.Batch(head).CRC(), uint32(0)
 	for at, end := position+record.ChecksumStart, position+size; at < end; {
-		chunk, err := w.Window(at, readChunkBytes, end)
+		chunk, err := r.Window(at, readChunkBytes, end)
 		if err != nil {
 			return false, err
 		}

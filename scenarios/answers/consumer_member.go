@@ -16,15 +16,15 @@ type consumer struct{ group, id string }
 func twoConsumers(group string) (a, b consumer) { return consumer{group, "a"}, consumer{group, "b"} }
 
 // keepAlive returns a heartbeat in which everything but the epoch is "as before".
-func (m consumer) keepAlive(epoch int32, with ...func(*consumerHeartbeat)) *consumerHeartbeat {
+func (c consumer) keepAlive(epoch int32, with ...func(*consumerHeartbeat)) *consumerHeartbeat {
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	req.Version, req.Group, req.MemberID, req.MemberEpoch = 1, m.group, m.id, epoch
+	req.Version, req.Group, req.MemberID, req.MemberEpoch = 1, c.group, c.id, epoch
 	return changed(req, with)
 }
 
 // owns returns a heartbeat that lists the partitions of pair that the member has.
-func (m consumer) owns(epoch int32, partitions ...int32) *consumerHeartbeat {
-	req := m.keepAlive(epoch)
+func (c consumer) owns(epoch int32, partitions ...int32) *consumerHeartbeat {
+	req := c.keepAlive(epoch)
 	req.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	if len(partitions) > 0 {
 		req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: idOf(pair), Partitions: partitions})
@@ -33,26 +33,26 @@ func (m consumer) owns(epoch int32, partitions ...int32) *consumerHeartbeat {
 }
 
 // full returns a heartbeat with all fields. It asks for the range assignor, whose result leaves the broker no choice.
-func (m consumer) full(epoch int32, partitions ...int32) *consumerHeartbeat {
-	req := m.owns(epoch, partitions...)
-	req.RackID, req.RebalanceTimeoutMillis, req.SubscribedTopicNames, req.ServerAssignor = &m.id, 60_000, []string{pair}, new("range")
+func (c consumer) full(epoch int32, partitions ...int32) *consumerHeartbeat {
+	req := c.owns(epoch, partitions...)
+	req.RackID, req.RebalanceTimeoutMillis, req.SubscribedTopicNames, req.ServerAssignor = &c.id, 60_000, []string{pair}, new("range")
 	return req
 }
 
-func (m consumer) join(with ...func(*consumerHeartbeat)) *consumerHeartbeat {
-	return changed(m.full(0), with)
+func (c consumer) join(with ...func(*consumerHeartbeat)) *consumerHeartbeat {
+	return changed(c.full(0), with)
 }
 
-func (m consumer) leave(with ...func(*consumerHeartbeat)) *consumerHeartbeat {
-	return m.keepAlive(-1, with...)
+func (c consumer) leave(with ...func(*consumerHeartbeat)) *consumerHeartbeat {
+	return c.keepAlive(-1, with...)
 }
 
-func (m consumer) describe() kmsg.Request { return describeConsumerGroups(m.group) }
+func (c consumer) describe() kmsg.Request { return describeConsumerGroups(c.group) }
 
 // commit commits offset 1 for partitions of pair.
-func (m consumer) commit(epoch int32, partitions ...int32) *kmsg.OffsetCommitRequest {
-	return commit(m.group, pair, "", func(r *kmsg.OffsetCommitRequest) {
-		r.Version, r.MemberID, r.Generation, r.Topics[0].TopicID = 9, m.id, epoch, idOf(pair)
+func (c consumer) commit(epoch int32, partitions ...int32) *kmsg.OffsetCommitRequest {
+	return commit(c.group, pair, "", func(r *kmsg.OffsetCommitRequest) {
+		r.Version, r.MemberID, r.Generation, r.Topics[0].TopicID = 9, c.id, epoch, idOf(pair)
 		first := r.Topics[0].Partitions[0]
 		r.Topics[0].Partitions = nil
 		for _, first.Partition = range partitions {
@@ -62,10 +62,10 @@ func (m consumer) commit(epoch int32, partitions ...int32) *kmsg.OffsetCommitReq
 }
 
 // offsets asks for the committed offsets of pair.
-func (m consumer) offsets(epoch int32) *kmsg.OffsetFetchRequest {
-	req := version(9, offsetFetchRequest(m.group, pair))
+func (c consumer) offsets(epoch int32) *kmsg.OffsetFetchRequest {
+	req := version(9, offsetFetchRequest(c.group, pair))
 	g := &req.Groups[0]
-	g.MemberID, g.MemberEpoch, g.Topics[0].TopicID, g.Topics[0].Partitions = &m.id, epoch, idOf(pair), []int32{0, 1}
+	g.MemberID, g.MemberEpoch, g.Topics[0].TopicID, g.Topics[0].Partitions = &c.id, epoch, idOf(pair), []int32{0, 1}
 	return req
 }
 

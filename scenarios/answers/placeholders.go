@@ -29,7 +29,7 @@ type delayed struct {
 
 // resolve returns a copy of a group's request without the placeholders thisEpoch and idOf. The original keeps them,
 // because it may be sent again.
-func (a *runner) resolve(ctx context.Context, req kmsg.Request) (kmsg.Request, error) {
+func (run *runner) resolve(ctx context.Context, req kmsg.Request) (kmsg.Request, error) {
 	switch kmsg.Key(req.Key()) {
 	case kmsg.ConsumerGroupHeartbeat, kmsg.ShareGroupHeartbeat, kmsg.ShareFetch, kmsg.ShareAcknowledge,
 		kmsg.Heartbeat, kmsg.SyncGroup, kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.TxnOffsetCommit:
@@ -40,19 +40,19 @@ func (a *runner) resolve(ctx context.Context, req kmsg.Request) (kmsg.Request, e
 	if err := resolved.ReadFrom(req.AppendTo(nil)); err != nil {
 		return nil, err
 	}
-	return resolved, a.resolveIn(ctx, reflect.ValueOf(resolved).Elem(), "")
+	return resolved, run.resolveIn(ctx, reflect.ValueOf(resolved).Elem(), "")
 }
 
-func (a *runner) resolveIn(ctx context.Context, v reflect.Value, member string) error {
+func (run *runner) resolveIn(ctx context.Context, v reflect.Value, member string) error {
 	var parts []reflect.Value
 	switch v.Kind() {
 	case reflect.Int32:
 		if delta := v.Int() - thisEpoch; -100 < delta && delta < 100 {
-			v.SetInt(int64(a.epochs[member]) + delta)
+			v.SetInt(int64(run.epochs[member]) + delta)
 		}
 	case reflect.Array:
 		if name, ok := bytes.CutPrefix(bytes.TrimRight(v.Bytes(), "\x00"), []byte(idPlaceholder)); ok {
-			return a.repeat(ctx, askMetadata(false, string(name)), func(resp kmsg.Response) bool {
+			return run.repeat(ctx, askMetadata(false, string(name)), func(resp kmsg.Response) bool {
 				v.Set(reflect.ValueOf(resp.(*kmsg.MetadataResponse).Topics[0].TopicID))
 				return true
 			})
@@ -70,7 +70,7 @@ func (a *runner) resolveIn(ctx context.Context, v reflect.Value, member string) 
 		}
 	}
 	for _, part := range parts {
-		if err := a.resolveIn(ctx, part, member); err != nil {
+		if err := run.resolveIn(ctx, part, member); err != nil {
 			return err
 		}
 	}
@@ -78,7 +78,7 @@ func (a *runner) resolveIn(ctx context.Context, v reflect.Value, member string) 
 }
 
 // noteEpoch remembers the epoch that a response gives to a member.
-func (a *runner) noteEpoch(req kmsg.Request, resp kmsg.Response) {
+func (run *runner) noteEpoch(req kmsg.Request, resp kmsg.Response) {
 	var member string
 	var epoch int32
 	switch r := resp.(type) {
@@ -90,6 +90,6 @@ func (a *runner) noteEpoch(req kmsg.Request, resp kmsg.Response) {
 		member, epoch = req.(*kmsg.ShareGroupHeartbeatRequest).MemberID, r.MemberEpoch
 	}
 	if epoch > 0 {
-		a.epochs[member] = epoch
+		run.epochs[member] = epoch
 	}
 }

@@ -69,18 +69,18 @@ type runner struct {
 	epochs   map[string]int32 // the last epoch of each member id
 }
 
-func (a *runner) runCase(ctx context.Context, c Case) (string, error) {
+func (run *runner) runCase(ctx context.Context, c Case) (string, error) {
 	if c.Stop != 0 {
-		delete(a.brokers, c.Stop)
-		if err := a.stop(c.Stop); err != nil {
+		delete(run.brokers, c.Stop)
+		if err := run.stop(c.Stop); err != nil {
 			return "", err
 		}
 	}
 	for _, req := range c.Given {
-		if err := a.prepare(ctx, req); err != nil {
+		if err := run.prepare(ctx, req); err != nil {
 			return "", err
 		}
-		if err := a.settle(ctx, req); err != nil {
+		if err := run.settle(ctx, req); err != nil {
 			return "", err
 		}
 	}
@@ -91,7 +91,7 @@ func (a *runner) runCase(ctx context.Context, c Case) (string, error) {
 	var text strings.Builder
 	for _, req := range c.Ask {
 		began := time.Now()
-		resp, err := a.do(ctx, req)
+		resp, err := run.do(ctx, req)
 		took := time.Since(began)
 		if ctx.Err() != nil {
 			return "", ctx.Err()
@@ -112,7 +112,7 @@ func (a *runner) runCase(ctx context.Context, c Case) (string, error) {
 		default:
 			text.WriteString(renderResponse(resp, c.Vague...))
 		}
-		if err := a.settle(ctx, req); err != nil {
+		if err := run.settle(ctx, req); err != nil {
 			return "", err
 		}
 	}
@@ -120,7 +120,7 @@ func (a *runner) runCase(ctx context.Context, c Case) (string, error) {
 }
 
 // do sends a request, after replacing its placeholders with the latest ids and epochs.
-func (a *runner) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+func (run *runner) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if d, ok := req.(delayed); ok {
 		select {
 		case <-time.After(d.pause):
@@ -131,37 +131,37 @@ func (a *runner) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	broker, req := targetBroker(req)
-	setProducerID(reflect.ValueOf(req).Elem(), a.producer)
-	req, err := a.resolve(ctx, withMemberID(req, a.member))
+	setProducerID(reflect.ValueOf(req).Elem(), run.producer)
+	req, err := run.resolve(ctx, withMemberID(req, run.member))
 	if err != nil {
 		return nil, err
 	}
-	resp, err := a.brokers[broker].Do(ctx, req)
-	a.noteEpoch(req, resp)
+	resp, err := run.brokers[broker].Do(ctx, req)
+	run.noteEpoch(req, resp)
 	if joined, ok := resp.(*kmsg.JoinGroupResponse); ok && joined.MemberID != "" {
-		a.member = joined.MemberID
+		run.member = joined.MemberID
 	}
 	if given, ok := resp.(*kmsg.InitProducerIDResponse); ok && given.ErrorCode == 0 {
-		a.producer = given.ProducerID
+		run.producer = given.ProducerID
 	}
 	return resp, err
 }
 
 // prepare repeats a setup request until its response has no error, because a broker needs a moment to learn of a new
 // topic or to find the group coordinator.
-func (a *runner) prepare(ctx context.Context, req kmsg.Request) error {
+func (run *runner) prepare(ctx context.Context, req kmsg.Request) error {
 	words := ""
 	if w, ok := req.(awaited); ok {
 		req, words = w.Request, w.words
 	}
-	return a.repeat(ctx, req, func(resp kmsg.Response) bool { return words == "" || strings.Contains(renderResponse(resp), words) })
+	return run.repeat(ctx, req, func(resp kmsg.Response) bool { return words == "" || strings.Contains(renderResponse(resp), words) })
 }
 
 // repeat sends a request until the response has no error and good accepts it. It gives up on an error that is not
 // retriable, or after requestTimeout.
-func (a *runner) repeat(ctx context.Context, req kmsg.Request, good func(kmsg.Response) bool) error {
+func (run *runner) repeat(ctx context.Context, req kmsg.Request, good func(kmsg.Response) bool) error {
 	for end := time.Now().Add(requestTimeout); ; {
-		resp, err := a.do(ctx, req)
+		resp, err := run.do(ctx, req)
 		if err != nil {
 			return err
 		}

@@ -12,10 +12,10 @@ const barrierTopic = "barrier"
 
 // settle waits for the effects of req that follow its response and would race with the next request: the markers of a
 // transaction, or the propagation of a metadata change to the brokers.
-func (a *runner) settle(ctx context.Context, req kmsg.Request) error {
+func (run *runner) settle(ctx context.Context, req kmsg.Request) error {
 	switch kmsg.Key(req.Key()) {
 	case kmsg.EndTxn, kmsg.InitProducerID:
-		return a.repeat(ctx, listTransactions(".*", "PrepareCommit", "PrepareAbort"), func(resp kmsg.Response) bool {
+		return run.repeat(ctx, listTransactions(".*", "PrepareCommit", "PrepareAbort"), func(resp kmsg.Response) bool {
 			return len(resp.(*kmsg.ListTransactionsResponse).TransactionStates) == 0
 		})
 	case kmsg.DescribeTopicPartitions:
@@ -30,21 +30,21 @@ func (a *runner) settle(ctx context.Context, req kmsg.Request) error {
 	}
 	// Two barriers are needed, because a Kafka broker reports a change before it acts on it, but acts on it before it
 	// reports the next one.
-	if err := a.barrier(ctx); err != nil {
+	if err := run.barrier(ctx); err != nil {
 		return err
 	}
-	return a.barrier(ctx)
+	return run.barrier(ctx)
 }
 
 // barrier writes to the metadata log and waits until every broker has read that far.
-func (a *runner) barrier(ctx context.Context) error {
-	a.barriers++
-	count := strconv.Itoa(a.barriers)
-	if err := a.prepare(ctx, incrementalAlter(configChange(onTopic, barrierTopic, "retention.bytes="+count))); err != nil {
+func (run *runner) barrier(ctx context.Context) error {
+	run.barriers++
+	count := strconv.Itoa(run.barriers)
+	if err := run.prepare(ctx, incrementalAlter(configChange(onTopic, barrierTopic, "retention.bytes="+count))); err != nil {
 		return err
 	}
-	for id := range a.brokers {
-		if err := a.repeat(ctx, to(id, describeConfigsRequest(onTopic, barrierTopic, "retention.bytes")), func(resp kmsg.Response) bool {
+	for id := range run.brokers {
+		if err := run.repeat(ctx, to(id, describeConfigsRequest(onTopic, barrierTopic, "retention.bytes")), func(resp kmsg.Response) bool {
 			return *resp.(*kmsg.DescribeConfigsResponse).Resources[0].Configs[0].Value == count
 		}); err != nil {
 			return err

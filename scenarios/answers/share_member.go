@@ -33,43 +33,43 @@ func twoWorkers(group string) (a, b worker) {
 }
 
 // starts returns the requests that create the topic with the batches 0-2 and 3-5, and then those of joins.
-func (m worker) starts(configs ...string) []kmsg.Request {
-	return slices.Concat(topic(m.group), requests(m.produce(), m.produce()), m.joins(append(configs, "share.auto.offset.reset=earliest")...))
+func (w worker) starts(configs ...string) []kmsg.Request {
+	return slices.Concat(topic(w.group), requests(w.produce(), w.produce()), w.joins(append(configs, "share.auto.offset.reset=earliest")...))
 }
 
 // joins returns the requests that configure the group, and after which the member has the partition.
-func (m worker) joins(configs ...string) []kmsg.Request {
-	return requests(configureGroup(m.group, configs...), awaited{m.join(), "Partitions=[0]"})
+func (w worker) joins(configs ...string) []kmsg.Request {
+	return requests(configureGroup(w.group, configs...), awaited{w.join(), "Partitions=[0]"})
 }
 
 // produce appends a batch of three records.
-func (m worker) produce() kmsg.Request {
-	return produceRequest(m.group, batchtest.NewBatch("a", "b", "c"))
+func (w worker) produce() kmsg.Request {
+	return produceRequest(w.group, batchtest.NewBatch("a", "b", "c"))
 }
 
 // heartbeat returns a heartbeat. Without topics, the subscription stays as it is.
-func (m worker) heartbeat(epoch int32, topics ...string) *shareHeartbeat {
-	return &shareHeartbeat{Version: 1, GroupID: m.group, MemberID: m.id, MemberEpoch: epoch, SubscribedTopicNames: topics}
+func (w worker) heartbeat(epoch int32, topics ...string) *shareHeartbeat {
+	return &shareHeartbeat{Version: 1, GroupID: w.group, MemberID: w.id, MemberEpoch: epoch, SubscribedTopicNames: topics}
 }
 
-func (m worker) join(with ...func(*shareHeartbeat)) *shareHeartbeat {
-	return changed(m.heartbeat(0, m.group), with)
+func (w worker) join(with ...func(*shareHeartbeat)) *shareHeartbeat {
+	return changed(w.heartbeat(0, w.group), with)
 }
 
-func (m worker) leave() *shareHeartbeat { return m.heartbeat(-1) }
+func (w worker) leave() *shareHeartbeat { return w.heartbeat(-1) }
 
-func (m worker) describe() kmsg.Request { return describeShareGroups(m.group) }
+func (w worker) describe() kmsg.Request { return describeShareGroups(w.group) }
 
 func describeShareGroups(groups ...string) *kmsg.ShareGroupDescribeRequest {
 	return &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: groups}
 }
 
 // fetch returns a ShareFetch request that waits for records.
-func (m worker) fetch(session int32, with ...func(*shareFetch)) *shareFetch {
+func (w worker) fetch(session int32, with ...func(*shareFetch)) *shareFetch {
 	return changed(&shareFetch{
-		Version: 2, GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: session,
+		Version: 2, GroupID: &w.group, MemberID: &w.id, ShareSessionEpoch: session,
 		MaxWaitMillis: 10_000, MinBytes: 1, MaxBytes: 1 << 20, MaxRecords: 500, BatchSize: 500,
-		Topics: []kmsg.ShareFetchRequestTopic{{TopicID: idOf(m.group), Partitions: make([]kmsg.ShareFetchRequestTopicPartition, 1)}},
+		Topics: []kmsg.ShareFetchRequestTopic{{TopicID: idOf(w.group), Partitions: make([]kmsg.ShareFetchRequestTopicPartition, 1)}},
 	}, with)
 }
 
@@ -92,16 +92,16 @@ func withAcknowledgements(acks ...ack) func(*shareFetch) {
 	}
 }
 
-func (m worker) acknowledge(session int32, acks ...ack) *kmsg.ShareAcknowledgeRequest {
-	req := &kmsg.ShareAcknowledgeRequest{Version: 2, GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: session}
+func (w worker) acknowledge(session int32, acks ...ack) *kmsg.ShareAcknowledgeRequest {
+	req := &kmsg.ShareAcknowledgeRequest{Version: 2, GroupID: &w.group, MemberID: &w.id, ShareSessionEpoch: session}
 	if len(acks) > 0 {
-		req.Topics = []kmsg.ShareAcknowledgeRequestTopic{{TopicID: idOf(m.group), Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{{AcknowledgementBatches: acks}}}}
+		req.Topics = []kmsg.ShareAcknowledgeRequestTopic{{TopicID: idOf(w.group), Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{{AcknowledgementBatches: acks}}}}
 	}
 	return req
 }
 
-func (m worker) renew(session int32, acks ...ack) *kmsg.ShareAcknowledgeRequest {
-	req := m.acknowledge(session, acks...)
+func (w worker) renew(session int32, acks ...ack) *kmsg.ShareAcknowledgeRequest {
+	req := w.acknowledge(session, acks...)
 	req.IsRenewAck = true
 	return req
 }

@@ -59,52 +59,52 @@ type transactionalID string
 const oneSegment = "segment.ms=9000000000000"
 
 // starts returns the requests that create the topic and obtain epoch 0, followed by then.
-func (x transactionalID) starts(then ...kmsg.Request) []kmsg.Request {
-	return append(append(topic(string(x), oneSegment), x.init()), then...)
+func (tid transactionalID) starts(then ...kmsg.Request) []kmsg.Request {
+	return append(append(topic(string(tid), oneSegment), tid.init()), then...)
 }
 
-func (x transactionalID) init() *kmsg.InitProducerIDRequest { return x.initWithTimeout(600_000) }
+func (tid transactionalID) init() *kmsg.InitProducerIDRequest { return tid.initWithTimeout(600_000) }
 
-func (x transactionalID) initWithTimeout(ms int32) *kmsg.InitProducerIDRequest {
+func (tid transactionalID) initWithTimeout(ms int32) *kmsg.InitProducerIDRequest {
 	req := kmsg.NewPtrInitProducerIDRequest()
-	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 5, new(string(x)), ms
+	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 5, new(string(tid)), ms
 	return req
 }
 
 // initAs asks for the epoch after the one that the producer has (KIP-360).
-func (x transactionalID) initAs(id int64, epoch int16) *kmsg.InitProducerIDRequest {
-	req := x.init()
+func (tid transactionalID) initAs(id int64, epoch int16) *kmsg.InitProducerIDRequest {
+	req := tid.init()
 	req.ProducerID, req.ProducerEpoch = id, epoch
 	return req
 }
 
 // add returns an AddPartitionsToTxn request for x's partition and for partition 0 of the further topics.
-func (x transactionalID) add(epoch int16, further ...string) *kmsg.AddPartitionsToTxnRequest {
+func (tid transactionalID) add(epoch int16, further ...string) *kmsg.AddPartitionsToTxnRequest {
 	req := kmsg.NewPtrAddPartitionsToTxnRequest()
-	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 3, string(x), thisProducer, epoch
-	for _, name := range append(further, string(x)) {
+	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 3, string(tid), thisProducer, epoch
+	for _, name := range append(further, string(tid)) {
 		req.Topics = append(req.Topics, kmsg.AddPartitionsToTxnRequestTopic{Topic: name, Partitions: []int32{0}})
 	}
 	return req
 }
 
 // verify returns the request with which a partition's leader checks that x's partition was added to the transaction.
-func (x transactionalID) verify(epoch int16) *kmsg.AddPartitionsToTxnRequest {
+func (tid transactionalID) verify(epoch int16) *kmsg.AddPartitionsToTxnRequest {
 	return &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{{
-		TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch, VerifyOnly: true,
-		Topics: []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: string(x), Partitions: []int32{0}}},
+		TransactionalID: string(tid), ProducerID: thisProducer, ProducerEpoch: epoch, VerifyOnly: true,
+		Topics: []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: string(tid), Partitions: []int32{0}}},
 	}}}
 }
 
 // write produces one record in a transaction.
-func (x transactionalID) write(p protocol, epoch int16, sequence int32) *kmsg.ProduceRequest {
-	return x.sends(p.produce, string(x), inTransaction(epoch, sequence).Bytes())
+func (tid transactionalID) write(p protocol, epoch int16, sequence int32) *kmsg.ProduceRequest {
+	return tid.sends(p.produce, string(tid), inTransaction(epoch, sequence).Bytes())
 }
 
 // sends produces any batch under the transactional id.
-func (x transactionalID) sends(v int16, topic string, batch []byte) *kmsg.ProduceRequest {
+func (tid transactionalID) sends(v int16, topic string, batch []byte) *kmsg.ProduceRequest {
 	req := version(v, produceRequest(topic, batch))
-	req.TransactionID = new(string(x))
+	req.TransactionID = new(string(tid))
 	return req
 }
 
@@ -112,36 +112,36 @@ func inTransaction(epoch int16, sequence int32) batchtest.Spec {
 	return batchtest.Spec{Transactional: true, Producer: &batchtest.Producer{ID: thisProducer, Epoch: epoch, Sequence: sequence}, Records: batchtest.Values("a")}
 }
 
-func (x transactionalID) addOffsets(epoch int16, group string) *kmsg.AddOffsetsToTxnRequest {
-	return &kmsg.AddOffsetsToTxnRequest{Version: 4, TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch, Group: group}
+func (tid transactionalID) addOffsets(epoch int16, group string) *kmsg.AddOffsetsToTxnRequest {
+	return &kmsg.AddOffsetsToTxnRequest{Version: 4, TransactionalID: string(tid), ProducerID: thisProducer, ProducerEpoch: epoch, Group: group}
 }
 
 // offset commits an offset of its partition for offsetsGroup.
-func (x transactionalID) offset(p protocol, epoch int16, offset int64, with ...func(*kmsg.TxnOffsetCommitRequest)) *kmsg.TxnOffsetCommitRequest {
+func (tid transactionalID) offset(p protocol, epoch int16, offset int64, with ...func(*kmsg.TxnOffsetCommitRequest)) *kmsg.TxnOffsetCommitRequest {
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
-	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = p.offsets, string(x), thisProducer, epoch, offsetsGroup
-	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: string(x), Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
+	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = p.offsets, string(tid), thisProducer, epoch, offsetsGroup
+	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: string(tid), Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
 	for _, change := range with {
 		change(req)
 	}
 	return req
 }
 
-func (x transactionalID) abort(p protocol, epoch int16) *kmsg.EndTxnRequest {
-	return &kmsg.EndTxnRequest{Version: p.end, TransactionalID: string(x), ProducerID: thisProducer, ProducerEpoch: epoch}
+func (tid transactionalID) abort(p protocol, epoch int16) *kmsg.EndTxnRequest {
+	return &kmsg.EndTxnRequest{Version: p.end, TransactionalID: string(tid), ProducerID: thisProducer, ProducerEpoch: epoch}
 }
 
-func (x transactionalID) commit(p protocol, epoch int16) *kmsg.EndTxnRequest {
-	req := x.abort(p, epoch)
+func (tid transactionalID) commit(p protocol, epoch int16) *kmsg.EndTxnRequest {
+	req := tid.abort(p, epoch)
 	req.Commit = true
 	return req
 }
 
-func (x transactionalID) describe() *kmsg.DescribeTransactionsRequest {
-	return &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{string(x)}}
+func (tid transactionalID) describe() *kmsg.DescribeTransactionsRequest {
+	return &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{string(tid)}}
 }
 
 // producers describes the producers of its partition.
-func (x transactionalID) producers() *kmsg.DescribeProducersRequest {
-	return describeProducers(string(x), 0)
+func (tid transactionalID) producers() *kmsg.DescribeProducersRequest {
+	return describeProducers(string(tid), 0)
 }

@@ -120,14 +120,14 @@ func running(c *brokertest.C) (all []*brokersim.Broker) {
 
 // write produces records that reach only as many replicas as the ack needs. With acks=0 or acks=1 it isolates the leader
 // first, and afterwards waits for a new leader.
-func (p guarantee) write(t *testing.T, c *brokertest.C) (acked []string) {
+func (g guarantee) write(t *testing.T, c *brokertest.C) (acked []string) {
 	t.Helper()
 	leader, followers := c.Leader("orders", 0), c.Followers("orders", 0)
-	cl := clustertest.Producer(t, c, kgo.RequiredAcks(p.acks), kgo.DisableIdempotentWrite())
+	cl := clustertest.Producer(t, c, kgo.RequiredAcks(g.acks), kgo.DisableIdempotentWrite())
 	clustertest.Produce(t, cl, "all of them have this")
 	c.Must(brokersim.Replicated("orders", 0, 1))
-	if p.acks == kgo.AllISRAcks() {
-		for _, b := range followers[p.minISR-1:] {
+	if g.acks == kgo.AllISRAcks() {
+		for _, b := range followers[g.minISR-1:] {
 			require.NoError(t, b.Kill())
 			c.Must(brokersim.NotInISR("orders", 0, b.ID()))
 		}
@@ -138,7 +138,7 @@ func (p guarantee) write(t *testing.T, c *brokertest.C) (acked []string) {
 	for _, v := range acked {
 		clustertest.Produce(t, cl, v)
 	}
-	if p.acks != kgo.AllISRAcks() {
+	if g.acks != kgo.AllISRAcks() {
 		c.Must(brokersim.NewLeader("orders", 0, leader.ID()))
 	}
 	return acked

@@ -167,38 +167,38 @@ func (s *groupScenario) rawClient(opts ...kgo.Opt) *rawClient {
 }
 
 // request sends a request once, without retries.
-func (h *rawClient) request(to *brokersim.Broker, req kmsg.Request) (kmsg.Response, error) {
+func (c *rawClient) request(to *brokersim.Broker, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	return h.s.seed(h.cl, to).Request(ctx, req)
+	return c.s.seed(c.cl, to).Request(ctx, req)
 }
 
 // join waits until a generation is formed with this member in it.
-func (h *rawClient) join(to *brokersim.Broker) error {
+func (c *rawClient) join(to *brokersim.Broker) error {
 	req := kmsg.NewPtrJoinGroupRequest()
-	req.Group, req.ProtocolType, req.InstanceID = "billing", "consumer", h.instance
-	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(h.session.Milliseconds()), int32(h.rebalance.Milliseconds())
+	req.Group, req.ProtocolType, req.InstanceID = "billing", "consumer", c.instance
+	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(c.session.Milliseconds()), int32(c.rebalance.Milliseconds())
 	p := kmsg.NewJoinGroupRequestProtocol()
 	p.Name = "range"
 	req.Protocols = append(req.Protocols, p)
 	for {
-		req.MemberID = h.id
-		response, err := h.request(to, req)
+		req.MemberID = c.id
+		response, err := c.request(to, req)
 		if err != nil {
 			return err
 		}
 		resp := response.(*kmsg.JoinGroupResponse)
 		err = kerr.ErrorForCode(resp.ErrorCode)
 		if resp.MemberID != "" {
-			h.id = resp.MemberID
+			c.id = resp.MemberID
 		}
 		if errors.Is(err, kerr.MemberIDRequired) {
 			continue
 		}
 		if err == nil {
-			h.generation, h.memberIDs = resp.Generation, nil
+			c.generation, c.memberIDs = resp.Generation, nil
 			for _, m := range resp.Members {
-				h.memberIDs = append(h.memberIDs, m.MemberID)
+				c.memberIDs = append(c.memberIDs, m.MemberID)
 			}
 		}
 		return err
@@ -206,43 +206,43 @@ func (h *rawClient) join(to *brokersim.Broker) error {
 }
 
 // startJoin joins in the background, and returns a channel for the result.
-func (h *rawClient) startJoin(to *brokersim.Broker) <-chan error {
+func (c *rawClient) startJoin(to *brokersim.Broker) <-chan error {
 	done := make(chan error, 1)
-	go func() { done <- h.join(to) }()
+	go func() { done <- c.join(to) }()
 	return done
 }
 
 // sync sends SyncGroup. If the member is the group leader, it gives every member a placeholder assignment.
-func (h *rawClient) sync(to *brokersim.Broker) error {
+func (c *rawClient) sync(to *brokersim.Broker) error {
 	req := kmsg.NewPtrSyncGroupRequest()
-	req.Group, req.MemberID, req.InstanceID, req.Generation = "billing", h.id, h.instance, h.generation
+	req.Group, req.MemberID, req.InstanceID, req.Generation = "billing", c.id, c.instance, c.generation
 	req.ProtocolType, req.Protocol = kmsg.StringPtr("consumer"), kmsg.StringPtr("range")
-	for _, id := range h.memberIDs {
+	for _, id := range c.memberIDs {
 		a := kmsg.NewSyncGroupRequestGroupAssignment()
 		a.MemberID, a.MemberAssignment = id, []byte("something")
 		req.GroupAssignment = append(req.GroupAssignment, a)
 	}
-	response, err := h.request(to, req)
+	response, err := c.request(to, req)
 	if err != nil {
 		return err
 	}
 	return kerr.ErrorForCode(response.(*kmsg.SyncGroupResponse).ErrorCode)
 }
 
-func (h *rawClient) startSync(to *brokersim.Broker) <-chan error {
+func (c *rawClient) startSync(to *brokersim.Broker) <-chan error {
 	done := make(chan error, 1)
-	go func() { done <- h.sync(to) }()
+	go func() { done <- c.sync(to) }()
 	return done
 }
 
 // leave takes the member out of the group.
-func (h *rawClient) leave(to *brokersim.Broker) error {
+func (c *rawClient) leave(to *brokersim.Broker) error {
 	req := kmsg.NewPtrLeaveGroupRequest()
-	req.Group, req.MemberID = "billing", h.id
+	req.Group, req.MemberID = "billing", c.id
 	m := kmsg.NewLeaveGroupRequestMember()
-	m.MemberID, m.InstanceID = h.id, h.instance
+	m.MemberID, m.InstanceID = c.id, c.instance
 	req.Members = append(req.Members, m)
-	response, err := h.request(to, req)
+	response, err := c.request(to, req)
 	if err != nil {
 		return err
 	}
@@ -254,16 +254,16 @@ func (h *rawClient) leave(to *brokersim.Broker) error {
 	return err
 }
 
-func (h *rawClient) startLeave(to *brokersim.Broker) <-chan error {
+func (c *rawClient) startLeave(to *brokersim.Broker) <-chan error {
 	done := make(chan error, 1)
-	go func() { done <- h.leave(to) }()
+	go func() { done <- c.leave(to) }()
 	return done
 }
 
-func (h *rawClient) heartbeat(to *brokersim.Broker) error {
+func (c *rawClient) heartbeat(to *brokersim.Broker) error {
 	req := kmsg.NewPtrHeartbeatRequest()
-	req.Group, req.MemberID, req.InstanceID, req.Generation = "billing", h.id, h.instance, h.generation
-	response, err := h.request(to, req)
+	req.Group, req.MemberID, req.InstanceID, req.Generation = "billing", c.id, c.instance, c.generation
+	response, err := c.request(to, req)
 	if err != nil {
 		return err
 	}
@@ -271,36 +271,36 @@ func (h *rawClient) heartbeat(to *brokersim.Broker) error {
 }
 
 // commit commits an offset of orders-0 with the given generation.
-func (h *rawClient) commit(to *brokersim.Broker, generation int32, offset int64) error {
+func (c *rawClient) commit(to *brokersim.Broker, generation int32, offset int64) error {
 	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Group, req.MemberID, req.InstanceID, req.Generation = "billing", h.id, h.instance, generation
+	req.Group, req.MemberID, req.InstanceID, req.Generation = "billing", c.id, c.instance, generation
 	t := kmsg.NewOffsetCommitRequestTopic()
 	t.Topic = "orders"
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
 	p.Offset = offset
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
-	response, err := h.request(to, req)
+	response, err := c.request(to, req)
 	if err != nil {
 		return err
 	}
 	return kerr.ErrorForCode(response.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
 }
 
-func (h *rawClient) startCommit(to *brokersim.Broker, generation int32, offset int64) <-chan error {
+func (c *rawClient) startCommit(to *brokersim.Broker, generation int32, offset int64) <-chan error {
 	done := make(chan error, 1)
-	go func() { done <- h.commit(to, generation, offset) }()
+	go func() { done <- c.commit(to, generation, offset) }()
 	return done
 }
 
 // committed asks a broker what the group has committed.
-func (h *rawClient) committed(to *brokersim.Broker) (int64, error) {
+func (c *rawClient) committed(to *brokersim.Broker) (int64, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = "billing"
 	g.Topics = []kmsg.OffsetFetchRequestGroupTopic{{Topic: "orders", Partitions: []int32{0}}}
 	req.Groups = append(req.Groups, g)
-	response, err := h.request(to, req)
+	response, err := c.request(to, req)
 	if err != nil {
 		return 0, err
 	}
@@ -328,11 +328,11 @@ func retry(ask func() error) (err error) {
 }
 
 // joinAndCommit joins as the only member, syncs, and commits an offset.
-func (h *rawClient) joinAndCommit(to *brokersim.Broker, offset int64) {
-	h.s.t.Helper()
-	require.NoError(h.s.t, retry(func() error { return h.join(to) }))
-	require.NoError(h.s.t, h.sync(to))
-	require.NoError(h.s.t, h.commit(to, h.generation, offset))
+func (c *rawClient) joinAndCommit(to *brokersim.Broker, offset int64) {
+	c.s.t.Helper()
+	require.NoError(c.s.t, retry(func() error { return c.join(to) }))
+	require.NoError(c.s.t, c.sync(to))
+	require.NoError(c.s.t, c.commit(to, c.generation, offset))
 }
 
 // addMember makes b join the group that a is in. Afterwards both have an assignment in the next generation.
@@ -354,8 +354,8 @@ func (s *groupScenario) syncBoth(to *brokersim.Broker, a, b *rawClient) {
 }
 
 // awaitCommitted returns the committed offset that a broker reports, and retries until the broker is ready.
-func (h *rawClient) awaitCommitted(to *brokersim.Broker) (offset int64) {
-	h.s.t.Helper()
-	require.NoError(h.s.t, retry(func() (err error) { offset, err = h.committed(to); return err }))
+func (c *rawClient) awaitCommitted(to *brokersim.Broker) (offset int64) {
+	c.s.t.Helper()
+	require.NoError(c.s.t, retry(func() (err error) { offset, err = c.committed(to); return err }))
 	return offset
 }

@@ -16,13 +16,13 @@ import (
 )
 
 // startHeartbeats makes a member send heartbeats to the current group coordinator until stop is called.
-func (h *rawClient) startHeartbeats() (stop func() error) {
+func (c *rawClient) startHeartbeats() (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
 		for ctx.Err() == nil {
-			if home := h.s.c.Cluster.Leader(metadata.OffsetsTopic, 0); home != nil && home.Process().Up() {
-				if err := h.heartbeat(home); endsMembership(err) {
+			if home := c.s.c.Cluster.Leader(metadata.OffsetsTopic, 0); home != nil && home.Process().Up() {
+				if err := c.heartbeat(home); endsMembership(err) {
 					ended <- err
 					return
 				}

@@ -239,25 +239,25 @@ type warningLog struct {
 	said []string
 }
 
-func (c *warningLog) Enabled(_ context.Context, level slog.Level) bool {
+func (l *warningLog) Enabled(_ context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn
 }
-func (c *warningLog) WithAttrs([]slog.Attr) slog.Handler { return c }
-func (c *warningLog) WithGroup(string) slog.Handler      { return c }
-func (c *warningLog) Handle(_ context.Context, r slog.Record) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (l *warningLog) WithAttrs([]slog.Attr) slog.Handler { return l }
+func (l *warningLog) WithGroup(string) slog.Handler      { return l }
+func (l *warningLog) Handle(_ context.Context, r slog.Record) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	var b strings.Builder
 	b.WriteString(r.Message)
 	r.Attrs(func(a slog.Attr) bool { fmt.Fprintf(&b, " %v", a); return true })
-	c.said = append(c.said, b.String())
+	l.said = append(l.said, b.String())
 	return nil
 }
 
-func (c *warningLog) about(word string) (some []string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, s := range c.said {
+func (l *warningLog) about(word string) (some []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, s := range l.said {
 		if strings.Contains(s, word) {
 			some = append(some, s)
 		}

@@ -44,39 +44,39 @@ func run(t *testing.T, replicas []int32, f func(*testing.T, *fixture), opts ...b
 }
 
 // ask sends a request to the broker with the highest id of those that run.
-func (r *fixture) ask(req kmsg.Request) kmsg.Response {
-	r.t.Helper()
+func (f *fixture) ask(req kmsg.Request) kmsg.Response {
+	f.t.Helper()
 	var addr string
-	for _, b := range r.Brokers() {
+	for _, b := range f.Brokers() {
 		if b.Process() == brokersim.Running {
 			addr = b.Addr()
 		}
 	}
-	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.Dialer(r.Dial))
-	require.NoError(r.t, err)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.Dialer(f.Dial))
+	require.NoError(f.t, err)
 	defer cl.Close()
-	resp, err := cl.SeedBrokers()[0].Request(r.t.Context(), req)
-	require.NoError(r.t, err)
+	resp, err := cl.SeedBrokers()[0].Request(f.t.Context(), req)
+	require.NoError(f.t, err)
 	return resp
 }
 
-func (r *fixture) reassign(topic string, to []int32) error {
+func (f *fixture) reassign(topic string, to []int32) error {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: to}},
 	}}
-	resp := r.ask(req).(*kmsg.AlterPartitionAssignmentsResponse)
-	require.Zero(r.t, resp.ErrorCode)
+	resp := f.ask(req).(*kmsg.AlterPartitionAssignmentsResponse)
+	require.Zero(f.t, resp.ErrorCode)
 	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-func (r *fixture) move(to ...int32) { require.NoError(r.t, r.reassign("orders", to)) }
-func (r *fixture) cancel()          { r.move() }
+func (f *fixture) move(to ...int32) { require.NoError(f.t, f.reassign("orders", to)) }
+func (f *fixture) cancel()          { f.move() }
 
 // listed returns the reassignments in progress, each as its replicas, adding replicas and removing replicas.
-func (r *fixture) listed() (moves []string) {
-	resp := r.ask(kmsg.NewPtrListPartitionReassignmentsRequest()).(*kmsg.ListPartitionReassignmentsResponse)
-	require.Zero(r.t, resp.ErrorCode)
+func (f *fixture) listed() (moves []string) {
+	resp := f.ask(kmsg.NewPtrListPartitionReassignmentsRequest()).(*kmsg.ListPartitionReassignmentsResponse)
+	require.Zero(f.t, resp.ErrorCode)
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			moves = append(moves, fmt.Sprintf("%v +%v -%v", p.Replicas, p.AddingReplicas, p.RemovingReplicas))
@@ -85,34 +85,34 @@ func (r *fixture) listed() (moves []string) {
 	return moves
 }
 
-func (r *fixture) configure(name, value string) {
+func (f *fixture) configure(name, value string) {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}},
 	}}
-	require.Zero(r.t, r.ask(req).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
+	require.Zero(f.t, f.ask(req).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
 }
 
-func (r *fixture) kill(ids ...int32) {
+func (f *fixture) kill(ids ...int32) {
 	for _, id := range ids {
-		require.NoError(r.t, r.Broker(id).Kill())
-		r.Must(brokersim.Registered(id, brokersim.Fenced))
+		require.NoError(f.t, f.Broker(id).Kill())
+		f.Must(brokersim.Registered(id, brokersim.Fenced))
 	}
 }
 
-func (r *fixture) start(ids ...int32) {
+func (f *fixture) start(ids ...int32) {
 	for _, id := range ids {
-		require.NoError(r.t, r.Broker(id).Start())
-		r.Must(brokersim.Registered(id, brokersim.Unfenced))
+		require.NoError(f.t, f.Broker(id).Start())
+		f.Must(brokersim.Registered(id, brokersim.Unfenced))
 	}
 }
 
 // write produces three more records and waits for their acks.
-func (r *fixture) write() {
-	values := clustertest.Values(strconv.Itoa(len(r.written)), 3)
-	clustertest.Produce(r.t, clustertest.Producer(r.t, r.C), values...)
-	r.written = append(r.written, values...)
+func (f *fixture) write() {
+	values := clustertest.Values(strconv.Itoa(len(f.written)), 3)
+	clustertest.Produce(f.t, clustertest.Producer(f.t, f.C), values...)
+	f.written = append(f.written, values...)
 }
 
 // on holds when the first partition of a topic has exactly these replicas.
@@ -125,25 +125,25 @@ func on(topic string, replicas ...int32) brokersim.Cond {
 
 // requireSettledOn waits until orders-0 has exactly these replicas. It checks that the partition accepts writes and has
 // every record, and that every other running broker deletes its log of it.
-func (r *fixture) requireSettledOn(replicas ...int32) {
-	r.t.Helper()
-	r.Must(on("orders", replicas...))
-	require.Empty(r.t, r.listed())
-	r.write()
-	require.Equal(r.t, r.written, clustertest.Consume(r.t, r.C, len(r.written)))
-	require.Empty(r.t, clustertest.UncleanElections(r.t, r.C))
-	for _, b := range r.Brokers() {
+func (f *fixture) requireSettledOn(replicas ...int32) {
+	f.t.Helper()
+	f.Must(on("orders", replicas...))
+	require.Empty(f.t, f.listed())
+	f.write()
+	require.Equal(f.t, f.written, clustertest.Consume(f.t, f.C, len(f.written)))
+	require.Empty(f.t, clustertest.UncleanElections(f.t, f.C))
+	for _, b := range f.Brokers() {
 		if b.Process().Up() && !slices.Contains(replicas, b.ID()) {
-			r.Must(func(brokersim.Snapshot) (bool, string) {
-				return r.files(b.ID(), ".", "orders-0") == 0, b.Name() + " to delete its log"
+			f.Must(func(brokersim.Snapshot) (bool, string) {
+				return f.files(b.ID(), ".", "orders-0") == 0, b.Name() + " to delete its log"
 			})
 		}
 	}
 }
 
 // files counts the names in a broker's directory that contain part.
-func (r *fixture) files(broker int32, dir, part string) int {
-	names, err := machine.Of(r.Broker(broker)).Disk.List(dir)
-	require.NoError(r.t, err)
+func (f *fixture) files(broker int32, dir, part string) int {
+	names, err := machine.Of(f.Broker(broker)).Disk.List(dir)
+	require.NoError(f.t, err)
 	return len(slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(name, part) }))
 }

@@ -119,7 +119,7 @@ func (s *scenario) rawClient(node int32, with znode.Session) *rawClient {
 	return h
 }
 
-func (h *rawClient) send(message jute.Fields) { _, _ = h.Write(jute.Fields{}.Buffer(message)) }
+func (c *rawClient) send(message jute.Fields) { _, _ = c.Write(jute.Fields{}.Buffer(message)) }
 
 func request(code jute.OpCode) jute.Fields { return jute.Fields{}.Int(1).Int(int32(code)) }
 
@@ -128,10 +128,10 @@ func creation(path string, mode znode.Mode) jute.Fields {
 }
 
 // ask sends a request and returns the response's body or error. It returns net.ErrClosed if the connection closes.
-func (h *rawClient) ask(q jute.Fields) (*jute.Reader, error) {
-	h.send(q)
+func (c *rawClient) ask(q jute.Fields) (*jute.Reader, error) {
+	c.send(q)
 	for {
-		frame, err := jute.ReadFrame(h)
+		frame, err := jute.ReadFrame(c)
 		if err != nil {
 			return nil, net.ErrClosed
 		}
@@ -139,7 +139,7 @@ func (h *rawClient) ask(q jute.Fields) (*jute.Reader, error) {
 		switch xid, _, code := r.Int(), r.Long(), r.Int(); {
 		case xid == -1:
 			kind, _, path := r.Int(), r.Int(), r.Text()
-			h.events = append(h.events, znode.Change{Kind: znode.ChangeKind(kind), Path: path})
+			c.events = append(c.events, znode.Change{Kind: znode.ChangeKind(kind), Path: path})
 		case code != 0:
 			return nil, znode.Error(code)
 		default:
@@ -148,19 +148,19 @@ func (h *rawClient) ask(q jute.Fields) (*jute.Reader, error) {
 	}
 }
 
-func (h *rawClient) try(q jute.Fields) error {
-	_, err := h.ask(q)
+func (c *rawClient) try(q jute.Fields) error {
+	_, err := c.ask(q)
 	return err
 }
 
 // takeEvents syncs, and returns the watch events since the last call in the form "+/a ~/a */ -/a": created, data
 // changed, children changed, deleted.
-func (h *rawClient) takeEvents() string {
-	h.s.NoError(h.try(request(jute.Sync).Text("/")))
+func (c *rawClient) takeEvents() string {
+	c.s.NoError(c.try(request(jute.Sync).Text("/")))
 	var all []string
-	for _, e := range h.events {
+	for _, e := range c.events {
 		all = append(all, string(" +-~*"[e.Kind])+e.Path)
 	}
-	h.events = nil
+	c.events = nil
 	return strings.Join(all, " ")
 }

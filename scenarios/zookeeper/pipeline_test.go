@@ -20,18 +20,18 @@ type response struct {
 }
 
 // sendAll sends requests without waiting for a response. Their xids count from 0.
-func (h *rawClient) sendAll(requests []jute.Fields) {
+func (c *rawClient) sendAll(requests []jute.Fields) {
 	var frames jute.Fields
 	for xid, q := range requests {
 		frames = frames.Buffer(append(jute.Fields{}.Int(int32(xid)), q[4:]...))
 	}
-	go func() { _, _ = h.Write(frames) }() // It ends with the connection at the latest.
+	go func() { _, _ = c.Write(frames) }() // It ends with the connection at the latest.
 }
 
 // receive returns the next n messages, or fewer if the connection closes.
-func (h *rawClient) receive(n int) (all []response) {
+func (c *rawClient) receive(n int) (all []response) {
 	for len(all) < n {
-		frame, err := jute.ReadFrame(h)
+		frame, err := jute.ReadFrame(c)
 		if err != nil {
 			break
 		}

@@ -109,63 +109,63 @@ func ReadRequest(frame []byte) (Request, error) {
 	return q, r.err
 }
 
-func (q Request) withParts(r *Reader) (Request, error) {
+func (req Request) withParts(r *Reader) (Request, error) {
 	for {
 		part := Request{Code: OpCode(r.Int())}
 		if done, _ := r.Bool(), r.Int(); done || r.err != nil {
-			return q, r.err
+			return req, r.err
 		}
 		switch {
-		case q.Code == Multi && part.Code != SetACL && part.readWrite(r):
-		case q.Code == MultiRead && (part.Code == GetData || part.Code == GetChildren) && part.readOther(r):
+		case req.Code == Multi && part.Code != SetACL && part.readWrite(r):
+		case req.Code == MultiRead && (part.Code == GetData || part.Code == GetChildren) && part.readOther(r):
 		default:
-			return q, fmt.Errorf("%w: operation %d within operation %d", ErrMalformed, part.Code, q.Code)
+			return req, fmt.Errorf("%w: operation %d within operation %d", ErrMalformed, part.Code, req.Code)
 		}
-		q.Parts = append(q.Parts, part)
+		req.Parts = append(req.Parts, part)
 	}
 }
 
-func (q *Request) readWrite(r *Reader) (is bool) {
-	switch q.Code {
+func (req *Request) readWrite(r *Reader) (is bool) {
+	switch req.Code {
 	case Create, Create2, CreateContainer, CreateTTL:
-		q.Op = znode.Op{Kind: znode.Create, Path: r.Text(), Data: r.Buffer()}
-		q.Perms, q.ACL = r.acl()
-		q.Mode = znode.Mode(r.Int())
-		if q.Code == CreateTTL {
-			q.TTL = r.Long()
+		req.Op = znode.Op{Kind: znode.Create, Path: r.Text(), Data: r.Buffer()}
+		req.Perms, req.ACL = r.acl()
+		req.Mode = znode.Mode(r.Int())
+		if req.Code == CreateTTL {
+			req.TTL = r.Long()
 		}
 	case Delete:
-		q.Op = znode.Op{Kind: znode.Delete, Path: r.Text(), Version: r.Int()}
+		req.Op = znode.Op{Kind: znode.Delete, Path: r.Text(), Version: r.Int()}
 	case SetData:
-		q.Op = znode.Op{Kind: znode.SetData, Path: r.Text(), Data: r.Buffer(), Version: r.Int()}
+		req.Op = znode.Op{Kind: znode.SetData, Path: r.Text(), Data: r.Buffer(), Version: r.Int()}
 	case SetACL:
-		q.Op = znode.Op{Kind: znode.SetACL, Path: r.Text()}
-		q.Perms, q.ACL = r.acl()
-		q.Version = r.Int()
+		req.Op = znode.Op{Kind: znode.SetACL, Path: r.Text()}
+		req.Perms, req.ACL = r.acl()
+		req.Version = r.Int()
 	case Check:
-		q.Op = znode.Op{Kind: znode.Check, Path: r.Text(), Version: r.Int()}
+		req.Op = znode.Op{Kind: znode.Check, Path: r.Text(), Version: r.Int()}
 	default:
 		return false
 	}
-	q.Writes = true
+	req.Writes = true
 	return true
 }
 
-func (q *Request) readOther(r *Reader) (is bool) {
-	switch q.Code {
+func (req *Request) readOther(r *Reader) (is bool) {
+	switch req.Code {
 	case Ping, WhoAmI, CloseSession, Reconfig:
 	case GetACL, Sync, GetEphemerals, GetAllChildrenNumber:
-		q.Path = r.Text()
+		req.Path = r.Text()
 	case Exists, GetData, GetChildren, GetChildren2:
-		q.Path, q.Watch = r.Text(), r.Bool()
+		req.Path, req.Watch = r.Text(), r.Bool()
 	case AddWatch, CheckWatches, RemoveWatches:
-		q.Path, q.Which = r.Text(), r.Int()
+		req.Path, req.Which = r.Text(), r.Int()
 	case Auth:
-		_, q.Scheme, q.Credentials = r.Int(), r.Text(), r.Buffer()
+		_, req.Scheme, req.Credentials = r.Int(), r.Text(), r.Buffer()
 	case SetWatches, SetWatches2:
-		q.Watches = &Watches{Seen: r.Long(), Data: r.Texts(), Exist: r.Texts(), Children: r.Texts()}
-		if q.Code == SetWatches2 {
-			q.Watches.Persistent, q.Watches.Recursive = r.Texts(), r.Texts()
+		req.Watches = &Watches{Seen: r.Long(), Data: r.Texts(), Exist: r.Texts(), Children: r.Texts()}
+		if req.Code == SetWatches2 {
+			req.Watches.Persistent, req.Watches.Recursive = r.Texts(), r.Texts()
 		}
 	default:
 		return false

@@ -37,7 +37,7 @@ const maxPendingTopics = 64
 
 // Translate converts a write to an admin request, which is nil if there is nothing to do. It also returns the path
 // for the write's response. Errors are ZooKeeper errors.
-func (t *AdminSession) Translate(v *View, op znode.Op) (path string, req kmsg.Request, err error) {
+func (s *AdminSession) Translate(v *View, op znode.Op) (path string, req kmsg.Request, err error) {
 	if !znode.ValidPath(op.Path) {
 		return "", nil, znode.ErrBadArguments
 	}
@@ -48,7 +48,7 @@ func (t *AdminSession) Translate(v *View, op znode.Op) (path string, req kmsg.Re
 	case op.Kind == znode.Create && exists:
 		err = znode.ErrNodeExists
 	case op.Kind == znode.Create && op.Mode == znode.Persistent:
-		req, err = t.create(v.now.Image, parent, name, op.Data)
+		req, err = s.create(v.now.Image, parent, name, op.Data)
 	case op.Kind != znode.Create && !exists:
 		err = znode.ErrNoNode
 	case op.Kind == znode.SetData:
@@ -63,16 +63,16 @@ func (t *AdminSession) Translate(v *View, op znode.Op) (path string, req kmsg.Re
 
 var errReservedPath = &Rejection{znode.ErrNoAuth, "this path is reserved for cluster metadata; put your own znodes elsewhere, such as under /app"}
 
-func (t *AdminSession) create(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
+func (s *AdminSession) create(im *metadata.Image, parent, name string, data []byte) (kmsg.Request, error) {
 	switch {
 	case parent == "/config/topics":
-		return nil, t.keepPending(name, data)
+		return nil, s.keepPending(name, data)
 	case parent == "/brokers/topics":
-		configs, waited := t.configs[name]
-		if !waited && t.Resumed {
+		configs, waited := s.configs[name]
+		if !waited && s.Resumed {
 			return nil, badArguments("the topic's configs may have been lost with the previous connection; create /config/topics/%s again first", name)
 		}
-		delete(t.configs, name)
+		delete(s.configs, name)
 		return createTopic(name, data, configs)
 	case parent == "/admin/delete_topics":
 		return &kmsg.DeleteTopicsRequest{Version: 6, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}}, nil
@@ -86,17 +86,17 @@ func (t *AdminSession) create(im *metadata.Image, parent, name string, data []by
 	return setQuotas(im, znode.Join(parent, name), data)
 }
 
-func (t *AdminSession) keepPending(topic string, data []byte) error {
+func (s *AdminSession) keepPending(topic string, data []byte) error {
 	configs, err := readConfigs(data)
 	switch {
 	case err != nil:
 		return err
-	case len(t.configs) >= maxPendingTopics:
+	case len(s.configs) >= maxPendingTopics:
 		return badArguments("configs are pending for %d topics; create those topics first", maxPendingTopics)
-	case t.configs == nil:
-		t.configs = map[string]map[string]string{}
+	case s.configs == nil:
+		s.configs = map[string]map[string]string{}
 	}
-	t.configs[topic] = configs
+	s.configs[topic] = configs
 	return nil
 }
 

@@ -21,18 +21,18 @@ func escape(s string) string {
 	return url.PathEscape(s)
 }
 
-func (w clusterState) consumers() *node {
-	return &node{child: w.group, names: func() (names []string) {
-		for _, id := range w.Image.GroupIDs() {
+func (s clusterState) consumers() *node {
+	return &node{child: s.group, names: func() (names []string) {
+		for _, id := range s.Image.GroupIDs() {
 			names = append(names, escape(id))
 		}
 		return names
 	}}
 }
 
-func (w clusterState) group(escaped string) *node {
+func (s clusterState) group(escaped string) *node {
 	id, _ := url.PathUnescape(escaped)
-	kept, ok := w.Image.Group(id)
+	kept, ok := s.Image.Group(id)
 	if !ok || escape(id) != escaped {
 		return nil
 	}
@@ -40,10 +40,10 @@ func (w clusterState) group(escaped string) *node {
 	if err != nil || f == nil {
 		f = new(consumergroup.Metadata)
 	}
-	return withChildren(map[string]*node{"ids": w.members(f), "owners": ownersNode(f)})
+	return withChildren(map[string]*node{"ids": s.members(f), "owners": ownersNode(f)})
 }
 
-func (w clusterState) members(f *consumergroup.Metadata) *node {
+func (s clusterState) members(f *consumergroup.Metadata) *node {
 	ids := map[string]*node{}
 	for _, m := range f.Members {
 		n := jsonNode(func() object {
@@ -52,7 +52,7 @@ func (w clusterState) members(f *consumergroup.Metadata) *node {
 			for _, t := range topics {
 				subscription[t] = 1
 			}
-			return object{"version": 1, "subscription": subscription, "pattern": "static", "timestamp": formatNumber(w.started)}
+			return object{"version": 1, "subscription": subscription, "pattern": "static", "timestamp": formatNumber(s.started)}
 		})
 		n.owner = syntheticOwner
 		ids[escape(m.ID)] = n

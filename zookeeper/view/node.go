@@ -74,7 +74,7 @@ type clusterState struct {
 }
 
 // find returns the znode at a path, or nil. The path need not be valid.
-func (w clusterState) find(path string) *node { return w.folder(topLevel).find(path) }
+func (s clusterState) find(path string) *node { return s.folder(topLevel).find(path) }
 
 func (n *node) find(path string) *node {
 	if !znode.ValidPath(path) {
@@ -89,12 +89,12 @@ func (n *node) find(path string) *node {
 // A listing maps the names of a znode's possible children to the functions that compute them.
 type listing map[string]func(clusterState) *node
 
-func (w clusterState) folder(l listing) *node {
+func (s clusterState) folder(l listing) *node {
 	n := &node{child: func(name string) *node {
 		if l[name] == nil {
 			return nil
 		}
-		return l[name](w)
+		return l[name](s)
 	}}
 	return n.withCandidates(func() []string { return slices.Sorted(maps.Keys(l)) })
 }

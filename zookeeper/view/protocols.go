@@ -6,8 +6,8 @@ import "strings"
 // listener.security.protocol.map. A listener that it does not name has PLAINTEXT.
 func (v *View) SetProtocols(protocols string) { v.now.protocols = protocols }
 
-func (w clusterState) protocolOf(listener string) string {
-	for entry := range strings.SplitSeq(w.protocols, ",") {
+func (s clusterState) protocolOf(listener string) string {
+	for entry := range strings.SplitSeq(s.protocols, ",") {
 		if protocol, ok := strings.CutPrefix(entry, listener+":"); ok {
 			return protocol
 		}

@@ -28,41 +28,41 @@ var topLevel = listing{
 
 func emptyNode(clusterState) *node { return &node{} }
 
-func (w clusterState) clusterID() *node {
-	return jsonNode(func() object { return object{"version": "1", "id": w.Image.ClusterID()} })
+func (s clusterState) clusterID() *node {
+	return jsonNode(func() object { return object{"version": "1", "id": s.Image.ClusterID()} })
 }
 
 // syntheticOwner is a bit that is set in the ephemeralOwner of computed znodes and in no real session id.
 const syntheticOwner = 1 << 56
 
 // controller returns /controller. Its brokerid is the id of the active coordinator node, not of a broker.
-func (w clusterState) controller() *node {
-	n := jsonNode(func() object { return object{"version": 1, "brokerid": w.Active, "timestamp": formatNumber(w.started)} })
+func (s clusterState) controller() *node {
+	n := jsonNode(func() object { return object{"version": 1, "brokerid": s.Active, "timestamp": formatNumber(s.started)} })
 	n.owner = syntheticOwner
 	return n
 }
 
-func (w clusterState) brokerIDs() (ids []string) {
-	for _, b := range w.Image.Brokers() {
+func (s clusterState) brokerIDs() (ids []string) {
+	for _, b := range s.Image.Brokers() {
 		ids = append(ids, formatNumber(b.ID))
 	}
 	return ids
 }
 
-func (w clusterState) brokers() *node { return (&node{child: w.broker}).withCandidates(w.brokerIDs) }
+func (s clusterState) brokers() *node { return (&node{child: s.broker}).withCandidates(s.brokerIDs) }
 
 // broker returns /brokers/ids/ID, which exists while the broker is not fenced. As in Kafka, its czxid is the broker
 // epoch.
-func (w clusterState) broker(id string) *node {
-	b, ok := w.Image.Broker(parseNumber(id))
+func (s clusterState) broker(id string) *node {
+	b, ok := s.Image.Broker(parseNumber(id))
 	if !ok || b.Fenced {
 		return nil
 	}
 	n := jsonNode(func() object {
-		o := object{"version": 5, "jmx_port": -1, "timestamp": formatNumber(w.started), "features": object{}}
+		o := object{"version": 5, "jmx_port": -1, "timestamp": formatNumber(s.started), "features": object{}}
 		endpoints, protocols := []string{}, object{}
 		for _, e := range b.Endpoints {
-			listener, protocol := strings.ToUpper(e.Name), w.protocolOf(e.Name)
+			listener, protocol := strings.ToUpper(e.Name), s.protocolOf(e.Name)
 			switch listener {
 			case metadata.InternalListener:
 				continue
@@ -84,16 +84,16 @@ func (w clusterState) broker(id string) *node {
 }
 
 // forEachTopic returns a node that has a child for each topic.
-func (w clusterState) forEachTopic(child func(*metadata.Topic) *node) *node {
+func (s clusterState) forEachTopic(child func(*metadata.Topic) *node) *node {
 	return &node{
 		names: func() (names []string) {
-			for t := range w.Image.Topics() {
+			for t := range s.Image.Topics() {
 				names = append(names, t.Name)
 			}
 			return names
 		},
 		child: func(name string) *node {
-			if t := w.Image.TopicByName(name); t != nil {
+			if t := s.Image.TopicByName(name); t != nil {
 				return child(t)
 			}
 			return nil
@@ -101,7 +101,7 @@ func (w clusterState) forEachTopic(child func(*metadata.Topic) *node) *node {
 	}
 }
 
-func (w clusterState) topics() *node { return w.forEachTopic(topic) }
+func (s clusterState) topics() *node { return s.forEachTopic(topic) }
 
 func topic(t *metadata.Topic) *node {
 	n := withChildren(map[string]*node{"partitions": partitions(t)})
@@ -149,9 +149,9 @@ func partitionStateNode(p *metadata.Partition) *node {
 }
 
 // reassignments returns /admin/reassign_partitions, which exists while any partition is being reassigned.
-func (w clusterState) reassignments() *node {
+func (s clusterState) reassignments() *node {
 	var moving []object
-	for t := range w.Image.Topics() {
+	for t := range s.Image.Topics() {
 		for i := range t.Partitions {
 			if to := t.Partitions[i].To; to != nil {
 				moving = append(moving, object{"topic": t.Name, "partition": i, "replicas": to})
@@ -172,8 +172,8 @@ func configs(set map[string]string) *node {
 	})
 }
 
-func (w clusterState) topicConfigs() *node {
-	return w.forEachTopic(func(t *metadata.Topic) *node { return configs(t.Configs) })
+func (s clusterState) topicConfigs() *node {
+	return s.forEachTopic(func(t *metadata.Topic) *node { return configs(t.Configs) })
 }
 
 // defaultName is the znode name for the configs of all brokers and for default quotas.
@@ -187,10 +187,10 @@ func brokerResource(name string) metadata.ConfigResource {
 }
 
 // brokerConfigs returns /config/brokers, with a child for each registered broker and one for all brokers.
-func (w clusterState) brokerConfigs() *node {
+func (s clusterState) brokerConfigs() *node {
 	children := map[string]*node{}
-	for _, id := range append(w.brokerIDs(), defaultName) {
-		children[id] = configs(withoutPasswords(w.Image.Configs(brokerResource(id))))
+	for _, id := range append(s.brokerIDs(), defaultName) {
+		children[id] = configs(withoutPasswords(s.Image.Configs(brokerResource(id))))
 	}
 	return withChildren(children)
 }

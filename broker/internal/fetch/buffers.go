@@ -28,19 +28,19 @@ type recordBuffer struct {
 // maxPooledBuffer is the size above which a buffer is left to the garbage collector instead of being pooled.
 const maxPooledBuffer = 8 << 20
 
-func (p *recordBuffers) get() *recordBuffer {
-	if b, ok := p.pool.Get().(*recordBuffer); ok {
+func (r *recordBuffers) get() *recordBuffer {
+	if b, ok := r.pool.Get().(*recordBuffer); ok {
 		return b
 	}
 	b := &recordBuffer{spans: []slab.Span{}}
-	b.release = func() { p.put(b) }
+	b.release = func() { r.put(b) }
 	return b
 }
 
-func (p *recordBuffers) put(b *recordBuffer) {
+func (r *recordBuffers) put(b *recordBuffer) {
 	if b != nil && cap(b.bytes) <= maxPooledBuffer {
 		b.empty()
-		p.pool.Put(b)
+		r.pool.Put(b)
 	}
 }
 

@@ -105,9 +105,9 @@ func (p *fetchPartition) response(hints *hosted.LeaderHints, version int16) kmsg
 }
 
 // abortedTransactions returns the list for a consumer with read_committed, which is never null.
-func (l *readState) abortedTransactions() []kmsg.FetchResponseTopicPartitionAbortedTransaction {
-	list := make([]kmsg.FetchResponseTopicPartitionAbortedTransaction, len(l.aborted))
-	for i, a := range l.aborted {
+func (s *readState) abortedTransactions() []kmsg.FetchResponseTopicPartitionAbortedTransaction {
+	list := make([]kmsg.FetchResponseTopicPartitionAbortedTransaction, len(s.aborted))
+	for i, a := range s.aborted {
 		list[i].ProducerID, list[i].FirstOffset = a.ProducerID, a.FirstOffset
 	}
 	return list

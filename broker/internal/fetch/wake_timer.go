@@ -15,27 +15,27 @@ type wakeTimer struct {
 }
 
 // fireBy returns a channel that is ready no later than end. After receiving from it, the caller must call markFired.
-func (a *wakeTimer) fireBy(end time.Time) <-chan struct{} {
+func (t *wakeTimer) fireBy(end time.Time) <-chan struct{} {
 	switch {
-	case a.timer == nil:
+	case t.timer == nil:
 		fired := make(chan struct{}, 1)
-		*a = wakeTimer{time.AfterFunc(time.Until(end), func() { worker.Signal(fired) }), fired, end}
-	case a.due.IsZero() || end.Before(a.due):
-		a.timer.Reset(time.Until(end))
-		a.due = end
+		*t = wakeTimer{time.AfterFunc(time.Until(end), func() { worker.Signal(fired) }), fired, end}
+	case t.due.IsZero() || end.Before(t.due):
+		t.timer.Reset(time.Until(end))
+		t.due = end
 	}
-	return a.fired
+	return t.fired
 }
 
 // markFired records that the timer has fired, and returns the current time.
-func (a *wakeTimer) markFired() time.Time {
-	a.due = time.Time{}
+func (t *wakeTimer) markFired() time.Time {
+	t.due = time.Time{}
 	return time.Now()
 }
 
-func (a *wakeTimer) stop() {
-	if a.timer != nil {
-		a.timer.Stop()
-		a.due = time.Time{}
+func (t *wakeTimer) stop() {
+	if t.timer != nil {
+		t.timer.Stop()
+		t.due = time.Time{}
 	}
 }

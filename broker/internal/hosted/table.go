@@ -30,11 +30,11 @@ type Replica struct {
 }
 
 // Dropped reports whether the replica was removed from the table.
-func (h *Replica) Dropped() bool { return h.dropped.Load() }
+func (r *Replica) Dropped() bool { return r.dropped.Load() }
 
 // Name returns the topic name and the partition number.
-func (h *Replica) Name() metadata.TopicPartition {
-	return metadata.TopicPartition{Topic: h.Replica.Topic(), Partition: h.Replica.ID().Partition}
+func (r *Replica) Name() metadata.TopicPartition {
+	return metadata.TopicPartition{Topic: r.Replica.Topic(), Partition: r.Replica.ID().Partition}
 }
 
 // A Table holds the replicas that this broker hosts. Only one goroutine adds and removes replicas. Any

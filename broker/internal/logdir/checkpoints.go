@@ -171,13 +171,13 @@ type highWatermarks struct{ checkpointFile }
 
 // write updates the file with the result of collect. It calls collect only once it holds the lock, because a log may
 // be removed while write waits for the lock.
-func (f *highWatermarks) write(collect func() offsetCheckpoint) error {
-	defer f.lock()()
-	return f.replace(collect())
+func (w *highWatermarks) write(collect func() offsetCheckpoint) error {
+	defer w.lock()()
+	return w.replace(collect())
 }
 
-func (f *highWatermarks) has(tp metadata.TopicPartition) bool {
-	defer f.lock()()
-	_, there := f.written[tp]
+func (w *highWatermarks) has(tp metadata.TopicPartition) bool {
+	defer w.lock()()
+	_, there := w.written[tp]
 	return there
 }

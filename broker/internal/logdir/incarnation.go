@@ -117,12 +117,12 @@ type logEvidence struct {
 // lossReason describes why the log must have lost data, or returns "" if there is no sign of loss. A crash can leave
 // the last write incomplete, but it cannot leave a complete write with wrong content, or a log that ends below its
 // high watermark.
-func (r logEvidence) lossReason() string {
+func (e logEvidence) lossReason() string {
 	switch {
-	case r.corrupt || r.garbled:
+	case e.corrupt || e.garbled:
 		return "is damaged"
-	case r.end < r.committed:
-		return fmt.Sprintf("ends at %d, though it was committed up to %d", r.end, r.committed)
+	case e.end < e.committed:
+		return fmt.Sprintf("ends at %d, though it was committed up to %d", e.end, e.committed)
 	}
 	return ""
 }

@@ -88,35 +88,35 @@ func newCheckpointFile(disk vfs.FS, name string) checkpointFile {
 }
 
 // lock gives the caller exclusive access to the file until it calls release.
-func (k *checkpointFile) lock() (release func()) {
-	k.sem <- struct{}{}
-	return func() { <-k.sem }
+func (f *checkpointFile) lock() (release func()) {
+	f.sem <- struct{}{}
+	return func() { <-f.sem }
 }
 
 // replace durably replaces the content of the file, if it has changed. The caller must hold the lock.
-func (k *checkpointFile) replace(now offsetCheckpoint) error {
-	if k.written != nil && maps.Equal(now, k.written) {
+func (f *checkpointFile) replace(now offsetCheckpoint) error {
+	if f.written != nil && maps.Equal(now, f.written) {
 		return nil
 	}
-	if err := vfs.WriteFileSynced(k.disk, k.name, now.encode()); err != nil {
-		return fmt.Errorf("writing %s: %w", k.name, err)
+	if err := vfs.WriteFileSynced(f.disk, f.name, now.encode()); err != nil {
+		return fmt.Errorf("writing %s: %w", f.name, err)
 	}
-	k.written = now
+	f.written = now
 	return nil
 }
 
 // remove removes the entry of a log. The caller must hold the lock.
-func (k *checkpointFile) remove(tp metadata.TopicPartition) error {
-	if _, there := k.written[tp]; !there && k.written != nil {
+func (f *checkpointFile) remove(tp metadata.TopicPartition) error {
+	if _, there := f.written[tp]; !there && f.written != nil {
 		return nil // the usual case for a new log; copying all entries for each new log would be slow
 	}
-	rest := maps.Clone(k.written)
+	rest := maps.Clone(f.written)
 	delete(rest, tp)
-	return k.replace(rest)
+	return f.replace(rest)
 }
 
 // forget removes the entry of a log that no longer exists, before another log takes its name.
-func (k *checkpointFile) forget(tp metadata.TopicPartition) error {
-	defer k.lock()()
-	return k.remove(tp)
+func (f *checkpointFile) forget(tp metadata.TopicPartition) error {
+	defer f.lock()()
+	return f.remove(tp)
 }

@@ -21,7 +21,7 @@ type recoveredLog struct {
 }
 
 // start returns where the log starts, or would if nothing were missing.
-func (f *recoveredLog) start() int64 { return f.log.LogStartOffset() - f.missingRecords }
+func (l *recoveredLog) start() int64 { return l.log.LogStartOffset() - l.missingRecords }
 
 // recover opens every log on the disk and returns what recovery found, by directory. A log that is missing although
 // its high watermark was checkpointed counts as empty. The remains of logs that were being removed are deleted.

@@ -28,8 +28,8 @@ type Client struct {
 }
 
 // Allows reports whether the client may perform op on r. If an ACL denies that, it is returned too.
-func (z *Authorizer) Allows(s Store, c Client, op kmsg.ACLOperation, r Resource) (allowed bool, deniedBy *ACL) {
-	if slices.Contains(z.SuperUsers, c.Principal) {
+func (auth *Authorizer) Allows(s Store, c Client, op kmsg.ACLOperation, r Resource) (allowed bool, deniedBy *ACL) {
+	if slices.Contains(auth.SuperUsers, c.Principal) {
 		return true, nil
 	}
 	covered := false
@@ -42,13 +42,13 @@ func (z *Authorizer) Allows(s Store, c Client, op kmsg.ACLOperation, r Resource)
 		}
 		allowed = true
 	}
-	return allowed || !covered && z.AllowIfNoACL, nil
+	return allowed || !covered && auth.AllowIfNoACL, nil
 }
 
 // AllowsSome reports whether there is a resource of the type on which the client may perform op. The resource need
 // not exist.
-func (z *Authorizer) AllowsSome(s Store, c Client, op kmsg.ACLOperation, of kmsg.ACLResourceType) bool {
-	if allowed, _ := z.Allows(s, c, op, Resource{of, unusedName}); allowed {
+func (auth *Authorizer) AllowsSome(s Store, c Client, op kmsg.ACLOperation, of kmsg.ACLResourceType) bool {
+	if allowed, _ := auth.Allows(s, c, op, Resource{of, unusedName}); allowed {
 		return true
 	}
 	for a := range s.ACLsFrom(ACL{Resource: Resource{Type: of}}) {
@@ -61,7 +61,7 @@ func (z *Authorizer) AllowsSome(s Store, c Client, op kmsg.ACLOperation, of kmsg
 		if a.Pattern == kmsg.ACLResourcePatternTypePrefixed {
 			a.Name += unusedName
 		}
-		if allowed, _ := z.Allows(s, c, op, a.Resource); allowed {
+		if allowed, _ := auth.Allows(s, c, op, a.Resource); allowed {
 			return true
 		}
 	}

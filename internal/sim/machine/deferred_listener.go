@@ -19,17 +19,17 @@ func newDeferredListener(l net.Listener, admit <-chan struct{}) *deferredListene
 	return &deferredListener{Listener: l, admit: admit, closed: make(chan struct{})}
 }
 
-func (h *deferredListener) Accept() (net.Conn, error) {
+func (l *deferredListener) Accept() (net.Conn, error) {
 	select {
-	case <-h.admit:
-		return h.Listener.Accept()
-	case <-h.closed:
+	case <-l.admit:
+		return l.Listener.Accept()
+	case <-l.closed:
 		return nil, net.ErrClosed
 	}
 }
 
 // Close also disconnects the clients that are still waiting.
-func (h *deferredListener) Close() error {
-	h.once.Do(func() { close(h.closed) })
-	return h.Listener.Close()
+func (l *deferredListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
+	return l.Listener.Close()
 }

@@ -30,9 +30,9 @@ type directoryDisk struct {
 	wipedMarker string // path of the marker file which says that the disk was wiped on purpose
 }
 
-func (l *directoryDisk) Wipe() error {
-	if err := os.WriteFile(l.wipedMarker, nil, 0o644); err != nil {
+func (d *directoryDisk) Wipe() error {
+	if err := os.WriteFile(d.wipedMarker, nil, 0o644); err != nil {
 		return err
 	}
-	return l.Directory.Wipe()
+	return d.Directory.Wipe()
 }

@@ -32,22 +32,22 @@ const exitGracePeriod = 5 * time.Second
 
 // Goroutines returns the stacks of the goroutines that the nodes have started and that still run.
 // Goroutines with equal stacks share one entry. Once Context has ended, it waits up to exitGracePeriod for them to exit.
-func (w *Environment) Goroutines() []string {
-	stacks, end := w.stacks(), time.Now().Add(exitGracePeriod)
-	for pause := time.Millisecond; len(stacks) > 0 && w.Context.Err() != nil && time.Now().Before(end); pause *= 2 {
+func (e *Environment) Goroutines() []string {
+	stacks, end := e.stacks(), time.Now().Add(exitGracePeriod)
+	for pause := time.Millisecond; len(stacks) > 0 && e.Context.Err() != nil && time.Now().Before(end); pause *= 2 {
 		time.Sleep(min(pause, time.Until(end)))
-		stacks = w.stacks()
+		stacks = e.stacks()
 	}
 	return stacks
 }
 
-func (w *Environment) stacks() []string {
+func (e *Environment) stacks() []string {
 	var profile bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&profile, 1); err != nil {
 		return []string{err.Error()}
 	}
 	var stacks []string
-	label := fmt.Sprintf("%q:%q", clusterLabel, w.Label)
+	label := fmt.Sprintf("%q:%q", clusterLabel, e.Label)
 	for stack := range strings.SplitSeq(profile.String(), "\n\n") {
 		if strings.Contains(stack, label) {
 			stacks = append(stacks, stack)

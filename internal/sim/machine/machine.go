@@ -19,8 +19,8 @@ type Machine struct {
 }
 
 // Machine returns a new machine with that disk.
-func (w *Environment) Machine(name string, disk Disk) *Machine {
-	return &Machine{Environment: w, Name: name, Host: w.Network.Host(name), Disk: disk}
+func (e *Environment) Machine(name string, disk Disk) *Machine {
+	return &Machine{Environment: e, Name: name, Host: e.Network.Host(name), Disk: disk}
 }
 
 // String returns the node's name in words: "broker 2" for "broker-2".

@@ -18,12 +18,12 @@ type AddedBroker struct {
 }
 
 // HighestID returns the highest id that a broker has ever had.
-func (r Membership) HighestID() int32 { return int32(r.InitialBrokers + len(r.Added)) }
+func (m Membership) HighestID() int32 { return int32(m.InitialBrokers + len(m.Added)) }
 
 // Brokers returns the ids of the brokers that the cluster has, in order.
-func (r Membership) Brokers() (ids []int32) {
-	for id := int32(1); id <= r.HighestID(); id++ {
-		if !slices.Contains(r.Decommissioned, id) {
+func (m Membership) Brokers() (ids []int32) {
+	for id := int32(1); id <= m.HighestID(); id++ {
+		if !slices.Contains(m.Decommissioned, id) {
 			ids = append(ids, id)
 		}
 	}
@@ -31,22 +31,22 @@ func (r Membership) Brokers() (ids []int32) {
 }
 
 // With returns the membership with one more broker, whose id is its HighestID.
-func (r Membership) With(j AddedBroker) Membership {
-	r.Added = append(slices.Clip(r.Added), j)
-	return r
+func (m Membership) With(j AddedBroker) Membership {
+	m.Added = append(slices.Clip(m.Added), j)
+	return m
 }
 
 // Without returns the membership without a broker.
-func (r Membership) Without(id int32) Membership {
-	r.Decommissioned = append(slices.Clip(r.Decommissioned), id)
-	return r
+func (m Membership) Without(id int32) Membership {
+	m.Decommissioned = append(slices.Clip(m.Decommissioned), id)
+	return m
 }
 
 // Rack returns the rack of a broker. founders holds the racks of the initial brokers.
-func (r Membership) Rack(id int32, founders []string) string {
+func (m Membership) Rack(id int32, founders []string) string {
 	switch i := int(id) - 1; {
-	case i >= r.InitialBrokers:
-		return r.Added[i-r.InitialBrokers].Rack
+	case i >= m.InitialBrokers:
+		return m.Added[i-m.InitialBrokers].Rack
 	case i < len(founders):
 		return founders[i]
 	}
@@ -56,9 +56,9 @@ func (r Membership) Rack(id int32, founders []string) string {
 // Addresses returns a broker's address for each listener. The port range of one listener may directly follow the
 // initial brokers' ports of another, so an added broker skips the ports that brokers with lower ids have or had.
 // The result depends only on the broker's id, so the broker gets the same ports at every start.
-func (r Membership) Addresses(id int32, listeners []Listener) (all []*Address) {
+func (m Membership) Addresses(id int32, listeners []Listener) (all []*Address) {
 	given := map[int]bool{}
-	for broker := int32(1); broker <= r.HighestID(); broker++ {
+	for broker := int32(1); broker <= m.HighestID(); broker++ {
 		for _, l := range listeners {
 			a := NewAddress(broker, l, func(port int) bool { return given[port] })
 			if l.FirstPort > 0 {
@@ -76,10 +76,10 @@ func (r Membership) Addresses(id int32, listeners []Listener) (all []*Address) {
 }
 
 // valid reports whether this membership is one that a real cluster can have.
-func (r Membership) valid() bool {
-	if r.InitialBrokers < 1 || r.InitialBrokers > MaxBrokers || !slices.Contains(QuorumSizes, r.Coordinators) {
+func (m Membership) valid() bool {
+	if m.InitialBrokers < 1 || m.InitialBrokers > MaxBrokers || !slices.Contains(QuorumSizes, m.Coordinators) {
 		return false
 	}
-	n := len(r.Brokers())
-	return n >= 1 && n <= MaxBrokers && n+len(r.Decommissioned) == int(r.HighestID())
+	n := len(m.Brokers())
+	return n >= 1 && n <= MaxBrokers && n+len(m.Decommissioned) == int(m.HighestID())
 }

@@ -54,33 +54,33 @@ const (
 	renamed
 )
 
-// at returns the node of a name below p, and makes it if need be.
-func (p *treeNode) at(name string) *treeNode {
+// at returns the node of a name below n, and makes it if need be.
+func (n *treeNode) at(name string) *treeNode {
 	if name == "" || name == "." {
-		return p
+		return n
 	}
 	for base := range strings.SplitSeq(name, "/") {
-		next := p.children[base]
+		next := n.children[base]
 		if next == nil {
 			next = &treeNode{}
-			p.put(base, next)
+			n.put(base, next)
 		}
-		p = next
+		n = next
 	}
-	return p
+	return n
 }
 
-func (p *treeNode) put(base string, child *treeNode) {
-	if p.children == nil {
-		p.children = map[string]*treeNode{}
+func (n *treeNode) put(base string, child *treeNode) {
+	if n.children == nil {
+		n.children = map[string]*treeNode{}
 	}
-	child.name, child.parent = base, p
-	p.children[base] = child
+	child.name, child.parent = base, n
+	n.children[base] = child
 }
 
 // detach takes a name out of the tree and returns its node, or nil if the name was never used.
-func (p *treeNode) detach(name string) *treeNode {
-	in := p.at(path.Dir(name))
+func (n *treeNode) detach(name string) *treeNode {
+	in := n.at(path.Dir(name))
 	child := in.children[path.Base(name)]
 	if child != nil {
 		delete(in.children, path.Base(name))
@@ -89,27 +89,27 @@ func (p *treeNode) detach(name string) *treeNode {
 	return child
 }
 
-func (p *treeNode) attach(name string, child *treeNode) {
+func (n *treeNode) attach(name string, child *treeNode) {
 	if child != nil {
-		p.at(path.Dir(name)).put(path.Base(name), child)
+		n.at(path.Dir(name)).put(path.Base(name), child)
 	}
 }
 
 // path returns the node's path below the root.
-func (p *treeNode) path() string {
-	if p.parent == nil {
+func (n *treeNode) path() string {
+	if n.parent == nil {
 		return ""
 	}
-	return filepath.Join(p.parent.path(), p.name)
+	return filepath.Join(n.parent.path(), n.name)
 }
 
-// all yields p, its descendants, and the nodes that pending changes have removed from them.
-func (p *treeNode) all(yield func(*treeNode)) {
-	yield(p)
-	for _, child := range p.children {
+// all yields n, its descendants, and the nodes that pending changes have removed from them.
+func (n *treeNode) all(yield func(*treeNode)) {
+	yield(n)
+	for _, child := range n.children {
 		child.all(yield)
 	}
-	for _, u := range p.pending {
+	for _, u := range n.pending {
 		if u.previous != nil {
 			u.previous.all(yield)
 		}

@@ -121,7 +121,7 @@ func (f *Faults) add(more ...*fault) (heal func()) {
 	})
 }
 
-func (x *fault) heal() { x.healOnce.Do(func() { close(x.healed) }) }
+func (f *fault) heal() { f.healOnce.Do(func() { close(f.healed) }) }
 
 func (f *Faults) change(edit func([]*fault) []*fault) {
 	f.mu.Lock()
@@ -166,36 +166,36 @@ func (f *Faults) applyFaults(g *gate.Gate, op Op, name string) (keep int, err er
 }
 
 // shouldTrigger counts a matching operation and reports whether the fault applies to it.
-func (x *fault) shouldTrigger() bool {
-	n := int(x.matched.Add(1)) - x.After
-	return n > 0 && (x.Times == 0 || n <= x.Times)
+func (f *fault) shouldTrigger() bool {
+	n := int(f.matched.Add(1)) - f.After
+	return n > 0 && (f.Times == 0 || n <= f.Times)
 }
 
 // wait waits for the delay, or until a held operation is released, but no
 // longer than the fault and the incarnation last. The caller holds no lock.
-func (x *fault) wait(g *gate.Gate) {
+func (f *fault) wait(g *gate.Gate) {
 	var timeout <-chan time.Time
-	if x.held != nil {
-		x.once.Do(func() { close(x.held) })
+	if f.held != nil {
+		f.once.Do(func() { close(f.held) })
 	} else {
-		timer := time.NewTimer(x.delay)
+		timer := time.NewTimer(f.delay)
 		defer timer.Stop()
 		timeout = timer.C
 	}
 	select {
 	case <-timeout:
-	case <-x.healed:
+	case <-f.healed:
 	case <-g.Done():
 	}
 }
 
-func (x *fault) matches(name string) bool {
-	if x.Name == "" {
+func (f *fault) matches(name string) bool {
+	if f.Name == "" {
 		return true
 	}
-	if ok, _ := path.Match(x.Name, path.Base(name)); ok {
+	if ok, _ := path.Match(f.Name, path.Base(name)); ok {
 		return true
 	}
-	ok, _ := path.Match(x.Name, name)
+	ok, _ := path.Match(f.Name, name)
 	return ok
 }

@@ -32,73 +32,73 @@ func ApplyFaults(disk FS, op Op, opName, name string) error {
 }
 
 // applyFaults waits out any delay, and returns the error that op has to fail with.
-func (d *faultyFS) applyFaults(op Op, opName, name string) error {
-	if _, err := d.faults.applyFaults(d.gate, op, name); err != nil {
+func (ffs *faultyFS) applyFaults(op Op, opName, name string) error {
+	if _, err := ffs.faults.applyFaults(ffs.gate, op, name); err != nil {
 		return pathError(opName, name, err)
 	}
 	return nil
 }
 
-func (d *faultyFS) Session() string { return d.disk.Session() }
+func (ffs *faultyFS) Session() string { return ffs.disk.Session() }
 
-func (d *faultyFS) NameRules() NameRules { return NameRulesOf(d.disk) }
+func (ffs *faultyFS) NameRules() NameRules { return NameRulesOf(ffs.disk) }
 
-func (d *faultyFS) Open(name string) (File, error) {
-	if err := d.applyFaults(OpOpen, "open", name); err != nil {
+func (ffs *faultyFS) Open(name string) (File, error) {
+	if err := ffs.applyFaults(OpOpen, "open", name); err != nil {
 		return nil, err
 	}
-	return d.file(name)(d.disk.Open(name))
+	return ffs.file(name)(ffs.disk.Open(name))
 }
 
-func (d *faultyFS) Create(name string) (File, error) {
-	if err := d.applyFaults(OpCreate, "create", name); err != nil {
+func (ffs *faultyFS) Create(name string) (File, error) {
+	if err := ffs.applyFaults(OpCreate, "create", name); err != nil {
 		return nil, err
 	}
-	return d.file(name)(d.disk.Create(name))
+	return ffs.file(name)(ffs.disk.Create(name))
 }
 
-func (d *faultyFS) file(name string) func(File, error) (File, error) {
+func (ffs *faultyFS) file(name string) func(File, error) (File, error) {
 	return func(f File, err error) (File, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &faultyFile{f, d, name}, nil
+		return &faultyFile{f, ffs, name}, nil
 	}
 }
 
-func (d *faultyFS) Remove(name string) error {
-	if err := d.applyFaults(OpRemove, "remove", name); err != nil {
+func (ffs *faultyFS) Remove(name string) error {
+	if err := ffs.applyFaults(OpRemove, "remove", name); err != nil {
 		return err
 	}
-	return d.disk.Remove(name)
+	return ffs.disk.Remove(name)
 }
 
-func (d *faultyFS) Rename(from, to string) error {
-	if err := d.applyFaults(OpRename, "rename", from); err != nil {
+func (ffs *faultyFS) Rename(from, to string) error {
+	if err := ffs.applyFaults(OpRename, "rename", from); err != nil {
 		return err
 	}
-	return d.disk.Rename(from, to)
+	return ffs.disk.Rename(from, to)
 }
 
-func (d *faultyFS) MkdirAll(dir string) error {
-	if err := d.applyFaults(OpMkdir, "mkdir", dir); err != nil {
+func (ffs *faultyFS) MkdirAll(dir string) error {
+	if err := ffs.applyFaults(OpMkdir, "mkdir", dir); err != nil {
 		return err
 	}
-	return d.disk.MkdirAll(dir)
+	return ffs.disk.MkdirAll(dir)
 }
 
-func (d *faultyFS) List(dir string) ([]string, error) {
-	if err := d.applyFaults(OpList, "list", dir); err != nil {
+func (ffs *faultyFS) List(dir string) ([]string, error) {
+	if err := ffs.applyFaults(OpList, "list", dir); err != nil {
 		return nil, err
 	}
-	return d.disk.List(dir)
+	return ffs.disk.List(dir)
 }
 
-func (d *faultyFS) SyncDir(dir string) error {
-	if err := d.applyFaults(OpSyncDir, "sync", dir); err != nil {
+func (ffs *faultyFS) SyncDir(dir string) error {
+	if err := ffs.applyFaults(OpSyncDir, "sync", dir); err != nil {
 		return err
 	}
-	return d.disk.SyncDir(dir)
+	return ffs.disk.SyncDir(dir)
 }
 
 type faultyFile struct {

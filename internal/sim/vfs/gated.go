@@ -21,64 +21,64 @@ type gatedFS struct {
 	gate *gate.Gate
 }
 
-func (d *gatedFS) Session() string { return d.disk.Session() }
+func (g *gatedFS) Session() string { return g.disk.Session() }
 
-func (d *gatedFS) NameRules() NameRules { return NameRulesOf(d.disk) }
+func (g *gatedFS) NameRules() NameRules { return NameRulesOf(g.disk) }
 
-func (d *gatedFS) Open(name string) (File, error) {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) Open(name string) (File, error) {
+	if err := g.gate.Pass(); err != nil {
 		return nil, pathError("open", name, err)
 	}
-	return d.file(d.disk.Open(name))
+	return g.file(g.disk.Open(name))
 }
 
-func (d *gatedFS) Create(name string) (File, error) {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) Create(name string) (File, error) {
+	if err := g.gate.Pass(); err != nil {
 		return nil, pathError("create", name, err)
 	}
-	return d.file(d.disk.Create(name))
+	return g.file(g.disk.Create(name))
 }
 
-func (d *gatedFS) file(f File, err error) (File, error) {
+func (g *gatedFS) file(f File, err error) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &gatedFile{f, d.gate}, nil
+	return &gatedFile{f, g.gate}, nil
 }
 
-func (d *gatedFS) Remove(name string) error {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) Remove(name string) error {
+	if err := g.gate.Pass(); err != nil {
 		return pathError("remove", name, err)
 	}
-	return d.disk.Remove(name)
+	return g.disk.Remove(name)
 }
 
-func (d *gatedFS) Rename(from, to string) error {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) Rename(from, to string) error {
+	if err := g.gate.Pass(); err != nil {
 		return pathError("rename", from, err)
 	}
-	return d.disk.Rename(from, to)
+	return g.disk.Rename(from, to)
 }
 
-func (d *gatedFS) MkdirAll(dir string) error {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) MkdirAll(dir string) error {
+	if err := g.gate.Pass(); err != nil {
 		return pathError("mkdir", dir, err)
 	}
-	return d.disk.MkdirAll(dir)
+	return g.disk.MkdirAll(dir)
 }
 
-func (d *gatedFS) List(dir string) ([]string, error) {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) List(dir string) ([]string, error) {
+	if err := g.gate.Pass(); err != nil {
 		return nil, pathError("list", dir, err)
 	}
-	return d.disk.List(dir)
+	return g.disk.List(dir)
 }
 
-func (d *gatedFS) SyncDir(dir string) error {
-	if err := d.gate.Pass(); err != nil {
+func (g *gatedFS) SyncDir(dir string) error {
+	if err := g.gate.Pass(); err != nil {
 		return pathError("sync", dir, err)
 	}
-	return d.disk.SyncDir(dir)
+	return g.disk.SyncDir(dir)
 }
 
 // gatedFile passes the gate for everything but Close: an ended incarnation may

@@ -34,52 +34,52 @@ type powerLossRebuilder struct {
 	files map[*inode]*inode
 }
 
-func (a powerLossRebuilder) dir(old *dir) *dir {
+func (r powerLossRebuilder) dir(old *dir) *dir {
 	survive := 0
-	if a.mem.rng != nil {
-		survive = a.mem.rng.IntN(len(old.pending) + 1)
+	if r.mem.rng != nil {
+		survive = r.mem.rng.IntN(len(old.pending) + 1)
 	}
 	for _, c := range old.pending[:survive] {
-		a.mem.apply(old.synced, c)
+		r.mem.apply(old.synced, c)
 	}
 	d := newDir()
 	for _, name := range slices.Sorted(maps.Keys(old.synced)) { // in a fixed order, so that the seed decides the outcome
 		var e entry
 		switch was := old.synced[name].(type) {
 		case *dir:
-			e = a.dir(was)
+			e = r.dir(was)
 		case *inode:
-			e = a.file(was)
+			e = r.file(was)
 		}
-		a.mem.apply(d.now, change{name: name, entry: e})
-		a.mem.apply(d.synced, change{name: name, entry: e})
+		r.mem.apply(d.now, change{name: name, entry: e})
+		r.mem.apply(d.synced, change{name: name, entry: e})
 	}
 	return d
 }
 
-func (a powerLossRebuilder) file(old *inode) *inode {
-	if n, ok := a.files[old]; ok {
+func (r powerLossRebuilder) file(old *inode) *inode {
+	if n, ok := r.files[old]; ok {
 		return n // the file had two names
 	}
 	old.mu.Lock()
 	defer old.mu.Unlock()
 	n := &inode{content: old.content, synced: old.synced, syncedChunks: old.syncedChunks}
 	old.content, old.synced, old.syncedChunks = content{}, 0, nil
-	n.losePower(&a.mem.chunks, a.mem.rng)
-	a.files[old] = n
+	n.losePower(&r.mem.chunks, r.mem.rng)
+	r.files[old] = n
 	return n
 }
 
 // discard gives back the memory of whatever did not survive.
-func (a powerLossRebuilder) discard(d *dir) {
+func (r powerLossRebuilder) discard(d *dir) {
 	drop := func(e entry) {
 		switch e := e.(type) {
 		case *dir:
-			a.discard(e)
+			r.discard(e)
 		case *inode:
 			e.mu.Lock()
 			defer e.mu.Unlock()
-			e.free(&a.mem.chunks)
+			e.free(&r.mem.chunks)
 		}
 	}
 	for _, e := range d.now {
