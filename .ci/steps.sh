@@ -36,6 +36,25 @@ need_conda() {
   }
 }
 
+# python_environment REQUIREMENT... installs a virtual environment once for each list of requirements, and prints its path.
+python_environment() {
+  local dir
+  dir=$tools/python-$(cksum <<<"$*" | cut -d ' ' -f 1)
+  if [ ! -e "$dir/complete" ]; then
+    python3 -m venv --clear "$dir" && "$dir/bin/pip" install --quiet --disable-pip-version-check --no-compile "$@" >&2 && touch "$dir/complete" || return 1
+  fi
+  echo "$dir"
+}
+
+# node_packages installs the packages of .ci/js once for each lock file, and prints their directory.
+node_packages() {
+  local dir
+  dir=$tools/js-$(cksum <.ci/js/package-lock.json | cut -d ' ' -f 1)
+  need npm npm && mkdir -p "$dir" && cp .ci/js/* "$dir" || return 1
+  [ -x "$dir/node_modules/.bin/eslint" ] || npm ci --prefix "$dir" --ignore-scripts --no-audit --no-fund --silent >&2 || return 1
+  echo "$dir"
+}
+
 # modules prints the directory of every Go module in the repository.
 modules() { find . -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | sort; }
 

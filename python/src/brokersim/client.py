@@ -11,7 +11,7 @@ from .schemas import Event, Info, Partition, Result, State
 
 
 class Error(Exception):
-    """The cluster has rejected a request, or could not be started or reached."""
+    """The cluster has rejected a request, or could not be started or reached, or the setup of a search is wrong."""
 
 
 class WaitTimeout(Error, TimeoutError):
