@@ -79,11 +79,13 @@ func systematic(s explore.Survey, kinds []explore.Kind, seed uint64) (faults []e
 		for _, request := range row.requests {
 			program := busiest(s, request)
 			f := explore.Fault{Point: row.at(program, request), Kind: row.kind, Target: row.target, For: row.duration}
+			class := explore.Brokers
 			if f.Target == self {
-				f.Target = program
+				f.Target, class = program, explore.Programs
 			}
+			allows := func(k explore.Kind) bool { return k.Name == f.Kind && k.Weights[class] > 0 }
 			f.N = row.occurrence(s.Counts[f.Point])
-			if f.N > 0 && slices.ContainsFunc(kinds, func(k explore.Kind) bool { return k.Name == f.Kind }) && !slices.Contains(faults, f) {
+			if f.N > 0 && slices.ContainsFunc(kinds, allows) && !slices.Contains(faults, f) {
 				faults = append(faults, f)
 			}
 		}

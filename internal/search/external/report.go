@@ -190,10 +190,8 @@ func (r *Report) fillLists() {
 func (s *search) exercised(took time.Duration) string {
 	r := s.report
 	var faults []string
-	for _, kind := range explore.Kinds {
-		if n := r.Faults[kind.Name]; n > 0 {
-			faults = append(faults, fmt.Sprintf("%s %d", kind.Name, n))
-		}
+	for _, kind := range slices.Sorted(maps.Keys(r.Faults)) {
+		faults = append(faults, fmt.Sprintf("%s %d", kind, r.Faults[kind]))
 	}
 	hit := map[string]bool{}
 	for f, injected := range s.covered {
