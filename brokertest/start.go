@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/base/bubble"
 	"github.com/brokersim/brokersim/internal/base/nearest"
 	"github.com/brokersim/brokersim/internal/search/waiting"
 	"github.com/brokersim/brokersim/internal/sim/machine"
@@ -56,8 +57,8 @@ type C struct {
 // includes. The given options win over Start's own.
 func Start(tb TB, opts ...brokersim.Option) *C {
 	tb.Helper()
-	if waiting.IsOuterTest(tb) {
-		tb.Fatalf("%s", waiting.OuterTest)
+	if bubble.IsOuterTest(tb) {
+		tb.Fatalf("%s", bubble.OuterTest)
 	}
 	c := &C{tb: tb, virtual: inBubble(), eventTracker: newEventTracker()}
 	c.consumers = newConsumerTracker(c.histories.existing)

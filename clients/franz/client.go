@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokersim/brokersim/internal/base/bubble"
 	"github.com/brokersim/brokersim/internal/kafka/kgohook"
-	"github.com/brokersim/brokersim/internal/search/waiting"
 )
 
 // A Cluster is a cluster, or one client's link to it.
@@ -95,8 +95,8 @@ func Session(tb TB, c Cluster, more ...kgo.Opt) *kgo.GroupTransactSession {
 // timeout.
 func cancelableContextOpt(tb TB) (life kgo.Opt, end func(*kgo.Client)) {
 	tb.Helper()
-	if waiting.IsOuterTest(tb) {
-		tb.Fatalf("%s", waiting.OuterTest)
+	if bubble.IsOuterTest(tb) {
+		tb.Fatalf("%s", bubble.OuterTest)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return kgo.WithContext(ctx), func(cl *kgo.Client) {

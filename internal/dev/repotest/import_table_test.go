@@ -201,6 +201,7 @@ var importTable = []row{
 // importableByAll lists the packages that every row may import. They import nothing of this module.
 var importableByAll = []string{
 	"internal/base/clock",
+	"internal/base/bubble",
 	"internal/base/openfiles",
 	"internal/base/errno",
 	"internal/search/waiting",

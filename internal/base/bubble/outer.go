@@ -1,4 +1,5 @@
-package waiting
+// Package bubble recognizes a test that is used inside a synctest bubble to which it does not belong.
+package bubble
 
 import "time"
 
