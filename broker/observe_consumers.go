@@ -12,7 +12,7 @@ import (
 	"github.com/brokersim/brokersim/wire"
 )
 
-// observeConsumers notifies Config.Consumers of a request if it is a consumer's fetch, commit, SyncGroup or
+// observeConsumers notifies Config.Consumers of a request if it is a consumer's fetch, commit, ListOffsets, SyncGroup or
 // ConsumerGroupHeartbeat. It returns the function that must see the response, or nil.
 func (b *Broker) observeConsumers(r *wire.Request) (responded func(kmsg.Response)) {
 	o := b.cfg.Consumers
@@ -24,6 +24,8 @@ func (b *Broker) observeConsumers(r *wire.Request) (responded func(kmsg.Response
 		if req.ReplicaID < 0 && (req.Version < 15 || req.ReplicaState.ID < 0) {
 			observeFetch(o, senderOf(r, "", ""), b.Image(), req)
 		}
+	case *kmsg.ListOffsetsRequest:
+		return observeListOffsets(o, senderOf(r, "", ""), req)
 	case *kmsg.SyncGroupRequest:
 		return b.observeSync(senderOf(r, req.Group, req.MemberID), req.Generation)
 	case *kmsg.ConsumerGroupHeartbeatRequest:
@@ -82,6 +84,28 @@ func observeFetch(o consumption.Observer, by consumption.Sender, im *metadata.Im
 		topic := topicName(im, t.Topic, t.TopicID)
 		for _, p := range t.Partitions {
 			o.Fetching(by, consumption.Position{Topic: topic, Partition: p.Partition, Offset: p.FetchOffset})
+		}
+	}
+}
+
+func observeListOffsets(o consumption.Observer, by consumption.Sender, req *kmsg.ListOffsetsRequest) func(kmsg.Response) {
+	latest := map[metadata.TopicPartition]bool{}
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			latest[metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Timestamp == latestTimestamp
+		}
+	}
+	return func(r kmsg.Response) {
+		resp, ok := r.(*kmsg.ListOffsetsResponse)
+		if !ok {
+			return
+		}
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode == 0 && latest[metadata.TopicPartition{Topic: t.Topic, Partition: p.Partition}] {
+					o.ListedLatest(by, consumption.Position{Topic: t.Topic, Partition: p.Partition, Offset: p.Offset})
+				}
+			}
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package brokertest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -72,6 +74,9 @@ func (p *player) serveParent() bool {
 	if request.Test != p.t.Name() || request.Call != p.call {
 		return true
 	}
+	if err := os.WriteFile(outcomeFile(file), nil, 0o600); err != nil { // an empty file says that the run has begun
+		p.t.Fatal(err)
+	}
 	defer runtime.KeepAlive(make([]byte, heapBallast))
 	_ = os.Setenv("NO_PROXY", "*") // the simulation has no proxy, and net/http reads the variable only once
 	if err := writeJSON(outcomeFile(file), p.playHere(request.Schedule, request.Timeout, request.ArtifactDir, true)); err != nil {
@@ -103,7 +108,10 @@ func (p *player) playInChild(s explore.Schedule, timeout time.Duration, artifact
 		o.Faults[i].Injected = true // as far as the parent knows
 	}
 	headline, _, _ := strings.Cut(report, "\n")
-	switch {
+	switch ended, inRun := errors.AsType[endedInRun](err); {
+	case report == "" && inRun:
+		text := ended.explain()
+		o.Failures = []explore.Failure{{Text: text + " It has printed:\n" + lastLines(string(printed.text), maxCrashLines), Check: text}}
 	case report == "":
 		o.Fatal, o.Failures = true, []explore.Failure{{Text: fmt.Sprintf(
 			"the process of the run has ended without a result (%v). It runs TestMain and this test again, and must get to the same call of "+
@@ -141,17 +149,34 @@ func (p *player) runChild(request runRequest, printed *headBuffer) (o explore.Ou
 		return o, err
 	}
 	child.Stdout, child.Stderr, child.WaitDelay = printed, printed, time.Second
-	if err := child.Run(); !fileExists(outcomeFile(file)) {
-		if err == nil {
-			err = fmt.Errorf("%v", child.ProcessState)
-		}
-		return o, err
+	err = child.Run()
+	switch saved, statErr := os.Stat(outcomeFile(file)); {
+	case statErr == nil && saved.Size() > 0:
+		return o, readJSON(outcomeFile(file), &o)
+	case ctx.Err() != nil:
+		return o, errors.New("the test's deadline is near")
+	case statErr == nil:
+		return o, endedInRun{child.ProcessState}
 	}
-	return o, readJSON(outcomeFile(file), &o)
+	return o, cmp.Or(err, fmt.Errorf("%v", child.ProcessState))
+}
+
+// endedInRun is the error of a child that has ended while it executed its run.
+type endedInRun struct{ state *os.ProcessState }
+
+func (e endedInRun) Error() string { return e.state.String() }
+
+func (e endedInRun) explain() string {
+	if e.state.Exited() {
+		return fmt.Sprintf("the process of the run has ended with %v. log.Fatal or os.Exit outside a program of Exec ends the whole run; "+
+			"in the story, use r.Fatal.", e)
+	}
+	return fmt.Sprintf("the process of the run has ended with %v. If a program passes its own process id to syscall.Kill, the signal "+
+		"ends the whole run; use os.Process.Signal, which reaches only the program.", e)
 }
 
 // crashStart matches the first line of what Go prints when it ends a process, or when it finds a data race.
-var crashStart = regexp.MustCompile(`(?m)^(fatal error: |panic: |WARNING: DATA RACE)`)
+var crashStart = regexp.MustCompile(`(?m)^(fatal error: |panic: |SIG[A-Z]+: |WARNING: DATA RACE)`)
 
 // maxCrashLines is how many lines of a child's output a failure shows.
 const maxCrashLines = 40

@@ -73,6 +73,7 @@ func (p *player) fail(o explore.Outcome, heading string, paragraphs ...string) {
 	if n := len(o.Timeline); n > maxTimeline {
 		o.Timeline = slices.Concat(o.Timeline[:maxTimeline/2], []string{"     ..."}, o.Timeline[n-maxTimeline/2:])
 	}
+	lines = append(lines, o.Panic) // the timeline and the output may not reach back to it
 	for _, line := range slices.Concat(lines, o.Hints, o.Timeline, describePrograms(o.Programs, true), paragraphs) {
 		if line != "" {
 			fmt.Fprintln(p.t.Output(), line)
@@ -93,10 +94,7 @@ func describePrograms(programs []explore.ProgramReport, brief bool) (lines []str
 	for _, p := range programs {
 		output, waits := p.Output, p.Waits
 		if brief {
-			output, waits = output[max(0, len(output)-maxShownOutput):], waits[:min(len(waits), maxShownWaits)]
-			if idle := slices.IndexFunc(waits, func(w explore.Wait) bool { return w.Rank == 0 }); idle > 0 {
-				waits = waits[:idle]
-			}
+			output, waits = output[max(0, len(output)-maxShownOutput):], waits[:min(p.Likely, maxShownWaits)]
 		}
 		if len(output) > 0 {
 			lines = append(lines, fmt.Sprintf("%s has printed%s:", p.Name, omitted(len(p.Output)-len(output), "earlier line")))

@@ -3,6 +3,7 @@ package brokertest
 import (
 	"context"
 	"log"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"regexp"
@@ -102,6 +103,10 @@ var searches = map[string]struct {
 		var mu sync.Mutex
 		Explore(t, func(r *Run) { transfers(r, func() { mu.Lock(); mu.Lock() }) })
 	}, want: `(?s)virtual time stands still: goroutine \d+ waits for a mutex.*explore_test.go.*` + crashBetweenSteps},
+	"a server before Start": {test: func(t *testing.T) {
+		watchdogInterval = 100 * time.Millisecond
+		Explore(t, func(r *Run) { httptest.NewServer(nil); r.Start(small()...); time.Sleep(time.Second) })
+	}, want: `(?s)waits for a real socket.*start the server after Start`},
 	"a loop that never waits": {test: func(t *testing.T) {
 		watchdogInterval = 100 * time.Millisecond
 		var stop atomic.Bool

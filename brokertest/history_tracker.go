@@ -74,6 +74,8 @@ type consumer struct {
 type trackedPartition struct {
 	owner      *consumer // the newest; nil: none
 	reader     *consumer // the newest owner that has fetched
+	lister     *consumer // the newest owner that has asked for the latest offset
+	latest     int64     // the first response to that owner
 	moves      []trackedMove
 	fetched    int64 // the offset of the owner's newest fetch
 	outOfRange bool  // the owner's newest fetch was below the log start
@@ -211,7 +213,7 @@ func (t *consumerTracker) trackFetch(by consumption.Sender, tp brokersim.TopicPa
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, p := range t.owned[tp] {
-		if s := p.owner.sender; s.Host != by.Host || s.ClientID != by.ClientID {
+		if !p.owner.hasSent(by) {
 			continue
 		}
 		if offset == t.logs[tp].start && offset < p.floor && p.fetched >= p.floor {
@@ -227,6 +229,11 @@ func (t *consumerTracker) trackFetch(by consumption.Sender, tp brokersim.TopicPa
 		p.fetched, p.outOfRange = offset, below
 	}
 	return name, committed
+}
+
+// hasSent reports whether a request that names no group may come from the consumer.
+func (c *consumer) hasSent(by consumption.Sender) bool {
+	return c.sender.Host == by.Host && c.sender.ClientID == by.ClientID
 }
 
 // Committing implements consumption.Observer.

@@ -27,6 +27,7 @@ type player struct {
 	began, deadline time.Time
 	crashNote       *crashnote.Monitor // may be nil
 	needsChild      atomic.Bool        // the story has called Exec
+	realListeners   atomic.Bool        // the story has listened, and has ended without calling Exec
 
 	mu      sync.Mutex
 	running []*explore.Schedule
@@ -70,12 +71,27 @@ func (p *player) expired(shrinking bool) bool {
 func (p *player) play(s explore.Schedule, timeout time.Duration, artifactDir string) explore.Outcome {
 	defer p.track(&s)()
 	if !p.needsChild.Load() {
-		if o := p.playHere(s, timeout, artifactDir, false); !o.NeedsProcess {
+		if o := p.playWithoutExec(s, timeout, artifactDir); !o.NeedsProcess {
 			return o
 		}
 		p.needsChild.Store(true)
 	}
 	return p.playInChild(s, timeout, artifactDir)
+}
+
+// playWithoutExec executes one run in this process, until the story calls Exec. A story that never does so gets real listeners. That
+// is known only when it has ended, so its first run with a simulated listener takes place again.
+func (p *player) playWithoutExec(s explore.Schedule, timeout time.Duration, artifactDir string) explore.Outcome {
+	first := p.playHere(s, timeout, artifactDir, false)
+	if !first.SimulatedListener || first.NeedsProcess || first.Fatal {
+		return first
+	}
+	p.realListeners.Store(true)
+	second := p.playHere(s, timeout, artifactDir, false)
+	if second.Fatal && first.Failed() { // The story may have failed before its Exec, and then hangs in a real Accept.
+		second.Failures = slices.Concat(first.Failures, second.Failures)
+	}
+	return second
 }
 
 // playHere executes one run in this process. alone is true if the process executes no other.
@@ -84,7 +100,11 @@ func (p *player) playHere(s explore.Schedule, timeout time.Duration, artifactDir
 	if !p.deadline.IsZero() {
 		w.deadline = p.deadline.Add(-p.reserve() / 4)
 	}
-	config := explore.Config{Kinds: explore.Kinds, Timeout: timeout, ArtifactDir: artifactDir, Where: w.where, Processes: exact.HasProcesses(), Alone: alone}
+	story := &Run{watchdog: w}
+	config := explore.Config{
+		Kinds: explore.Kinds, Timeout: timeout, ArtifactDir: artifactDir, Where: w.where, CaughtUp: story.caughtUp,
+		Processes: exact.HasProcesses(), Alone: alone, RealListeners: p.realListeners.Load(),
+	}
 	if !hasSynctestsTag && !exact.Enabled() {
 		config.CheckRequest = requireSynctestsTag
 	}
@@ -109,10 +129,11 @@ func (p *player) playHere(s explore.Schedule, timeout time.Duration, artifactDir
 		synctest.Test(p.t, func(t *testing.T) {
 			steps = exact.Begin(t, s.Seed)
 			run = explore.NewRun(t, s, config)
+			story.TB = run
 			w.watch(run)
 			result = run.Execute(func() {
 				w.noteStory()
-				p.story(&Run{TB: run, watchdog: w})
+				p.story(story)
 				w.requireCluster(run)
 				if !run.Failed() {
 					run.Calm()
@@ -129,6 +150,9 @@ func (p *player) playHere(s explore.Schedule, timeout time.Duration, artifactDir
 	switch {
 	case hang != "":
 		result.Schedule = s
+		if strings.Contains(hang, "Listener).Accept") {
+			result.Hints = append(result.Hints, realListener)
+		}
 		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: hang})
 	case !p.failedBefore && p.t.Failed():
 		result.Fatal, result.Failures = true, append(result.Failures, explore.Failure{Text: testFailed})
@@ -159,6 +183,8 @@ func (p *player) track(s *explore.Schedule) (done func()) {
 		})
 	}
 }
+
+const realListener = "net.Listen is simulated only after Start, and only in a story that calls Exec; start the server after Start, or with Exec"
 
 const testFailed = "the test itself has failed during a run: through a data race, or because the story used the *testing.T instead of its Run"
 

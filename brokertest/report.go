@@ -74,7 +74,7 @@ func (r *report) capture(c *brokersim.Cluster) {
 	var b strings.Builder
 	c.DumpBrief(&b)
 	b.WriteString(r.journal.recentEvents())
-	if r.virtual && r.journal.neverDialed() {
+	if r.virtual && r.journal.neverDialed() && !r.hasBlockedProgram() {
 		fmt.Fprintln(&b, noDialHint)
 	}
 	for _, hint := range r.journal.allHints() {
@@ -97,6 +97,12 @@ func (r *report) capture(c *brokersim.Cluster) {
 	}
 	r.page = filepath.Join(r.tb.ArtifactDir(), "page.html")
 	r.text = fmt.Sprintf("%sto step through it, open %s in a browser", &b, r.page)
+}
+
+// hasBlockedProgram reports whether a program of the run is stuck by itself, which explains that it has not connected.
+func (r *report) hasBlockedProgram() bool {
+	run := runOf(r.tb)
+	return run != nil && slices.ContainsFunc(run.Outcome().Programs, func(p explore.ProgramReport) bool { return p.Blocked })
 }
 
 // print prints the captured text, if any. Callers defer it, so that the reason for the failure is printed first.

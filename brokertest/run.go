@@ -43,6 +43,20 @@ func (r *Run) Start(opts ...brokersim.Option) *C {
 	return c
 }
 
+// caughtUp reports whether the story's cluster has groups, and each of them has caught up.
+func (r *Run) caughtUp() bool {
+	if r.cluster == nil {
+		return false
+	}
+	s := r.cluster.Snapshot()
+	for _, g := range s.Groups {
+		if ok, _ := r.cluster.CaughtUp(g.ID)(s); !ok {
+			return false
+		}
+	}
+	return len(s.Groups) > 0
+}
+
 // Go runs main as a program with that name, as an orchestrator would run a process. It calls main again after a crash
 // or a restart, and one second after main has returned an error. The channel done is closed when main has returned nil
 // without being interrupted. Programs that are still running end with the story.

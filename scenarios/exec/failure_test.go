@@ -9,7 +9,6 @@ import (
 	"os"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -105,7 +104,7 @@ func TestMistakes_GetASentenceWithTheRemedy(t *testing.T) {
 		"a registry": {crash, func() {
 			expvar.NewInt("orders")
 			select {}
-		}, []string{`app cannot start a second time in one test binary (panic: "Reuse of exported var name: orders`, globals}},
+		}, []string{`app has ended twice in a row with panic: "Reuse of exported var name: orders`, globals}},
 		"a client": {crash, func() {
 			connectOnce.Do(func() { sharedClient, _ = kgo.NewClient(kgo.ConsumeTopics("orders")) })
 			sharedClient.PollFetches(context.Background())
@@ -206,33 +205,161 @@ func TestSearch_WarnsOfAPanicOfTheRuntime(t *testing.T) {
 	require.Contains(t, output, "the search has failed: false")
 }
 
-// The first process reads from an empty topic, and crashes before it commits. Three records arrive before the second one starts.
-func TestFailure_NamesRecordsThatWereSkippedAtTheLatestOffset(t *testing.T) {
-	for name, offset := range map[string]kgo.Offset{"latest": kgo.NewOffset().AtEnd(), "earliest": kgo.NewOffset().AtStart()} {
-		t.Run(name, func(t *testing.T) {
-			output := failure(t, "at 5s: crash billing for 5s", func(r *brokertest.Run) {
-				var starts atomic.Int32
-				r.Exec("billing", func() {
-					starts.Add(1)
-					client, _ := kgo.NewClient(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(offset))
-					for {
-						client.PollFetches(context.Background())
-					}
-				})
-				time.Sleep(6 * time.Second)
-				shop, _ := kgo.NewClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
-				franz.Write(r, shop, "orders", "a", "b", "c")
-				time.Sleep(time.Minute)
-				if starts.Load() > 1 {
-					r.Fatal("no bill")
+func sendOnClosedChannel() {
+	c := make(chan int)
+	close(c)
+	c <- 1
+}
+
+func TestPanic_IsBlamedOnAVariableOnlyIfThatIsPossible(t *testing.T) {
+	const shown = `panic: send on closed channel\n.*exec.sendOnClosedChannel  failure_test.go:\d+`
+	t.Run("from the first start on", func(t *testing.T) {
+		output := failure(t, "", func(r *brokertest.Run) { <-r.Exec("app", sendOnClosedChannel) })
+		require.Regexp(t, shown, output)
+		require.NotRegexp(t, `package-level|brokertest\.(Globals|Args)`, output)
+	})
+	t.Run("at the first two starts", func(t *testing.T) {
+		replay(t, "", func(r *brokertest.Run) {
+			<-r.Exec("app", func() {
+				if starts++; starts <= 2 {
+					sendOnClosedChannel()
 				}
 			})
-			require.Contains(t, output, "no bill")
-			if name == "latest" {
-				require.Contains(t, output, "billing has skipped offsets 0 to 2 of orders-0")
-			} else {
-				require.NotContains(t, output, "skipped")
+		})
+	})
+	t.Run("after a crash", func(t *testing.T) {
+		output := failure(t, "at 1s: crash app for 100ms", func(r *brokertest.Run) {
+			<-r.Exec("app", func() {
+				if starts++; starts > 1 {
+					sendOnClosedChannel()
+				}
+				time.Sleep(2 * time.Second)
+			})
+		})
+		require.Regexp(t, shown, output)
+		require.Contains(t, output, "The cause may be a package-level variable")
+	})
+}
+
+func TestFailure_ShowsThatAProgramHasEnded(t *testing.T) {
+	require.Contains(t, failure(t, "", func(r *brokertest.Run) {
+		<-r.Exec("app", func() { time.Sleep(time.Second) })
+		r.Fatal("no bill")
+	}), "1.000s  app ended with exit status 0\n")
+}
+
+func TestFailure_NamesLogFatalInTheStory(t *testing.T) {
+	output := failure(t, "", func(r *brokertest.Run) {
+		<-r.Exec("app", func() {})
+		log.Fatal("no bill")
+	})
+	require.Regexp(t, `log.Fatal or os.Exit outside a program.*use r.Fatal(?s:.*)no bill`, output)
+	require.NotContains(t, output, "TestMain")
+}
+
+func TestFailure_NamesATestThatDoesNotGetToItsSearchAgain(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	require.Contains(t, clustertest.FailureOf(t, func() {
+		if os.Getenv("BROKERSIM_RUN_REQUEST") == "" {
+			replay(t, "", func(r *brokertest.Run) { r.Exec("app", func() {}) })
+		}
+	}), "must get to the same call of Explore or Replay")
+}
+
+func TestFailure_ShowsWaitsOnlyIfTheGroupLags(t *testing.T) {
+	for name, commits := range map[string]bool{"loss": true, "stall": false} {
+		t.Run(name, func(t *testing.T) {
+			output := failure(t, "", func(r *brokertest.Run) {
+				r.Exec("billing", func() {
+					client, _ := kgo.NewClient(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+					for client.PollFetches(context.Background()); commits; client.PollFetches(context.Background()) {
+						_ = client.CommitUncommittedOffsets(context.Background())
+					}
+					<-make(chan int)
+				})
+				shop, _ := kgo.NewClient()
+				franz.Write(r, shop, "orders", "pizza")
+				time.Sleep(time.Minute)
+				r.Fatal("no bill")
+			})
+			require.Contains(t, output, "programs.txt")
+			require.Equal(t, !commits, strings.Contains(output, "billing waits here"))
+		})
+	}
+}
+
+func TestStuckProgram_GetsNoHintAboutConnecting(t *testing.T) {
+	t.Run("Go", func(t *testing.T) {
+		output := clustertest.FailureOf(t, func() {
+			brokertest.Replay(t, func(r *brokertest.Run) {
+				start(r)
+				r.Go("shop", func(_ context.Context, p *brokertest.Program) error {
+					_ = franz.Reach(p)
+					<-make(chan int)
+					return nil
+				})
+				time.Sleep(time.Minute)
+				r.Fatal("no receipt")
+			}, "")
+		})
+		require.Contains(t, output, "shop waits here")
+		require.NotRegexp(t, "did not connect|no client has dialled", output)
+	})
+	t.Run("Exec", func(t *testing.T) {
+		output := failure(t, "at 1s: crash shop for 100ms", func(r *brokertest.Run) {
+			r.Exec("shop", func() {
+				if starts++; starts > 1 {
+					flushReceipts()
+				}
+				_, _ = net.Dial("tcp", "localhost:9092")
+				select {}
+			})
+			if time.Sleep(time.Minute); starts > 1 {
+				r.Fatal("no receipt")
 			}
+		})
+		require.Contains(t, output, "shop waits here")
+		require.NotRegexp(t, "has not connected|package-level", output)
+	})
+}
+
+// A printer has a goroutine that takes its jobs.
+type printer struct{ jobs chan int }
+
+func newPrinter() *printer {
+	p := &printer{make(chan int)}
+	go p.work()
+	return p
+}
+
+func (p *printer) work() {
+	for range p.jobs {
+	}
+}
+
+func (p *printer) print() { p.jobs <- 1 }
+
+// jam waits inside a method, although the printer's goroutine runs.
+func (p *printer) jam() { <-make(chan int) }
+
+var sharedPrinter = sync.OnceValue(newPrinter)
+
+func TestStuckProgram_NamesAValueWhoseGoroutinesHaveStopped(t *testing.T) {
+	for name, use := range map[string]func(){"shared": func() { sharedPrinter().print() }, "own": func() { newPrinter().jam() }} {
+		t.Run(name, func(t *testing.T) {
+			output := failure(t, "at 1s: crash shop for 100ms", func(r *brokertest.Run) {
+				r.Exec("shop", func() {
+					starts++
+					use()
+					select {}
+				})
+				if time.Sleep(time.Minute); starts > 1 {
+					r.Fatal("no receipt")
+				}
+			})
+			require.Contains(t, output, "shop waits here")
+			require.Equal(t, name == "shared", strings.Contains(output, "shop waits in a method of exec.printer"))
+			require.Equal(t, name == "shared", strings.Contains(output, "brokertest.Globals"))
 		})
 	}
 }

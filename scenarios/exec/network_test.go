@@ -18,10 +18,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 func init() {
@@ -161,6 +165,25 @@ func TestFaults_HitTheCallsBetweenPrograms(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestProgram_LogsInWithSASL(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	login := func(password string) kgo.Opt {
+		return kgo.SASL(scram.Auth{User: "ann", Pass: password}.AsSha256Mechanism())
+	}
+	brokertest.Replay(t, func(r *brokertest.Run) {
+		start(r, brokersim.SASL(), brokersim.User("ann", "secret"))
+		<-r.Exec("app", func() {
+			client, err := kgo.NewClient(login("wrong"))
+			require.NoError(r, err)
+			require.ErrorIs(r, client.Ping(r.Context()), kerr.SaslAuthenticationFailed)
+			client, err = kgo.NewClient(login("secret"), kgo.ConsumeTopics("orders"))
+			require.NoError(r, err)
+			franz.Write(r, client, "orders", "pizza")
+			require.Equal(r, []string{"pizza"}, franz.Values(franz.Read(r, client, 1)))
+		})
+	}, "when app gets SASLAuthenticate #4: crash app for 100ms\nwhen app gets Produce #1: reset app")
 }
 
 func TestStory_FeedsTheClusterThatProgramsSee(t *testing.T) {

@@ -10,6 +10,9 @@ type Observer interface {
 	Heartbeat(by Sender, epoch int32, owned []Assigned) (succeeded func(member string, epoch int32, assigned []Assigned))
 	// Fetching is called for each partition that a consumer's Fetch request names. The sender has no group or member.
 	Fetching(by Sender, at Position)
+	// ListedLatest is called before a client gets the latest offset of a partition in a ListOffsets response. The sender has
+	// no group or member.
+	ListedLatest(by Sender, at Position)
 	// Committing is called before a commit is handled. The broker calls done before it responds, with the offsets
 	// that it acknowledges and those that may have been committed despite an error.
 	Committing(by Sender, in Transaction) (done func(acked, uncertain []Position))

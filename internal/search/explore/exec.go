@@ -41,7 +41,11 @@ func (r *Run) Exec(name string, c Command) (done <-chan struct{}) {
 	case !r.config.Alone:
 		r.mu.Lock()
 		r.outcome.NeedsProcess = true
+		listeners := r.realListeners
 		r.mu.Unlock()
+		for _, l := range listeners { // a goroutine that waits in Accept would keep the skipped run from ending
+			_ = l.Close()
+		}
 		r.SkipNow()
 	}
 	p := newProgram(r, name, func(_ context.Context, process *Process) error { return process.system.run() })

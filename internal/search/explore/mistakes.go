@@ -7,7 +7,6 @@ import (
 	"net"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/brokersim/brokersim/internal/search/exact"
@@ -65,7 +64,8 @@ func (p *program) noteUnreachable(name, port string) {
 	}
 }
 
-const globalsRemedy = "Restarts and other programs share package-level variables with it: " +
+// maybeGlobal follows a symptom that a package-level variable can cause.
+const maybeGlobal = "The cause may be a package-level variable, which restarts and other programs share. If so, " +
 	"create the value in main, or name the variable in brokertest.Globals and set it before main is called"
 
 // checkUser fails the run if another isolated process than its own writes to the connection.
@@ -81,7 +81,7 @@ func (c *conn) checkUser() {
 func (p *Process) failGlobal(what string) {
 	const check = "a package-level variable"
 	if !slices.ContainsFunc(p.program.run.Outcome().Failures, func(f Failure) bool { return f.Check == check }) {
-		p.program.run.record(Failure{Text: what + ". " + globalsRemedy, Check: check})
+		p.program.run.record(Failure{Text: what + ". " + maybeGlobal, Check: check})
 	}
 	p.program.run.abort()
 }
@@ -98,17 +98,22 @@ func (p *Process) checkEnd(err error) {
 	program := p.program
 	crash, panicked := errors.AsType[panicError](err)
 	repeated := (panicked || !p.dialed.Load()) && secondUse.MatchString(err.Error())
+	if repeated && program.run.commands.Load() == 1 { // No other process can have changed a variable.
+		program.endedAlone = true
+	}
 	program.failedStarts, program.secondUses = count(program.failedStarts, !p.dialed.Load()), count(program.secondUses, repeated)
 	switch {
-	case program.secondUses >= 2 && !p.firstOfRun:
-		p.failGlobal(fmt.Sprintf("%s cannot start a second time in one test binary (%v)", program.name, err))
+	case program.secondUses >= 2 && !program.endedAlone:
+		p.failGlobal(fmt.Sprintf("%s has ended twice in a row with %v", program.name, err))
 	case program.failedStarts < maxFailedStarts:
 	case program.everDialed():
 		p.failGlobal(fmt.Sprintf("%s has started before, but now it always ends before it connects (%v)", program.name, err))
 	default:
-		program.run.record(Failure{Check: program.name + " does not start", Text: fmt.Sprintf(
-			"%s has ended %d times before it tried to connect (%v); give it what it lacks with brokertest.Args or brokertest.Env",
-			program.name, maxFailedStarts, err)})
+		text := fmt.Sprintf("%s has ended %d times before it tried to connect (%v)", program.name, maxFailedStarts, err)
+		if !crash.bug {
+			text += "; give it what it lacks with brokertest.Args or brokertest.Env"
+		}
+		program.run.record(Failure{Check: program.name + " does not start", Text: text})
 		program.run.abort()
 	}
 	if crash.bug {
@@ -137,19 +142,22 @@ func (p *program) everDialed() bool {
 func (p *program) noteHints() {
 	r := p.run
 	p.mu.Lock()
-	current, unreachable, dialedBefore, waits := p.current, p.unreachable, p.dialedBefore, p.waits
+	current, unreachable, dialedBefore, stall := p.current, p.unreachable, p.dialedBefore, p.stall
 	p.mu.Unlock()
 	if p.wantsBrokers.Load() && !p.everDialed() {
-		r.Hintf("%s", missingDialer(p.name))
+		if !stall.blocked {
+			r.Hintf("%s", missingDialer(p.name))
+		}
 		r.mu.Lock()
 		r.outcome.Survey.Unconnected = append(r.outcome.Survey.Unconnected, p.name)
 		r.mu.Unlock()
 	}
-	if p.command != nil && p.running() != nil && dialedBefore && !current.dialed.Load() && time.Since(current.began) > 10*time.Second {
-		r.Hintf("%s has not connected since it started again, so it may use a client whose goroutines have ended. %s", p.name, globalsRemedy)
-	}
-	if p.command != nil && slices.ContainsFunc(waits, func(w Wait) bool { return strings.Contains(w.Text, "kafka-go.(*connPool).sendRequest") }) {
-		r.Hintf("%s waits for a Transport of kafka-go. If that is kafka.DefaultTransport, a crash has stopped its goroutines. %s", p.name, globalsRemedy)
+	switch {
+	case p.command == nil || p.running() == nil:
+	case stall.stopped != "":
+		r.Hintf("%s waits in a method of %s, whose goroutines have stopped with an earlier process. %s", p.name, stall.stopped, maybeGlobal)
+	case !stall.blocked && dialedBefore && !current.dialed.Load() && time.Since(current.began) > 10*time.Second:
+		r.Hintf("%s has not connected since it started again, so it may use a client whose goroutines have ended. %s", p.name, maybeGlobal)
 	}
 	for _, e := range unreachable {
 		h, _, known := r.hosts.find(e.name)

@@ -169,6 +169,13 @@ func (p *Process) dialProgram(ctx context.Context, server *program, port string)
 // Listen implements net.Listen. Only the port of the address counts.
 func (n processNetwork) Listen(protocol, address string) (net.Listener, error) {
 	defer exact.Leave()()
+	r := n.process.program.run
+	if !r.config.Alone && (r.config.RealListeners || !strings.HasPrefix(protocol, "tcp")) {
+		return r.listenReally(protocol, address)
+	}
+	r.mu.Lock()
+	r.outcome.SimulatedListener = true
+	r.mu.Unlock()
 	l, err := n.listen(protocol, address)
 	if inner, ok := errors.AsType[*net.OpError](err); ok {
 		err = inner.Err
@@ -202,6 +209,18 @@ func (n processNetwork) listen(protocol, address string) (net.Listener, error) {
 	p.listeners = append(p.listeners, inner)
 	p.dialed.Store(true)
 	return l, nil
+}
+
+// listenReally opens a socket of the operating system.
+func (r *Run) listenReally(protocol, address string) (net.Listener, error) {
+	defer exact.Leave()()
+	l, err := net.Listen(protocol, address)
+	if err == nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.realListeners = append(r.realListeners, l)
+	}
+	return l, err
 }
 
 // RejectSocket returns the error of the functions of package net that need a real socket.
@@ -255,6 +274,9 @@ func (s storyNetwork) Dial(ctx context.Context, protocol, address string) (net.C
 
 func (s storyNetwork) Listen(protocol, address string) (net.Listener, error) {
 	n, ok := s.network()
+	if !ok && !s.run.config.Alone {
+		return s.run.listenReally(protocol, address)
+	}
 	if !ok {
 		const text = "the story listens before there is a simulated network; call Start first"
 		s.run.failUsage(text)

@@ -26,6 +26,8 @@ type Outcome struct {
 	Crashed bool
 	// NeedsProcess is true if the story has called Exec in a run that is not alone in its test binary. It was skipped then.
 	NeedsProcess bool
+	// SimulatedListener is true if a call of net.Listen has stayed in the simulation; see Config.RealListeners.
+	SimulatedListener bool
 
 	Hints    []string        // what may have caused a failure, with the remedy
 	Programs []ProgramReport // only if the run has failed
@@ -42,6 +44,10 @@ type ProgramReport struct {
 	Name   string
 	Output []string // the newest lines that a Command has printed, with their times
 	Waits  []Wait   // where its goroutines waited at the first failure, if that looked like a stall
+	// Likely is how many of the first Waits may explain the failure.
+	Likely int
+	// Blocked is true if the Waits show that the program is stuck by itself, and not for lack of a connection.
+	Blocked bool
 }
 
 // A FaultResult says what became of one fault of a schedule.

@@ -34,7 +34,6 @@ type Process struct {
 	goroutines exact.Process // nil without the overlay
 	system     *system       // nil unless the program is a Command
 	output     output
-	firstOfRun bool // no other process of a Command has started before it
 
 	rejected atomic.Int32 // calls of Do after the end
 	dialed   atomic.Bool  // it has tried to connect or to listen

@@ -30,12 +30,13 @@ type program struct {
 
 	wantsBrokers             atomic.Bool // it has asked for their addresses
 	failedStarts, secondUses int         // see Process.checkEnd
+	endedAlone               bool        // its first process has ended like a second use before any other process had started
 
 	mu           sync.Mutex
 	current      *Process // nil before the first start
 	dialedBefore bool     // an earlier process has tried to connect
 	unreachable  []endpoint
-	waits        []Wait // at the first failure, if it looked like a stall
+	stall        stall // at the first failure, if it looked like one
 }
 
 func newProgram(r *Run, name string, main func(context.Context, *Process) error) *program {
@@ -98,6 +99,9 @@ func (p *program) supervise() {
 		switch {
 		case interrupted:
 		case process.err == nil:
+			if p.command != nil {
+				p.run.Notef("%s ended with exit status 0", p.name)
+			}
 			return
 		default:
 			p.noteError(process)
@@ -131,7 +135,7 @@ func (p *program) start() *Process {
 	case p.command != nil:
 		process.system = newSystem(process)
 		process.goroutines = exact.NewProcess(process.system, true)
-		process.firstOfRun = !p.run.hasCommand.Swap(true)
+		p.run.commands.Add(1)
 		if p.current != nil && p.current.output.lastLine() != "" {
 			p.output.add(p.run.stamp("(starts again)"))
 		}
@@ -209,5 +213,5 @@ func (r *Run) allPrograms() (programs []*program) {
 func (p *program) report() ProgramReport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return ProgramReport{Name: p.name, Output: p.output.lines(), Waits: p.waits}
+	return ProgramReport{Name: p.name, Output: p.output.lines(), Waits: p.stall.waits, Likely: p.stall.likely, Blocked: p.stall.blocked}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -35,11 +36,16 @@ type Config struct {
 	CheckRequest func(r *Run, apiKey int16)
 	// Where, if not nil, returns the place where the story waits. It is called when the timeout has passed.
 	Where func() string
+	// CaughtUp, if not nil, reports whether the cluster has groups, and all have consumed their topics.
+	CaughtUp func() bool
 
 	// Processes is true if the run's bubble has a seed, and the overlay can simulate processes.
 	Processes bool
 	// Alone is true if the test binary executes no other run, before or after this one. Only then may the story call Exec.
 	Alone bool
+	// RealListeners is true if the story is known not to call Exec. Its net.Listen then opens a real socket, as it does without
+	// the overlay. Until that is known, a TCP listener after Start is simulated, because a real one would stop virtual time.
+	RealListeners bool
 
 	// MinCopies is the smallest number of replicas that hold an acknowledged record, or 0 if that is unknown; see
 	// [Injection.LoseRecords].
@@ -59,9 +65,9 @@ type Run struct {
 	schedule Schedule
 	progress atomic.Int64
 
-	hosts      hostTable
-	freePorts  atomic.Int32 // how many ports were chosen for listeners
-	hasCommand atomic.Bool  // a process of a Command has started
+	hosts     hostTable
+	freePorts atomic.Int32 // how many ports were chosen for listeners
+	commands  atomic.Int32 // how many processes of a Command have started
 
 	ctx, life        context.Context // ctx ends before the cleanups, as a test's context does, and life after them
 	cancelCtx, end   context.CancelFunc
@@ -90,6 +96,8 @@ type Run struct {
 	ending     bool // the story has ended
 	ended      bool // the cleanups have ended too, so the outcome is final
 	outcome    Outcome
+
+	realListeners []net.Listener
 }
 
 // NewRun returns a run. For virtual time, call it and Execute in the same bubble. tb may be nil if the story calls

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"reflect"
+	"regexp"
 	"runtime"
 	"runtime/pprof"
 	"slices"
@@ -47,18 +49,79 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
+// A stall says where the goroutines of a program wait, and what follows from that.
+type stall struct {
+	waits   []Wait
+	likely  int    // see ProgramReport
+	blocked bool   // likewise
+	stopped string // see stoppedType
+}
+
 // noteWaits records where the goroutines of each running program wait.
 func (r *Run) noteWaits() {
 	var profile strings.Builder
 	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Builder does not fail
-	for _, p := range r.allPrograms() {
+	ended, running := stacksIn(profile.String()), map[*program][]stack{}
+	programs := r.allPrograms()
+	for _, p := range programs {
 		if process := p.running(); process != nil {
-			waits := waitsIn(profile.String(), process.number)
-			p.mu.Lock()
-			p.waits = waits
-			p.mu.Unlock()
+			running[p] = ended[process.number]
+			delete(ended, process.number)
 		}
 	}
+	caughtUp := r.config.CaughtUp != nil && r.config.CaughtUp()
+	for _, p := range programs {
+		s := stallOf(running[p], caughtUp)
+		if p.command != nil {
+			s.stopped = stoppedType(running[p], slices.Concat(slices.Collect(maps.Values(ended))...))
+		}
+		p.mu.Lock()
+		p.stall = s
+		p.mu.Unlock()
+	}
+}
+
+// stallOf describes the stacks of one process. If the groups have caught up, the process is probably just idle.
+func stallOf(stacks []stack, caughtUp bool) (s stall) {
+	for _, one := range stacks {
+		s.waits = append(s.waits, one.describe())
+	}
+	slices.SortFunc(s.waits, func(a, b Wait) int { return cmp.Or(b.Rank-a.Rank, cmp.Compare(a.Text, b.Text)) })
+	if len(s.waits) == 0 {
+		return s
+	}
+	least := min(1, s.waits[0].Rank)
+	if caughtUp {
+		least = unusualRank
+	}
+	for s.likely < len(s.waits) && s.waits[s.likely].Rank >= least {
+		s.likely++
+	}
+	mayConnect := func(one stack) bool { return !one.calls[0].isUsers() || one.state == sleeping }
+	s.blocked = s.waits[0].Rank >= unusualRank || !slices.ContainsFunc(stacks, mayConnect)
+	return s
+}
+
+// stoppedType returns a type in whose method a process waits, although only processes that have ended have started goroutines in its
+// methods. The process then probably uses their value, such as the connection pool of kafka-go's DefaultTransport. It returns ""
+// if there is no such type.
+func stoppedType(own, ended []stack) (found string) {
+	served := map[string]bool{}
+	for _, s := range ended {
+		served[s.servedType()] = true
+	}
+	delete(served, "")
+	for _, s := range own {
+		delete(served, s.servedType())
+	}
+	for _, s := range own {
+		for _, c := range s.calls {
+			if name := c.receiver(); served[name] {
+				found = max(found, name) // the order of the stacks depends on their addresses
+			}
+		}
+	}
+	return found
 }
 
 // A Wait is a place where goroutines of a program wait.
@@ -73,24 +136,56 @@ type call struct{ function, place string }
 
 func (c call) String() string { return path.Base(c.function) + "  " + path.Base(c.place) }
 
-// waitsIn returns the waits of a process in a goroutine profile, the likeliest cause first.
-func waitsIn(profile string, process int64) (waits []Wait) {
-	label := fmt.Sprintf("%q:%q", processLabel, fmt.Sprint(process))
+// receiver returns the type of a method with a pointer receiver, as in "kafka-go.connPool", or "" for another function.
+func (c call) receiver() string {
+	pkg, rest, isMethod := strings.Cut(path.Base(c.function), ".(*")
+	if !isMethod {
+		return ""
+	}
+	name, _, _ := strings.Cut(rest, ")")
+	return pkg + "." + name
+}
+
+// A stack is a place where some goroutines wait.
+type stack struct {
+	count   string
+	state   string
+	unusual bool
+	calls   []call // without the machinery, the innermost first; at least one
+}
+
+// servedType returns the type whose method the goroutines were started to run, or "" if there is none.
+func (s stack) servedType() string {
+	for _, c := range slices.Backward(s.calls) {
+		if c.receiver() != "" || c.isUsers() {
+			return c.receiver()
+		}
+	}
+	return ""
+}
+
+var labelPattern = regexp.MustCompile(`"` + regexp.QuoteMeta(processLabel) + `":"(\d+)"`)
+
+// stacksIn returns the stacks in a goroutine profile, by the number of their process.
+func stacksIn(profile string) map[int64][]stack {
+	stacks := map[int64][]stack{}
 	for entry := range strings.SplitSeq(profile, "\n\n") {
 		if strings.HasPrefix(entry, "goroutine profile:") {
 			_, entry, _ = strings.Cut(entry, "\n")
 		}
 		header, rest, _ := strings.Cut(entry, "\n") // as in "2 @ 0x47c1ce 0x41b2f5"
-		if labels, _, _ := strings.Cut(rest, "\n"); !strings.Contains(labels, label) {
+		labels, _, _ := strings.Cut(rest, "\n")
+		label := labelPattern.FindStringSubmatch(labels)
+		if label == nil {
 			continue
 		}
 		count, addresses, _ := strings.Cut(header, " @ ")
-		if w, ok := describeWait(count, callsAt(addresses)); ok {
-			waits = append(waits, w)
+		if s, ok := newStack(count, callsAt(addresses)); ok {
+			process, _ := strconv.ParseInt(label[1], 10, 64)
+			stacks[process] = append(stacks[process], s)
 		}
 	}
-	slices.SortFunc(waits, func(a, b Wait) int { return cmp.Or(b.Rank-a.Rank, cmp.Compare(a.Text, b.Text)) })
-	return waits
+	return stacks
 }
 
 func callsAt(addresses string) (calls []call) {
@@ -107,6 +202,8 @@ func callsAt(addresses string) (calls []call) {
 	return calls
 }
 
+const sleeping = "sleeping"
+
 // waitStates names a goroutine's state after the function that it is in. The first ones rarely last long in a healthy program.
 var waitStates = []struct {
 	function, state string
@@ -122,39 +219,47 @@ var waitStates = []struct {
 	{"sync.(*Cond).Wait", "waiting for a Cond", false},
 	{"runtime.chanrecv", "receiving from a channel", false},
 	{"runtime.selectgo", "in a select", false},
-	{"time.Sleep", "sleeping", false},
+	{"time.Sleep", sleeping, false},
 }
 
-// describeWait returns false for a goroutine of the simulation, which a call of the program has started.
-func describeWait(count string, calls []call) (w Wait, ok bool) {
-	state := "waiting"
-	for _, s := range waitStates {
-		if slices.ContainsFunc(calls, func(c call) bool { return strings.HasPrefix(c.function, s.function) }) {
-			if state = s.state; s.unusual {
-				w.Rank = 2
-			}
+// newStack returns false for a goroutine of the simulation, which a call of the program has started.
+func newStack(count string, calls []call) (s stack, ok bool) {
+	s = stack{count: count, state: "waiting"}
+	for _, known := range waitStates {
+		if slices.ContainsFunc(calls, func(c call) bool { return strings.HasPrefix(c.function, known.function) }) {
+			s.state, s.unusual = known.state, known.unusual
 			break
 		}
 	}
-	calls = slices.DeleteFunc(calls, call.isMachinery)
-	if slices.ContainsFunc(calls, call.isUsers) {
+	s.calls = slices.DeleteFunc(calls, call.isMachinery)
+	return s, len(s.calls) > 0
+}
+
+// unusualRank is the lowest rank of a Wait in an unusual state.
+const unusualRank = 2
+
+func (s stack) describe() (w Wait) {
+	if s.unusual {
+		w.Rank = unusualRank
+	}
+	if slices.ContainsFunc(s.calls, call.isUsers) {
 		w.Rank++
 	}
-	lines := []string{count + " goroutines " + state}
-	if count == "1" {
-		lines[0] = "1 goroutine " + state
+	lines := []string{s.count + " goroutines " + s.state}
+	if s.count == "1" {
+		lines[0] = "1 goroutine " + s.state
 	}
 	const each = 3
-	for i, c := range calls {
+	for i, c := range s.calls {
 		switch {
-		case i < each || i >= len(calls)-each || c.isUsers():
+		case i < each || i >= len(s.calls)-each || c.isUsers():
 			lines = append(lines, "\t"+c.String())
 		case lines[len(lines)-1] != "\t...":
 			lines = append(lines, "\t...")
 		}
 	}
 	w.Text = strings.Join(lines, "\n")
-	return w, len(calls) > 0
+	return w
 }
 
 // isMachinery reports whether the call belongs to Go's runtime or to the simulation.
