@@ -1,16 +1,18 @@
 package services
 
 import (
+	"context"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 func TestBilling_Sarama(t *testing.T)    { search(t, billing(saramaBilling)) }
@@ -23,6 +25,30 @@ func TestBilling_KafkaGo(t *testing.T) {
 		kafka.DefaultTransport = &kafka.Transport{}
 		kafkaGoBilling()
 	}, brokertest.Globals(&kafka.DefaultTransport)))
+}
+
+func TestKafkaGo_DefaultTransportAfterACrash(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	replay := func(t *testing.T, start func(*brokertest.Run)) {
+		brokertest.Replay(t, func(r *brokertest.Run) {
+			c := r.Start(topic("orders"), topic("bills"))
+			franz.Write(r, franz.Client(r, c), "orders", "pizza", "pasta")
+			start(r)
+			c.Must(c.CaughtUp("billing"))
+		}, "when billing sends OffsetCommit #1: crash billing for 100ms")
+	}
+	t.Run("shared", func(t *testing.T) {
+		output := clustertest.FailureOf(t, func() { replay(t, func(r *brokertest.Run) { r.Exec("billing", kafkaGoBilling) }) })
+		require.Regexp(t, `billing waits in a method of kafka-go\.\w+, whose goroutines have stopped.*brokertest.Globals`, output)
+	})
+	t.Run("Globals", func(t *testing.T) {
+		replay(t, func(r *brokertest.Run) {
+			r.Exec("billing", func() {
+				kafka.DefaultTransport = &kafka.Transport{}
+				kafkaGoBilling()
+			}, brokertest.Globals(&kafka.DefaultTransport))
+		})
+	})
 }
 
 // billing returns the story of every billing program: two instances must write at least one bill for each order.
@@ -40,12 +66,25 @@ func billing(main func(), opts ...brokertest.ExecOption) func(*brokertest.Run) {
 		}
 		c.Must(c.CaughtUp("billing"))
 		r.Calm()
-		time.Sleep(time.Second) // a program that commits first may still be writing its last bill
-		bills := franz.Values(franz.ReadAll(r, c, "bills"))
+		bills := awaitBills(r, c, orders)
 		for i := range orders {
-			if !slices.Contains(bills, fmt.Sprint("order ", i)) {
+			if !bills[fmt.Sprint("order ", i)] {
 				r.Errorf("order %d has no bill", i)
 			}
 		}
 	}
+}
+
+// awaitBills returns the set of billed orders, as soon as it has that many or after 30 seconds. A program that commits first may
+// still be writing its last bill when its group has caught up.
+func awaitBills(r *brokertest.Run, c *brokertest.C, orders int) map[string]bool {
+	ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
+	defer cancel()
+	reader, bills := franz.Client(r, c, kgo.ConsumeTopics("bills")), map[string]bool{}
+	for len(bills) < orders && ctx.Err() == nil {
+		for bill := range reader.PollFetches(ctx).RecordsAll() {
+			bills[string(bill.Value)] = true
+		}
+	}
+	return bills
 }

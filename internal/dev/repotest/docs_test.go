@@ -88,7 +88,7 @@ func TestDocumentsQuoteCodeThatRuns(t *testing.T) {
 		"examples/first-test/orders_test.go", "examples/first-test/transactions_test.go", "examples/first-test/lock_test.go",
 		"internal/dev/repotest/docs_faults_test.go", "example_test.go", "examples/find-the-bug/findthebug/story.go", "examples/billing-service/billing_test.go",
 		"compat/registry/registry_test.go", "compat/rocketmq/first_test.go",
-		"scenarios/security/acls_test.go",
+		"scenarios/security/acls_test.go", "compat/services/billing_test.go", "scenarios/exec/initflags/flags_test.go",
 	}
 	text := ""
 	for _, source := range sources {
