@@ -40,8 +40,6 @@ type Cluster struct {
 	env      *machine.Environment // what the nodes share
 	security *security            // nil if the cluster is open
 
-	observer machine.Observer[*Cluster] // set by package brokertest; otherwise its functions are nil
-
 	nodes         []*Node
 	nodeProcesses machine.Processes
 	brokerSet     brokerSet
@@ -103,7 +101,7 @@ func New(ctx context.Context, opts ...Option) (*Cluster, error) {
 	}
 	observer, observed := machine.ObserverOf[*Cluster](ctx)
 	if observed {
-		c.observer, c.faults.noEffect.warn = observer, observer.NoEffect
+		c.env.Checks, c.faults.noEffect.warn = observer.Checks, observer.NoEffect
 		c.events.Tap(observer.Event)
 	}
 	if err := c.start(ctx); err != nil {

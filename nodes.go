@@ -115,7 +115,7 @@ func (n *Node) serve(in machine.Incarnation, on []net.Listener) (io.Closer, erro
 	}
 	return coordinator.Start(coordinator.Config{
 		ID: n.id, ClusterID: n.c.id, Peers: n.c.peers(), Raft: on[0], RPC: on[1], ZooKeeper: zooKeeper, Started: n.c.started, Protocols: n.c.protocolMap(),
-		Dial: in.Dial, FS: in.FS, Database: database, Gate: in.Gate, Events: in.Events,
+		Dial: in.Dial, FS: in.FS, Database: database, Gate: in.Gate, Observer: in.Observer,
 		Authorizer: authorizer, Broker: n.c.configs, Founding: founding, Brokers: func() int { return len(n.c.brokers()) },
 		RaftTimeout: n.c.cfg.raftTimeout(), SnapshotEvery: uint64(n.c.cfg.snapshotEvery),
 		Elect: n.id == 1, Logger: in.Logger, Seed: n.c.seed(name), RandomIDs: !n.c.cfg.seeded, Recovered: n.c.skipRecoveredEvents, Failed: in.Failed,
@@ -277,9 +277,8 @@ func (b *Broker) serve(in machine.Incarnation, on []net.Listener) (io.Closer, er
 	}
 	return broker.Start(broker.Config{
 		ID: b.id, Rack: b.rack, ClusterID: b.c.id,
-		Listeners: listeners, Dial: in.Dial, Coordinators: coordinators, FS: in.FS, Gate: in.Gate, Events: in.Events,
-		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed, Panicked: b.c.observer.Panicked,
-		Consumers: b.c.observer.Consumers, Security: b.c.security.brokerConfig(),
+		Listeners: listeners, Dial: in.Dial, Coordinators: coordinators, FS: in.FS, Gate: in.Gate, Observer: in.Observer,
+		Config: b.c.configs, Logger: in.Logger, Seed: b.c.seed(name), Failed: in.Failed, Security: b.c.security.brokerConfig(),
 	})
 }
 

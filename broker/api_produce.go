@@ -39,7 +39,7 @@ const maxProduceWait = 5 * time.Minute
 
 // A produceHandler handles Produce requests.
 type produceHandler struct {
-	tracer       tracer
+	tracer       produceTracer
 	lookup       *hosted.Lookup
 	fetches      *fetch.Server
 	transactions *transactions.Transactions

@@ -25,15 +25,15 @@ import (
 // The requests of streams groups are also advertised, and rejected with UNSUPPORTED_VERSION, as in Kafka when such
 // groups are disabled, because a client fails at once then.
 func (b *Broker) apiTable() apis {
-	produces := &produceHandler{tracer: b.tracer, lookup: b.lookup, fetches: b.fetches, transactions: b.transactions}
+	produces := &produceHandler{tracer: produceTracer{b.cfg.Observer.Trace, b.cfg.ID}, lookup: b.lookup, fetches: b.fetches, transactions: b.transactions}
 	logDirs := &logDirsHandler{path: "/" + b.node, lookup: b.lookup, replicas: b.replicas}
 	return apis{
 		serve(kmsg.Produce, 3, 13, permit.Produce, produces.produce, inline),
 		serve(kmsg.Fetch, 4, 18, permit.Fetch, b.fetches.Handle),
 		serve(kmsg.ListOffsets, 1, 11, permit.ListOffsets, simpleHandler(b.listOffsets)),
 		serve(kmsg.Metadata, 0, 13, permit.Metadata, b.describeMetadata),
-		serve(kmsg.OffsetCommit, 2, 10, permit.OffsetCommit, traced(b.tracer, b.groups.OffsetCommit, b.tracer.committed)),
-		serve(kmsg.OffsetFetch, 1, 10, permit.OffsetFetch, traced(b.tracer, replyHandler(b.groups.OffsetFetch), b.tracer.resumed)),
+		serve(kmsg.OffsetCommit, 2, 10, permit.OffsetCommit, b.groups.OffsetCommit),
+		serve(kmsg.OffsetFetch, 1, 10, permit.OffsetFetch, replyHandler(b.groups.OffsetFetch)),
 		serve(kmsg.FindCoordinator, 0, 6, permit.FindCoordinator, b.findCoordinator),
 		serve(kmsg.JoinGroup, 0, 9, permit.JoinGroup, b.groups.JoinGroup),
 		serve(kmsg.Heartbeat, 0, 4, permit.Heartbeat, b.groups.Heartbeat),
@@ -52,7 +52,7 @@ func (b *Broker) apiTable() apis {
 		serve(kmsg.AddOffsetsToTxn, 0, 4, permit.AddOffsetsToTxn, blockingHandler(b.transactions.AddOffsetsToTxn)),
 		serve(kmsg.EndTxn, 0, 5, permit.EndTxn, blockingHandler(b.transactions.EndTxn), inline),
 		serve(kmsg.WriteTxnMarkers, 1, 2, permit.WriteTxnMarkers, blockingHandler(b.writeTxnMarkers), inline),
-		serve(kmsg.TxnOffsetCommit, 0, 6, permit.TxnOffsetCommit, traced(b.tracer, blockingHandler(b.groups.TxnOffsetCommit), b.tracer.committedInTransaction)),
+		serve(kmsg.TxnOffsetCommit, 0, 6, permit.TxnOffsetCommit, blockingHandler(b.groups.TxnOffsetCommit)),
 		serve(kmsg.DescribeACLs, 1, 3, permit.ClusterDescribe, withAuthorizer(b, simpleHandler(b.describeACLs))),
 		serve(kmsg.CreateACLs, 1, 3, permit.ByCoordinator, withAuthorizer(b, forwarded(b, b.createACLs)), writesMetadata),
 		serve(kmsg.DeleteACLs, 1, 3, permit.ByCoordinator, withAuthorizer(b, forwarded(b, b.deleteACLs)), writesMetadata),

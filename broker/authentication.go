@@ -199,7 +199,7 @@ func (c *client) report(cause error) {
 			data["mechanism"] = mechanism
 		}
 	}
-	c.b.cfg.Events.Emit(event.Event{Kind: event.AuthenticationFailed, Node: c.b.node, Part: -1, Data: data})
+	c.b.cfg.Observer.Events.Emit(event.Event{Kind: event.AuthenticationFailed, Node: c.b.node, Part: -1, Data: data})
 }
 
 // EndSessions closes the client connections of a user, or of all users for "*", and returns how many it has closed.

@@ -35,7 +35,7 @@ func (c *client) handle(ctx context.Context, a *api, r *wire.Request) wire.Reply
 // check returns the authorization of one request.
 func (c *client) check(im *metadata.Image, request kmsg.Key) *permit.Check {
 	check := &permit.Check{Authorizer: c.b.cfg.Security.Authorizer, Client: c.ACLClient(), Image: im, AutoCreate: c.b.cfg.config().AutoCreateTopics}
-	return check.ReportTo(c.b.cfg.Events, c.b.node, request)
+	return check.ReportTo(c.b.cfg.Observer.Events, c.b.node, request)
 }
 
 // ACLClient returns the client as ACLs name it. Package groups relays that to the coordinator.

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/gate"
 	"github.com/brokersim/brokersim/internal/observe/consumption"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/security/auth"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -48,10 +50,12 @@ type Config struct {
 
 	FS     vfs.FS
 	Gate   *gate.Gate             // pauses or kills this process; nil never blocks
-	Events event.Sink             // nil discards the events
 	Config *metadata.BrokerConfig // the static configs, from the cluster's options
 	Logger *slog.Logger           // nil discards the log output
 	Seed   uint64                 // for jitter and session ids
+
+	// Observer is told what the broker does. The zero value observes nothing.
+	Observer observer.Hooks
 
 	// Security, if it is not nil, says how clients authenticate and whether ACLs are enforced.
 	Security *auth.Config
@@ -60,15 +64,32 @@ type Config struct {
 	// broker, or the cluster is not the one that the broker belongs to. Failed runs on one of the broker's
 	// goroutines, so it must close the broker from another goroutine.
 	Failed func(error)
-	// Panicked, if it is not nil, is called for each panic that the broker recovers from in a request
-	// handler. The error includes the stack.
+
+	// Events receives the events if Observer.Events is nil.
+	//
+	// Deprecated: set Observer.Events.
+	Events event.Sink
+	// Panicked is called for each panic in a request handler if Observer.Panicked is nil.
+	//
+	// Deprecated: set Observer.Panicked.
 	Panicked func(error)
-	// Consumers, if it is not nil, is notified of the assignments, fetches and commits of consumers. It is for
-	// package brokertest.
+	// Consumers is notified of the requests of consumers if Observer.Consumers is nil.
+	//
+	// Deprecated: set Observer.Consumers.
 	Consumers consumption.Observer
 
 	// config returns the current configs, which may change at any time. newBroker sets it.
 	config func() *metadata.BrokerConfig
+}
+
+// hooks returns Observer, completed from the deprecated fields. Its Events is never nil.
+func (cfg Config) hooks() observer.Hooks {
+	h := cfg.Observer
+	h.Events, h.Consumers = cmp.Or(h.Events, cfg.Events, event.Discard), cmp.Or(h.Consumers, cfg.Consumers)
+	if h.Panicked == nil {
+		h.Panicked = cfg.Panicked
+	}
+	return h
 }
 
 // A Broker hosts replicas and serves clients and other brokers. Close, Stop and Shutdown wait for all of its
@@ -110,7 +131,6 @@ type Broker struct {
 
 	// The request handlers use the following fields.
 	apis         apis // what the listeners serve
-	tracer       tracer
 	fetches      *fetch.Server
 	quotas       *clientQuotas
 	connections  connections
@@ -151,9 +171,7 @@ func Start(cfg Config) (*Broker, error) {
 
 // newBroker assembles a broker without starting anything.
 func newBroker(cfg Config) *Broker {
-	if cfg.Events == nil {
-		cfg.Events = event.Discard
-	}
+	cfg.Observer = cfg.hooks()
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}

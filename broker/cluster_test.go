@@ -16,6 +16,7 @@ import (
 	"github.com/brokersim/brokersim/coordinator"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/gate"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/sim/network"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -121,7 +122,7 @@ func (c *cluster) startCoordinator(id int32, elect bool) {
 	require.NoError(c.t, err)
 	n.coordinator, err = coordinator.Start(coordinator.Config{
 		ID: id, ClusterID: "brokersim-test-cluster", Peers: peers, Raft: raft, RPC: c.listen(n, 9090),
-		Dial: n.host.DialContext, FS: disk, Gate: n.gate, Events: c.events, Broker: c.configs,
+		Dial: n.host.DialContext, FS: disk, Gate: n.gate, Observer: observer.Hooks{Events: c.events}, Broker: c.configs,
 		SnapshotEvery: c.snapshots, Elect: elect, Seed: uint64(id), Logger: c.logger().With("node", n.host.Name()),
 	})
 	require.NoError(c.t, err)
@@ -140,7 +141,7 @@ func (c *cluster) start(id int32) *Broker {
 			{Name: metadata.ClientListener, Listener: c.listen(n, 9092), Host: name, Port: 9092},
 		},
 		Coordinators: []string{"coordinator-1:9090", "coordinator-2:9090", "coordinator-3:9090"},
-		FS:           disk, Gate: n.gate, Events: c.events, Config: c.configs, Seed: uint64(id),
+		FS:           disk, Gate: n.gate, Observer: observer.Hooks{Events: c.events}, Config: c.configs, Seed: uint64(id),
 		Logger: c.logger(), Failed: func(err error) { c.failures <- err },
 	})
 	require.NoError(c.t, err)

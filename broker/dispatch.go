@@ -38,7 +38,10 @@ func (b *Broker) execute(ctx context.Context, a *api, r *wire.Request) (reply wi
 	if !a.has(beforeReady) && !b.awaitReady(ctx) {
 		return wire.Reply{None: true, Close: true}
 	}
-	responded := b.observeConsumers(r)
+	var responded func(kmsg.Response)
+	if b.cfg.Observer.WantsRequests() {
+		responded = b.observeRequest(r)
+	}
 	if b.quotas.appliesTo(r.Conn) {
 		reply = b.quotas.meter(r, func() wire.Reply { return a.handle(ctx, r) })
 	} else {
@@ -111,8 +114,8 @@ func (b *Broker) reportPanic(r *wire.Request, p any) {
 	b.panics.Add(1)
 	api, stack := kmsg.NameForKey(r.Key), string(debug.Stack())
 	b.cfg.Logger.Error("a handler panicked", "api", api, "version", r.Version, "panic", fmt.Sprint(p), "stack", stack)
-	if b.cfg.Panicked != nil {
-		b.cfg.Panicked(fmt.Errorf("broker %d panicked in its handler of %s v%d, which is a bug in brokersim: %v\n%s",
+	if panicked := b.cfg.Observer.Panicked; panicked != nil {
+		panicked(fmt.Errorf("broker %d panicked in its handler of %s v%d, which is a bug in brokersim: %v\n%s",
 			b.cfg.ID, api, r.Version, p, stack))
 	}
 }

@@ -90,7 +90,7 @@ func (f *fetchers) fetcherFor(leader int32) *runningFetcher {
 		Backoff:           fetchBackoff,
 		Starts:            f.starts,
 		Throttle:          f.throttle,
-		Gate:              f.cfg.Gate, Events: f.cfg.Events, Node: f.node,
+		Gate:              f.cfg.Gate, Events: f.cfg.Observer.Events, Node: f.node,
 		Seed: f.cfg.Seed + uint64(leader),
 	})}
 	f.running[leader] = running

@@ -13,8 +13,6 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/worker"
 	"github.com/brokersim/brokersim/broker/shards"
 	"github.com/brokersim/brokersim/broker/transactions"
-	"github.com/brokersim/brokersim/internal/check/sharecheck"
-	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/replication"
 )
@@ -36,21 +34,20 @@ func (b *Broker) connectParts() {
 
 	manager := b.connectReplicas(altering)
 	b.lookup = hosted.NewLookup(cfg.ID, b.replicas, &b.images.published, &b.images.pending)
-	b.quotas = &clientQuotas{images: b.images, config: cfg.config, events: cfg.Events, node: b.node}
+	b.quotas = &clientQuotas{images: b.images, config: cfg.config, events: cfg.Observer.Events, node: b.node}
 	b.fetches = fetch.NewServer(fetch.Config{
 		Lookup: b.lookup, Configs: cfg.config, Quotas: b.quotas, MaxStandingTime: maxStandingTime, Seed: cfg.Seed,
 		Throttle: &throttle{rate: func() int64 { return cfg.config().LeaderThrottledRate }},
-		Self:     cfg.ID, Trace: trace.Of(cfg.Events),
+		Self:     cfg.ID, Trace: cfg.Observer.Trace,
 	})
 	host := shards.Broker{
-		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger, Join: &b.wg,
+		ID: cfg.ID, Node: b.node, Config: cfg.config, Gate: cfg.Gate, Events: cfg.Observer.Events, Logger: cfg.Logger, Join: &b.wg,
 		Replica: b.replicas.Replica, Image: b.Image, Until: b.waitForImage, CreateTopic: b.createTopic,
 	}
 	dial := func(ctx context.Context, id int32) (net.Conn, error) { return cfg.dialBroker(ctx, b.Image(), id) }
-	observer, _ := cfg.Consumers.(sharecheck.Observer)
 	b.shares = share.New(b.ctx, share.Config{
 		Broker: host, Lookup: b.lookup, Quotas: b.quotas, Dial: dial, LeaseEnd: heartbeats.lease.end,
-		CreateTopicWith: b.createTopicWith, Observer: observer,
+		CreateTopicWith: b.createTopicWith, Observer: cfg.Observer,
 		EnsureEmptyGroup: func(ctx context.Context, group string) error { return b.groups.EnsureEmptyShareGroup(ctx, group) },
 	})
 	b.shareState = b.shares.Coordinator
@@ -63,7 +60,6 @@ func (b *Broker) connectParts() {
 		Broker: host, Relays: relays, Beats: beats, LeaseEnd: heartbeats.lease.end,
 		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.runRecovering, DeleteShareState: b.shares.DeleteState,
 	})
-	b.tracer = tracer{trace.Of(cfg.Events), cfg.ID, b.Image}
 	b.apis = b.apiTable()
 
 	b.lifecycle = newLifecycleManager(cfg, heartbeats, &b.epoch, b.images, b.logs.SaveEpoch)
@@ -105,7 +101,7 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	b.replicas = new(hosted.Table)
 	b.ticker = newTicker(cfg, b.replicas)
 	b.logs = logdir.NewManager(logdir.Config{
-		ID: cfg.ID, ClusterID: cfg.ClusterID, FS: cfg.FS, Gate: cfg.Gate, Events: cfg.Events, Logger: cfg.Logger,
+		ID: cfg.ID, ClusterID: cfg.ClusterID, FS: cfg.FS, Gate: cfg.Gate, Events: cfg.Observer.Events, Logger: cfg.Logger,
 		Configs: cfg.config, Replicas: b.replicas, ChangedSince: b.ticker.queue.changedSince, Failed: b.fail,
 	})
 	isrChanges := newAlterPartitionManager(cfg, b.epoch.Load, altering.Do, b.images.pending.Load, b.replicas.Replica)
@@ -121,7 +117,7 @@ func (b *Broker) connectReplicas(altering *coordinatorChannel) *replicaManager {
 	m.shared = replication.ReplicaConfig{
 		Self: cfg.ID, SelfEpoch: b.epoch.Load, Image: b.images.pending.Load, Propose: isrChanges.propose,
 		LagTimeMax: func() time.Duration { return cfg.config().ReplicaLagTimeMax },
-		Starts:     b.logs.LogStarts(), Events: cfg.Events, Node: b.node, Failed: b.fail,
+		Starts:     b.logs.LogStarts(), Events: cfg.Observer.Events, Trace: cfg.Observer.Trace, Node: b.node, Failed: b.fail,
 	}
 	b.loops = append(b.loops,
 		worker.Loop{What: "changing ISRs", Run: isrChanges.run},

@@ -51,7 +51,7 @@ func (b *Broker) Refused(c *wire.Conn, r wire.Rejection) {
 		id = (*r.ClientID)[:min(len(*r.ClientID), maxReportedClientID)]
 		client = fmt.Sprintf("%s (%s)", address, id)
 	}
-	b.cfg.Events.Emit(event.Event{
+	b.cfg.Observer.Events.Emit(event.Event{
 		Kind: event.ClientRefused, Node: b.node, Part: -1, Once: event.RefusalKey(host, id, r.What),
 		Data: map[string]any{"client": client, "what": r.What, "why": r.Why},
 	})
@@ -63,7 +63,7 @@ func (b *Broker) reportAcceptBlocked(err error) {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		why = openfiles.Explain(errno).Error()
 	}
-	b.cfg.Events.Emit(event.Event{
+	b.cfg.Observer.Events.Emit(event.Event{
 		Kind: event.ClientsWait, Node: b.node, Part: -1, Once: event.ClientsWaitKey(why), Data: map[string]any{"why": why},
 	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 )
 
@@ -22,7 +23,7 @@ func NewChecked(ctx context.Context, opts ...brokersim.Option) (_ *brokersim.Clu
 				c.eventTracker.record(e)
 			}
 		},
-		NotReady: func(*brokersim.Cluster) {}, Panicked: c.panics.add,
+		NotReady: func(*brokersim.Cluster) {}, Checks: observer.Hooks{Panicked: c.panics.add},
 	}), opts...)
 	if err != nil {
 		return nil, nil, err

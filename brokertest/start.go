@@ -16,6 +16,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/base/bubble"
 	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/search/waiting"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 )
@@ -79,7 +80,8 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	}
 	own = append(own, c.report.options()...)
 	observed := machine.WithObserver(tb.Context(), machine.Observer[*brokersim.Cluster]{
-		Event: c.record, NotReady: c.report.capture, Panicked: c.panics.add, Consumers: c.consumers,
+		Event: c.record, NotReady: c.report.capture,
+		Checks:   observer.Hooks{Consumers: c.consumers, ShareStep: c.consumers.ShareStep, Panicked: c.panics.add},
 		NoEffect: func(err error) { tb.Logf("warning: %v (brokersim.RequireFaults makes this a failure)", err) },
 	})
 	cluster, err := brokersim.New(observed, append(own, opts...)...)

@@ -31,7 +31,7 @@ func (a *activeCoordinator) executeFor(client acl.Client, body kmsg.Request, ori
 		return nil, err
 	}
 	check := &permit.Check{Authorizer: a.n.cfg.Authorizer, Client: client, Image: a.n.Image()}
-	check.ReportTo(a.n.cfg.Events, a.n.name, key)
+	check.ReportTo(a.n.cfg.Observer.Events, a.n.name, key)
 	if before, executed := a.n.fsm.executions.imageBefore(origin); executed && guard.RetryKeepsRights.Holds() {
 		if before == nil {
 			return a.recoverResult(*check, body, origin, propose)

@@ -15,6 +15,7 @@ import (
 	"github.com/brokersim/brokersim/coordinator/state"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/gate"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition/batchtest"
@@ -46,7 +47,7 @@ func (r *testQuorum) realBroker(id int32) *realBroker {
 	}
 	b, err := broker.Start(broker.Config{
 		ID: id, ClusterID: "cluster", Listeners: listeners, Dial: h.DialContext, Coordinators: coordinators,
-		FS: vfs.Gated(vfs.NewMem(uint64(id)), g), Gate: g, Events: r.events, Config: r.config, Seed: uint64(id),
+		FS: vfs.Gated(vfs.NewMem(uint64(id)), g), Gate: g, Observer: observer.Hooks{Events: r.events}, Config: r.config, Seed: uint64(id),
 	})
 	require.NoError(r.t, err)
 	client := wire.NewClient(wire.ClientConfig{Dial: func(ctx context.Context) (net.Conn, error) {

@@ -29,6 +29,7 @@ type fsm struct {
 	metadataLog *metadataLog
 	trimmer     *logTrimmer
 	events      event.Sink
+	trace       trace.Tap
 	logger      *slog.Logger
 	groups      groupEventSource
 	executions  *executions // nil if the cluster has no authorizer
@@ -75,7 +76,7 @@ func (f *fsm) command(l *raft.Log) state.Result {
 	}
 	// Emit the events before publishing, so that a broker's reaction to a change is recorded after the change.
 	events := append(eventsOf(before, result), f.groups.events(before, offset, result.Deltas)...)
-	trace.Of(f.events).Add(trace.Entry{Kind: trace.Decided, Image: f.state.Image()})
+	f.trace.Add(trace.Entry{Kind: trace.Decided, Image: f.state.Image()})
 	if len(events) > 0 {
 		f.events.EmitAt(offset, events...)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/brokersim/brokersim/coordinator/znode"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/gate"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/security/acl"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -50,8 +51,13 @@ type Config struct {
 	// log, term and vote. If it is "", they are kept on FS.
 	Database string
 	Gate     *gate.Gate // the gate of this incarnation; nil never blocks. Close shuts it
-	Events   event.Sink // nil discards
-	Broker   *metadata.BrokerConfig
+	// Observer is told what the node does. The zero value observes nothing.
+	Observer observer.Hooks
+	// Events receives the events if Observer.Events is nil.
+	//
+	// Deprecated: set Observer.Events.
+	Events event.Sink
+	Broker *metadata.BrokerConfig
 	// Authorizer decides the requests that brokers forward on behalf of clients. Nil allows everything.
 	Authorizer *acl.Authorizer
 	// Founding holds the configs with which the cluster was first started. They decide the entries of Raft's log that
@@ -133,9 +139,7 @@ func Start(cfg Config) (*Node, error) {
 }
 
 func newNode(cfg Config) *Node {
-	if cfg.Events == nil {
-		cfg.Events = event.Discard
-	}
+	cfg.Observer.Events = cmp.Or(cfg.Observer.Events, cfg.Events, event.Discard)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -147,7 +151,7 @@ func newNode(cfg Config) *Node {
 	}
 	n := &Node{
 		cfg: cfg, name: event.CoordinatorNode(cfg.ID),
-		logger: cfg.Logger.With("node", event.CoordinatorNode(cfg.ID)), events: cfg.Events,
+		logger: cfg.Logger.With("node", event.CoordinatorNode(cfg.ID)), events: cfg.Observer.Events,
 		slots: make(chan struct{}, maxCommands), closed: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
@@ -155,7 +159,7 @@ func newNode(cfg Config) *Node {
 	cfg.Founding = cmp.Or(cfg.Founding, cfg.Broker)
 	st := state.New(cfg.ClusterID, cfg.Founding)
 	n.metadataLog = newMetadataLog(st.Image())
-	n.fsm = &fsm{state: st, founding: cfg.Founding, metadataLog: n.metadataLog, events: cfg.Events, logger: n.logger,
+	n.fsm = &fsm{state: st, founding: cfg.Founding, metadataLog: n.metadataLog, events: cfg.Observer.Events, trace: cfg.Observer.Trace, logger: n.logger,
 		applied: func(node int32, number, term uint64, r state.Result) {
 			if node == cfg.ID {
 				n.submissions.deliverResult(number, term, r)

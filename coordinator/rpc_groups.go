@@ -104,7 +104,7 @@ func (q relayedRequest) dispatch(group string, request func(consumergroup.Token)
 // not say which limit was hit.
 func (q relayedRequest) reportTooLarge(group string, why error) {
 	n, host := q.groups.a.n, strings.TrimPrefix(q.relay.ClientHost, "/")
-	n.cfg.Events.Emit(event.Event{
+	n.cfg.Observer.Events.Emit(event.Event{
 		Kind: event.ClientRefused, Node: event.CoordinatorNode(n.cfg.ID), Part: -1, Once: event.RefusalKey(host, q.client, "room in "+group),
 		Data: map[string]any{"client": fmt.Sprintf("%s (%s)", host, q.client), "what": "a group request over a size limit", "why": why.Error()},
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/gate"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/sim/network"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
@@ -93,7 +94,7 @@ func (r *testQuorum) nodeConfig(id int32) Config {
 	return Config{
 		ID: id, ClusterID: "cluster", Peers: r.peers(), Raft: raftListener, RPC: rpcListener, Dial: h.DialContext,
 		FS:   vfs.Gated(vfs.WithFaults(r.disks[id], r.faults[id]), g),
-		Gate: g, Events: r.events, Broker: r.config, Founding: r.founding, SnapshotEvery: r.snapshotEvery, Seed: 1,
+		Gate: g, Observer: observer.Hooks{Events: r.events}, Broker: r.config, Founding: r.founding, SnapshotEvery: r.snapshotEvery, Seed: 1,
 		Failed: func(err error) { r.failed <- err },
 	}
 }

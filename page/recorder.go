@@ -50,6 +50,8 @@ type monitor struct {
 	r *Recorder
 }
 
+var _ machine.Monitor = monitor{}
+
 // Attach implements machine.Monitor.
 func (m monitor) Attach(w *machine.Environment) {
 	t := m.r.begin(emptyState())

@@ -27,6 +27,7 @@ type ReplicaConfig struct {
 	Propose       func(Proposal)              // sends a proposal to the coordinator; the response goes to Answered
 	Starts        LogStartStore               // nil: only the segment files determine the log start offset
 	Events        event.Sink
+	Trace         trace.Tap   // the zero value reports nothing
 	Node          string      // the node name in events
 	Failed        func(error) // the disk failed or is damaged: the broker must go down
 
@@ -51,7 +52,6 @@ type ReplicaConfig struct {
 // need it.
 type Replica struct {
 	cfg           ReplicaConfig
-	trace         trace.Tap
 	writeLock     writeLock    // held while the log or the role is being changed
 	durableStart  atomic.Int64 // the checkpointed log start offset
 	subscribers   subscribers
@@ -65,7 +65,7 @@ func NewReplica(cfg ReplicaConfig) *Replica {
 	if cfg.Events == nil {
 		cfg.Events = event.Discard
 	}
-	r := &Replica{cfg: cfg, trace: trace.Of(cfg.Events)}
+	r := &Replica{cfg: cfg}
 	r.leader = NewLeader(cfg.Self, cfg.ID)
 	r.follower.hw = min(max(cfg.HighWatermark, cfg.Log.LogStartOffset()), cfg.Log.LogEndOffset())
 	r.durableStart.Store(cfg.Log.LogStartOffset())

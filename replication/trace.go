@@ -10,11 +10,11 @@ import (
 
 // The methods in this file report to the viewer's recorder, if there is one. The caller must not hold mu.
 
-func (r *Replica) traced() bool { return r.trace.On() && !metadata.InternalTopic(r.cfg.Topic) }
+func (r *Replica) traced() bool { return r.cfg.Trace.On() && !metadata.InternalTopic(r.cfg.Topic) }
 
 func (r *Replica) addToTrace(e trace.Entry) {
 	e.Broker, e.Topic, e.Partition = r.cfg.Self, r.cfg.Topic, r.cfg.ID.Partition
-	r.trace.Add(e)
+	r.cfg.Trace.Add(e)
 }
 
 // tracePosition reports the whole state of the log. The caller holds the write lock, so the log does not grow.

@@ -94,16 +94,16 @@ func (p *partition) emit(kind event.Kind, d data, because ...event.Key) {
 }
 
 func (p *partition) observeLocked(step sharecheck.Step) {
-	if o := p.server.cfg.Observer; o != nil {
+	if report := p.server.cfg.Observer.ShareStep; report != nil {
 		step.ID = sharecheck.ID{Group: p.key.Group, Topic: p.replica.Topic(), TopicID: p.key.Topic, Partition: p.key.Partition, StateEpoch: p.stateEpoch}
 		step.LeaderEpoch = p.leaderEpoch
-		o.ShareStep(step)
+		report(step)
 	}
 }
 
 // observeConfirmed reports the accepts among acknowledgements that are about to get a successful response.
 func (p *partition) observeConfirmed(acks []sharepartition.Ack) {
-	if p.server.cfg.Observer == nil {
+	if p.server.cfg.Observer.ShareStep == nil {
 		return
 	}
 	p.mu.Lock()
@@ -120,20 +120,20 @@ func (p *partition) observeConfirmed(acks []sharepartition.Ack) {
 // traceLocksLocked reports to the viewer's recorder, if there is one, how many records each member holds.
 func (p *partition) traceLocksLocked() {
 	s := p.server
-	if !s.trace.On() {
+	if !s.cfg.Observer.Trace.On() {
 		return
 	}
 	e := trace.Entry{Kind: trace.Locked, Broker: s.cfg.ID, Topic: p.replica.Topic(), Partition: p.key.Partition, Group: p.key.Group, Epoch: p.leaderEpoch}
 	if p.records != nil {
 		e.Locks, e.Next = p.records.Held(), p.storedStart.Load()
 	}
-	s.trace.Add(e)
+	s.cfg.Observer.Trace.Add(e)
 }
 
 // traceResponse reports to the viewer's recorder, if there is one, which records a member gets, and where its
 // acknowledgements have left the start offset.
 func (s *Server) traceResponse(r *wire.Request, results []result, acks []acknowledgement) {
-	if !s.trace.On() {
+	if !s.cfg.Observer.Trace.On() {
 		return
 	}
 	client := trace.ClientName(r.Conn.RemoteAddr(), r.ClientID)
@@ -146,13 +146,13 @@ func (s *Server) traceResponse(r *wire.Request, results []result, acks []acknowl
 		}
 		e := entry(trace.Settled, a.partition)
 		e.Group, e.Next = a.partition.key.Group, a.partition.storedStart.Load()
-		s.trace.Add(e)
+		s.cfg.Observer.Trace.Add(e)
 	}
 	for _, res := range results {
 		for _, a := range res.acquired {
 			e := entry(trace.Fetched, res.partition)
 			e.First, e.Next, e.Count, e.HighWatermark = a.First, a.Last+1, a.Len(), res.partition.replica.HighWatermark()
-			s.trace.Add(e)
+			s.cfg.Observer.Trace.Add(e)
 		}
 	}
 }

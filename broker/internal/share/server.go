@@ -11,8 +11,7 @@ import (
 	"github.com/brokersim/brokersim/broker/internal/peers"
 	"github.com/brokersim/brokersim/broker/internal/sharestate"
 	"github.com/brokersim/brokersim/broker/shards"
-	"github.com/brokersim/brokersim/internal/check/sharecheck"
-	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -29,7 +28,7 @@ type Config struct {
 	EnsureEmptyGroup func(ctx context.Context, group string) error
 	// CreateTopicWith creates a topic with the default settings and one config.
 	CreateTopicWith func(name, config, value string) error
-	Observer        sharecheck.Observer
+	Observer        observer.Hooks // for its ShareStep and Trace
 }
 
 // A Server is a broker's part in share groups. Its methods are safe for concurrent use.
@@ -39,7 +38,6 @@ type Server struct {
 
 	cfg       Config
 	ctx       context.Context // ends with the broker
-	trace     trace.Tap
 	peers     *peers.Pool
 	state     *sharestate.Client
 	beginning chan struct{} // a semaphore of size 1, so that the partitions of a new topic do not all initialize it
@@ -54,7 +52,7 @@ type Server struct {
 // New returns the Server of a broker that ends with ctx.
 func New(ctx context.Context, cfg Config) *Server {
 	s := &Server{
-		Coordinator: sharestate.NewCoordinator(ctx, cfg.Broker), cfg: cfg, ctx: ctx, image: cfg.Image(), trace: trace.Of(cfg.Events),
+		Coordinator: sharestate.NewCoordinator(ctx, cfg.Broker), cfg: cfg, ctx: ctx, image: cfg.Image(),
 		peers: peers.New(ctx, cfg.Node, cfg.Image(), cfg.Dial), beginning: make(chan struct{}, 1),
 		sessions: map[sessionKey]*session{}, partitions: map[sharestate.Key]*partition{},
 	}

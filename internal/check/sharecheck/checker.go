@@ -47,7 +47,7 @@ func (c *Checker) Violations() []error {
 	return slices.Clone(c.violations)
 }
 
-// ShareStep implements [Observer].
+// ShareStep checks one step. It is safe for concurrent use, but the steps of one leadership must come in order.
 func (c *Checker) ShareStep(s Step) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,12 +15,6 @@ package sharecheck
 
 import "time"
 
-// An Observer is notified of the steps of share partitions. Brokers call it concurrently, but in order for one share
-// partition on one broker. It must not block.
-type Observer interface {
-	ShareStep(Step)
-}
-
 // An ID names a share partition between two resets of its offsets.
 type ID struct {
 	Group, Topic string

@@ -51,7 +51,7 @@ var importTable = []row{
 		name: "brokertest",
 		ours: ". event history metadata page internal/sim/machine internal/check/invariant " +
 			"internal/check/sharecheck internal/search/explore internal/search/exact internal/search/crashnote " +
-			"internal/observe/consumption internal/observe/trace internal/check/caughtup",
+			"internal/observe/consumption internal/observe/observer internal/observe/trace internal/check/caughtup",
 		libraries: "kmsg",
 	},
 	{
@@ -88,7 +88,7 @@ var importTable = []row{
 	{
 		name: "broker",
 		ours: "broker/groups broker/transactions broker/shards broker/internal/share broker/internal/sharestate " +
-			"internal/check/sharecheck broker/internal/fetch broker/internal/logdir broker/internal/hosted " +
+			"internal/observe/observer broker/internal/fetch broker/internal/logdir broker/internal/hosted " +
 			"broker/internal/worker wire replication partition partition/record consumergroup transaction quota " +
 			"metadata event internal/base/gate internal/base/slab internal/sim/vfs internal/observe/consumption " +
 			"internal/observe/trace internal/security/permit internal/security/acl internal/security/auth",
@@ -98,7 +98,7 @@ var importTable = []row{
 		name: "broker/internal/share",
 		ours: "broker/internal/sharestate broker/internal/sharepartition broker/internal/fetch " +
 			"broker/internal/hosted broker/internal/peers broker/shards wire replication partition " +
-			"partition/record quota metadata event internal/check/sharecheck internal/observe/trace",
+			"partition/record quota metadata event internal/check/sharecheck internal/observe/observer internal/observe/trace",
 		libraries: "kmsg",
 	},
 	{
@@ -140,7 +140,7 @@ var importTable = []row{
 		ours: "coordinator/raftnet coordinator/state coordinator/znode zookeeper zookeeper/view consumergroup " +
 			"internal/kafka/patterns wire metadata event internal/kafka/heartbeat internal/base/gate " +
 			"internal/sim/vfs internal/observe/trace internal/security/acl internal/security/auth " +
-			"internal/security/permit",
+			"internal/security/permit internal/observe/observer",
 		libraries: "hashicorp bbolt kmsg kerr",
 	},
 	{name: "zookeeper", ours: "zookeeper/view zookeeper/jute coordinator/znode event", libraries: "kmsg"},
@@ -177,10 +177,14 @@ var importTable = []row{
 	{name: "internal/kafka/decommission", ours: "metadata"},
 	{
 		name: "internal/sim/machine",
-		ours: "metadata event internal/base/gate internal/sim/network internal/sim/vfs internal/observe/consumption " +
+		ours: "metadata event internal/base/gate internal/sim/network internal/sim/vfs internal/observe/observer " +
 			"internal/observe/trace",
 	},
-	{name: "internal/observe/trace", ours: "metadata event internal/base/gate"},
+	{
+		name: "internal/observe/observer",
+		ours: "event internal/check/sharecheck internal/observe/consumption internal/observe/trace",
+	},
+	{name: "internal/observe/trace", ours: "metadata internal/base/gate"},
 	{name: "event", ours: "metadata"},
 	{name: "history", ours: "internal/observe/consumption"},
 	{name: "internal/observe/consumption"},

@@ -15,7 +15,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/gate"
 )
 
@@ -45,14 +44,6 @@ func (h *Hub) Tap(g *gate.Gate) Tap { return Tap{h, g} }
 type Tap struct {
 	hub  *Hub
 	gate *gate.Gate
-}
-
-// Of returns the tap of the process that emits its events to sink.
-func Of(sink event.Sink) Tap {
-	if s, ok := sink.(interface{ Trace() Tap }); ok {
-		return s.Trace()
-	}
-	return Tap{}
 }
 
 // On reports whether a listener exists. It costs one atomic load, so callers check it before they build an entry.

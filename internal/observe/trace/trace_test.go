@@ -11,7 +11,7 @@ import (
 )
 
 func TestTap_CostsNoAllocationWithoutAListener(t *testing.T) {
-	for _, tap := range []Tap{new(Hub).Tap(nil), Of(event.Discard)} {
+	for _, tap := range []Tap{new(Hub).Tap(nil), {}} {
 		require.False(t, tap.On())
 		require.Zero(t, testing.AllocsPerRun(10, func() { tap.Add(Entry{Kind: Appended, Topic: "orders"}) }))
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/internal/sim/network"
 )
@@ -19,6 +20,7 @@ type Environment struct {
 	Network *network.Network
 	Events  *event.Log
 	Trace   trace.Hub
+	Checks  observer.Hooks // see Observer.Checks; each incarnation adds Events and Trace
 	Log     slog.Handler
 	Label   string          // profiler label of every goroutine that the nodes start
 	Context context.Context // ends when the cluster begins to close; from then on, starting a node fails with its cause

@@ -6,8 +6,5 @@ import "github.com/brokersim/brokersim/internal/observe/trace"
 // Attach before any node starts. Unlike brokersim.Beside, it needs no goroutine.
 type Monitor interface{ Attach(*Environment) }
 
-// Trace returns the tap of the incarnation, for trace.Of.
-func (s gatedSink) Trace() trace.Tap { return s.trace }
-
 // TraceOf returns the tap for reporting to the trace of a node's cluster from outside the nodes.
 func TraceOf(n Node) trace.Tap { return Of(n).Trace.Tap(nil) }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/brokersim/brokersim/event"
-	"github.com/brokersim/brokersim/internal/observe/consumption"
+	"github.com/brokersim/brokersim/internal/observe/observer"
 )
 
 // An Observer sees a cluster of type C from the moment that brokersim.New starts it. It is for package
@@ -12,10 +12,9 @@ import (
 type Observer[C any] struct {
 	Event    func(event.Event) // called with every event, from the first one on; see event.Log.Tap
 	NotReady func(C)           // called before New closes a cluster that was not ready in time
-	Panicked func(error)       // called when a broker recovers from a panic in a request handler, also during Close
 	NoEffect func(error)       // called for a fault that could not be injected, or that matched no request
 
-	Consumers consumption.Observer // notified of the assignments, fetches and commits of consumers
+	Checks observer.Hooks // the hooks that every node gets, except for Events and Trace, which belong to the cluster
 }
 
 type observerKey[C any] struct{}

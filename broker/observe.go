@@ -8,14 +8,23 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/internal/observe/consumption"
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
 
-// observeConsumers notifies Config.Consumers of a request if it is a consumer's fetch, commit, ListOffsets, SyncGroup or
-// ConsumerGroupHeartbeat. It returns the function that must see the response, or nil.
-func (b *Broker) observeConsumers(r *wire.Request) (responded func(kmsg.Response)) {
-	o := b.cfg.Consumers
+// observeRequest shows a consumer's request to Config.Observer before it is handled. It returns the function that must
+// see the response, or nil.
+func (b *Broker) observeRequest(r *wire.Request) (responded func(kmsg.Response)) {
+	switch req := r.Body.(type) {
+	case *kmsg.OffsetCommitRequest:
+		return b.observeCommit(r, req)
+	case *kmsg.TxnOffsetCommitRequest:
+		return b.observeTxnCommit(r, req)
+	case *kmsg.OffsetFetchRequest:
+		return b.observeOffsetFetch(r, req)
+	}
+	o := b.cfg.Observer.Consumers
 	if o == nil {
 		return nil
 	}
@@ -30,10 +39,6 @@ func (b *Broker) observeConsumers(r *wire.Request) (responded func(kmsg.Response
 		return b.observeSync(senderOf(r, req.Group, req.MemberID), req.Generation)
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		return b.observeHeartbeat(senderOf(r, req.Group, req.MemberID), req)
-	case *kmsg.OffsetCommitRequest:
-		return observeCommit(o, senderOf(r, req.Group, req.MemberID), b.Image(), req)
-	case *kmsg.TxnOffsetCommitRequest:
-		return observeTxnCommit(o, senderOf(r, req.Group, req.MemberID), b.Image(), req)
 	}
 	return nil
 }
@@ -123,7 +128,7 @@ func (b *Broker) observeSync(by consumption.Sender, generation int32) func(kmsg.
 				partitions[t.Topic] = append(partitions[t.Topic], t.Partitions...)
 			}
 		}
-		b.cfg.Consumers.Assigned(by, generation, partitions, b.groups.Type(by.Group) == consumergroup.ConsumerGroup)
+		b.cfg.Observer.Consumers.Assigned(by, generation, partitions, b.groups.Type(by.Group) == consumergroup.ConsumerGroup)
 	}
 }
 
@@ -142,7 +147,7 @@ func (b *Broker) observeHeartbeat(by consumption.Sender, req *kmsg.ConsumerGroup
 	for _, t := range req.Topics {
 		owned = add(owned, t.TopicID, t.Partitions)
 	}
-	succeeded := b.cfg.Consumers.Heartbeat(by, req.MemberEpoch, owned)
+	succeeded := b.cfg.Observer.Consumers.Heartbeat(by, req.MemberEpoch, owned)
 	return func(r kmsg.Response) {
 		resp, ok := r.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if !ok || resp.ErrorCode != 0 || resp.MemberEpoch <= 0 || resp.Assignment == nil {
@@ -156,14 +161,14 @@ func (b *Broker) observeHeartbeat(by consumption.Sender, req *kmsg.ConsumerGroup
 	}
 }
 
-func observeCommit(o consumption.Observer, by consumption.Sender, im *metadata.Image, req *kmsg.OffsetCommitRequest) func(kmsg.Response) {
+func (b *Broker) observeCommit(r *wire.Request, req *kmsg.OffsetCommitRequest) func(kmsg.Response) {
 	var offsets []consumption.Position
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			offsets = append(offsets, consumption.Position{Topic: topicName(im, t.Topic, t.TopicID), Partition: p.Partition, Offset: p.Offset})
+			offsets = append(offsets, consumption.Position{Topic: topicName(b.Image(), t.Topic, t.TopicID), Partition: p.Partition, Offset: p.Offset})
 		}
 	}
-	done := o.Committing(by, consumption.Transaction{})
+	done := b.committing(r, senderOf(r, req.Group, req.MemberID), consumption.Transaction{})
 	return func(r kmsg.Response) {
 		var codes []int16
 		if resp, ok := r.(*kmsg.OffsetCommitResponse); ok {
@@ -177,14 +182,14 @@ func observeCommit(o consumption.Observer, by consumption.Sender, im *metadata.I
 	}
 }
 
-func observeTxnCommit(o consumption.Observer, by consumption.Sender, im *metadata.Image, req *kmsg.TxnOffsetCommitRequest) func(kmsg.Response) {
+func (b *Broker) observeTxnCommit(r *wire.Request, req *kmsg.TxnOffsetCommitRequest) func(kmsg.Response) {
 	var offsets []consumption.Position
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			offsets = append(offsets, consumption.Position{Topic: topicName(im, t.Topic, t.TopicID), Partition: p.Partition, Offset: p.Offset})
+			offsets = append(offsets, consumption.Position{Topic: topicName(b.Image(), t.Topic, t.TopicID), Partition: p.Partition, Offset: p.Offset})
 		}
 	}
-	done := o.Committing(by, consumption.Transaction{ID: req.TransactionalID, Epoch: req.ProducerEpoch})
+	done := b.committing(r, senderOf(r, req.Group, req.MemberID), consumption.Transaction{ID: req.TransactionalID, Epoch: req.ProducerEpoch})
 	return func(r kmsg.Response) {
 		var codes []int16
 		if resp, ok := r.(*kmsg.TxnOffsetCommitResponse); ok {
@@ -195,6 +200,52 @@ func observeTxnCommit(o consumption.Observer, by consumption.Sender, im *metadat
 			}
 		}
 		done(byOutcome(offsets, codes))
+	}
+}
+
+// committing tells the observer that a commit begins, and returns the function that reports its outcome.
+func (b *Broker) committing(r *wire.Request, by consumption.Sender, in consumption.Transaction) func(acked, uncertain []consumption.Position) {
+	done := func(_, _ []consumption.Position) {}
+	if o := b.cfg.Observer.Consumers; o != nil {
+		done = o.Committing(by, in)
+	}
+	return func(acked, uncertain []consumption.Position) {
+		for _, at := range acked {
+			b.traceOffset(r, trace.Entry{Kind: trace.Committed, Group: by.Group, Text: in.ID}, at)
+		}
+		done(acked, uncertain)
+	}
+}
+
+func (b *Broker) observeOffsetFetch(r *wire.Request, req *kmsg.OffsetFetchRequest) func(kmsg.Response) {
+	resumed := func(group, topic string, partition int32, offset int64) {
+		b.traceOffset(r, trace.Entry{Kind: trace.Resumed, Group: group}, consumption.Position{Topic: topic, Partition: partition, Offset: offset})
+	}
+	return func(response kmsg.Response) {
+		resp, ok := response.(*kmsg.OffsetFetchResponse)
+		if !ok {
+			return
+		}
+		for _, t := range resp.Topics { // before version 8
+			for _, p := range t.Partitions {
+				resumed(req.Group, t.Topic, p.Partition, p.Offset)
+			}
+		}
+		for _, g := range resp.Groups {
+			for _, t := range g.Topics {
+				for _, p := range t.Partitions {
+					resumed(g.Group, topicName(b.Image(), t.Topic, t.TopicID), p.Partition, p.Offset)
+				}
+			}
+		}
+	}
+}
+
+// traceOffset completes and reports an entry about a group's offset, unless the offset or its topic does not exist.
+func (b *Broker) traceOffset(r *wire.Request, e trace.Entry, at consumption.Position) {
+	if tap := b.cfg.Observer.Trace; tap.On() && at.Offset >= 0 && b.Image().TopicByName(at.Topic) != nil {
+		e.Broker, e.Client, e.Topic, e.Partition, e.Next = b.cfg.ID, clientName(r), at.Topic, at.Partition, at.Offset
+		tap.Add(e)
 	}
 }
 
